@@ -114,6 +114,7 @@ func (c *Core) Tick(now replica.Instant, fx *replica.Effects) {
 	c.schedule.tickedAt, c.schedule.repeatsAt = now.Mono, never
 	defer func() { c.schedule.plannedAt = c.nextRegular() }()
 	c.tickFounding(now, fx)
+	c.tickLeave(now, fx)
 	if c.cluster == 0 || c.lifecycle.leaving {
 		return
 	}

@@ -8,10 +8,11 @@ import (
 
 // lifecycle is what the node itself went through. Times are Instant.Mono.
 type lifecycle struct {
-	joinedAt  time.Duration // when the node came to belong to the cluster
-	stalledAt time.Duration // when it last went on after a stall; zero: never
-	quiescing bool          // refuses requests; about to leave
-	leaving   bool          // has surrendered everything
+	joinedAt    time.Duration // when the node came to belong to the cluster
+	stalledAt   time.Duration // when it last went on after a stall; zero: never
+	quiescing   bool          // refuses requests; about to leave
+	leaving     bool          // has surrendered everything
+	leaveSentAt time.Duration // when it last told members so
 }
 
 // Belong makes the node a member of a cluster that it founded or that members told it of.
@@ -49,41 +50,6 @@ func (c *Core) Ready(now replica.Instant) (ready bool, reason string) {
 		}
 	}
 	return true, ""
-}
-
-// Quiesce refuses requests from now on, so that Open falls to zero.
-func (c *Core) Quiesce() { c.lifecycle.quiescing = true }
-
-// HurryAcks has the backups acknowledge now what they have answered in place of this node, so that Open falls to zero soon.
-func (c *Core) HurryAcks(fx *replica.Effects) {
-	for i := range c.slots {
-		c.slots[i].data.Hurry(fx)
-	}
-}
-
-// Open counts the commits that are not yet as durable as requested. A node that is about to leave waits until there
-// are none.
-func (c *Core) Open() int {
-	n := 0
-	for i := range c.slots {
-		n += c.slots[i].data.Open()
-	}
-	return n
-}
-
-// Leave surrenders every slot: this node serves nothing from now on, and backups may take over at once. The caller
-// sends the effects before it closes any connection.
-func (c *Core) Leave(fx *replica.Effects) {
-	if c.lifecycle.leaving {
-		return
-	}
-	c.lifecycle.leaving = true
-	c.sendAll(fx, &replica.Leaving{})
-	for i := range c.slots {
-		if s := &c.slots[i]; s.data.Role() == replica.Primary {
-			s.data.Retire(s.claim, fx)
-		}
-	}
 }
 
 // resetAfterStall distrusts what the node knew before it stalled: it holds no lease until one is granted anew, and

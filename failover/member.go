@@ -12,6 +12,7 @@ type peer struct {
 	member      replica.Member // zero while only a claim has named it
 	alive       bool           // by gossip: a member, and not replaced by a later boot of its name
 	left        bool           // it said that it serves nothing any more
+	knowsLeave  bool           // it has confirmed that this node leaves
 	recalled    bool           // known from a claim in the node's store: it ended with the cluster
 	portRefused bool           // its port refused a packet: a hint that its process died, never a proof
 

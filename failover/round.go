@@ -54,6 +54,10 @@ func (c *Core) startRound(now replica.Instant, actions []action, fx *replica.Eff
 
 // receiveAnswer takes a member's verdicts on the slots of a round.
 func (c *Core) receiveAnswer(now replica.Instant, from replica.Boot, m *replica.Answer, fx *replica.Effects) {
+	if m.Round == leaveRound {
+		c.receiveLeaveConfirmed(from)
+		return
+	}
 	r := c.rounds[m.Round]
 	if r == nil || !slices.Contains(r.unanswered, from) {
 		return

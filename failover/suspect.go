@@ -62,12 +62,6 @@ func (c *Core) noteHeard(now replica.Instant, from replica.Boot) {
 	}
 }
 
-func (c *Core) receiveLeaving(from replica.Boot) {
-	if p := c.peers[from]; p != nil {
-		p.left, p.lease.grantedAt = true, 0
-	}
-}
-
 // suspect reports whether a boot is to be taken for dead. It left; or it was silent for longer than a lease can
 // last, and gossip or its port says that it is gone; or it was silent for suspectAfter.
 func (c *Core) suspect(now replica.Instant, b replica.Boot) bool {

@@ -178,3 +178,24 @@ func TestDrainEnds(t *testing.T) {
 		}
 	}
 }
+
+// A member that does not hear that a node leaves would look for it, and report it as dead.
+func TestLeaveIsRepeatedUntilConfirmed(t *testing.T) {
+	var c *cluster
+	cutOff := func() {
+		c.net.Cut("10.0.0.1", "10.0.0.2")
+		time.AfterFunc(time.Second, c.net.Heal)
+	}
+	runCluster(t, 3, func(conf *node.Config) { conf.BeforeLeave = cutOff }, func(started *cluster) {
+		c = started
+		c.wait(5 * time.Second)
+		if err := errors.Join(c.nodes[1].node.Drain(context.Background()), <-c.nodes[1].done); err != nil {
+			t.Error(err)
+		}
+		c.nodes[1].node = nil
+		time.Sleep(5 * time.Second)
+		if s := c.nodes[0].node.Status(); len(s.Missing) > 0 {
+			t.Errorf("%s misses %v", s.Node, s.Missing)
+		}
+	})
+}

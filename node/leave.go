@@ -9,19 +9,9 @@ import (
 // leaveWait bounds each wait of a leave: for open commits, for gossip, for queued messages.
 const leaveWait = time.Second
 
-// reachWait is how long a leave waits for connections to all members. A member that does not hear that this node leaves would look for it.
-// After this node stood still, it takes the others a moment to connect again.
-const reachWait = 3 * time.Second
-
-// reachesAll reports whether every member that is alive and does not leave itself is connected. Node.mu is held.
-func (n *Node) reachesAll() bool {
-	for _, m := range n.members.alive {
-		if m.Boot != n.self.Boot && n.peers.conns.to(m.Boot) == nil && !n.core.HasLeft(m.Boot) {
-			return false
-		}
-	}
-	return true
-}
+// confirmWait is how long a leave waits for all members to confirm it. After this node stood still, it takes the others a moment to
+// connect again.
+const confirmWait = 3 * time.Second
 
 // leave gives up every slot once no commit is open, sends what is queued, and tells gossip.
 func (n *Node) leave() {
@@ -31,13 +21,16 @@ func (n *Node) leave() {
 	n.dispatch(n.cfg.Clock())
 	n.mu.Unlock()
 	n.waitUntil(leaveWait, func() bool { return n.core.Open() == 0 })
-	n.waitUntil(reachWait, n.reachesAll)
 	n.mu.Lock()
 	if s := n.soleCopies(); s > 0 && n.cfg.Store == nil {
 		n.log.Warn("leaving with slots that no other node holds: their sessions are gone", "slots", s)
 	}
-	n.sendConflicts()
 	n.core.Leave(&n.effects)
+	n.dispatch(n.cfg.Clock())
+	n.mu.Unlock()
+	n.waitUntil(confirmWait, n.core.LeaveConfirmed)
+	n.mu.Lock()
+	n.sendConflicts()
 	n.dispatch(n.cfg.Clock())
 	n.mu.Unlock()
 	n.waitUntil(leaveWait, n.queuesEmpty)

@@ -31,20 +31,3 @@ func TestMemberLeavesAfterItWasLost(t *testing.T) {
 		t.Errorf("missing: %+v, though it has left", missing)
 	}
 }
-
-// A member that does not hear that a node leaves would look for it, so a leave waits until all are connected that stay.
-func TestLeaveWaitsForConnections(t *testing.T) {
-	self, other := replica.Member{Boot: 1, Name: "a"}, replica.Member{Boot: 2, Name: "b", Addr: "10.0.0.2:7946"}
-	now := replica.Instant{Mono: 1, Wall: 1000}
-	n := &Node{members: newMembership(), self: self}
-	n.core = failover.New(failover.Config{Self: self, Slots: 1, Random: rand.New(rand.NewPCG(1, 1))}, now)
-	n.core.SetMembers(now, []replica.Member{self, other})
-	n.members.alive = []replica.Member{self, other}
-	if n.reachesAll() {
-		t.Error("the other member is not connected")
-	}
-	n.core.Receive(now, other.Boot, &replica.Leaving{}, &replica.Effects{})
-	if !n.reachesAll() {
-		t.Error("a member that leaves is waited for")
-	}
-}

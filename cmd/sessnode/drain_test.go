@@ -90,7 +90,7 @@ func TestDrainOfASilentNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := d.wait(t.Context(), view); err != nil {
-		t.Errorf("the node was silent for a moment: %v", err)
+		t.Fatalf("the node was silent for a moment: %v\n%s", err, c.Nodes.LogTails())
 	}
 
 	d = begin(c.Nodes[1])

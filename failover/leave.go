@@ -1,0 +1,84 @@
+package failover
+
+import (
+	"slices"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// Quiesce refuses requests from now on, so that Open falls to zero.
+func (c *Core) Quiesce() { c.lifecycle.quiescing = true }
+
+// HurryAcks has the backups acknowledge now what they have answered in place of this node, so that Open falls to zero soon.
+func (c *Core) HurryAcks(fx *replica.Effects) {
+	for i := range c.slots {
+		c.slots[i].data.Hurry(fx)
+	}
+}
+
+// Open counts the commits that are not yet as durable as requested. A node that is about to leave waits until there
+// are none.
+func (c *Core) Open() int {
+	n := 0
+	for i := range c.slots {
+		n += c.slots[i].data.Open()
+	}
+	return n
+}
+
+// Leave surrenders every slot: this node serves nothing from now on, and backups may take over at once. The caller
+// goes on with steps until LeaveConfirmed, or for as long as it can wait.
+func (c *Core) Leave(fx *replica.Effects) {
+	if c.lifecycle.leaving {
+		return
+	}
+	c.lifecycle.leaving = true
+	c.announceLeave(fx)
+	for i := range c.slots {
+		if s := &c.slots[i]; s.data.Role() == replica.Primary {
+			s.data.Retire(s.claim, fx)
+		}
+	}
+}
+
+// LeaveConfirmed reports whether every member that stays knows that this node has left. A member that does not would report it as
+// dead, and look for it.
+func (c *Core) LeaveConfirmed() bool {
+	return c.cluster == 0 || !slices.ContainsFunc(c.alive, c.awaitsLeave)
+}
+
+func (c *Core) awaitsLeave(b replica.Boot) bool { return !c.peers[b].left && !c.peers[b].knowsLeave }
+
+// leaveRound is the id of the round that confirms a leave. Those of other rounds are odd.
+const leaveRound = 2
+
+// announceLeave tells the members that have not confirmed the leave. An Ask without slots follows on the same lane: members of every
+// release answer it.
+func (c *Core) announceLeave(fx *replica.Effects) {
+	c.lifecycle.leaveSentAt = c.schedule.steppedAt
+	for _, b := range c.alive {
+		if !c.peers[b].knowsLeave {
+			send(fx, b, &replica.Leaving{})
+			send(fx, b, &replica.Ask{Round: leaveRound})
+		}
+	}
+}
+
+// tickLeave repeats the announcement. It may have gone into a connection that the member had closed already.
+func (c *Core) tickLeave(now replica.Instant, fx *replica.Effects) {
+	if c.lifecycle.leaving && now.Mono-c.lifecycle.leaveSentAt >= c.cfg.heartbeatEvery() {
+		c.announceLeave(fx)
+	}
+}
+
+func (c *Core) receiveLeaveConfirmed(from replica.Boot) {
+	if p := c.peers[from]; p != nil && c.lifecycle.leaving {
+		p.knowsLeave = true
+	}
+}
+
+func (c *Core) receiveLeaving(from replica.Boot) {
+	if p := c.peers[from]; p != nil {
+		p.left, p.lease.grantedAt = true, 0
+	}
+}
