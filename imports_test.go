@@ -11,8 +11,8 @@ import (
 // Modules of others, so that the diagram below is short.
 const (
 	cmpModule         = "github.com/google/go-cmp"
-	consistentModule  = "github.com/buraksezer/consistent"
 	ffModule          = "github.com/peterbourgon/ff/v3"
+	consistentModule  = "github.com/buraksezer/consistent"
 	goleakModule      = "go.uber.org/goleak"
 	memberlistModule  = "github.com/hashicorp/memberlist"
 	msgpackModule     = "github.com/hashicorp/go-msgpack/v2"
@@ -49,7 +49,7 @@ type may struct {
 var diagram = map[string]may{
 	".":        {},
 	"replica":  {modules: []string{xxhashModule}, pure: true},
-	"ring":     {modules: []string{consistentModule, xxhashModule}, pure: true},
+	"ring":     {modules: []string{xxhashModule}, pure: true},
 	"failover": {ours: []string{"ring", "replica"}, modules: []string{timeModule}, pure: true},                           // time: the byte budget, told the time
 	"store":    {ours: []string{"replica", "wire"}, modules: []string{sysModule}, testOurs: []string{"store/storetest"}}, // sys: locking and syncing files
 	"udp":      {modules: []string{netModule, sysModule}},                                                                // net: the type of a message, as quic-go wants it; sys: the kernel's structures
@@ -102,7 +102,7 @@ const examples = "examples/"
 
 // testTools may be imported by the tests of every package, and so may the network in memory.
 var (
-	testTools   = []string{cmpModule, goleakModule, testscriptModule}
+	testTools   = []string{cmpModule, consistentModule, goleakModule, testscriptModule}
 	testNetwork = "chaos/simnet"
 )
 

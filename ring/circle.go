@@ -10,9 +10,8 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// circle is the hash ring of a set of members. It assigns slots exactly as the consistent library does, but can exclude members
-// without building a new ring. The heir of a slot is the owner that the library will compute after the primary has left, so the two
-// must always agree; a test compares them.
+// circle is the hash ring of a set of members. It can exclude members without being built anew, which gives the heirs of slots. It assigns
+// slots exactly as the consistent library does, which nodes of the first release use; a test compares them.
 type circle struct {
 	load    float64
 	members int
@@ -29,8 +28,8 @@ type point struct {
 // exclusion has one byte for each member: 1 if the member is excluded, else 0. It is a string so that it can be a map key.
 type exclusion string
 
-// newCircle returns the ring of the sorted members. It returns an error if two points have the same hash, because the library would
-// lose one of them and could then panic for lack of capacity.
+// newCircle returns the ring of the sorted members. It returns an error if two points have the same hash, because their order would
+// be undefined.
 func newCircle(cfg Config, members []Member) (*circle, error) {
 	c := &circle{load: cfg.Load, members: len(members), starts: make([]int, cfg.Slots)}
 	c.points = make([]point, 0, len(members)*cfg.VirtualNodes)
@@ -95,8 +94,7 @@ func (c *circle) capacity(excluded exclusion) []int {
 	return capacity
 }
 
-// pointKey returns the hash input of a virtual node: its index as 8 bytes, little endian, followed by the member's name. The
-// library is configured to use this function, so an upgrade of the library cannot change the table.
+// pointKey returns the hash input of a virtual node: its index as 8 bytes, little endian, followed by the member's name.
 func pointKey(name string, virtualNode int) []byte {
 	key := binary.LittleEndian.AppendUint64(make([]byte, 0, 8+len(name)), uint64(virtualNode))
 	return append(key, name...)

@@ -52,8 +52,7 @@ type Config struct {
 	Load float64
 }
 
-// Validate returns an error that wraps ErrInvalidConfig and names the invalid field and its limits. A valid configuration cannot
-// make the consistent library panic.
+// Validate returns an error that wraps ErrInvalidConfig and names the invalid field and its limits.
 func (c Config) Validate() error {
 	for _, field := range []struct {
 		name            string

@@ -5,8 +5,8 @@
 //
 // # Algorithm
 //
-// Primaries are assigned by consistent hashing with bounded loads (Mirrokni, Thorup, Zadimoghaddam, 2016), by
-// github.com/buraksezer/consistent with xxHash. Each backup is the slot's next heir: the member that would own the slot in a ring
+// Primaries are assigned by consistent hashing with bounded loads (Mirrokni, Thorup, Zadimoghaddam, 2016), with xxHash.
+// Each backup is the slot's next heir: the member that would own the slot in a ring
 // without the members that already hold a copy. As long as there are enough other zones for the remaining copies, the members in
 // the zones of the previous copies are excluded too. A member without a zone is a zone of its own.
 //
