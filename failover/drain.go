@@ -2,6 +2,7 @@ package failover
 
 import (
 	"slices"
+	"time"
 
 	"github.com/sessnode/sessnode/replica"
 )
@@ -14,12 +15,12 @@ func (c *Core) Drain() {
 }
 
 // Drained reports whether a draining node has nothing left to hand over: no claim names it and it has nothing to
-// offer; or no other member takes slots.
+// offer; or no other member takes slots, and none is likely to return.
 func (c *Core) Drained() bool {
 	if !c.cfg.Self.Draining {
 		return false
 	}
-	if !c.othersTakeSlots() {
+	if !c.othersTakeSlots() && !c.lostLately() {
 		return true
 	}
 	for i := range c.slots {
@@ -28,6 +29,20 @@ func (c *Core) Drained() bool {
 		}
 	}
 	return true
+}
+
+// returnWithin is how long a node that drains or leaves expects a member back that gossip has lost. On an overloaded machine, or in a
+// short outage, gossip loses living members.
+const returnWithin = 10 * time.Second
+
+// lostLately reports whether gossip has lost a member within returnWithin that meant to stay, and has not restarted.
+func (c *Core) lostLately() bool {
+	for _, p := range c.peers {
+		if p.droppedAt != 0 && c.schedule.steppedAt-p.droppedAt < returnWithin && !p.left && !p.member.Draining && c.bootOf(p.member.Name) == 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // blocksDrain reports whether a draining node has to wait for the slot: a claim names the node, or it holds sessions

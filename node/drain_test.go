@@ -199,3 +199,20 @@ func TestLeaveIsRepeatedUntilConfirmed(t *testing.T) {
 		}
 	})
 }
+
+// A node that loses all others for a moment is not the last one: it waits for them, and hands over its sessions.
+func TestDrainOutlastsAnOutage(t *testing.T) {
+	runCluster(t, 3, nil, func(c *cluster) {
+		c.wait(5 * time.Second)
+		c.net.Isolate("10.0.0.2")
+		time.Sleep(6 * time.Second)
+		ids := writeCopies(t, c.nodes[1].node, 20, 1)
+		time.AfterFunc(time.Second, c.net.Heal)
+		if err := errors.Join(c.nodes[1].node.Drain(context.Background()), <-c.nodes[1].done); err != nil {
+			t.Error(err)
+		}
+		c.nodes[1].node = nil
+		c.wait(10 * time.Second)
+		verify(t, c.nodes[0].node, ids)
+	})
+}
