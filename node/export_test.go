@@ -87,3 +87,10 @@ func (n *Node) Askers() int {
 	defer n.mu.Unlock()
 	return len(n.watchers.askers)
 }
+
+// Connected counts the members to which the node has a connection.
+func (n *Node) Connected() int {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return len(n.peers.conns)
+}

@@ -15,10 +15,17 @@ type counted struct {
 	sent *sent
 }
 
-type sent struct{ quic, gossip, datagrams atomic.Int64 }
+type sent struct{ quic, gossip, datagrams, bytes atomic.Int64 }
+
+// SetReadBuffer keeps quic-go from warning of small buffers.
+func (counted) SetReadBuffer(int) error { return nil }
+
+// SetWriteBuffer does the same.
+func (counted) SetWriteBuffer(int) error { return nil }
 
 // WriteTo implements net.PacketConn.
 func (c counted) WriteTo(b []byte, to net.Addr) (int, error) {
+	c.sent.bytes.Add(int64(len(b)))
 	switch b[0] {
 	case 0:
 		c.sent.gossip.Add(1)
@@ -31,7 +38,7 @@ func (c counted) WriteTo(b []byte, to net.Addr) (int, error) {
 }
 
 // Two idle members renew their leases five times a second, in three datagrams. Gossip probes nobody who answers them, QUIC rests, and copies
-// are compared together. Each member's traffic grows with their number, so this bounds large clusters.
+// are compared together.
 func TestIdleNodesSendLittle(t *testing.T) {
 	const nodes, pairs, span = 5, 10, 20
 	var packets sent
@@ -49,7 +56,7 @@ func TestIdleNodesSendLittle(t *testing.T) {
 			sent int64
 			most float64 // per second and pair
 		}{
-			{"QUIC", packets.quic.Load() - quic, 6},
+			{"QUIC", packets.quic.Load() - quic, 1.5},
 			{"gossip", packets.gossip.Load() - gossip, 2},
 			{"datagrams", packets.datagrams.Load() - datagrams, 17},
 		} {
@@ -58,6 +65,23 @@ func TestIdleNodesSendLittle(t *testing.T) {
 			if got > test.most {
 				t.Errorf("%s: %.1f packets per second and pair, want at most %v", test.kind, got, test.most)
 			}
+		}
+	})
+}
+
+// Connections between members outlast a long rest, but not a long outage: QUIC would wait ever longer before it tries again.
+func TestConnectionReturnsSoonAfterACut(t *testing.T) {
+	runCluster(t, 3, nil, func(c *cluster) {
+		c.wait(5 * time.Second)
+		c.net.Cut("10.0.0.1", "10.0.0.2") // gossip goes on through the third
+		time.Sleep(8 * time.Second)
+		if got := c.nodes[0].node.Connected(); got != 1 {
+			t.Errorf("in the cut %d members are connected, want 1", got)
+		}
+		c.net.Heal()
+		time.Sleep(5 * time.Second)
+		if got := c.nodes[0].node.Connected(); got != 2 {
+			t.Errorf("after the cut %d members are connected, want 2", got)
 		}
 	})
 }

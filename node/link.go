@@ -6,9 +6,16 @@ import (
 	"fmt"
 	"net"
 	"sync"
+	"time"
 
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
+)
+
+// Every pair of members has a connection, and most are unused in a large cluster. Connections of clients have the client's shorter time-out.
+const (
+	memberIdleTimeout = 30 * time.Second // keep-alive packets are a third of it apart
+	unansweredTimeout = 4 * time.Second  // for a connection in use; follow looks once a second
 )
 
 // updateLinks keeps a link to every member with a higher boot, and to no other: each pair of members shares one connection.
@@ -74,6 +81,8 @@ var errOtherBoot = errors.New("another boot answers at the address")
 func (h *linkHandler) exchangeHellos(ctx context.Context, c *wire.Conn, m replica.Member) error {
 	s := h.handler(c)
 	s.sendHello(c)
+	ctx, cancel := context.WithTimeout(ctx, wire.IdleTimeout)
+	defer cancel()
 	select {
 	case <-s.greeted:
 	case <-ctx.Done():

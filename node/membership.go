@@ -51,6 +51,7 @@ func (n *Node) follow() {
 			return
 		}
 		n.dropLeft()
+		n.endpoint.CloseUnanswered(unansweredTimeout)
 		n.applyLimits(alive)
 		if n.takeGossipChange() {
 			n.rememberMembers()

@@ -34,7 +34,7 @@ type Endpoint struct {
 	tasks sync.WaitGroup // the accept loop, the writer of datagrams, admissions, supervisors of connections, watchers of live connections
 
 	mu       sync.Mutex // guards the fields below
-	live     map[*quic.Conn]struct{}
+	live     map[*quic.Conn]*answers
 	incoming int // accepted connections in live. Invariant: incoming <= conf.ConnsMax
 	closed   bool
 }
@@ -103,7 +103,7 @@ func newEndpoint(conf EndpointConfig, simulated bool) (*Endpoint, error) {
 		accepted:   make(chan *Conn),
 		datagrams:  newDatagramRouter(),
 		openedAt:   time.Now(),
-		live:       make(map[*quic.Conn]struct{}),
+		live:       make(map[*quic.Conn]*answers),
 	}
 	e.ctx, e.stop = context.WithCancel(context.Background())
 	if socket, ok := conf.PacketConn.(interface {
@@ -233,7 +233,7 @@ func (e *Endpoint) register(qc *quic.Conn, incoming bool) error {
 	case incoming:
 		e.incoming++
 	}
-	e.live[qc] = struct{}{}
+	e.live[qc] = &answers{}
 	e.tasks.Add(1)
 	// The watcher runs after qc has ended; Close joins it.
 	context.AfterFunc(qc.Context(), func() {
