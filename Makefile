@@ -6,6 +6,7 @@ BENCH       ?= .
 ARGS        ?=
 SEEDS       ?= 1000
 SEED        ?= 1
+NODES       ?= 100
 STEPS       ?= 20000
 DURATION    ?= 60s
 CHROMIUM    ?= chromium
@@ -32,7 +33,7 @@ released = @if ! git cat-file -e '$(FROM)^{commit}' 2>/dev/null; then \
 	git worktree add --quiet --detach "$$dir/tree" $(FROM) && $(1)
 
 .DEFAULT_GOAL := help
-.PHONY: help check format vet modules vuln lint imports cross race test splits replay fuzz bench-micro bench bin/peers figures page chaos chaos-ci blackouts chaos-mutants compat upgrade-test install-test cover build packages image release package-test container-test release-test console-packages console-test redis-packages redis-test archive-packages archive-test alerts-test alerts-record demo clean
+.PHONY: help check format vet modules vuln lint imports cross race test splits hundred replay fuzz bench-micro bench bin/peers figures page chaos chaos-ci blackouts chaos-mutants compat upgrade-test install-test cover build packages image release package-test container-test release-test console-packages console-test redis-packages redis-test archive-packages archive-test alerts-test alerts-record demo clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -79,6 +80,9 @@ test: ## all tests; needs only Go, about four minutes on two cores
 
 splits: ## whole nodes through splits of every kind, hours of virtual time
 	NODE_SPLITS=long $(GO) test ./node -run '^TestSplits$$' -v -timeout 60m
+
+hundred: ## whole nodes in virtual time, ten and NODES=100: the traffic of each at rest, and how soon a dead one is replaced; two minutes
+	$(GO) test ./node -run '^TestLargeCluster$$' -v -count 1 -timeout 20m -nodes $(NODES)
 
 replay: ## the protocol under a seeded scheduler: SEEDS=1000 seeds of STEPS=20000 steps, the first SEED=1
 	$(GO) test ./failover -run '^TestReplay$$' -count 1 -timeout 0 -v \

@@ -96,6 +96,9 @@ func (cs *claims) count(claim replica.Claim) {
 func (c *Core) setClaim(now replica.Instant, s *slot, claim replica.Claim) {
 	c.claims.count(s.claim)
 	c.claims.count(claim)
+	c.watch.count(c.Self(), s.claim, -1)
+	c.watch.count(c.Self(), claim, 1)
+	c.alert(now)
 	c.claims.changed[claim.Slot] = true
 	if c.claims.unsaved != nil {
 		c.claims.unsaved[claim.Slot] = true

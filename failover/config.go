@@ -144,7 +144,7 @@ func (c Config) Validate() error {
 	return c.Limits.Validate()
 }
 
-// heartbeatEvery is the interval of heartbeats to every member while there are requests. A lease outlasts two of them and
+// heartbeatEvery is the interval of heartbeats while there are requests. A lease outlasts two of them and
 // their replies.
 func (c *Config) heartbeatEvery() time.Duration { return c.Lease / 3 }
 

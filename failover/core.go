@@ -30,6 +30,7 @@ type Core struct {
 
 	peers            map[replica.Boot]*peer
 	alive            []replica.Boot // peers that gossip calls alive, in ascending order
+	watch            watch
 	home             *ring.Table
 	placementVersion uint64 // rises with every input of the planner that is not a slot's own: home, members, drains, clocks
 
@@ -59,6 +60,7 @@ func New(cfg Config, now replica.Instant) *Core {
 		peers:            map[replica.Boot]*peer{},
 		rounds:           map[uint64]*round{},
 		claims:           claims{changed: map[uint32]bool{}, led: map[replica.Boot]uint64{}},
+		watch:            watch{backups: map[replica.Boot]int{}, primaries: map[replica.Boot]int{}, unbacked: cfg.Slots},
 		slots:            make([]slot, cfg.Slots),
 		deferred:         deferred{lateAcks: lateAcks{to: map[replica.Boot][]uint32{}}},
 		schedule:         schedule{tickedAt: now.Mono, rests: make([]slotRest, cfg.Slots)},
@@ -127,6 +129,7 @@ func (c *Core) Tick(now replica.Instant, fx *replica.Effects) {
 		c.latency.sample(now)
 		c.judgeClock(now, fx) // before the heartbeats: they tell members whether this node may be handed slots
 	}
+	c.chooseWatched(now)
 	c.sendHeartbeats(now, fx)
 	c.schedule.gatheredSessions = 0
 	behind := c.upkeep.Behind()
@@ -157,6 +160,7 @@ func (c *Core) Receive(now replica.Instant, from replica.Boot, m replica.Message
 		c.schedule.disturb(m.Slot)
 	default:
 		c.schedule.disturbAll()
+		c.alert(now)
 	}
 	c.receive(now, from, m, fx)
 	c.retryWaiting(now, fx)

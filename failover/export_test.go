@@ -126,3 +126,6 @@ func (c *Core) Unsaved(slot uint32) bool { return c.slots[slot].data.Unsaved() }
 
 // Pending counts the commits of a slot that wait for their durability.
 func (c *Core) Pending(slot uint32) int { return c.slots[slot].data.Open() }
+
+// AskedMin is the least number of members that get heartbeats.
+const AskedMin = askedMin

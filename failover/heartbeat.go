@@ -7,30 +7,26 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// sendHeartbeats asks for a lease from every member that is due. Of two members the one with the lower boot begins, and the
-// other answers with its own heartbeat; it begins itself only if nothing comes. All members to begin with are asked
-// together, so that the node wakes up once for them.
+// sendHeartbeats asks for a lease from every member that is due. All members to begin with are asked together, so that the node wakes
+// up once for them. With the others it begins only if nothing comes.
 func (c *Core) sendHeartbeats(now replica.Instant, fx *replica.Effects) {
 	every, tick := c.cfg.heartbeatEvery(), c.cfg.tickEvery()
 	if c.schedule.resting {
 		every = c.cfg.restingHeartbeatEvery()
 	}
 	oldest := now.Mono
-	for _, b := range c.alive {
-		if b > c.Self() {
+	for _, b := range c.watch.asked {
+		if c.beginsWith(now, b) {
 			oldest = min(oldest, c.peers[b].heartbeats.sentAt)
 		}
 	}
 	together := now.Mono-oldest >= every-tick/2
-	c.schedule.heartbeatsAt = oldest + every
-	if together {
-		c.schedule.heartbeatsAt = now.Mono + every
-	}
+	c.schedule.heartbeatsAt = now.Mono + every
 	m := c.newHeartbeat(now)
-	for _, b := range c.alive {
+	for _, b := range c.watch.asked {
 		p := c.peers[b]
 		since := now.Mono - p.heartbeats.sentAt
-		due := b > c.Self() && together && since >= every/2 || since >= every+tick/2 || p.heartbeats.sentAt == 0
+		due := c.beginsWith(now, b) && together && since >= every/2 || since >= every+tick/2 || p.heartbeats.sentAt == 0
 		switch {
 		case due:
 			c.sendFirst(now, b, m, fx)
@@ -41,8 +37,18 @@ func (c *Core) sendHeartbeats(now replica.Instant, fx *replica.Effects) {
 			again.Repeated = true
 			send(fx, b, &again)
 		}
+		if c.beginsWith(now, b) {
+			c.schedule.heartbeatsAt = min(c.schedule.heartbeatsAt, p.heartbeats.sentAt+every)
+		}
 	}
 	c.planRepeats(now)
+}
+
+// beginsWith reports whether this node begins the exchange of heartbeats with a member. Of two that ask each other the one with the lower
+// boot does, and the other answers with its own heartbeat. An alert need not be mutual, so only a node that is awake to notice relies on it.
+func (c *Core) beginsWith(now replica.Instant, b replica.Boot) bool {
+	mutual := c.allAskAll() || c.watch.primaries[b] > 0 || c.onAlert(now) && !c.schedule.resting
+	return b > c.Self() || !mutual
 }
 
 // sendFirst sends a heartbeat that is no repeat.
@@ -78,7 +84,7 @@ func (c *Core) repeatAt(p *peer) time.Duration {
 // only for members to which one was lost lately: a plan that is dropped still costs the node a wake-up.
 func (c *Core) planRepeats(now replica.Instant) {
 	c.schedule.repeatsAt = never
-	for _, b := range c.alive {
+	for _, b := range c.watch.asked {
 		if p := c.peers[b]; !c.schedule.resting || p.heartbeats.lostAt > 0 && now.Mono-p.heartbeats.lostAt < watchLossFor {
 			c.schedule.repeatsAt = min(c.schedule.repeatsAt, c.repeatAt(p))
 		}
@@ -104,7 +110,7 @@ func (c *Core) receiveHeartbeat(now replica.Instant, from replica.Boot, m *repli
 	fx.Send = append(fx.Send, replica.Envelope{
 		To: from, Msg: &replica.HeartbeatReply{Sent: m.Sent, Digest: c.claims.digest, Granted: grant, Wall: now.Wall, Led: c.claims.led[from]}, Unsure: !m.Repeated,
 	})
-	if p.alive && now.Mono-p.heartbeats.sentAt >= c.cfg.heartbeatEvery()/2 {
+	if p.alive && p.attention == asked && now.Mono-p.heartbeats.sentAt >= c.cfg.heartbeatEvery()/2 {
 		c.sendFirst(now, from, c.newHeartbeat(now), fx)
 		c.planRepeats(now)
 	}
@@ -129,7 +135,7 @@ func (c *Core) receiveHeartbeatReply(now replica.Instant, from replica.Boot, m *
 	switch {
 	case m.Granted && m.Sent <= now.Mono && current:
 		p.lease.heldFrom = max(p.lease.heldFrom, m.Sent)
-		c.renewUnbackedLease(now)
+		c.renewUnbackedLease(now, p)
 	case m.Granted && now.Mono-p.claims.wantedAt > compareAfter:
 		p.claims.wantedAt = now.Mono
 		send(fx, from, &replica.ClaimsWanted{})

@@ -42,13 +42,19 @@ func (c *Core) alone(now replica.Instant) bool {
 // renewUnbackedLease renews the lease of slots without backups. While it holds, any member can extend it. Once it
 // has lapsed all members that can be heard must grant it anew: some may have promised a slot to another asker, of
 // which a newcomer does not know.
-func (c *Core) renewUnbackedLease(now replica.Instant) {
+func (c *Core) renewUnbackedLease(now replica.Instant, grantor *peer) {
 	until := c.fencing.unbackedUntil
+	if now.Mono < until {
+		if grantor.alive {
+			c.fencing.unbackedUntil = max(until, grantor.lease.heldFrom+c.cfg.Lease)
+		}
+		return
+	}
 	for _, b := range c.alive {
 		switch {
 		case c.holdsLeaseFrom(now, b):
 			until = max(until, c.peers[b].lease.heldFrom+c.cfg.Lease)
-		case now.Mono >= c.fencing.unbackedUntil && !c.suspect(now, b):
+		case !c.suspect(now, b):
 			return
 		}
 	}

@@ -20,6 +20,7 @@ type peer struct {
 	droppedAt     time.Duration // when gossip last dropped it; zero: never
 	copyNotBefore time.Duration // no new learner there before: it refused one, or made no progress
 
+	attention  attention
 	heartbeats peerHeartbeats
 	lease      peerLease
 	claims     peerClaims
@@ -79,8 +80,11 @@ func (c *Core) SetMembers(now replica.Instant, members []replica.Member) {
 	for b, p := range c.peers {
 		if p.alive {
 			c.alive = append(c.alive, b)
+		} else {
+			c.attend(now, p, asked) // its silence counts
 		}
 	}
+	c.watch.asked = slices.DeleteFunc(c.watch.asked, func(b replica.Boot) bool { return !c.peers[b].alive })
 	slices.Sort(c.alive)
 	if changed || !slices.Equal(before, c.alive) {
 		c.settling.changed(now, c.cfg.Settle, c.noteDropped(now, before))

@@ -117,7 +117,7 @@ func (c *Core) stuck(now replica.Instant, s *slot) []replica.Boot {
 	var stuck []replica.Boot
 	for _, b := range s.claim.Backups {
 		p := c.peers[b]
-		mute := p != nil && now.Mono-p.heartbeats.repliedAt > limit
+		mute := p != nil && p.unanswered(now) > limit
 		if mute || slices.Contains(behind, b) || slices.Contains(s.dispute.unfitBackups, b) {
 			stuck = append(stuck, b)
 		}

@@ -159,7 +159,7 @@ func TestHigherClaimStopsAnAsker(t *testing.T) {
 	r.fate = func(from, to *simNode, m replica.Message) fate {
 		_, asksForLease := m.(*replica.Heartbeat)
 		_, tells := m.(*replica.Claims)
-		if from == second && asksForLease && r.now > r.primary.diedAt+100*time.Millisecond && !r.primary.up || tells && to == first {
+		if from == second && asksForLease && second.core.Role(r.slot) == replica.Primary || tells && to == first {
 			return drop // the member no longer hears the second backup, and the first gets no digest of its claims
 		}
 		return r.separateBackups(from, to, m)
@@ -205,4 +205,17 @@ func TestHigherClaimEndsARound(t *testing.T) {
 		r.fail("the first backup did not hear of the claim\n%s", r.describe(r.slot))
 	}
 	r.run(time.Second) // checkClaims fails if a claim is forgotten
+}
+
+// TestKilledPrimaryIsReplacedAtOnce: the backup asks while a lease of another member still holds, and asks again soon.
+func TestKilledPrimaryIsReplacedAtOnce(t *testing.T) {
+	for seed := range uint64(30) {
+		r := newTrial(t, worldConfig{seed: seed, nodes: 5, slots: 8, backups: 1})
+		r.run(time.Second + r.upTo(time.Second))
+		r.kill(r.primary.name, time.Minute)
+		r.await("the backup serves", 500*time.Millisecond, func() bool {
+			r.backups[0].core.Refused(r.primary.self.Boot)
+			return r.serves(r.backups[0], r.slot)
+		})
+	}
 }

@@ -90,8 +90,17 @@ func (c *Core) applyVerdict(now replica.Instant, from replica.Boot, q *question,
 		c.abandon(now, q, 0)
 		c.adopt(now, from, a.Claim, fx)
 	default:
-		c.abandon(now, q, c.jitter(c.cfg.Lease))
+		c.abandon(now, q, c.askAgainAfter(now, q, a.Verdict))
 	}
+}
+
+// askAgainAfter is the pause after a refusal. Members got the last heartbeats of a killed primary at different times, so a lease that one of
+// them has granted ends in a moment.
+func (c *Core) askAgainAfter(now replica.Instant, q *question, v replica.Verdict) time.Duration {
+	if v == replica.Hears && q.purpose == promote && c.peerSilence(now, q.known.Primary) < 2*c.cfg.Lease {
+		return 0
+	}
+	return c.jitter(c.cfg.Lease)
 }
 
 // tickRounds asks silent members again, and concludes rounds that only waited for time to pass.

@@ -10,7 +10,11 @@ type scenario struct {
 	worldConfig
 	steps   int // messages, requests and faults
 	pattern faultPattern
+	large   bool // most members share no slot, and faults often find the cluster calm
 }
+
+// largeEvery is the distance between the seeds of large scenarios.
+const largeEvery = 10
 
 // faultPattern says how faults follow each other.
 type faultPattern int
@@ -26,10 +30,14 @@ func (o faultPattern) String() string { return [...]string{"single faults", "spl
 // scenarioOf returns the scenario of a seed.
 func scenarioOf(seed uint64, steps int) scenario {
 	rng := rand.New(rand.NewPCG(seed, 3))
-	s := scenario{steps: steps, pattern: faultPattern(seed % 3)}
+	s := scenario{steps: steps, pattern: faultPattern(seed % 3), large: seed%largeEvery == 0}
 	nodes, backups := 2+rng.IntN(6), rng.IntN(3)
 	if s.pattern == singleFaults {
 		nodes, backups = 3+rng.IntN(5), 1+rng.IntN(2)
+	}
+	if s.large {
+		nodes, backups = 9+rng.IntN(4), max(backups, 1)
+		s.steps *= 3
 	}
 	pick := func(of ...float64) float64 { return of[rng.IntN(len(of))] }
 	milliseconds := func(of ...float64) time.Duration {
@@ -66,6 +74,9 @@ func (w *world) play(s scenario) {
 		l.sleepers[i].next()
 	}
 	for w.stats.steps < s.steps*6/10 {
+		if s.large && w.now >= w.faults.endAt {
+			w.run(s.settle + 2*time.Second)
+		}
 		switch s.pattern {
 		case singleFaults:
 			w.playFault(faultNames[w.rng.IntN(len(faultNames))])
@@ -89,6 +100,10 @@ func (w *world) play(s scenario) {
 	w.finish(l)
 	w.idle(time.Minute)
 	w.equal()
+	if s.large {
+		w.run(8*s.settle + 2*time.Second) // the longest time to settle, and an alert
+		w.checkCalm()
+	}
 }
 
 // playSplit splits the cluster into two sides, one of which may be a single node, once or a few times in a row.

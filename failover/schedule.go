@@ -99,7 +99,7 @@ func (c *Core) busy() bool {
 
 // restsOn reports whether the last scan found every slot at rest, and a further one would too.
 func (c *Core) restsOn(now replica.Instant) bool {
-	return c.schedule.resting && now.Mono < c.schedule.restsUntil && c.hearsAll(now)
+	return c.schedule.resting && now.Mono < c.schedule.restsUntil && c.hearsAll(now, c.schedule.resting)
 }
 
 // scan visits every slot and does what is due there.
@@ -112,7 +112,7 @@ func (c *Core) scan(now replica.Instant, fx *replica.Effects) {
 		c.schedule.ampleMemory = ample
 		c.schedule.disturbAll()
 	}
-	allHeard, rest := c.hearsAll(now), 0
+	allHeard, rest := c.hearsAll(now, c.schedule.resting), 0
 	c.schedule.resting, c.schedule.restsUntil = allHeard, now.Mono+restingScanEvery
 	restsHold := allHeard && !c.busy()
 	for i := range c.slots {
@@ -151,6 +151,9 @@ func (c *Core) scan(now replica.Instant, fx *replica.Effects) {
 		c.dropAbandonedLearner(now, s)
 		c.refuseMisnamed(now, s, fx)
 		s.data.Part(gone)
+		if role := s.data.Role(); role == replica.Holder || role == replica.Learner || s.data.Reuniting() {
+			c.alert(now) // the slot waits for a member that its claim may not name
+		}
 		c.compareRestored(now, s, fx)
 		c.askOffering(now, s, fx)
 		c.retryLater(uint32(i))
@@ -178,16 +181,6 @@ func (c *Core) catchUp(now replica.Instant, fx *replica.Effects) {
 func (c *Core) isIdle(s *slot, gone func(replica.Boot) bool) bool {
 	return s.data.Role() == replica.Absent && !s.claim.IsZero() && !s.claim.Holds(c.Self()) && s.lostSince == 0 && s.placement.shortSince == 0 &&
 		len(s.waiting) == 0 && s.stored.state == storeEmpty && !gone(s.claim.Primary)
-}
-
-// hearsAll reports whether every member that gossip calls alive has sent and answered its last heartbeats.
-func (c *Core) hearsAll(now replica.Instant) bool {
-	for _, b := range c.alive {
-		if p := c.peers[b]; p.left || now.Mono-min(p.heardAt, p.heartbeats.repliedAt) > c.overdueAfter() {
-			return false
-		}
-	}
-	return true
 }
 
 // restsUntil returns until when scans may skip a slot that this node holds, provided that all members are heard: the slot is where it

@@ -6,7 +6,7 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// Silence is how long nothing was heard of a boot; for an unknown boot, the time since this node joined the cluster.
+// Silence is how long nothing was heard of a boot that is watched; for an unknown boot, the time since this node joined the cluster.
 func (c *Core) Silence(now replica.Instant, b replica.Boot) time.Duration {
 	return c.peerSilence(now, b)
 }
@@ -14,15 +14,26 @@ func (c *Core) Silence(now replica.Instant, b replica.Boot) time.Duration {
 // Overdue reports whether a boot has missed a heartbeat. It is worth asking its port then: a refusal counts before the
 // silence alone does.
 func (c *Core) Overdue(now replica.Instant, b replica.Boot) bool {
-	return c.peerSilence(now, b) > c.overdueAfter()
+	p := c.peers[b]
+	return p == nil || p.silence(now) > c.overdueAfter(p, c.schedule.resting)
 }
 
-// overdueAfter is the silence after which a member has missed a heartbeat.
-func (c *Core) overdueAfter() time.Duration {
-	if c.schedule.resting {
+// overdueAfter is the silence after which a peer has missed a heartbeat. One that this node only listens to may be at rest.
+func (c *Core) overdueAfter(p *peer, resting bool) time.Duration {
+	if resting || p.attention == listened {
 		return c.cfg.Lease * 5 / 6
 	}
 	return c.cfg.Lease / 2
+}
+
+// hearsAll reports whether every watched member has sent and answered its last heartbeats, at the pace of a node at rest or not.
+func (c *Core) hearsAll(now replica.Instant, resting bool) bool {
+	for _, b := range c.alive {
+		if p := c.peers[b]; p.left || max(p.silence(now), p.unanswered(now)) > c.overdueAfter(p, resting) {
+			return false
+		}
+	}
+	return true
 }
 
 // Answers reports whether a boot has answered its last heartbeat, and none is overdue, not even at rest.
@@ -72,7 +83,7 @@ func (c *Core) suspect(now replica.Instant, b replica.Boot) bool {
 	if p == nil {
 		return true // forgotten, long after it died
 	}
-	silent := now.Mono - p.heardAt
+	silent := p.silence(now)
 	if p.member.Name == "" {
 		return p.recalled || silent > 2*c.cfg.suspectAfter() // known only from a claim: give gossip time to report the member
 	}
@@ -87,7 +98,7 @@ func (c *Core) suspects(now replica.Instant) func(replica.Boot) bool {
 // peerSilence is Silence for the core's own use.
 func (c *Core) peerSilence(now replica.Instant, b replica.Boot) time.Duration {
 	if p := c.peers[b]; p != nil {
-		return now.Mono - p.heardAt
+		return p.silence(now)
 	}
 	return now.Mono - c.lifecycle.joinedAt
 }

@@ -108,7 +108,8 @@ func (c *Core) tickTransfers(now replica.Instant, fx *replica.Effects) {
 			s.placement.moveNotBefore = now.Mono + c.jitter(c.cfg.Lease)
 			c.postponeCopies(now, t.learner, 2*transferTimeout)
 			return true
-		case state.Ready && s.agreement.roundID == 0 && c.leased(now, s.claim) && !s.agreement.promise.holds(now):
+		case state.Ready && s.agreement.roundID == 0 && c.leased(now, s.claim) && !s.agreement.promise.holds(now) &&
+			c.holdsLeaseFrom(now, t.learner): // without it the slot would stop serving
 			issued = append(issued, c.addBackup(now, s, t.learner, fx))
 			return true
 		case stuck: // out of byte budget: send an empty chunk so that the learner does not time out

@@ -1,0 +1,127 @@
+package failover
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// watch decides with which members a node exchanges heartbeats. While the cluster is calm these are the members that share slots with it,
+// so the cost does not grow with the cluster. At any sign of a change the node is on alert, and watches all members: rounds, lost slots
+// and the lease of slots without backups depend on who is heard.
+type watch struct {
+	alertUntil time.Duration        // Instant.Mono
+	asked      []replica.Boot       // members that get heartbeats, in ascending order
+	backups    map[replica.Boot]int // number of this node's slots that each boot is a backup of
+	primaries  map[replica.Boot]int // number of each boot's slots that this node is a backup of
+	unbacked   int                  // slots without a backup, whoever leads them
+}
+
+// attention is how a node knows that a member is alive.
+type attention int
+
+const (
+	asked     attention = iota // it answers this node's heartbeats
+	listened                   // it sends heartbeats, because it needs a lease of this node
+	unwatched                  // gossip says so, and none of the members that watch it has begun a round
+)
+
+// askedMin is the least number of members that get a node's heartbeats. Their answers tell it of claims that it has missed, and outvote
+// two wrong clocks.
+const askedMin = 4
+
+// count adds a claim to the numbers of slots, or takes it out again if delta is -1.
+func (w *watch) count(self replica.Boot, claim replica.Claim, delta int) {
+	add := func(slots map[replica.Boot]int, b replica.Boot) {
+		if slots[b] += delta; slots[b] == 0 {
+			delete(slots, b)
+		}
+	}
+	switch {
+	case len(claim.Backups) == 0:
+		w.unbacked += delta
+	case claim.Primary == self:
+		for _, b := range claim.Backups {
+			add(w.backups, b)
+		}
+	case claim.Holds(self):
+		add(w.primaries, claim.Primary)
+	}
+}
+
+// alert makes the node watch all members from its next tick on, for longer than a round or a promise lasts.
+func (c *Core) alert(now replica.Instant) { c.watch.alertUntil = now.Mono + 4*c.cfg.Lease }
+
+func (c *Core) onAlert(now replica.Instant) bool { return now.Mono < c.watch.alertUntil }
+
+// allAskAll reports whether every member sends every other heartbeats without an alert. The lease of a slot without backups comes from
+// all members.
+func (c *Core) allAskAll() bool { return len(c.alive) <= askedMin || c.watch.unbacked > 0 }
+
+// calm reports whether nothing is under way that may need a member which shares no slot with this node.
+func (c *Core) calm(now replica.Instant) bool {
+	settlesIn, _ := c.settling.remaining(now, c.cfg.Settle)
+	return settlesIn == 0 && !c.busy() && c.hearsAll(now, true) && now.Mono < c.fencing.unbackedUntil &&
+		c.clocks.state == ClockRight && c.clocks.changeSince == 0
+}
+
+// chooseWatched sets the attention for every member. One that owes an answer is asked until it has answered.
+func (c *Core) chooseWatched(now replica.Instant) {
+	if !c.calm(now) {
+		c.alert(now)
+	}
+	all, lacking := c.onAlert(now) || c.allAskAll(), askedMin-len(c.watch.backups)
+	next, _ := slices.BinarySearch(c.alive, c.Self()) // those that follow this node make up for missing backups, so that the load spreads
+	c.watch.asked = c.watch.asked[:0]
+	for i := range c.alive {
+		b := c.alive[(next+i)%len(c.alive)]
+		p, want := c.peers[b], asked
+		switch {
+		case all || c.watch.backups[b] > 0:
+		case lacking > 0:
+			lacking--
+		case p.heartbeats.sentAt == 0 || p.heartbeats.answered < p.heartbeats.sentAt:
+		case c.watch.primaries[b] > 0:
+			want = listened
+		default:
+			want = unwatched
+		}
+		if c.attend(now, p, want); want == asked {
+			c.watch.asked = append(c.watch.asked, b)
+		}
+	}
+	slices.Sort(c.watch.asked)
+}
+
+// attend changes the attention for a peer. Silence that was expected does not count against it: it has as long to answer as after
+// a heartbeat at rest.
+func (c *Core) attend(now replica.Instant, p *peer, want attention) {
+	if p.attention == want {
+		return
+	}
+	excused := now.Mono - c.cfg.restingHeartbeatEvery()
+	if p.attention == unwatched {
+		p.heardAt = max(p.heardAt, excused)
+	}
+	if want == asked {
+		p.heartbeats.repliedAt, p.heartbeats.sentAt = max(p.heartbeats.repliedAt, excused), 0
+	}
+	p.attention = want
+}
+
+// silence is how long nothing was heard of a peer, though something was expected.
+func (p *peer) silence(now replica.Instant) time.Duration {
+	if p.attention == unwatched {
+		return 0
+	}
+	return now.Mono - p.heardAt
+}
+
+// unanswered is how long a peer that is asked has answered no heartbeat.
+func (p *peer) unanswered(now replica.Instant) time.Duration {
+	if p.attention != asked {
+		return 0
+	}
+	return now.Mono - p.heartbeats.repliedAt
+}

@@ -1,0 +1,114 @@
+package failover_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/failover"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// calmWorlds runs a test on clusters in which most members share no slot, and nothing has happened for a while.
+func calmWorlds(t *testing.T, test func(w *world, primary, backup *simNode)) {
+	for seed := range uint64(10) {
+		w := formed(t, worldConfig{seed: seed, nodes: 16, expect: 16, slots: 32, backups: 1, settle: 100 * time.Millisecond})
+		w.run(5*time.Second + w.upTo(time.Second))
+		claim := w.nodes["n1"].core.Claim(0)
+		test(w, w.boots[claim.Primary], w.boots[claim.Backups[0]])
+	}
+}
+
+// checkCalm fails if a cluster without faults takes a member for dead, leaves a slot unserved, or sends heartbeats that no lease needs
+// beyond the least number.
+func (w *world) checkCalm() {
+	asked := map[*simNode]map[replica.Boot]bool{}
+	for _, name := range w.up() {
+		asked[w.nodes[name]] = map[replica.Boot]bool{}
+	}
+	w.hooks.onSend = func(from, to *simNode, m replica.Message) {
+		if _, ok := m.(*replica.Heartbeat); ok {
+			asked[from][to.self.Boot] = true
+		}
+	}
+	w.runUndisturbed(time.Second)
+	w.hooks.onSend = nil
+	for _, name := range w.up() {
+		n, backups := w.nodes[name], map[replica.Boot]bool{}
+		for _, claim := range n.core.Claims() {
+			for _, b := range claim.Backups {
+				if claim.Primary == n.self.Boot {
+					backups[b] = true
+				}
+			}
+		}
+		if got, want := len(asked[n]), max(len(backups), failover.AskedMin); got != want {
+			w.fail("%s sends heartbeats to %d members, want %d", name, got, want)
+		}
+	}
+}
+
+// runUndisturbed runs the world, in which every slot must be served and no member suspected all the time.
+func (w *world) runUndisturbed(d time.Duration) {
+	for end := w.now + d; w.now < end; w.run(5 * time.Millisecond) {
+		for _, claim := range w.nodes[w.up()[0]].core.Claims() {
+			if !w.serves(w.boots[claim.Primary], claim.Slot) {
+				w.fail("slot %d is not served\n%s", claim.Slot, w.describe(claim.Slot))
+			}
+		}
+		for _, a := range w.up() {
+			for _, b := range w.up() {
+				if n := w.nodes[a]; n.core.Suspects(n.instant(w.now), w.nodes[b].self.Boot) {
+					w.fail("%s takes %s for dead", a, b)
+				}
+			}
+		}
+	}
+}
+
+// Members that were not watched get the time to answer, and no lease lapses when an alert begins or ends.
+func TestAlertComesAndGoes(t *testing.T) {
+	calmWorlds(t, func(w *world, primary, backup *simNode) {
+		w.checkCalm()
+		primary.core.Receive(primary.instant(w.now), backup.self.Boot, &replica.Released{}, &replica.Effects{})
+		w.tickAt(primary, w.now+time.Millisecond)
+		w.runUndisturbed(2 * time.Second)
+		w.checkCalm()
+	})
+}
+
+// A backup notices the death of its primary without gossip. If members that it did not watch die too, it does not wait for them in turn.
+func TestDeathsInACalmCluster(t *testing.T) {
+	for others, within := range map[int]time.Duration{0: 570 * time.Millisecond, 3: 800 * time.Millisecond} {
+		calmWorlds(t, func(w *world, primary, backup *simNode) {
+			w.kill(primary.name, time.Minute)
+			for _, name := range slices.DeleteFunc(slices.Clone(w.up()), func(n string) bool { return n == backup.name })[:others] {
+				w.kill(name, time.Minute)
+			}
+			if w.run(within); !w.serves(backup, 0) {
+				w.fail("%v after %d deaths the backup does not serve\n%s", within, 1+others, w.describe(0))
+			}
+		})
+	}
+}
+
+// A primary that is cut off from all members that it watched gets leases from the others, and keeps its slots.
+func TestCutInACalmCluster(t *testing.T) {
+	calmWorlds(t, func(w *world, primary, _ *simNode) {
+		var watched []string
+		w.hooks.onSend = func(from, to *simNode, m replica.Message) {
+			if _, ok := m.(*replica.Heartbeat); ok && from == primary {
+				watched = append(watched, to.name)
+			}
+		}
+		w.run(time.Second)
+		w.hooks.onSend = nil
+		for _, name := range watched {
+			w.cutOneWay(primary.name, name, cutDrop)
+			w.cutOneWay(name, primary.name, cutDrop)
+		}
+		if w.run(2 * time.Second); !w.serves(primary, 0) || w.stats.events[failover.EventPromoted] > 0 {
+			w.fail("the primary has lost slots\n%s", w.describe(0))
+		}
+	})
+}

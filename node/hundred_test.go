@@ -1,0 +1,76 @@
+package node_test
+
+import (
+	"flag"
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/node"
+)
+
+var manyNodes = flag.Int("nodes", 0, "nodes of the large cluster in TestLargeCluster; 0: skip it")
+
+// clusterCost is what the nodes of a cluster send at rest, each in a second, and how soon they replace one that falls silent.
+type clusterCost struct {
+	quic, gossip, datagrams, bytes float64
+	promotion                      time.Duration
+}
+
+func (c clusterCost) packets() float64 { return c.quic + c.gossip + c.datagrams }
+
+// A node of a large cluster sends at most twice as much as one of ten, and a dead one is replaced as soon.
+func TestLargeCluster(t *testing.T) {
+	if *manyNodes == 0 {
+		t.Skip("make hundred runs it")
+	}
+	ten, many := measureCluster(t, 10), measureCluster(t, *manyNodes)
+	if many.packets() > 2*ten.packets() || many.bytes > 2*ten.bytes {
+		t.Errorf("%.2f times the packets and %.2f times the bytes of ten nodes, want at most 2", many.packets()/ten.packets(), many.bytes/ten.bytes)
+	}
+	if most := 600 * time.Millisecond; max(ten.promotion, many.promotion) > most {
+		t.Errorf("promotions after %v and %v, want at most %v", ten.promotion, many.promotion, most)
+	}
+}
+
+func measureCluster(t *testing.T, nodes int) (cost clusterCost) {
+	const span = time.Minute // every slot is compared once
+	t.Logf("starting %d nodes", nodes)
+	var sent sent
+	change := func(c *node.Config) {
+		c.Slots, c.PacketConn, c.Join = node.SlotsDefault, counted{c.PacketConn, &sent}, c.Join[:3]
+		time.Sleep(7 * time.Millisecond) // no two nodes do everything at the same moments
+	}
+	runCluster(t, nodes, change, func(c *cluster) {
+		began := time.Now()
+		c.wait(2 * time.Minute)
+		t.Logf("whole after %v", time.Since(began))
+		time.Sleep(30 * time.Second) // until every slot is at home
+		quic, gossip, datagrams, bytes := sent.quic.Load(), sent.gossip.Load(), sent.datagrams.Load(), sent.bytes.Load()
+		time.Sleep(span)
+		each := func(n int64) float64 { return float64(n) / span.Seconds() / float64(nodes) }
+		cost = clusterCost{
+			quic: each(sent.quic.Load() - quic), gossip: each(sent.gossip.Load() - gossip),
+			datagrams: each(sent.datagrams.Load() - datagrams), bytes: each(sent.bytes.Load() - bytes),
+		}
+		cost.promotion = c.replace(nodes / 2)
+	})
+	t.Logf("%d nodes: each sends %.0f packets a second (%.0f datagrams, %.0f of QUIC, %.0f of gossip) with %.0f bytes; a silent one is replaced after %v",
+		nodes, cost.packets(), cost.datagrams, cost.quic, cost.gossip, cost.bytes, cost.promotion)
+	return cost
+}
+
+// replace kills a node, and returns how long it takes until the others lead all slots.
+func (c *cluster) replace(i int) time.Duration {
+	began := time.Now()
+	c.kill(i)
+	for led := 0; led < node.SlotsDefault && time.Since(began) < 5*time.Second; {
+		time.Sleep(10 * time.Millisecond)
+		led = 0
+		for _, m := range c.nodes {
+			if m.node != nil {
+				led += m.node.Status().Held.Primary
+			}
+		}
+	}
+	return time.Since(began)
+}
