@@ -80,19 +80,13 @@ func (s *stage) compareWith(ctx context.Context, without *stage) error {
 
 // rateAndTime returns the requests per second of a closed loop, and the processor time that the nodes took for each.
 func (s *stage) rateAndTime(ctx context.Context, load loadGroup, callers int) (rate, time float64, err error) {
-	used := func() (ticks float64) {
-		for _, m := range s.Nodes {
-			ticks += processorTime(m.PID())
-		}
-		return ticks
-	}
 	answered := func() (count int) {
 		for _, l := range load {
 			count += len(l.answered())
 		}
 		return count
 	}
-	ticks, count := used(), answered()
+	ticks, count := s.nodesTime(), answered()
 	rate, err = load.peak(ctx, callers/len(load))
-	return rate, (used() - ticks) / float64(answered()-count), err
+	return rate, (s.nodesTime() - ticks) / float64(answered()-count), err
 }

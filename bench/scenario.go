@@ -29,7 +29,7 @@ type Scenario struct {
 
 // Scenarios returns all scenarios, in the order of the report.
 func Scenarios() []Scenario {
-	return []Scenario{death(), restore(), erode(), join(), handoff(), pause(), rolling(), overload(), discs(), waits(), blackout(), cold()}
+	return []Scenario{death(), restore(), erode(), join(), handoff(), pause(), rolling(), overload(), idle(), discs(), waits(), blackout(), cold()}
 }
 
 // Options say how to run scenarios. The zero value is valid.

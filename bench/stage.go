@@ -145,6 +145,14 @@ func (s *stage) showBaseline(since time.Time) {
 	s.result.show("latency before, p99", ms(percentile(took, 0.99)), "ms")
 }
 
+// nodesTime returns the processor time that all nodes have used, see processorTime.
+func (s *stage) nodesTime() (ticks float64) {
+	for _, m := range s.Nodes {
+		ticks += processorTime(m.PID())
+	}
+	return ticks
+}
+
 // eventLost is the node's counter of slots whose copies were all lost.
 const eventLost = "slot claimed empty"
 

@@ -1,0 +1,40 @@
+package bench
+
+import (
+	"context"
+	"time"
+)
+
+func idle() Scenario {
+	return Scenario{
+		Name: "idle", Title: "Twenty nodes do nothing", nodes: 20, run: runIdle,
+		Text: `Twenty nodes start at once. When every slot is at home, their processor time is measured for 20 s, without sessions or requests.`,
+	}
+}
+
+const (
+	idleSpan = 20 * time.Second
+	// Targets.
+	idleWholeWithin  = 30  // seconds
+	idleProcessorMax = 400 // milliseconds per second
+)
+
+func runIdle(ctx context.Context, s *stage) error {
+	s.result.under("every slot has its copies after", seconds(time.Since(s.result.Began)), "s", idleWholeWithin)
+	s.Say("waiting until every slot is at home")
+	if err := s.rebalance(ctx); err != nil {
+		return err
+	}
+	s.Say("measuring for %v", idleSpan)
+	before := s.nodesTime()
+	if err := wait(ctx, idleSpan); err != nil {
+		return err
+	}
+	const name = "processor time of all nodes in each second"
+	if before == 0 {
+		s.result.absent(name, "")
+		return nil
+	}
+	s.result.under(name, (s.nodesTime()-before)*1000/ticksPerSecond/idleSpan.Seconds(), "ms", idleProcessorMax)
+	return nil
+}
