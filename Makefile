@@ -81,7 +81,7 @@ test: ## all tests; needs only Go, about four minutes on two cores
 splits: ## whole nodes through splits of every kind, hours of virtual time
 	NODE_SPLITS=long $(GO) test ./node -run '^TestSplits$$' -v -timeout 60m
 
-hundred: ## whole nodes in virtual time, ten and NODES=100: the traffic of each at rest, and how soon a dead one is replaced; two minutes
+hundred: ## whole nodes in virtual time, ten and NODES=100: the traffic of each at rest, and how soon a dead one is replaced; three minutes
 	$(GO) test ./node -run '^TestLargeCluster$$' -v -count 1 -timeout 20m -nodes $(NODES)
 
 replay: ## the protocol under a seeded scheduler: SEEDS=1000 seeds of STEPS=20000 steps, the first SEED=1

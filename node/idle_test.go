@@ -1,6 +1,8 @@
 package node_test
 
 import (
+	"bytes"
+	"log/slog"
 	"net"
 	"sync/atomic"
 	"testing"
@@ -84,4 +86,29 @@ func TestConnectionReturnsSoonAfterACut(t *testing.T) {
 			t.Errorf("after the cut %d members are connected, want 2", got)
 		}
 	})
+}
+
+// Two members that are cut off from each other stay alive in gossip, because a third probes each for the other.
+func TestThirdMemberProbesForOthers(t *testing.T) {
+	var suspicions suspicionCount
+	change := func(c *node.Config) {
+		c.Log = slog.New(slog.NewTextHandler(&suspicions, &slog.HandlerOptions{Level: slog.LevelDebug}))
+	}
+	runCluster(t, 3, change, func(c *cluster) {
+		c.wait(5 * time.Second)
+		time.Sleep(5 * time.Second)
+		c.net.Cut("10.0.0.1", "10.0.0.2")
+		time.Sleep(10 * time.Second)
+		if got := suspicions.Load(); got > 0 {
+			t.Errorf("gossip suspected a member %d times", got)
+		}
+	})
+}
+
+// suspicionCount counts the lines in which memberlist suspects a member.
+type suspicionCount struct{ atomic.Int64 }
+
+func (s *suspicionCount) Write(line []byte) (int, error) {
+	s.Add(int64(bytes.Count(line, []byte("memberlist: Suspect"))))
+	return len(line), nil
 }

@@ -9,6 +9,8 @@ import (
 	"log"
 	"log/slog"
 	"strings"
+	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 )
@@ -22,6 +24,8 @@ type needlessProbes struct {
 	sealing cipher.AEAD
 	records codec.MsgpackHandle
 	answers func(member string) bool // by memberlist's name
+
+	neededUntil atomic.Pointer[time.Time] // no probe is needless before
 }
 
 // Of memberlist's packets (security.go and net.go in its source).
@@ -29,6 +33,7 @@ const (
 	sealedWithoutPadding = 1
 	nonceBytes           = 12
 	probeMessage         = 0
+	probeAnswer          = 2
 )
 
 // errNeedless makes memberlist take a probe for answered: only errors of the network count against the member.
@@ -47,17 +52,34 @@ func newNeedlessProbes(key []byte, answers func(member string) bool) (*needlessP
 	return &needlessProbes{sealing: sealing, answers: answers}, nil
 }
 
-// has reports whether a packet is such a probe. Probes that carry news have another type.
-func (p *needlessProbes) has(packet []byte) bool {
+// open returns the message in a packet; nil if it cannot be read.
+func (p *needlessProbes) open(packet []byte) []byte {
 	if len(packet) < 1+nonceBytes || packet[0] != sealedWithoutPadding {
+		return nil
+	}
+	message, _ := p.sealing.Open(nil, packet[1:1+nonceBytes], packet[1+nonceBytes:], nil) // nil after an error
+	return message
+}
+
+// received takes note of an incoming packet. Unless it is a probe or its answer, it may ask this node to probe a member that the sender
+// cannot reach. That probe looks like any other, and must be sent.
+func (p *needlessProbes) received(now time.Time, packet []byte) {
+	if m := p.open(packet); len(m) == 0 || m[0] != probeMessage && m[0] != probeAnswer {
+		p.neededUntil.Store(new(now.Add(time.Second)))
+	}
+}
+
+// has reports whether an outgoing packet is a needless probe. Probes that carry news have another type.
+func (p *needlessProbes) has(now time.Time, packet []byte) bool {
+	if until := p.neededUntil.Load(); until != nil && now.Before(*until) {
 		return false
 	}
-	message, err := p.sealing.Open(nil, packet[1:1+nonceBytes], packet[1+nonceBytes:], nil)
-	if err != nil || len(message) == 0 || message[0] != probeMessage {
+	message := p.open(packet)
+	if len(message) == 0 || message[0] != probeMessage {
 		return false
 	}
 	var probe struct{ Node string }
-	err = codec.NewDecoderBytes(message[1:], &p.records).Decode(&probe)
+	err := codec.NewDecoderBytes(message[1:], &p.records).Decode(&probe)
 	return err == nil && p.answers(probe.Node)
 }
 

@@ -5,6 +5,7 @@ import (
 	"crypto/aes"
 	"crypto/cipher"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 )
@@ -42,7 +43,7 @@ func TestNeedlessProbes(t *testing.T) {
 		{"nothing", nil, false},
 		{"another version", append([]byte{0}, good[1:]...), false},
 	} {
-		if got := p.has(test.packet); got != test.want {
+		if got := p.has(time.Now(), test.packet); got != test.want {
 			t.Errorf("%s: %v, want %v", test.name, got, test.want)
 		}
 	}

@@ -60,6 +60,7 @@ func (t *transport) read(ctx context.Context) {
 			return // closed
 		}
 		p := &memberlist.Packet{Buf: append([]byte(nil), buf[:n]...), From: from, Timestamp: time.Now()}
+		t.needless.received(p.Timestamp, p.Buf)
 		select {
 		case t.packets <- p:
 		default: // memberlist is behind; gossip repeats itself
@@ -84,7 +85,7 @@ func (t *transport) WriteTo(b []byte, addr string) (time.Time, error) {
 	if err != nil {
 		return time.Time{}, err
 	}
-	if t.needless.has(b) {
+	if t.needless.has(time.Now(), b) {
 		return time.Time{}, errNeedless
 	}
 	err = t.node.endpoint.WriteGossip(b, to)
