@@ -103,7 +103,7 @@ bench-micro: ## Go benchmarks of the packages, those that match BENCH=.
 bin/peers: build
 	cd bench/peers && $(GO) build -trimpath -o ../../bin/peers .
 
-bench: bin/peers ## measure beside Redis, Olric and Tomcat, about 50 minutes; ARGS='-quick -only redis' or the like, ARGS=-h for help
+bench: bin/peers ## measure beside Redis, Olric and Tomcat, about an hour; ARGS='-quick -only redis' or the like, ARGS=-h for help
 	bin/peers -out bin/bench.json $(ARGS)
 
 figures: bin/peers ## measure the same and every scenario, about two hours on an idle machine, and write docs/BENCHMARKS.md

@@ -35,7 +35,7 @@ type options struct {
 
 func parse(args []string) (o options, err error) {
 	flags := flag.NewFlagSet("peers", flag.ContinueOnError)
-	flags.BoolVar(&o.quick, "quick", false, "one short round: within a minute per product")
+	flags.BoolVar(&o.quick, "quick", false, "one short round: a few minutes per product")
 	flags.BoolVar(&o.check, "check", false, "exit with 1 when a target is missed, and name it")
 	flags.BoolVar(&o.asJSON, "json", false, "print JSON, keyed by mode and workload")
 	flags.StringVar(&o.only, "only", "", "`PRODUCTS` to measure, with commas: "+strings.Join(productNames(), ", ")+

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Pauses are how long collections of garbage stopped a process, in seconds. Each is the upper end of a bucket of the runtime's,
+// Pauses are how long collections of garbage stopped a process, in seconds. A generator's are the upper end of a bucket of the runtime's,
 // which reach from 1.14 to 1.25 times their lower end.
 type Pauses struct {
 	Median, P99 float64

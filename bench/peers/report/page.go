@@ -27,7 +27,8 @@ turns, and after the round all values and copies are verified. Figures are media
 - At fixed rates, and with *open*, which has half the rate that 64 callers reached, requests are due whatever became of those
   before, and a latency counts from when the request was due.
 - *GC pause* is how long the garbage collector stops a process with a node in it. Each in its turn collects again and again
-  while 1,500 requests/s are made.
+  while 1,500 requests/s are made. Of a daemon, the two pauses of a collection are added up.
+- *idle* is measured for 10 s, with sessions and connected clients, 45 s after the last request.
 - Redis and Olric keep a session as one value, in the plainest encoding there is: ten names and values with their lengths.
 
 To repeat it: ` + "`make bench`" + `; a look within minutes: ` + "`make bench ARGS='-quick -only redis'`" + `; ` + "`make bench ARGS=-h`" + ` lists the rest. On a busy machine

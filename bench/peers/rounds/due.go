@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/sessnode/sessnode/bench/peers/load"
 	"github.com/sessnode/sessnode/bench/peers/report"
@@ -39,6 +40,9 @@ func (p Plan) dueTo(ctx context.Context, m Mode, keep Keep) error {
 			return err
 		}
 		for _, rate := range report.DueRates {
+			if rate == 0 && m.Name == generatorsAlone.Name {
+				continue
+			}
 			f, err := s.dueAt(ctx, m, rate)
 			if err != nil {
 				return err
@@ -50,15 +54,20 @@ func (p Plan) dueTo(ctx context.Context, m Mode, keep Keep) error {
 	})
 }
 
+const (
+	idleRest = 45 * time.Second // nodes pack sessions up to 35 s after their last use
+	idleSpan = 10 * time.Second // covers the work that an idle node does every few seconds
+)
+
 // dueAt measures one rate; nothing is requested at rate 0.
 func (s *site) dueAt(ctx context.Context, m Mode, rate int) (report.Figures, error) {
 	if rate == 0 {
-		if err := wait(ctx, memoryRest); err != nil { // the creation of the sessions has its afterwork
+		if err := wait(ctx, idleRest); err != nil {
 			return nil, err
 		}
 		before := s.used()
-		err := wait(ctx, s.plan.Span)
-		return processorShares(s.used().minus(before), s.plan.Span.Seconds()), err
+		err := wait(ctx, idleSpan)
+		return processorShares(s.used().minus(before), idleSpan.Seconds()), err
 	}
 	job := load.Job{Kind: load.KindWrite, Pool: smallPool, Turn: m.Turn, Rate: float64(rate) / float64(len(s.crew.lines))}
 	counts, used, err := s.runAll(ctx, s.crew, dueCallers, job, s.plan.Warm, s.plan.Span)

@@ -29,7 +29,7 @@ func sessionsLabels() (labels []report.Label) {
 }
 
 // sessions measures requests among many sessions, with embedded nodes and with daemons. It also measures the pauses of the garbage
-// collector, for embedded nodes alone: only there can a generator start a collection, and the node's code is the same.
+// collector.
 func (p Plan) sessions(ctx context.Context, keep Keep) error {
 	for _, m := range []Mode{
 		{Name: "embedded", Product: "embedded", Turn: load.Routed},
@@ -46,44 +46,58 @@ func (p Plan) sessions(ctx context.Context, keep Keep) error {
 }
 
 func (p Plan) amongMany(ctx context.Context, m Mode, n int, keep Keep) error {
-	return p.on(ctx, m.Product, stand.Options{}, chattyPool, load.Chatty, n, func(s *site) error {
+	return p.on(ctx, m.Product, stand.Options{Profiles: true}, chattyPool, load.Chatty, n, func(s *site) error {
 		w := Workload{Name: sessionsName(n), Kind: load.KindCart, Pool: chattyPool, Callers: 64, Share: 2}
 		f, err := s.measure(ctx, m, w, 0)
 		if err != nil {
 			return err
 		}
-		f[report.ResidentBytes] = residentBytes(s.pids()) / float64(2*n)
-		if len(s.stand.Processes()) == 0 { // the nodes are in the generators
-			if err := s.pauses(ctx, m, f); err != nil {
-				return fmt.Errorf("pauses of the collector: %w", err)
-			}
+		nodes := pids(s.stand.Processes())
+		if len(nodes) == 0 { // they are in the generators
+			nodes = s.pids()
+		}
+		f[report.ResidentBytes] = residentBytes(nodes) / float64(2*n)
+		if err := s.pauses(ctx, m, len(nodes), f); err != nil {
+			return fmt.Errorf("pauses of the collector: %w", err)
 		}
 		keep(m.Name, w.Name, f)
 		return nil
 	})
 }
 
-// collectFor is how long the garbage collector runs in each generator.
+// collectFor is how long the garbage collector runs in each node.
 const collectFor = 20 * time.Second
 
-// pauses runs the garbage collector of one generator after the other, at a fixed rate of requests, and keeps the longest of their
+// pauses runs the garbage collector of one node after the other, at a fixed rate of requests, and keeps the longest of their
 // pauses. The rate leaves processors idle: otherwise the kernel's scheduling would count as a pause.
-func (s *site) pauses(ctx context.Context, m Mode, f report.Figures) error {
+func (s *site) pauses(ctx context.Context, m Mode, nodes int, f report.Figures) error {
 	w := fixed("collecting")
-	w.Pool, w.Share = chattyPool, float64(collectFor)*float64(len(s.crew.lines))/float64(s.plan.Span)
+	w.Pool, w.Share = chattyPool, float64(collectFor)*float64(nodes)/float64(s.plan.Span)
 	made := make(chan error, 1)
 	go func() {
 		_, err := s.measure(ctx, m, w, fixedRate)
 		made <- err
 	}()
 	var err error
-	for i := range s.crew.lines {
-		var p []load.Pauses
-		if p, err = ask[load.Pauses](s.crew.only(i), "Collect", same(collectFor)); err != nil || ctx.Err() != nil {
+	for i := range nodes {
+		var p load.Pauses
+		if p, err = s.collect(ctx, i); err != nil || ctx.Err() != nil {
 			break
 		}
-		s.plan.Say("  generator %d: %d pauses, median %.3f ms, p99 %.3f ms", i+1, p[0].Count, p[0].Median*1e3, p[0].P99*1e3)
-		f[report.PauseP50], f[report.PauseP99] = max(f[report.PauseP50], p[0].Median*1e6), max(f[report.PauseP99], p[0].P99*1e6)
+		s.plan.Say("  node %d: %d pauses, median %.3f ms, p99 %.3f ms", i+1, p.Count, p.Median*1e3, p.P99*1e3)
+		f[report.PauseP50], f[report.PauseP99] = max(f[report.PauseP50], p.Median*1e6), max(f[report.PauseP99], p.P99*1e6)
 	}
 	return errors.Join(err, <-made)
+}
+
+// collect has the process of the i-th node collect garbage for collectFor.
+func (s *site) collect(ctx context.Context, i int) (load.Pauses, error) {
+	if daemons, ok := s.stand.(stand.Collector); ok && len(s.stand.Processes()) > 0 {
+		return daemons.Collect(ctx, i, collectFor)
+	}
+	p, err := ask[load.Pauses](s.crew.only(i), "Collect", same(collectFor))
+	if err != nil {
+		return load.Pauses{}, err
+	}
+	return p[0], nil
 }

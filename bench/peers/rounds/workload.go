@@ -97,7 +97,7 @@ func Full() Plan {
 	return Plan{Rounds: 5, Warm: time.Second, Span: 4 * time.Second, FirstWarm: 3 * time.Second, Sessions: 10_000}
 }
 
-// Quick ends within a minute per product.
+// Quick ends within a few minutes per product.
 func Quick() Plan {
 	return Plan{Rounds: 1, Warm: 300 * time.Millisecond, Span: 1500 * time.Millisecond, FirstWarm: 2 * time.Second, Sessions: 10_000}
 }

@@ -16,6 +16,7 @@ type sessnode struct {
 	*localcluster.Cluster
 	opt      Options
 	embedded bool
+	admins   []string // addresses of the admin listeners, by node; with Options.Profiles
 }
 
 func newRemote(opt Options) (Stand, error)   { return newSessnode(opt, false) }
@@ -30,7 +31,11 @@ func newSessnode(opt Options, embedded bool) (*sessnode, error) {
 		flags = append(flags, "-slots", fmt.Sprint(opt.Slots))
 	}
 	c, err := localcluster.New(localcluster.Config{Names: localcluster.Names(cmp.Or(opt.Nodes, 3)), Dir: opt.Dir, Binary: opt.Sessnode, Flags: flags})
-	return &sessnode{c, opt, embedded}, err
+	s := &sessnode{Cluster: c, opt: opt, embedded: embedded}
+	if err == nil && opt.Profiles {
+		err = s.serveProfiles()
+	}
+	return s, err
 }
 
 // Begin implements Stand.

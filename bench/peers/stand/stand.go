@@ -16,6 +16,7 @@ type Options struct {
 	Nodes    int    // of sessnode; default 3
 	Backups  int    // of sessnode; zero: the default; -1: none
 	Slots    int    // of sessnode's daemons; zero: the default
+	Profiles bool   // sessnode's daemons serve profiles, see Collector
 }
 
 // Stand is the servers of one product.
