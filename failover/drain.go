@@ -20,7 +20,7 @@ func (c *Core) Drained() bool {
 	if !c.cfg.Self.Draining {
 		return false
 	}
-	if !c.othersTakeSlots() && !c.lostLately() {
+	if !c.othersTakeSlots() && !c.LostLately() {
 		return true
 	}
 	for i := range c.slots {
@@ -35,10 +35,16 @@ func (c *Core) Drained() bool {
 // short outage, gossip loses living members.
 const returnWithin = 10 * time.Second
 
-// lostLately reports whether gossip has lost a member within returnWithin that meant to stay, and has not restarted.
-func (c *Core) lostLately() bool {
+// LostLately reports whether gossip has just lost a member that meant to stay, and has not restarted since.
+func (c *Core) LostLately() bool {
+	last := map[string]*peer{} // by name, the boot that was dropped last
 	for _, p := range c.peers {
-		if p.droppedAt != 0 && c.schedule.steppedAt-p.droppedAt < returnWithin && !p.left && !p.member.Draining && c.bootOf(p.member.Name) == 0 {
+		if l := last[p.member.Name]; p.droppedAt != 0 && (l == nil || p.droppedAt > l.droppedAt) {
+			last[p.member.Name] = p
+		}
+	}
+	for name, p := range last {
+		if c.schedule.steppedAt-p.droppedAt < returnWithin && !p.left && !p.member.Draining && c.bootOf(name) == 0 {
 			return true
 		}
 	}

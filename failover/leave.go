@@ -44,7 +44,7 @@ func (c *Core) Leave(fx *replica.Effects) {
 // LeaveConfirmed reports whether every member that stays knows that this node has left. A member that does not would report it as
 // dead, and look for it.
 func (c *Core) LeaveConfirmed() bool {
-	return c.cluster == 0 || !slices.ContainsFunc(c.alive, c.awaitsLeave) && !c.lostLately()
+	return c.cluster == 0 || !slices.ContainsFunc(c.alive, c.awaitsLeave)
 }
 
 func (c *Core) awaitsLeave(b replica.Boot) bool { return !c.peers[b].left && !c.peers[b].knowsLeave }

@@ -216,3 +216,18 @@ func TestDrainOutlastsAnOutage(t *testing.T) {
 		verify(t, c.nodes[0].node, ids)
 	})
 }
+
+// While a node that is to leave waits for a member that has just died, the last one goes on serving.
+func TestLeaveSoonAfterADeath(t *testing.T) {
+	runCluster(t, 3, nil, func(c *cluster) {
+		c.wait(5 * time.Second)
+		ids := write(t, c.nodes[0].node, 10)
+		c.kill(2)
+		time.Sleep(3 * time.Second)
+		c.nodes[1].stop()
+		for range 50 {
+			verify(t, c.nodes[0].node, ids)
+			time.Sleep(100 * time.Millisecond)
+		}
+	})
+}
