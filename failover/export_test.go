@@ -129,3 +129,8 @@ func (c *Core) Pending(slot uint32) int { return c.slots[slot].data.Open() }
 
 // AskedMin is the least number of members that get heartbeats.
 const AskedMin = askedMin
+
+// Leased reports whether the node holds the leases that a slot's claim needs.
+func (c *Core) Leased(now replica.Instant, slot uint32) bool {
+	return c.leased(now, c.slots[slot].claim)
+}

@@ -124,6 +124,9 @@ func (c *Core) receiveHandOff(now replica.Instant, from replica.Boot, m *replica
 	next.Lineage = replica.Took(s.claim.Lineage, next.Epoch, c.Self(), s.data.Newest())
 	next.Backups = slices.Clone(s.claim.Backups)
 	next.Backups[slices.Index(next.Backups, c.Self())] = from
+	if !c.leased(now, next) {
+		return // the offer has put this node on alert, and comes again; requests wait at the primary meanwhile
+	}
 	positions := make([]uint64, len(next.Backups))
 	for i := range positions {
 		positions[i] = m.Head

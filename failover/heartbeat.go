@@ -131,6 +131,7 @@ func (c *Core) receiveHeartbeatReply(now replica.Instant, from replica.Boot, m *
 		c.planRepeats(now)
 	}
 	c.readClock(now, p, m)
+	p.lease.hardToRenew = m.Led == 0 && c.claims.led[c.Self()] != 0
 	current := m.Led == c.claims.led[c.Self()] || m.Digest == c.claims.digest || c.holdsLeaseFrom(now, from)
 	switch {
 	case m.Granted && m.Sent <= now.Mono && current:

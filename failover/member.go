@@ -40,6 +40,8 @@ type peerHeartbeats struct {
 type peerLease struct {
 	heldFrom  time.Duration // when the heartbeat was sent whose answer last granted this node a lease; zero: none
 	grantedAt time.Duration // when this node last granted the peer one; zero: never
+	// hardToRenew: the peer does not say which slots this node leads, as in the first release. Its lease must not lapse.
+	hardToRenew bool
 }
 
 // peerClaims compares a peer's claims with this node's.

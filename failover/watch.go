@@ -63,7 +63,7 @@ func (c *Core) allAskAll() bool { return len(c.alive) <= askedMin || c.watch.unb
 func (c *Core) calm(now replica.Instant) bool {
 	settlesIn, _ := c.settling.remaining(now, c.cfg.Settle)
 	return settlesIn == 0 && !c.busy() && c.hearsAll(now, true) && now.Mono < c.fencing.unbackedUntil &&
-		c.clocks.state == ClockRight && c.clocks.changeSince == 0
+		c.clocks.state == ClockRight && c.clocks.changeSince == 0 && !slices.ContainsFunc(c.alive, c.ClockOff)
 }
 
 // chooseWatched sets the attention for every member. One that owes an answer is asked until it has answered.
@@ -82,6 +82,7 @@ func (c *Core) chooseWatched(now replica.Instant) {
 		case lacking > 0:
 			lacking--
 		case p.heartbeats.sentAt == 0 || p.heartbeats.answered < p.heartbeats.sentAt:
+		case p.lease.hardToRenew:
 		case c.watch.primaries[b] > 0:
 			want = listened
 		default:

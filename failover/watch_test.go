@@ -112,3 +112,37 @@ func TestCutInACalmCluster(t *testing.T) {
 		}
 	})
 }
+
+// A backup that only listened to its primary takes a slot over when it has the lease to serve it.
+func TestHandOffInACalmCluster(t *testing.T) {
+	calmWorlds(t, func(w *world, primary, _ *simNode) {
+		w.hooks.onEvent = func(n *simNode, e replica.Event) {
+			if e.Kind == failover.EventMoved && !n.core.Leased(n.instant(w.now), e.Slot) {
+				w.fail("%s takes slot %d without a lease", n.name, e.Slot)
+			}
+		}
+		w.drain(primary.name)
+		w.setMembers(primary) // before the others hear of it
+		if w.run(3 * time.Second); !primary.core.Drained() {
+			w.fail("%s still has slots", primary.name)
+		}
+	})
+}
+
+// Members of the first release do not say which slots the asker leads, so their leases are kept.
+func TestEarlierMembersStayWatched(t *testing.T) {
+	calmWorlds(t, func(w *world, primary, backup *simNode) {
+		answering := map[*simNode]bool{}
+		w.hooks.onSend = func(from, to *simNode, m replica.Message) {
+			if reply, ok := m.(*replica.HeartbeatReply); ok && to == primary {
+				reply.Led, answering[from] = 0, true
+			}
+		}
+		primary.core.Receive(primary.instant(w.now), backup.self.Boot, &replica.Released{}, &replica.Effects{})
+		w.run(3 * time.Second)
+		clear(answering)
+		if w.run(time.Second); len(answering) != len(w.up())-1 {
+			w.fail("%d members are asked", len(answering))
+		}
+	})
+}
