@@ -45,9 +45,9 @@ type cluster struct {
 }
 
 // startCluster starts count nodes and waits until they are one cluster with all copies. After an error nothing runs.
-func startCluster(ctx context.Context, p *progressMonitor, l *lab.Lab, dir, binary string, count int, need discNeed, archived bool) (*cluster, error) {
+func startCluster(ctx context.Context, p *progressMonitor, l *lab.Lab, dir, binary string, count int, need discNeed, archived bool, flags ...string) (*cluster, error) {
 	c := &cluster{progress: p, lab: l, dir: dir}
-	if err := c.prepare(binary, count); err != nil {
+	if err := c.prepare(binary, count, flags); err != nil {
 		return nil, err
 	}
 	err := c.addDiscs(need)
@@ -66,7 +66,7 @@ func startCluster(ctx context.Context, p *progressMonitor, l *lab.Lab, dir, bina
 }
 
 // prepare makes the key, the places and the processes; nothing runs yet.
-func (c *cluster) prepare(binary string, count int) (err error) {
+func (c *cluster) prepare(binary string, count int, flags []string) (err error) {
 	if c.key, err = wire.GenerateKey(rand.Reader); err != nil {
 		return err
 	}
@@ -74,7 +74,7 @@ func (c *cluster) prepare(binary string, count int) (err error) {
 		return err
 	}
 	c.Cluster, err = localcluster.New(localcluster.Config{
-		Names: nodeNames(count + sparesMax), Founders: count, Dir: c.dir, Binary: binary, Flags: []string{"-key-file", c.keyFile()},
+		Names: nodeNames(count + sparesMax), Founders: count, Dir: c.dir, Binary: binary, Flags: append(flags, "-key-file", c.keyFile()),
 		Place: c.lab.House,
 	})
 	if err != nil {

@@ -35,12 +35,16 @@ const (
 // ErrOptions means that Options are invalid.
 var ErrOptions = errors.New("bad options")
 
+// slotsMax is the most that nodes accept.
+const slotsMax = 16384
+
 // Options configure a run. Only Dir is required.
 type Options struct {
 	Dir      string        // for history, verdicts and report; made if it is not there
 	Binary   string        // the sessnode to test; default: this process's own
 	Version  string        // of Binary, for the report
 	Nodes    int           // default 5
+	Slots    int           // default that of the nodes
 	Clients  int           // default 4
 	Length   time.Duration // of the load; default 1 min
 	Rate     float64       // actions per second; default 150
@@ -101,6 +105,14 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
+// nodeFlags are the flags that the options give every node.
+func (o Options) nodeFlags() []string {
+	if o.Slots == 0 {
+		return nil
+	}
+	return []string{"-slots", fmt.Sprint(o.Slots)}
+}
+
 // Validate returns ErrOptions or ErrSchedule if an option is invalid.
 func (o Options) Validate() error {
 	o = o.withDefaults()
@@ -109,6 +121,8 @@ func (o Options) Validate() error {
 		return fmt.Errorf("%w: no directory for the results", ErrOptions)
 	case o.Nodes < nodesMin || o.Nodes > nodesMax:
 		return fmt.Errorf("%w: %d nodes: choose %d to %d", ErrOptions, o.Nodes, nodesMin, nodesMax)
+	case o.Slots < 0 || o.Slots > slotsMax:
+		return fmt.Errorf("%w: %d slots: choose 1 to %d", ErrOptions, o.Slots, slotsMax)
 	case o.Clients < 1 || o.Clients > clientsMax:
 		return fmt.Errorf("%w: %d clients: choose 1 to %d", ErrOptions, o.Clients, clientsMax)
 	case o.Length < time.Second || o.Length > timeMax:

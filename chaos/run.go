@@ -97,7 +97,7 @@ func (o Options) runCluster(ctx context.Context, p *progressMonitor, l *lab.Lab,
 	if (o.Discs || o.Archive) && need < ownDiscs {
 		need = bestDiscs
 	}
-	c, err := startCluster(ctx, p, l, dir, o.Binary, o.Nodes, need, o.Archive || o.Schedule.needsArchive())
+	c, err := startCluster(ctx, p, l, dir, o.Binary, o.Nodes, need, o.Archive || o.Schedule.needsArchive(), o.nodeFlags()...)
 	if err != nil {
 		return nil, fmt.Errorf("start the cluster: %w", err)
 	}

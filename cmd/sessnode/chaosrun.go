@@ -29,6 +29,7 @@ type chaosRunOptions struct {
 func (b *chaosRunOptions) define(flags *flag.FlagSet) {
 	o := &b.options
 	flags.IntVar(&o.Nodes, "nodes", 5, "`number` of nodes")
+	flags.IntVar(&o.Slots, "slots", 0, "`number` of slots; with few, most nodes share none, as in a large cluster (default that of serve)")
 	flags.IntVar(&o.Clients, "clients", 4, "`number` of clients, each in a place of its own")
 	defineDuration(flags, &o.Length, "duration", time.Minute, "how long the load lasts, without healing and checking")
 	flags.Float64Var(&o.Rate, "rate", 150, "`actions` per second, started without waiting for earlier ones; some have several operations")
