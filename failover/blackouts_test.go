@@ -135,6 +135,7 @@ func (w *world) listAll() {
 // Everything stops under load, again and again, and starts in any order: killed, without power, or in good order. Nothing is lost but the
 // last second, no logout is undone, and no session is not found because its store is late. One store may be lost for good.
 func TestBlackouts(t *testing.T) {
+	t.Parallel()
 	forSeeds(t, 60, func(t *testing.T, seed uint64) {
 		w := formed(t, worldConfig{
 			seed: seed, nodes: 3 + int(seed%3), slots: 12 + 20*int(seed%3), backups: 1 + int(seed%2), expect: 3, settle: time.Second, stores: true, cold: seed%2 == 0,

@@ -98,6 +98,7 @@ func TestForgottenLearnersGiveWay(t *testing.T) {
 // TestLateClaimLosesToItsSuccessor: a backup pauses after it decided to take over, but before its claim is sent.
 // Another backup takes over meanwhile. The late claim must not outrank the one under which the slot was served.
 func TestLateClaimLosesToItsSuccessor(t *testing.T) {
+	t.Parallel()
 	for seed := range seedCount(15) {
 		w := formed(t, worldConfig{seed: seed, nodes: 4, slots: 4, backups: 2, expect: 4})
 		l := w.load(12, 0, 0)
@@ -141,6 +142,7 @@ func TestFreshNodeServesNothingItNeverHeld(t *testing.T) {
 // TestPausedPrimaryEvictsNobody: a primary pauses with a commit under way, for less time than its backup takes to
 // replace it. It must not evict the backup for a silence that was its own.
 func TestPausedPrimaryEvictsNobody(t *testing.T) {
+	t.Parallel()
 	for seed := range seedCount(42) {
 		w := formed(t, worldConfig{seed: seed, nodes: 3, slots: 4, backups: 1 + int(seed%2), expect: 3})
 		w.load(20, 0, 0)
@@ -158,6 +160,7 @@ func TestPausedPrimaryEvictsNobody(t *testing.T) {
 // TestCutOffPrimaryAcknowledgesNothing: a primary is cut off from all members for a second, while gossip still calls
 // them alive. It is no side of its own, so it must not evict its backups to acknowledge commits.
 func TestCutOffPrimaryAcknowledgesNothing(t *testing.T) {
+	t.Parallel()
 	for seed := range seedCount(20) {
 		w := formed(t, worldConfig{seed: seed, nodes: 3, slots: 4, backups: 1, expect: 3})
 		l := w.load(20, 0, 0)

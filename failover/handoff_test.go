@@ -12,6 +12,7 @@ import (
 // TestSlotsMoveHome: a fourth node joins and a dead one returns, under load. Slots are rebalanced a few at a time, no
 // counter waits long, and nothing is lost.
 func TestSlotsMoveHome(t *testing.T) {
+	t.Parallel()
 	for seed := range seedCount(2) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			w := newWorld(t, worldConfig{seed: seed, nodes: 4, slots: 64, backups: 1 + int(seed%2), expect: 3})

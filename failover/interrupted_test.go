@@ -116,6 +116,7 @@ func interrupt(t *testing.T, seed uint64, in interruption) {
 // TestHandOffPauses: even with commits under way all the time, a hand-off takes a few messages and does not wait for
 // the next tick. The giver reports the duration of each.
 func TestHandOffPauses(t *testing.T) {
+	t.Parallel()
 	w := formed(t, worldConfig{seed: 3, nodes: 4, slots: 48, backups: 2, expect: 4, settle: 200 * time.Millisecond})
 	l := w.load(0, 0, 0)
 	for i := range 300 {
@@ -143,6 +144,7 @@ func TestHandOffPauses(t *testing.T) {
 // TestFailedMoveDelaysNoEviction: a hand-off fails because a backup that it waits for is dead. The slot is not handed
 // over again for a while. The eviction of that backup must not wait as long, because commits wait for it.
 func TestFailedMoveDelaysNoEviction(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(1) {
 		w := formed(t, worldConfig{seed: seed, nodes: 4, slots: 16, backups: 2, expect: 4, settle: 5 * time.Second})
 		l := w.load(160, 0, 0)

@@ -35,6 +35,7 @@ func TestShortOfMemoryTakesNothingIn(t *testing.T) {
 	}
 	c.slots[1].data.Follow(replica.Claim{Slot: 1, Epoch: 1, Primary: 2, Backups: []replica.Boot{1}}, fx)
 	c.slots[1].claim = replica.Claim{Slot: 1, Epoch: 1, Primary: 2, Backups: []replica.Boot{1}}
+	c.peers[2].lease.heldFrom = 1
 	fx.Reset()
 	c.Receive(replica.Instant{}, 2, &replica.HandOff{Slot: 1, Epoch: 1}, fx)
 	if c.slots[1].claim.Primary != 2 {

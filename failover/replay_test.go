@@ -4,7 +4,6 @@ import (
 	"flag"
 	"fmt"
 	"runtime"
-	"runtime/debug"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -28,7 +27,6 @@ func TestReplay(t *testing.T) {
 	if seeds == 0 {
 		seeds = int(seedCount(60))
 	}
-	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	total, failed := replayAll(t, seeds)
 	for i, f := range failed {
 		if i >= 3 {
