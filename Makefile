@@ -67,12 +67,15 @@ cross: ## build for the other operating systems, and for processors of 32 bits
 	GOOS=windows GOARCH=amd64 CGO_ENABLED=0 $(GO) build ./...
 	GOOS=linux GOARCH=arm CGO_ENABLED=0 $(GO) build ./...
 
-# Without the packages that start no goroutine, and without the tools: test has their tests. One package at a time, because nodes take ten times
-# the processor time here: clusters of two packages at once would be overloaded, and take living nodes for dead.
+# Without the packages that start no goroutine, and without the tools: test has their tests. Those that start processes run one at a time, because
+# nodes take ten times the processor time here: two clusters at once would be overloaded, and take living nodes for dead. The others get one
+# processor each: the detector crashes when two run the timers of a synctest bubble (golang/go#78156).
+race: PROCESSES = /(chaos|chaos/lab|chaos/disc|child.*|cmd/sessnode|examples/.*)$$
 race: NESTED = $(dir $(wildcard client/*/go.mod))
 race: ## the tests of what runs concurrently, under the race detector
-	$(GO) test -race -p 1 -timeout 15m $$($(GO) list ./... | grep -Ev '/(failover|replica|ring|chaos/check)$$')
-	$(call nested,$(GO) test -race -timeout 5m ./...)
+	$(GO) test -race -vet=off -cpu 1 -timeout 15m $$($(GO) list ./... | grep -Ev '$(PROCESSES)|/(failover|replica|ring|chaos/check)$$')
+	$(GO) test -race -vet=off -p 1 -timeout 15m $$($(GO) list ./... | grep -E '$(PROCESSES)')
+	$(call nested,$(GO) test -race -vet=off -cpu 1 -timeout 5m ./...)
 
 test: ## all tests; needs only Go, about four minutes on two cores
 	$(GO) test -timeout 3m ./...
@@ -94,7 +97,7 @@ fuzz: ## every fuzz target in turn, each with RUNS=100000 inputs
 	echo "$$list" | awk '/^Fuzz/ { name[n++] = $$1 } /^ok/ { for (i = 0; i < n; i++) print $$2, name[i]; n = 0 }' | \
 	while read -r package name; do \
 		echo "$$package $$name"; \
-		$(GO) test -run '^$$' -fuzz "^$$name\$$" -fuzztime $(RUNS)x -fuzzminimizetime 5s "$$package" </dev/null || exit 1; \
+		$(GO) test -vet=off -run '^$$' -fuzz "^$$name\$$" -fuzztime $(RUNS)x -fuzzminimizetime 5s "$$package" </dev/null || exit 1; \
 	done
 
 bench-micro: ## Go benchmarks of the packages, those that match BENCH=.

@@ -135,7 +135,7 @@ func TestSplitAndHeal(t *testing.T) {
 		left.Close()
 		right.Close()
 		if !underRace {
-			time.Sleep(10 * time.Minute) // see longBubble
+			time.Sleep(10 * time.Minute)
 		}
 		c.net.Heal()
 		c.wait(20 * time.Second)

@@ -3,5 +3,3 @@
 package node_test
 
 const underRace = false
-
-const longBubble = "" // see race_test.go

@@ -73,7 +73,7 @@ func hosts(i ...int) []string {
 // that all share. After each heal the cluster is one again, and every session holds at every node what was acknowledged.
 func TestSplits(t *testing.T) {
 	if underRace {
-		t.Skip(longBubble)
+		t.Skip("too slow under the race detector")
 	}
 	for _, s := range splits {
 		t.Run(s.name, func(t *testing.T) {

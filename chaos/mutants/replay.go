@@ -30,7 +30,7 @@ func (r *runner) replay(ctx context.Context, overlay, dir string, m mutant) (fin
 		pkg = "failover"
 		args = []string{"-test.run", "^(TestReplay|" + m.trial + ")$", "-replay.seeds", strconv.Itoa(r.seeds), "-replay.stop"}
 	}
-	if err := r.goTool(ctx, "test", "-c", "-ldflags=-s -w", "-overlay", overlay, "-o", binary, "./"+pkg); err != nil {
+	if err := r.goTool(ctx, "test", "-c", "-vet=off", "-ldflags=-s -w", "-overlay", overlay, "-o", binary, "./"+pkg); err != nil {
 		return finding{}, err
 	}
 	began := time.Now()
