@@ -72,6 +72,7 @@ func TestAlertComesAndGoes(t *testing.T) {
 		w.checkCalm()
 		primary.core.Receive(primary.instant(w.now), backup.self.Boot, &replica.Released{}, &replica.Effects{})
 		w.tickAt(primary, w.now+time.Millisecond)
+		w.run(time.Millisecond) // the heartbeats are on their way
 		w.runUndisturbed(2 * time.Second)
 		w.checkCalm()
 	})

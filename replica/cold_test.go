@@ -1,0 +1,42 @@
+package replica
+
+import "testing"
+
+// savedSession returns a primary with a store, and the version of the session "s" that it has saved.
+func savedSession(t *testing.T) (*rig, *Slot, *Session) {
+	r := newRig(t, 0, func(c *Config) { c.Store, c.Memory = &Store{}, &Memory{Cooling: Cooling{From: 1, Least: 1}} })
+	r.must(create("s", "old", "1"))
+	return r, r.primary(), r.primary().Save(r.now.Mono).Parts[0].Session
+}
+
+// The store tells where it has an earlier version. The values that came since must stay in memory.
+func TestEarlierVersionInTheStoreKeepsASessionWarm(t *testing.T) {
+	r, s, saved := savedSession(t)
+	r.must(set("s", "new", "2"))
+	s.Save(r.now.Mono)
+	s.Moved([]*Session{saved}, []StoredAt{{File: 3, Size: 1}})
+	record := s.records.find(key("s"))
+	if record.versions != nil {
+		record.pack()
+	}
+	s.cool(r.now, record)
+	if at, cold := s.ColdAt(key("s")); cold {
+		t.Errorf("the session is only at %+v, which lacks a value", at)
+	}
+}
+
+// A record that waits to be saved falls asleep, and the session changes. The store gets what it is now.
+func TestSleepingRecordIsNotSavedAsItWas(t *testing.T) {
+	r, s, _ := savedSession(t)
+	record := s.records.find(key("s"))
+	if record.versions != nil {
+		record.pack()
+	}
+	s.noteChange(r.now.Mono, record, nil)
+	s.records.table.sleep(record)
+	r.must(set("s", "new", "2"))
+	parts := s.Save(r.now.Mono).Parts
+	if _, has := parts[len(parts)-1].Session.Get("new"); !has {
+		t.Error("the last version saved lacks the new attribute")
+	}
+}
