@@ -24,9 +24,9 @@ func (c *Core) sendHeartbeats(now replica.Instant, fx *replica.Effects) {
 	c.schedule.heartbeatsAt = now.Mono + every
 	m := c.newHeartbeat(now)
 	for _, b := range c.watch.asked {
-		p := c.peers[b]
+		p, begins := c.peers[b], c.beginsWith(now, b)
 		since := now.Mono - p.heartbeats.sentAt
-		due := c.beginsWith(now, b) && together && since >= every/2 || since >= every+tick/2 || p.heartbeats.sentAt == 0
+		due := begins && together && since >= every/2 || since >= every+tick/2 || p.heartbeats.sentAt == 0
 		switch {
 		case due:
 			c.sendFirst(now, b, m, fx)
@@ -37,7 +37,7 @@ func (c *Core) sendHeartbeats(now replica.Instant, fx *replica.Effects) {
 			again.Repeated = true
 			send(fx, b, &again)
 		}
-		if c.beginsWith(now, b) {
+		if begins {
 			c.schedule.heartbeatsAt = min(c.schedule.heartbeatsAt, p.heartbeats.sentAt+every)
 		}
 	}
