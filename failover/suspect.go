@@ -6,7 +6,8 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// Silence is how long nothing was heard of a boot that is watched; for an unknown boot, the time since this node joined the cluster.
+// Silence is how long nothing was heard of a boot; zero while it is not watched, and for an unknown boot the time since
+// this node joined the cluster.
 func (c *Core) Silence(now replica.Instant, b replica.Boot) time.Duration {
 	return c.peerSilence(now, b)
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // watch decides with which members a node exchanges heartbeats. While the cluster is calm these are the members that share slots with it,
-// so the cost does not grow with the cluster. At any sign of a change the node is on alert, and watches all members: rounds, lost slots
+// so its slots bound the cost. At any sign of a change the node is on alert, and watches all members: rounds, lost slots
 // and the lease of slots without backups depend on who is heard.
 type watch struct {
 	alertUntil time.Duration        // Instant.Mono
