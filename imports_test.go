@@ -48,7 +48,7 @@ type may struct {
 // diagram names all that each package may depend on. A new package needs a line here and in docs/ARCHITECTURE.md.
 var diagram = map[string]may{
 	".":        {},
-	"replica":  {modules: []string{xxhashModule}, pure: true},
+	"replica":  {ours: []string{"internal/offheap"}, modules: []string{xxhashModule}, pure: true},
 	"ring":     {modules: []string{xxhashModule}, pure: true},
 	"failover": {ours: []string{"ring", "replica"}, modules: []string{timeModule}, pure: true},                           // time: the byte budget, told the time
 	"store":    {ours: []string{"replica", "wire"}, modules: []string{sysModule}, testOurs: []string{"store/storetest"}}, // sys: locking and syncing files
@@ -71,7 +71,7 @@ var diagram = map[string]may{
 	"client":             {ours: []string{"replica", "wire", "cache"}, testOurs: []string{"node", "client/clienttest", "client/internal/adapter"}},
 	"client/clienttest":  {ours: []string{"client", "replica"}},
 	"admin":              {},
-	"redis":              {ours: []string{"replica"}, testOurs: []string{"client/clienttest", "node"}},
+	"redis":              {ours: []string{"replica", "internal/offheap"}, testOurs: []string{"client/clienttest", "node"}},
 	"metrics":            {ours: []string{"node", "client", "redis"}, modules: []string{prometheusModule}, testOurs: []string{"replica"}},
 	"store/storetest":    {ours: []string{"store"}},
 	"child":              {},
@@ -83,12 +83,13 @@ var diagram = map[string]may{
 		ours: []string{"child"}, modules: []string{netlinkModule, netnsModule, nftablesModule, sysModule}, // sys: constants of the kernel
 		testOurs: []string{"child/localcluster", "client", "replica", "wire"},
 	},
-	"chaos/disc":    {modules: []string{sysModule}}, // sys: mounting, freezing
-	"chaos/mutants": {},                             // it builds and runs the others
-	"chaos/control": {},
-	"chaos/simnet":  {testModules: []string{quicModule}},
-	"chaos/history": {},
-	"chaos/check":   {ours: []string{"chaos/history"}, modules: []string{porcupineModule}, pure: true}, // it knows nothing of what it judges
+	"chaos/disc":       {modules: []string{sysModule}}, // sys: mounting, freezing
+	"chaos/mutants":    {},                             // it builds and runs the others
+	"chaos/control":    {},
+	"internal/offheap": {},
+	"chaos/simnet":     {testModules: []string{quicModule}},
+	"chaos/history":    {},
+	"chaos/check":      {ours: []string{"chaos/history"}, modules: []string{porcupineModule}, pure: true}, // it knows nothing of what it judges
 	"cmd/sessnode": {anyOfOurs: true, modules: []string{ffModule, progressbarModule, termModule, tomlModule, unisegModule},
 		testModules: []string{sysModule}}, // sys: on which processors a thread may run
 	"deploy/packages": {}, // it runs the go command

@@ -6,6 +6,8 @@ import (
 	"runtime/metrics"
 	"slices"
 	"strings"
+
+	"github.com/sessnode/sessnode/internal/offheap"
 )
 
 // redisVersion is the version that clients are told. They look at it to see which commands there are.
@@ -28,7 +30,7 @@ func info(ctx context.Context, r *request) error {
 	sections := []section{
 		{"Server", []string{"redis_version:" + redisVersion, "redis_mode:standalone", fmt.Sprintf("uptime_in_seconds:%d", int(s.uptime().Seconds()))}},
 		{"Clients", []string{fmt.Sprintf("connected_clients:%d", stats.Connections), "blocked_clients:0"}},
-		{"Memory", []string{fmt.Sprintf("used_memory:%d", heapBytes()), "maxmemory:0"}},
+		{"Memory", []string{fmt.Sprintf("used_memory:%d", usedBytes()), "maxmemory:0"}},
 		{"Persistence", []string{"loading:0"}},
 		{"Stats", []string{fmt.Sprintf("total_connections_received:%d", s.lastID.Load()), fmt.Sprintf("total_commands_processed:%d", processed)}},
 		{"Replication", []string{"role:master", "connected_slaves:0"}},
@@ -64,9 +66,9 @@ func (r *request) keyspace(ctx context.Context) ([]string, error) {
 	return []string{fmt.Sprintf("db%d:keys=%d,expires=%d,avg_ttl=0", r.database, count, count)}, err
 }
 
-// heapBytes returns the memory that the objects of the process take.
-func heapBytes() uint64 {
+// usedBytes returns the memory that the objects of the process take, and its sessions outside the heap.
+func usedBytes() uint64 {
 	sample := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
 	metrics.Read(sample)
-	return sample[0].Value.Uint64()
+	return sample[0].Value.Uint64() + offheap.Bytes()
 }

@@ -71,14 +71,30 @@ func (s *Slot) digest(cut int64) uint64 {
 		}
 	}
 	var space Session
-	for r := range s.records.all() {
-		add(r.viewIn(&space))
+	t := s.records.table
+	for n := range recordNumber(len(t.all)) {
+		if t.sleeps(n) && t.asleep[n].isLive() {
+			d.sum ^= t.asleep[n].fingerprint
+		} else if r := t.look(n); r != nil {
+			add(r.viewIn(&space))
+		}
 	}
 	for v := range s.tombstones.all() {
 		add(v)
 	}
 	s.digested = d
 	return d.sum
+}
+
+// fingerprintOf returns that of the newest version of a session; false: the slot has none.
+func (s *Slot) fingerprintOf(key Key) (uint64, bool) {
+	if t, n := s.records.table, s.records.number(key); t.sleeps(n) {
+		return t.asleep[n].fingerprint, true
+	}
+	if r := s.find(key); r != nil {
+		return r.view().fingerprint(), true
+	}
+	return 0, false
 }
 
 // fingerprint identifies a version by everything that merging looks at.

@@ -61,7 +61,7 @@ func TestDifferencesAreRepaired(t *testing.T) {
 		"session missing on the primary": func(p, _ *Slot) { p.forget(p.lookup(key("5"))) },
 		"backup empty": func(_, b *Slot) {
 			for _, r := range b.records.sorted() {
-				b.forget(r)
+				b.forget(b.lookup(r.key()))
 			}
 		},
 		"attribute older on the backup": func(_, b *Slot) {

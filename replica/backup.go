@@ -137,7 +137,7 @@ func (s *Slot) apply(now Instant, e Entry) {
 		p := &e.Parts[i]
 		r := s.mergePart(now, p)
 		if s.role == Learner && p.Base.IsZero() {
-			s.backup.intake.noteWhole(r)
+			s.backup.intake.noteWhole(p.Session.Key)
 		}
 		item.versions, records = append(item.versions, r.newest), append(records, r)
 	}

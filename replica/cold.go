@@ -134,7 +134,7 @@ func (s *Slot) HasCold() bool { return s.hasCold }
 
 // ColdAt returns where the store has a session now; false: its values are in memory, or it is gone.
 func (s *Slot) ColdAt(key Key) (StoredAt, bool) {
-	r := s.records.look(key)
+	r := s.records.lookHead(key)
 	if r == nil || !r.isCold() {
 		return StoredAt{}, false
 	}
@@ -324,13 +324,10 @@ func (s *Slot) locate(stored *Session, at StoredAt) {
 		return
 	case r.versions != nil:
 		r.at, r.inStore = as.at, as.all
+	case r.packed.has(packedUnsaved):
+		r.packed = packAs(v, as).with(packedUnsaved)
 	default:
-		unsaved := r.packed.has(packedUnsaved)
-		if r.packed = packAs(v, as); unsaved {
-			r.packed = r.packed.with(packedUnsaved)
-		} else if as.all && as.cold {
-			s.records.table.sleep(r)
-		}
+		s.records.table.sleep(r, v, as)
 	}
 }
 
@@ -345,8 +342,6 @@ const coolsPerTurn = 256
 // coolUnused makes the sessions cold that have rested longest, if memory runs short. Those that the store does not have whole are saved first.
 func (s *Slot) coolUnused(now Instant) {
 	m, t := s.cfg.Memory, s.records.table
-	woken := t.woken
-	t.woken = nil
 	switch {
 	case m == nil || !m.coolsSoon():
 		s.resting, s.restingListed = nil, false
@@ -358,16 +353,14 @@ func (s *Slot) coolUnused(now Instant) {
 			return
 		}
 		s.listResting()
-	default:
-		s.resting = append(s.resting, woken...)
 	}
 	for range min(len(s.resting), coolsPerTurn) {
 		next := s.resting[0]
-		if r := t.awake(next); r != nil && r.versions == nil { // one in use is listed again when it is packed
-			if now.Mono-r.accessed < m.coolAfter || !s.cfg.Upkeep.spend(coolCost) {
+		if accessed, unused := t.unusedSince(next); unused { // one in use is listed again when it is packed
+			if now.Mono-accessed < m.coolAfter || !s.cfg.Upkeep.spend(coolCost) {
 				return
 			}
-			if !s.cool(now, r) {
+			if !s.cool(now, t.at(next)) {
 				s.resting = append(s.resting, next)
 			}
 		}
@@ -375,17 +368,19 @@ func (s *Slot) coolUnused(now Instant) {
 	}
 }
 
-// listResting lists the packed sessions, those first that were used longest ago. From then on each session that is packed is added.
+// listResting lists the packed sessions that are not cold, those first that were used longest ago. From then on each session that is packed is added.
 func (s *Slot) listResting() {
 	s.resting, s.restingListed = nil, true
-	all := s.records.table.all
-	for n, r := range all {
-		if r != nil && r.versions == nil {
-			s.resting = append(s.resting, recordNumber(n))
+	t := s.records.table
+	for n := range recordNumber(len(t.all)) {
+		if _, unused := t.unusedSince(n); unused && (!t.sleeps(n) || !t.asleep[n].isCold) {
+			s.resting = append(s.resting, n)
 		}
 	}
 	slices.SortFunc(s.resting, func(a, b recordNumber) int {
-		return cmp.Or(cmp.Compare(all[a].accessed, all[b].accessed), cmp.Compare(a, b))
+		sinceA, _ := t.unusedSince(a)
+		sinceB, _ := t.unusedSince(b)
+		return cmp.Or(cmp.Compare(sinceA, sinceB), cmp.Compare(a, b))
 	})
 }
 
@@ -397,9 +392,6 @@ func (s *Slot) cool(now Instant, r *record) bool {
 	case r.packed.has(packedUnsaved):
 		return false
 	case !live(v) || int(cold.counts().coldBytes) < max(cmp.Or(s.cfg.Memory.Least, 64), int(v.counts().coldBytes)+1):
-		if as.all && as.cold { // it was woken, and used for nothing that needs its values
-			s.records.table.sleep(r)
-		}
 		return true
 	case !as.all:
 		s.noteChange(now.Mono, r, nil)
@@ -413,9 +405,8 @@ func (s *Slot) cool(now Instant, r *record) bool {
 // coolTo gives a packed record a version that lacks values.
 func (s *Slot) coolTo(r *record, v *Session, at StoredAt) {
 	digested, live := s.digested, r.counted()
-	r.packed = packAs(v, storedAs{at: at, all: true, cold: true})
 	s.recharge(r, v.sizeBytes(), live)
-	s.records.table.sleep(r)
+	s.records.table.sleep(r, v, storedAs{at: at, all: true, cold: true})
 	s.digested = digested
 }
 

@@ -33,7 +33,7 @@ func TestSleepingRecordIsNotSavedAsItWas(t *testing.T) {
 		record.pack()
 	}
 	s.noteChange(r.now.Mono, record, nil)
-	s.records.table.sleep(record)
+	s.records.table.sleep(record, record.view(), storedAs{})
 	r.must(set("s", "new", "2"))
 	parts := s.Save(r.now.Mono).Parts
 	if _, has := parts[len(parts)-1].Session.Get("new"); !has {

@@ -169,7 +169,7 @@ func (s *Slot) checkConditions(now Instant, r *record, c *Commit) error {
 		return ErrLockLost
 	case !c.If.IsZero() && v.Stamp != c.If:
 		return ErrChanged
-	case c.Renew != "" && s.find(Key{c.Key.App, c.Renew}) != nil:
+	case c.Renew != "" && s.findHead(Key{c.Key.App, c.Renew}) != nil:
 		return ErrExists
 	}
 	return nil

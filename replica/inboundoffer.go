@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -246,9 +247,8 @@ func (s *Slot) withOwnStamp(now Instant, m, a, b *Session) *Session {
 // compareListed returns which of the listed sessions differ from those here. It also sends a backup the sessions that
 // its list lacks.
 func (s *Slot) compareListed(now Instant, o *inboundOffer, m *Offer, fx *Effects) (wanted []uint32) {
-	var space Session
 	for i, item := range m.Items {
-		if rec := s.find(item.Key); rec == nil || rec.viewIn(&space).fingerprint() != item.Version {
+		if version, held := s.fingerprintOf(item.Key); !held || version != item.Version {
 			wanted = append(wanted, uint32(i))
 		}
 	}
@@ -295,6 +295,7 @@ func (s *Slot) sendUnlisted(now Instant, o *inboundOffer, m *Offer, fx *Effects)
 		if s.isLogFull() {
 			break
 		}
+		rec = cmp.Or(s.records.look(rec.key()), rec) // with its attributes
 		s.append(now, &logEntry{entry: Entry{Parts: []Part{{Session: rec.wholeVersion()}}}, backupsNeeded: s.backupCount()}, fx)
 		given++
 	}
@@ -307,7 +308,7 @@ func (s *Slot) sendUnlisted(now Instant, o *inboundOffer, m *Offer, fx *Effects)
 func (s *Slot) hasRoom(parts []Part) bool {
 	n := s.roomTaken()
 	for i := range parts {
-		if v := parts[i].Session; v != nil && s.find(v.Key) == nil {
+		if v := parts[i].Session; v != nil && s.findHead(v.Key) == nil {
 			n++
 		}
 	}

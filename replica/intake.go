@@ -6,17 +6,17 @@ type intake struct {
 	nextChunk  uint32
 	started    bool
 	complete   bool
-	wholeByLog map[*record]bool // their whole versions came with the log: chunks have nothing to add
+	wholeByLog map[Key]bool // their whole versions came with the log: chunks have nothing to add
 }
 
-func (i *intake) noteWhole(r *record) {
+func (i *intake) noteWhole(key Key) {
 	if i.complete {
 		return
 	}
 	if i.wholeByLog == nil {
-		i.wholeByLog = map[*record]bool{}
+		i.wholeByLog = map[Key]bool{}
 	}
-	i.wholeByLog[r] = true
+	i.wholeByLog[key.clone()] = true
 }
 
 // Snapshot merges one chunk from the primary; claim is the highest claim known, under which it came. Only a node that
@@ -46,7 +46,7 @@ func (s *Slot) takeChunk(now Instant, m *Snapshot) {
 		if !p.isValid() {
 			continue
 		}
-		if r := s.find(p.Session.Key); r == nil || !s.backup.intake.wholeByLog[r] {
+		if key := p.Session.Key; !s.backup.intake.wholeByLog[key] || s.findHead(key) == nil {
 			s.mergePart(now, p)
 		}
 	}

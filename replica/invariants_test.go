@@ -2,6 +2,7 @@ package replica
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -11,9 +12,14 @@ import (
 func dump(s *Slot) string {
 	out := ""
 	for _, r := range s.held() {
-		out += describe(r.view())
+		out += describe(cmp.Or(s.records.look(r.key()), r).view())
 	}
 	return out
+}
+
+// sorted returns every record in the order of keys.
+func (s *records) sorted() []*record {
+	return slices.SortedFunc(s.all(), func(a, b *record) int { return a.key().compare(b.key()) })
 }
 
 func describe(v *Session) string {
@@ -68,18 +74,25 @@ func check(s *Slot) error {
 }
 
 func checkRecords(s *Slot) error {
-	t := s.records.table
+	t, sleepers := s.records.table, 0
 	for i, n := range t.due {
 		says, key := int32(-1), t.key(n)
 		switch r := t.all[n]; {
 		case t.sleeps(n):
 			says = t.asleep[n].heapIndex
+			sleepers++
+			if v := t.look(n).view(); t.asleep[n].fingerprint != v.fingerprint() || t.asleep[n].isLive() != live(v) {
+				return fmt.Errorf("sleeper %+v has the session %s", t.asleep[n], describe(v))
+			}
 		case r != nil:
 			says = r.heapIndex
 		}
 		if int(says) != i || s.records.number(key) != n {
 			return fmt.Errorf("record %v stands at %d and says %d", key, i, says)
 		}
+	}
+	if s.cfg.Memory == nil && t.arena.Len() != sleepers {
+		return fmt.Errorf("%d records sleep, the arena has %d", sleepers, t.arena.Len())
 	}
 	for _, r := range s.records.sorted() {
 		v := r.view()

@@ -31,7 +31,7 @@ func (s *Slot) listAll(now Instant, l *List) (next []*Session) {
 		}
 		after = places[len(places)-1].key
 		for _, p := range places {
-			r := s.find(p.key)
+			r := s.findHead(p.key)
 			if r == nil { // a logout that is forgotten, and not swept away yet
 				continue
 			}
@@ -104,7 +104,7 @@ func (s *Slot) placesAfter(after Key, app string, most int) []listPlace {
 	if after == (Key{}) {
 		l.after = listPlace{}
 	}
-	for r := range s.records.all() {
+	for r := range s.records.heads() {
 		l.add(listPlaceOf(r.key()))
 	}
 	for _, list := range [][]tombstone{s.tombstones.old, s.tombstones.recent} {

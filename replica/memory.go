@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/offheap"
 )
 
-// Memory accounts for what all slots of a node hold, in bytes, and says when that is too much. It estimates the heap in
+// Memory accounts for what all slots of a node hold, in bytes, and says when that is too much. It estimates the memory in
 // use, see [Slot.Memory]; the process takes more, because the garbage collector needs room. Memory has the same owner
 // as the slots.
 type Memory struct {
@@ -20,6 +22,8 @@ type Memory struct {
 
 	sessionBytes int // sessions as if packed, and tombstones; always exact
 	otherBytes   int // everything else, as of the last Count
+
+	arena *offheap.Arena // has the unused sessions of all slots
 }
 
 // Estimated sizes in bytes, contents not included.
@@ -30,6 +34,17 @@ const (
 	requestBytes  = 144 // a remembered request, with its entries in the index and its batch
 	logEntryBytes = 512 // an entry of a tail, beside what Entry.size counts
 )
+
+// sharedArena returns the arena for a new slot. Without accounting each slot has its own.
+func (m *Memory) sharedArena() *offheap.Arena {
+	if m == nil {
+		return offheap.New()
+	}
+	if m.arena == nil {
+		m.arena = offheap.New()
+	}
+	return m.arena
+}
 
 // Used returns the bytes in use.
 func (m *Memory) Used() int { return m.sessionBytes + m.otherBytes }
@@ -154,8 +169,9 @@ func (r *record) counted() usage {
 	return usage{1, attrsBytes}
 }
 
-// releaseMemory removes a slot that is dropped from the accounting.
+// releaseMemory frees the sessions of a slot that is dropped, and removes it from the accounting.
 func (s *Slot) releaseMemory() {
+	s.records.table.release()
 	if s.cfg.Memory != nil {
 		s.cfg.Memory.sessionBytes -= s.usage.sizeBytes
 	}

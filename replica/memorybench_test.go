@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 	"unsafe"
+
+	"github.com/sessnode/sessnode/internal/offheap"
 )
 
 // The sessions whose memory is measured are those of bench/peers: ten attributes, of 8 and nine times 112 bytes.
@@ -31,7 +33,7 @@ type slotGroup struct {
 
 func newSlotGroup(b *testing.B, role Role, sessions int, owned bool) *slotGroup {
 	limits := Limits{SessionsMax: 1 << 30, RequestsMax: 1 << 30}.WithDefaults()
-	cfg := &Config{Slots: measuredSlots, MinCopies: 1, Limits: limits, Clock: &Clock{Boot: 1}, Principals: &Principals{}}
+	cfg := &Config{Slots: measuredSlots, MinCopies: 1, Limits: limits, Clock: &Clock{Boot: 1}, Principals: &Principals{}, Memory: &Memory{}}
 	c := &slotGroup{now: Instant{Mono: time.Hour, Wall: testWall}, heads: make([]uint64, measuredSlots), owned: owned}
 	for i := range uint32(measuredSlots) {
 		s := NewSlot(i, cfg)
@@ -121,7 +123,7 @@ func (c *slotGroup) sleep(d time.Duration) {
 	}
 }
 
-// heapStats describes the live heap of the process.
+// heapStats describes the live heap of the process. Its bytes include the sessions outside.
 type heapStats struct{ bytes, objects, scanned uint64 }
 
 func liveHeap() heapStats {
@@ -131,7 +133,7 @@ func liveHeap() heapStats {
 	runtime.ReadMemStats(&m)
 	scan := []metrics.Sample{{Name: "/gc/scan/heap:bytes"}}
 	metrics.Read(scan)
-	return heapStats{m.HeapAlloc, m.HeapObjects, scan[0].Value.Uint64()}
+	return heapStats{m.HeapAlloc + offheap.Bytes(), m.HeapObjects, scan[0].Value.Uint64()}
 }
 
 func (h heapStats) report(b *testing.B, before heapStats, sessions int) {

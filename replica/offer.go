@@ -99,10 +99,9 @@ func (s *Slot) fillOffer(now Instant, m *Offer, o *offering, fx *Effects) (sizeB
 	if len(o.wanted)+len(o.requestsLeft) > 0 {
 		return sizeBytes
 	}
-	var space Session
 	for len(o.keysLeft) > 0 && len(m.Items) < itemsPerChunk {
-		if r := s.find(o.keysLeft[0]); r != nil {
-			m.Items = append(m.Items, Item{Key: o.keysLeft[0], Version: r.viewIn(&space).fingerprint()})
+		if version, held := s.fingerprintOf(o.keysLeft[0]); held {
+			m.Items = append(m.Items, Item{Key: o.keysLeft[0], Version: version})
 			o.listed = append(o.listed, o.keysLeft[0])
 		}
 		o.keysLeft = o.keysLeft[1:]

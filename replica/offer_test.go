@@ -18,7 +18,7 @@ func TestOffersMergeAndDrop(t *testing.T) {
 	other := newRig(t, 0, smallChunks) // the other side of a split
 	other.claim.Primary = 7
 	for _, p := range r.slot(1).held() {
-		other.slot(7).mergePart(r.now, &Part{Session: p.view()})
+		other.slot(7).mergePart(r.now, &Part{Session: r.slot(1).Version(p.key())})
 	}
 	other.lead(7, nil)
 	other.advance(time.Second)

@@ -41,13 +41,14 @@ func pack(s *Session) packed { return packAs(s, storedAs{}) }
 
 func packAs(s *Session, as storedAs) packed {
 	var space [packedSpace]byte
-	return packed(appendPacked(space[:0], s, as))
+	return packed(appendPackedAttrs(appendPackedHead(space[:0], s, as), s))
 }
 
 // sharing returns a packed version that shares the memory of b, which must not change any more.
 func sharing(b []byte) packed { return packed(unsafe.String(unsafe.SliceData(b), len(b))) }
 
-func appendPacked(b []byte, s *Session, as storedAs) []byte {
+// appendPackedHead appends all but the attributes.
+func appendPackedHead(b []byte, s *Session, as storedAs) []byte {
 	b = appendPackedText(appendPackedText(b, s.Key.App), s.Key.ID)
 	flags := formOf(s.Born, s.Stamp)<<packedBornShift | formOf(s.Touched, s.Stamp)<<packedTouchedShift
 	if s.Settings != (Settings{}) {
@@ -74,7 +75,10 @@ func appendPacked(b []byte, s *Session, as storedAs) []byte {
 	if flags&packedSpan != 0 {
 		b = binary.AppendUvarint(b, uint64(s.Span))
 	}
-	b = appendStoredAs(b, as)
+	return appendStoredAs(b, as)
+}
+
+func appendPackedAttrs(b []byte, s *Session) []byte {
 	b = binary.AppendUvarint(b, uint64(len(s.Attrs)))
 	for _, a := range s.Attrs {
 		b = appendPackedAttr(b, a, s.Stamp)

@@ -90,7 +90,7 @@ func (s *Slot) rememberRequests(e *Entry, records []*record, over []*Attr) {
 
 // recordForKey returns the slot's record of a key or, if there is none, one that holds nothing but the key.
 func (s *Slot) recordForKey(key Key) *record {
-	if r := s.find(key); r != nil {
+	if r := s.findHead(key); r != nil {
 		return r
 	}
 	return &record{packed: pack(&Session{Key: key}), heapIndex: notNumbered}

@@ -23,6 +23,9 @@ func (s *records) find(key Key) *record { return s.table.at(s.number(key)) }
 // look is find to read only: of a record that sleeps it returns a copy.
 func (s *records) look(key Key) *record { return s.table.look(s.number(key)) }
 
+// lookHead is look for a caller that needs no attributes.
+func (s *records) lookHead(key Key) *record { return s.table.lookHead(s.number(key)) }
+
 func (s *records) number(key Key) recordNumber {
 	return s.index.find(key.hash(), func(n recordNumber) bool { return s.table.key(n) == key })
 }
@@ -37,21 +40,19 @@ func (s *records) remove(r *record) {
 }
 
 // all yields every record to be read only, in no order. None may come or go meanwhile.
-func (s *records) all() iter.Seq[*record] {
+func (s *records) all() iter.Seq[*record] { return s.each(s.table.look) }
+
+// heads is all for a caller that needs no attributes.
+func (s *records) heads() iter.Seq[*record] { return s.each(s.table.lookHead) }
+
+func (s *records) each(look func(recordNumber) *record) iter.Seq[*record] {
 	return func(yield func(*record) bool) {
 		for n := range recordNumber(len(s.table.all)) {
-			if r := s.table.look(n); r != nil && !yield(r) {
+			if r := look(n); r != nil && !yield(r) {
 				return
 			}
 		}
 	}
-}
-
-// sorted returns every record in the order of keys.
-func (s *records) sorted() []*record {
-	all := slices.AppendSeq(make([]*record, 0, s.len()), s.all())
-	slices.SortFunc(all, func(a, b *record) int { return a.key().compare(b.key()) })
-	return all
 }
 
 func (k Key) clone() Key { return Key{strings.Clone(k.App), strings.Clone(k.ID)} }
@@ -60,11 +61,23 @@ func (k Key) hash() uint64 {
 	return maphash.String(hashSeed, k.ID) ^ 31*maphash.String(hashSeed, k.App)
 }
 
-// find returns the record of a key for reading, or nil. For a tombstone it is a copy.
+// find returns the record of a key for reading, or nil. For a tombstone, or a record that sleeps, it is a copy.
 func (s *Slot) find(key Key) *record {
 	if r := s.records.look(key); r != nil {
 		return r
 	}
+	return s.findTombstone(key)
+}
+
+// findHead is find for a caller that needs no attributes.
+func (s *Slot) findHead(key Key) *record {
+	if r := s.records.lookHead(key); r != nil {
+		return r
+	}
+	return s.findTombstone(key)
+}
+
+func (s *Slot) findTombstone(key Key) *record {
 	if v := s.tombstoneOf(key); v != nil {
 		return &record{packed: pack(v), heapIndex: notNumbered}
 	}
@@ -143,12 +156,9 @@ func (s *Slot) removeRecord(r *record) {
 	s.records.remove(r)
 }
 
-// held returns every record in the order of keys, with copies for tombstones.
+// held returns every record in the order of keys, as findHead does.
 func (s *Slot) held() []*record {
-	all := s.records.sorted()
-	if s.tombstones.len() == 0 {
-		return all
-	}
+	all := slices.AppendSeq(make([]*record, 0, s.Known()), s.records.heads())
 	for v := range s.tombstones.all() {
 		all = append(all, &record{packed: pack(v), heapIndex: notNumbered})
 	}
@@ -174,7 +184,7 @@ func (s *Slot) keysToSend() []Key {
 		at  StoredAt
 	}
 	all := make([]placed, 0, s.Known())
-	for r := range s.records.all() {
+	for r := range s.records.heads() {
 		p := placed{key: r.key().clone()}
 		if s.hasCold {
 			p.at = r.storedAt()

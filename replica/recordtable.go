@@ -1,21 +1,23 @@
 package replica
 
 import (
-	"strings"
+	"math"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/offheap"
 )
 
 // recordTable numbers the records of a slot. Indexes and lists have numbers in place of pointers: of millions of sessions, it is the
 // pointers that take the garbage collector's time, and a number is half as large.
 //
-// The records of cold sessions sleep: they take no object of their own, and the collector does not visit them.
+// The records of unused sessions sleep: they take no object, and their packed sessions lie outside Go's heap.
 type recordTable struct {
 	all    []*record      // by number; nil: free, or asleep
 	asleep []sleeper      // by number, as far as one sleeps; zero: none does
 	free   []recordNumber // of the free ones but 0
 	due    []recordNumber // see expiryHeap
-	woken  []recordNumber // since coolUnused looked
-	room   coldRoom
+	woken  []recordNumber // awake, and perhaps not in use; see sleepWoken
+	arena  *offheap.Arena // has the sessions of sleepers
 }
 
 // recordNumber is the place of a record in its slot's table; 0: none.
@@ -25,8 +27,13 @@ type recordNumber uint32
 type sleeper struct {
 	accessed, dueAt         time.Duration
 	heapIndex, chargedBytes int32
-	packed                  coldPlace
+	fingerprint             uint64 // of the session, so that anti-entropy need not read it
+	packed                  offheap.Ref
+	headBytes               uint16 // of the packed session, before its attributes
+	isCold                  bool   // nothing is left to make cold
 }
+
+func (z *sleeper) isLive() bool { return z.chargedBytes < 0 }
 
 // add numbers a record that has no number.
 func (t *recordTable) add(r *record) recordNumber {
@@ -49,7 +56,7 @@ func (t *recordTable) remove(r *record) {
 	n := t.number(r)
 	t.all[n], r.heapIndex = nil, notNumbered
 	if t.free = append(t.free, n); len(t.free)+1 == len(t.all) {
-		*t = recordTable{}
+		*t = recordTable{arena: t.arena}
 	}
 }
 
@@ -63,22 +70,20 @@ func (t *recordTable) number(r *record) recordNumber {
 
 // sleeps reports whether the record of a number is asleep.
 func (t *recordTable) sleeps(n recordNumber) bool {
-	return t.all[n] == nil && int(n) < len(t.asleep) && t.asleep[n].packed != 0
+	return int(n) < len(t.asleep) && t.all[n] == nil && t.asleep[n].packed != 0
 }
 
 // at returns the record of a number, and wakes it; nil: none has it now.
 func (t *recordTable) at(n recordNumber) *record {
-	if int(n) >= len(t.all) {
-		return nil
-	}
 	if t.sleeps(n) {
 		z := &t.asleep[n]
-		own := packed(strings.Clone(string(t.room.at(z.packed)))) // else the record would keep the whole block
+		own := sharing(t.arena.Get(z.packed, math.MaxInt))
+		t.arena.Free(z.packed)
 		t.all[n] = &record{packed: own, accessed: z.accessed, dueAt: z.dueAt, heapIndex: z.heapIndex, chargedBytes: z.chargedBytes}
 		*z = sleeper{}
 		t.woken = append(t.woken, n)
 	}
-	return t.all[n]
+	return t.awake(n)
 }
 
 // awake returns the record of a number; nil: none has it, or it sleeps.
@@ -91,11 +96,31 @@ func (t *recordTable) awake(n recordNumber) *record {
 
 // look returns the record of a number, to be read only: of one that is asleep, a copy that has no number.
 func (t *recordTable) look(n recordNumber) *record {
-	if int(n) < len(t.all) && t.sleeps(n) {
+	if t.sleeps(n) {
 		z := &t.asleep[n]
-		return &record{packed: t.room.at(z.packed), accessed: z.accessed, heapIndex: notNumbered, chargedBytes: z.chargedBytes}
+		return z.recordWith(sharing(t.arena.Get(z.packed, math.MaxInt)))
 	}
-	return t.at(n)
+	return t.awake(n)
+}
+
+// lookHead is look for a caller that needs no attributes: the copy has none, and its cost does not grow with the session.
+func (t *recordTable) lookHead(n recordNumber) *record {
+	if t.sleeps(n) {
+		return t.asleep[n].recordWith(t.head(n))
+	}
+	return t.awake(n)
+}
+
+func (z *sleeper) recordWith(p packed) *record {
+	return &record{packed: p, accessed: z.accessed, heapIndex: notNumbered, chargedBytes: z.chargedBytes}
+}
+
+// head returns the session of a sleeper without its attributes.
+func (t *recordTable) head(n recordNumber) packed {
+	z := &t.asleep[n]
+	b := t.arena.Get(z.packed, int(z.headBytes)+1)
+	b[z.headBytes] = 0 // the number of attributes
+	return sharing(b)
 }
 
 // key returns the key of a number that a record has.
@@ -103,28 +128,42 @@ func (t *recordTable) key(n recordNumber) Key {
 	if r := t.all[n]; r != nil {
 		return r.key()
 	}
-	return t.room.at(t.asleep[n].packed).key()
+	return t.head(n).key()
 }
 
-// sleep puts a packed record to sleep. Who still has a pointer to it finds it without a number, as if it were forgotten.
-func (t *recordTable) sleep(r *record) {
+// unusedSince returns the last access to the session of a number; false: there is none, or it is unpacked.
+func (t *recordTable) unusedSince(n recordNumber) (time.Duration, bool) {
+	if r := t.awake(n); r != nil {
+		return r.accessed, r.versions == nil
+	}
+	if t.sleeps(n) {
+		return t.asleep[n].accessed, true
+	}
+	return 0, false
+}
+
+// sleep puts a record to sleep, with v as its session. It must have nothing pending. It wakes as another object: r loses its
+// attributes and its number. To the lists that still point to it, it looks as if it were forgotten.
+func (t *recordTable) sleep(r *record, v *Session, as storedAs) {
 	n := t.number(r)
 	if grown := int(n) + 1 - len(t.asleep); grown > 0 {
 		t.asleep = append(t.asleep, make([]sleeper, grown)...)
 	}
-	t.asleep[n] = sleeper{r.accessed, r.dueAt, r.heapIndex, r.chargedBytes, t.room.keep(r.packed)}
-	t.all[n] = nil
+	var space [packedSpace]byte
+	head := appendPackedHead(space[:0], v, as)
+	t.all[n], t.asleep[n] = nil, sleeper{
+		accessed: r.accessed, dueAt: r.dueAt, heapIndex: r.heapIndex, chargedBytes: r.chargedBytes, fingerprint: v.fingerprint(),
+		packed: t.arena.Put(appendPackedAttrs(head, v)), headBytes: uint16(len(head)), isCold: as.all && as.cold,
+	}
+	r.versions, r.packed = nil, packed(append(head, 0))
 	r.heapIndex = notNumbered // a list of what is to be saved may have r, which wakes as another one
 }
 
-// tidyRoom moves what records that sleep need into new blocks, if old ones may have much else.
-func (t *recordTable) tidyRoom() {
-	old := t.room
-	t.room = coldRoom{}
+// release frees the sessions of a table that is dropped.
+func (t *recordTable) release() {
 	for n := range t.asleep {
-		if z := &t.asleep[n]; z.packed != 0 {
-			z.packed = t.room.keep(old.at(z.packed))
+		if ref := t.asleep[n].packed; ref != 0 {
+			t.arena.Free(ref)
 		}
 	}
-	t.room.settle(len(t.all) - len(t.free))
 }

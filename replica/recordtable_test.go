@@ -1,6 +1,12 @@
 package replica
 
-import "testing"
+import (
+	"fmt"
+	"math"
+	"runtime"
+	"testing"
+	"time"
+)
 
 // A cold session takes no object until somebody needs more than to read what it is.
 func TestColdSessionsSleep(t *testing.T) {
@@ -28,5 +34,86 @@ func TestColdSessionsSleep(t *testing.T) {
 	s.forget(s.lookup(key("s")))
 	if err := check(s); err != nil || s.records.len() != 0 {
 		t.Errorf("%d records are left: %v", s.records.len(), err)
+	}
+}
+
+// unusedSessions returns a primary with sessions of a size that nobody has used for a minute.
+func unusedSessions(t *testing.T, count, sizeBytes int) (*rig, *Slot) {
+	r := newRig(t, 0, withMemory(1<<30))
+	for i := range count {
+		c := create(fmt.Sprint("s", i), "a", fmt.Sprintf("%0*d", sizeBytes, i))
+		c.NotAfter = r.now.Wall + 1000
+		r.primary().Commit(r.now, 1, c, &Effects{})
+	}
+	tick(r, r.primary(), time.Minute)
+	return r, r.primary()
+}
+
+func TestUnusedSessionsTakeNoObjects(t *testing.T) {
+	const sessions = 10_000
+	before := liveHeap()
+	r, s := unusedSessions(t, sessions, 1000)
+	if got := int(liveHeap().objects) - int(before.objects); got > sessions/10 {
+		t.Errorf("%d objects for %d sessions", got, sessions)
+	}
+	if got := r.cfg.Memory.arena.Len(); got != sessions {
+		t.Errorf("%d sessions sleep, want %d", got, sessions)
+	}
+	if s.Drop(); r.cfg.Memory.arena.Len() != 0 {
+		t.Errorf("%d sessions outlast their slot", r.cfg.Memory.arena.Len())
+	}
+}
+
+// A version that was handed out stays as it is when another session takes its place in the arena.
+func TestVersionOfASleeperIsACopy(t *testing.T) {
+	r, s := unusedSessions(t, 2, 3)
+	v := s.Version(key("s0"))
+	r.must(destroy("s0"))
+	if got, _ := v.Get("a"); string(got) != "000" || v.Key != key("s0") {
+		t.Errorf("%v has %q, want s0 with 000", v.Key, got)
+	}
+}
+
+// Expiry wakes a session when it is first due, and finds that it was used since.
+func TestWokenSessionSleepsAgain(t *testing.T) {
+	r, s := unusedSessions(t, 1, 3)
+	s.handleDue(r.now, s.upkeep.expiry.next(math.MaxInt64), &Effects{})
+	if tick(r, s, time.Second); !s.records.table.sleeps(s.records.number(key("s0"))) {
+		t.Error("the record is awake")
+	}
+}
+
+func TestUnsavedSessionSleepsOnceItIsSaved(t *testing.T) {
+	r, s, _ := savedSession(t)
+	r.cfg.Memory.From, r.cfg.Store.Late = 0, true
+	r.must(create("late", "a", "1"))
+	n := s.records.number(key("late"))
+	if tick(r, s, time.Minute); s.records.table.sleeps(n) {
+		t.Fatal("the record sleeps, and would wake as one that the store has")
+	}
+	s.Save(r.now.Mono)
+	if tick(r, s, time.Second); !s.records.table.sleeps(n) {
+		t.Error("the record is awake")
+	}
+}
+
+// What visits all sessions of a slot in one step must not copy their values.
+func TestWalksLeaveValuesAlone(t *testing.T) {
+	const sessions, sizeBytes = 100, 50_000
+	r, s := unusedSessions(t, sessions, sizeBytes)
+	for name, walk := range map[string]func(){
+		"digest":   func() { s.digest(r.now.Wall) },
+		"offer":    func() { s.keys() },
+		"transfer": func() { s.keysToSend() },
+		"list":     func() { s.Listed(r.now, &List{App: testApp}, ListMax) },
+		"list all": func() { s.listAll(r.now, &List{All: true}) },
+	} {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		walk()
+		runtime.ReadMemStats(&after)
+		if got := after.TotalAlloc - before.TotalAlloc; got > sessions*sizeBytes/10 {
+			t.Errorf("%s allocates %d bytes", name, got)
+		}
 	}
 }

@@ -27,31 +27,27 @@ func (s *Slot) Restore(now Instant, sessions []*Session, at []StoredAt, requests
 	}
 }
 
-// restore merges a session that the store has. Most are not used soon, so it is packed at once; space is for its versions meanwhile.
+// restore merges a session that the store has. Most are not used soon, so it sleeps at once; space is for its versions meanwhile.
 func (s *Slot) restore(now Instant, stored *Session, as storedAs, space *versions) {
-	if as.all && s.cfg.Memory.cools() && live(stored) && s.find(stored.Key) == nil {
-		cold := stored.cooled()
-		as.cold = cold.IsCold()
-		s.hasCold, stored = s.hasCold || as.cold, cold
-	}
-	r := &record{packed: packAs(stored, as), accessed: stored.Accessed, heapIndex: notNumbered}
-	if stored.ended() || s.find(stored.Key) != nil {
-		s.mergePart(now, &Part{Session: r.view()})
+	if stored.ended() || s.findHead(stored.Key) != nil {
+		own := &record{packed: pack(stored)}
+		s.mergePart(now, &Part{Session: own.view()})
 		return
 	}
-	v := *stored
-	v.Key = r.packed.key()
-	s.records.put(v.Key, r)
-	s.reindex(r, nil, &v)
-	s.cfg.Clock.Observe(v.Touched)
-	s.newest = Later(s.newest, v.Touched)
-	*space = versions{durable: &v, newest: &v}
-	r.versions = space
-	s.charge(r)
-	s.upkeep.expiry.schedule(r, r.endsAt(&v, now, &s.cfg.Limits))
-	if r.versions = nil; as.cold {
-		s.records.table.sleep(r)
+	if as.all && s.cfg.Memory.cools() {
+		stored = stored.cooled()
+		as.cold = stored.IsCold()
+		s.hasCold = s.hasCold || as.cold
 	}
+	*space = versions{durable: stored, newest: stored}
+	r := &record{versions: space, accessed: stored.Accessed, heapIndex: notNumbered}
+	s.records.put(stored.Key, r)
+	s.reindex(r, nil, stored)
+	s.cfg.Clock.Observe(stored.Touched)
+	s.newest = Later(s.newest, stored.Touched)
+	s.charge(r)
+	s.upkeep.expiry.schedule(r, r.endsAt(stored, now, &s.cfg.Limits))
+	s.records.table.sleep(r, stored, as)
 }
 
 // lostStamps is how much later than the newest stamp in the store stamps may have been issued: the store may lack the last seconds,
@@ -73,7 +69,6 @@ func (s *Slot) Restored(copy StoredCopy, known Claim) {
 	begun := !before.partial && len(before.underWay) == 0
 	s.saving = saving{number: before.number, from: before.from, begun: begun, outdated: !begun, underWay: before.underWay, copy: &copy}
 	s.claim, s.restored = known, &copy
-	s.records.table.room.settle(s.records.len())
 }
 
 // RestoredCopy returns the copy in the store that the node holds since its start; nil if it holds none, or has taken part in the

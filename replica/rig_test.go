@@ -289,8 +289,8 @@ func (r *rig) pending(t Token) {
 // packAll packs every session that may be packed, as may happen between any two steps.
 func packAll(s *Slot) {
 	s.upkeep.unpacked = slices.DeleteFunc(s.upkeep.unpacked, func(r *record) bool {
-		if !r.hasPending() && !s.toTombstone(r) {
-			r.pack()
+		if !r.hasPending() {
+			s.putAway(r)
 		}
 		return !r.hasPending()
 	})

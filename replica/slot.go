@@ -63,7 +63,7 @@ type Slot struct {
 
 // NewSlot makes a slot of which the node holds nothing.
 func NewSlot(num uint32, cfg *Config) *Slot {
-	t := &recordTable{}
+	t := &recordTable{arena: cfg.Memory.sharedArena()}
 	return &Slot{
 		num: num, cfg: cfg, requests: newRequestLog(), primary: newPrimaryState(),
 		records: records{table: t}, sorted: sortedIndex{table: t}, upkeep: upkeepState{expiry: expiryHeap{t}},

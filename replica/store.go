@@ -124,7 +124,7 @@ func (s *Slot) noteChange(now time.Duration, r *record, p *Part) {
 		r.unsaved = true
 	}
 	if len(v.changed) >= 2*s.Known()+partsMin { // the store hangs; after a restart these would be forgotten again
-		v.changed = slices.DeleteFunc(v.changed, func(r *record) bool { return r.heapIndex < 0 && s.find(r.key()) == nil })
+		v.changed = slices.DeleteFunc(v.changed, func(r *record) bool { return r.heapIndex < 0 && s.findHead(r.key()) == nil })
 	}
 	v.changed = append(v.changed, r)
 }
@@ -186,7 +186,7 @@ func (s *Slot) Save(now time.Duration) *Save {
 	}
 	for _, r := range v.changed {
 		current := r
-		if r.heapIndex < 0 { // forgotten, or a tombstone by now
+		if r.heapIndex < 0 { // asleep, forgotten, or a tombstone by now
 			current = s.find(r.key())
 		}
 		if current == nil {
@@ -197,6 +197,9 @@ func (s *Slot) Save(now time.Duration) *Save {
 			m.At = append(m.At, current.storedAt())
 		}
 		m.Parts = append(m.Parts, Part{Session: current.toStore()})
+		if t := s.records.table; current.versions == nil && current.heapIndex >= 0 { // it may sleep now
+			t.woken = append(t.woken, t.number(current))
+		}
 	}
 	m.Requests = v.requests
 	clear(v.changed)

@@ -99,15 +99,42 @@ func (s *Slot) packUnused(now time.Duration) (all bool) {
 			s.upkeep.unpacked = append(s.upkeep.unpacked, r)
 			continue
 		}
-		if !s.toTombstone(r) {
-			r.pack()
-			if s.restingListed {
-				s.resting = append(s.resting, s.records.table.number(r))
-			}
-		}
+		s.putAway(r)
 	}
 	if s.upkeep.unpacked = s.upkeep.unpacked[n:]; len(s.upkeep.unpacked) == 0 {
 		s.upkeep.unpacked = nil
 	}
 	return all
+}
+
+// putAway gives an unpacked record with nothing pending the smallest form that it can have.
+func (s *Slot) putAway(r *record) {
+	if s.toTombstone(r) {
+		return
+	}
+	if s.restingListed {
+		s.resting = append(s.resting, s.records.table.number(r))
+	}
+	if forgotten := r.heapIndex < 0; forgotten || r.unsaved {
+		r.pack()
+		return
+	}
+	s.records.table.sleep(r, r.newest, storedAs{r.at, r.inStore, r.newest.IsCold()})
+}
+
+// sleepWoken puts the records back to sleep that were woken and not unpacked. It reports whether the budget sufficed.
+func (s *Slot) sleepWoken() (all bool) {
+	t := s.records.table
+	for ; len(t.woken) > 0; t.woken = t.woken[1:] {
+		r := t.awake(t.woken[0])
+		if r == nil || r.versions != nil || r.packed.has(packedUnsaved) { // Save lists an unsaved one again
+			continue
+		}
+		if !s.cfg.Upkeep.spend(packCost) {
+			return false
+		}
+		t.sleep(r, r.view(), r.packed.stored())
+	}
+	t.woken = nil
+	return true
 }

@@ -79,7 +79,6 @@ func (s *Slot) doUpkeep(now Instant, fx *Effects) bool {
 	if !s.packUnused(now.Mono) || !s.requests.sweep(now.Wall, s.exclusion.last(now), &s.cfg.Limits, u) {
 		return false
 	}
-	s.tidyCold()
 	s.coolUnused(now)
 	for range expiriesPerTurn {
 		if !s.upkeep.expiry.isDue(now.Mono) {
@@ -90,7 +89,7 @@ func (s *Slot) doUpkeep(now Instant, fx *Effects) bool {
 		}
 		s.handleDue(now, s.upkeep.expiry.next(now.Mono), fx)
 	}
-	return s.sweepTombstones(now)
+	return s.sleepWoken() && s.sweepTombstones(now)
 }
 
 // restMax is the longest rest that RestsUntil promises.

@@ -4,6 +4,8 @@ import (
 	"os"
 	"runtime/debug"
 	"runtime/metrics"
+
+	"github.com/sessnode/sessnode/internal/offheap"
 )
 
 // How much serve may allocate between two garbage collections.
@@ -38,6 +40,7 @@ func collectorPercent(live, headroom uint64, least int) int {
 }
 
 // leastPercent returns the least value for GOGC after collections took a share of the processor time with another value.
+// memoryBytes is what sessions may take of the heap.
 func leastPercent(percent int, share float64, live uint64, memoryBytes int) int {
 	most := max(percentMax, 100*(heapMost*float64(memoryBytes)/float64(max(live, 1))-1))
 	return int(min(max(percentMin, float64(percent)*share/collectorTarget), most, 100))
@@ -89,7 +92,7 @@ func (c *collectorTuner) share() (share float64, ok bool) {
 func (c *collectorTuner) tune() (resting bool) {
 	live := c.liveBytes()
 	if share, ok := c.share(); ok {
-		c.least = leastPercent(c.percent, share, live, c.memoryBytes)
+		c.least = leastPercent(c.percent, share, live, c.memoryBytes-int(offheap.Bytes()))
 	}
 	if n := collectorPercent(live, c.headroom, c.least); n != c.percent {
 		debug.SetGCPercent(n)

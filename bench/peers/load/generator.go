@@ -10,6 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/offheap"
 )
 
 // Setup is what a generator needs to know before it makes requests.
@@ -207,7 +209,7 @@ const (
 
 // Memory is the memory of a Go process.
 type Memory struct {
-	LiveBytes uint64 // on the heap after a collection
+	LiveBytes uint64 // on the heap after a collection, and sessions outside it
 }
 
 // Memory collects garbage and measures.
@@ -216,7 +218,7 @@ func (g *Generator) Memory(_ Nothing, m *Memory) error {
 	runtime.GC() // what the first one's finalizers and pools let go
 	var stats runtime.MemStats
 	runtime.ReadMemStats(&stats)
-	m.LiveBytes = stats.HeapAlloc
+	m.LiveBytes = stats.HeapAlloc + offheap.Bytes()
 	return nil
 }
 
