@@ -2,7 +2,6 @@ package replica
 
 import (
 	"encoding/binary"
-	"math"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
@@ -60,7 +59,7 @@ func (s *Slot) digest(cut int64) uint64 {
 	if d := &s.digested; cut >= d.from && cut < d.till {
 		return d.sum
 	}
-	d := digested{from: cut, till: math.MaxInt64}
+	d := s.tombstones.digest(cut)
 	add := func(v *Session) {
 		switch {
 		case !v.ended():
@@ -78,9 +77,6 @@ func (s *Slot) digest(cut int64) uint64 {
 		} else if r := t.look(n); r != nil {
 			add(r.viewIn(&space))
 		}
-	}
-	for v := range s.tombstones.all() {
-		add(v)
 	}
 	s.digested = d
 	return d.sum

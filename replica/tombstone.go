@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"iter"
+	"math"
 	"slices"
 	"time"
 )
@@ -16,9 +17,10 @@ import (
 // They lie in the order of ids in two lists: recent, which is short enough to insert into, and old, into which recent
 // is merged when it has grown. The zero value is empty.
 type tombstones struct {
-	old, recent []tombstone
-	origins     []tombOrigin
-	sweptAt     int64 // time of day, in milliseconds, of the last sweep
+	old, recent  []tombstone
+	origins      []tombOrigin
+	sweptAt      int64  // time of day, in milliseconds, of the last sweep
+	fingerprints uint64 // of all, combined by XOR, so that anti-entropy need not decode them
 }
 
 // tombstone is an ended session whose last commit and last access have the same stamp.
@@ -106,6 +108,7 @@ func (t *tombstones) add(v *Session) bool {
 	binary.BigEndian.PutUint64(s.clock[:], v.Stamp.Clock)
 	binary.BigEndian.PutUint32(s.until[:], uint32(v.Until/minuteMillis))
 	binary.BigEndian.PutUint16(s.origin[:], uint16(origin))
+	t.fingerprints ^= v.fingerprint()
 	at, _ := slices.BinarySearchFunc(t.recent, s, tombstone.compare)
 	if t.recent = slices.Insert(t.recent, at, s); len(t.recent) > max(tombRecentMin, len(t.old)/tombRecentShare) {
 		t.old = t.merged(0)
@@ -170,6 +173,7 @@ func (t *tombstones) dueAt(wall int64) int64 {
 
 // sweep removes the tombstones that have expired at a time of day in milliseconds.
 func (t *tombstones) sweep(wall int64) {
+	t.fingerprints = t.digest(wall).sum
 	t.old, t.recent, t.sweptAt = t.merged(wall), nil, wall
 	if t.len() == 0 {
 		t.old, t.origins = nil, nil
@@ -211,8 +215,24 @@ func (t *tombstones) remove(key Key) bool {
 	v, list, at := t.find(key)
 	if v != nil {
 		*list = slices.Delete(*list, at, at+1)
+		t.fingerprints ^= v.fingerprint()
 	}
 	return v != nil
+}
+
+// digest returns that of the tombstones that have not expired at a time of day. It decodes only the others.
+func (t *tombstones) digest(wall int64) digested {
+	d := digested{sum: t.fingerprints, from: wall, till: math.MaxInt64}
+	for _, list := range [][]tombstone{t.old, t.recent} {
+		for i := range list {
+			if until := list[i].overAt(); until > wall {
+				d.till = min(d.till, until)
+			} else {
+				d.sum ^= t.session(&list[i]).fingerprint()
+			}
+		}
+	}
+	return d
 }
 
 // all yields every ended session, in no order. The tombstones must not change meanwhile.

@@ -69,6 +69,18 @@ func TestTombstonesAreAMap(t *testing.T) {
 				}
 			}
 		}
+		cut, want := wall+10*minuteMillis, uint64(0)
+		for _, v := range model {
+			if v.Until > cut {
+				want ^= v.fingerprint()
+			}
+		}
+		if got := tombs.digest(cut).sum; got != want {
+			t.Errorf("seed %d: the digest is %x, want %x", seed, got, want)
+		}
+		if got := testing.AllocsPerRun(1, func() { tombs.digest(0) }); got > 0 {
+			t.Errorf("seed %d: %v allocations for a digest of tombstones that have not expired", seed, got)
+		}
 		var got []Key
 		for v := range tombs.all() {
 			got = append(got, v.Key)
