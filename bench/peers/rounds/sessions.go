@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/sessnode/sessnode/bench/peers/load"
@@ -21,9 +22,12 @@ func sessionsName(count int) string {
 	return fmt.Sprintf("sessions-%d", count)
 }
 
+func openName(count int) string { return sessionsName(count) + "-open" }
+
 func sessionsLabels() (labels []report.Label) {
 	for _, n := range sessionCounts {
 		labels = append(labels, report.Label{Name: sessionsName(n), Text: fmt.Sprintf("%d sessions of 1 KiB, change an attribute of 8 bytes; 64 callers", n)})
+		labels = append(labels, report.Label{Name: openName(n), Text: fmt.Sprintf("the same at %d requests/s", fixedRate)})
 	}
 	return labels
 }
@@ -36,6 +40,10 @@ func (p Plan) sessions(ctx context.Context, keep Keep) error {
 		{Name: "remote", Product: "remote", Turn: load.Alternate},
 	} {
 		for _, n := range sessionCounts {
+			asked := p.Workloads == nil || slices.Contains(p.Workloads, sessionsName(n)) || slices.Contains(p.Workloads, openName(n))
+			if !asked || !slices.Contains(p.Products, m.Product) {
+				continue
+			}
 			p.Say("%d sessions, %s", n, m.Name)
 			if err := p.amongMany(ctx, m, n, keep); err != nil {
 				return fmt.Errorf("%d sessions, %s: %w", n, m.Name, err)
@@ -57,12 +65,26 @@ func (p Plan) amongMany(ctx context.Context, m Mode, n int, keep Keep) error {
 			nodes = s.pids()
 		}
 		f[report.ResidentBytes] = residentBytes(nodes) / float64(2*n)
+		if err := s.openAmongMany(ctx, m, n, keep); err != nil {
+			return err
+		}
 		if err := s.pauses(ctx, m, len(nodes), f); err != nil {
 			return fmt.Errorf("pauses of the collector: %w", err)
 		}
 		keep(m.Name, w.Name, f)
 		return nil
 	})
+}
+
+// openAmongMany measures at a fixed rate, at which the latency shows how long a node's background work holds up requests.
+func (s *site) openAmongMany(ctx context.Context, m Mode, n int, keep Keep) error {
+	w := fixed(openName(n))
+	w.Pool, w.Share = chattyPool, 5
+	f, err := s.measure(ctx, m, w, fixedRate)
+	if err == nil {
+		keep(m.Name, w.Name, f)
+	}
+	return err
 }
 
 // collectFor is how long the garbage collector runs in each node.
