@@ -40,11 +40,14 @@ func (a *Attr) size() int {
 // IsCold reports whether any value is in the store alone.
 func (s *Session) IsCold() bool { return s.counts().coldBytes > 0 }
 
-// cooled returns s without the values that need not be in memory. Lists of sessions need the principal.
+// mayCool reports whether the value is in memory, and need not be. Lists of sessions need the principal.
+func (a *Attr) mayCool() bool { return len(a.Value) > 0 && a.Name != AttrPrincipal }
+
+// cooled returns s without the values that need not be in memory.
 func (s *Session) cooled() *Session {
 	v := s.withAttrs(make([]*Attr, len(s.Attrs)))
 	for i, a := range s.Attrs {
-		if v.Attrs[i] = a; len(a.Value) > 0 && a.Name != AttrPrincipal {
+		if v.Attrs[i] = a; a.mayCool() {
 			v.Attrs[i] = &Attr{Name: a.Name, Stamp: a.Stamp, Cold: uint32(len(a.Value))}
 		}
 	}
@@ -360,7 +363,9 @@ func (s *Slot) coolUnused(now Instant) {
 			if now.Mono-accessed < m.coolAfter || !s.cfg.Upkeep.spend(coolCost) {
 				return
 			}
-			if !s.cool(now, t.at(next)) {
+			r := t.at(next)
+			s.cfg.Upkeep.spendCopy(r)
+			if !s.cool(now, r) {
 				s.resting = append(s.resting, next)
 			}
 		}
@@ -368,12 +373,12 @@ func (s *Slot) coolUnused(now Instant) {
 	}
 }
 
-// listResting lists the packed sessions that are not cold, those first that were used longest ago. From then on each session that is packed is added.
+// listResting lists the packed sessions that may become cold, those first that were used longest ago. From then on each session that is packed is added.
 func (s *Slot) listResting() {
 	s.resting, s.restingListed = nil, true
 	t := s.records.table
 	for n := range recordNumber(len(t.all)) {
-		if _, unused := t.unusedSince(n); unused && (!t.sleeps(n) || !t.asleep[n].isCold) {
+		if _, unused := t.unusedSince(n); unused && (!t.sleeps(n) || t.asleep[n].mayCool) {
 			s.resting = append(s.resting, n)
 		}
 	}

@@ -1,6 +1,9 @@
 package replica
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 // savedSession returns a primary with a store, and the version of the session "s" that it has saved.
 func savedSession(t *testing.T) (*rig, *Slot, *Session) {
@@ -38,5 +41,29 @@ func TestSleepingRecordIsNotSavedAsItWas(t *testing.T) {
 	parts := s.Save(r.now.Mono).Parts
 	if _, has := parts[len(parts)-1].Session.Get("new"); !has {
 		t.Error("the last version saved lacks the new attribute")
+	}
+}
+
+// Memory is short, and a session must be saved whole before it can become cold.
+func TestHangingStoreListsASessionOnce(t *testing.T) {
+	r, s, _ := savedSession(t)
+	s.SetStored(s.describeCopy())
+	r.cfg.Store.Late = true
+	packAll(s)
+	if tick(r, s, 10*time.Second); len(s.saving.changed) != 1 {
+		t.Errorf("the session waits %d times to be saved", len(s.saving.changed))
+	}
+}
+
+func TestPartlyColdSessionMayBecomeColder(t *testing.T) {
+	r, s, _ := savedSession(t)
+	r.must(set("s", "new", "2"))
+	packAll(s)
+	record := s.records.find(key("s"))
+	v := record.view().cooled()
+	v.Attrs[0] = record.view().Attrs[0]
+	s.coolTo(record, v, StoredAt{File: 1, Size: 1})
+	if s.listResting(); len(s.resting) != 1 {
+		t.Error("the session is not listed, though a value is in memory")
 	}
 }

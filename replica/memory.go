@@ -143,7 +143,7 @@ func (s *Slot) charge(r *record) {
 func (s *Slot) recharge(r *record, sizeBytes int, now usage) {
 	s.digested = digested{}
 	before := r.counted()
-	grown := sizeBytes - max(int(r.chargedBytes), -int(r.chargedBytes))
+	grown := sizeBytes - r.sizeBytes()
 	if r.chargedBytes = int32(sizeBytes); now.sessions > 0 {
 		r.chargedBytes = -r.chargedBytes
 	}
@@ -156,6 +156,9 @@ func (s *Slot) recharge(r *record, sizeBytes int, now usage) {
 		s.cfg.Memory.sessionBytes += grown
 	}
 }
+
+// sizeBytes returns what a record counts for in slotUsage.sizeBytes.
+func (r *record) sizeBytes() int { return int(max(r.chargedBytes, -r.chargedBytes)) }
 
 // counted returns what a record counts for in slotUsage.live.
 func (r *record) counted() usage {

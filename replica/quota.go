@@ -1,6 +1,9 @@
 package replica
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // Quota limits what one application may keep in the cluster. Zero: no limit.
 type Quota struct {
@@ -86,7 +89,7 @@ func (s *Slot) chargeApp(app string, d usage) {
 		s.usage.byApp = map[string]*usage{}
 	}
 	if s.usage.byApp[app] == nil {
-		s.usage.byApp[app] = &usage{}
+		s.usage.byApp[strings.Clone(app)] = &usage{} // app may be part of a buffer
 	}
 	s.usage.byApp[app].add(d)
 	if s.role == Primary {

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"github.com/sessnode/sessnode/internal/offheap"
@@ -30,7 +31,7 @@ type sleeper struct {
 	fingerprint             uint64 // of the session, so that anti-entropy need not read it
 	packed                  offheap.Ref
 	headBytes               uint16 // of the packed session, before its attributes
-	isCold                  bool   // nothing is left to make cold
+	mayCool                 bool   // see Attr.mayCool
 }
 
 func (z *sleeper) isLive() bool { return z.chargedBytes < 0 }
@@ -153,7 +154,7 @@ func (t *recordTable) sleep(r *record, v *Session, as storedAs) {
 	head := appendPackedHead(space[:0], v, as)
 	t.all[n], t.asleep[n] = nil, sleeper{
 		accessed: r.accessed, dueAt: r.dueAt, heapIndex: r.heapIndex, chargedBytes: r.chargedBytes, fingerprint: v.fingerprint(),
-		packed: t.arena.Put(appendPackedAttrs(head, v)), headBytes: uint16(len(head)), isCold: as.all && as.cold,
+		packed: t.arena.Put(appendPackedAttrs(head, v)), headBytes: uint16(len(head)), mayCool: slices.ContainsFunc(v.Attrs, (*Attr).mayCool),
 	}
 	r.versions, r.packed = nil, packed(append(head, 0))
 	r.heapIndex = notNumbered // a list of what is to be saved may have r, which wakes as another one

@@ -78,6 +78,9 @@ func TestVersionOfASleeperIsACopy(t *testing.T) {
 func TestWokenSessionSleepsAgain(t *testing.T) {
 	r, s := unusedSessions(t, 1, 3)
 	s.handleDue(r.now, s.upkeep.expiry.next(math.MaxInt64), &Effects{})
+	if s.RestsUntil(r.now) != 0 {
+		t.Error("the slot rests, and would get no tick")
+	}
 	if tick(r, s, time.Second); !s.records.table.sleeps(s.records.number(key("s0"))) {
 		t.Error("the record is awake")
 	}
@@ -115,5 +118,19 @@ func TestWalksLeaveValuesAlone(t *testing.T) {
 		if got := after.TotalAlloc - before.TotalAlloc; got > sessions*sizeBytes/10 {
 			t.Errorf("%s allocates %d bytes", name, got)
 		}
+	}
+}
+
+func TestUpkeepCountsTheBytesThatItCopies(t *testing.T) {
+	const sessions, sizeBytes = 100, 100_000
+	r, s := unusedSessions(t, sessions, sizeBytes)
+	for _, key := range s.keys() {
+		s.lookup(key)
+	}
+	s.cfg.Upkeep = &Upkeep{}
+	s.cfg.Upkeep.Begin()
+	tick(r, s, 10*time.Second)
+	if got := r.cfg.Memory.arena.Len(); got == 0 || got*sizeBytes > 2<<20 {
+		t.Errorf("the budget of one step has packed %d sessions of %d bytes", got, sizeBytes)
 	}
 }

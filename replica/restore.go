@@ -63,6 +63,8 @@ func (s *Slot) Restored(copy StoredCopy, known Claim) {
 	for _, r := range s.saving.changed {
 		if r.versions != nil {
 			r.unsaved = false
+		} else {
+			r.packed = r.packed.without(packedUnsaved)
 		}
 	}
 	before := s.saving // of another copy, which the store would add to

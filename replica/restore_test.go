@@ -29,3 +29,19 @@ func TestLateAnswerAboutAnotherCopy(t *testing.T) {
 		t.Errorf("the session is at %+v, cold %v; want %+v", got, cold, at)
 	}
 }
+
+// The store reads the next slot into the same buffer.
+func TestRestoreKeepsNothingOfItsInput(t *testing.T) {
+	r, _ := newQuotaRig(t, map[string]Quota{testApp: {Sessions: 10}})
+	r.must(create("s", "a", "1"))
+	buffer := []byte(pack(r.primary().Version(key("s"))))
+	s := r.slot(2)
+	s.Restore(r.now, []*Session{(&record{packed: sharing(buffer)}).view()}, nil, nil)
+	clear(buffer)
+	if got, want := dump(s), dump(r.primary()); got != want {
+		t.Errorf("the slot has %s, want %s", got, want)
+	}
+	if s.usage.byApp[testApp] == nil {
+		t.Errorf("quotas count %#v, want the application %q", s.usage.byApp, testApp)
+	}
+}

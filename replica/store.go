@@ -122,6 +122,8 @@ func (s *Slot) noteChange(now time.Duration, r *record, p *Part) {
 			return
 		}
 		r.unsaved = true
+	} else if r.heapIndex >= 0 {
+		r.packed = r.packed.with(packedUnsaved)
 	}
 	if len(v.changed) >= 2*s.Known()+partsMin { // the store hangs; after a restart these would be forgotten again
 		v.changed = slices.DeleteFunc(v.changed, func(r *record) bool { return r.heapIndex < 0 && s.findHead(r.key()) == nil })
@@ -166,6 +168,14 @@ func (s *Slot) SaveDue(now Instant) bool {
 func (s *Slot) Unsaved() bool {
 	v := &s.saving
 	return s.cfg.Store != nil && s.role != Absent && (v.outdated || v.urgent || len(v.parts)+len(v.changed)+len(v.requests) > 0)
+}
+
+// nextSaveCost returns what Save takes of the budget of Upkeep.
+func (s *Slot) nextSaveCost() int {
+	if !s.saving.begun {
+		return saveCost*s.Known() + s.usage.sizeBytes/bytesPerCost
+	}
+	return saveCost*len(s.saving.changed) + requestCost*len(s.saving.requests)
 }
 
 // Save returns what the store lacks of the slot.

@@ -99,6 +99,7 @@ func (s *Slot) packUnused(now time.Duration) (all bool) {
 			s.upkeep.unpacked = append(s.upkeep.unpacked, r)
 			continue
 		}
+		s.cfg.Upkeep.spendCopy(r)
 		s.putAway(r)
 	}
 	if s.upkeep.unpacked = s.upkeep.unpacked[n:]; len(s.upkeep.unpacked) == 0 {
@@ -133,6 +134,7 @@ func (s *Slot) sleepWoken() (all bool) {
 		if !s.cfg.Upkeep.spend(packCost) {
 			return false
 		}
+		s.cfg.Upkeep.spendCopy(r)
 		t.sleep(r, r.view(), r.packed.stored())
 	}
 	t.woken = nil

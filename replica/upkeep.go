@@ -20,8 +20,12 @@ const (
 	coolCost    = 4 // of a session that becomes cold
 	expiryCost  = 4 // of an expiry, which is an entry of the log
 
-	tombsPerCost = 100 // looked at for one unit
+	tombsPerCost = 100  // looked at for one unit
+	bytesPerCost = 1024 // of a session, copied to or from the arena for one unit
 )
+
+// spendCopy takes from the budget what it costs to wake a record or put it to sleep. That is done even if the budget is used up.
+func (u *Upkeep) spendCopy(r *record) { u.spend(r.sizeBytes() / bytesPerCost) }
 
 // Begin renews the budget.
 func (u *Upkeep) Begin() { *u = Upkeep{budget: upkeepMax} }
@@ -71,7 +75,7 @@ const expiriesPerTurn = 1024
 func (s *Slot) doUpkeep(now Instant, fx *Effects) bool {
 	u := s.cfg.Upkeep
 	if s.SaveDue(now) {
-		if !u.spend(saveCost*len(s.saving.changed) + requestCost*len(s.saving.requests)) {
+		if !u.spend(s.nextSaveCost()) {
 			return false
 		}
 		fx.Saves = append(fx.Saves, s.Save(now.Mono))
@@ -87,7 +91,9 @@ func (s *Slot) doUpkeep(now Instant, fx *Effects) bool {
 		if !u.spend(expiryCost) {
 			return false
 		}
-		s.handleDue(now, s.upkeep.expiry.next(now.Mono), fx)
+		r := s.upkeep.expiry.next(now.Mono)
+		u.spendCopy(r)
+		s.handleDue(now, r, fx)
 	}
 	return s.sleepWoken() && s.sweepTombstones(now)
 }
@@ -104,6 +110,9 @@ const lazyEvery = time.Second
 func (s *Slot) RestsUntil(now Instant) time.Duration {
 	u, p := &s.upkeep, &s.primary
 	if s.tail.pending > 0 || s.Offers() || len(p.inboundOffers) > 0 || p.surrendered || p.uncompared || s.SaveDue(now) || s.saving.reportTo != 0 {
+		return 0
+	}
+	if len(s.records.table.woken) > 0 && len(u.unpacked) == 0 { // otherwise they go to sleep when the others are packed
 		return 0
 	}
 	for _, f := range p.followers {
