@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"runtime"
+	"runtime/metrics"
 	"time"
 )
 
@@ -45,8 +46,9 @@ func (t *procs) next(busy float64) int {
 // procsTuner adjusts GOMAXPROCS of this process.
 type procsTuner struct {
 	procs
-	used time.Duration // processor time at the last sample
-	at   time.Time     // time of the last sample
+	used  time.Duration // processor time at the last sample
+	spare time.Duration // of used, see idleMarkTime
+	at    time.Time     // time of the last sample
 }
 
 // newProcsTuner returns nil if the environment sets GOMAXPROCS, and on systems without processorTime.
@@ -55,15 +57,16 @@ func newProcsTuner() tuner {
 	if os.Getenv("GOMAXPROCS") != "" || !known {
 		return nil
 	}
-	return &procsTuner{used: used, at: time.Now()}
+	return &procsTuner{used: used, spare: idleMarkTime(), at: time.Now()}
 }
 
 func (t *procsTuner) tune() (resting bool) {
 	used, _ := processorTime()
-	now := time.Now()
+	spare, now := idleMarkTime(), time.Now()
 	busy := float64(used-t.used) / float64(now.Sub(t.at))
+	needed := busy - float64(spare-t.spare)/float64(now.Sub(t.at))
 	t.current = runtime.GOMAXPROCS(0) // the runtime adjusts it too, as long as it is the default
-	if n := t.next(busy); n != t.current {
+	if n := t.next(max(needed, 0)); n != t.current {
 		// The number available changes with quotas and affinity. The runtime reports it only by setting GOMAXPROCS to it,
 		// which has no effect if it is the default already. Each change stops the process for some microseconds.
 		runtime.SetDefaultGOMAXPROCS()
@@ -71,8 +74,16 @@ func (t *procsTuner) tune() (resting bool) {
 			runtime.GOMAXPROCS(n)
 		}
 	}
-	t.used, t.at = used, now
+	t.used, t.spare, t.at = used, spare, now
 	return busy < restingShare
 }
 
 func (t *procsTuner) restore() { runtime.SetDefaultGOMAXPROCS() }
+
+// idleMarkTime returns what the garbage collector took of processors that were idle, until the end of the last collection. That is no
+// load: the collector fills as many as it gets, and its pauses wait for each whose thread the kernel has preempted.
+func idleMarkTime() time.Duration {
+	sample := []metrics.Sample{{Name: "/cpu/classes/gc/mark/idle:cpu-seconds"}}
+	metrics.Read(sample)
+	return time.Duration(sample[0].Value.Float64() * float64(time.Second))
+}

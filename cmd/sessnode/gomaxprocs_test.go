@@ -60,3 +60,26 @@ func TestGOMAXPROCSOfIdleProcess(t *testing.T) {
 		t.Errorf("%d processors at the end, want %d", runtime.GOMAXPROCS(0), all)
 	}
 }
+
+func TestCollectionsAreNoLoad(t *testing.T) {
+	t.Setenv("GOMAXPROCS", "")
+	type link struct{ next *link }
+	var heap *link // takes much longer to mark than to sweep
+	for range 2_000_000 {
+		heap = &link{heap}
+	}
+	runtime.GC()
+	tuner := newProcsTuner()
+	if tuner == nil {
+		t.Skip("the time used is not known here")
+	}
+	defer tuner.restore()
+	runtime.GOMAXPROCS(1)
+	for range 10 {
+		runtime.GC()
+	}
+	if tuner.tune(); runtime.GOMAXPROCS(0) != 1 {
+		t.Errorf("%d processors for nothing but collections", runtime.GOMAXPROCS(0))
+	}
+	runtime.KeepAlive(heap)
+}
