@@ -122,7 +122,7 @@ func (s *connHandler) step(c *wire.Conn, messages []replica.Message, came time.D
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	now := n.cfg.Clock()
-	if n.core.Soon(now) {
+	if n.core.Soon(now) && now.Mono >= n.ticker.notBefore {
 		n.tickOnce(now)
 	}
 	if s.peer.Role != wire.RoleNode {

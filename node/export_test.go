@@ -94,3 +94,21 @@ func (n *Node) Connected() int {
 	defer n.mu.Unlock()
 	return len(n.peers.conns)
 }
+
+// TickSlowly runs a tick during which the clock moves, and then the step of a packet. It returns how long after the tick's end the next
+// one ran or is due.
+func (n *Node) TickSlowly(moveClock func()) time.Duration {
+	n.mu.Lock()
+	began := n.cfg.Clock()
+	moveClock()
+	n.tickOnce(began)
+	n.mu.Unlock()
+	ended := n.cfg.Clock().Mono
+	(&connHandler{node: n}).step(nil, nil, ended)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.ticker.last != began.Mono {
+		return n.ticker.last - ended
+	}
+	return n.ticker.due - ended
+}

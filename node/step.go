@@ -12,10 +12,15 @@ const pollInterval = 10 * time.Millisecond
 
 // coreTicker schedules Core.Tick. Node.mu guards it, except for the timer's channel. Times are Instant.Mono.
 type coreTicker struct {
-	timer *time.Timer
-	last  time.Duration // time of the last tick
-	due   time.Duration // when timer fires; noTick while it is not set
+	timer     *time.Timer
+	last      time.Duration // time of the last tick
+	due       time.Duration // when timer fires; noTick while it is not set
+	notBefore time.Duration // see ended
 }
+
+// ended notes the end of the last tick, and keeps as much time as it took free of ticks, up to pollInterval. While upkeep is behind, the
+// next one may be due already: each packet would wait for a tick of its own, and heartbeats behind them until the lease is over.
+func (t *coreTicker) ended(now time.Duration) { t.notBefore = now + min(now-t.last, pollInterval) }
 
 // tick runs the core's timers, at the times that Core.Next asks for, until the node is closed. Close joins it.
 func (n *Node) tick() {
@@ -28,7 +33,12 @@ func (n *Node) tick() {
 		}
 		n.endpoint.Hold()
 		n.mu.Lock()
-		n.tickOnce(n.cfg.Clock())
+		if now := n.cfg.Clock(); now.Mono >= n.ticker.notBefore {
+			n.tickOnce(now)
+		} else { // a packet's reader has ticked meanwhile
+			n.ticker.due = noTick
+			n.scheduleTick(now)
+		}
 		n.mu.Unlock()
 		n.endpoint.Flush()
 	}
@@ -46,6 +56,8 @@ func (n *Node) tickOnce(now replica.Instant) {
 	n.expireForwarded(now)
 	n.requests.overload.update(now.Mono)
 	n.publish()
+	now = n.cfg.Clock()
+	n.ticker.ended(now.Mono)
 	n.scheduleTick(now)
 }
 
@@ -59,7 +71,8 @@ func (n *Node) scheduleTick(now replica.Instant) {
 	if n.watchers.membersChanged || n.watchers.anyNew {
 		due = min(due, n.ticker.last+pollInterval)
 	}
-	if due < n.ticker.due || due > n.ticker.due+pollInterval { // a little early costs less than setting the timer again
+	due = max(due, n.ticker.notBefore)
+	if due < n.ticker.due || due > n.ticker.due+pollInterval || n.ticker.due < n.ticker.notBefore { // a little early costs less than setting the timer again
 		n.ticker.due = due
 		n.ticker.timer.Reset(max(due-now.Mono, 0))
 	}
