@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,14 +26,20 @@ type finding struct {
 // is one, and the seeded scheduler until an invariant fails. An error means that they could not run.
 func (r *runner) replay(ctx context.Context, overlay, dir string, m mutant) (finding, error) {
 	binary := filepath.Join(dir, "replay.test")
-	pkg, args := m.pkg, []string{"-test.run", "^" + m.trial + "$"}
-	if pkg == "" {
-		pkg = "failover"
-		args = []string{"-test.run", "^(TestReplay|" + m.trial + ")$", "-replay.seeds", strconv.Itoa(r.seeds), "-replay.stop"}
-	}
+	pkg := cmp.Or(m.pkg, "failover")
 	if err := r.goTool(ctx, "test", "-c", "-vet=off", "-ldflags=-s -w", "-overlay", overlay, "-o", binary, "./"+pkg); err != nil {
 		return finding{}, err
 	}
+	if m.trial != "" {
+		if f, err := r.runTests(ctx, binary, pkg, "-test.run", "^"+m.trial+"$"); err != nil || f.caught || m.pkg != "" {
+			return f, err
+		}
+	}
+	return r.runTests(ctx, binary, pkg, "-test.run", "^TestReplay$", "-replay.seeds", strconv.Itoa(r.seeds), "-replay.stop")
+}
+
+// runTests runs the test binary of a package until a test fails.
+func (r *runner) runTests(ctx context.Context, binary, pkg string, args ...string) (finding, error) {
 	began := time.Now()
 	limited, cancel := context.WithTimeout(ctx, r.limit)
 	defer cancel()
