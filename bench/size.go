@@ -7,24 +7,24 @@ import (
 
 // The formulas of docs/OPERATIONS.md, "Sizing". The benchmark compares them with what nodes use.
 const (
-	sessionOverhead = 250        // bytes of a node's heap for each session, beyond its contents
-	processOverhead = 50_000_000 // bytes of a process, beyond its heap and the headroom
+	sessionOverhead = 250        // bytes of a node's data for each session, beyond its contents
+	processOverhead = 50_000_000 // bytes of a process, beyond its data and the headroom
 	headroomMax     = 128 << 20  // bytes allocated between two garbage collections, even with a small heap:
 	headroomMin     = 16 << 20   // between these,
 	headroomShare   = 8          // -memory divided by this
-	heapShare       = 4          // with a large heap its size divided by this
-	sizeOverMax     = 1.1        // times the planned heap: target for the average of all nodes
+	dataShare       = 4          // with much data its size divided by this
+	sizeOverMax     = 1.1        // times the planned data: target for the average of all nodes
 	fullestOverMax  = 1.25       // the same for the fullest node, and for the largest process
 )
 
-// plannedHeap returns the heap of each node in bytes, for sessions with one backup.
-func plannedHeap(sessions, bytes, nodes int) int {
+// plannedData returns the data of each node in bytes, for sessions with one backup.
+func plannedData(sessions, bytes, nodes int) int {
 	return sessions * (bytes + sessionOverhead) * 2 / nodes
 }
 
 // plannedProcess returns the memory of a node's process in bytes.
-func plannedProcess(heap, headroom int) int {
-	return heap + max(heap/heapShare, headroom) + processOverhead
+func plannedProcess(data, headroom int) int {
+	return data + max(data/dataShare, headroom) + processOverhead
 }
 
 // plannedHeadroom returns the headroom of a node whose sessions may take so many bytes; zero: no limit.
@@ -39,7 +39,7 @@ func plannedHeadroom(memory int) int {
 func (s *stage) reportSize(ctx context.Context, sessions, bytes int) error {
 	const mib = 1 << 20
 	living := s.Nodes.Running()
-	plan := plannedHeap(sessions, bytes, len(living))
+	plan := plannedData(sessions, bytes, len(living))
 	used, fullest, largest := 0, 0, 0.0
 	for _, m := range living {
 		r, err := s.Status(ctx, m)
