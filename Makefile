@@ -21,6 +21,10 @@ SUDO        := $(shell [ "$$(id -u)" = 0 ] || echo sudo -n)
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.9.0
 
+# All targets compile as a release does, so that they share Go's build cache: each other setting compiles everything once more.
+export CGO_ENABLED := 0
+export GOFLAGS     := -trimpath $(filter-out -trimpath,$(shell $(GO) env GOFLAGS))
+
 # The adapters are modules of their own, so that nobody gets the libraries that they adapt but who uses them.
 NESTED := $(dir $(wildcard client/*/go.mod redis/*/go.mod bench/*/go.mod compat/go.mod compat/*/go.mod examples/redis/*/go.mod))
 # $(call nested,COMMAND) runs a command in each of them, and ends at the first failure.
@@ -33,12 +37,14 @@ released = @if ! git cat-file -e '$(FROM)^{commit}' 2>/dev/null; then \
 	git worktree add --quiet --detach "$$dir/tree" $(FROM) && $(1)
 
 .DEFAULT_GOAL := help
-.PHONY: help check format vet modules vuln lint imports cross race test splits hundred replay fuzz bench-micro bench bin/peers figures page chaos chaos-ci blackouts chaos-mutants compat upgrade-test install-test cover build packages image release package-test container-test release-test console-packages console-test redis-packages redis-test archive-packages archive-test alerts-test alerts-record demo clean
+.PHONY: help check static format vet modules vuln lint imports cross race test splits hundred replay fuzz bench-micro bench bin/peers figures page chaos chaos-ci blackouts chaos-mutants compat upgrade-test install-test cover build packages image release package-test container-test release-test console-packages console-test redis-packages redis-test archive-packages archive-test alerts-test alerts-record demo clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-check: format vet modules lint imports cross race ## all that a change must pass; the race detector needs a C compiler
+check: static race ## all that a change must pass; the race detector needs a C compiler
+
+static: format vet modules lint imports cross ## the part of check that only reads the code
 
 format: ## list files that gofmt would change, and fail if there are any
 	@files=$$(gofmt -l .) && if [ -n "$$files" ]; then echo "gofmt -w these:"; echo "$$files"; exit 1; fi
@@ -62,15 +68,17 @@ lint: ## staticcheck, as staticcheck.conf says; the first run downloads it
 imports: ## hold the packages to the diagram in imports_test.go
 	$(GO) test .
 
+cross: QUICKLY = -gcflags='all=-N -l -dwarf=false'
 cross: ## build for the other operating systems, and for processors of 32 bits
-	GOOS=darwin GOARCH=arm64 CGO_ENABLED=0 $(GO) build ./...
-	GOOS=windows GOARCH=amd64 CGO_ENABLED=0 $(GO) build ./...
-	GOOS=linux GOARCH=arm CGO_ENABLED=0 $(GO) build ./...
+	GOOS=darwin GOARCH=arm64 $(GO) build $(QUICKLY) ./...
+	GOOS=windows GOARCH=amd64 $(GO) build $(QUICKLY) ./...
+	GOOS=linux GOARCH=arm $(GO) build $(QUICKLY) ./...
 
 # Without the packages that start no goroutine, and without the tools: test has their tests. Those that start processes run one at a time, because
 # nodes take ten times the processor time here: two clusters at once would be overloaded, and take living nodes for dead. The others get one
 # processor each: the detector crashes when two run the timers of a synctest bubble (golang/go#78156).
 race: PROCESSES = /(chaos|chaos/lab|chaos/disc|child.*|cmd/sessnode|examples/.*)$$
+race: CGO_ENABLED := 1
 race: NESTED = $(dir $(wildcard client/*/go.mod))
 race: ## the tests of what runs concurrently, under the race detector
 	$(GO) test -race -vet=off -cpu 1 -timeout 15m $$($(GO) list ./... | grep -Ev '$(PROCESSES)|/(failover|replica|ring|chaos/check)$$')
@@ -104,7 +112,7 @@ bench-micro: ## Go benchmarks of the packages, those that match BENCH=.
 	$(GO) test -run '^$$' -bench '$(BENCH)' -benchmem ./...
 
 bin/peers: build
-	cd bench/peers && $(GO) build -trimpath -o ../../bin/peers .
+	cd bench/peers && $(GO) build -o ../../bin/peers .
 
 bench: bin/peers ## measure beside Redis, Olric and Tomcat, about an hour; ARGS='-quick -only redis' or the like, ARGS=-h for help
 	bin/peers -out bin/bench.json $(ARGS)
@@ -133,7 +141,7 @@ compat: ## compare with FROM=REV, the last release: what its users' programs, sc
 	$(call released,cd compat && $(GO) run . -released "$$dir/tree")
 
 upgrade-test: build ## replace nodes of FROM=REV, the last release, by today's, one at a time, and one back, with clients of both: no request may fail
-	$(call released,(cd "$$dir/tree" && CGO_ENABLED=0 $(GO) build -trimpath -o "$$dir/sessnode" ./cmd/sessnode) && \
+	$(call released,(cd "$$dir/tree" && $(GO) build -o "$$dir/sessnode" ./cmd/sessnode) && \
 		bin/sessnode bench rolling -from "$$dir/sessnode" -check)
 
 install-test: ## what users do with the last commit: go get each adapter, go install the command, keep sessions
@@ -144,7 +152,7 @@ cover: ## test coverage across packages; details in cover.out
 	$(GO) tool cover -func cover.out | tail -n 1
 
 build: ## the static binary bin/sessnode
-	CGO_ENABLED=0 $(GO) build -trimpath -o bin/sessnode ./cmd/sessnode
+	$(GO) build -o bin/sessnode ./cmd/sessnode
 
 packages: ## what people install the last commit from, in bin/packages: archives, .deb, .rpm, checksums; PLATFORMS=linux/amd64 or the like
 	$(GO) run ./deploy/packages $(if $(PLATFORMS),-platforms $(PLATFORMS)) packages
@@ -158,7 +166,7 @@ release: ## all of VERSION=v0.1.0 but its publication, in bin/release: tags of a
 package-test: ## install the .deb on this machine over one with the last release, run its service, remove it; needs Debian and root
 	rm -rf bin/package-test
 	$(GO) run ./deploy/packages -out bin/package-test -platforms linux/$$($(GO) env GOARCH) packages
-	$(call released,(cd "$$dir/tree" && CGO_ENABLED=0 $(GO) build -trimpath -o "$$dir/sessnode" ./cmd/sessnode) && \
+	$(call released,(cd "$$dir/tree" && $(GO) build -o "$$dir/sessnode" ./cmd/sessnode) && \
 		$(SUDO) .ci/package-test bin/package-test/*.deb "$$dir/sessnode" "$$dir/tree/deploy/systemd/sessnode.service")
 
 container-test: ## run the image and, under systemd, the service of the .deb, in containers; needs root, and skopeo, umoci and runc, which Debian has
@@ -182,7 +190,7 @@ console-test: build ## the console in headless Chromium over three nodes, pictur
 redis-packages: $(REDIS_SITES:=/node_modules) # what Debian, npm and Go modules have to give for the sites in examples/redis
 	@dpkg -s $(REDIS_LIBRARIES) >/dev/null 2>&1 || { [ "$$(id -u)" = 0 ] || sudo='sudo -n'; \
 		$$sudo apt-get update -qq && $$sudo apt-get install -y -qq --no-install-recommends $(REDIS_LIBRARIES); }
-	cd examples/redis/go && CGO_ENABLED=0 $(GO) test -c -o ../../../bin/examples/ ./...
+	cd examples/redis/go && $(GO) test -c -o ../../../bin/examples/ ./...
 
 examples/redis/%/node_modules: examples/redis/%/package-lock.json
 	@command -v node npm >/dev/null || { echo "node and npm are needed: apt-get install nodejs npm"; exit 1; }

@@ -22,6 +22,9 @@ func TestCIEndsInTime(t *testing.T) {
 		{"the smaller limit counts", "timeout() { echo ends after $2; }; step 2 x; SECONDS=2540; step 2 x; echo next", 0, []string{"ends after 120s", "ends after 100s"}},
 		{"a failure ends the run", "set -e; step 1 false; echo next", 1, []string{"false: exit 1 after"}},
 		{"the run ends a step", "SECONDS=2639; step 5 sleep 3 || echo next", 124, []string{"stopped: all steps together may take 44 minutes"}},
+		{"aside", "aside expr 40 + 2; await_aside; echo next", 0, []string{"\n42\n", "exit 0 after"}},
+		{"a failure aside ends the run", "aside false; step 1 true; await_aside; echo next", 1, []string{"false: exit 1 after"}},
+		{"the run ends what is aside", "SECONDS=2638; aside sleep 60; await_aside; echo next", 124, []string{"sleep 60: exit 124"}},
 		{"no time is left", "SECONDS=2640; step 5 echo done || echo next", 124, []string{"not begun: all steps together may take 44 minutes"}},
 	} {
 		t.Run(test.name, func(t *testing.T) {

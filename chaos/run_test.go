@@ -27,7 +27,9 @@ var built = sync.OnceValues(func() (path string, err error) {
 		return "", err
 	}
 	path = filepath.Join(builtDir, "sessnode")
-	out, err := exec.Command("go", "build", "-o", path, "github.com/sessnode/sessnode/cmd/sessnode").CombinedOutput()
+	build := exec.Command("go", "build", "-o", path, "github.com/sessnode/sessnode/cmd/sessnode")
+	build.Env = append(build.Environ(), "CGO_ENABLED=0") // as a release is built, also when the race detector needs cgo
+	out, err := build.CombinedOutput()
 	if err != nil {
 		return "", errors.New(err.Error() + "\n" + string(out))
 	}

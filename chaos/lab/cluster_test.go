@@ -57,7 +57,9 @@ func TestClusterSurvivesSplit(t *testing.T) {
 func built(t *testing.T) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "sessnode")
-	out, err := exec.Command("go", "build", "-o", path, "github.com/sessnode/sessnode/cmd/sessnode").CombinedOutput()
+	build := exec.Command("go", "build", "-o", path, "github.com/sessnode/sessnode/cmd/sessnode")
+	build.Env = append(build.Environ(), "CGO_ENABLED=0") // as a release is built, also when the race detector needs cgo
+	out, err := build.CombinedOutput()
 	if err != nil {
 		t.Fatalf("build the command: %v\n%s", err, out)
 	}
