@@ -10,7 +10,7 @@ func appendUpdate(b []byte, m *replica.Update, now time.Duration) []byte {
 	b = appendUint32(b, m.Slot)
 	b = appendUvarint(b, m.Epoch)
 	b = appendUvarint(b, m.Committed)
-	if b = appendEntry(b, &m.Entry, now); m.Asker.ID != 0 {
+	if b = appendEntry(b, &m.Entry, now); m.Asker != (replica.Asker{}) {
 		b = appendUvarint(appendFixed64(b, m.Asker.ID), m.Asker.Token)
 	}
 	return b
@@ -45,10 +45,11 @@ func appendAck(b []byte, m *replica.Ack) []byte {
 	b = appendUvarint(b, m.Epoch)
 	b = appendUvarint(b, m.Head)
 	b = append(b, bitIf(m.Gap, ackGap)|bitIf(m.Whole, ackWhole))
-	if m.Stored != 0 || m.Answered != 0 { // older versions have no store
+	hasAnswered := m.Answered != 0 || m.Held != 0
+	if m.Stored != 0 || hasAnswered { // older versions have no store
 		b = appendUvarint(b, m.Stored)
 	}
-	if m.Answered != 0 {
+	if hasAnswered {
 		b = appendDuration(appendUvarint(b, m.Answered), m.Held)
 	}
 	return b
