@@ -99,9 +99,10 @@ func (s *Slot) noteDuplicate(o *inboundOffer, q RememberedRequest) bool {
 	if known && old.Stamp != q.Stamp {
 		d = s.primary.duplicates.join(old.Stamp, q.Stamp, q.Request)
 	}
-	if d != nil && !o.duplicates[d] {
-		o.duplicates[d] = true
+	if _, noted := o.duplicates[d]; d != nil && !noted {
+		o.duplicates[d] = q.Stamp
 		if known {
+			o.duplicates[d] = Later(old.Stamp, q.Stamp)
 			o.overwritesHere.add(q.Key, old.Stamp, old.overwritten)
 		}
 		o.overwritesThere.add(q.Key, q.Stamp, q.Over)
@@ -109,12 +110,20 @@ func (s *Slot) noteDuplicate(o *inboundOffer, q RememberedRequest) bool {
 	return known
 }
 
-// isDuplicate reports whether a conflict is none: one request made both writes, the other node knew the request of the
-// discarded write too, or the write that was kept is a repeated effect of a request that came before the discarded one.
+// isDuplicate reports whether a conflict is none, because a request took effect on both sides.
 func (s *Slot) isDuplicate(o *inboundOffer, c Conflict) bool {
-	d := s.primary.duplicates[c.Lost]
-	ended := c.Cause == CauseDestroyed || c.Cause == CauseExpired
-	return d != nil && (d == s.primary.duplicates[c.Kept] || o.duplicates[d]) || !ended && s.primary.duplicates.isRepeat(c.Kept, c.Lost)
+	t := s.primary.duplicates
+	lost, kept := t[c.Lost], t[c.Kept]
+	lastEffect, bothMadeLost := o.duplicates[lost]
+	_, bothMadeKept := o.duplicates[kept]
+	switch {
+	case lost != nil && lost == kept:
+		return true
+	case c.Cause == CauseDestroyed || c.Cause == CauseExpired:
+		return bothMadeLost
+	}
+	// A write that reached the other side only after the kept one is lost as if it had never arrived there.
+	return t.isRepeat(c.Kept, c.Lost) || bothMadeLost && (bothMadeKept || lastEffect.Less(c.Kept))
 }
 
 // mergeDuplicates merges the known version of a session with an offered one; a and b are their corrected versions.

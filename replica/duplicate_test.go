@@ -2,6 +2,7 @@ package replica
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -14,7 +15,7 @@ func (s *split) withRequestID(seq uint64, c *Commit) *Commit {
 	return c
 }
 
-// conflictTexts returns the conflicts of all merges, without duplicates.
+// conflictTexts returns the conflicts of all merges.
 func (s *split) conflictTexts() (lost []string) {
 	for _, l := range s.conflicts {
 		lost = append(lost, fmt.Sprint(l.Attr, " ", words[l.Cause]))
@@ -61,7 +62,10 @@ func TestRequestSentToBothSides(t *testing.T) {
 		{"overwritten after it came again", side{r}, side{r, w("a", "s")}, "s", nil, nil},
 		{"overwritten on both sides", side{r, w("a", "s")}, side{r, w("a", "t")}, "t", []string{"a overwritten"}, nil},
 		{"written before it came again", side{w("a", "s"), r}, side{r}, "r", nil, nil},
-		{"what lay before it on the other side is later", side{r}, side{w("a", "s"), r}, "s", nil, nil},
+		{"what lay before it on the other side is later", side{r}, side{w("a", "s"), r}, "s", []string{"a overwritten"}, nil},
+		{"the same, and it overwrote a write of its own side", side{w("a", "q"), r}, side{w("a", "s"), r}, "s", []string{"a overwritten"}, nil},
+		{"what lay before two is later", side{r, w("a", "q")}, side{w("a", "s"), r, w("a", "q")}, "s", []string{"a overwritten"}, nil},
+		{"two came again in the other order", side{r, w("a", "s")}, side{w("a", "s"), r}, "s", nil, nil},
 		{"written on both sides, and hidden by it", side{r, w("a", "s")}, side{w("a", "t"), r}, "t", []string{"a overwritten"}, nil},
 		{"written on, and hidden by it", side{r}, side{w("a", "s"), r, w("a", "t"), w("b", "t")}, "t", nil, nil},
 		{"another write beside it", side{w("b", "s"), r}, side{w("b", "t"), r}, "r", []string{"b overwritten"}, nil},
@@ -110,7 +114,11 @@ func TestRequestSentToBothSides(t *testing.T) {
 							t.Errorf("the write has the stamp %v, and the backup remembers %v", a.Stamp, q.Stamp)
 						}
 					}
-					if d := cmp.Diff(c.lost, s.conflictTexts()); d != "" && !(touched && len(c.lost) > 0) {
+					lost := s.conflictTexts()
+					if touched { // the session is merged twice
+						lost = slices.Compact(lost)
+					}
+					if d := cmp.Diff(c.lost, lost); d != "" {
 						t.Errorf("conflicts (-want +got):\n%s", d)
 					}
 				})

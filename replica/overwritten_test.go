@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -8,17 +9,16 @@ import (
 )
 
 // A copy of a request may arrive as a split heals, and overwrite newer writes. A merge that knows the request from the
-// other side restores them, or lists them as conflicts where the other side wrote later still.
+// other side keeps the last write of both sides, and lists the other side's as a conflict.
 func TestLateCopyHidesWrites(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		between func(s *split) // what the loser's side writes after the winner's, before the copy comes
 		want    string
-		lost    []string
 	}{
-		{"nothing written since", func(*split) {}, "w", nil},
-		{"written on the other side since", func(s *split) { s.must(s.withRequestID(3, set("0", "a", "y"))) }, "y", []string{"a overwritten"}},
-		{"another attribute", func(s *split) { s.must(s.withRequestID(3, set("0", "b", "y"))) }, "w", nil},
+		{"nothing written since", func(*split) {}, "w"},
+		{"written on the other side since", func(s *split) { s.must(s.withRequestID(3, set("0", "a", "y"))) }, "y"},
+		{"another attribute", func(s *split) { s.must(s.withRequestID(3, set("0", "b", "y"))) }, "w"},
 	} {
 		for _, by := range []string{"the offer", "a fetch", "a backup that took over"} {
 			t.Run(c.name+" by "+by, func(t *testing.T) {
@@ -43,7 +43,11 @@ func TestLateCopyHidesWrites(t *testing.T) {
 				if got := s.value("a"); got != c.want {
 					t.Errorf("a is %q, want %q", got, c.want)
 				}
-				if d := cmp.Diff(c.lost, s.conflictTexts()); d != "" && (by != "a fetch" || c.lost == nil) {
+				lost := s.conflictTexts()
+				if by == "a fetch" { // the session is merged twice
+					lost = slices.Compact(lost)
+				}
+				if d := cmp.Diff([]string{"a overwritten"}, lost); d != "" {
 					t.Errorf("conflicts (-want +got):\n%s", d)
 				}
 				if !s.primary().requests.knows(r.Request) {
@@ -64,8 +68,8 @@ func TestLateCopyHidesWritesOfTheHolder(t *testing.T) {
 	s.advance(time.Millisecond)
 	s.onLoser(func() { s.must(r) })
 	s.healAndMerge()
-	if got := s.value("a"); got != "w" || len(s.conflicts) > 0 {
-		t.Errorf("a is %q, and %v are listed as lost, want w and nothing", got, s.conflictTexts())
+	if got := s.value("a"); got != "w" || len(s.conflicts) != 1 {
+		t.Errorf("a is %q, and %v are listed as lost, want w and one", got, s.conflictTexts())
 	}
 }
 

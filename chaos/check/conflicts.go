@@ -49,6 +49,9 @@ func (j *Judge) objection(s *session, c *history.Conflict) string {
 	byStamp := slices.DeleteFunc(slices.Clone(lost), func(o *history.Operation) bool {
 		return o.Outcome == history.OK && o.Stamp != "" && o.Stamp != c.Lost
 	})
+	if len(byStamp) == 0 { // the client knows only the stamp of the side that answered
+		byStamp = slices.DeleteFunc(slices.Clone(lost), func(o *history.Operation) bool { return !j.mayHaveUnansweredEffect(o) })
+	}
 	ended := slices.ContainsFunc(byStamp, func(o *history.Operation) bool { return j.endedOnOtherSide(s, o, c) })
 	switch {
 	case len(lost) == 0:
@@ -73,6 +76,13 @@ func (j *Judge) objection(s *session, c *history.Conflict) string {
 // both, and asked a second node because the first did not answer.
 func (j *Judge) mayBeMadeTwice(o *history.Operation) bool {
 	return !isPrompt(o) && slices.ContainsFunc(j.windows, func(w window) bool { return w.overlaps(o.Invoked, o.Returned) && w.side(o) < 0 })
+}
+
+// mayHaveUnansweredEffect reports whether a request may have taken effect on one side of a split before another side answered it.
+func (j *Judge) mayHaveUnansweredEffect(o *history.Operation) bool {
+	return !isPrompt(o) && slices.ContainsFunc(j.windows, func(w window) bool {
+		return w.overlaps(o.Invoked, o.Returned) && (w.side(o) < 0 || !w.contains(o))
+	})
 }
 
 // hasRival reports whether one of others may have been made on another side of the split in which o may have been

@@ -99,6 +99,9 @@ func (j *Judge) checkContested(v *Verdict, s *session, attr string, writes []*hi
 	}
 	destroys := s.mayCount(history.Destroy)
 	losers := len(rivals) - 1
+	if j.mayBeBridged(w, writes) {
+		losers = 0
+	}
 	if len(destroys) > 0 {
 		losers = 0
 		if end, only := destroyedOnOneSide(w, destroys); only && len(rivals) > 0 && bySide[w.side(end)] == nil {
@@ -113,6 +116,16 @@ func (j *Judge) checkContested(v *Verdict, s *session, attr string, writes []*hi
 		j.reportUnlisted(v, s, fmt.Sprintf("session %s: %d sides wrote %s or ended it in the split at %.3f s, and %d of %d losses are listed",
 			s.name, len(rivals), attr, w.from.Seconds(), have, losers), j.end, rivals...)
 	}
+}
+
+// mayBeBridged reports whether a copy of one write may have reached another side with the heal, and been overwritten there before the
+// merge. That last write follows those of both sides, so the merge discards nothing.
+func (j *Judge) mayBeBridged(w *window, writes []*history.Operation) bool {
+	inHeal := func(o *history.Operation) bool { return o.Invoked < w.merged && j.latestEffect(o) >= w.until }
+	return slices.ContainsFunc(writes, func(repeated *history.Operation) bool {
+		return !isPrompt(repeated) && w.overlaps(repeated.Invoked, repeated.Returned) &&
+			slices.ContainsFunc(writes, func(o *history.Operation) bool { return o != repeated && inHeal(o) })
+	})
 }
 
 // destroyedOnOneSide returns an acknowledged destroy, and true, if all of them were made during the split on one

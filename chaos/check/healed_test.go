@@ -75,6 +75,26 @@ func TestHealed(t *testing.T) {
 			2-3 c write s.r=1 ok
 			2-2.01 d write s.r=2 ok
 			final 9 n1 s r:1`},
+		{name: "a late copy of a write excuses no loss", want: Violated, says: "0 of 1 losses are listed", text: `
+			split 1-5-6 n1,c|n2,d
+			2-2.01 c write s.r=1 ok
+			2.1-3 c write s.r=2 ok
+			4-4.01 d write s.r=3 ok
+			7-7.01 d write s.r=4 ok
+			final 9 n1 s r:4`},
+		{name: "unless the other side may have overwritten it before the merge", want: OK, text: `
+			split 1-5-6 n1,c|n2,d
+			2-2.01 c write s.r=1 ok
+			2.1-3 c write s.r=2 ok
+			4-4.01 d write s.r=3 ok
+			5.5-5.51 d write s.r=4 ok
+			final 9 n1 s r:4`},
+		{name: "a write that the cut interrupted is listed under the stamp of its first effect", want: OK, text: `
+			split 1-5-6 n1,c|n2,d
+			0.9-3 d write s.r=1 ok stamp=x
+			2-2.01 d write s.r=2 ok stamp=y
+			conflict s.r lost=z kept=y
+			final 9 n1 s r:2`},
 		{name: "three wrote, and one is listed", want: Violated, says: "1 of 2 losses are listed", text: `
 			split 1-5-6 n1,c|n2,d|n3,e
 			2-2.01 c write s.r=1 ok

@@ -123,7 +123,8 @@ var mutations = []mutation{
 		w := m.j.windows
 		rivals := func(a, b *history.Operation) bool {
 			return slices.ContainsFunc(w, func(w window) bool {
-				return w.contains(a) && w.contains(b) && w.side(a) >= 0 && w.side(b) >= 0 && w.side(a) != w.side(b)
+				return w.contains(a) && w.contains(b) && w.side(a) >= 0 && w.side(b) >= 0 && w.side(a) != w.side(b) &&
+					!m.j.mayBeBridged(&w, m.session(a).writes()[a.Attr])
 			})
 		}
 		o := m.pick(func(o *history.Operation) bool {
