@@ -28,19 +28,16 @@ func TestEarlierVersionInTheStoreKeepsASessionWarm(t *testing.T) {
 	}
 }
 
-// A record that waits to be saved falls asleep, and the session changes. The store gets what it is now.
-func TestSleepingRecordIsNotSavedAsItWas(t *testing.T) {
+// A save of the whole slot lists sleeping sessions without their attributes.
+func TestSleepingSessionIsSavedWhole(t *testing.T) {
 	r, s, _ := savedSession(t)
-	record := s.records.find(key("s"))
-	if record.versions != nil {
-		record.pack()
+	r.cfg.Memory.From = 0
+	if tick(r, s, time.Minute); !s.records.table.sleeps(s.records.number(key("s"))) {
+		t.Fatal("the record is awake")
 	}
-	s.noteChange(r.now.Mono, record, nil)
-	s.records.table.sleep(record, record.view(), storedAs{})
-	r.must(set("s", "new", "2"))
-	parts := s.Save(r.now.Mono).Parts
-	if _, has := parts[len(parts)-1].Session.Get("new"); !has {
-		t.Error("the last version saved lacks the new attribute")
+	s.StoreAgain()
+	if got, _ := s.Save(r.now.Mono).Parts[0].Session.Get("old"); string(got) != "1" {
+		t.Errorf("the attribute is saved as %q, want 1", got)
 	}
 }
 
