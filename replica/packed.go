@@ -47,9 +47,14 @@ func packAs(s *Session, as storedAs) packed {
 // sharing returns a packed version that shares the memory of b, which must not change any more.
 func sharing(b []byte) packed { return packed(unsafe.String(unsafe.SliceData(b), len(b))) }
 
+// appendPackedKey appends what a packed session begins with.
+func appendPackedKey(b []byte, key Key) []byte {
+	return appendPackedText(appendPackedText(b, key.App), key.ID)
+}
+
 // appendPackedHead appends all but the attributes.
 func appendPackedHead(b []byte, s *Session, as storedAs) []byte {
-	b = appendPackedText(appendPackedText(b, s.Key.App), s.Key.ID)
+	b = appendPackedKey(b, s.Key)
 	flags := formOf(s.Born, s.Stamp)<<packedBornShift | formOf(s.Touched, s.Stamp)<<packedTouchedShift
 	if s.Settings != (Settings{}) {
 		flags |= packedSettings

@@ -27,7 +27,7 @@ func (s *records) look(key Key) *record { return s.table.look(s.number(key)) }
 func (s *records) lookHead(key Key) *record { return s.table.lookHead(s.number(key)) }
 
 func (s *records) number(key Key) recordNumber {
-	return s.index.find(key.hash(), func(n recordNumber) bool { return s.table.key(n) == key })
+	return s.index.find(key.hash(), func(n recordNumber) bool { return s.table.hasKey(n, key) })
 }
 
 // put adds a record. Its key must not be there yet.

@@ -1,7 +1,7 @@
 package replica
 
 import (
-	"math"
+	"bytes"
 	"slices"
 	"time"
 
@@ -78,7 +78,7 @@ func (t *recordTable) sleeps(n recordNumber) bool {
 func (t *recordTable) at(n recordNumber) *record {
 	if t.sleeps(n) {
 		z := &t.asleep[n]
-		own := sharing(t.arena.Get(z.packed, math.MaxInt))
+		own := sharing(t.arena.Get(z.packed))
 		t.arena.Free(z.packed)
 		t.all[n] = &record{packed: own, accessed: z.accessed, dueAt: z.dueAt, heapIndex: z.heapIndex, chargedBytes: z.chargedBytes}
 		*z = sleeper{}
@@ -99,7 +99,7 @@ func (t *recordTable) awake(n recordNumber) *record {
 func (t *recordTable) look(n recordNumber) *record {
 	if t.sleeps(n) {
 		z := &t.asleep[n]
-		return z.recordWith(sharing(t.arena.Get(z.packed, math.MaxInt)))
+		return z.recordWith(sharing(t.arena.Get(z.packed)))
 	}
 	return t.awake(n)
 }
@@ -119,7 +119,7 @@ func (z *sleeper) recordWith(p packed) *record {
 // head returns the session of a sleeper without its attributes.
 func (t *recordTable) head(n recordNumber) packed {
 	z := &t.asleep[n]
-	b := t.arena.Get(z.packed, int(z.headBytes)+1)
+	b := t.arena.Read(z.packed, make([]byte, int(z.headBytes)+1))
 	b[z.headBytes] = 0 // the number of attributes
 	return sharing(b)
 }
@@ -130,6 +130,16 @@ func (t *recordTable) key(n recordNumber) Key {
 		return r.key()
 	}
 	return t.head(n).key()
+}
+
+// hasKey reports whether the record of a number has a key. For keys of the usual length it does not allocate.
+func (t *recordTable) hasKey(n recordNumber, key Key) bool {
+	if r := t.all[n]; r != nil {
+		return r.key() == key
+	}
+	var wantSpace, gotSpace [128]byte
+	want := appendPackedKey(wantSpace[:0], key)
+	return bytes.Equal(t.arena.Read(t.asleep[n].packed, append(gotSpace[:0], want...)), want)
 }
 
 // unusedSince returns the last access to the session of a number; false: there is none, or it is unpacked.
@@ -144,7 +154,7 @@ func (t *recordTable) unusedSince(n recordNumber) (time.Duration, bool) {
 }
 
 // sleep puts a record to sleep, with v as its session. It must have nothing pending. It wakes as another object: r loses its
-// attributes and its number. To the lists that still point to it, it looks as if it were forgotten.
+// attributes and its number.
 func (t *recordTable) sleep(r *record, v *Session, as storedAs) {
 	n := t.number(r)
 	if grown := int(n) + 1 - len(t.asleep); grown > 0 {
@@ -157,7 +167,7 @@ func (t *recordTable) sleep(r *record, v *Session, as storedAs) {
 		packed: t.arena.Put(appendPackedAttrs(head, v)), headBytes: uint16(len(head)), mayCool: slices.ContainsFunc(v.Attrs, (*Attr).mayCool),
 	}
 	r.versions, r.packed = nil, packed(append(head, 0))
-	r.heapIndex = notNumbered // a list of what is to be saved may have r, which wakes as another one
+	r.heapIndex = notNumbered
 }
 
 // release frees the sessions of a table that is dropped.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"runtime"
+	"strings"
 	"testing"
 	"time"
 )
@@ -71,6 +72,19 @@ func TestVersionOfASleeperIsACopy(t *testing.T) {
 	r.must(destroy("s0"))
 	if got, _ := v.Get("a"); string(got) != "000" || v.Key != key("s0") {
 		t.Errorf("%v has %q, want s0 with 000", v.Key, got)
+	}
+}
+
+func TestFindingASleeperAllocatesNothing(t *testing.T) {
+	_, s := unusedSessions(t, 1, 3)
+	var n recordNumber
+	if got := testing.AllocsPerRun(10, func() { n = s.records.number(key("s0")) }); got > 0 || !s.records.table.sleeps(n) {
+		t.Fatalf("%v allocations to find record %d", got, n)
+	}
+	for _, other := range []string{"s", "s1", "s00", strings.Repeat("s0", 200)} {
+		if s.records.table.hasKey(n, key(other)) {
+			t.Errorf("s0 passes for %s", other)
+		}
 	}
 }
 

@@ -59,14 +59,18 @@ func (a *Arena) Put(value []byte) Ref {
 	cells.write(at+refBytes, value)
 	a.setPlace(ref, place{uint32(len(value)), uint32(at / cellBytes)})
 	a.values++
+	runtime.KeepAlive(a)
 	return ref
 }
 
-// Get returns a copy of a value or, if it is longer, of its first bytesMax bytes.
-func (a *Arena) Get(ref Ref, bytesMax int) []byte {
+// Get returns a copy of a value.
+func (a *Arena) Get(ref Ref) []byte { return a.Read(ref, make([]byte, a.placeOfValue(ref).sizeBytes)) }
+
+// Read copies as much of a value as fits into space, and returns that part of space.
+func (a *Arena) Read(ref Ref, space []byte) []byte {
 	p := a.placeOfValue(ref)
 	cells, cellBytes := a.cellsFor(int(p.sizeBytes))
-	value := make([]byte, min(int(p.sizeBytes), bytesMax))
+	value := space[:min(int(p.sizeBytes), len(space))]
 	cells.read(int(p.cell)*cellBytes+refBytes, value)
 	runtime.KeepAlive(a)
 	return value
@@ -88,6 +92,7 @@ func (a *Arena) Free(ref Ref) {
 	a.setPlace(ref, place{freed, uint32(a.firstFree)})
 	a.firstFree = ref
 	a.values--
+	runtime.KeepAlive(a)
 }
 
 func (a *Arena) newRef() Ref {

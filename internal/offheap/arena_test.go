@@ -2,7 +2,6 @@ package offheap
 
 import (
 	"bytes"
-	"math"
 	"math/rand/v2"
 	"runtime/debug"
 	"testing"
@@ -35,7 +34,7 @@ func TestValuesStayWhileOthersComeAndGo(t *testing.T) {
 		}
 		i := random.IntN(len(all))
 		want := all[i].value
-		whole, half := a.Get(all[i].ref, math.MaxInt), a.Get(all[i].ref, len(want)/2)
+		whole, half := a.Get(all[i].ref), a.Read(all[i].ref, make([]byte, len(want)/2))
 		a.Free(all[i].ref)
 		if !bytes.Equal(whole, want) || !bytes.Equal(half, want[:len(want)/2]) {
 			t.Fatalf("step %d: a value of %d bytes has changed", step, len(want))
@@ -70,7 +69,7 @@ func TestFreeingLeavesNoHoles(t *testing.T) {
 func TestMemoryLimitKeepsPagesOnTheHeap(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(1 << 30))
 	a := New()
-	if got := a.Get(a.Put([]byte("value")), 5); string(got) != "value" || pagesOf(a)[0].isMapped {
+	if got := a.Get(a.Put([]byte("value"))); string(got) != "value" || pagesOf(a)[0].isMapped {
 		t.Errorf("got %q; mapped: %v", got, pagesOf(a)[0].isMapped)
 	}
 }
