@@ -103,6 +103,14 @@ func same(argument any) func(int) any { return func(int) any { return argument }
 
 // fill creates the sessions of a pool, divided among the generators.
 func (c *crew) fill(name string, shape load.Shape, sessions int) error {
+	if err := c.create(name, shape, sessions); err != nil {
+		return err
+	}
+	return c.each("Know", same(load.Known{Pool: name, IDs: c.pools[name].ids}))
+}
+
+// create is fill for sessions that get no requests: the generators keep no ids, which would count as memory of an embedded node.
+func (c *crew) create(name string, shape load.Shape, sessions int) error {
 	file := filepath.Join(c.dir, name+".board")
 	board, err := load.NewBoard(file, sessions)
 	if err != nil {
@@ -123,7 +131,7 @@ func (c *crew) fill(name string, shape load.Shape, sessions int) error {
 	for _, ids := range made {
 		p.ids = append(p.ids, ids...)
 	}
-	return c.each("Know", same(load.Known{Pool: name, IDs: p.ids}))
+	return nil
 }
 
 // warm has every generator read every session once, as the mode does. It fills the products' client-side caches, and lets sessions

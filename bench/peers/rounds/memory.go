@@ -40,7 +40,7 @@ func (p Plan) memoryOf(ctx context.Context, product stand.Product) (report.Figur
 	if err != nil {
 		return nil, err
 	}
-	if err := s.crew.fill(chattyPool, load.Chatty, memorySessions); err != nil {
+	if err := s.crew.create(chattyPool, load.Chatty, memorySessions); err != nil {
 		return nil, err
 	}
 	if err := wait(ctx, memoryRest); err != nil {

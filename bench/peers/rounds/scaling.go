@@ -50,9 +50,9 @@ func (s *site) measure(ctx context.Context, m Mode, w Workload, rate float64) (r
 	return f, nil
 }
 
-// measureAndKeep measures a workload in a closed loop.
-func (s *site) measureAndKeep(ctx context.Context, m Mode, w Workload, keep Keep) error {
-	f, err := s.measure(ctx, m, w, 0)
+// measureAndKeep measures a workload at a fixed rate or, if that is zero, in a closed loop.
+func (s *site) measureAndKeep(ctx context.Context, m Mode, w Workload, rate float64, keep Keep) error {
+	f, err := s.measure(ctx, m, w, rate)
 	if err == nil {
 		keep(m.Name, w.Name, f)
 	}
@@ -142,14 +142,14 @@ func (p Plan) copies(ctx context.Context, keep Keep) error {
 		p.Say("%d backups", max(backups, 0))
 		err := p.on(ctx, "remote", stand.Options{Backups: backups}, cartPool, load.Cart, p.Sessions, func(s *site) error {
 			w := Workload{Name: fmt.Sprintf("backups-%d", max(backups, 0)), Kind: load.KindCart, Pool: cartPool, Callers: 64, Share: 1}
-			if err := s.measureAndKeep(ctx, remote, w, keep); err != nil || backups != 2 {
+			if err := s.measureAndKeep(ctx, remote, w, 0, keep); err != nil || backups != 2 {
 				return err
 			}
 			for _, d := range durabilities {
 				m := remote
 				m.Durability = uint8(d.value)
 				w.Name = "durability-" + d.name
-				if err := s.measureAndKeep(ctx, m, w, keep); err != nil {
+				if err := s.measureAndKeep(ctx, m, w, 0, keep); err != nil {
 					return err
 				}
 			}
@@ -182,7 +182,7 @@ func (p Plan) slots(ctx context.Context, keep Keep) error {
 			p.Say("%d slots", n)
 			err := p.on(ctx, "remote", stand.Options{Slots: n}, cartPool, load.Cart, p.Sessions, func(s *site) error {
 				w := Workload{Name: slotsName(n), Kind: load.KindCart, Pool: cartPool, Callers: 64, Share: 1}
-				return s.measureAndKeep(ctx, remote, w, keep)
+				return s.measureAndKeep(ctx, remote, w, 0, keep)
 			})
 			if err != nil {
 				return fmt.Errorf("%d slots: %w", n, err)

@@ -65,7 +65,9 @@ func (p Plan) amongMany(ctx context.Context, m Mode, n int, keep Keep) error {
 			nodes = s.pids()
 		}
 		f[report.ResidentBytes] = residentBytes(nodes) / float64(2*n)
-		if err := s.openAmongMany(ctx, m, n, keep); err != nil {
+		open := fixed(openName(n)) // its latency shows how long a node's background work holds up requests
+		open.Pool, open.Share = chattyPool, 5
+		if err := s.measureAndKeep(ctx, m, open, fixedRate, keep); err != nil {
 			return err
 		}
 		if err := s.pauses(ctx, m, len(nodes), f); err != nil {
@@ -74,17 +76,6 @@ func (p Plan) amongMany(ctx context.Context, m Mode, n int, keep Keep) error {
 		keep(m.Name, w.Name, f)
 		return nil
 	})
-}
-
-// openAmongMany measures at a fixed rate, at which the latency shows how long a node's background work holds up requests.
-func (s *site) openAmongMany(ctx context.Context, m Mode, n int, keep Keep) error {
-	w := fixed(openName(n))
-	w.Pool, w.Share = chattyPool, 5
-	f, err := s.measure(ctx, m, w, fixedRate)
-	if err == nil {
-		keep(m.Name, w.Name, f)
-	}
-	return err
 }
 
 // collectFor is how long the garbage collector runs in each node.
