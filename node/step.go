@@ -72,7 +72,8 @@ func (n *Node) scheduleTick(now replica.Instant) {
 		due = min(due, n.ticker.last+pollInterval)
 	}
 	due = max(due, n.ticker.notBefore)
-	if due < n.ticker.due || due > n.ticker.due+pollInterval || n.ticker.due < n.ticker.notBefore { // a little early costs less than setting the timer again
+	// A little early costs less than setting the timer again. During a tick the timer is set before notBefore is known.
+	if due < n.ticker.due || due > n.ticker.due+pollInterval || n.ticker.due < n.ticker.notBefore {
 		n.ticker.due = due
 		n.ticker.timer.Reset(max(due-now.Mono, 0))
 	}

@@ -373,7 +373,8 @@ func (s *Slot) coolUnused(now Instant) {
 	}
 }
 
-// listResting lists the packed sessions that may become cold, those first that were used longest ago. From then on each session that is packed is added.
+// listResting lists the packed sessions that may become cold, those first that were used longest ago. From then on each
+// session that is packed is added.
 func (s *Slot) listResting() {
 	s.resting, s.restingListed = nil, true
 	t := s.records.table
