@@ -79,6 +79,29 @@ func TestAnsweredCommitOutlivesTheBackup(t *testing.T) {
 	}
 }
 
+// TestRetriedCommitStands: the backup never gets a commit, takes over, and acknowledges another one and then the retry. What the former
+// primary has kept of the first attempt must not date the retry back.
+func TestRetriedCommitStands(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 1})
+	backup := r.backups[0]
+	r.fate = r.mute(r.primary)
+	first := r.client.commit(r.id, false, replica.Change{Name: "v", Value: []byte("retried")})
+	retry := *first
+	r.send(r.primary, &replica.Request{Commit: first})
+	r.await("the backup leads", 3*time.Second, func() bool { return r.serves(backup, r.slot) })
+	a := r.set(backup, "other", replica.DurableAll)
+	acknowledged := func() bool { return a.given && a.Status == replica.StatusOK }
+	r.await("the other commit is acknowledged", time.Second, acknowledged)
+	a = r.send(backup, &replica.Request{Commit: &retry})
+	r.await("the retry is acknowledged", time.Second, acknowledged)
+	r.fate = nil
+	r.await("the former primary steps down", 3*time.Second, func() bool { return r.primary.core.Role(r.slot) != replica.Primary })
+	r.await("its copy is merged", 3*time.Second, func() bool { return r.primary.core.Role(r.slot) != replica.Holder })
+	if got := r.value(backup); got != "retried" || len(r.check.conflicts) > 0 {
+		t.Errorf("the session has %q and the conflicts are %v, want the retried commit and none", got, conflictKeys(r.check.conflicts))
+	}
+}
+
 // TestRefusalHurriesTheBackup: of two commits for the same version, the second is refused at once.
 func TestRefusalHurriesTheBackup(t *testing.T) {
 	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 1})

@@ -11,7 +11,7 @@ type duplicates map[Stamp]*duplicate
 // duplicate is one such request.
 type duplicate struct {
 	request RequestID
-	first   Stamp // of its first effect
+	first   Stamp // of its first effect that clients may have seen
 }
 
 // duplicatesMax bounds the stamps that are kept while no node offers anything.
@@ -97,7 +97,11 @@ func (s *Slot) noteDuplicate(o *inboundOffer, q RememberedRequest) bool {
 	old, known := s.requests.find(q.Request)
 	d := s.primary.duplicates[q.Stamp]
 	if known && old.Stamp != q.Stamp {
+		firstHere := s.primary.duplicates.firstEffect(old.Stamp)
 		d = s.primary.duplicates.join(old.Stamp, q.Stamp, q.Request)
+		if q.Unconfirmed { // clients saw the request take effect here, after what it overwrote
+			d.first = firstHere
+		}
 	}
 	if _, noted := o.duplicates[d]; d != nil && !noted {
 		o.duplicates[d] = q.Stamp

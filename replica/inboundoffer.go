@@ -181,7 +181,7 @@ func (s *Slot) Fetched(now Instant, from Boot, m *Fetched, fx *Effects) {
 func (s *Slot) mergeOffered(now Instant, o *inboundOffer, parts []Part, requests []RememberedRequest, fx *Effects) {
 	requests = slices.DeleteFunc(slices.Clone(requests), func(q RememberedRequest) bool { return s.noteDuplicate(o, q) })
 	for i := range requests {
-		requests[i].Over = nil
+		requests[i].Over, requests[i].Unconfirmed = nil, false
 	}
 	if len(requests) > 0 {
 		s.append(now, &logEntry{entry: Entry{Requests: requests}, backupsNeeded: s.backupCount()}, fx)

@@ -161,6 +161,9 @@ type RememberedRequest struct {
 	Key      Key
 	Stamp    Stamp
 	Over     []*Attr // attributes that it has overwritten though they were written since a split may have begun, in the order of names
+
+	// Unconfirmed means that the sender, a former primary, neither answered the request nor let anyone read its effect.
+	Unconfirmed bool
 }
 
 // SnapshotReply acknowledges a chunk. Refused ends the transfer: the learner is receiving as many slots as it takes at

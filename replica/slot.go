@@ -45,7 +45,9 @@ type Slot struct {
 	primary  primaryState
 	backup   backupState
 	offering offering
-	digested digested
+
+	unconfirmed map[RequestID]bool // of a holder: pending when it stepped down, and kept; see RememberedRequest.Unconfirmed
+	digested    digested
 
 	exclusion exclusion
 	upkeep    upkeepState

@@ -94,6 +94,8 @@ func readEntries(r *reader) []replica.Entry {
 	return entries
 }
 
+const rememberedUnconfirmed = 1 << 0
+
 func appendRemembered(b []byte, requests []replica.RememberedRequest) []byte {
 	b = appendCount(b, len(requests))
 	for i := range requests {
@@ -104,8 +106,11 @@ func appendRemembered(b []byte, requests []replica.RememberedRequest) []byte {
 		b = appendInt64(b, q.NotAfter)
 		b = appendKey(b, q.Key)
 		b = appendStamp(b, q.Stamp)
-		if len(q.Over) > 0 {
+		if len(q.Over) > 0 || q.Unconfirmed {
 			b = appendAttrs(b, q.Over, q.Stamp)
+		}
+		if q.Unconfirmed {
+			b = append(b, rememberedUnconfirmed)
 		}
 		b = endRecord(b, mark)
 	}
@@ -131,6 +136,9 @@ func readRemembered(r *reader) []replica.RememberedRequest {
 			readAttrs(r, &overwritten)
 			detachSession(&overwritten)
 			requests[i].Over = overwritten.Attrs
+		}
+		if r.more() {
+			requests[i].Unconfirmed = r.byte("flags")&rememberedUnconfirmed != 0
 		}
 		r.leave(after)
 		if r.failed() {

@@ -191,7 +191,7 @@ func TestDecodeSkipsTrailingFieldsOfRecords(t *testing.T) {
 	boots := addBoots(nil, &sampleClaim)
 	table := bootTable(appendBoots(nil, boots)[1:])
 	part := replica.Part{Base: sampleBase, Session: sampleSession()}
-	remembered := []replica.RememberedRequest{{Request: sampleRequest, NotAfter: 5, Key: sampleKey, Stamp: sampleStamp,
+	remembered := []replica.RememberedRequest{{Request: sampleRequest, NotAfter: 5, Key: sampleKey, Stamp: sampleStamp, Unconfirmed: true,
 		Over: []*replica.Attr{{Name: "cart", Value: []byte("2 apples"), Stamp: sampleBase}}}}
 	entry := sampleUpdate().Entry
 	entry.Requests, entry.Disc = remembered, true
