@@ -14,6 +14,9 @@ type duplicate struct {
 	first   Stamp // of its first effect that clients may have seen
 }
 
+// effectStamps says when a request took effect on the primary, and on a node that offers its sessions.
+type effectStamps struct{ here, there Stamp }
+
 // duplicatesMax bounds the stamps that are kept while no node offers anything.
 const duplicatesMax = 1024
 
@@ -104,9 +107,8 @@ func (s *Slot) noteDuplicate(o *inboundOffer, q RememberedRequest) bool {
 		}
 	}
 	if _, noted := o.duplicates[d]; d != nil && !noted {
-		o.duplicates[d] = q.Stamp
+		o.duplicates[d] = effectStamps{here: old.Stamp, there: q.Stamp}
 		if known {
-			o.duplicates[d] = Later(old.Stamp, q.Stamp)
 			o.overwritesHere.add(q.Key, old.Stamp, old.overwritten)
 		}
 		o.overwritesThere.add(q.Key, q.Stamp, q.Over)
@@ -114,20 +116,27 @@ func (s *Slot) noteDuplicate(o *inboundOffer, q RememberedRequest) bool {
 	return known
 }
 
-// isDuplicate reports whether a conflict is none, because a request took effect on both sides.
+// isDuplicate reports whether a conflict is none, because a request took effect on both sides. The discarded write must have come
+// before the kept one on the side that first made the kept one: a copy that arrived there later does not count.
 func (s *Slot) isDuplicate(o *inboundOffer, c Conflict) bool {
 	t := s.primary.duplicates
-	lost, kept := t[c.Lost], t[c.Kept]
-	lastEffect, bothMadeLost := o.duplicates[lost]
-	_, bothMadeKept := o.duplicates[kept]
+	lost, bothMadeLost := o.duplicates[t[c.Lost]]
+	kept, bothMadeKept := o.duplicates[t[c.Kept]]
 	switch {
-	case lost != nil && lost == kept:
+	case t[c.Lost] != nil && t[c.Lost] == t[c.Kept]:
 		return true
 	case c.Cause == CauseDestroyed || c.Cause == CauseExpired:
 		return bothMadeLost
+	case t.isRepeat(c.Kept, c.Lost):
+		return true
+	case !bothMadeLost:
+		return false
+	case !bothMadeKept:
+		return Later(lost.here, lost.there).Less(c.Kept)
+	case kept.there == t.firstEffect(c.Kept):
+		return lost.there.Less(kept.there)
 	}
-	// A write that reached the other side only after the kept one is lost as if it had never arrived there.
-	return t.isRepeat(c.Kept, c.Lost) || bothMadeLost && (bothMadeKept || lastEffect.Less(c.Kept))
+	return lost.here.Less(kept.here)
 }
 
 // mergeDuplicates merges the known version of a session with an offered one; a and b are their corrected versions.

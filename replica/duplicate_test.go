@@ -65,6 +65,7 @@ func TestRequestSentToBothSides(t *testing.T) {
 		{"what lay before it on the other side is later", side{r}, side{w("a", "s"), r}, "s", []string{"a overwritten"}, nil},
 		{"the same, and it overwrote a write of its own side", side{w("a", "q"), r}, side{w("a", "s"), r}, "s", []string{"a overwritten"}, nil},
 		{"what lay before two is later", side{r, w("a", "q")}, side{w("a", "s"), r, w("a", "q")}, "s", []string{"a overwritten"}, nil},
+		{"the last of each side came again", side{r}, side{w("a", "q"), w("a", "s"), r}, "s", []string{"a overwritten"}, side{w("a", "s")}},
 		{"two came again in the other order", side{r, w("a", "s")}, side{w("a", "s"), r}, "s", nil, nil},
 		{"written on both sides, and hidden by it", side{r, w("a", "s")}, side{w("a", "t"), r}, "t", []string{"a overwritten"}, nil},
 		{"written on, and hidden by it", side{r}, side{w("a", "s"), r, w("a", "t"), w("b", "t")}, "t", nil, nil},

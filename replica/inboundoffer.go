@@ -11,13 +11,13 @@ type inboundOffer struct {
 	from            Boot
 	transfer        uint64
 	nextChunk       uint32
-	commonClock     uint64               // of the latest stamp that both sides have in common
-	fromBackup      bool                 // from a backup that differs, which receives what it lacks
-	listedTo        Key                  // the last key that was listed and compared
-	mergedTo        Key                  // sessions up to this key are merged and on every backup. Invariant: mergedTo <= listedTo.
-	fetches         map[Key]fetch        // by session
-	duplicates      map[*duplicate]Stamp // known to the other node; the later of its effects there and here
-	overwritesHere  overwrites           // by these, on the side of the primary
+	commonClock     uint64                      // of the latest stamp that both sides have in common
+	fromBackup      bool                        // from a backup that differs, which receives what it lacks
+	listedTo        Key                         // the last key that was listed and compared
+	mergedTo        Key                         // sessions up to this key are merged and on every backup. Invariant: mergedTo <= listedTo.
+	fetches         map[Key]fetch               // by session
+	duplicates      map[*duplicate]effectStamps // known to the other node
+	overwritesHere  overwrites                  // by these, on the side of the primary
 	overwritesThere overwrites
 }
 
@@ -114,7 +114,7 @@ func (s *Slot) inboundOfferFor(from Boot, m *Offer) *inboundOffer {
 func (s *Slot) newInboundOffer(from Boot, lineage []Turn) *inboundOffer {
 	return &inboundOffer{
 		from: from, commonClock: commonClock(s.claim.Lineage, lineage), fromBackup: s.claim.Holds(from),
-		fetches: map[Key]fetch{}, duplicates: map[*duplicate]Stamp{}, overwritesHere: overwrites{}, overwritesThere: overwrites{},
+		fetches: map[Key]fetch{}, duplicates: map[*duplicate]effectStamps{}, overwritesHere: overwrites{}, overwritesThere: overwrites{},
 	}
 }
 

@@ -46,12 +46,11 @@ func (j *Judge) objection(s *session, c *history.Conflict) string {
 		lost = s.mayCount(history.Create, history.Configure)
 		others = append(slices.Clone(lost), s.mayCount(history.Destroy)...)
 	}
+	isKnown := slices.ContainsFunc(lost, func(o *history.Operation) bool { return o.Stamp == c.Lost })
 	byStamp := slices.DeleteFunc(slices.Clone(lost), func(o *history.Operation) bool {
-		return o.Outcome == history.OK && o.Stamp != "" && o.Stamp != c.Lost
+		// A client knows only the stamp of the side that answered.
+		return o.Outcome == history.OK && o.Stamp != "" && o.Stamp != c.Lost && (isKnown || !j.mayHaveUnansweredEffect(o))
 	})
-	if len(byStamp) == 0 { // the client knows only the stamp of the side that answered
-		byStamp = slices.DeleteFunc(slices.Clone(lost), func(o *history.Operation) bool { return !j.mayHaveUnansweredEffect(o) })
-	}
 	ended := slices.ContainsFunc(byStamp, func(o *history.Operation) bool { return j.endedOnOtherSide(s, o, c) })
 	switch {
 	case len(lost) == 0:

@@ -93,6 +93,7 @@ func TestHealed(t *testing.T) {
 			split 1-5-6 n1,c|n2,d
 			0.9-3 d write s.r=1 ok stamp=x
 			2-2.01 d write s.r=2 ok stamp=y
+			7-8 d write s.r=3 unknown
 			conflict s.r lost=z kept=y
 			final 9 n1 s r:2`},
 		{name: "three wrote, and one is listed", want: Violated, says: "1 of 2 losses are listed", text: `
