@@ -25,7 +25,8 @@ func TestMain(m *testing.M) {
 			err = l.Leaves(os.Args[3])
 		}
 		fmt.Println("up", err)
-		select {}
+		time.Sleep(time.Hour) // an empty select may end a program without cgo as deadlocked
+		os.Exit(1)
 	}
 	goleak.VerifyTestMain(m)
 }

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/google/nftables"
 	"github.com/vishvananda/netlink"
@@ -25,12 +26,15 @@ import (
 
 // roles are the functions of processes that tests start.
 var roles = map[string]func(){
-	"sleep":     func() { select {} },
+	"sleep":     sleepUntilKilled,
 	"echo":      func() { _, _ = io.Copy(os.Stdout, os.Stdin) },
-	"hold":      func() { heldLab(func(context.Context) { select {} }) },
+	"hold":      func() { heldLab(func(context.Context) { sleepUntilKilled() }) },
 	"panic":     func() { heldLab(func(context.Context) { panic("as the test wants it") }) },
 	"interrupt": func() { heldLab(func(ctx context.Context) { <-ctx.Done() }) },
 }
+
+// sleepUntilKilled is not an empty select, which may end a program without cgo as deadlocked.
+func sleepUntilKilled() { time.Sleep(time.Hour) }
 
 // heldLab opens a lab with two processes, one of which survives when the lab is killed, prints their ids, and calls do.
 func heldLab(do func(ctx context.Context)) {
