@@ -86,7 +86,7 @@ race: ## the tests of what runs concurrently, under the race detector
 	$(call nested,$(GO) test -race -vet=off -cpu 1 -timeout 5m ./...)
 
 test: ## all tests; needs only Go, about four minutes on two cores
-	$(GO) test -timeout 3m ./...
+	$(GO) test -timeout 6m ./...
 	$(call nested,$(GO) test -timeout 1m ./...)
 
 splits: ## whole nodes through splits of every kind, hours of virtual time
