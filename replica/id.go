@@ -88,10 +88,18 @@ func WellFormedID(id string) bool {
 	return isBase64URL(id[:tagLen]) && isBase64URL(id[tagLen+1:])
 }
 
+// base64URL has the bytes of the alphabet. Every request checks an id, and with comparisons the processor mispredicts many
+// of its random letters.
+var base64URL = func() (is [256]bool) {
+	for c := range is {
+		is[c] = 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '-' || c == '_'
+	}
+	return is
+}()
+
 func isBase64URL(s string) bool {
 	for i := range len(s) {
-		c := s[i]
-		if !('a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '-' || c == '_') {
+		if !base64URL[s[i]] {
 			return false
 		}
 	}

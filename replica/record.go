@@ -20,14 +20,16 @@ const notNumbered = -1
 
 func (r *record) leaveHeap(n recordNumber) { r.heapIndex = notNumbered - int32(n) }
 
-// versions is the unpacked session of a record.
+// versions is the unpacked session of a record. What a read needs comes first, in few cache lines.
 type versions struct {
-	durable     *Session  // what reads see; nil while the creation is pending
-	newest      *Session  // what the next commit applies to; equal to durable when nothing is pending
+	durable *Session      // what reads see; nil while the creation is pending
+	newest  *Session      // what the next commit applies to; equal to durable when nothing is pending
+	ownKey  keyRoom       // shared by the versions, which then do not keep the packed block in memory
+	usedAt  time.Duration // Clock.now at the last use
+
 	pending     []uint64  // sequence numbers of the entries between durable and newest, ascending
 	pendingRoom [1]uint64 // of pending, in the usual case of one
 
-	usedAt    time.Duration // Clock.now at the last use
 	unusedMax time.Duration // how long the session stays unpacked without use
 	queuedAt  time.Duration // Clock.now when the record was last put into upkeepState.unpacked
 
@@ -36,8 +38,6 @@ type versions struct {
 	unsaved    bool     // listed in saving.changed
 	stored     bool     // the store has the session, or gets it with saving.parts
 	attrsBytes uint32   // of the live attributes of a live session, as in slotUsage.live
-
-	ownKey keyRoom // shared by the versions, which then do not keep the packed block in memory
 }
 
 // live reports whether s is a session that commits may change.

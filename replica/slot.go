@@ -23,8 +23,9 @@ type Members interface {
 // Slot is one node's replica of one slot: its sessions, the tail of its log, and the state of the role that the node plays.
 // A Slot is not safe for concurrent use.
 type Slot struct {
-	num uint32
-	cfg *Config
+	num     uint32
+	hasCold bool // some sessions may be cold; here because every request reads it
+	cfg     *Config
 
 	role  Role
 	claim Claim  // under which the node plays its role; for Absent and Holder the last one known
@@ -41,13 +42,12 @@ type Slot struct {
 	requests   requestLog
 	earlier    []EarlierRequest
 	tail       tail
+	digested   digested
 
-	primary  primaryState
-	backup   backupState
-	offering offering
-
+	primary     primaryState
+	backup      backupState
+	offering    offering
 	unconfirmed map[RequestID]bool // of a holder: pending when it stepped down, and kept; see RememberedRequest.Unconfirmed
-	digested    digested
 
 	exclusion exclusion
 	upkeep    upkeepState
@@ -56,7 +56,6 @@ type Slot struct {
 	restored  *StoredCopy // see RestoredCopy
 	usage     slotUsage
 
-	hasCold       bool           // some sessions may be cold
 	resting       []recordNumber // packed sessions in about the order of their last use, and some that are not packed any more
 	restingListed bool           // resting has all
 	wanted        map[Key]want   // cold sessions that the store was asked for
