@@ -20,8 +20,13 @@ const (
 	packLateAfter    = 30 * time.Second
 )
 
+// peakLasts is how long a slot packs soon after it had more than unpackedFew: until the last of those is due.
+const peakLasts = packAfter + packSoonAfter
+
 // packsLate reports whether the unpacked sessions of the slot may stay so for longer.
-func (s *Slot) packsLate() bool { return len(s.upkeep.unpacked) <= unpackedFew && s.cfg.Memory.Ample() }
+func (s *Slot) packsLate() bool {
+	return len(s.upkeep.unpacked) <= unpackedFew && s.cfg.Clock.now.Mono >= s.upkeep.peakUntil && s.cfg.Memory.Ample()
+}
 
 // packDueAt returns when packUnused has something to do, math.MaxInt64 if nothing is unpacked.
 func (s *Slot) packDueAt() time.Duration {
@@ -61,7 +66,9 @@ func (s *Slot) setUnpacked(r *record, v *Session) {
 	if s.cfg.Clock.now.Mono-r.accessed < packAfter {
 		r.unusedMax = packAfter
 	}
-	s.upkeep.unpacked = append(s.upkeep.unpacked, r)
+	if s.upkeep.unpacked = append(s.upkeep.unpacked, r); len(s.upkeep.unpacked) > unpackedFew {
+		s.upkeep.peakUntil = s.cfg.Clock.now.Mono + peakLasts
+	}
 }
 
 // pack packs the session of a record, which must have nothing pending.

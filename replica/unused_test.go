@@ -43,6 +43,25 @@ func TestFewUnpackedSessionsStay(t *testing.T) {
 	}
 }
 
+// TestAllSessionsOfAPeakArePacked: the last few of them are no more likely to be used than the others.
+func TestAllSessionsOfAPeakArePacked(t *testing.T) {
+	r := newRig(t, 0, nil)
+	s := r.primary()
+	tick(r, s, time.Second)
+	for i := range 2 * unpackedFew {
+		begin(r, s, fmt.Sprint(i))
+		tick(r, s, 50*time.Millisecond)
+	}
+	if tick(r, s, 2*packSoonAfter); unpackedCount(s) != 0 {
+		t.Errorf("%d sessions of the peak are unpacked, want 0", unpackedCount(s))
+	}
+	tick(r, s, peakLasts)
+	begin(r, s, "later")
+	if tick(r, s, packLateAfter/2); unpackedCount(s) != 1 {
+		t.Errorf("%d sessions are unpacked long after the peak, want 1", unpackedCount(s))
+	}
+}
+
 // begin creates a session without the packing that a rig does between steps.
 func begin(r *rig, s *Slot, id string) {
 	c := create(id, "a", "1")
