@@ -30,7 +30,7 @@ type options struct {
 	span                   time.Duration
 	sessions               int
 	out, add, dir, binary  string
-	profiles               string
+	profiles, from         string
 }
 
 func parse(args []string) (o options, err error) {
@@ -51,6 +51,7 @@ func parse(args []string) (o options, err error) {
 	flags.StringVar(&o.add, "add", "", "`FILE` that -out wrote: keep what it has and this run does not measure")
 	flags.StringVar(&o.dir, "dir", "", "`DIR` for logs and sockets, which stay (default a temporary one)")
 	flags.StringVar(&o.profiles, "profiles", "", "`DIR` for profiles of the generators' processor time, by mode and workload")
+	flags.StringVar(&o.from, "from", "", "`DIR` with the programs sessnode and peers of the last release, for the part release")
 	flags.StringVar(&o.binary, "sessnode", "bin/sessnode", "`FILE` of the sessnode that is measured")
 	if err := flags.Parse(args); err != nil {
 		return o, err
@@ -133,6 +134,7 @@ func (o options) plan() (p rounds.Plan, skipped []string, err error) {
 		p = rounds.Quick()
 	}
 	p.Rounds, p.Span, p.Sessions = cmp.Or(o.rounds, p.Rounds), cmp.Or(o.span, p.Span), o.sessions
+	p.From = o.from
 	if o.workloads != "" {
 		p.Workloads = strings.Split(o.workloads, ",")
 	}
@@ -142,7 +144,7 @@ func (o options) plan() (p rounds.Plan, skipped []string, err error) {
 	case o.only != "" || o.workloads != "":
 		p.Parts = []string{rounds.PartRounds}
 	case !o.quick:
-		p.Parts = rounds.Parts()
+		p.Parts = slices.DeleteFunc(rounds.Parts(), func(part string) bool { return part == rounds.PartRelease && o.from == "" })
 	default:
 		p.Parts = []string{rounds.PartDue, rounds.PartRounds, rounds.PartMemory}
 	}

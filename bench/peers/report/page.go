@@ -80,9 +80,8 @@ func (t Target) moonshot() string {
 }
 
 func (t table) section(s *strings.Builder) {
-	head := heads(t.rows)
-	fmt.Fprintf(s, "\n## %s\n%s.\n\n| %s |\n|%s\n", t.Name, upper(t.Text), strings.Join(head, " | "), strings.Repeat("---|", len(head)))
-	for _, line := range cells(t.rows) {
+	fmt.Fprintf(s, "\n## %s\n%s.\n\n| %s |\n|%s\n", t.Name, upper(t.Text), strings.Join(t.heads, " | "), strings.Repeat("---|", len(t.heads)))
+	for _, line := range t.lines {
 		fmt.Fprintf(s, "| %s |\n", strings.Join(line, " | "))
 	}
 }

@@ -95,7 +95,7 @@ func (r *Results) Print(w io.Writer, modes, workloads []Label) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	for _, table := range r.tables(modes, workloads) {
 		fmt.Fprintf(t, "\n%s: %s\n", table.Name, table.Text)
-		for _, row := range append([][]string{heads(table.rows)}, cells(table.rows)...) {
+		for _, row := range append([][]string{table.heads}, table.lines...) {
 			for _, cell := range row {
 				fmt.Fprintf(t, "%s\t", cell)
 			}
@@ -127,23 +127,27 @@ func (r *Results) settings() []string {
 // table is what was measured of a workload.
 type table struct {
 	Label
-	rows []row
+	heads []string
+	lines [][]string
 }
 
-// tables are all that have figures: first changes at fixed rates, then each workload.
+func newTable(l Label, rows []row) table { return table{l, heads(rows), cells(rows)} }
+
+// tables are all that have figures: first changes at fixed rates, then each workload, then the comparison with the release.
 func (r *Results) tables(modes, workloads []Label) (all []table) {
-	due := table{Label: Label{"fixed rates", "one change of a session of 256 bytes, due at a fixed rate whatever became of those before"}}
+	var due []row
 	for _, rate := range DueRates {
 		for _, row := range r.rows(modes, Due(rate)) {
 			row.mode.Name = Due(rate) + ", " + row.mode.Name
-			due.rows = append(due.rows, row)
+			due = append(due, row)
 		}
 	}
-	all = append(all, due)
+	all = append(all, newTable(Label{"fixed rates", "one change of a session of 256 bytes, due at a fixed rate whatever became of those before"}, due))
 	for _, w := range workloads {
-		all = append(all, table{w, r.rows(modes, w.Name)})
+		all = append(all, newTable(w, r.rows(modes, w.Name)))
 	}
-	return slices.DeleteFunc(all, func(t table) bool { return len(t.rows) == 0 })
+	all = append(all, r.releaseTable(modes, workloads))
+	return slices.DeleteFunc(all, func(t table) bool { return len(t.lines) == 0 })
 }
 
 // row is one mode's figures of a workload.

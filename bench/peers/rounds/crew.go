@@ -31,12 +31,12 @@ type pool struct {
 }
 
 // assemble starts count generators. They open their product concurrently, as embedded nodes wait for one another.
-func assemble(ctx context.Context, dir string, count int, st stand.Stand) (*crew, error) {
+func assemble(ctx context.Context, binary, dir string, count int, st stand.Stand) (*crew, error) {
 	c := &crew{dir: dir, pools: map[string]*pool{}}
 	for i := range count {
 		name := fmt.Sprintf("generator-%d", i+1)
 		socket := filepath.Join(dir, name+".sock")
-		p := &child.Process{Name: name, Dir: dir, Args: []string{Generate, socket}}
+		p := &child.Process{Name: name, Binary: binary, Dir: dir, Args: []string{Generate, socket}}
 		c.members = append(c.members, p)
 		if err := p.Start(); err != nil {
 			return c, err

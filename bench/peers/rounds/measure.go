@@ -51,8 +51,17 @@ func (u usage) minus(v usage) usage {
 	return usage{u.servers - v.servers, u.clients - v.clients, u.machine - v.machine, u.bytes - v.bytes}
 }
 
-// run measures one workload. A single caller moves from generator to generator, so that sessions alternate between them too.
-func (s *site) run(ctx context.Context, m Mode, w Workload, rate float64) (report.Figures, []string, error) {
+// run measures one workload, and prints what went wrong with its requests.
+func (s *site) run(ctx context.Context, m Mode, w Workload, rate float64) (report.Figures, error) {
+	f, faults, err := s.runJob(ctx, m, w, rate)
+	for _, fault := range faults {
+		s.plan.Say("  ! %s %s: %s", m.Name, w.Name, fault)
+	}
+	return f, err
+}
+
+// runJob measures one workload. A single caller moves from generator to generator, so that sessions alternate between them too.
+func (s *site) runJob(ctx context.Context, m Mode, w Workload, rate float64) (report.Figures, []string, error) {
 	span := time.Duration(float64(s.plan.Span) * w.Share)
 	job := load.Job{Kind: w.Kind, Pool: w.Pool, Turn: m.Turn, Way: load.Way{ToHome: m.ToHome, Durability: m.Durability}, Rate: rate / float64(len(s.crew.lines))}
 	if s.plan.Profiles != "" {

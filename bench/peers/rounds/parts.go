@@ -17,9 +17,10 @@ type part struct {
 
 // The parts that commands choose by themselves.
 const (
-	PartDue    = "due"
-	PartRounds = "rounds"
-	PartMemory = "memory"
+	PartDue     = "due"
+	PartRounds  = "rounds"
+	PartMemory  = "memory"
+	PartRelease = "release" // needs Plan.From
 )
 
 func parts() []part {
@@ -32,6 +33,7 @@ func parts() []part {
 		{"slots", Plan.slots, slotsLabels()},
 		{"nodes", Plan.nodes, nodesLabels()},
 		{"sessions", Plan.sessions, sessionsLabels()},
+		{PartRelease, Plan.release, nil},
 	}
 }
 

@@ -55,26 +55,22 @@ func (p Plan) play(ctx context.Context, product stand.Product, keep Keep) error 
 			return err
 		}
 		rates := map[string]float64{}
-		for _, w := range Workloads() {
-			if !m.runs(w) || p.Workloads != nil && !slices.Contains(p.Workloads, w.Name) || w.Half != "" && rates[w.Half] == 0 {
+		for _, w := range p.workloads(m) {
+			if w.Half != "" && rates[w.Half] == 0 {
 				continue
 			}
 			if !warmed {
 				warmed = true
-				if _, _, err := (&site{p.warming(product), s.stand, s.crew}).run(ctx, m, w, 0); err != nil {
+				if _, err := (&site{p.warming(product), s.stand, s.crew}).run(ctx, m, w, 0); err != nil {
 					return err
 				}
 			}
-			f, faults, err := s.run(ctx, m, w, rates[w.Half]/2)
+			f, err := s.measure(ctx, m, w, rates[w.Half]/2)
 			if err != nil {
-				return fmt.Errorf("%s: %w", w.Name, err)
-			}
-			for _, fault := range faults {
-				p.Say("  ! %s %s: %s", m.Name, w.Name, fault)
+				return err
 			}
 			rates[w.Name] = f[report.Rate]
 			keep(m.Name, w.Name, f)
-			p.Say("  %-16s %-10s %s", m.Name, w.Name, f)
 		}
 	}
 	return s.verify(ctx)
@@ -92,7 +88,7 @@ func (p Plan) begin(ctx context.Context, product stand.Product, opt stand.Option
 	if err != nil {
 		return nil, func() {}, err
 	}
-	opt.Dir, opt.Sessnode = dir, p.Sessnode
+	opt.Dir, opt.Sessnode, opt.Peers = dir, p.Sessnode, p.Peers
 	s = &site{plan: p}
 	end = func() {
 		if s.crew != nil {
@@ -111,7 +107,7 @@ func (p Plan) begin(ctx context.Context, product stand.Product, opt stand.Option
 	if err = s.stand.Begin(ctx); err != nil {
 		return s, end, err
 	}
-	s.crew, err = assemble(ctx, dir, product.Generators, s.stand)
+	s.crew, err = assemble(ctx, p.Peers, dir, product.Generators, s.stand)
 	return s, end, err
 }
 

@@ -39,10 +39,7 @@ func (p Plan) on(ctx context.Context, name string, opt stand.Options, pool strin
 
 // measure runs one workload and prints its figures.
 func (s *site) measure(ctx context.Context, m Mode, w Workload, rate float64) (report.Figures, error) {
-	f, faults, err := s.run(ctx, m, w, rate)
-	for _, fault := range faults {
-		s.plan.Say("  ! %s %s: %s", m.Name, w.Name, fault)
-	}
+	f, err := s.run(ctx, m, w, rate)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", w.Name, err)
 	}

@@ -88,8 +88,16 @@ type Plan struct {
 	Dir       string
 	Profiles  string // directory for profiles of the generators; none without
 	Keep      bool   // the directories of the rounds, with logs
-	Sessnode  string
+	Sessnode  string // the binary of the daemons
+	Peers     string // the binary of generators and application servers; default: that of this process
+	From      string // directory with both binaries of the last release, sessnode and peers
 	Say       func(format string, args ...any)
+}
+
+// workloads returns those of the plan that a mode has. An open loop needs the workload that its rate comes from.
+func (p Plan) workloads(m Mode) []Workload {
+	wanted := func(name string) bool { return p.Workloads == nil || slices.Contains(p.Workloads, name) }
+	return slices.DeleteFunc(Workloads(), func(w Workload) bool { return !m.runs(w) || !wanted(w.Name) || w.Half != "" && !wanted(w.Half) })
 }
 
 // Full is the plan of published figures.

@@ -20,7 +20,7 @@ type shops struct {
 }
 
 func newShops(opt Options) (Stand, error) {
-	opt.Sessnode = "" // this binary is the application
+	opt.Sessnode = opt.Peers
 	nodes, err := newSessnode(opt, false)
 	if err != nil {
 		return nil, err

@@ -1,0 +1,74 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// OverRelease is the name under which the ratios of a workload to the last release are kept, one for each pair of turns.
+func OverRelease(workload string) string { return workload + "/release" }
+
+// ratioFigures are the figures that two builds are compared by.
+var ratioFigures = []string{Rate, P50, P99, CPU, Bytes}
+
+// Over returns the ratios of f to the figures of another build. A figure that is zero there has none.
+func (f Figures) Over(other Figures) Figures {
+	ratios := Figures{}
+	for _, name := range ratioFigures {
+		if other[name] != 0 {
+			ratios[name] = f[name] / other[name]
+		}
+	}
+	return ratios
+}
+
+// Ratios are the results of [Figures.Over] for pairs of turns.
+type Ratios []Figures
+
+// String has the medians on a line.
+func (r Ratios) String() string {
+	m := median(r)
+	return fmt.Sprintf("rate %.2f ×  p50 %.2f ×  p99 %.2f ×  cpu %.2f ×  bytes %.2f ×", m[Rate], m[P50], m[P99], m[CPU], m[Bytes])
+}
+
+// describe returns the median of a figure, and its quartiles.
+func (r Ratios) describe(figure string) string {
+	var values []float64
+	for _, pair := range r {
+		if v, ok := pair[figure]; ok {
+			values = append(values, v)
+		}
+	}
+	if len(values) == 0 {
+		return "–"
+	}
+	slices.Sort(values)
+	quarter := (len(values) - 1) / 4
+	return fmt.Sprintf("%.2f (%.2f–%.2f)", middle(values), values[quarter], values[len(values)-1-quarter])
+}
+
+// releaseTable has a row for each workload and mode that was measured beside the release.
+func (r *Results) releaseTable(modes, workloads []Label) table {
+	t := table{Label: Label{"beside the release", "this build over the last release (`make bench-release`). Both run at the same time and get " +
+		"the load in short turns.\nFigures are the median of the turns' ratios, with the quartiles: if 1 lies between these, the difference is noise"}}
+	t.heads = []string{""}
+	shown := slices.DeleteFunc(slices.Clone(columns), func(c column) bool { return !slices.Contains(ratioFigures, c.figure) })
+	for _, c := range shown {
+		t.heads = append(t.heads, strings.TrimSuffix(c.head, " µs"))
+	}
+	for _, w := range workloads {
+		for _, m := range modes {
+			ratios := Ratios(r.Rounds[m.Name][OverRelease(w.Name)])
+			if len(ratios) == 0 {
+				continue
+			}
+			line := []string{w.Name + ", " + m.Name}
+			for _, c := range shown {
+				line = append(line, ratios.describe(c.figure))
+			}
+			t.lines = append(t.lines, line)
+		}
+	}
+	return t
+}

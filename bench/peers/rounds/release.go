@@ -1,0 +1,111 @@
+package rounds
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/sessnode/sessnode/bench/peers/report"
+	"github.com/sessnode/sessnode/bench/peers/stand"
+)
+
+// releaseProducts are those that every release has a generator for.
+var releaseProducts = []string{"remote", "embedded", "http"}
+
+// pairsPerRound is how many times each build runs a workload in a round, each time for a quarter of Plan.Span. A machine's speed
+// drifts within seconds, so short turns tell more than long ones.
+const pairsPerRound = 4
+
+// release measures this build beside an earlier one. Both run at the same time and get the load in turns. It keeps the ratios of each
+// pair of turns.
+func (p Plan) release(ctx context.Context, keep Keep) error {
+	if p.From == "" {
+		return errors.New("there is no release to compare with: name its directory with -from, as make bench-release does")
+	}
+	for round := range p.Rounds {
+		for _, product := range p.selected() {
+			if !slices.Contains(releaseProducts, product.Name) {
+				continue
+			}
+			p.Say("beside the release, round %d of %d: %s", round+1, p.Rounds, product.Title)
+			if err := p.playBoth(ctx, product, keep); err != nil {
+				return fmt.Errorf("round %d of %s: %w", round+1, product.Name, err)
+			}
+		}
+	}
+	return nil
+}
+
+// builds is the sites of one product in both builds.
+type builds struct{ today, release *site }
+
+// playBoth is one round of one product in both builds.
+func (p Plan) playBoth(ctx context.Context, product stand.Product, keep Keep) error {
+	p.Warm, p.Span = p.Warm/pairsPerRound, p.Span/pairsPerRound
+	former := p
+	former.Sessnode, former.Peers, former.Profiles = filepath.Join(p.From, "sessnode"), filepath.Join(p.From, "peers"), ""
+	var sites []*site
+	for _, plan := range []Plan{p, former} {
+		s, end, err := plan.begin(ctx, product, stand.Options{})
+		defer end()
+		if err == nil {
+			err = s.fillBoth()
+		}
+		if err != nil {
+			return err
+		}
+		sites = append(sites, s)
+	}
+	b := builds{sites[0], sites[1]}
+	for _, m := range Modes() {
+		if m.Product != product.Name {
+			continue
+		}
+		if err := b.compare(ctx, m, keep); err != nil {
+			return fmt.Errorf("%s: %w", m.Name, err)
+		}
+	}
+	return errors.Join(b.today.verify(ctx), b.release.verify(ctx))
+}
+
+// compare runs the workloads of a mode. An open loop has the same rate in both builds: half of what the release reached.
+func (b builds) compare(ctx context.Context, m Mode, keep Keep) error {
+	if err := errors.Join(b.today.crew.warm(m), b.release.crew.warm(m)); err != nil {
+		return err
+	}
+	rates := map[string]float64{}
+	for _, w := range b.today.plan.workloads(m) {
+		var ratios []report.Figures
+		for pair := range 1 + pairsPerRound {
+			today, release, err := b.runPair(ctx, m, w, rates[w.Half]/2, pair%2 == 0)
+			if err != nil {
+				return fmt.Errorf("%s: %w", w.Name, err)
+			}
+			if pair == 0 { // a warm-up
+				continue
+			}
+			rates[w.Name] += release[report.Rate] / pairsPerRound
+			ratios = append(ratios, today.Over(release))
+			keep(m.Name, report.OverRelease(w.Name), ratios[len(ratios)-1])
+		}
+		b.today.plan.Say("  %-16s %-10s %s", m.Name, w.Name, report.Ratios(ratios))
+	}
+	return nil
+}
+
+// runPair gives each build one turn.
+func (b builds) runPair(ctx context.Context, m Mode, w Workload, rate float64, todayFirst bool) (today, release report.Figures, err error) {
+	order := []*site{b.today, b.release}
+	if !todayFirst {
+		slices.Reverse(order)
+	}
+	figures := map[*site]report.Figures{}
+	for _, s := range order {
+		if figures[s], err = s.run(ctx, m, w, rate); err != nil {
+			return nil, nil, err
+		}
+	}
+	return figures[b.today], figures[b.release], nil
+}
