@@ -260,7 +260,7 @@ func (s *Slot) fill(r *record, stored *Session) bool {
 			if !ok {
 				return false
 			}
-			next.summary = summarize(next.Attrs, &s.layouts)
+			next.summary = summarize(next.Attrs)
 			warm[*v] = next
 		}
 		*v = warm[*v]

@@ -102,6 +102,5 @@ func (s *Slot) Listed(now Instant, l *List, most int) (ids []string) {
 
 // belongsTo reports whether s is a session of a principal or, if that is empty, of none.
 func (s *Session) belongsTo(principal []byte) bool {
-	value, _ := s.Get(AttrPrincipal)
-	return bytes.Equal(value, principal)
+	return bytes.Equal(s.principal(), principal)
 }

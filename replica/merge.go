@@ -100,7 +100,7 @@ func (s *Session) mergeAttrs(a, b *Session) {
 		s.Attrs = mergedAttrs(a.Attrs, b.Attrs)
 	}
 	if !s.summary.made() {
-		s.summary = summarize(s.Attrs, &layouts{})
+		s.summary = summarize(s.Attrs)
 	}
 }
 

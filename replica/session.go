@@ -108,10 +108,8 @@ func (s *Session) Get(name string) ([]byte, bool) {
 
 // find returns where in Attrs the named attribute is, or would be inserted.
 func (s *Session) find(name string) (int, bool) {
-	if s.summary.made() {
-		if i := int(*s.summary.places.of(name)); i < len(s.Attrs) && s.Attrs[i].Name == name {
-			return i, true
-		}
+	if i := s.summary.guess(name); i < len(s.Attrs) && s.Attrs[i].Name == name {
+		return i, true
 	}
 	return findAttr(s.Attrs, name)
 }

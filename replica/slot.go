@@ -38,7 +38,6 @@ type Slot struct {
 	records    records
 	tombstones slotTombstones // of ended sessions that are not in use. Invariant: no key is both here and in records.
 	sorted     sortedIndex
-	layouts    layouts
 	requests   requestLog
 	earlier    []EarlierRequest
 	tail       tail

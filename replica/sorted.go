@@ -51,7 +51,7 @@ func groupsOf(v *Session) (groups [2]uint32) {
 		return groups
 	}
 	groups[0] = groupOf(v.Key.App, nil)
-	if principal, _ := v.Get(AttrPrincipal); len(principal) > 0 {
+	if principal := v.principal(); len(principal) > 0 {
 		groups[1] = groupOf(v.Key.App, principal)
 	}
 	return groups
@@ -59,10 +59,8 @@ func groupsOf(v *Session) (groups [2]uint32) {
 
 // reindex updates the index when the version of a record that reads see changes from before to next; nil for none.
 func (s *Slot) reindex(r *record, before, next *Session) {
-	if live(before) && live(next) {
-		if principal, _ := before.Get(AttrPrincipal); next.belongsTo(principal) { // the usual case
-			return
-		}
+	if live(before) && live(next) && next.belongsTo(before.principal()) { // the usual case
+		return
 	}
 	from, to := groupsOf(before), groupsOf(next)
 	for i := range from {

@@ -1,39 +1,36 @@
 package replica
 
-import "hash/maphash"
+import (
+	"hash/maphash"
+	"unique"
+)
 
 // summary spares a commit from visiting every attribute: they are scattered in memory, and to read ten takes longer
 // than to change one. Most commits change one value, and the new version takes over nearly all of the summary.
 type summary struct {
-	places    *places // nil: there is no summary. Shared with other versions, never modified.
-	deleted   uint32  // number of deleted attributes
-	liveBytes uint32  // names and values of live attributes
-	deadBytes uint32  // names of deleted attributes
-	coldBytes uint32  // of liveBytes, those of values that are in the node's store alone
-	digestSum uint64  // sum of the digests of live attributes
+	layout    unique.Handle[layout] // zero: there is no summary
+	deleted   uint32                // number of deleted attributes
+	liveBytes uint32                // names and values of live attributes
+	deadBytes uint32                // names of deleted attributes
+	coldBytes uint32                // of liveBytes, those of values that are in the node's store alone
+	digestSum uint64                // sum of the digests of live attributes
 }
 
-// places has, at the hash of a name, the index of an attribute whose name has that hash. It is a guess: names may share
-// a hash, and an index may be out of range.
-type places [32]uint8
-
-func (p *places) of(name string) *uint8 { return &p[maphash.String(hashSeed, name)%uint64(len(p))] }
-
-// layouts holds recently used places, by their hashes. Most sessions have the same names as others, so that their
-// places stay in the processor's cache.
-type layouts [8]*places
-
-// shared returns places equal to p, in memory shared with other sessions.
-func (l *layouts) shared(p *places) *places {
-	known := &l[maphash.Bytes(hashSeed, p[:])%uint64(len(l))]
-	if *known == nil || **known != *p {
-		own := *p
-		*known = &own
-	}
-	return *known
+// layout says where the attributes of a session lie. Most sessions have the same names as others, and share one layout, which therefore
+// stays in the processor's cache.
+type layout struct {
+	// places has, at the hash of a name, the index of an attribute whose name has that hash. It is a guess: names may share a hash, and an
+	// index may be out of range.
+	places [63]uint8
+	// hasPrincipal: AttrPrincipal is among the names. Every commit asks for it, and to find that a name is missing takes a search.
+	hasPrincipal bool
 }
 
-// count returns a summary without places.
+func placeOf(name string) uint64 {
+	return maphash.String(hashSeed, name) % uint64(len(layout{}.places))
+}
+
+// count returns a summary without a layout.
 func count(attrs []*Attr) (m summary) {
 	for _, a := range attrs {
 		m.add(a)
@@ -41,19 +38,37 @@ func count(attrs []*Attr) (m summary) {
 	return m
 }
 
-// summarize returns the summary of attributes, with places from known or added to it.
-func summarize(attrs []*Attr, known *layouts) summary {
+// summarize returns the summary of attributes.
+func summarize(attrs []*Attr) summary {
 	m := count(attrs)
-	var p places
+	var l layout
 	for i, a := range attrs {
-		*p.of(a.Name) = uint8(i)
+		l.places[placeOf(a.Name)] = uint8(i)
+		l.hasPrincipal = l.hasPrincipal || a.Name == AttrPrincipal
 		m.digestSum += a.digest()
 	}
-	m.places = known.shared(&p)
+	m.layout = unique.Make(l)
 	return m
 }
 
-func (m *summary) made() bool { return m.places != nil }
+func (m *summary) made() bool { return m.layout != unique.Handle[layout]{} }
+
+// guess returns the index that an attribute probably has, if there is one of that name. It may be out of range.
+func (m *summary) guess(name string) int {
+	if !m.made() {
+		return 0
+	}
+	return int(m.layout.Value().places[placeOf(name)])
+}
+
+// principal returns the value of AttrPrincipal; nil: there is none.
+func (s *Session) principal() []byte {
+	if s.summary.made() && !s.summary.layout.Value().hasPrincipal {
+		return nil
+	}
+	value, _ := s.Get(AttrPrincipal)
+	return value
+}
 
 // with returns the summary after next has replaced old, an attribute of the same name.
 func (m summary) with(next, old *Attr) summary {
@@ -80,7 +95,7 @@ func (m *summary) add(a *Attr) {
 	m.coldBytes += a.Cold
 }
 
-// counts returns the summary of s, perhaps without places.
+// counts returns the summary of s, perhaps without a layout.
 func (s *Session) counts() summary {
 	if s.summary.made() {
 		return s.summary

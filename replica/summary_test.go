@@ -17,7 +17,7 @@ func TestSummaryFollowsMerges(t *testing.T) {
 			checkSummary(t, s)
 			checkSummary(t, s.Visible())
 			woken := *s
-			woken.summary = summarize(s.Attrs, &layouts{})
+			woken.summary = summarize(s.Attrs)
 			checkSummary(t, &woken)
 		}
 	}
@@ -26,7 +26,7 @@ func TestSummaryFollowsMerges(t *testing.T) {
 func checkSummary(t *testing.T, s *Session) {
 	t.Helper()
 	got, want := s.counts(), count(s.Attrs)
-	if got.places, got.digestSum = nil, 0; got != want {
+	if got.layout, got.digestSum = want.layout, 0; got != want {
 		t.Fatalf("summary %+v, want %+v", got, want)
 	}
 	if plain := s.withAttrs(s.Attrs); s.Digest() != plain.Digest() {
@@ -63,11 +63,31 @@ func TestEveryAttributeIsFound(t *testing.T) {
 
 // Sessions with the same attribute names share one layout.
 func TestLayoutsAreShared(t *testing.T) {
-	var known layouts
-	one := summarize([]*Attr{{Name: "a"}, {Name: "b"}}, &known)
-	same := summarize([]*Attr{{Name: "a", Value: []byte("v")}, {Name: "b"}}, &known)
-	if one.places != same.places {
+	one := summarize([]*Attr{{Name: "a"}, {Name: "b"}})
+	same := summarize([]*Attr{{Name: "a", Value: []byte("v")}, {Name: "b"}})
+	if one.layout != same.layout {
 		t.Error("the same names lie at two places")
+	}
+}
+
+// The principal is found in every version, however that came about.
+func TestPrincipalFollowsCommits(t *testing.T) {
+	var s *Session
+	for i, step := range []struct {
+		change Change
+		want   string
+	}{
+		{Change{Name: "a", Value: []byte("1")}, ""},
+		{Change{Name: "b", Value: []byte("1")}, ""},
+		{Change{Name: AttrPrincipal, Value: []byte("ann")}, "ann"},
+		{Change{Name: "a", Value: []byte("2")}, "ann"},
+		{Change{Name: AttrPrincipal, Delete: true}, ""},
+		{Change{Name: AttrPrincipal, Value: []byte("bob")}, "bob"},
+	} {
+		s = Merge(s, Written(key("s"), []Change{step.change}, Stamp{uint64(i + 1), 1}))
+		if got := string(s.principal()); got != step.want {
+			t.Errorf("after commit %d the principal is %q, want %q", i+1, got, step.want)
+		}
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 )
 
 // endedSession returns a session that was ended by a logout.
@@ -56,7 +57,7 @@ func TestTombstonesAreAMap(t *testing.T) {
 				}
 				delete(model, v.Key)
 			default:
-				if got, _, _ := tombs.find(v.Key); !cmp.Equal(got, known, cmp.AllowUnexported(Session{}, summary{})) {
+				if got, _, _ := tombs.find(v.Key); !cmp.Equal(got, known, cmp.AllowUnexported(Session{}), cmpopts.EquateComparable(summary{})) {
 					t.Fatalf("seed %d: found %+v, want %+v", seed, got, known)
 				}
 			}

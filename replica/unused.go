@@ -56,7 +56,7 @@ func (s *Slot) unpack(r *record) {
 	s.setUnpacked(r, v)
 	r.unsaved, r.stored, r.at, r.inStore = unsaved, !unsaved, as.at, as.all
 	v.Key = r.ownKey.hold(v.Key)
-	v.summary = summarize(v.Attrs, &s.layouts)
+	v.summary = summarize(v.Attrs)
 	r.attrsBytes = v.summary.liveBytes
 }
 
