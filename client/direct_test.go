@@ -16,14 +16,10 @@ func TestPrimaryWhoseBackupAnswers(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, f *fakeCluster) {
 		primary, backup := f.nodes[0], f.nodes[1]
 		primary.says(func(conn *wire.Conn, req *replica.Request) *replica.Reply {
-			if req.Commit.Key.ID != "stuck" {
-				r := ok(conn, req)
-				r.Token = req.Token
-				backup.mu.Lock()
-				defer backup.mu.Unlock()
-				must(t, backup.conns[0].Send(smallLane, &appender{r}))
+			if req.Commit.Key.ID == "stuck" {
+				return nil
 			}
-			return nil
+			return answeredBy(backup)(conn, req)
 		})
 		c := f.dial(f.config())
 		defer c.Close()
@@ -48,4 +44,35 @@ func TestPrimaryWhoseBackupAnswers(t *testing.T) {
 			}
 		}
 	})
+}
+
+// TestBackupAnswersBeforeItsLayout: a node knows the client once that has asked for the layout, and its answers take another lane than the
+// layout. The primary does not answer a second time.
+func TestBackupAnswersBeforeItsLayout(t *testing.T) {
+	inCluster(t, 2, func(t *testing.T, f *fakeCluster) {
+		primary, backup := f.nodes[0], f.nodes[1]
+		backup.mu.Lock()
+		backup.greets = func(*wire.Conn) {}
+		backup.mu.Unlock()
+		primary.says(answeredBy(backup))
+		c := f.dial(f.config())
+		defer c.Close()
+		ctx, stop := context.WithTimeout(t.Context(), attemptTimeoutMin/2)
+		defer stop()
+		if _, err := c.Commit(ctx, &replica.Commit{Key: replica.Key{App: "shop", ID: "first"}}); err != nil {
+			t.Errorf("the backup's answer was dropped: %v", err)
+		}
+	})
+}
+
+// answeredBy is the script of a primary whose backup answers in its place.
+func answeredBy(backup *fakeNode) func(*wire.Conn, *replica.Request) *replica.Reply {
+	return func(conn *wire.Conn, req *replica.Request) *replica.Reply {
+		r := ok(conn, req)
+		r.Token = req.Token
+		backup.mu.Lock()
+		defer backup.mu.Unlock()
+		must(backup.cluster.t, backup.conns[0].Send(smallLane, &appender{r}))
+		return nil
+	}
 }

@@ -117,7 +117,7 @@ func (p *peer) handleFrame(conn *wire.Conn, f wire.Frame, now time.Duration) err
 	case err != nil:
 		return err
 	case is:
-		answer.direct = p.conn.Load() == conn
+		answer.direct = true // also before the first layout, which takes another lane
 		p.client.calls.deliver(answer.reply.Token, conn, answer)
 		return nil
 	}
