@@ -10,6 +10,10 @@ import (
 // frames are frequent, QUIC does better: it fills its packets, and hands the kernel several at once.
 const shortFramesMin = 32
 
+// busyFor is how long frames take the stream after too many datagrams were under way. A busy lane would otherwise change its way all the
+// time, and at each change send flightsMax datagrams' frames twice.
+const busyFor = 50 * time.Millisecond
+
 // sizedFrame is an Appender that notes how long its frame is.
 type sizedFrame struct {
 	Appender
@@ -103,6 +107,7 @@ func (d *datagrams) seal(b []byte, now time.Duration) []byte {
 	defer d.mu.Unlock()
 	if d.fast.blocked() {
 		d.closeFast()
+		d.reopenNotBefore = now + busyFor
 	}
 	if d.fast.queued == 0 && len(d.unsure) == 0 && !d.asks && !d.confirms {
 		d.scheduled = false

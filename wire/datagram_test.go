@@ -415,3 +415,26 @@ func TestNoDatagramAfterTheEnd(t *testing.T) {
 	c.Close("test")
 	<-ended
 }
+
+// A lane that was too busy for datagrams stays on its stream for a while, even if the peer catches up at once.
+func TestBusyLaneStaysOnItsStream(t *testing.T) {
+	a, b := ends(t, ignoring, ignoring)
+	for range flightsMax + 1 {
+		if _, _, err := a.send(FrameSizeMax, text("x")); err != nil {
+			t.Fatal(err)
+		}
+		if datagram := a.seal(nil, 0); datagram != nil {
+			mustOpen(t, b, datagram)
+		}
+	}
+	b.noteHandled(flightsMax+1, 0)
+	for _, now := range []time.Duration{busyFor - 1, busyFor} {
+		b.confirms = true
+		if _, _, err := a.open(b.seal(nil, now), now); err != nil {
+			t.Fatal(err)
+		}
+		if want := now == busyFor; a.fast.open != want {
+			t.Errorf("after %v the lane takes datagrams: %v, want %v", now, a.fast.open, want)
+		}
+	}
+}
