@@ -73,18 +73,25 @@ func (s *connHandler) Frames(c *wire.Conn, lane int, frames []wire.Frame) {
 		return
 	}
 	if s.peer.Role == wire.RoleNode {
-		s.step(c, messages, now.Mono)
+		s.stepAndSend(c, messages, now.Mono)
 		return
 	}
 	for batch := range slices.Chunk(messages, clientBatchMax) {
 		n.clientTurn.Lock() // nodes skip this queue: their heartbeats and acknowledgements go first
-		s.step(c, batch, now.Mono)
+		s.stepAndSend(c, batch, now.Mono)
 		n.clientTurn.Unlock()
 	}
 }
 
+// stepAndSend is step for messages from a stream. It sends the datagrams that follow from them.
+func (s *connHandler) stepAndSend(c *wire.Conn, messages []replica.Message, came time.Duration) {
+	s.node.endpoint.Hold()
+	defer s.node.endpoint.Flush()
+	s.step(c, messages, came)
+}
+
 // Datagram handles the frames of a datagram. Clients need not queue for their turn: only one goroutine reads datagrams, and they are
-// short.
+// short. The endpoint sends the answers after the last datagram that it has read, so that they share packets.
 func (s *connHandler) Datagram(c *wire.Conn, frames []wire.Frame) {
 	now := s.node.cfg.Clock()
 	messages, ok := s.decode(s.messages[:0], c, smallLane(c), frames, now)
@@ -117,8 +124,6 @@ func (s *connHandler) decode(messages []replica.Message, c *wire.Conn, lane int,
 // step handles a batch of messages under one lock. came is when it arrived: clients' waits since then measure the load.
 func (s *connHandler) step(c *wire.Conn, messages []replica.Message, came time.Duration) {
 	n := s.node
-	n.endpoint.Hold()
-	defer n.endpoint.Flush()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	now := n.cfg.Clock()

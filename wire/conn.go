@@ -29,7 +29,8 @@ type Handler interface {
 type DatagramHandler interface {
 	Handler
 	// Datagram receives the frames of a datagram: those of FastLane, in order with the others of that lane, and frames that another node
-	// sent with SendUnsure. The goroutine that reads the socket calls it, so it must not wait.
+	// sent with SendUnsure. The goroutine that reads the socket calls it, so it must not wait. What it queues leaves
+	// after the last datagram of that read, so it needs no Hold or Flush.
 	Datagram(c *Conn, frames []Frame)
 }
 
