@@ -27,6 +27,7 @@ type Core struct {
 	rounds   map[uint64]*round // by id
 	clocks   clocks
 	deferred deferred
+	prefetch prefetch
 
 	peers            map[replica.Boot]*peer
 	alive            []replica.Boot // peers that gossip calls alive, in ascending order

@@ -208,7 +208,10 @@ func (w *world) receive(c *parcel) {
 	if shift := c.to.instant(w.now).Mono - c.sent; w.cfg.drift > 0 {
 		m = asReceived(m, shift)
 	}
-	w.step(c.to, func(now replica.Instant, fx *replica.Effects) { c.to.core.Receive(now, c.from.self.Boot, m, fx) })
+	w.step(c.to, func(now replica.Instant, fx *replica.Effects) {
+		c.to.core.Prefetch(m)
+		c.to.core.Receive(now, c.from.self.Boot, m, fx)
+	})
 	w.checkReceived(c.to, m)
 }
 

@@ -134,9 +134,12 @@ func (s *connHandler) step(c *wire.Conn, messages []replica.Message, came time.D
 		n.requests.turnWait = now.Mono - came
 		n.requests.overload.observeTurn(n.requests.turnWait)
 	}
-	for _, m := range messages {
-		if m != nil { // nil: a type from a later version
-			s.receive(now, c, m)
+	for group := range slices.Chunk(messages, replica.PrefetchMax) {
+		n.core.Prefetch(group...)
+		for _, m := range group {
+			if m != nil { // nil: a type from a later version
+				s.receive(now, c, m)
+			}
 		}
 	}
 	n.requests.turnWait = 0

@@ -231,6 +231,9 @@ func (n *Node) try(w *localCall, m *replica.Request, localOnly bool) bool {
 		setDeadline(now, m, n.core.ClockError(now))
 		w.hasDeadline = true
 	}
+	if m.Commit != nil { // a load alone has too little to read at once
+		n.core.Prefetch(m)
+	}
 	if !n.serve(now, pendingRequest{local: w, localOnly: localOnly}, m) {
 		return false
 	}

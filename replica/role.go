@@ -106,7 +106,7 @@ func (s *Slot) Drop() {
 	claim, saves := s.claim, s.saving
 	s.releaseMemory()
 	s.cfg.Principals.leave(s)
-	*s = *NewSlot(s.num, s.cfg)
+	s.reset()
 	s.claim = claim
 	if s.cfg.Store != nil {
 		for i := range saves.underWay {

@@ -23,37 +23,37 @@ type Members interface {
 // Slot is one node's replica of one slot: its sessions, the tail of its log, and the state of the role that the node plays.
 // A Slot is not safe for concurrent use.
 type Slot struct {
+	// What every request needs comes first, then what commits need: see Prefetcher.
 	num     uint32
-	hasCold bool // some sessions may be cold; here because every request reads it
+	hasCold bool // some sessions may be cold
+	role    Role
 	cfg     *Config
+	claim   Claim // under which the node plays its role; for Absent and Holder the last one known
+	records records
+	table   recordTable // of records, sorted and upkeep
+	tail    tail
+	primary primaryState
 
-	role  Role
-	claim Claim  // under which the node plays its role; for Absent and Holder the last one known
-	epoch uint64 // see Position
+	epoch     uint64 // see Position
+	newest    Stamp  // latest stamp applied here
+	digested  digested
+	usage     slotUsage
+	exclusion exclusion
+	earlier   []EarlierRequest
+	requests  requestLog
+	backup    backupState
+	saving    saving
+
 	// lineage is that of the claim under which the node got what it holds. A merge finds in it when two sides of a
 	// split diverged.
-	lineage []Turn
-	newest  Stamp // latest stamp applied here
-
-	records    records
-	tombstones slotTombstones // of ended sessions that are not in use. Invariant: no key is both here and in records.
-	sorted     sortedIndex
-	requests   requestLog
-	earlier    []EarlierRequest
-	tail       tail
-	digested   digested
-
-	primary     primaryState
-	backup      backupState
+	lineage     []Turn
+	tombstones  slotTombstones // of ended sessions that are not in use. Invariant: no key is both here and in records.
+	sorted      sortedIndex
 	offering    offering
 	unconfirmed map[RequestID]bool // of a holder: pending when it stepped down, and kept; see RememberedRequest.Unconfirmed
-
-	exclusion exclusion
-	upkeep    upkeepState
-	saving    saving
-	heldUnder Claim       // under which the node got or followed its copy
-	restored  *StoredCopy // see RestoredCopy
-	usage     slotUsage
+	upkeep      upkeepState
+	heldUnder   Claim       // under which the node got or followed its copy
+	restored    *StoredCopy // see RestoredCopy
 
 	resting       []recordNumber // packed sessions in about the order of their last use, and some that are not packed any more
 	restingListed bool           // resting has all
@@ -63,9 +63,16 @@ type Slot struct {
 
 // NewSlot makes a slot of which the node holds nothing.
 func NewSlot(num uint32, cfg *Config) *Slot {
-	t := &recordTable{arena: cfg.Memory.sharedArena()}
-	return &Slot{
-		num: num, cfg: cfg, requests: newRequestLog(), primary: newPrimaryState(),
+	s := &Slot{num: num, cfg: cfg}
+	s.reset()
+	return s
+}
+
+// reset leaves nothing of a slot but its number and configuration.
+func (s *Slot) reset() {
+	t := &s.table
+	*s = Slot{
+		num: s.num, cfg: s.cfg, requests: newRequestLog(), primary: newPrimaryState(), table: recordTable{arena: s.cfg.Memory.sharedArena()},
 		records: records{table: t}, sorted: sortedIndex{table: t}, upkeep: upkeepState{expiry: expiryHeap{t}},
 	}
 }

@@ -16,7 +16,7 @@ var releaseProducts = []string{"remote", "embedded", "http"}
 
 // pairsPerRound is how many times each build runs a workload in a round, each time for a quarter of Plan.Span. A machine's speed
 // drifts within seconds, so short turns tell more than long ones.
-const pairsPerRound = 4
+const pairsPerRound = 12
 
 // release measures this build beside an earlier one. Both run at the same time and get the load in turns. It keeps the ratios of each
 // pair of turns.

@@ -1,0 +1,30 @@
+package failover
+
+import "github.com/sessnode/sessnode/replica"
+
+// prefetch is the memory of Core.Prefetch.
+type prefetch struct {
+	replica.Prefetcher
+	sum uint64 // keeps the compiler from dropping reads
+}
+
+// Prefetch brings what some messages will need into the processor's cache, see [replica.Prefetcher]. It changes nothing, and the
+// messages need not be valid. The caller then passes them to Request or Receive. There should be no more than [replica.PrefetchMax].
+func (c *Core) Prefetch(messages ...replica.Message) {
+	for _, m := range messages {
+		var s *slot
+		switch m := m.(type) {
+		case *replica.Request:
+			s = c.slotAt(m.SlotOf(len(c.slots)))
+		case *replica.Update:
+			s = c.slotAt(m.Slot)
+		case *replica.Ack:
+			s = c.slotAt(m.Slot)
+		}
+		if s != nil {
+			c.prefetch.sum += uint64(len(s.claim.Backups)+len(s.waiting)) + uint64(s.agreement.promise.asker) + uint64(s.incoming.receivedAt)
+			c.prefetch.Add(s.data, m)
+		}
+	}
+	c.prefetch.Run()
+}
