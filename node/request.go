@@ -92,9 +92,14 @@ func (n *Node) serve(now replica.Instant, w pendingRequest, m *replica.Request) 
 		m.Commit.Asker = replica.Asker{ID: w.handler.askerID(), Token: w.clientToken}
 	}
 	n.traceTaken(&w, m)
-	n.addPending(t, w)
 	n.telemetry.top.request(now.Mono, m)
 	n.core.Request(now, w.slot, t, m, &n.effects)
+	if done := n.effects.Done; w.local != nil && len(done) == 1 && done[0].Token == t { // most local reads: they need no entry in pending
+		n.finish(now, &w, &done[0])
+		done[0], n.effects.Done = replica.Done{}, done[:0]
+		return true
+	}
+	n.addPending(t, w)
 	return true
 }
 
@@ -154,29 +159,34 @@ func (n *Node) receiveReply(m *replica.Reply) {
 	n.answer(w, m.Result)
 }
 
-// complete answers a request that the core has finished, and records its latency for load control.
+// complete answers the pending request that the core has finished, if it is still pending.
 func (n *Node) complete(now replica.Instant, d *replica.Done) {
-	r := d.Result
 	if w, ok := n.requests.pending[d.Token]; ok {
 		n.removePending(d.Token, w)
-		if d.Answered { // the backup has traced it
-			n.telemetry.tally.answered(&w, &r)
-		} else {
-			n.answer(w, r)
-		}
-		took := now.Mono - w.startedAt - d.Held
-		switch {
-		case took < 0: // the backup had answered others by then, and kept the news of all back
-			took = n.requests.answeredIn
-		case d.Answered:
-			n.requests.answeredIn = took
-		}
-		n.telemetry.tally.durations[w.kind].add(took)
-		if !r.Status.Retryable() && !w.waitsForLock {
-			n.core.Observe(w.waited + took)
-			if r.Copies > 1 {
-				n.requests.overload.observeCommit(took, n.cfg.Lease)
-			}
+		n.finish(now, &w, d)
+	}
+}
+
+// finish answers a request, and records its latency for load control.
+func (n *Node) finish(now replica.Instant, w *pendingRequest, d *replica.Done) {
+	r := &d.Result
+	if d.Answered { // the backup has traced it
+		n.telemetry.tally.answered(w, r)
+	} else {
+		n.answer(*w, *r)
+	}
+	took := now.Mono - w.startedAt - d.Held
+	switch {
+	case took < 0: // the backup had answered others by then, and kept the news of all back
+		took = n.requests.answeredIn
+	case d.Answered:
+		n.requests.answeredIn = took
+	}
+	n.telemetry.tally.durations[w.kind].add(took)
+	if !r.Status.Retryable() && !w.waitsForLock {
+		n.core.Observe(w.waited + took)
+		if r.Copies > 1 {
+			n.requests.overload.observeCommit(took, n.cfg.Lease)
 		}
 	}
 }

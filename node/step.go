@@ -91,8 +91,8 @@ func (n *Node) dispatch(now replica.Instant) {
 	for _, r := range n.effects.Replies {
 		n.replyDirectly(&r)
 	}
-	for _, d := range n.effects.Done {
-		n.complete(now, &d)
+	for i := range n.effects.Done {
+		n.complete(now, &n.effects.Done[i])
 	}
 	n.store(&n.effects)
 	n.recordEvents(n.effects.Events)
