@@ -13,7 +13,7 @@ CHROMIUM    ?= chromium
 # What the sites in examples/redis need of Debian, and those that need npm.
 REDIS_LIBRARIES := php-cli php-redis gunicorn python3-django-redis puma ruby-railties ruby-redis redis-tools redis-server
 REDIS_SITES     := examples/redis/express examples/redis/express-ioredis
-# The release that users have: what compat and upgrade-test compare with.
+# The release that users have: what compat, upgrade-test and bench-release compare with.
 FROM        ?= $(shell grep -v '^\#' released.txt)
 # What packages and releases are for; without a value all that there are.
 PLATFORMS   ?=
@@ -35,9 +35,12 @@ released = @if ! git cat-file -e '$(FROM)^{commit}' 2>/dev/null; then \
 	fi; \
 	dir=$$(mktemp -d) && trap 'git worktree remove --force "$$dir/tree"; rm -rf "$$dir"' EXIT && \
 	git worktree add --quiet --detach "$$dir/tree" $(FROM) && $(1)
+# $(call peers_beside_release,FLAGS) runs bin/peers with the programs of the release in -from.
+peers_beside_release = $(call released,(cd "$$dir/tree" && $(GO) build -o "$$dir" ./cmd/sessnode && $(GO) -C bench/peers build -o "$$dir" .) && \
+	bin/peers -from "$$dir" $(1))
 
 .DEFAULT_GOAL := help
-.PHONY: help check static format vet modules vuln lint imports cross race test splits hundred replay fuzz bench-micro bench bin/peers figures page chaos chaos-ci blackouts chaos-mutants compat upgrade-test install-test cover build packages image release package-test container-test release-test console-packages console-test redis-packages redis-test archive-packages archive-test alerts-test alerts-record demo clean
+.PHONY: help check static format vet modules vuln lint imports cross race test splits hundred replay fuzz bench-micro bench bench-release bin/peers figures page chaos chaos-ci blackouts chaos-mutants compat upgrade-test install-test cover build packages image release package-test container-test release-test console-packages console-test redis-packages redis-test archive-packages archive-test alerts-test alerts-record demo clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -117,8 +120,11 @@ bin/peers: build
 bench: bin/peers ## measure beside Redis, Olric and Tomcat, about an hour; ARGS='-quick -only redis' or the like, ARGS=-h for help
 	bin/peers -out bin/bench.json $(ARGS)
 
-figures: bin/peers ## measure the same and every scenario, about two hours on an idle machine, and write docs/BENCHMARKS.md
-	bin/peers -out bin/bench.json $(ARGS)
+bench-release: bin/peers ## measure beside FROM=REV, the last release, ten minutes a round; ARGS='-rounds 1 -only remote -workloads cart-64' or the like
+	$(call peers_beside_release,-parts release $(ARGS))
+
+figures: bin/peers ## measure both and every scenario, about three hours on an idle machine, and write docs/BENCHMARKS.md
+	$(call peers_beside_release,-out bin/bench.json $(ARGS))
 	bin/sessnode bench all -out bin/figures.json
 	$(MAKE) page
 

@@ -136,7 +136,7 @@ func runFor(t *testing.T, g *Generator, job Job, enough uint64) Counts {
 	deadline := time.Now().Add(10 * time.Second)
 	counted := func() uint64 {
 		m, b := g.run.now(), g.run.began
-		return m.requests + m.failed + m.wrong - b.requests - b.failed - b.wrong
+		return m.requests + m.failed + m.wrong + m.short - b.requests - b.failed - b.wrong - b.short
 	}
 	for counted() < enough && time.Now().Before(deadline) {
 		time.Sleep(time.Millisecond)
@@ -193,8 +193,8 @@ func TestTooFewCopiesDoNotCount(t *testing.T) {
 	g, store, _ := pair(t, 10)
 	store.short = true
 	c := runFor(t, g[0], Job{Kind: KindCart, Turn: Sticky, Callers: 1}, 4)
-	if c.Requests != 0 || c.Failed < 4 || c.Wrong != 0 {
-		t.Errorf("answered %d, failed %d, wrong %d; want only failures", c.Requests, c.Failed, c.Wrong)
+	if c.Requests != 0 || c.Short < 4 || c.Failed != 0 || c.Wrong != 0 {
+		t.Errorf("answered %d, failed %d, wrong %d, too few copies %d; want only the last", c.Requests, c.Failed, c.Wrong, c.Short)
 	}
 }
 

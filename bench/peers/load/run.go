@@ -51,13 +51,14 @@ type run struct {
 	mu     sync.Mutex // guards the rest
 	failed uint64
 	wrong  uint64
+	short  uint64
 	faults []string
 }
 
 // mark is a moment to count from.
 type mark struct {
-	at                               time.Time
-	requests, failed, wrong, mallocs uint64
+	at                                      time.Time
+	requests, failed, wrong, short, mallocs uint64
 }
 
 // start has callers make requests until finish.
@@ -98,7 +99,7 @@ func (r *run) now() mark {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	m.failed, m.wrong = r.failed, r.wrong
+	m.failed, m.wrong, m.short = r.failed, r.wrong, r.short
 	return m
 }
 
@@ -112,7 +113,7 @@ func (r *run) finish() Counts {
 	r.callers.Wait()
 	c := Counts{
 		Requests: end.requests - r.began.requests, Failed: end.failed - r.began.failed, Wrong: end.wrong - r.began.wrong,
-		Seconds: end.at.Sub(r.began.at).Seconds(), Mallocs: end.mallocs - r.began.mallocs, Faults: r.faults,
+		Short: end.short - r.began.short, Seconds: end.at.Sub(r.began.at).Seconds(), Mallocs: end.mallocs - r.began.mallocs, Faults: r.faults,
 	}
 	h := newHistogram()
 	for _, t := range r.tallies {
@@ -205,9 +206,12 @@ func checked(session int, read, want uint64, certain bool, err error) error {
 func (r *run) fault(err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if errors.Is(err, ErrWrong) {
+	switch {
+	case errors.Is(err, ErrWrong):
 		r.wrong++
-	} else {
+	case errors.Is(err, ErrShort):
+		r.short++
+	default:
 		r.failed++
 	}
 	if len(r.faults) < faultsMax {

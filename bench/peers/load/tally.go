@@ -40,6 +40,7 @@ type Counts struct {
 	Requests uint64
 	Failed   uint64 // got no answer, or a refusal
 	Wrong    uint64 // were answered wrongly
+	Short    uint64 // were acknowledged with too few copies
 	Faults   []string
 	Seconds  float64
 	Latency  *hdrhistogram.Snapshot
@@ -59,6 +60,7 @@ func merge(all []Counts, span func(a, b float64) float64) Counts {
 		sum.Requests += c.Requests
 		sum.Failed += c.Failed
 		sum.Wrong += c.Wrong
+		sum.Short += c.Short
 		sum.Mallocs += c.Mallocs
 		sum.Faults = append(sum.Faults, c.Faults...)
 		sum.Seconds = span(sum.Seconds, c.Seconds)

@@ -18,6 +18,7 @@ const (
 	Allocs  = "allocations_per_request" // in the generators' processes
 	Failed  = "requests_failed"
 	Wrong   = "answers_wrong"
+	Short   = "commits_with_too_few_copies"
 	Others  = "cores_used_by_others"
 
 	ServersCPU = "servers_cpu_ms_per_second"
@@ -72,12 +73,15 @@ func median(rounds []Figures) Figures {
 			values = append(values, r[name])
 		}
 		m[name] = middle(values)
-		if name == Failed || name == Wrong {
+		if isFault(name) {
 			m[name] = sum(values)
 		}
 	}
 	return m
 }
+
+// isFault reports whether a figure counts what went wrong.
+func isFault(figure string) bool { return figure == Failed || figure == Wrong || figure == Short }
 
 func sum(values []float64) (s float64) {
 	for _, v := range values {

@@ -28,6 +28,7 @@ turns, and after the round all values and copies are verified. Figures are media
   before, and a latency counts from when the request was due.
 - *GC pause* is how long the garbage collector stops a process with a node in it. Each in its turn collects again and again
   while 1,500 requests/s are made. Of a daemon, the two pauses of a collection are added up.
+- *too few copies* counts commits that were acknowledged with one copy, and said so: a node had died, and the copy was not restored yet.
 - *idle* is measured for 10 s, with sessions and connected clients, 45 s after the last request.
 - Redis and Olric keep a session as one value, in the plainest encoding there is: ten names and values with their lengths.
 

@@ -34,6 +34,7 @@ var columns = []column{
 	{AllToAll, "all to all, CPU µs (computed)", tenths},
 	{Failed, "failed", whole},
 	{Wrong, "wrong", whole},
+	{Short, "too few copies", whole},
 }
 
 // shown are the columns for which a row has a figure. What went wrong is shown only if something did.
@@ -41,7 +42,7 @@ func shown(rows []row) []column {
 	return slices.DeleteFunc(slices.Clone(columns), func(c column) bool {
 		return !slices.ContainsFunc(rows, func(r row) bool {
 			value, ok := r.figures[c.figure]
-			return ok && (value != 0 || c.figure != Failed && c.figure != Wrong)
+			return ok && (value != 0 || !isFault(c.figure))
 		})
 	})
 }

@@ -76,7 +76,7 @@ func (s *site) dueAt(ctx context.Context, m Mode, rate int) (report.Figures, err
 	}
 	f := processorShares(used, counts.Seconds)
 	all := figures(counts, used, len(s.crew.lines))
-	for _, name := range []string{report.Rate, report.P50, report.P99, report.Failed, report.Wrong, report.Others} {
+	for _, name := range []string{report.Rate, report.P50, report.P99, report.Failed, report.Wrong, report.Short, report.Others} {
 		f[name] = all[name]
 	}
 	return f, err

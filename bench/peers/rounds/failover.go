@@ -40,7 +40,7 @@ func (p Plan) failover(ctx context.Context, keep Keep) error {
 			sum := load.Merge(counts...)
 			f := report.Figures{
 				report.Median: micros(took[len(took)/2]), report.Worst: micros(took[len(took)-1]), report.Times: float64(len(took)),
-				report.Failed: float64(sum.Failed), report.Wrong: float64(sum.Wrong),
+				report.Failed: float64(sum.Failed), report.Wrong: float64(sum.Wrong), report.Short: float64(sum.Short),
 			}
 			keep("remote", report.Failover, f)
 			s.plan.Say("  median %v, worst %v of %d", took[len(took)/2], took[len(took)-1], len(took))

@@ -14,9 +14,12 @@ import (
 // releaseProducts are those that every release has a generator for.
 var releaseProducts = []string{"remote", "embedded", "http"}
 
-// pairsPerRound is how many times each build runs a workload in a round, each time for a quarter of Plan.Span. A machine's speed
+// pairsPerRound is how many times each build runs a workload in a round, which divide Plan.Span among them. A machine's speed
 // drifts within seconds, so short turns tell more than long ones.
-const pairsPerRound = 12
+const pairsPerRound = 8
+
+// warmPairs is how many pairs of turns come before those, and do not count.
+const warmPairs = 1
 
 // release measures this build beside an earlier one. Both run at the same time and get the load in turns. It keeps the ratios of each
 // pair of turns.
@@ -78,12 +81,12 @@ func (b builds) compare(ctx context.Context, m Mode, keep Keep) error {
 	rates := map[string]float64{}
 	for _, w := range b.today.plan.workloads(m) {
 		var ratios []report.Figures
-		for pair := range 1 + pairsPerRound {
+		for pair := range warmPairs + pairsPerRound {
 			today, release, err := b.runPair(ctx, m, w, rates[w.Half]/2, pair%2 == 0)
 			if err != nil {
 				return fmt.Errorf("%s: %w", w.Name, err)
 			}
-			if pair == 0 { // a warm-up
+			if pair < warmPairs {
 				continue
 			}
 			rates[w.Name] += release[report.Rate] / pairsPerRound
