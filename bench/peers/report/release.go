@@ -51,7 +51,8 @@ func (r Ratios) describe(figure string) string {
 // releaseTable has a row for each workload and mode that was measured beside the release.
 func (r *Results) releaseTable(modes, workloads []Label) table {
 	t := table{Label: Label{"beside the release", "this build over the last release (`make bench-release`). Both run at the same time and get " +
-		"the load in short turns.\nFigures are the median of the turns' ratios, with the quartiles: if 1 lies between these, the difference is noise"}}
+		"the load in short turns.\nFigures are the median of the turns' ratios, with the quartiles: if 1 lies between these, the difference is noise.\n" +
+		"What a build does at rest falls into the other's turn, which favours the one that is busier at rest"}}
 	t.heads = []string{""}
 	shown := slices.DeleteFunc(slices.Clone(columns), func(c column) bool { return !slices.Contains(ratioFigures, c.figure) })
 	for _, c := range shown {

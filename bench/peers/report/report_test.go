@@ -83,7 +83,8 @@ func TestMergeKeepsTheNewer(t *testing.T) {
 	older.Add("olric", "cart-64", Figures{Rate: 7})
 	r.Plan, older.Plan = "1 round", "5 rounds"
 	r.Merge(*older)
-	if !strings.HasPrefix(r.Plan, "1 round;") || !strings.HasSuffix(r.Plan, "5 rounds") {
+	r.Merge(*older)
+	if r.Plan != "1 round; parts measured before that with 5 rounds" {
 		t.Errorf("the plan of both is %q", r.Plan)
 	}
 	if got, _ := r.Get("remote", "cart-64", Rate); got != 2000 {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"text/tabwriter"
 	"time"
 )
@@ -45,6 +46,9 @@ func (r *Results) Get(mode, workload, figure string) (value float64, ok bool) {
 	return value, ok
 }
 
+// earlierPlan separates the plans of merged runs.
+const earlierPlan = "; parts measured before that with "
+
 // Merge takes over what another run measured and this one did not, modes by workload, and everything else of the other if
 // there is nothing here.
 func (r *Results) Merge(older Results) {
@@ -59,8 +63,15 @@ func (r *Results) Merge(older Results) {
 		}
 	}
 	r.Seconds += older.Seconds
-	if older.Plan != r.Plan {
-		r.Plan += "; parts measured before that with " + older.Plan
+	for plan := range strings.SplitSeq(older.Plan, earlierPlan) {
+		if !slices.Contains(strings.Split(r.Plan, earlierPlan), plan) {
+			r.Plan += earlierPlan + plan
+		}
+	}
+	for _, v := range older.Versions {
+		if !slices.Contains(r.Versions, v) {
+			r.Versions = append(r.Versions, v)
+		}
 	}
 	for _, s := range older.Settings {
 		if !slices.Contains(r.Settings, s) {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -38,12 +39,7 @@ func TestRound(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs six processes")
 	}
-	binary := filepath.Join(t.TempDir(), "sessnode")
-	build := exec.Command("go", "build", "-o", binary, "./cmd/sessnode")
-	build.Dir = "../../.." // its own module
-	if text, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, text)
-	}
+	binary := buildSessnode(t)
 	plan := Plan{
 		Products: []string{"remote", "embedded"}, Parts: []string{PartRounds}, Rounds: 1, Span: 200 * time.Millisecond, Sessions: 300,
 		Dir: t.TempDir(), Sessnode: binary, Say: t.Logf,
@@ -64,4 +60,48 @@ func TestRound(t *testing.T) {
 			}
 		}
 	}
+}
+
+// TestRelease compares this build with itself, as if it were a release.
+func TestRelease(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs ten processes")
+	}
+	binary := buildSessnode(t)
+	plan := Plan{
+		Products: []string{"remote", "redis"}, Workloads: []string{"browse-64"}, Parts: []string{PartRelease}, Rounds: 1, Span: 800 * time.Millisecond,
+		Sessions: 100, Dir: t.TempDir(), Sessnode: binary, Say: t.Logf,
+	}
+	var r report.Results
+	if err := Run(t.Context(), plan, r.Add); err == nil || !strings.Contains(err.Error(), "-from") {
+		t.Errorf("without a release: %v, want an error that names -from", err)
+	}
+	plan.From = filepath.Dir(binary)
+	if err := Run(t.Context(), plan, r.Add); err == nil || !strings.Contains(err.Error(), filepath.Join(plan.From, "peers")) {
+		t.Errorf("without the release's generator: %v, want an error that names it", err)
+	}
+	self, err := os.Executable()
+	if err == nil {
+		err = os.Symlink(self, filepath.Join(plan.From, "peers"))
+	}
+	if err == nil {
+		err = Run(t.Context(), plan, r.Add)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := r.Rounds["remote"][report.OverRelease("browse-64")]; len(got) != pairsPerRound || len(r.Rounds) != 1 {
+		t.Errorf("measured %v, want %d pairs of remote alone", r.Rounds, pairsPerRound)
+	}
+}
+
+func buildSessnode(t *testing.T) (binary string) {
+	t.Helper()
+	binary = filepath.Join(t.TempDir(), "sessnode")
+	build := exec.Command("go", "build", "-o", binary, "./cmd/sessnode")
+	build.Dir = "../../.." // its own module
+	if text, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, text)
+	}
+	return binary
 }
