@@ -70,7 +70,7 @@ func (s *Slot) digest(cut int64) uint64 {
 		}
 	}
 	var space Session
-	t := s.table
+	t := s.records.table
 	for n := range recordNumber(len(t.all)) {
 		if t.sleeps(n) && t.asleep[n].isLive() {
 			d.sum ^= t.asleep[n].fingerprint
@@ -84,7 +84,7 @@ func (s *Slot) digest(cut int64) uint64 {
 
 // fingerprintOf returns that of the newest version of a session; false: the slot has none.
 func (s *Slot) fingerprintOf(key Key) (uint64, bool) {
-	if t, n := s.table, s.records.number(key); t.sleeps(n) {
+	if t, n := s.records.table, s.records.number(key); t.sleeps(n) {
 		return t.asleep[n].fingerprint, true
 	}
 	if r := s.find(key); r != nil {

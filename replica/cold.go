@@ -330,7 +330,7 @@ func (s *Slot) locate(stored *Session, at StoredAt) {
 	case r.packed.has(packedUnsaved):
 		r.packed = packAs(v, as).with(packedUnsaved)
 	default:
-		s.table.sleep(r, v, as)
+		s.records.table.sleep(r, v, as)
 	}
 }
 
@@ -344,7 +344,7 @@ const coolsPerTurn = 256
 
 // coolUnused makes the sessions cold that have rested longest, if memory runs short. Those that the store does not have whole are saved first.
 func (s *Slot) coolUnused(now Instant) {
-	m, t := s.cfg.Memory, s.table
+	m, t := s.cfg.Memory, s.records.table
 	switch {
 	case m == nil || !m.coolsSoon():
 		s.resting, s.restingListed = nil, false
@@ -377,7 +377,7 @@ func (s *Slot) coolUnused(now Instant) {
 // session that is packed is added.
 func (s *Slot) listResting() {
 	s.resting, s.restingListed = nil, true
-	t := s.table
+	t := s.records.table
 	for n := range recordNumber(len(t.all)) {
 		if _, unused := t.unusedSince(n); unused && (!t.sleeps(n) || t.asleep[n].mayCool) {
 			s.resting = append(s.resting, n)
@@ -412,7 +412,7 @@ func (s *Slot) cool(now Instant, r *record) bool {
 func (s *Slot) coolTo(r *record, v *Session, at StoredAt) {
 	digested, live := s.digested, r.counted()
 	s.recharge(r, v.sizeBytes(), live)
-	s.table.sleep(r, v, storedAs{at: at, all: true, cold: true})
+	s.records.table.sleep(r, v, storedAs{at: at, all: true, cold: true})
 	s.digested = digested
 }
 

@@ -32,7 +32,7 @@ func TestEarlierVersionInTheStoreKeepsASessionWarm(t *testing.T) {
 func TestSleepingSessionIsSavedWhole(t *testing.T) {
 	r, s, _ := savedSession(t)
 	r.cfg.Memory.From = 0
-	if tick(r, s, time.Minute); !s.table.sleeps(s.records.number(key("s"))) {
+	if tick(r, s, time.Minute); !s.records.table.sleeps(s.records.number(key("s"))) {
 		t.Fatal("the record is awake")
 	}
 	s.StoreAgain()

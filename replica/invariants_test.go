@@ -74,7 +74,7 @@ func check(s *Slot) error {
 }
 
 func checkRecords(s *Slot) error {
-	t, sleepers := s.table, 0
+	t, sleepers := s.records.table, 0
 	for i, n := range t.due {
 		says, key := int32(-1), t.key(n)
 		switch r := t.all[n]; {

@@ -174,7 +174,7 @@ func (r *record) counted() usage {
 
 // releaseMemory frees the sessions of a slot that is dropped, and removes it from the accounting.
 func (s *Slot) releaseMemory() {
-	s.table.release()
+	s.records.table.release()
 	if s.cfg.Memory != nil {
 		s.cfg.Memory.sessionBytes -= s.usage.sizeBytes
 	}

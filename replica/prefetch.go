@@ -73,7 +73,7 @@ func (p *Prefetcher) Run() {
 
 func (c *chain) readSlot() uint64 {
 	s := c.slot
-	sum := uint64(s.role) + uint64(len(s.claim.Backups)+s.records.index.count+len(s.table.all)+s.tail.pending+len(s.primary.followers)+len(s.primary.inboundOffers))
+	sum := uint64(s.role) + uint64(len(s.claim.Backups)+s.records.index.count+len(s.records.table.all)+s.tail.pending+len(s.primary.followers)+len(s.primary.inboundOffers))
 	if c.request != 0 {
 		sum += s.epoch + uint64(s.requests.byID.count+len(s.requests.freePlaces)+s.requests.expiredCount+s.usage.sizeBytes+len(s.backup.replies)) +
 			uint64(s.exclusion.wall) + s.saving.number + s.primary.hurriedFor
@@ -110,7 +110,7 @@ func (c *chain) readTables() (sum uint64) {
 func (c *chain) findRecord() (sum uint64) {
 	s := c.slot
 	if c.key != 0 {
-		c.record = s.table.awake(s.records.index.find(c.key, func(recordNumber) bool { return true }))
+		c.record = s.records.table.awake(s.records.index.find(c.key, func(recordNumber) bool { return true }))
 	}
 	if c.key != 0 && c.request == 0 {
 		return 0

@@ -47,7 +47,7 @@ func (s *Slot) restore(now Instant, stored *Session, as storedAs, space *version
 	s.newest = Later(s.newest, stored.Touched)
 	s.charge(r)
 	s.upkeep.expiry.schedule(r, r.endsAt(stored, now, &s.cfg.Limits))
-	s.table.sleep(r, stored, as)
+	s.records.table.sleep(r, stored, as)
 }
 
 // lostStamps is how much later than the newest stamp in the store stamps may have been issued: the store may lack the last seconds,

@@ -24,15 +24,15 @@ type Members interface {
 // A Slot is not safe for concurrent use.
 type Slot struct {
 	// What every request needs comes first, then what commits need: see Prefetcher.
-	num     uint32
-	hasCold bool // some sessions may be cold
-	role    Role
-	cfg     *Config
-	claim   Claim // under which the node plays its role; for Absent and Holder the last one known
-	records records
-	table   recordTable // of records, sorted and upkeep
-	tail    tail
-	primary primaryState
+	num       uint32
+	hasCold   bool // some sessions may be cold
+	role      Role
+	cfg       *Config
+	claim     Claim // under which the node plays its role; for Absent and Holder the last one known
+	records   records
+	tableRoom recordTable // backs the table of records, sorted and upkeep
+	tail      tail
+	primary   primaryState
 
 	epoch     uint64 // see Position
 	newest    Stamp  // latest stamp applied here
@@ -70,9 +70,9 @@ func NewSlot(num uint32, cfg *Config) *Slot {
 
 // reset leaves nothing of a slot but its number and configuration.
 func (s *Slot) reset() {
-	t := &s.table
+	t := &s.tableRoom
 	*s = Slot{
-		num: s.num, cfg: s.cfg, requests: newRequestLog(), primary: newPrimaryState(), table: recordTable{arena: s.cfg.Memory.sharedArena()},
+		num: s.num, cfg: s.cfg, requests: newRequestLog(), primary: newPrimaryState(), tableRoom: recordTable{arena: s.cfg.Memory.sharedArena()},
 		records: records{table: t}, sorted: sortedIndex{table: t}, upkeep: upkeepState{expiry: expiryHeap{t}},
 	}
 }

@@ -207,7 +207,7 @@ func (s *Slot) Save(now time.Duration) *Save {
 			m.At = append(m.At, current.storedAt())
 		}
 		m.Parts = append(m.Parts, Part{Session: current.toStore()})
-		if t := s.table; current.versions == nil && current.heapIndex >= 0 { // it may sleep now
+		if t := s.records.table; current.versions == nil && current.heapIndex >= 0 { // it may sleep now
 			t.woken = append(t.woken, t.number(current))
 		}
 	}

@@ -121,18 +121,18 @@ func (s *Slot) putAway(r *record) {
 		return
 	}
 	if s.restingListed {
-		s.resting = append(s.resting, s.table.number(r))
+		s.resting = append(s.resting, s.records.table.number(r))
 	}
 	if forgotten := r.heapIndex < 0; forgotten || r.unsaved {
 		r.pack()
 		return
 	}
-	s.table.sleep(r, r.newest, storedAs{r.at, r.inStore, r.newest.IsCold()})
+	s.records.table.sleep(r, r.newest, storedAs{r.at, r.inStore, r.newest.IsCold()})
 }
 
 // sleepWoken puts the records back to sleep that were woken and not unpacked. It reports whether the budget sufficed.
 func (s *Slot) sleepWoken() (all bool) {
-	t := s.table
+	t := s.records.table
 	for ; len(t.woken) > 0; t.woken = t.woken[1:] {
 		r := t.awake(t.woken[0])
 		if r == nil || r.versions != nil || r.packed.has(packedUnsaved) { // Save lists an unsaved one again

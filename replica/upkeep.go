@@ -113,7 +113,7 @@ func (s *Slot) RestsUntil(now Instant) time.Duration {
 	if s.tail.pending > 0 || s.Offers() || len(p.inboundOffers) > 0 || p.surrendered || p.uncompared || s.SaveDue(now) || s.saving.reportTo != 0 {
 		return 0
 	}
-	if len(s.table.woken) > 0 && len(u.unpacked) == 0 { // otherwise they go to sleep when the others are packed
+	if len(s.records.table.woken) > 0 && len(u.unpacked) == 0 { // otherwise they go to sleep when the others are packed
 		return 0
 	}
 	for _, f := range p.followers {
