@@ -16,10 +16,14 @@ func TestPrimaryWhoseBackupAnswers(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, f *fakeCluster) {
 		primary, backup := f.nodes[0], f.nodes[1]
 		primary.says(func(conn *wire.Conn, req *replica.Request) *replica.Reply {
-			if req.Commit.Key.ID == "stuck" {
-				return nil
+			if req.Commit.Key.ID != "stuck" {
+				r := ok(conn, req)
+				r.Token = req.Token
+				backup.mu.Lock()
+				defer backup.mu.Unlock()
+				must(t, backup.conns[0].Send(smallLane, &appender{r}))
 			}
-			return answeredBy(backup)(conn, req)
+			return nil
 		})
 		c := f.dial(f.config())
 		defer c.Close()
@@ -46,33 +50,23 @@ func TestPrimaryWhoseBackupAnswers(t *testing.T) {
 	})
 }
 
-// TestBackupAnswersBeforeItsLayout: a node knows the client once that has asked for the layout, and its answers take another lane than the
-// layout. The primary does not answer a second time.
-func TestBackupAnswersBeforeItsLayout(t *testing.T) {
+// TestNumberIsGivenAfterTheLayout: a node that knows the client's number answers commits as their backup, and the primary does not answer
+// a second time. The client takes no answer from a node before its layout.
+func TestNumberIsGivenAfterTheLayout(t *testing.T) {
 	inCluster(t, 2, func(t *testing.T, f *fakeCluster) {
-		primary, backup := f.nodes[0], f.nodes[1]
-		backup.mu.Lock()
-		backup.greets = func(*wire.Conn) {}
-		backup.mu.Unlock()
-		primary.says(answeredBy(backup))
+		backup := f.nodes[1]
+		backup.greets = func(conn *wire.Conn) {
+			time.AfterFunc(time.Second, func() { _ = conn.Send(0, &appender{&backup.layout}) })
+		}
 		c := f.dial(f.config())
 		defer c.Close()
-		ctx, stop := context.WithTimeout(t.Context(), attemptTimeoutMin/2)
-		defer stop()
-		if _, err := c.Commit(ctx, &replica.Commit{Key: replica.Key{App: "shop", ID: "first"}}); err != nil {
-			t.Errorf("the backup's answer was dropped: %v", err)
+		for _, want := range []uint64{0, c.id} {
+			backup.mu.Lock()
+			if backup.asker != want {
+				t.Errorf("the node knows the client as %x, want %x", backup.asker, want)
+			}
+			backup.mu.Unlock()
+			time.Sleep(time.Second)
 		}
 	})
-}
-
-// answeredBy is the script of a primary whose backup answers in its place.
-func answeredBy(backup *fakeNode) func(*wire.Conn, *replica.Request) *replica.Reply {
-	return func(conn *wire.Conn, req *replica.Request) *replica.Reply {
-		r := ok(conn, req)
-		r.Token = req.Token
-		backup.mu.Lock()
-		defer backup.mu.Unlock()
-		must(backup.cluster.t, backup.conns[0].Send(smallLane, &appender{r}))
-		return nil
-	}
 }

@@ -29,6 +29,7 @@ type fakeNode struct {
 	mu     sync.Mutex // guards the fields below
 	conns  []*wire.Conn
 	layout replica.Layout // that it sends
+	asker  uint64         // the number that a client gave last
 	got    []arrived
 	script func(conn *wire.Conn, req *replica.Request) *replica.Reply // returns nil for no reply
 	greets func(conn *wire.Conn)                                      // if set, called instead of sending the layout
@@ -202,6 +203,9 @@ func (n *fakeNode) Frames(conn *wire.Conn, lane int, frames []wire.Frame) {
 		var reply replica.Message
 		switch m := m.(type) {
 		case *replica.LayoutWanted:
+			if n.asker = m.Asker; m.Asker != 0 {
+				break // the client has the layout
+			}
 			if reply = &layout; n.greets != nil {
 				reply = nil
 				n.greets(conn)

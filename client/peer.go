@@ -43,18 +43,19 @@ type greeting struct {
 var _ wire.DatagramHandler = (*peer)(nil)
 
 // greet subscribes to the layout of a new connection. It runs on the link's goroutine and returns when the first layout
-// has been accepted or the connection has ended.
+// has been accepted or the connection has ended. Only then does the node get the client's number: it would answer commits in place of
+// their primaries at once, and these answers could overtake the layout.
 func (p *peer) greet(ctx context.Context, conn *wire.Conn) error {
 	accepted := make(chan struct{})
 	p.mu.Lock()
 	p.greeting = greeting{conn, accepted}
 	p.mu.Unlock()
-	if err := conn.Send(0, &appender{&replica.LayoutWanted{Asker: p.client.id}}); err != nil {
+	if err := conn.Send(0, &appender{&replica.LayoutWanted{}}); err != nil {
 		return err
 	}
 	select {
 	case <-accepted:
-		return nil
+		return conn.Send(0, &appender{&replica.LayoutWanted{Asker: p.client.id}})
 	case <-ctx.Done():
 		return cmp.Or(conn.Err(), ctx.Err())
 	}
@@ -117,7 +118,7 @@ func (p *peer) handleFrame(conn *wire.Conn, f wire.Frame, now time.Duration) err
 	case err != nil:
 		return err
 	case is:
-		answer.direct = true // also before the first layout, which takes another lane
+		answer.direct = p.conn.Load() == conn
 		p.client.calls.deliver(answer.reply.Token, conn, answer)
 		return nil
 	}

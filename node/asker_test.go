@@ -68,6 +68,27 @@ func TestClientWithManyNumbers(t *testing.T) {
 	})
 }
 
+// TestClientGivesItsNumberLater: that takes no second layout, while asking again without a number does.
+func TestClientGivesItsNumberLater(t *testing.T) {
+	runCluster(t, 1, nil, func(c *cluster) {
+		c.wait(5 * time.Second)
+		a := &attacker{}
+		conn := c.attack(a)
+		for i, step := range []struct {
+			asker           uint64
+			layouts, askers int
+		}{{0, 1, 0}, {7, 1, 1}, {0, 2, 1}} {
+			if err := conn.Send(0, &frame{&replica.LayoutWanted{Asker: step.asker}}); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Second)
+			if layouts, askers := int(a.layouts.Load()), c.nodes[0].node.Askers(); layouts != step.layouts || askers != step.askers {
+				t.Errorf("after message %d: %d layouts and %d askers, want %d and %d", i+1, layouts, askers, step.layouts, step.askers)
+			}
+		}
+	})
+}
+
 // TestClientThatConnectsAgain: the node may learn later than the client that the former connection has ended.
 func TestClientThatConnectsAgain(t *testing.T) {
 	runCluster(t, 1, nil, func(c *cluster) {

@@ -6,6 +6,7 @@ import (
 	"net"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,7 +18,8 @@ import (
 
 // attacker is a client that sends valid frames and keeps no other rule.
 type attacker struct {
-	block chan struct{} // when set, frames are not read until it is closed
+	block   chan struct{} // when set, frames are not read until it is closed
+	layouts atomic.Int64  // that have come
 
 	mu      sync.Mutex // guards replies
 	replies map[string]int
@@ -33,6 +35,9 @@ func (a *attacker) Frames(_ *wire.Conn, _ int, frames []wire.Frame) {
 		if m, _ := wire.Decode(f, 0); m != nil {
 			if r, ok := m.(*replica.Reply); ok {
 				a.replies[r.Result.Status.Error()+": "+r.Result.Detail]++
+			}
+			if _, ok := m.(*replica.Layout); ok {
+				a.layouts.Add(1)
 			}
 		}
 	}

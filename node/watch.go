@@ -18,8 +18,13 @@ type layoutWatchers struct {
 	membersChanged bool                  // since the last publish
 }
 
-// watch sends a client the layout at the next tick, and every change from then on.
+// watch sends a client the layout at the next tick, and every change from then on. A client that watches already, and now gives its number,
+// has the layout.
 func (n *Node) watch(s *connHandler, c *wire.Conn, asker uint64) {
+	if _, watches := n.watchers.clients[s]; watches && asker != 0 && s.asker == 0 {
+		n.nameAsker(s, c, asker)
+		return
+	}
 	if len(n.watchers.clients) >= watchersMax {
 		c.Close("too many clients watch the layout: ask another node")
 		return
