@@ -213,6 +213,7 @@ func measure(ctx context.Context, o options, note string) (r report.Results, err
 	for _, line := range slices.Concat(r.Skipped, r.Notes) {
 		plan.Say("%s", line)
 	}
+	plan.Note = func(text string) { r.Notes = append(r.Notes, text+".") }
 	err = rounds.Run(ctx, plan, r.Add)
 	r.Seconds = time.Since(r.Began).Seconds()
 	return r, errors.Join(err, o.keep(&r))

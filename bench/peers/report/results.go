@@ -68,16 +68,17 @@ func (r *Results) Merge(older Results) {
 			r.Plan += earlierPlan + plan
 		}
 	}
-	for _, v := range older.Versions {
-		if !slices.Contains(r.Versions, v) {
-			r.Versions = append(r.Versions, v)
+	r.Versions, r.Settings, r.Notes = union(r.Versions, older.Versions), union(r.Settings, older.Settings), union(r.Notes, older.Notes)
+}
+
+// union appends the lines that list lacks.
+func union(list, more []string) []string {
+	for _, line := range more {
+		if !slices.Contains(list, line) {
+			list = append(list, line)
 		}
 	}
-	for _, s := range older.Settings {
-		if !slices.Contains(r.Settings, s) {
-			r.Settings = append(r.Settings, s)
-		}
-	}
+	return list
 }
 
 // JSON writes all of it.

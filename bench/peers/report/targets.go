@@ -47,7 +47,7 @@ func overTomcat() Target {
 		ours, ok := r.Get("http-routed", "cart-64", Rate)
 		routed, okRouted := r.Get("tomcat-routed", "cart-64", Rate)
 		anywhere, okAnywhere := r.Get("tomcat", "cart-64", Rate)
-		return ours / max(routed, anywhere), ok && (okRouted || okAnywhere)
+		return ours / max(routed, anywhere), ok && okRouted && okAnywhere
 	}}
 }
 

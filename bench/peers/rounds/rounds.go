@@ -19,9 +19,15 @@ func (p Plan) rounds(ctx context.Context, keep Keep) error {
 	for round := range p.Rounds {
 		for _, product := range p.selected() {
 			p.Say("round %d of %d: %s", round+1, p.Rounds, product.Title)
-			if err := p.play(ctx, product, keep); err != nil {
-				errs = append(errs, fmt.Errorf("round %d of %s: %w", round+1, product.Name, err))
+			err := p.play(ctx, product, keep)
+			if err != nil {
 				p.Say("  ! %v", err)
+			}
+			switch {
+			case err != nil && product.Unreliable && ctx.Err() == nil:
+				p.Note(fmt.Sprintf("%s: round %d ended with an error, such as a lost session; its figures until then count", product.Title, round+1))
+			case err != nil:
+				errs = append(errs, fmt.Errorf("round %d of %s: %w", round+1, product.Name, err))
 			}
 			if ctx.Err() != nil {
 				return errors.Join(errs...)

@@ -35,8 +35,9 @@ func Modes() []Mode {
 		{Name: "embedded-routed", Product: "embedded", Turn: load.Routed, Title: "sessnode, node in the process, the primary's process"},
 		{Name: "http", Product: "http", Turn: load.Alternate, Title: "sessnode, HTTP, any server"},
 		{Name: "http-routed", Product: "http", Turn: load.Alternate, ToHome: true, Title: "sessnode, HTTP, the primary's server"},
-		{Name: "tomcat", Product: "tomcat", Turn: load.Alternate, Title: "Tomcat BackupManager, HTTP, any server"},
 		{Name: "tomcat-routed", Product: "tomcat", Turn: load.Alternate, ToHome: true, Title: "Tomcat BackupManager, HTTP, the session's server"},
+		// Last, because it loses sessions under load, and cannot serve another mode then.
+		{Name: "tomcat", Product: "tomcat", Turn: load.Alternate, Title: "Tomcat BackupManager, HTTP, any server"},
 	}
 }
 
@@ -92,6 +93,7 @@ type Plan struct {
 	Peers     string // the binary of generators and application servers; default: that of this process
 	From      string // directory with both binaries of the last release, sessnode and peers
 	Say       func(format string, args ...any)
+	Note      func(text string) // gets what a reader of the figures must know
 }
 
 // workloads returns those of the plan that a mode has. An open loop needs the workload that its rate comes from.

@@ -42,6 +42,8 @@ type Product struct {
 	Generators int
 	// Warm is the least time of the warm-up: products with a just-in-time compiler need one.
 	Warm time.Duration
+	// Unreliable: it loses sessions under load. An error in its rounds is noted, and does not fail the measurement.
+	Unreliable bool
 	// Lacks is the command that installs what is missing on this machine, or "".
 	Lacks func() string
 	// Settings are those that differ from the product's defaults, other than names, ports and directories.
@@ -65,7 +67,8 @@ func Products() []Product {
 			Settings: []string{"Olric has ReplicaCount 2, without which there is no second copy, and logs errors only"},
 		},
 		{
-			Name: "tomcat", Title: "Tomcat, three servers with BackupManager", Generators: 2, Warm: 20 * time.Second, Lacks: lacksTomcat, Stand: newTomcats,
+			Name: "tomcat", Title: "Tomcat, three servers with BackupManager", Generators: 2, Warm: 20 * time.Second, Unreliable: true,
+			Lacks: lacksTomcat, Stand: newTomcats,
 			Settings: []string{
 				"Tomcat has a cluster with BackupManager in its server.xml, static members in place of multicast, channelSendOptions 6, which waits for the copy, and poolSize 200, a sender for each of its threads: with the default of 25 requests fail at 512 callers",
 				"Tomcat writes no access log, as net/http writes none",
