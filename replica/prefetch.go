@@ -4,7 +4,7 @@ package replica
 //
 // A message follows a chain of pointers from its slot to the attributes of its session, and waits for memory at each link: that is most
 // of the time of a commit. The Prefetcher follows the chains of all messages one link at a time, so that the processor waits for many
-// at once. Source: Chen et al., "Improving Hash Join Performance through Prefetching", ICDE 2004 (group prefetching).
+// at once.
 //
 // Go has no prefetch instruction, so each step reads a word and adds it to a sum. The zero value is ready.
 type Prefetcher struct {
@@ -26,6 +26,9 @@ type chain struct {
 	record  *record
 	session *Session
 }
+
+// onlyReads reports whether the message needs nothing of the log or of the remembered requests.
+func (c *chain) onlyReads() bool { return c.key != 0 && c.request == 0 }
 
 // Add notes a message about a slot for the next Run. It ignores those that are rare.
 func (p *Prefetcher) Add(s *Slot, m Message) {
@@ -89,7 +92,7 @@ func (c *chain) readTables() (sum uint64) {
 	if c.key != 0 {
 		sum += s.records.index.first(c.key)
 	}
-	if c.key != 0 && c.request == 0 {
+	if c.onlyReads() {
 		return sum
 	}
 	if len(s.primary.followers) > 0 && s.primary.followers[0] != nil {
@@ -112,7 +115,7 @@ func (c *chain) findRecord() (sum uint64) {
 	if c.key != 0 {
 		c.record = s.records.table.awake(s.records.index.find(c.key, func(recordNumber) bool { return true }))
 	}
-	if c.key != 0 && c.request == 0 {
+	if c.onlyReads() {
 		return 0
 	}
 	if len(s.primary.followers) > 0 {
