@@ -312,7 +312,7 @@ type LayoutWanted struct {
 	Asker uint64
 }
 
-// Layout tells a client who the members are and, in Claims, which claims are new. The first one after LayoutWanted has
+// Layout tells a client who the members are and, in Claims, which claims are new. The first one of a subscription has
 // all claims.
 type Layout struct {
 	Cluster uint64
