@@ -23,6 +23,15 @@ func (g Group) Start() error {
 	return nil
 }
 
+// Pause stops all of them at once. It ignores those that are dead or cannot be paused.
+func (g Group) Pause() {
+	var all sync.WaitGroup
+	for _, c := range g {
+		all.Go(func() { _ = c.Pause() })
+	}
+	all.Wait()
+}
+
 // Kill ends all of them at once, as a power cut would.
 func (g Group) Kill() {
 	var all sync.WaitGroup

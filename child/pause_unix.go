@@ -11,8 +11,14 @@ import (
 // ErrDead means that no process runs.
 var ErrDead = errors.New("process is dead")
 
-// Pause stops the process (SIGSTOP) until Resume or Kill. Its sockets stay open, so it looks like a host that went silent.
-func (c *Process) Pause() error { return c.signal(syscall.SIGSTOP) }
+// Pause stops the process (SIGSTOP) until Resume or Kill. Its sockets stay open, so it looks like a host that went silent. On Linux
+// it has stopped when Pause returns, but for system calls that wait for a disc.
+func (c *Process) Pause() error {
+	if err := c.signal(syscall.SIGSTOP); err != nil {
+		return err
+	}
+	return awaitStop(c.PID())
+}
 
 // Resume continues a paused process (SIGCONT).
 func (c *Process) Resume() error { return c.signal(syscall.SIGCONT) }

@@ -15,7 +15,8 @@ import (
 	"go.uber.org/goleak"
 )
 
-// TestMain is also the child process of the tests: one that exits at SIGTERM, or one that tries to reserve a port.
+// TestMain is also the child process of the tests: one that exits at SIGTERM, one that writes without a break, or one that tries to reserve a
+// port.
 func TestMain(m *testing.M) {
 	if len(os.Args) == 2 && os.Args[1] == "obedient" {
 		asked := make(chan os.Signal, 1)
@@ -24,6 +25,14 @@ func TestMain(m *testing.M) {
 		<-asked
 		os.Stdout.WriteString("terminated\n")
 		os.Exit(0)
+	}
+	if len(os.Args) == 2 && os.Args[1] == "busy" {
+		go func() {
+			for {
+				os.Stdout.WriteString(".")
+			}
+		}()
+		select {}
 	}
 	if len(os.Args) == 3 && os.Args[1] == "reserve" {
 		port, _ := strconv.Atoi(os.Args[2])
@@ -43,18 +52,24 @@ func startProcess(t *testing.T) *Process {
 	return c
 }
 
-// awaitStarted polls in real time until the child handles signals.
-func awaitStarted(t *testing.T, c *Process) {
+// await polls a condition of a child, in real time.
+func await(t *testing.T, what string, isTrue func() bool) {
 	t.Helper()
-	tick := time.NewTicker(5 * time.Millisecond)
+	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
-	for range 2000 {
-		if strings.HasSuffix(c.LogTail(), "started") {
+	for range 10000 {
+		if isTrue() {
 			return
 		}
 		<-tick.C
 	}
-	t.Fatalf("the child has not started: %s", c.LogTail())
+	t.Fatalf("waited in vain until %s", what)
+}
+
+// awaitStarted waits until the child handles signals.
+func awaitStarted(t *testing.T, c *Process) {
+	t.Helper()
+	await(t, "the child has started", func() bool { return strings.HasSuffix(c.LogTail(), "started") })
 }
 
 func TestTerminate(t *testing.T) {
