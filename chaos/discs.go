@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"time"
@@ -94,10 +93,8 @@ func (s *runState) blackout(kind Kind) (activeFault, error) {
 	case kind == Disaster && s.archive == "":
 		return fault, errNoArchive
 	}
-	for _, m := range s.Founders {
-		_ = m.Pause() // nobody answers from now on, though it may take seconds until a process has ended
-	}
-	if s.now != nil { // it is nil in a lab that is kept up, which records nothing
+	s.Founders.Pause() // nobody answers from now on, though it may take seconds until a process has ended
+	if s.now != nil {  // it is nil in a lab that is kept up, which records nothing
 		fault.since = s.now()
 	}
 	s.Founders.Kill()
@@ -229,13 +226,13 @@ func stopInWrite(ctx context.Context, m *child.Process, d *disc.Disc) error {
 		if err := d.Begin(disc.Hung); err != nil {
 			return err
 		}
-		synced := writtenAt(d.Path()) // as the disc has them
+		synced := fileSizes(d.Path()) // as the disc has them
 		wait(ctx, tornAfter)
 		if err := errors.Join(m.Pause(), d.Mend()); err != nil {
 			return errors.Join(err, m.Resume())
 		}
 		for range writeTime / pollWrite {
-			if !maps.Equal(synced, writtenAt(d.Path())) {
+			if hasGrown(synced, fileSizes(d.Path())) {
 				return nil
 			}
 			wait(ctx, pollWrite)
@@ -247,17 +244,27 @@ func stopInWrite(ctx context.Context, m *child.Process, d *disc.Disc) error {
 	return nil
 }
 
-// writtenAt says when each file below a directory was last written.
-func writtenAt(dir string) map[string]time.Time {
-	times := map[string]time.Time{}
+// hasGrown reports whether bytes were appended to a file. A file that was only made or deleted leaves nothing to tear.
+func hasGrown(before, after map[string]int64) bool {
+	for name, size := range after {
+		if size > before[name] {
+			return true
+		}
+	}
+	return false
+}
+
+// fileSizes returns the size of each file below a directory.
+func fileSizes(dir string) map[string]int64 {
+	sizes := map[string]int64{}
 	_ = fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() {
 			return nil // a file that has just been deleted
 		}
 		if info, err := e.Info(); err == nil {
-			times[name] = info.ModTime()
+			sizes[name] = info.Size()
 		}
 		return nil
 	})
-	return times
+	return sizes
 }
