@@ -2,7 +2,6 @@ package client
 
 import (
 	"fmt"
-	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -78,8 +77,7 @@ var _ wire.Appender = (*call)(nil)
 // send puts the request on a connection. Requests of goroutines that can run now leave together.
 func (c *call) send(endpoint *wire.Endpoint, conn *wire.Conn) error {
 	endpoint.Hold()
-	defer endpoint.Flush()
-	defer runtime.Gosched()
+	defer endpoint.Gather()
 	return c.queue(conn)
 }
 

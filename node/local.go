@@ -223,7 +223,7 @@ func (n *Node) do(ctx context.Context, m *replica.Request, localOnly bool) (repl
 // try makes one attempt. It returns false for a local-only request if another node is primary.
 func (n *Node) try(w *localCall, m *replica.Request, localOnly bool) bool {
 	n.endpoint.Hold()
-	defer n.endpoint.Flush()
+	defer n.endpoint.Gather()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	now := n.cfg.Clock()

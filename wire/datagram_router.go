@@ -2,7 +2,9 @@ package wire
 
 import (
 	"encoding/binary"
+	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -11,8 +13,11 @@ type datagramRouter struct {
 	wake  chan struct{} // capacity 1: wakes the endpoint's writer of datagrams
 	timer *time.Timer   // for upkeep; set while connections are watched
 
+	holds     atomic.Int32 // calls of Hold whose Flush or Gather is to come
+	isDue     atomic.Bool  // due is not empty; written under mu
+	gathering atomic.Bool  // a goroutine waits in Gather, and will flush
+
 	mu       sync.Mutex    // guards the fields below
-	holds    int           // calls of Hold whose Flush is to come
 	due      []*Conn       // have datagrams to send
 	upkeptAt time.Duration // when upkeep last looked after the watched connections
 	watched  []*Conn       // need upkeep
@@ -45,9 +50,9 @@ func (c *Conn) SendUnsure(m Appender) error {
 func (r *datagramRouter) schedule(c *Conn) {
 	r.mu.Lock()
 	r.due = append(r.due, c)
-	held := r.holds > 0
+	r.isDue.Store(true)
 	r.mu.Unlock()
-	if held {
+	if r.holds.Load() > 0 {
 		return // Flush sends them
 	}
 	select {
@@ -56,19 +61,29 @@ func (r *datagramRouter) schedule(c *Conn) {
 	}
 }
 
-// Hold makes datagrams wait for Flush, which the caller must call soon: frames that are queued meanwhile share datagrams, and the
+// Hold makes datagrams wait for Flush or Gather, which the caller must call soon: frames that are queued meanwhile share datagrams, and the
 // caller's goroutine sends them, where the endpoint would wake another one.
-func (e *Endpoint) Hold() {
-	e.datagrams.mu.Lock()
-	defer e.datagrams.mu.Unlock()
-	e.datagrams.holds++
+func (e *Endpoint) Hold() { e.datagrams.holds.Add(1) }
+
+// Gather is Flush after the goroutines that can run now have queued their frames too. One caller yields to them and sends for all; the
+// others return at once.
+func (e *Endpoint) Gather() {
+	r := &e.datagrams
+	r.holds.Add(-1)
+	if !r.isDue.Load() || !r.gathering.CompareAndSwap(false, true) {
+		return
+	}
+	e.Hold()
+	runtime.Gosched()
+	r.gathering.Store(false)
+	e.Flush()
 }
 
 // Flush sends all datagrams that are due. It does not wait for the network.
 func (e *Endpoint) Flush() {
 	r := &e.datagrams
+	r.holds.Add(-1)
 	r.mu.Lock()
-	r.holds--
 	late := len(r.watched) > 0 && e.now()-r.upkeptAt >= upkeepEvery
 	r.mu.Unlock()
 	if late { // it saves the timer's wake-up
@@ -90,6 +105,7 @@ func (e *Endpoint) sendDue() {
 		c := r.due[last]
 		r.due[last] = nil
 		r.due = r.due[:last]
+		r.isDue.Store(last > 0)
 		r.mu.Unlock()
 		c.sendDatagrams()
 	}

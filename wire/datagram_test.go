@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -99,6 +101,45 @@ func TestFramesTakeDatagrams(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+// Goroutines that can run at the same time share datagrams, and Gather leaves no frame behind.
+func TestGather(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	const rounds, senders = 50, 20
+	from, to := listen(t, EndpointConfig{}), listen(t, EndpointConfig{})
+	readsGossip(t, from)
+	readsGossip(t, to)
+	var datagrams, direct atomic.Int64
+	acceptor := answering(&direct, func(c *Conn, m Appender) error { return c.Send(FastLane, m) })
+	answer := acceptor.datagram
+	acceptor.datagram = func(c *Conn, frames []Frame) {
+		datagrams.Add(1)
+		answer(c, frames)
+	}
+	got := newCollect()
+	c, _ := connect(t, from, to, collecting(got), acceptor)
+	for round := 0; direct.Load() < rounds*senders; round++ {
+		if round == 100*rounds {
+			t.Fatalf("only %d frames came in datagrams", direct.Load())
+		}
+		var all sync.WaitGroup
+		for range senders {
+			all.Go(func() {
+				from.Hold()
+				defer from.Gather()
+				if err := c.Send(FastLane, text("frame")); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		all.Wait()
+		got.wait(t, 0, (round+1)*senders)
+		time.Sleep(time.Millisecond) // a connection under load stays on its streams
+	}
+	if direct.Load() < 4*datagrams.Load() {
+		t.Errorf("%d frames took %d datagrams", direct.Load(), datagrams.Load())
 	}
 }
 
