@@ -223,7 +223,7 @@ func (c *Client) roundTrip(ctx context.Context, s span, slot uint32, put func(*c
 	put(call)
 	call.request.Token, call.message = call.token, &call.request
 	a, trail, err := c.do(ctx, call, s)
-	blameClock(&call.request, &a, time.Now())
+	blameClock(&call.request, &a)
 	c.traceEnded(&call.request, trail.sends, &a.reply.Result, err)
 	return a.reply.Result, trail, err
 }

@@ -9,9 +9,9 @@ import (
 
 // blameClock explains a refusal as too late of a request that is not late: the node's clock is ahead of this machine's
 // by more than the allowed skew.
-func blameClock(request *replica.Request, a *peerReply, now time.Time) {
+func blameClock(request *replica.Request, a *peerReply) {
 	res := &a.reply.Result
-	if res.Status == replica.StatusTooLate && !request.Late(replica.Instant{Wall: now.UnixMilli()}, &replica.Limits{}) {
+	if res.Status == replica.StatusTooLate && !request.Late(replica.Instant{Wall: time.Now().UnixMilli()}, &replica.Limits{}) {
 		res.Detail = fmt.Sprintf("the clock of %s is ahead of this machine's; set both by the same time server", a.from.addr)
 	}
 }

@@ -137,11 +137,12 @@ func (s *Session) end() {
 func (s *Session) destroyEnded(ctx context.Context) (copies int, err error) {
 	s.mu.Lock()
 	ids := s.state.toDestroy
-	commit := s.state.commit(s.manager, "")
-	s.mu.Unlock()
 	if len(ids) == 0 {
+		s.mu.Unlock()
 		return 0, nil
 	}
+	commit := s.state.commit(s.manager, "")
+	s.mu.Unlock()
 	commit.Destroy = true
 	end := func(id string) error {
 		c := *commit

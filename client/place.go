@@ -164,12 +164,12 @@ func (s *Session) moveToPlace(ctx context.Context, life int) error {
 	s.mu.Lock()
 	st := &s.state
 	id, place := st.id, st.place
-	away := place != "" && id != "" && !place.Has(id)
-	commit, expires := st.commit(s.manager, id), st.commit(s.manager, id)
-	s.mu.Unlock()
-	if !away {
+	if place == "" || id == "" || place.Has(id) {
+		s.mu.Unlock()
 		return nil
 	}
+	commit, expires := st.commit(s.manager, id), st.commit(s.manager, id)
+	s.mu.Unlock()
 	err := s.moveTo(ctx, place, commit, life)
 	if err != nil {
 		s.mu.Lock()

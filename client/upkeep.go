@@ -22,6 +22,10 @@ func (s *Session) upkeep(ctx context.Context) {
 	now := time.Now()
 	former, seen := st.base.Get(attrFormer)
 	sends := st.needsRefresh(s.manager, now)
+	if !seen && !sends {
+		s.mu.Unlock()
+		return
+	}
 	commit := st.commit(s.manager, st.id)
 	s.mu.Unlock()
 
@@ -30,9 +34,6 @@ func (s *Session) upkeep(ctx context.Context) {
 	}
 	if sends {
 		commit.Changes = append(commit.Changes, replica.Change{Name: attrSent, Value: strconv.AppendInt(nil, now.UnixMilli(), 10)})
-	}
-	if len(commit.Changes) == 0 {
-		return
 	}
 	ctx = replica.WithoutWaiting(ctx) // do not delay the response for this
 	res, err := answer(s.manager.store.Commit(ctx, commit))
