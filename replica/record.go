@@ -31,7 +31,6 @@ type versions struct {
 	pendingRoom [1]uint64 // of pending, in the usual case of one
 
 	unusedMax time.Duration // how long the session stays unpacked without use
-	queuedAt  time.Duration // Clock.now when the record was last put into upkeepState.unpacked
 
 	at         StoredAt // where the store has a version of the session
 	inStore    bool     // every value of the newest version is there

@@ -288,7 +288,8 @@ func (r *rig) pending(t Token) {
 
 // packAll packs every session that may be packed, as may happen between any two steps.
 func packAll(s *Slot) {
-	s.upkeep.unpacked = slices.DeleteFunc(s.upkeep.unpacked, func(r *record) bool {
+	s.upkeep.unpacked = slices.DeleteFunc(s.upkeep.unpacked, func(q queuedRecord) bool {
+		r := q.record
 		if !r.hasPending() {
 			s.putAway(r)
 		}

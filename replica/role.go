@@ -160,7 +160,8 @@ func (s *Slot) failOpen(keepAnswered bool, fx *Effects) {
 
 // revertPending returns every session to its durable version.
 func (s *Slot) revertPending() {
-	for _, r := range s.upkeep.unpacked { // no packed record has anything pending
+	for _, q := range s.upkeep.unpacked { // no packed record has anything pending
+		r := q.record
 		switch {
 		case len(r.pending) == 0:
 			continue

@@ -23,6 +23,12 @@ const (
 // peakLasts is how long a slot packs soon after it had more than unpackedFew: until the last of those is due.
 const peakLasts = packAfter + packSoonAfter
 
+// queuedRecord is an entry of upkeepState.unpacked. It has the time itself, so that a scan need not read the record.
+type queuedRecord struct {
+	record   *record
+	queuedAt time.Duration // Instant.Mono
+}
+
 // packsLate reports whether the unpacked sessions of the slot may stay so for longer.
 func (s *Slot) packsLate() bool {
 	return len(s.upkeep.unpacked) <= unpackedFew && s.cfg.Clock.now.Mono >= s.upkeep.peakUntil && s.cfg.Memory.Ample()
@@ -62,11 +68,11 @@ func (s *Slot) unpack(r *record) {
 
 // setUnpacked gives a record v as its only version, unpacked.
 func (s *Slot) setUnpacked(r *record, v *Session) {
-	r.versions = &versions{durable: v, newest: v, usedAt: s.cfg.Clock.now.Mono, queuedAt: s.cfg.Clock.now.Mono, unusedMax: packSoonAfter}
+	r.versions = &versions{durable: v, newest: v, usedAt: s.cfg.Clock.now.Mono, unusedMax: packSoonAfter}
 	if s.cfg.Clock.now.Mono-r.accessed < packAfter {
 		r.unusedMax = packAfter
 	}
-	if s.upkeep.unpacked = append(s.upkeep.unpacked, r); len(s.upkeep.unpacked) > unpackedFew {
+	if s.upkeep.unpacked = append(s.upkeep.unpacked, queuedRecord{r, s.cfg.Clock.now.Mono}); len(s.upkeep.unpacked) > unpackedFew {
 		s.upkeep.peakUntil = s.cfg.Clock.now.Mono + peakLasts
 	}
 }
@@ -93,17 +99,16 @@ func (s *Slot) packUnused(now time.Duration) (all bool) {
 	n := 0
 	all = true
 	for queued := min(len(s.upkeep.unpacked), packsPerTurn); n < queued; n++ {
-		r := s.upkeep.unpacked[n]
-		if !late && now-r.queuedAt < packSoonAfter {
+		r := s.upkeep.unpacked[n].record
+		if !late && now-s.upkeep.unpacked[n].queuedAt < packSoonAfter {
 			break
 		}
 		if all = s.cfg.Upkeep.spend(packCost); !all {
 			break
 		}
-		s.upkeep.unpacked[n] = nil
+		s.upkeep.unpacked[n].record = nil
 		if now-r.usedAt < max(r.unusedMax, unusedMin) || len(r.pending) > 0 {
-			r.queuedAt = now
-			s.upkeep.unpacked = append(s.upkeep.unpacked, r)
+			s.upkeep.unpacked = append(s.upkeep.unpacked, queuedRecord{r, now})
 			continue
 		}
 		s.cfg.Upkeep.spendCopy(r)

@@ -48,9 +48,9 @@ func (u *Upkeep) spend(cost int) bool {
 
 // upkeepState is a slot's schedule of upkeep.
 type upkeepState struct {
-	lastTurn  time.Duration // number of the upkeepEvery interval in which doUpkeep last finished
-	unpacked  []*record     // unpacked records, each once, ascending by queuedAt; some may be forgotten
-	peakUntil time.Duration // Instant.Mono; see peakLasts
+	lastTurn  time.Duration  // number of the upkeepEvery interval in which doUpkeep last finished
+	unpacked  []queuedRecord // unpacked records, each once, ascending by queuedAt; some may be forgotten
+	peakUntil time.Duration  // Instant.Mono; see peakLasts
 	expiry    expiryHeap
 }
 
