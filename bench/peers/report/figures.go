@@ -20,6 +20,7 @@ const (
 	Wrong   = "answers_wrong"
 	Short   = "commits_with_too_few_copies"
 	Others  = "cores_used_by_others"
+	Left    = "share_of_processors_left" // by the other build of a comparison, which is at rest
 
 	ServersCPU = "servers_cpu_ms_per_second"
 	ClientsCPU = "clients_cpu_ms_per_second"

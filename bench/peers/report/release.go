@@ -10,7 +10,7 @@ import (
 func OverRelease(workload string) string { return workload + "/release" }
 
 // ratioFigures are the figures that two builds are compared by.
-var ratioFigures = []string{Rate, P50, P99, CPU, Bytes}
+var ratioFigures = []string{Rate, P50, P99, CPU, Bytes, Left}
 
 // Over returns the ratios of f to the figures of another build. A figure that is zero there has none.
 func (f Figures) Over(other Figures) Figures {
@@ -52,7 +52,9 @@ func (r Ratios) describe(figure string) string {
 func (r *Results) releaseTable(modes, workloads []Label) table {
 	t := table{Label: Label{"beside the release", "this build over the last release (`make bench-release`). Both run at the same time and get " +
 		"the load in short turns.\nFigures are the median of the turns' ratios, with the quartiles: if 1 lies between these, the difference is noise.\n" +
-		"What a build does at rest falls into the other's turn, which favours the one that is busier at rest"}}
+		"What a build does at rest falls into the other's turn. *Processors left* is the share of the machine that the other build left to\n" +
+		"this one, over the reverse: at full load, equally fast builds have this ratio of requests/s. With one caller only latencies and bytes\n" +
+		"are compared"}}
 	t.heads = []string{""}
 	shown := slices.DeleteFunc(slices.Clone(columns), func(c column) bool { return !slices.Contains(ratioFigures, c.figure) })
 	for _, c := range shown {

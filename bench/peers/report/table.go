@@ -23,6 +23,7 @@ var columns = []column{
 	{ClientsCPU, "clients, ms/s", tenths},
 	{CPU, "CPU µs", tenths},
 	{Bytes, "bytes", whole},
+	{Left, "processors left", tenths},
 	{Allocs, "allocations", tenths},
 	{LiveBytes, "live bytes", whole},
 	{ResidentBytes, "resident bytes", whole},

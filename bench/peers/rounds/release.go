@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"runtime"
 	"slices"
+	"time"
 
 	"github.com/sessnode/sessnode/bench/peers/report"
 	"github.com/sessnode/sessnode/bench/peers/stand"
@@ -14,12 +16,11 @@ import (
 // releaseProducts are those that every release has a generator for.
 var releaseProducts = []string{"remote", "embedded", "http"}
 
-// pairsPerRound is how many times each build runs a workload in a round, which divide Plan.Span among them. A machine's speed
-// drifts within seconds, so short turns tell more than long ones.
-const pairsPerRound = 8
-
-// warmPairs is how many pairs of turns come before those, and do not count.
-const warmPairs = 1
+// A machine's speed drifts within seconds, so short turns tell more than long ones.
+const (
+	turnWarm = 100 * time.Millisecond
+	turnSpan = 250 * time.Millisecond
+)
 
 // release measures this build beside an earlier one. Both run at the same time and get the load in turns. It keeps the ratios of each
 // pair of turns.
@@ -42,11 +43,15 @@ func (p Plan) release(ctx context.Context, keep Keep) error {
 }
 
 // builds is the sites of one product in both builds.
-type builds struct{ today, release *site }
+type builds struct {
+	today, release *site
+	pairs          int // of turns, for each workload
+}
 
 // playBoth is one round of one product in both builds.
 func (p Plan) playBoth(ctx context.Context, product stand.Product, keep Keep) error {
-	p.Warm, p.Span = p.Warm/pairsPerRound, p.Span/pairsPerRound
+	pairs := max(1, int(p.Span/turnSpan))
+	p.Warm, p.Span = turnWarm, turnSpan
 	former := p
 	former.Sessnode, former.Peers, former.Profiles = filepath.Join(p.From, "sessnode"), filepath.Join(p.From, "peers"), ""
 	var sites []*site
@@ -61,35 +66,54 @@ func (p Plan) playBoth(ctx context.Context, product stand.Product, keep Keep) er
 		}
 		sites = append(sites, s)
 	}
-	b := builds{sites[0], sites[1]}
+	b := builds{sites[0], sites[1], pairs}
 	for _, m := range Modes() {
-		if m.Product != product.Name {
+		if m.Product != product.Name || len(p.workloads(m)) == 0 {
 			continue
 		}
-		if err := b.compare(ctx, m, keep); err != nil {
+		err := b.warm(ctx, product, m)
+		if err == nil {
+			err = b.compare(ctx, m, keep)
+		}
+		if err != nil {
 			return fmt.Errorf("%s: %w", m.Name, err)
 		}
 	}
 	return errors.Join(b.today.verify(ctx), b.release.verify(ctx))
 }
 
+// warm fills the caches of both builds, and has their heaps grow: memory that is touched for the first time takes a page fault.
+func (b builds) warm(ctx context.Context, product stand.Product, m Mode) error {
+	for _, s := range []*site{b.today, b.release} {
+		if err := s.crew.warm(m); err != nil {
+			return err
+		}
+		if _, err := (&site{s.plan.warming(product), s.stand, s.crew}).run(ctx, m, s.plan.workloads(m)[0], 0); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // compare runs the workloads of a mode. An open loop has the same rate in both builds: half of what the release reached.
 func (b builds) compare(ctx context.Context, m Mode, keep Keep) error {
-	if err := errors.Join(b.today.crew.warm(m), b.release.crew.warm(m)); err != nil {
-		return err
-	}
 	rates := map[string]float64{}
 	for _, w := range b.today.plan.workloads(m) {
 		var ratios []report.Figures
-		for pair := range warmPairs + pairsPerRound {
+		for pair := range 1 + b.pairs {
 			today, release, err := b.runPair(ctx, m, w, rates[w.Half]/2, pair%2 == 0)
 			if err != nil {
 				return fmt.Errorf("%s: %w", w.Name, err)
 			}
-			if pair < warmPairs {
-				continue
+			if pair == 0 {
+				continue // it still has the effects of the workload before
 			}
-			rates[w.Name] += release[report.Rate] / pairsPerRound
+			rates[w.Name] += release[report.Rate] / float64(b.pairs)
+			if w.Callers == 1 { // in so short a turn, most of its time goes to the generator's search for a session that is its turn
+				delete(release, report.Rate)
+				delete(release, report.CPU)
+				delete(release, report.Left)
+			}
 			ratios = append(ratios, today.Over(release))
 			keep(m.Name, report.OverRelease(w.Name), ratios[len(ratios)-1])
 		}
@@ -105,10 +129,13 @@ func (b builds) runPair(ctx context.Context, m Mode, w Workload, rate float64, t
 		slices.Reverse(order)
 	}
 	figures := map[*site]report.Figures{}
-	for _, s := range order {
+	for i, s := range order {
+		resting := order[1-i]
+		began, before := time.Now(), resting.used()
 		if figures[s], err = s.run(ctx, m, w, rate); err != nil {
 			return nil, nil, err
 		}
+		figures[s][report.Left] = 1 - resting.used().minus(before).own()/time.Since(began).Seconds()/float64(runtime.NumCPU())
 	}
 	return figures[b.today], figures[b.release], nil
 }

@@ -69,7 +69,7 @@ func TestRelease(t *testing.T) {
 	}
 	binary := buildSessnode(t)
 	plan := Plan{
-		Products: []string{"remote", "redis"}, Workloads: []string{"browse-64"}, Parts: []string{PartRelease}, Rounds: 1, Span: 800 * time.Millisecond,
+		Products: []string{"remote", "redis"}, Workloads: []string{"browse-64"}, Parts: []string{PartRelease}, Rounds: 1, Span: 3 * turnSpan,
 		Sessions: 100, Dir: t.TempDir(), Sessnode: binary, Say: t.Logf,
 	}
 	var r report.Results
@@ -90,8 +90,13 @@ func TestRelease(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := r.Rounds["remote"][report.OverRelease("browse-64")]; len(got) != pairsPerRound || len(r.Rounds) != 1 {
-		t.Errorf("measured %v, want %d pairs of remote alone", r.Rounds, pairsPerRound)
+	if got := r.Rounds["remote"][report.OverRelease("browse-64")]; len(got) != 3 || len(r.Rounds) != 1 {
+		t.Errorf("measured %v, want 3 pairs of remote alone", r.Rounds)
+	}
+	for _, pair := range r.Rounds["remote"][report.OverRelease("browse-64")] {
+		if left := pair[report.Left]; left <= 0 || left == 1 {
+			t.Errorf("processors left: %v, want a measured ratio", left)
+		}
 	}
 }
 
