@@ -62,6 +62,8 @@ func TestMoveUnderLoad(t *testing.T) {
 	}
 
 	stop()
+	load.visit(t, "s00000", 999_999)
+	time.Sleep(time.Millisecond)        // the writes of two clusters are ordered by their clocks, which count milliseconds
 	there.visit(t, "s00000", 1_000_000) // a visitor who is served by the new cluster already
 	second := filepath.Join(t.TempDir(), "second.export")
 	for _, args := range [][]string{
