@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sessnode/sessnode/bench/peers/load"
 	"github.com/sessnode/sessnode/bench/peers/report"
 	"github.com/sessnode/sessnode/bench/peers/stand"
 )
@@ -109,11 +110,6 @@ func (b builds) compare(ctx context.Context, m Mode, keep Keep) error {
 				continue // it still has the effects of the workload before
 			}
 			rates[w.Name] += release[report.Rate] / float64(b.pairs)
-			if w.Callers == 1 { // in so short a turn, most of its time goes to the generator's search for a session that is its turn
-				delete(release, report.Rate)
-				delete(release, report.CPU)
-				delete(release, report.Left)
-			}
 			ratios = append(ratios, today.Over(release))
 			keep(m.Name, report.OverRelease(w.Name), ratios[len(ratios)-1])
 		}
@@ -124,6 +120,9 @@ func (b builds) compare(ctx context.Context, m Mode, keep Keep) error {
 
 // runPair gives each build one turn.
 func (b builds) runPair(ctx context.Context, m Mode, w Workload, rate float64, todayFirst bool) (today, release report.Figures, err error) {
+	if w.Callers == 1 && m.Turn == load.Alternate { // its search for a session that is this generator's turn would take the whole time
+		m.Turn = load.Sticky
+	}
 	order := []*site{b.today, b.release}
 	if !todayFirst {
 		slices.Reverse(order)
