@@ -24,19 +24,16 @@ func (g Group) Start() error {
 }
 
 // Pause stops all of them at once. It ignores those that are dead or cannot be paused.
-func (g Group) Pause() {
-	var all sync.WaitGroup
-	for _, c := range g {
-		all.Go(func() { _ = c.Pause() })
-	}
-	all.Wait()
-}
+func (g Group) Pause() { g.together(func(c *Process) { _ = c.Pause() }) }
 
 // Kill ends all of them at once, as a power cut would.
-func (g Group) Kill() {
+func (g Group) Kill() { g.together(func(c *Process) { c.Kill() }) }
+
+// together calls do for all processes concurrently, and waits for the calls.
+func (g Group) together(do func(*Process)) {
 	var all sync.WaitGroup
 	for _, c := range g {
-		all.Go(func() { c.Kill() })
+		all.Go(func() { do(c) })
 	}
 	all.Wait()
 }
