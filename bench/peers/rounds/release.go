@@ -89,7 +89,7 @@ func (b builds) warm(ctx context.Context, product stand.Product, m Mode) error {
 		if err := s.crew.warm(m); err != nil {
 			return err
 		}
-		if _, err := (&site{s.plan.warming(product), s.stand, s.crew}).run(ctx, m, s.plan.workloads(m)[0], 0); err != nil {
+		if err := s.warmUp(ctx, product, m, s.plan.workloads(m)[0]); err != nil {
 			return err
 		}
 	}

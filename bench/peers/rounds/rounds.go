@@ -67,7 +67,7 @@ func (p Plan) play(ctx context.Context, product stand.Product, keep Keep) error 
 			}
 			if !warmed {
 				warmed = true
-				if _, err := (&site{p.warming(product), s.stand, s.crew}).run(ctx, m, w, 0); err != nil {
+				if err := s.warmUp(ctx, product, m, w); err != nil {
 					return err
 				}
 			}
@@ -82,10 +82,12 @@ func (p Plan) play(ctx context.Context, product stand.Product, keep Keep) error 
 	return s.verify(ctx)
 }
 
-// warming returns a plan for the warm-up, whose figures are dropped.
-func (p Plan) warming(product stand.Product) Plan {
+// warmUp runs a workload for as long as the product needs to warm up, and drops the figures.
+func (s *site) warmUp(ctx context.Context, product stand.Product, m Mode, w Workload) error {
+	p := s.plan
 	p.Warm, p.Span = 0, max(p.FirstWarm, product.Warm)
-	return p
+	_, err := (&site{p, s.stand, s.crew}).run(ctx, m, w, 0)
+	return err
 }
 
 // begin starts servers and generators; end ends them, and must be called after an error too.
