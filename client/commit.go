@@ -55,13 +55,14 @@ func (s *Session) save(ctx context.Context) (copies int, err error) {
 
 // commitAll commits the pending changes. Changes to messages are conditional and retried, because their attributes
 // depend on what other requests left. A new id is given to the newest version of the session, or to the copy under the
-// former id if a parallel request has renewed it.
+// former id if a parallel request has renewed it. Its first attempt is conditional if it can defer that copy.
 func (s *Session) commitAll(ctx context.Context) (copies int, err error) {
 	var unchanged condition
 	for attempt := 0; ; attempt++ {
 		conditional, exact := s.flashing()
-		renews := s.renews()
-		if conditional && (attempt > 0 || !exact) || renews {
+		renews, defers := s.renews()
+		conditional = conditional || defers && attempt == 0
+		if conditional && (attempt > 0 || !exact) || renews && !conditional {
 			if err := s.reload(ctx); err != nil {
 				return 0, err
 			}
@@ -72,7 +73,7 @@ func (s *Session) commitAll(ctx context.Context) (copies int, err error) {
 		}
 		copies, err = s.commitOnce(ctx, when)
 		changed := conditional && unchanged.isBroken(err)
-		if !changed && !(renews && attempt == 0 && errors.Is(err, replica.ErrDestroyed)) {
+		if !changed && !(renews && attempt < 2 && errors.Is(err, replica.ErrDestroyed)) {
 			return copies, err
 		}
 		if err := pause(ctx, attempt, err); err != nil {
@@ -81,11 +82,13 @@ func (s *Session) commitAll(ctx context.Context) (copies int, err error) {
 	}
 }
 
-// renews reports whether an existing session will get a new id.
-func (s *Session) renews() bool {
+// renews reports whether an existing session will get a new id, and whether the copy under the former one can be deferred.
+func (s *Session) renews() (renews, defers bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.state.id != "" && s.state.pending.renew
+	st := &s.state
+	renews = st.id != "" && st.pending.renew
+	return renews, renews && st.defersFormer(s.manager)
 }
 
 // wantsCommit reports whether there may be something to commit.

@@ -69,17 +69,28 @@ func deadlineOf(former *replica.Session) (end int64) {
 // contentOf returns the attributes of a session without the links between copies and successors.
 func contentOf(s *replica.Session) (list []replica.Change) {
 	for _, a := range s.Attrs {
-		if !a.Deleted && a.Name != attrFormer && !strings.HasPrefix(a.Name, attrSuccessor) {
+		if !a.Deleted && !isLink(a.Name) {
 			list = append(list, replica.Change{Name: a.Name, Value: a.Value})
 		}
 	}
 	return list
 }
 
+// isLink reports whether an attribute ties copies and successors together.
+func isLink(name string) bool {
+	return name == attrFormer || name == attrUndo || strings.HasPrefix(name, attrSuccessor)
+}
+
 // loadFormer loads the copy under a former id. The error is replica.ErrDestroyed if there is none or it is not valid
 // any more.
 func (m *Manager) loadFormer(ctx context.Context, id string) (replica.Result, error) {
-	res, err := m.load(ctx, replica.Load{Key: replica.Key{App: m.app, ID: formerID(id)}})
+	former := replica.Load{Key: replica.Key{App: m.app, ID: formerID(id)}}
+	res, err := m.load(ctx, former)
+	if errors.Is(err, replica.ErrNotFound) && m.findsByTag() {
+		if err = m.makeDeferred(ctx, id); err == nil {
+			res, err = m.load(ctx, former)
+		}
+	}
 	switch {
 	case replica.Gone(err):
 		return replica.Result{}, replica.ErrDestroyed
@@ -110,32 +121,55 @@ func (m *Manager) loadFormer(ctx context.Context, id string) (replica.Result, er
 }
 
 // keepFormer prepares the copy under a session's former id before a commit gives the session a new id. The first such
-// commit creates the copy. If that fails, for instance for lack of memory, the former id simply ends at once.
+// commit creates or defers the copy. If that fails, for instance for lack of memory, the former id simply ends at once.
 func (s *Session) keepFormer(ctx context.Context, commit *replica.Commit) error {
+	m := s.manager
 	s.mu.Lock()
 	base, former := s.state.base, s.state.former
-	leaves := s.manager.renewGrace > 0 && !s.state.noFormer && slices.Contains(s.carried, commit.Key.ID)
+	carried := slices.Contains(s.carried, commit.Key.ID)
+	leaves := commit.Renew != "" && carried && m.renewGrace > 0 && !s.state.noFormer
+	defers := leaves && !commit.If.IsZero() && s.state.defersFormer(m)
 	s.mu.Unlock()
-	c := replica.Commit{Key: commit.Key, NotAfter: commit.NotAfter, Durability: commit.Durability}
+	var links []replica.Change
 	switch {
 	case base == nil:
 		return nil
 	case former != "" && commit.Create:
-		c.Key.ID, c.Changes = formerID(former), []replica.Change{successor(commit.Key.ID, deadlineOf(base))}
-		if _, err := answer(s.manager.store.Commit(ctx, &c)); err != nil {
+		c := replica.Commit{Key: replica.Key{App: m.app, ID: formerID(former)}, NotAfter: commit.NotAfter, Durability: commit.Durability,
+			Changes: []replica.Change{successor(commit.Key.ID, deadlineOf(base))}}
+		if _, err := answer(m.store.Commit(ctx, &c)); err != nil {
 			return err
 		}
-	case commit.Renew != "" && leaves:
-		c.Key.ID = formerID(commit.Key.ID)
-		c.Changes = append(contentOf(base), successor(commit.Renew, base.Settings.Deadline))
-		if err := s.writeFormer(ctx, c, base.Settings.Idle); err != nil {
-			return nil
+		links = []replica.Change{{Name: attrFormer, Value: []byte(c.Key.ID)}}
+	case leaves:
+		links = m.leaveFormer(ctx, base, commit, defers)
+	case !carried: // this request's login may have deferred the copy, which is impossible after this commit
+		if c, deferred := undone(base, time.Now()); deferred {
+			_ = m.createFormer(replica.WithoutWaiting(ctx), c)
+			links = []replica.Change{{Name: attrUndo, Delete: true}}
 		}
-	default:
+	}
+	if links != nil {
+		commit.Changes = slices.Concat(commit.Changes, links)
+	}
+	return nil
+}
+
+// leaveFormer creates or defers the copy of base for a commit that renews its id. It returns the successor's links to the
+// copy; nil without one.
+func (m *Manager) leaveFormer(ctx context.Context, base *replica.Session, login *replica.Commit, defers bool) []replica.Change {
+	c := replica.Commit{Key: replica.Key{App: m.app, ID: formerID(login.Key.ID)}, NotAfter: login.NotAfter, Durability: login.Durability}
+	link := replica.Change{Name: attrFormer, Value: []byte(c.Key.ID)}
+	if defers {
+		if undo, fits := undoOf(base, login.Changes, time.Now(), m.renewGrace); fits {
+			return []replica.Change{link, undo}
+		}
+	}
+	c.Changes = append(contentOf(base), successor(login.Renew, base.Settings.Deadline))
+	if m.writeFormer(ctx, c, base.Settings.Idle) != nil {
 		return nil
 	}
-	commit.Changes = append(slices.Clone(commit.Changes), replica.Change{Name: attrFormer, Value: []byte(c.Key.ID)})
-	return nil
+	return []replica.Change{link}
 }
 
 // exemptFromLogout returns the id of this session, "" for none, while the principal's other sessions are logged out. If
@@ -149,13 +183,13 @@ func (s *Session) exemptFromLogout() string {
 }
 
 // writeFormer creates the copy, or updates one that a failed attempt or a parallel request has left.
-func (s *Session) writeFormer(ctx context.Context, c replica.Commit, idle time.Duration) error {
+func (m *Manager) writeFormer(ctx context.Context, c replica.Commit, idle time.Duration) error {
 	first := c
-	first.Create, first.Idle, first.Lifetime = true, idle, s.manager.renewGrace
+	first.Create, first.Idle, first.Lifetime = true, idle, m.renewGrace
 	ctx = replica.WithoutWaiting(ctx) // the copy is in another slot; its primary must not delay the login
-	_, err := answer(s.manager.store.Commit(ctx, &first))
+	_, err := answer(m.store.Commit(ctx, &first))
 	if errors.Is(err, replica.ErrExists) {
-		_, err = answer(s.manager.store.Commit(ctx, &c))
+		_, err = answer(m.store.Commit(ctx, &c))
 	}
 	return err
 }
@@ -179,6 +213,20 @@ func (st *sessionState) continueFormer(commit *replica.Commit, now time.Time) {
 
 // endFormer destroys the copy and the successors of a destroyed session. id is that of the session or of the copy.
 func (m *Manager) endFormer(ctx context.Context, id string, end func(id string) error) error {
+	if m.findsByTag() && !isFormer(id) {
+		found, err := m.successorsByTag(ctx, id)
+		if err != nil || len(found) == 0 { // without a successor no copy is valid
+			return err
+		}
+		for _, next := range found { // before the copy: one that is made from now on is not valid
+			if _, deferred := undone(next, time.Now()); !deferred {
+				continue
+			}
+			if err := end(next.Key.ID); err != nil {
+				return err
+			}
+		}
+	}
 	res, err := m.load(ctx, replica.Load{Key: replica.Key{App: m.app, ID: formerID(id)}, Peek: true})
 	switch {
 	case replica.Gone(err):

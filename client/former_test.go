@@ -72,7 +72,21 @@ func TestFormerID(t *testing.T) {
 			again := *old
 			again.visit(m.Wrap, signIn(t, "ann"))
 			again.shows(t, m)
+			time.Sleep(time.Second) // the copy expires
 		}, over, `cart "book", user "ann"`},
+		{"the browser shows the new id after the old one was used", func(t *testing.T, m *client.Manager, old, renewed *browser) {
+			old.shows(t, m)
+			renewed.shows(t, m)
+			time.Sleep(time.Second)
+		}, over, `cart "book", user "ann"`},
+		{"logout under the old id after it was used", func(t *testing.T, m *client.Manager, old, _ *browser) {
+			old.shows(t, m)
+			old.visit(m.Wrap, signOut(t))
+		}, client.ErrNoID.Error(), over},
+		{"logout under the old id after its end", func(t *testing.T, m *client.Manager, old, _ *browser) {
+			time.Sleep(2 * time.Minute)
+			old.visit(m.Wrap, signOut(t))
+		}, client.ErrNoID.Error(), `cart "book", user "ann"`},
 		{"after a while", func(*testing.T, *client.Manager, *browser, *browser) { time.Sleep(2 * time.Minute) }, over, `cart "book", user "ann"`},
 		{"logout under the new id", func(t *testing.T, m *client.Manager, _, renewed *browser) {
 			renewed.visit(m.Wrap, signOut(t))
@@ -100,8 +114,7 @@ func TestFormerID(t *testing.T) {
 		}, over, `cart "book", user "ann"`},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				m := manager(t, client.ManagerConfig{Store: newSpyStore()})
+			forEachCopy(t, func(t *testing.T, m *client.Manager) {
 				var old browser
 				old.begin(t, m, "cart", "book")
 				renewed := old
@@ -113,6 +126,17 @@ func TestFormerID(t *testing.T) {
 				if got := renewed.shows(t, m); got != test.new {
 					t.Errorf("under the new id: %s, want %s", got, test.new)
 				}
+			})
+		})
+	}
+}
+
+// forEachCopy runs a test with a manager that defers the copy under a former id, and with one that makes it at the login.
+func forEachCopy(t *testing.T, test func(*testing.T, *client.Manager)) {
+	for name, placeBy := range map[string]func(*http.Request) string{"deferred": nil, "at once": func(*http.Request) string { return "" }} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				test(t, manager(t, client.ManagerConfig{Store: newSpyStore(), PlaceBy: placeBy}))
 			})
 		})
 	}
@@ -179,7 +203,7 @@ func TestLogoutDuringLogin(t *testing.T) {
 	old.begin(t, m, "cart", "book")
 	late := old
 	store.fail = func(_ context.Context, _ *replica.Load, c *replica.Commit) error {
-		if c != nil && c.Renew != "" { // the copy exists by now
+		if c != nil && c.Renew != "" {
 			store.fail = nil
 			b := late
 			b.visit(m.Wrap, signOut(t))

@@ -39,8 +39,8 @@ func TestKeep(t *testing.T) {
 			t.Errorf("Max-Age = %v, want the session's lifetime", got)
 		}
 		c := store.taken()
-		if len(c) != 2 || !c[1].Configure || c[1].Idle != 20*time.Hour || c[1].Lifetime != 23*time.Hour || c[1].Renew == "" {
-			t.Errorf("commits = %+v, want a copy, and one that renews and configures", c)
+		if len(c) != 1 || !c[0].Configure || c[0].Idle != 20*time.Hour || c[0].Lifetime != 23*time.Hour || c[0].Renew == "" {
+			t.Errorf("commits = %+v, want one that renews and configures", c)
 		}
 
 		store.loads = 0
@@ -54,8 +54,8 @@ func TestKeep(t *testing.T) {
 		if got := age(t, resp); got != 4*time.Hour-time.Second {
 			t.Errorf("Max-Age after RenewID = %v, want what is left, in whole seconds", got)
 		}
-		if store.loads != 2 {
-			t.Errorf("%d loads, want two, as for every new id: they say when the session ends", store.loads)
+		if store.loads != 1 {
+			t.Errorf("%d loads, want one: it says when the session ends", store.loads)
 		}
 
 		resp = b.visit(m.Wrap, func(_ http.ResponseWriter, s *client.Session) { must(t, s.Keep(0, 0)) })

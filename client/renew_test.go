@@ -25,8 +25,8 @@ func TestRenewID(t *testing.T) {
 	if ada.id() == old || replica.Tag(ada.id()) != replica.Tag(old) {
 		t.Errorf("id went from %q to %q, want another with the same tag", old, ada.id())
 	}
-	if c := store.taken(); len(c) != 2 || c[1].Renew != ada.id() || c[1].Changes[0].Name != "user" {
-		t.Errorf("commits = %+v, want a copy, and one that renews and sets", c)
+	if c := store.taken(); len(c) != 1 || c[0].Renew != ada.id() || c[0].Changes[0].Name != "user" {
+		t.Errorf("commits = %+v, want one that renews and sets", c)
 	}
 	if got := store.attr(t, ada.id(), "cart") + store.attr(t, ada.id(), "user"); got != `3"ada"` {
 		t.Errorf("stored under the new id: %s", got)

@@ -26,11 +26,16 @@ func (s *Session) upkeep(ctx context.Context) {
 		s.mu.Unlock()
 		return
 	}
+	_, hasUndo := st.base.Get(attrUndo)
+	_, deferred := undone(st.base, now)
 	commit := st.commit(s.manager, st.id)
 	s.mu.Unlock()
 
 	if seen {
 		commit.Changes = append(commit.Changes, replica.Change{Name: attrFormer, Delete: true})
+	}
+	if hasUndo {
+		commit.Changes = append(commit.Changes, replica.Change{Name: attrUndo, Delete: true})
 	}
 	if sends {
 		commit.Changes = append(commit.Changes, replica.Change{Name: attrSent, Value: strconv.AppendInt(nil, now.UnixMilli(), 10)})
@@ -41,7 +46,7 @@ func (s *Session) upkeep(ctx context.Context) {
 		return
 	}
 	s.upkeepDone(commit, res, sends)
-	if seen {
+	if seen && !deferred {
 		s.manager.expire(ctx, *commit, string(former))
 	}
 }
