@@ -12,6 +12,8 @@ type record struct {
 	dueAt        time.Duration // Instant.Mono at which the record is looked at again; see expiryHeap
 	heapIndex    int32         // in expiryHeap; below zero: not there, see notNumbered
 	chargedBytes int32         // bytes that the record counts for, negative if its session lives; see Slot.charge
+
+	versionsRoom versions // of versions, so that a read finds both with one wait for memory
 }
 
 // notNumbered is the heapIndex of a record that is not in the slot's table: a copy, or one that was forgotten. Below it lies that of a record
@@ -38,6 +40,17 @@ type versions struct {
 	stored     bool     // the store has the session, or gets it with saving.parts
 	attrsBytes uint32   // of the live attributes of a live session, as in slotUsage.live
 }
+
+// newVersions returns empty versions for the record. Its own room serves once only: keys in sessions go on referring to ownKey.
+func (r *record) newVersions() *versions {
+	if r.versionsRoom.unusedMax == 0 {
+		return &r.versionsRoom
+	}
+	return new(versions)
+}
+
+// dropVersions leaves the record packed. Its room must not keep the sessions in memory.
+func (r *record) dropVersions() { r.versions, r.versionsRoom.durable, r.versionsRoom.newest = nil, nil, nil }
 
 // live reports whether s is a session that commits may change.
 func live(s *Session) bool { return s != nil && s.Ending == Alive }

@@ -166,7 +166,8 @@ func (t *recordTable) sleep(r *record, v *Session, as storedAs) {
 		accessed: r.accessed, dueAt: r.dueAt, heapIndex: r.heapIndex, chargedBytes: r.chargedBytes, fingerprint: v.fingerprint(),
 		packed: t.arena.Put(appendPackedAttrs(head, v)), headBytes: uint16(len(head)), mayCool: slices.ContainsFunc(v.Attrs, (*Attr).mayCool),
 	}
-	r.versions, r.packed = nil, packed(append(head, 0))
+	r.packed = packed(append(head, 0))
+	r.dropVersions()
 	r.heapIndex = notNumbered
 }
 

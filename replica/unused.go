@@ -68,7 +68,8 @@ func (s *Slot) unpack(r *record) {
 
 // setUnpacked gives a record v as its only version, unpacked.
 func (s *Slot) setUnpacked(r *record, v *Session) {
-	r.versions = &versions{durable: v, newest: v, usedAt: s.cfg.Clock.now.Mono, unusedMax: packSoonAfter}
+	r.versions = r.newVersions()
+	*r.versions = versions{durable: v, newest: v, usedAt: s.cfg.Clock.now.Mono, unusedMax: packSoonAfter}
 	if s.cfg.Clock.now.Mono-r.accessed < packAfter {
 		r.unusedMax = packAfter
 	}
@@ -83,7 +84,7 @@ func (r *record) pack() {
 	if r.unsaved { // the store hangs
 		r.packed = r.packed.with(packedUnsaved)
 	}
-	r.versions = nil
+	r.dropVersions()
 }
 
 // packUnused packs the sessions that were not used for a while; pending entries count as use. It reports whether the

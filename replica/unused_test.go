@@ -159,8 +159,7 @@ func TestPackedSessionIsSmall(t *testing.T) {
 		earlier := Stamp{s.Stamp.Clock - uint64(time.Hour/time.Millisecond)<<16, 1}
 		s.Attrs = append(s.Attrs, &Attr{Name: fmt.Sprint("a", i), Value: make([]byte, measuredSize(i)), Stamp: earlier})
 	}
-	r := &record{packed: pack(s)}
-	if got := int(unsafe.Sizeof(*r)) + 36 + len(r.packed); got > 1345 {
+	if got := int(unsafe.Sizeof(sleeper{})) + 36 + len(pack(s)); got > 1345 {
 		t.Errorf("%d bytes", got)
 	}
 	if err := checkPacked(s); err != nil {
