@@ -156,9 +156,9 @@ func (c *Core) Receive(now replica.Instant, from replica.Boot, m replica.Message
 	switch m := m.(type) {
 	case *replica.Heartbeat, *replica.HeartbeatReply, *replica.Check:
 	case *replica.Update:
-		c.schedule.disturb(m.Slot)
+		c.schedule.use(now, m.Slot)
 	case *replica.Ack:
-		c.schedule.disturb(m.Slot)
+		c.schedule.use(now, m.Slot)
 	default:
 		c.schedule.disturbAll()
 		c.alert(now)

@@ -11,6 +11,7 @@ const (
 	busyEvery        = 10 * time.Millisecond // while something is under way that may go on without a message
 	scanEvery        = 50 * time.Millisecond // between two scans of all slots
 	restingScanEvery = 5 * time.Second       // the same at rest, at most
+	usedScanAfter    = 2 * scanEvery         // from the use of a slot at rest to its scan: nothing that a load or a commit starts is due sooner
 	tidyEvery        = 2 * time.Millisecond  // while upkeep is behind: it must keep up with any rate of requests
 )
 
@@ -43,6 +44,7 @@ type slotRest struct {
 	until      time.Duration // Instant.Mono; zero: the slot is not at rest
 	generation int           // schedule.restGeneration at the time
 	bytes      int           // the second result of replica.Slot.Memory at the last visit
+	used       bool          // since that visit, see schedule.use
 }
 
 // disturb ends the rest of a slot.
@@ -50,6 +52,16 @@ func (s *schedule) disturb(slot uint32) {
 	s.resting = false
 	if int(slot) < len(s.rests) {
 		s.rests[slot].until = 0
+	}
+}
+
+// use shortens the rest of a slot for a load, a commit or its replication. Under load every slot is used between two scans, and a visit
+// costs as much as a load.
+func (s *schedule) use(now replica.Instant, slot uint32) {
+	s.resting = false
+	if int(slot) < len(s.rests) {
+		r := &s.rests[slot]
+		r.until, r.used = min(r.until, now.Mono+usedScanAfter), true
 	}
 }
 
@@ -119,11 +131,12 @@ func (c *Core) scan(now replica.Instant, fx *replica.Effects) {
 		r, turn := &c.schedule.rests[i], (i+c.schedule.scanCount)%restingTurns == 0
 		if restsHold && !turn && now.Mono < r.until && r.generation == c.schedule.restGeneration { // the slot itself is not in the processor's cache
 			c.schedule.restsUntil = min(c.schedule.restsUntil, r.until)
+			c.schedule.resting = c.schedule.resting && !r.used
 			rest += r.bytes
 			continue
 		}
 		s := &c.slots[i]
-		r.until, r.generation = 0, c.schedule.restGeneration
+		r.until, r.generation, r.used = 0, c.schedule.restGeneration, false
 		idle := c.isIdle(s, gone)
 		if idle {
 			r.until = (now.Mono/restingScanEvery + 1) * restingScanEvery // the same for all, so that the node wakes up once

@@ -11,7 +11,11 @@ import (
 // names another node, or asks the client to retry. The slot is the request's and must be in range; t identifies the
 // request in the effects.
 func (c *Core) Request(now replica.Instant, slot uint32, t replica.Token, m *replica.Request, fx *replica.Effects) {
-	c.schedule.disturb(slot)
+	if m.Lock != nil { // its wait or lease may be short
+		c.schedule.disturb(slot)
+	} else {
+		c.schedule.use(now, slot)
+	}
 	c.request(now, slot, request{Request: m, token: t, head: c.slots[slot].data.Position().Seq}, fx)
 }
 
