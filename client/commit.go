@@ -150,11 +150,11 @@ func (s *Session) destroyEnded(ctx context.Context) (copies int, err error) {
 	end := func(id string) error {
 		c := *commit
 		c.Key.ID = id
-		res, err := answer(s.manager.store.Commit(ctx, &c))
+		_, n, err := s.manager.commit(ctx, &c)
 		if err != nil && !replica.Gone(err) {
 			return fmt.Errorf("destroy session %s: %w", replica.ShortID(id), err)
 		}
-		copies = max(copies, res.Copies)
+		copies = max(copies, n)
 		return nil
 	}
 	for _, id := range ids {
@@ -186,20 +186,26 @@ func (s *Session) commitOnce(ctx context.Context, when *condition) (copies int, 
 	}
 	sent, plain := time.Now(), commit.Changes
 	err = s.keepFormer(ctx, commit)
-	var res replica.Result
+	var stamp replica.Stamp
 	if err == nil {
-		res, err = answer(s.manager.store.Commit(ctx, commit))
+		stamp, copies, err = s.manager.commit(ctx, commit)
 	}
 	if errors.Is(err, replica.ErrTooLarge) && len(commit.Changes) > len(plain) { // it may fit without the link to the copy
 		commit.Changes = plain
-		res, err = answer(s.manager.store.Commit(ctx, commit))
+		stamp, copies, err = s.manager.commit(ctx, commit)
 	}
 	if err != nil {
 		s.commitFailed(commit, life)
 		return 0, commitError(commit.Key.ID, err)
 	}
-	s.committed(commit, life, sent, res)
-	return res.Copies, s.moveToPlace(ctx, life)
+	s.committed(commit, life, sent, stamp)
+	return copies, s.moveToPlace(ctx, life)
+}
+
+// commit sends a commit, and returns the session's stamp after it and the number of nodes that hold it.
+func (m *Manager) commit(ctx context.Context, c *replica.Commit) (stamp replica.Stamp, copies int, err error) {
+	res, err := m.store.Commit(ctx, c)
+	return res.Stamp, res.Copies, errorOf(&res, err)
 }
 
 // takeChanges moves the pending changes into a commit; nil if they change nothing. life identifies the session, see
@@ -261,7 +267,7 @@ func (s *Session) newCommit(want *intent) (commit *replica.Commit, err error) {
 }
 
 // committed applies a successful commit to the request's view of the session.
-func (s *Session) committed(commit *replica.Commit, life int, sent time.Time, res replica.Result) {
+func (s *Session) committed(commit *replica.Commit, life int, sent time.Time, stamp replica.Stamp) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	st := &s.state
@@ -273,7 +279,7 @@ func (s *Session) committed(commit *replica.Commit, life int, sent time.Time, re
 	if commit.Create {
 		st.base, st.former = nil, ""
 	}
-	st.base, st.id = done.committed(st.base, commit.Key, res.Stamp), commit.Key.ID
+	st.base, st.id = done.committed(st.base, commit.Key, stamp), commit.Key.ID
 	st.deadline, st.exact = st.endsAfter(commit, sent), commit.Create || !commit.If.IsZero()
 	st.sending = intent{}
 	if commit.Renew != "" {

@@ -13,10 +13,10 @@ const idsMax = 8
 
 // found is the result of looking up the ids of a request.
 type found struct {
-	id     string // of the session
-	former string // the browser's id, if id is the copy that was left under it, see formerID
-	res    replica.Result
-	err    error // why there is no session
+	id      string // of the session
+	former  string // the browser's id, if id is the copy that was left under it, see formerID
+	session *replica.Session
+	err     error // why there is no session
 }
 
 // find looks up the ids of a request. Browsers may send several cookies of one name, those with a longer Path first,
@@ -25,9 +25,9 @@ type found struct {
 func (m *Manager) find(ctx context.Context, ids []string) (first found) {
 	var renewed []string
 	for i, id := range ids {
-		res, err := m.load(ctx, replica.Load{Key: replica.Key{App: m.app, ID: id}})
+		session, err := m.load(ctx, &replica.Load{Key: replica.Key{App: m.app, ID: id}})
 		if !replica.Gone(err) {
-			return found{id: id, res: res, err: err}
+			return found{id: id, session: session, err: err}
 		}
 		if i == 0 {
 			first = found{id: id, err: err}
@@ -37,21 +37,21 @@ func (m *Manager) find(ctx context.Context, ids []string) (first found) {
 		}
 	}
 	for _, id := range renewed {
-		res, err := m.loadFormer(ctx, id)
+		session, err := m.loadFormer(ctx, id)
 		if !replica.Gone(err) {
-			return found{id: formerID(id), former: id, res: res, err: err}
+			return found{id: formerID(id), former: id, session: session, err: err}
 		}
 	}
 	return first
 }
 
 // load loads a session. A result without it is an error.
-func (m *Manager) load(ctx context.Context, l replica.Load) (replica.Result, error) {
-	res, err := answer(m.store.Load(ctx, &l))
-	if err == nil && res.Session == nil {
+func (m *Manager) load(ctx context.Context, l *replica.Load) (*replica.Session, error) {
+	res, err := m.store.Load(ctx, l)
+	if err = errorOf(&res, err); err == nil && res.Session == nil {
 		err = errors.New("the store answered without it")
 	}
-	return res, err
+	return res.Session, err
 }
 
 // loaded applies the result of find. A session that does not exist is not an error: the visitor has none.
@@ -63,7 +63,7 @@ func (st *sessionState) loaded(f found) error {
 		return fmt.Errorf("load session %s: %w", replica.ShortID(f.id), f.err)
 	default:
 		st.id, st.former = f.id, f.former
-		st.base, st.deadline, st.exact = f.res.Session, f.res.Session.Settings.Deadline, true
+		st.base, st.deadline, st.exact = f.session, f.session.Settings.Deadline, true
 	}
 	return nil
 }

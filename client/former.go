@@ -83,41 +83,41 @@ func isLink(name string) bool {
 
 // loadFormer loads the copy under a former id. The error is replica.ErrDestroyed if there is none or it is not valid
 // any more.
-func (m *Manager) loadFormer(ctx context.Context, id string) (replica.Result, error) {
-	former := replica.Load{Key: replica.Key{App: m.app, ID: formerID(id)}}
-	res, err := m.load(ctx, former)
+func (m *Manager) loadFormer(ctx context.Context, id string) (*replica.Session, error) {
+	former := &replica.Load{Key: replica.Key{App: m.app, ID: formerID(id)}}
+	kept, err := m.load(ctx, former)
 	if errors.Is(err, replica.ErrNotFound) && m.findsByTag() {
 		if err = m.makeDeferred(ctx, id); err == nil {
-			res, err = m.load(ctx, former)
+			kept, err = m.load(ctx, former)
 		}
 	}
 	switch {
 	case replica.Gone(err):
-		return replica.Result{}, replica.ErrDestroyed
+		return nil, replica.ErrDestroyed
 	case err != nil:
-		return replica.Result{}, err
+		return nil, err
 	}
 	hasSuccessor := false
-	ids := successors(res.Session)
+	ids := successors(kept)
 	for _, id := range ids {
-		successor, err := m.load(ctx, replica.Load{Key: replica.Key{App: m.app, ID: id}, Peek: true})
+		successor, err := m.load(ctx, &replica.Load{Key: replica.Key{App: m.app, ID: id}, Peek: true})
 		switch {
 		case errors.Is(err, replica.ErrDestroyed):
-			return replica.Result{}, err // logged out
+			return nil, err // logged out
 		case replica.Gone(err):
 			continue // its commit is under way or has failed
 		case err != nil:
-			return replica.Result{}, err
+			return nil, err
 		}
-		if _, unseen := successor.Session.Get(attrFormer); !unseen {
-			return replica.Result{}, replica.ErrDestroyed
+		if _, unseen := successor.Get(attrFormer); !unseen {
+			return nil, replica.ErrDestroyed
 		}
 		hasSuccessor = true
 	}
 	if !hasSuccessor || len(ids) >= successorsMax {
-		return replica.Result{}, replica.ErrDestroyed // without a successor the id was logged out, not renewed
+		return nil, replica.ErrDestroyed // without a successor the id was logged out, not renewed
 	}
-	return res, nil
+	return kept, nil
 }
 
 // keepFormer prepares the copy under a session's former id before a commit gives the session a new id. The first such
@@ -137,7 +137,7 @@ func (s *Session) keepFormer(ctx context.Context, commit *replica.Commit) error 
 	case former != "" && commit.Create:
 		c := replica.Commit{Key: replica.Key{App: m.app, ID: formerID(former)}, NotAfter: commit.NotAfter, Durability: commit.Durability,
 			Changes: []replica.Change{successor(commit.Key.ID, deadlineOf(base))}}
-		if _, err := answer(m.store.Commit(ctx, &c)); err != nil {
+		if _, _, err := m.commit(ctx, &c); err != nil {
 			return err
 		}
 		links = []replica.Change{{Name: attrFormer, Value: []byte(c.Key.ID)}}
@@ -187,9 +187,9 @@ func (m *Manager) writeFormer(ctx context.Context, c replica.Commit, idle time.D
 	first := c
 	first.Create, first.Idle, first.Lifetime = true, idle, m.renewGrace
 	ctx = replica.WithoutWaiting(ctx) // the copy is in another slot; its primary must not delay the login
-	_, err := answer(m.store.Commit(ctx, &first))
+	_, _, err := m.commit(ctx, &first)
 	if errors.Is(err, replica.ErrExists) {
-		_, err = answer(m.store.Commit(ctx, &c))
+		_, _, err = m.commit(ctx, &c)
 	}
 	return err
 }
@@ -227,14 +227,14 @@ func (m *Manager) endFormer(ctx context.Context, id string, end func(id string) 
 			}
 		}
 	}
-	res, err := m.load(ctx, replica.Load{Key: replica.Key{App: m.app, ID: formerID(id)}, Peek: true})
+	kept, err := m.load(ctx, &replica.Load{Key: replica.Key{App: m.app, ID: formerID(id)}, Peek: true})
 	switch {
 	case replica.Gone(err):
 		return nil
 	case err != nil:
 		return err
 	}
-	for _, id := range append(successors(res.Session), formerID(id)) {
+	for _, id := range append(successors(kept), formerID(id)) {
 		if err := end(id); err != nil {
 			return err
 		}

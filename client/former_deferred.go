@@ -132,7 +132,7 @@ func (m *Manager) createFormer(ctx context.Context, c replica.Commit) error {
 // commitOwn sends a commit with the manager's settings.
 func (m *Manager) commitOwn(ctx context.Context, c replica.Commit) error {
 	c.NotAfter, c.Durability = time.Now().Add(m.timeout).UnixMilli(), m.durability
-	_, err := answer(m.store.Commit(ctx, &c))
+	_, _, err := m.commit(ctx, &c)
 	return err
 }
 
@@ -151,15 +151,15 @@ func (m *Manager) successorsByTag(ctx context.Context, id string) (found []*repl
 		if !strings.HasPrefix(sibling, tag) { // nodes of an earlier version ignore the prefix
 			break
 		}
-		res, err := m.load(ctx, replica.Load{Key: replica.Key{App: m.app, ID: sibling}, Peek: true})
+		next, err := m.load(ctx, &replica.Load{Key: replica.Key{App: m.app, ID: sibling}, Peek: true})
 		if replica.Gone(err) {
 			continue
 		}
 		if err != nil {
 			return nil, err
 		}
-		if link, _ := res.Session.Get(attrFormer); string(link) == formerID(id) {
-			found = append(found, res.Session)
+		if link, _ := next.Get(attrFormer); string(link) == formerID(id) {
+			found = append(found, next)
 		}
 	}
 	return found, nil

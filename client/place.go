@@ -188,22 +188,22 @@ func (s *Session) moveToPlace(ctx context.Context, life int) error {
 // moveTo turns commit into one that begins a session in a place with the content of the one that commit names, and
 // sends it.
 func (s *Session) moveTo(ctx context.Context, place replica.Place, commit *replica.Commit, life int) error {
-	res, err := s.manager.load(ctx, replica.Load{Key: commit.Key, Peek: true})
+	session, err := s.manager.load(ctx, &replica.Load{Key: commit.Key, Peek: true})
 	if err != nil {
 		return err
 	}
 	if commit.Key.ID, err = place.NewID(rand.Reader); err != nil {
 		return err
 	}
-	settings := res.Session.Settings
-	if former, ok := res.Session.Get(attrFormer); ok {
+	settings := session.Settings
+	if former, ok := session.Get(attrFormer); ok {
 		c := replica.Commit{Key: replica.Key{App: s.manager.app, ID: string(former)}, NotAfter: commit.NotAfter,
 			Changes: []replica.Change{successor(commit.Key.ID, settings.Deadline)}}
-		if _, err := answer(s.manager.store.Commit(ctx, &c)); err != nil && !replica.Gone(err) {
+		if _, _, err := s.manager.commit(ctx, &c); err != nil && !replica.Gone(err) {
 			return err
 		}
 	}
-	for _, a := range res.Session.Attrs {
+	for _, a := range session.Attrs {
 		if !a.Deleted {
 			commit.Changes = append(commit.Changes, replica.Change{Name: a.Name, Value: a.Value})
 		}
@@ -211,9 +211,10 @@ func (s *Session) moveTo(ctx context.Context, place replica.Place, commit *repli
 	sent := time.Now()
 	commit.Create, commit.Configure, commit.Idle = true, true, settings.Idle
 	commit.Lifetime = max(time.Millisecond, time.UnixMilli(settings.Deadline).Sub(sent))
-	if res, err = answer(s.manager.store.Commit(ctx, commit)); err != nil {
+	stamp, _, err := s.manager.commit(ctx, commit)
+	if err != nil {
 		return err
 	}
-	s.committed(commit, life, sent, res)
+	s.committed(commit, life, sent, stamp)
 	return nil
 }

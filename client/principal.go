@@ -98,7 +98,7 @@ func (m *Manager) destroyAll(ctx context.Context, ids []string) error {
 	for first := range min(destroyAtOnce, len(ids)) {
 		workers.Go(func() {
 			for i := first; i < len(ids); i += destroyAtOnce {
-				_, err := answer(m.store.Commit(ctx, &replica.Commit{Key: replica.Key{App: m.app, ID: ids[i]}, Destroy: true}))
+				_, _, err := m.commit(ctx, &replica.Commit{Key: replica.Key{App: m.app, ID: ids[i]}, Destroy: true})
 				if err != nil && !replica.Gone(err) {
 					failed[i] = fmt.Errorf("destroy session %s: %w", replica.ShortID(ids[i]), err)
 				}

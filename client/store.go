@@ -47,11 +47,14 @@ func appOf(store Store) string {
 	return AppDefault
 }
 
-// answer returns the status of a Result as an error if the store returned none. Earlier versions of [Store] allowed that, and
+// answer returns what a store has returned, with the error of errorOf.
+func answer(res replica.Result, err error) (replica.Result, error) { return res, errorOf(&res, err) }
+
+// errorOf returns the status of a Result as an error if the store returned none. Earlier versions of [Store] allowed that, and
 // programs have such stores.
-func answer(res replica.Result, err error) (replica.Result, error) {
+func errorOf(res *replica.Result, err error) error {
 	if err != nil {
-		return res, err
+		return err
 	}
-	return res, res.Err()
+	return res.Err()
 }

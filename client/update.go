@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -123,16 +124,17 @@ func (s *Session) reload(ctx context.Context) error {
 		return err
 	}
 	var f found
+	var res replica.Result
 	if first {
 		f = s.manager.find(ctx, s.carried)
 	} else {
-		f.res, f.err = answer(s.manager.store.Load(ctx, &replica.Load{Key: replica.Key{App: s.manager.app, ID: id}, Known: known}))
+		res, f.err = answer(s.manager.store.Load(ctx, &replica.Load{Key: replica.Key{App: s.manager.app, ID: id}, Known: known}))
 		if renews && errors.Is(f.err, replica.ErrDestroyed) { // a parallel request renewed the id: the visitor clicked twice
 			f = s.manager.find(ctx, []string{id})
 			first = f.former != ""
 		}
 	}
-	res, err := f.res, f.err
+	session, err := cmp.Or(f.session, res.Session), f.err
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -144,8 +146,8 @@ func (s *Session) reload(ctx context.Context) error {
 		return fmt.Errorf("load session %s: %w: %w", replica.ShortID(id), ErrEndedMeanwhile, err)
 	case err != nil:
 		return fmt.Errorf("load session %s: %w", replica.ShortID(id), err)
-	case res.Session != nil:
-		st.base, st.deadline, st.exact = res.Session, res.Session.Settings.Deadline, true
+	case session != nil:
+		st.base, st.deadline, st.exact = session, session.Settings.Deadline, true
 	case known.IsZero() || res.Stamp != known:
 		return fmt.Errorf("load session %s: the store answered without it", replica.ShortID(id))
 	}

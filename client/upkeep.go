@@ -41,18 +41,18 @@ func (s *Session) upkeep(ctx context.Context) {
 		commit.Changes = append(commit.Changes, replica.Change{Name: attrSent, Value: strconv.AppendInt(nil, now.UnixMilli(), 10)})
 	}
 	ctx = replica.WithoutWaiting(ctx) // do not delay the response for this
-	res, err := answer(s.manager.store.Commit(ctx, commit))
+	stamp, _, err := s.manager.commit(ctx, commit)
 	if err != nil {
 		return
 	}
-	s.upkeepDone(commit, res, sends)
+	s.upkeepDone(commit, stamp, sends)
 	if seen && !deferred {
 		s.manager.expire(ctx, *commit, string(former))
 	}
 }
 
 // upkeepDone applies the commit of upkeep to the request's state.
-func (s *Session) upkeepDone(commit *replica.Commit, res replica.Result, sent bool) {
+func (s *Session) upkeepDone(commit *replica.Commit, stamp replica.Stamp, sent bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	st := &s.state
@@ -60,7 +60,7 @@ func (s *Session) upkeepDone(commit *replica.Commit, res replica.Result, sent bo
 		return // another goroutine destroyed it
 	}
 	done := changes{list: commit.Changes}
-	st.base, st.exact = done.committed(st.base, commit.Key, res.Stamp), false
+	st.base, st.exact = done.committed(st.base, commit.Key, stamp), false
 	if sent {
 		st.news = notice{id: st.id}
 	}

@@ -25,7 +25,8 @@ func TestRefusalAfterAnUnsureAttempt(t *testing.T) {
 		{"unsure itself", commit, replica.Result{Status: replica.StatusUnavailable, Unsure: true}, false, true},
 		{"a load", load, replica.Result{Status: replica.StatusNotFound}, true, false},
 	} {
-		res, err := finalResult(c.m, c.r, c.unsure)
+		res := c.r
+		err := finalError(c.m, &res, c.unsure)
 		if res.Status != replica.StatusOK && !errors.Is(err, res.Status) || errors.Is(err, c.r.Status) && res.Status != c.r.Status {
 			t.Errorf("%s: status %d comes with the error %v", c.name, res.Status, err)
 		}

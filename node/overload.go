@@ -86,17 +86,17 @@ func (o *overload) refusal(detail string) replica.Result {
 
 // overloaded refuses a request that is over a limit or is shed. Requests that free resources are never shed: destroys, and
 // locks that are renewed or released. Node.mu is held.
-func (n *Node) overloaded(w pendingRequest, m *replica.Request) (replica.Result, bool) {
+func (n *Node) overloaded(w *pendingRequest, m *replica.Request) (detail string, refused bool) {
 	lightens := m.Commit != nil && m.Commit.Destroy || m.Lock != nil && !m.Lock.Held.IsZero()
 	switch {
 	case len(n.requests.pending) >= n.cfg.Traffic.RequestsMax:
-		return n.requests.overload.refusal("too many requests under way on this node"), true
+		return "too many requests under way on this node", true
 	case w.handler != nil && w.handler.peer.Role != wire.RoleNode && w.handler.inFlight >= n.cfg.Traffic.RequestsPerConn:
-		return n.requests.overload.refusal("too many requests under way on this connection"), true
+		return "too many requests under way on this connection", true
 	case isImport(m) && n.requests.overload.refusedShare > 0:
-		return n.requests.overload.refusal("imports wait until the node has caught up"), true
+		return "imports wait until the node has caught up", true
 	case !lightens && n.requests.overload.shouldRefuse():
-		return n.requests.overload.refusal(""), true
+		return "", true
 	}
-	return replica.Result{}, false
+	return "", false
 }

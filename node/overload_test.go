@@ -72,7 +72,7 @@ func TestImportsGiveWay(t *testing.T) {
 	n.cfg.Traffic.RequestsMax = 1
 	shed := func(c replica.Commit) (count int) {
 		for range 100 {
-			if _, refused := n.overloaded(pendingRequest{}, &replica.Request{Commit: &c}); refused {
+			if _, refused := n.overloaded(&pendingRequest{}, &replica.Request{Commit: &c}); refused {
 				count++
 			}
 		}

@@ -47,13 +47,13 @@ const (
 
 // receiveRequest takes a request from a client, or one that another node forwarded.
 func (n *Node) receiveRequest(now replica.Instant, s *connHandler, c *wire.Conn, m *replica.Request) {
-	w := pendingRequest{conn: c, handler: s, clientToken: m.Token}
+	w := &pendingRequest{conn: c, handler: s, clientToken: m.Token}
 	if app := m.Key().App; !s.peer.Opens(app) {
-		n.answer(w, replica.Result{Status: replica.StatusForbidden, Detail: "it opens the application " + strconv.Quote(s.peer.App) + " alone"})
+		n.refuse(w, replica.StatusForbidden, "it opens the application "+strconv.Quote(s.peer.App)+" alone")
 		return
 	}
 	if isMove(m) && !s.peer.Administers() {
-		n.answer(w, replica.Result{Status: replica.StatusForbidden, Detail: "it takes the cluster key"})
+		n.refuse(w, replica.StatusForbidden, "it takes the cluster key")
 		return
 	}
 	if s.peer.Role != wire.RoleNode {
@@ -67,18 +67,18 @@ func (n *Node) receiveRequest(now replica.Instant, s *connHandler, c *wire.Conn,
 
 // serve gives a request to the core, or forwards it to the slot's primary. It returns false, without an answer, for a
 // local-only request if another node is primary.
-func (n *Node) serve(now replica.Instant, w pendingRequest, m *replica.Request) bool {
+func (n *Node) serve(now replica.Instant, w *pendingRequest, m *replica.Request) bool {
 	w.kind = kindOf(m)
 	if err := m.Validate(n.cfg.Slots); err != nil {
-		n.answer(w, replica.ResultOf(err))
+		n.refuseInvalid(w, err)
 		return true
 	}
 	w.slot = m.SlotOf(n.cfg.Slots)
 	if w.localOnly && n.core.Claim(w.slot).Primary != n.self.Boot {
 		return false
 	}
-	if r, refused := n.overloaded(w, m); refused {
-		n.answer(w, r)
+	if detail, refused := n.overloaded(w, m); refused {
+		n.refuseOverloaded(w, detail)
 		return true
 	}
 	n.requests.lastToken++
@@ -91,12 +91,13 @@ func (n *Node) serve(now replica.Instant, w pendingRequest, m *replica.Request) 
 	if m.Commit != nil && w.handler != nil {
 		m.Commit.Asker = replica.Asker{ID: w.handler.askerID(), Token: w.clientToken}
 	}
-	n.traceTaken(&w, m)
+	n.traceTaken(w, m)
 	n.telemetry.top.request(now.Mono, m)
 	n.core.Request(now, w.slot, t, m, &n.effects)
 	if done := n.effects.Done; w.local != nil && len(done) == 1 && done[0].Token == t { // most local reads: they need no entry in pending
-		n.finish(now, &w, &done[0])
-		done[0], n.effects.Done = replica.Done{}, done[:0]
+		n.finish(now, w, &done[0])
+		clear(done)
+		n.effects.Done = done[:0]
 		return true
 	}
 	n.addPending(t, w)
@@ -106,14 +107,14 @@ func (n *Node) serve(now replica.Instant, w pendingRequest, m *replica.Request) 
 // forward sends a request to the slot's primary, or refuses it if its deadline has passed. It returns false, so that this
 // node's core answers, if this node is the primary, if the primary is not connected or has not yet heard what this node holds,
 // or if the request was forwarded before.
-func (n *Node) forward(now replica.Instant, t replica.Token, w pendingRequest, m *replica.Request) bool {
+func (n *Node) forward(now replica.Instant, t replica.Token, w *pendingRequest, m *replica.Request) bool {
 	primary := n.core.Claim(w.slot).Primary
 	c := n.peers.conns.to(primary)
 	if primary == n.self.Boot || c == nil || m.Hops >= hopsMax || !n.core.Refers(w.slot) {
 		return false
 	}
 	if n.core.ClockError(now) == 0 && m.Late(now, &n.cfg.Limits) {
-		n.answer(w, replica.Result{Status: replica.StatusTooLate})
+		n.refuse(w, replica.StatusTooLate, "")
 		return true
 	}
 	on := &n.peers.out.request
@@ -127,19 +128,19 @@ func (n *Node) forward(now replica.Instant, t replica.Token, w pendingRequest, m
 	if w.local != nil {
 		w.local.forwarded = true
 	}
-	n.traceForwarded(&w, m)
+	n.traceForwarded(w, m)
 	n.addPending(t, w)
 	return true
 }
 
-func (n *Node) addPending(t replica.Token, w pendingRequest) {
-	n.requests.pending[t] = w
+func (n *Node) addPending(t replica.Token, w *pendingRequest) {
+	n.requests.pending[t] = *w
 	if w.handler != nil {
 		w.handler.inFlight++
 	}
 }
 
-func (n *Node) removePending(t replica.Token, w pendingRequest) {
+func (n *Node) removePending(t replica.Token, w *pendingRequest) {
 	delete(n.requests.pending, t)
 	if w.handler != nil {
 		w.handler.inFlight--
@@ -152,17 +153,17 @@ func (n *Node) receiveReply(m *replica.Reply) {
 	if !ok || w.forwardedTo == 0 {
 		return
 	}
-	n.removePending(replica.Token(m.Token), w)
+	n.removePending(replica.Token(m.Token), &w)
 	if m.Result.Status == replica.StatusNotPrimary {
 		m.Result.Status = replica.StatusUnavailable // the layout is changing: the client is to retry
 	}
-	n.answer(w, m.Result)
+	n.answer(&w, &m.Result)
 }
 
 // complete answers the pending request that the core has finished, if it is still pending.
 func (n *Node) complete(now replica.Instant, d *replica.Done) {
 	if w, ok := n.requests.pending[d.Token]; ok {
-		n.removePending(d.Token, w)
+		n.removePending(d.Token, &w)
 		n.finish(now, &w, d)
 	}
 }
@@ -173,7 +174,7 @@ func (n *Node) finish(now replica.Instant, w *pendingRequest, d *replica.Done) {
 	if d.Answered { // the backup has traced it
 		n.telemetry.tally.answered(w, r)
 	} else {
-		n.answer(*w, *r)
+		n.answer(w, r)
 	}
 	took := now.Mono - w.startedAt - d.Held
 	switch {
@@ -192,21 +193,40 @@ func (n *Node) finish(now replica.Instant, w *pendingRequest, d *replica.Done) {
 }
 
 // answer delivers a result without blocking.
-func (n *Node) answer(w pendingRequest, r replica.Result) {
-	n.telemetry.tally.answered(&w, &r)
-	n.traceAnswer(&w, &r)
+func (n *Node) answer(w *pendingRequest, r *replica.Result) {
+	n.telemetry.tally.answered(w, r)
+	n.traceAnswer(w, r)
 	if w.conn == nil {
-		w.local.result <- r
+		w.local.deliver(r)
 		return
 	}
 	reply := &n.peers.out.reply
-	*reply = replica.Reply{Token: w.clientToken, Result: r}
+	reply.Token, reply.Result, reply.Claim = w.clientToken, *r, replica.Claim{}
 	if r.Status == replica.StatusNotPrimary || r.Status == replica.StatusUnavailable {
 		reply.Claim = n.core.Claim(w.slot)
 	}
 	if errors.Is(n.queueBySize(w.conn, reply), wire.ErrQueueFull) {
 		w.conn.Close("answers are not being read") // a slow reader must not cost memory
 	}
+}
+
+// refuse answers with a status. The refusals are not inlined, so that their Results take no room on the stacks of handlers.
+//
+//go:noinline
+func (n *Node) refuse(w *pendingRequest, status replica.Status, detail string) {
+	n.answer(w, &replica.Result{Status: status, Detail: detail})
+}
+
+//go:noinline
+func (n *Node) refuseInvalid(w *pendingRequest, err error) {
+	r := replica.ResultOf(err)
+	n.answer(w, &r)
+}
+
+//go:noinline
+func (n *Node) refuseOverloaded(w *pendingRequest, detail string) {
+	r := n.requests.overload.refusal(detail)
+	n.answer(w, &r)
 }
 
 // failForwardedTo fails the requests forwarded to a member that has disconnected.
@@ -235,8 +255,8 @@ func (n *Node) failAllPending() { n.failPending(func(pendingRequest) bool { retu
 func (n *Node) failPending(which func(pendingRequest) bool) {
 	for t, w := range n.requests.pending {
 		if which(w) {
-			n.removePending(t, w)
-			n.answer(w, replica.Result{Status: replica.StatusUnavailable, Unsure: true})
+			n.removePending(t, &w)
+			n.answer(&w, &replica.Result{Status: replica.StatusUnavailable, Unsure: true})
 		}
 	}
 }

@@ -75,7 +75,7 @@ func (s *Slot) Commit(now Instant, t Token, c *Commit, fx *Effects) {
 		return
 	}
 	if err := s.admit(now, c); err != nil {
-		fx.done(t, ResultOf(err))
+		fx.fail(t, err)
 		return
 	}
 	r := s.lookup(c.Key)
@@ -91,7 +91,7 @@ func (s *Slot) Commit(now Instant, t Token, c *Commit, fx *Effects) {
 		return
 	}
 	if !c.Destroy && r != nil && live(r.newest) && !s.isWarmFor(now, r, true, fx) { // a new id takes the values along
-		fx.done(t, Result{Status: StatusUnavailable, Detail: "the session is being read from the disc"})
+		fx.refuse(t, StatusUnavailable, "the session is being read from the disc")
 		return
 	}
 	item := &logEntry{
@@ -201,7 +201,7 @@ func whyAbsent(v *Session) error {
 // touch answers a commit that changes nothing. Like a read, it sees the durable version.
 func (s *Slot) touch(now Instant, t Token, r *record, fx *Effects) {
 	if !live(r.durable) {
-		fx.done(t, ResultOf(whyAbsent(r.durable)))
+		fx.fail(t, whyAbsent(r.durable))
 		return
 	}
 	s.slideExpiry(now, t, r, Result{Stamp: r.durable.Stamp, Copies: s.copyCount(s.tail.head)}, fx)

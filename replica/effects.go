@@ -75,8 +75,16 @@ func (e *Effects) Reset() {
 
 func (e *Effects) send(to Boot, m Message) { e.Send = append(e.Send, Envelope{To: to, Msg: m}) }
 
+// done answers a request. It, refuse and fail are not inlined, because each call would take room for two Results in its caller's frame, and
+// requests of this process run on their handlers' stacks.
+//
+//go:noinline
 func (e *Effects) done(t Token, r Result) { e.Done = append(e.Done, Done{Token: t, Result: r}) }
 
+//go:noinline
 func (e *Effects) refuse(t Token, s Status, detail string) {
 	e.done(t, Result{Status: s, Detail: detail})
 }
+
+//go:noinline
+func (e *Effects) fail(t Token, err error) { e.done(t, ResultOf(err)) }

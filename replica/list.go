@@ -56,7 +56,7 @@ func (l *List) Validate(slots int) error {
 // List answers with ids in order. The caller has made sure that the slot is Serving and that its lease holds.
 func (s *Slot) List(now Instant, t Token, l *List, fx *Effects) {
 	if err := l.Validate(s.cfg.Slots); err != nil {
-		fx.done(t, ResultOf(err))
+		fx.fail(t, err)
 		return
 	}
 	if s.isLate(now, l.NotAfter) {

@@ -39,7 +39,7 @@ func (s *Slot) Load(now Instant, t Token, l *Load, fx *Effects) {
 		fx.refuse(t, StatusDestroyed, "")
 		return
 	case s.isExpired(now, r) && s.isLogFull():
-		fx.done(t, ResultOf(s.overloaded()))
+		fx.fail(t, s.overloaded())
 		return
 	case s.isExpired(now, r):
 		s.expire(now, r, fx)
@@ -49,7 +49,7 @@ func (s *Slot) Load(now Instant, t Token, l *Load, fx *Effects) {
 		return
 	}
 	if !s.isWarmFor(now, r, true, fx) {
-		fx.done(t, Result{Status: StatusUnavailable, Detail: "the session is being read from the disc"})
+		fx.refuse(t, StatusUnavailable, "the session is being read from the disc")
 		return
 	}
 	res := Result{Stamp: r.durable.Stamp}
@@ -121,7 +121,7 @@ func (s *Slot) slideExpiry(now Instant, t Token, r *record, res Result, fx *Effe
 	case interval == 0 || now.Mono-r.durable.Accessed < interval:
 		fx.done(t, res)
 	case len(r.pending) == 0:
-		fx.done(t, ResultOf(s.overloaded()))
+		fx.fail(t, s.overloaded())
 	default:
 		s.answerWhenDurable(t, r, res, fx)
 	}

@@ -92,7 +92,7 @@ func (s *Slot) Lock(now Instant, t Token, m *Lock, fx *Effects) {
 	}
 	switch {
 	case err != nil:
-		fx.done(t, ResultOf(err))
+		fx.fail(t, err)
 	case !m.Held.IsZero():
 		s.keepLock(now, t, m, fx)
 	case m.Release:
@@ -155,7 +155,7 @@ func (s *Slot) askLock(now Instant, t Token, m *Lock, fx *Effects) {
 		return
 	}
 	if err := s.admit(now, &Commit{Key: m.Key, NotAfter: m.NotAfter}); err != nil {
-		fx.done(t, ResultOf(err))
+		fx.fail(t, err)
 		return
 	}
 	if r != nil && s.isExpired(now, r) {

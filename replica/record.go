@@ -50,7 +50,9 @@ func (r *record) newVersions() *versions {
 }
 
 // dropVersions leaves the record packed. Its room must not keep the sessions in memory.
-func (r *record) dropVersions() { r.versions, r.versionsRoom.durable, r.versionsRoom.newest = nil, nil, nil }
+func (r *record) dropVersions() {
+	r.versions, r.versionsRoom.durable, r.versionsRoom.newest = nil, nil, nil
+}
 
 // live reports whether s is a session that commits may change.
 func live(s *Session) bool { return s != nil && s.Ending == Alive }

@@ -1,0 +1,211 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// setDeadline sets a missing deadline, except for a Load that only peeks. Deadlines are by this machine's clock; ahead corrects
+// them for the other nodes.
+func setDeadline(now replica.Instant, m *replica.Request, ahead time.Duration) {
+	deadline, optional := deadlineOf(m)
+	if *deadline == 0 && !optional {
+		*deadline = now.Wall + localTimeout.Milliseconds()
+	}
+	if *deadline > 0 {
+		*deadline -= ahead.Milliseconds()
+	}
+}
+
+// deadlineOf points to a request's deadline. optional: the request may go without one.
+func deadlineOf(m *replica.Request) (deadline *int64, optional bool) {
+	switch {
+	case m.Commit != nil:
+		return &m.Commit.NotAfter, false
+	case m.Lock != nil:
+		return &m.Lock.NotAfter, false
+	case m.List != nil:
+		return &m.List.NotAfter, false
+	}
+	return &m.Load.NotAfter, m.Load.Peek
+}
+
+const (
+	// localTimeout bounds the retries of a local request whose context has no deadline.
+	localTimeout = 5 * time.Second
+	// retryPauseMin is the least pause before a local request is retried.
+	retryPauseMin = 10 * time.Millisecond
+	// noWaitTimeout bounds a local request made with replica.WithoutWaiting. A dead primary does not answer, and its death is
+	// known only after about this time.
+	noWaitTimeout = 300 * time.Millisecond
+)
+
+// callPath is how a local request got its answer. It decides whether the request's memory can be reused and the cache updated.
+type callPath int
+
+const (
+	answeredAtOnce    callPath = iota // the core has no reference to the request
+	answeredLater                     // the core may still refer to it
+	answeredElsewhere                 // likewise, and it was forwarded
+	notAsked                          // local-only, and another node is primary
+)
+
+// localCall is what a local request waits on. It is reused.
+type localCall struct {
+	answered chan struct{} // capacity 1: result is set
+	timer    *time.Timer   // stopped between uses
+
+	// Guarded by Node.mu until there is a result.
+	result    replica.Result
+	forwarded bool
+	trying    bool // try has not returned: a result needs no signal
+
+	hasDeadline bool // setDeadline was called
+}
+
+func newLocalCall() *localCall {
+	w := &localCall{answered: make(chan struct{}, 1), timer: time.NewTimer(time.Hour)}
+	w.timer.Stop()
+	return w
+}
+
+// deliver sets the result of an attempt. Node.mu is held.
+func (w *localCall) deliver(r *replica.Result) {
+	w.result = *r
+	if !w.trying {
+		w.answered <- struct{}{} // has room: an attempt has one result
+	}
+	w.trying = false
+}
+
+// do runs a local request, retrying while its slot has no primary, and sets r. With localOnly it returns notAsked if another node is
+// primary.
+func (n *Node) do(ctx context.Context, m *replica.Request, localOnly bool, r *replica.Result) (callPath, error) {
+	if err := ctx.Err(); err != nil {
+		return answeredAtOnce, err
+	}
+	w, _ := n.local.calls.Get().(*localCall)
+	if w == nil {
+		w = newLocalCall()
+	}
+	w.forwarded, w.hasDeadline = false, false
+	switch how := n.try(w, m, localOnly); {
+	case how == notAsked:
+		n.local.calls.Put(w)
+		return how, nil
+	case how == answeredAtOnce && !w.result.Status.Retryable():
+		*r = w.result
+		n.local.calls.Put(w)
+		return how, finalError(m, r, false)
+	case how == answeredAtOnce:
+		w.answered <- struct{}{}
+	}
+	answered, err := n.await(ctx, w, m, r)
+	w.timer.Stop()
+	how := answeredLater
+	if answered {
+		if w.forwarded {
+			how = answeredElsewhere
+		}
+		n.local.calls.Put(w)
+	}
+	return how, err
+}
+
+// try makes one attempt. With answeredAtOnce w has the result; with answeredLater it will be signalled. It returns notAsked for a
+// local-only request if another node is primary.
+func (n *Node) try(w *localCall, m *replica.Request, localOnly bool) callPath {
+	n.endpoint.Hold()
+	defer n.endpoint.Gather()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	now := n.cfg.Clock()
+	if !w.hasDeadline {
+		setDeadline(now, m, n.core.ClockError(now))
+		w.hasDeadline = true
+	}
+	if m.Commit != nil { // a load alone has too little to read at once
+		n.core.Prefetch(m)
+	}
+	w.trying = true
+	if !n.serve(now, &pendingRequest{local: w, localOnly: localOnly}, m) {
+		return notAsked
+	}
+	n.dispatch(now)
+	if !w.trying {
+		return answeredAtOnce
+	}
+	w.trying = false
+	return answeredLater
+}
+
+// await waits for the result of an attempt, retries while the result is not final, and sets r. answered means that w will
+// receive no further result.
+func (n *Node) await(ctx context.Context, w *localCall, m *replica.Request, r *replica.Result) (answered bool, err error) {
+	noWait := !replica.Waits(ctx)
+	limit, late, lateErr := localTimeout, replica.Result{}, context.DeadlineExceeded
+	if noWait && m.Lock == nil { // a lock request may wait its turn
+		limit, late, lateErr = noWaitTimeout, replica.Result{Status: replica.StatusUnavailable, Unsure: true}, replica.ErrUnavailable
+	}
+	w.timer.Reset(limit)
+	unsure := false // an earlier attempt may have taken effect
+	for {
+		select {
+		case <-w.answered:
+			*r = w.result
+		case <-ctx.Done():
+			*r = replica.Result{}
+			return false, ctx.Err()
+		case <-w.timer.C:
+			*r = late
+			return false, lateErr
+		}
+		if noWait && r.Status == replica.StatusNotPrimary {
+			r.Status = replica.StatusUnavailable // the primary cannot be reached from here
+		}
+		if !r.Status.Retryable() || noWait && r.Status == replica.StatusUnavailable {
+			return true, finalError(m, r, unsure)
+		}
+		unsure = unsure || r.Unsure
+		select {
+		case <-time.After(retryPause(r)):
+		case <-ctx.Done():
+			return true, r.Err()
+		case <-w.timer.C:
+			return true, r.Err()
+		case <-n.ctx.Done():
+			*r = replica.Result{}
+			return true, ErrClosed
+		}
+		if n.try(w, m, false) == answeredAtOnce {
+			w.answered <- struct{}{}
+		}
+	}
+}
+
+// retryPause is the pause before the next attempt, with jitter.
+func retryPause(r *replica.Result) time.Duration {
+	d := max(r.RetryAfter, retryPauseMin)
+	return d + rand.N(d/2)
+}
+
+// finalError returns the error for the caller. If an earlier attempt of a commit may have taken effect, perhaps on
+// the other side of a split, a refusal by one node leaves the outcome unknown, and r may be cleared.
+func finalError(m *replica.Request, r *replica.Result, unsure bool) error {
+	switch unsure = (unsure || r.Unsure) && m.Commit != nil && !r.Status.SpeaksForAll(); {
+	case unsure && r.Status.Retryable():
+		return fmt.Errorf("%w; %w", replica.ErrOutcomeUnknown, r.Err())
+	case unsure:
+		err := fmt.Errorf("%w; %w", replica.ErrOutcomeUnknown, &replica.OneSidedError{Refusal: r.Err()})
+		if !errors.Is(err, r.Status) { // another node may have done what this one refuses
+			*r = replica.Result{}
+		}
+		return err
+	}
+	return r.Err()
+}
