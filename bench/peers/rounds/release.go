@@ -19,8 +19,9 @@ var releaseProducts = []string{"remote", "embedded", "http"}
 
 // A machine's speed drifts within seconds, so short turns tell more than long ones.
 const (
-	turnWarm = 100 * time.Millisecond
-	turnSpan = 250 * time.Millisecond
+	turnWarm   = 100 * time.Millisecond
+	turnSpan   = 250 * time.Millisecond
+	callerWarm = 500 * time.Microsecond // more for each caller: over HTTP it connects anew in each turn
 )
 
 // release measures this build beside an earlier one. Both run at the same time and get the load in turns. It keeps the ratios of each
@@ -130,6 +131,7 @@ func (b builds) runPair(ctx context.Context, m Mode, w Workload, rate float64, t
 	figures := map[*site]report.Figures{}
 	for i, s := range order {
 		resting := order[1-i]
+		s.plan.Warm = turnWarm + time.Duration(w.Callers)*callerWarm
 		began, before := time.Now(), resting.used()
 		if figures[s], err = s.run(ctx, m, w, rate); err != nil {
 			return nil, nil, err
