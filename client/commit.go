@@ -95,8 +95,20 @@ func (s *Session) renews() (renews, defers bool) {
 func (s *Session) wantsCommit() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	st := &s.state
+	return s.state.wantsCommit()
+}
+
+func (st *sessionState) wantsCommit() bool {
 	return !st.discarded && st.err == nil && (len(st.toDestroy) > 0 || st.pending.wanted() || len(st.tracked) > 0)
+}
+
+// isSettled reports whether the end of the request has nothing to ask of the store.
+func (s *Session) isSettled() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	st := &s.state
+	seen, sends := s.upkeepDue()
+	return st.phase != phaseOver && !st.wantsCommit() && !seen && !sends && st.news.id == ""
 }
 
 // failure returns the error that the error hook has to answer, if any.
@@ -339,6 +351,9 @@ func (s *Session) limited(ctx context.Context) (context.Context, context.CancelF
 
 // save commits a session's changes at the end of a request, even if the visitor has disconnected.
 func (m *Manager) save(r *http.Request, s *Session) error {
+	if s.isSettled() { // most requests: they need no timer
+		return s.failure()
+	}
 	ctx, cancel, err := s.limited(context.WithoutCancel(r.Context()))
 	if err != nil {
 		return err

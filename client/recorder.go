@@ -108,7 +108,11 @@ func (rec *recorder) Write(p []byte) (int, error) {
 
 // exceeds reports whether n more bytes exceed the announced Content-Length. The server returns the error for that.
 func (rec *recorder) exceeds(n int) bool {
-	length, err := strconv.ParseInt(rec.buffer.header.Get("Content-Length"), 10, 64)
+	announced := rec.buffer.header["Content-Length"]
+	if len(announced) == 0 {
+		return false
+	}
+	length, err := strconv.ParseInt(announced[0], 10, 64)
 	return err == nil && length >= 0 && int64(len(rec.buffer.body)+n) > length
 }
 

@@ -15,17 +15,13 @@ import (
 func (s *Session) upkeep(ctx context.Context) {
 	s.mu.Lock()
 	st := &s.state
-	if st.base == nil || st.discarded || !slices.Contains(s.carried, st.id) {
-		s.mu.Unlock()
-		return
-	}
-	now := time.Now()
-	former, seen := st.base.Get(attrFormer)
-	sends := st.needsRefresh(s.manager, now)
+	seen, sends := s.upkeepDue()
 	if !seen && !sends {
 		s.mu.Unlock()
 		return
 	}
+	now := time.Now()
+	former, _ := st.base.Get(attrFormer)
 	_, hasUndo := st.base.Get(attrUndo)
 	_, deferred := undone(st.base, now)
 	commit := st.commit(s.manager, st.id)
@@ -49,6 +45,17 @@ func (s *Session) upkeep(ctx context.Context) {
 	if seen && !deferred {
 		s.manager.expire(ctx, *commit, string(former))
 	}
+}
+
+// upkeepDue reports whether the browser has shown a new id for the first time, and whether it must get its cookie again.
+// Session.mu is held.
+func (s *Session) upkeepDue() (seen, sends bool) {
+	st := &s.state
+	if st.base == nil || st.discarded || !slices.Contains(s.carried, st.id) {
+		return false, false
+	}
+	_, seen = st.base.Get(attrFormer)
+	return seen, st.needsRefresh(s.manager, time.Now())
 }
 
 // upkeepDone applies the commit of upkeep to the request's state.
