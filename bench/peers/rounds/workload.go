@@ -68,8 +68,7 @@ func Workloads() []Workload {
 		{"cart-open", load.KindCart, cartPool, 512, "cart-64", "the same, due at half the rate of 64 callers", 1},
 		{"browse-64", load.KindBrowse, cartPool, 64, "", "read a session of 4 KiB; 64 callers", 0.5},
 		{"browse-1", load.KindBrowse, cartPool, 1, "", "the same, 1 caller", 0.5},
-		{"login-64", load.KindLogin, cartPool, 64, "", "create a session, go on with it under a new id, destroy it; 64 callers. Over HTTP a copy stays under " +
-			"the former id (`ManagerConfig.RenewGrace`)", 0.5},
+		{"login-64", load.KindLogin, cartPool, 64, "", "create a session, go on with it under a new id, destroy it; 64 callers", 0.5},
 		{"chatty-64", load.KindCart, chattyPool, 64, "", "read a session of 1 KiB, change an attribute of 8 bytes; 64 callers", 0.5},
 	}
 }
