@@ -69,6 +69,11 @@ func await(t *testing.T, what string, isTrue func() bool) {
 // awaitStarted waits until the child handles signals.
 func awaitStarted(t *testing.T, c *Process) {
 	t.Helper()
+	defer func() {
+		if t.Failed() {
+			t.Logf("the child's log ends with %q", c.LogTail())
+		}
+	}()
 	await(t, "the child has started", func() bool { return strings.HasSuffix(c.LogTail(), "started") })
 }
 
