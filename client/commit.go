@@ -61,8 +61,9 @@ func (s *Session) commitAll(ctx context.Context) (copies int, err error) {
 	for attempt := 0; ; attempt++ {
 		conditional, exact := s.flashing()
 		renews, defers := s.renews()
-		conditional = conditional || defers && attempt == 0
-		if conditional && (attempt > 0 || !exact) || renews && !conditional {
+		defers = defers && attempt == 0
+		conditional = conditional || defers
+		if conditional && (attempt > 0 || !exact) || renews && !defers {
 			if err := s.reload(ctx); err != nil {
 				return 0, err
 			}
@@ -87,8 +88,11 @@ func (s *Session) renews() (renews, defers bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	st := &s.state
-	renews = st.id != "" && st.pending.renew
-	return renews, renews && st.defersFormer(s.manager)
+	if st.id == "" || !st.pending.renew {
+		return false, false
+	}
+	all, err := st.pending.all(st.base)
+	return true, err == nil && st.defersFormer(s.manager, all.list)
 }
 
 // wantsCommit reports whether there may be something to commit.

@@ -84,17 +84,23 @@ func isLink(name string) bool {
 // loadFormer loads the copy under a former id. The error is replica.ErrDestroyed if there is none or it is not valid
 // any more.
 func (m *Manager) loadFormer(ctx context.Context, id string) (*replica.Session, error) {
-	former := &replica.Load{Key: replica.Key{App: m.app, ID: formerID(id)}}
-	kept, err := m.load(ctx, former)
+	kept, err := m.loadValid(ctx, id)
 	if errors.Is(err, replica.ErrNotFound) && m.findsByTag() {
 		if err = m.makeDeferred(ctx, id); err == nil {
-			kept, err = m.load(ctx, former)
+			kept, err = m.loadValid(ctx, id)
 		}
 	}
-	switch {
-	case replica.Gone(err):
+	if replica.Gone(err) {
 		return nil, replica.ErrDestroyed
-	case err != nil:
+	}
+	return kept, err
+}
+
+// loadValid loads a copy and checks its successors. The error is replica.ErrNotFound if there is no copy, or only one that a
+// login has left whose commit is under way or has failed.
+func (m *Manager) loadValid(ctx context.Context, id string) (*replica.Session, error) {
+	kept, err := m.load(ctx, &replica.Load{Key: replica.Key{App: m.app, ID: formerID(id)}})
+	if err != nil {
 		return nil, err
 	}
 	hasSuccessor := false
@@ -114,8 +120,11 @@ func (m *Manager) loadFormer(ctx context.Context, id string) (*replica.Session, 
 		}
 		hasSuccessor = true
 	}
-	if !hasSuccessor || len(ids) >= successorsMax {
-		return nil, replica.ErrDestroyed // without a successor the id was logged out, not renewed
+	switch {
+	case len(ids) >= successorsMax:
+		return nil, replica.ErrDestroyed
+	case !hasSuccessor:
+		return nil, replica.ErrNotFound
 	}
 	return kept, nil
 }
@@ -128,26 +137,34 @@ func (s *Session) keepFormer(ctx context.Context, commit *replica.Commit) error 
 	base, former := s.state.base, s.state.former
 	carried := slices.Contains(s.carried, commit.Key.ID)
 	leaves := commit.Renew != "" && carried && m.renewGrace > 0 && !s.state.noFormer
-	defers := leaves && !commit.If.IsZero() && s.state.defersFormer(m)
+	defers := leaves && !commit.If.IsZero() && s.state.defersFormer(m, commit.Changes)
 	s.mu.Unlock()
+	if base == nil {
+		return nil
+	}
 	var links []replica.Change
 	switch {
-	case base == nil:
-		return nil
 	case former != "" && commit.Create:
 		c := replica.Commit{Key: replica.Key{App: m.app, ID: formerID(former)}, NotAfter: commit.NotAfter, Durability: commit.Durability,
 			Changes: []replica.Change{successor(commit.Key.ID, deadlineOf(base))}}
 		if _, _, err := m.commit(ctx, &c); err != nil {
 			return err
 		}
-		links = []replica.Change{{Name: attrFormer, Value: []byte(c.Key.ID)}}
+		links = append(links, linkTo(former))
+	case defers:
+		links = append(links, linkTo(commit.Key.ID), undoOf(base, commit.Changes, time.Now(), m.renewGrace))
 	case leaves:
-		links = m.leaveFormer(ctx, base, commit, defers)
-	case !carried: // this request's login may have deferred the copy, which is impossible after this commit
-		if c, deferred := undone(base, time.Now()); deferred {
-			_ = m.createFormer(replica.WithoutWaiting(ctx), c)
-			links = []replica.Change{{Name: attrUndo, Delete: true}}
+		c := formerCopy{id: formerID(commit.Key.ID), content: contentOf(base), successor: successor(commit.Renew, base.Settings.Deadline),
+			idle: base.Settings.Idle, lifetime: m.renewGrace}
+		if m.writeFormer(replica.WithoutWaiting(ctx), *commit, c) == nil { // its slot is another one, and must not delay the login
+			links = append(links, linkTo(commit.Key.ID))
 		}
+	}
+	if _, hasUndo := base.Get(attrUndo); hasUndo && !defers { // it is of no use after this commit
+		if c, deferred := undone(base, time.Now()); deferred && !carried { // the login was this request's
+			_ = m.writeFormer(replica.WithoutWaiting(ctx), *commit, c)
+		}
+		links = append(links, replica.Change{Name: attrUndo, Delete: true})
 	}
 	if links != nil {
 		commit.Changes = slices.Concat(commit.Changes, links)
@@ -155,21 +172,9 @@ func (s *Session) keepFormer(ctx context.Context, commit *replica.Commit) error 
 	return nil
 }
 
-// leaveFormer creates or defers the copy of base for a commit that renews its id. It returns the successor's links to the
-// copy; nil without one.
-func (m *Manager) leaveFormer(ctx context.Context, base *replica.Session, login *replica.Commit, defers bool) []replica.Change {
-	c := replica.Commit{Key: replica.Key{App: m.app, ID: formerID(login.Key.ID)}, NotAfter: login.NotAfter, Durability: login.Durability}
-	link := replica.Change{Name: attrFormer, Value: []byte(c.Key.ID)}
-	if defers {
-		if undo, fits := undoOf(base, login.Changes, time.Now(), m.renewGrace); fits {
-			return []replica.Change{link, undo}
-		}
-	}
-	c.Changes = append(contentOf(base), successor(login.Renew, base.Settings.Deadline))
-	if m.writeFormer(ctx, c, base.Settings.Idle) != nil {
-		return nil
-	}
-	return []replica.Change{link}
+// linkTo returns the change that names the copy under a former id in a successor.
+func linkTo(id string) replica.Change {
+	return replica.Change{Name: attrFormer, Value: []byte(formerID(id))}
 }
 
 // exemptFromLogout returns the id of this session, "" for none, while the principal's other sessions are logged out. If
@@ -182,15 +187,36 @@ func (s *Session) exemptFromLogout() string {
 	return s.state.id
 }
 
-// writeFormer creates the copy, or updates one that a failed attempt or a parallel request has left.
-func (m *Manager) writeFormer(ctx context.Context, c replica.Commit, idle time.Duration) error {
-	first := c
-	first.Create, first.Idle, first.Lifetime = true, idle, m.renewGrace
-	ctx = replica.WithoutWaiting(ctx) // the copy is in another slot; its primary must not delay the login
-	_, _, err := m.commit(ctx, &first)
-	if errors.Is(err, replica.ErrExists) {
-		_, _, err = m.commit(ctx, &c)
+// formerCopy is what a copy begins with.
+type formerCopy struct {
+	id             string
+	content        []replica.Change
+	successor      replica.Change
+	idle, lifetime time.Duration
+}
+
+// writeFormer creates a copy, with the deadline and durability of like. One that another attempt of a login has left gets the content
+// in place of its own, unless a parallel request has named the same successor in it.
+func (m *Manager) writeFormer(ctx context.Context, like replica.Commit, f formerCopy) error {
+	c := replica.Commit{Key: replica.Key{App: m.app, ID: f.id}, Create: true, Idle: f.idle, Lifetime: f.lifetime,
+		Changes: append(f.content, f.successor), NotAfter: like.NotAfter, Durability: like.Durability}
+	if _, _, err := m.commit(ctx, &c); !errors.Is(err, replica.ErrExists) {
+		return err
 	}
+	left, err := m.load(ctx, &replica.Load{Key: c.Key, Peek: true})
+	if err != nil {
+		return err
+	}
+	if _, named := left.Get(f.successor.Name); named {
+		return nil
+	}
+	c.Create, c.Configure = false, true
+	for _, old := range contentOf(left) {
+		if !slices.ContainsFunc(f.content, func(ch replica.Change) bool { return ch.Name == old.Name }) {
+			c.Changes = append(c.Changes, replica.Change{Name: old.Name, Delete: true})
+		}
+	}
+	_, _, err = m.commit(ctx, &c)
 	return err
 }
 

@@ -21,9 +21,10 @@ const (
 	siblingsMax  = 4 * successorsMax     // sessions with the tag of a former id that are searched for its successors
 )
 
-// undo is what a login's commit replaced. What it added has the stamp of the commit.
+// undo is what a login's commit replaced. What it added has the stamp of the commit. Times are milliseconds since 1970.
 type undo struct {
-	Until    int64         `json:"until"` // the end of the former id, in milliseconds since 1970
+	At       int64         `json:"at"`    // of the login
+	Until    int64         `json:"until"` // the end of the former id
 	Deadline int64         `json:"deadline"`
 	Idle     time.Duration `json:"idle,omitempty"`
 	Replaced []replaced    `json:"replaced,omitempty"`
@@ -42,57 +43,62 @@ func (m *Manager) findsByTag() bool {
 	return lists && m.placeBy == nil
 }
 
-// defersFormer reports whether a new id for the session needs no copy yet. The commit must be conditional then, so that
+// defersFormer reports whether a commit of changes under a new id needs no copy yet. It must be conditional then, so that
 // base is what it replaces. The copy of a principal's session must exist, for [Manager.DestroyByPrincipal] to end it.
-func (st *sessionState) defersFormer(m *Manager) bool {
+func (st *sessionState) defersFormer(m *Manager, changes []replica.Change) bool {
 	if st.base == nil || st.former != "" || !m.findsByTag() {
 		return false
 	}
+	sizeBytes := 0
+	for _, old := range replacedBy(st.base, changes) {
+		sizeBytes += len(old.Name) + len(old.Value)
+	}
 	_, hasPrincipal := st.base.Get(AttrPrincipal)
-	return !hasPrincipal
+	return !hasPrincipal && sizeBytes <= undoBytesMax
 }
 
-// undoOf returns the change that records what changes replace in base; false if that is too much.
-func undoOf(base *replica.Session, changes []replica.Change, now time.Time, grace time.Duration) (replica.Change, bool) {
-	if idle := base.Settings.Idle; idle > 0 {
-		grace = min(grace, idle)
-	}
-	u := undo{Until: now.Add(grace).UnixMilli(), Deadline: base.Settings.Deadline, Idle: base.Settings.Idle}
-	sizeBytes := 0
+// replacedBy returns the attributes of base that changes set or delete.
+func replacedBy(base *replica.Session, changes []replica.Change) (list []replaced) {
 	for _, ch := range changes {
 		if old, has := base.Get(ch.Name); has {
-			u.Replaced = append(u.Replaced, replaced{[]byte(ch.Name), old})
-			sizeBytes += len(ch.Name) + len(old)
+			list = append(list, replaced{[]byte(ch.Name), old})
 		}
 	}
-	if sizeBytes > undoBytesMax {
-		return replica.Change{}, false
-	}
-	value, err := json.Marshal(&u)
-	return replica.Change{Name: attrUndo, Value: value}, err == nil
+	return list
 }
 
-// undone returns the commit that creates the copy that a successor's login deferred. There is none after the end of the
-// former id, or after another commit to the successor: the undo record does not say what that replaced.
-func undone(next *replica.Session, now time.Time) (c replica.Commit, ok bool) {
+// undoOf returns the change that records what changes replace in base.
+func undoOf(base *replica.Session, changes []replica.Change, now time.Time, grace time.Duration) replica.Change {
+	value, _ := json.Marshal(&undo{ // it cannot fail for numbers and bytes
+		At: now.UnixMilli(), Until: now.Add(grace).UnixMilli(), Deadline: base.Settings.Deadline, Idle: base.Settings.Idle,
+		Replaced: replacedBy(base, changes),
+	})
+	return replica.Change{Name: attrUndo, Value: value}
+}
+
+// undone returns the copy that a successor's login deferred. There is none if it would have expired by now, or after another
+// commit to the successor: the undo record does not say what that replaced.
+func undone(next *replica.Session, now time.Time) (c formerCopy, ok bool) {
 	i := slices.IndexFunc(next.Attrs, func(a *replica.Attr) bool { return a.Name == attrUndo && !a.Deleted })
 	id, linked := next.Get(attrFormer)
 	var u undo
-	if i < 0 || !linked || next.Attrs[i].Stamp != next.Stamp || json.Unmarshal(next.Attrs[i].Value, &u) != nil || u.Until <= now.UnixMilli() {
+	if i < 0 || !linked || next.Attrs[i].Stamp != next.Stamp || json.Unmarshal(next.Attrs[i].Value, &u) != nil {
+		return c, false
+	}
+	left := time.UnixMilli(u.Until).Sub(now)
+	if left < time.Millisecond || u.Idle > 0 && now.Sub(time.UnixMilli(u.At)) >= u.Idle {
 		return c, false
 	}
 	before := &replica.Session{Attrs: slices.DeleteFunc(slices.Clone(next.Attrs), func(a *replica.Attr) bool { return a.Stamp == next.Stamp })}
-	c = replica.Commit{Key: replica.Key{App: next.Key.App, ID: string(id)}, Create: true, Idle: u.Idle}
-	c.Lifetime = time.Duration(u.Until-now.UnixMilli()) * time.Millisecond
-	c.Changes = append(contentOf(before), successor(next.Key.ID, u.Deadline))
+	c = formerCopy{id: string(id), content: contentOf(before), successor: successor(next.Key.ID, u.Deadline), idle: u.Idle, lifetime: left}
 	for _, old := range u.Replaced {
-		c.Changes = append(c.Changes, replica.Change{Name: string(old.Name), Value: old.Value})
+		c.content = append(c.content, replica.Change{Name: string(old.Name), Value: old.Value})
 	}
 	return c, true
 }
 
-// makeDeferred creates the copy under a former id if its login has deferred it. The error is
-// replica.ErrDestroyed if no copy can be valid.
+// makeDeferred creates the copy under a former id if its login has deferred it. The error is replica.ErrDestroyed if
+// no copy can be valid, or there is no room for one.
 func (m *Manager) makeDeferred(ctx context.Context, id string) error {
 	found, err := m.successorsByTag(ctx, id)
 	if err != nil {
@@ -102,38 +108,21 @@ func (m *Manager) makeDeferred(ctx context.Context, id string) error {
 		return replica.ErrDestroyed
 	}
 	for _, next := range found {
-		c, ok := undone(next, time.Now())
-		if !ok {
+		c, deferred := undone(next, time.Now())
+		if !deferred {
 			continue
 		}
-		if err := m.createFormer(ctx, c); err != nil {
+		own := replica.Commit{Key: next.Key, NotAfter: time.Now().Add(m.timeout).UnixMilli(), Durability: m.durability}
+		if err := m.writeFormer(ctx, own, c); errors.Is(err, replica.ErrOverCapacity) {
+			return replica.ErrDestroyed
+		} else if err != nil {
 			return err
 		}
-		// Without its undo record the successor cannot bring back a copy that has ended.
-		used := replica.Commit{Key: next.Key, Changes: []replica.Change{{Name: attrUndo, Delete: true}}}
-		return m.commitOwn(ctx, used)
+		// With its undo record the successor could bring the copy back, within the grace, after another successor has ended it.
+		own.Changes = []replica.Change{{Name: attrUndo, Delete: true}}
+		_, _, _ = m.commit(ctx, &own)
 	}
 	return nil
-}
-
-// createFormer sends the commit that undone returned. A parallel request may have made the same copy. Without room for
-// it the former id ends.
-func (m *Manager) createFormer(ctx context.Context, c replica.Commit) error {
-	err := m.commitOwn(ctx, c)
-	switch {
-	case errors.Is(err, replica.ErrExists):
-		return nil
-	case errors.Is(err, replica.ErrOverCapacity):
-		return replica.ErrDestroyed
-	}
-	return err
-}
-
-// commitOwn sends a commit with the manager's settings.
-func (m *Manager) commitOwn(ctx context.Context, c replica.Commit) error {
-	c.NotAfter, c.Durability = time.Now().Add(m.timeout).UnixMilli(), m.durability
-	_, _, err := m.commit(ctx, &c)
-	return err
 }
 
 // successorsByTag returns the live successors of an id that no request has carried yet.

@@ -42,7 +42,8 @@ type ManagerConfig struct {
 	// name are kept on one node, which alone can then list them, see [Manager.ListByPlace], and destroy them, see
 	// [Manager.DestroyByPlace]. It is called when a session begins and when its id is renewed, see [Session.RenewID]; the
 	// latter moves visitors whose name is known only from the login on. FromContext of the request's context returns the
-	// session with the request's changes. Ids do not reveal the name. Default: sessions are spread over all nodes.
+	// session with the request's changes. Ids do not reveal the name. All managers of an application must have it, or
+	// none: otherwise RenewGrace may not apply. Default: sessions are spread over all nodes.
 	PlaceBy func(r *http.Request) string
 	// PlaceSlots is how many slots the sessions of one name are spread over. A slot is served by one node and has room for
 	// 100,000 sessions, including those that ended in the last 24 hours; larger tenants need more. It can be raised at any

@@ -22,15 +22,14 @@ func (s *Session) upkeep(ctx context.Context) {
 	}
 	now := time.Now()
 	former, _ := st.base.Get(attrFormer)
-	_, hasUndo := st.base.Get(attrUndo)
-	_, deferred := undone(st.base, now)
+	_, deferred := st.base.Get(attrUndo)
 	commit := st.commit(s.manager, st.id)
 	s.mu.Unlock()
 
 	if seen {
 		commit.Changes = append(commit.Changes, replica.Change{Name: attrFormer, Delete: true})
 	}
-	if hasUndo {
+	if deferred {
 		commit.Changes = append(commit.Changes, replica.Change{Name: attrUndo, Delete: true})
 	}
 	if sends {
