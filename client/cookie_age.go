@@ -31,14 +31,14 @@ func (s *Session) learnEnd(ctx context.Context) {
 	if !needed {
 		return
 	}
-	res, err := answer(m.store.Load(ctx, &replica.Load{Key: replica.Key{App: m.app, ID: id}, Peek: true}))
-	if err != nil || res.Session == nil {
+	session, err := m.load(ctx, &replica.Load{Key: replica.Key{App: m.app, ID: id}, Peek: true})
+	if err != nil {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if st.id == id {
-		st.deadline = res.Session.Settings.Deadline
+		st.deadline = session.Settings.Deadline
 	}
 }
 

@@ -156,14 +156,7 @@ func TestCopyLacksWhatWasDeleted(t *testing.T) {
 // An old id that is used lasts for the whole grace.
 func TestFormerIDInUseOutlastsIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := manager(t, client.ManagerConfig{Store: newSpyStore(), Idle: 20 * time.Second})
-		var old browser
-		old.begin(t, m, "cart", "book")
-		lost := old
-		lost.visit(m.Wrap, func(w http.ResponseWriter, s *client.Session) {
-			signIn(t, "ann")(w, s)
-			must(t, s.Keep(time.Hour, time.Hour))
-		})
+		m, old := afterLostLogin(t, 20*time.Second)
 		for i := 1; i <= 10; i++ {
 			time.Sleep(5 * time.Second)
 			if got := old.shows(t, m); got != `cart "book", user ""` {

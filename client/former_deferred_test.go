@@ -84,7 +84,7 @@ func TestFormerIDUndoesTheNewest(t *testing.T) {
 		lost := old
 		lost.visit(m.Wrap, func(_ http.ResponseWriter, s *client.Session) {
 			must(t, s.Missing())
-			old.visit(m.Wrap, func(_ http.ResponseWriter, s *client.Session) { must(t, client.Set(s, "cart", "two books")) })
+			old.visit(m.Wrap, setting(t, "cart", "two books"))
 			must(t, errors.Join(s.RenewID(), client.Set(s, "cart", "the saved cart")))
 		})
 		if got := old.shows(t, m); got != `cart "two books", user ""` {
@@ -125,17 +125,22 @@ func TestLogoutEverywhereEndsFormerIDOfAnother(t *testing.T) {
 	})
 }
 
+// afterLostLogin returns a browser that did not get the response to its login. The new session outlasts the old one's idle time-out.
+func afterLostLogin(t *testing.T, idle time.Duration) (m *client.Manager, old browser) {
+	m = manager(t, client.ManagerConfig{Store: newSpyStore(), Idle: idle})
+	old.begin(t, m, "cart", "book")
+	lost := old
+	lost.visit(m.Wrap, func(w http.ResponseWriter, s *client.Session) {
+		signIn(t, "ann")(w, s)
+		must(t, s.Keep(time.Hour, time.Hour))
+	})
+	return m, old
+}
+
 // The old id does not outlast the session's idle time-out.
 func TestDeferredCopyIdles(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := manager(t, client.ManagerConfig{Store: newSpyStore(), Idle: 10 * time.Second})
-		var old browser
-		old.begin(t, m, "cart", "book")
-		lost := old
-		lost.visit(m.Wrap, func(w http.ResponseWriter, s *client.Session) {
-			signIn(t, "ann")(w, s)
-			must(t, s.Keep(time.Hour, time.Hour))
-		})
+		m, old := afterLostLogin(t, 10*time.Second)
 		time.Sleep(30 * time.Second)
 		if got := old.shows(t, m); got != over {
 			t.Errorf("under the old id: %s", got)

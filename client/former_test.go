@@ -187,7 +187,7 @@ func TestFormerIDHasTheNewest(t *testing.T) {
 	lost := old
 	lost.visit(m.Wrap, func(w http.ResponseWriter, s *client.Session) {
 		must(t, s.Missing())
-		old.visit(m.Wrap, func(_ http.ResponseWriter, s *client.Session) { must(t, client.Set(s, "cart", "two books")) })
+		old.visit(m.Wrap, setting(t, "cart", "two books"))
 		signIn(t, "ann")(w, s)
 	})
 	if got := old.shows(t, m); got != `cart "two books", user ""` {
