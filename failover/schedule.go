@@ -11,7 +11,7 @@ const (
 	busyEvery        = 10 * time.Millisecond // while something is under way that may go on without a message
 	scanEvery        = 50 * time.Millisecond // between two scans of all slots
 	restingScanEvery = 5 * time.Second       // the same at rest, at most
-	usedScanAfter    = 2 * scanEvery         // from the use of a slot at rest to its scan: nothing that a load or a commit starts is due sooner
+	usedScanAfter    = 2 * scanEvery         // from the use of a slot at rest to its scan: no retransmission is due sooner; saves and expiry may wait so long
 	tidyEvery        = 2 * time.Millisecond  // while upkeep is behind: it must keep up with any rate of requests
 )
 
