@@ -10,8 +10,11 @@ func appendUpdate(b []byte, m *replica.Update, now time.Duration) []byte {
 	b = appendUint32(b, m.Slot)
 	b = appendUvarint(b, m.Epoch)
 	b = appendUvarint(b, m.Committed)
-	if b = appendEntry(b, &m.Entry, now); m.Asker != (replica.Asker{}) {
-		b = appendUvarint(appendFixed64(b, m.Asker.ID), m.Asker.Token)
+	if b = appendEntry(b, &m.Entry, now); m.Asker == (replica.Asker{}) {
+		return b
+	}
+	if b = appendUvarint(b, m.Asker.Token); m.Asker.ID != m.Entry.Request.Client {
+		b = appendFixed64(b, m.Asker.ID)
 	}
 	return b
 }
@@ -30,7 +33,10 @@ func readUpdate(r *reader) *replica.Update {
 	m.Committed = r.uvarint("committed")
 	readEntry(r, &m.Entry, m.part[:0])
 	if r.more() {
-		m.Asker = replica.Asker{ID: r.fixed64("asker"), Token: r.uvarint("token")}
+		m.Asker = replica.Asker{ID: m.Entry.Request.Client, Token: r.uvarint("token")}
+	}
+	if r.more() {
+		m.Asker.ID = r.fixed64("asker")
 	}
 	return &m.Update
 }

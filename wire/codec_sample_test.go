@@ -120,6 +120,8 @@ func slotSamples() []sample {
 	return []sample{
 		{"Update", sampleUpdate()},
 		{"Update-asker", &replica.Update{Slot: 700, Epoch: 12, Entry: replica.Entry{Seq: 1}, Asker: replica.Asker{ID: 0xc1c2c3c4c5c6c7c8, Token: 4711}}},
+		{"Update-token", &replica.Update{Slot: 700, Epoch: 12, Entry: replica.Entry{Seq: 1, Request: replica.RequestID{Client: 0xc1c2c3c4c5c6c7c8, Seq: 2}},
+			Asker: replica.Asker{ID: 0xc1c2c3c4c5c6c7c8, Token: 4711}}},
 		{"Ack-answered", &replica.Ack{Slot: 700, Epoch: 12, Head: 345_680, Answered: 2, Held: 12 * time.Millisecond}},
 		{"Ack", &replica.Ack{Slot: 700, Epoch: 12, Head: 345_680}},
 		{"Ack-stored", &replica.Ack{Slot: 700, Epoch: 12, Head: 345_680, Stored: 345_682}},
