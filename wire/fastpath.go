@@ -16,8 +16,8 @@ const FastLane = 1
 
 const (
 	// flightsMax is the maximum number of datagrams with unacknowledged frames. Beyond it, frames take the stream: QUIC has congestion
-	// control, and puts more of them into a packet.
-	flightsMax = 16
+	// control, and puts more of them into a packet. It equals quic-go's initial congestion window, and its queue for non-QUIC packets.
+	flightsMax = 32
 	// typeResume is the type of the frame that precedes repeated frames on the stream. Its payload is the number of the first one.
 	typeResume = 96
 )
