@@ -17,8 +17,8 @@ import (
 // A datagram consists of
 //
 //   - datagramMark,
-//   - the tag of the connection and direction, 8 bytes,
-//   - its number in that direction, 8 bytes,
+//   - the tag of the connection and direction, 4 bytes,
+//   - the low 3 bytes of its number in that direction,
 //   - sealed: what datagramHead has, the frames of the fast lane, and frames that may be lost.
 //
 // Keys and tags are exported from the connection's TLS session. All numbers are big-endian or uvarints.
@@ -28,7 +28,7 @@ import (
 type datagrams struct {
 	stream        *lane // the fast lane's
 	in, out       datagramKeys
-	tagIn, tagOut uint64
+	tagIn, tagOut uint32
 
 	mu        sync.Mutex // guards the fields down to nonce
 	handler   DatagramHandler
@@ -63,7 +63,7 @@ type datagrams struct {
 const (
 	// datagramMark is the first byte. Like gossipMark it is below 64, which QUIC leaves to others.
 	datagramMark   = 0x01
-	datagramHeader = 1 + 8 + 8
+	datagramHeader = 1 + datagramTag + 3
 	datagramSeal   = 16 // bytes that sealing adds
 
 	// datagramFramesMax is the length of all frames in bytes, so that datagrams fit every path that supports QUIC.
@@ -94,7 +94,7 @@ var errDatagram = errors.New("wire: invalid datagram")
 // end.
 func newDatagrams(qc *quic.Conn, stream *lane, dialed bool) (*datagrams, error) {
 	state := qc.ConnectionState().TLS
-	secret, err := state.ExportKeyingMaterial("EXPERIMENTAL sessnode datagrams 2", nil, 2*(datagramSecret+datagramTag))
+	secret, err := state.ExportKeyingMaterial("EXPERIMENTAL sessnode datagrams 3", nil, 2*(datagramSecret+datagramTag))
 	if err != nil {
 		return nil, fmt.Errorf("keys of datagrams: %w", err)
 	}
@@ -104,18 +104,18 @@ func newDatagrams(qc *quic.Conn, stream *lane, dialed bool) (*datagrams, error) 
 // Sizes in bytes of what each direction takes from the exported secret.
 const (
 	datagramSecret = 32
-	datagramTag    = 8
+	datagramTag    = 4
 )
 
 func datagramsFrom(secret []byte, stream *lane, dialed bool) (*datagrams, error) {
 	var ends [2]datagramKeys // the dialer's first
-	var tags [2]uint64
+	var tags [2]uint32
 	for i := range ends {
 		var err error
 		if ends[i], err = newDatagramKeys(secret[:datagramSecret:datagramSecret]); err != nil {
 			return nil, err
 		}
-		tags[i] = binary.BigEndian.Uint64(secret[datagramSecret:])
+		tags[i] = binary.BigEndian.Uint32(secret[datagramSecret:])
 		secret = secret[datagramSecret+datagramTag:]
 	}
 	d := &datagrams{stream: stream, owesSince: never, out: ends[0], tagOut: tags[0], in: ends[1], tagIn: tags[1]}
@@ -131,6 +131,22 @@ func (d *datagrams) start(h DatagramHandler) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.handler = h
+}
+
+// appendDatagramHeader appends what precedes the sealed part.
+func appendDatagramHeader(b []byte, tag uint32, number uint64) []byte {
+	b = binary.BigEndian.AppendUint32(append(b, datagramMark), tag)
+	return append(b, byte(number>>16), byte(number>>8), byte(number))
+}
+
+func tagOf(header []byte) uint32 { return binary.BigEndian.Uint32(header[1:]) }
+
+// numberOf returns the lowest number above received that ends as the one in the header does. For a repeated or late datagram that is not
+// the number with which it was sealed, so it does not open.
+func numberOf(header []byte, received uint64) uint64 {
+	const mask = 1<<24 - 1
+	low := uint64(binary.BigEndian.Uint32(header[datagramHeader-4:]))
+	return received + 1 + (low-received-1)&mask
 }
 
 // datagramHead precedes the frames of a datagram.

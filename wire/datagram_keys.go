@@ -37,15 +37,12 @@ func (k *datagramKeys) derive(generation uint64) (cipher.AEAD, error) {
 	return cipher.NewGCM(block)
 }
 
-// of returns the key for a datagram. It fails if the number is beyond the next generation.
+// of returns the key for a datagram.
 func (k *datagramKeys) of(number uint64) (cipher.AEAD, error) {
-	switch generation := number / keyLife; generation {
-	case k.generation:
-		return k.aead, nil
-	case k.generation + 1:
+	if generation := number / keyLife; generation != k.generation {
 		return k.derive(generation)
 	}
-	return nil, errDatagram
+	return k.aead, nil
 }
 
 // use makes the key of a datagram the current one.

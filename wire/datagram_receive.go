@@ -1,20 +1,14 @@
 package wire
 
-import (
-	"encoding/binary"
-	"time"
-)
+import "time"
 
 // open decrypts a datagram in place and returns what follows its head. It refuses those that are not newer than all before: they are
 // repeated or late. due says that the caller must see to a flush.
 func (d *datagrams) open(b []byte, now time.Duration) (frames []byte, due bool, err error) {
 	header, sealed := b[:datagramHeader], b[datagramHeader:]
-	number := binary.BigEndian.Uint64(header[9:])
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if number <= d.received {
-		return nil, false, errDatagram
-	}
+	number := numberOf(header, d.received)
 	aead, err := d.in.of(number)
 	if err != nil {
 		return nil, false, err

@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"encoding/binary"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -21,13 +20,13 @@ type datagramRouter struct {
 	due      []*Conn       // have datagrams to send
 	upkeptAt time.Duration // when upkeep last looked after the watched connections
 	watched  []*Conn       // need upkeep
-	byTag    map[uint64]*Conn
+	byTag    map[uint32]*Conn
 }
 
 func newDatagramRouter() datagramRouter {
 	timer := time.NewTimer(time.Hour)
 	timer.Stop()
-	return datagramRouter{wake: make(chan struct{}, 1), timer: timer, byTag: map[uint64]*Conn{}}
+	return datagramRouter{wake: make(chan struct{}, 1), timer: timer, byTag: map[uint32]*Conn{}}
 }
 
 // SendUnsure queues a small frame that may be lost or overtake others. Between two nodes it travels in a datagram beside QUIC, which
@@ -183,16 +182,21 @@ func (e *Endpoint) upkeep() {
 	}
 }
 
+// add routes the datagrams with the connection's tag to it. If another one has the same tag, it gets none and stays on its streams.
 func (r *datagramRouter) add(c *Conn) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.byTag[c.datagrams.tagIn] = c
+	if r.byTag[c.datagrams.tagIn] == nil {
+		r.byTag[c.datagrams.tagIn] = c
+	}
 }
 
 func (r *datagramRouter) remove(c *Conn) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	delete(r.byTag, c.datagrams.tagIn)
+	if r.byTag[c.datagrams.tagIn] == c {
+		delete(r.byTag, c.datagrams.tagIn)
+	}
 }
 
 // connOf returns the connection of a datagram, or nil.
@@ -202,7 +206,7 @@ func (r *datagramRouter) connOf(b []byte) *Conn {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.byTag[binary.BigEndian.Uint64(b[1:])]
+	return r.byTag[tagOf(b)]
 }
 
 // readDatagrams passes the frames of datagrams to the handlers of their connections, and sends the answers. Datagrams of an unknown

@@ -114,9 +114,7 @@ func (d *datagrams) seal(b []byte, now time.Duration) []byte {
 		return nil
 	}
 	d.sent++
-	b = append(b, datagramMark)
-	b = binary.BigEndian.AppendUint64(b, d.tagOut)
-	b = binary.BigEndian.AppendUint64(b, d.sent)
+	b = appendDatagramHeader(b, d.tagOut, d.sent)
 	header := len(b)
 	b = datagramHead{received: d.received, handled: d.handled, asks: d.asks || d.fast.queued > 0}.append(b)
 	b = d.fast.pack(b, datagramFramesMax-len(d.unsure), now)

@@ -320,11 +320,38 @@ func TestDatagramKeysChange(t *testing.T) {
 			t.Error("the key is the same")
 		}
 	}
-	a.sent += 2 * keyLife
+}
+
+// The header has the low 24 bits of a datagram's number.
+func TestDatagramNumbers(t *testing.T) {
+	for lost, opens := range map[uint64]bool{0: true, 1 << 16: true, 1<<24 - 1: true, 1 << 24: false} {
+		a, b := ends(t, ignoring, ignoring)
+		a.sent += lost
+		a.asks = true
+		if _, _, err := b.open(a.seal(nil, 0), 0); (err == nil) != opens || opens && b.received != a.sent {
+			t.Errorf("after %d lost datagrams: number %d is taken for %d, error %v", lost, a.sent, b.received, err)
+		}
+	}
+}
+
+// Two connections may draw the same tag. The second neither takes the datagrams of the first nor ends their route.
+func TestSameTagTwice(t *testing.T) {
+	a, b := ends(t, ignoring, ignoring)
+	_, same := ends(t, ignoring, ignoring)
+	first, second := &Conn{datagrams: b}, &Conn{datagrams: same}
 	a.asks = true
-	a.out.generation = a.sent / keyLife
-	if _, _, err := b.open(a.seal(nil, 0), 0); !errors.Is(err, errDatagram) {
-		t.Errorf("a number far ahead: got %v", err)
+	datagram := a.seal(nil, 0)
+	r := newDatagramRouter()
+	r.add(first)
+	r.add(second)
+	if r.connOf(datagram) != first {
+		t.Error("the second connection gets the datagram")
+	}
+	if r.remove(second); r.connOf(datagram) != first {
+		t.Error("the route ends with the second connection")
+	}
+	if r.remove(first); r.connOf(datagram) != nil {
+		t.Error("the route outlasts its connection")
 	}
 }
 
