@@ -174,7 +174,7 @@ func (s *Session) destroyEnded(ctx context.Context) (copies int, err error) {
 		return nil
 	}
 	for _, id := range ids {
-		if id != formerID(id) {
+		if !isFormer(id) {
 			if err := end(id); err != nil {
 				return 0, err
 			}

@@ -131,7 +131,7 @@ func (m *Manager) successorsByTag(ctx context.Context, id string) (found []*repl
 	if err != nil {
 		return nil, err
 	}
-	tag, copyID := replica.Tag(id)+".", formerID(id)
+	tag := replica.Tag(id) + "."
 	listed, err := answer(lister.List(ctx, &replica.List{Slot: replica.SlotOf(id, slots), App: m.app, Prefix: tag, After: tag}))
 	if err != nil {
 		return nil, fmt.Errorf("list sessions: %w", err)
@@ -147,7 +147,7 @@ func (m *Manager) successorsByTag(ctx context.Context, id string) (found []*repl
 		if err != nil {
 			return nil, err
 		}
-		if link, _ := next.Get(attrFormer); string(link) == copyID {
+		if link, linked := next.Get(attrFormer); linked && string(link) == formerID(id) {
 			found = append(found, next)
 		}
 	}
