@@ -56,6 +56,7 @@ func (p Plan) playBoth(ctx context.Context, product stand.Product, keep Keep) er
 	p.Warm, p.Span = turnWarm, turnSpan
 	former := p
 	former.Sessnode, former.Peers, former.Profiles = filepath.Join(p.From, "sessnode"), filepath.Join(p.From, "peers"), ""
+	former.Say = func(format string, args ...any) { p.Say(format+" (the release)", args...) }
 	var sites []*site
 	for _, plan := range []Plan{p, former} {
 		s, end, err := plan.begin(ctx, product, stand.Options{})
