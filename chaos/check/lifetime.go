@@ -12,9 +12,10 @@ func (s *session) expires() bool {
 	return slices.ContainsFunc(s.ops, func(o *history.Operation) bool { return o.Idle > 0 || o.Lifetime > 0 })
 }
 
-// mayHaveExpired reports whether a session may have expired by a moment.
+// mayHaveExpired reports whether a session may have expired by a moment. An access that a blackout may have undone does not
+// keep it alive.
 func (j *Judge) mayHaveExpired(s *session, at time.Duration) bool {
-	return s.expires() && at >= s.livesUntil(func(a *history.Operation) bool { return a.Returned <= at })
+	return s.expires() && at >= s.livesUntil(func(a *history.Operation) bool { return a.Returned <= at && !j.unsaved(a, at) })
 }
 
 // livesUntil returns the earliest moment at which a session may expire, counting only the accesses that are known.

@@ -53,6 +53,11 @@ func TestLost(t *testing.T) {
 			0-1 c create s ok idle=3
 			0-1 c add s.a=1 ok
 			final 9 n1 s gone=expired`},
+		{name: "expired, since a blackout undid its last access", want: OK, text: `
+			0-1 c create s ok idle=7
+			3-3.5 c add s.a=1 ok
+			blackout 4-5 n1,n2
+			final 9 n1 s gone=expired`},
 		{name: "cannot have expired yet", want: Violated, text: `
 			0-1 c create s ok idle=30
 			0-1 c add s.a=1 ok

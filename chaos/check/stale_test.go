@@ -115,6 +115,16 @@ func TestStale(t *testing.T) {
 			0-1 c increment s.n ok
 			2-3 d read s.n ok out=2
 			4-5 c increment s.n ok`},
+		{name: "expired, since a blackout undid its last access", want: OK, text: `
+			0-1 c create s ok idle=4
+			3-3.5 c add s.a=1 ok
+			blackout 4-5 n1,n2
+			6-6.5 d load s ok gone=expired`},
+		{name: "expired, though the discs had its last access", want: Violated, text: `
+			0-1 c create s ok idle=4
+			2.7-2.9 c add s.a=1 ok
+			blackout 4-5 n1,n2
+			6-6.5 d load s ok gone=expired`},
 		{name: "a counter that is none", want: Violated, says: "not a number", text: `
 			0-1 c increment s.n ok
 			2-3 d read s.n ok out=x`},
