@@ -87,6 +87,7 @@ var diagram = map[string]may{
 	"chaos/mutants":    {},                             // it builds and runs the others
 	"chaos/control":    {},
 	"internal/offheap": {},
+	"internal/testenv": {},
 	"chaos/simnet":     {testModules: []string{quicModule}},
 	"chaos/history":    {},
 	"chaos/check":      {ours: []string{"chaos/history"}, modules: []string{porcupineModule}, pure: true}, // it knows nothing of what it judges
@@ -101,10 +102,10 @@ var diagram = map[string]may{
 // examples are programs of their own, one directory each, and need no line: they import anything of ours and nothing else.
 const examples = "examples/"
 
-// testTools may be imported by the tests of every package, and so may the network in memory.
+// The tests of every package may import these modules of others and these packages of ours.
 var (
 	testTools   = []string{cmpModule, consistentModule, goleakModule, testscriptModule}
-	testNetwork = "chaos/simnet"
+	testSupport = []string{"chaos/simnet", "internal/testenv"}
 )
 
 // sole names the one package that may touch a module, whatever the diagram says: the rest of us must not know it.
@@ -162,7 +163,7 @@ func (m may) refusesOurs(pkg string, isTest bool, target string) string {
 	if m.anyOfOurs || slices.Contains(m.ours, target) {
 		return ""
 	}
-	if isTest && (target == pkg || target == testNetwork || slices.Contains(m.testOurs, target)) {
+	if isTest && (target == pkg || slices.Contains(testSupport, target) || slices.Contains(m.testOurs, target)) {
 		return ""
 	}
 	return fmt.Sprintf("the diagram lets %s import %v of ours", pkg, m.ours)

@@ -1,0 +1,34 @@
+package testenv
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+)
+
+// Program returns the path of a program that the test needs. If there is none, it ends the test as [Missing] does and names
+// the Debian package to install.
+func Program(t testing.TB, name, debianPackage string) string {
+	t.Helper()
+	// Debian installs servers in /usr/sbin, which only root has in PATH.
+	for _, candidate := range []string{name, filepath.Join("/usr/sbin", name)} {
+		if path, err := exec.LookPath(candidate); err == nil {
+			return path
+		}
+	}
+	Missing(t, "%s is not installed: apt-get install %s", name, debianPackage)
+	return ""
+}
+
+// Missing ends a test that lacks something CI can install: it fails the test with CI=true and skips it otherwise.
+func Missing(t testing.TB, format string, args ...any) {
+	t.Helper()
+	reason := fmt.Sprintf(format, args...)
+	if os.Getenv("CI") == "true" {
+		t.Fatalf("%s (required because CI=true)", reason)
+	} else {
+		t.Skip(reason)
+	}
+}
