@@ -36,10 +36,28 @@ To repeat it: ` + "`make bench`" + `; a look within minutes: ` + "`make bench AR
 figures mean little: look at the cores that others used, in the JSON of ` + "`-out`" + `.
 `
 
+// pageScope says where the figures of the page hold. Its table is fixed text, because no workload of package rounds measures it.
+const pageScope = `
+## Where the figures hold
+Unless a section names another number, a workload has 10,000 sessions. They are in constant use and fit the Go client's cache
+(64 MiB by default), so few reads transfer a session. Redis clients have no such cache.
+
+With more sessions than the cache holds, sessnode is slower than Redis. In this workload 64 callers pick at random from 200,000
+sessions of 2 KiB (8 attributes), and one request in five changes one attribute. Redis has a replica, and gets ` + "`GET`" + ` and then
+` + "`EXPIRE`" + `, or ` + "`SET`" + ` with ` + "`WAIT 1`" + `.
+
+| 200,000 sessions, relative to Redis | requests/s | servers' CPU time per request | p99 |
+|---|---|---|---|
+| Go client | 0.89 to 0.95 | 1.7 to 1.9 | 1.6 to 1.9 |
+| go-redis on the Redis API | 0.33 | 5.2 | 3.3 |
+
+Measured on commit 063ccd0, on two cores. ` + "`make bench`" + ` does not have this workload, and ` + "`make figures`" + ` does not update this table.
+`
+
 // Page writes results as Markdown, with charts that are files beside it.
 func (r *Results) Page(w io.Writer, modes, workloads []Label, curve bool) error {
 	var s strings.Builder
-	s.WriteString(pageHead)
+	s.WriteString(pageHead + pageScope)
 	s.WriteString("\n## Targets\n\n| | measured | target | moonshot | |\n|---|---|---|---|---|\n")
 	for _, j := range r.Judge() {
 		fmt.Fprintf(&s, "| %s | %s | %s | %s | %s |\n", j.Target.Name, j.Measured(), j.Target.Asked(), j.Target.moonshot(), j.Verdict)

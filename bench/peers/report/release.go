@@ -50,8 +50,8 @@ func (r Ratios) describe(figure string) string {
 
 // releaseTable has a row for each workload and mode that was measured beside the release.
 func (r *Results) releaseTable(modes, workloads []Label) table {
-	t := table{Label: Label{"beside the release", "this build over the last release (`make bench-release`). Both run at the same time and get " +
-		"the load in short turns.\nFigures are the median of the turns' ratios, with the quartiles. " +
+	t := table{Label: Label{"beside the release", "this build over a release (`make bench-release`): the newest, unless `FROM=` names another. " +
+		"Both run at the same time and get the load in short turns.\nFigures are the median of the turns' ratios, with the quartiles. " +
 		"`FROM=HEAD` compares the build with itself, which shows the noise.\n" +
 		"What a build does at rest falls into the other's turn. *Processors left* is the share of the machine that the other build left to\n" +
 		"this one, over the reverse: at full load, equally fast builds have this ratio of requests/s. A single caller has sessions of its own"}}
