@@ -9,7 +9,8 @@ import (
 	"strings"
 )
 
-// memoryPercent is the share of the machine's memory for sessions: with garbage the heap grows to twice what is in use.
+// memoryPercent is the share of the machine's memory for sessions. It leaves room for a program that embeds a node and keeps Go's
+// default GOGC, with which the heap grows to twice what is in use.
 const memoryPercent = 40
 
 // memoryShare is the default of Config.MemoryBytes, given the machine's memory; negative, no limit, if that is unknown.
