@@ -1,7 +1,7 @@
 // Package store keeps the sessions of a node where they outlive it.
 //
-// Memory answers all requests, so a store is read once at most, when the node starts, and written all the time. It is a log: files that
-// only grow, and that go when everything in them has been written anew. [OpenDir] has it on a disc.
+// A store is written all the time. It is read when the node starts, and later only for cold sessions, compaction and the archive. It is a
+// log: files that only grow, and that go when everything in them has been written again. [OpenDir] has it on a disk.
 //
 // A file begins with a line of JSON that says whose it is. Batches follow, each of them an encrypted list of what changed in which slots,
 // and for each slot an encrypted body. In both lie the messages that nodes send each other, so the format is as stable as the protocol. A

@@ -42,7 +42,7 @@ const pageScope = `
 Unless a section names another number, a workload has 10,000 sessions. They are in constant use and fit the Go client's cache
 (64 MiB by default), so few reads transfer a session. Redis clients have no such cache.
 
-With more sessions than the cache holds, sessnode is slower than Redis. In this workload 64 callers pick at random from 200,000
+With more sessions than the cache holds, the Go client loses its lead. In this workload 64 callers pick at random from 200,000
 sessions of 2 KiB (8 attributes), and one request in five changes one attribute. Redis has a replica, and gets ` + "`GET`" + ` and then
 ` + "`EXPIRE`" + `, or ` + "`SET`" + ` with ` + "`WAIT 1`" + `.
 
