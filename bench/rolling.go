@@ -28,7 +28,9 @@ func runRolling(ctx context.Context, s *stage) error {
 	if err := s.fillSlots(ctx, anySlot, 4, 1024); err != nil {
 		return err
 	}
+	rate := rollingRate
 	if s.From != "" {
+		rate = min(rate, s.slots) // an upgrade tests compatibility, not throughput: fewer slots make it fit a busy machine
 		v, err := s.openShop(ctx, s.From)
 		if err != nil {
 			return err
@@ -40,7 +42,7 @@ func runRolling(ctx context.Context, s *stage) error {
 		}()
 	}
 	began := time.Now()
-	stop := s.startLoad(ctx, rollingRate)
+	stop := s.startLoad(ctx, rate)
 	defer stop()
 	for _, m := range s.Nodes {
 		if err := s.roll(ctx, m, s.Binary, ""); err != nil {

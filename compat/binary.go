@@ -8,9 +8,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
-	"time"
 )
 
 // binary is one version of sessnode, with a working directory and an environment of its own.
@@ -19,47 +19,33 @@ type binary struct {
 	env       []string
 }
 
-// commandBreaks compares the results of the same command lines with the binaries of both checkouts.
-func commandBreaks(released, today string) ([]string, error) {
-	was, is, err := both(released, today, func(tree string) (facts, error) {
-		dir, err := os.MkdirTemp("", "compat")
-		if err != nil {
-			return nil, err
-		}
-		defer os.RemoveAll(dir)
-		b, err := build(tree, dir)
-		if err != nil {
-			return nil, err
-		}
-		return b.facts()
-	})
-	if err != nil {
+// newBinary returns the version's sessnode in a new directory that has cluster.key and client.key.
+func (v *version) newBinary(purpose string) (*binary, error) {
+	dir := filepath.Join(v.work, purpose)
+	if err := os.Mkdir(dir, 0o700); err != nil {
 		return nil, err
 	}
-	for asked := range was {
-		if strings.HasPrefix(asked, untried) {
-			return nil, errors.New(asked)
-		}
+	b := &binary{path: v.executable("sessnode"), dir: dir, env: []string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "TMPDIR=" + dir}}
+	if _, err := b.must("keygen", "-o", "cluster.key"); err != nil {
+		return nil, err
 	}
-	return factBreaks(was, is), nil
-}
-
-func build(tree, dir string) (*binary, error) {
-	b := &binary{path: filepath.Join(dir, "sessnode"), dir: dir}
-	b.env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "TMPDIR=" + dir}
-	_, err := output(context.Background(), tree, "go", "build", "-o", b.path, "./cmd/sessnode")
+	_, err := b.must("keygen", "-client", "-from", "cluster.key", "-o", "client.key")
 	return b, err
 }
 
-// facts collects all facts about the binary.
-func (b *binary) facts() (facts, error) {
-	all := facts{}
-	for _, ask := range []func(facts) error{b.helpFacts, b.settingFacts, b.clusterFacts} {
-		if err := ask(all); err != nil {
-			return nil, err
-		}
-	}
-	return all, nil
+// with returns the binary with additional environment variables.
+func (b *binary) with(env ...string) *binary {
+	return &binary{path: b.path, dir: b.dir, env: slices.Concat(b.env, env)}
+}
+
+// replacedBy returns another executable with the same directory and environment.
+func (b *binary) replacedBy(path string) *binary { return &binary{path: path, dir: b.dir, env: b.env} }
+
+// start starts a command line that runs until it is stopped.
+func (b *binary) start(args ...string) (*process, error) {
+	cmd := exec.Command(b.path, args...)
+	cmd.Dir, cmd.Env = b.dir, b.env
+	return start(cmd)
 }
 
 // answer is the output and exit code of a command.
@@ -71,17 +57,12 @@ type answer struct {
 // codeRunning takes the place of the exit code of a command that did not end within its limit.
 const codeRunning = -1
 
-// runTimeout is the limit for commands that should end at once, on a busy machine.
-const runTimeout = 15 * time.Second
-
-func (b *binary) run(args ...string) (answer, error) { return b.runFor(runTimeout, nil, args...) }
-
-// runFor runs a command line with additional environment variables, and kills it after the limit.
-func (b *binary) runFor(limit time.Duration, env []string, args ...string) (answer, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), limit)
+// run runs a command line, and kills it after waitTimeout.
+func (b *binary) run(args ...string) (answer, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, b.path, args...)
-	cmd.Dir, cmd.Env = b.dir, append(b.env[:len(b.env):len(b.env)], env...)
+	cmd.Dir, cmd.Env = b.dir, b.env
 	var out, complaint bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &complaint
 	err := cmd.Run()
@@ -99,7 +80,7 @@ func (b *binary) runFor(limit time.Duration, env []string, args ...string) (answ
 func (b *binary) must(args ...string) (string, error) {
 	a, err := b.run(args...)
 	if err == nil && a.code != 0 {
-		err = fmt.Errorf("sessnode %s ended with %d: %s", strings.Join(args, " "), a.code, a.complaint)
+		err = fmt.Errorf("%s %s ended with %d: %s", filepath.Base(b.path), strings.Join(args, " "), a.code, a.complaint)
 	}
 	return a.out, err
 }

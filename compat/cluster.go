@@ -1,98 +1,72 @@
 package main
 
 import (
-	"bufio"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
-	"syscall"
-	"time"
 )
 
 // clusterFacts runs a node and the example shop, and records their JSON, metrics, exit codes and the members' file.
-func (b *binary) clusterFacts(all facts) error {
-	port, err := freePort()
+func (b *binary) clusterFacts(all facts) (err error) {
+	nodes, err := newNodes(1)
 	if err != nil {
 		return err
 	}
-	addr := "127.0.0.1:" + port
-	n, err := b.start("serve", "-name", "node-1", "-bind", addr, "-key-file", "cluster.key", "-state-dir", "members")
+	defer killAll(nodes, &err)
+	n := nodes[0]
+	if err := n.serve(b, "-state-dir", "members"); err != nil {
+		return err
+	}
+	if err := n.awaitCopies(b, 1); err != nil {
+		return err
+	}
+	shop, err := b.start("shop", "-node", n.addr, "-key-file", "client.key", "-bind", "127.0.0.1:0")
 	if err != nil {
 		return err
 	}
-	defer n.stop()
-	if err := awaitReady(addr); err != nil {
-		return fmt.Errorf("%w: %s", err, n.log.String())
+	defer shop.kill()
+	id, err := buy(shop)
+	if err != nil {
+		return shop.explain(err)
 	}
-	shop, err := b.start("shop", "-node", addr, "-key-file", "client.key", "-bind", "127.0.0.1:0")
+	if err := b.documentFacts(all, n.addr, "shop", id); err != nil {
+		return err
+	}
+	scrape, err := n.get("/metrics", "")
 	if err != nil {
 		return err
 	}
-	defer shop.stop()
-	id, err := shop.buy()
-	if err != nil {
-		return fmt.Errorf("%w: %s", err, shop.log.String())
+	metricFacts(all, scrape)
+	if err := b.codeFacts(all, n.addr, id); err != nil {
+		return err
 	}
-	for _, ask := range []func() error{
-		func() error { return b.documentFacts(all, addr, id) },
-		func() error { return metricFacts(all, "http://"+addr+"/metrics") },
-		func() error { return b.codeFacts(all, addr, id) },
-		func() error { return b.fileFacts(all) },
-	} {
-		if err := ask(); err != nil {
-			return err
-		}
+	if err := b.fileFacts(all); err != nil {
+		return err
 	}
 	all["exit code of serve after SIGTERM"] = codeText(n.stop())
 	return nil
 }
 
-// started is a running command.
-type started struct {
-	cmd   *exec.Cmd
-	out   *bufio.Reader
-	log   strings.Builder
-	ended bool
-}
-
-func (b *binary) start(args ...string) (*started, error) {
-	s := &started{cmd: exec.Command(b.path, args...)}
-	s.cmd.Dir, s.cmd.Env, s.cmd.Stderr = b.dir, b.env, &s.log
-	out, err := s.cmd.StdoutPipe()
-	if err != nil {
-		return nil, err
-	}
-	s.out = bufio.NewReader(out)
-	return s, s.cmd.Start()
-}
-
-// stop terminates the command and returns its exit code. It may be called again.
-func (s *started) stop() int {
-	if !s.ended {
-		s.ended = true
-		_ = s.cmd.Process.Signal(syscall.SIGTERM) // fails only if it has exited
-		_ = s.cmd.Wait()                          // the exit code has the result
-	}
-	return s.cmd.ProcessState.ExitCode()
-}
+var shopURL = regexp.MustCompile(`http://[0-9.:]+/`)
 
 // buy adds an item to a cart of the shop and returns the session's id.
-func (s *started) buy() (string, error) {
-	line, err := s.out.ReadString('\n')
-	url := regexp.MustCompile(`http://\S+/`).FindString(line)
-	if err != nil || url == "" {
-		return "", fmt.Errorf("the shop says no address but %q: %w", line, err)
+func buy(shop *process) (string, error) {
+	var url string
+	err := shop.await(func() error {
+		if url = shopURL.FindString(shop.output()); url == "" {
+			return errors.New("the shop prints no address")
+		}
+		return nil
+	})
+	if err != nil {
+		return "", err
 	}
-	resp, err := http.Post(url+"api/cart/apple", "", nil)
+	resp, err := (&http.Client{Timeout: waitTimeout}).Post(url+"api/cart/apple", "", nil)
 	if err != nil {
 		return "", err
 	}
@@ -106,9 +80,9 @@ func (s *started) buy() (string, error) {
 }
 
 // documentFacts records the fields, with their types, of what commands print with -json.
-func (b *binary) documentFacts(all facts, addr, id string) error {
+func (b *binary) documentFacts(all facts, addr, app, id string) error {
 	for _, command := range [][]string{
-		{"status"}, {"members"}, {"slots"}, {"top"}, {"conflicts"}, {"get", "-app", "shop", id},
+		{"status"}, {"members"}, {"slots"}, {"top"}, {"conflicts"}, {"get", "-app", app, id},
 	} {
 		args := append(command[:1:1], "-json", "-node", addr, "-key-file", "cluster.key")
 		out, err := b.must(append(args, command[1:]...)...)
@@ -169,15 +143,8 @@ var seriesLine = regexp.MustCompile(`^(\w+)\{(.*)\} `)
 var labelPair = regexp.MustCompile(`(\w+)="([^"]*)"`)
 
 // metricFacts records the metrics of a scrape with their types, and the label values that queries may select.
-func metricFacts(all facts, url string) error {
-	resp, err := http.Get(url)
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	lines := bufio.NewScanner(resp.Body)
-	for lines.Scan() {
-		line := lines.Text()
+func metricFacts(all facts, scrape string) {
+	for line := range strings.SplitSeq(scrape, "\n") {
 		if rest, ok := strings.CutPrefix(line, "# TYPE "); ok {
 			name, kind, _ := strings.Cut(rest, " ")
 			all["metric "+name] = kind
@@ -192,7 +159,6 @@ func metricFacts(all facts, url string) error {
 			}
 		}
 	}
-	return lines.Err()
 }
 
 // fileFacts records the file in which a node saves the members.
@@ -202,46 +168,4 @@ func (b *binary) fileFacts(all facts) error {
 		return err
 	}
 	return fieldFacts(all, "members' file", string(text))
-}
-
-// readyTimeout limits the time until a single node is ready, on a busy machine.
-const readyTimeout = 30 * time.Second
-
-func awaitReady(addr string) error {
-	ctx, cancel := context.WithTimeout(context.Background(), readyTimeout)
-	defer cancel()
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		if resp, err := http.Get("http://" + addr + "/readyz"); err == nil {
-			_, _ = io.Copy(io.Discard, resp.Body) // only the status matters
-			resp.Body.Close()
-			if resp.StatusCode == http.StatusOK {
-				return nil
-			}
-		}
-		select {
-		case <-ctx.Done():
-			return errors.New("the node was not ready in time")
-		case <-tick.C:
-		}
-	}
-}
-
-// freePort returns a port that is free for both UDP and TCP.
-func freePort() (string, error) {
-	for range 10 {
-		packets, err := net.ListenPacket("udp", "127.0.0.1:0")
-		if err != nil {
-			return "", err
-		}
-		listener, err := net.Listen("tcp", packets.LocalAddr().String())
-		packets.Close()
-		if err == nil {
-			listener.Close()
-			_, port, err := net.SplitHostPort(listener.Addr().String())
-			return port, err
-		}
-	}
-	return "", errors.New("no port is free for UDP and TCP")
 }

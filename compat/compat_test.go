@@ -55,10 +55,15 @@ func TestSourceBreaks(t *testing.T) {
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			got, err := sourceBreaks(writeModule(t, library, command), writeModule(t, test.library, test.command))
+			was, err := load(writeModule(t, library, command))
 			if err != nil {
 				t.Fatal(err)
 			}
+			is, err := load(writeModule(t, test.library, test.command))
+			if err != nil {
+				t.Fatal(err)
+			}
+			got := sourceBreaks(was, is)
 			slices.Sort(got)
 			if diff := cmp.Diff(test.want, got); diff != "" {
 				t.Errorf("-want +got:\n%s", diff)

@@ -1,8 +1,18 @@
-// Command compat compares this checkout with the release named in released.txt, from the point of view of its users: the Go
-// API, the commands with their flags, settings, exit codes and JSON, and the metrics. Anything removed, renamed or changed
-// is a break. Breaks end the command with exit code 1 unless exceptions.txt gives the reason. Additions are allowed.
+// Command compat checks this checkout against every release in released.txt, from the point of view of its users.
 //
-//	make compat
+//	go run . api       # make compat
+//	go run . upgrade   # make upgrade-test
+//	go run . data      # make stored-data-test
 //
-// It has no list of what the release contains: both versions are built from source and their results compared.
+// With -from REV it checks against that revision alone.
+//
+// api compares the Go API, the commands with their flags, settings, exit codes and JSON, the metrics, and the replies to Redis
+// commands. Anything removed, renamed or changed is a break, unless exceptions.txt gives the reason. Additions are allowed. There
+// is no list of expected results: both versions are built from source and asked the same questions. It needs redis-py (Debian's
+// python3-redis) for the text of its lock scripts.
+//
+// upgrade replaces the nodes of a release by today's, one at a time and under load.
+//
+// data lets a release write a disk, a directory archive, a PostgreSQL archive, an export and members' files, and requires today's
+// build to open each with everything in it. It needs PostgreSQL.
 package main

@@ -1,77 +1,74 @@
 package main
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"os"
-	"os/exec"
+	"path"
 	"path/filepath"
 	"strings"
-	"time"
 )
 
-// programBreaks builds and runs the program in program/ with the library of each checkout, and compares the output.
-func programBreaks(released, today string) ([]string, error) {
-	was, is, err := both(released, today, runProgram)
-	if err != nil {
-		return nil, err
+// The programs in the module program/, by import path.
+const (
+	libraryProgram  = "program"          // written for 723fdfd
+	storageProgram  = "program/storage"  // written for 063ccd0
+	sessionsProgram = "program/sessions" // the Go client of checkData
+)
+
+// apiPrograms returns the programs that were written for the version or an earlier one.
+func (v *version) apiPrograms() []string {
+	if v.hasStorage {
+		return []string{libraryProgram, storageProgram}
 	}
-	return factBreaks(was, is), nil
+	return []string{libraryProgram}
 }
 
-// programTimeout allows for building with a cold cache. The program itself takes seconds.
-const programTimeout = 10 * time.Minute
-
-// runProgram runs the program with the library of a checkout. Each line of its output is the name of a result, a colon, and
-// the result.
-func runProgram(tree string) (facts, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), programTimeout)
-	defer cancel()
-	dir, err := os.MkdirTemp("", "compat")
-	if err != nil {
-		return nil, err
-	}
-	defer os.RemoveAll(dir)
+// buildPrograms builds programs with the version's library, in a copy of their module.
+func (v *version) buildPrograms(programs ...string) error {
+	dir := filepath.Join(v.work, "program")
 	if err := os.CopyFS(dir, os.DirFS("program")); err != nil {
-		return nil, err
+		return err
 	}
 	edit := []string{"mod", "edit"}
 	for _, module := range []string{"", "/client/scsstore", "/client/gorillastore", "/client/fiberstore"} {
-		edit = append(edit, "-replace=github.com/sessnode/sessnode"+module+"="+filepath.Join(tree, module))
+		edit = append(edit, "-replace=github.com/sessnode/sessnode"+module+"="+filepath.Join(v.tree, module))
 	}
-	for _, args := range [][]string{edit, {"mod", "tidy"}, {"vet", "."}, {"test", "."}, {"build", "-o", "program", "."}} {
-		if _, err := output(ctx, dir, "go", args...); err != nil {
-			return nil, fmt.Errorf("the program in compat/program: %w", err)
-		}
-	}
-	out, err := output(ctx, dir, "./program")
-	if err != nil {
-		return nil, fmt.Errorf("the program in compat/program: %w", err)
-	}
-	found := facts{}
-	for line := range strings.Lines(out) {
-		name, result, ok := strings.Cut(strings.TrimSpace(line), ": ")
-		if !ok {
-			return nil, fmt.Errorf("the program in compat/program printed %q, which is no result", line)
-		}
-		found["program: "+name] = result
-	}
-	if len(found) == 0 {
-		return nil, errors.New("the program in compat/program printed nothing")
-	}
-	return found, nil
+	// -mod=mod adds the requirements in which this version differs from go.mod.
+	build := append([]string{"build", "-mod=mod", quickLink, "-o", v.executable("") + string(filepath.Separator)}, programs...)
+	return goInProgram(dir, edit, build)
 }
 
-// output runs a command and returns its standard output. An error includes the standard error.
-func output(ctx context.Context, dir, name string, args ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, name, args...)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOWORK=off", "GOFLAGS=-trimpath")
-	var complaint strings.Builder
-	cmd.Stderr = &complaint
-	out, err := cmd.Output()
-	if err != nil {
-		return "", fmt.Errorf("%s %s: %w\n%s%s", name, strings.Join(args, " "), err, out, complaint.String())
+// testPrograms vets and tests what buildPrograms has copied.
+func (v *version) testPrograms() error {
+	return goInProgram(filepath.Join(v.work, "program"), []string{"vet", "-mod=mod", "./..."}, []string{"test", "-mod=mod", "-vet=off", quickLink, "./..."})
+}
+
+func goInProgram(dir string, commands ...[]string) error {
+	for _, args := range commands {
+		if _, err := output(dir, "go", args...); err != nil {
+			return fmt.Errorf("compat/program: %w", err)
+		}
 	}
-	return string(out), nil
+	return nil
+}
+
+// programFacts runs the programs. Each line of their output is the name of a result, a colon, and the result.
+func (v *version) programFacts(all facts) error {
+	for _, program := range v.apiPrograms() {
+		out, err := output(v.work, v.executable(path.Base(program)))
+		if err != nil {
+			return fmt.Errorf("compat/%s: %w", program, err)
+		}
+		if out == "" {
+			return fmt.Errorf("compat/%s printed nothing", program)
+		}
+		for line := range strings.Lines(out) {
+			name, result, ok := strings.Cut(strings.TrimSpace(line), ": ")
+			if !ok {
+				return fmt.Errorf("compat/%s printed %q, which is no result", program, line)
+			}
+			all[program+": "+name] = result
+		}
+	}
+	return nil
 }

@@ -19,20 +19,22 @@ var samples = map[string]string{
 	"limits": "lifetime=48h,session=512KiB", "log": "json", "log-level": "debug", "memory": "2GiB", "min-copies": "2", "min-members": "2",
 	"moves": "4", "name": "node-1", "quota": "shop=100000:1GiB,*=1000:8MiB", "settle": "20s", "slots": "256", "slow-factor": "3",
 	"split": "guard", "state-dir": "state", "transfers": "32", "zone": "rack-a",
+	"alone-after": "3m", "archive": "dir:/mnt/shared/sessions", "disc": "disk", "redis": "127.0.0.1:7997", "redis-tls-cert": "node.pem",
+	"redis-tls-key": "node-key.pem", "tls-ca": "ca.pem", "tls-cert": "node.pem", "tls-key": "node-key.pem",
 }
 
-// unsampled has the settings that are compared only as flags: config, which names the file, and those that need
-// certificates.
-var unsampled = map[string]bool{"config": true, "tls-ca": true, "tls-cert": true, "tls-key": true}
+// limitSamples has a value for each name of -limits.
+var limitSamples = []string{
+	"session=512KiB", "attributes=100", "name=100", "lifetime=48h", "touch=5s", "skew=1s", "request-age=30s", "lock-waiters=100",
+	"slot-sessions=1000", "slot-requests=1000", "tail=1000", "tail-bytes=4MiB", "chunk=32KiB", "conns=1000", "handshakes=100",
+	"requests=1000", "conn-requests=100",
+}
 
 // untried begins the fact that a setting has no sample. A setting of the release must have one; a new one may lack it.
 const untried = "setting without a sample in compat/settings.go: "
 
 // settingFacts sets every setting by flag, environment and file, and records the resulting values.
 func (b *binary) settingFacts(all facts) error {
-	if err := b.makeFiles(); err != nil {
-		return err
-	}
 	known, err := b.show(nil)
 	if err != nil {
 		return err
@@ -40,7 +42,7 @@ func (b *binary) settingFacts(all facts) error {
 	var flags, env, file []string
 	for _, s := range known {
 		value, ok := samples[s.Name]
-		if !ok && !unsampled[s.Name] {
+		if !ok && s.Name != "config" { // which names the file below
 			all[untried+s.Name] = ""
 		}
 		if ok {
@@ -71,7 +73,20 @@ func (b *binary) settingFacts(all facts) error {
 			}
 		}
 	}
+	b.limitFacts(all)
 	return nil
+}
+
+// limitFacts records the limits that the version accepts.
+func (b *binary) limitFacts(all facts) {
+	for _, limit := range limitSamples {
+		understood, _ := b.show(nil, "-limits", limit) // a refused limit leaves no fact, which is a break if a release has it
+		for _, s := range understood {
+			if s.Name == "limits" {
+				all["setting limits with "+limit] = s.Value
+			}
+		}
+	}
 }
 
 // toml formats a value for the settings file: numbers and booleans bare, other values in quotes.
@@ -84,12 +99,10 @@ func toml(value string) string {
 
 // makeFiles creates the files that the samples name.
 func (b *binary) makeFiles() error {
-	for _, key := range []string{"cluster.key", "old.key"} {
-		if _, err := b.must("keygen", "-o", key); err != nil {
-			return err
-		}
+	if _, err := b.must("keygen", "-o", "old.key"); err != nil {
+		return err
 	}
-	if _, err := b.must("keygen", "-client", "-from", "cluster.key", "-o", "client.key"); err != nil {
+	if err := writeCertificates(b.dir); err != nil {
 		return err
 	}
 	for name, text := range map[string]string{"token": "0123456789abcdef0123456789abcdef\n", "clock": "0s 1\n"} {
@@ -102,7 +115,7 @@ func (b *binary) makeFiles() error {
 
 // show returns the settings that a node would start with.
 func (b *binary) show(env []string, args ...string) ([]setting, error) {
-	a, err := b.runFor(runTimeout, env, append([]string{"config", "show", "-json"}, args...)...)
+	a, err := b.with(env...).run(append([]string{"config", "show", "-json"}, args...)...)
 	if err != nil {
 		return nil, err
 	}

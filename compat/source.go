@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"go/types"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,11 +14,7 @@ import (
 )
 
 // sourceBreaks compares the exported Go API, and the JSON documents of all packages.
-func sourceBreaks(released, today string) ([]string, error) {
-	was, is, err := both(released, today, load)
-	if err != nil {
-		return nil, err
-	}
+func sourceBreaks(was, is map[string]*types.Package) []string {
 	var breaks []string
 	for path, p := range was {
 		if !isImportable(path, p) {
@@ -36,7 +31,7 @@ func sourceBreaks(released, today string) ([]string, error) {
 			}
 		}
 	}
-	return append(breaks, documentBreaks(documents(was), documents(is))...), nil
+	return append(breaks, documentBreaks(documents(was), documents(is))...)
 }
 
 // load type-checks the packages of a checkout and of its adapter modules, without tests, and returns them by import path.
@@ -48,7 +43,7 @@ func load(tree string) (map[string]*types.Package, error) {
 	all := map[string]*types.Package{}
 	for _, dir := range append([]string{tree}, adapters...) {
 		loaded, err := packages.Load(&packages.Config{
-			Dir: strings.TrimSuffix(dir, "go.mod"), Env: append(os.Environ(), "GOFLAGS=-trimpath", "GOWORK=off"),
+			Dir: strings.TrimSuffix(dir, "go.mod"), Env: toolEnv(),
 			Mode: packages.NeedName | packages.NeedFiles | packages.NeedCompiledGoFiles | packages.NeedImports |
 				packages.NeedExportFile | packages.NeedSyntax | packages.NeedTypes | packages.NeedTypesSizes,
 		}, "./...")

@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"maps"
+	"net"
 	"net/http/httptest"
 	"slices"
 	"strings"
@@ -82,13 +83,22 @@ func showErrors(ctx context.Context, c *client.Client) {
 	show("bad key", "%t", errors.Is(err, wire.ErrKeyText))
 	short, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	_, err = client.Dial(short, client.Config{Nodes: []string{"127.0.0.1:1"}})
+	nobody := unusedAddr()
+	_, err = client.Dial(short, client.Config{Nodes: []string{nobody}})
 	dial := &client.DialError{}
 	show("nobody there", "%t %t", errors.As(err, &dial), client.Unreachable(err))
-	_, err = c.Admin(ctx, "127.0.0.1:1", "status", "")
+	_, err = c.Admin(ctx, nobody, "status", "")
 	show("an operator's command with a client's key", "%t", err != nil)
 	_, err = c.Load(client.WithoutWaiting(ctx), &replica.Load{Key: replica.Key{App: "shop", ID: "short"}})
 	show("bad id", "%t", err != nil)
+}
+
+// unusedAddr returns an address on which nothing listens.
+func unusedAddr() string {
+	socket, err := net.ListenPacket("udp", "127.0.0.1:0")
+	check(err)
+	defer socket.Close()
+	return socket.LocalAddr().String()
 }
 
 // showMetrics lists what a dashboard can show: each name with its labels, and its values where they are words.

@@ -1,8 +1,8 @@
-// Command program uses the library as an application does that was written for the release in released.txt: everything that
+// Command program uses the library as an application does that was written for the release 723fdfd: everything that
 // docs/HANDLERS.md showed then, an embedded node, and each adapter. It prints what it finds, a result a line.
 //
-// It is not brought up to date when the library changes: that it compiles and prints the same is the point. What a new release adds
-// goes in when released.txt names that release.
+// It is not brought up to date when the library changes: that it compiles and prints the same is the point. What a later release adds
+// gets a program of its own, such as the one in storage.
 package main
 
 import (

@@ -1,0 +1,121 @@
+package main
+
+import (
+	"crypto/sha1"
+	_ "embed"
+	"encoding/hex"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+//go:embed conversation.txt
+var conversation string
+
+// converse sends conversation.txt over one connection in a version of the protocol, 2 or 3, and records the replies. Each version
+// has databases of its own. password is for the user default.
+func converse(all facts, addr string, protocol int, password string, scripts map[string]string) error {
+	c, err := dialRedis(addr)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	inAnHour := time.Now().Add(time.Hour)
+	values := map[string]string{
+		"<protocol>": strconv.Itoa(protocol), "<password>": password, "<empty>": "", "<binary>": "\x00\xff\r\n",
+		"<database>": strconv.Itoa(2 * (protocol - 2)), "<other-database>": strconv.Itoa(2*(protocol-2) + 1),
+		"<in-an-hour>": strconv.FormatInt(inAnHour.Unix(), 10), "<in-an-hour-ms>": strconv.FormatInt(inAnHour.UnixMilli(), 10),
+	}
+	for name, text := range scripts {
+		sum := sha1.Sum([]byte(text))
+		values["<"+name+">"], values["<"+name+"-sha>"] = text, hex.EncodeToString(sum[:])
+	}
+	seen := map[string]int{}
+	for line := range strings.Lines(conversation) {
+		command, viewName, _ := strings.Cut(strings.TrimSpace(line), " | ")
+		if command == "" || strings.HasPrefix(command, "#") {
+			continue
+		}
+		words := strings.Fields(command)
+		for i, w := range words {
+			if value, ok := values[w]; ok {
+				words[i] = value
+			} else if strings.HasPrefix(w, "<") {
+				return fmt.Errorf("conversation.txt: %s has no value", w)
+			}
+		}
+		asked := fmt.Sprintf("RESP%d %s", protocol, command)
+		if seen[command]++; seen[command] > 1 {
+			asked += fmt.Sprintf(" (time %d)", seen[command])
+		}
+		if all[asked], err = c.view(viewName, words); err != nil {
+			return fmt.Errorf("%s: %w", asked, err)
+		}
+	}
+	return nil
+}
+
+// view sends a command and returns the part of its reply that must stay the same. conversation.txt describes the views.
+func (c *redisConn) view(view string, words []string) (string, error) {
+	name, fields, _ := strings.Cut(view, " ")
+	if name == "scan" {
+		keys, err := c.scan(words[2:]...)
+		slices.Sort(keys)
+		return fmt.Sprint(slices.Compact(keys)), err
+	}
+	r, err := c.do(words...)
+	if err != nil {
+		return "", err
+	}
+	if r.kind == '-' { // clients tell errors apart by their first word
+		code, _, _ := strings.Cut(r.String(), " ")
+		return code, nil
+	}
+	switch name {
+	case "":
+		return r.String(), nil
+	case "type":
+		return string(r.kind), nil
+	case "sorted":
+		return string(r.kind) + sortedGroups(r.list, 1), nil
+	case "pairs":
+		return string(r.kind) + sortedGroups(r.list, 2), nil
+	case "seconds":
+		return roundedHours(r, time.Second), nil
+	case "milliseconds":
+		return roundedHours(r, time.Millisecond), nil
+	case "fields":
+		var picked []reply
+		for pair := range slices.Chunk(r.list, 2) {
+			if slices.Contains(strings.Fields(fields), pair[0].text) {
+				picked = append(picked, pair...)
+			}
+		}
+		return string(r.kind) + sortedGroups(picked, 2), nil
+	case "has":
+		return fmt.Sprint(slices.DeleteFunc(strings.Fields(fields), func(f string) bool { return !strings.Contains(r.text, f) })), nil
+	}
+	return "", fmt.Errorf("conversation.txt: there is no view %q", name)
+}
+
+// sortedGroups prints a list in groups of so many elements, whose order does not count.
+func sortedGroups(list []reply, size int) string {
+	var groups []string
+	for group := range slices.Chunk(list, size) {
+		groups = append(groups, fmt.Sprint(group))
+	}
+	slices.Sort(groups)
+	return fmt.Sprint(groups)
+}
+
+// roundedHours prints a time to live to a quarter of an hour, which is longer than the conversation takes.
+func roundedHours(r reply, unit time.Duration) string {
+	n, err := strconv.ParseInt(r.text, 10, 64)
+	if err != nil || n < 0 {
+		return r.String()
+	}
+	return fmt.Sprintf("%c%g h", r.kind, math.Round(4*(time.Duration(n)*unit).Hours())/4)
+}

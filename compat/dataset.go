@@ -1,0 +1,213 @@
+package main
+
+import (
+	"crypto/sha256"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// entry is a Redis key as a client has left it. Today's replies are compared with this model, not with a release's replies.
+type entry struct {
+	database int
+	key      string
+	value    string            // of a string
+	fields   map[string]string // of a hash; nil for a string
+	ttl      time.Duration     // zero: none
+	reuses   int               // how often the key was set, deleted and read before
+	deleted  bool
+	isLogout bool // deleted, and a late write must be dropped
+
+	earliest, latest time.Time // bounds of its expiry, noted by write
+}
+
+// expirySlack allows for rounding, and for stamps that are slightly ahead of the clock.
+const expirySlack = 250 * time.Millisecond
+
+// databases are those that the entries use. Database 0 has a mapping from keys to sessions of its own.
+var databases = []int{0, 1, 15}
+
+// expressKey returns a key as express-session makes them, derived from a seed.
+func expressKey(seed ...string) string {
+	sum := sha256.Sum256(fmt.Append(nil, seed))
+	return "sess:" + base64.RawURLEncoding.EncodeToString(sum[:24])
+}
+
+// newEntries returns strings and hashes, with and without a TTL, new, reused and deleted, under keys of each kind in each database.
+func newEntries() []*entry {
+	var all []*entry
+	for _, database := range databases {
+		add := func(e entry, isHash bool) {
+			e.database, e.value = database, fmt.Sprintf("value %d \x00\xff\r\n", len(all))
+			if isHash {
+				e.fields = map[string]string{"text": e.value, "empty": "", "\x00\xff field": strconv.Itoa(len(all))}
+			}
+			all = append(all, &e)
+		}
+		variant := 0
+		for _, isHash := range []bool{false, true} {
+			for _, e := range []entry{{}, {ttl: time.Hour}, {reuses: 1}, {ttl: 48 * time.Hour, reuses: 4}, {deleted: true}} {
+				variant++
+				tag := fmt.Sprintf("%02d", variant)
+				// 063ccd0 hashes keys over 90 bytes in some places, and over 128 bytes everywhere.
+				keys := []string{"plain:" + tag, "\x00" + tag, "bytes \xff\x00\r\n" + tag}
+				for _, length := range []int{90, 91, 128, 129, 1000} {
+					keys = append(keys, strings.Repeat("k", length-len(tag))+tag)
+				}
+				if !e.deleted {
+					keys = append(keys, expressKey(tag), fmt.Sprintf("PHPREDIS_SESSION:%.16x", sha256.Sum256([]byte(tag))))
+				}
+				for _, e.key = range keys {
+					add(e, isHash)
+				}
+			}
+		}
+		for i := range 6 {
+			add(entry{key: expressKey("logout", strconv.Itoa(i)), ttl: time.Duration(i%2) * time.Hour, reuses: i / 2, deleted: true, isLogout: true}, false)
+		}
+		all = append(all, &entry{database: database, key: "empty"}, &entry{database: database, key: "large", value: strings.Repeat("0123456789", 20_000)})
+	}
+	return all
+}
+
+// eachEntry calls do for each entry, with a connection to its database. It stops after a few errors.
+func eachEntry(addr string, entries []*entry, do func(*entry, *redisConn) error) error {
+	const errorsMax = 5
+	c, err := dialRedis(addr)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	var errs []error
+	for _, e := range entries {
+		if err := c.expect("+OK", "SELECT", strconv.Itoa(e.database)); err != nil {
+			return err
+		}
+		if err := do(e, c); err != nil {
+			if errs = append(errs, fmt.Errorf("database %d: %w", e.database, err)); len(errs) == errorsMax {
+				break
+			}
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// write brings the key into the entry's state.
+func (e *entry) write(c *redisConn) error {
+	for i := range e.reuses {
+		if err := errors.Join(c.expect("+OK", "SET", e.key, fmt.Sprint("earlier ", i)), c.expect(":1", "DEL", e.key), c.expect("nil$", "GET", e.key)); err != nil {
+			return err
+		}
+	}
+	var err error
+	if e.fields == nil {
+		err = c.expect("+OK", "SET", e.key, e.value)
+	} else {
+		words := []string{"HSET", e.key, "removed", "x"}
+		for name, value := range e.fields {
+			words = append(words, name, value)
+		}
+		err = errors.Join(c.expect(fmt.Sprint(":", len(e.fields)+1), words...), c.expect(":1", "HDEL", e.key, "removed"))
+	}
+	if err == nil && e.ttl > 0 {
+		e.earliest = time.Now().Add(e.ttl)
+		err = c.expect(":1", "PEXPIRE", e.key, strconv.FormatInt(e.ttl.Milliseconds(), 10))
+		e.latest = time.Now().Add(e.ttl)
+	}
+	if err == nil && e.deleted {
+		err = c.expect(":1", "DEL", e.key)
+	}
+	return err
+}
+
+// verify checks the key's type, value and TTL, or that it is deleted.
+func (e *entry) verify(c *redisConn) error {
+	switch {
+	case e.isLogout: // the write comes first, because a read would open the key for the next login
+		return errors.Join(c.expect("+OK", "SET", e.key, "late", "EX", "3600"), c.expect("nil$", "GET", e.key))
+	case e.deleted:
+		return c.expect("+none", "TYPE", e.key)
+	case e.fields == nil:
+		return errors.Join(c.expect("+string", "TYPE", e.key), c.expect("$"+e.value, "GET", e.key), e.verifyTTL(c))
+	}
+	r, err := c.do("HGETALL", e.key)
+	if err != nil {
+		return err
+	}
+	got := map[string]string{}
+	for pair := range slices.Chunk(r.list, 2) {
+		got[pair[0].text] = pair[len(pair)-1].text
+	}
+	if !maps.Equal(got, e.fields) {
+		return fmt.Errorf("HGETALL %.160q: got %q, want %q", e.key, r, e.fields)
+	}
+	return errors.Join(c.expect("+hash", "TYPE", e.key), e.verifyTTL(c))
+}
+
+func (e *entry) verifyTTL(c *redisConn) error {
+	if e.ttl == 0 {
+		return c.expect(":-1", "PTTL", e.key)
+	}
+	most := time.Until(e.latest) + expirySlack
+	r, err := c.do("PTTL", e.key)
+	if err != nil {
+		return err
+	}
+	least := time.Until(e.earliest) - expirySlack
+	if ms, err := strconv.ParseInt(r.text, 10, 64); err != nil || ms < least.Milliseconds() || ms > most.Milliseconds() {
+		return fmt.Errorf("PTTL %.160q: got %s, want %d to %d", e.key, r, least.Milliseconds(), most.Milliseconds())
+	}
+	return nil
+}
+
+// verifyWritable checks that a verified key can be deleted and used again.
+func (e *entry) verifyWritable(c *redisConn) error {
+	deleted := ":1"
+	if e.deleted {
+		deleted = ":0"
+	}
+	return errors.Join(
+		c.expect(deleted, "DEL", e.key), c.expect("nil$", "GET", e.key), c.expect("+OK", "SET", e.key, "again"), c.expect("$again", "GET", e.key),
+	)
+}
+
+// verifyListing checks that SCAN and DBSIZE report the living entries and nothing else.
+func verifyListing(addr string, entries []*entry) error {
+	c, err := dialRedis(addr)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	for _, database := range databases {
+		if err := c.expect("+OK", "SELECT", strconv.Itoa(database)); err != nil {
+			return err
+		}
+		got, err := c.scan("COUNT", "1000")
+		if err != nil {
+			return err
+		}
+		var want []string
+		for _, e := range entries {
+			if e.database == database && !e.deleted {
+				want = append(want, e.key)
+			}
+		}
+		if missing, extra := without(want, got), without(got, want); len(missing)+len(extra) > 0 {
+			return fmt.Errorf("database %d: SCAN lacks %d keys, %.140q, and has %d too many, %.140q",
+				database, len(missing), missing[:min(len(missing), 5)], len(extra), extra[:min(len(extra), 5)])
+		}
+		if err := c.expect(fmt.Sprint(":", len(want)), "DBSIZE"); err != nil {
+			return fmt.Errorf("database %d: %w", database, err)
+		}
+	}
+	return nil
+}
+
+func without(all, these []string) []string {
+	return slices.DeleteFunc(slices.Clone(all), func(s string) bool { return slices.Contains(these, s) })
+}
