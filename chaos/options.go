@@ -59,7 +59,10 @@ type Options struct {
 	// Watch receives the progress about every second and when a phase begins. It is not called concurrently, nor with Say.
 	Watch func(Progress)
 
-	wrap func(client string, s store) store // for tests
+	// For tests.
+	wrap     func(client string, s store) store
+	lease    time.Duration    // of the nodes; zero: their default
+	copyLogs func(dir string) // called with the directory of the nodes before it is removed
 }
 
 func (o Options) withDefaults() Options {
@@ -102,15 +105,22 @@ func (o Options) withDefaults() Options {
 	if o.wrap == nil {
 		o.wrap = func(_ string, s store) store { return s }
 	}
+	if o.copyLogs == nil {
+		o.copyLogs = func(string) {}
+	}
 	return o
 }
 
 // nodeFlags are the flags that the options give every node.
 func (o Options) nodeFlags() []string {
-	if o.Slots == 0 {
-		return nil
+	var flags []string
+	if o.Slots != 0 {
+		flags = append(flags, "-slots", fmt.Sprint(o.Slots))
 	}
-	return []string{"-slots", fmt.Sprint(o.Slots)}
+	if o.lease != 0 {
+		flags = append(flags, "-lease", o.lease.String())
+	}
+	return flags
 }
 
 // Validate returns ErrOptions or ErrSchedule if an option is invalid.

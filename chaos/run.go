@@ -57,6 +57,7 @@ func (o Options) run(ctx context.Context, p *progressMonitor) (*Result, error) {
 	began := time.Now()
 	r, err := o.runCluster(ctx, p, l, dir, network)
 	if r == nil {
+		o.copyLogs(dir)
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}
 	r.Took = time.Since(began)
@@ -64,6 +65,7 @@ func (o Options) run(ctx context.Context, p *progressMonitor) (*Result, error) {
 		err = errors.Join(err, ErrNoBite)
 	}
 	if r.Violations() == 0 && err == nil {
+		o.copyLogs(dir)
 		err = os.RemoveAll(dir)
 	} else {
 		r.Logs = dir
@@ -108,7 +110,7 @@ func (o Options) runCluster(ctx context.Context, p *progressMonitor, l *lab.Lab,
 	if err != nil {
 		return nil, err
 	}
-	s.slotLoad = newSlotCounts(slots)
+	s.slotLoad, s.stalls.least = newSlotCounts(slots), o.lease/2
 	actors, done, err := s.dialClients(ctx, o)
 	defer done()
 	if err != nil {

@@ -5,71 +5,25 @@ import (
 	"context"
 	"errors"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/sessnode/sessnode/chaos/check"
 	"github.com/sessnode/sessnode/chaos/disc"
 	"github.com/sessnode/sessnode/chaos/history"
+	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 )
 
-// builtDir is the directory of the command that built builds; empty: not built yet.
-var builtDir string
-
-// built builds the sessnode command, once.
-var built = sync.OnceValues(func() (path string, err error) {
-	if builtDir, err = os.MkdirTemp("", "sessnode-chaos-test-"); err != nil {
-		return "", err
-	}
-	path = filepath.Join(builtDir, "sessnode")
-	build := exec.Command("go", "build", "-o", path, "github.com/sessnode/sessnode/cmd/sessnode")
-	build.Env = append(build.Environ(), "CGO_ENABLED=0") // as a release is built, also when the race detector needs cgo
-	out, err := build.CombinedOutput()
-	if err != nil {
-		return "", errors.New(err.Error() + "\n" + string(out))
-	}
-	return path, nil
-})
-
-// run runs a schedule on three nodes over the switch.
-func run(t *testing.T, length time.Duration, schedule string, o Options) (*Result, string) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("it builds the command and runs processes")
-	}
-	binary, err := built()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if o.Schedule, err = ParseSchedule(strings.NewReader(schedule)); err != nil {
-		t.Fatal(err)
-	}
-	if o.Schedule == nil {
-		o.Schedule = Schedule{}
-	}
-	o.Dir, o.Binary, o.Nodes, o.Length, o.Network, o.Seed, o.Say = t.TempDir(), binary, 3, length, NetworkSwitch, 1, t.Logf
-	r, err := Run(t.Context(), o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var text bytes.Buffer
-	if err := r.Print(&text); err != nil {
-		t.Fatal(err)
-	}
-	t.Log(text.String())
-	return r, o.Dir
-}
-
 // TestRunFindsNoViolation has real nodes, faults, every workload and every checker. The last fault is due before the nodes
-// have recovered from the one before, so it begins late.
+// have recovered from the one before, so it begins late. It tests failure detection: its pauses and its partition are just long
+// enough for the default lease.
 func TestRunFindsNoViolation(t *testing.T) {
 	r, dir := run(t, 10*time.Second, "1s kill primary 1s\n2s loss * 1s share=5%\n3500ms pause node-2 1s\n6s isolate node-3 2s\n"+
-		"9s pause node-1 900ms\n9900ms restart node-2 0s", Options{})
+		"9s pause node-1 900ms\n9900ms restart node-2 0s", Options{lease: node.LeaseDefault})
 	if r.Violations() > 0 {
 		t.Errorf("%d verdicts are violations", r.Violations())
 	}
@@ -175,19 +129,13 @@ func TestInterruptedRunIsJudged(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	if testing.Short() {
-		t.Skip("it builds the command and runs processes")
-	}
-	binary, err := built()
-	if err != nil {
-		t.Fatal(err)
-	}
-	o := Options{Dir: t.TempDir(), Binary: binary, Nodes: 3, Length: time.Hour, Network: NetworkSwitch, Say: func(format string, args ...any) {
+	o := forTest(t, Options{Nodes: 3, Length: time.Hour})
+	o.Say = func(format string, args ...any) {
 		t.Logf(format, args...)
 		if strings.HasSuffix(format, "%v, %d operations under way") { // the first fault is under way
 			cancel()
 		}
-	}}
+	}
 	o.Schedule = Schedule{{At: time.Second, Kind: Isolate, Whom: []string{"node-1"}, For: time.Hour}}
 	r, err := Run(ctx, o)
 	if err != nil {
@@ -200,15 +148,15 @@ func TestInterruptedRunIsJudged(t *testing.T) {
 }
 
 // TestMildFaultsHaveAnEffect runs the faults that take no node away. Meanwhile a node joins and leaves, and one is killed
-// within a split.
+// within a split. The client that stops reading comes first, because it must write a session and the split may begin late.
 func TestMildFaultsHaveAnEffect(t *testing.T) {
 	r, _ := run(t, 25*time.Second, `
+		500ms stop-reading * 2s
 		1s duplicate * 2s share=20%
 		1s join node-4 8s
 		2s skew node-2 2s off=-1500ms rate=1.02
 		3500ms reorder node-1 2s share=20% by=10ms
 		4s cut node-1,client-1,client-2/node-2,node-3,client-3,client-4 3s with=kill:node-2
-		8s stop-reading * 2s
 		10s rolling * 0s`, Options{})
 	for _, v := range r.Verdicts {
 		if v.Result == check.Violated && v.Check != "healed" { // it may also report a write that reached both sides
@@ -239,6 +187,7 @@ func TestMildFaultsHaveAnEffect(t *testing.T) {
 
 // TestDiscFaultsHaveAnEffect has every fault of a single disc, and then kills all nodes: their discs are what they should be.
 func TestDiscFaultsHaveAnEffect(t *testing.T) {
+	testenv.Program(t, "mkfs.ext4", "e2fsprogs")
 	if d, err := disc.New(t.TempDir()); errors.Is(err, disc.ErrUnsupported) {
 		t.Skip(err)
 	} else if err != nil {
@@ -298,14 +247,7 @@ func TestArchiveFaultsHaveAnEffect(t *testing.T) {
 
 func TestRunWithoutEffectiveFaults(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("it builds the command and runs processes")
-	}
-	binary, err := built()
-	if err != nil {
-		t.Fatal(err)
-	}
-	o := Options{Dir: t.TempDir(), Binary: binary, Nodes: 2, Length: 2 * time.Second, Network: NetworkSwitch, Say: t.Logf}
+	o := forTest(t, Options{Nodes: 2, Length: 2 * time.Second})
 	o.Schedule = Schedule{{At: time.Second, Kind: Loss, Whom: []string{"client-1"}, Share: 1e-9}}
 	r, err := Run(t.Context(), o)
 	if !errors.Is(err, ErrNoBite) || r == nil || !strings.Contains(strings.Join(r.caveats(), "\n"), "had no effect") {

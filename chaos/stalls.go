@@ -10,6 +10,7 @@ const (
 // stalls counts the times when this process did not run for stallMin or longer. The nodes share its machine, and may have
 // missed each other's heartbeats then.
 type stalls struct {
+	least   time.Duration // a longer threshold than stallMin, for nodes with a longer lease
 	count   int
 	longest time.Duration
 }
@@ -31,7 +32,7 @@ func (s *stalls) watch(over <-chan struct{}) {
 }
 
 func (s *stalls) note(late time.Duration) {
-	if late >= stallMin {
+	if late >= max(stallMin, s.least) {
 		s.count++
 		s.longest = max(s.longest, late)
 	}

@@ -8,9 +8,12 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 func newDisc(t *testing.T) *Disc {
+	testenv.Program(t, "mkfs.ext4", "e2fsprogs")
 	d, err := New(t.TempDir())
 	if errors.Is(err, ErrUnsupported) {
 		t.Skip(err)

@@ -11,12 +11,13 @@ import (
 
 	"github.com/sessnode/sessnode/child/localcluster"
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
 )
 
 // cutFor is how long the minority is cut off: longer than failure detection and promotion take.
-const cutFor = 3 * time.Second
+const cutFor = 5 * testenv.FailoverLease
 
 // It runs the command as users get it.
 func TestClusterSurvivesSplit(t *testing.T) {
@@ -86,10 +87,12 @@ func newCluster(t *testing.T, l *Lab, names ...string) *cluster {
 	t.Helper()
 	key, err := wire.GenerateKey(rand.Reader)
 	must(t, err)
-	dir := t.TempDir()
+	dir := testenv.LogDir(t)
 	keyFile := filepath.Join(dir, "key")
 	must(t, os.WriteFile(keyFile, []byte(key.Text()), 0o600))
-	nodes, err := localcluster.New(localcluster.Config{Names: names, Dir: dir, Flags: []string{"-key-file", keyFile}, Place: l.House})
+	nodes, err := localcluster.New(localcluster.Config{
+		Names: names, Dir: dir, Flags: []string{"-key-file", keyFile, "-lease", testenv.FailoverLease.String()}, Place: l.House,
+	})
 	must(t, err)
 	clients, err := l.Add("clients")
 	must(t, err)
