@@ -217,8 +217,13 @@ func writeCopies(t testing.TB, s client.Store, n, copies int) []string {
 	return ids
 }
 
-// verify reads all of them back.
+// verify reads all of them back, each within the time of a failover with the default lease.
 func verify(t *testing.T, s client.Store, ids []string) {
+	t.Helper()
+	verifyWithin(t, s, ids, 1600*time.Millisecond)
+}
+
+func verifyWithin(t *testing.T, s client.Store, ids []string, limit time.Duration) {
 	t.Helper()
 	for i, id := range ids {
 		start := time.Now()
@@ -229,7 +234,7 @@ func verify(t *testing.T, s client.Store, ids []string) {
 		if got, _ := res.Session.Get("n"); string(got) != fmt.Sprint(i) {
 			t.Fatalf("session %d holds %q", i, got)
 		}
-		if wait := time.Since(start); wait > 1600*time.Millisecond {
+		if wait := time.Since(start); wait > limit {
 			t.Errorf("session %d was answered after %v", i, wait)
 		}
 	}

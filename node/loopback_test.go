@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 	"go.uber.org/goleak"
 )
@@ -18,6 +19,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 func TestLoopback(t *testing.T) {
 	for _, host := range []string{"127.0.0.1", "::1"} {
 		t.Run(host, func(t *testing.T) {
+			t.Parallel() // most of the time is spent waiting for the nodes to leave
 			nodes, seeds := loopbackNodes(t, host, 3)
 			cl, err := client.Dial(context.Background(), client.Config{Nodes: seeds, App: "test", Log: slog.New(slog.DiscardHandler)})
 			if err != nil {
@@ -28,8 +30,9 @@ func TestLoopback(t *testing.T) {
 			if err := nodes[0].Close(); err != nil {
 				t.Error(err)
 			}
-			verify(t, cl, ids)
-			verify(t, nodes[1], ids)
+			const limit = 5 * testenv.FailoverLease // the tests in virtual time check the limit for the default lease
+			verifyWithin(t, cl, ids, limit)
+			verifyWithin(t, nodes[1], ids, limit)
 		})
 	}
 }
@@ -50,7 +53,8 @@ func loopbackNodes(t testing.TB, host string, n int) (nodes []*node.Node, seeds 
 	done := make(chan error, n)
 	for i, conn := range conns {
 		nd, err := node.New(node.Config{
-			Name: string(rune('a' + i)), PacketConn: conn, Join: seeds, Expect: n, Slots: 64, Log: slog.New(slog.DiscardHandler),
+			Name: string(rune('a' + i)), PacketConn: conn, Join: seeds, Expect: n, Slots: 64, Lease: testenv.FailoverLease,
+			Log: slog.New(slog.DiscardHandler),
 		})
 		if err != nil {
 			t.Fatal(err)

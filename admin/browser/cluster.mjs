@@ -7,6 +7,9 @@ import { createServer } from "node:net";
 // rates is about 1e-10; with six it is 1/11.
 const visitors = 60;
 
+// On a busy machine a process can stall for longer than the default lease, and healthy nodes then declare each other failed.
+const lease = "2s";
+
 const binary = new URL("../../bin/sessnode", import.meta.url).pathname;
 
 async function freePorts(n) {
@@ -41,7 +44,7 @@ export class Cluster {
     this.pages = names.map((_, i) => `http://127.0.0.1:${ports[names.length + i]}`);
     for (const [i, name] of names.entries()) {
       this.run("serve", "-name", name, "-zone", `rack-${i + 1}`, "-bind", this.addresses[i], "-join", this.addresses.join(), "-expect", String(names.length),
-        "-admin", this.pages[i].slice("http://".length), "-state-dir", "none", "-settle", "2s");
+        "-admin", this.pages[i].slice("http://".length), "-state-dir", "none", "-settle", "2s", "-lease", lease);
     }
     for (const page of this.pages) await until(`${page} ready`, 60_000, async () => (await ask(`${page}/readyz`))?.ok);
     await until("all copies exist", 60_000, async () => {

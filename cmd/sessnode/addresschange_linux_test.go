@@ -10,12 +10,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 )
 
 // When the address of a node's machine changes, the node rejoins at the new address by itself.
 func TestNodeFollowsAddressChange(t *testing.T) {
-	needs(t, "ip")
+	needNamespaces(t)
 	t.Parallel()
 	p := newPods(t)
 	addrs := []string{"10.78.0.1", "10.78.0.2", "10.78.0.3"}
@@ -28,7 +29,7 @@ func TestNodeFollowsAddressChange(t *testing.T) {
 	}
 	for i := range addrs {
 		c := run(i, "serve", "-name", "n"+strconv.Itoa(i), "-bind", ":7946", "-join", "10.78.0.1:7946,10.78.0.2:7946,10.78.0.3:7946",
-			"-expect", "3", "-state-dir", filepath.Join(p.dir, strconv.Itoa(i)))
+			"-expect", "3", "-lease", testenv.FailoverLease.String(), "-state-dir", filepath.Join(p.dir, strconv.Itoa(i)))
 		var log bytes.Buffer
 		c.Stderr = &log
 		p.must(c.Start())

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/peterbourgon/ff/v3/ffcli"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // Every command and every flag is among the completions.
@@ -36,58 +38,54 @@ func TestCompletionIsComplete(t *testing.T) {
 	}
 }
 
-// The shells themselves complete correctly. Shells that are not installed are skipped; bash is on every machine that builds
-// this.
+// The shells themselves complete correctly.
 func TestCompletionInShells(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "completion")
 	for _, shell := range []struct{ name, ask string }{
 		{"bash", `source %s; COMP_WORDS=(sessnode %s); COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); _sessnode sessnode "${COMP_WORDS[COMP_CWORD]}"; printf '%%s\n' "${COMPREPLY[@]}"`},
 		{"zsh", `compdef() { : }; _describe() { printf '%%s\n' "${(@)choices%%%%:*}" }; _files() { ls }; source %s; words=(sessnode %s); CURRENT=${#words}; _sessnode`},
 		{"fish", `source %s; complete -C"sessnode %s" | string split -f1 \t; or true`},
 	} {
-		if _, err := exec.LookPath(shell.name); err != nil {
-			t.Logf("%s is not installed: its completion was not tried", shell.name)
-			continue
-		}
-		_, script, _ := run(t, "completion", shell.name)
-		if err := os.WriteFile(file, []byte(script), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		for _, c := range []struct{ words, want, not string }{
-			{"''", "slots", "-state"},
-			{"sta''", "status", "slots"},
-			{"chaos ''", "run", "slots"},
-			{"chaos run -", "-seed", "-state"},
-			{"slots -", "-state", "-seed"},
-			{"slots -json -", "-state", "-seed"},
-			{"slots -node serve -", "-state", "-bind"},
-			{"slots -state ''", "short", "-json"},
-			{"serve -log ''", "json", "text.txt"},
-			{"serve -log-level w", "warn", "info"},
-			{"serve -split ''", "guard", "-json"},
-			{"serve -config ''", "print_test.go", "-json"},
-			{"config check ''", "print_test.go", "-json"},
-			{"completion ''", "zsh", "slots"},
-			{"help chaos c", "cut", "slots"},
-		} {
-			words := c.words
-			if shell.name == "fish" {
-				words = strings.TrimSuffix(words, "''")
+		t.Run(shell.name, func(t *testing.T) {
+			testenv.Program(t, shell.name, shell.name)
+			file := filepath.Join(t.TempDir(), "completion")
+			_, script, _ := run(t, "completion", shell.name)
+			if err := os.WriteFile(file, []byte(script), 0o600); err != nil {
+				t.Fatal(err)
 			}
-			out, err := exec.Command(shell.name, "-c", fmt.Sprintf(shell.ask, file, words)).CombinedOutput()
-			offered := "\n" + string(out)
-			if err != nil || !strings.Contains(offered, "\n"+c.want+"\n") || strings.Contains(offered, "\n"+c.not+"\n") {
-				t.Errorf("%s: sessnode %s: %v: want %s and not %s among:\n%s", shell.name, c.words, err, c.want, c.not, out)
+			for _, c := range []struct{ words, want, not string }{
+				{"''", "slots", "-state"},
+				{"sta''", "status", "slots"},
+				{"chaos ''", "run", "slots"},
+				{"chaos run -", "-seed", "-state"},
+				{"slots -", "-state", "-seed"},
+				{"slots -json -", "-state", "-seed"},
+				{"slots -node serve -", "-state", "-bind"},
+				{"slots -state ''", "short", "-json"},
+				{"serve -log ''", "json", "text.txt"},
+				{"serve -log-level w", "warn", "info"},
+				{"serve -split ''", "guard", "-json"},
+				{"serve -config ''", "print_test.go", "-json"},
+				{"config check ''", "print_test.go", "-json"},
+				{"completion ''", "zsh", "slots"},
+				{"help chaos c", "cut", "slots"},
+			} {
+				words := c.words
+				if shell.name == "fish" {
+					words = strings.TrimSuffix(words, "''")
+				}
+				out, err := exec.Command(shell.name, "-c", fmt.Sprintf(shell.ask, file, words)).CombinedOutput()
+				offered := "\n" + string(out)
+				if err != nil || !strings.Contains(offered, "\n"+c.want+"\n") || strings.Contains(offered, "\n"+c.not+"\n") {
+					t.Errorf("%s: sessnode %s: %v: want %s and not %s among:\n%s", shell.name, c.words, err, c.want, c.not, out)
+				}
 			}
-		}
+		})
 	}
 }
 
 // The packages put zsh's script into $fpath: the first completion loads it, and has completions already.
 func TestCompletionLoadedByZsh(t *testing.T) {
-	if _, err := exec.LookPath("zsh"); err != nil {
-		t.Skip(err)
-	}
+	testenv.Program(t, "zsh", "zsh")
 	dir := t.TempDir()
 	_, script, _ := run(t, "completion", "zsh")
 	if err := os.WriteFile(filepath.Join(dir, "_sessnode"), []byte(script), 0o600); err != nil {

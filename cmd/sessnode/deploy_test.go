@@ -15,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // unit returns the settings of a systemd unit file: all values of each, in order.
@@ -125,9 +127,7 @@ func startServe(t *testing.T, flags ...string) (*exec.Cmd, io.Reader) {
 }
 
 func TestSystemdUnitVerifies(t *testing.T) {
-	if _, err := exec.LookPath("systemd-analyze"); err != nil {
-		t.Skip("no systemd-analyze here")
-	}
+	testenv.Program(t, "systemd-analyze", "systemd")
 	text, err := os.ReadFile("../../deploy/systemd/sessnode.service")
 	if err != nil {
 		t.Fatal(err)

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/peterbourgon/ff/v3/ffcli"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // The manual page has every command with each of its flags, and man(1) shows the text as the help has it.
@@ -30,9 +32,7 @@ func TestManual(t *testing.T) {
 		}
 	}
 	look(root.Subcommands)
-	if _, err := exec.LookPath("groff"); err != nil {
-		t.Skip("the page was not formatted: ", err)
-	}
+	testenv.Program(t, "groff", "groff-base")
 	var complaints strings.Builder
 	groff := exec.Command("groff", "-man", "-ww", "-Kutf8", "-Tutf8", "-P-cbou")
 	groff.Stdin, groff.Stderr = strings.NewReader(page+".PP\n"+escapedRoff(".first \\n 'a-b'\n'second")+"\n"), &complaints

@@ -20,6 +20,7 @@ import (
 
 	"github.com/sessnode/sessnode/child/localcluster"
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -98,7 +99,10 @@ func startCluster(t *testing.T, nodes int, flags ...string) *localcluster.Cluste
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := localcluster.New(localcluster.Config{Names: localcluster.Names(nodes), Dir: t.TempDir(), Binary: binary, Flags: append(flags, "-admin", "none")})
+	c, err := localcluster.New(localcluster.Config{
+		Names: localcluster.Names(nodes), Dir: testenv.LogDir(t), Binary: binary,
+		Flags: append(flags, "-admin", "none", "-lease", testenv.FailoverLease.String()),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/wire"
 )
 
@@ -82,14 +83,14 @@ func newPods(t *testing.T) *pods {
 	return p
 }
 
-// needs skips a test of network namespaces if it lacks root or one of the tools.
-func needs(t *testing.T, tools ...string) {
+// needNamespaces ends a test that lacks root or the tools for network namespaces.
+func needNamespaces(t *testing.T) {
 	t.Helper()
-	for _, tool := range tools {
-		if _, err := exec.LookPath(tool); err != nil || os.Geteuid() != 0 {
-			t.Skipf("needs root and %s", tool)
-		}
+	if os.Geteuid() != 0 {
+		t.Skip("network namespaces need root")
 	}
+	testenv.Program(t, "ip", "iproute2")
+	testenv.Program(t, "unshare", "util-linux")
 }
 
 // ip runs the ip command.
@@ -150,14 +151,14 @@ func (p *pods) command(ctx context.Context, pod int, addr string, args []string)
 		all = append(all, strings.ReplaceAll(arg, "$(POD_IP)", addr))
 	}
 	c := exec.CommandContext(ctx, "ip", all...)
-	c.Env = append(os.Environ(), "PODS="+p.dir, "CREDENTIALS_DIRECTORY="+p.dir,
+	c.Env = append(os.Environ(), "PODS="+p.dir, "CREDENTIALS_DIRECTORY="+p.dir, "SESSNODE_LEASE="+testenv.FailoverLease.String(),
 		"SESSNODE_STATE_DIR=/var/lib/sessnode", "SESSNODE_DISC=/var/lib/sessnode/disc") // the image sets them to its volume
 	return c
 }
 
 // The manifest's commands form a cluster of pods whose addresses are all of one family, report their health, and drain them.
 func TestKubernetesManifestRuns(t *testing.T) {
-	needs(t, "ip", "unshare")
+	needNamespaces(t)
 	t.Parallel()
 	m := readManifest(t)
 	if m.replacedAfter >= time.Minute {

@@ -23,6 +23,7 @@ import (
 
 	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -41,6 +42,7 @@ func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script",
 		Setup: func(env *testscript.Env) error {
+			env.Values[testKey{}] = env.T()
 			env.Setenv("HOME", env.WorkDir) // no saved members of other runs
 			env.Setenv("XDG_STATE_HOME", filepath.Join(env.WorkDir, "state"))
 			run := filepath.Join(env.WorkDir, "run") // for the sockets of labs
@@ -50,14 +52,28 @@ func TestScripts(t *testing.T) {
 			env.Setenv("XDG_RUNTIME_DIR", run)
 			env.Setenv("TMPDIR", run)
 			env.Setenv("GORACE", "atexit_sleep_ms=0") // do not delay the exit under the race detector
+			env.Setenv("SESSNODE_LEASE", testenv.Lease.String())
 			addrs, err := child.FreeAddrs(3)
 			for i, addr := range addrs {
 				env.Setenv("ADDR"+strconv.Itoa(i+1), addr)
 			}
 			return err
 		},
-		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "get": get, "metric": metric, "redis": redisReply, "session": session, "until": until},
+		Cmds: map[string]func(*testscript.TestScript, bool, []string){
+			"exits": exits, "get": get, "metric": metric, "need": need, "redis": redisReply, "session": session, "until": until,
+		},
 	})
+}
+
+// testKey is the key of a script's own test among its values.
+type testKey struct{}
+
+// need ends the script if a program is not installed, see [testenv.Program]: need PROGRAM DEBIAN-PACKAGE.
+func need(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 2 {
+		ts.Fatalf("usage: need PROGRAM DEBIAN-PACKAGE")
+	}
+	testenv.Program(ts.Value(testKey{}).(testing.TB), args[0], args[1])
 }
 
 // get requests a page until the response is as wanted: get CODE URL TEXT. A URL that begins with unix: is the path of a

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/child"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 	"go.uber.org/goleak"
@@ -53,7 +54,8 @@ func startServers(t testing.TB) map[string]*appServer {
 	servers := map[string]*appServer{}
 	for i, name := range names {
 		servers[name] = startServer(t, node.Config{
-			Name: name, PacketConn: sockets[i], Join: seeds, Expect: len(names), Slots: 64, Log: slog.New(slog.DiscardHandler),
+			Name: name, PacketConn: sockets[i], Join: seeds, Expect: len(names), Slots: 64, Lease: testenv.FailoverLease,
+			Log: slog.New(slog.DiscardHandler),
 		})
 	}
 	await(t, "the cluster", func() bool {
@@ -118,15 +120,15 @@ func await(t testing.TB, what string, done func() bool) {
 // proxy is a proxy program, run with the configuration in this directory.
 type proxy struct {
 	binary, config string
-	install        string
+	debianPackage  string
 	args           func(config, dir string) []string
 }
 
 var proxies = []proxy{
-	{"haproxy", "haproxy.cfg", "apt-get install haproxy", func(config, _ string) []string {
+	{"haproxy", "haproxy.cfg", "haproxy", func(config, _ string) []string {
 		return []string{"-db", "-f", config}
 	}},
-	{"nginx", "nginx.conf", "apt-get install nginx-light", func(config, dir string) []string {
+	{"nginx", "nginx.conf", "nginx-light", func(config, dir string) []string {
 		return []string{"-p", dir, "-c", config}
 	}},
 }
@@ -134,13 +136,7 @@ var proxies = []proxy{
 // start runs the proxy in front of the servers, with their ports in its configuration, and returns its URL.
 func (p proxy) start(t *testing.T, servers map[string]*appServer) string {
 	t.Helper()
-	path, err := exec.LookPath(p.binary)
-	if err != nil {
-		path = filepath.Join("/usr/sbin", p.binary) // may not be in a user's PATH
-		if _, err := os.Stat(path); err != nil {
-			t.Skipf("no %s on this machine; to run this test: %s", p.binary, p.install)
-		}
-	}
+	path := testenv.Program(t, p.binary, p.debianPackage)
 	text, err := os.ReadFile(p.config)
 	if err != nil {
 		t.Fatal(err)

@@ -3,15 +3,17 @@ package redis_test
 import (
 	"os/exec"
 	"testing"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // TestMove moves each site from Redis to sessnode while its visitors go on, as docs/REDIS.md says. Nobody is logged out, and nobody who has
 // logged out is back.
 func TestMove(t *testing.T) {
-	server, err := exec.LookPath("redis-server")
-	if *sessnode == "" || err != nil {
+	if *sessnode == "" {
 		t.Skip("make redis-test installs what this test needs, and runs it")
 	}
+	server := testenv.Program(t, "redis-server", "redis-server")
 	nodes := startNodes(t, *sessnode)
 	for _, l := range libraries {
 		t.Run(l.name, func(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/child/localcluster"
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -28,8 +29,11 @@ func startNodes(t *testing.T, binary string) *nodes {
 	n := &nodes{}
 	var err error
 	n.cluster, err = localcluster.New(localcluster.Config{
-		Names: localcluster.Names(3), Dir: t.TempDir(), Binary: binary,
-		Flags: []string{"-settle", "1s"}, // so that a restarted node is soon a primary again, and can be killed
+		Names: localcluster.Names(3), Dir: testenv.LogDir(t), Binary: binary,
+		Flags: []string{
+			"-lease", testenv.FailoverLease.String(),
+			"-settle", "1s", // so that a restarted node is soon a primary again, and can be killed
+		},
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -16,13 +16,14 @@ import (
 
 // Setup is what a generator needs to know before it makes requests.
 type Setup struct {
-	Product string   // what keeps the sessions
-	Addrs   []string // of its servers
-	Listen  string   // of the node in the generator's own process
-	Name    string   // of that node
-	Backups int      // of that node; zero: its default; negative: none
-	Index   int      // of this generator
-	Count   int      // of all generators
+	Product string        // what keeps the sessions
+	Addrs   []string      // of its servers
+	Listen  string        // of the node in the generator's own process
+	Name    string        // of that node
+	Backups int           // of that node; zero: its default; negative: none
+	Lease   time.Duration // of that node; zero: its default
+	Index   int           // of this generator
+	Count   int           // of all generators
 }
 
 // Generator is the service of a generator's process, over net/rpc. Its methods are called one at a time.

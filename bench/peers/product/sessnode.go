@@ -49,7 +49,8 @@ func openRemote(s load.Setup) (load.Product, error) {
 // openEmbedded runs a node in this process; each generator has one.
 func openEmbedded(s load.Setup) (load.Product, error) {
 	n, stop, err := RunNode(node.Config{
-		Name: s.Name, Listen: s.Listen, Join: s.Addrs, Expect: len(s.Addrs), Backups: s.Backups, Log: slog.New(slog.DiscardHandler),
+		Name: s.Name, Listen: s.Listen, Join: s.Addrs, Expect: len(s.Addrs), Backups: s.Backups, Lease: s.Lease,
+		Log: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
 		return nil, err

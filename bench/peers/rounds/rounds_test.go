@@ -14,6 +14,7 @@ import (
 	"github.com/sessnode/sessnode/bench/peers/load"
 	"github.com/sessnode/sessnode/bench/peers/product"
 	"github.com/sessnode/sessnode/bench/peers/report"
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // TestMain is also a generator, as the program is.
@@ -42,7 +43,7 @@ func TestRound(t *testing.T) {
 	binary := buildSessnode(t)
 	plan := Plan{
 		Products: []string{"remote", "embedded"}, Parts: []string{PartRounds}, Rounds: 1, Span: 200 * time.Millisecond, Sessions: 300,
-		Dir: t.TempDir(), Sessnode: binary, Say: t.Logf,
+		Dir: t.TempDir(), Sessnode: binary, Say: t.Logf, lease: testenv.Lease,
 	}
 	var r report.Results
 	if err := Run(t.Context(), plan, r.Add); err != nil {
@@ -70,7 +71,7 @@ func TestRelease(t *testing.T) {
 	binary := buildSessnode(t)
 	plan := Plan{
 		Products: []string{"remote", "redis"}, Workloads: []string{"browse-64"}, Parts: []string{PartRelease}, Rounds: 1, Span: 3 * turnSpan,
-		Sessions: 100, Dir: t.TempDir(), Sessnode: binary, Say: t.Logf,
+		Sessions: 100, Dir: t.TempDir(), Sessnode: binary, Say: t.Logf, lease: testenv.Lease,
 	}
 	var r report.Results
 	if err := Run(t.Context(), plan, r.Add); err == nil || !strings.Contains(err.Error(), "-from") {

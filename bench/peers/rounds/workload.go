@@ -94,6 +94,8 @@ type Plan struct {
 	From      string // directory with both binaries of the last release, sessnode and peers
 	Say       func(format string, args ...any)
 	Note      func(text string) // gets what a reader of the figures must know
+
+	lease time.Duration // of the nodes, for tests on a busy machine; zero: their default
 }
 
 // workloads returns those of the plan that a mode has. An open loop needs the workload that its rate comes from.

@@ -30,6 +30,9 @@ func newSessnode(opt Options, embedded bool) (*sessnode, error) {
 	if opt.Slots != 0 {
 		flags = append(flags, "-slots", fmt.Sprint(opt.Slots))
 	}
+	if opt.Lease != 0 {
+		flags = append(flags, "-lease", opt.Lease.String())
+	}
 	c, err := localcluster.New(localcluster.Config{Names: localcluster.Names(cmp.Or(opt.Nodes, 3)), Dir: opt.Dir, Binary: opt.Sessnode, Flags: flags})
 	s := &sessnode{Cluster: c, opt: opt, embedded: embedded}
 	if err == nil && opt.Profiles {
@@ -59,7 +62,7 @@ func (s *sessnode) Processes() child.Group {
 
 // Generator implements Stand.
 func (s *sessnode) Generator(i int) load.Setup {
-	setup := load.Setup{Product: "remote", Addrs: s.Nodes.Addrs(), Backups: s.opt.Backups}
+	setup := load.Setup{Product: "remote", Addrs: s.Nodes.Addrs(), Backups: s.opt.Backups, Lease: s.opt.Lease}
 	if s.embedded {
 		setup.Product, setup.Name, setup.Listen = "embedded", s.Nodes[i].Name, s.Nodes[i].Addr
 	}

@@ -11,13 +11,14 @@ import (
 
 // Options configure the servers.
 type Options struct {
-	Dir      string // for logs, state and sockets; it must exist
-	Sessnode string // the binary whose nodes are measured
-	Peers    string // the binary of application servers; default: that of this process
-	Nodes    int    // of sessnode; default 3
-	Backups  int    // of sessnode; zero: the default; -1: none
-	Slots    int    // of sessnode's daemons; zero: the default
-	Profiles bool   // sessnode's daemons serve profiles, see Collector
+	Dir      string        // for logs, state and sockets; it must exist
+	Sessnode string        // the binary whose nodes are measured
+	Peers    string        // the binary of application servers; default: that of this process
+	Nodes    int           // of sessnode; default 3
+	Backups  int           // of sessnode; zero: the default; -1: none
+	Slots    int           // of sessnode's daemons; zero: the default
+	Lease    time.Duration // of sessnode; zero: the default
+	Profiles bool          // sessnode's daemons serve profiles, see Collector
 }
 
 // Stand is the servers of one product.

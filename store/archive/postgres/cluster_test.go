@@ -17,6 +17,7 @@ import (
 
 	"github.com/sessnode/sessnode/child/localcluster"
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -40,7 +41,8 @@ func startCluster(t testing.TB, s *server, names []string, flags ...string) *clu
 		t.Fatal(err)
 	}
 	local, err := localcluster.New(localcluster.Config{
-		Names: names, Founders: 3, Dir: dir, Binary: *sessnode, Flags: append(flags, "-archive", s.url("postgres"), "-admin", "none"),
+		Names: names, Founders: 3, Dir: dir, Binary: *sessnode,
+		Flags: append(flags, "-archive", s.url("postgres"), "-admin", "none", "-lease", testenv.Lease.String()),
 	})
 	if err != nil {
 		t.Fatal(err)

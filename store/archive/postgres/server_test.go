@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/child"
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // server is a PostgreSQL of its own, on loopback.
@@ -32,14 +33,14 @@ type server struct {
 	output bytes.Buffer
 }
 
-// startServer makes and starts a server; where there is no PostgreSQL the test is skipped.
+// startServer makes and starts a server.
 func startServer(t testing.TB) *server {
 	t.Helper()
 	if program("initdb") == "" {
 		if *sessnode != "" {
 			t.Fatal("there is no PostgreSQL: apt-get install postgresql")
 		}
-		t.Skip("there is no PostgreSQL: apt-get install postgresql")
+		testenv.Missing(t, "there is no PostgreSQL: apt-get install postgresql")
 	}
 	dir, err := os.MkdirTemp("", "archive-test") // t.TempDir is closed to other users
 	if err != nil {
