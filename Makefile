@@ -10,16 +10,29 @@ NODES       ?= 100
 STEPS       ?= 20000
 DURATION    ?= 60s
 CHROMIUM    ?= chromium
-# What the sites in examples/redis need of Debian, and those that need npm.
-REDIS_LIBRARIES := php-cli php-redis gunicorn python3-django-redis puma ruby-railties ruby-redis redis-tools redis-server
-REDIS_SITES     := examples/redis/express examples/redis/express-ioredis
-# The release that users have: what compat, upgrade-test and bench-release compare with.
-FROM        ?= $(shell grep -v '^\#' released.txt)
+# A revision to compare with, in place of those in released.txt.
+FROM        ?=
+# What bench-release, figures and package-test compare with: FROM, or the newest release.
+RELEASES     = $(shell grep -v '^\#' released.txt)
+RELEASE      = $(or $(FROM),$(lastword $(RELEASES)))
 # What packages and releases are for; without a value all that there are.
 PLATFORMS   ?=
 SUDO        := $(shell [ "$$(id -u)" = 0 ] || echo sudo -n)
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.9.0
+
+# What the tests need from Debian, as PACKAGE or PACKAGE:PROGRAM, see .ci/debian-packages.
+DEBIAN_TEST    := gcc:gcc libc6-dev curl:curl e2fsprogs fish:fish groff-base:groff haproxy:haproxy iproute2 nginx-light:nginx openssl:openssl \
+	redis-server:redis-server systemd zsh:zsh
+DEBIAN_NODE    := nodejs:node npm:npm
+DEBIAN_CONSOLE := $(DEBIAN_NODE) chromium:$(CHROMIUM)
+DEBIAN_REDIS   := $(DEBIAN_NODE) php-cli php-redis gunicorn python3-django-redis puma ruby-railties ruby-redis redis-tools redis-server:redis-server
+DEBIAN_ARCHIVE := postgresql:initdb procps:pgrep
+DEBIAN_ALERTS  := prometheus:promtool
+DEBIAN_IMAGE   := runc:runc skopeo:skopeo umoci:umoci
+# What they need from npm.
+NPM_CONSOLE    := admin/browser/node_modules
+NPM_REDIS      := examples/redis/express/node_modules examples/redis/express-ioredis/node_modules
 
 # All targets compile as a release does, so that they share Go's build cache: each other setting compiles everything once more.
 export CGO_ENABLED := 0
@@ -30,20 +43,20 @@ NESTED := $(dir $(wildcard client/*/go.mod redis/*/go.mod bench/*/go.mod compat/
 # $(call nested,COMMAND) runs a command in each of them, and ends at the first failure.
 nested = @for dir in $(NESTED); do echo "$$dir: $(1)"; (cd $$dir && $(1)) || exit 1; done
 # $(call released,COMMAND) runs a command with the release checked out in $$dir/tree, where $$dir goes afterwards.
-released = @if ! git cat-file -e '$(FROM)^{commit}' 2>/dev/null; then \
-		echo "$(FROM) is not in this clone: get it with git fetch --unshallow --tags"; exit 1; \
+released = @if ! git cat-file -e '$(RELEASE)^{commit}' 2>/dev/null; then \
+		echo "$(RELEASE) is not in this clone: get it with git fetch --unshallow --tags"; exit 1; \
 	fi; \
 	dir=$$(mktemp -d) && trap 'git worktree remove --force "$$dir/tree"; rm -rf "$$dir"' EXIT && \
-	git worktree add --quiet --detach "$$dir/tree" $(FROM) && $(1)
+	git worktree add --quiet --detach "$$dir/tree" $(RELEASE) && $(1)
 # $(call peers_beside_release,FLAGS) runs bin/peers with the programs of the release in -from.
 peers_beside_release = $(call released,(cd "$$dir/tree" && $(GO) build -o "$$dir" ./cmd/sessnode && $(GO) -C bench/peers build -o "$$dir" .) && \
 	bin/peers -from "$$dir" $(1))
 
 .DEFAULT_GOAL := help
-.PHONY: help check static format vet modules vuln lint imports cross race test splits hundred replay fuzz bench-micro bench bench-release bin/peers figures page chaos chaos-ci blackouts chaos-mutants compat upgrade-test install-test cover build packages image release package-test container-test release-test console-packages console-test redis-packages redis-test archive-packages archive-test alerts-test alerts-record demo clean
+.PHONY: help check static format vet modules vuln lint imports cross race race-in-process race-processes test test-all ci-packages splits hundred replay fuzz bench-micro bench bench-release bin/peers figures page chaos chaos-ci blackouts chaos-mutants compat upgrade-test stored-data-test install-test cover build packages image release package-test container-test release-test console-packages console-test redis-packages redis-test archive-packages archive-test alerts-test alerts-record demo clean
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 check: static race ## all that a change must pass; the race detector needs a C compiler
 
@@ -77,20 +90,51 @@ cross: ## build for the other operating systems, and for processors of 32 bits
 	GOOS=windows GOARCH=amd64 $(GO) build $(QUICKLY) ./...
 	GOOS=linux GOARCH=arm $(GO) build $(QUICKLY) ./...
 
-# Without the packages that start no goroutine, and without the tools: test has their tests. Those that start processes run one at a time, because
-# nodes take ten times the processor time here: two clusters at once would be overloaded, and take living nodes for dead. The others get one
-# processor each: the detector crashes when two run the timers of a synctest bubble (golang/go#78156).
-race: PROCESSES = /(chaos|chaos/lab|chaos/disc|child.*|cmd/sessnode|examples/.*)$$
-race: CGO_ENABLED := 1
-race: NESTED = $(dir $(wildcard client/*/go.mod))
-race: ## the tests of what runs concurrently, under the race detector
-	$(GO) test -race -vet=off -cpu 1 -timeout 15m $$($(GO) list ./... | grep -Ev '$(PROCESSES)|/(failover|replica|ring|chaos/check)$$')
-	$(GO) test -race -vet=off -p 1 -timeout 15m $$($(GO) list ./... | grep -E '$(PROCESSES)')
+race: race-in-process race-processes ## the tests of what runs concurrently, under the race detector; QUICK=1 leaves out the slowest
+
+# Packages whose tests start processes.
+PROCESSES := /(chaos|chaos/lab|chaos/disc|child.*|cmd/sessnode|examples/.*)$$
+# Packages that start no goroutine.
+SEQUENTIAL := /(failover|replica|ring|chaos/check)$$
+# What QUICK=1 leaves out: tests of volume, which the race detector slows down most, and long runs of nodes that are built without it.
+# `make test` runs them all without the detector, `make test-all` with it.
+RACE_SLOW := TestJoinerTakesItsShare TestMoreSessionsThanMemory TestLostDisc TestFind TestArchiveIsAlwaysWhole \
+	TestZeroInAnyFieldSurvivesARoundTrip Test.*FaultsHaveAnEffect TestClusterSurvivesSplit TestNodeWithoutItsInterfaceServesAlone TestNarrowPaths
+RACE = $(GO) test -race -vet=off -timeout 20m $(if $(QUICK),-skip '^($(subst $() ,|,$(RACE_SLOW)))$$')
+race-in-process race-processes: CGO_ENABLED := 1
+
+# One CPU each: the detector crashes when two run the timers of a synctest bubble (golang/go#78156).
+race-in-process: NESTED = $(dir $(wildcard client/*/go.mod))
+race-in-process:
+	$(RACE) -cpu 1 $$($(GO) list ./... | grep -Ev '$(PROCESSES)|$(SEQUENTIAL)')
 	$(call nested,$(GO) test -race -vet=off -cpu 1 -timeout 5m ./...)
 
-test: ## all tests; needs only Go, about four minutes on two cores
-	$(GO) test -timeout 6m ./...
-	$(call nested,$(GO) test -timeout 1m ./...)
+# One package at a time: nodes take ten times the CPU time here, and two clusters at once would be overloaded.
+race-processes:
+	$(RACE) -p 1 $$($(GO) list ./... | grep -E '$(PROCESSES)')
+
+test: ## the tests of all modules; needs only Go, about five minutes on two cores
+	$(GO) test -timeout 15m ./...
+	$(call nested,$(GO) test -timeout 5m ./...)
+
+test-all: export CI := true
+test-all: ## the long suites that .ci/run leaves out: all of race, fuzzing, mutants, release, packages, containers; needs Debian and root
+	.ci/debian-packages $(DEBIAN_TEST) $(DEBIAN_ARCHIVE) $(DEBIAN_IMAGE)
+	$(MAKE) race QUICK=
+	$(GO) test ./chaos -count 1 -timeout 15m -default-nodes
+	$(MAKE) fuzz
+	$(MAKE) chaos-mutants
+	$(MAKE) release-test
+	for release in $(or $(FROM),$(RELEASES)); do $(MAKE) package-test FROM=$$release || exit 1; done
+	$(MAKE) container-test
+
+ci-packages: # all that .ci/run needs from Debian and npm
+	.ci/debian-packages $(sort $(DEBIAN_TEST) $(DEBIAN_CONSOLE) $(DEBIAN_REDIS) $(DEBIAN_ARCHIVE) $(DEBIAN_ALERTS))
+	$(MAKE) $(NPM_CONSOLE) $(NPM_REDIS)
+
+%/node_modules: %/package-lock.json
+	npm ci --prefix $(@D) --no-audit --no-fund --prefer-offline
+	@touch $@
 
 splits: ## whole nodes through splits of every kind, hours of virtual time
 	NODE_SPLITS=long $(GO) test ./node -run '^TestSplits$$' -v -timeout 60m
@@ -143,12 +187,14 @@ blackouts: build ## kill all nodes at once 20 times, and cut the power of their 
 chaos-mutants: ## take one rule of the protocol out at a time: the replay must find each; LAB=1: real processes, those that have faults for it
 	$(GO) run ./chaos/mutants $(if $(LAB),-lab) $(ARGS)
 
-compat: ## compare with FROM=REV, the last release: what its users' programs, scripts and dashboards rely on must be there
-	$(call released,cd compat && $(GO) run . -released "$$dir/tree")
+compat: ## compare with every release, or with FROM=REV: what its users' programs, scripts and dashboards rely on must be there
+	cd compat && $(GO) run . api $(if $(FROM),-from $(FROM))
 
-upgrade-test: build ## replace nodes of FROM=REV, the last release, by today's, one at a time, and one back, with clients of both: no request may fail
-	$(call released,(cd "$$dir/tree" && $(GO) build -o "$$dir/sessnode" ./cmd/sessnode) && \
-		bin/sessnode bench rolling -from "$$dir/sessnode" -check)
+upgrade-test: ## replace the nodes of every release, or of FROM=REV, by today's, one at a time, under load: no request may fail
+	cd compat && $(GO) run . upgrade $(if $(FROM),-from $(FROM))
+
+stored-data-test: archive-packages ## open the disks, archives and exports that the releases, or FROM=REV, write; installs PostgreSQL (apt-get, root)
+	cd compat && $(GO) run . data $(if $(FROM),-from $(FROM))
 
 install-test: ## what users do with the last commit: go get each adapter, go install the command, keep sessions
 	.ci/install-test
@@ -184,34 +230,26 @@ container-test: ## run the image and, under systemd, the service of the .deb, in
 release-test: ## release the last commit in a clone, and get the adapters and the command by their version
 	.ci/release-test
 
-console-packages: # what npm has to give for the console's test, from its cache if it is there
-	npm ci --prefix admin/browser --no-audit --no-fund --prefer-offline
+console-packages: # what the console's test needs from Debian and npm
+	.ci/debian-packages $(DEBIAN_CONSOLE)
+	$(MAKE) $(NPM_CONSOLE)
 
-console-test: build ## the console in headless Chromium over three nodes, pictures in bin/console; installs Chromium (apt-get, root) and playwright-core (npm)
-	@command -v node npm >/dev/null || { echo "node and npm are needed: apt-get install nodejs npm"; exit 1; }
-	@command -v $(CHROMIUM) >/dev/null || { apt-get update && apt-get install -y --no-install-recommends chromium; }
-	$(MAKE) console-packages
+console-test: build console-packages ## the console in headless Chromium over three nodes, pictures in bin/console; installs Chromium (apt-get, root) and playwright-core (npm)
 	CHROMIUM=$$(command -v $(CHROMIUM)) node --test --test-reporter spec admin/browser/names.test.mjs admin/browser/console.test.mjs
 
-redis-packages: $(REDIS_SITES:=/node_modules) # what Debian, npm and Go modules have to give for the sites in examples/redis
-	@dpkg -s $(REDIS_LIBRARIES) >/dev/null 2>&1 || { [ "$$(id -u)" = 0 ] || sudo='sudo -n'; \
-		$$sudo apt-get update -qq && $$sudo apt-get install -y -qq --no-install-recommends $(REDIS_LIBRARIES); }
+redis-packages: # what the sites in examples/redis need from Debian, npm and Go modules
+	.ci/debian-packages $(DEBIAN_REDIS)
+	$(MAKE) $(NPM_REDIS)
 	cd examples/redis/go && $(GO) test -c -o ../../../bin/examples/ ./...
 
-examples/redis/%/node_modules: examples/redis/%/package-lock.json
-	@command -v node npm >/dev/null || { echo "node and npm are needed: apt-get install nodejs npm"; exit 1; }
-	npm ci --prefix $(@D) --no-audit --no-fund --prefer-offline
-	@touch $@
-
-redis-test: build redis-packages ## sites with session libraries for Redis, in four languages, while nodes are killed; installs them (apt-get, root; npm); needs node
-	$(GO) test ./examples/redis -count 1 -timeout 8m -v -sessnode $(CURDIR)/bin/sessnode $(ARGS)
+redis-test: build redis-packages ## sites with session libraries for Redis, in four languages, while nodes are killed; installs them (apt-get, root; npm)
+	$(GO) test ./examples/redis -count 1 -timeout 10m -v -sessnode $(CURDIR)/bin/sessnode $(ARGS)
 
 archive-packages: # what Debian has of PostgreSQL
-	@ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || command -v initdb >/dev/null || { [ "$$(id -u)" = 0 ] || sudo='sudo -n'; \
-		$$sudo apt-get update -qq && $$sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends postgresql; }
+	.ci/debian-packages $(DEBIAN_ARCHIVE)
 
 archive-test: build archive-packages ## a real PostgreSQL as the archive: it fails, and it is all that is left; two minutes; installs it (apt-get, root)
-	$(GO) test ./store/archive/postgres -count 1 -parallel 4 -timeout 4m -v -sessnode $(CURDIR)/bin/sessnode $(ARGS)
+	$(GO) test ./store/archive/postgres -count 1 -parallel 4 -timeout 10m -v -sessnode $(CURDIR)/bin/sessnode $(ARGS)
 
 alerts-test: ## show recordings of healthy and of broken clusters to the alerts in examples/prometheus; needs promtool (apt-get install prometheus)
 	promtool check rules examples/prometheus/alerts.yml

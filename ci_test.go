@@ -6,9 +6,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // What one step or the whole of .ci/run may take, and what becomes of it then. SECONDS is bash's own clock.
@@ -22,9 +26,9 @@ func TestCIEndsInTime(t *testing.T) {
 		{"the smaller limit counts", "timeout() { echo ends after $2; }; step 2 x; SECONDS=2540; step 2 x; echo next", 0, []string{"ends after 120s", "ends after 100s"}},
 		{"a failure ends the run", "set -e; step 1 false; echo next", 1, []string{"false: exit 1 after"}},
 		{"the run ends a step", "SECONDS=2639; step 5 sleep 3 || echo next", 124, []string{"stopped: all steps together may take 44 minutes"}},
-		{"aside", "aside expr 40 + 2; await_aside; echo next", 0, []string{"\n42\n", "exit 0 after"}},
-		{"a failure aside ends the run", "aside false; step 1 true; await_aside; echo next", 1, []string{"false: exit 1 after"}},
-		{"the run ends what is aside", "SECONDS=2638; aside sleep 60; await_aside; echo next", 124, []string{"sleep 60: exit 124"}},
+		{"background jobs", "background a expr 40 + 2; background b expr 50 + 2; await b; await a; echo next", 0, []string{"\n42\n", "\n52\n", "a: exit 0 after"}},
+		{"a failure in the background ends the run", "background a false; step 1 true; await a; echo next", 1, []string{"a: exit 1 after"}},
+		{"the limit of the run ends a job", "SECONDS=2639; background a sleep 60; await a; echo next", 124, []string{"a: exit 124"}},
 		{"no time is left", "SECONDS=2640; step 5 echo done || echo next", 124, []string{"not begun: all steps together may take 44 minutes"}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -41,51 +45,89 @@ func TestCIEndsInTime(t *testing.T) {
 	}
 }
 
-// Where no browser can be had the console is not tried, and that is said. Where one can be had, it must pass.
-func TestCITriesConsole(t *testing.T) {
-	const skipped = "skipped: make console-test"
+// A failed step leaves no process of a background job behind.
+func TestCIStopsBackgroundJobs(t *testing.T) {
+	const script = `mkfifo "$HOME/pipe"
+		background a sh -c 'sleep 600 >"$HOME/pipe" & wait'
+		exec 3<"$HOME/pipe"
+		stop_background
+		timeout 60 cat <&3` // ends when sleep has closed the pipe
+	if code, said := bash(t, os.Getenv("PATH"), script); code != 0 {
+		t.Errorf("exit code %d, want 0:\n%s", code, said)
+	}
+}
+
+// Only missing packages are installed, all at once, and CI fails if that is not possible.
+func TestCIInstallsPackages(t *testing.T) {
+	const dpkgQuery = `[ "$4" = present ] && printf installed`
 	for _, test := range []struct {
-		name  string
-		tools map[string]string // commands that there are, and what they do
-		code  int
-		want  string
+		name, packages, aptGet string
+		code                   int
+		want                   string
 	}{
-		{"no browser and no packages", nil, 0, skipped},
-		{"packages cannot be downloaded", map[string]string{"apt-get": "exit 100", "sudo": "exit 1"}, 0, skipped},
-		{"no npm registry", map[string]string{"chromium": "", "node": "", "npm": "", "make": `[ "$1" != console-packages ]`}, 0, skipped},
-		{"it passes", map[string]string{"chromium": "", "node": "", "npm": "", "make": `echo "made $1"`}, 0, "made console-test"},
-		{"it fails", map[string]string{"chromium": "", "node": "", "npm": "", "make": `[ "$1" != console-test ]`}, 1, "make console-test: exit 1"},
+		{"nothing is missing", "present shell:bash", "echo called; exit 100", 0, ""},
+		{"two are missing", "one present two:absent", `case "$*" in *install*) shift 6; echo "$@"; esac`, 0, "one two\n"},
+		{"apt-get fails", "present one", "exit 100", 1, "cannot install what the tests need; as root, run: apt-get install one\n"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			dir := t.TempDir()
-			for _, tool := range []string{"bash", "dirname", "env", "id", "timeout"} {
-				link(t, dir, tool)
+			dir := t.TempDir() // all of PATH, so that the real apt-get is out of reach
+			for tool, debianPackage := range map[string]string{"bash": "bash", "dirname": "coreutils", "env": "coreutils"} {
+				if err := os.Symlink(linuxProgram(t, tool, debianPackage), filepath.Join(dir, tool)); err != nil {
+					t.Fatal(err)
+				}
 			}
-			for name, does := range test.tools {
+			for name, does := range map[string]string{"apt-get": test.aptGet, "dpkg-query": dpkgQuery, "id": "echo 0"} {
 				if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+does+"\n"), 0o755); err != nil {
 					t.Fatal(err)
 				}
 			}
-			code, said := bash(t, dir, "console_test")
-			if code != test.code || !strings.Contains(said, test.want) || strings.Contains(said, skipped) != (test.want == skipped) {
-				t.Errorf("exit code %d, want %d and %q:\n%s", code, test.code, test.want, said)
+			if code, said := bash(t, dir, ".ci/debian-packages "+test.packages); code != test.code || said != test.want {
+				t.Errorf("got exit code %d and %q, want %d and %q", code, said, test.code, test.want)
 			}
 		})
 	}
 }
 
-// A clone without the last release says what it lacks, and fails: what is not compared may be broken.
+// Every suite in the Makefile runs in CI or in test-all.
+func TestEverySuiteRuns(t *testing.T) {
+	makefile, err := os.ReadFile("Makefile")
+	if err != nil {
+		t.Fatal(err)
+	}
+	ci, err := os.ReadFile(".ci/run")
+	if err != nil {
+		t.Fatal(err)
+	}
+	callers := slices.Concat(
+		regexp.MustCompile(`(?m)^(step|background) .*\n`).FindAllString(string(ci), -1),
+		regexp.MustCompile(`(?m)^test-all:.*\n(\t.*\n)+`).FindAllString(string(makefile), -1))
+	called := strings.Fields(strings.Join(callers, ""))
+	suites := []string{"static", "test", "race", "fuzz", "compat", "chaos-ci", "chaos-mutants"}
+	for _, target := range regexp.MustCompile(`(?m)^([a-z-]+-test):`).FindAllStringSubmatch(string(makefile), -1) {
+		suites = append(suites, target[1])
+	}
+	for _, suite := range suites {
+		if !slices.Contains(called, suite) {
+			t.Errorf("neither .ci/run nor make test-all runs make %s", suite)
+		}
+	}
+}
+
+// A clone without the release says what it lacks, and fails: what is not compared may be broken.
 func TestComparisonsNeedTheRelease(t *testing.T) {
-	if _, err := exec.LookPath("make"); err != nil {
-		t.Skip(err)
-	}
+	linuxProgram(t, "make", "make")
 	clone := t.TempDir()
-	if out, err := exec.Command("git", "init", "-q", clone).CombinedOutput(); err != nil {
-		t.Skipf("%v: %s", err, out)
+	if out, err := exec.Command(testenv.Program(t, "git", "git"), "init", "-q", clone).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
 	}
-	for _, target := range []string{"compat", "upgrade-test", "upgrade-test FROM=v9.9.9"} {
-		code, said := bash(t, os.Getenv("PATH"), "GIT_DIR="+clone+"/.git make -o build "+target)
-		if code == 0 || !strings.Contains(said, "is not in this clone: get it with git fetch --unshallow --tags") {
+	list, err := os.ReadFile("released.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	words := strings.Fields(string(list))
+	for target, release := range map[string]string{"bench-release": words[len(words)-1], "bench-release FROM=v9.9.9": "v9.9.9"} {
+		code, said := bash(t, os.Getenv("PATH"), "GIT_DIR="+clone+"/.git make -o bin/peers "+target)
+		if code == 0 || !strings.Contains(said, release+" is not in this clone: get it with git fetch --unshallow --tags") {
 			t.Errorf("make %s: exit code %d:\n%s", target, code, said)
 		}
 	}
@@ -94,14 +136,8 @@ func TestComparisonsNeedTheRelease(t *testing.T) {
 // bash runs a script that may use what .ci/run defines, and returns its exit code and all that it printed.
 func bash(t *testing.T, path, script string) (code int, said string) {
 	t.Helper()
-	if runtime.GOOS != "linux" {
-		t.Skip("CI runs on Linux")
-	}
-	shell, err := exec.LookPath("bash")
-	if err != nil {
-		t.Skip(err)
-	}
-	for _, file := range []string{".ci/run", "Makefile"} {
+	shell := linuxProgram(t, "bash", "bash")
+	for _, file := range []string{".ci/run", ".ci/debian-packages", "Makefile"} {
 		if _, err := os.Stat(file); err != nil { // so that the go command knows that the test depends on it
 			t.Fatal(err)
 		}
@@ -110,7 +146,7 @@ func bash(t *testing.T, path, script string) (code int, said string) {
 	cmd := exec.Command(shell, "-c", "source .ci/run\n"+script)
 	cmd.Env = []string{"PATH=" + path, "HOME=" + t.TempDir()} // nothing of a make that runs this test
 	cmd.Stdout, cmd.Stderr = &out, &out
-	err = cmd.Run()
+	err := cmd.Run()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		return exit.ExitCode(), out.String()
 	}
@@ -120,14 +156,11 @@ func bash(t *testing.T, path, script string) (code int, said string) {
 	return 0, out.String()
 }
 
-// link makes a command of this machine one of a directory.
-func link(t *testing.T, dir, name string) {
+// linuxProgram returns the path of a program that CI uses.
+func linuxProgram(t *testing.T, name, debianPackage string) string {
 	t.Helper()
-	at, err := exec.LookPath(name)
-	if err == nil {
-		err = os.Symlink(at, filepath.Join(dir, name))
+	if runtime.GOOS != "linux" {
+		t.Skip("CI runs on Linux")
 	}
-	if err != nil {
-		t.Skip(err)
-	}
+	return testenv.Program(t, name, debianPackage)
 }
