@@ -62,8 +62,7 @@ func run(t *testing.T, length time.Duration, schedule string, o Options) (*Resul
 	return r, o.Dir
 }
 
-// forTest completes the options of a run with real nodes, which suit a busy machine unless the test has chosen a lease. If the test
-// fails, the history and the nodes' logs are kept.
+// forTest completes the options of a run with real nodes. If the test fails, the history and the nodes' logs are kept.
 func forTest(t *testing.T, o Options) Options {
 	t.Helper()
 	if testing.Short() {
@@ -75,7 +74,7 @@ func forTest(t *testing.T, o Options) Options {
 	}
 	kept := testenv.LogDir(t)
 	o.Dir, o.Binary, o.Network, o.Say = filepath.Join(kept, "run"), binary, NetworkSwitch, t.Logf
-	if o.lease == 0 && !*defaultNodes {
+	if !*defaultNodes {
 		o.lease, o.Slots = testenv.FailoverLease, slotsInTests
 	}
 	// Run removes the logs if it finds no violation, but a test can fail for other reasons.

@@ -14,16 +14,20 @@ import (
 	"github.com/sessnode/sessnode/chaos/disc"
 	"github.com/sessnode/sessnode/chaos/history"
 	"github.com/sessnode/sessnode/internal/testenv"
-	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 )
 
 // TestRunFindsNoViolation has real nodes, faults, every workload and every checker. The last fault is due before the nodes
-// have recovered from the one before, so it begins late. It tests failure detection: its pauses and its partition are just long
-// enough for the default lease.
+// have recovered from the one before, so it begins late. The pauses and the partition are just long enough for a failover, so
+// the schedule depends on the lease.
 func TestRunFindsNoViolation(t *testing.T) {
-	r, dir := run(t, 10*time.Second, "1s kill primary 1s\n2s loss * 1s share=5%\n3500ms pause node-2 1s\n6s isolate node-3 2s\n"+
-		"9s pause node-1 900ms\n9900ms restart node-2 0s", Options{lease: node.LeaseDefault})
+	length, schedule := 15*time.Second, "1s kill primary 2s\n2s loss * 1s share=5%\n4s isolate node-3 3s\n9s pause node-2 2500ms\n"+
+		"12500ms pause node-1 2400ms\n14900ms restart node-2 0s"
+	if *defaultNodes {
+		length, schedule = 10*time.Second, "1s kill primary 1s\n2s loss * 1s share=5%\n3500ms pause node-2 1s\n6s isolate node-3 2s\n"+
+			"9s pause node-1 900ms\n9900ms restart node-2 0s"
+	}
+	r, dir := run(t, length, schedule, Options{})
 	if r.Violations() > 0 {
 		t.Errorf("%d verdicts are violations", r.Violations())
 	}
