@@ -96,11 +96,13 @@ race: race-in-process race-processes ## the tests of what runs concurrently, und
 PROCESSES := /(chaos|chaos/lab|chaos/disc|child.*|cmd/sessnode|examples/.*)$$
 # Packages that start no goroutine.
 SEQUENTIAL := /(failover|replica|ring|chaos/check)$$
-# What QUICK=1 leaves out: tests of volume, which the race detector slows down most, and long runs of nodes that are built without it.
+# What QUICK=1 leaves out: tests that move much data, which the race detector slows down most, and long runs of nodes built without it.
 # `make test` runs them all without the detector, `make test-all` with it.
 RACE_SLOW := TestJoinerTakesItsShare TestMoreSessionsThanMemory TestLostDisc TestFind TestArchiveIsAlwaysWhole \
-	TestZeroInAnyFieldSurvivesARoundTrip Test.*FaultsHaveAnEffect TestClusterSurvivesSplit TestNodeWithoutItsInterfaceServesAlone TestNarrowPaths
-RACE = $(GO) test -race -vet=off -timeout 20m $(if $(QUICK),-skip '^($(subst $() ,|,$(RACE_SLOW)))$$')
+	TestZeroInAnyFieldSurvivesARoundTrip TestRunFindsNoViolation Test.*FaultsHaveAnEffect \
+	TestClusterSurvivesSplit TestNodeWithoutItsInterfaceServesAlone TestNarrowPaths TestMoveUnderLoad TestKubernetesManifestRuns
+RACE_SLOW_SCRIPTS := lab|labclean|pods
+RACE = $(GO) test -race -vet=off -timeout 20m $(if $(QUICK),-skip '^($(subst $() ,|,$(RACE_SLOW)))$$|^TestScripts$$/^($(RACE_SLOW_SCRIPTS))$$')
 race-in-process race-processes: CGO_ENABLED := 1
 
 # One CPU each: the detector crashes when two run the timers of a synctest bubble (golang/go#78156).
@@ -118,8 +120,9 @@ test: ## the tests of all modules; needs only Go, about five minutes on two core
 	$(call nested,$(GO) test -timeout 5m ./...)
 
 test-all: export CI := true
-test-all: ## the long suites that .ci/run leaves out: all of race, fuzzing, mutants, release, packages, containers; needs Debian and root
+test-all: ## the long suites that .ci/run leaves out: cross, all of race, fuzzing, mutants, release, packages, containers; needs Debian and root
 	.ci/debian-packages $(DEBIAN_TEST) $(DEBIAN_ARCHIVE) $(DEBIAN_IMAGE)
+	$(MAKE) cross
 	$(MAKE) race QUICK=
 	$(GO) test ./chaos -count 1 -timeout 15m -default-nodes
 	$(MAKE) fuzz
