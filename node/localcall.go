@@ -175,9 +175,9 @@ func (n *Node) await(ctx context.Context, w *localCall, m *replica.Request, r *r
 		select {
 		case <-time.After(retryPause(r)):
 		case <-ctx.Done():
-			return true, r.Err()
+			return true, finalError(m, r, unsure)
 		case <-w.timer.C:
-			return true, r.Err()
+			return true, finalError(m, r, unsure)
 		case <-n.ctx.Done():
 			*r = replica.Result{}
 			return true, ErrClosed

@@ -121,7 +121,11 @@ func (n *Node) forward(now replica.Instant, t replica.Token, w *pendingRequest, 
 	*on = *m
 	on.Token, on.Hops = uint64(t), m.Hops+1
 	n.peers.out.now = now.Mono
-	if n.queueBySize(c, on) != nil {
+	if err := n.queueBySize(c, on); errors.Is(err, wire.ErrFrameTooLarge) { // no retry would help
+		n.refuse(w, replica.StatusTooLarge, "the commit is larger than a session, limit "+strconv.Itoa(n.cfg.Limits.SessionBytesMax)+
+			"; to raise it give every node -limits session=…")
+		return true
+	} else if err != nil {
 		return false
 	}
 	w.forwardedTo, w.forwardExpiry = primary, now.Mono+forwardTimeout
