@@ -58,7 +58,7 @@ func (l *List) changesWith(item *logEntry) bool {
 }
 
 func (l *List) lists(v *Session) bool {
-	return live(v) && v.Key.App == l.App && (l.Principal == "" || v.belongsTo([]byte(l.Principal)))
+	return live(v) && v.Key.App == l.App && (l.Principal == "" || v.belongsTo([]byte(l.Principal))) && (!l.NonEmpty || v.hasContent())
 }
 
 // Hurry has the backup acknowledge now what it has answered, by sending it the last entry once more.

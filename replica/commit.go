@@ -40,6 +40,9 @@ type Commit struct {
 	// Lifetime is the time from this commit to the absolute deadline, at most Limits.LifetimeMax; zero:
 	// Limits.LifetimeDefault.
 	Lifetime time.Duration
+	// Deadline, when not zero, replaces Lifetime by a wall clock time in milliseconds since 1970, which may have passed. Nodes of
+	// 063ccd0 ignore it, so set Lifetime too.
+	Deadline int64
 
 	// Import, when not nil, is a version of the session from another cluster, to be merged into the one here. It excludes everything
 	// else but Durability. A client sets its Accessed to minus the time since the last access.
@@ -47,6 +50,9 @@ type Commit struct {
 
 	// If, when not zero, is the stamp that the session must have. It does not apply to Create.
 	If Stamp
+	// DestroyIf, when not zero, is the stamp that the session must have for Destroy, so that one of several callers ends it. Nodes of
+	// 063ccd0 ignore it, and destroy the session in any case.
+	DestroyIf Stamp
 	// Lock, when not zero, is the fencing token of the session's lock, which must still be held; see [Lock]. A renewal
 	// moves that lock to the new id.
 	Lock Stamp
@@ -62,6 +68,9 @@ type Commit struct {
 func (c *Commit) Touch() bool {
 	return !c.Create && !c.Destroy && len(c.Changes) == 0 && c.Renew == "" && !c.Configure && c.Import == nil
 }
+
+// isLogout reports whether c ends the session in whatever state that is.
+func (c *Commit) isLogout() bool { return c.Destroy && c.DestroyIf.IsZero() }
 
 // Commit applies c to the newest version of its session, replicates it, and answers t when it is as durable as c asks.
 // The caller has made sure that the slot is Serving and that its lease holds.
@@ -79,7 +88,7 @@ func (s *Slot) Commit(now Instant, t Token, c *Commit, fx *Effects) {
 		return
 	}
 	r := s.lookup(c.Key)
-	if r != nil && !c.Destroy && s.isExpired(now, r) {
+	if r != nil && !c.isLogout() && s.isExpired(now, r) {
 		s.expire(now, r, fx)
 	}
 	if err := s.checkConditions(now, r, c); err != nil {
@@ -157,7 +166,7 @@ func (s *Slot) checkConditions(now Instant, r *record, c *Commit) error {
 	switch {
 	case !s.hasRoomFor(v, c):
 		return fmt.Errorf("%w: slot %d holds %d sessions and remembered ends"+raiseHint, ErrOverCapacity, s.num, s.Known(), "slot-sessions")
-	case c.Destroy || c.Import != nil:
+	case c.isLogout() || c.Import != nil:
 		return nil
 	case v != nil && v.Ending == LoggedOut:
 		return ErrDestroyed
@@ -167,7 +176,7 @@ func (s *Slot) checkConditions(now Instant, r *record, c *Commit) error {
 		return whyAbsent(v)
 	case !c.Lock.IsZero() && !s.holdsLock(now, c.Key, c.Lock):
 		return ErrLockLost
-	case !c.If.IsZero() && v.Stamp != c.If:
+	case !c.If.IsZero() && v.Stamp != c.If, c.Destroy && v.Stamp != c.DestroyIf:
 		return ErrChanged
 	case c.Renew != "" && s.findHead(Key{c.Key.App, c.Renew}) != nil:
 		return ErrExists
@@ -239,7 +248,7 @@ func (s *Slot) makeParts(now Instant, item *logEntry, r *record, c *Commit) erro
 		p.Base = base.Stamp
 	}
 	next := Merge(base, p.Session)
-	if err := next.checkLimits(&s.cfg.Limits); err != nil {
+	if err := next.checkLimits(&s.cfg.Limits); err != nil && !empties(base, next) {
 		return err
 	}
 	if err := s.checkRoom(c, base, next); err != nil {
@@ -268,8 +277,19 @@ func (s *Slot) written(now Instant, c *Commit, stamp Stamp) Part {
 	if c.Create || c.Configure {
 		life := min(cmp.Or(c.Lifetime, s.cfg.Limits.LifetimeDefault), s.cfg.Limits.LifetimeMax)
 		p.Settings = Settings{Idle: c.Idle, Deadline: now.Wall + life.Milliseconds(), Stamp: stamp}
+		if c.Deadline != 0 {
+			// A deadline in the past has passed on every member's clock.
+			earliest := now.Wall - 2*s.cfg.Limits.ClockSkewMax.Milliseconds()
+			p.Settings.Deadline = min(max(c.Deadline, earliest), now.Wall+s.cfg.Limits.LifetimeMax.Milliseconds())
+		}
 	}
 	return Part{Session: p}
+}
+
+// empties reports whether next is base with all attributes deleted. That is allowed even if a merge has taken base past a limit.
+func empties(base, next *Session) bool {
+	attrs, _ := next.Live()
+	return attrs == 0 && base != nil && len(next.Attrs) == len(base.Attrs)
 }
 
 // destroyed returns the tombstone that a logout leaves. An earlier one stands, so that no commit can prolong it.

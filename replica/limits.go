@@ -90,5 +90,5 @@ const attrSizeMax = 32
 // deleted ones. No field of l may be zero.
 func (l Limits) SessionSizeMax() int {
 	names := namesPerAttr * l.AttrsMax
-	return l.SessionBytesMax + names*attrSizeMax + (names-l.AttrsMax)*l.NameBytesMax + 1<<10
+	return l.SessionBytesMax + names*attrSizeMax + (names-l.AttrsMax)*l.NameBytesMax + redisAttrsMax*(attrSizeMax+redisNameBytesMax) + 1<<10
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // AttrPrincipal is the attribute that names the principal of a session, for [List].
-const AttrPrincipal = "sessnode:principal"
+const AttrPrincipal = attrReserved + "principal"
 
 // List asks for the ids of the live sessions of one slot, as of their last durable commits. It does not count as an
 // access.
@@ -28,6 +28,8 @@ type List struct {
 	// Principal, Prefix and MoreSlots.
 	All      bool
 	AfterApp string
+	// NonEmpty leaves out sessions that have no attributes, or only those of the client library. Nodes of 063ccd0 list them too.
+	NonEmpty bool
 }
 
 // ListMax bounds the ids in one answer to a List.
@@ -79,7 +81,7 @@ const expiredSkippedMax = 2 * ListMax
 func (s *Slot) Listed(now Instant, l *List, most int) (ids []string) {
 	var space Session
 	principal, over := []byte(l.Principal), 0
-	for r := range s.sorted.from(groupOf(l.App, principal), max(l.After, l.Prefix)) {
+	for r := range s.sorted.from(groupOf(l.App, principal), max(l.After, l.Prefix), l.NonEmpty) {
 		v := r.durableIn(&space)
 		newest := v
 		if r.versions != nil {

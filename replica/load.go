@@ -16,6 +16,8 @@ type Load struct {
 	Peek bool
 	// Deleted, with Peek, asks for the attributes that were deleted too, so that another cluster can merge the session.
 	Deleted bool
+	// Only, with Peek, asks for some attributes alone, and overrides Known and Deleted; see Result.Omitted. Nodes of 063ccd0 send all.
+	Only *Selection
 	// NotAfter, when not zero, is the time of day, in milliseconds since 1970, after which the load is refused: nobody
 	// waits for the answer, and a delayed request must not count as an access.
 	NotAfter int64
@@ -53,7 +55,11 @@ func (s *Slot) Load(now Instant, t Token, l *Load, fx *Effects) {
 		return
 	}
 	res := Result{Stamp: r.durable.Stamp}
-	res.Session, res.Whole = l.answer(r.durable)
+	if l.Peek && l.Only != nil {
+		res.Session, res.Omitted = l.Only.of(r.durable)
+	} else {
+		res.Session, res.Whole = l.answer(r.durable)
+	}
 	if l.Peek {
 		fx.done(t, res)
 		return

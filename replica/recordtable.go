@@ -32,6 +32,7 @@ type sleeper struct {
 	packed                  offheap.Ref
 	headBytes               uint16 // of the packed session, before its attributes
 	mayCool                 bool   // see Attr.mayCool
+	hasContent              bool   // see Session.hasContent
 }
 
 func (z *sleeper) isLive() bool { return z.chargedBytes < 0 }
@@ -153,6 +154,14 @@ func (t *recordTable) unusedSince(n recordNumber) (time.Duration, bool) {
 	return 0, false
 }
 
+// hasContent reports whether the durable version of a number's session has content. It does not wake the record.
+func (t *recordTable) hasContent(n recordNumber) bool {
+	if t.sleeps(n) {
+		return t.asleep[n].hasContent
+	}
+	return t.all[n].durableIn(&Session{}).hasContent()
+}
+
 // sleep puts a record to sleep, with v as its session. It must have nothing pending. It wakes as another object: r loses its
 // attributes and its number.
 func (t *recordTable) sleep(r *record, v *Session, as storedAs) {
@@ -165,6 +174,7 @@ func (t *recordTable) sleep(r *record, v *Session, as storedAs) {
 	t.all[n], t.asleep[n] = nil, sleeper{
 		accessed: r.accessed, dueAt: r.dueAt, heapIndex: r.heapIndex, chargedBytes: r.chargedBytes, fingerprint: v.fingerprint(),
 		packed: t.arena.Put(appendPackedAttrs(head, v)), headBytes: uint16(len(head)), mayCool: slices.ContainsFunc(v.Attrs, (*Attr).mayCool),
+		hasContent: v.hasContent(),
 	}
 	r.packed = packed(append(head, 0))
 	r.dropVersions()

@@ -23,7 +23,9 @@ type Result struct {
 	// Merged into the asker's version, without deleted attributes, it must have this Digest. After a split it may not;
 	// then the asker must load the session whole.
 	Whole uint64
-	IDs   []string // the answer to a List
+	// Omitted is the number of live attributes that Session lacks because of Load.Only.
+	Omitted int
+	IDs     []string // the answer to a List
 	// Slots lists those of a List's MoreSlots whose ids are all in IDs, ascending. If there are any, IDs is complete
 	// for the List's own slot too.
 	Slots []uint32

@@ -44,6 +44,10 @@ func (m *Request) Validate(slots int) error {
 	switch c := m.Commit; {
 	case m.List != nil:
 		return m.List.Validate(slots)
+	case m.Load != nil && m.Load.Only != nil && len(m.Load.Only.Names) > SelectionMax:
+		return fmt.Errorf("%w: a load selects %d attributes, limit %d", ErrTooMany, len(m.Load.Only.Names), SelectionMax)
+	case c != nil && c.Deadline < 0:
+		return fmt.Errorf("%w: the deadline is negative", ErrBadRequest)
 	case c != nil && c.NotAfter < 0:
 		return fmt.Errorf("%w: not-after is negative", ErrBadRequest)
 	case c != nil && c.Durability > DurableDisc:

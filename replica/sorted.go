@@ -164,8 +164,8 @@ func (x *sortedIndex) has(group uint32) bool {
 }
 
 // from yields the records of a group from an id on, in order. Records of another group with the same hash may be among
-// them. Those of an application's group may lack their attributes.
-func (x *sortedIndex) from(group uint32, id string) iter.Seq[*record] {
+// them. Those of an application's group may lack their attributes. nonEmpty leaves out sessions without content.
+func (x *sortedIndex) from(group uint32, id string, nonEmpty bool) iter.Seq[*record] {
 	look := x.table.lookHead
 	if group&ofPrincipal != 0 {
 		look = x.table.look
@@ -174,7 +174,7 @@ func (x *sortedIndex) from(group uint32, id string) iter.Seq[*record] {
 		i, j := x.seek(group, id)
 		for ; i < len(x.blocks); i, j = i+1, 0 {
 			for _, e := range x.blocks[i][j:] {
-				if e.group != group || !yield(look(e.record)) {
+				if e.group != group || (!nonEmpty || x.table.hasContent(e.record)) && !yield(look(e.record)) {
 					return
 				}
 			}

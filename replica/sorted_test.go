@@ -63,7 +63,7 @@ func (x *sortedIndex) check(want map[uint32][]*record) error {
 	}
 	for _, group := range slices.Sorted(maps.Keys(want)) {
 		records := want[group]
-		if got := slices.Collect(x.from(group, "")); !slices.EqualFunc(got, records, func(a, b *record) bool { return a.key() == b.key() }) {
+		if got := slices.Collect(x.from(group, "", false)); !slices.EqualFunc(got, records, func(a, b *record) bool { return a.key() == b.key() }) {
 			return fmt.Errorf("group %#x has %d sessions in the index, %d by a search of all", group, len(got), len(records))
 		}
 		entries -= len(records)
@@ -108,7 +108,7 @@ func TestSortedIndex(t *testing.T) {
 			}
 			for group, records := range held {
 				at := random.IntN(len(records))
-				if got := slices.Collect(x.from(group, records[at].key().ID)); !slices.Equal(got, records[at:]) {
+				if got := slices.Collect(x.from(group, records[at].key().ID, false)); !slices.Equal(got, records[at:]) {
 					t.Errorf("group %d from %v has %d sessions, want %d", group, records[at].key(), len(got), len(records)-at)
 				}
 				for _, r := range records {
@@ -134,7 +134,7 @@ func TestSortedIndexWithEqualHashes(t *testing.T) {
 	}
 	for i, r := range records {
 		x.remove(1, r)
-		if left := slices.Collect(x.from(1, "")); len(left) != len(records)-i-1 || slices.Contains(left, r) {
+		if left := slices.Collect(x.from(1, "", false)); len(left) != len(records)-i-1 || slices.Contains(left, r) {
 			t.Fatalf("%d are left when %d of %d were taken out", len(left), i+1, len(records))
 		}
 	}

@@ -20,6 +20,7 @@ type tombstones struct {
 	old, recent  []tombstone
 	origins      []tombOrigin
 	sweptAt      int64  // time of day, in milliseconds, of the last sweep
+	brief        int    // about how many are kept for tombBriefMillis at most
 	fingerprints uint64 // of all, combined by XOR, so that anti-entropy need not decode them
 }
 
@@ -52,6 +53,8 @@ const (
 	// tombSweepEvery is the time between sweeps in milliseconds. Tombstones count as forgotten from the moment they
 	// expire.
 	tombSweepEvery = int64(15 * time.Minute / time.Millisecond)
+	// While half of the tombstones are kept no longer than tombBriefMillis, as those of deleted Redis keys are, they are swept every minute.
+	tombBriefMillis = 5 * minuteMillis
 )
 
 // minuteMillis is the unit in which tombstones store Session.Until.
@@ -109,6 +112,9 @@ func (t *tombstones) add(v *Session) bool {
 	binary.BigEndian.PutUint32(s.until[:], uint32(v.Until/minuteMillis))
 	binary.BigEndian.PutUint16(s.origin[:], uint16(origin))
 	t.fingerprints ^= v.fingerprint()
+	if s.isBrief() {
+		t.brief++
+	}
 	at, _ := slices.BinarySearchFunc(t.recent, s, tombstone.compare)
 	if t.recent = slices.Insert(t.recent, at, s); len(t.recent) > max(tombRecentMin, len(t.old)/tombRecentShare) {
 		t.old = t.merged(0)
@@ -131,6 +137,10 @@ func (t *tombstones) origin(o tombOrigin) int {
 func (s tombstone) compare(other tombstone) int { return bytes.Compare(s.id[:], other.id[:]) }
 
 func (s *tombstone) overAt() int64 { return int64(binary.BigEndian.Uint32(s.until[:])) * minuteMillis }
+
+func (s *tombstone) isBrief() bool {
+	return s.overAt()-Stamp{Clock: binary.BigEndian.Uint64(s.clock[:])}.Wall() <= tombBriefMillis
+}
 
 // merged returns the tombstones of both lists that have not expired at a time of day, in order and without spare
 // capacity.
@@ -167,6 +177,8 @@ func (t *tombstones) dueAt(wall int64) int64 {
 		return farFuture
 	case wall < t.sweptAt: // the clock was set back
 		return wall
+	case 2*t.brief >= t.len():
+		return t.sweptAt + minuteMillis
 	}
 	return t.sweptAt + tombSweepEvery
 }
@@ -175,6 +187,12 @@ func (t *tombstones) dueAt(wall int64) int64 {
 func (t *tombstones) sweep(wall int64) {
 	t.fingerprints = t.digest(wall).sum
 	t.old, t.recent, t.sweptAt = t.merged(wall), nil, wall
+	t.brief = 0
+	for i := range t.old {
+		if t.old[i].isBrief() {
+			t.brief++
+		}
+	}
 	if t.len() == 0 {
 		t.old, t.origins = nil, nil
 	}

@@ -18,6 +18,8 @@ func (c *Commit) validate(l *Limits, slot uint32, slots int) error {
 	switch {
 	case c.Destroy && (c.Create || c.Configure || len(c.Changes) > 0 || c.Renew != "" || !c.If.IsZero() || !c.Lock.IsZero()):
 		return fmt.Errorf("%w: destroying excludes every other change and any condition", ErrBadRequest)
+	case !c.Destroy && !c.DestroyIf.IsZero():
+		return fmt.Errorf("%w: a condition for destroying, in a commit that does not destroy", ErrBadRequest)
 	case c.Create && (!c.If.IsZero() || !c.Lock.IsZero()):
 		return fmt.Errorf("%w: a session that is being created has no stamp or lock yet", ErrBadRequest)
 	case c.Durability > DurableDisc:
@@ -43,7 +45,7 @@ func (c *Commit) validate(l *Limits, slot uint32, slots int) error {
 }
 
 func (c *Commit) validateChanges(l *Limits) error {
-	if len(c.Changes) > l.AttrsMax {
+	if len(c.Changes) > 2*l.AttrsMax+redisAttrsMax { // enough to replace every attribute by another
 		return fmt.Errorf("%w: %d attributes, limit %d"+raiseHint, ErrTooMany, len(c.Changes), l.AttrsMax, "attributes")
 	}
 	for i, ch := range c.Changes {
@@ -104,14 +106,19 @@ const namesPerAttr = 4
 // checkLimits returns an error if a session exceeds a limit.
 func (s *Session) checkLimits(l *Limits) error {
 	attrs, bytes := s.Live()
+	names := len(s.Attrs)
+	if names > l.AttrsMax {
+		live, all := s.uncounted()
+		attrs, names = attrs-live, names-all
+	}
 	switch {
 	case bytes > l.SessionBytesMax:
 		return fmt.Errorf("%w: session of %d bytes, limit %d"+raiseHint, ErrTooLarge, bytes, l.SessionBytesMax, "session")
 	case attrs > l.AttrsMax:
 		return fmt.Errorf("%w: %d attributes, limit %d"+raiseHint, ErrTooMany, attrs, l.AttrsMax, "attributes")
-	case len(s.Attrs) > namesPerAttr*l.AttrsMax:
+	case names > namesPerAttr*l.AttrsMax:
 		return fmt.Errorf("%w: %d attribute names, deleted ones included, limit %d"+raiseHint,
-			ErrTooMany, len(s.Attrs), namesPerAttr*l.AttrsMax, "attributes")
+			ErrTooMany, names, namesPerAttr*l.AttrsMax, "attributes")
 	}
 	return nil
 }

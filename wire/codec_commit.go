@@ -21,7 +21,9 @@ const (
 	commitDisc = 1 << 1 // the durability is DurableDisc; without this flag it would be DurableAll
 	// commitImport means that a session follows, to be merged. The commit then also destroys the session on a condition, which a node
 	// that does not know this flag refuses.
-	commitImport = 1 << 2
+	commitImport    = 1 << 2
+	commitDeadline  = 1 << 3
+	commitDestroyIf = 1 << 4
 
 	changeSizeMin = 1 + 1
 )
@@ -63,7 +65,9 @@ func appendCommit(b []byte, c *replica.Commit, now time.Duration) []byte {
 		b = appendText(b, c.Changes[i].Name)
 		b = appendOptional(b, c.Changes[i].Value, !c.Changes[i].Delete)
 	}
-	if more := bitIf(!c.Lock.IsZero(), commitLock) | bitIf(c.Durability == replica.DurableDisc, commitDisc) | bitIf(c.Import != nil, commitImport); more != 0 {
+	more := bitIf(!c.Lock.IsZero(), commitLock) | bitIf(c.Durability == replica.DurableDisc, commitDisc) | bitIf(c.Import != nil, commitImport) |
+		bitIf(c.Deadline != 0, commitDeadline) | bitIf(!c.DestroyIf.IsZero(), commitDestroyIf)
+	if more != 0 {
 		b = append(b, more)
 	}
 	if !c.Lock.IsZero() {
@@ -71,6 +75,12 @@ func appendCommit(b []byte, c *replica.Commit, now time.Duration) []byte {
 	}
 	if c.Import != nil {
 		b = appendPart(b, &replica.Part{Session: c.Import}, now)
+	}
+	if more&commitDeadline != 0 {
+		b = appendInt64(b, c.Deadline)
+	}
+	if more&commitDestroyIf != 0 {
+		b = appendStamp(b, c.DestroyIf)
 	}
 	return endRecord(b, mark)
 }
@@ -105,6 +115,12 @@ func readCommit(r *reader, c *replica.Commit) {
 		}
 		if more&commitImport != 0 {
 			c.Import, c.Destroy, c.If = readPart(r).Session, false, replica.Stamp{}
+		}
+		if more&commitDeadline != 0 {
+			c.Deadline = r.int64("deadline")
+		}
+		if more&commitDestroyIf != 0 {
+			c.DestroyIf = r.stamp("destroy if")
 		}
 	}
 	detachCommit(c)

@@ -10,6 +10,8 @@ import (
 // usual place is then empty, which a node that does not know this flag refuses.
 const listAll = 1 << 0
 
+const listNonEmpty = 1 << 1
+
 func appendList(b []byte, l *replica.List) []byte {
 	b, mark := beginRecord(b)
 	app := l.App
@@ -18,17 +20,21 @@ func appendList(b []byte, l *replica.List) []byte {
 	}
 	b = appendText(appendUint32(b, l.Slot), app)
 	b = appendText(appendText(b, l.Principal), l.After)
-	if l.NotAfter != 0 || l.MoreSlots > 0 || l.Prefix != "" || l.All {
+	flags := bitIf(l.All, listAll) | bitIf(l.NonEmpty, listNonEmpty)
+	if l.NotAfter != 0 || l.MoreSlots > 0 || l.Prefix != "" || flags != 0 {
 		b = appendInt64(b, l.NotAfter)
 	}
-	if l.MoreSlots > 0 || l.Prefix != "" || l.All {
+	if l.MoreSlots > 0 || l.Prefix != "" || flags != 0 {
 		b = appendUint32(b, l.MoreSlots)
 	}
-	if l.Prefix != "" || l.All {
+	if l.Prefix != "" || flags != 0 {
 		b = appendText(b, l.Prefix)
 	}
+	if flags != 0 {
+		b = append(b, flags)
+	}
 	if l.All {
-		b = appendText(appendText(append(b, listAll), l.App), l.AfterApp)
+		b = appendText(appendText(b, l.App), l.AfterApp)
 	}
 	return endRecord(b, mark)
 }
@@ -45,8 +51,11 @@ func readList(r *reader) *replica.List {
 	if r.more() {
 		l.Prefix = r.text("prefix")
 	}
-	if r.more() && r.byte("list flags")&listAll != 0 {
-		l.All, l.App, l.AfterApp = true, r.text("app"), r.text("after app")
+	if r.more() {
+		flags := r.byte("list flags")
+		if l.NonEmpty = flags&listNonEmpty != 0; flags&listAll != 0 {
+			l.All, l.App, l.AfterApp = true, r.text("app"), r.text("after app")
+		}
 	}
 	r.leave(after)
 	return l

@@ -22,6 +22,7 @@ const (
 	// The optional second flags, at the end.
 	replySlots    = 1 << 0
 	replySessions = 1 << 1
+	replyOmitted  = 1 << 2
 )
 
 func replyFlags(m *replica.Reply) byte {
@@ -63,7 +64,7 @@ func appendReply(b []byte, m *replica.Reply, now time.Duration) []byte {
 	if flags&replyRetryAfter != 0 {
 		b = appendDuration(b, m.Result.RetryAfter)
 	}
-	more := bitIf(len(m.Result.Slots) > 0, replySlots) | bitIf(len(m.Result.Sessions) > 0, replySessions)
+	more := bitIf(len(m.Result.Slots) > 0, replySlots) | bitIf(len(m.Result.Sessions) > 0, replySessions) | bitIf(m.Result.Omitted > 0, replyOmitted)
 	if more != 0 {
 		b = append(b, more)
 	}
@@ -73,6 +74,9 @@ func appendReply(b []byte, m *replica.Reply, now time.Duration) []byte {
 	if more&replySessions != 0 {
 		b = appendListed(b, m.Result.Sessions, now)
 	}
+	if more&replyOmitted != 0 {
+		b = appendCount(b, m.Result.Omitted)
+	}
 	return b
 }
 
@@ -81,7 +85,7 @@ func readReply(r *reader, m *replica.Reply) {
 	m.Result.Status = replica.Status(r.byte("status"))
 	flags := r.byte("flags")
 	m.Result.Unsure = m.Result.Status.Retryable() && flags&replyNoEffect == 0
-	m.Result.Copies = readCopies(r)
+	m.Result.Copies = readSmallNumber(r, "copies")
 	if flags&replyDetail != 0 {
 		m.Result.Detail = r.text("detail")
 	}
@@ -112,13 +116,16 @@ func readReply(r *reader, m *replica.Reply) {
 		if more&replySessions != 0 {
 			m.Result.Sessions = readListed(r)
 		}
+		if more&replyOmitted != 0 {
+			m.Result.Omitted = readSmallNumber(r, "omitted")
+		}
 	}
 }
 
-func readCopies(r *reader) int {
-	n := r.uvarint("copies")
+func readSmallNumber(r *reader, field string) int {
+	n := r.uvarint(field)
 	if n > math.MaxInt32 {
-		r.fail("copies", "beyond 31 bits")
+		r.fail(field, "beyond 31 bits")
 		return 0
 	}
 	return int(n)

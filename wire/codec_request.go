@@ -81,6 +81,7 @@ const (
 	loadSince      = 1 << 4 // the since stamp follows
 	loadSinceKnown = 1 << 5 // the since stamp equals the known stamp
 	loadDeleted    = 1 << 6
+	loadOnly       = 1 << 7 // the selected names follow
 )
 
 func appendLoad(b []byte, l *replica.Load) []byte {
@@ -89,7 +90,7 @@ func appendLoad(b []byte, l *replica.Load) []byte {
 	known := !digest && !l.Known.IsZero()
 	since, same := !l.Since.IsZero(), (known || digest) && l.Since == l.Known
 	b = append(b, bitIf(l.Peek, loadPeek)|bitIf(known, loadKnown)|bitIf(digest, loadDigest)|bitIf(l.NotAfter != 0, loadNotAfter)|
-		bitIf(since && !same, loadSince)|bitIf(since && same, loadSinceKnown)|bitIf(l.Deleted, loadDeleted))
+		bitIf(since && !same, loadSince)|bitIf(since && same, loadSinceKnown)|bitIf(l.Deleted, loadDeleted)|bitIf(l.Only != nil, loadOnly))
 	b = appendKey(b, l.Key)
 	if known || digest {
 		b = appendStamp(b, l.Known)
@@ -102,6 +103,9 @@ func appendLoad(b []byte, l *replica.Load) []byte {
 	}
 	if since && !same {
 		b = appendStamp(b, l.Since)
+	}
+	if l.Only != nil {
+		b = appendTexts(b, l.Only.Names)
 	}
 	return endRecord(b, mark)
 }
@@ -125,6 +129,9 @@ func readLoad(r *reader, l *replica.Load) {
 		l.Since = r.stamp("since")
 	case flags&loadSinceKnown != 0:
 		l.Since = l.Known
+	}
+	if flags&loadOnly != 0 {
+		l.Only = &replica.Selection{Names: readTexts(r, "only", replica.SelectionMax)}
 	}
 	r.leave(after)
 }

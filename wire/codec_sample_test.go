@@ -217,6 +217,17 @@ func clientSamples() []sample {
 		}}},
 		{"Request-peek", &replica.Request{Token: 4712, Load: &replica.Load{Key: sampleKey, Peek: true}}},
 		{"Request-peek-deleted", &replica.Request{Token: 4712, Load: &replica.Load{Key: sampleKey, Peek: true, Deleted: true}}},
+		{"Request-peek-only", &replica.Request{Token: 4712, Load: &replica.Load{
+			Key: sampleKey, Peek: true, Only: &replica.Selection{Names: []string{"cart", "user"}},
+		}}},
+		{"Request-deadline", &replica.Request{Token: 4712, Commit: &replica.Commit{
+			Key: sampleKey, Configure: true, Lifetime: time.Minute, Deadline: sampleWall + 60_000, NotAfter: sampleWall + 10_000,
+		}}},
+		{"Request-destroy-if", &replica.Request{Token: 4712, Commit: &replica.Commit{
+			Key: sampleKey, Destroy: true, DestroyIf: sampleStamp, NotAfter: sampleWall + 10_000,
+		}}},
+		{"Request-list-non-empty", &replica.Request{Token: 4, List: &replica.List{Slot: 700, App: sampleKey.App, NonEmpty: true}}},
+		{"Reply-omitted", &replica.Reply{Token: 4712, Result: replica.Result{Stamp: sampleStamp, Session: sampleSession(), Omitted: 300}}},
 		{"Reply", &replica.Reply{Token: 4711, Result: replica.Result{Stamp: sampleStamp, Copies: 3}}},
 		{"Reply-session", &replica.Reply{Token: 4712, Result: replica.Result{Stamp: sampleStamp, Session: sampleSession()}}},
 		{"Reply-changes", &replica.Reply{Token: 4712, Result: replica.Result{

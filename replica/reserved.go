@@ -1,0 +1,81 @@
+package replica
+
+import (
+	"slices"
+	"strings"
+)
+
+// Attributes whose names begin with "sessnode:" belong to the client library and the Redis API. A slot knows enough of them to
+// tell a session's content from its bookkeeping.
+const (
+	attrReserved = "sessnode:"
+	// AttrRedisString holds the value of a Redis string.
+	AttrRedisString = attrReserved + "string"
+	// AttrRedisPrefix begins the attributes in which the Redis API keeps the fields of large hashes, and its claims on a key.
+	AttrRedisPrefix = attrReserved + "redis:"
+)
+
+// The attributes of the Redis API do not count against Limits.AttrsMax, so that a full session still has room for them.
+const (
+	redisAttrsMax     = 260 // of one session
+	redisNameBytesMax = 24
+)
+
+// withPrefix returns the attributes whose names begin with a prefix, deleted ones included. The prefix ends with a colon.
+func (s *Session) withPrefix(prefix string) []*Attr {
+	from, _ := findAttr(s.Attrs, prefix)
+	to, _ := findAttr(s.Attrs, strings.TrimSuffix(prefix, ":")+";")
+	return s.Attrs[from:to]
+}
+
+// uncounted returns how many attributes do not count against Limits.AttrsMax: the live ones, and all.
+func (s *Session) uncounted() (live, names int) {
+	for _, a := range s.withPrefix(AttrRedisPrefix) {
+		if len(a.Name) > redisNameBytesMax || names == redisAttrsMax-1 {
+			continue
+		}
+		if names++; !a.Deleted {
+			live++
+		}
+	}
+	if _, ok := s.find(AttrRedisString); ok {
+		names++ // a string can replace a hash that has used up its names
+	}
+	return live, names
+}
+
+// hasContent reports whether the session has a live attribute that is not mere bookkeeping.
+func (s *Session) hasContent() bool {
+	return slices.ContainsFunc(s.Attrs, func(a *Attr) bool {
+		return !a.Deleted && (!strings.HasPrefix(a.Name, attrReserved) || a.Name == AttrRedisString || strings.HasPrefix(a.Name, AttrRedisPrefix))
+	})
+}
+
+// Selection names the attributes that a Load needs. Reserved attributes come in any case, except those with AttrRedisPrefix.
+type Selection struct {
+	Names []string // at most SelectionMax
+}
+
+// SelectionMax bounds the names of a Selection.
+const SelectionMax = 256
+
+// of returns s with the selected live attributes, and the number of live ones that it leaves out. It visits none of those.
+func (sel *Selection) of(s *Session) (part *Session, omitted int) {
+	var attrs []*Attr
+	for reserved := s.withPrefix(attrReserved); len(reserved) > 0; {
+		if strings.HasPrefix(reserved[0].Name, AttrRedisPrefix) {
+			reserved = reserved[len(s.withPrefix(AttrRedisPrefix)):]
+			continue
+		}
+		attrs, reserved = append(attrs, reserved[0]), reserved[1:]
+	}
+	for _, name := range sel.Names {
+		if i, ok := s.find(name); ok {
+			attrs = append(attrs, s.Attrs[i])
+		}
+	}
+	slices.SortFunc(attrs, func(a, b *Attr) int { return strings.Compare(a.Name, b.Name) })
+	attrs = slices.DeleteFunc(slices.Compact(attrs), func(a *Attr) bool { return a.Deleted })
+	live, _ := s.Live()
+	return s.withAttrs(attrs), live - len(attrs)
+}
