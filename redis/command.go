@@ -2,12 +2,7 @@ package redis
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"strings"
-	"time"
-
-	"github.com/sessnode/sessnode/replica"
 )
 
 // command is an entry of the table of commands.
@@ -15,10 +10,15 @@ type command struct {
 	name string
 	// arity is the number of words, the name included; negative: at least so many. It is as COMMAND of Redis has it.
 	arity int
-	// keys is the number of keys: 1 for the first argument, severalKeys for anything else that reads or writes sessions.
-	keys  int
-	keyAt int                                         // where the only key is among the arguments
-	run   func(ctx context.Context, r *request) error // answers r, or returns an error to answer with
+
+	// onKey runs the command on the working copy of its only key. That is the first argument, unless key says otherwise.
+	onKey  keyCommand
+	key    func(args [][]byte) (key []byte, isOnly bool)
+	access access
+	// fields returns the fields of a hash that onKey needs. If it is nil, the whole key is loaded.
+	fields func(args [][]byte) [][]byte
+	// run is for commands that are not just one step. It answers r, or returns an error to answer with.
+	run func(ctx context.Context, r *request) error
 
 	atOnce          func(c *conn, r *request) // in place of run: concerns the connection alone
 	beforeAuth      bool                      // it can come before AUTH
@@ -28,7 +28,8 @@ type command struct {
 	index int // in Server.tallies
 }
 
-const severalKeys = -1
+// keyCommand answers r, or returns an error to answer with. It does no I/O, and may be called again with another value.
+type keyCommand func(r *request, v *value) error
 
 // commands has every command by its name in lower case.
 var commands = map[string]*command{}
@@ -66,7 +67,7 @@ func (c *conn) refusal(args [][]byte, cmd *command) string {
 		c.server.unknown(lower(args[0]))
 		return unknownCommand(args)
 	case cmd.arity >= 0 && len(args) != cmd.arity || len(args) < -cmd.arity:
-		return fmt.Sprintf("ERR wrong number of arguments for '%s' command", cmd.name)
+		return string(wrongArity(cmd.name))
 	case len(c.client.channels) > 0 && c.client.resp == 2 && !cmd.whileSubscribed:
 		return whileSubscribed(cmd.name)
 	}
@@ -85,68 +86,3 @@ func unknownCommand(args [][]byte) string {
 	}
 	return text
 }
-
-// run runs the command and sees to it that it has an answer.
-func (r *request) run(ctx context.Context) {
-	started := time.Now()
-	if r.command.atOnce != nil {
-		r.command.atOnce(r.conn, r)
-	} else if err := r.command.run(ctx, r); err != nil {
-		r.reply.buf = r.reply.buf[:0]
-		r.reply.fail(errorText(err))
-		if isClosed(err) {
-			r.conn.hangUp()
-		}
-	}
-	r.conn.server.tallies[r.command.index].add(&r.reply, time.Since(started))
-}
-
-// replyError is an error in the words of Redis.
-type replyError string
-
-func (e replyError) Error() string { return string(e) }
-
-// Errors in the words of Redis.
-const (
-	errWrongType replyError = "WRONGTYPE Operation against a key holding the wrong kind of value"
-	errNotInt    replyError = "ERR value is not an integer or out of range"
-	errSyntax    replyError = "ERR syntax error"
-	errNoKey     replyError = "ERR no such key"
-)
-
-// errorText returns the reply for an error. Clients know the first words.
-func errorText(err error) string {
-	var known replyError
-	switch {
-	case errors.As(err, &known):
-		return string(known)
-	case errors.Is(err, replica.ErrOverCapacity):
-		return "OOM command not allowed when used memory > 'maxmemory'."
-	case errors.Is(err, replica.ErrTooLarge), errors.Is(err, replica.ErrBadRequest):
-		return "ERR " + err.Error()
-	case errors.Is(err, replica.ErrForbidden):
-		return "NOPERM " + err.Error()
-	}
-	return "LOADING the session cannot be reached at the moment, try again: " + err.Error()
-}
-
-// isClosed reports whether an error means that the store has been closed: then no answer is better than an error, because clients try again
-// elsewhere.
-func isClosed(err error) bool {
-	_, refused := errors.AsType[replica.Status](err)
-	_, known := errors.AsType[replyError](err)
-	return !refused && !known && !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, replica.ErrOutcomeUnknown)
-}
-
-// name returns the name of the sessions of a key.
-func (r *request) name(key []byte) name { return name{r.app, r.database, string(key)} }
-
-// onlyKey returns the key of a command that has one. Without it, the command fails.
-func (r *request) onlyKey() []byte {
-	if len(r.args) <= r.command.keyAt {
-		return nil
-	}
-	return r.args[r.command.keyAt]
-}
-
-func lower(b []byte) string { return strings.ToLower(string(b)) }

@@ -18,6 +18,7 @@ type conn struct {
 	in     *reader
 	out    *queue
 	client client
+	reads  connReads
 	ctx    context.Context // of commands; those under way end even if the server stops
 	runs   sync.WaitGroup  // the goroutines of run
 
@@ -35,35 +36,11 @@ type client struct {
 	database   int
 	resp       int // version of the protocol
 	name       string
-	library    string // what it calls itself
-	reads      *reads
-	line       *line
+	library    string           // what it calls itself
 	batch      *transaction     // since MULTI; nil outside
 	channels   map[channel]bool // subscribed to; at most channelsMax
 	shares     bool             // see conn.isShared
 	quit       bool             // no further command is read
-}
-
-// request is a command that is under way.
-type request struct {
-	conn     *conn
-	command  *command
-	args     [][]byte // without the name
-	app      string
-	database int
-	reply    reply
-	size     int // bytes of the arguments
-
-	// The read that a write follows, see lateness.go.
-	reads   *reads
-	line    *line
-	last    read
-	hasRead bool
-
-	// For queue, which guards them.
-	busyKey string
-	next    *request // on the same key
-	done    bool
 }
 
 // serve reads commands until the client leaves, and waits for those that are under way.
@@ -71,7 +48,10 @@ func (c *conn) serve() {
 	defer c.runs.Wait()
 	for !c.client.quit {
 		args, err := c.in.read()
+		refusal, refused := errors.AsType[replyError](err)
 		switch wrong := protocolError(""); {
+		case refused:
+			c.refuse(string(refusal))
 		case errors.Is(err, errTooLong):
 			c.refuse("ERR the command is longer than a session may be: see -limits of sessnode serve")
 		case errors.As(err, &wrong):
@@ -97,25 +77,29 @@ func (c *conn) refuse(text string) {
 	c.out.answer(r)
 }
 
+// wordBytes is what a word of a command takes in memory beside its bytes.
+const wordBytes = 24
+
 // take runs a command, or begins to.
 func (c *conn) take(args [][]byte) {
 	cmd := commandOf(args[0])
-	r := &request{conn: c, command: cmd, args: args[1:], app: c.client.app, database: c.client.database, reads: c.client.reads, line: c.client.line, reply: reply{resp: c.client.resp}}
+	r := &request{conn: c, command: cmd, args: args[1:], app: c.client.app, database: c.client.database, reply: reply{resp: c.client.resp}}
 	for _, a := range args {
-		r.size += len(a)
+		r.size += len(a) + wordBytes
 	}
 	if refusal := c.refusal(args, cmd); refusal != "" {
 		c.refuse(refusal)
 		return
 	}
+	key, onOneKey := r.onlyKey()
 	switch {
 	case c.client.batch != nil && !cmd.notQueued:
 		c.client.batch.queue(c, r)
 	case cmd.atOnce != nil:
 		r.run(c.ctx)
 		c.out.answer(r)
-	case cmd.keys == 1 && (c.isShared() || isLock(string(r.onlyKey()))):
-		if c.out.add(r, string(rune(r.database))+string(r.onlyKey())) {
+	case onOneKey && (c.isShared() || r.waitsForLock()):
+		if c.out.add(r, string(rune(r.database))+string(key)) {
 			c.runs.Go(func() { c.run(r) })
 		}
 	default: // after everything before it, and before everything after it
@@ -138,20 +122,6 @@ func (c *conn) run(r *request) {
 		r.run(c.ctx)
 		r = c.out.finish(r)
 	}
-}
-
-// introduce notes what the client calls itself.
-func (c *conn) introduce(library string) {
-	if c.client.reads != nil {
-		c.leave()
-	}
-	c.client.library, c.client.reads, c.client.line = library, c.server.clients.join(clientID{c.host, library}), &line{}
-	c.client.shares = c.client.reads.newIDs // such libraries have one connection for all requests
-}
-
-// leave ends what introduce has begun.
-func (c *conn) leave() {
-	c.server.clients.leave(clientID{c.host, c.client.library}, c.client.line)
 }
 
 // authorize gives the client access to the sessions of an application.
@@ -206,4 +176,13 @@ func (c *conn) isStalled(now time.Time) bool {
 		return at != 0 && now.Sub(time.Unix(0, at)) > stallTimeout
 	}
 	return !c.isAuthorized.Load() && now.Sub(c.openedAt) > loginTimeout || stalled(&c.readingSince) || stalled(&c.writingSince)
+}
+
+// hostOf returns the address of a client without its port.
+func hostOf(a net.Addr) string {
+	host, _, err := net.SplitHostPort(a.String())
+	if err != nil {
+		return a.String()
+	}
+	return host
 }

@@ -21,7 +21,7 @@ var connectionCommands = []command{
 	{name: "client", arity: -2, atOnce: clientCommand},
 	{name: "command", arity: -1, atOnce: func(_ *conn, r *request) { r.reply.array(0) }}, // redis-cli asks for help texts, and has its own
 	{name: "config", arity: -2, atOnce: configCommand},
-	{name: "info", arity: -1, keys: severalKeys, run: info},
+	{name: "info", arity: -1, run: info},
 }
 
 // hello is HELLO [VERSION [AUTH USER PASSWORD] [SETNAME NAME]].
@@ -143,7 +143,7 @@ func clientCommand(c *conn, r *request) {
 		r.reply.ok()
 	case sub == "setinfo" && len(words) == 2:
 		if lower(words[0]) == "lib-name" {
-			c.introduce(string(words[1][:min(len(words[1]), nameMax)]))
+			c.client.library = string(words[1][:min(len(words[1]), nameMax)])
 		}
 		r.reply.ok()
 	case sub == "info" && len(words) == 0:

@@ -1,9 +1,8 @@
 package redis
 
 import (
-	"net"
-	"slices"
-	"strings"
+	"context"
+	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -11,267 +10,138 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// A request that was under way when its visitor logged out saves the session that it has read. That must not bring the session back.
-// But many libraries use the id of a deleted session again at the next login, which must work. The commands are the same; what tells
-// them apart is what the writer was told: the late one that there is a session, before it ended, the other that there is none.
-//
-// A read that finds a deleted session notes the next login for all nodes. A write to a deleted session is late, and is dropped, until then.
-// That is all that can be known of a client whose requests share connections, which may lead to different nodes. If each request has a
-// connection for itself, as in PHP, a write follows the read over its connection, and is late whenever that was of an earlier login.
+// A request that was in flight when its visitor logged out saves the session that it has read. That write is late, and must not bring the
+// session back. The rule of the key says how to tell it from a new login under the same key; see Rules.
 
 const (
-	// lateMax is how long after its read a write can come: the longest that a request takes.
+	// lateMax is how long a read is remembered at least: the longest that a request takes.
 	lateMax = 5 * time.Minute
-	// keysReadMax bounds the keys that are remembered for one client.
-	keysReadMax = 1 << 16
-	// readsMax bounds the reads of one key that are remembered; the oldest give way.
-	readsMax = 16
+	// Beyond readsMax remembered reads on a server, a connection that has readsOwnMax forgets its older ones sooner.
+	readsMax    = 1 << 19
+	readsOwnMax = 16
 )
 
-// neverReuse are the clients whose session libraries never write under the id of a session that they were told is not there. For them a
-// miss is no read that a write can follow.
-var neverReuse = []string{"node-redis", "ioredis", "lettuce", "jedis"}
-
-func drawsIDs(library string) bool {
-	return slices.ContainsFunc(neverReuse, func(l string) bool { return strings.HasPrefix(strings.ToLower(library), l) })
+// lastRead is what a connection knows of a session that it has read.
+type lastRead struct {
+	generation uint64
+	requests   uint32 // that have read it and not written since; under ruleNewIDs several share the connection
+	missed     bool   // the connection was told since that the key is gone
 }
 
-// reads are those of one client that no write has followed yet. A client is all connections of one library from one address.
-type reads struct {
-	newIDs bool // see neverReuse
+// connReads has the reads of one connection, by the hash of the key's name. They age by moving from young to old.
+type connReads struct {
+	total *atomic.Int64 // of the server
 
-	mu      sync.Mutex      // guards the fields below
-	byName  map[name][]read // oldest first
-	shared  bool            // requests share the connections of the client
-	single  bool            // a connection has served one request and was closed; shared outweighs it
-	sweptAt time.Time
+	mu         sync.Mutex // guards the fields below
+	young, old map[uint64]lastRead
+	agedAt     time.Time
 }
 
-// read is one read of a key.
-type read struct {
-	over  *line
-	login uint64 // that was there, or would be the next
-	kind  string // what TYPE says of the session, if that is all it has
-	at    time.Time
-
-	certain bool // in the answer of find: the write can follow no other read
-}
-
-// line is what reads know of a connection, since the client has said what it calls itself.
-type line struct {
-	closed atomic.Bool
-
-	// Guarded by reads.mu.
-	only   name // the first key that was read or written
-	writes int
-}
-
-// writesMax is how many writes a single request makes at most: more than one if it opens its session again.
-const writesMax = 2
-
-// serve notes that a key is read or written over a connection, and reports whether that belongs to a single request, as those of PHP do.
-// Once a connection has served several, the client is known to share all of them between requests. Called with mu held.
-func (m *reads) serve(over *line, n name, writes int) (single bool) {
-	if over.only == (name{}) {
-		over.only = n
-	}
-	over.writes += writes
-	m.shared = m.shared || over.only != n || over.writes > writesMax
-	return m.single && !m.shared
-}
-
-// note remembers a read that has found the session v of the given login or, if v is nil, that there is none and this would be the next.
-func (m *reads) note(over *line, n name, login uint64, v *replica.Session, now time.Time) {
-	if isLock(n.key) || v == nil && m.newIDs {
-		return
-	}
-	r := read{over: over, login: login, at: now}
-	if kind := kindOf(v); kind == "hash" || v != nil && len(v.Attrs) == 1 {
-		r.kind = kind
-	}
+// update calls change with the read of a key, which is zero if there is none. One without requests is forgotten.
+func (m *connReads) update(n name, change func(r *lastRead)) {
+	key, now := n.hash(), time.Now()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.serve(over, n, 0)
-	all := m.byName[n]
-	if len(all) == 0 && len(m.byName) >= keysReadMax && !m.sweep(now) {
-		return
+	before := len(m.young) + len(m.old)
+	if now.Sub(m.agedAt) >= lateMax || len(m.young) >= readsOwnMax && m.total.Load() >= readsMax {
+		m.young, m.old, m.agedAt = nil, m.young, now
 	}
-	if len(all) == readsMax {
-		all = slices.Delete(all, 0, 1)
+	r, ok := m.young[key]
+	if !ok {
+		r = m.old[key]
+		delete(m.old, key)
 	}
-	m.byName[n] = append(all, r)
-}
-
-// sweep forgets the reads that no write can follow any more, at most once a second, and reports whether there is room. Called with mu held.
-func (m *reads) sweep(now time.Time) bool {
-	if now.Sub(m.sweptAt) >= time.Second {
-		m.sweptAt = now
-		for n, all := range m.byName {
-			m.put(n, slices.DeleteFunc(all, func(r read) bool { return r.isOver(now) }))
-		}
-	}
-	return len(m.byName) < keysReadMax
-}
-
-// put stores the reads of a key, if there are any. Called with mu held.
-func (m *reads) put(n name, all []read) {
-	if len(all) > 0 {
-		m.byName[n] = all
+	if change(&r); r.requests == 0 {
+		delete(m.young, key)
+	} else if m.young == nil {
+		m.young = map[uint64]lastRead{key: r}
 	} else {
-		delete(m.byName, n)
+		m.young[key] = r
 	}
+	m.total.Add(int64(len(m.young) + len(m.old) - before))
 }
 
-func (r *read) isOver(now time.Time) bool { return r.over.closed.Load() || now.Sub(r.at) >= lateMax }
+// close forgets all reads. No command of the connection is in flight.
+func (m *connReads) close() { m.total.Add(-int64(len(m.young) + len(m.old))) }
 
-// find returns the read that a write follows: the last over its connection if that belongs to a single request, otherwise the newest of
-// the client. take forgets that read, because no other write follows it.
-func (m *reads) find(over *line, n name, take bool, now time.Time) (r read, ok bool) {
-	if isLock(n.key) {
-		return read{}, false
+// noteRead notes what a step has told its client about a key.
+func (s *Server) noteRead(ctx context.Context, rule *rule, st *step, f *found, exists bool) error {
+	if !rule.protects() || st.access&looks == 0 || exists && st.access&readsContent == 0 {
+		return nil
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	writes := 0
-	if take {
-		writes = 1
+	if rule.kind != rulePooled {
+		st.by.conn.reads.update(f.name, func(r *lastRead) {
+			switch {
+			case exists && r.generation == f.generation:
+				r.requests++
+			case exists:
+				*r = lastRead{generation: f.generation, requests: 1}
+			case rule.kind == ruleSameID:
+				r.requests = 0
+			default:
+				r.missed = true
+			}
+		})
 	}
-	single := m.serve(over, n, writes)
-	all := m.byName[n]
-	at := -1
-	for i := range all {
-		if !all[i].isOver(now) && (at < 0 || !single || all[i].over == over || all[at].over != over) {
-			at = i
-		}
+	if rule.kind == ruleSameID || !f.isLoggedOut() {
+		return nil
 	}
-	if at < 0 {
-		return read{}, false
+	// The next login may come through another node. A conflict means that another read was faster, and a full node takes no login anyway.
+	if err := s.point(ctx, f, 0); !isConflict(err) && !errors.Is(err, replica.ErrOverCapacity) {
+		return err
 	}
-	r = all[at]
-	r.certain = m.newIDs || single && r.over == over
-	if take {
-		m.put(n, slices.Delete(all, at, at+1))
-	}
-	return r, true
+	return nil
 }
 
-// deleted notes that a request has deleted a key, so that it will not write what it has read over the same connection.
-func (m *reads) deleted(over *line, n name) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	all := m.byName[n]
-	for at, r := range slices.Backward(all) {
-		if r.over == over {
-			m.put(n, slices.Delete(all, at, at+1))
-			return
-		}
-	}
-}
-
-// follow remembers which read the write r follows. With ends, no other write follows it.
-func (r *request) follow(ends bool) {
-	r.last, r.hasRead = r.reads.find(r.line, r.name(r.onlyKey()), ends, time.Now())
-}
-
-// isLate reports whether the request of r has read the session before it was deleted. f is what the key has now.
-func (r *request) isLate(f *found) bool {
-	late := f.session == nil && !f.isNoted()
-	if r.hasRead && r.last.certain {
-		late = r.last.login < f.login
-	}
-	return late && opensSession(r.onlyKey())
-}
-
-// opensSession reports whether a key looks like that of a session: it has "sess" in it, or ends in an id that nobody can guess, in which
-// digits, small and capital letters change often. Others may be set, read and deleted in any order, as in Redis.
-func opensSession(key []byte) bool {
-	const (
-		idLenMin   = 16 // no library has shorter ids
-		idLenMax   = 32
-		changesMin = 3
-	)
-	if strings.Contains(lower(key), "sess") {
+// isLate reports whether v, which the request has made of f, is a late write. Deleting a key or changing its TTL never is.
+func (r *request) isLate(rule *rule, f *found, v *value) (late bool) {
+	switch {
+	case !rule.protects() || !v.written || !v.exists() || rule.kind == ruleSameID && v.removed:
+		return false
+	case rule.kind != ruleSameID && f.isLoggedOut():
 		return true
 	}
-	if len(key) < idLenMin {
-		return false
-	}
-	changes, before := 0, byte(0)
-	for _, c := range key[max(0, len(key)-idLenMax):] {
-		kind := byte(0)
-		switch {
-		case '0' <= c && c <= '9':
-			kind = '0'
-		case 'a' <= c && c <= 'z':
-			kind = 'a'
-		case 'A' <= c && c <= 'Z':
-			kind = 'A'
-		default:
-			continue
-		}
-		if before != 0 && kind != before {
-			changes++
-		}
-		before = kind
-	}
-	return changes >= changesMin
+	r.conn.reads.update(f.name, func(last *lastRead) { late = last.requests > 0 && last.generation < f.generation })
+	return late
 }
 
-// clients has the reads of every client that is connected.
-type clients struct {
-	mu  sync.Mutex // guards all
-	all map[clientID]*countedReads
-}
-
-// clientID names a client: the address that it connects from, and what it calls itself.
-type clientID struct{ host, library string }
-
-type countedReads struct {
-	reads
-	connections int // guarded by clients.mu
-}
-
-// join returns the reads of a client with one more connection.
-func (c *clients) join(id clientID) *reads {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.all == nil {
-		c.all = map[clientID]*countedReads{}
-	}
-	if c.all[id] == nil {
-		c.all[id] = &countedReads{reads: reads{newIDs: drawsIDs(id.library), byName: map[name][]read{}}}
-	}
-	c.all[id].connections++
-	return &c.all[id].reads
-}
-
-// clientsMax bounds the clients that are remembered without a connection.
-const clientsMax = 1000
-
-// leave takes a connection from a client. What is known of that stays, because some connect for each request anew.
-func (c *clients) leave(id clientID, over *line) {
-	over.closed.Store(true)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	left := c.all[id]
-	left.closed(over)
-	if left.connections--; left.connections == 0 && len(c.all) > clientsMax {
-		delete(c.all, id)
+// noteWrite notes that a request has written or deleted a key, or has tried to.
+func (r *request) noteWrite(rule *rule, n name, v *value, dropped bool) {
+	switch {
+	case rule.is(ruleSameID) && v.removed:
+		r.conn.reads.update(n, func(last *lastRead) { last.requests = 0 })
+	case rule.is(ruleNewIDs) && v.isChanged() && (v.written || v.removed):
+		r.conn.reads.update(n, func(last *lastRead) {
+			if last.requests > 0 && (!dropped || last.missed) { // without a miss, the request's further writes are late too
+				last.requests--
+			}
+		})
 	}
 }
 
-// closed notes that a connection is closed.
-func (m *reads) closed(over *line) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.single = m.single || over.only != name{} && over.writes <= writesMax
+// droppedLogPeriod is the least time between two log lines about one rule.
+const droppedLogPeriod = 10 * time.Second
+
+// droppedLog is what is not logged yet about the late writes under one rule.
+type droppedLog struct {
+	count    uint64
+	loggedAt time.Time
 }
 
-// hostOf returns the address of a client without its port.
-func hostOf(a net.Addr) string {
-	host, _, err := net.SplitHostPort(a.String())
-	if err != nil {
-		return a.String()
+// dropped counts a late write, and logs it at a limited rate. The key is a credential, and is not logged.
+func (s *Server) dropped(rule *rule, by *request) {
+	s.lateWrites.Add(1)
+	s.mu.Lock()
+	l := s.droppedLogs[rule]
+	l.count++
+	count, due := l.count, time.Since(l.loggedAt) >= droppedLogPeriod
+	if due {
+		l = droppedLog{loggedAt: time.Now()}
 	}
-	return host
+	s.droppedLogs[rule] = l
+	s.mu.Unlock()
+	if due {
+		s.conf.Log.Warn("redis: dropped a write to a session that was logged out", "rule", rule.String(), "command", by.command.name,
+			"client", by.conn.host, "writes", count, "remedy", "none if these keys are sessions; otherwise -redis-rules 'off="+rule.pattern+"'")
+	}
 }

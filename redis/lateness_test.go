@@ -1,7 +1,11 @@
 package redis
 
 import (
+	"bytes"
 	"context"
+	"fmt"
+	"log/slog"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -41,16 +45,14 @@ d    SETEX sess:1 100 four → OK
 e    GET sess:1 → four
 `,
 	"a late write does not touch the next login": `
-php  GET sess:0 → nil
-php  QUIT → OK
-a    SETEX sess:1 100 one → OK
-late GET sess:1 → one
-out  GET sess:1 → one
-out  DEL sess:1 → 1
-b    GET sess:1 → nil
-b    SETEX sess:1 100 two → OK
-late SETEX sess:1 100 one → OK
-c    GET sess:1 → two
+a    SETEX PHPREDIS_SESSION:1 100 one → OK
+late GET PHPREDIS_SESSION:1 → one
+out  GET PHPREDIS_SESSION:1 → one
+out  DEL PHPREDIS_SESSION:1 → 1
+b    GET PHPREDIS_SESSION:1 → nil
+b    SETEX PHPREDIS_SESSION:1 100 two → OK
+late SETEX PHPREDIS_SESSION:1 100 one → OK
+c    GET PHPREDIS_SESSION:1 → two
 `,
 	"logged in and out between read and write": `
 late GET sess:1 → nil
@@ -64,6 +66,51 @@ b    GET sess:1 → two
 b    DEL sess:1 → 1
 late SETEX sess:1 100 late → OK
 c    GET sess:1 → nil
+`,
+	"a write after the connection's own DEL is kept, as Roundcube needs": `
+a    SETEX PHPREDIS_SESSION:1 100 user → OK
+late GET PHPREDIS_SESSION:1 → user
+out  GET PHPREDIS_SESSION:1 → user
+out  DEL PHPREDIS_SESSION:1 → 1
+out  SETEX PHPREDIS_SESSION:1 100 form → OK
+late SETEX PHPREDIS_SESSION:1 100 user → OK
+late SETEX PHPREDIS_SESSION:1 100 user → OK
+late GET PHPREDIS_SESSION:1 → form
+late SETEX PHPREDIS_SESSION:1 100 next → OK
+out  GET PHPREDIS_SESSION:1 → next
+`,
+	"other keys on the connection do not matter": `
+a    SETEX PHPREDIS_SESSION:1 100 user → OK
+late GET menu → nil
+late GET PHPREDIS_SESSION:1 → user
+late GET footer → nil
+out  DEL PHPREDIS_SESSION:1 → 1
+b    GET PHPREDIS_SESSION:1 → nil
+late SETEX PHPREDIS_SESSION:1 100 user → OK
+b    GET PHPREDIS_SESSION:1 → nil
+`,
+	"a connection that has not read the session may write it": `
+a    SETEX PHPREDIS_SESSION:1 100 one → OK
+out  DEL PHPREDIS_SESSION:1 → 1
+a    SETEX PHPREDIS_SESSION:1 100 two → OK
+out  GET PHPREDIS_SESSION:1 → two
+`,
+	"a miss on another connection lets no older request through": `
+a    HSET sess:1 user ann → 1
+late HGETALL sess:1 → [user ann]
+out  DEL sess:1 → 1
+b    HGETALL sess:1 → []
+late HSET sess:1 f 1 → 1
+late HSET sess:1 g 1 → 1
+b    EXISTS sess:1 → 0
+`,
+	"a transaction that replaces a session is no logout": `
+x    HSET sess:1 old 1 → 1
+x    MULTI → OK
+x    DEL sess:1 → QUEUED
+x    HSET sess:1 new 1 → QUEUED
+x    EXEC → [1 1]
+x    HGETALL sess:1 → [new 1]
 `,
 	// Requests share connections: each read, write and logout may go over any.
 	"a late write over another connection": `
@@ -83,30 +130,29 @@ x    SETEX sess:1 100 one → OK
 x    GET sess:1 → nil
 `,
 	"a login over other connections than a read before": `
-x    SETEX sess:1 100 one → OK
-x    GET sess:1 → one
+x    SETEX pool:1 100 one → OK
+x    GET pool:1 → one
 x    GET other → nil
-y    GET sess:1 → one
-y    DEL sess:1 → 1
-z    GET sess:1 → nil
-x    SETEX sess:1 100 two → OK
-y    GET sess:1 → two
+y    GET pool:1 → one
+y    DEL pool:1 → 1
+z    GET pool:1 → nil
+x    SETEX pool:1 100 two → OK
+y    GET pool:1 → two
 `,
 	"a pool in which each request reads and writes over any connection": `
 x    GET other → nil
 y    GET other → nil
-x    SETEX sess:1 100 old → OK
-y    GET sess:1 → old
-x    DEL sess:1 → 1
-x    GET sess:1 → nil
-x    SETEX sess:1 100 1 → OK
-x    GET sess:1 → 1
-y    SETEX sess:1 100 2 → OK
-x    GET sess:1 → 2
+x    SETEX pool:1 100 old → OK
+y    GET pool:1 → old
+x    DEL pool:1 → 1
+x    GET pool:1 → nil
+x    SETEX pool:1 100 1 → OK
+x    GET pool:1 → 1
+y    SETEX pool:1 100 2 → OK
+x    GET pool:1 → 2
 `,
 	// node-redis has one connection, and its session libraries draw new ids.
 	"a miss of another request in between": `
-x    CLIENT SETINFO LIB-NAME node-redis → OK
 x    SETEX sess:1 100 one → OK
 x    GET sess:1 → one
 x    GET sess:1 → one
@@ -146,7 +192,6 @@ b    HGETALL sess:1 → [g 1]
 `,
 	// In Redis the session is back, without its first fields, and Spring Session fails to read it. Its client shares one connection.
 	"Spring Session writes after a logout": `
-x    CLIENT SETINFO LIB-NAME Lettuce → OK
 x    HMSET spring:session:sessions:1 creationTime 1 → OK
 x    HGETALL spring:session:sessions:1 → [creationTime 1]
 x    HGETALL spring:session:sessions:1 → [creationTime 1]
@@ -157,7 +202,6 @@ x    PEXPIREAT spring:session:sessions:1 4000000000000 → 0
 x    HGETALL spring:session:sessions:1 → []
 `,
 	"Spring Session writes after a login": `
-x    CLIENT SETINFO LIB-NAME Lettuce → OK
 x    HMSET spring:session:sessions:1 creationTime 1 → OK
 x    HGETALL spring:session:sessions:1 → [creationTime 1]
 x    HGETALL spring:session:sessions:1 → [creationTime 1]
@@ -193,27 +237,25 @@ A4   SETEX sess:1 100 four → OK
 B3   GET sess:1 → four
 `,
 	"a write over another node than the read, in a pool": `
-A1   GET sess:2 → nil
-A1   GET sess:1 → nil
-A1   SETEX sess:1 100 old → OK
-A1   GET sess:1 → old
-B1   DEL sess:1 → 1
-B1   GET sess:1 → nil
-B1   SETEX sess:1 100 1 → OK
-B1   GET sess:1 → 1
-A1   SETEX sess:1 100 2 → OK
-B1   GET sess:1 → 2
+A1   GET pool:2 → nil
+A1   GET pool:1 → nil
+A1   SETEX pool:1 100 old → OK
+A1   GET pool:1 → old
+B1   DEL pool:1 → 1
+B1   GET pool:1 → nil
+B1   SETEX pool:1 100 1 → OK
+B1   GET pool:1 → 1
+A1   SETEX pool:1 100 2 → OK
+B1   GET pool:1 → 2
 `,
 	"a late write over its own connection, each request with one": `
-A0   GET sess:0 → nil
-A0   QUIT → OK
-A1   SETEX sess:1 100 old → OK
-A2   GET sess:1 → old
-B1   DEL sess:1 → 1
-B2   GET sess:1 → nil
-B2   SETEX sess:1 100 new → OK
-A2   SETEX sess:1 100 old → OK
-B3   GET sess:1 → new
+A1   SETEX PHPREDIS_SESSION:1 100 old → OK
+A2   GET PHPREDIS_SESSION:1 → old
+B1   DEL PHPREDIS_SESSION:1 → 1
+B2   GET PHPREDIS_SESSION:1 → nil
+B2   SETEX PHPREDIS_SESSION:1 100 new → OK
+A2   SETEX PHPREDIS_SESSION:1 100 old → OK
+B3   GET PHPREDIS_SESSION:1 → new
 `,
 	"other keys are as in Redis": `
 A1   SET k 1 → OK
@@ -224,18 +266,67 @@ B1   GET k → 2
 }
 
 func TestLogoutStaysLogout(t *testing.T) {
+	rules := Rules{mustParseRules("pooled=pool:*")}
 	for name, lines := range logouts {
 		t.Run(name, func(t *testing.T) {
-			addr := serveTest(t, Config{})
+			addr := serveTest(t, Config{Rules: rules})
 			play(t, lines, func(string) string { return addr })
 		})
 	}
 	for name, lines := range spread {
 		t.Run(name, func(t *testing.T) {
 			store := clienttest.NewStore()
-			nodes := map[string]string{"A": serveTest(t, Config{Store: store}), "B": serveTest(t, Config{Store: store})}
+			nodes := map[string]string{"A": serveTest(t, Config{Store: store, Rules: rules}), "B": serveTest(t, Config{Store: store, Rules: rules})}
 			play(t, lines, func(who string) string { return nodes[who[:1]] })
 		})
+	}
+}
+
+// Every way to end a session is a logout, and every way to write it is late, under each kind of rule.
+func TestEveryWriteIsLate(t *testing.T) {
+	logouts := []string{"DEL K", "UNLINK K", "EXPIRE K -1", "PEXPIREAT K 1", "RENAME K elsewhere", "HDEL K user", "SET K x PXAT 1"}
+	lateWrites := []string{
+		"SET K 1", "SET K 1 NX", "SET K 1 GET", "SETEX K 9 1", "PSETEX K 9000 1", "SETNX K 1", "GETSET K 1", "MSET K 1", "INCR K", "DECRBY K 2",
+		"HSET K f 1", "HMSET K f 1", "HSETNX K f 1", "HINCRBY K f 1", "SET other 1|RENAME other K", "MULTI|SET K 1|EXPIRE K 9|EXEC",
+	}
+	addr := serveTest(t, Config{})
+	late, out := dial(t, addr), dial(t, addr)
+	count := 0
+	for _, format := range []string{"sess:%d", "PHPREDIS_SESSION:%d", "session_%052d"} {
+		for _, logout := range logouts {
+			for _, write := range lateWrites {
+				count++
+				key := strings.NewReplacer("0", "A", "1", "B", "8", "C", "9", "D").Replace(fmt.Sprintf(format, count))
+				do := func(c *testClient, commands string) {
+					for command := range strings.SplitSeq(commands, "|") {
+						words := strings.Fields(command)
+						if i := slices.Index(words, "K"); i >= 0 {
+							words[i] = key
+						}
+						if got := c.do(words...); strings.Contains(got, "ERR") {
+							t.Errorf("%s: %s", words, got)
+						}
+					}
+				}
+				do(late, "HSET K user ann|HGETALL K")
+				do(out, logout)
+				do(late, write)
+				if got := out.do("TYPE", key); got != "none" {
+					t.Errorf("%s is a %s after %q and %q", key, got, logout, write)
+				}
+			}
+		}
+	}
+}
+
+func TestDroppedWritesAreLoggedWithTheirRule(t *testing.T) {
+	var log bytes.Buffer
+	t.Run("serve", func(t *testing.T) {
+		c := dial(t, serveTest(t, Config{Log: slog.New(slog.NewTextHandler(&log, nil))}))
+		c.transcript("SET sess:secret 1 → OK\nDEL sess:secret → 1\nSET sess:secret 2 → OK\nSET sess:secret 3 → OK")
+	})
+	if got := log.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, `rule="new-ids=sess:*" command=set`) || strings.Contains(got, "secret") {
+		t.Errorf("want one line with the rule and without the key, got:\n%s", got)
 	}
 }
 
@@ -248,9 +339,6 @@ func play(t *testing.T, lines string, addrOf func(who string) string) {
 			conns[who] = dial(t, addrOf(who))
 		}
 		conns[who].transcript(rest)
-		if strings.Contains(rest, "QUIT") {
-			_, _ = conns[who].parse() // until the connection is closed
-		}
 	}
 }
 
@@ -284,25 +372,6 @@ func TestStatsCountLateWritesAndErrors(t *testing.T) {
 	}
 }
 
-func TestOpensSession(t *testing.T) {
-	for key, want := range map[string]bool{
-		"sess:x":            true,
-		"PHPREDIS_SESSION:": true,
-		"laravel_cache:8Wx0QZ3rVbYkq2LtNf7pHdJm5sGc9aTuEwRy1oXi": true,
-		"_oauth2_proxy-3f9a1c0b7e5d2468ace013579bdf2468":         true,
-		"b7e1d2c3-4f56-4a8b-9c0d-e1f2a3b4c5d6":                   true,
-		"k":                                                      false,
-		"otp:+491701234567":                                      false,
-		"permissions_of_user_12":                                 false,
-		"a1b2c3":                                                 false,
-		"":                                                       false,
-	} {
-		if got := opensSession([]byte(key)); got != want {
-			t.Errorf("%q: %v, want %v", key, got, want)
-		}
-	}
-}
-
 // countingStore counts the loads of a store.
 type countingStore struct {
 	*clienttest.Store
@@ -317,7 +386,7 @@ func (s *countingStore) Load(ctx context.Context, l *replica.Load) (replica.Resu
 // A visitor who has logged out and in again under the same id costs no more than others, once that is known.
 func TestKeyThatWasUsedAgainTakesOneLoad(t *testing.T) {
 	store := &countingStore{Store: clienttest.NewStore()}
-	c := dial(t, serveTest(t, Config{Store: store}))
+	c := dial(t, serveTest(t, Config{Store: store, Rules: Rules{mustParseRules("same-id=k")}}))
 	c.transcript("SETEX k 1000 1 → OK\nDEL k → 1\nSETEX k 1000 2 → OK\nGET k → 2")
 	before := store.loads.Load()
 	c.transcript("GET k → 2\nGET k → 2\nGET k → 2")

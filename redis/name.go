@@ -12,10 +12,10 @@ import (
 // A key of database 0 is the id of its session, so that programs in Go find what a session library wrote under its own name, and the
 // other way round. Other ids begin with a zero byte, which keys of session libraries do not:
 //
-//	\0 DATABASE : LOGIN : KEY
+//	\0 DATABASE : GENERATION : KEY
 //
-// LOGIN is 0 until the key was deleted and used again. Then the session \0 DATABASE : : KEY says which it is; see login.go. A key that
-// is too long for that, or begins with a zero byte in database 0, is replaced by its hash; the session has it as an attribute.
+// GENERATION is 0 until the key is used again after a logout. Then the session \0 DATABASE : : KEY says which it is; see generation.go. A
+// key that is too long for that, or begins with a zero byte, is replaced by its hash; the session has it as an attribute.
 const (
 	ownMark     = "\x00"
 	ownKeyMax   = 90 // longest key that stands in an id with a mark: the rest takes up to 30 bytes
@@ -30,28 +30,36 @@ type name struct {
 	key      string
 }
 
-// session returns the id of the session of the given login.
-func (n name) session(login uint64) replica.Key {
-	if n.database == 0 && login == 0 && len(n.key) > 0 && len(n.key) <= replica.IDLenMax && !strings.HasPrefix(n.key, ownMark) {
+// session returns the id of the session of the given generation.
+func (n name) session(generation uint64) replica.Key {
+	if n.database == 0 && generation == 0 && len(n.key) > 0 && len(n.key) <= replica.IDLenMax && !strings.HasPrefix(n.key, ownMark) {
 		return replica.Key{App: n.app, ID: n.key}
 	}
-	return n.own(strconv.FormatUint(login, 10))
+	return n.own(strconv.FormatUint(generation, 10))
 }
 
-// logins returns the id of the session that knows the last login.
-func (n name) logins() replica.Key { return n.own("") }
+// pointer returns the id of the session that knows the current generation.
+func (n name) pointer() replica.Key { return n.own("") }
 
-func (n name) own(login string) replica.Key {
+func (n name) own(generation string) replica.Key {
 	key := n.key
 	if n.isHashed() {
 		sum := sha256.Sum256([]byte(n.key))
 		key = hashedMark + base64.RawURLEncoding.EncodeToString(sum[:hashedBytes])
 	}
-	return replica.Key{App: n.app, ID: ownMark + strconv.Itoa(n.database) + ":" + login + ":" + key}
+	return replica.Key{App: n.app, ID: ownMark + strconv.Itoa(n.database) + ":" + generation + ":" + key}
 }
 
 // isHashed reports whether ids with a mark have the hash of the key in its place.
 func (n name) isHashed() bool { return len(n.key) > ownKeyMax || strings.HasPrefix(n.key, hashedMark) }
+
+// attrKeyBytes returns what the key adds to the size of its first session.
+func (n name) attrKeyBytes() int {
+	if n.isHashed() && (n.database != 0 || len(n.key) > replica.IDLenMax || strings.HasPrefix(n.key, ownMark)) {
+		return len(attrKey) + len(n.key)
+	}
+	return 0
+}
 
 // nameOf returns the database and the key of a session. hashed: its attribute has the key. ok is false for a session that is no key's.
 func nameOf(id string) (database int, key string, hashed, ok bool) {
@@ -60,7 +68,7 @@ func nameOf(id string) (database int, key string, hashed, ok bool) {
 		return 0, id, false, true
 	}
 	text, rest, _ := strings.Cut(marked, ":")
-	login, key, found := strings.Cut(rest, ":")
+	generation, key, found := strings.Cut(rest, ":")
 	database, err := strconv.Atoi(text)
-	return database, key, strings.HasPrefix(key, hashedMark), err == nil && found && login != ""
+	return database, key, strings.HasPrefix(key, hashedMark), err == nil && found && generation != ""
 }

@@ -47,7 +47,7 @@ func TestNamesAreSeparate(t *testing.T) {
 	for _, key := range []string{"", "a", "\x00a", "\x000:1:a", "0:1:a", "0::a", strings.Repeat("x", 90), strings.Repeat("x", 91), strings.Repeat("x", 128), long, long + "y"} {
 		for _, database := range []int{0, 1, 10, 15} {
 			n := name{"shop", database, key}
-			all := []replica.Key{n.session(0), n.session(1), n.session(1<<64 - 1), n.logins()}
+			all := []replica.Key{n.session(0), n.session(1), n.session(1<<64 - 1), n.pointer()}
 			for i, k := range all {
 				if err := k.Validate(); err != nil {
 					t.Errorf("%.20q in %d: %v", key, database, err)

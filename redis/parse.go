@@ -1,94 +1,103 @@
 package redis
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"strconv"
-	"time"
+	"strings"
 )
 
+// parseInt parses an integer as Redis does: only in the form in which it is printed, so without a plus sign, leading zeros or "-0".
 func parseInt(text []byte) (int64, bool) {
+	if len(text) > len("-9223372036854775808") {
+		return 0, false
+	}
 	n, err := strconv.ParseInt(string(text), 10, 64)
-	return n, err == nil
+	var room [20]byte
+	return n, err == nil && string(strconv.AppendInt(room[:0], n, 10)) == string(text)
 }
 
-// parseSetOptions parses what follows the value of SET.
-func parseSetOptions(words [][]byte, now time.Time) (setOptions, error) {
-	life, rest, err := parseExpiry(words, "set", now)
-	o := setOptions{life: life}
-	if life == keepLife {
-		o.life = unlimited
-	}
-	for _, w := range rest {
-		switch lower(w) {
-		case "nx":
-			o.onlyNew = true
-		case "xx":
-			o.onlyOld = true
-		case "get":
-			o.wantsOld = true
-		case "keepttl":
-			if life != keepLife {
-				return o, errSyntax
-			}
-			o.life = keepLife
-		default:
-			return o, cmp.Or(err, error(errSyntax))
-		}
-	}
-	if o.onlyNew && o.onlyOld {
-		return o, errSyntax
-	}
-	return o, err
+// timeForm is how a command gives a time.
+type timeForm struct {
+	unitMillis int64
+	expiry     expiry
 }
 
-// parseExpiry takes EX, PX, EXAT or PXAT with its number out of the options of a command. Without one, life is keepLife.
-func parseExpiry(words [][]byte, command string, now time.Time) (life time.Duration, rest [][]byte, err error) {
-	for i := 0; i < len(words); i++ {
-		option := lower(words[i])
-		unit, ok := map[string]time.Duration{"ex": time.Second, "px": time.Millisecond, "exat": time.Second, "pxat": time.Millisecond}[option]
-		if !ok {
-			rest = append(rest, words[i])
-			continue
-		}
-		if i++; i == len(words) || life != keepLife {
-			return 0, nil, errSyntax
-		}
-		if len(option) == 4 {
-			life, err = parseDeadline(words[i], unit, command, now)
-		} else {
-			life, err = parseLife(words[i], unit, command)
-		}
-		if err != nil {
-			return 0, nil, err
-		}
-	}
-	return life, rest, nil
-}
+var (
+	inSeconds = timeForm{1000, expiryRelative}
+	inMillis  = timeForm{1, expiryRelative}
+	atSecond  = timeForm{1000, expiryAbsolute}
+	atMilli   = timeForm{1, expiryAbsolute}
 
-// parseLife parses a time to live, which must be positive.
-func parseLife(text []byte, unit time.Duration, command string) (time.Duration, error) {
+	timeOptions = map[string]timeForm{"ex": inSeconds, "px": inMillis, "exat": atSecond, "pxat": atMilli}
+)
+
+// deadline parses a time of at least so many units, and returns it in milliseconds since 1970. Errors name the command.
+func (f timeForm) deadline(text []byte, least, now int64, command string) (int64, error) {
 	n, ok := parseInt(text)
-	switch {
-	case !ok:
+	if !ok {
 		return 0, errNotInt
-	case n <= 0 || n > math.MaxInt64/int64(time.Second):
+	}
+	if f.expiry == expiryAbsolute {
+		now = 0
+	}
+	if n < max(least, math.MinInt64/f.unitMillis) || n > (math.MaxInt64-now)/f.unitMillis {
 		return 0, replyError(fmt.Sprintf("ERR invalid expire time in '%s' command", command))
 	}
-	return durationOf(n, unit), nil
+	return now + n*f.unitMillis, nil
 }
 
-// parseDeadline parses a time of day since 1970 and returns how far it is away, at least a millisecond.
-func parseDeadline(text []byte, unit time.Duration, command string, now time.Time) (time.Duration, error) {
-	at, err := parseLife(text, unit, command)
-	return max(time.Duration(at.Milliseconds()-now.UnixMilli())*time.Millisecond, time.Millisecond), err
+// setOptions are the options of SET and GETEX.
+type setOptions struct {
+	condition string // "nx", "xx" or ""
+	get       bool
+	ttl       string // the option that decides the TTL, or ""
+	time      []byte // its argument
 }
 
-// durationOf returns n units, or the longest duration if that is shorter.
-func durationOf(n int64, unit time.Duration) time.Duration {
-	if n > math.MaxInt64/int64(unit) {
-		return math.MaxInt64
+// parseSetOptions parses the options of SET or, without isSet, of GETEX. An option may be repeated, and excludes its alternatives.
+func parseSetOptions(words [][]byte, isSet bool) (o setOptions, err error) {
+	for i := 0; i < len(words); i++ {
+		option := lower(words[i])
+		_, isTime := timeOptions[option]
+		switch {
+		case isSet && option == "get":
+			o.get = true
+		case isSet && (option == "nx" || option == "xx") && (o.condition == "" || o.condition == option):
+			o.condition = option
+		case o.ttl != "" && o.ttl != option:
+			return o, errSyntax
+		case isSet && option == "keepttl", !isSet && option == "persist":
+			o.ttl = option
+		case isTime && i+1 < len(words):
+			i++
+			o.ttl, o.time = option, words[i]
+		default:
+			return o, errSyntax
+		}
 	}
-	return time.Duration(n) * unit
+	return o, nil
+}
+
+// deadline returns the deadline that the options give; expiryKept if they give none.
+func (o *setOptions) deadline(now int64, command string) (int64, expiry, error) {
+	form, ok := timeOptions[o.ttl]
+	if !ok {
+		return 0, expiryKept, nil
+	}
+	deadline, err := form.deadline(o.time, 1, now, command)
+	return deadline, form.expiry, err
+}
+
+// lower returns a word with its ASCII letters in lower case. Other bytes stay, as in Redis.
+func lower(word []byte) string {
+	var b strings.Builder
+	b.Grow(len(word))
+	for _, c := range word {
+		if 'A' <= c && c <= 'Z' {
+			c += 'a' - 'A'
+		}
+		b.WriteByte(c)
+	}
+	return b.String()
 }

@@ -10,6 +10,7 @@ import (
 // Bounds on what one connection has under way. At them no further command is read until replies have left.
 const (
 	underWayMax      = 256
+	unfinishedMax    = 32       // commands without a reply yet, whose size is not known before
 	underWayBytesMax = 16 << 20 // of commands, and of replies that wait for their turn
 	batchBytes       = 64 << 10 // replies up to this size leave together
 )
@@ -24,6 +25,7 @@ type queue struct {
 	list    []*request // in the order in which they came; the first has not been answered
 	last    map[string]*request
 	bytes   int // what the commands and replies in list take
+	running int // commands in list that are not done
 	sending bool
 	err     error // of to; nothing is written after it
 }
@@ -40,6 +42,7 @@ func (q *queue) add(r *request, key string) (run bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.push(r)
+	q.running++
 	r.busyKey = key
 	before := q.last[key]
 	q.last[key] = r
@@ -79,7 +82,9 @@ func (q *queue) isLast(r *request) bool {
 	return len(q.list) == 0 || q.list[len(q.list)-1] == r
 }
 
-func (q *queue) isFull() bool { return len(q.list) >= underWayMax || q.bytes > underWayBytesMax }
+func (q *queue) isFull() bool {
+	return len(q.list) >= underWayMax || q.running >= unfinishedMax || q.bytes > underWayBytesMax
+}
 
 // finish notes that a command has its reply, sends what can be sent, and returns the next command on the same key, which the caller
 // must run.
@@ -87,6 +92,9 @@ func (q *queue) finish(r *request) (next *request) {
 	q.mu.Lock()
 	r.done = true
 	q.bytes += len(r.reply.buf)
+	if q.running--; q.running == unfinishedMax-1 {
+		q.changed.Signal()
+	}
 	if next = r.next; next == nil && q.last[r.busyKey] == r {
 		delete(q.last, r.busyKey)
 	}
@@ -132,6 +140,19 @@ func (q *queue) send() {
 		q.changed.Signal()
 	}
 	q.sending = false
+}
+
+// stream writes a part of a reply at once. The queue must be empty.
+func (q *queue) stream(part []byte) error {
+	q.mu.Lock()
+	err := q.err
+	q.mu.Unlock()
+	if err == nil {
+		if _, err = q.to.Write(part); err != nil {
+			q.drop(err)
+		}
+	}
+	return err
 }
 
 // drop makes the queue write nothing any more.

@@ -28,6 +28,8 @@ func (r *reply) simple(text string) { r.line('+', text) }
 // fail writes an error. Its first word says which kind it is; clients look at that.
 func (r *reply) fail(text string) { r.line('-', oneLine(text)) }
 
+func (r *reply) isError() bool { return len(r.buf) > 0 && r.buf[0] == '-' }
+
 func (r *reply) int(n int64) { r.number(':', n) }
 
 func (r *reply) bool(b bool) {
@@ -54,6 +56,21 @@ func (r *reply) null() {
 		r.buf = append(r.buf, "_\r\n"...)
 	} else {
 		r.buf = append(r.buf, "$-1\r\n"...)
+	}
+}
+
+func (r *reply) valueOrNull(value []byte, ok bool) {
+	if ok {
+		r.bulk(value)
+	} else {
+		r.null()
+	}
+}
+
+func (r *reply) texts(all []string) {
+	r.array(len(all))
+	for _, text := range all {
+		r.text(text)
 	}
 }
 

@@ -9,7 +9,9 @@ import (
 	"net"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
@@ -173,4 +175,25 @@ func (slowStore) Load(ctx context.Context, _ *replica.Load) (replica.Result, err
 	case <-ctx.Done():
 		return replica.Result{}, ctx.Err()
 	}
+}
+
+// inBubble runs a test in virtual time. serve starts a server, which stops when the test has returned.
+func inBubble(t *testing.T, test func(t *testing.T, serve func(Config) *pipes)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		ctx, stop := context.WithCancel(t.Context())
+		var servers sync.WaitGroup
+		defer servers.Wait()
+		defer stop()
+		test(t, func(conf Config) *pipes {
+			door := newPipes()
+			conf.Log = slog.New(slog.DiscardHandler)
+			servers.Go(func() {
+				if err := New(conf).Serve(ctx, door); err != nil {
+					t.Error(err)
+				}
+			})
+			return door
+		})
+	})
 }

@@ -2,78 +2,131 @@ package redis
 
 import (
 	"context"
+	"fmt"
 	"strconv"
+	"strings"
+	"time"
 
 	"github.com/sessnode/sessnode/replica"
 )
 
 var scanCommands = []command{
-	{name: "scan", arity: -2, keys: severalKeys, run: scan},
-	{name: "keys", arity: 2, keys: severalKeys, run: keys},
-	{name: "dbsize", arity: 1, keys: severalKeys, run: databaseSize},
+	{name: "scan", arity: -2, run: scan},
+	{name: "keys", arity: 2, run: keys},
+	{name: "dbsize", arity: 1, run: databaseSize},
 }
 
 const (
 	// scanLeast is how many keys a SCAN gathers before it answers, unless there are fewer: a page costs a request to a node or more.
 	scanLeast = 500
-	// keysMax bounds the answer to KEYS.
-	keysMax = 100_000
+	// keysMax and keysBytesMax bound the answer to KEYS. SCAN answers at the end of the slot in which it passes them.
+	keysMax      = 100_000
+	keysBytesMax = 16 << 20
 )
+
+var errTooManyKeys = replyError(fmt.Sprintf("ERR the reply is too large: the limit is %d keys and %d bytes; use SCAN", keysMax, keysBytesMax))
+
+// keyList gathers the keys that match a pattern and are of a kind.
+type keyList struct {
+	glob      *glob   // nil: any
+	kind      *string // nil: any
+	keys      []string
+	sizeBytes int
+}
 
 // scan lists the keys of whole slots, so that the cursor is the next slot and every node can go on with it.
 func scan(ctx context.Context, r *request) error {
-	cursor, err := strconv.ParseUint(string(r.args[0]), 10, 32)
-	if err != nil {
+	cursor, ok := parseCursor(string(r.args[0]))
+	if !ok {
 		return replyError("ERR invalid cursor")
 	}
-	pattern, kind, count := "*", "", int64(0)
-	options := r.args[1:]
-	for ; len(options) >= 2; options = options[2:] {
-		ok := true
-		switch value := options[1]; lower(options[0]) {
-		case "match":
-			pattern = string(value)
-		case "type":
-			kind = lower(value)
-		case "count":
-			count, ok = parseInt(value)
-		default:
-			return errSyntax
-		}
-		if !ok || count < 0 {
-			return errNotInt
-		}
-	}
-	if len(options) > 0 {
-		return errSyntax
-	}
-	all, next, err := r.page(ctx, uint32(cursor), int(min(max(count, scanLeast), keysMax)))
+	var l keyList
+	count, err := l.parseOptions(r.args[1:])
 	if err != nil {
 		return err
 	}
-	found, err := r.filter(ctx, all, pattern, kind)
+	bySlot, next, err := r.page(ctx, cursor, int(min(max(count, scanLeast), keysMax)))
 	if err != nil {
 		return err
+	}
+	for i, ids := range bySlot {
+		if l.sizeBytes > keysBytesMax {
+			next = cursor + uint64(i)
+			break
+		}
+		if err := l.add(ctx, r, ids); err != nil {
+			return err
+		}
 	}
 	r.reply.array(2)
-	r.reply.text(strconv.Itoa(int(next)))
-	r.reply.texts(found)
-	return nil
+	r.reply.text(strconv.FormatUint(next, 10))
+	return r.streamTexts(l.keys)
 }
 
-func keys(ctx context.Context, r *request) error {
-	var found []string
-	err := r.pages(ctx, func(all []string) error {
-		some, err := r.filter(ctx, all, string(r.args[0]), "")
-		if found = append(found, some...); len(found) > keysMax {
-			return replyError("ERR more than " + strconv.Itoa(keysMax) + " keys: use SCAN")
+// parseCursor parses a cursor as C's strtoul does, which Redis uses: it may be empty, and have a sign.
+func parseCursor(text string) (cursor uint64, ok bool) {
+	digits, negative := strings.CutPrefix(text, "-")
+	if !negative {
+		digits = strings.TrimPrefix(text, "+")
+	}
+	cursor, err := strconv.ParseUint(digits, 10, 64)
+	if negative {
+		cursor = -cursor
+	}
+	return cursor, err == nil || text == ""
+}
+
+// parseOptions parses the options of SCAN, and returns COUNT.
+func (l *keyList) parseOptions(options [][]byte) (count int64, err error) {
+	for ; len(options) > 0 && err == nil; options = options[2:] {
+		if len(options) == 1 {
+			return 0, errSyntax
+		}
+		switch argument := options[1]; lower(options[0]) {
+		case "match":
+			l.glob, err = compileGlob(string(argument), false)
+		case "type":
+			l.kind = new(lower(argument))
+		case "count":
+			var ok bool
+			if count, ok = parseInt(argument); !ok {
+				err = errNotInt
+			} else if count < 1 {
+				err = errSyntax
+			}
+		default:
+			err = errSyntax
+		}
+	}
+	return count, err
+}
+
+func keys(ctx context.Context, r *request) (err error) {
+	var l keyList
+	if l.glob, err = compileGlob(string(r.args[0]), false); err != nil {
+		return err
+	}
+	err = r.slots(ctx, func(ids []string) error {
+		err := l.add(ctx, r, ids)
+		if len(l.keys) > keysMax || l.sizeBytes > keysBytesMax {
+			return errTooManyKeys
 		}
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	r.reply.texts(found)
+	return r.streamTexts(l.keys)
+}
+
+func (r *request) streamTexts(all []string) error {
+	r.reply.array(len(all))
+	for _, text := range all {
+		r.reply.text(text)
+		if err := r.stream(); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
@@ -85,26 +138,19 @@ func databaseSize(ctx context.Context, r *request) error {
 
 // countKeys returns the number of keys in the database.
 func (r *request) countKeys(ctx context.Context) (count int, err error) {
-	err = r.pages(ctx, func(ids []string) error {
+	err = r.slots(ctx, func(ids []string) error {
 		count += len(ids)
 		return nil
 	})
 	return count, err
 }
 
-func (r *reply) texts(all []string) {
-	r.array(len(all))
-	for _, text := range all {
-		r.text(text)
-	}
-}
-
-// pages calls do with the ids of all sessions of the database, page by page.
-func (r *request) pages(ctx context.Context, do func(ids []string) error) error {
-	for at := uint32(0); ; {
-		all, next, err := r.page(ctx, at, keysMax)
-		if err == nil {
-			err = do(all)
+// slots calls do with the ids of the database's sessions, slot by slot.
+func (r *request) slots(ctx context.Context, do func(ids []string) error) error {
+	for at := uint64(0); ; {
+		bySlot, next, err := r.page(ctx, at, keysMax)
+		for i := 0; i < len(bySlot) && err == nil; i++ {
+			err = do(bySlot[i])
 		}
 		if err != nil || next == 0 {
 			return err
@@ -113,75 +159,61 @@ func (r *request) pages(ctx context.Context, do func(ids []string) error) error 
 	}
 }
 
-// filter returns the keys behind ids that match a pattern and, unless that is empty, are of a kind.
-func (r *request) filter(ctx context.Context, ids []string, pattern, kind string) ([]string, error) {
-	var found []string
+// add adds the keys behind some ids, if they belong in the list.
+func (l *keyList) add(ctx context.Context, r *request, ids []string) error {
+	s := r.conn.server
 	for _, id := range ids {
 		_, key, hashed, _ := nameOf(id)
-		if !hashed && !matches(pattern, key) {
+		if !hashed && !l.matches(key) {
 			continue
 		}
-		if hashed || kind != "" {
-			v, err := r.conn.server.load(ctx, replica.Key{App: r.app, ID: id})
+		if hashed || l.kind != nil {
+			res, err := s.conf.Store.Load(ctx, &replica.Load{Key: replica.Key{App: r.app, ID: id}, Peek: true, Only: &replica.Selection{}})
 			if replica.Gone(err) {
 				continue // it ended meanwhile
 			}
 			if err != nil {
-				return nil, err
+				return err
 			}
 			if hashed {
-				own, _ := v.Get(attrKey)
+				own, _ := res.Session.Get(attrKey)
 				key = string(own)
 			}
-			if kind != "" && kind != kindOf(v) || !matches(pattern, key) {
+			if !l.matches(key) || l.kind != nil && *l.kind != s.valueOf(&found{session: res.Session, omitted: res.Omitted}, time.Now()).kind {
 				continue
 			}
 		}
-		found = append(found, key)
+		l.keys, l.sizeBytes = append(l.keys, key), l.sizeBytes+len(key)
 	}
-	return found, nil
+	return nil
 }
 
-// kindOf returns the word of TYPE for a session, which may be nil.
-func kindOf(v *replica.Session) string {
-	switch _, ok, err := stringOf(visible(v)); {
-	case err != nil:
-		return "hash"
-	case ok:
-		return "string"
-	}
-	return "none"
-}
+func (l *keyList) matches(key string) bool { return l.glob == nil || l.glob.matches(key) }
 
-// page returns the ids of sessions of the database, from a slot on, and the next slot; 0 after the last. It has at least so many ids
+// page returns the ids of the database's sessions by slot, from one on, and the next slot; 0 after the last. It has at least so many ids
 // unless there are fewer.
-func (r *request) page(ctx context.Context, from uint32, least int) (ids []string, next uint32, err error) {
-	store := r.conn.server.conf.Store
-	slots, err := store.Slots(ctx)
-	if err != nil || int(from) >= slots {
+func (r *request) page(ctx context.Context, from uint64, least int) (bySlot [][]string, next uint64, err error) {
+	slots, err := r.conn.server.conf.Store.Slots(ctx)
+	if err != nil || from >= uint64(slots) {
 		return nil, 0, err
 	}
-	bySlot := make([][]string, slots)
+	bySlot = make([][]string, slots)
 	answered := make([]bool, slots)
-	for next = from; int(next) < slots && len(ids) < least; next++ {
+	for next = from; next < uint64(slots) && least > 0; next++ {
 		if !answered[next] {
-			if err := r.list(ctx, next, bySlot, answered); err != nil {
+			if err := r.list(ctx, uint32(next), bySlot, answered); err != nil {
 				return nil, 0, err
 			}
 		}
-		ids = append(ids, bySlot[next]...)
-		bySlot[next] = nil
+		least -= len(bySlot[next])
 	}
-	if int(next) == slots {
-		next = 0
-	}
-	return ids, next, nil
+	return bySlot[from:next], next % uint64(slots), nil
 }
 
 // list lists one slot, and the slots after it that the same node can answer for at once.
 func (r *request) list(ctx context.Context, slot uint32, bySlot [][]string, answered []bool) error {
 	slots := len(bySlot)
-	page := replica.List{Slot: slot, App: r.app, MoreSlots: uint32(slots) - 1 - slot}
+	page := replica.List{Slot: slot, App: r.app, MoreSlots: uint32(slots) - 1 - slot, NonEmpty: true}
 	for !answered[slot] {
 		res, err := r.conn.server.conf.Store.List(ctx, &page)
 		if err != nil {

@@ -5,24 +5,20 @@ import (
 	"context"
 	"crypto/sha1"
 	"encoding/hex"
-	"strings"
 	"sync"
-	"time"
 	"unicode"
-
-	"github.com/sessnode/sessnode/replica"
 )
 
 var scriptCommands = []command{
-	{name: "eval", arity: -3, keys: 1, keyAt: 2, run: eval},
-	{name: "evalsha", arity: -3, keys: 1, keyAt: 2, run: evalHash},
+	{name: "eval", arity: -3, access: writes, key: scriptKey, onKey: evalOnKey, run: eval},
+	{name: "evalsha", arity: -3, access: writes, key: scriptKey, onKey: evalOnKey, run: eval},
 	{name: "script", arity: -2, atOnce: scriptCommand},
 }
 
-// script does in Go what a script of a session library does. key is KEYS[1], args is ARGV.
+// script does in Go what a script of a session library does. v is KEYS[1], args is ARGV.
 type script struct {
 	args int // number of ARGV that it needs
-	run  func(ctx context.Context, r *request, key []byte, args [][]byte) error
+	run  func(r *request, v *value, args [][]byte) error
 }
 
 // scripts are those that session libraries and their locks send, by the SHA-1 of their text without white space and with double quotes.
@@ -87,31 +83,53 @@ const (
 	errForeignScript replyError = "ERR this script is not one of a session library that is known here; docs/REDIS.md lists them"
 )
 
+// scriptKey returns the key of an EVAL or EVALSHA that has one.
+func scriptKey(args [][]byte) (key []byte, isOnly bool) {
+	if string(args[1]) != "1" || len(args) < 3 {
+		return nil, false
+	}
+	return args[2], true
+}
+
+// eval is EVAL and EVALSHA.
 func eval(ctx context.Context, r *request) error {
-	s, _ := r.conn.server.scripts.learn(r.args[0])
-	if s == nil {
-		r.conn.server.unknown("eval")
-		return errForeignScript
+	if _, err := r.script(); err != nil {
+		return err
 	}
-	return r.runScript(ctx, s)
+	return r.conn.server.do(ctx, r.name(r.args[2]), stepOf(r))
 }
 
-func evalHash(ctx context.Context, r *request) error {
-	s := r.conn.server.scripts.find(strings.ToLower(string(r.args[0])))
-	if s == nil {
-		return errNoScript
+func evalOnKey(r *request, v *value) error {
+	s, err := r.script()
+	if err != nil {
+		return err
 	}
-	return r.runScript(ctx, s)
+	return s.run(r, v, r.args[3:])
 }
 
-func (r *request) runScript(ctx context.Context, s *script) error {
+// script returns the script that a request names, if the request has its key and arguments.
+func (r *request) script() (s *script, err error) {
 	switch keys, ok := parseInt(r.args[1]); {
 	case !ok:
-		return errNotInt
-	case keys != 1 || len(r.args) < 3+s.args:
-		return replyError("ERR this script takes one key, and all its arguments")
+		return nil, errNotInt
+	case keys > int64(len(r.args)-2):
+		return nil, replyError("ERR Number of keys can't be greater than number of args")
+	case keys < 0:
+		return nil, replyError("ERR Number of keys can't be negative")
 	}
-	return s.run(ctx, r, r.args[2], r.args[3:])
+	if r.command.name == "evalsha" {
+		s, err = r.conn.server.scripts.find(lower(r.args[0])), errNoScript
+	} else if s, _ = r.conn.server.scripts.learn(r.args[0]); s == nil {
+		r.conn.server.unknown("eval")
+		err = errForeignScript
+	}
+	if s == nil {
+		return nil, err
+	}
+	if _, ok := scriptKey(r.args); !ok || len(r.args) < 3+s.args {
+		return nil, replyError("ERR this script takes one key, and all its arguments")
+	}
+	return s, nil
 }
 
 func scriptCommand(c *conn, r *request) {
@@ -135,113 +153,4 @@ func scriptCommand(c *conn, r *request) {
 	default:
 		r.reply.fail("ERR unknown subcommand or wrong number of arguments for 'script'. Try SCRIPT HELP.")
 	}
-}
-
-// changeLock changes a lock if its value is the given one, and answers whether it was.
-func (r *request) changeLock(ctx context.Context, key, value []byte, change func(v *replica.Session) (edit, bool)) error {
-	held := false
-	err := r.update(ctx, r.name(key), func(v *replica.Session) (edit, bool) {
-		now, ok, err := stringOf(v)
-		if held = ok && err == nil && bytes.Equal(now, value); !held {
-			return edit{}, false
-		}
-		e, ok := change(v)
-		e.exact, held = true, ok
-		return e, ok
-	})
-	r.reply.bool(held)
-	return err
-}
-
-func releaseLock(ctx context.Context, r *request, key []byte, args [][]byte) error {
-	defer r.conn.server.locks.freed(r.name(key))
-	return r.changeLock(ctx, key, args[0], func(*replica.Session) (edit, bool) { return unlocked, true })
-}
-
-func prolongLock(ctx context.Context, r *request, key []byte, args [][]byte) error {
-	life, err := parseLife(args[1], time.Millisecond, "pexpire")
-	if err != nil {
-		return err
-	}
-	return r.changeLock(ctx, key, args[0], func(*replica.Session) (edit, bool) { return edit{life: life}, true })
-}
-
-// extendLock adds to the life of a lock, or replaces it if the third argument is not 0.
-func extendLock(ctx context.Context, r *request, key []byte, args [][]byte) error {
-	more, err := parseLife(args[1], time.Millisecond, "pexpire")
-	if err != nil {
-		return err
-	}
-	return r.changeLock(ctx, key, args[0], func(v *replica.Session) (edit, bool) {
-		life := more
-		if string(args[2]) == "0" {
-			life += lifeLeft(v, time.Now())
-		}
-		return edit{life: life}, !isUnlimited(v)
-	})
-}
-
-func lifeOfLock(ctx context.Context, r *request, key []byte, args [][]byte) error {
-	v, err := r.lookUp(ctx, key)
-	if err != nil {
-		return err
-	}
-	switch value, ok, _ := stringOf(v); {
-	case !ok || !bytes.Equal(value, args[0]):
-		r.reply.int(-3)
-	case isUnlimited(v):
-		r.reply.int(-1)
-	default:
-		r.reply.int(lifeLeft(v, time.Now()).Milliseconds())
-	}
-	return nil
-}
-
-// obtainLock takes a lock, or takes it again if the value there begins with the same token. The second argument is the length of the token.
-func obtainLock(ctx context.Context, r *request, key []byte, args [][]byte) error {
-	value := args[0]
-	size, ok := parseInt(args[1])
-	life, err := parseLife(args[2], time.Millisecond, "set")
-	if !ok || size < 0 || size > int64(len(value)) || err != nil {
-		return errNotInt
-	}
-	obtained := false
-	err = r.update(ctx, r.name(key), func(v *replica.Session) (edit, bool) {
-		old, held, err := stringOf(v)
-		obtained = err == nil && (!held || bytes.HasPrefix(old, value[:size]))
-		return edit{changes: asString(nil, value), life: life, exact: true}, obtained
-	})
-	if err != nil {
-		return err
-	}
-	if obtained {
-		r.reply.ok()
-	} else {
-		r.reply.null()
-	}
-	return nil
-}
-
-// setHashWithExpiry sets the fields absexp, sldexp and data, and the life in seconds, -1 for none.
-func setHashWithExpiry(ctx context.Context, r *request, key []byte, args [][]byte) error {
-	life := keepLife
-	if string(args[2]) != "-1" {
-		var err error
-		if life, err = parseLife(args[2], time.Second, "expire"); err != nil {
-			return err
-		}
-	}
-	r.follow(true)
-	var wrong error
-	err := r.update(ctx, r.name(key), func(v *replica.Session) (edit, bool) {
-		_, wrong = fields(v)
-		return edit{changes: []replica.Change{
-			{Name: "absexp", Value: args[0]}, {Name: "sldexp", Value: args[1]}, {Name: "data", Value: args[3]},
-		}, life: life, saves: true}, wrong == nil
-	})
-	if err == nil {
-		err = wrong
-	}
-	r.reply.int(1)
-	return err
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"math/rand/v2"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -27,8 +28,10 @@ type Config struct {
 	LifetimeMax time.Duration
 	// ConnectionsMax is how many clients may be connected at a time; default 10,000.
 	ConnectionsMax int
-	// CommandBytesMax bounds the arguments of one command; default 4 MiB.
+	// CommandBytesMax bounds the arguments of one command, and replies that cannot be streamed; default 4 MiB.
 	CommandBytesMax int
+	// Rules says which keys are sessions and locks; default: those of common session libraries.
+	Rules Rules
 
 	Log *slog.Logger // default slog.Default()
 }
@@ -51,9 +54,12 @@ type Server struct {
 	lastID  atomic.Int64 // of connections
 	scripts scriptHashes
 	locks   turns // of those who wait for a lock
-	again   turns // of those whose edit was refused, because another request changed the session first
-	clients clients
-	logins  knownLogins
+	writers writers
+	recent  recent
+	reads   atomic.Int64 // in the connReads of all connections
+
+	client      uint64        // in the ids of its commits
+	lastRequest atomic.Uint64 // likewise
 
 	// For Stats.
 	tallies                     []tally // by command.index
@@ -63,12 +69,16 @@ type Server struct {
 	conns  map[*conn]struct{}
 	warned map[string]bool // unknown commands that were logged
 
+	droppedLogs   map[*rule]droppedLog
 	wrongLoggedAt time.Time // when a wrong password was last logged
 }
 
 // New returns a server. Serve runs it.
 func New(conf Config) *Server {
-	return &Server{conf: conf.withDefaults(), started: time.Now(), tallies: make([]tally, len(commands)), conns: map[*conn]struct{}{}, warned: map[string]bool{}}
+	return &Server{
+		conf: conf.withDefaults(), started: time.Now(), client: rand.Uint64(), tallies: make([]tally, len(commands)),
+		conns: map[*conn]struct{}{}, warned: map[string]bool{}, droppedLogs: map[*rule]droppedLog{},
+	}
 }
 
 // stopTimeout is how long commands under way may take, and clients to read the replies, once the server stops.
@@ -131,8 +141,8 @@ func (s *Server) serve(ctx, working context.Context, socket net.Conn) {
 		return
 	}
 	defer s.remove(c)
-	c.introduce("")
-	defer c.leave()
+	c.reads.total = &s.reads
+	defer c.reads.close()
 	c.serve()
 }
 

@@ -30,7 +30,7 @@ const (
 	sourceTimeout     = 30 * time.Second // of one exchange
 	// sourceBytesMax and sourceListMax bound what is kept of a reply: no session is larger. The rest is read past.
 	sourceBytesMax = 4 << 20
-	sourceListMax  = 1 << 14
+	sourceListMax  = 1 << 17
 	sourceDepthMax = 2 // of lists in lists, as SCAN has them
 )
 

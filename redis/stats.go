@@ -27,10 +27,10 @@ type CommandStats struct {
 // tally is CommandStats while it grows.
 type tally struct{ calls, failed, nanoseconds atomic.Uint64 }
 
-func (t *tally) add(r *reply, took time.Duration) {
+func (t *tally) add(failed bool, took time.Duration) {
 	t.calls.Add(1)
 	t.nanoseconds.Add(uint64(took))
-	if len(r.buf) > 0 && r.buf[0] == '-' {
+	if failed {
 		t.failed.Add(1)
 	}
 }

@@ -6,283 +6,180 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"time"
-
-	"github.com/sessnode/sessnode/replica"
 )
 
 var stringCommands = []command{
-	{name: "get", arity: 2, keys: 1, run: get},
-	{name: "set", arity: -3, keys: 1, run: set},
-	{name: "setex", arity: 4, keys: 1, run: setFor(time.Second)},
-	{name: "psetex", arity: 4, keys: 1, run: setFor(time.Millisecond)},
-	{name: "setnx", arity: 3, keys: 1, run: setNew},
-	{name: "getset", arity: 3, keys: 1, run: getSet},
-	{name: "getex", arity: -2, keys: 1, run: getAndExpire},
-	{name: "getdel", arity: 2, keys: 1, run: getAndDelete},
-	{name: "strlen", arity: 2, keys: 1, run: stringLength},
-	{name: "mget", arity: -2, keys: severalKeys, run: getSeveral},
-	{name: "mset", arity: -3, keys: severalKeys, run: setSeveral},
-	{name: "incr", arity: 2, keys: 1, run: count(1)},
-	{name: "decr", arity: 2, keys: 1, run: count(-1)},
-	{name: "incrby", arity: 3, keys: 1, run: count(1)},
-	{name: "decrby", arity: 3, keys: 1, run: count(-1)},
+	{name: "get", arity: 2, access: reads, onKey: get},
+	{name: "set", arity: -3, access: writes, onKey: set, run: setOrLock},
+	{name: "setex", arity: 4, access: writes, onKey: setFor("ex")},
+	{name: "psetex", arity: 4, access: writes, onKey: setFor("px")},
+	{name: "setnx", arity: 3, access: writes, onKey: setNew},
+	{name: "getset", arity: 3, access: writes, onKey: getSet},
+	{name: "getex", arity: -2, access: reads | writes, onKey: getAndExpire},
+	{name: "getdel", arity: 2, access: reads | writes, onKey: getAndDelete},
+	{name: "strlen", arity: 2, access: looks, onKey: stringLength},
+	{name: "mget", arity: -2, run: getSeveral},
+	{name: "mset", arity: -3, run: setSeveral},
+	{name: "incr", arity: 2, access: writes, onKey: count(1)},
+	{name: "decr", arity: 2, access: writes, onKey: count(-1)},
+	{name: "incrby", arity: 3, access: writes, onKey: count(1)},
+	{name: "decrby", arity: 3, access: writes, onKey: count(-1)},
 }
 
-// lookUp returns the session of a key, nil if there is none.
-func (r *request) lookUp(ctx context.Context, key []byte) (*replica.Session, error) {
-	f, err := r.conn.server.find(ctx, r.name(key))
-	return visible(f.session), err
+func get(r *request, v *value) error {
+	r.reply.valueOrNull(v.text, v.exists())
+	return v.must(typeString)
 }
 
-// read is lookUp for a client that may write the session later.
-func (r *request) read(ctx context.Context, key []byte) (*replica.Session, error) {
-	n := r.name(key)
-	f, err := r.conn.server.find(ctx, n)
-	v := visible(f.session)
-	if err != nil {
-		return nil, err
-	}
-	r.reads.note(r.line, n, f.login, v, time.Now())
-	if v == nil && !f.isNoted() && opensSession(key) {
-		_ = r.conn.server.noteLogin(ctx, f, 0) // the next login may come over another node; it fails if another read was faster
-	}
-	return v, nil
-}
-
-// stringOf returns the value of a string. ok is false if v is nil; the error is errWrongType for a hash.
-func stringOf(v *replica.Session) (value []byte, ok bool, err error) {
-	if v == nil {
-		return nil, false, nil
-	}
-	if value, ok = v.Get(attrString); !ok {
-		return nil, false, errWrongType
-	}
-	return value, true, nil
-}
-
-// replyString answers with a string, or with null.
-func (r *request) replyString(v *replica.Session) error {
-	value, ok, err := stringOf(v)
-	switch {
-	case err != nil:
-		return err
-	case ok:
-		r.reply.bulk(value)
-	default:
-		r.reply.null()
-	}
-	return nil
-}
-
-func get(ctx context.Context, r *request) error {
-	v, err := r.read(ctx, r.args[0])
-	if err != nil {
-		return err
-	}
-	return r.replyString(v)
-}
-
+// getSeveral is MGET. Its reply is sent while it grows.
 func getSeveral(ctx context.Context, r *request) error {
 	r.reply.array(len(r.args))
+	st := &step{by: r, access: reads, apply: func(v *value) { r.reply.valueOrNull(v.text, v.kind == typeString) }}
 	for _, key := range r.args {
-		v, err := r.read(ctx, key)
-		if err != nil {
+		if err := cmp.Or(r.stream(), r.conn.server.do(ctx, r.name(key), st)); err != nil {
 			return err
-		}
-		if r.replyString(v) != nil { // Redis answers null for a hash here
-			r.reply.null()
 		}
 	}
 	return nil
 }
 
-func stringLength(ctx context.Context, r *request) error {
-	v, err := r.lookUp(ctx, r.args[0])
+func stringLength(r *request, v *value) error {
+	r.reply.int(int64(len(v.text)))
+	return v.must(typeString)
+}
+
+func set(r *request, v *value) error {
+	o, err := parseSetOptions(r.args[2:], true)
 	if err != nil {
 		return err
 	}
-	value, _, err := stringOf(v)
-	r.reply.int(int64(len(value)))
-	return err
-}
-
-// asString returns the changes that make a string of a session, which may be nil or a hash.
-func asString(v *replica.Session, value []byte) []replica.Change {
-	changes := []replica.Change{{Name: attrString, Value: value}}
-	if v != nil {
-		for _, a := range v.Attrs {
-			if a.Name != attrString && a.Name != attrKey {
-				changes = append(changes, replica.Change{Name: a.Name, Delete: true})
-			}
-		}
-	}
-	return changes
-}
-
-// setOptions are the options of SET.
-type setOptions struct {
-	life             time.Duration // keepLife with KEEPTTL
-	onlyNew, onlyOld bool
-	wantsOld         bool
-}
-
-func set(ctx context.Context, r *request) error {
-	o, err := parseSetOptions(r.args[2:], time.Now())
-	if err != nil {
-		return err
-	}
-	if o.onlyNew && !o.wantsOld && o.life > 0 && isLock(string(r.args[0])) {
-		return r.setLock(ctx, r.args[1], o.life)
-	}
-	return r.set(ctx, r.args[1], o)
+	return r.set(v, r.args[1], o)
 }
 
 // set changes a string as SET does, and answers as it does.
-func (r *request) set(ctx context.Context, value []byte, o setOptions) error {
-	r.follow(true)
-	if !o.onlyNew && !o.onlyOld && !o.wantsOld {
-		if done, err := r.writeKnown(ctx, "string", edit{changes: asString(nil, value), life: o.life}); done {
-			r.reply.ok()
+func (r *request) set(v *value, text []byte, o setOptions) error {
+	deadline, how, err := o.deadline(v.now, r.command.name)
+	if err != nil {
+		return err
+	}
+	refused := o.condition == "nx" && v.exists() || o.condition == "xx" && !v.exists()
+	switch {
+	case o.get:
+		if err := get(r, v); err != nil {
 			return err
 		}
-	}
-	var old *replica.Session
-	done := false
-	err := r.update(ctx, r.name(r.args[0]), func(v *replica.Session) (edit, bool) {
-		old, done = v, !(o.onlyNew && v != nil || o.onlyOld && v == nil)
-		changes := asString(v, value)
-		exact := o.wantsOld || o.onlyNew || o.onlyOld || len(changes) > 1
-		return edit{changes: changes, life: o.life, exact: exact, saves: !o.onlyNew}, done
-	})
-	switch {
-	case err != nil:
-		return err
-	case o.wantsOld:
-		return r.replyString(old)
-	case done:
-		r.reply.ok()
-	default:
+	case refused:
 		r.reply.null()
+	default:
+		r.reply.ok()
+	}
+	if refused {
+		return nil
+	}
+	if v.setString(text); how != expiryKept {
+		v.expire(deadline, how)
+	} else if o.ttl != "keepttl" {
+		v.persist()
 	}
 	return nil
 }
 
-// setSeveral is MSET. The keys change one after the other.
+// setSeveral is MSET. The keys change one after the other, the largest first: if one is over the size limit, none changes.
 func setSeveral(ctx context.Context, r *request) error {
 	if len(r.args)%2 != 0 {
-		return replyError("ERR wrong number of arguments for 'mset' command")
+		return wrongArity("mset")
 	}
-	for pair := range slices.Chunk(r.args, 2) {
-		err := r.update(ctx, r.name(pair[0]), func(v *replica.Session) (edit, bool) {
-			changes := asString(v, pair[1])
-			return edit{changes: changes, life: unlimited, exact: len(changes) > 1}, true
-		})
+	var pairs [][][]byte
+	seen := map[string]bool{}
+	for i := len(r.args) - 2; i >= 0; i -= 2 { // of a key that comes twice, the last value counts
+		if key := string(r.args[i]); !seen[key] {
+			seen[key], pairs = true, append(pairs, r.args[i:i+2])
+		}
+	}
+	sizeOf := func(pair [][]byte) int { return r.name(pair[0]).attrKeyBytes() + len(pair[1]) }
+	slices.SortStableFunc(pairs, func(a, b [][]byte) int { return cmp.Compare(sizeOf(b), sizeOf(a)) })
+	for i, pair := range pairs {
+		err := r.conn.server.do(ctx, r.name(pair[0]), &step{by: r, access: writes, apply: func(v *value) {
+			v.setString(pair[1])
+			v.persist()
+		}})
 		if err != nil {
-			return err
+			return partly(err, i, len(pairs))
 		}
 	}
 	r.reply.ok()
 	return nil
 }
 
-// setFor returns SETEX or PSETEX.
-func setFor(unit time.Duration) func(context.Context, *request) error {
-	return func(ctx context.Context, r *request) error {
-		life, err := parseLife(r.args[1], unit, r.command.name)
-		if err != nil {
-			return err
-		}
-		return r.set(ctx, r.args[2], setOptions{life: life})
+// setFor returns SETEX or PSETEX, which are SET with an option.
+func setFor(option string) keyCommand {
+	return func(r *request, v *value) error { return r.set(v, r.args[2], setOptions{ttl: option, time: r.args[1]}) }
+}
+
+func setNew(r *request, v *value) error {
+	if r.reply.bool(!v.exists()); !v.exists() {
+		v.setString(r.args[1])
 	}
+	return nil
 }
 
-func setNew(ctx context.Context, r *request) error {
-	r.follow(true)
-	created := false
-	err := r.update(ctx, r.name(r.args[0]), func(v *replica.Session) (edit, bool) {
-		created = v == nil
-		return edit{changes: asString(nil, r.args[1]), life: unlimited, exact: true}, created
-	})
-	r.reply.bool(created)
-	return err
-}
+func getSet(r *request, v *value) error { return r.set(v, r.args[1], setOptions{get: true}) }
 
-func getSet(ctx context.Context, r *request) error {
-	return r.set(ctx, r.args[1], setOptions{life: unlimited, wantsOld: true})
-}
-
-func getAndDelete(ctx context.Context, r *request) error {
-	v, err := r.lookUp(ctx, r.args[0])
-	if err != nil {
+func getAndDelete(r *request, v *value) error {
+	if err := get(r, v); err != nil {
 		return err
 	}
-	if err := r.replyString(v); err != nil {
-		return err
-	}
-	_, err = r.end(ctx, r.name(r.args[0]))
-	return err
+	v.remove()
+	return nil
 }
 
-func getAndExpire(ctx context.Context, r *request) error {
-	life, rest, err := parseExpiry(r.args[1:], r.command.name, time.Now())
-	persist := len(rest) == 1 && lower(rest[0]) == "persist"
-	switch {
+func getAndExpire(r *request, v *value) error {
+	o, err := parseSetOptions(r.args[1:], false)
+	if err = cmp.Or(err, get(r, v)); err != nil || !v.exists() {
+		return err
+	}
+	switch deadline, how, err := o.deadline(v.now, r.command.name); {
 	case err != nil:
 		return err
-	case len(rest) > 0 && !persist || persist && life != keepLife:
-		return errSyntax
-	case persist:
-		life = unlimited
+	case how != expiryKept:
+		v.expire(deadline, how)
+	case o.ttl == "persist":
+		v.persist()
 	}
-	if life != keepLife {
-		err := r.update(ctx, r.name(r.args[0]), func(v *replica.Session) (edit, bool) {
-			_, isString, err := stringOf(v)
-			return edit{life: life}, isString && err == nil
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return get(ctx, r)
+	return nil
 }
 
 // count returns INCR, DECR, INCRBY or DECRBY.
-func count(sign int64) func(context.Context, *request) error {
-	return func(ctx context.Context, r *request) error {
-		by := int64(1)
+func count(sign int64) keyCommand {
+	return func(r *request, v *value) error {
+		by, ok := int64(1), true
 		if len(r.args) > 1 {
-			var ok bool
-			if by, ok = parseInt(r.args[1]); !ok || by == math.MinInt64 {
-				return errNotInt
-			}
+			by, ok = parseInt(r.args[1])
 		}
-		var sum int64
-		var wrong error
-		err := r.update(ctx, r.name(r.args[0]), func(v *replica.Session) (edit, bool) {
-			var value []byte
-			var had bool
-			if value, had, wrong = stringOf(v); wrong == nil {
-				sum, wrong = addTo(value, had, sign*by)
-			}
-			return edit{changes: asString(nil, strconv.AppendInt(nil, sum, 10)), exact: true}, wrong == nil
-		})
-		if err != nil || wrong != nil {
-			return cmp.Or(err, wrong)
+		switch {
+		case !ok:
+			return errNotInt
+		case sign < 0 && by == math.MinInt64:
+			return replyError("ERR decrement would overflow")
 		}
+		sum, err := addTo(v.text, v.exists(), sign*by, errNotInt)
+		if err = cmp.Or(v.must(typeString), err); err != nil {
+			return err
+		}
+		v.setString(strconv.AppendInt(nil, sum, 10))
 		r.reply.int(sum)
 		return nil
 	}
 }
 
-// addTo adds to a number in decimal, or to 0 if there was none.
-func addTo(value []byte, had bool, by int64) (int64, error) {
+// addTo adds to a number in decimal, or to 0 if there was none. notInt is the error for other text.
+func addTo(text []byte, had bool, by int64, notInt error) (int64, error) {
 	n, ok := int64(0), true
 	if had {
-		n, ok = parseInt(value)
+		n, ok = parseInt(text)
 	}
 	if !ok {
-		return 0, errNotInt
+		return 0, notInt
 	}
 	if by > 0 && n > math.MaxInt64-by || by < 0 && n < math.MinInt64-by {
 		return 0, replyError("ERR increment or decrement would overflow")

@@ -36,7 +36,7 @@ const emptiedMin = 10
 
 // Errors of TakenOver.
 var (
-	// ErrNoSession: the key has neither a string nor a hash, or fields that no session can have.
+	// ErrNoSession: the key has neither a string nor a hash.
 	ErrNoSession = errors.New("it is no session")
 	// ErrEmptied: the session was taken over earlier, and Redis has none of those any more. They stay.
 	ErrEmptied = errors.New("this Redis was emptied")
@@ -77,11 +77,11 @@ type takeover struct {
 
 // entry is one key of Redis.
 type entry struct {
-	key     string
-	changes []replica.Change // that make its value
-	until   int64            // when it ends, in milliseconds since 1970; 0: it has no TTL
-	ended   bool             // it is gone
-	err     error
+	key   string
+	value value
+	until int64 // when it ends, in milliseconds since 1970; 0: it has no TTL
+	ended bool  // it is gone
+	err   error
 }
 
 // run puts the entries that find passes on into the store, several at a time.
@@ -139,7 +139,7 @@ func (t *takeover) scan(ctx context.Context, pass func(entry)) error {
 	}
 }
 
-// read passes on the values of some keys. Locks are no sessions, and end soon.
+// read passes on the values of some keys.
 func (t *takeover) read(ctx context.Context, keys []sourceReply, pass func(entry)) error {
 	var types, values [][]string
 	for _, k := range keys {
@@ -153,7 +153,7 @@ func (t *takeover) read(ctx context.Context, keys []sourceReply, pass func(entry
 	for i, kind := range kinds {
 		key := string(keys[i].text)
 		switch kind := string(kind.text); {
-		case kind == "none" || isLock(key):
+		case kind == "none":
 		case kind == "string":
 			values = append(values, []string{"GET", key}, []string{"PTTL", key})
 			entries = append(entries, entry{key: key})
@@ -169,11 +169,16 @@ func (t *takeover) read(ctx context.Context, keys []sourceReply, pass func(entry
 		return err
 	}
 	for i, e := range entries {
-		if e.take(replies[2*i], replies[2*i+1]) {
+		if e.take(replies[2*i], replies[2*i+1]) && !t.isLock(&e) {
 			pass(e)
 		}
 	}
 	return nil
+}
+
+// isLock reports whether an entry is a lock that some request holds. It is no session, and ends soon.
+func (t *takeover) isLock(e *entry) bool {
+	return e.value.kind == typeString && e.until != 0 && t.server.conf.Rules.of(e.key).is(ruleLock)
 }
 
 // take gives e the value and the TTL in two replies. It returns false if the key has ended meanwhile.
@@ -189,43 +194,46 @@ func (e *entry) take(value, left sourceReply) bool {
 		return false
 	}
 	if value.text != nil {
-		e.changes = asString(nil, value.text)
+		e.value.setString(value.text)
 	}
 	for pair := range slices.Chunk(value.list, 2) {
-		field, err := parseField(pair[0].text)
-		if err != nil {
-			e.err = fmt.Errorf("%w: %s", ErrNoSession, strings.TrimPrefix(err.Error(), "ERR "))
-		}
-		e.changes = append(e.changes, replica.Change{Name: field, Value: pair[len(pair)-1].text})
+		e.value.setField(string(pair[0].text), pair[len(pair)-1].text)
 	}
-	return e.err != nil || len(e.changes) > 0
+	return e.err != nil || e.value.written
 }
 
-// put merges an entry into the session of its key. One that was logged out here, or is a later login, stays as it is.
+// put merges an entry into the session of its key. One that was logged out here, or is a later generation, stays as it is.
 func (t *takeover) put(ctx context.Context, e entry) error {
-	f, err := t.server.find(ctx, name{t.server.conf.App, t.from.database, e.key})
+	f, err := t.server.find(ctx, name{t.server.conf.App, t.from.database, e.key}, nil)
 	if err != nil {
 		return err
 	}
-	if f.login > 0 {
+	if f.generation > 0 {
 		return replica.ErrDestroyed
 	}
-	v := t.version(&f, e)
-	if v.Ending == replica.Alive && len(v.Attrs) == 0 && v.Settings == (replica.Settings{}) {
-		return replica.ErrExists
+	err = t.merge(ctx, t.version(&f, e, false))
+	if errors.Is(err, replica.ErrTooLarge) && e.value.kind == typeHash {
+		err = t.merge(ctx, t.version(&f, e, true))
 	}
-	_, err = t.server.conf.Store.Commit(ctx, &replica.Commit{Key: v.Key, Import: v})
 	return err
 }
 
-// version returns what Redis has of a session, without what the session has already.
-func (t *takeover) version(f *found, e entry) *replica.Session {
+func (t *takeover) merge(ctx context.Context, v *replica.Session) error {
+	if v.Ending == replica.Alive && len(v.Attrs) == 0 && v.Settings == (replica.Settings{}) {
+		return replica.ErrExists
+	}
+	_, err := t.server.conf.Store.Commit(ctx, &replica.Commit{Key: v.Key, Import: v})
+	return err
+}
+
+// version returns what Redis has of a session, without what the session has already. For overflow see value.commit.
+func (t *takeover) version(f *found, e entry, overflow bool) *replica.Session {
 	key := f.name.session(0)
 	until := time.Now().Add(t.server.conf.LifetimeMax).UnixMilli()
 	if e.ended { // an end like that of a time-out, which yields to what was written here since
 		return &replica.Session{Key: key, Stamp: t.stamp, Touched: t.stamp, Ending: replica.Expired, Until: until - until%60_000}
 	}
-	changes := e.changes
+	changes := e.value.changes(overflow)
 	if f.name.isHashed() && strings.HasPrefix(key.ID, ownMark) {
 		changes = append(changes, replica.Change{Name: attrKey, Value: []byte(e.key)})
 	}
@@ -264,7 +272,7 @@ func differing(all []replica.Change, s *replica.Session) (changes []replica.Chan
 // endsAlike reports whether sessions with these settings end within a second of each other, or both have no TTL.
 func endsAlike(a, b replica.Settings) bool {
 	if a.Idle > 0 || b.Idle > 0 {
-		return isUnlimited(&replica.Session{Settings: a}) && isUnlimited(&replica.Session{Settings: b})
+		return isUnlimited(a) && isUnlimited(b)
 	}
 	return max(a.Deadline-b.Deadline, b.Deadline-a.Deadline) < 1000
 }
@@ -317,11 +325,14 @@ func (t *takeover) missing(ctx context.Context, sessions []*replica.Session) (go
 			continue
 		}
 		if hashed {
-			whole, err := t.server.load(ctx, v.Key)
-			if err != nil {
+			res, err := t.server.conf.Store.Load(ctx, &replica.Load{Key: v.Key, Peek: true})
+			if replica.Gone(err) {
 				continue // it has ended meanwhile
 			}
-			own, _ := whole.Get(attrKey)
+			if err != nil {
+				return nil, 0, err
+			}
+			own, _ := res.Session.Get(attrKey)
 			key = string(own)
 		}
 		keys, commands = append(keys, key), append(commands, []string{"EXISTS", key})

@@ -1,7 +1,6 @@
 package redis
 
 import (
-	"context"
 	"slices"
 	"sync"
 )
@@ -58,16 +57,4 @@ func (t *turns) wake(n name) {
 	case t.byName[n][0] <- struct{}{}:
 	default:
 	}
-}
-
-// await returns when it is a waiter's turn.
-func (t *turns) await(ctx context.Context, n name, woken chan struct{}) error {
-	for !t.isFirst(n, woken) {
-		select {
-		case <-woken:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
-	return nil
 }

@@ -1,0 +1,73 @@
+package redis
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// replyError is an error in the words of Redis.
+type replyError string
+
+func (e replyError) Error() string { return string(e) }
+
+// Errors in the words of Redis.
+const (
+	errWrongType replyError = "WRONGTYPE Operation against a key holding the wrong kind of value"
+	errNotInt    replyError = "ERR value is not an integer or out of range"
+	errSyntax    replyError = "ERR syntax error"
+	errNoKey     replyError = "ERR no such key"
+)
+
+func wrongArity(command string) replyError {
+	return replyError(fmt.Sprintf("ERR wrong number of arguments for '%s' command", command))
+}
+
+func (r *request) replyTooLarge() replyError {
+	return replyError(fmt.Sprintf("ERR the reply is too large: the limit is %d bytes, as for a command; ask for less at a time", r.conn.server.conf.CommandBytesMax))
+}
+
+// unknownOutcome is the error of a command that may have taken effect, or has in part. Every other error means that nothing changed.
+type unknownOutcome struct{ cause error }
+
+func (e unknownOutcome) Error() string { return e.cause.Error() }
+
+func (e unknownOutcome) Unwrap() error { return e.cause }
+
+// partly returns the error of a command on several keys that has changed some of them.
+func partly(err error, changed, keys int) error {
+	if changed == 0 {
+		return err
+	}
+	return unknownOutcome{fmt.Errorf("%d of its %d keys were changed before: %w", changed, keys, err)}
+}
+
+// errorText returns the reply for an error. Clients know the first words, and some repeat a command after LOADING and TRYAGAIN.
+func errorText(err error) string {
+	if _, unknown := errors.AsType[unknownOutcome](err); unknown {
+		return "ERR outcome unknown, the command may have taken effect: " + err.Error()
+	}
+	if known, ok := errors.AsType[replyError](err); ok {
+		return string(known)
+	}
+	switch {
+	case errors.Is(err, replica.ErrOverCapacity):
+		return "OOM command not allowed when used memory > 'maxmemory'. " + err.Error()
+	case errors.Is(err, replica.ErrTooLarge), errors.Is(err, replica.ErrBadRequest):
+		return "ERR " + err.Error()
+	case errors.Is(err, replica.ErrForbidden):
+		return "NOPERM " + err.Error()
+	}
+	return "LOADING the session cannot be reached at the moment, try again: " + err.Error()
+}
+
+// isClosed reports whether an error means that the store has been closed: then no answer is better than an error, because clients try again
+// elsewhere.
+func isClosed(err error) bool {
+	_, refused := errors.AsType[replica.Status](err)
+	_, known := errors.AsType[replyError](err)
+	return !refused && !known && !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, replica.ErrOutcomeUnknown) &&
+		!errors.Is(err, errClaimLapsed)
+}

@@ -1,0 +1,101 @@
+package redis
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// A logout destroys a session for good. If its key is used again, the next generation of the key is a session with another id. The
+// tombstones of earlier generations expire, so a further session, the pointer, has the number of the current one.
+
+// attrGeneration is the attribute of a pointer with the generation, in decimal.
+const attrGeneration = "login"
+
+// found is the session of a key, or where one can begin.
+type found struct {
+	name       name
+	generation uint64
+	session    *replica.Session // nil: there is none
+	omitted    int              // attributes that were not loaded
+	pointer    *replica.Session // nil: there is none
+}
+
+// find looks for the session of a key, and loads the selected attributes; nil selects all.
+func (s *Server) find(ctx context.Context, n name, only *replica.Selection) (found, error) {
+	if f, ok := s.recent.generation(n); ok {
+		if err := s.load(ctx, &f, only); !replica.Gone(err) {
+			return f, err // one generation is alive at most
+		}
+	}
+	f := found{name: n}
+	err := s.load(ctx, &f, only)
+	if !replica.Gone(err) {
+		return f, err
+	}
+	res, pointerErr := s.conf.Store.Load(ctx, &replica.Load{Key: n.pointer(), Peek: true})
+	if pointerErr == nil {
+		if f.pointer = res.Session; f.pointed() == 0 {
+			return f, fmt.Errorf("%w: session %v names no generation", replica.ErrBadRequest, n.pointer())
+		}
+		f.generation = f.pointed()
+		err = s.load(ctx, &f, only)
+	} else if !replica.Gone(pointerErr) {
+		return f, pointerErr
+	}
+	for errors.Is(err, replica.ErrDestroyed) {
+		f.generation++
+		err = s.load(ctx, &f, only)
+	}
+	if replica.Gone(err) {
+		return f, nil
+	}
+	return f, err
+}
+
+// load loads the generation of f. That does not count as an access: a key ends at a fixed time.
+func (s *Server) load(ctx context.Context, f *found, only *replica.Selection) error {
+	res, err := s.conf.Store.Load(ctx, &replica.Load{Key: f.name.session(f.generation), Peek: true, Only: only})
+	f.session, f.omitted = res.Session, res.Omitted
+	return err
+}
+
+// pointed returns the generation that the pointer names, or 0.
+func (f *found) pointed() uint64 {
+	if f.pointer == nil {
+		return 0
+	}
+	text, _ := f.pointer.Get(attrGeneration)
+	generation, _ := strconv.ParseUint(string(text), 10, 64)
+	return generation
+}
+
+// isLoggedOut reports whether the last session of the key was destroyed, and the pointer has not moved on since.
+func (f *found) isLoggedOut() bool { return f.session == nil && f.pointed() != f.generation }
+
+// pointerMargin is how much longer than its session a pointer lives: longer than a request that could write late.
+const pointerMargin = 2 * lateMax
+
+// point makes every node find the generation of f for as long as its session will live. It always commits before a session begins, so
+// that of two writers who disagree about the generation one gets a conflict.
+func (s *Server) point(ctx context.Context, f *found, life time.Duration) error {
+	if f.generation == 0 {
+		return nil
+	}
+	c := replica.Commit{Key: f.name.pointer(), Create: f.pointer == nil, Configure: true}
+	longest, left := s.conf.LifetimeMax, time.Duration(0)
+	if f.pointer != nil {
+		c.If, left = f.pointer.Stamp, time.Until(time.UnixMilli(f.pointer.Settings.Deadline))
+	}
+	if f.session != nil && f.pointed() == f.generation && left >= min(life+pointerMargin, longest-longest/1000) {
+		return nil
+	}
+	c.Lifetime = min(max(2*life+pointerMargin, left), longest)
+	c.Changes = []replica.Change{{Name: attrGeneration, Value: strconv.AppendUint(nil, f.generation, 10)}}
+	_, err := s.conf.Store.Commit(ctx, &c)
+	return err
+}

@@ -1,0 +1,68 @@
+package redis
+
+import (
+	"hash/maphash"
+	"sync"
+)
+
+// recent remembers what the last reads found, which saves loads: a write usually follows a read of its key. Entries may be stale. They
+// never answer a client, and a commit that is based on one is conditional.
+type recent [2048]struct {
+	mu sync.Mutex // guards found
+	found
+}
+
+// Larger keys and sessions are not remembered, so that the table takes 17 MiB at most.
+const (
+	recentKeyBytesMax     = 256
+	recentSessionBytesMax = 8 << 10
+)
+
+var hashSeed = maphash.MakeSeed()
+
+func (n name) hash() uint64 { return maphash.Comparable(hashSeed, n) }
+
+// put remembers a live session, in place of any key with the same hash.
+func (t *recent) put(f found) {
+	if f.session == nil || len(f.name.key) > recentKeyBytesMax {
+		return
+	}
+	const attrBytes = 80
+	if attrs, bytes := f.session.Live(); f.omitted > 0 || bytes+attrs*attrBytes > recentSessionBytesMax {
+		f.session = nil
+	}
+	e := &t[f.name.hash()%uint64(len(t))]
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.found = f
+}
+
+// take returns the session of a key once: the caller is about to change it.
+func (t *recent) take(n name) (f found, ok bool) {
+	e := &t[n.hash()%uint64(len(t))]
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.session == nil || e.name != n {
+		return found{}, false
+	}
+	f, e.session = e.found, nil
+	return f, true
+}
+
+// generation returns where a key that was used again was found last.
+func (t *recent) generation(n name) (f found, ok bool) {
+	e := &t[n.hash()%uint64(len(t))]
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.found, e.generation > 0 && e.name == n
+}
+
+// forget removes what is known of a key.
+func (t *recent) forget(n name) {
+	e := &t[n.hash()%uint64(len(t))]
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.name == n {
+		e.found = found{}
+	}
+}

@@ -1,0 +1,112 @@
+package redis
+
+import (
+	"context"
+	"time"
+)
+
+// request is a command in flight.
+type request struct {
+	conn     *conn
+	command  *command
+	args     [][]byte // without the name
+	app      string
+	database int
+	reply    reply
+	size     int      // bytes that the arguments take
+	inside   *request // the EXEC that runs it, or nil
+	streamed bool     // a part of the reply has been sent
+
+	// For queue, which guards them.
+	busyKey string
+	next    *request // on the same key
+	done    bool
+}
+
+// run runs the command and sees to it that it has an answer.
+func (r *request) run(ctx context.Context) {
+	started := time.Now()
+	var err error
+	switch c := r.command; {
+	case c.atOnce != nil:
+		c.atOnce(r.conn, r)
+	case c.run != nil:
+		err = c.run(ctx, r)
+	default:
+		err = r.conn.server.do(ctx, r.name(r.args[0]), stepOf(r))
+	}
+	r.finish(err, time.Since(started))
+}
+
+// finish counts a command, and replaces its reply if it has failed.
+func (r *request) finish(err error, took time.Duration) {
+	if err != nil {
+		r.reply.buf = r.reply.buf[:0]
+		r.reply.fail(errorText(err))
+		if r.streamed || isClosed(err) { // an error cannot follow half a reply
+			r.conn.hangUp()
+		}
+	}
+	r.conn.server.tallies[r.command.index].add(err != nil || !r.streamed && r.reply.isError(), took)
+}
+
+// stepOf returns the step that runs some commands on their common key.
+func stepOf(group ...*request) *step {
+	st := &step{by: group[0], partial: true}
+	for _, r := range group {
+		if r.command.access&writes != 0 {
+			st.by = r
+		}
+		st.access |= r.command.access
+		if st.partial = st.partial && r.command.fields != nil; st.partial {
+			st.fields = append(st.fields, r.command.fields(r.args)...)
+		}
+	}
+	st.apply = func(v *value) {
+		room := st.by.conn.server.conf.CommandBytesMax // the replies wait for the commit, and cannot be streamed
+		for _, r := range group {
+			r.reply.buf = r.reply.buf[:0]
+			var err error
+			if room < 0 && r.command.access&readsContent != 0 {
+				err = r.replyTooLarge()
+			} else {
+				err = r.command.onKey(r, v)
+			}
+			if err != nil {
+				r.reply.buf = nil
+				r.reply.fail(errorText(err))
+			}
+			room -= len(r.reply.buf)
+		}
+	}
+	return st
+}
+
+// stream sends the reply so far if it is large, so that memory does not grow with it. It is for commands that run alone on their connection.
+func (r *request) stream() error {
+	if len(r.reply.buf) < batchBytes {
+		return nil
+	}
+	var err error
+	for _, part := range []*request{r.inside, r} {
+		if part != nil {
+			err = r.conn.out.stream(part.reply.buf)
+			part.reply.buf, part.streamed = part.reply.buf[:0], true
+		}
+	}
+	return err
+}
+
+// name returns the name of the sessions of a key.
+func (r *request) name(key []byte) name { return name{r.app, r.database, string(key)} }
+
+// onlyKey returns the key of a command that is one step on one key.
+func (r *request) onlyKey() (key []byte, ok bool) {
+	switch {
+	case r.command.onKey == nil:
+		return nil, false
+	case r.command.key != nil:
+		return r.command.key(r.args)
+	}
+	return r.args[0], true
+}

@@ -1,0 +1,130 @@
+package redis
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// Rules says which keys are sessions, whose logouts are protected from late writes, and which are locks. Every other key behaves as in
+// Redis. The first rule whose pattern matches a key counts. The zero value has the default rules, which fit the default key prefixes of
+// common session libraries; [ParseRules] puts others before them. All nodes of a cluster need the same rules.
+type Rules struct{ own []*rule }
+
+// rule gives the keys that match a pattern a kind.
+type rule struct {
+	kind    string
+	pattern string
+	glob    *glob
+}
+
+// The kinds of rules; see ParseRules.
+const (
+	ruleNewIDs = "new-ids"
+	ruleSameID = "same-id"
+	rulePooled = "pooled"
+	ruleLock   = "lock"
+	ruleOff    = "off"
+)
+
+var ruleKinds = []string{ruleNewIDs, ruleSameID, rulePooled, ruleLock, ruleOff}
+
+// defaultRules begin with the locks, whose keys have the prefix of their sessions.
+var defaultRules = mustParseRules(`
+	lock=*_LOCK, lock=*:lock
+	new-ids=sess:*
+	same-id=PHPREDIS_SESSION:*
+	new-ids=spring:session:sessions:*
+	new-ids=*:django.contrib.sessions.cache*
+	new-ids=_session_id:*
+	new-ids=scs:session:*
+	pooled=session_[A-Z2-7]{52}`)
+
+func mustParseRules(text string) []*rule {
+	rules, err := ParseRules(text)
+	if err != nil {
+		panic("redis: BUG: " + err.Error())
+	}
+	return rules.own
+}
+
+// rulesMax bounds the rules of ParseRules: each is tried for each command.
+const rulesMax = 64
+
+// ParseRules parses rules of the form KIND=PATTERN, separated by commas or lines, such as "same-id=laravel_cache:*, off=sess:*". A
+// pattern is one of KEYS, in which {N} after ? or [...] repeats that N times. The kinds are:
+//
+//   - new-ids: the library never uses the id of a deleted session again. Writes to a deleted key are dropped until a read has reported it
+//     missing, and after that if their connection had read the deleted session.
+//   - same-id: the library may use the id again, and a request keeps to one connection. A write is dropped if its connection read the
+//     session before another connection deleted it, and has not read it since.
+//   - pooled: the library may use the id again, and a request may use any connection. Writes to a deleted key are dropped until a read has
+//     reported it missing.
+//   - lock: SET with NX and a TTL waits up to 200 ms for a key that another client holds.
+//   - off: the keys behave as in Redis. "off=*", or the word "none", turns all default rules off.
+func ParseRules(text string) (Rules, error) {
+	var rules Rules
+	for one := range strings.FieldsFuncSeq(text, func(c rune) bool { return c == ',' || c == ';' || c == '\n' }) {
+		if one = strings.TrimSpace(one); one == "" {
+			continue
+		}
+		r, err := parseRule(one)
+		if err != nil {
+			return Rules{}, fmt.Errorf("rule %.80q: %w", one, err)
+		}
+		if rules.own = append(rules.own, r); len(rules.own) > rulesMax {
+			return Rules{}, fmt.Errorf("more than %d rules: join some with * or [...]", rulesMax)
+		}
+	}
+	return rules, nil
+}
+
+func parseRule(text string) (*rule, error) {
+	if strings.EqualFold(text, "none") || strings.EqualFold(text, ruleOff) {
+		text = ruleOff + "=*"
+	}
+	kind, pattern, _ := strings.Cut(text, "=")
+	kind = strings.NewReplacer("_", "-", " ", "-").Replace(strings.ToLower(strings.TrimSpace(kind)))
+	r := &rule{kind: kind, pattern: strings.TrimSpace(pattern)}
+	if !slices.Contains(ruleKinds, r.kind) || r.pattern == "" {
+		return nil, fmt.Errorf("write KIND=PATTERN, such as same-id=myapp:session:*; the kinds are %s", strings.Join(ruleKinds, ", "))
+	}
+	if i := strings.IndexFunc(r.pattern, func(c rune) bool { return unicode.IsSpace(c) || unicode.Is(unicode.Quotation_Mark, c) }); i >= 0 {
+		return nil, fmt.Errorf("the pattern has %.1q in it: separate rules by commas, and write ? for a space, comma or quote in a key", r.pattern[i:])
+	}
+	var err error
+	r.glob, err = compileGlob(r.pattern, true)
+	return r, err
+}
+
+// String returns the rules that are in effect, the default ones included, as ParseRules takes them.
+func (r Rules) String() string {
+	var texts, patterns []string
+	for _, one := range slices.Concat(r.own, defaultRules) {
+		if !slices.Contains(patterns, one.pattern) && !slices.Contains(patterns, "*") {
+			texts, patterns = append(texts, one.String()), append(patterns, one.pattern)
+		}
+	}
+	return strings.Join(texts, ",")
+}
+
+// of returns the rule of a key, or nil.
+func (r Rules) of(key string) *rule {
+	for _, list := range [][]*rule{r.own, defaultRules} {
+		for _, one := range list {
+			if one.glob.matches(key) {
+				return one
+			}
+		}
+	}
+	return nil
+}
+
+func (r *rule) String() string { return r.kind + "=" + r.pattern }
+
+// is reports whether there is a rule, and it is of a kind.
+func (r *rule) is(kind string) bool { return r != nil && r.kind == kind }
+
+// protects reports whether deleting a key under the rule is a logout.
+func (r *rule) protects() bool { return r.is(ruleNewIDs) || r.is(ruleSameID) || r.is(rulePooled) }

@@ -1,0 +1,138 @@
+package redis
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// step is what one client does to one key, atomically: a command, or several between MULTI and EXEC.
+type step struct {
+	by     *request
+	access access
+	// apply runs the commands, and replaces their replies. It runs again after each conflict with another writer.
+	apply func(v *value)
+	// partial means that the commands need no fields of a hash but these.
+	partial bool
+	fields  [][]byte
+
+	giveUpAt time.Time
+
+	// For writers. The goroutine that runs the step's batch sets done and err before it signals woken.
+	woken chan struct{}
+	done  bool
+	err   error
+}
+
+// access says what a command does to its key.
+type access uint8
+
+const (
+	writes       access = 1 << iota // it may change the key
+	looks                           // its reply tells whether the key exists
+	readsContent                    // its reply has the value, or a part of it
+
+	reads = looks | readsContent
+)
+
+// writeTimeout is how long a write may wait for its turn and retry. It exceeds the longest claim.
+const writeTimeout = 5 * time.Second
+
+// do runs a step on a key.
+func (s *Server) do(ctx context.Context, n name, st *step) error {
+	if st.access&writes != 0 {
+		return s.write(ctx, n, st)
+	}
+	f, err := s.find(ctx, n, selectionOf(st))
+	if err != nil {
+		return err
+	}
+	s.remember(f)
+	v := s.valueOf(&f, time.Now())
+	st.apply(v)
+	return s.noteRead(ctx, s.conf.Rules.of(n.key), st, &f, v.existed)
+}
+
+// remember notes what a load has found, for the next command on the key.
+func (s *Server) remember(f found) {
+	if f.session != nil {
+		s.recent.put(f)
+	} else if f.generation > 0 {
+		s.recent.forget(f.name)
+	}
+}
+
+// batchMax bounds the steps that share one commit.
+const batchMax = 64
+
+// write runs a step that may change its key. A node has one commit in flight for each key. The steps that arrive meanwhile share the next
+// one, so that a busy key costs few conflicts.
+func (s *Server) write(ctx context.Context, n name, st *step) error {
+	st.giveUpAt = time.Now().Add(writeTimeout)
+	if !s.writers.enter(n, st) {
+		if <-st.woken; st.done { // the wait ends with the batches before, each of which has a time limit
+			return st.err
+		}
+	}
+	rule, most := s.conf.Rules.of(n.key), batchMax
+	if rule.protects() {
+		most = 1 // each write is judged by itself, and each logout commits
+	}
+	batch := s.writers.first(n, most)
+	defer s.writers.leave(n, len(batch))
+	err := (&writer{server: s, name: n, rule: rule, steps: batch}).run(ctx)
+	_, unknown := errors.AsType[unknownOutcome](err)
+	oneIsTooLarge := len(batch) > 1 && !unknown && (errors.Is(err, replica.ErrTooLarge) || errors.Is(err, replica.ErrOverCapacity))
+	for _, each := range batch {
+		if each.done, each.err = true, err; oneIsTooLarge {
+			each.err = (&writer{server: s, name: n, rule: rule, steps: []*step{each}}).run(ctx)
+		}
+	}
+	return st.err
+}
+
+// writers has the steps that wait to write, by key and in the order of their arrival. The goroutine of the first runs the next batch.
+// Each connection has a bounded number of commands in flight, which bounds the lists.
+type writers struct {
+	mu     sync.Mutex // guards byName
+	byName map[name][]*step
+}
+
+// enter adds a step, and reports whether it is the first. Otherwise it is woken when it is done or the first.
+func (w *writers) enter(n name, st *step) (first bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.byName == nil {
+		w.byName = map[name][]*step{}
+	}
+	before := w.byName[n]
+	if w.byName[n] = append(before, st); len(before) > 0 {
+		st.woken = make(chan struct{})
+	}
+	return len(before) == 0
+}
+
+// first returns the first steps of a key.
+func (w *writers) first(n name, most int) []*step {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	all := w.byName[n]
+	return all[:min(len(all), most)]
+}
+
+// leave removes a batch, and wakes its steps and the next one.
+func (w *writers) leave(n name, count int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	all := w.byName[n]
+	for _, st := range all[1:min(count+1, len(all))] {
+		close(st.woken)
+	}
+	if w.byName[n] = slices.Delete(all, 0, count); len(all) == count {
+		delete(w.byName, n)
+	}
+}

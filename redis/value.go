@@ -1,0 +1,202 @@
+package redis
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// Attributes that are no field of a hash. The prefix is that of the client library.
+const (
+	attrReserved = "sessnode:"
+	attrString   = replica.AttrRedisString
+	attrKey      = attrReserved + "key" // the key, if the id has its hash
+)
+
+// The answers of TYPE.
+const (
+	typeNone   = "none"
+	typeString = "string"
+	typeHash   = "hash"
+)
+
+// value is the working copy of a key. Commands read and change it without any I/O, and commit turns the result into one conditional
+// commit. A command that fails must not have changed it.
+type value struct {
+	stored      *replica.Session // nil: there is none
+	omitted     int              // attributes that stored lacks; the commands need none of them
+	now         int64            // wall clock, in milliseconds since 1970
+	lifetimeMax time.Duration
+
+	kind     string
+	text     []byte            // of a string
+	edits    map[string][]byte // fields of a hash that differ from stored; nil values are deleted ones
+	deadline int64             // in milliseconds since 1970; 0: no TTL
+
+	existed bool             // before the commands
+	written bool             // text or edits were set
+	cleared bool             // nothing of stored is left
+	removed bool             // a command has deleted the key, or would have if it existed
+	expiry  expiry           // how deadline was set
+	extra   []replica.Change // reserved attributes to set
+}
+
+// expiry says how a command has set the deadline.
+type expiry uint8
+
+const (
+	expiryKept     expiry = iota
+	expiryRelative        // the primary's clock decides, so that it does not matter how wrong this node's is
+	expiryAbsolute
+)
+
+func (s *Server) valueOf(f *found, now time.Time) *value {
+	v := &value{stored: f.session, omitted: f.omitted, now: now.UnixMilli(), lifetimeMax: s.conf.LifetimeMax, kind: typeNone}
+	if v.stored == nil {
+		return v
+	}
+	var isString bool
+	switch v.text, isString = v.stored.Get(attrString); {
+	case isString:
+		v.kind = typeString
+	case v.hasFields():
+		v.kind = typeHash
+	default:
+		v.cleared = true
+		return v
+	}
+	v.existed = true
+	set := v.stored.Settings
+	if isUnlimited(set) && !(replica.WellFormedID(v.stored.Key.ID) && set.Idle < v.lifetimeMax) {
+		return v
+	}
+	v.deadline = max(set.Deadline, v.now+1) // the primary has not expired it
+	if set.Idle > 0 {
+		v.deadline = min(v.deadline, v.now+set.Idle.Milliseconds())
+	}
+	return v
+}
+
+// isUnlimited reports whether a session has no TTL. Such a one has an idle timeout as long as its lifetime, which never matters.
+func isUnlimited(set replica.Settings) bool {
+	return set.Idle > 0 && set.Idle.Milliseconds() >= set.Deadline-set.Stamp.Wall()
+}
+
+func (v *value) exists() bool { return v.kind != typeNone }
+
+// must returns errWrongType if the key exists and is of another kind.
+func (v *value) must(kind string) error {
+	if v.exists() && v.kind != kind {
+		return errWrongType
+	}
+	return nil
+}
+
+// setString makes the key a string, and keeps its TTL.
+func (v *value) setString(text []byte) {
+	v.kind, v.text, v.edits, v.extra, v.cleared, v.written = typeString, text, nil, nil, true, true
+}
+
+// remove deletes the key, and reports whether it existed.
+func (v *value) remove() (existed bool) {
+	existed = v.exists()
+	v.kind, v.text, v.edits, v.extra, v.deadline, v.cleared, v.removed = typeNone, nil, nil, nil, 0, true, true
+	return existed
+}
+
+// expire sets the deadline. One that has passed deletes the key.
+func (v *value) expire(deadline int64, how expiry) {
+	if deadline <= v.now {
+		v.remove()
+		return
+	}
+	v.deadline, v.expiry = min(deadline, v.now+v.lifetimeMax.Milliseconds()), how
+}
+
+// persist removes the TTL, and reports whether there was one.
+func (v *value) persist() (had bool) {
+	if had = v.deadline != 0; had {
+		v.deadline, v.expiry = 0, expiryRelative
+	}
+	return had
+}
+
+// replace gives the key the content and the TTL of another, which was loaded whole.
+func (v *value) replace(source *value) {
+	v.setString(source.text)
+	if source.kind == typeHash {
+		for name, text := range source.fields() {
+			v.setField(name, text)
+		}
+	}
+	for _, a := range source.stored.Attrs { // what the client library keeps in a session of a Go program
+		if strings.HasPrefix(a.Name, attrReserved) && !strings.HasPrefix(a.Name, replica.AttrRedisPrefix) && a.Name != attrString && a.Name != attrKey {
+			v.extra = append(v.extra, replica.Change{Name: a.Name, Value: a.Value})
+		}
+	}
+	if v.persist(); source.deadline != 0 {
+		v.expire(source.deadline, expiryAbsolute)
+	}
+}
+
+// isChanged reports whether there is anything to commit.
+func (v *value) isChanged() bool {
+	if !v.exists() {
+		return v.existed
+	}
+	return v.written || v.expiry != expiryKept || len(v.extra) > 0
+}
+
+// commit returns the commit that stores v, without its key. With overflow, new fields go into buckets.
+func (v *value) commit(overflow bool) replica.Commit {
+	c := replica.Commit{Create: v.stored == nil, Changes: v.changes(overflow), Configure: true}
+	if !c.Create {
+		c.If = v.stored.Stamp
+	}
+	switch {
+	case !v.exists(): // it expires at once, and is forgotten within minutes
+		c.Lifetime, c.Deadline = time.Millisecond, 1
+	case v.deadline == 0:
+		c.Idle, c.Lifetime = v.lifetimeMax, v.lifetimeMax
+	case v.expiry == expiryKept:
+		c.Configure = false
+	case v.expiry == expiryAbsolute:
+		c.Deadline = v.deadline
+		fallthrough
+	default:
+		c.Lifetime = time.Duration(v.deadline-v.now) * time.Millisecond
+	}
+	return c
+}
+
+// changes returns what makes v of the stored session. They also end every claim on the key.
+func (v *value) changes(overflow bool) []replica.Change {
+	changes := slices.Clip(v.extra)
+	switch {
+	case v.kind == typeString && v.written:
+		changes = append(changes, replica.Change{Name: attrString, Value: v.text})
+	case v.kind == typeHash:
+		changes = v.appendFieldChanges(changes, overflow)
+	}
+	if v.stored == nil {
+		return changes
+	}
+	slices.SortFunc(changes, func(a, b replica.Change) int { return strings.Compare(a.Name, b.Name) })
+	set := changes
+	for _, a := range v.stored.Attrs {
+		if v.cleared && a.Name != attrKey || a.Name == attrRename || a.Name == attrTurn {
+			if _, isSet := slices.BinarySearchFunc(set, a.Name, func(c replica.Change, name string) int { return strings.Compare(c.Name, name) }); !isSet {
+				changes = append(changes, replica.Change{Name: a.Name, Delete: true})
+			}
+		}
+	}
+	return changes
+}
+
+// isOfGoClient reports whether the stored session was made by the Go client, which gives ids of its own form and idle timeouts.
+func (v *value) isOfGoClient() bool {
+	_, isString := v.stored.Get(attrString)
+	return !isString && (replica.WellFormedID(v.stored.Key.ID) || v.stored.Settings.Idle > 0 && !isUnlimited(v.stored.Settings))
+}

@@ -1,0 +1,166 @@
+package redis
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// Every write loads the key, applies its commands to a working copy, and commits on the condition that the session is still what was
+// loaded. After a conflict it starts over. So the commands take effect at the commit, and their replies are true of that moment.
+
+// writer commits some steps on one key.
+type writer struct {
+	server *Server
+	name   name
+	rule   *rule
+	steps  []*step
+
+	token     []byte // in this writer's claims; nil until it needs one
+	impatient bool   // it fails with errClaimed where others wait for a RENAME
+
+	only      *replica.Selection
+	overflow  bool              // see value.commit
+	request   replica.RequestID // of all attempts, so that at most one takes effect
+	inDoubt   func()            // repeats the replies of a refused attempt that another node may have applied
+	conflicts int
+	waited    time.Duration // for claims
+}
+
+// errAgain asks for another attempt.
+var errAgain = errors.New("redis: try again")
+
+// errBusy is the reply to a write that has not had its turn within writeTimeout.
+const errBusy replyError = "TRYAGAIN the key was busy for 5 s; nothing was changed"
+
+func (w *writer) run(ctx context.Context) error {
+	s := w.server
+	w.only, w.request = selectionOf(w.steps...), replica.RequestID{Client: s.client, Seq: s.lastRequest.Add(1)}
+	if f, ok := s.recent.take(w.name); ok {
+		if err := w.try(ctx, &f, true); err != errAgain {
+			return err
+		}
+	}
+	for time.Now().Before(w.steps[len(w.steps)-1].giveUpAt) {
+		f, err := s.find(ctx, w.name, w.only)
+		if err != nil {
+			return err
+		}
+		if err := w.try(ctx, &f, false); err != errAgain {
+			return err
+		}
+	}
+	return errBusy
+}
+
+// apply runs the steps on a working copy of f.
+func (w *writer) apply(f *found, now time.Time) *value {
+	v := w.server.valueOf(f, now)
+	for _, st := range w.steps {
+		st.apply(v)
+	}
+	return v
+}
+
+// try makes one attempt. If f may be stale, only a successful commit shows that it is not.
+func (w *writer) try(ctx context.Context, f *found, mayBeStale bool) error {
+	now := time.Now()
+	v := w.apply(f, now)
+	changed := v.isChanged() || f.hasClaim(attrRename, w.token) || f.hasClaim(attrTurn, w.token)
+	late := changed && w.steps[0].by.isLate(w.rule, f, v)
+	claim := f.claimOfOther(w.token, now)
+	switch {
+	case v.cleared && f.omitted > 0: // every attribute is to be deleted
+		w.only = nil
+		return errAgain
+	case mayBeStale && (!changed || late || claim != ""):
+		return errAgain
+	case !changed:
+		w.server.remember(*f)
+		return w.finish(ctx, f, v, false)
+	case late:
+		w.server.dropped(w.rule, w.steps[0].by)
+		return w.finish(ctx, f, v, true)
+	case claim == attrRename && w.impatient:
+		return errClaimed
+	case claim != "":
+		return w.awaitClaim(ctx)
+	case w.conflicts >= conflictsBeforeTurn && v.existed:
+		return w.claimTurn(ctx, f)
+	}
+	if err := w.commit(ctx, f, v, now); err != nil {
+		return err
+	}
+	return w.finish(ctx, f, v, false)
+}
+
+// commit stores v, which was made of f at the given time.
+func (w *writer) commit(ctx context.Context, f *found, v *value, now time.Time) error {
+	s := w.server
+	c := v.commit(w.overflow)
+	if !v.exists() && v.existed && (w.rule.protects() || v.isOfGoClient()) {
+		c = replica.Commit{Destroy: true, DestroyIf: f.session.Stamp}
+	}
+	c.Key, c.Request = f.name.session(f.generation), w.request
+	if c.Create && f.name.isHashed() && strings.HasPrefix(c.Key.ID, ownMark) {
+		c.Changes = append(c.Changes, replica.Change{Name: attrKey, Value: []byte(f.name.key)})
+	}
+	if c.Configure && v.exists() {
+		if err := s.point(ctx, f, c.Lifetime); isConflict(err) {
+			s.recent.forget(f.name)
+			return errAgain
+		} else if err != nil {
+			return err
+		}
+	}
+	res, err := s.conf.Store.Commit(ctx, &c)
+	switch {
+	case err == nil:
+		if w.inDoubt != nil && f.session != nil && !f.session.Stamp.Less(res.Stamp) { // an earlier attempt is the one that took effect
+			w.inDoubt()
+		}
+		return nil
+	case isConflict(err):
+		if w.conflicts++; w.inDoubt == nil && errors.Is(err, replica.ErrOutcomeUnknown) {
+			loaded := *f
+			w.inDoubt = func() { w.apply(&loaded, now) }
+		}
+		return errAgain
+	case mayHaveTakenEffect(&res, err):
+		return unknownOutcome{err}
+	case errors.Is(err, replica.ErrTooLarge) && len(v.edits) > 0 && !w.overflow:
+		w.overflow = true
+		return errAgain
+	}
+	return err
+}
+
+// finish tells the rule of the key what the steps have read and written.
+func (w *writer) finish(ctx context.Context, f *found, v *value, dropped bool) error {
+	if v.removed && w.rule.is(ruleLock) {
+		w.server.locks.freed(w.name)
+	}
+	st := w.steps[0] // the only one under a rule that protects
+	err := w.server.noteRead(ctx, w.rule, st, f, v.existed)
+	st.by.noteWrite(w.rule, w.name, v, dropped)
+	return err
+}
+
+// isConflict reports whether a commit was refused because another writer came first.
+func isConflict(err error) bool {
+	for _, kind := range []error{replica.ErrNotFound, replica.ErrDestroyed, replica.ErrExists, replica.ErrChanged} {
+		if errors.Is(err, kind) || replica.RefusedInDoubt(err, kind) {
+			return true
+		}
+	}
+	return false
+}
+
+// mayHaveTakenEffect reports whether a commit that has failed may be stored all the same. Only a refusal by the primary rules that out.
+func mayHaveTakenEffect(res *replica.Result, err error) bool {
+	_, refused := errors.AsType[replica.Status](err)
+	return !refused || res.Unsure || res.Copies > 0 || errors.Is(err, replica.ErrOutcomeUnknown)
+}
