@@ -69,5 +69,5 @@ func isClosed(err error) bool {
 	_, refused := errors.AsType[replica.Status](err)
 	_, known := errors.AsType[replyError](err)
 	return !refused && !known && !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, replica.ErrOutcomeUnknown) &&
-		!errors.Is(err, errClaimLapsed)
+		!errors.Is(err, errHoldLapsed)
 }

@@ -38,11 +38,14 @@ func TestMatches(t *testing.T) {
 }
 
 func TestNoPatternTakesLong(t *testing.T) {
-	started := time.Now()
-	if matches(strings.Repeat("*a", 1000)+"b", strings.Repeat("a", 10_000)) {
-		t.Error("a text without b matches a pattern that ends with it")
-	}
-	if took := time.Since(started); took > 5*time.Second {
-		t.Errorf("it took %v", took)
+	text := strings.Repeat("a", 1<<20)
+	for _, pattern := range []string{strings.Repeat("*a", 500) + "b", "*" + strings.Repeat("a", 1000) + "b", "*[" + strings.Repeat("a", 1000) + "]b"} {
+		started := time.Now()
+		if matches(pattern, text) || !matches(pattern, text+"b") {
+			t.Errorf("%.10q… must match exactly the text that ends with b", pattern)
+		}
+		if took := time.Since(started); took > 10*time.Second {
+			t.Errorf("%.10q… took %v", pattern, took)
+		}
 	}
 }

@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -34,13 +35,13 @@ func TestSessionsOfGoPrograms(t *testing.T) {
 			}
 		}
 	}
-	if _, err := store.Commit(t.Context(), &replica.Commit{Key: replica.Key{App: "shop", ID: id}, Destroy: true}); err != nil {
-		t.Fatal(err)
+	c.transcript("DEL " + id + " → 1\nEXISTS " + id + " → 0")
+	if _, err := store.Load(t.Context(), &replica.Load{Key: replica.Key{App: "shop", ID: id}}); !errors.Is(err, replica.ErrDestroyed) {
+		t.Errorf("DEL is a logout for a session of a Go program, but it has %v", err)
 	}
-	c.transcript("EXISTS " + id + " → 0")
 }
 
-// Each login of each key of each database has a session of its own, with an id that the store accepts.
+// Each generation of each key of each database has a session of its own, with an id that the store accepts.
 func TestNamesAreSeparate(t *testing.T) {
 	seen := map[string]string{}
 	long := strings.Repeat("x", 1000)

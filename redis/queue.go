@@ -127,7 +127,7 @@ func (q *queue) send() {
 		if count == 0 {
 			break
 		}
-		if q.err == nil {
+		if q.err == nil && len(batch) > 0 { // all of a reply may have been streamed
 			q.mu.Unlock()
 			_, err := q.to.Write(batch)
 			q.mu.Lock()

@@ -10,8 +10,8 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// rename moves the value of a key to another, which may live on other nodes. It claims the source, writes the target, and deletes the
-// source. Readers may find both for a moment. If this node fails in between, the claim lapses and the source stays.
+// rename moves the value of a key to another, which may live on other nodes. It holds the source, writes the target, and deletes the
+// source. Readers may find both for a moment. If this node fails in between, the hold lapses and the source stays.
 func rename(ctx context.Context, r *request) error {
 	from, to := r.name(r.args[0]), r.name(r.args[1])
 	if from == to {
@@ -25,7 +25,7 @@ func rename(ctx context.Context, r *request) error {
 	}
 	giveUpAt := time.Now().Add(writeTimeout)
 	err := r.move(ctx, from, to)
-	for err == errClaimed && time.Now().Before(giveUpAt) {
+	for err == errHeld && time.Now().Before(giveUpAt) {
 		pause(ctx, rand.N(10*time.Millisecond)) // two that swap their keys must not meet again
 		err = r.move(ctx, from, to)
 	}
@@ -33,13 +33,13 @@ func rename(ctx context.Context, r *request) error {
 	return err
 }
 
-// errClaimLapsed is the cause of an unknown outcome of RENAME.
-var errClaimLapsed = errors.New("the target has the value, but RENAME took over 3 s and another command changed the source meanwhile")
+// errHoldLapsed is the cause of an unknown outcome of RENAME.
+var errHoldLapsed = errors.New("the target has the value, but RENAME took over 3 s and another command changed the source meanwhile")
 
-// move is one attempt of RENAME. It does not wait for a target that another RENAME has claimed, which could be waiting for this one.
+// move is one attempt of RENAME. It does not wait for a target that another RENAME holds, which could be waiting for this one.
 func (r *request) move(ctx context.Context, from, to name) error {
 	s, token := r.conn.server, newToken()
-	// These writers do not queue: the first in a queue may be waiting for this claim.
+	// These writers do not queue: the first in a queue may be waiting for this hold.
 	write := func(n name, apply func(v *value)) error {
 		st := &step{by: r, access: writes, apply: apply, giveUpAt: time.Now().Add(writeTimeout)}
 		return (&writer{server: s, name: n, rule: s.conf.Rules.of(n.key), steps: []*step{st}, token: token, impatient: n == to}).run(ctx)
@@ -51,7 +51,7 @@ func (r *request) move(ctx context.Context, from, to name) error {
 		}
 	})
 	if unknown, ok := errors.AsType[unknownOutcome](err); ok {
-		return unknown.cause // a claim changes nothing that clients see
+		return unknown.cause // a hold changes nothing that clients see
 	}
 	if err != nil {
 		return err
@@ -60,18 +60,18 @@ func (r *request) move(ctx context.Context, from, to name) error {
 		return errNoKey
 	}
 	if err := write(to, func(v *value) { v.replace(source) }); err != nil {
-		_ = write(from, func(*value) {}) // ends the claim, which otherwise lapses
+		_ = write(from, func(*value) {}) // ends the hold, which otherwise lapses
 		return err
 	}
 	held := false
 	err = write(from, func(v *value) {
-		claim, _ := v.attr(attrRename)
-		if held = bytes.Equal(claim, token); held {
+		hold, _ := v.attr(attrRename)
+		if held = bytes.Equal(hold, token); held {
 			v.remove()
 		}
 	})
 	if expired := source.deadline != 0 && source.deadline <= time.Now().UnixMilli(); err == nil && !held && !expired {
-		err = errClaimLapsed
+		err = errHoldLapsed
 	}
 	if err != nil {
 		return unknownOutcome{err}

@@ -74,8 +74,8 @@ func TestRenameThatFailsChangesNothing(t *testing.T) {
 	})
 }
 
-// The node of a RENAME may hang or fail. Others go on after the lease, and the RENAME does not claim success.
-func TestClaimOfRenameLapses(t *testing.T) {
+// The node of a RENAME may hang or fail. Others go on after the lease, and the RENAME does not report success.
+func TestHoldOfRenameLapses(t *testing.T) {
 	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
 		store := &busyStore{Store: clienttest.NewStore(), id: "new"}
 		slow, other := serve(Config{Store: store}).dial(t), serve(Config{Store: store}).dial(t)

@@ -39,7 +39,7 @@ const (
 	reads = looks | readsContent
 )
 
-// writeTimeout is how long a write may wait for its turn and retry. It exceeds the longest claim.
+// writeTimeout is how long a write may wait for its turn and retry. It exceeds the longest hold.
 const writeTimeout = 5 * time.Second
 
 // do runs a step on a key.

@@ -171,7 +171,7 @@ func (v *value) commit(overflow bool) replica.Commit {
 	return c
 }
 
-// changes returns what makes v of the stored session. They also end every claim on the key.
+// changes returns what makes v of the stored session. They also end every hold on the key.
 func (v *value) changes(overflow bool) []replica.Change {
 	changes := slices.Clip(v.extra)
 	switch {

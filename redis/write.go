@@ -19,15 +19,15 @@ type writer struct {
 	rule   *rule
 	steps  []*step
 
-	token     []byte // in this writer's claims; nil until it needs one
-	impatient bool   // it fails with errClaimed where others wait for a RENAME
+	token     []byte // in this writer's holds; nil until it needs one
+	impatient bool   // it fails with errHeld where others wait for a RENAME
 
 	only      *replica.Selection
 	overflow  bool              // see value.commit
 	request   replica.RequestID // of all attempts, so that at most one takes effect
 	inDoubt   func()            // repeats the replies of a refused attempt that another node may have applied
 	conflicts int
-	waited    time.Duration // for claims
+	waited    time.Duration // for holds
 }
 
 // errAgain asks for another attempt.
@@ -69,14 +69,14 @@ func (w *writer) apply(f *found, now time.Time) *value {
 func (w *writer) try(ctx context.Context, f *found, mayBeStale bool) error {
 	now := time.Now()
 	v := w.apply(f, now)
-	changed := v.isChanged() || f.hasClaim(attrRename, w.token) || f.hasClaim(attrTurn, w.token)
+	changed := v.isChanged() || f.hasHold(attrRename, w.token) || f.hasHold(attrTurn, w.token)
 	late := changed && w.steps[0].by.isLate(w.rule, f, v)
-	claim := f.claimOfOther(w.token, now)
+	hold := f.holdOfOther(w.token, now)
 	switch {
 	case v.cleared && f.omitted > 0: // every attribute is to be deleted
 		w.only = nil
 		return errAgain
-	case mayBeStale && (!changed || late || claim != ""):
+	case mayBeStale && (!changed || late || hold != ""):
 		return errAgain
 	case !changed:
 		w.server.remember(*f)
@@ -84,12 +84,12 @@ func (w *writer) try(ctx context.Context, f *found, mayBeStale bool) error {
 	case late:
 		w.server.dropped(w.rule, w.steps[0].by)
 		return w.finish(ctx, f, v, true)
-	case claim == attrRename && w.impatient:
-		return errClaimed
-	case claim != "":
-		return w.awaitClaim(ctx)
+	case hold == attrRename && w.impatient:
+		return errHeld
+	case hold != "":
+		return w.awaitHold(ctx)
 	case w.conflicts >= conflictsBeforeTurn && v.existed:
-		return w.claimTurn(ctx, f)
+		return w.holdTurn(ctx, f)
 	}
 	if err := w.commit(ctx, f, v, now); err != nil {
 		return err

@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"strconv"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -75,4 +77,173 @@ func TestManyCountAtOnce(t *testing.T) {
 			t.Error(err)
 		}
 	})
+}
+
+// However busy the node next to the primary keeps a key, a distant node gets its turn.
+func TestDistantWriterIsNotStarved(t *testing.T) {
+	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+		store := clienttest.NewStore()
+		near, far := serve(Config{Store: store}).dial(t), serve(Config{Store: distantStore{store}}).dial(t)
+		var nearCount atomic.Int64
+		var busy sync.WaitGroup
+		ctx, stop := context.WithCancel(t.Context())
+		busy.Go(func() {
+			for ctx.Err() == nil {
+				near.do("INCR", "n")
+				nearCount.Add(1)
+				time.Sleep(100 * time.Microsecond)
+			}
+		})
+		started := time.Now()
+		for range 10 {
+			if _, err := strconv.Atoi(far.do("INCR", "n")); err != nil {
+				t.Error(err)
+			}
+		}
+		stop()
+		busy.Wait()
+		if took := time.Since(started); took > time.Second {
+			t.Errorf("ten increments took %v", took)
+		}
+		far.transcript(fmt.Sprintf("GET n → %d", nearCount.Load()+10))
+	})
+}
+
+func TestOneOfConcurrentTakersWins(t *testing.T) {
+	for _, key := range []string{"token", "sess:token"} {
+		for _, take := range []string{"GETDEL K", "DEL K", "EXPIRE K -1", "RENAME K elsewhere", "SET K taken XX GET PXAT 1"} {
+			inCluster(t, func(t *testing.T, c *cluster) {
+				c.doors[0].dial(t).transcript("SET " + key + " 1 → OK")
+				var takers sync.WaitGroup
+				var winners atomic.Int64
+				for i := range 6 {
+					own := c.doors[i%3].dial(t)
+					takers.Go(func() {
+						if got := own.do(strings.Fields(strings.Replace(take, " K", " "+key, 1))...); got == "1" || got == "OK" {
+							winners.Add(1)
+						}
+					})
+				}
+				if takers.Wait(); winners.Load() != 1 {
+					t.Errorf("%s of %s: %d winners", take, key, winners.Load())
+				}
+			})
+		}
+	}
+}
+
+// Commands of different clients share a commit. One that is refused must not take the others with it.
+func TestOversizedWriteFailsAlone(t *testing.T) {
+	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+		door := serve(Config{Store: distantStore{clienttest.NewStore()}})
+		var all sync.WaitGroup
+		for i := range 10 {
+			c := door.dial(t)
+			all.Go(func() { c.transcript(fmt.Sprintf("HSET h f%d 1 → 1", i)) })
+		}
+		c := door.dial(t)
+		if got := c.do("HSET", "h", "large", strings.Repeat("x", 1<<20)); !strings.Contains(got, "limit 1048576") {
+			t.Errorf("got %q", got)
+		}
+		all.Wait()
+		c.transcript("HLEN h → 10")
+		if got := c.do("MSET", "a", "1", "b", strings.Repeat("x", 1<<20), "c", "1"); !strings.HasPrefix(got, "ERR limit passed") {
+			t.Errorf("got %q", got)
+		}
+		c.transcript("EXISTS a b c → 0")
+	})
+}
+
+// A commit that is too large for a message is refused at once by a node that would forward it.
+func TestOversizedWriteIsRefusedOnEveryNode(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		for _, door := range c.doors {
+			if got := door.dial(t).do("SET", "a", strings.Repeat("x", 3<<20)); !strings.HasPrefix(got, "ERR ") || !strings.Contains(got, "limit 1048576") {
+				t.Errorf("got %q", got)
+			}
+		}
+	})
+}
+
+// silentStore applies commits, and does not say so.
+type silentStore struct{ *clienttest.Store }
+
+func (s silentStore) Commit(ctx context.Context, c *replica.Commit) (replica.Result, error) {
+	if _, err := s.Store.Commit(ctx, c); err != nil {
+		return replica.Result{}, err
+	}
+	return replica.Result{}, context.DeadlineExceeded
+}
+
+// Clients repeat a command after LOADING, which would count twice.
+func TestUnknownOutcomeIsSaid(t *testing.T) {
+	c := dial(t, serveTest(t, Config{Store: silentStore{clienttest.NewStore()}}))
+	if got := c.do("INCR", "n"); !strings.HasPrefix(got, "ERR outcome unknown") {
+		t.Errorf("got %q", got)
+	}
+	c.transcript("GET n → 1")
+}
+
+// limitedStore is a store whose sessions live no longer than a minute.
+type limitedStore struct{ *clienttest.Store }
+
+func (s limitedStore) Commit(ctx context.Context, c *replica.Commit) (replica.Result, error) {
+	if c.Lifetime > time.Minute {
+		return replica.Result{}, replica.ErrTooLarge
+	}
+	return s.Store.Commit(ctx, c)
+}
+
+func TestKeyWithoutTTLLivesFromItsLastWrite(t *testing.T) {
+	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+		store := limitedStore{clienttest.NewStore()}
+		dial := func() *testClient { return serve(Config{Store: store, LifetimeMax: time.Minute}).dial(t) } // a node that remembers nothing
+		dial().transcript("HSET h first 1 → 1\nSET sess:1 0 → OK\nDEL sess:1 → 1\nGET sess:1 → nil")
+		for i := range 8 {
+			dial().transcript(fmt.Sprintf("INCR n → %d\nHINCRBY h n 1 → %[1]d\nINCR sess:1 → %[1]d", i+1))
+			time.Sleep([]time.Duration{15, 55}[i%2] * time.Second)
+		}
+		dial().transcript("HGET h first → 1\nTTL n → -1")
+		time.Sleep(6 * time.Second)
+		dial().transcript("KEYS * → []")
+	})
+}
+
+func TestAbsoluteDeadlineIsExact(t *testing.T) {
+	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+		c := serve(Config{Store: distantStore{clienttest.NewStore()}}).dial(t)
+		at := time.Now().Add(10 * time.Second)
+		c.transcript(fmt.Sprintf("SET a 1 PXAT %d → OK\nRENAME a b → OK\nPEXPIREAT b %[1]d LT → 0\nPEXPIREAT b %[1]d GT → 0", at.UnixMilli()))
+		time.Sleep(time.Until(at))
+		c.transcript("GET b → nil")
+	})
+}
+
+// Only a logout leaves something behind.
+func TestDeletedOrdinaryKeysLeaveNoMemory(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		client := c.doors[0].dial(t)
+		for i := range 1000 {
+			key := []string{"rate:%d", "rate:10.0.0.1:2026-12-26T08:%d"}[i%2]
+			client.transcript(fmt.Sprintf("INCR "+key+" → 1\nDEL "+key+" → 1", i, i))
+		}
+		time.Sleep(4 * time.Minute)
+		for _, n := range c.nodes {
+			if used := n.Status().Memory.UsedBytes; used > 64<<10 { // a backup keeps the last entries of each slot
+				t.Errorf("%d bytes are in use", used)
+			}
+		}
+	})
+}
+
+// 063ccd0 destroyed the session of every key that was deleted.
+func TestKeyThatAnEarlierReleaseDeletedCanBeSet(t *testing.T) {
+	store := clienttest.NewStore()
+	for _, id := range []string{"k", "\x000:1:k"} {
+		if _, err := store.Commit(t.Context(), &replica.Commit{Key: replica.Key{App: "default", ID: id}, Destroy: true}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	dial(t, serveTest(t, Config{Store: store})).transcript("SET k 1 → OK\nDEL k → 1\nSET k 2 → OK")
+	dial(t, serveTest(t, Config{Store: store})).transcript("GET k → 2\nKEYS * → [k]")
 }

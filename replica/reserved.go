@@ -11,7 +11,7 @@ const (
 	attrReserved = "sessnode:"
 	// AttrRedisString holds the value of a Redis string.
 	AttrRedisString = attrReserved + "string"
-	// AttrRedisPrefix begins the attributes in which the Redis API keeps the fields of large hashes, and its claims on a key.
+	// AttrRedisPrefix begins the attributes in which the Redis API keeps the fields of large hashes, and its holds on a key.
 	AttrRedisPrefix = attrReserved + "redis:"
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// A claim is an attribute that asks other writers of a key to wait. Its value is a token of the claimant, and the next commit deletes it.
-// It lapses, because the claimant's node may fail. Commits stay conditional, so a lapsed claim never costs an acknowledged write.
+// A hold is an attribute that asks other writers of a key to wait. Its value is a token of the holder, and the next commit deletes it.
+// It lapses, because the holder's node may fail. Commits stay conditional, so a lapsed hold never costs an acknowledged write.
 const (
 	// attrRename keeps the source of a RENAME as it is until the target has its value.
 	attrRename  = replica.AttrRedisPrefix + "rename"
@@ -24,13 +24,13 @@ const (
 	conflictsBeforeTurn = 3
 )
 
-// errClaimed means that a RENAME has claimed the key.
-const errClaimed replyError = "TRYAGAIN another RENAME holds the key; nothing was changed"
+// errHeld means that a RENAME holds the key.
+const errHeld replyError = "TRYAGAIN another RENAME holds the key; nothing was changed"
 
 func newToken() []byte { return []byte(rand.Text()[:13]) }
 
-// claim returns one of the two claims, or nil.
-func (f *found) claim(attr string) *replica.Attr {
+// hold returns one of the two holds, or nil.
+func (f *found) hold(attr string) *replica.Attr {
 	if f.session == nil {
 		return nil
 	}
@@ -41,18 +41,18 @@ func (f *found) claim(attr string) *replica.Attr {
 	return f.session.Attrs[i]
 }
 
-func (f *found) hasClaim(attr string, token []byte) bool {
-	a := f.claim(attr)
+func (f *found) hasHold(attr string, token []byte) bool {
+	a := f.hold(attr)
 	return a != nil && bytes.Equal(a.Value, token)
 }
 
-// claimOfOther returns the attribute of a claim for which the holder of a token must wait, or "".
-func (f *found) claimOfOther(token []byte, now time.Time) string {
+// holdOfOther returns the attribute of a hold for which the holder of a token must wait, or "".
+func (f *found) holdOfOther(token []byte, now time.Time) string {
 	for _, c := range []struct {
 		attr  string
 		lease time.Duration
 	}{{attrRename, renameLease}, {attrTurn, turnLease}} {
-		switch a := f.claim(c.attr); {
+		switch a := f.hold(c.attr); {
 		case a == nil:
 		case bytes.Equal(a.Value, token):
 			return ""
@@ -63,21 +63,21 @@ func (f *found) claimOfOther(token []byte, now time.Time) string {
 	return ""
 }
 
-// awaitClaim pauses before the next attempt: briefly at first, because most claims last for a round trip or two.
-func (w *writer) awaitClaim(ctx context.Context) error {
+// awaitHold pauses before the next attempt: briefly at first, because most holds last for a round trip or two.
+func (w *writer) awaitHold(ctx context.Context) error {
 	d := min(max(w.waited/2, 500*time.Microsecond), 20*time.Millisecond)
 	pause(ctx, d)
 	w.waited += d
 	return errAgain
 }
 
-// claimTurn claims a key without a condition, which cannot lose to other writers.
-func (w *writer) claimTurn(ctx context.Context, f *found) error {
+// holdTurn holds a key without a condition, which cannot lose to other writers.
+func (w *writer) holdTurn(ctx context.Context, f *found) error {
 	if w.token == nil {
 		w.token = newToken()
 	}
 	w.conflicts = 0
-	// If this fails, the next attempt runs without a claim, and reports whatever is wrong with the store.
+	// If this fails, the next attempt runs without a hold, and reports whatever is wrong with the store.
 	_, _ = w.server.conf.Store.Commit(ctx, &replica.Commit{Key: f.session.Key, Changes: []replica.Change{{Name: attrTurn, Value: w.token}}})
 	return errAgain
 }

@@ -1,0 +1,61 @@
+package redis
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestDefaultRules(t *testing.T) {
+	for key, want := range map[string]string{
+		"sess:8Wx0QZ3rVbYkq2LtNf7pHdJm5sGc9aTu":                        ruleNewIDs,
+		"PHPREDIS_SESSION:u6ibe73hem7j0c1b9e4f6a2d8c":                  ruleSameID,
+		"PHPREDIS_SESSION:u6ibe73hem7j0c1b9e4f6a2d8c_LOCK":             ruleLock,
+		"ci_session:3f9a1c0b7e5d2468:lock":                             ruleLock,
+		"spring:session:sessions:b7e1d2c3-4f56-4a8b-9c0d-e1f2a3b4c5d6": ruleNewIDs,
+		":1:django.contrib.sessions.cachen3x0c1b9e4f6a2d8c":            ruleNewIDs,
+		"shop:2:django.contrib.sessions.cached_dbn3x0c1b9e4f6a2d8c":    ruleNewIDs,
+		"_session_id:2::3f9a1c0b7e5d2468ace013579bdf2468":              ruleNewIDs,
+		"scs:session:8Wx0QZ3rVbYkq2LtNf7pHdJm5sGc9aTu":                 ruleNewIDs,
+		"session_" + strings.Repeat("QZ3R", 13):                        rulePooled,
+		"session_count":                                                "",
+		"session:42":                                                   "",
+		"assessment:1":                                                 "",
+		"user:1234:cart:5678":                                          "",
+		"otp:b7e1d2c3-4f56-4a8b-9c0d-e1f2a3b4c5d6":                     "",
+		"laravel_cache:8Wx0QZ3rVbYkq2LtNf7pHdJm5sGc9aTuEwRy1oXi":       "",
+		"": "",
+	} {
+		if got := (Rules{}).of(key); want == "" && got != nil || want != "" && !got.is(want) {
+			t.Errorf("%q is under the rule %v, want %q", key, got, want)
+		}
+	}
+}
+
+func TestRulesAsPeopleTypeThem(t *testing.T) {
+	defaults := Rules{}.String()
+	for text, want := range map[string]string{
+		"":                                 defaults,
+		"same-id=a:*,lock=b?{3}":           "same-id=a:*,lock=b?{3}," + defaults,
+		" Same_ID = a:* ;\r\n lock=b?{3},": "same-id=a:*,lock=b?{3}," + defaults,
+		"off=sess:*":                       "off=sess:*," + strings.Replace(defaults, "new-ids=sess:*,", "", 1),
+		"new-ids=a=b*, None":               "new-ids=a=b*,off=*",
+		defaults:                           defaults,
+	} {
+		if rules, err := ParseRules(text); err != nil || rules.String() != want {
+			t.Errorf("%q: got %v, %v, want %s", text, rules, err, want)
+		}
+	}
+	for text, want := range map[string]string{
+		"sess:*":                             "write KIND=PATTERN",
+		"sameid=a":                           "the kinds are new-ids, same-id, pooled, lock, off",
+		"lock=":                              "write KIND=PATTERN",
+		"lock=a off=b":                       "separate rules by commas",
+		"lock='a*'":                          `has "'" in it`,
+		"lock=?{2000}":                       "the limit is 1024 bytes",
+		strings.Repeat("off=a,", rulesMax+1): "more than 64 rules",
+	} {
+		if _, err := ParseRules(text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%.20q: got %v, want an error with %q", text, err, want)
+		}
+	}
+}
