@@ -6,10 +6,13 @@ import (
 	"errors"
 	"flag"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/peterbourgon/ff/v3/ffcli"
+
+	"github.com/sessnode/sessnode/redis"
 )
 
 func (p *program) configShowCommand() *ffcli.Command {
@@ -48,6 +51,7 @@ type setting struct {
 	// Computed describes the default if the node computes it at startup; Value is then empty or 0.
 	Computed string `json:"computed,omitempty"`
 	unit     string // printed after a value without a unit
+	isRules  bool   // the value is printed one rule a line
 }
 
 // hidden is printed in place of a key.
@@ -66,6 +70,9 @@ func settingsOf(flags *flag.FlagSet, from origins) []setting {
 		}
 		if b, ok := typeOf(f).(byteCount); ok && s.Value == strconv.Itoa(int(b)) {
 			s.unit = " bytes"
+		}
+		if rules, ok := f.Value.(*redisRules); ok {
+			s.Value, s.isRules = rules.Rules.String(), true
 		}
 		if isSecret(s.Value) || hasPassword(s.Value) {
 			s.Value = hidden
@@ -96,7 +103,17 @@ func (p *program) configShow(all []setting, asJSON bool) error {
 		if s.Computed != "" {
 			value, from = "-", from+": "+s.Computed
 		}
-		t.row(s.Name, value, from)
+		if !s.isRules {
+			t.row(s.Name, value, from)
+			continue
+		}
+		for rule := range strings.SplitSeq(value, ",") {
+			if slices.Contains(strings.Split(redis.Rules{}.String(), ","), rule) {
+				t.row(s.Name, rule, "default")
+			} else {
+				t.row(s.Name, rule, from)
+			}
+		}
 	}
 	return t.flush()
 }

@@ -30,12 +30,15 @@ const (
 type redisFlags struct {
 	addr      string
 	cert, key string // files
+	rules     redisRules
 }
 
 // define registers the flags.
 func (r *redisFlags) define(flags *flag.FlagSet) {
 	flags.StringVar(&r.addr, "redis", "", "`ADDRESS` for session libraries that speak the protocol of Redis, TCP, such as 127.0.0.1:6379; beyond "+
 		"loopback it takes a client key as the password, and -redis-tls-cert or, for no encryption, "+redisPlain+"ADDRESS (default none)")
+	flags.Var(&r.rules, "redis-rules", "`RULES` that say which keys of -redis are sessions or locks, before the default ones and the same on all nodes: "+
+		"KIND=PATTERN,... with the kinds new-ids, same-id, pooled, lock and off, or none; 'sessnode config show' lists those in effect")
 	flags.StringVar(&r.cert, "redis-tls-cert", "", "`FILE` with the certificate of -redis, PEM, valid for the name that applications connect to (default that of -tls-cert)")
 	flags.StringVar(&r.key, "redis-tls-key", "", "`FILE` with its private key, PEM, which other users must not be able to read")
 }
@@ -121,7 +124,7 @@ func (r *redisFlags) open(n *node.Node, conf node.Config) (*redisDoor, error) {
 	limits := conf.Limits.WithDefaults()
 	return &redisDoor{listener: l, server: redis.New(redis.Config{
 		Store: n, App: client.AppDefault, Open: access.open, Authenticate: redisPassword(conf),
-		LifetimeMax: limits.LifetimeMax, CommandBytesMax: max(4<<20, 2*limits.SessionBytesMax), Log: conf.Log,
+		LifetimeMax: limits.LifetimeMax, CommandBytesMax: max(4<<20, 2*limits.SessionBytesMax), Rules: r.rules.Rules, Log: conf.Log,
 	})}, nil
 }
 

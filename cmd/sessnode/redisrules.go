@@ -1,0 +1,27 @@
+package main
+
+import "github.com/sessnode/sessnode/redis"
+
+// redisRules is the value of -redis-rules. The flag may be repeated.
+type redisRules struct {
+	given string
+	redis.Rules
+}
+
+// Set implements flag.Value.
+func (r *redisRules) Set(text string) error {
+	if r.given != "" {
+		text = r.given + "," + text
+	}
+	rules, err := redis.ParseRules(text)
+	if err == nil {
+		r.given, r.Rules = text, rules
+	}
+	return err
+}
+
+// String implements flag.Value.
+func (r *redisRules) String() string { return r.given }
+
+// isList marks a flag that may be an array in a settings file.
+func (r *redisRules) isList() {}
