@@ -92,6 +92,7 @@ func (c *Core) SetMembers(now replica.Instant, members []replica.Member) {
 		c.settling.changed(now, c.cfg.Settle, c.noteDropped(now, before))
 	}
 	c.placementChanged()
+	c.noteMissing(now.Mono)
 	c.forgetDead()
 }
 

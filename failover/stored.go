@@ -279,9 +279,10 @@ func (c *Core) expectedBack(b replica.Boot, claim *replica.Claim) bool {
 func (c *Core) Forget(name string) {
 	for _, p := range c.peers {
 		if p.member.Name == name && !p.alive {
-			p.member.Store = false
+			p.member.Store, p.droppedAt = false, 0
 		}
 	}
+	c.noteMissing(c.schedule.scannedAt)
 	if c.cfg.Stored != nil {
 		stored := *c.cfg.Stored
 		stored.View = slices.DeleteFunc(slices.Clone(stored.View), func(member string) bool { return member == name })

@@ -52,6 +52,7 @@ func (p *pipes) dial(t *testing.T) *testClient {
 
 // cluster is three nodes on a simulated network, each with a server.
 type cluster struct {
+	network *simnet.Network
 	seeds   []string
 	packets []net.PacketConn
 	nodes   []*node.Node
@@ -66,7 +67,7 @@ func inCluster(t *testing.T, test func(t *testing.T, c *cluster)) {
 	synctest.Test(t, func(t *testing.T) {
 		network := simnet.New(simnet.Config{Seed: 1, Latency: 200 * time.Microsecond})
 		ctx, stop := context.WithCancel(context.Background())
-		c := &cluster{seeds: []string{"10.0.0.1:7946", "10.0.0.2:7946", "10.0.0.3:7946"}, stop: stop}
+		c := &cluster{network: network, seeds: []string{"10.0.0.1:7946", "10.0.0.2:7946", "10.0.0.3:7946"}, stop: stop}
 		for i, addr := range c.seeds {
 			packets, err := network.Listen(addr)
 			if err != nil {

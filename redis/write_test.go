@@ -247,3 +247,33 @@ func TestKeyThatAnEarlierReleaseDeletedCanBeSet(t *testing.T) {
 	dial(t, serveTest(t, Config{Store: store})).transcript("SET k 1 → OK\nDEL k → 1\nSET k 2 → OK")
 	dial(t, serveTest(t, Config{Store: store})).transcript("GET k → 2\nKEYS * → [k]")
 }
+
+// A primary that was cut off still has the keys that were deleted meanwhile. Their tombstones must wait for it, and go after its return.
+func TestDeletedKeysStayDeletedWhenAMemberReturns(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		const count = 60
+		client := c.doors[0].dial(t)
+		keyOf := func(i int) string { return fmt.Sprint([]string{"t:", "token:b7e1d2c3-4f56-4a8b:"}[i%2], i) } // the short ones have packed tombstones
+		for i := range count {
+			client.transcript("SET " + keyOf(i) + " 1 EX 3600 → OK")
+		}
+		c.network.Isolate("10.0.0.3")
+		for i := range count {
+			client.transcript("GETDEL " + keyOf(i) + " → 1")
+		}
+		time.Sleep(6 * time.Minute)
+		c.network.Heal()
+		time.Sleep(time.Minute)
+		if !c.settled() {
+			t.Fatal("the member has not returned")
+		}
+		for _, door := range c.doors {
+			door.dial(t).transcript("KEYS * → []")
+		}
+		time.Sleep(4 * time.Minute)
+		res, err := c.nodes[0].Load(t.Context(), &replica.Load{Key: replica.Key{App: "default", ID: keyOf(1)}})
+		if res.Status != replica.StatusNotFound {
+			t.Errorf("a tombstone is left: %v", err)
+		}
+	})
+}

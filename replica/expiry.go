@@ -38,6 +38,8 @@ func (s *Slot) expire(now Instant, r *record, fx *Effects) {
 func (s *Slot) handleDue(now Instant, r *record, fx *Effects) {
 	v := r.view()
 	switch {
+	case s.staysLonger(v):
+		s.upkeep.expiry.schedule(r, now.Mono+time.Minute)
 	case v.ended():
 		if !r.hasPending() && now.Mono >= v.forgetAt(now)+s.forgetDelay() {
 			s.forget(r)

@@ -15,6 +15,8 @@ type Memory struct {
 	// From Soft on, the node takes in no more copies of slots; from Hard on, nothing may grow. Zero: no such limit.
 	Soft, Hard int
 	Cooling
+	// KeepDeletedUntil is the Instant.Mono until which a missing member may return with old copies of deleted Redis keys.
+	KeepDeletedUntil time.Duration
 
 	coolAfter time.Duration // how long sessions have rested that become cold; see Age
 	agedAt    time.Duration // Instant.Mono

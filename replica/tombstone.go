@@ -20,7 +20,7 @@ type tombstones struct {
 	old, recent  []tombstone
 	origins      []tombOrigin
 	sweptAt      int64  // time of day, in milliseconds, of the last sweep
-	brief        int    // about how many are kept for tombBriefMillis at most
+	brief        int    // about how many are brief, see deleted.go
 	fingerprints uint64 // of all, combined by XOR, so that anti-entropy need not decode them
 }
 
@@ -53,8 +53,6 @@ const (
 	// tombSweepEvery is the time between sweeps in milliseconds. Tombstones count as forgotten from the moment they
 	// expire.
 	tombSweepEvery = int64(15 * time.Minute / time.Millisecond)
-	// While half of the tombstones are kept no longer than tombBriefMillis, as those of deleted Redis keys are, they are swept every minute.
-	tombBriefMillis = 5 * minuteMillis
 )
 
 // minuteMillis is the unit in which tombstones store Session.Until.
@@ -139,7 +137,7 @@ func (s tombstone) compare(other tombstone) int { return bytes.Compare(s.id[:], 
 func (s *tombstone) overAt() int64 { return int64(binary.BigEndian.Uint32(s.until[:])) * minuteMillis }
 
 func (s *tombstone) isBrief() bool {
-	return s.overAt()-Stamp{Clock: binary.BigEndian.Uint64(s.clock[:])}.Wall() <= tombBriefMillis
+	return s.overAt()-Stamp{Clock: binary.BigEndian.Uint64(s.clock[:])}.Wall() <= briefMillis
 }
 
 // merged returns the tombstones of both lists that have not expired at a time of day, in order and without spare
@@ -165,11 +163,6 @@ func (t *tombstones) merged(wall int64) []tombstone {
 	return slices.Clip(all)
 }
 
-// due reports whether it is time for a sweep.
-func (t *tombstones) due(wall int64) bool {
-	return t.dueAt(wall) <= wall
-}
-
 // dueAt is the time of day of the next sweep, as of wall, in milliseconds; farFuture: there is nothing to sweep.
 func (t *tombstones) dueAt(wall int64) int64 {
 	switch {
@@ -177,7 +170,7 @@ func (t *tombstones) dueAt(wall int64) int64 {
 		return farFuture
 	case wall < t.sweptAt: // the clock was set back
 		return wall
-	case 2*t.brief >= t.len():
+	case 2*t.brief >= t.len(): // most go within minutes
 		return t.sweptAt + minuteMillis
 	}
 	return t.sweptAt + tombSweepEvery
@@ -283,12 +276,21 @@ func (s *Slot) toTombstone(r *record) bool {
 	return true
 }
 
+// sweepDueAt returns the wall clock time of the next sweep, in milliseconds.
+func (s *Slot) sweepDueAt(now Instant) int64 {
+	if s.keepsDeleted() {
+		return farFuture
+	}
+	delay := s.forgetDelay().Milliseconds()
+	return s.tombstones.dueAt(now.Wall-delay) + delay
+}
+
 // sweepTombstones removes expired tombstones if that is due, and reports whether the budget sufficed.
 func (s *Slot) sweepTombstones(now Instant) bool {
-	wall := now.Wall - s.forgetDelay().Milliseconds()
-	if !s.tombstones.due(wall) {
+	if now.Wall < s.sweepDueAt(now) {
 		return true
 	}
+	wall := now.Wall - s.forgetDelay().Milliseconds()
 	if !s.cfg.Upkeep.spend(1 + s.tombstones.len()/tombsPerCost) {
 		return false
 	}
@@ -307,7 +309,7 @@ func (s *Slot) sweepTombstones(now Instant) bool {
 // tombstoneOf returns the ended session of a key from its tombstone, or nil if there is none or it has expired.
 func (s *Slot) tombstoneOf(key Key) *Session {
 	v, _, _ := s.tombstones.find(key)
-	if v == nil || s.cfg.Clock.now.Wall >= v.Until+s.forgetDelay().Milliseconds() {
+	if v == nil || s.cfg.Clock.now.Wall >= v.Until+s.forgetDelay().Milliseconds() && !s.staysLonger(v) {
 		return nil
 	}
 	return v

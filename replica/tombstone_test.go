@@ -61,7 +61,7 @@ func TestTombstonesAreAMap(t *testing.T) {
 					t.Fatalf("seed %d: found %+v, want %+v", seed, got, known)
 				}
 			}
-			if tombs.due(wall) {
+			if tombs.dueAt(wall) <= wall {
 				tombs.sweep(wall)
 				for k, v := range model {
 					if v.Until <= wall {

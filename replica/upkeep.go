@@ -121,7 +121,7 @@ func (s *Slot) RestsUntil(now Instant) time.Duration {
 			return 0
 		}
 	}
-	wall := min(s.requests.dueAt(), s.tombstones.dueAt(now.Wall-s.forgetDelay().Milliseconds())+s.forgetDelay().Milliseconds())
+	wall := min(s.requests.dueAt(), s.sweepDueAt(now))
 	lazy := min(s.packDueAt(), now.Mono+time.Duration(min(wall-now.Wall, restMax.Milliseconds()))*time.Millisecond)
 	until := (lazy + lazyEvery - 1) / lazyEvery * lazyEvery
 	if len(u.expiry.due) > 0 {
