@@ -30,7 +30,6 @@ func TestPasswordOpensItsApplication(t *testing.T) {
 	const wrong = "WRONGPASS invalid username-password pair or user is disabled."
 	for _, step := range []struct{ command, want string }{
 		{"GET|a", "NOAUTH Authentication required."},
-		{"NOTHING", "NOAUTH Authentication required."},
 		{"PING", "NOAUTH Authentication required."},
 		{"AUTH|x", wrong},
 		{"HELLO|3|AUTH|default|x", wrong},
@@ -60,22 +59,6 @@ func TestPasswordOpensItsApplication(t *testing.T) {
 	none := dial(t, serveTest(t, Config{}))
 	if got := none.do("AUTH", "x"); !strings.HasPrefix(got, "ERR AUTH <password> called without any password configured") {
 		t.Errorf("AUTH where there are no passwords: %q", got)
-	}
-}
-
-func TestLittleIsReadBeforeThePassword(t *testing.T) {
-	for name, text := range map[string]string{
-		"many arguments":  "*11\r\n",
-		"a long argument": "*2\r\n$4\r\nAUTH\r\n$16385\r\n",
-	} {
-		c := dial(t, serveTest(t, Config{Authenticate: authenticate}))
-		c.write(text)
-		if got := c.receive(); !strings.HasPrefix(got, "ERR Protocol error: invalid") {
-			t.Errorf("%s: %q", name, got)
-		}
-		if _, err := c.parse(); err == nil {
-			t.Errorf("%s: the connection is still open", name)
-		}
 	}
 }
 

@@ -3,24 +3,24 @@ package redis
 import (
 	"bytes"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
-	"strings"
 )
 
 // databases is the number of databases that SELECT knows, as in Redis.
 const databases = 16
 
 var connectionCommands = []command{
-	{name: "hello", arity: -1, atOnce: hello, beforeAuth: true, whileSubscribed: true, notQueued: true},
-	{name: "auth", arity: -2, atOnce: auth, beforeAuth: true, notQueued: true},
+	{name: "hello", arity: -1, atOnce: hello, beforeAuth: true},
+	{name: "auth", arity: -2, atOnce: auth, beforeAuth: true},
 	{name: "quit", arity: -1, atOnce: quit, beforeAuth: true, whileSubscribed: true, notQueued: true},
 	{name: "ping", arity: -1, atOnce: ping, whileSubscribed: true},
 	{name: "echo", arity: 2, atOnce: func(_ *conn, r *request) { r.reply.bulk(r.args[0]) }},
 	{name: "select", arity: 2, atOnce: selectDatabase},
-	{name: "client", arity: -2, atOnce: clientCommand},
-	{name: "command", arity: -1, atOnce: func(_ *conn, r *request) { r.reply.array(0) }}, // redis-cli asks for help texts, and has its own
-	{name: "config", arity: -2, atOnce: configCommand},
+	{name: "client", arity: -2, atOnce: runSubcommand},
+	{name: "command", arity: -1, atOnce: commandCommand},
+	{name: "config", arity: -2, atOnce: runSubcommand},
 	{name: "info", arity: -1, run: info},
 }
 
@@ -39,27 +39,26 @@ func hello(c *conn, r *request) {
 		}
 		version, words = int(n), words[1:]
 	}
-	name := c.client.name
 	for len(words) > 0 {
+		var refusal string
 		switch option := lower(words[0]); {
 		case option == "auth" && len(words) >= 3:
-			if refusal := c.logIn(string(words[1]), string(words[2])); refusal != "" {
-				r.reply.fail(refusal)
-				return
-			}
-			words = words[3:]
+			refusal, words = c.logInAs(string(words[1]), string(words[2])), words[3:]
 		case option == "setname" && len(words) >= 2:
-			name, words = string(words[1]), words[2:]
+			refusal, words = c.setName(words[1]), words[2:]
 		default:
-			r.reply.fail(fmt.Sprintf("ERR Syntax error in HELLO option '%.128s'", words[0]))
+			refusal = "ERR Syntax error in HELLO option '" + shownWord(words[0], len(words[0])) + "'"
+		}
+		if refusal != "" {
+			r.reply.fail(refusal)
 			return
 		}
 	}
 	if !c.client.authorized {
-		r.reply.fail("NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time")
+		r.reply.fail("NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time")
 		return
 	}
-	c.client.resp, c.client.name, r.reply.resp = version, name, version
+	c.client.resp, r.reply.resp = version, version
 	r.reply.pairs(7)
 	r.reply.text("server")
 	r.reply.text("redis")
@@ -78,19 +77,34 @@ func hello(c *conn, r *request) {
 }
 
 func auth(c *conn, r *request) {
-	user, password := "", string(r.args[len(r.args)-1])
-	if len(r.args) > 2 {
+	switch len(r.args) {
+	case 1:
+		r.reply.okUnless(c.logIn("", string(r.args[0])))
+	case 2:
+		r.reply.okUnless(c.logInAs(string(r.args[0]), string(r.args[1])))
+	default:
 		r.reply.fail(string(errSyntax))
-		return
 	}
-	if len(r.args) == 2 {
-		user = string(r.args[0])
+}
+
+// logInAs is logIn for a client that names a user. On a server without passwords the user "default" takes any password, as in Redis.
+func (c *conn) logInAs(user, password string) (refusal string) {
+	switch hasPasswords := c.server.conf.Authenticate != nil; {
+	case hasPasswords && user != "":
+		return c.logIn(user, password)
+	case !hasPasswords && user == "default":
+		return ""
 	}
-	if refusal := c.logIn(user, password); refusal != "" {
-		r.reply.fail(refusal)
-		return
+	return "WRONGPASS invalid username-password pair or user is disabled."
+}
+
+// okUnless answers with an error, or with OK if refusal is empty.
+func (r *reply) okUnless(refusal string) {
+	if refusal != "" {
+		r.fail(refusal)
+	} else {
+		r.ok()
 	}
-	r.reply.ok()
 }
 
 func quit(c *conn, r *request) {
@@ -116,6 +130,8 @@ func selectDatabase(c *conn, r *request) {
 	switch {
 	case !ok:
 		r.reply.fail(string(errNotInt))
+	case n < math.MinInt32 || n > math.MaxInt32:
+		r.reply.fail(fmt.Sprintf("ERR value is out of range, value must between %d and %d", math.MinInt32, math.MaxInt32))
 	case n < 0 || n >= databases:
 		r.reply.fail("ERR DB index is out of range")
 	default:
@@ -124,50 +140,83 @@ func selectDatabase(c *conn, r *request) {
 	}
 }
 
-// nameMax bounds what a client says about itself, in bytes.
-const nameMax = 256
+// clientNameMax bounds the name of a client, and that of its library, in bytes.
+const clientNameMax = 1024
 
-func clientCommand(c *conn, r *request) {
-	words := r.args[1:]
-	switch sub := lower(r.args[0]); {
-	case sub == "id" && len(words) == 0:
-		r.reply.int(c.id)
-	case sub == "getname" && len(words) == 0:
-		r.reply.valueOrNull([]byte(c.client.name), c.client.name != "")
-	case sub == "setname" && len(words) == 1:
-		if len(words[0]) > nameMax || strings.ContainsFunc(string(words[0]), func(r rune) bool { return r <= ' ' || r > '~' }) {
-			r.reply.fail("ERR Client names cannot contain spaces, newlines or special characters.")
-			return
-		}
-		c.client.name = string(words[0])
-		r.reply.ok()
-	case sub == "setinfo" && len(words) == 2:
-		if lower(words[0]) == "lib-name" {
-			c.client.library = string(words[1][:min(len(words[1]), nameMax)])
-		}
-		r.reply.ok()
-	case sub == "info" && len(words) == 0:
-		r.reply.text(fmt.Sprintf("id=%d addr=%s name=%s db=%d resp=%d lib-name=%s\n", c.id, c.socket.RemoteAddr(), c.client.name,
-			c.client.database, c.client.resp, c.client.library))
-	default:
-		c.server.unknown("client " + sub)
-		r.reply.fail(fmt.Sprintf("ERR unknown subcommand '%.128s'. Try CLIENT HELP.", r.args[0]))
+// setName names the connection, and returns the error for the client if the name is not allowed.
+func (c *conn) setName(name []byte) (refusal string) {
+	if refusal = nameRefusal("Client names", name); refusal == "" {
+		c.client.name = string(name)
+	}
+	return refusal
+}
+
+// nameRefusal returns the error for a name that CLIENT INFO could not show, or "".
+func nameRefusal(subject string, name []byte) string {
+	switch {
+	case slices.ContainsFunc(name, func(b byte) bool { return b <= ' ' || b > '~' }):
+		return "ERR " + subject + " cannot contain spaces, newlines or special characters."
+	case len(name) > clientNameMax:
+		return fmt.Sprintf("ERR %s cannot be longer than the limit of %d bytes.", subject, clientNameMax)
+	}
+	return ""
+}
+
+// setClientInfo is CLIENT SETINFO, which Redis has since 7.2. Nothing shows the version of the library, so it is not kept.
+func setClientInfo(c *conn, r *request) {
+	attribute, value := lower(r.args[1]), r.args[2]
+	if attribute != "lib-name" && attribute != "lib-ver" {
+		r.reply.fail("ERR Unrecognized option '" + shownWord(r.args[1], wordShownMax) + "'")
+		return
+	}
+	refusal := nameRefusal(string(r.args[1]), value)
+	if refusal == "" && attribute == "lib-name" {
+		c.client.library = string(value)
+	}
+	r.reply.okUnless(refusal)
+}
+
+func clientInfo(c *conn, r *request) {
+	r.reply.verbatim(fmt.Sprintf("id=%d addr=%s name=%s db=%d resp=%d lib-name=%s\n", c.id, c.socket.RemoteAddr(), c.client.name,
+		c.client.database, c.client.resp, c.client.library))
+}
+
+// commandCommand is COMMAND. It describes no command: redis-cli and the libraries that ask fall back on their own tables.
+func commandCommand(c *conn, r *request) {
+	if len(r.args) == 0 {
+		r.reply.array(0)
+		return
+	}
+	runSubcommand(c, r)
+}
+
+// commandInfo is COMMAND INFO, which has a null for each command that it does not describe.
+func commandInfo(_ *conn, r *request) {
+	r.reply.array(len(r.args) - 1)
+	for range r.args[1:] {
+		r.reply.null()
 	}
 }
 
-// configCommand is CONFIG GET, for clients that ask it when they connect.
-func configCommand(c *conn, r *request) {
-	if sub := lower(r.args[0]); sub != "get" || len(r.args) < 2 {
-		c.server.unknown("config " + sub)
-		r.reply.fail(fmt.Sprintf("ERR unknown subcommand or wrong number of arguments for '%.128s'. Try CONFIG HELP.", r.args[0]))
-		return
-	}
+// settings are those that clients ask for when they connect.
+var settings = [][2]string{
+	{"appendonly", "no"}, {"databases", strconv.Itoa(databases)}, {"save", ""}, {"slave-read-only", "yes"}, {"timeout", "0"},
+}
+
+// getConfig is CONFIG GET. A setting that is asked for without wildcards comes back in the client's spelling, as in Redis.
+func getConfig(_ *conn, r *request) {
 	var found []string
-	for _, setting := range [][2]string{
-		{"appendonly", "no"}, {"databases", strconv.Itoa(databases)}, {"save", ""}, {"slave-read-only", "yes"}, {"timeout", "0"},
-	} {
-		if slices.ContainsFunc(r.args[1:], func(pattern []byte) bool { return matches(lower(pattern), setting[0]) }) {
-			found = append(found, setting[:]...)
+	for _, setting := range settings {
+		for _, pattern := range r.args[1:] {
+			name, isPattern := setting[0], bytes.ContainsAny(pattern, "*?[")
+			if isPattern && matches(lower(pattern), name) {
+				found = append(found, name, setting[1])
+				break
+			}
+			if !isPattern && lower(pattern) == name {
+				found = append(found, string(pattern), setting[1])
+				break
+			}
 		}
 	}
 	r.reply.pairs(len(found) / 2)

@@ -19,7 +19,7 @@ import (
 // FuzzReader reads commands from any text: none exceeds the limits, and each, written again, is read as the same.
 func FuzzReader(f *testing.F) {
 	for _, text := range []string{
-		"*2\r\n$3\r\nGET\r\n$1\r\na\r\n", "PING\r\n", "*1\r\n$9223372036854775807\r\n", "*3\r\n$3\r\nSET\r\n$0\r\n\r\n$2\r\n\r\n\r\n", "*0\r\n*-1\r\n\r\nGET a b\n",
+		"*2\r\n$3\r\nGET\r\n$1\r\na\r\n", "PING\r\n", `SET "a\x00\n" b'c\' d'` + "\n", "*1\r\n$9223372036854775807\r\n", "*3\r\n$3\r\nSET\r\n$0\r\n\r\n$2\r\n\r\n\r\n", "*0\r\n*-1\r\n\r\nGET a b\n",
 		"*2\r\n$3\r\nGET\r\n$2000\r\n" + strings.Repeat("x", 2000) + "\r\nPING\r\n",
 	} {
 		f.Add([]byte(text))
@@ -30,14 +30,14 @@ func FuzzReader(f *testing.F) {
 		r.argsMax, r.bytesMax = 20, bytesAllowed
 		for {
 			args, err := r.read()
-			if errors.Is(err, errTooLong) {
+			if _, refused := errors.AsType[replyError](err); refused {
 				continue
 			}
 			if err != nil {
 				return
 			}
 			size := len(bytes.Join(args, nil))
-			if len(args) == 0 || size > max(bytesAllowed, lineMax) {
+			if len(args) == 0 || len(args) > r.argsMax || size > bytesAllowed {
 				t.Fatalf("a command of %d words and %d bytes", len(args), size)
 			}
 			again := newReader(strings.NewReader(written(args)))

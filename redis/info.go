@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"runtime/metrics"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/sessnode/sessnode/internal/offheap"
@@ -47,14 +48,24 @@ func info(ctx context.Context, r *request) error {
 		sections = append(sections, section{"Keyspace", lines})
 	}
 	all := len(words) == 0 || slices.ContainsFunc(words, func(w string) bool { return w == "all" || w == "default" || w == "everything" })
-	var text strings.Builder
+	var texts []string
 	for _, part := range sections {
 		if all || slices.Contains(words, strings.ToLower(part.name)) {
-			fmt.Fprintf(&text, "# %s\r\n%s\r\n\r\n", part.name, strings.Join(part.lines, "\r\n"))
+			texts = append(texts, strings.Join(append([]string{"# " + part.name}, part.lines...), "\r\n")+"\r\n")
 		}
 	}
-	r.reply.text(text.String())
+	r.reply.verbatim(strings.Join(texts, "\r\n"))
 	return nil
+}
+
+// verbatim writes a text that is meant for people, which RESP3 marks as such.
+func (r *reply) verbatim(text string) {
+	if r.resp != 3 {
+		r.text(text)
+		return
+	}
+	text = "txt:" + text
+	r.line('=', strconv.Itoa(len(text))+"\r\n"+text)
 }
 
 // keyspace counts the keys of the client's database.

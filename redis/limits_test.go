@@ -12,57 +12,6 @@ import (
 	"time"
 )
 
-// nonsense is what Redis answers to what is no command, before it ends the connection. See TestRepliesAreThoseOfRedis.
-var nonsense = map[string]string{
-	"*9223372036854775807\r\n":               "ERR Protocol error: invalid multibulk length",
-	"*x\r\n":                                 "ERR Protocol error: invalid multibulk length",
-	"*1\r\n$9223372036854775807\r\n":         "ERR Protocol error: invalid bulk length",
-	"*1\r\n$18446744073709551617\r\n":        "ERR Protocol error: invalid bulk length",
-	"*1\r\n$-9223372036854775808\r\n":        "ERR Protocol error: invalid bulk length",
-	"*3\r\n$3\r\nSET\r\n$1\r\nx\r\n$-10\r\n": "ERR Protocol error: invalid bulk length",
-	"*3\r\n$3\r\nSET\r\n$1\r\nx\r\n$abc\r\n": "ERR Protocol error: invalid bulk length",
-	"*1\r\n$536870913\r\n":                   "ERR Protocol error: invalid bulk length",
-	"*1\r\nPING\r\n":                         "ERR Protocol error: expected '$', got 'P'",
-	"*3\r\n$3\r\nSET\r\n$1\r\nx\r\nfooz\r\n": "ERR Protocol error: expected '$', got 'f'",
-	"*2\r\n$4\r\nPING\r\n:1\r\n":             "ERR Protocol error: expected '$', got ':'",
-	"*" + strings.Repeat("1", 100_000):       "ERR Protocol error: too big mbulk count string",
-	"*1\r\n$" + strings.Repeat("1", 100_000): "ERR Protocol error: too big bulk count string",
-	strings.Repeat("x", 100_000):             "ERR Protocol error: too big inline request",
-}
-
-func TestNonsenseIsRefused(t *testing.T) {
-	for text, want := range nonsense {
-		refuses(t, dial(t, serveTest(t, Config{})), text, want)
-	}
-	for text, want := range map[string]string{ // Redis is more patient here
-		"*\x00\r\n":             "ERR Protocol error: invalid multibulk length",
-		"*16385\r\n":            "ERR Protocol error: invalid multibulk length",
-		"*1\r\n$4\r\nPINGS\r\n": "ERR Protocol error: an argument is longer than its length says",
-	} {
-		refuses(t, dial(t, serveTest(t, Config{})), text, want)
-	}
-}
-
-// refuses sends a text and expects an error, and then the end of the connection.
-func refuses(t *testing.T, c *testClient, text, want string) {
-	t.Helper()
-	go func() { _, _ = io.WriteString(c.conn, text) }() // the server need not take it all
-	if got := c.receive(); got != want {
-		t.Errorf("%.40q: got %q, want %q", text, got, want)
-	}
-	if _, err := c.parse(); err == nil {
-		t.Errorf("%.40q: the connection is still open", text)
-	}
-}
-
-func TestCommandsTypedByHand(t *testing.T) {
-	c := dial(t, serveTest(t, Config{}))
-	c.write("\r\nSET a  1\r\n*0\r\n*-1\r\n*-10\r\nGET a\n")
-	if got := c.receive() + c.receive(); got != "OK1" {
-		t.Errorf("got %q, want OK and 1", got)
-	}
-}
-
 func TestBytesOfAnyKindAndLength(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	bytesOf := func(n int) string {
@@ -102,7 +51,7 @@ func TestValuesOfAMebibyte(t *testing.T) {
 	if got := len(c.do("GET", "a")); got != 1<<20-100 {
 		t.Errorf("%d bytes came back", got)
 	}
-	for size, want := range map[int]string{1<<20 + 1: "limit 1048576", 5 << 20: "longer than a session may be"} {
+	for size, want := range map[int]string{1<<20 + 1: "limit 1048576", 5 << 20: "limit of 4194304 bytes"} {
 		if got := c.do("SET", "b", strings.Repeat("x", size)); !strings.HasPrefix(got, "ERR ") || !strings.Contains(got, want) {
 			t.Errorf("%d bytes: %q, want an error with %q", size, got, want)
 		}

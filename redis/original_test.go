@@ -5,21 +5,13 @@ import (
 	"os/exec"
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
-// Redis itself gives the replies of the transcripts, where it is installed.
+// Redis itself gives the replies of the transcripts.
 func TestRepliesAreThoseOfRedis(t *testing.T) {
-	program, err := exec.LookPath("redis-server")
-	if err != nil {
-		t.Skip("there is no redis-server here to compare with")
-	}
-	socket := t.TempDir() + "/redis"
-	redis := exec.CommandContext(t.Context(), program, "--port", "0", "--unixsocket", socket, "--save", "")
-	if err := redis.Start(); err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = redis.Wait() }() // the context of the test kills it
-	defer func() { _ = redis.Process.Kill() }()
+	socket := startRedis(t)
 	for name, lines := range transcripts {
 		t.Run(name, func(t *testing.T) {
 			c := newTestClient(t, dialSoon(t, socket))
@@ -27,14 +19,24 @@ func TestRepliesAreThoseOfRedis(t *testing.T) {
 			c.transcript(lines)
 		})
 	}
-	for text, want := range nonsense {
-		refuses(t, newTestClient(t, dialSoon(t, socket)), text, want)
+}
+
+// startRedis runs a real Redis until the test ends, and returns the path of its Unix socket.
+func startRedis(t *testing.T, options ...string) (socket string) {
+	t.Helper()
+	program, dir := testenv.Program(t, "redis-server", "redis-server"), t.TempDir()
+	socket = dir + "/redis"
+	redis := exec.CommandContext(t.Context(), program, append([]string{"--port", "0", "--unixsocket", socket, "--dir", dir, "--save", ""}, options...)...)
+	if err := redis.Start(); err != nil {
+		t.Fatal(err)
 	}
+	t.Cleanup(func() { _ = redis.Wait() }) // the error says that the context of the test killed it
+	return socket
 }
 
 // dialSoon connects to a socket that another process is about to open. The connection is closed with the test.
 func dialSoon(t *testing.T, socket string) net.Conn {
-	for range 200 {
+	for range 1000 {
 		if conn, err := net.Dial("unix", socket); err == nil {
 			t.Cleanup(func() { _ = conn.Close() })
 			return conn

@@ -6,18 +6,21 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 )
 
 // Bounds on a command. Before a client has given its password the small ones hold, as in Redis.
 const (
-	argsMax        = 1 << 14
+	argsMax        = 1 << 17
 	argsMaxBefore  = 10
 	bytesMaxBefore = 16 << 10
 	// skippedMax is the largest argument that is read past when it exceeds the limit, so that the connection can go on. It is the
 	// largest that Redis takes.
 	skippedMax = 512 << 20
-	// lineMax bounds a line: a command typed by hand, or a length.
-	lineMax = 8 << 10
+	// lineMax bounds a line, as in Redis: an inline command, or a length.
+	lineMax = 64 << 10
+	// bufferBytes is the read buffer that every connection holds.
+	bufferBytes = 8 << 10
 	// shortBytes is room for the arguments of most commands that read.
 	shortBytes = 96
 	// stepBytes is how much memory is set aside at first for an argument that has not arrived yet.
@@ -30,8 +33,12 @@ type protocolError string
 // Error returns the words of Redis.
 func (e protocolError) Error() string { return "Protocol error: " + string(e) }
 
-// errTooLong means that a command was read past, because it exceeds the limit.
-var errTooLong = errors.New("the command is too long")
+// errTooLong means that a reply of a Source was read past, because it exceeds the limit.
+var errTooLong = errors.New("the reply is too long")
+
+// errHTTP ends a connection without a reply, as Redis does. A web page can make a browser post to a loopback port, and the lines of
+// the body would run as inline commands.
+var errHTTP = errors.New("the client speaks HTTP")
 
 // reader reads commands.
 type reader struct {
@@ -42,63 +49,98 @@ type reader struct {
 }
 
 func newReader(in io.Reader) *reader {
-	return &reader{in: bufio.NewReaderSize(in, lineMax), argsMax: argsMaxBefore, bytesMax: bytesMaxBefore}
+	return &reader{in: bufio.NewReaderSize(in, bufferBytes), argsMax: argsMaxBefore, bytesMax: bytesMaxBefore}
 }
 
-// read returns the next command: its name and its arguments, in memory of their own. Errors: errTooLong, after which the next command
-// can be read; a protocolError; those of the connection.
-func (r *reader) read() ([][]byte, error) {
-	for {
+// read returns the next command: its name and its arguments, in memory of their own. Errors: a replyError for a command over a limit,
+// after which the next command can be read; a protocolError; errHTTP; those of the connection.
+func (r *reader) read() (args [][]byte, err error) {
+	for len(args) == 0 {
 		r.inside = false
 		line, err := r.line()
-		switch {
-		case err != nil:
+		if err != nil {
 			return nil, err
-		case len(line) == 0:
-			continue
-		case line[0] != '*':
-			if args := bytes.Fields(bytes.Clone(line)); len(args) > 0 {
-				return args, nil
-			}
-			continue
 		}
-		count, ok := parseLength(line[1:])
-		if !ok || count > r.argsMax {
-			return nil, protocolError("invalid multibulk length")
+		if len(line) > 0 && line[0] == '*' {
+			args, err = r.multibulk(line[1:])
+		} else {
+			args, err = r.inline(line)
 		}
-		if count > 0 {
-			r.inside = true
-			return r.arguments(count)
+		if err != nil {
+			return nil, err
 		}
 	}
+	if name := args[0]; len(name) == 4 && bytes.EqualFold(name, []byte("post")) || len(name) == 5 && bytes.EqualFold(name, []byte("host:")) {
+		return nil, errHTTP
+	}
+	return args, nil
 }
 
 // isInside reports whether a part of a command has arrived, and not all of it.
 func (r *reader) isInside() bool { return r.inside || r.in.Buffered() > 0 }
 
-// arguments reads the arguments of a command.
-func (r *reader) arguments(count int) ([][]byte, error) {
+// isBeforePassword reports whether the small limits hold. A command over those ends the connection.
+func (r *reader) isBeforePassword() bool { return r.argsMax == argsMaxBefore }
+
+// overLimit returns the error for a command of so many words and bytes, or nil if it is within the limits.
+func (r *reader) overLimit(words, sizeBytes int) error {
+	switch {
+	case words > r.argsMax && r.isBeforePassword():
+		return protocolError("unauthenticated multibulk length")
+	case words > r.argsMax:
+		return replyError(fmt.Sprintf("ERR the command has %d words, and the limit is %d words: split it into several commands", words, r.argsMax))
+	case sizeBytes > r.bytesMax && r.isBeforePassword():
+		return protocolError("unauthenticated bulk length")
+	case sizeBytes > r.bytesMax:
+		return replyError(fmt.Sprintf("ERR the command is longer than the limit of %d bytes: split it, or raise -limits session= of sessnode serve", r.bytesMax))
+	}
+	return nil
+}
+
+// inline returns the words of a command that is typed as one line.
+func (r *reader) inline(line []byte) ([][]byte, error) {
+	args, ok := splitInline(line)
+	if !ok {
+		return nil, protocolError("unbalanced quotes in request")
+	}
+	sizeBytes := 0
+	for _, a := range args {
+		sizeBytes += len(a)
+	}
+	return args, r.overLimit(len(args), sizeBytes)
+}
+
+// multibulk reads the words of a command, whose number is given in digits.
+func (r *reader) multibulk(digits []byte) ([][]byte, error) {
+	count, ok := parseLength(digits)
+	if !ok {
+		return nil, protocolError("invalid multibulk length")
+	}
+	r.inside = true
 	body := make([]byte, 0, shortBytes)
 	var room [8]int
-	ends := room[:0] // of the arguments in body
-	tooLong := false
+	ends := room[:0] // of the words in body
+	refusal := r.overLimit(count, 0)
+	if refusal != nil && r.isBeforePassword() {
+		return nil, refusal
+	}
 	for range count {
-		line, err := r.line()
+		size, err := r.bulkLength()
 		if err != nil {
 			return nil, err
 		}
-		if len(line) == 0 || line[0] != '$' {
-			return nil, protocolError(fmt.Sprintf("expected '$', got '%.1s'", line))
+		if refusal == nil {
+			refusal = r.overLimit(count, len(body)+size)
 		}
-		size, ok := parseLength(line[1:])
-		if !ok || size < 0 || size > skippedMax || size > r.bytesMax && r.argsMax == argsMaxBefore {
-			return nil, protocolError("invalid bulk length")
-		}
-		if tooLong = tooLong || len(body)+size > r.bytesMax; tooLong {
-			body = nil
-			_, err = io.CopyN(io.Discard, r.in, int64(size))
-		} else {
+		switch {
+		case refusal == nil:
 			body, err = r.appendBody(body, size)
+			ends = append(ends, len(body))
+		case r.isBeforePassword():
+			return nil, refusal
+		default:
+			body = nil
+			_, err = r.in.Discard(size)
 		}
 		if err != nil {
 			return nil, err
@@ -106,16 +148,33 @@ func (r *reader) arguments(count int) ([][]byte, error) {
 		if err := r.lineEnd(); err != nil {
 			return nil, err
 		}
-		ends = append(ends, len(body))
 	}
-	if tooLong {
-		return nil, errTooLong
+	if refusal != nil {
+		return nil, refusal
 	}
-	args, start := make([][]byte, count), 0
+	args, start := make([][]byte, len(ends)), 0
 	for i, end := range ends {
 		args[i], start = body[start:end:end], end
 	}
 	return args, nil
+}
+
+// bulkLength reads the line that gives the length of the next word.
+func (r *reader) bulkLength() (int, error) {
+	line, err := r.line()
+	switch {
+	case err != nil:
+		return 0, err
+	case len(line) == 0:
+		return 0, protocolError("expected '$', got ' '") // an error cannot hold the line break
+	case line[0] != '$':
+		return 0, protocolError("expected '$', got '" + string(line[:1]) + "'")
+	}
+	size, ok := parseLength(line[1:])
+	if !ok || size < 0 || size > skippedMax {
+		return 0, protocolError("invalid bulk length")
+	}
+	return size, nil
 }
 
 // appendBody appends the next size bytes to body. Memory for a long argument is taken as it arrives.
@@ -139,15 +198,32 @@ func (r *reader) appendBody(body []byte, size int) ([]byte, error) {
 func (r *reader) line() ([]byte, error) {
 	line, err := r.in.ReadSlice('\n')
 	if errors.Is(err, bufio.ErrBufferFull) {
-		switch line[0] {
-		case '*':
-			return nil, protocolError("too big mbulk count string")
-		case '$':
-			return nil, protocolError("too big bulk count string")
-		}
-		return nil, protocolError("too big inline request")
+		line, err = r.longLine(bytes.Clone(line))
 	}
 	return bytes.TrimSuffix(bytes.TrimSuffix(line, []byte("\n")), []byte("\r")), err
+}
+
+// longLine reads the rest of a line that does not fit into the buffer.
+func (r *reader) longLine(line []byte) ([]byte, error) {
+	r.inside = true
+	limit := lineMax
+	if r.isBeforePassword() {
+		limit = bytesMaxBefore
+	}
+	for len(line) <= limit {
+		b, err := r.in.ReadByte()
+		if err != nil || b == '\n' {
+			return line, err
+		}
+		line = append(line, b)
+	}
+	switch line[0] {
+	case '*':
+		return nil, protocolError("too big mbulk count string")
+	case '$':
+		return nil, protocolError("too big bulk count string")
+	}
+	return nil, protocolError("too big inline request")
 }
 
 // lineEnd reads the end of an argument.
@@ -162,20 +238,21 @@ func (r *reader) lineEnd() error {
 	return nil
 }
 
-// parseLength parses a length, which may be negative. It refuses numbers that are too long to be any.
-func parseLength(digits []byte) (n int, ok bool) {
-	if rest, negative := bytes.CutPrefix(digits, []byte("-")); negative {
-		n, ok = parseLength(rest)
-		return -n, ok && n > 0
-	}
-	if len(digits) == 0 || len(digits) > 10 {
+// parseLength parses a length of at most 31 bits, without a plus or leading zeros. Every negative length gives -1.
+func parseLength(text []byte) (n int, ok bool) {
+	digits, negative := bytes.CutPrefix(text, []byte("-"))
+	if len(digits) == 0 || len(digits) > 18 || digits[0] == '0' && len(text) > 1 {
 		return 0, false
 	}
+	var value int64
 	for _, d := range digits {
 		if d < '0' || d > '9' {
 			return 0, false
 		}
-		n = 10*n + int(d-'0')
+		value = 10*value + int64(d-'0')
 	}
-	return n, true
+	if negative {
+		return -1, true
+	}
+	return int(value), value <= math.MaxInt32
 }

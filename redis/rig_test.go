@@ -124,7 +124,7 @@ func (c *testClient) parse() (string, error) {
 		return "", err
 	case n < 0:
 		return "nil", nil
-	case kind == '$':
+	case kind == '$' || kind == '=':
 		body := make([]byte, n+2)
 		_, err := io.ReadFull(c.in, body)
 		return string(body[:n]), err

@@ -1,17 +1,22 @@
 package redis
 
+import "fmt"
+
 // Clients subscribe to channels on which they expect news of other clients, or of the server. They are told that they have subscribed;
 // nothing is ever published.
 
 var subscriptionCommands = []command{
-	{name: "subscribe", arity: -2, atOnce: subscribe, notQueued: true, whileSubscribed: true},
-	{name: "psubscribe", arity: -2, atOnce: subscribe, notQueued: true, whileSubscribed: true},
-	{name: "unsubscribe", arity: -1, atOnce: unsubscribe, notQueued: true, whileSubscribed: true},
-	{name: "punsubscribe", arity: -1, atOnce: unsubscribe, notQueued: true, whileSubscribed: true},
+	{name: "subscribe", arity: -2, atOnce: subscribe, whileSubscribed: true},
+	{name: "psubscribe", arity: -2, atOnce: subscribe, whileSubscribed: true},
+	{name: "unsubscribe", arity: -1, atOnce: unsubscribe, whileSubscribed: true},
+	{name: "punsubscribe", arity: -1, atOnce: unsubscribe, whileSubscribed: true},
 }
 
-// channelsMax bounds the channels of one client.
-const channelsMax = 256
+// Bounds on the subscriptions of one connection, channels and patterns together.
+const (
+	channelsMax     = 1024
+	channelBytesMax = 64 << 10 // of all their names
+)
 
 // channel is a channel, or a pattern of channels.
 type channel struct {
@@ -20,17 +25,39 @@ type channel struct {
 }
 
 func subscribe(c *conn, r *request) {
-	if len(c.client.channels)+len(r.args) > channelsMax {
-		r.reply.fail("ERR too many channels")
+	isPattern := r.command.name == "psubscribe"
+	if refusal := subscriptionRefusal(c.client.channels, r.args, isPattern); refusal != "" {
+		r.reply.fail(refusal)
 		return
 	}
 	if c.client.channels == nil {
 		c.client.channels = map[channel]bool{}
 	}
 	for _, name := range r.args {
-		c.client.channels[channel{string(name), r.command.name == "psubscribe"}] = true
+		c.client.channels[channel{string(name), isPattern}] = true
 		r.subscription(name)
 	}
+}
+
+// subscriptionRefusal returns the error for names that would take a connection's subscriptions over a limit, or "".
+func subscriptionRefusal(held map[channel]bool, names [][]byte, isPattern bool) string {
+	sizeBytes := 0
+	for ch := range held {
+		sizeBytes += len(ch.name)
+	}
+	added := map[channel]bool{}
+	for _, name := range names {
+		if ch := (channel{string(name), isPattern}); !held[ch] && !added[ch] {
+			added[ch], sizeBytes = true, sizeBytes+len(name)
+		}
+		switch {
+		case len(held)+len(added) > channelsMax:
+			return fmt.Sprintf("ERR the limit is %d subscriptions for one connection: unsubscribe, or use another connection", channelsMax)
+		case sizeBytes > channelBytesMax:
+			return fmt.Sprintf("ERR the limit is %d bytes of subscription names for one connection: unsubscribe, or use shorter names", channelBytesMax)
+		}
+	}
+	return ""
 }
 
 func unsubscribe(c *conn, r *request) {

@@ -1,0 +1,73 @@
+package redis
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// TestDifferential covers connections to a server without passwords.
+func TestRepliesBeforeAndAfterThePassword(t *testing.T) {
+	onBoth(t, "shop's", func(t *testing.T, connect func() *testClient) {
+		connect().transcript(`
+GET a → NOAUTH Authentication required.
+MULTI → NOAUTH Authentication required.
+CLIENT SETNAME me → NOAUTH Authentication required.
+HELLO 3 → NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time
+HELLO 4 AUTH default shop's → NOPROTO unsupported protocol version
+HELLO 3 AUTH default → ERR Syntax error in HELLO option 'AUTH'
+HELLO 3 AUTH default wrong → WRONGPASS invalid username-password pair or user is disabled.
+AUTH → ERR wrong number of arguments for 'auth' command
+AUTH a b c → ERR syntax error
+AUTH "" shop's → WRONGPASS invalid username-password pair or user is disabled.
+PING → NOAUTH Authentication required.
+AUTH default shop's → OK
+MULTI → OK
+AUTH wrong → QUEUED
+AUTH shop's → QUEUED
+EXEC → [WRONGPASS invalid username-password pair or user is disabled. OK]
+PING → PONG
+`)
+		connect().transcript("QUIT → OK")
+	})
+}
+
+func TestClientDescribesItself(t *testing.T) {
+	c := dial(t, serveTest(t, Config{}))
+	longest := strings.Repeat("n", clientNameMax)
+	c.transcript(`
+CLIENT SETINFO LIB-NAME go-redis(,go1.26) → OK
+CLIENT SETINFO lib-ver 9.0 → OK
+CLIENT SETINFO lib-name é → ERR lib-name cannot contain spaces, newlines or special characters.
+CLIENT SETINFO lib-name n` + longest + ` → ERR lib-name cannot be longer than the limit of 1024 bytes.
+CLIENT SETINFO color red → ERR Unrecognized option 'color'
+CLIENT SETINFO lib-name → ERR wrong number of arguments for 'client|setinfo' command
+CLIENT SETNAME ` + longest + ` → OK
+CLIENT SETNAME n` + longest + ` → ERR Client names cannot be longer than the limit of 1024 bytes.
+HELLO 2 SETNAME n` + longest + ` → ERR Client names cannot be longer than the limit of 1024 bytes.
+`)
+	if got, want := c.do("CLIENT", "INFO"), " name="+longest+" db=0 resp=2 lib-name=go-redis(,go1.26)\n"; !strings.HasSuffix(got, want) {
+		t.Errorf("CLIENT INFO: got %q, want it to end in %q", got, want)
+	}
+}
+
+func TestSubscriptionsAreBounded(t *testing.T) {
+	addr := serveTest(t, Config{})
+	c := dial(t, addr)
+	for i := range channelsMax {
+		c.do("SUBSCRIBE", fmt.Sprint(i))
+	}
+	c.transcript(`
+SUBSCRIBE 0 → [subscribe 0 1024]
+PSUBSCRIBE 0 → ERR the limit is 1024 subscriptions for one connection: unsubscribe, or use another connection
+UNSUBSCRIBE 0 → [unsubscribe 0 1023]
+SUBSCRIBE a b → ERR the limit is 1024 subscriptions for one connection: unsubscribe, or use another connection
+PSUBSCRIBE 0 → [psubscribe 0 1024]
+`)
+	c = dial(t, addr)
+	c.do("SUBSCRIBE", strings.Repeat("c", channelBytesMax-1))
+	c.transcript(`
+SUBSCRIBE ab → ERR the limit is 65536 bytes of subscription names for one connection: unsubscribe, or use shorter names
+SUBSCRIBE a → [subscribe a 2]
+`)
+}

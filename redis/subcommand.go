@@ -1,0 +1,68 @@
+package redis
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+)
+
+// subcommand is what the second word of CLIENT, COMMAND, CONFIG or SCRIPT chooses.
+type subcommand struct {
+	arity int                       // as that of a command; it counts both names
+	run   func(c *conn, r *request) // r.args[0] is the name of the subcommand
+}
+
+// subcommands has the subcommands by the names of their command and their own, in lower case.
+var subcommands = map[string]map[string]subcommand{
+	"client": {
+		"getname": {2, func(c *conn, r *request) { r.reply.valueOrNull([]byte(c.client.name), c.client.name != "") }},
+		"id":      {2, func(c *conn, r *request) { r.reply.int(c.id) }},
+		"info":    {2, clientInfo},
+		"setinfo": {4, setClientInfo},
+		"setname": {3, func(c *conn, r *request) { r.reply.okUnless(c.setName(r.args[1])) }},
+	},
+	"command": {
+		"count": {2, func(_ *conn, r *request) { r.reply.int(int64(len(commands))) }},
+		"docs":  {-2, func(_ *conn, r *request) { r.reply.pairs(0) }},
+		"info":  {-2, commandInfo},
+	},
+	"config": {
+		"get": {-3, getConfig},
+	},
+}
+
+// runSubcommand runs a command that has subcommands.
+func runSubcommand(c *conn, r *request) {
+	if refusal := c.subcommandRefusal(r.command, r.args); refusal != "" {
+		r.reply.fail(refusal)
+		return
+	}
+	subcommands[r.command.name][lower(r.args[0])].run(c, r)
+}
+
+// subcommandRefusal returns the error for an unknown subcommand or for its wrong number of arguments, or "". args are without the name
+// of the command.
+func (c *conn) subcommandRefusal(cmd *command, args [][]byte) string {
+	table := subcommands[cmd.name]
+	if table == nil || len(args) == 0 {
+		return ""
+	}
+	name, words := lower(args[0]), len(args)+1
+	switch sub, known := table[name]; {
+	case !known:
+		c.server.unknown(cmd.name + " " + name)
+		return fmt.Sprintf("ERR unknown subcommand '%s'. Try %s HELP.", shownWord(args[0], wordShownMax), strings.ToUpper(cmd.name))
+	case sub.arity >= 0 && words != sub.arity || words < -sub.arity:
+		return fmt.Sprintf("ERR wrong number of arguments for '%s|%s' command", cmd.name, name)
+	}
+	return ""
+}
+
+// wordShownMax is how many bytes of a client's word an error repeats.
+const wordShownMax = 128
+
+// shownWord returns a word as errors of Redis repeat it: up to a zero byte, and at most so many bytes.
+func shownWord(word []byte, bytesMax int) string {
+	word, _, _ = bytes.Cut(word[:min(len(word), bytesMax)], []byte{0})
+	return string(word)
+}
