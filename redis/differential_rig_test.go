@@ -1,0 +1,253 @@
+package redis
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/node"
+)
+
+const (
+	nodeCount = 3
+	// replyTimeout only ends a test that would wait for ever.
+	replyTimeout = time.Minute
+)
+
+// comparison is a real Redis and a cluster of real nodes on loopback.
+type comparison struct {
+	t           *testing.T
+	redisSocket string
+	nodes       []*node.Node
+	runs        int
+}
+
+func newComparison(t *testing.T) *comparison {
+	c := &comparison{t: t, redisSocket: startRedis(t)}
+	_ = dialSoon(t, c.redisSocket)
+	recognizeLuaScripts(t)
+	var running sync.WaitGroup
+	t.Cleanup(running.Wait)
+	var join []string
+	var sockets []net.PacketConn
+	for range nodeCount {
+		socket, err := net.ListenPacket("udp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		sockets, join = append(sockets, socket), append(join, socket.LocalAddr().String())
+	}
+	for i, socket := range sockets {
+		n, err := node.New(node.Config{
+			Name: fmt.Sprint("n", i+1), PacketConn: socket, Join: join, Expect: nodeCount, Slots: 64, Log: slog.New(slog.DiscardHandler),
+			Lease: 5 * time.Second, // a busy machine must not cause a failover
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		running.Go(func() { _ = n.Run(context.Background()) }) // a node that fails shows in the replies
+		t.Cleanup(func() { _ = n.Close() })
+		c.nodes = append(c.nodes, n)
+	}
+	for deadline := time.Now().Add(replyTimeout); !c.isBalanced(); time.Sleep(20 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatal("the nodes do not form a cluster")
+		}
+	}
+	return c
+}
+
+// isBalanced reports whether all copies are made and every node is the primary of some slots.
+func (c *comparison) isBalanced() bool {
+	return (&cluster{nodes: c.nodes}).settled() && !slices.ContainsFunc(c.nodes, func(n *node.Node) bool { return n.Status().Held.Primary == 0 })
+}
+
+// run sends steps to an empty Redis and to an empty application of the cluster, and returns the first difference, or nil.
+func (c *comparison) run(steps []testStep) *difference {
+	c.runs++
+	ctx, stop := context.WithCancel(c.t.Context())
+	var serving sync.WaitGroup
+	defer serving.Wait()
+	defer stop()
+	var ours, theirs [nodeCount]peer
+	for i, n := range c.nodes {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		server := New(Config{Store: n, App: fmt.Sprint("run", c.runs), Log: slog.New(slog.DiscardHandler)})
+		serving.Go(func() { _ = server.Serve(ctx, l) }) // a server that fails shows in the replies
+		ours[i], theirs[i] = peer{network: "tcp", address: l.Addr().String()}, peer{network: "unix", address: c.redisSocket}
+		defer ours[i].close()
+		defer theirs[i].close()
+	}
+	if _, err := theirs[0].exchange([]testStep{{words: []string{"FLUSHALL"}, replies: 1}}); err != nil {
+		c.t.Fatal(err)
+	}
+	started := time.Now()
+	var judges [nodeCount]judge
+	for at := 0; at < len(steps); {
+		end := at + 1
+		for end < len(steps) && steps[end-1].joined {
+			end++
+		}
+		batch, to := steps[at:end], steps[at].node
+		want, err := theirs[to].exchange(batch)
+		if err != nil {
+			c.t.Fatalf("Redis: %v after\n%s", err, listSteps(steps[:end]))
+		}
+		got, err := ours[to].exchange(batch)
+		for i, s := range batch {
+			if i == len(got) {
+				return &difference{at + i, s, err.Error(), want[i].raw}
+			}
+			if !judges[to].agree(s.words, got[i], want[i], time.Since(started)) {
+				return &difference{at + i, s, got[i].raw, want[i].raw}
+			}
+		}
+		time.Sleep(steps[end-1].pause)
+		at = end
+	}
+	return nil
+}
+
+// peer is a connection to one server, which is opened when it is needed.
+type peer struct {
+	network, address string
+	conn             net.Conn
+	in               *bufio.Reader
+}
+
+func (p *peer) close() {
+	if p.conn != nil {
+		_ = p.conn.Close()
+		p.conn = nil
+	}
+}
+
+// exchange is pipeline, but follows a SCAN that is sent alone to its last page, and checks that QUIT ends the connection.
+func (p *peer) exchange(batch []testStep) ([]wireReply, error) {
+	replies, err := p.pipeline(batch)
+	if err != nil {
+		return replies, err
+	}
+	switch last := batch[len(batch)-1]; {
+	case last.name() == "quit":
+		defer p.close()
+		if extra, err := readReply(p.in); err != io.EOF {
+			return replies[:len(batch)-1], fmt.Errorf("after QUIT: %q, %v", extra.raw, err)
+		}
+	case last.name() == "scan" && len(batch) == 1:
+		last.words = slices.Clone(last.words)
+		for all := &replies[0]; len(all.items) == 2 && all.items[0].text != "0"; {
+			last.words[1] = all.items[0].text
+			page, err := p.pipeline([]testStep{last})
+			if err != nil || len(page[0].items) != 2 {
+				return page, err
+			}
+			all.items[0], all.raw = page[0].items[0], all.raw+page[0].raw
+			all.items[1].items = append(all.items[1].items, page[0].items[1].items...)
+		}
+	}
+	return replies, nil
+}
+
+// pipeline sends steps at once and returns one reply for each. Several replies to one command become the items of one without a kind.
+func (p *peer) pipeline(batch []testStep) (replies []wireReply, err error) {
+	if p.conn == nil {
+		if p.conn, err = net.Dial(p.network, p.address); err != nil {
+			return nil, err
+		}
+		p.in = bufio.NewReader(p.conn)
+	}
+	var text []byte
+	for _, s := range batch {
+		text = s.appendTo(text)
+	}
+	conn := p.conn
+	_ = conn.SetDeadline(time.Now().Add(replyTimeout))
+	go func() { _, _ = conn.Write(text) }() // the server may reply before it has read all; a failure shows in the replies
+	for _, s := range batch {
+		var all wireReply
+		for range s.replies {
+			v, err := readReply(p.in)
+			if err != nil {
+				return replies, err
+			}
+			if all.items, all.raw = append(all.items, v), all.raw+v.raw; v.kind == '-' {
+				break
+			}
+		}
+		if len(all.items) == 1 {
+			all = all.items[0]
+		}
+		replies = append(replies, all)
+	}
+	return replies, nil
+}
+
+// appendTo appends the command as a client sends it.
+func (s testStep) appendTo(text []byte) []byte {
+	if s.inline {
+		for _, w := range s.words {
+			text = append(append(text, quoted(w)...), ' ')
+		}
+		return append(text, "\r\n"...)
+	}
+	text = fmt.Appendf(text, "*%d\r\n", len(s.words))
+	for _, w := range s.words {
+		text = fmt.Appendf(text, "$%d\r\n%s\r\n", len(w), w)
+	}
+	return text
+}
+
+// wireReply is a reply, or an element of one.
+type wireReply struct {
+	raw   string // as it was sent
+	kind  byte
+	text  string      // of a string, an error or a number
+	items []wireReply // of an array, a set or a push; of a map, keys and values in turn
+}
+
+func readReply(in *bufio.Reader) (wireReply, error) {
+	line, err := in.ReadString('\n')
+	if err != nil {
+		return wireReply{}, err
+	}
+	v := wireReply{raw: line, kind: line[0], text: strings.TrimSuffix(line[1:], "\r\n")}
+	if !strings.ContainsRune("$=*%~>", rune(v.kind)) {
+		return v, nil
+	}
+	n, err := strconv.Atoi(v.text)
+	if err != nil || n < 0 {
+		return v, err
+	}
+	if v.kind == '$' || v.kind == '=' {
+		body := make([]byte, n+2)
+		_, err := io.ReadFull(in, body)
+		v.raw, v.text = line+string(body), string(body[:n])
+		return v, err
+	}
+	if v.kind == '%' {
+		n *= 2
+	}
+	raw := []byte(line)
+	for range n {
+		item, err := readReply(in)
+		if err != nil {
+			return v, err
+		}
+		v.items, raw = append(v.items, item), append(raw, item.raw...)
+	}
+	v.raw = string(raw)
+	return v, nil
+}
