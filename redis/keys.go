@@ -3,6 +3,7 @@ package redis
 import (
 	"context"
 	"math"
+	"strings"
 )
 
 var keyCommands = []command{
@@ -90,7 +91,7 @@ func parseExpireConditions(words [][]byte) (c expireConditions, err error) {
 		case "lt":
 			c.lt = true
 		default:
-			return c, replyError("ERR Unsupported option " + string(word))
+			return c, replyError(strings.TrimRight("ERR Unsupported option "+shownWord(word, len(word)), "\r\n"))
 		}
 	}
 	switch {

@@ -12,7 +12,7 @@ import (
 var scriptCommands = []command{
 	{name: "eval", arity: -3, access: writes, key: scriptKey, onKey: evalOnKey, run: eval},
 	{name: "evalsha", arity: -3, access: writes, key: scriptKey, onKey: evalOnKey, run: eval},
-	{name: "script", arity: -2, atOnce: scriptCommand},
+	{name: "script", arity: -2, run: scriptCommand},
 }
 
 // script does in Go what a script of a session library does. v is KEYS[1], args is ARGV.
@@ -73,6 +73,12 @@ func (h *scriptHashes) find(hash string) *script {
 	return h.byHash[hash]
 }
 
+func (h *scriptHashes) forget() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.byHash = nil
+}
+
 func hexSHA1(text []byte) string {
 	sum := sha1.Sum(text)
 	return hex.EncodeToString(sum[:])
@@ -110,6 +116,8 @@ func evalOnKey(r *request, v *value) error {
 // script returns the script that a request names, if the request has its key and arguments.
 func (r *request) script() (s *script, err error) {
 	switch keys, ok := parseInt(r.args[1]); {
+	case r.command.name == "evalsha" && len(r.args[0]) != 2*sha1.Size:
+		return nil, errNoScript
 	case !ok:
 		return nil, errNotInt
 	case keys > int64(len(r.args)-2):
@@ -132,25 +140,34 @@ func (r *request) script() (s *script, err error) {
 	return s, nil
 }
 
-func scriptCommand(c *conn, r *request) {
-	words := r.args[1:]
-	switch sub := lower(r.args[0]); {
-	case sub == "load" && len(words) == 1:
-		s, hash := c.server.scripts.learn(words[0])
-		if s == nil {
-			c.server.unknown("script load")
-			r.reply.fail(string(errForeignScript))
-			return
-		}
-		r.reply.text(hash)
-	case sub == "exists" && len(words) > 0:
-		r.reply.array(len(words))
-		for _, hash := range words {
-			r.reply.bool(c.server.scripts.find(lower(hash)) != nil)
-		}
-	case sub == "flush":
-		r.reply.ok()
-	default:
-		r.reply.fail("ERR unknown subcommand or wrong number of arguments for 'script'. Try SCRIPT HELP.")
+// scriptCommand is SCRIPT. It does not run at once, because an EVAL before it may still be in flight, and about to load its script.
+func scriptCommand(_ context.Context, r *request) error {
+	runSubcommand(r.conn, r)
+	return nil
+}
+
+func loadScript(c *conn, r *request) {
+	s, hash := c.server.scripts.learn(r.args[1])
+	if s == nil {
+		c.server.unknown("script load")
+		r.reply.fail(string(errForeignScript))
+		return
 	}
+	r.reply.text(hash)
+}
+
+func scriptExists(c *conn, r *request) {
+	r.reply.array(len(r.args) - 1)
+	for _, hash := range r.args[1:] {
+		r.reply.bool(c.server.scripts.find(lower(hash)) != nil)
+	}
+}
+
+func flushScripts(c *conn, r *request) {
+	if modes := r.args[1:]; len(modes) > 1 || len(modes) == 1 && lower(modes[0]) != "sync" && lower(modes[0]) != "async" {
+		r.reply.fail("ERR SCRIPT FLUSH only support SYNC|ASYNC option")
+		return
+	}
+	c.server.scripts.forget()
+	r.reply.ok()
 }

@@ -29,6 +29,11 @@ var subcommands = map[string]map[string]subcommand{
 	"config": {
 		"get": {-3, getConfig},
 	},
+	"script": {
+		"exists": {-3, scriptExists},
+		"flush":  {-2, flushScripts},
+		"load":   {3, loadScript},
+	},
 }
 
 // runSubcommand runs a command that has subcommands.
@@ -53,7 +58,7 @@ func (c *conn) subcommandRefusal(cmd *command, args [][]byte) string {
 		c.server.unknown(cmd.name + " " + name)
 		return fmt.Sprintf("ERR unknown subcommand '%s'. Try %s HELP.", shownWord(args[0], wordShownMax), strings.ToUpper(cmd.name))
 	case sub.arity >= 0 && words != sub.arity || words < -sub.arity:
-		return fmt.Sprintf("ERR wrong number of arguments for '%s|%s' command", cmd.name, name)
+		return string(wrongArity(cmd.name + "|" + name))
 	}
 	return ""
 }
