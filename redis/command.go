@@ -3,6 +3,7 @@ package redis
 import (
 	"context"
 	"fmt"
+	"strings"
 )
 
 // command is an entry of the table of commands.
@@ -58,31 +59,54 @@ func commandOf(name []byte) *command {
 	return commands[string(lower)]
 }
 
-// refusal returns the error with which a command is refused before it runs, or "". The words are those of Redis.
+// refusal returns the error with which a command is refused before it runs, or "". The words are those of Redis. A refused EXEC ends
+// the transaction.
 func (c *conn) refusal(args [][]byte, cmd *command) string {
-	switch {
-	case !c.client.authorized && (cmd == nil || !cmd.beforeAuth):
-		return "NOAUTH Authentication required."
-	case cmd == nil:
-		c.server.unknown(lower(args[0]))
+	text := c.whyRefused(args, cmd)
+	if text == "" || cmd == nil || cmd.name != "exec" {
+		return text
+	}
+	c.client.batch = nil
+	return "EXECABORT Transaction discarded because of: " + strings.TrimPrefix(text, "ERR ")
+}
+
+// whyRefused makes the checks of refusal, in the order of Redis.
+func (c *conn) whyRefused(args [][]byte, cmd *command) string {
+	if cmd == nil {
+		c.noteUnknown(lower(args[0]))
 		return unknownCommand(args)
-	case cmd.arity >= 0 && len(args) != cmd.arity || len(args) < -cmd.arity:
+	}
+	if !hasArity(args, cmd.arity) {
 		return string(wrongArity(cmd.name))
+	}
+	name, refusal := c.fullName(cmd, args)
+	switch {
+	case refusal != "":
+		return refusal
+	case !c.client.authorized && !cmd.beforeAuth:
+		return "NOAUTH Authentication required."
 	case len(c.client.channels) > 0 && c.client.resp == 2 && !cmd.whileSubscribed:
-		return whileSubscribed(cmd.name)
+		return whileSubscribed(name)
 	}
 	return ""
 }
 
+func hasArity(args [][]byte, arity int) bool {
+	return len(args) == arity || arity < 0 && len(args) >= -arity
+}
+
+// noteUnknown counts and logs an unknown command. A client without the password must not fill the log.
+func (c *conn) noteUnknown(name string) {
+	if c.client.authorized {
+		c.server.unknown(name)
+	}
+}
+
 // unknownCommand returns the words of Redis, by which some clients find out what a server can do.
 func unknownCommand(args [][]byte) string {
-	const shown = 128
-	text := fmt.Sprintf("ERR unknown command '%.*s', with args beginning with: ", shown, args[0])
-	for _, a := range args[1:] {
-		if len(text) > 2*shown {
-			break
-		}
-		text += fmt.Sprintf("'%.*s' ", shown, a)
+	shown := ""
+	for i := 1; i < len(args) && len(shown) < wordShownMax; i++ {
+		shown += "'" + shownWord(args[i], wordShownMax-len(shown)) + "' "
 	}
-	return text
+	return fmt.Sprintf("ERR unknown command '%s', with args beginning with: %s", shownWord(args[0], wordShownMax), shown)
 }

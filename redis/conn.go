@@ -52,8 +52,6 @@ func (c *conn) serve() {
 		switch wrong := protocolError(""); {
 		case refused:
 			c.refuse(string(refusal))
-		case errors.Is(err, errTooLong):
-			c.refuse("ERR the command is longer than a session may be: see -limits of sessnode serve")
 		case errors.As(err, &wrong):
 			c.refuse("ERR " + err.Error())
 			c.out.wait()

@@ -11,7 +11,10 @@ func TestRepliesBeforeAndAfterThePassword(t *testing.T) {
 	onBoth(t, "shop's", func(t *testing.T, connect func() *testClient) {
 		connect().transcript(`
 GET a → NOAUTH Authentication required.
+GET → ERR wrong number of arguments for 'get' command
+NOTHING → ERR unknown command 'NOTHING', with args beginning with:
 MULTI → NOAUTH Authentication required.
+EXEC → EXECABORT Transaction discarded because of: NOAUTH Authentication required.
 CLIENT SETNAME me → NOAUTH Authentication required.
 HELLO 3 → NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time
 HELLO 4 AUTH default shop's → NOPROTO unsupported protocol version

@@ -29,7 +29,7 @@ var connectionTemplates = []string{
 	"HELLO", "HELLO 2", "HELLO 3", "HELLO 3", "HELLO <version> <hello-options>", "HELLO <version> <hello-options>",
 	"CLIENT ID", "CLIENT INFO", "CLIENT GETNAME", "CLIENT GETNAME", "CLIENT SETNAME <name>", "CLIENT <unknown>",
 	"CONFIG GET <setting>", "CONFIG GET databases APPENDONLY slave-read-onl? nothing", "CONFIG <unknown>",
-	"COMMAND COUNT", "COMMAND INFO get", "COMMAND DOCS get", "COMMAND <unknown>", "INFO server", "INFO nothing", "NOTHING a b",
+	"COMMAND COUNT", "COMMAND INFO get", "COMMAND DOCS get", "COMMAND <unknown>", "INFO server", "INFO nothing", "<unknown> <value> <key> <value>",
 }
 
 // sampleKeys match no default session rule. Some look like sessions, and some match the rules for locks.

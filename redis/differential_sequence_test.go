@@ -67,7 +67,7 @@ func (g *generator) addEpisode() {
 		}
 		return
 	case n < 99:
-		g.addLoose(g.fill(g.pick("EXEC", "DISCARD", "DISCARD x")))
+		g.addLoose(g.mangle([]string{g.pick("EXEC", "DISCARD")}))
 	default:
 		if g.oneIn(3) {
 			g.add("MULTI")
@@ -133,7 +133,7 @@ func (g *generator) addTransaction() {
 			g.addAnyCommand()
 		}
 	}
-	g.add(g.fill(g.pick("EXEC", "EXEC", "EXEC", "EXEC", "EXEC", "exec", "DISCARD"))...)
+	g.add(g.fill(g.pick("EXEC", "EXEC", "EXEC", "EXEC", "EXEC", "exec", "DISCARD", "EXEC x"))...)
 }
 
 // addScript runs a script. Each node has its own cache of scripts, so an episode loads or flushes what it relies on.
@@ -194,8 +194,8 @@ func (g *generator) addSubscriptions() {
 		case n == 3:
 			leaveAll(kind)
 		default:
-			g.addDataCommand()
-			g.addLoose(g.fill(g.pick("PING", "PING <value>", "HELLO 3", "SELECT 0")))
+			g.addAnyCommand()
+			g.addLoose(g.fill(g.pick("PING", "PING <value>", "EXEC")))
 		}
 	}
 	leaveAll("")

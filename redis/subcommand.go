@@ -36,31 +36,25 @@ var subcommands = map[string]map[string]subcommand{
 	},
 }
 
-// runSubcommand runs a command that has subcommands.
-func runSubcommand(c *conn, r *request) {
-	if refusal := c.subcommandRefusal(r.command, r.args); refusal != "" {
-		r.reply.fail(refusal)
-		return
-	}
-	subcommands[r.command.name][lower(r.args[0])].run(c, r)
-}
+// runSubcommand runs a subcommand that fullName has found.
+func runSubcommand(c *conn, r *request) { subcommands[r.command.name][lower(r.args[0])].run(c, r) }
 
-// subcommandRefusal returns the error for an unknown subcommand or for its wrong number of arguments, or "". args are without the name
-// of the command.
-func (c *conn) subcommandRefusal(cmd *command, args [][]byte) string {
+// fullName returns the name of a command with that of its subcommand, as in "client|id", or the error for an unknown subcommand or for
+// its wrong number of arguments.
+func (c *conn) fullName(cmd *command, args [][]byte) (name, refusal string) {
 	table := subcommands[cmd.name]
-	if table == nil || len(args) == 0 {
-		return ""
+	if table == nil || len(args) == 1 {
+		return cmd.name, ""
 	}
-	name, words := lower(args[0]), len(args)+1
+	name = lower(args[1])
 	switch sub, known := table[name]; {
 	case !known:
-		c.server.unknown(cmd.name + " " + name)
-		return fmt.Sprintf("ERR unknown subcommand '%s'. Try %s HELP.", shownWord(args[0], wordShownMax), strings.ToUpper(cmd.name))
-	case sub.arity >= 0 && words != sub.arity || words < -sub.arity:
-		return string(wrongArity(cmd.name + "|" + name))
+		c.noteUnknown(cmd.name + " " + name)
+		refusal = fmt.Sprintf("ERR unknown subcommand '%s'. Try %s HELP.", shownWord(args[1], wordShownMax), strings.ToUpper(cmd.name))
+	case !hasArity(args, sub.arity):
+		refusal = string(wrongArity(cmd.name + "|" + name))
 	}
-	return ""
+	return cmd.name + "|" + name, refusal
 }
 
 // wordShownMax is how many bytes of a client's word an error repeats.

@@ -44,10 +44,6 @@ func discard(c *conn, r *request) {
 
 // queue answers a command that waits for EXEC.
 func (t *transaction) queue(c *conn, r *request) {
-	if refusal := c.subcommandRefusal(r.command, r.args); refusal != "" {
-		c.refuse(refusal)
-		return
-	}
 	if bytesMax := c.server.conf.CommandBytesMax; len(t.list) == queuedMax || t.sizeBytes+r.size > bytesMax {
 		c.refuse(fmt.Sprintf("ERR the transaction is too large: the limit is %d commands and %d bytes after MULTI", queuedMax, bytesMax))
 		return
