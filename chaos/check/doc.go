@@ -14,6 +14,8 @@
 //	Converged     G12 after the last heal all nodes give the same answers
 //	Available         no session goes without an answer for longer than the limits allow
 //
+// For a run of the Redis API, [Judge.All] checks each Redis workload against a model of its commands instead.
+//
 // Checkers report only certain violations:
 //
 //   - An operation takes effect at some moment between its call and its answer. With an unknown outcome it may take

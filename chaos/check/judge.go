@@ -82,8 +82,12 @@ func (j *Judge) session(name string) *session {
 	return s
 }
 
-// All returns the verdicts of all checkers, in the order of the guarantees.
+// All returns the verdicts of all checkers, in the order of the guarantees. For a run of the Redis API it returns one verdict
+// for each Redis workload instead.
 func (j *Judge) All() []Verdict {
+	if j.h.Run.Redis {
+		return j.redis()
+	}
 	return []Verdict{
 		j.Lost(), j.Resurrected(), j.Locks(), j.Stale(), j.Linearizable(), j.Healed(), j.Counters(), j.Expiry(), j.Converged(),
 		j.Available(),

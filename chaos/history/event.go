@@ -24,6 +24,7 @@ type Run struct {
 	Length  time.Duration `json:"length"`          // no event is later; set by the recorder
 	Nodes   int           `json:"nodes,omitempty"` // in the cluster; zero: unknown, which checkers take for many
 	Copies  int           `json:"copies"`          // of a session while all nodes live, the primary's included
+	Redis   bool          `json:"redis,omitempty"` // the clients used the Redis API: all operations are of the kind Redis
 }
 
 // The kinds of faults that checkers distinguish. Other texts are allowed.

@@ -31,6 +31,9 @@ func (h *History) Validate() error {
 		if err := o.validate(); err != nil {
 			return err
 		}
+		if (o.Kind == Redis) != h.Run.Redis {
+			return fmt.Errorf("%w: operation %d is of the kind %q in a run with redis=%t", ErrInvalid, o.ID, o.Kind, h.Run.Redis)
+		}
 		if o.ID <= last {
 			return fmt.Errorf("%w: operation %d after %d: ids must ascend", ErrInvalid, o.ID, last)
 		}

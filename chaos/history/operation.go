@@ -26,7 +26,12 @@ const (
 	Use       Kind = "use"       // uses the resource that the session's lock protects, with Token; refused if it saw a later token
 )
 
-var kinds = []Kind{Create, Destroy, Load, Touch, Configure, List, Add, Increment, Read, Write, Lock, Unlock, Use}
+// Redis is a command of the Redis API. Client is the connection, Session the first key of a group of keys that no other
+// commands use, and Input the command with spaces between its words. Output is the reply: "+OK", ":1", "$value", "nil" or
+// "-ERR no such key". In a final read of the group, Attrs has the reply to GET for each key.
+const Redis Kind = "redis"
+
+var kinds = []Kind{Create, Destroy, Load, Touch, Configure, List, Add, Increment, Read, Write, Lock, Unlock, Use, Redis}
 
 // Outcome says what is known about an operation's effect.
 type Outcome string

@@ -1,0 +1,147 @@
+package check
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/chaos/history"
+)
+
+// redisHistory parses commands of the form "conn WORDS > reply", separated by semicolons. Each begins after those before it
+// have returned; commands joined by "&" overlap. The reply "?" is an unknown outcome, "!" an error, and the connection "final"
+// a final read. K stands for key.
+func redisHistory(workload, key, text string) *history.History {
+	h := &history.History{Run: history.Run{Redis: true}}
+	for i, group := range strings.Split(strings.ReplaceAll(text, " K", " "+key), ";") {
+		from, until := time.Duration(2*i)*time.Second, time.Duration(2*i+1)*time.Second
+		for line := range strings.SplitSeq(group, "&") {
+			call, reply, _ := strings.Cut(strings.TrimSpace(line), " > ")
+			conn, command, _ := strings.Cut(call, " ")
+			a := history.Answer{Outcome: history.OK, Output: reply}
+			switch reply[0] {
+			case '?':
+				a = history.Answer{Outcome: history.Unknown}
+			case '!':
+				a = history.Answer{Outcome: history.Failed}
+			case '-':
+				a.Outcome = history.Refused
+			}
+			if conn == "final" {
+				h.Finals = append(h.Finals, history.Final{Session: key, Attrs: map[string]string{command: reply}, Invoked: from, Returned: until})
+				continue
+			}
+			h.Operations = append(h.Operations, history.Operation{ID: len(h.Operations) + 1, Answer: a, Invoked: from, Returned: until,
+				Call: history.Call{Client: conn, Workload: workload, Kind: history.Redis, Session: key, Input: command}})
+		}
+	}
+	return h
+}
+
+func redisVerdict(t *testing.T, h *history.History, workload string) Verdict {
+	t.Helper()
+	all := judgeOf(t, h).All()
+	return all[slices.IndexFunc(all, func(v Verdict) bool { return v.Check == workload })]
+}
+
+func TestRedisModel(t *testing.T) {
+	const (
+		issued = "a SET K v EX 9 > +OK; "
+		locked = "a SET K a NX EX 9 > +OK; "
+		one    = "a INCRBY K 1 > :1; "
+		inUse  = "a SET K v EX 9 > +OK; a GET K > $v; "
+		ended  = inUse + "b DEL K > :1; "
+	)
+	keys := map[string]string{"new-ids": "sess:1", "same-id": "PHPREDIS_SESSION:1"}
+	tests := []struct {
+		workload, name, text string
+		blamed               string // the command that no order allows; empty: the history is valid
+	}{
+		{"counter", "a race", "a INCR K > :2 & b INCR K > :1 & c GETDEL K > $2; a INCR K > :1", ""},
+		{"counter", "an unknown increment counts late", "a INCR K > ?; b GET K > nil; b GET K > $1", ""},
+		{"counter", "or never", "a INCR K > ?; final K > nil", ""},
+		{"counter", "but not twice", "a INCR K > ?; b GET K > $2", "GET"},
+		{"counter", "an error changes nothing", "a INCR K > !; b GET K > $1", "GET"},
+		{"counter", "a lost update", "a INCR K > :1 & b INCR K > :1", "INCR"},
+		{"counter", "an increment vanishes", "a INCR K > :1; a INCR K > :2 & b GETDEL K > $1; final K > nil", "INCR|GETDEL"},
+		{"counter", "lost at the end", "a INCR K > :1; final K > nil", "GET"},
+
+		{"token", "one winner, and the key is used again", issued + "a GETDEL K > nil & b GETDEL K > $v & c DEL K > :0; " + issued + "b DEL K > :1", ""},
+		{"token", "two GETDEL win", issued + "a GETDEL K > $v & b GETDEL K > $v", "GETDEL"},
+		{"token", "two DEL win", issued + "a DEL K > :1 & b DEL K > :1", "DEL"},
+		{"token", "nobody wins", issued + "a GETDEL K > nil & b DEL K > :0", "GETDEL|DEL"},
+		{"token", "a SET after DEL is dropped", ended + issued + "b GET K > nil", "GET"},
+
+		{"lock", "one holder at a time", locked + "b SET K b NX EX 9 > nil; b EVAL release 1 K b > :0; a EVAL release 1 K a > :1 & b SET K b NX EX 9 > +OK", ""},
+		{"lock", "two holders", locked + "b SET K b NX EX 9 > +OK", "SET"},
+		{"lock", "released by another", locked + "b EVAL release 1 K b > :1", "EVAL"},
+		{"lock", "refused though free", locked + "a DEL K > :1; b SET K b NX EX 9 > nil", "SET"},
+
+		{"rename", "a reader sees both keys", one + "a RENAME K x > +OK & b GET x > $1 & c GET K > $1; b GET K > nil", ""},
+		{"rename", "an increment moves along", one + "a RENAME K x > +OK & b INCRBY K 2 > :3; final x > $3", ""},
+		{"rename", "an unknown one leaves both", one + "a RENAME K x > ?; b INCRBY K 2 > :3; final x > $1; final K > $3", ""},
+		{"rename", "but not neither", one + "a RENAME K x > ?; b GET K > nil; b GET x > nil", "GET"},
+		{"rename", "an increment vanishes", one + "a RENAME K x > +OK & b INCRBY K 2 > :3; final K > nil; final x > $1", "GET"},
+		{"rename", "two win", one + "a RENAME K x > +OK & b RENAME K y > +OK", "RENAME"},
+		{"rename", "GETDEL wins too", one + "a RENAME K x > +OK & b GETDEL K > $1", "RENAME|GETDEL"},
+		{"rename", "the loser writes its target", one + "a RENAME K x > +OK & b RENAME K y > -ERR no such key; final y > $1", "GET"},
+		{"rename", "the source stays", one + "a RENAME K x > +OK; b GET K > $1", "GET"},
+		{"rename", "refused though it exists", one + "a RENAME K x > -ERR no such key", "RENAME"},
+
+		{"new-ids", "dropped until a miss", ended + "c SET K w EX 9 > +OK; c GET K > nil; c SET K x EX 9 > +OK; final K > $x", ""},
+		{"new-ids", "written before a miss", ended + "c SET K w EX 9 > +OK; final K > $w", "GET"},
+		{"new-ids", "a late write after another's miss", ended + "c GET K > nil; a SET K w EX 9 > +OK; final K > $w", "GET"},
+		{"new-ids", "a late write after a miss on its connection", ended + "a GET K > nil; a SET K w EX 9 > +OK; final K > $w", "GET"},
+		{"new-ids", "the login after it", ended + "a GET K > nil; a SET K w EX 9 > +OK; a SET K x EX 9 > +OK; final K > $x", ""},
+		{"new-ids", "a request that has saved is over", inUse + "a SET K w EX 9 > +OK; b DEL K > :1; b GET K > nil; a SET K x EX 9 > +OK; final K > $x", ""},
+		{"new-ids", "dropped after a miss", ended + "c GET K > nil; c SET K w EX 9 > +OK; final K > nil", "GET"},
+
+		{"same-id", "only the late write is dropped", ended + "c SET K w EX 9 > +OK; a SET K x EX 9 > +OK; final K > $w", ""},
+		{"same-id", "kept after reading again", ended + "a GET K > nil; a SET K w EX 9 > +OK; final K > $w", ""},
+		{"same-id", "a late write is kept", ended + "a SET K w EX 9 > +OK; final K > $w", "GET"},
+		{"same-id", "dropped after its own DEL", inUse + "a DEL K > :1; a SET K w EX 9 > +OK; final K > nil", "GET"},
+	}
+	for _, tt := range tests {
+		t.Run(tt.workload+"/"+tt.name, func(t *testing.T) {
+			key, workload := cmp.Or(keys[tt.workload], "key"), "redis-"+tt.workload
+			v := redisVerdict(t, redisHistory(workload, key, tt.text), workload)
+			got := ""
+			if v.Result == Violated {
+				got = strings.Fields(v.Violations[0].Operations[0].Input)[0]
+			}
+			isJudged := !slices.ContainsFunc(v.Open, func(why string) bool { return strings.Contains(why, "unknown to") })
+			if !isJudged || !slices.Contains(strings.Split(tt.blamed, "|"), got) {
+				t.Errorf("got %s, want a violation by %q", &v, tt.blamed)
+			}
+		})
+	}
+}
+
+// A history that proves nothing must not be ok.
+func TestRedisUndecided(t *testing.T) {
+	tests := []struct {
+		name   string
+		change func(h *history.History)
+		want   string // in the reason; empty: ok
+	}{
+		{"kills and pauses", func(h *history.History) { h.Faults = []history.Fault{{Kind: history.Kill}, {Kind: history.Pause}} }, ""},
+		{"a partition", func(h *history.History) { h.Splits = []history.Split{{}} }, "network partition"},
+		{"a blackout", func(h *history.History) { h.Faults = []history.Fault{{Kind: history.Blackout}} }, `"blackout"`},
+		{"no operations", func(h *history.History) { h.Operations = nil }, "no INCR succeeded"},
+		{"a command always fails", func(h *history.History) { h.Operations[1].Outcome = history.Failed }, "no GET succeeded"},
+		{"no final read", func(h *history.History) { h.Finals = nil }, "final read"},
+		{"a final read fails", func(h *history.History) { h.Finals = append(h.Finals, history.Final{Session: "key", Error: "EOF"}) }, "final read"},
+		{"an unknown command", func(h *history.History) { h.Operations[0].Input = "INCR" }, "unknown to this version"},
+		{"an unknown workload", func(h *history.History) { h.Operations[0].Workload = "redis-list" }, "unknown to this version"},
+	}
+	for _, tt := range tests {
+		h := redisHistory("redis-counter", "key", "a INCR K > :1; a GET K > $1; a GETDEL K > $1; final K > nil")
+		tt.change(h)
+		v := redisVerdict(t, h, "redis-counter")
+		if tt.want == "" && v.Result != OK || tt.want != "" && (v.Result != Undecided || !strings.Contains(v.Open[0], tt.want)) {
+			t.Errorf("%s: got %s, want %q", tt.name, &v, tt.want)
+		}
+	}
+}
