@@ -41,11 +41,12 @@ type cluster struct {
 	spares   []*spare
 	discs    map[string]*disc.Disc // by node; empty unless they have faults
 	archive  string                // the directory that all nodes share; empty: they have no archive
+	redis    []*redisListener      // of the founders; empty: they have none
 	endDiscs sync.Once
 }
 
 // startCluster starts count nodes and waits until they are one cluster with all copies. After an error nothing runs.
-func startCluster(ctx context.Context, p *progressMonitor, l *lab.Lab, dir, binary string, count int, need discNeed, archived bool, flags ...string) (*cluster, error) {
+func startCluster(ctx context.Context, p *progressMonitor, l *lab.Lab, dir, binary string, count int, need discNeed, archived, redis bool, flags ...string) (*cluster, error) {
 	c := &cluster{progress: p, lab: l, dir: dir}
 	if err := c.prepare(binary, count, flags); err != nil {
 		return nil, err
@@ -53,6 +54,9 @@ func startCluster(ctx context.Context, p *progressMonitor, l *lab.Lab, dir, bina
 	err := c.addDiscs(need)
 	if err == nil && archived {
 		err = c.addArchive()
+	}
+	if err == nil && redis {
+		err = c.addRedis()
 	}
 	if err != nil {
 		c.End()

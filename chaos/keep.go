@@ -75,7 +75,7 @@ func Keep(ctx context.Context, o KeepOptions) (err error) {
 	if o.Discs || o.Archive {
 		need = bestDiscs
 	}
-	c, err := startCluster(ctx, nil, l, labDir, o.Binary, common.Nodes, need, o.Archive)
+	c, err := startCluster(ctx, nil, l, labDir, o.Binary, common.Nodes, need, o.Archive, false)
 	if err != nil {
 		return fmt.Errorf("start the cluster: %w", err)
 	}

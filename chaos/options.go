@@ -52,6 +52,7 @@ type Options struct {
 	Schedule Schedule      // default: drawn from the seed. One that is empty and not nil has no faults.
 	Discs    bool          // nodes keep their sessions on discs, and a drawn schedule has faults of these, which needs Linux and root
 	Archive  bool          // nodes have an archive too, and a drawn schedule also has faults of it; implies Discs
+	Redis    bool          // the clients use the Redis API; only kills, pauses and restarts, on the switch
 	Network  string        // default NetworkAuto
 	Limits   check.Limits
 	Say      func(format string, args ...any) // receives the log of the run, a line at a time; not called concurrently
@@ -144,6 +145,9 @@ func (o Options) Validate() error {
 	}
 	if err := o.Limits.Validate(); err != nil {
 		return fmt.Errorf("%w: %w", ErrOptions, err)
+	}
+	if err := o.validateRedis(); err != nil {
+		return err
 	}
 	return o.Schedule.Validate(o.Nodes, o.Clients)
 }

@@ -27,6 +27,8 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 	if o.Schedule == nil {
 		draw := Draw
 		switch {
+		case o.Redis:
+			draw = drawForRedis
 		case o.Archive:
 			draw = DrawWithArchive
 		case o.Discs:
@@ -44,6 +46,9 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 
 // run opens the network, makes the directory of the nodes, runs the cluster, and saves the result.
 func (o Options) run(ctx context.Context, p *progressMonitor) (*Result, error) {
+	if o.Redis {
+		o.Network = NetworkSwitch
+	}
 	l, network, err := openNetwork(o.Network)
 	if err != nil {
 		return nil, err
@@ -99,7 +104,7 @@ func (o Options) runCluster(ctx context.Context, p *progressMonitor, l *lab.Lab,
 	if (o.Discs || o.Archive) && need < ownDiscs {
 		need = bestDiscs
 	}
-	c, err := startCluster(ctx, p, l, dir, o.Binary, o.Nodes, need, o.Archive || o.Schedule.needsArchive(), o.nodeFlags()...)
+	c, err := startCluster(ctx, p, l, dir, o.Binary, o.Nodes, need, o.Archive || o.Schedule.needsArchive(), o.Redis, o.nodeFlags()...)
 	if err != nil {
 		return nil, fmt.Errorf("start the cluster: %w", err)
 	}
@@ -118,17 +123,22 @@ func (o Options) runCluster(ctx context.Context, p *progressMonitor, l *lab.Lab,
 	}
 	began := time.Now()
 	s.now = func() time.Duration { return time.Since(began) }
-	s.recorder = history.NewRecorder(history.Run{Version: o.Version, Seed: o.Seed, Began: began, Nodes: o.Nodes, Copies: min(copies, o.Nodes)}, s.now, memoryBytes)
+	s.recorder = history.NewRecorder(history.Run{Version: o.Version, Seed: o.Seed, Began: began, Nodes: o.Nodes, Copies: min(copies, o.Nodes), Redis: o.Redis}, s.now, memoryBytes)
 	for _, a := range actors {
 		a.recorder = s.recorder
 	}
 	load := newLoad(actors, o.Seed)
-	s.runLoad(ctx, o, load)
+	all, rate, finalReads := workloads(), o.Rate, s.finalReads
+	if o.Redis {
+		rl := &redisLoad{runState: s}
+		all, rate, finalReads = rl.workloads(), o.Rate/redisWaves, rl.finalReads
+	}
+	s.runLoad(ctx, o, func(ctx context.Context) { load.run(ctx, all, rate) })
 	early := ctx.Err() != nil && s.now() < o.Length
 	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), finishLimit)
 	defer cancel()
 	p.onHang(cancel)
-	err = s.finish(ending)
+	err = s.finish(ending, finalReads)
 	r, judgeErr := s.judge(o, network)
 	if r != nil {
 		r.Early, r.LeftOut = early, load.skipped.Load()
@@ -144,6 +154,9 @@ func (s *runState) dialClients(ctx context.Context, o Options) (actors []*actor,
 			_ = c.Close() // no request is pending
 		}
 	}
+	if o.Redis { // its clients connect for each round
+		return nil, done, nil
+	}
 	for _, name := range s.clients {
 		c, err := s.dial(ctx, name, client.Config{})
 		if err != nil {
@@ -157,12 +170,12 @@ func (s *runState) dialClients(ctx context.Context, o Options) (actors []*actor,
 
 // runLoad runs the load and injects the faults, for the length of the load or until ctx is done. If faults begin late, as on
 // a busy machine, the load goes on until the last one has ended, but at most lateLimit longer.
-func (s *runState) runLoad(ctx context.Context, o Options, l *load) {
+func (s *runState) runLoad(ctx context.Context, o Options, load func(context.Context)) {
 	ctx, cancel := context.WithTimeout(ctx, o.Length+o.lateLimit())
 	defer cancel()
 	var parts sync.WaitGroup
 	s.progress.beginLoad(o.Length, &s.tally, s.recorder.UnderWay)
-	parts.Go(func() { l.run(ctx, workloads(), o.Rate) })
+	parts.Go(func() { load(ctx) })
 	parts.Go(func() {
 		defer cancel()
 		s.playSchedule(ctx, o.Schedule, o.Length)
@@ -180,7 +193,7 @@ func (s *runState) runLoad(ctx context.Context, o Options, l *load) {
 }
 
 // finish heals everything, waits until the nodes are one cluster, and reads all sessions.
-func (s *runState) finish(ctx context.Context) error {
+func (s *runState) finish(ctx context.Context, finalReads func(context.Context) error) error {
 	s.say("%7.1fs  the load is over; healing, and waiting for the nodes to be one cluster", s.now().Seconds())
 	s.progress.beginPhase(PhaseHeal)
 	err := s.lab.Heal()
@@ -192,7 +205,7 @@ func (s *runState) finish(ctx context.Context) error {
 	}
 	s.recordUnmerged()
 	s.say("%7.1fs  reading every session through every node", s.now().Seconds())
-	err = errors.Join(err, s.finalReads(ctx))
+	err = errors.Join(err, finalReads(ctx))
 	s.collectAllConflicts(ctx)
 	return errors.Join(err, s.recordErr, s.Nodes.Died())
 }

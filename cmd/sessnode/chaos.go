@@ -78,6 +78,9 @@ func (p *program) chaosReport(r *chaos.Result, asJSON bool, dir string) error {
 	if err == nil && r.Violations() > 0 {
 		return fmt.Errorf("%w: %d checks found violations", errViolation, r.Violations())
 	}
+	if err == nil && r.Run.Redis && r.Undecided() > 0 && !r.Early {
+		return fmt.Errorf("%d Redis checks are undecided: the run does not show linearizability", r.Undecided())
+	}
 	return err
 }
 

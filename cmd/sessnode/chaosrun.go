@@ -37,6 +37,7 @@ func (b *chaosRunOptions) define(flags *flag.FlagSet) {
 	flags.StringVar(&b.schedule, "schedule", "", "`FILE` with the faults, one per line (default generated from the seed)")
 	flags.BoolVar(&o.Discs, "discs", false, "nodes keep their sessions on discs, and most generated faults are of discs and power")
 	flags.BoolVar(&o.Archive, "archive", false, "nodes have discs and an archive, and most generated faults are of these")
+	flags.BoolVar(&o.Redis, "redis", false, "clients use the Redis API, and the faults are kills, pauses and restarts")
 	defineNetwork(flags, &o.Network)
 	flags.StringVar(&o.Dir, "out", "", "`DIR` for history, results and report (default a new temporary one)")
 	flags.StringVar(&o.Binary, "binary", "", "`FILE` of the sessnode to test (default this one)")
@@ -49,7 +50,7 @@ func (p *program) chaosRunCommand() *ffcli.Command {
 	b.define(flags)
 	return &ffcli.Command{
 		Name:       "run",
-		ShortUsage: "sessnode chaos run [-nodes 5] [-duration 60s] [-seed N] [-discs|-archive] [-network auto] [-out DIR] [-json]",
+		ShortUsage: "sessnode chaos run [-nodes 5] [-duration 60s] [-seed N] [-discs|-archive|-redis] [-network auto] [-out DIR] [-json]",
 		ShortHelp:  "inject faults for a while and check what the clients observed",
 		LongHelp: `Exit code 1 means that a guarantee was violated, 0 that no violation was found. The report lists what could not be
 checked. Ctrl-C ends the load early; the history until then is checked, and the exit code is 130 unless there was a
@@ -63,8 +64,12 @@ Kinds: kill pause restart rolling cut isolate one-way ring bridge flap pull loss
 stop-reading; blackout powercut full-disc readonly-disc hung-disc slow-disc torn-disc old-disc gone-disc, which are
 generated only with -discs; disaster away-archive, only with -archive. Generated faults are printed in this format.
 
+With -redis the clients send Redis commands to all nodes, and each key is checked for linearizability. Only kill, pause,
+restart and rolling are allowed. The exit code is also 1 if a check is undecided, as when a workload did nothing.
+
 EXAMPLE
   sessnode chaos run -nodes 3 -duration 30s -network switch
+  sessnode chaos run -redis -nodes 3 -duration 30s
   sessnode chaos run -schedule faults.txt -out /tmp/chaos`,
 		FlagSet: flags,
 		Exec: func(ctx context.Context, args []string) error {

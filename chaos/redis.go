@@ -1,0 +1,57 @@
+package chaos
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/sessnode/sessnode/child"
+)
+
+// A round needs two clients for a race, and the search for a linearization grows exponentially with their number.
+const (
+	redisClientsMin = 2
+	redisClientsMax = 8
+)
+
+// redisFaults are the kinds under which the Redis API is linearizable. Other faults of the network may act as a partition.
+var redisFaults = []Kind{Kill, Pause, Restart, Rolling}
+
+// validateRedis refuses a run of the Redis API that the checker could not judge.
+func (o Options) validateRedis() error {
+	switch {
+	case !o.Redis:
+		return nil
+	case o.Discs || o.Archive:
+		return fmt.Errorf("%w: the Redis workloads run without disks and archive: choose one or the other", ErrOptions)
+	case o.Network == NetworkNamespaces:
+		return fmt.Errorf("%w: the Redis workloads connect over loopback: choose the network %s", ErrOptions, NetworkSwitch)
+	case o.Clients < redisClientsMin || o.Clients > redisClientsMax:
+		return fmt.Errorf("%w: %d clients of the Redis API: choose %d to %d", ErrOptions, o.Clients, redisClientsMin, redisClientsMax)
+	}
+	for i, step := range o.Schedule {
+		if !slices.Contains(redisFaults, step.Kind) {
+			return fmt.Errorf("%w: fault %d, %q: the Redis workloads are checked only under %v: remove the fault", ErrSchedule, i+1, step, redisFaults)
+		}
+	}
+	return nil
+}
+
+// drawForRedis is Draw with kills, pauses and restarts only.
+func drawForRedis(seed uint64, nodes, clients int, length time.Duration) Schedule {
+	all := drawFrom([]Kind{Kill, Pause, Kill, Pause, Restart}, nil, seed, nodes, clients, length)
+	return slices.DeleteFunc(all, func(s Step) bool { return isMild[s.Kind] })
+}
+
+// addRedis gives each founder a Redis listener on loopback.
+func (c *cluster) addRedis() error {
+	addrs, err := child.FreeAddrs(len(c.Founders))
+	if err != nil {
+		return err
+	}
+	for i, m := range c.Founders {
+		m.Args = append(m.Args, "-redis", addrs[i])
+		c.redis = append(c.redis, &redisListener{node: m.Name, addr: addrs[i], idle: make(chan *redisConn, redisIdleMax)})
+	}
+	return nil
+}

@@ -1,0 +1,99 @@
+package chaos
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strconv"
+)
+
+// releaseScript is the compare-and-delete script by which libraries release a lock. The history has releaseWord in its place.
+const (
+	releaseScript = `if redis.call("get", KEYS[1]) == ARGV[1] then return redis.call("del", KEYS[1]) else return 0 end`
+	releaseWord   = "release"
+)
+
+// redisTTL is a time to live in seconds that is longer than any run, because the checker's model has no expiry.
+var redisTTL = strconv.Itoa(int(2 * timeMax.Seconds()))
+
+// redisWorkload is one way to use keys. Package check has the same names, with the commands that each must have answered.
+type redisWorkload struct {
+	name string
+	keys []string // of one round; %s is the round's id
+	next func(t *redisTurn) (command string)
+}
+
+// redisTurn is what a client knows when it chooses its next command.
+type redisTurn struct {
+	*rand.Rand
+	keys         []string
+	client, wave int
+	lastReply    string
+}
+
+var redisWorkloads = []redisWorkload{
+	{"redis-counter", []string{"hits:%s"}, nextForCounter},
+	{"redis-token", []string{"otp:%s"}, nextForToken},
+	{"redis-lock", []string{"job:%s:lock"}, nextForLock},
+	{"redis-rename", []string{"tally:%s", "tally:%s:a", "tally:%s:b"}, nextForRename},
+	{"redis-new-ids", []string{"sess:%s"}, nextForSession},
+	{"redis-same-id", []string{"PHPREDIS_SESSION:%s"}, nextForSession},
+}
+
+// nextForCounter increments a counter while others read it or collect it.
+func nextForCounter(t *redisTurn) string {
+	return t.oneOf("INCR", "INCR", "INCR", "INCR", "GET", "GETDEL") + " " + t.keys[0]
+}
+
+// nextForToken lets one client issue a token, and all clients race for it in the next wave. The key is used again.
+func nextForToken(t *redisTurn) string {
+	switch {
+	case t.wave%2 == 1:
+		return t.oneOf("GETDEL", "GETDEL", "DEL") + " " + t.keys[0]
+	case t.client == 0:
+		return fmt.Sprintf("SET %s %s EX %s", t.keys[0], t.value(), redisTTL)
+	}
+	return "GET " + t.keys[0]
+}
+
+// nextForLock takes a lock and releases it. A client that does not hold the lock sometimes releases it too, which must fail.
+func nextForLock(t *redisTurn) string {
+	holds := t.lastReply == "+OK"
+	switch {
+	case holds && t.IntN(3) == 0:
+		return "DEL " + t.keys[0]
+	case holds || t.wave > 0 && t.IntN(4) == 0:
+		return fmt.Sprintf("EVAL %s 1 %s c%d", releaseWord, t.keys[0], t.client)
+	}
+	return fmt.Sprintf("SET %s c%d NX EX %s", t.keys[0], t.client, redisTTL)
+}
+
+// nextForRename moves a counter to one of two targets while others increment, read or collect it. Each increment is another
+// power of two, so a value shows which increments it contains.
+func nextForRename(t *redisTurn) string {
+	source, target := t.keys[0], t.keys[1+t.IntN(2)]
+	amount := int64(1) << (t.client*redisWaves + t.wave)
+	add := fmt.Sprintf("INCRBY %s %d", source, amount)
+	if t.wave == 0 {
+		return add
+	}
+	rename := "RENAME " + source + " " + target
+	return t.oneOf(add, add, add, rename, rename, rename, "GETDEL "+source, "GET "+source, "GET "+target,
+		fmt.Sprintf("INCRBY %s %d", target, amount))
+}
+
+// nextForSession reads and saves a session while others log out, so that saves come late.
+func nextForSession(t *redisTurn) string {
+	read, save := "GET "+t.keys[0], fmt.Sprintf("SET %s %s EX %s", t.keys[0], t.value(), redisTTL)
+	switch {
+	case t.wave == 0 && t.client == 0:
+		return save
+	case t.wave <= 1:
+		return read
+	}
+	return t.oneOf(read, read, save, save, save, "DEL "+t.keys[0])
+}
+
+func (t *redisTurn) oneOf(choices ...string) string { return choices[t.IntN(len(choices))] }
+
+// value returns a value that no other turn of the round writes.
+func (t *redisTurn) value() string { return fmt.Sprintf("c%dw%d", t.client, t.wave) }
