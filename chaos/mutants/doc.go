@@ -19,5 +19,7 @@
 // of a schedule, see docs/CHAOS.md; a mutant with such lines can also run in the lab. A line "Trial" names a test in the replay's world,
 // for a rule whose absence a thousand seeds may not show. With a line "Package", the trial is of that package, and the replay does not run.
 //
+// With a line "Redis: redis-lock" the mutant runs only in the lab, under the Redis workloads, and the check of that name must catch it.
+//
 // It changes no file.
 package main

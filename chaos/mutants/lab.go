@@ -17,22 +17,28 @@ const (
 	labNodes = "3"
 	labLoad  = "30s"
 	labRate  = "300"
+
+	labRedisLoad = "10s" // its races come many times a second
 )
 
 // lab builds sessnode with an overlay, which is empty for the product without a mutation, and runs a cluster of it under a
 // schedule of faults.
-func (r *runner) lab(ctx context.Context, overlay, dir string, schedule []string) (finding, error) {
+func (r *runner) lab(ctx context.Context, overlay, dir string, m mutant) (finding, error) {
 	binary := filepath.Join(dir, "sessnode")
 	if err := r.goTool(ctx, "build", "-overlay", overlay, "-o", binary, "./cmd/sessnode"); err != nil {
 		return finding{}, err
 	}
 	faults := filepath.Join(dir, "schedule.txt")
-	if err := os.WriteFile(faults, []byte(strings.Join(schedule, "\n")+"\n"), 0o644); err != nil {
+	if err := os.WriteFile(faults, []byte(strings.Join(m.lab, "\n")+"\n"), 0o644); err != nil {
 		return finding{}, err
 	}
 	began := time.Now()
-	cmd := exec.CommandContext(ctx, r.sessnode, "chaos", "run", "-binary", binary, "-nodes", labNodes, "-duration", labLoad,
-		"-rate", labRate, "-seed", "1", "-schedule", faults, "-out", filepath.Join(dir, "lab"), "-json")
+	load := []string{"-duration", labLoad}
+	if m.redis != "" {
+		load = []string{"-duration", labRedisLoad, "-redis"}
+	}
+	cmd := exec.CommandContext(ctx, r.sessnode, append([]string{"chaos", "run", "-binary", binary, "-nodes", labNodes,
+		"-rate", labRate, "-seed", "1", "-schedule", faults, "-out", filepath.Join(dir, "lab"), "-json"}, load...)...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // an interrupted run removes its network and processes
 	cmd.WaitDelay = time.Minute
 	var trouble strings.Builder
@@ -44,6 +50,9 @@ func (r *runner) lab(ctx context.Context, overlay, dir string, schedule []string
 	f, readErr := readLab(out)
 	if readErr != nil {
 		return f, fmt.Errorf("run the lab: %w\n%s", errors.Join(err, readErr), trouble.String())
+	}
+	if m.redis != "" && !strings.Contains(f.by, m.redis) && err != nil {
+		f = finding{unclear: true, text: fmt.Sprintf("%s found nothing, but the run failed (%v): %s", m.redis, err, f.text)}
 	}
 	f.took = time.Since(began)
 	return f, nil

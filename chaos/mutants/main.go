@@ -66,6 +66,11 @@ func (r *runner) run(ctx context.Context, only string, inLab bool) error {
 	if err == nil && caught < len(findings) && !inLab { // the lab finds mutants only by chance
 		err = fmt.Errorf("%w: give the replay a fault or a client that needs the rule", errSurvived)
 	}
+	for i, m := range mutants {
+		if m.redis != "" && !findings[i].caught { // the Redis workloads provoke their races on purpose
+			err = errors.Join(err, fmt.Errorf("%w: %s did not catch %s", errSurvived, m.redis, m.name))
+		}
+	}
 	return err
 }
 
@@ -111,7 +116,7 @@ func chosen(dir, only string, inLab bool) ([]mutant, error) {
 	}
 	var some []mutant
 	for _, m := range all {
-		if wanted.MatchString(m.name) && (!inLab || len(m.lab) > 0) {
+		if wanted.MatchString(m.name) && (inLab && len(m.lab) > 0 || !inLab && m.redis == "") {
 			some = append(some, m)
 		}
 	}
@@ -134,9 +139,9 @@ func (r *runner) control(ctx context.Context, mutants []mutant, inLab bool) erro
 		}
 		seen := map[string]bool{}
 		for _, m := range mutants {
-			if key := strings.Join(m.lab, "\n"); !seen[key] {
+			if key := fmt.Sprint(m.redis != "", m.lab); !seen[key] {
 				seen[key] = true
-				runs = append(runs, mutant{name: "product", lab: m.lab})
+				runs = append(runs, mutant{name: "product", lab: m.lab, redis: m.redis})
 			}
 		}
 	}
@@ -146,7 +151,7 @@ func (r *runner) control(ctx context.Context, mutants []mutant, inLab bool) erro
 			return err
 		}
 		fmt.Printf("%5.0f s  %s\n", f.took.Seconds(), sentence("the product as it is", f))
-		if f.caught || strings.HasPrefix(f.text, "not done") {
+		if f.caught || f.unclear || strings.HasPrefix(f.text, "not done") {
 			return errors.New("the product without a mutation does not pass, so findings about mutants would mean nothing")
 		}
 	}
@@ -165,7 +170,7 @@ func (r *runner) runOne(ctx context.Context, m mutant, inLab bool) (finding, err
 		return finding{}, err
 	}
 	if inLab {
-		return r.lab(ctx, overlay, dir, m.lab)
+		return r.lab(ctx, overlay, dir, m)
 	}
 	return r.replay(ctx, overlay, dir, m)
 }

@@ -16,6 +16,7 @@ type mutant struct {
 	rule      string
 	guarantee string
 	lab       []string // lines of a schedule; none: the mutant does not run in the lab
+	redis     string   // the Redis check of the lab that must catch it; empty: the lab runs its other workloads
 	trial     string   // a test that runs before the replay; empty: none
 	pkg       string   // directory of the trial's package; empty: failover, whose replay runs too
 	edits     []edit
@@ -65,12 +66,14 @@ func parseMutant(name, text string) (mutant, error) {
 			m.guarantee = value
 		case "Lab":
 			m.lab = append(m.lab, value)
+		case "Redis":
+			m.redis = value
 		case "Trial":
 			m.trial = value
 		case "Package":
 			m.pkg = value
 		default:
-			return m, fmt.Errorf("%w: %s: %q is none of Rule, Guarantee, Lab, Trial, Package", errMutant, name, line)
+			return m, fmt.Errorf("%w: %s: %q is none of Rule, Guarantee, Lab, Redis, Trial, Package", errMutant, name, line)
 		}
 	}
 	for line := range strings.Lines(body) {
@@ -80,6 +83,9 @@ func parseMutant(name, text string) (mutant, error) {
 	}
 	if m.rule == "" || m.guarantee == "" || len(m.edits) == 0 {
 		return m, fmt.Errorf("%w: %s: it needs a Rule, a Guarantee and an edit", errMutant, name)
+	}
+	if m.redis != "" && len(m.lab) == 0 {
+		return m, fmt.Errorf("%w: %s: with Redis it runs only in the lab, so it needs a line Lab", errMutant, name)
 	}
 	return m, nil
 }

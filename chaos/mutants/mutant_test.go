@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// Every mutant must still fit the source, and the seven most important rules must have one.
+// Every mutant must still fit the source, and the seven most important rules and each Redis workload must have one.
 func TestMutantsFit(t *testing.T) {
 	all, err := readMutants("testdata")
 	if err != nil {
@@ -18,6 +18,7 @@ func TestMutantsFit(t *testing.T) {
 	}
 	missing := map[string]bool{
 		"fencing": true, "lease": true, "asking": true, "tombstones": true, "dedup": true, "merge": true, "boots": true,
+		"redis-counter": true, "redis-token": true, "redis-lock": true, "redis-rename": true, "redis-new-ids": true, "redis-same-id": true,
 	}
 	for _, m := range all {
 		delete(missing, m.name)

@@ -20,6 +20,8 @@ type finding struct {
 	by     string // the check that failed; in the lab, guarantee and checker
 	text   string // its message, or why nothing was found
 	took   time.Duration
+
+	unclear bool // a Redis run did not pass, though the mutant's check found nothing
 }
 
 // replay builds the protocol with an overlay, which is empty for the product without a mutation. It runs the mutant's trial, if there
