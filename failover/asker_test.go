@@ -102,6 +102,60 @@ func TestRetriedCommitStands(t *testing.T) {
 	}
 }
 
+// TestUnansweredCommitKeepsItsCondition: the backup never gets a conditional commit, takes over, and acknowledges another one for the same
+// version. The former primary's copy must not make the first one succeed too.
+func TestUnansweredCommitKeepsItsCondition(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 1})
+	backup, old := r.backups[0], r.send(r.primary, read(r.id))
+	r.await("the read is answered", 5*time.Millisecond, func() bool { return old.given })
+	ifOld := func(name string) *replica.Commit {
+		m := r.client.commit(r.id, false, replica.Change{Name: name, Value: []byte("1")})
+		m.If = old.Stamp
+		return m
+	}
+	r.fate = r.mute(r.primary)
+	first := ifOld("first")
+	retry := *first
+	r.send(r.primary, &replica.Request{Commit: first})
+	r.await("the backup leads", 3*time.Second, func() bool { return r.serves(backup, r.slot) })
+	a := r.send(backup, &replica.Request{Commit: ifOld("second")})
+	r.await("the other commit is acknowledged", time.Second, func() bool { return a.given && a.Status == replica.StatusOK })
+	r.fate = nil
+	r.await("the former primary steps down", 3*time.Second, func() bool { return r.primary.core.Role(r.slot) != replica.Primary })
+	r.await("its copy is merged", 3*time.Second, func() bool { return r.primary.core.Role(r.slot) != replica.Holder })
+	a, now := r.send(backup, &replica.Request{Commit: &retry}), r.send(backup, read(r.id))
+	r.await("the retry and a read are answered", time.Second, func() bool { return a.given && now.given })
+	if _, tookEffect := now.Session.Get("first"); tookEffect || a.Status != replica.StatusChanged {
+		t.Errorf("the retry is answered with %q, and has taken effect: %v", a.Status, tookEffect)
+	}
+}
+
+// TestTombstoneWaitsForASlowOffer: a former primary is back at once, but its offer takes minutes. It still has a key that was deleted meanwhile.
+func TestTombstoneWaitsForASlowOffer(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 1})
+	backup := r.backups[0]
+	r.fate = r.mute(r.primary)
+	r.await("the backup leads", 3*time.Second, func() bool { return r.serves(backup, r.slot) })
+	deletion := r.client.commit(r.id, false, replica.Change{Name: "v", Delete: true})
+	deletion.Configure, deletion.Deadline = true, 1
+	a := r.send(backup, &replica.Request{Commit: deletion})
+	r.await("the deletion is acknowledged", time.Second, func() bool { return a.given && a.Status == replica.StatusOK })
+	r.fate = func(_, _ *simNode, m replica.Message) fate {
+		if o, ok := m.(*replica.Offer); ok && o.Chunk > 0 {
+			return drop
+		}
+		return pass
+	}
+	r.run(5 * time.Minute)
+	r.fate = nil
+	r.await("its copy is merged", 5*time.Second, func() bool { return r.primary.core.Role(r.slot) != replica.Holder })
+	a = &answer{}
+	r.client.ask(r.id, read(r.id), func(res replica.Result) { *a = answer{true, res} })
+	if r.await("the read is answered", 3*time.Second, func() bool { return a.given }); a.Session != nil {
+		t.Errorf("the deleted session is back: %v", a.Session.Attrs)
+	}
+}
+
 // TestRefusalHurriesTheBackup: of two commits for the same version, the second is refused at once.
 func TestRefusalHurriesTheBackup(t *testing.T) {
 	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 1})

@@ -1,12 +1,16 @@
 package failover
 
-import "time"
+import (
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
 
 // A member that is missing may return with old copies, from a pause, a network partition or its disk. Until it has offered them, the
 // others keep the tombstones of deleted keys, which otherwise go within minutes.
 const (
 	missingMax  = 24 * time.Hour
-	offerWithin = 2 * time.Minute // of a member's return
+	offerWithin = 2 * time.Minute // of a member's return, or of its last offer
 )
 
 // noteMissing tells the slots how long to keep those tombstones. It follows every change of the members; now is an Instant.Mono.
@@ -27,4 +31,11 @@ func (c *Core) noteMissing(now time.Duration) {
 		}
 	}
 	c.memory.KeepDeletedUntil = until
+}
+
+// noteOffering keeps those tombstones while a slot's old copy is being merged, which may take long on a busy node.
+func (c *Core) noteOffering(now time.Duration, role replica.Role) {
+	if role != replica.Learner {
+		c.memory.KeepDeletedUntil = max(c.memory.KeepDeletedUntil, now+offerWithin)
+	}
 }

@@ -166,6 +166,7 @@ func (c *Core) scan(now replica.Instant, fx *replica.Effects) {
 		s.data.Part(gone)
 		if role := s.data.Role(); role == replica.Holder || role == replica.Learner || s.data.Reuniting() {
 			c.alert(now) // the slot waits for a member that its claim may not name
+			c.noteOffering(now.Mono, role)
 		}
 		c.compareRestored(now, s, fx)
 		c.askOffering(now, s, fx)

@@ -18,3 +18,9 @@ func (s *Slot) keepsDeleted() bool {
 func (s *Slot) staysLonger(v *Session) bool {
 	return v.Ending == Expired && v.Until-v.Stamp.Wall() <= briefMillis && s.keepsDeleted()
 }
+
+// isDeletion reports whether a live version has deleted a key: its deadline had passed when it was set. A holder expires nothing, so it
+// offers such a version if its node stepped down before the expiry.
+func (s *Session) isDeletion() bool {
+	return s.Settings.Deadline < s.Settings.Stamp.Wall() && !s.hasContent()
+}

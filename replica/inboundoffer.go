@@ -205,7 +205,7 @@ func (s *Slot) mergeOffered(now Instant, o *inboundOffer, parts []Part, requests
 // differs. It reports whether it did.
 func (s *Slot) mergeSession(now Instant, o *inboundOffer, p *Part, fx *Effects) bool {
 	offer := p.Session
-	if offer.ended() && offer.Until <= now.Wall && !s.staysLonger(offer) || !offer.ended() && offer.Settings.Deadline <= now.Wall {
+	if offer.ended() && offer.Until <= now.Wall && !s.staysLonger(offer) || !offer.ended() && offer.Settings.Deadline <= now.Wall && !offer.isDeletion() {
 		return false
 	}
 	s.cfg.Clock.Observe(offer.Touched)

@@ -67,7 +67,7 @@ func (s *Slot) OfferNext(now Instant, to Boot, id uint64, fx *Effects) (sizeByte
 		o.listNext = (to != s.backup.lastPrimary || s.role == Backup) && s.Known()+s.requests.byID.len() > 0
 	} else {
 		if o.listNext {
-			o.listNext, o.keysLeft, o.requestsLeft = false, s.keys(), s.markUnconfirmed(s.requests.all())
+			o.listNext, o.keysLeft, o.requestsLeft = false, s.keys(), s.offeredRequests(s.requests.all())
 		}
 		sizeBytes = s.fillOffer(now, m, o, fx)
 	}
@@ -88,9 +88,10 @@ func (s *Slot) fillOffer(now Instant, m *Offer, o *offering, fx *Effects) (sizeB
 				s.warmNext(now, o.wanted, fx)
 				return sizeBytes
 			}
-			p := Part{Session: r.wholeVersion()}
-			sizeBytes += partSize(&p)
-			m.Parts = append(m.Parts, p)
+			for _, p := range s.offeredParts(r) {
+				sizeBytes += partSize(&p)
+				m.Parts = append(m.Parts, p)
+			}
 		}
 		o.wanted = o.wanted[1:]
 	}
@@ -107,14 +108,6 @@ func (s *Slot) fillOffer(now Instant, m *Offer, o *offering, fx *Effects) (sizeB
 		o.keysLeft = o.keysLeft[1:]
 	}
 	return sizeBytes
-}
-
-// markUnconfirmed sets RememberedRequest.Unconfirmed, and returns requests.
-func (s *Slot) markUnconfirmed(requests []RememberedRequest) []RememberedRequest {
-	for i := range requests {
-		requests[i].Unconfirmed = s.unconfirmed[requests[i].Request]
-	}
-	return requests
 }
 
 // ListsNext reports whether the next chunk takes long to make, because everything in the slot is gathered for it; see
@@ -159,8 +152,8 @@ func (s *Slot) FetchAt(now Instant, from Boot, m *Fetch, fx *Effects) {
 			s.askers = append(s.askers[:min(len(s.askers), askersMax)], asker{from, m.Key})
 			return
 		}
-		reply.Parts = []Part{{Session: r.wholeVersion()}}
-		reply.Requests = s.markUnconfirmed(s.requests.of(m.Key))
+		reply.Parts = s.offeredParts(r)
+		reply.Requests = s.offeredRequests(s.requests.of(m.Key))
 	}
 	fx.send(from, reply)
 	if !s.Offers() && s.claim.Primary == from {

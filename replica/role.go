@@ -39,7 +39,7 @@ func (s *Slot) Lead(now Instant, claim Claim, positions []uint64, fx *Effects) {
 	}
 	s.role, s.claim, s.lineage, s.epoch = Primary, claim, claim.Lineage, claim.Epoch
 	s.noteRole()
-	s.primary.surrendered, s.offering, s.unconfirmed = false, offering{}, nil
+	s.primary.surrendered, s.offering, s.unconfirmed = false, offering{}, unconfirmed{}
 	s.backup = backupState{}
 	s.advanceCommitted(fx)
 	for _, f := range s.primary.followers {
@@ -71,7 +71,7 @@ func (s *Slot) followersUnder(now Instant, claim Claim, positions []uint64) (nex
 // claim's log, or nothing.
 func (s *Slot) Follow(claim Claim, fx *Effects) {
 	s.stepDown(false, fx)
-	s.unconfirmed = nil
+	s.unconfirmed = unconfirmed{}
 	s.exclusion.note(s.claim, claim)
 	s.role, s.claim, s.lineage, s.epoch = Backup, claim, claim.Lineage, max(s.epoch, claim.Epoch)
 	s.backup.lastPrimary, s.backup.intake, s.backup.answered = claim.Primary, intake{}, answered{}
@@ -136,7 +136,7 @@ func (s *Slot) stepDown(leaves bool, fx *Effects) {
 func (s *Slot) failOpen(keepAnswered bool, fx *Effects) {
 	kept := uint64(0)
 	if keepAnswered {
-		kept, s.unconfirmed = s.tail.lastSentAsker(), map[RequestID]bool{}
+		kept, s.unconfirmed = s.tail.lastSentAsker(), unconfirmed{}
 	}
 	for _, item := range s.tail.items {
 		if !item.pending {
@@ -150,7 +150,7 @@ func (s *Slot) failOpen(keepAnswered bool, fx *Effects) {
 		}
 		if item.entry.Seq <= kept {
 			item.waiters, item.deferred = nil, nil
-			s.unconfirmed[item.entry.Request] = true
+			s.unconfirmed.add(item)
 			s.makeVisible(item, 1, fx)
 			continue
 		}

@@ -50,7 +50,7 @@ type Slot struct {
 	tombstones  slotTombstones // of ended sessions that are not in use. Invariant: no key is both here and in records.
 	sorted      sortedIndex
 	offering    offering
-	unconfirmed map[RequestID]bool // of a holder: pending when it stepped down, and kept; see RememberedRequest.Unconfirmed
+	unconfirmed unconfirmed
 	upkeep      upkeepState
 	heldUnder   Claim       // under which the node got or followed its copy
 	restored    *StoredCopy // see RestoredCopy

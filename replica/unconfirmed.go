@@ -1,0 +1,59 @@
+package replica
+
+import "slices"
+
+// A primary that steps down keeps the pending commits that its backup may have answered: if the backup fails, this copy is the only one. But
+// if the slot lives on from that backup, it has every commit that was answered. The others must not take effect by a merge, which would skip
+// their conditions and answer their retries with success. So a holder offers them only to a primary that does not descend from the backup.
+
+// unconfirmed is what a holder has kept of its pending commits. The zero value has none.
+type unconfirmed struct {
+	requests map[RequestID]bool
+	before   map[Key]*Session // the sessions without these commits; nil values did not exist
+}
+
+// add notes a pending entry that is about to become visible.
+func (u *unconfirmed) add(item *logEntry) {
+	if u.requests == nil {
+		u.requests, u.before = map[RequestID]bool{}, map[Key]*Session{}
+	}
+	u.requests[item.entry.Request] = true
+	for _, r := range item.records {
+		if _, known := u.before[r.key()]; !known {
+			u.before[r.key().clone()] = r.durable
+		}
+	}
+}
+
+// livesOnFromBackup reports whether the highest claim continues the log of the backup that this node had as primary.
+func (s *Slot) livesOnFromBackup() bool {
+	held, turns := &s.heldUnder, s.claim.Lineage
+	if len(held.Backups) != 1 || len(held.Lineage) == 0 || len(held.Emptied) != len(s.claim.Emptied) {
+		return false
+	}
+	i := slices.Index(turns, held.Lineage[len(held.Lineage)-1])
+	return i >= 0 && i+1 < len(turns) && turns[i+1].Primary == held.Backups[0] && turns[i+1].Epoch > held.Epoch
+}
+
+// offeredParts returns the session of a warm record as the acting primary is to get it, if at all.
+func (s *Slot) offeredParts(r *record) []Part {
+	before, changed := s.unconfirmed.before[r.key()]
+	switch {
+	case !changed || !s.livesOnFromBackup() || before != nil && before.IsCold(): // only a logout is committed to a cold session
+		return []Part{{Session: r.wholeVersion()}}
+	case before == nil:
+		return nil
+	}
+	return []Part{{Session: before}}
+}
+
+// offeredRequests returns remembered requests as the acting primary is to get them.
+func (s *Slot) offeredRequests(requests []RememberedRequest) []RememberedRequest {
+	for i := range requests {
+		requests[i].Unconfirmed = s.unconfirmed.requests[requests[i].Request]
+	}
+	if !s.livesOnFromBackup() {
+		return requests
+	}
+	return slices.DeleteFunc(requests, func(q RememberedRequest) bool { return q.Unconfirmed })
+}
