@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"iter"
-	"maps"
 	"slices"
 	"strings"
 
@@ -121,7 +120,7 @@ func (v *value) fields() iter.Seq2[string, []byte] {
 		if v.stored != nil && !v.cleared && !v.yieldStoredFields(yield) {
 			return
 		}
-		for _, name := range slices.Sorted(maps.Keys(v.edits)) {
+		for _, name := range v.edited {
 			if text := v.edits[name]; text != nil && !yield(name, text) {
 				return
 			}
@@ -149,14 +148,23 @@ func (v *value) yieldStoredFields(yield func(string, []byte) bool) bool {
 	return true
 }
 
+// hasFields reports whether the stored session has a field.
 func (v *value) hasFields() bool {
-	if v.omitted > 0 && !v.cleared {
-		return true
-	}
 	for range v.fields() {
 		return true
 	}
-	return false
+	return v.omitted > 0
+}
+
+// fieldCount returns the number of fields that were loaded or set. It counts once, because a transaction may ask thousands of times.
+func (v *value) fieldCount() int {
+	if v.counted == nil {
+		v.counted = new(0)
+		for range v.fields() {
+			*v.counted++
+		}
+	}
+	return *v.counted
 }
 
 // setField sets a field of a hash, or of a key that does not exist.
@@ -176,7 +184,7 @@ func (v *value) deleteFields(names [][]byte) (count int64) {
 			count++
 		}
 	}
-	if count > 0 && !v.hasFields() {
+	if count > 0 && (v.omitted == 0 || v.cleared) && v.fieldCount() == 0 {
 		v.remove()
 	}
 	return count
@@ -185,6 +193,16 @@ func (v *value) deleteFields(names [][]byte) (count int64) {
 func (v *value) edit(name string, text []byte) {
 	if v.edits == nil {
 		v.edits = map[string][]byte{}
+	}
+	if v.counted != nil {
+		if _, had := v.field(name); had && text == nil {
+			*v.counted--
+		} else if !had && text != nil {
+			*v.counted++
+		}
+	}
+	if _, again := v.edits[name]; !again {
+		v.edited = append(v.edited, name)
 	}
 	v.edits[name], v.written = text, true
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/replica"
@@ -67,6 +68,26 @@ func TestOneFieldOfALargeHashCostsLittle(t *testing.T) {
 		}
 	}
 	c.transcript("HLEN h → 10000\nRENAME h g → OK\nHLEN g → 10000\nHMGET g field1 field5000 new → [a nil 2]\nEXPIRE g -1 → 1\nKEYS * → []")
+}
+
+// With a cost in proportion to the hash for each command, this takes longer than the client waits.
+func TestLongTransactionOnALargeHash(t *testing.T) {
+	const count = 5000
+	c := dial(t, serveTest(t, Config{}))
+	var commands strings.Builder
+	for _, format := range []string{"HSET h %d 1\r\n", "HDEL h %d\r\nHLEN h\r\n"} {
+		for i := range count {
+			fmt.Fprintf(&commands, format, i)
+		}
+	}
+	go c.write("MULTI\r\n" + commands.String() + "EXEC\r\n")
+	for range 1 + 3*count {
+		c.receive()
+	}
+	started := time.Now()
+	if got := c.receive(); !strings.HasSuffix(got, " 1 2 1 1 1 0]") || time.Since(started) > 5*time.Second {
+		t.Errorf("after %v the reply ends with %q", time.Since(started), got[max(0, len(got)-20):])
+	}
 }
 
 // After a network partition a field can be an attribute and in its bucket.

@@ -59,9 +59,9 @@ func hashGetSeveral(r *request, v *value) error {
 func hashList(names, texts bool) keyCommand {
 	return func(r *request, v *value) error {
 		if names && texts {
-			r.reply.pairs(fieldCount(v))
+			r.reply.pairs(v.fieldCount())
 		} else {
-			r.reply.array(fieldCount(v))
+			r.reply.array(v.fieldCount())
 		}
 		for name, text := range v.fields() {
 			if names {
@@ -75,15 +75,8 @@ func hashList(names, texts bool) keyCommand {
 	}
 }
 
-func fieldCount(v *value) (count int) {
-	for range v.fields() {
-		count++
-	}
-	return count
-}
-
 func hashLength(r *request, v *value) error {
-	r.reply.int(int64(fieldCount(v)))
+	r.reply.int(int64(v.fieldCount()))
 	return nil
 }
 

@@ -24,10 +24,15 @@ var keyCommands = []command{
 
 func noFields([][]byte) [][]byte { return nil }
 
+// keyIfAlone returns command.key for a command that takes any number of keys, each with so many arguments.
+func keyIfAlone(count int) func(args [][]byte) ([]byte, bool) {
+	return func(args [][]byte) ([]byte, bool) { return args[0], len(args) == count }
+}
+
 // countingKeys completes a command that takes any number of keys, one after the other, and answers for how many counts is true.
 func countingKeys(c command, counts func(v *value) bool) command {
 	c.arity = -2
-	c.key = func(args [][]byte) ([]byte, bool) { return args[0], len(args) == 1 }
+	c.key = keyIfAlone(1)
 	c.onKey = func(r *request, v *value) error {
 		r.reply.bool(counts(v))
 		return nil

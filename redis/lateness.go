@@ -24,9 +24,12 @@ const (
 // lastRead is what a connection knows of a session that it has read.
 type lastRead struct {
 	generation uint64
-	requests   uint32 // that have read it and not written since; under ruleNewIDs several share the connection
-	missed     bool   // the connection was told since that the key is gone
+	current    bool   // the connection has neither deleted the key since, nor found it missing
+	requests   uint32 // under ruleNewIDs, where several share the connection: those that have read it and not written since
 }
+
+// mayWrite reports whether a request that has read the session may still write it.
+func (r *lastRead) mayWrite() bool { return r.current || r.requests > 0 }
 
 // connReads has the reads of one connection, by the hash of the key's name. They age by moving from young to old.
 type connReads struct {
@@ -37,7 +40,7 @@ type connReads struct {
 	agedAt     time.Time
 }
 
-// update calls change with the read of a key, which is zero if there is none. One without requests is forgotten.
+// update calls change with the read of a key, which is zero if there is none. One after which no write may come is forgotten.
 func (m *connReads) update(n name, change func(r *lastRead)) {
 	key, now := n.hash(), time.Now()
 	m.mu.Lock()
@@ -51,7 +54,7 @@ func (m *connReads) update(n name, change func(r *lastRead)) {
 		r = m.old[key]
 		delete(m.old, key)
 	}
-	if change(&r); r.requests == 0 {
+	if change(&r); !r.mayWrite() {
 		delete(m.young, key)
 	} else if m.young == nil {
 		m.young = map[uint64]lastRead{key: r}
@@ -71,15 +74,11 @@ func (s *Server) noteRead(ctx context.Context, rule *rule, st *step, f *found, e
 	}
 	if rule.kind != rulePooled {
 		st.by.conn.reads.update(f.name, func(r *lastRead) {
-			switch {
-			case exists && r.generation == f.generation:
+			if exists && r.generation != f.generation {
+				*r = lastRead{generation: f.generation}
+			}
+			if r.current = exists; exists && rule.kind == ruleNewIDs {
 				r.requests++
-			case exists:
-				*r = lastRead{generation: f.generation, requests: 1}
-			case rule.kind == ruleSameID:
-				r.requests = 0
-			default:
-				r.missed = true
 			}
 		})
 	}
@@ -101,22 +100,23 @@ func (r *request) isLate(rule *rule, f *found, v *value) (late bool) {
 	case rule.kind != ruleSameID && f.isLoggedOut():
 		return true
 	}
-	r.conn.reads.update(f.name, func(last *lastRead) { late = last.requests > 0 && last.generation < f.generation })
+	r.conn.reads.update(f.name, func(last *lastRead) { late = last.mayWrite() && last.generation < f.generation })
 	return late
 }
 
 // noteWrite notes that a request has written or deleted a key, or has tried to.
-func (r *request) noteWrite(rule *rule, n name, v *value, dropped bool) {
-	switch {
-	case rule.is(ruleSameID) && v.removed:
-		r.conn.reads.update(n, func(last *lastRead) { last.requests = 0 })
-	case rule.is(ruleNewIDs) && v.isChanged() && (v.written || v.removed):
-		r.conn.reads.update(n, func(last *lastRead) {
-			if last.requests > 0 && (!dropped || last.missed) { // without a miss, the request's further writes are late too
-				last.requests--
-			}
-		})
+func (r *request) noteWrite(rule *rule, n name, v *value) {
+	if !rule.protects() || !v.written && !v.removed {
+		return
 	}
+	r.conn.reads.update(n, func(last *lastRead) {
+		if last.requests > 0 && v.isChanged() {
+			last.requests--
+		}
+		if v.removed && (!v.exists() || rule.kind == ruleSameID) {
+			last.current = false
+		}
+	})
 }
 
 // droppedLogPeriod is the least time between two log lines about one rule.

@@ -104,6 +104,32 @@ late HSET sess:1 f 1 → 1
 late HSET sess:1 g 1 → 1
 b    EXISTS sess:1 → 0
 `,
+	"a request that saves twice": `
+late SET sess:1 user → OK
+late GET sess:1 → user
+late SET sess:1 saved → OK
+out  DEL sess:1 → 1
+out  GET sess:1 → nil
+late SET sess:1 again → OK
+out  GET sess:1 → nil
+`,
+	"GETSET reads the session": `
+late SET PHPREDIS_SESSION:1 one → OK
+late GETSET PHPREDIS_SESSION:1 two → one
+out  DEL PHPREDIS_SESSION:1 → 1
+late SET PHPREDIS_SESSION:1 three → OK
+out  GET PHPREDIS_SESSION:1 → nil
+`,
+	"one connection logs in, saves, logs out and in again": `
+x    SET sess:1 one → OK
+x    GET sess:1 → one
+x    SET sess:1 two → OK
+x    GET sess:1 → two
+x    DEL sess:1 → 1
+x    GET sess:1 → nil
+x    SET sess:1 three → OK
+x    GET sess:1 → three
+`,
 	"a transaction that replaces a session is no logout": `
 x    HSET sess:1 old 1 → 1
 x    MULTI → OK

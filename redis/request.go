@@ -15,6 +15,7 @@ type request struct {
 	reply    reply
 	size     int      // bytes that the arguments take
 	inside   *request // the EXEC that runs it, or nil
+	gotValue bool     // it is a write whose reply has the former value
 	streamed bool     // a part of the reply has been sent
 
 	// For queue, which guards them.
@@ -62,10 +63,12 @@ func stepOf(group ...*request) *step {
 			st.fields = append(st.fields, r.command.fields(r.args)...)
 		}
 	}
+	access := st.access
 	st.apply = func(v *value) {
+		st.access = access
 		room := st.by.conn.server.conf.CommandBytesMax // the replies wait for the commit, and cannot be streamed
 		for _, r := range group {
-			r.reply.buf = r.reply.buf[:0]
+			r.reply.buf, r.gotValue = r.reply.buf[:0], false
 			var err error
 			if room < 0 && r.command.access&readsContent != 0 {
 				err = r.replyTooLarge()
@@ -76,7 +79,9 @@ func stepOf(group ...*request) *step {
 				r.reply.buf = nil
 				r.reply.fail(errorText(err))
 			}
-			room -= len(r.reply.buf)
+			if room -= len(r.reply.buf); r.gotValue {
+				st.access |= reads
+			}
 		}
 	}
 	return st

@@ -62,14 +62,22 @@ const rulesMax = 64
 //   - pooled: the library may use the id again, and a request may use any connection. Writes to a deleted key are dropped until a read has
 //     reported it missing.
 //   - lock: SET with NX and a TTL waits up to 200 ms for a key that another client holds.
-//   - off: the keys behave as in Redis. "off=*", or the word "none", turns all default rules off.
+//   - off: the keys behave as in Redis. "off=*" as the last rule, or the word "none", turns all default rules off.
 func ParseRules(text string) (Rules, error) {
 	var rules Rules
+	noDefaults := false
 	for one := range strings.FieldsFuncSeq(text, func(c rune) bool { return c == ',' || c == ';' || c == '\n' }) {
 		if one = strings.TrimSpace(one); one == "" {
 			continue
 		}
+		if strings.EqualFold(one, "none") || strings.EqualFold(one, ruleOff) {
+			noDefaults = true
+			continue
+		}
 		r, err := parseRule(one)
+		if n := len(rules.own); err == nil && n > 0 && rules.own[n-1].pattern == "*" {
+			err = fmt.Errorf("%v before it matches every key: put that last", rules.own[n-1])
+		}
 		if err != nil {
 			return Rules{}, fmt.Errorf("rule %.80q: %w", one, err)
 		}
@@ -77,13 +85,14 @@ func ParseRules(text string) (Rules, error) {
 			return Rules{}, fmt.Errorf("more than %d rules: join some with * or [...]", rulesMax)
 		}
 	}
+	if noDefaults {
+		all, err := parseRule(ruleOff + "=*")
+		return Rules{append(rules.own, all)}, err
+	}
 	return rules, nil
 }
 
 func parseRule(text string) (*rule, error) {
-	if strings.EqualFold(text, "none") || strings.EqualFold(text, ruleOff) {
-		text = ruleOff + "=*"
-	}
 	kind, pattern, _ := strings.Cut(text, "=")
 	kind = strings.NewReplacer("_", "-", " ", "-").Replace(strings.ToLower(strings.TrimSpace(kind)))
 	r := &rule{kind: kind, pattern: strings.TrimSpace(pattern)}

@@ -38,7 +38,7 @@ func TestRulesAsPeopleTypeThem(t *testing.T) {
 		"same-id=a:*,lock=b?{3}":           "same-id=a:*,lock=b?{3}," + defaults,
 		" Same_ID = a:* ;\r\n lock=b?{3},": "same-id=a:*,lock=b?{3}," + defaults,
 		"off=sess:*":                       "off=sess:*," + strings.Replace(defaults, "new-ids=sess:*,", "", 1),
-		"new-ids=a=b*, None":               "new-ids=a=b*,off=*",
+		"None, new-ids=a=b*":               "new-ids=a=b*,off=*",
 		defaults:                           defaults,
 	} {
 		if rules, err := ParseRules(text); err != nil || rules.String() != want {
@@ -48,6 +48,7 @@ func TestRulesAsPeopleTypeThem(t *testing.T) {
 	for text, want := range map[string]string{
 		"sess:*":                             "write KIND=PATTERN",
 		"sameid=a":                           "the kinds are new-ids, same-id, pooled, lock, off",
+		"off=*,lock=a":                       "put that last",
 		"lock=":                              "write KIND=PATTERN",
 		"lock=a off=b":                       "separate rules by commas",
 		"lock='a*'":                          `has "'" in it`,

@@ -18,8 +18,8 @@ var stringCommands = []command{
 	{name: "getex", arity: -2, access: reads | writes, onKey: getAndExpire},
 	{name: "getdel", arity: 2, access: reads | writes, onKey: getAndDelete},
 	{name: "strlen", arity: 2, access: looks, onKey: stringLength},
-	{name: "mget", arity: -2, run: getSeveral},
-	{name: "mset", arity: -3, run: setSeveral},
+	{name: "mget", arity: -2, access: reads, key: keyIfAlone(1), onKey: getOne, run: getSeveral},
+	{name: "mset", arity: -3, access: writes, key: keyIfAlone(2), onKey: setOne, run: setSeveral},
 	{name: "incr", arity: 2, access: writes, onKey: count(1)},
 	{name: "decr", arity: 2, access: writes, onKey: count(-1)},
 	{name: "incrby", arity: 3, access: writes, onKey: count(1)},
@@ -31,7 +31,14 @@ func get(r *request, v *value) error {
 	return v.must(typeString)
 }
 
-// getSeveral is MGET. Its reply is sent while it grows.
+// getOne is MGET of one key.
+func getOne(r *request, v *value) error {
+	r.reply.array(1)
+	r.reply.valueOrNull(v.text, v.kind == typeString)
+	return nil
+}
+
+// getSeveral is MGET. Its reply is sent between the keys, while it grows.
 func getSeveral(ctx context.Context, r *request) error {
 	r.reply.array(len(r.args))
 	st := &step{by: r, access: reads, apply: func(v *value) { r.reply.valueOrNull(v.text, v.kind == typeString) }}
@@ -68,6 +75,7 @@ func (r *request) set(v *value, text []byte, o setOptions) error {
 		if err := get(r, v); err != nil {
 			return err
 		}
+		r.gotValue = v.exists()
 	case refused:
 		r.reply.null()
 	default:
@@ -83,6 +91,9 @@ func (r *request) set(v *value, text []byte, o setOptions) error {
 	}
 	return nil
 }
+
+// setOne is MSET of one key.
+func setOne(r *request, v *value) error { return r.set(v, r.args[1], setOptions{}) }
 
 // setSeveral is MSET. The keys change one after the other, the largest first: if one is over the size limit, none changes.
 func setSeveral(ctx context.Context, r *request) error {

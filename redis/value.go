@@ -33,6 +33,8 @@ type value struct {
 	kind     string
 	text     []byte            // of a string
 	edits    map[string][]byte // fields of a hash that differ from stored; nil values are deleted ones
+	edited   []string          // the names in edits, in the order of their first edit
+	counted  *int              // fields that were loaded or set; nil until a command needs it
 	deadline int64             // in milliseconds since 1970; 0: no TTL
 
 	existed bool             // before the commands
@@ -96,13 +98,19 @@ func (v *value) must(kind string) error {
 
 // setString makes the key a string, and keeps its TTL.
 func (v *value) setString(text []byte) {
-	v.kind, v.text, v.edits, v.extra, v.cleared, v.written = typeString, text, nil, nil, true, true
+	v.clear()
+	v.kind, v.text, v.written = typeString, text, true
+}
+
+func (v *value) clear() {
+	v.text, v.edits, v.edited, v.counted, v.extra, v.cleared = nil, nil, nil, nil, nil, true
 }
 
 // remove deletes the key, and reports whether it existed.
 func (v *value) remove() (existed bool) {
 	existed = v.exists()
-	v.kind, v.text, v.edits, v.extra, v.deadline, v.cleared, v.removed = typeNone, nil, nil, nil, 0, true, true
+	v.clear()
+	v.kind, v.deadline, v.removed = typeNone, 0, true
 	return existed
 }
 

@@ -80,10 +80,10 @@ func (w *writer) try(ctx context.Context, f *found, mayBeStale bool) error {
 		return errAgain
 	case !changed:
 		w.server.remember(*f)
-		return w.finish(ctx, f, v, false)
+		return w.finish(ctx, f, v)
 	case late:
 		w.server.dropped(w.rule, w.steps[0].by)
-		return w.finish(ctx, f, v, true)
+		return w.finish(ctx, f, v)
 	case hold == attrRename && w.impatient:
 		return errHeld
 	case hold != "":
@@ -94,7 +94,7 @@ func (w *writer) try(ctx context.Context, f *found, mayBeStale bool) error {
 	if err := w.commit(ctx, f, v, now); err != nil {
 		return err
 	}
-	return w.finish(ctx, f, v, false)
+	return w.finish(ctx, f, v)
 }
 
 // commit stores v, which was made of f at the given time.
@@ -139,13 +139,13 @@ func (w *writer) commit(ctx context.Context, f *found, v *value, now time.Time) 
 }
 
 // finish tells the rule of the key what the steps have read and written.
-func (w *writer) finish(ctx context.Context, f *found, v *value, dropped bool) error {
+func (w *writer) finish(ctx context.Context, f *found, v *value) error {
 	if v.removed && w.rule.is(ruleLock) {
 		w.server.locks.freed(w.name)
 	}
 	st := w.steps[0] // the only one under a rule that protects
 	err := w.server.noteRead(ctx, w.rule, st, f, v.existed)
-	st.by.noteWrite(w.rule, w.name, v, dropped)
+	st.by.noteWrite(w.rule, w.name, v)
 	return err
 }
 

@@ -248,6 +248,37 @@ func TestKeyThatAnEarlierReleaseDeletedCanBeSet(t *testing.T) {
 	dial(t, serveTest(t, Config{Store: store})).transcript("GET k → 2\nKEYS * → [k]")
 }
 
+// A member that returns has an earlier life of keys that were deleted and set again meanwhile. None of that may show.
+func TestKeysSetAgainKeepNothingOfTheirEarlierLife(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		each := func(lines string) {
+			client := c.doors[0].dial(t)
+			for i := range 20 {
+				client.transcript(strings.ReplaceAll(lines, "#", fmt.Sprint(i)))
+			}
+		}
+		each("HSET h# old 1 both 1 → 2\nSET s# old → OK\nHSET sess:# old 1 → 1")
+		c.network.Isolate("10.0.0.3")
+		each("DEL h# s# → 2\nPEXPIRE sess:# 1 → 1")
+		time.Sleep(time.Second)
+		each("HSET h# both 2 → 1\nHSET s# new 1 → 1\nHSET sess:# new 1 → 1")
+		c.network.Heal()
+		time.Sleep(time.Minute)
+		each("HGETALL h# → [both 2]\nHGETALL s# → [new 1]\nHGETALL sess:# → [new 1]")
+	})
+}
+
+func TestTransactionOnOneKeyIsOneCommit(t *testing.T) {
+	store := &countingStore{Store: clienttest.NewStore()}
+	c := dial(t, serveTest(t, Config{Store: store}))
+	c.transcript("SET k 0 → OK")
+	before := store.loads.Load()
+	c.transcript("MULTI → OK\nMGET k → QUEUED\nMSET k 1 → QUEUED\nINCR k → QUEUED\nEXISTS k → QUEUED\nDEL k → QUEUED\nEXEC → [[0] OK 2 1 1]")
+	if loads := store.loads.Load() - before; loads != 1 {
+		t.Errorf("it took %d loads", loads)
+	}
+}
+
 // A primary that was cut off still has the keys that were deleted meanwhile. Their tombstones must wait for it, and go after its return.
 func TestDeletedKeysStayDeletedWhenAMemberReturns(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {

@@ -244,11 +244,13 @@ func (s *Slot) makeParts(now Instant, item *logEntry, r *record, c *Commit) erro
 		return s.checkMemory(base == nil)
 	}
 	p := s.written(now, c, stamp)
-	if !c.Create {
+	if c.Create {
+		p.Session = reborn(p.Session, base)
+	} else {
 		p.Base = base.Stamp
 	}
 	next := Merge(base, p.Session)
-	if err := next.checkLimits(&s.cfg.Limits); err != nil && !empties(base, next) {
+	if err := next.checkLimits(&s.cfg.Limits, base); err != nil {
 		return err
 	}
 	if err := s.checkRoom(c, base, next); err != nil {
@@ -284,12 +286,6 @@ func (s *Slot) written(now Instant, c *Commit, stamp Stamp) Part {
 		}
 	}
 	return Part{Session: p}
-}
-
-// empties reports whether next is base with all attributes deleted. That is allowed even if a merge has taken base past a limit.
-func empties(base, next *Session) bool {
-	attrs, _ := next.Live()
-	return attrs == 0 && base != nil && len(next.Attrs) == len(base.Attrs)
 }
 
 // destroyed returns the tombstone that a logout leaves. An earlier one stands, so that no commit can prolong it.

@@ -15,12 +15,53 @@ func (s *Slot) keepsDeleted() bool {
 }
 
 // staysLonger reports whether an ended session stays beyond its Until.
-func (s *Slot) staysLonger(v *Session) bool {
-	return v.Ending == Expired && v.Until-v.Stamp.Wall() <= briefMillis && s.keepsDeleted()
-}
+func (s *Slot) staysLonger(v *Session) bool { return v.isBrief() && s.keepsDeleted() }
+
+func (s *Session) isBrief() bool { return s.Ending == Expired && s.Until-s.Stamp.Wall() <= briefMillis }
 
 // isDeletion reports whether a live version has deleted a key: its deadline had passed when it was set. A holder expires nothing, so it
 // offers such a version if its node stepped down before the expiry.
 func (s *Session) isDeletion() bool {
 	return s.Settings.Deadline < s.Settings.Stamp.Wall() && !s.hasContent()
+}
+
+// attrReborn marks a session that was created over a brief tombstone. It is a deleted attribute, so readers never see it. Its stamp says
+// that all older attributes belong to an earlier life of the key.
+const attrReborn = AttrRedisPrefix + "born"
+
+// reborn returns the part that creates a session over base, which is nil or has expired.
+func reborn(part, base *Session) *Session {
+	if base == nil || !base.isBrief() {
+		return part
+	}
+	return part.withDeleted([]Change{{Name: attrReborn, Delete: true}}, part.Stamp)
+}
+
+// outliving returns s, which may be nil, with deletions for those attributes of another copy that belong to an earlier life of the key.
+// Deletions merge alike on every node, also on those of earlier releases.
+func (s *Session) outliving(other *Session) *Session {
+	if !live(s) || !live(other) {
+		return s
+	}
+	at, ok := s.find(attrReborn)
+	if !ok {
+		return s
+	}
+	born := s.Attrs[at].Stamp
+	var deletions []Change
+	for _, a := range other.Attrs {
+		if _, known := s.find(a.Name); !known && !a.Deleted && a.Stamp.Less(born) {
+			deletions = append(deletions, Change{Name: a.Name, Delete: true})
+		}
+	}
+	if len(deletions) == 0 {
+		return s
+	}
+	return s.withDeleted(deletions, born)
+}
+
+func (s *Session) withDeleted(deletions []Change, stamp Stamp) *Session {
+	part := Written(s.Key, deletions, stamp)
+	part.Accessed = s.Accessed
+	return Merge(s, part)
 }

@@ -51,7 +51,7 @@ func (s *Slot) imported(now Instant, r *record, v *Session) (*Session, error) {
 	if r != nil {
 		known, accessed = r.newest, max(accessed, r.accessed)
 	}
-	m := Merge(known, v).bare()
+	m := Merge(known.outliving(v), v.outliving(known)).bare()
 	switch {
 	case known != nil && known.Ending == LoggedOut && !v.ended():
 		return nil, ErrDestroyed
@@ -62,7 +62,7 @@ func (s *Slot) imported(now Instant, r *record, v *Session) (*Session, error) {
 	case !s.hasRoom([]Part{{Session: m}}):
 		return nil, fmt.Errorf("%w: slot %d holds %d sessions and remembered ends"+raiseHint, ErrOverCapacity, s.num, s.Known(), "slot-sessions")
 	}
-	if err := cmp.Or(m.checkLimits(&s.cfg.Limits), s.checkImportRoom(known, m)); err != nil {
+	if err := cmp.Or(m.checkLimits(&s.cfg.Limits, known), s.checkImportRoom(known, m)); err != nil {
 		return nil, err
 	}
 	s.cfg.Clock.Observe(m.Touched)

@@ -214,8 +214,9 @@ func (s *Slot) mergeSession(now Instant, o *inboundOffer, p *Part, fx *Effects) 
 		known = rec.view()
 	}
 	hidHere, hidThere := o.overwritesHere[offer.Key], o.overwritesThere[offer.Key]
-	a, b := s.primary.duplicates.corrected(known, hidHere), s.primary.duplicates.corrected(offer, hidThere)
-	m, requests := s.mergeDuplicates(now, known, offer, a, b)
+	here, there := known.outliving(offer), offer.outliving(known)
+	a, b := s.primary.duplicates.corrected(here, hidHere), s.primary.duplicates.corrected(there, hidThere)
+	m, requests := s.mergeDuplicates(now, here, there, a, b)
 	for _, c := range conflicts(s.num, s.primary.duplicates.ownWrites(a, hidHere), s.primary.duplicates.ownWrites(b, hidThere), o.commonClock) {
 		if !s.isDuplicate(o, c) {
 			fx.Conflicts = append(fx.Conflicts, c)

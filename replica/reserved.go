@@ -28,18 +28,23 @@ func (s *Session) withPrefix(prefix string) []*Attr {
 	return s.Attrs[from:to]
 }
 
-// uncounted returns how many attributes do not count against Limits.AttrsMax: the live ones, and all.
-func (s *Session) uncounted() (live, names int) {
+// counted returns how many attributes of s, which may be nil, count against the limits: the live ones, and all.
+func (s *Session) counted() (live, names int) {
+	if s == nil {
+		return 0, 0
+	}
+	live, _ = s.Live()
+	names = len(s.Attrs)
 	for _, a := range s.withPrefix(AttrRedisPrefix) {
-		if len(a.Name) > redisNameBytesMax || names == redisAttrsMax-1 {
+		if len(a.Name) > redisNameBytesMax || len(s.Attrs)-names == redisAttrsMax-1 {
 			continue
 		}
-		if names++; !a.Deleted {
-			live++
+		if names--; !a.Deleted {
+			live--
 		}
 	}
 	if _, ok := s.find(AttrRedisString); ok {
-		names++ // a string can replace a hash that has used up its names
+		names-- // a string can replace a hash that has used up its names
 	}
 	return live, names
 }

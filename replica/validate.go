@@ -103,13 +103,13 @@ func (p *Part) isValid() bool {
 // namesPerAttr bounds the names that a session remembers, deleted ones included, as a multiple of AttrsMax.
 const namesPerAttr = 4
 
-// checkLimits returns an error if a session exceeds a limit.
-func (s *Session) checkLimits(l *Limits) error {
+// checkLimits returns an error if a session exceeds a limit. It was made of base, which may be nil. Names cannot be removed, so a session
+// that a merge has given too many may keep them.
+func (s *Session) checkLimits(l *Limits, base *Session) error {
 	attrs, bytes := s.Live()
 	names := len(s.Attrs)
 	if names > l.AttrsMax {
-		live, all := s.uncounted()
-		attrs, names = attrs-live, names-all
+		attrs, names = s.counted()
 	}
 	switch {
 	case bytes > l.SessionBytesMax:
@@ -117,6 +117,9 @@ func (s *Session) checkLimits(l *Limits) error {
 	case attrs > l.AttrsMax:
 		return fmt.Errorf("%w: %d attributes, limit %d"+raiseHint, ErrTooMany, attrs, l.AttrsMax, "attributes")
 	case names > namesPerAttr*l.AttrsMax:
+		if _, before := base.counted(); names <= before {
+			return nil
+		}
 		return fmt.Errorf("%w: %d attribute names, deleted ones included, limit %d"+raiseHint,
 			ErrTooMany, names, namesPerAttr*l.AttrsMax, "attributes")
 	}

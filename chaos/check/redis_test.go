@@ -95,7 +95,7 @@ func TestRedisModel(t *testing.T) {
 		{"new-ids", "a late write after another's miss", ended + "c GET K > nil; a SET K w EX 9 > +OK; final K > $w", "GET"},
 		{"new-ids", "a late write after a miss on its connection", ended + "a GET K > nil; a SET K w EX 9 > +OK; final K > $w", "GET"},
 		{"new-ids", "the login after it", ended + "a GET K > nil; a SET K w EX 9 > +OK; a SET K x EX 9 > +OK; final K > $x", ""},
-		{"new-ids", "a request that has saved is over", inUse + "a SET K w EX 9 > +OK; b DEL K > :1; b GET K > nil; a SET K x EX 9 > +OK; final K > $x", ""},
+		{"new-ids", "a request saves twice", inUse + "a SET K w EX 9 > +OK; b DEL K > :1; b GET K > nil; a SET K x EX 9 > +OK; final K > $x", "GET"},
 		{"new-ids", "dropped after a miss", ended + "c GET K > nil; c SET K w EX 9 > +OK; final K > nil", "GET"},
 
 		{"same-id", "only the late write is dropped", ended + "c SET K w EX 9 > +OK; a SET K x EX 9 > +OK; final K > $w", ""},

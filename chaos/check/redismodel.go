@@ -38,7 +38,7 @@ const (
 	unnoticed                 // the key was deleted, and no read has reported it missing
 	openReads                 // a mark for each of the connection's reads that found the key, and that a write may still follow
 	isLate                    // the key was deleted since these reads
-	hasMissed                 // and the connection was told so
+	hasRead                   // the connection has read the session, and has neither found it missing nor deleted it since
 	carried                   // the value that a RENAME has read
 	nextStage                 // of a RENAME
 )
