@@ -99,7 +99,7 @@ SEQUENTIAL := /(failover|replica|ring|chaos/check)$$
 # What QUICK=1 leaves out: tests that move much data, which the race detector slows down most, and long runs of nodes built without it.
 # `make test` runs them all without the detector, `make test-all` with it.
 RACE_SLOW := TestJoinerTakesItsShare TestMoreSessionsThanMemory TestLostDisc TestFind TestArchiveIsAlwaysWhole \
-	TestZeroInAnyFieldSurvivesARoundTrip TestRunFindsNoViolation Test.*FaultsHaveAnEffect \
+	TestZeroInAnyFieldSurvivesARoundTrip TestRunFindsNoViolation TestRedisRun Test.*FaultsHaveAnEffect \
 	TestClusterSurvivesSplit TestNodeWithoutItsInterfaceServesAlone TestNarrowPaths TestMoveUnderLoad TestKubernetesManifestRuns
 RACE_SLOW_SCRIPTS := lab|labclean|pods
 RACE = $(GO) test -race -vet=off -timeout 20m $(if $(QUICK),-skip '^($(subst $() ,|,$(RACE_SLOW)))$$|^TestScripts$$/^($(RACE_SLOW_SCRIPTS))$$')
@@ -126,7 +126,9 @@ test-all: ## the long suites that .ci/run leaves out: cross, all of race, fuzzin
 	$(MAKE) race QUICK=
 	$(GO) test ./chaos -count 1 -timeout 15m -default-nodes
 	$(MAKE) fuzz
+	$(MAKE) upgrade-test ARGS='-slots 1024'
 	$(MAKE) chaos-mutants
+	$(MAKE) chaos-mutants LAB=1 ARGS='-only ^redis-'
 	$(MAKE) release-test
 	for release in $(or $(FROM),$(RELEASES)); do $(MAKE) package-test FROM=$$release || exit 1; done
 	$(MAKE) container-test
@@ -194,7 +196,7 @@ compat: ## compare with every release, or with FROM=REV: what its users' program
 	cd compat && $(GO) run . api $(if $(FROM),-from $(FROM))
 
 upgrade-test: ## replace the nodes of every release, or of FROM=REV, by today's, one at a time, under load: no request may fail
-	cd compat && $(GO) run . upgrade $(if $(FROM),-from $(FROM))
+	cd compat && $(GO) run . upgrade $(if $(FROM),-from $(FROM)) $(ARGS)
 
 stored-data-test: archive-packages ## open the disks, archives and exports that the releases, or FROM=REV, write; installs PostgreSQL (apt-get, root)
 	cd compat && $(GO) run . data $(if $(FROM),-from $(FROM))

@@ -20,7 +20,7 @@ func rolling() Scenario {
 		Text: `Five nodes, 1,000 requests per second. Each node in turn gets SIGTERM, leaves in good order and starts again with empty
 memory; the next one follows when every slot has its backup. With -from the nodes are of an earlier version at first and of this one
 afterwards, and in the end the first is of the earlier again, while a web application of the earlier version has visitors too: 'make
-upgrade-test'.`,
+upgrade-test'. The rate is then at most one request a second for each slot.`,
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -17,8 +18,7 @@ const (
 // coldReads matches a scrape of a node that has read a cold session for a request.
 var coldReads = regexp.MustCompile(`(?m)^sessnode_disc_read_seconds_count [1-9]`)
 
-// makeCold writes ballast until earlier sessions are cold, and returns it. Sessions become cold in the order of their last use, so
-// a cold read of the ballast shows that those before it are cold too, without bringing them back into memory.
+// makeCold writes more ballast than the node's memory holds, shows by a read that some of it is cold, and returns it.
 func makeCold(n *node) ([]*entry, error) {
 	var ballast []*entry
 	for i := range ballastCount {
@@ -39,12 +39,13 @@ func makeCold(n *node) ([]*entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := eachEntry(n.redisAddr, ballast[:ballastCount/20], (*entry).verify); err != nil {
-		return nil, err
+	for some := range slices.Chunk(ballast, ballastCount/20) { // not all of it fits the memory, but the node chooses which stays
+		if err := eachEntry(n.redisAddr, some, (*entry).verify); err != nil {
+			return nil, err
+		}
+		if scrape, err := n.get("/metrics", ""); err != nil || coldReads.MatchString(scrape) {
+			return ballast, err
+		}
 	}
-	scrape, err := n.get("/metrics", "")
-	if err == nil && !coldReads.MatchString(scrape) {
-		err = errors.New("no session was cold: sessnode_disc_read_seconds_count is 0")
-	}
-	return ballast, err
+	return nil, errors.New("no session was cold: sessnode_disc_read_seconds_count is 0")
 }

@@ -12,8 +12,9 @@ var checks = map[string]func(*versions) error{"api": checkAPI, "upgrade": checkU
 func main() {
 	flags := flag.NewFlagSet("compat", flag.ExitOnError)
 	from := flags.String("from", "", "`REV` to check against (default every release in released.txt)")
+	flags.StringVar(&upgradeSlots, "slots", upgradeSlots, "`N` slots and requests a second in an upgrade with Go clients; 1024 needs an idle machine")
 	flags.Usage = func() {
-		fmt.Fprintln(os.Stderr, "usage: go run . api|upgrade|data [-from REV]")
+		fmt.Fprintln(os.Stderr, "usage: go run . api|upgrade|data [-from REV] [-slots N]")
 		flags.PrintDefaults()
 		os.Exit(2)
 	}

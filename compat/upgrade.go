@@ -2,9 +2,9 @@ package main
 
 import "fmt"
 
-// upgradeSlots also sets the rate of requests, one a second for each slot. With the default of 1024 a busy machine cannot keep up,
-// and the nodes refuse requests as overloaded.
-const upgradeSlots = "128"
+// upgradeSlots also sets the rate of requests, one a second for each slot. With the nodes' default of 1024 a busy machine cannot keep up,
+// and they refuse requests as overloaded.
+var upgradeSlots = "128"
 
 // checkUpgrade replaces the nodes of each release by today's. The upgrades run side by side, because they mostly wait.
 func checkUpgrade(v *versions) error {
