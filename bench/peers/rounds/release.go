@@ -1,9 +1,11 @@
 package rounds
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -14,8 +16,15 @@ import (
 	"github.com/sessnode/sessnode/bench/peers/stand"
 )
 
-// releaseProducts are those that every release has a generator for.
-var releaseProducts = []string{"remote", "embedded", "http"}
+// releaseProducts returns the products that the release has a generator for. The first one has no Redis API.
+func (p Plan) releaseProducts(ctx context.Context) ([]string, error) {
+	products := []string{"remote", "embedded", "http"}
+	help, err := exec.CommandContext(ctx, filepath.Join(p.From, "sessnode"), "serve", "-h").CombinedOutput()
+	if bytes.Contains(help, []byte("-redis")) {
+		products = append(products, "front")
+	}
+	return products, err
+}
 
 // A machine's speed drifts within seconds, so short turns tell more than long ones.
 const (
@@ -30,9 +39,13 @@ func (p Plan) release(ctx context.Context, keep Keep) error {
 	if p.From == "" {
 		return errors.New("there is no release to compare with: name its directory with -from, as make bench-release does")
 	}
+	products, err := p.releaseProducts(ctx)
+	if err != nil {
+		return fmt.Errorf("ask the release for its flags: %w", err)
+	}
 	for round := range p.Rounds {
 		for _, product := range p.selected() {
-			if !slices.Contains(releaseProducts, product.Name) {
+			if !slices.Contains(products, product.Name) {
 				continue
 			}
 			p.Say("beside the release, round %d of %d: %s", round+1, p.Rounds, product.Title)
