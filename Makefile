@@ -99,16 +99,17 @@ SEQUENTIAL := /(failover|replica|ring|chaos/check)$$
 # What QUICK=1 leaves out: tests that move much data, which the race detector slows down most, and long runs of nodes built without it.
 # `make test` runs them all without the detector, `make test-all` with it.
 RACE_SLOW := TestJoinerTakesItsShare TestMoreSessionsThanMemory TestLostDisc TestFind TestArchiveIsAlwaysWhole \
-	TestZeroInAnyFieldSurvivesARoundTrip TestRunFindsNoViolation TestRedisRun Test.*FaultsHaveAnEffect \
+	TestZeroInAnyFieldSurvivesARoundTrip TestCodecRandom TestNoPatternTakesLong TestDeleted.*Keys.* TestLongTransactionOnALargeHash \
+	TestRunFindsNoViolation TestRedisRun Test.*FaultsHaveAnEffect \
 	TestClusterSurvivesSplit TestNodeWithoutItsInterfaceServesAlone TestNarrowPaths TestMoveUnderLoad TestKubernetesManifestRuns
 RACE_SLOW_SCRIPTS := lab|labclean|pods
 RACE = $(GO) test -race -vet=off -timeout 20m $(if $(QUICK),-skip '^($(subst $() ,|,$(RACE_SLOW)))$$|^TestScripts$$/^($(RACE_SLOW_SCRIPTS))$$')
 race-in-process race-processes: CGO_ENABLED := 1
 
-# One CPU each: the detector crashes when two run the timers of a synctest bubble (golang/go#78156).
+# One CPU each: the detector crashes when two run the timers of a synctest bubble (golang/go#78156). Package node takes longest, so it is first.
 race-in-process: NESTED = $(dir $(wildcard client/*/go.mod))
 race-in-process:
-	$(RACE) -cpu 1 $$($(GO) list ./... | grep -Ev '$(PROCESSES)|$(SEQUENTIAL)')
+	$(RACE) -cpu 1 ./node $$($(GO) list ./... | grep -Ev '$(PROCESSES)|$(SEQUENTIAL)')
 	$(call nested,$(GO) test -race -vet=off -cpu 1 -timeout 5m ./...)
 
 # One package at a time: nodes take ten times the CPU time here, and two clusters at once would be overloaded.

@@ -80,7 +80,7 @@ func TestLongTransactionOnALargeHash(t *testing.T) {
 			fmt.Fprintf(&commands, format, i)
 		}
 	}
-	go c.write("MULTI\r\n" + commands.String() + "EXEC\r\n")
+	c.writeAside("MULTI\r\n" + commands.String() + "EXEC\r\n")
 	for range 1 + 3*count {
 		c.receive()
 	}

@@ -102,7 +102,7 @@ func TestLimitsNameThemselves(t *testing.T) {
 	}
 	want(c.do("EXEC"), "4194304 bytes")
 	c.do("MULTI")
-	go func() { c.write(strings.Repeat("PING\r\n", queuedMax+1)) }()
+	c.writeAside(strings.Repeat("PING\r\n", queuedMax+1))
 	for range queuedMax {
 		c.receive()
 	}

@@ -89,6 +89,11 @@ func (c *testClient) write(text string) {
 	}
 }
 
+// writeAside writes more than the socket holds while the test reads the replies. If that fails, a reply is missing.
+func (c *testClient) writeAside(text string) {
+	go func() { _, _ = io.WriteString(c.conn, text) }() // ends with the connection
+}
+
 // do sends a command and returns its reply as receive does.
 func (c *testClient) do(words ...string) string {
 	c.t.Helper()

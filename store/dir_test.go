@@ -15,7 +15,10 @@ import (
 	"github.com/sessnode/sessnode/store/storetest"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+// The runtime's own goroutine may still be closing a sync queue that the garbage collector has freed.
+func TestMain(m *testing.M) {
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("runtime.runCleanups"))
+}
 
 func openDir(t testing.TB, path string) store.Backend {
 	t.Helper()
