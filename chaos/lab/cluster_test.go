@@ -132,7 +132,7 @@ func (c *cluster) dialFrom(t *testing.T, p *Place, addrs ...string) *client.Clie
 // awaitWhole waits until every node sees all others and no copy is missing.
 func (c *cluster) awaitWhole(t *testing.T) {
 	t.Helper()
-	if err := c.AwaitCopies(t.Context(), 20*time.Second); err != nil {
+	if err := c.AwaitCopies(t.Context(), 2*patience); err != nil {
 		t.Fatalf("%v\n%s", err, c.Nodes.LogTails())
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // onEach runs a test on every network that this machine supports.
@@ -74,8 +76,8 @@ func (h *host) send(t *testing.T, to *host, count int) {
 	}
 }
 
-// patience is how long a test waits for something that must happen.
-const patience = 5 * time.Second
+// patience is how long a test waits for something that must happen. Gossip can take several leases to notice two lost members.
+const patience = 30 * testenv.FailoverLease
 
 // receive reads datagrams until there are atMost, or none arrives for as long as wait.
 func (h *host) receive(t *testing.T, atMost int, wait time.Duration) (texts []string, from net.Addr) {
