@@ -12,6 +12,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"go.uber.org/goleak"
 
 	"github.com/sessnode/sessnode/client"
@@ -20,7 +21,7 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction(testenv.GossipProbe)) }
 
 // startNode runs a cluster of one node on loopback until the end of the test.
 func startNode(t *testing.T) *node.Node {

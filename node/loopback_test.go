@@ -13,7 +13,7 @@ import (
 	"go.uber.org/goleak"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction(testenv.GossipProbe)) }
 
 // Three nodes on real sockets, over IPv4 and IPv6: form, write, kill one, read everything back, leave.
 func TestLoopback(t *testing.T) {

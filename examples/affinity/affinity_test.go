@@ -24,7 +24,7 @@ import (
 	"go.uber.org/goleak"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction(testenv.GossipProbe)) }
 
 // names are the names of the servers, as in the configurations of the proxies.
 var names = []string{"a", "b", "c"}

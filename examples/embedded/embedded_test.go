@@ -10,12 +10,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"go.uber.org/goleak"
 
 	"github.com/sessnode/sessnode/node"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction(testenv.GossipProbe)) }
 
 // A single process serves sessions at once, and exits when ctx is done.
 func TestServe(t *testing.T) {

@@ -10,3 +10,7 @@ const (
 	// FailoverLease is for tests that kill or isolate a node under load: the failover must end before requests time out.
 	FailoverLease = time.Second
 )
+
+// GossipProbe is the function of a goroutine that a leak check must ignore where nodes run on the wall clock. memberlist does not wait for
+// its last probe when it shuts down, and that ends by a timer which grows with the lease.
+const GossipProbe = "github.com/hashicorp/memberlist.(*Memberlist).probeNode"
