@@ -1,6 +1,7 @@
 # `make` alone lists the targets.
 
 GO          ?= go
+MVN         ?= mvn
 RUNS        ?= 100000
 BENCH       ?= .
 ARGS        ?=
@@ -32,6 +33,12 @@ DEBIAN_APPS    := $(DEBIAN_NODE) php-cli php-cgi php-redis php-laravel-framework
 DEBIAN_ARCHIVE := postgresql:initdb procps:pgrep
 DEBIAN_ALERTS  := prometheus:promtool
 DEBIAN_IMAGE   := runc:runc skopeo:skopeo umoci:umoci
+DEBIAN_JAVA    := default-jdk-headless:javac maven:mvn
+# The Tomcat distributions that tests and benchmarks run. Each is unpacked in bin/tomcat/VERSION.
+TOMCAT_9       := 9.0.117
+TOMCAT_10      := 10.1.59
+TOMCAT_11      := 11.0.24
+TOMCATS        := $(addprefix bin/tomcat/,$(TOMCAT_9) $(TOMCAT_10) $(TOMCAT_11))
 # What they need from npm.
 NPM_CONSOLE    := admin/browser/node_modules
 NPM_REDIS      := examples/redis/express/node_modules examples/redis/express-ioredis/node_modules
@@ -42,6 +49,10 @@ APPS_PACKAGES  := $(APPS)/better-auth/node_modules $(APPS)/express-rate-limit/no
 # All targets compile as a release does, so that they share Go's build cache: each other setting compiles everything once more.
 export CGO_ENABLED := 0
 export GOFLAGS     := -trimpath $(filter-out -trimpath,$(shell $(GO) env GOFLAGS))
+
+# Maven runs for seconds, which is too short for the optimizing compiler to pay off.
+export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
+MAVEN = $(MVN) --batch-mode --no-transfer-progress
 
 # The adapters are modules of their own, so that only their users depend on the libraries that they adapt.
 NESTED := $(dir $(wildcard client/*/go.mod redis/*/go.mod bench/*/go.mod tools/compat/go.mod tools/compat/*/go.mod examples/*/go.mod examples/redis/*/go.mod))
@@ -58,7 +69,7 @@ peers_beside_release = $(call released,(cd "$$dir/tree" && $(GO) build -o "$$dir
 	bin/peers -from "$$dir" $(1))
 
 .DEFAULT_GOAL := help
-.PHONY: help check static format vet modules vuln lint imports cross race race-in-process race-processes test test-all ci-packages splits hundred replay fuzz bench-micro bench bench-network bench-release bin/peers figures page chaos chaos-ci chaos-network chaos-guard blackouts chaos-mutants compat upgrade-test stored-data-test install-test cover build packages image release package-test container-test release-test console-packages console-test applications-packages redis-applications redis-packages redis-test proxy-test direct-test archive-packages archive-test alerts-test alerts-record demo clean
+.PHONY: help check static format vet modules vuln lint imports cross race race-in-process race-processes test test-all ci-packages splits hundred replay fuzz bench-micro bench bench-network bench-release bin/peers figures page chaos chaos-ci chaos-network chaos-guard blackouts chaos-mutants compat upgrade-test stored-data-test install-test cover build packages image release package-test container-test release-test console-packages console-test applications-packages redis-applications redis-packages redis-test proxy-test direct-test java-tools tomcats archive-packages archive-test alerts-test alerts-record demo clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -304,6 +315,18 @@ proxy-test: build redis-packages ## those sites through sessnode proxy while a m
 direct-test: build redis-packages ## the settings for direct connections in docs/guide/redis-libraries.md while a machine goes silent; needs root
 	.ci/debian-packages haproxy:haproxy openssl:openssl
 	$(GO) test ./examples/redis -count 1 -timeout 10m -v -run '^TestDirectConnections$$' -sessnode $(CURDIR)/bin/sessnode -direct
+
+java-tools: # a JDK and Maven, from Debian
+	.ci/debian-packages $(DEBIAN_JAVA)
+
+tomcats: $(TOMCATS) # Tomcat 9, 10.1 and 11 as their users download them
+
+bin/tomcat/%: | java-tools
+	rm -rf $@.part
+	$(MAVEN) --quiet org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy -Dartifact=org.apache.tomcat:tomcat:$*:tar.gz -DoutputDirectory=$@.part
+	tar -xzf $@.part/tomcat-$*.tar.gz -C $@.part
+	mv $@.part/apache-tomcat-$* $@
+	rm -r $@.part
 
 archive-packages: # what Debian has of PostgreSQL
 	.ci/debian-packages $(DEBIAN_ARCHIVE)
