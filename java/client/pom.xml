@@ -1,0 +1,21 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>io.github.sessnode</groupId>
+    <artifactId>sessnode-parent</artifactId>
+    <version>${revision}</version>
+  </parent>
+
+  <artifactId>sessnode-client</artifactId>
+  <name>sessnode client</name>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.github.sessnode</groupId>
+      <artifactId>sessnode-testing</artifactId>
+    </dependency>
+  </dependencies>
+</project>

@@ -1,0 +1,148 @@
+package io.github.sessnode;
+
+import io.github.sessnode.internal.codec.CommitRequest;
+import io.github.sessnode.internal.codec.Ids;
+import io.github.sessnode.internal.codec.SessionRecord;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * Changes to one session that {@link SessnodeClient#commit} applies atomically. An update without changes counts as an access. A commit
+ * is not safe for concurrent use.
+ */
+public final class Commit {
+    private static final Duration DURATION_MAX = Duration.ofDays(100 * 365);
+
+    private final String id;
+    private final SessionVersion base;
+    private final CommitRequest.Kind kind;
+    /** A null value removes the attribute. */
+    private final Map<String, byte[]> changes = new LinkedHashMap<>();
+    private CommitRequest.Expiry expiry;
+    private String newId;
+    private Stamp ifStamp;
+    private SessionLock lock;
+    private Durability durability;
+
+    private Commit(String id, SessionVersion base, CommitRequest.Kind kind) {
+        this.id = Ids.check(id);
+        this.base = base;
+        this.kind = kind;
+    }
+
+    /** Creates a session, usually under {@link SessnodeClient#newId}. Without {@link #expiry} it has the cluster's default lifetime. */
+    public static Commit create(String id) {
+        return new Commit(id, null, CommitRequest.Kind.CREATE);
+    }
+
+    /** Changes a session. Attributes that the commit does not name keep their newest values, also if those are not in {@code base}. */
+    public static Commit update(SessionVersion base) {
+        return new Commit(base.id(), base, CommitRequest.Kind.UPDATE);
+    }
+
+    /** Changes a session that was not loaded. */
+    public static Commit update(String id) {
+        return new Commit(id, null, CommitRequest.Kind.UPDATE);
+    }
+
+    /**
+     * Logs a session out for good. This also succeeds if the session is unknown or has ended, unless {@link #ifStamp} is set: then only
+     * one of several callers succeeds. It cannot be combined with changes.
+     */
+    public static Commit destroy(String id) {
+        return new Commit(id, null, CommitRequest.Kind.DESTROY);
+    }
+
+    /** Sets an attribute. The array is not copied, so do not modify it afterwards. */
+    public Commit set(String name, byte[] value) {
+        changes.put(Objects.requireNonNull(name, "name"), Objects.requireNonNull(value, "value"));
+        return this;
+    }
+
+    /** Removes an attribute. */
+    public Commit remove(String name) {
+        changes.put(Objects.requireNonNull(name, "name"), null);
+        return this;
+    }
+
+    /**
+     * Sets when the session ends.
+     *
+     * @param idleTimeout how long it lives without an access; zero: no such limit
+     * @param lifetime the time from this commit to its deadline, which nodes cap at {@link SessnodeClient#lifetimeMax}; zero: the
+     *     cluster's default
+     */
+    public Commit expiry(Duration idleTimeout, Duration lifetime) {
+        expiry = new CommitRequest.Expiry(nanos("idle timeout", idleTimeout), nanos("lifetime", lifetime));
+        return this;
+    }
+
+    /** Moves the session to an id from {@link SessnodeClient#newIdFor}, with its attributes and its lock. The old id is logged out. */
+    public Commit renew(String newId) {
+        this.newId = Ids.check(newId);
+        return this;
+    }
+
+    /** Makes the commit a compare-and-swap: it fails with {@link ConflictException} unless the session has this stamp. */
+    public Commit ifStamp(Stamp stamp) {
+        if (stamp.equals(Stamp.ZERO)) {
+            throw new IllegalArgumentException("no session has the zero stamp; pass SessionVersion.stamp()");
+        }
+        this.ifStamp = stamp;
+        return this;
+    }
+
+    /** Makes the commit fail with {@link ConflictException} unless the lock is still held. Null sets no such condition. */
+    public Commit lock(SessionLock lock) {
+        this.lock = lock;
+        return this;
+    }
+
+    /** Overrides the client's durability for this commit. */
+    public Commit durability(Durability durability) {
+        this.durability = Objects.requireNonNull(durability, "durability");
+        return this;
+    }
+
+    /** Reports whether this is an update that changes nothing. */
+    public boolean isEmpty() {
+        return kind == CommitRequest.Kind.UPDATE && changes.isEmpty() && expiry == null && newId == null;
+    }
+
+    /** Returns the lock that this commit moves to a new id, or null. */
+    SessionLock movedLock() {
+        return newId == null ? null : lock;
+    }
+
+    String idAfter() {
+        return newId == null ? id : newId;
+    }
+
+    CommitRequest toRequest(String application, Durability byDefault) {
+        return new CommitRequest(application, id, kind, durability == null ? byDefault : durability, expiry, ifStamp, newId, changes,
+                lock == null ? null : lock.token());
+    }
+
+    Committed result(Stamp stamp, Duration lifetimeMax) {
+        if (isEmpty() || base == null && kind != CommitRequest.Kind.CREATE) {
+            return new Committed(stamp, base);
+        }
+        SessionRecord.Settings settings = null;
+        if (expiry != null || base == null) {
+            boolean byDefault = expiry == null || expiry.lifetimeNanos() == 0;
+            long lifetime = byDefault ? CommitRequest.LIFETIME_DEFAULT.toNanos() : expiry.lifetimeNanos();
+            long deadline = stamp.epochMillis() + Math.min(lifetime / 1_000_000, lifetimeMax.toMillis());
+            settings = new SessionRecord.Settings(expiry == null ? 0 : expiry.idleNanos(), deadline, stamp);
+        }
+        return new Committed(stamp, SessionVersion.after(base, idAfter(), stamp, settings, changes));
+    }
+
+    private static long nanos(String what, Duration duration) {
+        if (duration.isNegative()) {
+            throw new IllegalArgumentException("the " + what + " is " + duration + "; it must be zero or positive");
+        }
+        return (duration.compareTo(DURATION_MAX) > 0 ? DURATION_MAX : duration).toNanos();
+    }
+}

@@ -1,0 +1,158 @@
+package io.github.sessnode;
+
+import io.github.sessnode.internal.cluster.Cluster;
+import io.github.sessnode.internal.codec.Ids;
+import java.nio.file.Path;
+import java.time.Duration;
+import javax.net.ssl.SSLContext;
+
+/**
+ * A client of a sessnode cluster. It is safe for concurrent use: create one for each application, and close it when that stops.
+ *
+ * <p>Requests go to the session's primary, and follow it through a failover. A retried commit takes effect once. Every request may throw
+ * {@link UnavailableException} and {@link KeyRefusedException}. An interrupt ends the wait with the former, and stays set.
+ */
+public final class SessnodeClient implements AutoCloseable {
+    private final Cluster cluster;
+
+    private SessnodeClient(Cluster cluster) {
+        this.cluster = cluster;
+    }
+
+    /** Returns a builder. Only {@link Builder#nodes} is required. */
+    public static Builder builder() {
+        return new Builder();
+    }
+
+    /** Returns a random session id: six characters, a dot and 22 characters, all but the dot from the base64url alphabet. */
+    public static String newId() {
+        return Ids.random();
+    }
+
+    /** Returns a random id in the same slot as {@code id}, for {@link Commit#renew}. The old id must be {@linkplain #isId well formed}. */
+    public static String newIdFor(String id) {
+        return Ids.withTagOf(id);
+    }
+
+    /** Reports whether a text has the form that {@link #newId} gives. Check ids from cookies with it. Null is not an id. */
+    public static boolean isId(String text) {
+        return Ids.isWellFormed(text);
+    }
+
+    /** Returns the application, which is the namespace of this client's sessions. */
+    public String application() {
+        return cluster.application();
+    }
+
+    /** Waits up to the timeout until a node has been reached. Requests do so too; call this to find a wrong setting at startup. */
+    public void awaitConnected() {
+        cluster.layout();
+    }
+
+    /** Returns the longest lifetime that the cluster allows a session. It waits only if no node has been reached yet. */
+    public Duration lifetimeMax() {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Reads a session. This counts as an access.
+     *
+     * @throws SessionEndedException if there is no such session
+     */
+    public SessionVersion load(String id) {
+        throw new UnsupportedOperationException();
+    }
+
+    /** Like {@link #load(String)}, but transfers only what has changed. It returns {@code held} itself if nothing has. */
+    public SessionVersion load(SessionVersion held) {
+        throw new UnsupportedOperationException();
+    }
+
+    /** Like {@link #load(String)}, but does not count as an access. */
+    public SessionVersion peek(String id) {
+        throw new UnsupportedOperationException();
+    }
+
+    /** Like {@link #load(SessionVersion)}, but does not count as an access. */
+    public SessionVersion peek(SessionVersion held) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Applies a commit, and returns when it is as durable as it asks.
+     *
+     * @throws SessionEndedException if there is no such session, or the id to create was logged out
+     * @throws ConflictException if a condition of the commit does not hold
+     * @throws LimitException if the session would be too large
+     * @throws UnavailableException if there is no answer; see {@link UnavailableException#outcomeUnknown}
+     */
+    public Committed commit(Commit commit) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Locks and reads a session. Waiters get the lock in the order of their requests.
+     *
+     * @param wait how long to wait while others hold the lock; may be zero
+     * @throws ConflictException if others held it for all that time
+     * @throws SessionEndedException if there is no such session
+     */
+    public SessionLock lock(String id, Duration wait) {
+        throw new UnsupportedOperationException();
+    }
+
+    /** Fails the open requests, closes the connections, which releases all locks, and waits for the client's threads to end. */
+    @Override
+    public void close() {
+        cluster.close();
+    }
+
+    /** The settings of a client. An invalid one causes an {@link IllegalArgumentException} that names it, at the latest in build. */
+    public static final class Builder {
+        private Builder() {
+        }
+
+        /**
+         * Sets the nodes to dial first, as {@code host} or {@code host:port}. Each argument may be a list with commas or white space. One
+         * reachable node is enough, and a DNS name may have several addresses. The default port is 7946.
+         */
+        public Builder nodes(String... addresses) {
+            return this;
+        }
+
+        /** Sets the text of a client key or application key. Without a key, the development key is used, which works only on loopback. */
+        public Builder key(String text) {
+            return this;
+        }
+
+        /** Reads the key from a file. */
+        public Builder keyFile(Path file) {
+            return this;
+        }
+
+        /** Uses certificates of your own CA in place of a key. The context has the client's certificate and trusts that of the CA. */
+        public Builder sslContext(SSLContext context) {
+            return this;
+        }
+
+        /** Sets the namespace of the sessions. The default is the application of the key, or {@code default}. */
+        public Builder application(String name) {
+            return this;
+        }
+
+        /** Limits each request, with its retries. The default is 5 s, the maximum 30 s. */
+        public Builder timeout(Duration limit) {
+            return this;
+        }
+
+        /** Sets the durability of commits. The default is {@link Durability#ALL}. */
+        public Builder durability(Durability level) {
+            return this;
+        }
+
+        /** Starts a client. It connects in the background, so this also succeeds while the cluster is down. */
+        public SessnodeClient build() {
+            throw new UnsupportedOperationException();
+        }
+    }
+}

@@ -1,0 +1,72 @@
+package io.github.sessnode.internal.codec;
+
+import io.github.sessnode.Durability;
+import io.github.sessnode.Stamp;
+import java.time.Duration;
+import java.util.Map;
+
+/** A Commit. Expiry, ifStamp, newId and lock may be null; a null value among the changes removes the attribute. */
+public record CommitRequest(String application, String id, Kind kind, Durability durability, Expiry expiry, Stamp ifStamp, String newId,
+        Map<String, byte[]> changes, Stamp lock) implements Request {
+    /** The default and the longest lifetime of a session, unless the nodes are configured otherwise. */
+    public static final Duration LIFETIME_DEFAULT = Duration.ofHours(24);
+    /** Nodes close the connection on a longer list of changes. */
+    public static final int CHANGES_MAX = 65_536;
+
+    /** What a commit does to the session as a whole. */
+    public enum Kind { CREATE, UPDATE, DESTROY }
+
+    /** The idle timeout and the lifetime to set. */
+    public record Expiry(long idleNanos, long lifetimeNanos) {
+    }
+
+    @Override
+    public int flag() {
+        return 1 << 1;
+    }
+
+    @Override
+    public int slot(int slots) {
+        return Ids.slotOf(id, slots);
+    }
+
+    @Override
+    public void write(Writer out, Envelope envelope) {
+        boolean hasIf = ifStamp != null && kind != Kind.DESTROY;
+        boolean hasDestroyIf = ifStamp != null && kind == Kind.DESTROY;
+        out.u8(bit(durability == Durability.ONE, 0) | bit(durability == Durability.NONE, 1) | bit(kind == Kind.CREATE, 2)
+                | bit(kind == Kind.DESTROY, 3) | bit(expiry != null && kind != Kind.CREATE, 4) | bit(expiry != null, 5) | bit(hasIf, 6)
+                | bit(newId != null, 7));
+        out.text(application).text(id).u64(envelope.client()).uvarint(envelope.number()).uvarint(envelope.notAfterMillis());
+        if (expiry != null) {
+            out.uvarint(expiry.idleNanos()).uvarint(expiry.lifetimeNanos());
+        }
+        if (hasIf) {
+            out.stamp(ifStamp);
+        }
+        if (newId != null) {
+            out.text(newId);
+        }
+        out.uvarint(changes.size());
+        changes.forEach((name, value) -> out.text(name).value(value));
+        int more = bit(lock != null, 0) | bit(durability == Durability.DISK, 1) | bit(hasDestroyIf, 4);
+        if (more != 0) {
+            out.u8(more);
+        }
+        if (lock != null) {
+            out.stamp(lock);
+        }
+        if (hasDestroyIf) {
+            out.stamp(ifStamp);
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "commit to session " + Ids.shorten(id);
+    }
+
+    private static int bit(boolean set, int position) {
+        return set ? 1 << position : 0;
+    }
+}

@@ -1,0 +1,76 @@
+package io.github.sessnode.internal.codec;
+
+import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
+import java.util.Base64;
+
+/** Session ids: a tag that decides the slot, a dot, and 132 random bits. */
+public final class Ids {
+    private static final int TAG_LENGTH = 6;
+    private static final int RANDOM_LENGTH = 22;
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    private Ids() {
+    }
+
+    public static String random() {
+        String text = randomText();
+        return text.substring(RANDOM_LENGTH) + '.' + text.substring(0, RANDOM_LENGTH);
+    }
+
+    public static String withTagOf(String id) {
+        if (!isWellFormed(id)) {
+            throw new IllegalArgumentException("the id " + shorten(id) + " was not made by newId(), so no other id has its slot");
+        }
+        return id.substring(0, TAG_LENGTH + 1) + randomText().substring(0, RANDOM_LENGTH);
+    }
+
+    public static boolean isWellFormed(String id) {
+        if (id == null || id.length() != TAG_LENGTH + 1 + RANDOM_LENGTH) {
+            return false;
+        }
+        for (int i = 0; i < id.length(); i++) {
+            char c = id.charAt(i);
+            if (i == TAG_LENGTH ? c != '.' : !isBase64Url(c)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Returns the id, unless it is null or empty. Nodes check its length. */
+    public static String check(String id) {
+        if (id == null || id.isEmpty()) {
+            throw new IllegalArgumentException("the session id is null or empty");
+        }
+        return id;
+    }
+
+    /** Returns the slot of a session id or of a channel. */
+    public static int slotOf(String id, int slots) {
+        String tag = isWellFormed(id) ? id.substring(0, TAG_LENGTH) : id;
+        return (int) Long.remainderUnsigned(XxHash.of(tag.getBytes(StandardCharsets.UTF_8)), slots);
+    }
+
+    /** Returns enough of an id to follow it in a log, but not to use it. */
+    public static String shorten(String id) {
+        return id == null || id.length() <= 8 ? printable(String.valueOf(id)) : printable(id.substring(0, 8)) + "...";
+    }
+
+    /** Replaces control characters, so that text from outside cannot forge a line in a log. */
+    public static String printable(String text) {
+        StringBuilder out = new StringBuilder(text.length());
+        text.chars().forEach(c -> out.append(Character.isISOControl(c) ? '?' : (char) c));
+        return out.toString();
+    }
+
+    private static boolean isBase64Url(char c) {
+        return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '-' || c == '_';
+    }
+
+    private static String randomText() {
+        byte[] bits = new byte[(TAG_LENGTH + RANDOM_LENGTH) * 6 / 8];
+        RANDOM.nextBytes(bits);
+        return Base64.getUrlEncoder().encodeToString(bits);
+    }
+}

@@ -1,0 +1,157 @@
+package io.github.sessnode.internal.codec;
+
+import io.github.sessnode.Stamp;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A Reply frame. It does not refer to the array that it was read from. */
+public final class Reply {
+    /** The type of the frame. */
+    public static final int FRAME_TYPE = 65;
+
+    private final long token;
+    private final int status;
+    private final int flags;
+    private final String detail;
+    private final Stamp stamp;
+    private final SessionRecord session;
+    private final Claim claim;
+    private final List<String> ids;
+    private final long whole;
+    private final long retryAfterNanos;
+    private final int more;
+    private final int[] slots;
+    private final byte[] consumed;
+    private final byte[] heard;
+
+    /** Reads the payload of a frame. */
+    public Reply(Reader in) {
+        token = in.uvarint();
+        status = in.u8();
+        flags = in.u8();
+        in.u31(); // copies
+        detail = has(flags, 0) ? in.text() : "";
+        stamp = has(flags, 1) ? in.stamp() : Stamp.ZERO;
+        session = has(flags, 2) ? SessionRecord.read(in.record()) : null;
+        long[] boots = has(flags, 3) ? Claim.readBoots(in) : null;
+        claim = boots != null ? Claim.read(in.record(), boots) : null;
+        ids = has(flags, 4) ? readIds(in) : List.of();
+        whole = has(flags, 6) ? in.u64() : 0;
+        retryAfterNanos = has(flags, 7) ? in.uvarint() : 0;
+        more = in.hasMore() ? in.u8() : 0;
+        slots = new int[has(more, 0) ? in.count(Claim.SLOTS_MAX) : 0];
+        for (int i = 0; i < slots.length; i++) {
+            slots[i] = in.u31();
+        }
+        skipUnused(in, more);
+        consumed = has(more, 6) ? in.bytes() : null;
+        heard = has(more, 7) ? in.bytes() : null;
+    }
+
+    public long token() {
+        return token;
+    }
+
+    /** Returns one of the constants of {@link Status}, or a newer status. */
+    public int status() {
+        return status;
+    }
+
+    /** Reports whether this copy of a request with a status to retry had no effect and will have none. */
+    public boolean hadNoEffect() {
+        return has(flags, 5);
+    }
+
+    public String detail() {
+        return detail;
+    }
+
+    public Stamp stamp() {
+        return stamp;
+    }
+
+    /** Returns the session, or null. */
+    public SessionRecord session() {
+        return session;
+    }
+
+    /** Reports whether the session holds only the later writes. */
+    public boolean isPartial() {
+        return has(flags, 6);
+    }
+
+    /** Returns the digest of the whole session if the reply is partial. */
+    public long whole() {
+        return whole;
+    }
+
+    /** Returns the slot's highest claim that the node knows, or null. */
+    public Claim claim() {
+        return claim;
+    }
+
+    public List<String> ids() {
+        return ids;
+    }
+
+    public long retryAfterNanos() {
+        return retryAfterNanos;
+    }
+
+    /** Returns the slots that the reply covers, in an array that the caller must not modify. */
+    public int[] slots() {
+        return slots;
+    }
+
+    /** Reports whether a member is unreachable, and may hold what the reply lacks: bit 3 of more. */
+    public boolean isMemberMissing() {
+        return has(more, 3);
+    }
+
+    /** Reports whether the slot was claimed without its replicas, which may be running: bit 4 of more. */
+    public boolean isSlotEmptied() {
+        return has(more, 4);
+    }
+
+    /** Returns a reader of the fields of the record consumed, or null. */
+    public Reader consumed() {
+        return consumed == null ? null : new Reader(consumed);
+    }
+
+    /** Returns a reader of the fields of the record heard, or null. */
+    public Reader heard() {
+        return heard == null ? null : new Reader(heard);
+    }
+
+    private static boolean has(int bits, int position) {
+        return (bits >> position & 1) != 0;
+    }
+
+    private static List<String> readIds(Reader in) {
+        int count = in.count(Integer.MAX_VALUE);
+        List<String> ids = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            ids.add(in.text());
+        }
+        return ids;
+    }
+
+    /** Skips sessions, omitted and counts, which this client never asks for. */
+    private static void skipUnused(Reader in, int more) {
+        for (int sessions = has(more, 1) ? in.u31() : 0; sessions > 0; sessions--) {
+            in.record();
+        }
+        if (has(more, 2)) {
+            in.uvarint();
+        }
+        for (int counts = has(more, 5) ? in.u31() : 0; counts > 0; counts--) {
+            in.uvarint();
+            in.uvarint();
+            for (int databases = in.u31(); databases > 0; databases--) {
+                in.u8();
+                in.uvarint();
+                in.uvarint();
+            }
+        }
+    }
+}
