@@ -30,11 +30,13 @@ const (
 
 var ruleKinds = []string{ruleNewIDs, ruleSameID, rulePooled, ruleLock, ruleOff}
 
-// defaultRules begin with the locks, whose keys have the prefix of their sessions.
+// defaultRules begin with the locks, whose keys have the prefix of their sessions. So do the indexes and expiry keys of Spring Session,
+// which it empties and fills again.
 var defaultRules = mustParseRules(`
 	lock=*_LOCK, lock=*:lock
 	new-ids=sess:*
 	same-id=PHPREDIS_SESSION:*
+	off=spring:session:sessions:index:*, off=spring:session:sessions:*:idx, off=spring:session:sessions:expir*
 	new-ids=spring:session:sessions:*
 	new-ids=*:django.contrib.sessions.cache*
 	new-ids=_session_id:*

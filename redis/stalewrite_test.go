@@ -227,6 +227,26 @@ x    HMSET spring:session:sessions:1 lastAccessedTime 2 → OK
 x    PEXPIREAT spring:session:sessions:1 4000000000000 → 0
 x    HGETALL spring:session:sessions:1 → []
 `,
+	"Spring Session fills an index again after its last member has left": `
+x    SADD spring:session:sessions:index:PRINCIPAL_NAME_INDEX_NAME:ann 1 → 1
+x    SREM spring:session:sessions:index:PRINCIPAL_NAME_INDEX_NAME:ann 1 → 1
+x    SADD spring:session:sessions:index:PRINCIPAL_NAME_INDEX_NAME:ann 2 → 1
+x    SMEMBERS spring:session:sessions:index:PRINCIPAL_NAME_INDEX_NAME:ann → [2]
+x    SADD spring:session:sessions:2:idx ann → 1
+x    SREM spring:session:sessions:2:idx ann → 1
+x    SADD spring:session:sessions:2:idx bob → 1
+x    SMEMBERS spring:session:sessions:2:idx → [bob]
+x    ZADD spring:session:sessions:expirations 5 1 → 1
+x    ZREM spring:session:sessions:expirations 1 → 1
+x    ZADD spring:session:sessions:expirations 6 2 → 1
+x    ZCARD spring:session:sessions:expirations → 1
+`,
+	"Spring Session gives a timeout to a session that had none": `
+x    APPEND spring:session:sessions:expires:1 "" → 0
+x    DEL spring:session:sessions:expires:1 → 1
+x    APPEND spring:session:sessions:expires:1 "" → 0
+x    PEXPIRE spring:session:sessions:expires:1 1800000 → 1
+`,
 	"Spring Session writes after a login": `
 x    HMSET spring:session:sessions:1 creationTime 1 → OK
 x    HGETALL spring:session:sessions:1 → [creationTime 1]
