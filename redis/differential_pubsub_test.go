@@ -25,6 +25,7 @@ var messageEpisodes = []string{
 
 	"DEL,a,none", "GETDEL,b", "SET,,1;UNLINK,", "SET,LONG,1;DEL,LONG", "SET,\x00a,1;DEL,\x00a", "HSET,h,f,1;HDEL,h,f", "SADD,s,m;SREM,s,m",
 	"SET,a,1;EXPIRE,a,-1", "SET,a,1;SET,a,2;DEL,a;DEL,a", "MSET,a,1,b,2;MULTI;DEL,a,b,none;EXEC",
+	"SET,a,1;SET,b,2;RENAME,a,b;DEL,b", "HSET,sess:a,f,1;RENAME,sess:a,b;DEL,b;GET,sess:a", // to Spring Session, a del is a logout
 	"SET,PHPREDIS_SESSION:id,1;DEL,PHPREDIS_SESSION:id",
 	"GET,PHPREDIS_SESSION:id;SET,PHPREDIS_SESSION:id,2;DEL,PHPREDIS_SESSION:id", // the next generation
 	"SET,a,1,PX,1;SLEEP;GET,a", "SET,LONG,1,PX,1;SET,PHPREDIS_SESSION:other,1,PX,1;SLEEP;EXISTS,LONG,PHPREDIS_SESSION:other",
@@ -105,8 +106,8 @@ func exchangeAll(t *testing.T, p *peer, commands ...string) (raw string) {
 	return raw
 }
 
-// messagesSoFar returns, sorted, what Redis has sent to a subscriber, without what sessnode is documented not to send: the event
-// "expire", and keyspace notifications for the pattern "*".
+// messagesSoFar returns, sorted, what Redis has sent to a subscriber, without what sessnode is documented not to send: the events
+// "expire", "rename_from" and "rename_to", and keyspace notifications for the pattern "*".
 func messagesSoFar(t *testing.T, p *peer, arePublished bool) (all []string) {
 	t.Helper()
 	if _, err := p.conn.Write([]byte("PING\r\n")); err != nil {
@@ -122,6 +123,7 @@ func messagesSoFar(t *testing.T, p *peer, arePublished bool) (all []string) {
 			slices.Sort(all)
 			return all
 		case strings.HasSuffix(m.raw, "\nexpire\r\n") || strings.HasSuffix(m.items[2].text, ":expire"):
+		case strings.Contains(m.raw, "rename_"):
 		case arePublished || m.items[1].text != "*" || !strings.HasPrefix(m.items[2].text, "__key"):
 			all = append(all, m.raw)
 		}

@@ -20,7 +20,8 @@ const (
 // Redis with default settings sends, and might pass session ids on.
 func (ch channel) wantsKeyEvents() bool { return strings.HasPrefix(ch.name, "__key") }
 
-// keyEvents returns the notifications for the end of a session, in Redis's order. There are none if clients saw no key in it.
+// keyEvents returns the notifications for the end of a session, in Redis's order. There are none if clients saw no key in it, or
+// RENAME has moved the key.
 func keyEvents(n *replica.Notice) (messages []*message) {
 	database, key, hashed, ok := nameOf(n.Name)
 	if hashed {

@@ -16,7 +16,7 @@ import (
 // expires, because the holder's node may fail. Commits stay conditional, so an expired hold never loses an acknowledged write.
 const (
 	// attrRename keeps the source of a RENAME as it is until the target has its value.
-	attrRename  = replica.AttrRedisPrefix + "rename"
+	attrRename  = replica.AttrRedisRename
 	renameLease = 3 * time.Second
 
 	// attrTurn is the hold of a writer that keeps losing conflicts. Without it, a node nearer to the primary could starve that writer.

@@ -17,6 +17,8 @@ const (
 	AttrRedisPrefix = attrReserved + "redis:"
 	// AttrRedisIntent holds the change that an unfinished transaction of the Redis API wants to make.
 	AttrRedisIntent = AttrRedisPrefix + "intent"
+	// AttrRedisRename marks the source of a RENAME until that deletes it.
+	AttrRedisRename = AttrRedisPrefix + "rename"
 	// AttrRedisSetPrefix begins the attributes of a Redis set.
 	AttrRedisSetPrefix = AttrRedisPrefix + "set:"
 	// AttrRedisSortedSetPrefix begins the attributes of a Redis sorted set.
