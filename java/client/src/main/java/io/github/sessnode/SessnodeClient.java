@@ -2,8 +2,13 @@ package io.github.sessnode;
 
 import io.github.sessnode.internal.cluster.Cluster;
 import io.github.sessnode.internal.codec.Ids;
+import io.github.sessnode.internal.events.Events;
+import io.github.sessnode.internal.events.Listing;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
 
 /**
@@ -13,10 +18,15 @@ import javax.net.ssl.SSLContext;
  * {@link UnavailableException} and {@link KeyRefusedException}. An interrupt ends the wait with the former, and stays set.
  */
 public final class SessnodeClient implements AutoCloseable {
+    /** The attribute that names a session's owner, in UTF-8, for {@link #sessionsOf}. */
+    public static final String PRINCIPAL = "sessnode:principal";
+
     private final Cluster cluster;
+    private final Events events;
 
     private SessnodeClient(Cluster cluster) {
         this.cluster = cluster;
+        this.events = new Events(cluster);
     }
 
     /** Returns a builder. Only {@link Builder#nodes} is required. */
@@ -101,9 +111,39 @@ public final class SessnodeClient implements AutoCloseable {
         throw new UnsupportedOperationException();
     }
 
+    /**
+     * Returns the sorted ids of the live sessions whose attribute {@link #PRINCIPAL} has this value. It has every session that existed
+     * throughout the call, also across a failover, or it fails. In a network partition it lists one side's sessions.
+     */
+    public List<String> sessionsOf(String principal) {
+        if (principal.isEmpty()) {
+            throw new IllegalArgumentException("the principal is empty");
+        }
+        return Listing.sessionsOf(cluster, principal);
+    }
+
+    /**
+     * Joins a consumer group, which it creates if need be. Each event goes to one of the group's consumers, at least once. This returns at
+     * once, also while the cluster is down; see {@link Subscription#awaitRegistered}.
+     */
+    public Subscription subscribe(ConsumerGroup group, SessionEvent.Handler handler) {
+        Objects.requireNonNull(handler, "handler");
+        return events.subscribe(group.toGroup(System.currentTimeMillis()), group.timeout(), group.threads(), handler);
+    }
+
+    /**
+     * Calls {@code onEnd} once when a session ends or gets a new id, on whichever server that happens, or soon if it has ended already.
+     * This returns at once, and is no access. An end during an outage is reported after it; closing the client reports nothing. All
+     * callbacks run on one thread, so a slow one delays the others.
+     */
+    public Watch watch(String id, Consumer<Watch.End> onEnd) {
+        return events.watch(id, Objects.requireNonNull(onEnd, "onEnd"));
+    }
+
     /** Fails the open requests, closes the connections, which releases all locks, and waits for the client's threads to end. */
     @Override
     public void close() {
+        events.close();
         cluster.close();
     }
 

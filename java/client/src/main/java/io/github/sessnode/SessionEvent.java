@@ -1,0 +1,67 @@
+package io.github.sessnode;
+
+import java.time.Instant;
+import java.util.Map;
+
+/** What a {@link ConsumerGroup} is told about a session. It is immutable, and only this library implements it. */
+public interface SessionEvent {
+    /** What happened. */
+    enum Kind {
+        /** The session had its first commit. */
+        CREATED,
+        /** The session got a new id. */
+        RENEWED,
+        /** The session was logged out. */
+        DESTROYED,
+        /** The idle timeout or the deadline has passed. */
+        EXPIRED,
+        /** Stands for {@link SessionEvent#count} events that the backlog had no room or time for. Every group gets this kind. */
+        DROPPED
+    }
+
+    /** Handles events. Calls run in parallel, but an event waits until the earlier ones of its session have been handled. */
+    @FunctionalInterface
+    interface Handler {
+        /** Handles one event. If it throws, the group gets the event again. */
+        void handle(SessionEvent event) throws Exception;
+    }
+
+    /** Returns an id that is the same in every delivery of the event. Unlike the session's id, it may be logged. */
+    String id();
+
+    /** Returns what happened. */
+    Kind kind();
+
+    /** Returns the session's id: the new one for {@link Kind#RENEWED}, and the empty text for {@link Kind#DROPPED}. */
+    String sessionId();
+
+    /** Returns the former id for {@link Kind#RENEWED}, otherwise the empty text. */
+    String previousId();
+
+    /** Returns the session's principal, or the empty text. */
+    String principal();
+
+    /** Returns the time of the event, by the clock of the session's primary. */
+    Instant time();
+
+    /** Returns when the session got its id; for {@link Kind#RENEWED}, the previous one. */
+    Instant created();
+
+    /** Returns the session's last use before the event. */
+    Instant lastAccessed();
+
+    /** Counts the deliveries of the event from 1. It begins again after a failover, so 1 does not rule out a repeat. */
+    int attempt();
+
+    /** Returns the number of lost events for {@link Kind#DROPPED}, otherwise 0. */
+    long count();
+
+    /**
+     * Returns the last attributes of a session that has ended, reserved ones included. Do not modify the arrays. The map is empty for
+     * other kinds, without {@link ConsumerGroup#withContents}, and if {@link #contentsDropped}.
+     */
+    Map<String, byte[]> contents();
+
+    /** Reports whether the group asks for contents, but they could not be kept for this event. */
+    boolean contentsDropped();
+}
