@@ -69,7 +69,7 @@ peers_beside_release = $(call released,(cd "$$dir/tree" && $(GO) build -o "$$dir
 	bin/peers -from "$$dir" $(1))
 
 .DEFAULT_GOAL := help
-.PHONY: help check static format vet modules vuln lint imports cross race race-in-process race-processes test test-all ci-packages splits hundred replay fuzz bench-micro bench bench-network bench-release bin/peers figures page chaos chaos-ci chaos-network chaos-guard blackouts chaos-mutants compat upgrade-test stored-data-test install-test cover build packages image release package-test container-test release-test console-packages console-test applications-packages redis-applications redis-packages redis-test proxy-test direct-test java-tools tomcats archive-packages archive-test alerts-test alerts-record demo clean
+.PHONY: help check static format vet modules vuln lint imports cross race race-in-process race-processes test test-all ci-packages splits hundred replay fuzz bench-micro bench bench-java bench-java-if-possible bench-tomcat bench-network bench-release bin/peers figures page chaos chaos-ci chaos-network chaos-guard blackouts chaos-mutants compat upgrade-test stored-data-test install-test cover build packages image release package-test container-test release-test console-packages console-test applications-packages redis-applications redis-packages redis-test proxy-test direct-test java-tools tomcats archive-packages archive-test alerts-test alerts-record demo clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -199,7 +199,28 @@ bench-micro: ## the Go benchmarks that match BENCH=.
 bin/peers: build
 	cd bench/peers && $(GO) build -o ../../bin/peers .
 
-bench: bin/peers ## measure beside Redis, Olric and Tomcat, about an hour; for example ARGS='-quick -only redis', ARGS=-h for help
+bench-java: $(addprefix bin/bench-java/,tomcat redisson sessnode) # what bin/peers needs for Tomcat; installs a JDK and Maven
+
+bench-java-if-possible: # installs nothing from Debian, and goes on after a failure: bin/peers says what it skips
+	-@if command -v javac >/dev/null && command -v $(MVN) >/dev/null; then $(MAKE) --keep-going bench-java; fi
+
+bin/bench-java/tomcat: bin/tomcat/$(TOMCAT_10)
+	mkdir -p $(@D) && ln -sfn ../tomcat/$(TOMCAT_10) $@
+
+bin/bench-java/redisson: bench/peers/stand/tomcat/pom.xml | java-tools
+	rm -rf $@ $@.part
+	$(MAVEN) --quiet --file $< org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies -DoutputDirectory=$(CURDIR)/$@.part
+	mv $@.part $@
+
+bin/bench-java/sessnode: $(shell find java/pom.xml java/client/src/main java/tomcat/pom.xml java/tomcat/src/main 2>/dev/null) | java-tools
+	rm -rf $@ java/tomcat/target/*.jar
+	$(MAVEN) --quiet --file java/pom.xml --projects tomcat --also-make -DskipTests package
+	mkdir -p $@ && cp $$(ls java/tomcat/target/sessnode-tomcat-*.jar | grep -Ev -e '-(sources|javadoc|tests)\.jar') $@
+
+bench-tomcat: bin/peers bench-java-if-possible ## the part of bench that compares session managers in Tomcat, ten minutes; for example ARGS='-only tomcat-backup -workloads tomcats-2-sticky'
+	bin/peers -parts managers -out bin/bench-tomcat.json $(ARGS)
+
+bench: bin/peers bench-java-if-possible ## measure beside Redis, Olric and Tomcat, over an hour; for example ARGS='-quick -only redis', ARGS=-h for help
 	bin/peers -out bin/bench.json $(ARGS)
 
 bench-network: build ## a table of commit latency at 0 to 80 ms round trip and 0 to 5 % loss, two minutes; for example ARGS='-cell 60s -rate 50'; TCP needs root
@@ -208,7 +229,7 @@ bench-network: build ## a table of commit latency at 0 to 80 ms round trip and 0
 bench-release: bin/peers ## compare with the last release or FROM=REV, ten minutes a round; for example ARGS='-rounds 1 -only remote -workloads cart-64'
 	$(call peers_beside_release,-parts release $(ARGS))
 
-figures: bin/peers ## measure both and every scenario, about three hours on an idle machine, and write bench/RESULTS.md
+figures: bin/peers bench-java-if-possible ## measure both and every scenario, about three hours on an idle machine, and write bench/RESULTS.md
 	$(call peers_beside_release,-out bin/bench.json $(ARGS))
 	bin/sessnode bench all -out bin/figures.json
 	$(MAKE) page

@@ -27,10 +27,10 @@ type options struct {
 	alone                  bool
 	only, workloads, parts string
 	rounds                 int
-	span                   time.Duration
+	span, warm             time.Duration
 	sessions               int
 	out, add, dir, binary  string
-	profiles, from         string
+	profiles, from, java   string
 }
 
 func parse(args []string) (o options, err error) {
@@ -41,17 +41,19 @@ func parse(args []string) (o options, err error) {
 	flags.StringVar(&o.only, "only", "", "`PRODUCTS` to measure, comma-separated: "+strings.Join(productNames(), ", ")+
 		"; naming another product also measures its sessnode counterpart (default all)")
 	flags.BoolVar(&o.alone, "alone", false, "measure what -only names without sessnode's counterpart")
-	flags.StringVar(&o.workloads, "workloads", "", "`WORKLOADS` to measure, comma-separated: "+names(workloadLabels())+" (default all)")
+	flags.StringVar(&o.workloads, "workloads", "", "`WORKLOADS` to measure, comma-separated: "+names(allWorkloadLabels())+" (default all)")
 	flags.StringVar(&o.parts, "parts", "", "`PARTS` of the measurement, comma-separated: "+strings.Join(rounds.Parts(), ", ")+
-		" (default all; with -quick due, rounds and memory; with -only or -workloads rounds)")
+		" (default all; with -quick due, rounds and memory; with -only or -workloads rounds and managers)")
 	flags.IntVar(&o.rounds, "rounds", 0, "`number` of rounds (default 5; with -quick 1)")
 	flags.DurationVar(&o.span, "span", 0, "how long a workload is measured for (default 4s; with -quick 1.5s)")
+	flags.DurationVar(&o.warm, "warm", 0, "warm-up for each Tomcat in the part managers (default 12s; with -quick 3s)")
 	flags.IntVar(&o.sessions, "sessions", 10_000, "`number` of sessions")
 	flags.StringVar(&o.out, "out", "", "`FILE` for all figures as JSON")
 	flags.StringVar(&o.add, "add", "", "`FILE` from an earlier -out: keep its figures where this run measures none")
 	flags.StringVar(&o.dir, "dir", "", "`DIR` in which to keep logs and sockets (default a temporary one)")
 	flags.StringVar(&o.profiles, "profiles", "", "`DIR` for the generators' CPU profiles, by mode and workload")
 	flags.StringVar(&o.from, "from", "", "`DIR` with the programs sessnode and peers of the last release, for the part release")
+	flags.StringVar(&o.java, "java", "bin/bench-java", "`DIR` with Tomcat and the session managers' jars, as make bench-java fills it")
 	flags.StringVar(&o.binary, "sessnode", "bin/sessnode", "`FILE` of the sessnode binary to measure")
 	if err := flags.Parse(args); err != nil {
 		return o, err
@@ -63,8 +65,14 @@ func parse(args []string) (o options, err error) {
 	return o, err
 }
 
+func allProducts() []stand.Product { return append(stand.Products(), stand.Managers()...) }
+
+func isManager(name string) bool {
+	return slices.ContainsFunc(stand.Managers(), func(p stand.Product) bool { return p.Name == name })
+}
+
 func productNames() (list []string) {
-	for _, p := range stand.Products() {
+	for _, p := range allProducts() {
 		list = append(list, p.Name)
 	}
 	return list
@@ -73,6 +81,9 @@ func productNames() (list []string) {
 func modeLabels() (list []report.Label) {
 	for _, m := range rounds.Modes() {
 		list = append(list, report.Label{Name: m.Name, Text: m.Title})
+	}
+	for _, p := range stand.Managers() {
+		list = append(list, report.Label{Name: p.Name, Text: p.Title})
 	}
 	return list
 }
@@ -85,6 +96,8 @@ func workloadLabels() []report.Label {
 	return append(list, rounds.PartLabels()...)
 }
 
+func allWorkloadLabels() []report.Label { return append(workloadLabels(), rounds.ManagerLabels()...) }
+
 func names(labels []report.Label) string {
 	var list []string
 	for _, l := range labels {
@@ -96,11 +109,12 @@ func names(labels []report.Label) string {
 // counterparts maps each other product to the sessnode setup that it is compared with.
 var counterparts = map[string][]string{
 	"redis": {"remote", "front", "embedded"}, "olric": {"remote", "embedded"}, "tomcat": {"http"},
-	"sessnode": {"remote", "front", "embedded", "http"},
+	"tomcat-delta": {"tomcat-sessnode"}, "tomcat-backup": {"tomcat-sessnode"}, "tomcat-redisson": {"tomcat-sessnode"},
+	"sessnode": {"remote", "front", "embedded", "http", "tomcat-sessnode"},
 }
 
 // products returns the products to measure, and how to install those that are missing.
-func (o options) products() (list, skipped []string, err error) {
+func (o options) products(plan rounds.Plan) (list, skipped []string, err error) {
 	wanted := productNames()
 	if o.only != "" {
 		wanted = nil
@@ -114,17 +128,34 @@ func (o options) products() (list, skipped []string, err error) {
 			}
 		}
 	}
-	for _, p := range stand.Products() {
-		if !slices.Contains(wanted, p.Name) {
+	for _, p := range allProducts() {
+		if !slices.Contains(wanted, p.Name) || !slices.ContainsFunc(plan.Parts, func(part string) bool { return belongs(p.Name, part) }) {
 			continue
 		}
-		if install := p.Lacks(); install != "" {
+		if install := p.Lacks(stand.Options{Java: plan.Java}); install != "" {
 			skipped = append(skipped, fmt.Sprintf("Skipped, because it is not installed: %s. To install it: %s", p.Title, install))
 			continue
 		}
 		list = append(list, p.Name)
 	}
 	return list, skipped, nil
+}
+
+// belongs reports whether a part may measure a product: session managers have one to themselves.
+func belongs(product, part string) bool { return (part == rounds.PartManagers) == isManager(product) }
+
+// selectedParts returns the parts that -only and -workloads imply.
+func selectedParts(workloads []string) (parts []string) {
+	isCell := func(name string) bool {
+		return slices.ContainsFunc(rounds.ManagerLabels(), func(l report.Label) bool { return l.Name == name })
+	}
+	if workloads == nil || slices.ContainsFunc(workloads, func(name string) bool { return !isCell(name) }) {
+		parts = append(parts, rounds.PartRounds)
+	}
+	if workloads == nil || slices.ContainsFunc(workloads, isCell) {
+		parts = append(parts, rounds.PartManagers)
+	}
+	return parts
 }
 
 // plan returns the plan that the flags select.
@@ -134,22 +165,36 @@ func (o options) plan() (p rounds.Plan, skipped []string, err error) {
 		p = rounds.Quick()
 	}
 	p.Rounds, p.Span, p.Sessions = cmp.Or(o.rounds, p.Rounds), cmp.Or(o.span, p.Span), o.sessions
-	p.From = o.from
+	p.From, p.TomcatWarm = o.from, cmp.Or(o.warm, p.TomcatWarm)
+	if p.Java, err = filepath.Abs(o.java); err != nil {
+		return p, nil, err
+	}
 	if o.workloads != "" {
 		p.Workloads = strings.Split(o.workloads, ",")
+	}
+	for _, name := range p.Workloads {
+		if !slices.ContainsFunc(allWorkloadLabels(), func(l report.Label) bool { return l.Name == name }) {
+			return p, nil, fmt.Errorf("-workloads %s: choose from %s", name, names(allWorkloadLabels()))
+		}
 	}
 	switch {
 	case o.parts != "":
 		p.Parts = strings.Split(o.parts, ",")
 	case o.only != "" || o.workloads != "":
-		p.Parts = []string{rounds.PartRounds}
+		p.Parts = selectedParts(p.Workloads)
 	case !o.quick:
 		p.Parts = slices.DeleteFunc(rounds.Parts(), func(part string) bool { return part == rounds.PartRelease && o.from == "" })
 	default:
 		p.Parts = []string{rounds.PartDue, rounds.PartRounds, rounds.PartMemory}
 	}
-	if p.Products, skipped, err = o.products(); err != nil {
+	if p.Products, skipped, err = o.products(p); err != nil {
 		return p, nil, err
+	}
+	if o.parts == "" { // leave out implied parts that have nothing to measure
+		p.Parts = slices.DeleteFunc(p.Parts, func(part string) bool {
+			return (part == rounds.PartRounds || part == rounds.PartManagers) &&
+				!slices.ContainsFunc(p.Products, func(product string) bool { return belongs(product, part) })
+		})
 	}
 	if p.Sessnode, err = filepath.Abs(o.binary); err == nil {
 		_, err = os.Stat(p.Sessnode)
@@ -205,7 +250,7 @@ func measure(ctx context.Context, o options, note string) (r report.Results, err
 	if note != "" {
 		r.Notes = append(r.Notes, "Note: "+note+".")
 	}
-	for _, p := range stand.Products() {
+	for _, p := range allProducts() {
 		if slices.Contains(plan.Products, p.Name) {
 			r.Settings = append(r.Settings, p.Settings...)
 		}
@@ -247,5 +292,5 @@ func show(w io.Writer, o options, r *report.Results) error {
 	if o.asJSON {
 		return r.JSON(w)
 	}
-	return r.Print(w, modeLabels(), workloadLabels())
+	return r.Print(w, modeLabels(), allWorkloadLabels())
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,10 +16,11 @@ import (
 )
 
 // page writes bench/RESULTS.md and the charts in docs/images. Its arguments are the repository's root, the file that -out wrote, and
-// the file that 'sessnode bench -out' wrote.
+// the file that 'sessnode bench -out' wrote. Without the last, it writes only the section on session managers. That section stays as
+// it is if the results have no figures for it.
 func page(args []string) error {
-	if len(args) != 3 {
-		return errors.New("usage: peers page REPOSITORY COMPARISON.json SCENARIOS.json")
+	if len(args) != 2 && len(args) != 3 {
+		return errors.New("usage: peers page REPOSITORY COMPARISON.json [SCENARIOS.json]")
 	}
 	root := args[0]
 	dir := filepath.Join(root, "docs", "images")
@@ -29,6 +31,19 @@ func page(args []string) error {
 	results, err := report.Read(document)
 	if err != nil {
 		return fmt.Errorf("%s: %w", args[1], err)
+	}
+	file := filepath.Join(root, "bench", "RESULTS.md")
+	published, err := os.ReadFile(file)
+	if err != nil && (len(args) == 2 || !errors.Is(err, os.ErrNotExist)) {
+		return err
+	}
+	rest, older := report.CutManagers(string(published))
+	managers := results.ManagersSection(modeLabels(), rounds.ManagerLabels())
+	if len(args) == 2 {
+		if managers == "" {
+			return fmt.Errorf("%s has no figures of session managers: run make bench-tomcat, or name SCENARIOS.json too", args[1])
+		}
+		return os.WriteFile(file, []byte(rest+managers), 0o666)
 	}
 	scenarios, err := scenarios(args[2])
 	if err != nil {
@@ -48,9 +63,9 @@ func page(args []string) error {
 	if err != nil {
 		return err
 	}
-	return write(filepath.Join(root, "bench", "RESULTS.md"), func(b *bytes.Buffer) error {
+	return write(file, func(b *bytes.Buffer) error {
 		err := results.Page(b, modeLabels(), workloadLabels(), drawn)
-		b.WriteString(scenarios)
+		b.WriteString(scenarios + cmp.Or(managers, older))
 		return err
 	})
 }

@@ -3,12 +3,14 @@ package main
 import (
 	"context"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
 
 	"github.com/sessnode/sessnode/bench/peers/rounds"
+	"github.com/sessnode/sessnode/bench/peers/stand"
 )
 
 // libraries are the modules whose versions are reported.
@@ -17,11 +19,19 @@ var libraries = []string{"github.com/redis/go-redis/v9", "github.com/buraksezer/
 // versions returns the versions of the measured products.
 func versions(ctx context.Context, plan rounds.Plan) []string {
 	list := []string{runtime.Version(), firstLine(ctx, plan.Sessnode, "version")}
-	if slices.Contains(plan.Products, "redis") {
+	if slices.Contains(plan.Products, "redis") || slices.Contains(plan.Products, "tomcat-redisson") {
 		list = append(list, firstLine(ctx, "redis-server", "--version"))
 	}
-	if slices.Contains(plan.Products, "tomcat") {
-		list = append(list, "Tomcat of tomcat10 "+firstLine(ctx, "dpkg-query", "-W", "-f", "${Version}", "tomcat10"))
+	if slices.Contains(plan.Products, "tomcat") || slices.ContainsFunc(plan.Products, isManager) {
+		catalina := filepath.Join(stand.TomcatHome(plan.Java), "lib", "catalina.jar")
+		tomcat := firstLine(ctx, "java", "-cp", catalina, "org.apache.catalina.util.ServerInfo")
+		list = append(list, strings.TrimPrefix(tomcat, "Server version: "), firstLine(ctx, "java", "--version"))
+	}
+	if slices.Contains(plan.Products, "tomcat-redisson") {
+		jars, _ := filepath.Glob(filepath.Join(plan.Java, "redisson", "redisson-tomcat-*.jar")) // none if the pattern is invalid
+		for _, jar := range jars {
+			list = append(list, strings.TrimSuffix(filepath.Base(jar), ".jar"))
+		}
 	}
 	if info, ok := debug.ReadBuildInfo(); ok {
 		for _, m := range info.Deps {

@@ -27,6 +27,8 @@ type Product interface {
 type Way struct {
 	// ToHome sends each request to the server that the product named for the session. Otherwise requests go round robin.
 	ToHome bool
+	// AtRandom replaces round robin by a random choice, which is how a load balancer treats one visitor among many.
+	AtRandom bool
 	// Durability applies to sessnode's commits. Zero is the default, and the only value for other products.
 	Durability uint8
 }

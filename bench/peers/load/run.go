@@ -17,6 +17,7 @@ type Kind string
 const (
 	KindCart   Kind = "cart"   // reads a session and changes an attribute
 	KindBrowse Kind = "browse" // reads
+	KindVisit  Kind = "visit"  // five requests in a row for one session: a cart, then four reads
 	KindLogin  Kind = "login"  // creates, renews, destroys
 	KindWrite  Kind = "write"  // changes an attribute without reading; only for a Writer
 	KindIncr   Kind = "incr"   // increments a counter by INCR; only for a Counter
@@ -136,12 +137,14 @@ func (r *run) finish() Counts {
 // call makes requests, one after another.
 func (r *run) call(c Caller, t *tally) {
 	ctx := context.Background()
+	var v visit
+	defer v.leave(r.board)
 	for {
 		began, ok := r.turn()
 		if !ok {
 			return
 		}
-		err := r.request(ctx, c)
+		err := r.request(ctx, c, &v)
 		took := time.Since(began)
 		switch {
 		case errors.Is(err, errNoSession): // most sessions are other generators' turn
@@ -167,8 +170,10 @@ func (r *run) turn() (began time.Time, ok bool) {
 // errNoSession means that this generator may not change any session now.
 var errNoSession = errors.New("no session is free")
 
-func (r *run) request(ctx context.Context, c Caller) error {
+func (r *run) request(ctx context.Context, c Caller, v *visit) error {
 	switch r.job.Kind {
+	case KindVisit:
+		return v.next(ctx, c, r.rotation)
 	case KindBrowse:
 		session := r.rotation.next()
 		want, certain := r.board.Version(session)

@@ -14,6 +14,7 @@ type Shape struct {
 	Attributes int
 	Bytes      int
 	Changed    int // at least 8
+	AlsoRead   int // how many other attributes a request reads; only in Tomcat
 }
 
 // The shapes of the workloads.
@@ -21,6 +22,7 @@ var (
 	Cart   = Shape{Attributes: 10, Bytes: 4096, Changed: 64}
 	Chatty = Shape{Attributes: 10, Bytes: 1024, Changed: 8}
 	Small  = Shape{Attributes: 4, Bytes: 256, Changed: 8}
+	Visit  = Shape{Attributes: 8, Bytes: 2048, Changed: 256, AlsoRead: 2}
 )
 
 // ChangedName is the attribute that requests read and change.

@@ -2,8 +2,8 @@ package product
 
 import (
 	"context"
-	"crypto/rand"
 	"fmt"
+	"math/rand/v2"
 	"strconv"
 	"strings"
 	"sync"
@@ -21,7 +21,7 @@ type Site struct {
 // The sites that are compared. Servers are numbered from 1, and their names end with the number.
 var sites = map[string]Site{
 	"http":   {Path: "/session", Cookie: "sid", RouteCookie: "route"},
-	"tomcat": {Path: "/session.jsp", Cookie: "JSESSIONID"},
+	"tomcat": {Path: "/session", Cookie: "JSESSIONID"},
 }
 
 // web is a set of application servers without a proxy. A caller chooses among them as a load balancer would.
@@ -43,7 +43,7 @@ func (w *web) Close() error { return nil }
 
 // Caller implements load.Product.
 func (w *web) Caller(pool *load.Pool, way load.Way) load.Caller {
-	return &webCaller{web: w, pool: pool, toHome: way.ToHome, lines: make([]line, len(w.addrs))}
+	return &webCaller{web: w, pool: pool, toHome: way.ToHome, random: way.AtRandom, lines: make([]line, len(w.addrs))}
 }
 
 // Create implements load.Product. It reuses callers, because each has a connection to every server.
@@ -76,25 +76,23 @@ type webCaller struct {
 	web    *web
 	pool   *load.Pool
 	toHome bool
+	random bool
 	lines  []line
 	next   int
 	given  string // the session cookie in the last response
 	route  string // the route cookie in the last response
 }
 
-// turn returns the next server, round robin.
+// turn returns the next server, round robin or at random.
 func (c *webCaller) turn() int {
+	if c.random {
+		return rand.IntN(len(c.lines))
+	}
 	if c.next == 0 {
-		c.next = 1 + int(randomByte())
+		c.next = 1 + rand.IntN(len(c.lines))
 	}
 	c.next++
 	return c.next % len(c.lines)
-}
-
-func randomByte() byte {
-	var b [1]byte
-	_, _ = rand.Read(b[:]) // it never fails
-	return b[0]
 }
 
 // home returns a session's server in routed modes, and otherwise the next server.
@@ -159,13 +157,21 @@ func (c *webCaller) ask(_ context.Context, server int, op, value, id string) (ui
 // Cart implements load.Caller.
 func (c *webCaller) Cart(ctx context.Context, session int, next uint64) (uint64, error) {
 	id := c.pool.IDs[session]
-	return c.ask(ctx, c.home(id), "cart", strconv.FormatUint(next, 10)+"&changed="+strconv.Itoa(c.pool.Shape.Changed), id)
+	return c.ask(ctx, c.home(id), "cart", strconv.FormatUint(next, 10)+"&changed="+strconv.Itoa(c.pool.Shape.Changed)+c.also(), id)
 }
 
 // Browse implements load.Caller.
 func (c *webCaller) Browse(ctx context.Context, session int) (uint64, error) {
 	id := c.pool.IDs[session]
-	return c.ask(ctx, c.home(id), "browse", "0", id)
+	return c.ask(ctx, c.home(id), "browse", "0"+c.also(), id)
+}
+
+// also returns the part of a query that names the other attributes to read.
+func (c *webCaller) also() string {
+	if c.pool.Shape.AlsoRead == 0 {
+		return ""
+	}
+	return "&also=" + strconv.Itoa(c.pool.Shape.AlsoRead)
 }
 
 // Login implements load.Caller: three requests of one visitor.

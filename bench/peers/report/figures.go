@@ -25,6 +25,10 @@ const (
 	ServersCPU = "servers_cpu_ms_per_second"
 	ClientsCPU = "clients_cpu_ms_per_second"
 
+	ServerCPU   = "servers_cpu_us_per_request"
+	ServerBytes = "bytes_between_servers_per_request"
+	JIT         = "jit_percent_of_servers_cpu"
+
 	LiveBytes     = "live_bytes_per_session_and_copy" // Go: heap after a collection; Redis: used_memory
 	ResidentBytes = "resident_bytes_per_session_and_copy"
 	PauseP50      = "gc_pause_p50_us"

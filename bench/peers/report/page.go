@@ -38,10 +38,8 @@ const chartDir = "docs/images"
 func (r *Results) Page(w io.Writer, modes, workloads []Label, curve bool) error {
 	var s strings.Builder
 	s.WriteString(pageHead)
-	s.WriteString("\n## Targets\n\n| | measured | target | moonshot | |\n|---|---|---|---|---|\n")
-	for _, j := range r.Judge() {
-		fmt.Fprintf(&s, "| %s | %s | %s | %s | %s |\n", j.Target.Name, j.Measured(), j.Target.Asked(), j.Target.moonshot(), j.Verdict)
-	}
+	s.WriteString("\n## Targets\n\n")
+	writeTargets(&s, r.judge(targets()))
 	s.WriteString("\n## Charts\n")
 	charts := BarCharts()
 	for _, file := range slices.Sorted(maps.Keys(charts)) {
@@ -53,21 +51,37 @@ func (r *Results) Page(w io.Writer, modes, workloads []Label, curve bool) error 
 		fmt.Fprintf(&s, "\n![CPU time per request on 3 to 15 nodes](../%s/%s)\n", chartDir, NodesChart)
 	}
 	for _, table := range r.tables(modes, workloads) {
-		table.section(&s)
+		table.section(&s, "##")
 	}
 	s.WriteString("\n## Modes\n\n")
-	for _, m := range modes {
-		if _, measured := r.Modes[m.Name]; measured {
-			fmt.Fprintf(&s, "- *%s*: %s\n", m.Name, m.Text)
-		}
-	}
+	r.writeModes(&s, modes)
 	s.WriteString("\n## Settings\n\n")
-	for _, line := range slices.Concat(r.settings(), r.Skipped, r.Notes) {
-		fmt.Fprintf(&s, "- %s\n", line)
-	}
-	fmt.Fprintf(&s, "\n%s, %.0f s; %s; %s; %s.\n", r.Began.UTC().Format("2006-01-02 15:04 MST"), r.Seconds, r.Plan, r.Machine, strings.Join(r.Versions, "; "))
+	r.writeSettings(&s)
 	_, err := io.WriteString(w, s.String())
 	return err
+}
+
+func writeTargets(s *strings.Builder, all []Judgement) {
+	s.WriteString("| | measured | target | moonshot | |\n|---|---|---|---|---|\n")
+	for _, j := range all {
+		fmt.Fprintf(s, "| %s | %s | %s | %s | %s |\n", j.Target.Name, j.Measured(), j.Target.Asked(), j.Target.moonshot(), j.Verdict)
+	}
+}
+
+func (r *Results) writeModes(s *strings.Builder, modes []Label) {
+	for _, m := range modes {
+		if _, measured := r.Modes[m.Name]; measured {
+			fmt.Fprintf(s, "- *%s*: %s\n", m.Name, m.Text)
+		}
+	}
+}
+
+func (r *Results) writeSettings(s *strings.Builder) {
+	for _, line := range slices.Concat(r.settings(), r.Skipped, r.Notes) {
+		fmt.Fprintf(s, "- %s\n", line)
+	}
+	began := r.Began.UTC().Format("2006-01-02 15:04 MST")
+	fmt.Fprintf(s, "\n%s, %.0f s; %s; %s; %s.\n", began, r.Seconds, r.Plan, r.Machine, strings.Join(r.Versions, "; "))
 }
 
 func (t Target) moonshot() string {
@@ -78,8 +92,9 @@ func (t Target) moonshot() string {
 	return t.Asked()
 }
 
-func (t table) section(s *strings.Builder) {
-	fmt.Fprintf(s, "\n## %s\n%s.\n\n| %s |\n|%s\n", t.Name, upper(t.Text), strings.Join(t.heads, " | "), strings.Repeat("---|", len(t.heads)))
+func (t table) section(s *strings.Builder, level string) {
+	s.WriteString("\n" + level)
+	fmt.Fprintf(s, " %s\n%s.\n\n| %s |\n|%s\n", t.Name, upper(t.Text), strings.Join(t.heads, " | "), strings.Repeat("---|", len(t.heads)))
 	for _, line := range t.lines {
 		fmt.Fprintf(s, "| %s |\n", strings.Join(line, " | "))
 	}

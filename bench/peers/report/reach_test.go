@@ -6,6 +6,7 @@ import (
 
 	"github.com/sessnode/sessnode/bench/peers/report"
 	"github.com/sessnode/sessnode/bench/peers/rounds"
+	"github.com/sessnode/sessnode/bench/peers/stand"
 )
 
 // Every target can be both missed and met by measured figures. A target on figures that are never measured would never fail.
@@ -34,6 +35,18 @@ func TestEveryTargetCanBeMissed(t *testing.T) {
 				}
 				f[report.P99] = value * value
 				r.Add(m.Name, w, f)
+			}
+		}
+		for _, m := range stand.Managers() {
+			for _, w := range rounds.ManagerLabels() {
+				f := report.Figures{report.Rate: theirs}
+				if m.Name == "tomcat-sessnode" {
+					f = report.Figures{report.Rate: ours, report.ServerBytes: ours, report.Wrong: ours}
+				}
+				if strings.HasPrefix(w.Name, report.Tomcats(2, false)) {
+					f[report.ServerBytes] = theirs
+				}
+				r.Add(m.Name, w.Name, f)
 			}
 		}
 		return r

@@ -23,6 +23,9 @@ var columns = []column{
 	{ClientsCPU, "clients, ms/s", tenths},
 	{CPU, "CPU µs", tenths},
 	{Bytes, "bytes", whole},
+	{ServerCPU, "servers' CPU µs", whole},
+	{ServerBytes, "bytes between servers", whole},
+	{JIT, "JIT %", whole},
 	{Left, "processors left", tenths},
 	{Allocs, "allocations", tenths},
 	{LiveBytes, "live bytes", whole},
@@ -38,12 +41,14 @@ var columns = []column{
 	{Short, "too few copies", whole},
 }
 
-// shown returns the columns for which some row has a figure. Error counts appear only if they are not zero.
+// shown returns the columns for which some row has a figure. Error counts appear only if they are not zero, except for session
+// managers, where they are a result.
 func shown(rows []row) []column {
 	return slices.DeleteFunc(slices.Clone(columns), func(c column) bool {
 		return !slices.ContainsFunc(rows, func(r row) bool {
 			value, ok := r.figures[c.figure]
-			return ok && (value != 0 || !isFault(c.figure))
+			_, manager := r.figures[JIT]
+			return ok && (value != 0 || manager || !isFault(c.figure))
 		})
 	})
 }

@@ -34,9 +34,11 @@ type Judgement struct {
 }
 
 // Judge compares results with all targets.
-func (r *Results) Judge() []Judgement {
+func (r *Results) Judge() []Judgement { return r.judge(append(targets(), managerTargets()...)) }
+
+func (r *Results) judge(targets []Target) []Judgement {
 	var all []Judgement
-	for _, t := range targets() {
+	for _, t := range targets {
 		value, ok := t.value(r)
 		all = append(all, Judgement{t, value, t.verdict(value, ok)})
 	}

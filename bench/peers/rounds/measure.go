@@ -37,21 +37,23 @@ func pids(group child.Group) (all []int) {
 type usage struct {
 	servers, clients float64 // CPU seconds of the servers and of the generators
 	machine          float64 // CPU seconds of all processes on the machine
-	bytes            float64
+	bytes            float64 // on loopback
+	ipv6Bytes        float64 // the part of bytes that used IPv6
 }
 
 func (s *site) used() usage {
-	return usage{cpuSeconds(pids(s.stand.Processes())), cpuSeconds(pids(s.generators.members)), machineSeconds(), loopbackBytes()}
+	servers, clients := cpuSeconds(pids(s.stand.Processes())), cpuSeconds(pids(s.generators.members))
+	return usage{servers, clients, machineSeconds(), loopbackBytes(), ipv6Bytes()}
 }
 
 func (u usage) own() float64 { return u.servers + u.clients }
 
 func (u usage) plus(v usage) usage {
-	return usage{u.servers + v.servers, u.clients + v.clients, u.machine + v.machine, u.bytes + v.bytes}
+	return usage{u.servers + v.servers, u.clients + v.clients, u.machine + v.machine, u.bytes + v.bytes, u.ipv6Bytes + v.ipv6Bytes}
 }
 
 func (u usage) minus(v usage) usage {
-	return usage{u.servers - v.servers, u.clients - v.clients, u.machine - v.machine, u.bytes - v.bytes}
+	return usage{u.servers - v.servers, u.clients - v.clients, u.machine - v.machine, u.bytes - v.bytes, u.ipv6Bytes - v.ipv6Bytes}
 }
 
 // run measures one workload, and prints its request errors.

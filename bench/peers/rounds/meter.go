@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strconv"
 
 	"golang.org/x/sys/unix"
@@ -65,12 +66,37 @@ func loopbackBytes() float64 {
 	return readLoopback(table)
 }
 
-func readLoopback(table []byte) float64 {
-	_, line, found := bytes.Cut(table, []byte("lo:"))
+func readLoopback(table []byte) float64 { return numberAfter(table, "lo:") }
+
+// numberAfter returns the first field after a label, or zero.
+func numberAfter(table []byte, label string) float64 {
+	_, line, found := bytes.Cut(table, []byte(label))
 	if fields := bytes.Fields(line); found && len(fields) > 0 {
 		return number(fields[0])
 	}
 	return 0
+}
+
+// ipv6Bytes returns the part of loopbackBytes that used IPv6.
+func ipv6Bytes() float64 {
+	table, _ := os.ReadFile("/proc/self/net/dev_snmp6/lo") // without IPv6 there is no file
+	return numberAfter(table, "Ip6InOctets")
+}
+
+// compilerSeconds returns the CPU time of the JIT compilers' threads in those processes that are JVMs.
+func compilerSeconds(pids []int) float64 {
+	sum := 0.0
+	for _, pid := range pids {
+		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*", pid)) // the pattern is valid
+		for _, thread := range threads {
+			// A thread that has ended meanwhile has no files, and counts as zero.
+			if name, _ := os.ReadFile(thread + "/comm"); bytes.Contains(name, []byte(" CompilerThre")) {
+				stat, _ := os.ReadFile(thread + "/schedstat")
+				sum += numberAfter(stat, "") / 1e9
+			}
+		}
+	}
+	return sum
 }
 
 // residentBytes returns the resident memory of processes.

@@ -5,6 +5,9 @@ import (
 	"os/exec"
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/bench/peers/load"
+	"github.com/sessnode/sessnode/bench/peers/report"
 )
 
 func TestCPUSeconds(t *testing.T) {
@@ -34,5 +37,14 @@ func TestReadLoopback(t *testing.T) {
 	}
 	if got := readLoopback([]byte("eth0: 9")); got != 0 {
 		t.Errorf("got %v bytes without a loopback device", got)
+	}
+}
+
+func TestVisitFiguresLeaveOutHTTPAndWrongAnswers(t *testing.T) {
+	f := visitFigures(load.Counts{Requests: 100, Wrong: 900, Seconds: 2}, usage{servers: 0.5, clients: 9, bytes: 7000, ipv6Bytes: 4000})
+	for name, want := range map[string]float64{report.Rate: 50, report.ServerCPU: 5000, report.ServerBytes: 30, report.Wrong: 900} {
+		if f[name] != want {
+			t.Errorf("%s is %v, want %v", name, f[name], want)
+		}
 	}
 }

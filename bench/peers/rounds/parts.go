@@ -17,10 +17,11 @@ type part struct {
 
 // The parts that the command selects implicitly.
 const (
-	PartDue     = "due"
-	PartRounds  = "rounds"
-	PartMemory  = "memory"
-	PartRelease = "release" // needs Plan.From
+	PartDue      = "due"
+	PartRounds   = "rounds"
+	PartMemory   = "memory"
+	PartManagers = "managers"
+	PartRelease  = "release" // needs Plan.From
 )
 
 func parts() []part {
@@ -33,6 +34,7 @@ func parts() []part {
 		{"slots", Plan.slots, slotsLabels()},
 		{"nodes", Plan.nodes, nodesLabels()},
 		{"sessions", Plan.sessions, sessionsLabels()},
+		{PartManagers, Plan.managers, nil},
 		{PartRelease, Plan.release, nil},
 	}
 }
@@ -45,7 +47,7 @@ func Parts() (names []string) {
 	return names
 }
 
-// PartLabels returns the workloads of the parts.
+// PartLabels returns the workloads of the parts, except for [ManagerLabels].
 func PartLabels() (all []report.Label) {
 	for _, p := range parts() {
 		all = append(all, p.labels...)

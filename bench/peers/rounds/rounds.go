@@ -96,7 +96,7 @@ func (p Plan) begin(ctx context.Context, product stand.Product, opt stand.Option
 	if err != nil {
 		return nil, func() {}, err
 	}
-	opt.Dir, opt.Sessnode, opt.Peers, opt.Lease = dir, p.Sessnode, p.Peers, p.lease
+	opt.Dir, opt.Sessnode, opt.Peers, opt.Java, opt.Lease = dir, p.Sessnode, p.Peers, p.Java, p.lease
 	s = &site{plan: p}
 	end = func() {
 		if s.generators != nil {

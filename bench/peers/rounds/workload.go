@@ -85,22 +85,24 @@ func (m Mode) runs(w Workload) bool {
 
 // Plan says what is measured and for how long.
 type Plan struct {
-	Products  []string // names in package stand
-	Workloads []string // nil: all
-	Parts     []string
-	Rounds    int
-	Warm      time.Duration // warm-up before each workload
-	Span      time.Duration // how long a workload is measured
-	FirstWarm time.Duration // warm-up before a product's first workload, for JIT compilers
-	Sessions  int
-	Dir       string
-	Profiles  string // directory for the generators' CPU profiles; empty for none
-	Keep      bool   // keep the rounds' directories and logs
-	Sessnode  string // the binary of the daemons
-	Peers     string // the binary of generators and application servers; default: that of this process
-	From      string // directory with both binaries of the last release, sessnode and peers
-	Say       func(format string, args ...any)
-	Note      func(text string) // receives caveats about the figures
+	Products   []string // names in package stand
+	Workloads  []string // nil: all
+	Parts      []string
+	Rounds     int
+	Warm       time.Duration // warm-up before each workload
+	Span       time.Duration // how long a workload is measured
+	FirstWarm  time.Duration // warm-up before a product's first workload, for JIT compilers
+	TomcatWarm time.Duration // warm-up in PartManagers, for each Tomcat
+	Sessions   int
+	Dir        string
+	Profiles   string // directory for the generators' CPU profiles; empty for none
+	Keep       bool   // keep the rounds' directories and logs
+	Sessnode   string // the binary of the daemons
+	Peers      string // the binary of generators and application servers; default: that of this process
+	Java       string // see stand.Options
+	From       string // directory with both binaries of the last release, sessnode and peers
+	Say        func(format string, args ...any)
+	Note       func(text string) // receives caveats about the figures
 
 	lease time.Duration // the nodes' lease, for tests on a busy machine; zero means their default
 }
@@ -113,15 +115,29 @@ func (p Plan) workloads(m Mode) []Workload {
 
 // Full returns the plan for published figures.
 func Full() Plan {
-	return Plan{Rounds: 5, Warm: time.Second, Span: 4 * time.Second, FirstWarm: 3 * time.Second, Sessions: 10_000}
+	return Plan{Rounds: 5, Warm: time.Second, Span: 4 * time.Second, FirstWarm: 3 * time.Second, TomcatWarm: 12 * time.Second, Sessions: 10_000}
 }
 
 // Quick returns a plan that takes a few minutes per product.
 func Quick() Plan {
-	return Plan{Rounds: 1, Warm: 300 * time.Millisecond, Span: 1500 * time.Millisecond, FirstWarm: 2 * time.Second, Sessions: 10_000}
+	return Plan{
+		Rounds: 1, Warm: 300 * time.Millisecond, Span: 1500 * time.Millisecond, FirstWarm: 2 * time.Second, TomcatWarm: 3 * time.Second,
+		Sessions: 10_000,
+	}
 }
 
 // String describes the plan.
 func (p Plan) String() string {
+	managers := fmt.Sprintf("session managers: %d turns of %v, after a warm-up of %v for each Tomcat", p.Rounds, p.visitTime(p.Span), p.TomcatWarm)
+	switch {
+	case !slices.Contains(p.Parts, PartManagers):
+		return p.describeRounds()
+	case len(p.Parts) == 1:
+		return managers
+	}
+	return p.describeRounds() + "; " + managers
+}
+
+func (p Plan) describeRounds() string {
 	return fmt.Sprintf("%d rounds, each workload for %v after %v (%v before a product's first, Tomcat's 20 s), every session read once by every generator before each mode", p.Rounds, p.Span, p.Warm, p.FirstWarm)
 }

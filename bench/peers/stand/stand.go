@@ -19,6 +19,8 @@ type Options struct {
 	Slots    int           // for sessnode's daemons; zero means the default
 	Lease    time.Duration // for sessnode; zero means the default
 	Profiles bool          // sessnode's daemons serve profiles, see Collector
+	Java     string        // absolute path of what `make bench-java` gathers: tomcat, and the directories sessnode and redisson with jars
+	Tomcats  int           // number of servers, for Managers
 }
 
 // Stand runs the servers of one product.
@@ -45,8 +47,8 @@ type Product struct {
 	Warm time.Duration
 	// Unreliable means that it loses sessions under load. An error in its rounds is noted, and does not fail the measurement.
 	Unreliable bool
-	// Lacks returns the command that installs what is missing on this machine, or "".
-	Lacks func() string
+	// Lacks returns the command that installs what is missing on this machine, or "". It needs only Options.Java.
+	Lacks func(Options) string
 	// Settings are those that differ from the product's defaults, other than names, ports and directories.
 	Settings []string
 	Stand    func(Options) (Stand, error)
@@ -69,7 +71,7 @@ func Products() []Product {
 		},
 		{
 			Name: "tomcat", Title: "Tomcat, three servers with BackupManager", Generators: 2, Warm: 20 * time.Second, Unreliable: true,
-			Lacks: lacksTomcat, Stand: newTomcats,
+			Lacks: lacksTomcat, Stand: newBackupTomcats,
 			Settings: []string{
 				"Tomcat has a cluster with BackupManager in its server.xml, static members in place of multicast, channelSendOptions 6, which waits for the copy, and poolSize 200, a sender for each of its threads: with the default of 25 requests fail at 512 callers",
 				"Tomcat writes no access log, as net/http writes none",
@@ -78,11 +80,11 @@ func Products() []Product {
 	}
 }
 
-func nothing() string { return "" }
+func nothing(Options) string { return "" }
 
 // missing returns how to install a program, if it is not installed.
-func missing(program, install string) func() string {
-	return func() string {
+func missing(program, install string) func(Options) string {
+	return func(Options) string {
 		if _, err := exec.LookPath(program); err != nil {
 			return install
 		}

@@ -2,142 +2,193 @@ package stand
 
 import (
 	"context"
-	_ "embed" // the application and its configuration
 	"fmt"
 	"io"
 	"net"
 	"net/http"
-	"os"
 	"path/filepath"
-	"text/template"
+	"slices"
 	"time"
 
 	"github.com/sessnode/sessnode/bench/peers/load"
 	"github.com/sessnode/sessnode/child"
 )
 
-// tomcatHome is where Debian's package installs Tomcat.
-const tomcatHome = "/usr/share/tomcat10"
-
-var (
-	//go:embed tomcat/session.jsp
-	tomcatPage []byte
-	//go:embed tomcat/web.xml
-	tomcatWeb []byte
-	//go:embed tomcat/server.xml
-	tomcatServer string
-)
-
-// tomcats is a cluster of three Tomcat servers that replicate sessions with BackupManager.
-type tomcats struct{ servers }
-
-// tomcatMember is one server as it appears in a configuration file.
-type tomcatMember struct {
-	Element string // Member, or LocalMember for itself
-	Number  int
-	Port    string // of the replication channel
-	HTTP    string // port
-	Members []tomcatMember
+// Tomcats is a Stand of Tomcat servers with one session manager. A server runs the application once for sticky routing and once for any
+// routing, each with its own port, settings and sessions, so that both share the work of the JIT compiler.
+type Tomcats interface {
+	Stand
+	// Service returns a Stand whose Generator and Copies concern one of the two applications.
+	Service(sticky bool) Stand
 }
 
-func newTomcats(opt Options) (Stand, error) {
-	const count = 3
-	addrs, err := child.FreeAddrs(2 * count)
-	if err != nil {
-		return nil, err
-	}
-	s := &tomcats{}
-	for i := range count {
-		name := fmt.Sprintf("tomcat-%d", i+1)
-		base := filepath.Join(opt.Dir, name)
-		if err := lay(base, tomcatOf(i, addrs[:count], addrs[count:])); err != nil {
+// tomcats implements Tomcats.
+type tomcats struct {
+	opt      Options
+	manager  manager
+	store    Stand // nil if the servers replicate among themselves
+	servers  child.Group
+	services []service
+	chosen   int // index in services
+}
+
+// service is the application on all servers.
+type service struct {
+	sticky   bool
+	web      []string // HTTP addresses, by server
+	channels []string // addresses of Tomcat's replication, by server; nil with a store
+}
+
+// newBackupTomcats returns three servers with BackupManager and one application.
+func newBackupTomcats(opt Options) (Stand, error) {
+	opt.Tomcats = 3
+	return newTomcats(opt, backupManager, "127.0.0.1", true)
+}
+
+// newTomcats prepares servers that accept HTTP on host, with a service for each value of sticky.
+func newTomcats(opt Options, m manager, host string, sticky ...bool) (Stand, error) {
+	s := &tomcats{opt: opt, manager: m}
+	if m.store != nil {
+		var err error
+		if s.store, err = m.store(opt); err != nil {
 			return nil, err
 		}
-		s.Group = append(s.Group, &child.Process{
-			Name: name, Dir: opt.Dir, Addr: addrs[i], Binary: "/usr/bin/env",
-			Args: []string{"CATALINA_BASE=" + base, filepath.Join(tomcatHome, "bin/catalina.sh"), "run"}, // each executes the next
+	}
+	for _, sticky := range sticky {
+		addrs, err := child.FreeAddrs(2 * opt.Tomcats)
+		if err != nil {
+			return nil, err
+		}
+		v := service{sticky: sticky}
+		for _, addr := range addrs[:opt.Tomcats] {
+			v.web = append(v.web, net.JoinHostPort(host, port(addr)))
+		}
+		if s.store == nil {
+			v.channels = addrs[opt.Tomcats:]
+		}
+		s.services = append(s.services, v)
+	}
+	for i := range opt.Tomcats {
+		name := fmt.Sprintf("tomcat-%d", i+1)
+		s.servers = append(s.servers, &child.Process{
+			Name: name, Dir: opt.Dir, Binary: "/usr/bin/env", // each program executes the next
+			Args: []string{"CATALINA_BASE=" + filepath.Join(opt.Dir, name), filepath.Join(TomcatHome(opt.Java), "bin/catalina.sh"), "run"},
 		})
 	}
 	return s, nil
 }
 
-// tomcatOf returns the configuration values of the i-th server.
-func tomcatOf(i int, web, channels []string) tomcatMember {
-	m := tomcatMember{Number: i + 1, Port: port(channels[i]), HTTP: port(web[i])}
-	for j, addr := range channels {
-		element := "Member"
-		if j == i {
-			element = "LocalMember"
-		}
-		m.Members = append(m.Members, tomcatMember{Element: element, Number: j + 1, Port: port(addr)})
-	}
-	return m
+// Service implements Tomcats.
+func (s *tomcats) Service(sticky bool) Stand {
+	view := *s
+	view.chosen = slices.IndexFunc(s.services, func(v service) bool { return v.sticky == sticky })
+	return &view
 }
 
-func port(addr string) string {
-	_, p, err := net.SplitHostPort(addr)
-	if err != nil {
-		panic("stand: BUG: " + err.Error())
-	}
-	return p
-}
-
-// lay creates the directory of one server.
-func lay(base string, m tomcatMember) error {
-	for _, dir := range []string{"conf", "logs", "temp", "work", "webapps/ROOT/WEB-INF"} {
-		if err := os.MkdirAll(filepath.Join(base, dir), 0o700); err != nil {
-			return err
-		}
-	}
-	defaults, err := os.ReadFile(filepath.Join(tomcatHome, "etc/web.xml"))
-	if err != nil {
-		return err
-	}
-	for name, content := range map[string][]byte{
-		"conf/web.xml": defaults, "webapps/ROOT/session.jsp": tomcatPage, "webapps/ROOT/WEB-INF/web.xml": tomcatWeb,
-	} {
-		if err := os.WriteFile(filepath.Join(base, name), content, 0o600); err != nil {
-			return err
-		}
-	}
-	f, err := os.Create(filepath.Join(base, "conf/server.xml"))
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	return template.Must(template.New("server.xml").Parse(tomcatServer)).Execute(f, m)
-}
-
-// Begin implements Stand. The first request compiles the page.
+// Begin implements Stand.
 func (s *tomcats) Begin(ctx context.Context) error {
-	if err := s.Start(); err != nil {
+	if err := s.lay(ctx); err != nil {
 		return err
 	}
-	return s.Await(ctx, startLimit, func() error {
-		_, _, err := s.count(ctx)
-		return err
-	})
+	if s.store != nil {
+		if err := s.store.Begin(ctx); err != nil {
+			return err
+		}
+	}
+	for i, p := range s.servers {
+		if err := p.Start(); err != nil {
+			return err
+		}
+		// DeltaManagers that start together may wait a minute for each other's sessions.
+		if started := i + 1; s.manager.allToAll || started == len(s.servers) {
+			if err := s.servers.Await(ctx, startLimit, func() error { return s.ready(ctx, started) }); err != nil {
+				return fmt.Errorf("%w\n%s", err, s.servers[i:started].LogTails())
+			}
+		}
+	}
+	return nil
+}
+
+// ready returns an error unless the servers that have started run the intended manager, and know each other if it replicates.
+func (s *tomcats) ready(ctx context.Context, started int) error {
+	for _, v := range s.services {
+		for _, addr := range v.web[:started] {
+			switch state, err := askManager(ctx, addr); {
+			case err != nil:
+				return err
+			case state.class != s.manager.class:
+				return fmt.Errorf("%s runs %s, not %s", addr, state.class, s.manager.class)
+			case s.store == nil && state.others < started-1:
+				return fmt.Errorf("%s knows %d of %d other servers", addr, state.others, started-1)
+			}
+		}
+	}
+	return nil
 }
 
 // Generator implements Stand.
 func (s *tomcats) Generator(int) load.Setup {
-	return load.Setup{Product: "tomcat", Addrs: s.Addrs()}
+	return load.Setup{Product: "tomcat", Addrs: s.services[s.chosen].web}
 }
 
-// count returns the number of sessions and of their backup copies.
-func (s *tomcats) count(ctx context.Context) (sessions, copies int, err error) {
-	for _, addr := range s.Addrs() {
-		var primary, backup int
-		answer, err := get(ctx, "http://"+addr+"/session.jsp?op=copies&v=0")
-		if err == nil {
-			_, err = fmt.Sscan(answer, &primary, &backup)
-		}
-		if err != nil {
-			return 0, 0, fmt.Errorf("%s: %w: %.300s", addr, err, answer)
-		}
-		sessions, copies = sessions+primary, copies+backup
+// Processes implements Stand.
+func (s *tomcats) Processes() child.Group {
+	if s.store == nil {
+		return s.servers
 	}
-	return sessions, copies, nil
+	return slices.Concat(s.servers, s.store.Processes())
+}
+
+// End implements Stand.
+func (s *tomcats) End() {
+	s.servers.Retire()
+	if s.store != nil {
+		s.store.End()
+	}
+}
+
+// Copies implements Stand. It only counts them. A store holds the sessions of both applications, so all includes the other's.
+func (s *tomcats) Copies(ctx context.Context, ids []string, _ *load.Board, all int) error {
+	if s.store != nil {
+		return s.store.Copies(ctx, nil, nil, all)
+	}
+	if len(s.services) > 1 {
+		all = len(ids)
+	}
+	var primaries, backups int
+	for _, addr := range s.services[s.chosen].web {
+		state, err := askManager(ctx, addr)
+		if err != nil {
+			return err
+		}
+		primaries, backups = primaries+state.primary, backups+state.backup
+	}
+	wantPrimaries, wantBackups := all, all
+	if s.manager.allToAll {
+		wantPrimaries, wantBackups = all*len(s.servers), 0
+	}
+	if primaries < wantPrimaries || backups < wantBackups {
+		return fmt.Errorf("%w: of %d sessions the servers are primary of %d and backup of %d", load.ErrWrong, all, primaries, backups)
+	}
+	return nil
+}
+
+// managerState is what the servlet reports about its manager. The numbers are zero with a store.
+type managerState struct {
+	class           string
+	others          int // servers that it replicates to
+	primary, backup int // sessions
+}
+
+func askManager(ctx context.Context, addr string) (state managerState, err error) {
+	answer, err := get(ctx, "http://"+addr+"/session?op=cluster")
+	if err == nil {
+		_, err = fmt.Sscan(answer, &state.class, &state.others, &state.primary, &state.backup)
+	}
+	if err != nil {
+		err = fmt.Errorf("%s: %w: %.300s", addr, err, answer)
+	}
+	return state, err
 }
 
 func get(ctx context.Context, url string) (string, error) {
@@ -157,21 +208,4 @@ func get(ctx context.Context, url string) (string, error) {
 		err = fmt.Errorf("%s", response.Status)
 	}
 	return string(body), err
-}
-
-// Copies implements Stand.
-func (s *tomcats) Copies(ctx context.Context, _ []string, _ *load.Board, all int) error {
-	sessions, copies, err := s.count(ctx)
-	if err == nil && (sessions < all || copies < all) {
-		err = fmt.Errorf("%w: of %d sessions the nodes are primary of %d and backup of %d", load.ErrWrong, all, sessions, copies)
-	}
-	return err
-}
-
-// lacksTomcat returns how to install Tomcat, if it is missing.
-func lacksTomcat() string {
-	if _, err := os.Stat(filepath.Join(tomcatHome, "bin/catalina.sh")); err != nil {
-		return "apt-get install tomcat10"
-	}
-	return ""
 }

@@ -1,0 +1,101 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// TomcatCounts are the numbers of Tomcat servers with which session managers are compared, ascending.
+var TomcatCounts = []int{2, 4}
+
+// Tomcats returns the name of the workload for a number of Tomcat servers and a kind of routing.
+func Tomcats(count int, sticky bool) string {
+	if sticky {
+		return fmt.Sprintf("tomcats-%d-sticky", count)
+	}
+	return fmt.Sprintf("tomcats-%d", count)
+}
+
+// The modes of the session managers.
+const ourManager, backupManager = "tomcat-sessnode", "tomcat-backup"
+
+var otherManagers = []string{"tomcat-delta", backupManager, "tomcat-redisson"}
+
+// managerTargets returns the targets of the session manager for Tomcat.
+func managerTargets() (all []Target) {
+	for _, count := range TomcatCounts {
+		all = append(all, overBestManager(count))
+	}
+	for _, count := range TomcatCounts {
+		name := fmt.Sprintf("%d Tomcats, sticky, sessnode / BackupManager", count)
+		all = append(all, least(name, ourManager, backupManager, Tomcats(count, true), Rate, 1, 0))
+	}
+	return append(all, trafficGrowth("not sticky", false), trafficGrowth("sticky", true), managerFaults())
+}
+
+// overBestManager compares with the fastest of the others, even if some of its answers were wrong.
+func overBestManager(count int) Target {
+	name, workload := fmt.Sprintf("%d Tomcats, not sticky, sessnode / the best other", count), Tomcats(count, false)
+	return Target{Name: name, Limit: 2, Unit: " ×", value: func(r *Results) (float64, bool) {
+		ours, measured := r.Get(ourManager, workload, Rate)
+		best := 0.0
+		for _, other := range otherManagers {
+			rate, ok := r.Get(other, workload, Rate)
+			best, measured = max(best, rate), measured && ok
+		}
+		return ours / best, measured
+	}}
+}
+
+// trafficGrowth allows a tenth more, because the share of packet headers varies with the batching of requests.
+func trafficGrowth(routing string, sticky bool) Target {
+	few, many := TomcatCounts[0], TomcatCounts[len(TomcatCounts)-1]
+	name := fmt.Sprintf("bytes between servers, sessnode, %s, %d Tomcats / %d", routing, many, few)
+	return Target{Name: name, AtMost: true, Limit: 1.1, Unit: " ×", value: func(r *Results) (float64, bool) {
+		a, okMany := r.Get(ourManager, Tomcats(many, sticky), ServerBytes)
+		b, okFew := r.Get(ourManager, Tomcats(few, sticky), ServerBytes)
+		return a / b, okMany && okFew
+	}}
+}
+
+func managerFaults() Target {
+	return Target{Name: "wrong or failed requests, sessnode in Tomcat", AtMost: true, value: func(r *Results) (faults float64, ok bool) {
+		for _, f := range r.Modes[ourManager] {
+			faults, ok = faults+f[Wrong]+f[Failed], true
+		}
+		return faults, ok
+	}}
+}
+
+// managersHeading begins the last section of bench/RESULTS.md.
+const managersHeading = "\n## Session managers in Tomcat\n"
+
+// CutManagers splits bench/RESULTS.md before the section on session managers, which may be absent.
+func CutManagers(page string) (before, section string) {
+	before, _, _ = strings.Cut(page, managersHeading)
+	return before, page[len(before):]
+}
+
+// ManagersSection returns the last section of bench/RESULTS.md, or "" if no session manager was measured. The section is complete in
+// itself, so that it can be measured alone.
+func (r *Results) ManagersSection(modes, workloads []Label) string {
+	var tables strings.Builder
+	for _, w := range workloads {
+		if rows := r.rows(modes, w.Name); len(rows) > 0 {
+			newTable(w, rows).section(&tables, "###")
+		}
+	}
+	if tables.Len() == 0 {
+		return ""
+	}
+	var s strings.Builder
+	s.WriteString(managersHeading + "\nFrom `make bench-tomcat`; see the [method](../docs/internals/benchmarking.md#session-managers-in-tomcat).\n\n")
+	writeTargets(&s, r.judge(managerTargets()))
+	s.WriteString(tables.String() + "\n")
+	r.writeModes(&s, slices.DeleteFunc(slices.Clone(modes), func(m Label) bool {
+		return m.Name != ourManager && !slices.Contains(otherManagers, m.Name)
+	}))
+	r.writeSettings(&s)
+	return s.String()
+}

@@ -1,0 +1,193 @@
+package rounds
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/sessnode/sessnode/bench/peers/load"
+	"github.com/sessnode/sessnode/bench/peers/report"
+	"github.com/sessnode/sessnode/bench/peers/stand"
+)
+
+const (
+	visitPool    = "visit"
+	visitCallers = 64
+	// warmCallers is low, so that the JIT compilers' threads get their share of the CPUs.
+	warmCallers = 4
+	// visitShare is the fraction of the plan's Span and Warm that a turn takes. It leaves most of ten minutes to the JIT compilers.
+	visitShare = 0.35
+	// visitSessionsShare is the fraction of the plan's sessions that a cell has.
+	visitSessionsShare = 0.2
+	// countLimit is how long replication may lag at the end.
+	countLimit = 3 * time.Second
+)
+
+// ManagerLabels returns the workloads of PartManagers.
+func ManagerLabels() (labels []report.Label) {
+	for _, count := range report.TomcatCounts {
+		text := fmt.Sprintf("%d Tomcats, sessions of 2 KiB, one request in five changes an attribute; %d callers, ", count, visitCallers)
+		labels = append(labels,
+			report.Label{Name: report.Tomcats(count, false), Text: text + "each request to a random server"},
+			report.Label{Name: report.Tomcats(count, true), Text: text + "sticky routing"})
+	}
+	return labels
+}
+
+// cell is one kind of routing to running Tomcats, with sessions of its own.
+type cell struct {
+	*site
+	workload string
+	sticky   bool
+}
+
+// managers compares session managers in Tomcat.
+func (p Plan) managers(ctx context.Context, keep Keep) error {
+	products := slices.DeleteFunc(stand.Managers(), func(m stand.Product) bool { return !slices.Contains(p.Products, m.Name) })
+	counts := slices.DeleteFunc(slices.Clone(report.TomcatCounts), func(count int) bool { return len(p.routings(count)) == 0 })
+	var errs []error
+	began := time.Now()
+	for i, count := range counts {
+		for j, product := range products {
+			p.Say("session managers, %d of %d, after %v: %d × %s", i*len(products)+j+1, len(counts)*len(products),
+				time.Since(began).Round(time.Second), count, product.Title)
+			if err := p.manager(ctx, product, count, keep); err != nil {
+				p.Say("  ! %v", err)
+				errs = append(errs, fmt.Errorf("%d × %s: %w", count, product.Name, err))
+			}
+			if ctx.Err() != nil {
+				return errors.Join(errs...)
+			}
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// routings returns the values of sticky that the plan selects for a number of Tomcats.
+func (p Plan) routings(count int) []bool {
+	return slices.DeleteFunc([]bool{true, false}, func(sticky bool) bool {
+		return p.Workloads != nil && !slices.Contains(p.Workloads, report.Tomcats(count, sticky))
+	})
+}
+
+// manager measures one manager on a number of Tomcats. The cells share the servers, and take turns.
+func (p Plan) manager(ctx context.Context, product stand.Product, count int, keep Keep) error {
+	product.Generators = 0 // each cell has its own
+	all, end, err := p.begin(ctx, product, stand.Options{Tomcats: count})
+	defer end()
+	if err != nil {
+		return err
+	}
+	var cells []cell
+	sessions := max(visitCallers, int(float64(p.Sessions)*visitSessionsShare))
+	for _, sticky := range p.routings(count) {
+		c := cell{&site{plan: p, stand: all.stand.(stand.Tomcats).Service(sticky)}, report.Tomcats(count, sticky), sticky}
+		dir, err := os.MkdirTemp(all.generators.dir, "")
+		if err != nil {
+			return err
+		}
+		c.generators, err = assemble(ctx, p.Peers, dir, 1, c.stand)
+		defer c.generators.end()
+		if err != nil {
+			return err
+		}
+		if err := c.generators.fill(visitPool, load.Visit, sessions); err != nil {
+			return err
+		}
+		cells = append(cells, c)
+	}
+	if err := p.warmCells(ctx, cells, time.Duration(count)*p.TomcatWarm); err != nil {
+		return err
+	}
+	for range p.Rounds {
+		for _, c := range cells {
+			f, err := c.turn(ctx, visitCallers)
+			if err != nil {
+				return err
+			}
+			keep(product.Name, c.workload, f)
+			p.Say("  %-16s %6.0f/s  p99 %6.0f us  servers %5.0f us  %5.0f bytes  JIT %2.0f %%  %.0f wrong  %.0f failed", c.workload,
+				f[report.Rate], f[report.P99], f[report.ServerCPU], f[report.ServerBytes], f[report.JIT], f[report.Wrong], f[report.Failed])
+		}
+	}
+	for _, c := range cells {
+		switch err := c.check(ctx, sessions*len(cells)); {
+		case errors.Is(err, load.ErrWrong) && product.Unreliable:
+			p.Note(fmt.Sprintf("%s, %s, after the last request: %v", product.Name, c.workload, err))
+		case err != nil:
+			return err
+		}
+	}
+	return nil
+}
+
+// warmCells loads the cells in turn for a while, and drops the figures. The last turns have all callers, which starts the servers' threads.
+func (p Plan) warmCells(ctx context.Context, cells []cell, span time.Duration) error {
+	p.Say("  warming up for %v", span)
+	turns := int(span / (time.Duration(len(cells)) * p.visitTime(p.Warm+p.Span)))
+	for left := turns; left > 0; left-- {
+		callers := warmCallers
+		if left <= (turns+3)/4 {
+			callers = visitCallers
+		}
+		for _, c := range cells {
+			if _, err := c.turn(ctx, callers); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (p Plan) visitTime(d time.Duration) time.Duration {
+	return time.Duration(float64(d) * visitShare).Round(time.Millisecond)
+}
+
+// turn runs visits for a moment, and prints its first request error.
+func (c cell) turn(ctx context.Context, callers int) (report.Figures, error) {
+	job := load.Job{Kind: load.KindVisit, Pool: visitPool, Turn: load.Sticky, Way: load.Way{ToHome: c.sticky, AtRandom: !c.sticky}}
+	servers := pids(c.stand.Processes())
+	compiled, total := compilerSeconds(servers), cpuSeconds(servers)
+	counts, used, err := c.runAll(ctx, c.generators, callers, job, c.plan.visitTime(c.plan.Warm), c.plan.visitTime(c.plan.Span))
+	if err = errors.Join(err, c.stand.Processes().Died()); err != nil {
+		return nil, err
+	}
+	if len(counts.Faults) > 0 {
+		c.plan.Say("  ! %s: %s", c.workload, counts.Faults[0])
+	}
+	f := visitFigures(counts, used)
+	f[report.JIT] = 100 * max(0, compilerSeconds(servers)-compiled) / (cpuSeconds(servers) - total)
+	return f, nil
+}
+
+// visitFigures divides by the number of correct answers.
+func visitFigures(counts load.Counts, used usage) report.Figures {
+	n, all := max(1, float64(counts.Requests)), figures(counts, used, 1)
+	f := report.Figures{report.ServerCPU: used.servers * 1e6 / n, report.ServerBytes: max(0, used.bytes-used.ipv6Bytes) / n}
+	for _, name := range []string{report.Rate, report.P50, report.P99, report.Failed, report.Wrong, report.Others} {
+		f[name] = all[name]
+	}
+	return f
+}
+
+// check counts the copies of a cell's sessions, and compares their values with what was acknowledged. all includes the other cell's.
+func (c cell) check(ctx context.Context, all int) error {
+	limited, cancel := context.WithTimeout(ctx, countLimit)
+	defer cancel()
+	pool := c.generators.pools[visitPool]
+	copies := c.stand.Copies(ctx, pool.ids, pool.board, all)
+	for copies != nil && wait(limited, countLimit/10) == nil {
+		copies = c.stand.Copies(ctx, pool.ids, pool.board, all)
+	}
+	wrong, err := c.generators.verify(visitPool)
+	if err == nil && len(wrong) > 0 {
+		err = fmt.Errorf("%w: %d of %d sessions, such as %s", load.ErrWrong, len(wrong), len(pool.ids), wrong[0])
+	}
+	if err != nil {
+		return err
+	}
+	return copies
+}
