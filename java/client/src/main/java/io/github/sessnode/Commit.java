@@ -57,13 +57,13 @@ public final class Commit {
 
     /** Sets an attribute. The array is not copied, so do not modify it afterwards. */
     public Commit set(String name, byte[] value) {
-        changes.put(Objects.requireNonNull(name, "name"), Objects.requireNonNull(value, "value"));
+        changes.put(checkName(name), Objects.requireNonNull(value, "value"));
         return this;
     }
 
     /** Removes an attribute. */
     public Commit remove(String name) {
-        changes.put(Objects.requireNonNull(name, "name"), null);
+        changes.put(checkName(name), null);
         return this;
     }
 
@@ -116,11 +116,10 @@ public final class Commit {
         return newId == null ? null : lock;
     }
 
-    String idAfter() {
-        return newId == null ? id : newId;
-    }
-
     CommitRequest toRequest(String application, Durability byDefault) {
+        if (changes.size() > CommitRequest.CHANGES_MAX) {
+            throw new LimitException("the commit has " + changes.size() + " changes, and the limit is " + CommitRequest.CHANGES_MAX);
+        }
         return new CommitRequest(application, id, kind, durability == null ? byDefault : durability, expiry, ifStamp, newId, changes,
                 lock == null ? null : lock.token());
     }
@@ -136,7 +135,17 @@ public final class Commit {
             long deadline = stamp.epochMillis() + Math.min(lifetime / 1_000_000, lifetimeMax.toMillis());
             settings = new SessionRecord.Settings(expiry == null ? 0 : expiry.idleNanos(), deadline, stamp);
         }
-        return new Committed(stamp, SessionVersion.after(base, idAfter(), stamp, settings, changes));
+        return new Committed(stamp, SessionVersion.after(base, newId == null ? id : newId, stamp, settings, changes));
+    }
+
+    /** UTF-8 would turn an unpaired surrogate into a question mark, and so store the value under another name. */
+    private static String checkName(String name) {
+        for (int i = 0; i < name.length(); i += Character.charCount(name.codePointAt(i))) {
+            if (Character.isSurrogate(name.charAt(i)) && Character.isBmpCodePoint(name.codePointAt(i))) {
+                throw new IllegalArgumentException("the name of an attribute has an unpaired surrogate at index " + i);
+            }
+        }
+        return name;
     }
 
     private static long nanos(String what, Duration duration) {

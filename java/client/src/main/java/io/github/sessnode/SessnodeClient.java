@@ -1,11 +1,22 @@
 package io.github.sessnode;
 
+import io.github.sessnode.internal.cluster.Address;
 import io.github.sessnode.internal.cluster.Cluster;
+import io.github.sessnode.internal.cluster.Config;
+import io.github.sessnode.internal.codec.CommitRequest;
 import io.github.sessnode.internal.codec.Ids;
+import io.github.sessnode.internal.codec.LoadRequest;
+import io.github.sessnode.internal.codec.MalformedException;
+import io.github.sessnode.internal.codec.Reply;
 import io.github.sessnode.internal.events.Events;
 import io.github.sessnode.internal.events.Listing;
+import io.github.sessnode.internal.transport.Credentials;
+import io.github.sessnode.internal.transport.Key;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -23,8 +34,10 @@ public final class SessnodeClient implements AutoCloseable {
 
     private final Cluster cluster;
     private final Events events;
+    private final Durability durability;
 
-    private SessnodeClient(Cluster cluster) {
+    private SessnodeClient(Cluster cluster, Durability durability) {
+        this.durability = durability;
         this.cluster = cluster;
         this.events = new Events(cluster);
     }
@@ -61,7 +74,7 @@ public final class SessnodeClient implements AutoCloseable {
 
     /** Returns the longest lifetime that the cluster allows a session. It waits only if no node has been reached yet. */
     public Duration lifetimeMax() {
-        throw new UnsupportedOperationException();
+        return cluster.layout().lifetimeMax();
     }
 
     /**
@@ -70,22 +83,22 @@ public final class SessnodeClient implements AutoCloseable {
      * @throws SessionEndedException if there is no such session
      */
     public SessionVersion load(String id) {
-        throw new UnsupportedOperationException();
+        return read(Ids.check(id), null, false);
     }
 
     /** Like {@link #load(String)}, but transfers only what has changed. It returns {@code held} itself if nothing has. */
     public SessionVersion load(SessionVersion held) {
-        throw new UnsupportedOperationException();
+        return read(held.id(), held, false);
     }
 
     /** Like {@link #load(String)}, but does not count as an access. */
     public SessionVersion peek(String id) {
-        throw new UnsupportedOperationException();
+        return read(Ids.check(id), null, true);
     }
 
     /** Like {@link #load(SessionVersion)}, but does not count as an access. */
     public SessionVersion peek(SessionVersion held) {
-        throw new UnsupportedOperationException();
+        return read(held.id(), held, true);
     }
 
     /**
@@ -97,7 +110,10 @@ public final class SessnodeClient implements AutoCloseable {
      * @throws UnavailableException if there is no answer; see {@link UnavailableException#outcomeUnknown}
      */
     public Committed commit(Commit commit) {
-        throw new UnsupportedOperationException();
+        CommitRequest request = commit.toRequest(application(), durability);
+        SessionLock moved = commit.movedLock();
+        Reply reply = moved == null ? cluster.call(request) : moved.move(request);
+        return commit.result(reply.stamp(), lifetimeMax());
     }
 
     /**
@@ -108,7 +124,7 @@ public final class SessnodeClient implements AutoCloseable {
      * @throws SessionEndedException if there is no such session
      */
     public SessionLock lock(String id, Duration wait) {
-        throw new UnsupportedOperationException();
+        return SessionLock.acquire(cluster, Ids.check(id), wait);
     }
 
     /**
@@ -147,8 +163,36 @@ public final class SessnodeClient implements AutoCloseable {
         cluster.close();
     }
 
+    private SessionVersion read(String id, SessionVersion held, boolean peek) {
+        Reply reply = cluster.call(held == null ? new LoadRequest(application(), id, peek, null, 0, null)
+                : new LoadRequest(application(), id, peek, held.stamp(), held.digest(), held.confirmed()));
+        if (reply.session() != null && !reply.isPartial()) {
+            return SessionVersion.of(reply.session());
+        }
+        if (held == null) {
+            throw new MalformedException("the reply to a load lacks the session");
+        }
+        if (reply.session() == null) {
+            return held;
+        }
+        SessionVersion merged = held.merge(reply.session());
+        // A healed partition can bring writes with earlier stamps, and a failover can lose a commit that was not durable.
+        return merged.digest() == reply.whole() ? merged : read(id, null, peek);
+    }
+
     /** The settings of a client. An invalid one causes an {@link IllegalArgumentException} that names it, at the latest in build. */
     public static final class Builder {
+        private static final int APPLICATION_BYTES_MAX = 64;
+        private static final Duration TIMEOUT_MAX = Duration.ofSeconds(30);
+
+        private List<Address> seeds = List.of();
+        private Key key;
+        private final List<Key> acceptedKeys = new ArrayList<>();
+        private SSLContext sslContext;
+        private String application;
+        private Duration timeout = Duration.ofSeconds(5);
+        private Durability durability = Durability.ALL;
+
         private Builder() {
         }
 
@@ -157,42 +201,77 @@ public final class SessnodeClient implements AutoCloseable {
          * reachable node is enough, and a DNS name may have several addresses. The default port is 7946.
          */
         public Builder nodes(String... addresses) {
+            seeds = Address.parseList(String.join(",", addresses));
             return this;
         }
 
         /** Sets the text of a client key or application key. Without a key, the development key is used, which works only on loopback. */
         public Builder key(String text) {
+            key = Key.parse(text);
             return this;
         }
 
         /** Reads the key from a file. */
         public Builder keyFile(Path file) {
+            key = Key.read(file);
+            return this;
+        }
+
+        /** Also trusts nodes that use the key in this file, during a key rotation. */
+        public Builder acceptKeyFile(Path file) {
+            acceptedKeys.add(Key.read(file));
             return this;
         }
 
         /** Uses certificates of your own CA in place of a key. The context has the client's certificate and trusts that of the CA. */
         public Builder sslContext(SSLContext context) {
+            sslContext = Objects.requireNonNull(context, "context");
             return this;
         }
 
         /** Sets the namespace of the sessions. The default is the application of the key, or {@code default}. */
         public Builder application(String name) {
+            int bytes = name.getBytes(StandardCharsets.UTF_8).length;
+            if (bytes == 0 || bytes > APPLICATION_BYTES_MAX) {
+                throw new IllegalArgumentException("the application's name has " + bytes + " bytes; use 1 to " + APPLICATION_BYTES_MAX);
+            }
+            application = name;
             return this;
         }
 
         /** Limits each request, with its retries. The default is 5 s, the maximum 30 s. */
         public Builder timeout(Duration limit) {
+            if (limit.compareTo(Duration.ofMillis(1)) < 0 || limit.compareTo(TIMEOUT_MAX) > 0) {
+                throw new IllegalArgumentException("the timeout is " + limit + "; it must be 1 ms to " + TIMEOUT_MAX.toSeconds() + " s");
+            }
+            timeout = limit;
             return this;
         }
 
         /** Sets the durability of commits. The default is {@link Durability#ALL}. */
         public Builder durability(Durability level) {
+            durability = Objects.requireNonNull(level, "level");
             return this;
         }
 
         /** Starts a client. It connects in the background, so this also succeeds while the cluster is down. */
         public SessnodeClient build() {
-            throw new UnsupportedOperationException();
+            if (seeds.isEmpty()) {
+                throw new IllegalArgumentException("no node is set; name at least one, such as 10.0.0.1:7946");
+            }
+            if (sslContext != null && (key != null || !acceptedKeys.isEmpty())) {
+                throw new IllegalArgumentException("both a key and an SSLContext are set; keep one");
+            }
+            String bound = key == null ? null : key.application();
+            if (bound != null && application != null && !bound.equals(application)) {
+                throw new IllegalArgumentException("the application is \"" + Ids.printable(application) + "\", but the key is that of \""
+                        + Ids.printable(bound) + "\"; use the right key, or set no application");
+            }
+            Credentials credentials = sslContext != null ? Credentials.of(sslContext)
+                    : Credentials.of(key != null ? key : Key.development(), acceptedKeys);
+            String name = application != null ? application : bound != null ? bound : "default";
+            Config config = new Config(seeds, credentials, name, timeout, System::nanoTime, InetAddress::getAllByName);
+            return new SessnodeClient(new Cluster(config), durability);
         }
     }
 }

@@ -1,26 +1,106 @@
 package io.github.sessnode.internal.cluster;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import io.github.sessnode.SessnodeException;
+import io.github.sessnode.UnavailableException;
 import io.github.sessnode.internal.codec.Reply;
 import io.github.sessnode.internal.codec.Request;
+import io.github.sessnode.internal.codec.Writer;
+import io.github.sessnode.internal.transport.Connection;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.System.Logger.Level;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.security.SecureRandom;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 
 /** Sends requests to their slots' primaries, and retries them until there is a final reply or the timeout has passed. */
 public final class Cluster implements AutoCloseable {
-    private Cluster() {
+    static final System.Logger LOG = System.getLogger("io.github.sessnode");
+    static final int CALLS_MAX = 4096;
+    private static final int TICK_MILLIS = 10;
+    private static final int IDLE_TICK_MILLIS = 100;
+    /** The I/O thread ticks slowly after this many ticks without a request. */
+    private static final int TICKS_UNTIL_IDLE = 50;
+    private static final long LOOKUP_WAIT = MILLISECONDS.toNanos(5000);
+    private static final long CLOSE_WAIT = MILLISECONDS.toNanos(30_000);
+    private static final String CLOSED = "the client is closed";
+
+    private final Config config;
+    private final long timeoutNanos;
+    /** The first half of every request id. It is secret, because whoever knows it can receive this client's replies. */
+    private final long clientId = new SecureRandom().nextLong() | 1;
+    private final AtomicLong lastNumber = new AtomicLong();
+    private final Layout layout = new Layout();
+    private final RetryBudget budget = new RetryBudget();
+    private final Selector selector;
+    private final Peers peers;
+    private final Thread thread;
+
+    /** The calls under way, by token. Whoever removes one sets its outcome. */
+    private final Map<Long, Call> calls = new ConcurrentHashMap<>();
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+    private final Set<Runnable> tickers = ConcurrentHashMap.newKeySet();
+    /** The I/O thread is at work and will flush before it sleeps, so callers leave their writes to it and those share a record. */
+    private volatile boolean awake;
+    private volatile boolean idle;
+    private volatile boolean closed;
+
+    // Only for the I/O thread.
+    private final Consumer<SelectionKey> onReady = this::ready;
+    private long tickedAt;
+    private long numberAtTick;
+    private int quietTicks;
+
+    /** Starts the I/O thread, which connects in the background. {@link #close} stops it. */
+    public Cluster(Config config) {
+        this.config = config;
+        this.timeoutNanos = config.timeout().toNanos();
+        try {
+            selector = Selector.open();
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot start the sessnode client", e);
+        }
+        peers = new Peers(config, selector, layout, clientId, this::replied);
+        tickedAt = now();
+        selector.wakeup();
+        thread = Threads.start("sessnode-io", this::run);
     }
 
     public String application() {
-        throw new UnsupportedOperationException();
+        return config.application();
     }
 
     /** Returns the layout. Until a node has been reached, it waits and fails like a request. */
     public Layout layout() {
-        throw new UnsupportedOperationException();
+        if (layout.slots() == 0) {
+            call(null);
+        }
+        return layout;
     }
 
-    /** Returns a reply with status OK, or throws the {@link io.github.sessnode.SessnodeException} for what happened instead. */
+    /** Returns a reply with status OK, or throws the {@link SessnodeException} for what happened instead. */
     public Reply call(Request request) {
-        throw new UnsupportedOperationException();
+        if (Thread.currentThread().isInterrupted()) {
+            throw new UnavailableException("the thread is interrupted, so nothing was sent", false, null);
+        }
+        Outcome.Blocking outcome = new Outcome.Blocking();
+        Call call = start(request, outcome);
+        if (!outcome.await()) {
+            calls.remove(call.token());
+            throw call.abandoned("the thread was interrupted");
+        }
+        return outcome.get();
     }
 
     /**
@@ -28,11 +108,185 @@ public final class Cluster implements AutoCloseable {
      * must neither block nor run an application's code.
      */
     public CompletableFuture<Reply> callAsync(Request request) {
-        throw new UnsupportedOperationException();
+        CompletableFuture<Reply> future = new CompletableFuture<>();
+        try {
+            start(request, (reply, failure) -> {
+                if (failure == null) {
+                    future.complete(reply);
+                } else {
+                    future.completeExceptionally(failure);
+                }
+            });
+        } catch (SessnodeException e) {
+            future.completeExceptionally(e);
+        }
+        return future;
     }
 
+    /** Returns an unused number for a request id. */
+    public long nextNumber() {
+        return lastNumber.incrementAndGet();
+    }
+
+    /** Returns the monotonic time in nanoseconds. */
+    public long now() {
+        return config.clock().getAsLong();
+    }
+
+    /** Runs a task on the I/O thread at least ten times a second, until it is removed. It must not block. */
+    public void addTicker(Runnable ticker) {
+        tickers.add(ticker);
+    }
+
+    public void removeTicker(Runnable ticker) {
+        tickers.remove(ticker);
+    }
+
+    public boolean isClosed() {
+        return closed;
+    }
+
+    /** Fails all calls, closes the connections and waits for the threads. */
     @Override
     public void close() {
-        throw new UnsupportedOperationException();
+        closed = true;
+        selector.wakeup();
+        if (Thread.currentThread() != thread) {
+            Threads.join(thread, System.nanoTime() + CLOSE_WAIT);
+        }
+    }
+
+    // The following methods are for Call.
+
+    long timeoutNanos() {
+        return timeoutNanos;
+    }
+
+    Layout knownLayout() {
+        return layout;
+    }
+
+    Peers peers() {
+        return peers;
+    }
+
+    RetryBudget budget() {
+        return budget;
+    }
+
+    void finish(Call call, Reply reply, SessnodeException failure) {
+        if (calls.remove(call.token()) != null) {
+            budget.earn();
+            call.outcome().set(reply, failure);
+        }
+    }
+
+    private Call start(Request request, Outcome outcome) {
+        if (closed || calls.size() >= CALLS_MAX) {
+            throw new UnavailableException(closed ? CLOSED : "the client has " + CALLS_MAX + " requests in flight, its limit", false, null);
+        }
+        long number = nextNumber();
+        long notAfter = System.currentTimeMillis() + timeoutNanos / 1_000_000;
+        Writer frame = request == null ? null : request.frame(number, new Request.Envelope(clientId, number, notAfter));
+        long now = now();
+        Call call = new Call(this, number, request, frame, now, outcome);
+        Connection primary = call.begin(now);
+        calls.put(number, call);
+        if (closed && calls.remove(number) != null) {
+            throw call.abandoned(CLOSED);
+        }
+        if (primary == null) {
+            post(call, () -> call.advance(now()));
+        } else if (!primary.send(frame)) {
+            post(call, () -> call.notSent(primary, now()));
+        } else if (!awake) {
+            primary.flush();
+        }
+        if (idle) {
+            idle = false;
+            selector.wakeup();
+        }
+        return call;
+    }
+
+    private void post(Call call, Runnable step) {
+        tasks.add(() -> {
+            if (calls.containsKey(call.token())) {
+                step.run();
+            }
+        });
+        selector.wakeup();
+    }
+
+    private void run() {
+        try {
+            while (!closed) {
+                try {
+                    turn();
+                } catch (IOException | RuntimeException | Error e) {
+                    survive(e);
+                }
+            }
+        } finally {
+            closed = true;
+            calls.values().forEach(call -> call.fail(new UnavailableException(call.what() + ": " + CLOSED, false, null)));
+            peers.close(System.nanoTime() + LOOKUP_WAIT);
+            try {
+                selector.close();
+            } catch (IOException e) {
+                LOG.log(Level.WARNING, "sessnode: cannot close the selector", e);
+            }
+        }
+    }
+
+    /** Keeps the I/O thread alive, for example through an OutOfMemoryError that the application caused: every caller depends on it. */
+    private static void survive(Throwable failure) {
+        LockSupport.parkNanos(MILLISECONDS.toNanos(IDLE_TICK_MILLIS));
+        try {
+            LOG.log(Level.ERROR, "sessnode: unexpected failure on the I/O thread", failure);
+        } catch (OutOfMemoryError e) {
+            // No memory is left to say so.
+        }
+    }
+
+    private void turn() throws IOException {
+        awake = false;
+        peers.flush();
+        // Silence is judged as of a time before the sockets were polled, so that a pause of this JVM is not taken for a node's.
+        long polledAt = now();
+        Thread.interrupted(); // an interrupt from outside would make select return at once, for ever
+        selector.select(onReady, idle ? IDLE_TICK_MILLIS : TICK_MILLIS);
+        awake = true;
+        long now = now();
+        boolean changed = peers.adjust(now);
+        for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
+            task.run();
+        }
+        if (changed || polledAt - tickedAt >= MILLISECONDS.toNanos(TICK_MILLIS)) {
+            tick(polledAt, now);
+        }
+    }
+
+    private void tick(long polledAt, long now) {
+        tickedAt = polledAt;
+        peers.tick(polledAt);
+        calls.values().forEach(call -> call.advance(now));
+        tickers.forEach(Runnable::run);
+        long number = lastNumber.get();
+        quietTicks = number == numberAtTick && calls.isEmpty() ? Math.min(quietTicks + 1, TICKS_UNTIL_IDLE) : 0;
+        numberAtTick = number;
+        idle = quietTicks == TICKS_UNTIL_IDLE;
+    }
+
+    private void ready(SelectionKey key) {
+        awake = true;
+        ((Connection) key.attachment()).ready(now());
+    }
+
+    private void replied(Connection from, Reply reply) {
+        Call call = calls.get(reply.token());
+        if (call != null) {
+            call.replied(from, reply, now());
+        }
     }
 }

@@ -12,6 +12,7 @@ public final class Reply {
     private final long token;
     private final int status;
     private final int flags;
+    private final int copies;
     private final String detail;
     private final Stamp stamp;
     private final SessionRecord session;
@@ -29,7 +30,7 @@ public final class Reply {
         token = in.uvarint();
         status = in.u8();
         flags = in.u8();
-        in.u31(); // copies
+        copies = in.u31();
         detail = has(flags, 0) ? in.text() : "";
         stamp = has(flags, 1) ? in.stamp() : Stamp.ZERO;
         session = has(flags, 2) ? SessionRecord.read(in.record()) : null;
@@ -60,6 +61,11 @@ public final class Reply {
     /** Reports whether this copy of a request with a status to retry had no effect and will have none. */
     public boolean hadNoEffect() {
         return has(flags, 5);
+    }
+
+    /** Returns how many nodes are known to hold the commit. */
+    public int copies() {
+        return copies;
     }
 
     public String detail() {
