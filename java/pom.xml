@@ -12,6 +12,7 @@
   <modules>
     <module>testing</module>
     <module>client</module>
+    <module>redis-tests</module>
   </modules>
 
   <properties>

@@ -32,6 +32,19 @@ func TestDefaultRules(t *testing.T) {
 	}
 }
 
+// The rule that the guide gives for another namespace of Spring Session matches its sessions, and none of its other keys.
+func TestRuleForASpringNamespace(t *testing.T) {
+	const id = "b7e1d2c3-4f56-4a8b-9c0d-e1f2a3b4c5d6"
+	rules := Rules{mustParseRules("new-ids=shop:sessions:[-0-9a-f]{36}")}
+	for suffix, want := range map[string]bool{
+		id: true, id + ":idx": false, "expires:" + id: false, "expirations": false, "index:PRINCIPAL_NAME_INDEX_NAME:anna": false,
+	} {
+		if got := rules.of("shop:sessions:" + suffix).protects(); got != want {
+			t.Errorf("%s: protected is %v, want %v", suffix, got, want)
+		}
+	}
+}
+
 func TestRulesAsPeopleTypeThem(t *testing.T) {
 	defaults := Rules{}.String()
 	for text, want := range map[string]string{
