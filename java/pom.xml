@@ -13,6 +13,8 @@
     <module>testing</module>
     <module>client</module>
     <module>redis-tests</module>
+    <module>tomcat</module>
+    <module>tomcat9</module>
   </modules>
 
   <properties>

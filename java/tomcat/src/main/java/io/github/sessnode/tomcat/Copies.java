@@ -1,0 +1,162 @@
+package io.github.sessnode.tomcat;
+
+import io.github.sessnode.Attribute;
+import io.github.sessnode.SessionEndedException;
+import io.github.sessnode.SessionVersion;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.catalina.Session;
+
+/** The sessions that this server has used lately. A copy saves the transfer and deserialization of what has not changed. */
+final class Copies {
+    /** How long a copy is kept if its session has no idle timeout. */
+    private static final int UNUSED_SECONDS_DEFAULT = 1_800;
+
+    private final Store store;
+    private final byte[] contextName;
+    /** The manager's own map, by cookie id, so that JMX and the manager application find the copies. */
+    private final Map<String, Session> sessions;
+    private final AtomicBoolean trimming = new AtomicBoolean();
+
+    private record Candidate(SessnodeSession session, boolean watched, long unusedNanos) {
+    }
+
+    Copies(Store store, Map<String, Session> sessions) {
+        this.store = store;
+        this.sessions = sessions;
+        contextName = store.settings.contextName.getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** Returns the copy of a session without asking the cluster, or null. */
+    SessnodeSession get(String storedId) {
+        return (SessnodeSession) sessions.get(store.ids.cookie(storedId));
+    }
+
+    /** Returns the session as its primary has it, or null if this context has no such session. */
+    SessnodeSession load(String storedId, boolean isAccess) {
+        SessnodeSession copy = get(storedId);
+        SessionVersion held = copy == null ? null : copy.stored.version();
+        if (copy != null && (held == null || !held.id().equals(storedId))) {
+            return copy; // a request on this server is about to store it
+        }
+        SessionVersion version;
+        store.loads.increment();
+        try {
+            if (held == null) {
+                version = isAccess ? store.client.load(storedId) : store.client.peek(storedId);
+            } else {
+                version = isAccess ? store.client.load(held) : store.client.peek(held);
+            }
+        } catch (SessionEndedException e) {
+            ended(storedId);
+            return null;
+        }
+        if (version == held) {
+            return copy;
+        }
+        if (held != null && version.stamp().compareTo(held.stamp()) < 0) {
+            ended(storedId); // the cluster has lost commits, or this is the other side of a partition
+        }
+        return apply(version);
+    }
+
+    /** Brings the copy up to a version that was loaded. It returns null for a session of another context. */
+    SessnodeSession apply(SessionVersion version) {
+        Attribute owner = version.attribute(StoredSession.CONTEXT);
+        if (owner == null || !isOwner(owner.value())) {
+            return null;
+        }
+        SessnodeSession copy = get(version.id());
+        if (copy == null) {
+            SessnodeSession fresh = new SessnodeSession(store, version.id());
+            fresh.loaded(version);
+            copy = (SessnodeSession) sessions.putIfAbsent(fresh.getIdInternal(), fresh);
+            if (copy == null) {
+                added(fresh);
+                return fresh;
+            }
+        }
+        copy.loaded(version);
+        return copy;
+    }
+
+    /** Reports whether a value of {@link StoredSession#CONTEXT} names this context. */
+    boolean isOwner(byte[] name) {
+        return Arrays.equals(name, contextName);
+    }
+
+    /** Drops the copy of a session that the cluster no longer has. */
+    void ended(String storedId) {
+        SessnodeSession copy = get(storedId);
+        if (copy != null && copy.stored.version() != null) {
+            copy.drop();
+        }
+    }
+
+    /** Keeps the limit after a copy was added. It frees a tenth at a time, so that the copies are seldom sorted. */
+    void added(SessnodeSession newest) {
+        int max = store.settings.maxCopies;
+        if (sessions.size() > max && trimming.compareAndSet(false, true)) {
+            try {
+                List<Candidate> candidates = unused();
+                candidates.removeIf(candidate -> candidate.session() == newest);
+                candidates.sort(Comparator.comparing(Candidate::watched).thenComparingLong(candidate -> -candidate.unusedNanos()));
+                for (Candidate candidate : candidates) {
+                    if (sessions.size() <= (candidate.watched() ? max : max - max / 10)) {
+                        break;
+                    }
+                    evict(candidate);
+                }
+            } finally {
+                trimming.set(false);
+            }
+        }
+        store.manager.countActive();
+    }
+
+    /** Evicts the copies that this server has not used for their idle timeout. Their sessions may live on. */
+    void evictUnused() {
+        for (Candidate candidate : unused()) {
+            int idleSeconds = candidate.session().getMaxInactiveInterval();
+            if (!candidate.watched()
+                    && candidate.unusedNanos() > TimeUnit.SECONDS.toNanos(idleSeconds > 0 ? idleSeconds : UNUSED_SECONDS_DEFAULT)) {
+                evict(candidate);
+            }
+        }
+    }
+
+    /** Forgets all copies, and ends no session. */
+    void clear() {
+        sessions.values().forEach(session -> ((SessnodeSession) session).forget());
+        sessions.clear();
+    }
+
+    private List<Candidate> unused() {
+        long now = System.nanoTime();
+        List<Candidate> candidates = new ArrayList<>();
+        for (Session session : sessions.values()) {
+            if (session instanceof SessnodeSession copy && !copy.isInUse()) {
+                candidates.add(new Candidate(copy, copy.isWatched(), now - copy.usedNanos()));
+            }
+        }
+        return candidates;
+    }
+
+    private void evict(Candidate candidate) {
+        SessnodeSession copy = candidate.session();
+        if (copy.isInUse()) {
+            return;
+        }
+        store.manager.remove(copy);
+        if (candidate.watched()) {
+            store.warnOnce("more than maxCopies sessions have WebSockets or local attributes, which are now closed and unbound", null);
+            copy.drop(); // nothing would close them at the logout
+        }
+    }
+}

@@ -1,0 +1,67 @@
+package io.github.sessnode.tomcat;
+
+import io.github.sessnode.ConsumerGroup;
+import io.github.sessnode.SessionEvent;
+import io.github.sessnode.SessnodeClient;
+import io.github.sessnode.SessnodeException;
+import io.github.sessnode.Subscription;
+import java.util.Map;
+
+/** Runs the listeners of sessions that expire or that an operator destroys. The servers of a context share a consumer group for that. */
+final class EndEvents {
+    /** A mark that is older than this, at the session's end, stems from a logout that failed. */
+    private static final long MARK_AGE_MAX_MILLIS = 120_000;
+    private static final int NAME_LENGTH_MAX = 48;
+
+    private final Store store;
+    private final Copies copies;
+    private final Subscription subscription;
+
+    /** Subscribes, and if the cluster is connected waits until the group is registered. */
+    EndEvents(Store store, Copies copies, boolean connected) {
+        this.store = store;
+        this.copies = copies;
+        ConsumerGroup group = ConsumerGroup.named(groupName(store.settings.contextName))
+                .withKinds(SessionEvent.Kind.DESTROYED, SessionEvent.Kind.EXPIRED).withContents();
+        subscription = store.client.subscribe(group, this::handle);
+        try {
+            if (connected) {
+                subscription.awaitRegistered(store.settings.timeout);
+            }
+        } catch (SessnodeException e) {
+            store.log.warn(store.describe("sessionDestroyed does not run for expired sessions until the consumer group is registered: "
+                    + e.getMessage()));
+        }
+    }
+
+    /** Waits for running listeners. Later events go to other servers, or wait. */
+    void close() {
+        subscription.close();
+    }
+
+    private static String groupName(String contextName) {
+        String plain = contextName.replaceAll("[^A-Za-z0-9._-]", "_");
+        if (plain.equals(contextName) && plain.length() <= NAME_LENGTH_MAX) {
+            return "tomcat-" + plain;
+        }
+        return "tomcat-" + plain.substring(0, Math.min(plain.length(), NAME_LENGTH_MAX)) + "-" + Integer.toHexString(contextName.hashCode());
+    }
+
+    private void handle(SessionEvent event) {
+        if (event.kind() == SessionEvent.Kind.DROPPED || event.contentsDropped()) {
+            store.log.warn(store.describe("sessionDestroyed does not run for " + Math.max(1, event.count())
+                    + " sessions, because the backlog of events was full or too old; keep a server running, or give the nodes more memory"));
+            return;
+        }
+        Map<String, byte[]> contents = event.contents();
+        if (!copies.isOwner(contents.get(StoredSession.CONTEXT)) || !SessnodeClient.isId(event.sessionId())) {
+            return;
+        }
+        long markAgeMillis = event.time().toEpochMilli() - StoredSession.decodeTime(contents.get(StoredSession.INVALIDATED));
+        if (event.kind() == SessionEvent.Kind.DESTROYED && markAgeMillis < MARK_AGE_MAX_MILLIS) {
+            return; // invalidate() has run the listeners
+        }
+        // A listener that throws would throw again, so the event counts as handled.
+        store.callApplication(() -> new SessnodeSession(store, event.sessionId()).expireWith(contents, event.lastAccessed().toEpochMilli()));
+    }
+}

@@ -1,0 +1,318 @@
+package io.github.sessnode.tomcat;
+
+import io.github.sessnode.SessionEndedException;
+import io.github.sessnode.SessionLock;
+import io.github.sessnode.SessnodeException;
+import jakarta.servlet.AsyncEvent;
+import jakarta.servlet.AsyncListener;
+import jakarta.servlet.ServletException;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
+import org.apache.catalina.Context;
+import org.apache.catalina.Session;
+import org.apache.catalina.Valve;
+import org.apache.catalina.connector.Request;
+import org.apache.catalina.connector.Response;
+import org.apache.coyote.ActionCode;
+
+/**
+ * One request's use of sessions, from the valve to the end of the request, which may be asynchronous. It loads each session once, commits
+ * it, and turns a failure into an error response.
+ */
+final class RequestScope implements AsyncListener {
+    /** Set while the valve or a commit runs, because Tomcat does not tell a manager which request asks. */
+    private static final ThreadLocal<RequestScope> CURRENT = new ThreadLocal<>();
+
+    private final Request request;
+    private final Store store;
+    private final Copies copies;
+    private final ResponseGate gate;
+    private final List<Lookup> lookups = new CopyOnWriteArrayList<>();
+    private final List<Use> uses = new CopyOnWriteArrayList<>();
+    private final AtomicBoolean finished = new AtomicBoolean();
+
+    // One thread at a time runs the valve, but the application's threads may write the response meanwhile.
+    private volatile boolean inValve;
+    private volatile boolean listening;
+    private volatile boolean skips;
+    private volatile boolean peeks;
+    private volatile SessionLock lock;
+    private volatile SessnodeSession locked;
+    private volatile RuntimeException failure;
+    private volatile boolean refused;
+
+    /** The answer of a context's manager for an id; null if there is no such session. */
+    private record Lookup(Store store, String storedId, Session session) {
+    }
+
+    /** A session that the request uses, and its last failure before that. */
+    private record Use(SessnodeSession session, SessnodeException earlierFailure) {
+    }
+
+    RequestScope(Request request, Store store, Copies copies) {
+        this.request = request;
+        this.store = store;
+        this.copies = copies;
+        gate = ResponseGate.install(this, request.getResponse().getCoyoteResponse());
+    }
+
+    /** Returns the scope of this thread, or null. */
+    static RequestScope current() {
+        return CURRENT.get();
+    }
+
+    /** Reports whether this thread's scope will commit the session. */
+    static boolean holds(SessnodeSession session) {
+        RequestScope scope = CURRENT.get();
+        return scope != null && scope.has(session);
+    }
+
+    /** Runs the request, or one dispatch of an asynchronous request. */
+    void invoke(Valve next, boolean isFirst) throws IOException, ServletException {
+        if (inValve) { // a valve has rewritten the request, and starts the pipeline again
+            next.invoke(request, request.getResponse());
+            return;
+        }
+        RequestScope outer = CURRENT.get();
+        CURRENT.set(this);
+        inValve = true;
+        try {
+            if (isFirst) {
+                begin();
+            }
+            next.invoke(request, request.getResponse());
+        } finally {
+            try {
+                if (!request.isAsync()) {
+                    finish();
+                } else if (!listening) {
+                    listening = true;
+                    request.getAsyncContextInternal().addListener(this);
+                }
+            } finally {
+                inValve = false;
+                CURRENT.set(outer);
+            }
+        }
+    }
+
+    /** Returns a session of this request's context, or of another after a cross-context dispatch. */
+    Session find(Store owner, Copies ownersCopies, String storedId) {
+        for (Use use : uses) {
+            if (use.session().getManager() == owner.manager && use.session().stored.id().equals(storedId)) {
+                return use.session().isValid() ? use.session() : null;
+            }
+        }
+        for (Lookup lookup : lookups) {
+            if (lookup.store() == owner && lookup.storedId().equals(storedId)) {
+                return lookup.session() instanceof UnavailableSession ? lookup.session() : null; // else it has a new id by now
+            }
+        }
+        if (skips && owner == store) {
+            return null;
+        }
+        try {
+            return found(owner, storedId, ownersCopies.load(storedId, !peeks));
+        } catch (SessnodeException e) {
+            return found(owner, storedId, new UnavailableSession(owner.manager, owner.ids.cookie(storedId), e));
+        }
+    }
+
+    /** Returns the session that the URL filter has hidden, or null. A new session in its place would replace the visitor's cookie. */
+    Session findSkipped(Store owner) {
+        String storedId = CookieIds.stored(request.getRequestedSessionId());
+        if (!skips || owner != store || storedId == null) {
+            return null;
+        }
+        skips = false;
+        return find(store, copies, storedId);
+    }
+
+    /** Makes the scope commit a session, and keeps its copy from being evicted. */
+    void use(Session session) {
+        if (session instanceof UnavailableSession unavailable) {
+            fail(unavailable.cause);
+        } else if (session instanceof SessnodeSession copy && !has(copy)) {
+            copy.retain();
+            uses.add(new Use(copy, copy.stored.lastFailure()));
+        }
+    }
+
+    /** Commits the sessions, and reports whether all of the request's loads and commits have succeeded. */
+    boolean commit() {
+        RequestScope outer = CURRENT.get();
+        CURRENT.set(this);
+        try {
+            use(request.getSessionInternal(false)); // a thread of the application may have created it
+            for (Use use : uses) {
+                commit(use);
+            }
+        } finally {
+            CURRENT.set(outer);
+        }
+        return failure == null;
+    }
+
+    /** Reports whether the response is already the error for the failure. */
+    boolean isRefused() {
+        return refused;
+    }
+
+    Refusal refusal() {
+        return Refusal.of(failure);
+    }
+
+    @Override
+    public void onComplete(AsyncEvent event) throws IOException {
+        if (!inValve) { // otherwise an error page may follow
+            finish();
+        }
+    }
+
+    @Override
+    public void onStartAsync(AsyncEvent event) {
+        listening = false; // Tomcat has dropped its listeners
+    }
+
+    @Override
+    public void onTimeout(AsyncEvent event) {
+        // onComplete follows.
+    }
+
+    @Override
+    public void onError(AsyncEvent event) {
+        // onComplete follows.
+    }
+
+    /** Releases the lock and the sessions without a commit. */
+    void abandon() {
+        if (finished.compareAndSet(false, true)) {
+            release();
+        }
+    }
+
+    private void begin() throws IOException {
+        Context context = request.getContext();
+        String cookieId = request.getRequestedSessionId();
+        String storedId = CookieIds.stored(cookieId);
+        // A protected path needs the principal in the session.
+        skips = matches(store.settings.skipPaths) && context.getRealm().findSecurityConstraints(request, context) == null;
+        peeks = matches(store.settings.peekPaths);
+        if (store.settings.lock && storedId != null && !skips && !peeks) {
+            lock(storedId);
+        }
+        Session session = request.getSessionInternal(false);
+        use(session);
+        if (failure != null) {
+            if (session instanceof UnavailableSession unavailable) {
+                unavailable.refused();
+            }
+            refuse(request.getResponse()); // Tomcat then skips the application, and shows its error page
+        } else if (session != null && storedId != null && !store.ids.cookie(storedId).equals(cookieId)) {
+            request.changeSessionId(store.ids.cookie(storedId)); // sets the cookie with this server's route
+        }
+    }
+
+    private boolean matches(Pattern paths) {
+        return paths != null && paths.matcher(request.getRequestPathMB().toString()).matches();
+    }
+
+    private void lock(String storedId) {
+        try {
+            store.loads.increment();
+            lock = store.client.lock(storedId, store.settings.lockWait);
+            locked = copies.apply(lock.session());
+            found(store, storedId, locked);
+        } catch (SessionEndedException e) {
+            copies.ended(storedId);
+            found(store, storedId, null);
+        } catch (SessnodeException e) {
+            found(store, storedId, new UnavailableSession(store.manager, store.ids.cookie(storedId), e));
+        }
+    }
+
+    private Session found(Store owner, String storedId, Session session) {
+        lookups.add(new Lookup(owner, storedId, session));
+        use(session);
+        return session;
+    }
+
+    private boolean has(SessnodeSession session) {
+        for (Use use : uses) {
+            if (use.session() == session) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void commit(Use use) {
+        SessnodeSession session = use.session();
+        if (request.getResponse().getStatus() == HttpServletResponse.SC_SWITCHING_PROTOCOLS) {
+            session.upgraded();
+        }
+        try {
+            session.commit(session == locked ? lock : null);
+        } catch (SessnodeException e) {
+            fail(e);
+        }
+        if (session.stored.lastFailure() != use.earlierFailure()) {
+            fail(session.stored.lastFailure()); // a failed logout, or a parallel request's commit with changes of this one
+        }
+    }
+
+    private void fail(RuntimeException cause) {
+        if (failure == null) {
+            failure = cause;
+            if (Refusal.of(cause) == Refusal.UNAVAILABLE) {
+                store.logFailure(cause);
+            }
+        }
+    }
+
+    private void refuse(Response response) throws IOException {
+        refused = true;
+        response.sendError(refusal().status, refusal().message);
+    }
+
+    private void finish() throws IOException {
+        if (!finished.compareAndSet(false, true)) {
+            return;
+        }
+        try {
+            if (commit() || refused) {
+                return;
+            }
+            Response response = request.getResponse();
+            response.setSuspended(false);
+            if (response.isCommitted() && !gate.hasReplaced()) {
+                response.getCoyoteResponse().action(ActionCode.CLOSE_NOW, failure);
+            } else {
+                response.finishResponse(); // the gate sends the error in its place
+            }
+        } finally {
+            release();
+        }
+    }
+
+    private void release() {
+        gate.remove();
+        try {
+            for (Use use : uses) {
+                try {
+                    use.session().release();
+                } catch (SessnodeException | IllegalStateException e) {
+                    store.logFailure(e); // of changes that were made outside any request
+                }
+            }
+        } finally {
+            if (lock != null) {
+                lock.close();
+            }
+        }
+    }
+}

@@ -1,0 +1,276 @@
+package io.github.sessnode.tomcat;
+
+import io.github.sessnode.SessionEndedException;
+import io.github.sessnode.SessnodeClient;
+import io.github.sessnode.SessnodeException;
+import io.github.sessnode.UnavailableException;
+import jakarta.servlet.SessionTrackingMode;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.catalina.Container;
+import org.apache.catalina.Context;
+import org.apache.catalina.LifecycleException;
+import org.apache.catalina.LifecycleState;
+import org.apache.catalina.Session;
+import org.apache.catalina.connector.Request;
+import org.apache.catalina.session.ManagerBase;
+import org.apache.catalina.util.SessionConfig;
+
+/**
+ * Keeps the sessions of a context in a sessnode cluster. Any Tomcat with the same settings can serve any request.
+ *
+ * <pre>{@code
+ * <Manager className="io.github.sessnode.tomcat.SessnodeManager" nodes="a:7946,b:7946" keyFile="/etc/sessnode/client.key"/>
+ * }</pre>
+ *
+ * <p>With an embedded Tomcat, pass the same attributes to {@link #setProperty}.
+ */
+public final class SessnodeManager extends ManagerBase {
+    private final Map<String, String> properties = new ConcurrentHashMap<>();
+    private volatile Running running; // null while stopped
+
+    private record Running(Store store, Copies copies, EndEvents events, SessnodeValve valve) {
+    }
+
+    /** Creates a manager without settings. */
+    public SessnodeManager() {
+    }
+
+    /** Sets an attribute of the Manager element. Names and values are checked when the context starts, so this always returns true. */
+    public boolean setProperty(String name, String value) {
+        if (!name.equals("className")) {
+            properties.put(name, value);
+        }
+        return true;
+    }
+
+    /** Returns how often this manager has asked the cluster for a session since it started. */
+    public long getLoadCount() {
+        Running now = running;
+        return now == null ? 0 : now.store().loads.sum();
+    }
+
+    /** Returns how many commits this manager has sent since it started. */
+    public long getCommitCount() {
+        Running now = running;
+        return now == null ? 0 : now.store().commits.sum();
+    }
+
+    @Override
+    public String getName() {
+        return "SessnodeManager";
+    }
+
+    /** Returns a session, or null if there is none. If the cluster does not answer, the result throws when it is used. */
+    @Override
+    public Session findSession(String id) {
+        String storedId = CookieIds.stored(id);
+        if (storedId == null) {
+            return null;
+        }
+        Running now = running;
+        try {
+            if (now == null) {
+                throw stopped();
+            }
+            RequestScope scope = RequestScope.current();
+            return scope == null ? now.copies().load(storedId, true) : scope.find(now.store(), now.copies(), storedId);
+        } catch (SessnodeException e) {
+            return new UnavailableSession(this, id, e);
+        }
+    }
+
+    /** Creates a session, which its first commit stores. It gets another id than the wanted one unless that is free. */
+    @Override
+    public Session createSession(String wantedId) {
+        Running now = running;
+        if (now == null) {
+            throw stopped();
+        }
+        RequestScope scope = RequestScope.current();
+        Session skipped = scope == null ? null : scope.findSkipped(now.store());
+        if (skipped != null) {
+            return skipped;
+        }
+        String storedId = CookieIds.stored(wantedId);
+        try {
+            storedId = storedId != null && isFree(now.store(), storedId) ? storedId : SessnodeClient.newId();
+        } catch (SessnodeException e) {
+            return use(scope, new UnavailableSession(this, wantedId, e));
+        }
+        SessnodeSession session = use(scope, new SessnodeSession(now.store(), storedId));
+        session.create(getContext().getSessionTimeout() * 60);
+        add(session);
+        now.copies().added(session);
+        session.tellNew();
+        return session;
+    }
+
+    @Override
+    public Session createEmptySession() {
+        throw new UnsupportedOperationException("sessions of sessnode cannot be read from a stream; call createSession");
+    }
+
+    @Override
+    public String rotateSessionId(Session session) {
+        if (session instanceof UnavailableSession unavailable) {
+            throw unavailable.cause;
+        }
+        SessnodeSession copy = (SessnodeSession) session;
+        String oldId = copy.getIdInternal();
+        String newId = copy.renew(SessnodeClient.newIdFor(copy.stored.id()));
+        copy.tellChangedSessionId(newId, oldId, true, true);
+        return newId;
+    }
+
+    /** Accepts only another route for the same id, which changes nothing. Other ids come from {@link #rotateSessionId}. */
+    @Override
+    public void changeSessionId(Session session, String newId) {
+        String storedId = CookieIds.stored(newId);
+        if (storedId == null || !storedId.equals(CookieIds.stored(session.getIdInternal()))) {
+            throw new IllegalArgumentException("sessnode makes the ids of its sessions; call HttpServletRequest.changeSessionId()");
+        }
+    }
+
+    /** Removes a local copy. Unlike Tomcat's, it leaves a newer copy with the same id alone. */
+    @Override
+    public void remove(Session session, boolean update) {
+        sessions.remove(session.getIdInternal(), session);
+        if (update) {
+            expiredSessions.incrementAndGet();
+            updateSessionMaxAliveTime((int) ((System.currentTimeMillis() - session.getCreationTimeInternal()) / 1000));
+        }
+    }
+
+    /** Evicts unused copies. The cluster expires the sessions. */
+    @Override
+    public void processExpires() {
+        Running now = running;
+        if (now != null) {
+            now.copies().evictUnused();
+        }
+    }
+
+    @Override
+    public void load() {
+        // Sessions are loaded one by one.
+    }
+
+    @Override
+    public void unload() {
+        // Each request has stored its changes.
+    }
+
+    @Override
+    protected void startInternal() throws LifecycleException {
+        super.startInternal();
+        Thread thread = Thread.currentThread();
+        ClassLoader application = thread.getContextClassLoader();
+        thread.setContextClassLoader(SessnodeManager.class.getClassLoader()); // for the threads that start here
+        Store store = null;
+        try {
+            checkContext();
+            store = new Store(this, new Settings(properties, getContext()));
+            checkSharedCookie(store);
+            boolean connected = awaitConnected(store);
+            Copies copies = new Copies(store, sessions);
+            running = new Running(store, copies, new EndEvents(store, copies, connected), SessnodeValve.attach(getContext().getParent()));
+        } catch (IllegalArgumentException | SessnodeException e) {
+            throw new LifecycleException("the sessnode Manager of context \"" + getContext().getName() + "\" cannot start: "
+                    + e.getMessage(), e);
+        } finally {
+            if (running == null && store != null) {
+                store.client.close();
+            }
+            thread.setContextClassLoader(application);
+        }
+        setState(LifecycleState.STARTING);
+    }
+
+    @Override
+    protected void stopInternal() throws LifecycleException {
+        setState(LifecycleState.STOPPING);
+        Running now = running;
+        if (now != null) {
+            now.events().close();
+            running = null;
+            now.valve().detach(getContext().getParent());
+            now.copies().clear();
+            now.store().client.close();
+        }
+        super.stopInternal();
+    }
+
+    /** Returns a new scope for a request, or null if the manager has stopped. */
+    RequestScope open(Request request) {
+        Running now = running;
+        return now == null ? null : new RequestScope(request, now.store(), now.copies());
+    }
+
+    /** Updates the highest number of copies. */
+    void countActive() {
+        if (sessions.size() > getMaxActive()) {
+            setMaxActive(sessions.size());
+        }
+    }
+
+    private static <T extends Session> T use(RequestScope scope, T session) {
+        if (scope != null) {
+            scope.use(session);
+        }
+        return session;
+    }
+
+    private static boolean isFree(Store store, String storedId) {
+        try {
+            store.loads.increment();
+            store.client.peek(storedId);
+            return false;
+        } catch (SessionEndedException e) {
+            return e.reason() != SessionEndedException.Reason.LOGGED_OUT;
+        }
+    }
+
+    private UnavailableException stopped() {
+        return new UnavailableException("the context \"" + getContext().getName() + "\" is stopped", false, null);
+    }
+
+    private void checkContext() {
+        if (!ResponseGate.isSupported()) {
+            throw new IllegalArgumentException("the fields of org.apache.coyote.Response are not accessible; use Tomcat 9, 10.1 or 11 on "
+                    + "the class path");
+        }
+        if (getMaxActiveSessions() >= 0) {
+            throw new IllegalArgumentException("maxActiveSessions is not supported; give the nodes a -quota");
+        }
+        if (getContext().getServletContext().getEffectiveSessionTrackingModes().contains(SessionTrackingMode.SSL)) {
+            throw new IllegalArgumentException("the tracking mode SSL is not supported; use COOKIE or URL");
+        }
+    }
+
+    /** Contexts with one cookie have sessions with the same id, and an application holds only one of those. */
+    private void checkSharedCookie(Store store) {
+        Context own = getContext();
+        for (Container child : own.getParent().findChildren()) {
+            Running other = ((Context) child).getManager() instanceof SessnodeManager manager ? manager.running : null;
+            if (other != null && "/".equals(own.getSessionCookiePath()) && "/".equals(((Context) child).getSessionCookiePath())
+                    && SessionConfig.getSessionCookieName(own).equals(SessionConfig.getSessionCookieName((Context) child))
+                    && other.store().client.application().equals(store.client.application())
+                    && !other.store().settings.contextName.equals(store.settings.contextName)) {
+                throw new IllegalArgumentException("it shares its cookie and the application \"" + store.client.application()
+                        + "\" with context \"" + child.getName() + "\"; give each context its own application or sessionCookieName");
+            }
+        }
+    }
+
+    /** Tomcat may start before the nodes, and would not start a failed context again. So only a refused key is an error. */
+    private static boolean awaitConnected(Store store) {
+        try {
+            store.client.awaitConnected();
+            return true;
+        } catch (UnavailableException e) {
+            store.log.warn(store.describe("requests with a session get status 503 until a node answers: " + e.getMessage()));
+            return false;
+        }
+    }
+}

@@ -1,0 +1,433 @@
+package io.github.sessnode.tomcat;
+
+import io.github.sessnode.SessionEndedException;
+import io.github.sessnode.SessionLock;
+import io.github.sessnode.SessionVersion;
+import io.github.sessnode.SessnodeException;
+import io.github.sessnode.Stamp;
+import io.github.sessnode.internal.attributes.Attributes;
+import io.github.sessnode.internal.attributes.Unreadable;
+import jakarta.servlet.http.HttpSessionActivationListener;
+import jakarta.servlet.http.HttpSessionEvent;
+import jakarta.servlet.http.HttpSessionListener;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.security.Principal;
+import java.util.List;
+import java.util.Map;
+import org.apache.catalina.SessionListener;
+import org.apache.catalina.authenticator.Constants;
+import org.apache.catalina.session.StandardSession;
+
+/**
+ * This server's copy of a session, which parallel requests share. A request's scope commits its changes. Changes that are made outside a
+ * scope are committed when the access ends, or at once if there is none.
+ */
+final class SessnodeSession extends StandardSession {
+    private static final long serialVersionUID = 1;
+    private static final String WEBSOCKET_PACKAGE = "org.apache.tomcat.websocket.";
+
+    final transient StoredSession stored;
+    private final transient Store store;
+    private final transient AttributeMap values;
+    private final transient Login login;
+    private final transient EndWatch watch;
+
+    /** Guards the three fields below, and changes of the id. Tomcat holds the session's own monitor while listeners run. */
+    private final transient Object usage = new Object();
+    private int users;
+    private boolean usedOutsideScope;
+    private boolean endsWhenUnused;
+
+    private volatile long usedNanos = System.nanoTime();
+    private volatile boolean invalidatesAtCommit;
+    private volatile boolean hasLocalListeners;
+
+    SessnodeSession(Store store, String storedId) {
+        super(store.manager);
+        this.store = store;
+        stored = new StoredSession(store, new Attributes(store.serializer, store.settings.unreadable, this::unreadable), storedId);
+        values = new AttributeMap(this, stored.attributes);
+        login = new Login(store, stored.attributes);
+        watch = new EndWatch(store, this);
+        attributes = values;
+        id = store.ids.cookie(storedId);
+        isValid = true;
+        getSession(); // Tomcat makes the facade without a lock, and applications synchronize on it
+    }
+
+    /** Makes this a new session, which the next commit creates. */
+    void create(int idleSeconds) {
+        isNew = true;
+        setCreationTime(System.currentTimeMillis());
+        stored.setIdleSeconds(idleSeconds);
+        stored.attributes.setReserved(StoredSession.CONTEXT, store.settings.contextName.getBytes(StandardCharsets.UTF_8));
+        stored.attributes.setReserved(StoredSession.CREATED, StoredSession.encodeTime(creationTime));
+    }
+
+    void loaded(SessionVersion version) {
+        stored.loaded(version);
+        setTimes(version.lastAccessed().toEpochMilli());
+    }
+
+    /** Gives the session the contents with which it ended in the cluster, and runs the listeners. */
+    void expireWith(Map<String, byte[]> contents, long accessedMillis) {
+        stored.attributes.loaded(Stamp.ZERO, contents);
+        setTimes(accessedMillis);
+        expire();
+    }
+
+    /** Counts a user. Each must call {@link #release}. */
+    void retain() {
+        usedNanos = System.nanoTime();
+        synchronized (usage) {
+            users++;
+        }
+    }
+
+    /** Ends a use, and commits what was changed outside a scope. */
+    void release() {
+        boolean commits;
+        synchronized (usage) {
+            commits = usedOutsideScope;
+            if (users == 1) {
+                usedOutsideScope = false;
+            }
+        }
+        try {
+            if (commits) {
+                commitOutsideScope();
+            }
+        } finally {
+            leave();
+        }
+    }
+
+    boolean isInUse() {
+        synchronized (usage) {
+            return users > 0;
+        }
+    }
+
+    long usedNanos() {
+        return usedNanos;
+    }
+
+    /** Reports whether something in this JVM must hear of the session's end. */
+    boolean isWatched() {
+        return hasLocalListeners || !values.localNames().isEmpty();
+    }
+
+    /** Tells that a connection was upgraded under this session. Tomcat closes WebSockets when their login ends. */
+    void upgraded() {
+        hasLocalListeners = true;
+    }
+
+    /** Stores the changes. The lock may be null. */
+    void commit(SessionLock lock) {
+        try {
+            if (invalidatesAtCommit) {
+                expire();
+            }
+            stored.commit(lock);
+        } catch (SessnodeException e) {
+            if (e instanceof SessionEndedException || stored.version() == null) { // no request can name the new id of a failed commit
+                drop();
+            }
+            throw e;
+        }
+        if (isValid && isWatched()) {
+            watch.follow();
+        }
+    }
+
+    /** Gives up this copy, because the session has ended or has another id. Requests that use it go on, but cannot commit. */
+    void drop() {
+        if (stored.endsHere()) {
+            return;
+        }
+        manager.remove(this);
+        synchronized (usage) {
+            if (users > 0 && !isWatched()) {
+                endsWhenUnused = true;
+                return;
+            }
+        }
+        endLocally();
+    }
+
+    /** Stops watching, without telling any listener. */
+    void forget() {
+        watch.stop();
+    }
+
+    /** Decides whether an attribute stays in this JVM. */
+    boolean staysLocal(String name, Object value) {
+        if (exclude(name, value) || value.getClass().getName().startsWith(WEBSOCKET_PACKAGE)) {
+            return true;
+        }
+        if (!isAttributeDistributable(name, value)) {
+            store.warnOnce("attribute \"" + name + "\" is not Serializable, so it stays on this server", null);
+            return true;
+        }
+        return false;
+    }
+
+    void didActivate(HttpSessionActivationListener listener) {
+        store.callApplication(() -> listener.sessionDidActivate(new HttpSessionEvent(getSession())));
+    }
+
+    /** Only the cluster knows whether the session has been idle. */
+    @Override
+    public boolean isValid() {
+        return isValid;
+    }
+
+    /** Asks the cluster about a copy that is not in use: Tomcat's manager application expires sessions by this time. */
+    @Override
+    public long getIdleTimeInternal() {
+        if (isValid && !isInUse() && !stored.endsHere() && stored.version() != null) {
+            try {
+                store.loads.increment();
+                loaded(store.client.peek(stored.id()));
+            } catch (SessionEndedException e) {
+                drop();
+            }
+        }
+        return super.getIdleTimeInternal();
+    }
+
+    @Override
+    public void access() {
+        retain();
+        super.access();
+    }
+
+    @Override
+    public void endAccess() {
+        super.endAccess();
+        release();
+    }
+
+    @Override
+    public void expire(boolean notify) {
+        if (!isValid) {
+            return;
+        }
+        StoredSession.Listeners listeners = stored.destroy();
+        watch.stop();
+        if (listeners == StoredSession.Listeners.CALLER) {
+            getPrincipal(); // Tomcat logs the one in its field out
+            super.expire(notify);
+        } else if (listeners == StoredSession.Listeners.ELSEWHERE) {
+            manager.remove(this);
+            endLocally();
+        }
+    }
+
+    /** Changes the id here at once, and in the cluster with the next commit. It returns the id for the cookie. */
+    String renew(String storedId) {
+        String cookieId = store.ids.cookie(storedId);
+        synchronized (usage) {
+            manager.remove(this);
+            stored.renew(storedId);
+            id = cookieId;
+            if (isValid && !endsWhenUnused) {
+                manager.add(this);
+            }
+        }
+        changed();
+        return cookieId;
+    }
+
+    @Override
+    public void setId(String newId, boolean notify) {
+        throw new UnsupportedOperationException("sessnode makes the ids of its sessions; call HttpServletRequest.changeSessionId()");
+    }
+
+    @Override
+    public Object getAttribute(String name) {
+        Object value = super.getAttribute(name);
+        if (value != null && !RequestScope.holds(this)) {
+            synchronized (usage) {
+                usedOutsideScope |= users > 0; // it may be changed in place before the access ends
+            }
+        }
+        return value;
+    }
+
+    @Override
+    public void setAttribute(String name, Object value, boolean notify) {
+        if (name != null && isValid && store.settings.unreadable == Unreadable.FAIL && values.readable(name) == null) {
+            values.remove(name); // Tomcat reads the old value first
+        }
+        super.setAttribute(name, value, notify);
+        changed();
+    }
+
+    @Override
+    public void removeAttribute(String name, boolean notify) {
+        super.removeAttribute(name, notify);
+        changed();
+    }
+
+    @Override
+    public int getMaxInactiveInterval() {
+        return stored.idleSeconds();
+    }
+
+    @Override
+    public void setMaxInactiveInterval(int seconds) {
+        stored.setIdleSeconds(seconds);
+        changed();
+    }
+
+    @Override
+    public Principal getPrincipal() {
+        Principal current = login.principal();
+        principal = current;
+        return current;
+    }
+
+    @Override
+    public void setPrincipal(Principal value) {
+        login.setPrincipal(value);
+        super.setPrincipal(value);
+        changed();
+    }
+
+    @Override
+    public String getAuthType() {
+        return login.authType();
+    }
+
+    @Override
+    public void setAuthType(String value) {
+        login.setAuthType(value);
+        changed();
+    }
+
+    @Override
+    public Object getNote(String name) {
+        return switch (name) {
+            case Constants.FORM_REQUEST_NOTE -> login.savedRequest();
+            case Constants.SESSION_ID_NOTE -> login.expectedId();
+            default -> super.getNote(name);
+        };
+    }
+
+    @Override
+    public void setNote(String name, Object value) {
+        if (!setStoredNote(name, value)) {
+            super.setNote(name, value);
+        }
+    }
+
+    @Override
+    public void removeNote(String name) {
+        if (!setStoredNote(name, null)) {
+            super.removeNote(name);
+        }
+    }
+
+    @Override
+    public void addSessionListener(SessionListener listener) {
+        super.addSessionListener(listener);
+        hasLocalListeners = true;
+        changed();
+    }
+
+    @Override
+    public String toString() {
+        return "SessnodeSession[" + id.substring(0, 7) + "...]";
+    }
+
+    private boolean setStoredNote(String name, Object value) {
+        switch (name) {
+            case Constants.FORM_REQUEST_NOTE -> login.setSavedRequest(value);
+            case Constants.SESSION_ID_NOTE -> login.setExpectedId((String) value);
+            default -> {
+                return false;
+            }
+        }
+        changed();
+        return true;
+    }
+
+    private void setTimes(long accessedMillis) {
+        if (creationTime == 0) {
+            creationTime = StoredSession.decodeTime(stored.attributes.getReserved(StoredSession.CREATED));
+        }
+        lastAccessedTime = Math.max(lastAccessedTime, Math.max(creationTime, accessedMillis));
+        thisAccessedTime = Math.max(thisAccessedTime, lastAccessedTime);
+    }
+
+    private void unreadable(String name, IOException cause) {
+        store.warnOnce("attribute \"" + name + "\" cannot be deserialized", cause);
+        invalidatesAtCommit |= store.settings.unreadable == Unreadable.INVALIDATE;
+    }
+
+    private void changed() {
+        if (RequestScope.holds(this) || stored.endsHere()) {
+            return;
+        }
+        synchronized (usage) {
+            usedOutsideScope = true;
+            if (users > 0) {
+                return;
+            }
+            users++;
+        }
+        release();
+    }
+
+    private void commitOutsideScope() {
+        try {
+            commit(null);
+        } catch (SessionEndedException e) {
+            throw new IllegalStateException("the session has ended", e);
+        }
+    }
+
+    /** Uncounts a user. The last one also takes over the changes that were left to it while it committed. */
+    private void leave() {
+        boolean again;
+        boolean ends = false;
+        synchronized (usage) {
+            again = users == 1 && usedOutsideScope;
+            if (!again && users > 0 && --users == 0) {
+                stored.attributes.idle();
+                ends = endsWhenUnused;
+            }
+        }
+        if (again) {
+            release();
+        } else if (ends) {
+            endLocally();
+        }
+    }
+
+    /** Invalidates the copy, and tells only what exists in this JVM alone. The application's session listeners run elsewhere. */
+    private void endLocally() {
+        synchronized (usage) {
+            if (!isValid) {
+                return;
+            }
+            isValid = false;
+        }
+        watch.stop();
+        if (!isWatched()) {
+            return;
+        }
+        store.callApplication(() -> fireSessionEvent(SESSION_DESTROYED_EVENT, null));
+        for (Object listener : manager.getContext().getApplicationLifecycleListeners()) {
+            // Older releases close WebSockets in a session listener, newer ones when an attribute is unbound.
+            if (listener instanceof HttpSessionListener closer && listener.getClass().getName().startsWith(WEBSOCKET_PACKAGE)) {
+                store.callApplication(() -> closer.sessionDestroyed(new HttpSessionEvent(getSession())));
+            }
+        }
+        for (String name : List.copyOf(values.localNames())) {
+            store.callApplication(() -> removeAttributeInternal(name, true));
+        }
+    }
+}

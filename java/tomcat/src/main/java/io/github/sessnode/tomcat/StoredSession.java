@@ -1,0 +1,251 @@
+package io.github.sessnode.tomcat;
+
+import io.github.sessnode.Commit;
+import io.github.sessnode.Committed;
+import io.github.sessnode.ConflictException;
+import io.github.sessnode.SessionEndedException;
+import io.github.sessnode.SessionLock;
+import io.github.sessnode.SessionVersion;
+import io.github.sessnode.SessnodeException;
+import io.github.sessnode.Stamp;
+import io.github.sessnode.UnavailableException;
+import io.github.sessnode.internal.attributes.Attributes;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.TimeoutException;
+
+/** The cluster's side of a session: the version that this server knows, the changes since, and the commits that store them. */
+final class StoredSession {
+    /** The name of the context that owns the session. Contexts share an application if their key or setting says so. */
+    static final String CONTEXT = "sessnode:tomcat:context";
+    /** When the session was created. The cluster's own time starts again with each new id. */
+    static final String CREATED = "sessnode:tomcat:created";
+    /** When a server began to destroy the session in order to run the listeners itself. */
+    static final String INVALIDATED = "sessnode:tomcat:invalidated";
+
+    /** Added to the idle timeout to give the lifetime. Logouts are remembered for a lifetime, so it is not simply the longest. */
+    private static final Duration LIFETIME_MARGIN = Duration.ofHours(24);
+    private static final int DESTROY_ATTEMPTS = 8;
+
+    /** Who runs the listeners of a session that this server has destroyed. */
+    enum Listeners {
+        /** The caller. */
+        CALLER,
+        /** Another thread of this server, or the caller further up its stack. */
+        RUNNING,
+        /** Another server, or the consumer of the event. */
+        ELSEWHERE
+    }
+
+    final Attributes attributes;
+    private final Store store;
+
+    // The monitor guards these fields. Only a thread that has taken the changes commits.
+    private SessionVersion version; // null until the first commit
+    private String id; // differs from the version's until a renewal is committed
+    private int idleSeconds = -1;
+    private boolean idleChanged;
+    private boolean destroying;
+    private boolean destroyed;
+    private volatile SessnodeException lastFailure;
+
+    StoredSession(Store store, Attributes attributes, String id) {
+        this.store = store;
+        this.attributes = attributes;
+        this.id = id;
+    }
+
+    static byte[] encodeTime(long epochMillis) {
+        return Long.toString(epochMillis).getBytes(StandardCharsets.US_ASCII);
+    }
+
+    /** Returns the time in an attribute, or 0 if it has none. */
+    static long decodeTime(byte[] value) {
+        try {
+            return value == null ? 0 : Long.parseLong(new String(value, StandardCharsets.US_ASCII));
+        } catch (NumberFormatException e) {
+            return 0;
+        }
+    }
+
+    synchronized String id() {
+        return id;
+    }
+
+    /** Changes the id with the next commit. */
+    synchronized void renew(String newId) {
+        id = newId;
+    }
+
+    /** Returns the known version, or null if the session is not stored under its id yet. */
+    synchronized SessionVersion version() {
+        return version != null && version.id().equals(id) ? version : null;
+    }
+
+    synchronized int idleSeconds() {
+        return idleSeconds;
+    }
+
+    synchronized void setIdleSeconds(int seconds) {
+        idleChanged |= seconds != idleSeconds;
+        idleSeconds = seconds;
+    }
+
+    /** Reports whether this server is destroying the session or has done so. News of its end is then no news. */
+    synchronized boolean endsHere() {
+        return destroying || destroyed;
+    }
+
+    /** Returns the cause of the last failed commit, or null. Such a commit drops the changes of all requests that share the session. */
+    SessnodeException lastFailure() {
+        return lastFailure;
+    }
+
+    synchronized void loaded(SessionVersion loaded) {
+        if (loaded == version) {
+            return;
+        }
+        attributes.loaded(loaded);
+        if (version == null || version.id().equals(loaded.id()) && version.stamp().compareTo(loaded.stamp()) <= 0) {
+            version = loaded;
+            int seconds = (int) Math.min(loaded.idleTimeout().toSeconds(), Integer.MAX_VALUE);
+            if (!idleChanged && (seconds > 0 || idleSeconds > 0)) {
+                idleSeconds = seconds > 0 ? seconds : -1;
+            }
+        }
+    }
+
+    /** Stores the changes, if there are any. The lock may be null. */
+    void commit(SessionLock lock) {
+        try (Attributes.Changes changes = take()) {
+            changes.failures().forEach((name, cause) ->
+                    store.warnOnce("attribute \"" + name + "\" cannot be serialized, so other servers do not see its changes", cause));
+            try {
+                Commit commit = prepare(changes);
+                if (commit != null) {
+                    Committed committed = send(commit.lock(lock));
+                    synchronized (this) {
+                        version = committed.version();
+                    }
+                    changes.confirm(committed.stamp());
+                }
+            } catch (SessnodeException e) {
+                synchronized (this) {
+                    lastFailure = e;
+                    idleSeconds = version == null ? idleSeconds : (int) version.idleTimeout().toSeconds();
+                    idleChanged = false;
+                }
+                changes.discard();
+                throw e;
+            }
+        }
+    }
+
+    /** Logs the session out. Of all servers that do so at once, one gets {@link Listeners#CALLER}. */
+    Listeners destroy() {
+        Attributes.Changes turn = take(); // no commit may create the session or change its id meanwhile
+        try {
+            SessionVersion known;
+            synchronized (this) {
+                if (destroyed) {
+                    return Listeners.RUNNING;
+                }
+                destroying = true;
+                known = version;
+            }
+            boolean first = known == null || destroyFirst(known);
+            synchronized (this) {
+                destroyed = true;
+            }
+            return first ? Listeners.CALLER : Listeners.ELSEWHERE;
+        } catch (SessnodeException e) {
+            lastFailure = e;
+            throw e;
+        } finally {
+            synchronized (this) {
+                destroying = false;
+            }
+            turn.close();
+        }
+    }
+
+    private Attributes.Changes take() {
+        try {
+            return attributes.take(store.settings.timeout.multipliedBy(2));
+        } catch (TimeoutException e) {
+            lastFailure = new UnavailableException(e.getMessage(), true, e);
+            throw lastFailure;
+        }
+    }
+
+    /** Returns null if there is nothing to commit. */
+    private Commit prepare(Attributes.Changes changes) {
+        Duration lifetimeMax = store.client.lifetimeMax();
+        synchronized (this) {
+            if (destroyed) {
+                return null;
+            }
+            Commit commit = changes.addTo(version == null ? Commit.create(id) : Commit.update(version));
+            if (version != null && !version.id().equals(id)) {
+                commit.renew(id);
+            }
+            // Servlets know no lifetime, so the deadline moves on whenever half of the margin is used up.
+            Duration idle = Duration.ofSeconds(Math.max(0, idleSeconds));
+            Duration lifetime = idle.isZero() ? lifetimeMax : min(idle.plus(LIFETIME_MARGIN), lifetimeMax);
+            Duration left = lifetime.minus(min(LIFETIME_MARGIN, lifetime).dividedBy(2));
+            if (version == null || idleChanged || version.deadline().isBefore(Instant.now().plus(left))) {
+                commit.expiry(idle, lifetime);
+                idleChanged = false;
+            }
+            return commit.isEmpty() ? null : commit;
+        }
+    }
+
+    /**
+     * Marks the session, which tells the consumer of its event not to run the listeners, and destroys the marked version. The condition on
+     * that version picks one of several servers.
+     */
+    private boolean destroyFirst(SessionVersion known) {
+        Commit destroy = Commit.destroy(known.id());
+        Stamp stamp;
+        try {
+            refresh(known.id()); // the listeners get the last contents
+            stamp = send(Commit.update(known.id()).set(INVALIDATED, encodeTime(System.currentTimeMillis()))).stamp();
+        } catch (SessnodeException unmarked) {
+            send(destroy); // nodes accept a logout also if the session is full or seems to be gone
+            return false;
+        }
+        for (int attempt = 1; attempt < DESTROY_ATTEMPTS; attempt++) {
+            try {
+                try {
+                    send(Commit.destroy(known.id()).ifStamp(stamp));
+                    return true;
+                } catch (ConflictException changed) {
+                    stamp = refresh(known.id());
+                }
+            } catch (SessionEndedException e) {
+                send(destroy);
+                return false;
+            }
+        }
+        send(destroy); // parallel commits must not hold up a logout
+        return true;
+    }
+
+    private Stamp refresh(String storedId) {
+        store.loads.increment();
+        SessionVersion newest = store.client.peek(storedId);
+        loaded(newest);
+        return newest.stamp();
+    }
+
+    private Committed send(Commit commit) {
+        store.commits.increment();
+        return store.client.commit(commit);
+    }
+
+    private static Duration min(Duration a, Duration b) {
+        return a.compareTo(b) <= 0 ? a : b;
+    }
+}

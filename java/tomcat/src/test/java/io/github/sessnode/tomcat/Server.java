@@ -1,0 +1,68 @@
+package io.github.sessnode.tomcat;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.apache.catalina.LifecycleException;
+import org.apache.catalina.connector.Connector;
+import org.apache.catalina.startup.Tomcat;
+import org.apache.catalina.util.ServerInfo;
+import org.apache.coyote.http2.Http2Protocol;
+
+/** An embedded Tomcat on loopback. All tests share two of them, which have a jvmRoute each. */
+final class Server implements AutoCloseable {
+    private static final Logger TOMCAT_LOG = Logger.getLogger("org.apache"); // loggers are held weakly
+
+    static {
+        TOMCAT_LOG.setLevel(Level.parse(System.getProperty("tomcat.test.log", "OFF")));
+        assertEquals("Apache Tomcat/" + System.getProperty("tomcat.test.version"), ServerInfo.getServerInfo());
+    }
+
+    static final Server A = new Server("a", "a");
+    static final Server B = new Server("b", "b");
+
+    final Tomcat tomcat = new Tomcat();
+    final String name;
+    final Path base;
+    final Connector ajp = new Connector("AJP/1.3");
+
+    Server(String name, String route) {
+        this.name = name;
+        try {
+            base = Files.createTempDirectory(Files.createDirectories(Path.of("target", "tomcats")), name).toAbsolutePath();
+            tomcat.setBaseDir(base.toString());
+            tomcat.setPort(0);
+            tomcat.getConnector().setProperty("address", "127.0.0.1");
+            tomcat.getConnector().addUpgradeProtocol(new Http2Protocol());
+            ajp.setPort(0);
+            ajp.setProperty("address", "127.0.0.1");
+            ajp.setProperty("secretRequired", "false");
+            tomcat.getService().addConnector(ajp);
+            tomcat.getEngine().setName(name);
+            tomcat.getEngine().setJvmRoute(route);
+            tomcat.getHost();
+            tomcat.addUser("ann", "open-sesame");
+            tomcat.addRole("ann", "buyer");
+            tomcat.start();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (LifecycleException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    String address() {
+        return "127.0.0.1:" + tomcat.getConnector().getLocalPort();
+    }
+
+    @Override
+    public void close() throws LifecycleException {
+        tomcat.stop();
+        tomcat.destroy();
+    }
+}
