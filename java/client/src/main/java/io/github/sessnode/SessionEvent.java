@@ -57,8 +57,8 @@ public interface SessionEvent {
     long count();
 
     /**
-     * Returns the last attributes of a session that has ended, reserved ones included. Do not modify the arrays. The map is empty for
-     * other kinds, without {@link ConsumerGroup#withContents}, and if {@link #contentsDropped}.
+     * Returns the last attributes of a session that has ended, except {@link #principal}. Do not modify the arrays. The map is empty
+     * for other kinds, without {@link ConsumerGroup#withContents}, and if {@link #contentsDropped}.
      */
     Map<String, byte[]> contents();
 

@@ -54,4 +54,10 @@ public record SlotList(int slot, String application, String principal, byte[] af
             out.endRecord(fields);
         }
     }
+
+    /** Names the request in errors, without the session ids in it. */
+    @Override
+    public String toString() {
+        return (extension == null ? "list" : extension instanceof Consume ? "consume" : "listen") + " at slot " + slot;
+    }
 }

@@ -88,7 +88,7 @@ final class GroupConsumer implements Subscription {
         long limitMillis = TimeUnit.MILLISECONDS.convert(timeout);
         long start = Loop.now();
         while (!registered) {
-            if (failure != null && !(failure instanceof UnavailableException)) {
+            if (!closing && failure != null && !(failure instanceof UnavailableException)) {
                 throw failure;
             }
             long left = limitMillis - (Loop.now() - start);
@@ -142,7 +142,7 @@ final class GroupConsumer implements Subscription {
             poolThreads.forEach(thread -> Loop.awaitEnd(thread, end - Loop.now()));
             finishUntil(Loop.now() + CLOSE_MILLIS, () -> reports.unsent() == 0 && !loop.hasTasks());
             if (reports.unsent() > 0) {
-                Loop.LOG.log(Level.WARNING, reports.unsent() + " events of the consumer group " + group.name()
+                Loop.LOG.log(Level.WARNING, "sessnode: " + reports.unsent() + " events of the consumer group " + group.name()
                         + " are not acknowledged, and will be delivered again");
             }
             onEnd.accept(this);
@@ -249,7 +249,7 @@ final class GroupConsumer implements Subscription {
         try {
             event = EventRecord.of(delivery);
         } catch (MalformedException e) {
-            Loop.LOG.log(Level.ERROR, "the consumer group " + group.name() + " discards an event", e);
+            Loop.LOG.log(Level.ERROR, "sessnode: the consumer group " + group.name() + " discards an event", e);
             return true;
         }
         try {
@@ -258,8 +258,8 @@ final class GroupConsumer implements Subscription {
             }
             return true;
         } catch (Throwable e) { // an Error too must not cost the handler's place
-            Loop.LOG.log(Level.WARNING, "the handler of the consumer group " + group.name() + " failed in attempt " + event.attempt()
-                    + ", and gets the " + event + " again", e);
+            Loop.LOG.log(Level.WARNING, "sessnode: the handler of the consumer group " + group.name() + " failed in attempt "
+                    + event.attempt() + ", and gets the " + event + " again", e);
             return false;
         }
     }

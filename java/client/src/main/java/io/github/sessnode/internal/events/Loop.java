@@ -101,7 +101,7 @@ final class Loop {
     /** Waits for a thread that has been interrupted. */
     static void awaitEnd(Thread thread, long limitMillis) {
         if (!join(thread, limitMillis)) {
-            LOG.log(Level.WARNING, "the thread " + thread.getName() + " is still in the application's code after an interrupt");
+            LOG.log(Level.WARNING, "sessnode: the thread " + thread.getName() + " is still in the application's code after an interrupt");
         }
     }
 
@@ -118,7 +118,7 @@ final class Loop {
                     task.run();
                 }
             } catch (InterruptedException e) {
-                LOG.log(Level.DEBUG, "interrupted; only close ends this thread");
+                LOG.log(Level.DEBUG, "sessnode: interrupted; only close ends this thread");
             }
         }
     }
@@ -179,7 +179,7 @@ final class Loop {
         Long last = warnedAt.get(problem);
         if (last == null || now() - last >= WARN_EVERY_MILLIS) {
             warnedAt.put(problem, now());
-            LOG.log(Level.WARNING, problem + ": " + cause.getMessage());
+            LOG.log(Level.WARNING, "sessnode: " + problem + ": " + cause.getMessage());
         }
     }
 

@@ -290,7 +290,7 @@ final class Watches {
                 try {
                     entry.onEnd.accept(end);
                 } catch (Throwable e) { // an Error too must not end the other watches
-                    Loop.LOG.log(Level.WARNING, "the callback of the watch of session " + Ids.shorten(entry.id) + " failed", e);
+                    Loop.LOG.log(Level.WARNING, "sessnode: the callback of the watch of session " + Ids.shorten(entry.id) + " failed", e);
                 }
             }
         }
