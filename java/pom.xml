@@ -15,6 +15,7 @@
     <module>redis-tests</module>
     <module>tomcat</module>
     <module>tomcat9</module>
+    <module>spring</module>
   </modules>
 
   <properties>
@@ -23,6 +24,8 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>17</maven.compiler.release>
+    <boot3.version>3.5.16</boot3.version>
+    <boot4.version>4.2.0</boot4.version>
     <!-- The program that tests start as nodes. -->
     <sessnode.binary>${project.basedir}/../../bin/sessnode</sessnode.binary>
     <!-- Tests with the tag "slow" take long or need an idle machine. -Pall runs them too. -->

@@ -1,0 +1,76 @@
+package io.github.sessnode.spring;
+
+import io.github.sessnode.SessnodeException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/**
+ * The sessions of one HTTP request, across its dispatches. Spring Session asks for the request's session again after each save, and
+ * Spring Security's session limit once more: this makes that one load. One thread at a time uses it.
+ */
+final class RequestScope {
+    /** A browser sends several cookies of one name if their paths or domains differ. Each costs a load. */
+    private static final int IDS_MAX = 8;
+
+    private final List<String> carried;
+    private final Map<String, SessnodeSession> loaded = new HashMap<>(); // by carried id; null: there is none
+    private SessnodeSession created;
+    private SessnodeException outage;
+
+    /** Takes the session ids that the request carries. */
+    RequestScope(List<String> carried) {
+        this.carried = carried;
+    }
+
+    boolean carries(String id) {
+        return carried.contains(id);
+    }
+
+    /** Returns the session of an id that the request carries, or null. It loads it only once. */
+    SessnodeSession find(String id, Supplier<SessnodeSession> load) {
+        if (!loaded.containsKey(id) && loaded.size() < IDS_MAX) {
+            guard(() -> loaded.put(id, load.get()));
+        }
+        SessnodeSession session = loaded.get(id);
+        if (session == null) {
+            return null;
+        }
+        SessnodeSession.State state = session.state();
+        return !state.ended() && state.isStoredAs(id) ? session : null;
+    }
+
+    /** Notes a new session. It fails if the request may have a session that could not be loaded. */
+    void add(SessnodeSession session) {
+        guard(() -> created = session);
+    }
+
+    /** Returns the session that the request has loaded or created and that has this id, saved or not; or null. */
+    SessnodeSession own(String id) {
+        if (created != null && hasId(created, id)) {
+            return created;
+        }
+        return loaded.values().stream().filter(session -> session != null && hasId(session, id)).findFirst().orElse(null);
+    }
+
+    /** Runs a step on the request's own session. After an outage later steps fail at once, or each would wait for the timeout again. */
+    void guard(Runnable step) {
+        if (outage != null) {
+            throw outage;
+        }
+        try {
+            step.run();
+        } catch (SessnodeException e) {
+            if (SessnodeFilter.isOutage(e)) {
+                outage = e;
+            }
+            throw e;
+        }
+    }
+
+    private static boolean hasId(SessnodeSession session, String id) {
+        SessnodeSession.State state = session.state();
+        return state.id().equals(id) || state.isStoredAs(id);
+    }
+}

@@ -1,0 +1,170 @@
+package io.github.sessnode.spring;
+
+import io.github.sessnode.Commit;
+import io.github.sessnode.Committed;
+import io.github.sessnode.ConflictException;
+import io.github.sessnode.SessionEndedException;
+import io.github.sessnode.SessionVersion;
+import io.github.sessnode.SessnodeClient;
+import io.github.sessnode.SessnodeException;
+import io.github.sessnode.UnavailableException;
+import io.github.sessnode.internal.attributes.Attributes;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.concurrent.TimeoutException;
+
+/** Turns what has changed in a session into at most one commit. */
+final class Saver {
+    /** A save waits for another of the same copy, which takes at most the client's longest timeout. */
+    private static final Duration TURN_WAIT = Duration.ofSeconds(30);
+    private static final Duration IDLE_MIN = Duration.ofSeconds(1);
+    private static final Duration IDLE_MAX = Duration.ofSeconds(Integer.MAX_VALUE); // as in the servlet API
+    /** A deadline lies this far beyond the idle timeout. It is no further because nodes remember a logout for as long. */
+    private static final Duration DEADLINE_MARGIN = Duration.ofHours(24);
+
+    private final SessnodeClient client;
+
+    Saver(SessnodeClient client) {
+        this.client = client;
+    }
+
+    void save(SessnodeSession session) {
+        if (session.state().ended()) {
+            return;
+        }
+        try (Attributes.Changes changes = session.attributes().take(TURN_WAIT)) {
+            for (Map.Entry<String, IOException> failure : changes.failures().entrySet()) {
+                throw new SessnodeException("session attribute \"" + failure.getKey() + "\" cannot be serialized, so the session was not"
+                        + " saved: " + failure.getValue(), failure.getValue());
+            }
+            save(session, changes);
+        } catch (TimeoutException e) {
+            throw new UnavailableException(e.getMessage(), false, e);
+        } catch (UnavailableException e) {
+            session.unanswered();
+            throw e;
+        }
+    }
+
+    /** Ends a session under the id that it has in the cluster. */
+    void destroy(SessnodeSession session) {
+        SessnodeSession.State state = resolved(session);
+        if (state.stored() != null) {
+            client.commit(Commit.destroy(state.stored().id()));
+        }
+        session.end();
+    }
+
+    private void save(SessnodeSession session, Attributes.Changes changes) {
+        SessnodeSession.State state = resolved(session);
+        if (state.expired()) {
+            if (state.stored() != null) {
+                destroy(session);
+            }
+            return;
+        }
+        boolean indexes = Principals.isAffectedBy(changes);
+        Edit edit = new Edit(changes, indexes, indexes ? Principals.of(session) : null);
+        Committed result;
+        try {
+            result = state.stored() == null ? create(state, edit) : update(state, edit);
+        } catch (SessionEndedException e) {
+            if (!isLogin(state, edit)) {
+                session.end();
+                return;
+            }
+            result = create(state, edit);
+        }
+        if (result != null) {
+            session.saved(result.version());
+            changes.confirm(result.stamp());
+        }
+    }
+
+    /** Returns the session's state, after finding out whether an unanswered commit has created it or changed its id. */
+    private SessnodeSession.State resolved(SessnodeSession session) {
+        SessnodeSession.State state = session.state();
+        if (!state.unsure() || state.isStoredAs(state.id())) {
+            return state;
+        }
+        try {
+            session.saved(client.peek(state.id()));
+            return session.state();
+        } catch (SessionEndedException e) {
+            return state;
+        }
+    }
+
+    /**
+     * Reports whether a save gives an anonymous session a new id and a principal. If that session has ended, a parallel login came
+     * first. The browser may never see its response, as after a double click, so this login gets a session of its own.
+     */
+    private static boolean isLogin(SessnodeSession.State state, Edit edit) {
+        return state.stored() != null && !state.isStoredAs(state.id()) && edit.principal() != null
+                && state.stored().attribute(SessnodeClient.PRINCIPAL) == null;
+    }
+
+    private Committed create(SessnodeSession.State state, Edit edit) {
+        Commit commit = Commit.create(state.id());
+        if (state.stored() != null) {
+            state.stored().attributes().forEach(attribute -> commit.set(attribute.name(), attribute.value()));
+        }
+        return client.commit(withExpiry(edit.addTo(commit), idle(state.timeout())));
+    }
+
+    /** Returns null if there was nothing to commit. */
+    private Committed update(SessnodeSession.State state, Edit edit) {
+        SessionVersion stored = state.stored();
+        Duration idle = idle(state.timeout());
+        if (!idle.equals(stored.idleTimeout())) {
+            return client.commit(withExpiry(changesOf(state, edit), idle));
+        }
+        Duration lifetime = lifetime(idle);
+        Duration step = min(lifetime.dividedBy(8), DEADLINE_MARGIN.dividedBy(2));
+        if (stored.deadline().isBefore(Instant.now().plus(lifetime).minus(step))) {
+            try {
+                // Moving the deadline also writes the idle timeout, which a parallel request may have changed.
+                return client.commit(withExpiry(changesOf(state, edit), idle).ifStamp(stored.stamp()));
+            } catch (ConflictException e) {
+                return client.commit(changesOf(state, edit)); // a later request moves it
+            }
+        }
+        Commit commit = changesOf(state, edit);
+        return commit.isEmpty() && !state.accessDue() ? null : client.commit(commit);
+    }
+
+    private static Commit changesOf(SessnodeSession.State state, Edit edit) {
+        Commit commit = edit.addTo(Commit.update(state.stored()));
+        return state.isStoredAs(state.id()) ? commit : commit.renew(state.id());
+    }
+
+    private Commit withExpiry(Commit commit, Duration idle) {
+        return commit.expiry(idle, lifetime(idle));
+    }
+
+    /** Returns the idle timeout as the cluster has it: zero for none, or at least a second. */
+    private static Duration idle(Duration timeout) {
+        return timeout.isNegative() ? Duration.ZERO : timeout.compareTo(IDLE_MIN) < 0 ? IDLE_MIN : min(timeout, IDLE_MAX);
+    }
+
+    private Duration lifetime(Duration idle) {
+        return idle.isZero() ? client.lifetimeMax() : min(idle.plus(DEADLINE_MARGIN), client.lifetimeMax());
+    }
+
+    private static Duration min(Duration a, Duration b) {
+        return a.compareTo(b) <= 0 ? a : b;
+    }
+
+    /** The changed attributes, and with {@code indexes} the principal that follows from them, or null for none. */
+    private record Edit(Attributes.Changes changes, boolean indexes, byte[] principal) {
+        Commit addTo(Commit commit) {
+            changes.addTo(commit);
+            if (!indexes) {
+                return commit;
+            }
+            return principal == null ? commit.remove(SessnodeClient.PRINCIPAL) : commit.set(SessnodeClient.PRINCIPAL, principal);
+        }
+    }
+}

@@ -1,0 +1,88 @@
+package io.github.sessnode.spring;
+
+import io.github.sessnode.KeyRefusedException;
+import io.github.sessnode.UnavailableException;
+import jakarta.servlet.Filter;
+import jakarta.servlet.FilterChain;
+import jakarta.servlet.ServletException;
+import jakarta.servlet.ServletRequest;
+import jakarta.servlet.ServletResponse;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.session.web.http.HttpSessionIdResolver;
+
+/** Runs around Spring Session's filter. It gives the repository the request's scope, and answers an outage of the cluster with 503. */
+final class SessnodeFilter implements Filter {
+    private static final Log LOG = LogFactory.getLog(SessnodeFilter.class);
+    private static final String SCOPE = RequestScope.class.getName();
+    private static final byte[] BODY = "Sessions are unavailable. Please try again.\n".getBytes(StandardCharsets.US_ASCII);
+    private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final int CAUSES_MAX = 32;
+
+    private final SessnodeSessionRepository repository;
+    private final HttpSessionIdResolver ids;
+    private final AtomicLong nextLogNanos = new AtomicLong(System.nanoTime());
+
+    SessnodeFilter(SessnodeSessionRepository repository, HttpSessionIdResolver ids) {
+        this.repository = repository;
+        this.ids = ids;
+    }
+
+    /** Reports whether a failure says nothing about the session, and may pass without a change to the application. */
+    static boolean isOutage(Throwable failure) {
+        return failure instanceof UnavailableException || failure instanceof KeyRefusedException;
+    }
+
+    @Override
+    public void doFilter(ServletRequest request, ServletResponse response, FilterChain chain) throws IOException, ServletException {
+        RequestScope scope = (RequestScope) request.getAttribute(SCOPE);
+        if (scope == null) {
+            scope = new RequestScope(ids.resolveSessionIds((HttpServletRequest) request));
+            request.setAttribute(SCOPE, scope);
+        }
+        RequestScope outer = repository.enter(scope);
+        try {
+            chain.doFilter(request, response);
+        } catch (IOException | ServletException | RuntimeException e) {
+            Throwable outage = outageIn(e);
+            if (outage == null || response.isCommitted()) {
+                throw e;
+            }
+            refuse((HttpServletResponse) response, outage);
+        } finally {
+            repository.enter(outer);
+        }
+    }
+
+    private static Throwable outageIn(Throwable failure) {
+        Throwable cause = failure;
+        for (int i = 0; cause != null && i < CAUSES_MAX; i++, cause = cause.getCause()) {
+            if (isOutage(cause)) {
+                return cause;
+            }
+        }
+        return null;
+    }
+
+    /** Writes the response itself, because the application's error page would ask for the session again. */
+    private void refuse(HttpServletResponse response, Throwable outage) throws IOException {
+        long now = System.nanoTime();
+        long next = nextLogNanos.get();
+        if (now - next >= 0 && nextLogNanos.compareAndSet(next, now + LOG_INTERVAL_NANOS)) {
+            LOG.warn("Answering requests with 503: " + outage.getMessage());
+        }
+        response.reset(); // also drops the cookie of a login or logout that did not happen
+        response.setStatus(HttpServletResponse.SC_SERVICE_UNAVAILABLE);
+        response.setHeader("Retry-After", "1");
+        response.setHeader("Cache-Control", "no-store");
+        response.setContentType("text/plain");
+        response.setContentLength(BODY.length);
+        response.getOutputStream().write(BODY);
+    }
+}

@@ -1,0 +1,195 @@
+package io.github.sessnode.spring;
+
+import io.github.sessnode.SessionVersion;
+import io.github.sessnode.SessnodeClient;
+import io.github.sessnode.internal.attributes.Attributes;
+import java.io.Serializable;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Objects;
+import java.util.Set;
+import org.springframework.session.Session;
+
+/** One copy of a session. Its changes, also those to its attributes' objects, reach the cluster when the repository saves it. */
+public final class SessnodeSession implements Session {
+    /** Has the creation time in decimal milliseconds since 1970. The cluster's own starts again with each new id. */
+    static final String CREATED = "sessnode:spring:created";
+    static final Duration NEVER = Duration.ofSeconds(-1);
+
+    private final Attributes attributes;
+    private final Instant created;
+    /** Whether the load that made this copy has counted as the access of its request. */
+    private final boolean accessCounted;
+
+    // The monitor guards these fields.
+    private String id;
+    /** The last version that was loaded or saved; null if the session is not in the cluster yet. */
+    private SessionVersion stored;
+    private Duration timeout;
+    private Instant accessed;
+    /** How far in the past the last access was when it was set. */
+    private Duration idleWhenSet = Duration.ZERO;
+    private boolean accessDue;
+    /** Whether a commit went unanswered, so that the session may be stored under {@link #id} already. */
+    private boolean unsure;
+    private boolean ended;
+
+    private SessnodeSession(String id, Attributes attributes, Instant born, Instant accessed, Duration timeout, boolean accessCounted) {
+        this.id = id;
+        this.attributes = attributes;
+        this.created = creationTime(attributes, born);
+        this.accessed = accessed;
+        this.timeout = timeout;
+        this.accessCounted = accessCounted;
+    }
+
+    static SessnodeSession create(Attributes empty, Duration timeout) {
+        Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
+        empty.setReserved(CREATED, Long.toString(now.toEpochMilli()).getBytes(StandardCharsets.US_ASCII));
+        return new SessnodeSession(SessnodeClient.newId(), empty, now, now, timeout, false);
+    }
+
+    static SessnodeSession loaded(SessionVersion version, Attributes empty, boolean accessCounted) {
+        empty.loaded(version);
+        Duration timeout = version.idleTimeout().isZero() ? NEVER : version.idleTimeout();
+        var session = new SessnodeSession(version.id(), empty, version.created(), version.lastAccessed(), timeout, accessCounted);
+        session.stored = version;
+        return session;
+    }
+
+    /** Returns a session that exists only in an event. Saving it has no effect. */
+    static SessnodeSession ended(String id, Attributes contents, Instant born, Instant accessed, Duration timeout) {
+        var session = new SessnodeSession(id, contents, born, accessed, timeout, false);
+        session.ended = true;
+        return session;
+    }
+
+    @Override
+    public synchronized String getId() {
+        return id;
+    }
+
+    /** Returns a new id in the same slot. The next save moves the session to it, and ends the old id. */
+    @Override
+    public synchronized String changeSessionId() {
+        id = SessnodeClient.newIdFor(id);
+        return id;
+    }
+
+    /** Returns an attribute, or null if there is none or it cannot be deserialized. */
+    @Override
+    @SuppressWarnings("unchecked")
+    public <T> T getAttribute(String name) {
+        return name == null ? null : (T) attributes.get(name);
+    }
+
+    @Override
+    public Set<String> getAttributeNames() {
+        return attributes.names();
+    }
+
+    /**
+     * Sets an attribute, or with null removes it.
+     *
+     * @throws IllegalArgumentException if the value is not {@link Serializable}
+     */
+    @Override
+    public void setAttribute(String name, Object value) {
+        if (value != null && !(value instanceof Serializable)) {
+            throw new IllegalArgumentException("session attribute \"" + name + "\" is a " + value.getClass().getName()
+                    + ", which must implement java.io.Serializable");
+        }
+        attributes.set(Objects.requireNonNull(name, "name"), value);
+    }
+
+    @Override
+    public void removeAttribute(String name) {
+        if (name != null) {
+            attributes.remove(name);
+        }
+    }
+
+    @Override
+    public Instant getCreationTime() {
+        return created;
+    }
+
+    /** Makes the next save count as an access, at the cluster's time. A time that is beyond the timeout makes it end the session. */
+    @Override
+    public synchronized void setLastAccessedTime(Instant time) {
+        idleWhenSet = Duration.between(time, Instant.now());
+        accessed = time;
+        accessDue = !accessCounted;
+    }
+
+    @Override
+    public synchronized Instant getLastAccessedTime() {
+        return accessed;
+    }
+
+    /** Sets the idle timeout. Negative means never; with zero, as elsewhere in Spring Session, the next save ends the session. */
+    @Override
+    public synchronized void setMaxInactiveInterval(Duration interval) {
+        timeout = Objects.requireNonNull(interval, "interval");
+    }
+
+    @Override
+    public synchronized Duration getMaxInactiveInterval() {
+        return timeout;
+    }
+
+    /** Judges by this copy alone. The cluster decides when the session ends, and knows of later accesses. */
+    @Override
+    public synchronized boolean isExpired() {
+        return !timeout.isNegative() && Duration.between(accessed, Instant.now()).compareTo(timeout) >= 0;
+    }
+
+    Attributes attributes() {
+        return attributes;
+    }
+
+    synchronized State state() {
+        boolean expired = timeout.isZero() || !timeout.isNegative() && idleWhenSet.compareTo(timeout) >= 0;
+        return new State(id, stored, timeout, accessDue, unsure, expired, ended);
+    }
+
+    synchronized void saved(SessionVersion version) {
+        stored = version;
+        accessDue = false;
+        unsure = false;
+    }
+
+    synchronized void unanswered() {
+        unsure = true;
+    }
+
+    /** Makes later saves do nothing. An id that was not saved is taken back, so that Spring Session sends no cookie with it. */
+    synchronized void end() {
+        ended = true;
+        if (stored != null) {
+            id = stored.id();
+        }
+    }
+
+    private static Instant creationTime(Attributes attributes, Instant born) {
+        byte[] millis = attributes.getReserved(CREATED);
+        try {
+            return millis == null ? born : Instant.ofEpochMilli(Long.parseLong(new String(millis, StandardCharsets.US_ASCII)));
+        } catch (NumberFormatException e) {
+            return born; // another program wrote it
+        }
+    }
+
+    /**
+     * What a save needs besides the attributes.
+     *
+     * @param expired whether the application has expired the session, by its timeout or last access
+     */
+    record State(String id, SessionVersion stored, Duration timeout, boolean accessDue, boolean unsure, boolean expired, boolean ended) {
+        boolean isStoredAs(String other) {
+            return stored != null && stored.id().equals(other);
+        }
+    }
+}
