@@ -49,13 +49,13 @@ public final class Commit {
 
     /**
      * Logs a session out for good. This also succeeds if the session is unknown or has ended, unless {@link #ifStamp} is set: then only
-     * one of several callers succeeds. It cannot be combined with changes.
+     * one of several callers succeeds. It cannot be combined with changes or a lock.
      */
     public static Commit destroy(String id) {
         return new Commit(id, null, CommitRequest.Kind.DESTROY);
     }
 
-    /** Sets an attribute. The array is not copied, so do not modify it afterwards. */
+    /** Sets an attribute. Its name must not be empty. The array is not copied, so do not modify it afterwards. */
     public Commit set(String name, byte[] value) {
         changes.put(checkName(name), Objects.requireNonNull(value, "value"));
         return this;
@@ -70,9 +70,8 @@ public final class Commit {
     /**
      * Sets when the session ends.
      *
-     * @param idleTimeout how long it lives without an access; zero: no such limit
-     * @param lifetime the time from this commit to its deadline, which nodes cap at {@link SessnodeClient#lifetimeMax}; zero: the
-     *     cluster's default
+     * @param idleTimeout how long it lives without an access, at least 1 s; zero: no such limit
+     * @param lifetime the time from this commit to its deadline, at most {@link SessnodeClient#lifetimeMax}; zero: the cluster's default
      */
     public Commit expiry(Duration idleTimeout, Duration lifetime) {
         expiry = new CommitRequest.Expiry(nanos("idle timeout", idleTimeout), nanos("lifetime", lifetime));

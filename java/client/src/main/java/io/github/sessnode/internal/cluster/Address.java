@@ -45,6 +45,17 @@ public record Address(String host, int port) {
         return IPV4.matcher(host).matches() ? InetAddress.getByName(host) : null;
     }
 
+    /** Written out, because on Java 17 the generated method leaves its class in a static cache, which leaks the class loader. */
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof Address address && port == address.port && host.equals(address.host);
+    }
+
+    @Override
+    public int hashCode() {
+        return 31 * host.hashCode() + port;
+    }
+
     @Override
     public String toString() {
         return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;

@@ -252,7 +252,6 @@ public final class Cluster implements AutoCloseable {
     private void turn() throws IOException {
         awake = false;
         peers.flush();
-        // Silence is judged as of a time before the sockets were polled, so that a pause of this JVM is not taken for a node's.
         long polledAt = now();
         Thread.interrupted(); // an interrupt from outside would make select return at once, for ever
         selector.select(onReady, idle ? IDLE_TICK_MILLIS : TICK_MILLIS);
@@ -269,7 +268,7 @@ public final class Cluster implements AutoCloseable {
 
     private void tick(long polledAt, long now) {
         tickedAt = polledAt;
-        peers.tick(polledAt);
+        peers.tick(polledAt, now);
         calls.values().forEach(call -> call.advance(now));
         tickers.forEach(Runnable::run);
         long number = lastNumber.get();

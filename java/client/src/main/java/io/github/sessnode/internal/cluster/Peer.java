@@ -46,14 +46,18 @@ final class Peer implements Connection.Handler {
         return failure;
     }
 
-    void tick(long now) {
+    void tick(long polledAt, long now) {
         if (current != null) {
-            current.tick(now);
+            current.tick(polledAt, now);
         }
-        if (dialing != null) {
-            dialing.tick(now);
+        if (dialing != null && current != null && current.isResponsive()) {
+            Connection needless = dialing;
+            dialing = null;
+            needless.close(new IOException("the old connection works again"));
+        } else if (dialing != null) {
+            dialing.tick(polledAt, now);
         }
-        if (dialing == null && now - dialAt >= 0 && (current == null || current.silence(now) >= REPLACE_AFTER)) {
+        if (dialing == null && now - dialAt >= 0 && (current == null || current.silence(polledAt) >= REPLACE_AFTER)) {
             try {
                 dialing = peers.dial(address, this);
                 dialing.sendControl(LayoutMessage.wanted(0));

@@ -125,7 +125,7 @@ final class Peers {
         return true;
     }
 
-    void tick(long now) {
+    void tick(long polledAt, long now) {
         for (Name name : names.values()) {
             Connection connection = connectionTo(name);
             Thread lookup = connection != null && connection.isResponsive() ? null : name.refresh(now, config.dns(), this::resolved);
@@ -134,7 +134,7 @@ final class Peers {
                 lookups.add(lookup);
             }
         }
-        peers.values().forEach(peer -> peer.tick(now));
+        peers.values().forEach(peer -> peer.tick(polledAt, now));
     }
 
     void flush() {

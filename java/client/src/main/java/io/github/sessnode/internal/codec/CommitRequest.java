@@ -8,7 +8,7 @@ import java.util.Map;
 /** A Commit. Expiry, ifStamp, newId and lock may be null; a null value among the changes removes the attribute. */
 public record CommitRequest(String application, String id, Kind kind, Durability durability, Expiry expiry, Stamp ifStamp, String newId,
         Map<String, byte[]> changes, Stamp lock) implements Request {
-    /** The default and the longest lifetime of a session, unless the nodes are configured otherwise. */
+    /** The default lifetime of a session, and the longest if the nodes do not name another. */
     public static final Duration LIFETIME_DEFAULT = Duration.ofHours(24);
     /** Nodes close the connection on a longer list of changes. */
     public static final int CHANGES_MAX = 65_536;
@@ -35,7 +35,7 @@ public record CommitRequest(String application, String id, Kind kind, Durability
         boolean hasIf = ifStamp != null && kind != Kind.DESTROY;
         boolean hasDestroyIf = ifStamp != null && kind == Kind.DESTROY;
         out.u8(bit(durability == Durability.ONE, 0) | bit(durability == Durability.NONE, 1) | bit(kind == Kind.CREATE, 2)
-                | bit(kind == Kind.DESTROY, 3) | bit(expiry != null && kind != Kind.CREATE, 4) | bit(expiry != null, 5) | bit(hasIf, 6)
+                | bit(kind == Kind.DESTROY, 3) | bit(expiry != null, 4) | bit(expiry != null, 5) | bit(hasIf, 6)
                 | bit(newId != null, 7));
         out.text(application).text(id).u64(envelope.client()).uvarint(envelope.number()).uvarint(envelope.notAfterMillis());
         if (expiry != null) {

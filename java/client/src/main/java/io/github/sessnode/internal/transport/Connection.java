@@ -159,8 +159,11 @@ public final class Connection {
         }
     }
 
-    /** Sends pings, and applies the time limits. The socket must have been polled since {@code now}. */
-    public void tick(long now) {
+    /**
+     * Sends pings, and applies the time limits. Those are judged as of a time before the socket was last polled, so that a pause of this
+     * JVM is not taken for the node's silence.
+     */
+    public void tick(long polledAt, long now) {
         if (writeFailure != null) {
             close(explain(writeFailure));
         } else if (state == State.OPEN) {
@@ -169,11 +172,11 @@ public final class Connection {
                 sentData = false;
             }
             signal(pinger.tick(now, sent));
-            responsive = silence(now) < SUSPECT_AFTER;
-            if (silence(now) >= MILLISECONDS.toNanos(IDLE_TIMEOUT_MILLIS)) {
+            responsive = silence(polledAt) < SUSPECT_AFTER;
+            if (silence(polledAt) >= MILLISECONDS.toNanos(IDLE_TIMEOUT_MILLIS)) {
                 close(new IOException("the node has not answered for " + IDLE_TIMEOUT_MILLIS + " ms"));
             }
-        } else if (now - stateSince >= (state == State.CONNECTING ? CONNECT_TIMEOUT : HANDSHAKE_TIMEOUT)) {
+        } else if (polledAt - stateSince >= (state == State.CONNECTING ? CONNECT_TIMEOUT : HANDSHAKE_TIMEOUT)) {
             close(explain(new IOException(state == State.CONNECTING ? "no answer; check that firewalls allow TCP" : "no answer in time")));
         }
     }
@@ -247,6 +250,7 @@ public final class Connection {
     private void read(long now) throws IOException {
         if (tls.receive()) {
             pinger.heard(now);
+            responsive = state == State.OPEN;
         }
         while (state != State.CLOSED && tls.decrypt(chunks)) {
             chunks.flip();
