@@ -29,6 +29,10 @@ final class Call {
     private static final long BACKOFF_MAX = MILLISECONDS.toNanos(100);
     private static final long BACKOFF_WITHOUT_BUDGET = MILLISECONDS.toNanos(250);
     private static final long RETRY_AFTER_MAX = MILLISECONDS.toNanos(10_000);
+    /** A refusal waits this long for the other attempts. A node that forwards a request answers within 2 s. */
+    private static final long HOLD_MAX = MILLISECONDS.toNanos(2500);
+    /** It does not wait for a node that has been silent this long. */
+    private static final long HOLD_SILENCE_MAX = MILLISECONDS.toNanos(800);
 
     private final Cluster cluster;
     private final long token;
@@ -110,7 +114,7 @@ final class Call {
             retryAt(now);
         }
         if (refusal != null) {
-            if (now - nextAt >= 0 || now - deadline >= 0 || asked.stream().noneMatch(Connection::isResponsive)) {
+            if (now - nextAt >= 0 || now - deadline >= 0 || asked.stream().allMatch(to -> to.silence(now) >= HOLD_SILENCE_MAX)) {
                 fail(Refusals.of(what(), refusal));
             }
         } else if (now - deadline >= 0) {
@@ -269,7 +273,7 @@ final class Call {
     private void hold(Reply reply, long now) {
         if (refusal == null) {
             refusal = reply;
-            nextAt = unsure == 0 ? now : now + ATTEMPT_TIMEOUT_MIN;
+            nextAt = unsure == 0 ? now : now + HOLD_MAX;
         } else if (unsure == 0) {
             nextAt = now;
         }

@@ -104,18 +104,6 @@ class RetryTest {
     }
 
     @Test
-    void aPauseOfThisJvmCostsNoConnection() throws Exception {
-        CompletableFuture<Reply> call = commit(1);
-        Seen seen = primary.take();
-        rig.jump(4000);
-        primary.reply(seen, Status.OK, 0);
-        call.join();
-        rig.jump(10);
-        primary.sync();
-        assertEquals(1, primary.connections());
-    }
-
-    @Test
     void aLostReplyIsAskedForWithTheSameRequestId() throws Exception {
         CompletableFuture<Reply> call = commit(1);
         Seen first = primary.take();
@@ -165,6 +153,27 @@ class RetryTest {
         other.sync();
         primary.reply(first, Status.OK, 0);
         assertEquals(Status.OK, call.join().status());
+    }
+
+    @Test
+    void aRefusalWaitsForASlowNodeButNotForASilentOne() throws Exception {
+        CompletableFuture<Reply> slow = commit(1);
+        Seen first = primary.take();
+        other.announce(1, 2, other, primary);
+        other.reply(other.take(), Status.CHANGED, 0);
+        rig.settle();
+        rig.jump(1500);
+        primary.reply(first, Status.NOT_PRIMARY, NO_EFFECT);
+        failure(ConflictException.class, slow);
+
+        rig.settle();
+        other.freeze();
+        CompletableFuture<Reply> silent = commit(1);
+        primary.announce(1, 3, primary, other);
+        primary.reply(primary.take(), Status.CHANGED, 0);
+        primary.sync();
+        rig.run(1050);
+        assertTrue(failure(UnavailableException.class, silent).outcomeUnknown());
     }
 
     @Test

@@ -17,22 +17,27 @@ public final class Rig implements AutoCloseable {
     public final Cluster cluster;
     private final AtomicLong clock = new AtomicLong(Long.MAX_VALUE - 100_000_000); // it overflows, as System.nanoTime may
     private final Semaphore ticks = new Semaphore(0);
+    private volatile long tickedAt;
 
     public Rig() throws IOException {
         primary.announce(1, 1, primary, other);
         other.announce(1, 1, primary, other);
         cluster = new Cluster(new Config(Address.parseList(other.address()), ScriptedNode.CREDENTIALS, "shop", Duration.ofSeconds(30),
                 clock::get, InetAddress::getAllByName));
-        cluster.addTicker(ticks::release);
+        cluster.addTicker(() -> {
+            tickedAt = clock.get();
+            ticks.release();
+        });
         Await.until("both nodes are connected", () -> primary.isSubscribed() && other.isSubscribed());
         settle();
     }
 
     /** Moves the clock in one step of at least 10 ms, and waits for a tick. */
     public void jump(long millis) {
-        ticks.drainPermits();
-        clock.addAndGet(TimeUnit.MILLISECONDS.toNanos(millis));
-        ticks.acquireUninterruptibly();
+        long target = clock.addAndGet(TimeUnit.MILLISECONDS.toNanos(millis));
+        do {
+            ticks.acquireUninterruptibly();
+        } while (tickedAt != target);
     }
 
     /** Waits until no ping is open, which the next jump would turn into silence. */
