@@ -40,6 +40,7 @@ final class Loop {
     private final Map<String, Long> warnedAt = new HashMap<>();
 
     private volatile int slots; // 0 until a node has been reached
+    private long[] primaries = {}; // boots, by slot
     private Map<Long, List<Integer>> slotsByPrimary = Map.of();
     private long layoutAt = now() - TICK_MILLIS;
 
@@ -143,11 +144,13 @@ final class Loop {
             return;
         }
         slots = layout.slots();
-        slotsByPrimary = new HashMap<>();
-        for (int slot = 0; slot < slots; slot++) {
-            slotsByPrimary.computeIfAbsent(layout.primary(slot), boot -> new ArrayList<>()).add(slot);
+        if (readPrimaries(layout)) {
+            slotsByPrimary = new HashMap<>();
+            for (int slot = 0; slot < slots; slot++) {
+                slotsByPrimary.computeIfAbsent(primaries[slot], boot -> new ArrayList<>()).add(slot);
+            }
+            slotsByPrimary.remove(0L);
         }
-        slotsByPrimary.remove(0L);
         nodes.keySet().retainAll(slotsByPrimary.keySet());
         slotsByPrimary.keySet().forEach(boot -> nodes.computeIfAbsent(boot, create));
     }
@@ -181,6 +184,20 @@ final class Loop {
             warnedAt.put(problem, now());
             LOG.log(Level.WARNING, "sessnode: " + problem + ": " + cause.getMessage());
         }
+    }
+
+    /** Updates {@link #primaries}, and reports whether they have changed. */
+    private boolean readPrimaries(Layout layout) {
+        boolean changed = primaries.length != slots;
+        if (changed) {
+            primaries = new long[slots];
+        }
+        for (int slot = 0; slot < primaries.length; slot++) {
+            long boot = layout.primary(slot);
+            changed |= primaries[slot] != boot;
+            primaries[slot] = boot;
+        }
+        return changed;
     }
 
     /** Waits for a thread, also if the caller is interrupted, and reports whether it has ended. */
