@@ -18,6 +18,9 @@ RELEASES     = $(shell grep -v '^\#' tools/compat/released.txt)
 RELEASE      = $(or $(FROM),$(lastword $(RELEASES)))
 # The platforms of packages and releases; empty means all.
 PLATFORMS   ?=
+# The version of the jars, and the date of the files in them. A release sets both.
+JAR_VERSION := 0-SNAPSHOT
+JAR_DATE    := 2026-01-01T00:00:00Z
 SUDO        := $(shell [ "$$(id -u)" = 0 ] || echo sudo -n)
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.9.0
@@ -53,6 +56,7 @@ export GOFLAGS     := -trimpath $(filter-out -trimpath,$(shell $(GO) env GOFLAGS
 # Maven runs for seconds, which is too short for the optimizing compiler to pay off.
 export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 MAVEN = $(MVN) --batch-mode --no-transfer-progress
+MAVEN_JAVA = $(MAVEN) --file java/pom.xml -Drevision=$(JAR_VERSION) -Dproject.build.outputTimestamp=$(JAR_DATE)
 
 # The adapters are modules of their own, so that only their users depend on the libraries that they adapt.
 NESTED := $(dir $(wildcard client/*/go.mod redis/*/go.mod bench/*/go.mod tools/compat/go.mod tools/compat/*/go.mod examples/*/go.mod examples/redis/*/go.mod))
@@ -69,7 +73,7 @@ peers_beside_release = $(call released,(cd "$$dir/tree" && $(GO) build -o "$$dir
 	bin/peers -from "$$dir" $(1))
 
 .DEFAULT_GOAL := help
-.PHONY: help check static format vet modules vuln lint imports cross race race-in-process race-processes test test-all ci-packages splits hundred replay fuzz bench-micro bench bench-java bench-java-if-possible bench-tomcat bench-network bench-release bin/peers figures page chaos chaos-ci chaos-network chaos-guard blackouts chaos-mutants compat upgrade-test stored-data-test install-test cover build packages image release package-test container-test release-test console-packages console-test applications-packages redis-applications redis-packages redis-test proxy-test direct-test java-tools tomcats archive-packages archive-test alerts-test alerts-record demo clean
+.PHONY: help check static format vet modules vuln lint imports cross race race-in-process race-processes test test-all ci-packages splits hundred replay fuzz bench-micro bench bench-java bench-java-if-possible bench-tomcat bench-network bench-release bin/peers figures page chaos chaos-ci chaos-network chaos-guard blackouts chaos-mutants compat upgrade-test stored-data-test install-test cover build packages image release package-test container-test release-test console-packages console-test applications-packages redis-applications redis-packages redis-test proxy-test direct-test java java-test java-build java-run java-tools tomcats archive-packages archive-test alerts-test alerts-record demo clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -144,7 +148,7 @@ test: ## the tests of all modules; needs only Go, about five minutes on two core
 	$(call nested,$(GO) test -timeout 5m ./...)
 
 test-all: export CI := true
-test-all: ## the long suites that .ci/run leaves out: cross, all of race, fuzzing, mutants, release, packages, containers; needs Debian and root
+test-all: ## the long suites that .ci/run leaves out: cross, all of race, fuzzing, mutants, all of java-test, release, packages, containers; needs Debian and root
 	.ci/debian-packages $(DEBIAN_TEST) $(DEBIAN_ARCHIVE) $(DEBIAN_IMAGE)
 	$(MAKE) cross
 	$(MAKE) race QUICK=
@@ -157,12 +161,13 @@ test-all: ## the long suites that .ci/run leaves out: cross, all of race, fuzzin
 	$(MAKE) chaos-mutants
 	$(MAKE) chaos-mutants LAB=1 ARGS='-only "^(redis|lab-guard|lab-network)-"'
 	$(MAKE) direct-test
+	$(MAKE) java-test ALL=1
 	$(MAKE) release-test
 	for release in $(or $(FROM),$(RELEASES)); do $(MAKE) package-test FROM=$$release || exit 1; done
 	$(MAKE) container-test
 
 ci-packages: # all that .ci/run needs from Debian, npm and PyPI
-	.ci/debian-packages $(sort $(DEBIAN_TEST) $(DEBIAN_CONSOLE) $(DEBIAN_REDIS) $(DEBIAN_APPS) $(DEBIAN_ARCHIVE) $(DEBIAN_ALERTS))
+	.ci/debian-packages $(sort $(DEBIAN_TEST) $(DEBIAN_CONSOLE) $(DEBIAN_REDIS) $(DEBIAN_APPS) $(DEBIAN_ARCHIVE) $(DEBIAN_ALERTS) $(DEBIAN_JAVA))
 	$(MAKE) -j 3 $(NPM_CONSOLE) $(NPM_REDIS) $(APPS_PACKAGES)
 
 %/node_modules: %/package-lock.json
@@ -287,7 +292,7 @@ packages: ## build archives, .deb, .rpm and checksums of the last commit in bin/
 image: ## an OCI image of the last commit, in bin/packages
 	$(GO) run ./tools/packages -platforms '$(if $(PLATFORMS),$(PLATFORMS),linux/amd64,linux/arm64)' image
 
-release: ## prepare VERSION=v0.1.0 in bin/release without publishing it: module tags, notes, packages, image
+release: ## prepare VERSION=v0.1.0 in bin/release without publishing it: module tags, notes, packages, image, jars
 	PLATFORMS='$(PLATFORMS)' tools/release '$(VERSION)'
 
 package-test: ## install the .deb on this machine over one with the last release, run its service, remove it; needs Debian and root
@@ -302,7 +307,7 @@ container-test: ## run the image and, under systemd, the service of the .deb, in
 	$(SUDO) .ci/image-test bin/container-test/*-image.tar
 	$(SUDO) .ci/service-test bin/container-test/*.deb
 
-release-test: ## release the last commit in a clone, and get the adapters and the command by their version
+release-test: java-tools ## release the last commit in a clone, and get the adapters, the command and the jars by their version
 	.ci/release-test
 
 console-packages: # what the console's test needs from Debian and npm
@@ -337,17 +342,33 @@ direct-test: build redis-packages ## the settings for direct connections in docs
 	.ci/debian-packages haproxy:haproxy openssl:openssl
 	$(GO) test ./examples/redis -count 1 -timeout 10m -v -run '^TestDirectConnections$$' -sessnode $(CURDIR)/bin/sessnode -direct
 
+java: ## build the jars for Tomcat, Spring and plain Java, and a Maven repository of them, in bin/java; needs a JDK 17 and Maven
+	$(MAVEN_JAVA) --quiet -Prelease -Dmaven.test.skip --projects client,tomcat,tomcat9,spring --also-make package
+	tools/jars $(JAR_VERSION) $(JAR_DATE)
+
+java-test: java-build ## Checkstyle, JUnit, and real Tomcats and Spring Boot while servers and nodes are killed; installs them (apt-get, root; Maven); ALL=1 adds slow tests
+	$(MAKE) java-run
+
+# No test has that tag. Unlike -DskipTests, it makes Maven download what the tests run with.
+java-build: java-tools tomcats # the part of java-test that has no deadlines: download, compile, lint
+	$(MAVEN_JAVA) --quiet -Prelease -Dgroups=no-test verify
+	tools/jars $(JAR_VERSION) $(JAR_DATE)
+
+java-run: build # the tests, after java-build; with ALL=1 they need root and an idle machine
+	$(MAVEN_JAVA) $(if $(ALL),-Pall) test
+	$(GO) test ./java/e2e -count 1 -timeout 20m -v -bin $(CURDIR)/bin -tomcats '$(notdir $(TOMCATS))' $(if $(ALL),-all) $(ARGS)
+
 java-tools: # a JDK and Maven, from Debian
 	.ci/debian-packages $(DEBIAN_JAVA)
 
 tomcats: $(TOMCATS) # Tomcat 9, 10.1 and 11 as their users download them
 
+# The link marks a complete directory. Renaming one would disturb Go's tools, which walk the tree meanwhile in .ci/run.
 bin/tomcat/%: | java-tools
-	rm -rf $@.part
-	$(MAVEN) --quiet org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy -Dartifact=org.apache.tomcat:tomcat:$*:tar.gz -DoutputDirectory=$@.part
-	tar -xzf $@.part/tomcat-$*.tar.gz -C $@.part
-	mv $@.part/apache-tomcat-$* $@
-	rm -r $@.part
+	$(MAVEN) --quiet org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy -Dartifact=org.apache.tomcat:tomcat:$*:tar.gz -DoutputDirectory=$(@D)
+	tar -xzf $(@D)/tomcat-$*.tar.gz -C $(@D)
+	rm $(@D)/tomcat-$*.tar.gz
+	ln -sfn apache-tomcat-$* $@
 
 archive-packages: # what Debian has of PostgreSQL
 	.ci/debian-packages $(DEBIAN_ARCHIVE)
@@ -366,4 +387,4 @@ demo: build ## run bin/sessnode demo; for example ARGS=-once
 	bin/sessnode demo $(ARGS)
 
 clean: ## remove the output of these targets
-	rm -rf bin cover.out
+	rm -rf bin cover.out java/target java/*/target java/e2e/*/target

@@ -16,6 +16,9 @@
     <module>tomcat</module>
     <module>tomcat9</module>
     <module>spring</module>
+    <module>examples</module>
+    <module>e2e/boot3</module>
+    <module>e2e/boot4</module>
   </modules>
 
   <properties>
@@ -99,6 +102,8 @@
           <artifactId>maven-jar-plugin</artifactId>
           <version>3.5.1</version>
           <configuration>
+            <!-- Otherwise a second build shades the shaded jar, which keeps the client's old classes. -->
+            <forceCreation>true</forceCreation>
             <archive>
               <addMavenDescriptor>false</addMavenDescriptor>
               <manifest>

@@ -123,6 +123,7 @@ var diagram = map[string]may{
 	"internal/unixsock":          {},
 	"internal/proxy":             {ours: []string{"client", "replica"}, testOurs: []string{"node", "redis"}},
 
+	"java/e2e":           {testOurs: []string{"chaos/lab", "child", "child/localcluster", "client", "wire"}},
 	"internal/repocheck": {},
 	"tools/alerts":       {anyOfOurs: true},
 	"tools/packages":     {}, // it runs the go command
