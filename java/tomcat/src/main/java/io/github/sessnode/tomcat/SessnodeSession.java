@@ -131,7 +131,7 @@ final class SessnodeSession extends StandardSession {
             }
             stored.commit(lock);
         } catch (SessnodeException e) {
-            if (e instanceof SessionEndedException || stored.version() == null) { // no request can name the new id of a failed commit
+            if (e instanceof SessionEndedException || stored.version() == null) {
                 drop();
             }
             throw e;

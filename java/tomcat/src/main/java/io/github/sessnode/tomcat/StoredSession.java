@@ -48,6 +48,7 @@ final class StoredSession {
     private boolean idleChanged;
     private boolean destroying;
     private boolean destroyed;
+    private boolean abandoned; // the commit that brought a new id has failed, and no browser gets that id
     private volatile SessnodeException lastFailure;
 
     StoredSession(Store store, Attributes attributes, String id) {
@@ -133,6 +134,7 @@ final class StoredSession {
             } catch (SessnodeException e) {
                 synchronized (this) {
                     lastFailure = e;
+                    abandoned = version() == null;
                     idleSeconds = version == null ? idleSeconds : (int) version.idleTimeout().toSeconds();
                     idleChanged = false;
                 }
@@ -183,7 +185,7 @@ final class StoredSession {
     private Commit prepare(Attributes.Changes changes) {
         Duration lifetimeMax = store.client.lifetimeMax();
         synchronized (this) {
-            if (destroyed) {
+            if (destroyed || abandoned) {
                 return null;
             }
             Commit commit = changes.addTo(version == null ? Commit.create(id) : Commit.update(version));
@@ -214,7 +216,7 @@ final class StoredSession {
             stamp = send(Commit.update(known.id()).set(INVALIDATED, encodeTime(System.currentTimeMillis()))).stamp();
         } catch (SessnodeException unmarked) {
             send(destroy); // nodes accept a logout also if the session is full or seems to be gone
-            return false;
+            return unmarked instanceof UnavailableException e && e.outcomeUnknown(); // the event may have the mark after all
         }
         for (int attempt = 1; attempt < DESTROY_ATTEMPTS; attempt++) {
             try {

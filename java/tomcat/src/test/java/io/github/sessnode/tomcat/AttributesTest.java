@@ -78,11 +78,6 @@ final class AttributesTest {
         ORACLE.close();
     }
 
-    @SuppressWarnings("unchecked")
-    static List<Object> cart(HttpSession session) {
-        return (List<Object>) session.getAttribute("cart");
-    }
-
     @ParameterizedTest(autoCloseArguments = false)
     @MethodSource("both")
     void objectChangedInPlaceIsSaved(Site site) {
@@ -90,8 +85,8 @@ final class AttributesTest {
         for (int i = 0; i < 4; i++) {
             int item = i;
             visitor.change(i % 2 == 0 ? B : A, session -> {
-                assertSame(cart(session), cart(session));
-                cart(session).add(item);
+                assertSame(Site.cart(session), Site.cart(session));
+                Site.cart(session).add(item);
             });
         }
         assertEquals("[0, 1, 2, 3]", visitor.get(B, "cart"));
@@ -128,10 +123,10 @@ final class AttributesTest {
         long loads = manager.getLoadCount();
         long commits = manager.getCommitCount();
         SessionVersion before = SITE.client().peek(visitor.storedId());
-        visitor.run(B, (request, response) -> request.isRequestedSessionIdValid() + " " + cart(request.getSession()));
+        visitor.run(B, (request, response) -> request.isRequestedSessionIdValid() + " " + Site.cart(request.getSession()));
         assertEquals(before.stamp(), SITE.client().peek(visitor.storedId()).stamp(), "a read has become a write");
         visitor.change(B, session -> {
-            cart(session).add("c");
+            Site.cart(session).add("c");
             session.setAttribute("x", 1);
             session.setMaxInactiveInterval(600);
         });
@@ -147,7 +142,7 @@ final class AttributesTest {
             pause.hold();
             request.getSession().getAttribute("kept");
             request.getSession().removeAttribute("gone");
-            return cart(request.getSession()).add("tea");
+            return Site.cart(request.getSession()).add("tea");
         });
         pause.awaitReached();
         visitor.set(A, "parallel", 2);
@@ -157,7 +152,7 @@ final class AttributesTest {
         assertEquals(before.attribute("kept").stamp(), after.attribute("kept").stamp());
         assertNull(after.attribute("gone"));
         for (Server server : List.of(A, B)) {
-            assertEquals("[tea] 2", visitor.read(server, session -> cart(session) + " " + session.getAttribute("parallel")));
+            assertEquals("[tea] 2", visitor.read(server, session -> Site.cart(session) + " " + session.getAttribute("parallel")));
         }
     }
 
@@ -188,14 +183,14 @@ final class AttributesTest {
         Pause pause = new Pause();
         var slow = visitor.start(B, (request, response) -> {
             first.set(request.getSession());
-            List<Object> cart = cart(request.getSession());
+            List<Object> cart = Site.cart(request.getSession());
             pause.hold();
             return cart.add("slow");
         });
         pause.awaitReached();
         visitor.change(B, session -> {
             assertSame(first.get(), session);
-            cart(session).add("quick");
+            Site.cart(session).add("quick");
         });
         pause.resume();
         assertEquals(200, slow.join().statusCode());
@@ -324,6 +319,22 @@ final class AttributesTest {
         for (Server server : List.of(A, B)) {
             assertEquals("[kept, later]", visitor.read(server, session -> new TreeSet<>(Collections.list(session.getAttributeNames()))));
         }
+    }
+
+    @Test
+    void requestFailsIfAParallelCommitHasDroppedItsChange() {
+        Visitor visitor = SITE.visitor().set(A, "kept", 1);
+        Pause pause = new Pause();
+        var slow = visitor.start(A, (request, response) -> {
+            request.getSession().setAttribute("kept", 2);
+            pause.hold();
+            return "stored";
+        });
+        pause.awaitReached();
+        assertEquals(503, visitor.start(A, Way.RETURN.after(Way.TOO_LARGE)).join().statusCode());
+        pause.resume();
+        assertEquals(503, slow.join().statusCode());
+        assertEquals("1", visitor.get(A, "kept"));
     }
 
     @Test

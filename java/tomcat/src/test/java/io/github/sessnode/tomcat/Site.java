@@ -6,17 +6,23 @@ import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
+import jakarta.servlet.http.HttpSession;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.apache.catalina.Lifecycle;
+import org.apache.catalina.authenticator.FormAuthenticator;
 import org.apache.catalina.core.StandardContext;
 import org.apache.catalina.session.StandardManager;
 import org.apache.catalina.startup.Tomcat;
+import org.apache.tomcat.util.descriptor.web.LoginConfig;
+import org.apache.tomcat.util.descriptor.web.SecurityCollection;
+import org.apache.tomcat.util.descriptor.web.SecurityConstraint;
 
 /** An application on several servers. Its one servlet runs the action that a request names. */
 final class Site implements AutoCloseable {
@@ -60,6 +66,25 @@ final class Site implements AutoCloseable {
         String key = String.valueOf(SERIAL.incrementAndGet());
         ACTIONS.put(key, action);
         return "?action=" + key;
+    }
+
+    /** Protects /private/ with a login form. */
+    static void formLogin(StandardContext context) {
+        String form = "/form" + query((request, response) -> "form");
+        context.setLoginConfig(new LoginConfig("FORM", null, form, form));
+        context.getPipeline().addValve(new FormAuthenticator());
+        SecurityCollection paths = new SecurityCollection();
+        paths.addPattern("/private/*");
+        SecurityConstraint constraint = new SecurityConstraint();
+        constraint.addCollection(paths);
+        constraint.addAuthRole("buyer");
+        context.addConstraint(constraint);
+        context.addSecurityRole("buyer");
+    }
+
+    @SuppressWarnings("unchecked")
+    static List<Object> cart(HttpSession session) {
+        return (List<Object>) session.getAttribute("cart");
     }
 
     static SessnodeManager manager(String... settings) {
@@ -127,9 +152,14 @@ final class Site implements AutoCloseable {
         return new Visitor(this);
     }
 
+    void undeploy() {
+        contexts.forEach((server, context) -> server.tomcat.getHost().removeChild(context));
+        contexts.clear();
+    }
+
     @Override
     public void close() {
-        contexts.forEach((server, context) -> server.tomcat.getHost().removeChild(context));
+        undeploy();
         if (client != null) {
             client.close();
         }
