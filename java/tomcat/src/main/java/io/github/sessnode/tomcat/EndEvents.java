@@ -44,13 +44,14 @@ final class EndEvents {
         if (plain.equals(contextName) && plain.length() <= NAME_LENGTH_MAX) {
             return "tomcat-" + plain;
         }
-        return "tomcat-" + plain.substring(0, Math.min(plain.length(), NAME_LENGTH_MAX)) + "-" + Integer.toHexString(contextName.hashCode());
+        String start = plain.substring(0, Math.min(plain.length(), NAME_LENGTH_MAX));
+        return "tomcat-" + start + "-" + Integer.toHexString(contextName.hashCode());
     }
 
     private void handle(SessionEvent event) {
         if (event.kind() == SessionEvent.Kind.DROPPED || event.contentsDropped()) {
             store.log.warn(store.describe("sessionDestroyed does not run for " + Math.max(1, event.count())
-                    + " sessions, because the backlog of events was full or too old; keep a server running, or give the nodes more memory"));
+                    + " sessions, because their events were dropped; keep a server running, or give the nodes more memory"));
             return;
         }
         Map<String, byte[]> contents = event.contents();
@@ -62,6 +63,7 @@ final class EndEvents {
             return; // invalidate() has run the listeners
         }
         // A listener that throws would throw again, so the event counts as handled.
-        store.callApplication(() -> new SessnodeSession(store, event.sessionId()).expireWith(contents, event.lastAccessed().toEpochMilli()));
+        SessnodeSession session = new SessnodeSession(store, event.sessionId());
+        store.callApplication(() -> session.expireWith(contents, event.lastAccessed().toEpochMilli()));
     }
 }

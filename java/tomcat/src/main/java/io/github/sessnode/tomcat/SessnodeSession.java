@@ -131,7 +131,7 @@ final class SessnodeSession extends StandardSession {
             }
             stored.commit(lock);
         } catch (SessnodeException e) {
-            if (e instanceof SessionEndedException || stored.version() == null) {
+            if (e instanceof SessionEndedException || stored.isAbandoned()) {
                 drop();
             }
             throw e;

@@ -3,6 +3,7 @@ package io.github.sessnode.tomcat;
 import io.github.sessnode.Commit;
 import io.github.sessnode.Committed;
 import io.github.sessnode.ConflictException;
+import io.github.sessnode.LimitException;
 import io.github.sessnode.SessionEndedException;
 import io.github.sessnode.SessionLock;
 import io.github.sessnode.SessionVersion;
@@ -10,6 +11,8 @@ import io.github.sessnode.SessnodeException;
 import io.github.sessnode.Stamp;
 import io.github.sessnode.UnavailableException;
 import io.github.sessnode.internal.attributes.Attributes;
+import io.github.sessnode.internal.attributes.TooLargeException;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -48,7 +51,7 @@ final class StoredSession {
     private boolean idleChanged;
     private boolean destroying;
     private boolean destroyed;
-    private boolean abandoned; // the commit that brought a new id has failed, and no browser gets that id
+    private boolean abandoned;
     private volatile SessnodeException lastFailure;
 
     StoredSession(Store store, Attributes attributes, String id) {
@@ -98,6 +101,11 @@ final class StoredSession {
         return destroying || destroyed;
     }
 
+    /** Reports whether a failed commit has left this copy with an id that no browser gets, or with a value that no commit can carry. */
+    synchronized boolean isAbandoned() {
+        return abandoned;
+    }
+
     /** Returns the cause of the last failed commit, or null. Such a commit drops the changes of all requests that share the session. */
     SessnodeException lastFailure() {
         return lastFailure;
@@ -120,9 +128,8 @@ final class StoredSession {
     /** Stores the changes, if there are any. The lock may be null. */
     void commit(SessionLock lock) {
         try (Attributes.Changes changes = take()) {
-            changes.failures().forEach((name, cause) ->
-                    store.warnOnce("attribute \"" + name + "\" cannot be serialized, so other servers do not see its changes", cause));
             try {
+                changes.failures().forEach(this::notSerialized);
                 Commit commit = prepare(changes);
                 if (commit != null) {
                     Committed committed = send(commit.lock(lock));
@@ -134,7 +141,7 @@ final class StoredSession {
             } catch (SessnodeException e) {
                 synchronized (this) {
                     lastFailure = e;
-                    abandoned = version() == null;
+                    abandoned |= version() == null;
                     idleSeconds = version == null ? idleSeconds : (int) version.idleTimeout().toSeconds();
                     idleChanged = false;
                 }
@@ -179,6 +186,16 @@ final class StoredSession {
             lastFailure = new UnavailableException(e.getMessage(), true, e);
             throw lastFailure;
         }
+    }
+
+    private void notSerialized(String name, IOException cause) {
+        if (cause instanceof TooLargeException) {
+            synchronized (this) {
+                abandoned = true;
+            }
+            throw new LimitException("attribute \"" + name + "\": " + cause.getMessage());
+        }
+        store.warnOnce("attribute \"" + name + "\" cannot be serialized, so other servers do not see its changes", cause);
     }
 
     /** Returns null if there is nothing to commit. */

@@ -227,7 +227,8 @@ final class AttributesTest {
     void unserializableValueIsRefusedIfDistributable(Site site) {
         site.context(A).setDistributable(true);
         try {
-            site.visitor().change(A, session -> assertThrows(IllegalArgumentException.class, () -> session.setAttribute("x", new Object())));
+            site.visitor().change(A, session ->
+                    assertThrows(IllegalArgumentException.class, () -> session.setAttribute("x", new Object())));
         } finally {
             site.context(A).setDistributable(false);
         }
@@ -319,6 +320,14 @@ final class AttributesTest {
         for (Server server : List.of(A, B)) {
             assertEquals("[kept, later]", visitor.read(server, session -> new TreeSet<>(Collections.list(session.getAttributeNames()))));
         }
+    }
+
+    @Test
+    void valueBeyondAnyFrameFailsOneRequestButNotTheSession() {
+        Visitor visitor = SITE.visitor().set(A, "value", 1);
+        assertEquals(503, visitor.start(A, Way.RETURN.after(new byte[3 << 20])).join().statusCode());
+        assertEquals("1", visitor.set(A, "later", 2).get(A, "value"));
+        assertEquals("2", visitor.get(B, "later"));
     }
 
     @Test

@@ -17,9 +17,11 @@ import org.apache.coyote.http2.Http2Protocol;
 /** An embedded Tomcat on loopback. All tests share two of them, which have a jvmRoute each. */
 final class Server implements AutoCloseable {
     private static final Logger TOMCAT_LOG = Logger.getLogger("org.apache"); // loggers are held weakly
+    private static final Logger CLIENT_LOG = Logger.getLogger("io.github.sessnode");
 
     static {
-        TOMCAT_LOG.setLevel(Level.parse(System.getProperty("tomcat.test.log", "OFF")));
+        TOMCAT_LOG.setLevel(Level.parse(System.getProperty("tomcat.test.log", "OFF"))); // many tests cause errors on purpose
+        CLIENT_LOG.setLevel(TOMCAT_LOG.getLevel());
         assertEquals("Apache Tomcat/" + System.getProperty("tomcat.test.version"), ServerInfo.getServerInfo());
     }
 

@@ -70,8 +70,8 @@ final class Visitor {
     }
 
     HttpRequest.Builder request(Server server, String path) {
-        HttpRequest.Builder builder = HttpRequest.newBuilder(URI.create("http://" + site.serverFor(server).address() + "/" + site.name + path))
-                .timeout(Duration.ofMinutes(2));
+        URI uri = URI.create("http://" + site.serverFor(server).address() + "/" + site.name + path);
+        HttpRequest.Builder builder = HttpRequest.newBuilder(uri).timeout(Duration.ofMinutes(2));
         return cookie == null ? builder : builder.header("Cookie", "JSESSIONID=" + cookie);
     }
 

@@ -137,7 +137,7 @@ public final class Serializer {
         @Override
         public void write(byte[] bytes, int offset, int length) {
             if (length > BYTES_MAX - count) {
-                throw new UncheckedIOException(new IOException("the value has more than " + BYTES_MAX + " bytes; store less in it"));
+                throw new UncheckedIOException(new TooLargeException(BYTES_MAX));
             }
             super.write(bytes, offset, length);
         }
