@@ -117,6 +117,7 @@
                 <configuration>
                   <systemPropertyVariables>
                     <boot.version>${boot3.version}</boot.version>
+                    <boot.sessions>true</boot.sessions>
                   </systemPropertyVariables>
                 </configuration>
               </execution>
@@ -128,6 +129,7 @@
                 <configuration>
                   <systemPropertyVariables>
                     <boot.version>${boot4.version}</boot.version>
+                    <boot.sessions>true</boot.sessions>
                   </systemPropertyVariables>
                   <classpathDependencyExcludes>${boot3.libraries}</classpathDependencyExcludes>
                   <additionalClasspathDependencies>

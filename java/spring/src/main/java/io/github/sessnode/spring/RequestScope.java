@@ -4,6 +4,7 @@ import io.github.sessnode.SessnodeException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
@@ -39,6 +40,10 @@ final class RequestScope {
         }
         SessnodeSession.State state = session.state();
         return !state.ended() && state.isStoredAs(id) ? session : null;
+    }
+
+    void forgetLoaded() {
+        loaded.values().removeIf(Objects::nonNull);
     }
 
     /** Notes a new session. It fails if the request may have a session that could not be loaded. */

@@ -35,7 +35,8 @@ final class Saver {
             return;
         }
         try (Attributes.Changes changes = session.attributes().take(TURN_WAIT)) {
-            for (Map.Entry<String, IOException> failure : changes.failures().entrySet()) {
+            if (!changes.failures().isEmpty()) {
+                Map.Entry<String, IOException> failure = changes.failures().entrySet().iterator().next();
                 throw new SessnodeException("session attribute \"" + failure.getKey() + "\" cannot be serialized, so the session was not"
                         + " saved: " + failure.getValue(), failure.getValue());
             }

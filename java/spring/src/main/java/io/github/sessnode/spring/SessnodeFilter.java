@@ -16,11 +16,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.session.web.http.HttpSessionIdResolver;
+import org.springframework.session.web.http.SessionRepositoryFilter;
 
 /** Runs around Spring Session's filter. It gives the repository the request's scope, and answers an outage of the cluster with 503. */
 final class SessnodeFilter implements Filter {
     private static final Log LOG = LogFactory.getLog(SessnodeFilter.class);
     private static final String SCOPE = RequestScope.class.getName();
+    /** The request attribute in which Spring Session keeps the session. If a later version renames it, a dispatch costs one more load. */
+    private static final String CURRENT_SESSION = SessionRepositoryFilter.SESSION_REPOSITORY_ATTR + ".CURRENT_SESSION";
     private static final byte[] BODY = "Sessions are unavailable. Please try again.\n".getBytes(StandardCharsets.US_ASCII);
     private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final int CAUSES_MAX = 32;
@@ -45,6 +48,8 @@ final class SessnodeFilter implements Filter {
         if (scope == null) {
             scope = new RequestScope(ids.resolveSessionIds((HttpServletRequest) request));
             request.setAttribute(SCOPE, scope);
+        } else if (request.getAttribute(CURRENT_SESSION) == null) {
+            scope.forgetLoaded(); // an async thread, which has no scope, may have invalidated the session
         }
         RequestScope outer = repository.enter(scope);
         try {

@@ -34,6 +34,13 @@ record SessnodeProperties(
         @DefaultValue("auto") Events events,
         @DefaultValue("spring-session") String eventGroup) {
 
+    /** A key that is empty, as from {@code ${KEY:}}, is not set. */
+    SessnodeProperties {
+        key = StringUtils.hasText(key) ? key : null;
+        keyFile = StringUtils.hasText(keyFile) ? keyFile : null;
+        acceptKeyFile = StringUtils.hasText(acceptKeyFile) ? acceptKeyFile : null;
+    }
+
     /** Which events are published. */
     enum Events { AUTO, ALL, NONE }
 

@@ -1,0 +1,193 @@
+package io.github.sessnode.spring;
+
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import jakarta.servlet.http.HttpSession;
+import java.io.IOException;
+import java.security.Principal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.http.ResponseEntity;
+import org.springframework.security.config.annotation.web.builders.HttpSecurity;
+import org.springframework.security.core.userdetails.User;
+import org.springframework.security.core.userdetails.UserDetailsService;
+import org.springframework.security.crypto.password.PasswordEncoder;
+import org.springframework.security.web.SecurityFilterChain;
+import org.springframework.session.FindByIndexNameSessionRepository;
+import org.springframework.session.Session;
+import org.springframework.session.security.SpringSessionBackedSessionRegistry;
+import org.springframework.web.bind.annotation.ExceptionHandler;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.servlet.ModelAndView;
+
+/** An application with Spring Security that knows nothing of sessnode. Any user may log in, with at most two sessions. */
+@Configuration(proxyBeanMethods = false)
+@EnableAutoConfiguration
+@Import(Shop.Pages.class)
+class Shop {
+    @Bean
+    <S extends Session> SecurityFilterChain security(HttpSecurity http, FindByIndexNameSessionRepository<S> sessions) throws Exception {
+        return http.csrf(csrf -> csrf.disable())
+                .authorizeHttpRequests(requests -> requests.requestMatchers("/me").authenticated().anyRequest().permitAll())
+                .formLogin(login -> login.defaultSuccessUrl("/me", true))
+                .logout(logout -> logout.addLogoutHandler((request, response, user) -> Gate.pass("logout " + user.getName())))
+                .sessionManagement(limit -> limit.maximumSessions(2).sessionRegistry(new SpringSessionBackedSessionRegistry<>(sessions)))
+                .build();
+    }
+
+    @Bean
+    UserDetailsService users() {
+        return name -> User.withUsername(name).password("any").roles("USER").build();
+    }
+
+    /** Accepts every password, and takes it for the name of a gate. */
+    @Bean
+    PasswordEncoder passwords() {
+        return new PasswordEncoder() {
+            @Override
+            public String encode(CharSequence password) {
+                return "any";
+            }
+
+            @Override
+            public boolean matches(CharSequence password, String encoded) {
+                Gate.pass(password.toString());
+                return true;
+            }
+        };
+    }
+
+    /** Holds a request that has loaded its session, until the test lets it go on. */
+    record Gate(String name, CompletableFuture<Void> reached, CompletableFuture<Void> opened) {
+        private static final Map<String, Gate> CLOSED = new ConcurrentHashMap<>();
+
+        static Gate close(String name) {
+            var gate = new Gate(name, new CompletableFuture<>(), new CompletableFuture<>());
+            CLOSED.put(name, gate);
+            return gate;
+        }
+
+        static void pass(String name) {
+            Gate gate = CLOSED.remove(name);
+            if (gate != null) {
+                gate.reached.complete(null);
+                gate.opened.orTimeout(3, TimeUnit.MINUTES).join();
+            }
+        }
+
+        void awaitRequest() {
+            reached.orTimeout(90, TimeUnit.SECONDS).join();
+        }
+
+        void open() {
+            opened.complete(null);
+        }
+    }
+
+    @RestController
+    static class Pages {
+        private final FindByIndexNameSessionRepository<? extends Session> sessions;
+
+        Pages(FindByIndexNameSessionRepository<? extends Session> sessions) {
+            this.sessions = sessions;
+        }
+
+        @GetMapping("/me")
+        String me(Principal user) {
+            return user.getName();
+        }
+
+        @GetMapping("/add")
+        String add(HttpSession session, @RequestParam("item") String item) {
+            Gate.pass(item);
+            cartOf(session).add(item);
+            return cartOf(session).toString();
+        }
+
+        @GetMapping("/add-async")
+        Callable<String> addAsync(HttpServletRequest request, @RequestParam("item") String item) {
+            return () -> add(request.getSession(), item);
+        }
+
+        @GetMapping("/add-after-flush")
+        void addAfterFlush(HttpSession session, HttpServletResponse response, @RequestParam("item") String item) throws IOException {
+            List<Object> cart = cartOf(session);
+            response.flushBuffer();
+            cart.add(item);
+        }
+
+        @GetMapping("/add-unserializable")
+        String addUnserializable(HttpServletRequest request) {
+            request.changeSessionId();
+            cartOf(request.getSession()).add(new Object());
+            return "added";
+        }
+
+        @GetMapping("/cart")
+        String cart(HttpServletRequest request) {
+            HttpSession session = request.getSession(false);
+            return session == null ? "no session" : String.valueOf(session.getAttribute("cart"));
+        }
+
+        @GetMapping("/renew")
+        String renew(HttpServletRequest request, @RequestParam("gate") String gate) {
+            request.getSession();
+            Gate.pass(gate);
+            request.changeSessionId();
+            return "renewed";
+        }
+
+        @GetMapping("/renew-and-invalidate")
+        String renewAndInvalidate(HttpServletRequest request) {
+            request.changeSessionId();
+            request.getSession().invalidate();
+            return cart(request);
+        }
+
+        @GetMapping("/invalidate-async")
+        Callable<ModelAndView> invalidateAsync(HttpSession session) {
+            return () -> {
+                session.invalidate();
+                return new ModelAndView("forward:/add?item=fresh");
+            };
+        }
+
+        @GetMapping("/timeout")
+        String timeout(HttpSession session) {
+            return Integer.toString(session.getMaxInactiveInterval());
+        }
+
+        @GetMapping("/logout-everywhere")
+        String logoutEverywhere(Principal user) {
+            Map<String, ? extends Session> found = sessions.findByPrincipalName(user.getName());
+            found.keySet().forEach(sessions::deleteById);
+            return Integer.toString(found.size());
+        }
+
+        /** Many applications have such a handler. It must not hide a failed commit. */
+        @ExceptionHandler(Exception.class)
+        ResponseEntity<String> sorry() {
+            return ResponseEntity.internalServerError().body("sorry");
+        }
+
+        private static List<Object> cartOf(HttpSession session) {
+            if (session.getAttribute("cart") == null) {
+                session.setAttribute("cart", new ArrayList<>());
+            }
+            @SuppressWarnings("unchecked")
+            List<Object> cart = (List<Object>) session.getAttribute("cart");
+            return cart;
+        }
+    }
+}
