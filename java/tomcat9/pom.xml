@@ -15,6 +15,8 @@
     <tomcat9.version>9.0.111</tomcat9.version>
     <!-- The sources are those of ../tomcat, which is checked. -->
     <checkstyle.skip>true</checkstyle.skip>
+    <!-- What differs most in Tomcat 9. -Pall runs all tests. -->
+    <tomcat9.tests>LoginTest</tomcat9.tests>
   </properties>
 
   <dependencies>
@@ -71,6 +73,9 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
+          <includes>
+            <include>${tomcat9.tests}</include>
+          </includes>
           <systemPropertyVariables>
             <tomcat.test.version>${tomcat9.version}</tomcat.test.version>
           </systemPropertyVariables>
@@ -99,4 +104,13 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>all</id>
+      <properties>
+        <tomcat9.tests>*Test</tomcat9.tests>
+      </properties>
+    </profile>
+  </profiles>
 </project>

@@ -16,6 +16,7 @@ import org.apache.coyote.http2.Http2Protocol;
 
 /** An embedded Tomcat on loopback. All tests share two of them, which have a jvmRoute each. */
 final class Server implements AutoCloseable {
+    private static final int TIMEOUT_MILLIS = 600_000; // so that a busy machine causes none
     private static final Logger TOMCAT_LOG = Logger.getLogger("org.apache"); // loggers are held weakly
     private static final Logger CLIENT_LOG = Logger.getLogger("io.github.sessnode");
 
@@ -40,7 +41,13 @@ final class Server implements AutoCloseable {
             tomcat.setBaseDir(base.toString());
             tomcat.setPort(0);
             tomcat.getConnector().setProperty("address", "127.0.0.1");
-            tomcat.getConnector().addUpgradeProtocol(new Http2Protocol());
+            tomcat.getConnector().setProperty("connectionTimeout", String.valueOf(TIMEOUT_MILLIS));
+            tomcat.getConnector().setAsyncTimeout(TIMEOUT_MILLIS);
+            Http2Protocol http2 = new Http2Protocol();
+            http2.setReadTimeout(TIMEOUT_MILLIS);
+            http2.setWriteTimeout(TIMEOUT_MILLIS);
+            http2.setKeepAliveTimeout(TIMEOUT_MILLIS);
+            tomcat.getConnector().addUpgradeProtocol(http2);
             ajp.setPort(0);
             ajp.setProperty("address", "127.0.0.1");
             ajp.setProperty("secretRequired", "false");
