@@ -18,6 +18,7 @@ final class RequestScope {
     private final List<String> carried;
     private final Map<String, SessnodeSession> loaded = new HashMap<>(); // by carried id; null: there is none
     private SessnodeSession created;
+    private String resumedId;
     private SessnodeException outage;
 
     /** Takes the session ids that the request carries. */
@@ -42,8 +43,22 @@ final class RequestScope {
         return !state.ended() && state.isStoredAs(id) ? session : null;
     }
 
-    void forgetLoaded() {
-        loaded.values().removeIf(Objects::nonNull);
+    /**
+     * Begins a later dispatch. An async thread, which has no scope, may have loaded, created or invalidated the session meanwhile.
+     *
+     * @param currentId that of the request's session now; null if it has none
+     */
+    void resume(String currentId) {
+        resumedId = currentId;
+        if (currentId == null) {
+            loaded.values().removeIf(Objects::nonNull);
+        }
+    }
+
+    /** Reports whether a copy is the request's session, and not one that the application has looked up. */
+    boolean owns(SessnodeSession session) {
+        SessnodeSession own = own(session.getId());
+        return own == null ? session.getId().equals(resumedId) : own == session;
     }
 
     /** Notes a new session. It fails if the request may have a session that could not be loaded. */

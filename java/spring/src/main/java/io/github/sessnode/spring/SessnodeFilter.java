@@ -2,13 +2,16 @@ package io.github.sessnode.spring;
 
 import io.github.sessnode.KeyRefusedException;
 import io.github.sessnode.UnavailableException;
+import jakarta.servlet.DispatcherType;
 import jakarta.servlet.Filter;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.ServletRequest;
 import jakarta.servlet.ServletResponse;
+import jakarta.servlet.ServletResponseWrapper;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
+import jakarta.servlet.http.HttpSession;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
@@ -48,8 +51,8 @@ final class SessnodeFilter implements Filter {
         if (scope == null) {
             scope = new RequestScope(ids.resolveSessionIds((HttpServletRequest) request));
             request.setAttribute(SCOPE, scope);
-        } else if (request.getAttribute(CURRENT_SESSION) == null) {
-            scope.forgetLoaded(); // an async thread, which has no scope, may have invalidated the session
+        } else {
+            scope.resume(request.getAttribute(CURRENT_SESSION) instanceof HttpSession current ? current.getId() : null);
         }
         RequestScope outer = repository.enter(scope);
         try {
@@ -59,7 +62,7 @@ final class SessnodeFilter implements Filter {
             if (outage == null || response.isCommitted()) {
                 throw e;
             }
-            refuse((HttpServletResponse) response, outage);
+            refuse(request.getDispatcherType() == DispatcherType.ASYNC ? unwrapped(response) : (HttpServletResponse) response, outage);
         } finally {
             repository.enter(outer);
         }
@@ -73,6 +76,15 @@ final class SessnodeFilter implements Filter {
             }
         }
         return null;
+    }
+
+    /** An async dispatch has the wrappers of the first one, and that of Spring Session would try to save again. */
+    private static HttpServletResponse unwrapped(ServletResponse response) {
+        ServletResponse inner = response;
+        while (inner instanceof ServletResponseWrapper wrapper) {
+            inner = wrapper.getResponse();
+        }
+        return (HttpServletResponse) inner;
     }
 
     /** Writes the response itself, because the application's error page would ask for the session again. */

@@ -57,7 +57,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
     @Override
     public void save(SessnodeSession session) {
         RequestScope scope = scopes.get();
-        if (scope == null || scope.own(session.getId()) != session) {
+        if (scope == null || !scope.owns(session)) {
             saver.save(session);
             return;
         }

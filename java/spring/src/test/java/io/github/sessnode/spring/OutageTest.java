@@ -54,6 +54,7 @@ class OutageTest {
         HttpResponse<String> response = pending.join();
         assertEquals(503, response.statusCode(), () -> response.uri() + ": " + response.body());
         assertEquals(List.of(), response.headers().allValues("Set-Cookie"), response.uri()::toString);
+        assertTrue(response.body().startsWith("Sessions are unavailable"), response::body);
         assertTrue(response.headers().firstValue("Retry-After").isPresent());
     }
 }

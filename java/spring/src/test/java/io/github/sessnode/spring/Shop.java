@@ -1,5 +1,6 @@
 package io.github.sessnode.spring;
 
+import jakarta.servlet.Filter;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import jakarta.servlet.http.HttpSession;
@@ -13,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
@@ -36,6 +38,23 @@ import org.springframework.web.servlet.ModelAndView;
 @EnableAutoConfiguration
 @Import(Shop.Pages.class)
 class Shop {
+    private static final String DISPATCHED = "dispatched";
+
+    @Bean
+    FilterRegistrationBean<Filter> dispatchSignal() {
+        var registration = new FilterRegistrationBean<Filter>((request, response, chain) -> {
+            var dispatched = new CompletableFuture<Void>();
+            request.setAttribute(DISPATCHED, dispatched);
+            try {
+                chain.doFilter(request, response);
+            } finally {
+                dispatched.complete(null);
+            }
+        });
+        registration.setOrder(Integer.MIN_VALUE);
+        return registration;
+    }
+
     @Bean
     <S extends Session> SecurityFilterChain security(HttpSecurity http, FindByIndexNameSessionRepository<S> sessions) throws Exception {
         return http.csrf(csrf -> csrf.disable())
@@ -117,7 +136,7 @@ class Shop {
 
         @GetMapping("/add-async")
         Callable<String> addAsync(HttpServletRequest request, @RequestParam("item") String item) {
-            return () -> add(request.getSession(), item);
+            return afterDispatch(request, () -> add(request.getSession(), item));
         }
 
         @GetMapping("/add-after-flush")
@@ -156,11 +175,11 @@ class Shop {
         }
 
         @GetMapping("/invalidate-async")
-        Callable<ModelAndView> invalidateAsync(HttpSession session) {
-            return () -> {
+        Callable<ModelAndView> invalidateAsync(HttpServletRequest request, HttpSession session) {
+            return afterDispatch(request, () -> {
                 session.invalidate();
                 return new ModelAndView("forward:/add?item=fresh");
-            };
+            });
         }
 
         @GetMapping("/timeout")
@@ -179,6 +198,15 @@ class Shop {
         @ExceptionHandler(Exception.class)
         ResponseEntity<String> sorry() {
             return ResponseEntity.internalServerError().body("sorry");
+        }
+
+        /** Delays async work until the request's thread has left Spring Session's filter, whose state is not safe for two threads. */
+        private static <T> Callable<T> afterDispatch(HttpServletRequest request, Callable<T> work) {
+            var dispatched = (CompletableFuture<?>) request.getAttribute(DISPATCHED);
+            return () -> {
+                dispatched.get(3, TimeUnit.MINUTES);
+                return work.call();
+            };
         }
 
         private static List<Object> cartOf(HttpSession session) {
