@@ -35,6 +35,7 @@ public final class SessnodeSession implements Session {
     /** Whether a commit went unanswered, so that the session may be stored under {@link #id} already. */
     private boolean unsure;
     private boolean ended;
+    private Renewals renewals; // null in an event's session
 
     private SessnodeSession(String id, Attributes attributes, Instant born, Instant accessed, Duration timeout, boolean accessCounted) {
         this.id = id;
@@ -45,17 +46,20 @@ public final class SessnodeSession implements Session {
         this.accessCounted = accessCounted;
     }
 
-    static SessnodeSession create(Attributes empty, Duration timeout) {
+    static SessnodeSession create(Attributes empty, Duration timeout, Renewals renewals) {
         Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
         empty.setReserved(CREATED, Long.toString(now.toEpochMilli()).getBytes(StandardCharsets.US_ASCII));
-        return new SessnodeSession(SessnodeClient.newId(), empty, now, now, timeout, false);
+        var session = new SessnodeSession(SessnodeClient.newId(), empty, now, now, timeout, false);
+        session.renewals = renewals;
+        return session;
     }
 
-    static SessnodeSession loaded(SessionVersion version, Attributes empty, boolean accessCounted) {
+    static SessnodeSession loaded(SessionVersion version, Attributes empty, boolean accessCounted, Renewals renewals) {
         empty.loaded(version);
         Duration timeout = version.idleTimeout().isZero() ? NEVER : version.idleTimeout();
         var session = new SessnodeSession(version.id(), empty, version.created(), version.lastAccessed(), timeout, accessCounted);
         session.stored = version;
+        session.renewals = renewals;
         return session;
     }
 
@@ -75,6 +79,9 @@ public final class SessnodeSession implements Session {
     @Override
     public synchronized String changeSessionId() {
         id = SessnodeClient.newIdFor(id);
+        if (stored != null) {
+            renewals.add(id, stored.id());
+        }
         return id;
     }
 

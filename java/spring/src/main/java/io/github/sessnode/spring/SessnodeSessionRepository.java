@@ -32,6 +32,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
     private final Serializer serializer;
     private final Duration timeout;
     private final Saver saver;
+    private final Renewals renewals = new Renewals();
     private final ThreadLocal<RequestScope> scopes = new ThreadLocal<>();
     /** The unreadable attributes that have had their warning. */
     private final Set<String> warned = ConcurrentHashMap.newKeySet();
@@ -46,7 +47,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
     @Override
     public SessnodeSession createSession() {
         RequestScope scope = scopes.get();
-        SessnodeSession session = SessnodeSession.create(newAttributes(), timeout);
+        SessnodeSession session = SessnodeSession.create(newAttributes(), timeout, renewals);
         if (scope != null) {
             scope.add(session);
         }
@@ -92,6 +93,10 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
         if (own != null) {
             scope.guard(() -> saver.destroy(own));
         } else if (SessnodeClient.isId(id)) {
+            String former = renewals.formerId(id);
+            if (former != null) {
+                client.commit(Commit.destroy(former));
+            }
             client.commit(Commit.destroy(id));
         }
     }
@@ -135,7 +140,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
 
     private SessnodeSession read(String id, boolean access) {
         try {
-            return SessnodeSession.loaded(access ? client.load(id) : client.peek(id), newAttributes(), access);
+            return SessnodeSession.loaded(access ? client.load(id) : client.peek(id), newAttributes(), access, renewals);
         } catch (SessionEndedException e) {
             return null;
         }

@@ -194,6 +194,17 @@ class RepositoryTest {
     }
 
     @Test
+    void deletingAnUnsavedNewIdEndsTheSession() { // as changeSessionId and invalidate do on an async thread
+        String before = create(fresh -> { });
+        SessnodeSession session = repository.findById(before);
+        repository.deleteById(session.changeSessionId());
+
+        assertNull(repository.findById(before));
+        repository.save(session);
+        assertNull(repository.findById(session.getId()));
+    }
+
+    @Test
     void oddIdsAreNoSession() {
         String id = create(session -> { });
         for (String odd : new String[] {null, "", " " + id, "x".repeat(500)}) {
