@@ -6,6 +6,7 @@ import io.github.sessnode.internal.codec.Claim;
 import io.github.sessnode.internal.codec.CommitRequest;
 import io.github.sessnode.internal.codec.Ids;
 import io.github.sessnode.internal.codec.LayoutMessage;
+import io.github.sessnode.internal.transport.Connection;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
@@ -27,7 +28,7 @@ public final class Layout {
 
     private long cluster;
     /** The members that each connection has reported. */
-    private final Map<Object, Map<Long, String>> sources = new HashMap<>();
+    private final Map<Connection, Map<Long, String>> sources = new HashMap<>();
     private Map<Long, String> members = Map.of();
     private long lostAt;
 
@@ -67,11 +68,14 @@ public final class Layout {
     }
 
     /** Merges a node's layout, and reports whether it replaced a cluster whose nodes are all gone. */
-    boolean apply(Object source, LayoutMessage message, long now) throws IOException {
+    boolean apply(Connection source, LayoutMessage message, long now) throws IOException {
         boolean isFirst = slots() == 0;
         boolean isOther = !isFirst && (message.cluster() != cluster || message.slots() != slots());
         if (isOther && (!sources.isEmpty() || now - lostAt < ADOPT_AFTER)) {
             throw new IOException(String.format("the node belongs to cluster %016x, not %016x", message.cluster(), cluster));
+        }
+        if (isOutnumbered(source, message.members())) {
+            throw new IOException("the node is on the smaller side of a network partition, and may have stale sessions");
         }
         // Nodes that all restarted keep their cluster's id, but claim slots from the first epoch again.
         boolean isRestarted = !isFirst && sources.isEmpty() && Collections.disjoint(members.keySet(), message.members().keySet());
@@ -93,11 +97,20 @@ public final class Layout {
     }
 
     /** Drops the members that a connection has reported. */
-    void forget(Object source, long now) {
+    void forget(Connection source, long now) {
         if (sources.remove(source) != null) {
             lostAt = now;
             mergeMembers();
         }
+    }
+
+    /**
+     * Reports whether a node that answers is on a larger side than the given members. A node that was cut off has claimed all slots, and
+     * the client may reach it again before the other nodes do. Following its claims then would make sessions disappear until the merge.
+     */
+    private boolean isOutnumbered(Connection source, Map<Long, String> side) {
+        return sources.entrySet().stream().anyMatch(other -> other.getKey() != source && other.getKey().isResponsive()
+                && other.getValue().size() > side.size() && Collections.disjoint(other.getValue().keySet(), side.keySet()));
     }
 
     private static boolean raise(AtomicReferenceArray<Claim> all, Claim claim) {

@@ -288,6 +288,23 @@ class RetryTest {
         other.take();
     }
 
+    @Test
+    void doesNotFollowTheSmallerSideOfAPartition() throws Exception {
+        try (ScriptedNode third = new ScriptedNode()) {
+            third.announce(1, 2, other, third);
+            other.announce(1, 2, other, third);
+            Await.until("the larger side is connected", third::isSubscribed);
+            primary.announce(1, 9, primary);
+            Await.until("the smaller side is dropped", () -> !primary.isSubscribed());
+            commit(1);
+            other.take();
+
+            primary.announce(1, 10, primary, other, third);
+            other.announce(1, 10, primary, other, third);
+            rig.runUntil("the node is used again after the merge", primary::isSubscribed);
+        }
+    }
+
     private CompletableFuture<Reply> commit(int bytes) {
         return rig.cluster.callAsync(commitOf(bytes));
     }
