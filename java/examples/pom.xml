@@ -11,6 +11,10 @@
   </parent>
   <artifactId>sessnode-examples</artifactId>
 
+  <properties>
+    <maven.source.skip>true</maven.source.skip>
+  </properties>
+
   <dependencyManagement>
     <dependencies>
       <dependency>

@@ -12,6 +12,10 @@
   </parent>
   <artifactId>sessnode-e2e-boot3</artifactId>
 
+  <properties>
+    <maven.source.skip>true</maven.source.skip>
+  </properties>
+
   <dependencyManagement>
     <dependencies>
       <dependency>
