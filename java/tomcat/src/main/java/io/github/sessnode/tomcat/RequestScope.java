@@ -6,6 +6,7 @@ import io.github.sessnode.SessnodeException;
 import jakarta.servlet.AsyncEvent;
 import jakarta.servlet.AsyncListener;
 import jakarta.servlet.ServletException;
+import jakarta.servlet.http.Cookie;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.util.List;
@@ -17,6 +18,7 @@ import org.apache.catalina.Session;
 import org.apache.catalina.Valve;
 import org.apache.catalina.connector.Request;
 import org.apache.catalina.connector.Response;
+import org.apache.catalina.core.ApplicationSessionCookieConfig;
 import org.apache.coyote.ActionCode;
 
 /**
@@ -69,6 +71,19 @@ final class RequestScope implements AsyncListener {
     static boolean holds(SessnodeSession session) {
         RequestScope scope = CURRENT.get();
         return scope != null && scope.has(session);
+    }
+
+    /**
+     * Removes the browser's cookie if the session is that of this thread's request. A logout that finds its session gone cannot tell
+     * whether another server has given it a new id, under which the browser would stay logged in.
+     */
+    static void removeCookie(SessnodeSession session) {
+        Request request = holds(session) ? CURRENT.get().request : null;
+        if (request != null && request.isRequestedSessionIdFromCookie() && request.getSessionInternal(false) == session) {
+            Cookie cookie = ApplicationSessionCookieConfig.createSessionCookie(request.getContext(), "", request.isSecure());
+            cookie.setMaxAge(0);
+            request.getResponse().addSessionCookieInternal(cookie); // the cookie of a new session replaces it
+        }
     }
 
     /** Runs the request, or one dispatch of an asynchronous request. */

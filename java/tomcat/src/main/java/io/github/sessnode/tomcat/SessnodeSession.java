@@ -220,6 +220,7 @@ final class SessnodeSession extends StandardSession {
             getPrincipal(); // Tomcat logs the one in its field out
             super.expire(notify);
         } else if (listeners == StoredSession.Listeners.ELSEWHERE) {
+            RequestScope.removeCookie(this);
             manager.remove(this);
             endLocally();
         }

@@ -123,7 +123,7 @@ final class ListenersTest {
         for (int round = 0; round < 10; round++) {
             Visitor visitor = SITE.visitor().set(A, "seat", "5A");
             CyclicBarrier loaded = new CyclicBarrier(2);
-            Stream.of(A, B).map(server -> visitor.start(server, (request, response) -> {
+            Stream.of(A, B).map(server -> visitor.at(SITE).start(server, (request, response) -> {
                 HttpSession session = request.getSession();
                 loaded.await(2, TimeUnit.MINUTES);
                 session.invalidate();
@@ -136,7 +136,7 @@ final class ListenersTest {
     @Test
     void logoutOfAFullSessionLeavesTheListenersToItsEvent() {
         Visitor visitor = SITE.visitor().change(A, session -> IntStream.range(0, 254).forEach(i -> session.setAttribute("a" + i, i)));
-        visitor.change(B, HttpSession::invalidate);
+        visitor.at(SITE).change(B, HttpSession::invalidate);
         assertEquals("no session", visitor.get(A, "a0"));
         Await.until("the listener has run", () -> Journal.ends(visitor).size() == 1);
     }

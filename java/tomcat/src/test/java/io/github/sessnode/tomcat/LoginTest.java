@@ -167,6 +167,27 @@ final class LoginTest {
         assertEquals(List.of("no session", "no session"), List.of(visitor.get(A, "user"), visitor.get(B, "user")));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void logoutTakesTheCookieOfAParallelChangeOfId(boolean startsAnother) {
+        Visitor visitor = PLAIN.visitor().set(A, "user", "ann");
+        Pause pause = new Pause();
+        var logout = visitor.start(A, (request, response) -> {
+            pause.hold();
+            request.getSession().invalidate();
+            if (startsAnother) {
+                request.getSession().setAttribute("user", "guest");
+            }
+            return null;
+        });
+        pause.awaitReached();
+        visitor.run(B, (request, response) -> request.changeSessionId());
+        pause.resume();
+        assertEquals(200, logout.join().statusCode());
+        assertEquals(1, logout.join().headers().allValues("Set-Cookie").size());
+        assertEquals(startsAnother ? "guest" : "no session", visitor.get(B, "user"));
+    }
+
     @ParameterizedTest(autoCloseArguments = false)
     @MethodSource("both")
     void newSessionAfterALogoutInOneRequest(Site site) {

@@ -83,7 +83,7 @@ final class Visitor {
     CompletableFuture<HttpResponse<String>> send(HttpRequest.Builder request, Runnable onHeaders) {
         return HTTP.sendAsync(request.build(), info -> {
             info.headers().allValues("Set-Cookie").stream().filter(header -> header.startsWith("JSESSIONID="))
-                    .forEach(header -> cookie = header.split("[=;]")[1]);
+                    .forEach(header -> cookie = header.startsWith("JSESSIONID=;") ? null : header.split("[=;]")[1]);
             onHeaders.run();
             return HttpResponse.BodyHandlers.ofString().apply(info);
         });
