@@ -325,7 +325,7 @@ public final class Connection {
 
     private IOException explain(Exception failure) {
         if (failure instanceof ConnectException) {
-            return new IOException(failure.getMessage() + "; is a node running there? Release 063ccd0 and older have no TCP", failure);
+            return new IOException(failure.getMessage() + "; is a node running there, and is its TCP port open?", failure);
         }
         IOException cause = failure instanceof IOException io ? io
                 : new IOException(failure instanceof MalformedException ? failure.getMessage() : failure.toString(), failure);
