@@ -46,7 +46,7 @@ func parse(args []string) (o options, err error) {
 		" (default all; with -quick due, rounds and memory; with -only or -workloads rounds and managers)")
 	flags.IntVar(&o.rounds, "rounds", 0, "`number` of rounds (default 5; with -quick 1)")
 	flags.DurationVar(&o.span, "span", 0, "how long a workload is measured for (default 4s; with -quick 1.5s)")
-	flags.DurationVar(&o.warm, "warm", 0, "warm-up for each Tomcat in the part managers (default 12s; with -quick 3s)")
+	flags.DurationVar(&o.warm, "warm", 0, "time per Tomcat to start and warm up, in the part managers (default 16s; with -quick 6s)")
 	flags.IntVar(&o.sessions, "sessions", 10_000, "`number` of sessions")
 	flags.StringVar(&o.out, "out", "", "`FILE` for all figures as JSON")
 	flags.StringVar(&o.add, "add", "", "`FILE` from an earlier -out: keep its figures where this run measures none")

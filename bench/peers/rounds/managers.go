@@ -75,6 +75,7 @@ func (p Plan) routings(count int) []bool {
 
 // manager measures one manager on a number of Tomcats. The cells share the servers, and take turns.
 func (p Plan) manager(ctx context.Context, product stand.Product, count int, keep Keep) error {
+	warmAt := time.Now().Add(time.Duration(count) * p.TomcatWarm)
 	product.Generators = 0 // each cell has its own
 	all, end, err := p.begin(ctx, product, stand.Options{Tomcats: count})
 	defer end()
@@ -99,7 +100,7 @@ func (p Plan) manager(ctx context.Context, product stand.Product, count int, kee
 		}
 		cells = append(cells, c)
 	}
-	if err := p.warmCells(ctx, cells, time.Duration(count)*p.TomcatWarm); err != nil {
+	if err := p.warmCells(ctx, cells, time.Until(warmAt)); err != nil {
 		return err
 	}
 	for range p.Rounds {
@@ -126,8 +127,9 @@ func (p Plan) manager(ctx context.Context, product stand.Product, count int, kee
 
 // warmCells loads the cells in turn for a while, and drops the figures. The last turns have all callers, which starts the servers' threads.
 func (p Plan) warmCells(ctx context.Context, cells []cell, span time.Duration) error {
-	p.Say("  warming up for %v", span)
-	turns := int(span / (time.Duration(len(cells)) * p.visitTime(p.Warm+p.Span)))
+	round := time.Duration(len(cells)) * p.visitTime(p.Warm+p.Span)
+	turns := max(1, int(span/max(round, time.Millisecond)))
+	p.Say("  warming up for %v", (time.Duration(turns) * round).Round(time.Second))
 	for left := turns; left > 0; left-- {
 		callers := warmCallers
 		if left <= (turns+3)/4 {

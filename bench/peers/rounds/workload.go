@@ -92,7 +92,7 @@ type Plan struct {
 	Warm       time.Duration // warm-up before each workload
 	Span       time.Duration // how long a workload is measured
 	FirstWarm  time.Duration // warm-up before a product's first workload, for JIT compilers
-	TomcatWarm time.Duration // warm-up in PartManagers, for each Tomcat
+	TomcatWarm time.Duration // in PartManagers, the time for each Tomcat to start, get its sessions and warm up
 	Sessions   int
 	Dir        string
 	Profiles   string // directory for the generators' CPU profiles; empty for none
@@ -115,20 +115,20 @@ func (p Plan) workloads(m Mode) []Workload {
 
 // Full returns the plan for published figures.
 func Full() Plan {
-	return Plan{Rounds: 5, Warm: time.Second, Span: 4 * time.Second, FirstWarm: 3 * time.Second, TomcatWarm: 12 * time.Second, Sessions: 10_000}
+	return Plan{Rounds: 5, Warm: time.Second, Span: 4 * time.Second, FirstWarm: 3 * time.Second, TomcatWarm: 16 * time.Second, Sessions: 10_000}
 }
 
 // Quick returns a plan that takes a few minutes per product.
 func Quick() Plan {
 	return Plan{
-		Rounds: 1, Warm: 300 * time.Millisecond, Span: 1500 * time.Millisecond, FirstWarm: 2 * time.Second, TomcatWarm: 3 * time.Second,
+		Rounds: 1, Warm: 300 * time.Millisecond, Span: 1500 * time.Millisecond, FirstWarm: 2 * time.Second, TomcatWarm: 6 * time.Second,
 		Sessions: 10_000,
 	}
 }
 
 // String describes the plan.
 func (p Plan) String() string {
-	managers := fmt.Sprintf("session managers: %d turns of %v, after a warm-up of %v for each Tomcat", p.Rounds, p.visitTime(p.Span), p.TomcatWarm)
+	managers := fmt.Sprintf("session managers: %d turns of %v, after %v per Tomcat to start and warm up", p.Rounds, p.visitTime(p.Span), p.TomcatWarm)
 	switch {
 	case !slices.Contains(p.Parts, PartManagers):
 		return p.describeRounds()
