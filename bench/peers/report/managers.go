@@ -90,7 +90,8 @@ func (r *Results) ManagersSection(modes, workloads []Label) string {
 		return ""
 	}
 	var s strings.Builder
-	s.WriteString(managersHeading + "\nFrom `make bench-tomcat`; see the [method](../docs/internals/benchmarking.md#session-managers-in-tomcat).\n\n")
+	s.WriteString(managersHeading + "\nFrom `make bench-tomcat`; ")
+	s.WriteString("see the [method](../docs/internals/benchmarking.md#session-managers-in-tomcat).\n\n")
 	writeTargets(&s, r.judge(managerTargets()))
 	s.WriteString(tables.String() + "\n")
 	r.writeModes(&s, slices.DeleteFunc(slices.Clone(modes), func(m Label) bool {

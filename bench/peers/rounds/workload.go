@@ -128,7 +128,8 @@ func Quick() Plan {
 
 // String describes the plan.
 func (p Plan) String() string {
-	managers := fmt.Sprintf("session managers: %d turns of %v, after %v per Tomcat to start and warm up", p.Rounds, p.visitTime(p.Span), p.TomcatWarm)
+	managers := fmt.Sprintf("session managers: %d turns of %v, after %v per Tomcat to start and warm up",
+		p.Rounds, p.visitTime(p.Span), p.TomcatWarm)
 	switch {
 	case !slices.Contains(p.Parts, PartManagers):
 		return p.describeRounds()
