@@ -34,7 +34,8 @@ func TestProjectsOutside(t *testing.T) {
 		if got, _ := filepath.Glob(filepath.Join(dir, "target/dependency/*")); len(got) != 1 { // the pattern is valid
 			t.Errorf("got the dependencies %q, want only the client", got)
 		}
-		checkCart(t, n, "-cp", filepath.Join(dir, "target/classes")+string(os.PathListSeparator)+filepath.Join(dir, "target/dependency/*"), "client.Cart")
+		classes := filepath.Join(dir, "target/classes") + string(os.PathListSeparator) + filepath.Join(dir, "target/dependency/*")
+		checkCart(t, n, "-cp", classes, "client.Cart")
 	})
 	for _, boot := range regexp.MustCompile(`<(boot\d)\.version>([^<]+)`).FindAllStringSubmatch(read(t, "../pom.xml"), -1) {
 		t.Run(boot[1], func(t *testing.T) {
@@ -50,7 +51,8 @@ func TestProjectsOutside(t *testing.T) {
 // dependency returns the dependency on sessnode that a page of the guide shows.
 func dependency(t *testing.T, page, version string) string {
 	t.Helper()
-	found := regexp.MustCompile(`(?s)<dependency>\s*<groupId>io\.github\.sessnode<.*?</dependency>`).FindString(read(t, "../../docs/guide/"+page))
+	element := regexp.MustCompile(`(?s)<dependency>\s*<groupId>io\.github\.sessnode<.*?</dependency>`)
+	found := element.FindString(read(t, "../../docs/guide/"+page))
 	if !strings.Contains(found, guideVersion) {
 		t.Fatalf("%s shows no dependency on version %s", page, guideVersion)
 	}
@@ -77,4 +79,6 @@ const bootProject = `
 	<dependencies>
 		<dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-web</artifactId></dependency>%s
 	</dependencies>
-	<build><plugins><plugin><groupId>org.springframework.boot</groupId><artifactId>spring-boot-maven-plugin</artifactId></plugin></plugins></build>`
+	<build><plugins>
+		<plugin><groupId>org.springframework.boot</groupId><artifactId>spring-boot-maven-plugin</artifactId></plugin>
+	</plugins></build>`

@@ -59,7 +59,8 @@ func newTomcat(t *testing.T, major, line string, sources ...string) *server {
 		args = append(args, "-J"+flag)
 	}
 	for _, source := range sources {
-		args = append(args, write(t, filepath.Join(s.Dir, "src", filepath.Base(source)), strings.ReplaceAll(read(t, source), "jakarta.", namespace)))
+		text := strings.ReplaceAll(read(t, source), "jakarta.", namespace)
+		args = append(args, write(t, filepath.Join(s.Dir, "src", filepath.Base(source)), text))
 	}
 	if said, err := exec.CommandContext(t.Context(), "javac", args...).CombinedOutput(); err != nil {
 		t.Fatalf("javac: %v\n%s", err, said)
@@ -84,14 +85,16 @@ func newBoot(t *testing.T, name string, args ...string) *server {
 	s := newServer(t, name)
 	host, port, _ := net.SplitHostPort(s.Addr) // FreeAddrs made it
 	s.Binary = testenv.Program(t, "java", "default-jdk-headless")
-	s.Args = slices.Concat(s.javaFlags(), []string{"-Djava.io.tmpdir=" + s.Dir}, args, []string{"--server.address=" + host, "--server.port=" + port})
+	s.Args = slices.Concat(s.javaFlags(), []string{"-Djava.io.tmpdir=" + s.Dir}, args)
+	s.Args = append(s.Args, "--server.address="+host, "--server.port="+port)
 	return s
 }
 
 // newBootShop prepares the shop that a Maven module has built. Two properties are all that it is told of the nodes.
 func newBootShop(t *testing.T, module string, n *nodes) *server {
 	t.Helper()
-	return newBoot(t, module, "-cp", classPath(t, module), "bootshop.BootShop", "--sessnode.nodes="+n.addrs(), "--sessnode.key-file="+n.keyFile)
+	return newBoot(t, module, "-cp", classPath(t, module), "bootshop.BootShop",
+		"--sessnode.nodes="+n.addrs(), "--sessnode.key-file="+n.keyFile)
 }
 
 // start starts servers and waits until they answer.
