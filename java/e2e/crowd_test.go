@@ -153,7 +153,7 @@ func (c *crowd) checkEnds(t *testing.T) {
 	began := time.Now()
 	must(t, c.processes().Await(t.Context(), waitLimit, func() error {
 		ends = c.readEnds(t)
-		if i := slices.IndexFunc(c.ended, func(v *visit) bool { return len(ends[v.name]) == 0 }); i >= 0 {
+		if i := slices.IndexFunc(c.ended, func(v *visit) bool { return len(ends[v.name]) == 0 && !v.mayBeUntold }); i >= 0 {
 			return fmt.Errorf("sessionDestroyed has not run for %s of %s", c.ended[i].name, c.ended[i].user)
 		}
 		return nil

@@ -25,6 +25,8 @@ type server struct {
 	*child.Process
 	// life is odd while the server takes requests, and grows at each change. A request was cut off if it changed meanwhile.
 	life atomic.Int64
+	// tellsInLogout is true if sessionDestroyed runs inside invalidate(), so that a kill there can prevent it.
+	tellsInLogout bool
 }
 
 func newServer(t *testing.T, name string) *server {
@@ -45,6 +47,7 @@ func newTomcat(t *testing.T, major, line string, sources ...string) *server {
 		jar, namespace = "sessnode-tomcat9", "javax."
 	}
 	s := newServer(t, "tomcat-"+filepath.Base(home))
+	s.tellsInLogout = true
 	must(t, os.CopyFS(filepath.Join(s.Dir, "conf"), os.DirFS(filepath.Join(home, "conf"))))
 	must(t, os.Remove(filepath.Join(s.Dir, "conf/logging.properties"))) // so that all logs go to the process's output
 	must(t, os.Mkdir(filepath.Join(s.Dir, "temp"), 0o700))

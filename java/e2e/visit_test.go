@@ -32,6 +32,8 @@ type visit struct {
 	items  []string
 	// unsure has the carts whose last request was cut off. Its commit may still arrive, so they are left alone.
 	unsure [cartCount]bool
+	// mayBeUntold is true if a server was killed in the logout, perhaps between storing it and calling sessionDestroyed.
+	mayBeUntold bool
 }
 
 // arrive opens the session, logs in and fills the carts. It returns errCut if the visitor has no usable cookie.
@@ -124,7 +126,7 @@ func (v *visit) leave(ctx context.Context) (raced bool, err error) {
 	}()
 	_, _, readErr := v.site.post(held, at, "", "meet?gate="+v.name+"-read")
 	v.turn += rand.IntN(2) // some logouts go to the server of that request
-	_, logoutErr := v.insist(ctx, v.cookie, "logout")
+	logoutErr := v.logout(ctx)
 	var writeErr error
 	if readErr == nil {
 		_, _, writeErr = v.site.post(held, at, "", "meet?gate="+v.name+"-write")
@@ -136,6 +138,16 @@ func (v *visit) leave(ctx context.Context) (raced bool, err error) {
 		}
 	}
 	return lingerErr == nil, v.checkEnded(ctx, v.cookie, "logout")
+}
+
+func (v *visit) logout(ctx context.Context) error {
+	at := v.next()
+	_, _, err := v.site.post(ctx, at, v.cookie, "logout")
+	if errors.Is(err, errCut) {
+		v.mayBeUntold = at.tellsInLogout
+		_, err = v.insist(ctx, v.cookie, "logout")
+	}
+	return err
 }
 
 // linger makes the request that is in flight at the logout. It alone may be refused, since it changes a session that has ended:
