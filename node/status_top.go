@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/directory"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -177,7 +178,7 @@ func (t *top) sessions(now time.Duration, slots int) (seconds, rate float64, bus
 	busiest = make([]TopSession, 0, len(sums))
 	for _, e := range sums {
 		busiest = append(busiest, TopSession{
-			App: e.key.App, Session: replica.ShortID(e.key.ID), Slot: replica.SlotOf(e.key.ID, slots),
+			App: e.key.App, Session: directory.Brief(e.key.ID), Slot: replica.SlotOf(e.key.ID, slots),
 			Rate: float64(e.count) / seconds, Least: float64(e.count-e.errorMax) / seconds,
 		})
 	}

@@ -58,7 +58,7 @@ var diagram = map[string]may{
 	"wire":     {ours: []string{"replica", "udp", "internal/codec", "internal/pki", "internal/quicsock", "internal/quicktcp", "internal/sleep", "internal/tcpport"}, modules: []string{quicModule}, testOurs: []string{"internal/pki/pkitest"}},
 	"node": {
 		ours: []string{"ring", "replica", "failover", "wire", "cache", "store", "internal/archivelink", "internal/durable", "internal/guard", "internal/histogram", "internal/linkhealth",
-			"node/internal/clock", "node/internal/probefilter", "node/internal/proxywarn", "node/internal/seeds", "node/internal/sysmem"},
+			"internal/directory", "node/internal/clock", "node/internal/probefilter", "node/internal/proxywarn", "node/internal/seeds", "node/internal/sysmem"},
 		modules: []string{memberlistModule}, testModules: []string{sysModule},
 		testOurs: []string{"client", "client/clienttest", "internal/feed", "store/storetest"}, // a node is a store too
 	},
@@ -122,6 +122,8 @@ var diagram = map[string]may{
 	"internal/linkhealth":        {pure: true},
 	"internal/unixsock":          {},
 	"internal/proxy":             {ours: []string{"client", "replica"}, testOurs: []string{"node", "redis"}},
+
+	"internal/directory": {ours: []string{"replica", "internal/collection", "internal/event"}},
 
 	"java/e2e":           {testOurs: []string{"chaos/lab", "child", "child/localcluster", "client", "wire"}},
 	"internal/repocheck": {},

@@ -1,0 +1,57 @@
+package directory
+
+import (
+	"cmp"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// Entry describes a session without its contents.
+type Entry struct {
+	App  Text   `json:"app"`
+	ID   Text   `json:"id"`   // a credential: show Name
+	Name string `json:"name"` // see [Name]
+	User Text   `json:"user,omitempty"`
+
+	Created time.Time `json:"created"`
+	Used    time.Time `json:"used"` // the last write or replicated access
+	Ends    time.Time `json:"ends"` // at the latest
+	Ended   bool      `json:"ended,omitempty"`
+}
+
+// Text is a string that keeps its bytes in JSON, where it is percent-encoded. Convert it to a string to show it.
+type Text string
+
+// MarshalText implements encoding.TextMarshaler.
+func (t Text) MarshalText() ([]byte, error) { return []byte(url.QueryEscape(string(t))), nil }
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (t *Text) UnmarshalText(b []byte) error {
+	text, err := url.QueryUnescape(string(b))
+	*t = Text(text)
+	return err
+}
+
+// Key returns the key of the session.
+func (e *Entry) Key() replica.Key { return replica.Key{App: string(e.App), ID: string(e.ID)} }
+
+// EntryOf describes a session. The result shares no memory with it.
+func EntryOf(s *replica.Session) Entry {
+	user, _ := s.Get(replica.AttrPrincipal)
+	return Entry{
+		App: Text(strings.Clone(s.Key.App)), ID: Text(strings.Clone(s.Key.ID)), Name: strings.Clone(Name(s.Key.ID, s)), User: Text(user),
+		Created: time.UnixMilli(s.Born.Wall()).UTC(), Used: time.UnixMilli(s.Touched.Wall()).UTC(),
+		Ends: time.UnixMilli(s.Settings.Deadline).UTC(), Ended: s.Ending != replica.Alive,
+	}
+}
+
+// IsCopy reports whether an id is that of the copy that a login leaves under the former session id for a minute.
+func IsCopy(id string) bool { return strings.HasPrefix(id, event.FormerPrefix) }
+
+func newestFirst(a, b Entry) int {
+	return cmp.Or(b.Created.Compare(a.Created), cmp.Compare(a.App, b.App), cmp.Compare(a.ID, b.ID))
+}
