@@ -45,3 +45,12 @@ func (c *Core) listMore(now replica.Instant, l *replica.List, answer *replica.Re
 		answer.Slots = append(answer.Slots, slot)
 	}
 }
+
+// Served returns the sessions of a slot for inspection, or nil if this node would not answer a List about them. partial is as in
+// [replica.Result].
+func (c *Core) Served(now replica.Instant, slot uint32) (data *replica.Slot, partial bool) {
+	if data = c.slots[slot].data; c.serving(now, slot) != replica.StatusOK || data.Reuniting() {
+		return nil, false
+	}
+	return data, c.missing.any.holds(now.Mono) && !c.guardActive() && c.isPartial(now, slot)
+}

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sessnode/sessnode/cache"
@@ -118,4 +120,22 @@ func (n *Node) NetworkEntries() (meters, paths int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return len(n.network.meters), len(n.network.paths)
+}
+
+// LongestPause is LongestWait with a rest between the attempts, which leaves the CPUs to ask.
+func (n *Node) LongestPause(ask func()) (most time.Duration) {
+	var probe sync.WaitGroup
+	var over atomic.Bool
+	probe.Go(func() {
+		for ; !over.Load(); time.Sleep(200 * time.Microsecond) {
+			began := time.Now()
+			n.mu.Lock()
+			most = max(most, time.Since(began))
+			n.mu.Unlock()
+		}
+	})
+	ask()
+	over.Store(true)
+	probe.Wait()
+	return most
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/directory"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -52,6 +53,8 @@ func (n *Node) command(name, argument string) (doc any, refused replica.Result) 
 		return n.slotList(argument)
 	case "top":
 		return n.Top(), refused
+	case directory.Command:
+		return n.sessionsPage(argument)
 	}
 	return nil, replica.Result{
 		Status: replica.StatusBadRequest, Detail: fmt.Sprintf("unknown command %q: this node may run an older version", name),

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/directory"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -25,6 +26,7 @@ type ConflictStatus struct {
 	Slot        uint32    `json:"slot"`
 	App         string    `json:"app"`
 	Session     string    `json:"session"`             // shortened session id
+	Name        string    `json:"name,omitempty"`      // of a Redis key: the part that tells it from others, which Session may lack
 	Attribute   string    `json:"attribute,omitempty"` // empty: the whole session, or its settings
 	Lost        string    `json:"lost"`                // HLC timestamp of the dropped write
 	LostWritten time.Time `json:"lost_written"`
@@ -75,6 +77,9 @@ func (c *conflicts) describe(node string) Conflicts {
 			Lost: k.Lost.String(), LostWritten: timeOf(k.Lost.Wall()),
 			Kept: k.Kept.String(), KeptWritten: timeOf(k.Kept.Wall()), Why: k.Cause.String(),
 		})
+		if !replica.WellFormedID(k.Key.ID) {
+			all.Kept[len(all.Kept)-1].Name = directory.Name(k.Key.ID, nil)
+		}
 	}
 	return all
 }

@@ -52,6 +52,13 @@ func EntryOf(s *replica.Session) Entry {
 // IsCopy reports whether an id is that of the copy that a login leaves under the former session id for a minute.
 func IsCopy(id string) bool { return strings.HasPrefix(id, event.FormerPrefix) }
 
+// newestFirst orders entries, with the ended ones last.
 func newestFirst(a, b Entry) int {
+	switch {
+	case a.Ended && !b.Ended:
+		return 1
+	case b.Ended && !a.Ended:
+		return -1
+	}
 	return cmp.Or(b.Created.Compare(a.Created), cmp.Compare(a.App, b.App), cmp.Compare(a.ID, b.ID))
 }

@@ -154,6 +154,10 @@ var diagram = map[string]may{
 	},
 	cmd + "flagvalue": {ours: []string{cmd + "hostport", "internal/usertext", "node", "redis", "replica", "wire"}},
 	cmd + "hostport":  {ours: []string{cmd + "exit", "node", "wire"}},
+	cmd + "lookup": {
+		ours:     []string{cmd + "exit", "client", "internal/collection", "internal/directory", "internal/event", "internal/usertext", "redis", "replica"},
+		testOurs: []string{"node", "wire"},
+	},
 	cmd + "remote": {
 		ours: []string{
 			cmd + "cli", cmd + "display", cmd + "exit", cmd + "flagvalue", cmd + "secret",
@@ -161,7 +165,7 @@ var diagram = map[string]may{
 		},
 		modules: []string{ffModule},
 	},
-	cmd + "report":      {ours: []string{cmd + "display", "client", "internal/collection", "node", "replica"}},
+	cmd + "report":      {ours: []string{cmd + "display", "client", "internal/collection", "internal/directory", "node", "replica"}},
 	cmd + "runtimetune": {ours: []string{"internal/offheap"}, testModules: []string{sysModule}},
 	cmd + "sdnotify":    {},
 	cmd + "secret":      {ours: []string{cmd + "exit", cmd + "flagvalue", "internal/usertext", "wire"}},

@@ -1,0 +1,120 @@
+package directory
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// Command is the admin command whose argument is a request and whose answer is a page, both in JSON.
+const Command = "sessions"
+
+// request asks a node about those of some slots that it serves.
+type request struct {
+	Query
+	Done []byte   `json:"done"` // a bit for each slot that is not wanted
+	From position `json:"from"`
+}
+
+// position is where a scan continues on one node.
+type position struct {
+	Slot   uint32 `json:"slot"`
+	Record int    `json:"record,omitempty"` // see replica.Slot.Survey; zero: the slot has not been begun
+	Epoch  uint64 `json:"epoch,omitempty"`  // of the assignment under which Record is valid
+}
+
+// page answers a request.
+type page struct {
+	Result
+	Slots []uint32  `json:"slots"`           // that were finished
+	Next  *position `json:"next,omitempty"`  // nil: the node has no more
+	Moved bool      `json:"moved,omitempty"` // a slot was lost after it was begun, so the results cannot be completed
+}
+
+// A page ends after so many steps, which take well under a second, or at this size, which fits a frame together with the slots.
+const (
+	pageStepsMax = 512
+	pageBytesMax = 1 << 20
+)
+
+// Scan is a node's work on one request. It does no I/O.
+type Scan struct {
+	done  []byte
+	slots int
+	tally *Tally
+	at    position
+	steps int
+	page  page
+}
+
+// NewScan parses the argument of the admin command.
+func NewScan(argument string, slots int) (*Scan, error) {
+	var r request
+	if err := json.Unmarshal([]byte(argument), &r); err != nil {
+		return nil, fmt.Errorf("%w: the query is not valid JSON: %v", replica.ErrBadRequest, err)
+	}
+	if len(r.Tokens) > TokensMax || r.Newest < 0 || r.From.Record < 0 {
+		return nil, fmt.Errorf("%w: the query has more than %d tokens, or a negative number", replica.ErrBadRequest, TokensMax)
+	}
+	return &Scan{done: r.Done, slots: slots, tally: NewTally(r.Query), at: r.From}, nil
+}
+
+// Next returns the slot of the next step, or false if the page is complete.
+func (s *Scan) Next() (slot uint32, ok bool) {
+	for int(s.at.Slot) < s.slots && hasBit(s.done, s.at.Slot) {
+		s.at = position{Slot: s.at.Slot + 1}
+	}
+	return s.at.Slot, int(s.at.Slot) < s.slots && !s.page.Moved && s.steps < pageStepsMax && s.hasRoom()
+}
+
+func (s *Scan) hasRoom() bool { return s.tally.sizeBytes < pageBytesMax }
+
+// Step does a bounded amount of work on the slot that Next has named. data is nil if the node does not serve it.
+func (s *Scan) Step(now replica.Instant, data *replica.Slot, epoch uint64, partial bool) {
+	if s.page.Moved = s.at.Record != 0 && (data == nil || epoch != s.at.Epoch); s.page.Moved {
+		return
+	}
+	if data == nil {
+		s.at.Slot++
+		return
+	}
+	s.tally.partial = s.tally.partial || partial
+	if s.tally.query.AppsOnly {
+		s.addApps(data)
+		s.at.Record = 0
+	} else {
+		s.at.Record = data.Survey(now, s.at.Record, func(v *replica.Session) bool {
+			s.tally.addSession(now.Wall, v)
+			return s.hasRoom()
+		})
+	}
+	if s.at.Epoch = epoch; s.at.Record == 0 {
+		s.page.Slots = append(s.page.Slots, s.at.Slot)
+		s.at = position{Slot: s.at.Slot + 1}
+	}
+	s.steps++
+}
+
+func (s *Scan) addApps(data *replica.Slot) {
+	for name := range data.Apps() {
+		if wanted := s.tally.query.App; wanted != "" && name != string(wanted) {
+			continue
+		}
+		app := App{Name: Text(name)}
+		for _, c := range data.Count(name).Keys {
+			app.Databases |= 1 << c.Database
+		}
+		s.tally.addApp(app)
+	}
+}
+
+// Page returns the answer, to be encoded in JSON.
+func (s *Scan) Page() any {
+	if s.page.Result = s.tally.Result(); int(s.at.Slot) < s.slots {
+		s.page.Next = &s.at
+	}
+	return &s.page
+}
+
+func hasBit(bits []byte, n uint32) bool { return int(n/8) < len(bits) && bits[n/8]&(1<<(n%8)) != 0 }

@@ -1,0 +1,25 @@
+package node
+
+import (
+	"runtime"
+
+	"github.com/sessnode/sessnode/internal/directory"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// sessionsPage answers the admin command "sessions". It takes Node.mu for one short step at a time.
+func (n *Node) sessionsPage(argument string) (doc any, refused replica.Result) {
+	scan, err := directory.NewScan(argument, n.cfg.Slots)
+	if err != nil {
+		return nil, replica.ResultOf(err)
+	}
+	for slot, more := scan.Next(); more; slot, more = scan.Next() {
+		n.mu.Lock()
+		now := n.cfg.Clock()
+		data, partial := n.core.Served(now, slot)
+		scan.Step(now, data, n.core.Claim(slot).Epoch, partial)
+		n.mu.Unlock()
+		runtime.Gosched() // otherwise this goroutine gets the mutex again before those that it has woken
+	}
+	return scan.Page(), refused
+}
