@@ -85,7 +85,7 @@ func printConflicts(w io.Writer, r conflictReport) error {
 		if c.Attribute != "" {
 			attribute = strconv.Quote(c.Attribute)
 		}
-		t.Row(c.Found.Local().Format(time.DateTime), c.Node, c.Slot, c.App+"/"+c.Session, attribute,
+		t.Row(c.Found.Local().Format(time.DateTime), c.Node, c.Slot, c.App+"/"+cmp.Or(c.Name, c.Session), attribute,
 			precise(c.LostWritten), precise(c.KeptWritten), c.Why)
 	}
 	if err := t.Flush(); err != nil {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/peterbourgon/ff/v3"
@@ -11,49 +12,105 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
-	"github.com/sessnode/sessnode/cmd/sessnode/internal/remote"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/lookup"
 	"github.com/sessnode/sessnode/replica"
 )
 
 func destroyCommand(std *display.Streams) *ffcli.Command {
 	flags := cli.NewFlags("destroy")
-	var conn remote.Flags
-	conn.Define(flags)
-	conn.DefineApp(flags)
+	var where lookupFlags
+	where.define(flags)
+	where.defineSession(flags)
+	inAdvance := flags.Bool("in-advance", false, "if no session matches, record a logout of this id or whole key")
 	return &ffcli.Command{
 		Name:       "destroy",
-		ShortUsage: "sessnode destroy [flags] ID",
-		ShortHelp:  "delete a session on all nodes (force a logout)",
-		LongHelp: `ID is the value of the session cookie; with - it is read from standard input. The logout is recorded even if the session
-is not found, so it also ends a session on the other side of a network partition.
-Flags may also be given as SESSNODE_NODE and so on.
+		ShortUsage: "sessnode destroy [flags] SESSION",
+		ShortHelp:  "end a session on all nodes (force a logout)",
+		LongHelp: sessionHelp + `
 
-EXAMPLE
-  sessnode destroy -app shop xN4qEw.0ZbD1Xb6aLhYwYBv0xXQhQ`,
+The command fails if no live session matches, and destroys nothing if several do. With -in-advance it records the logout
+of an id or whole key that it does not find, which ends that session if it arrives from the other side of a network
+partition. Flags may also be given as SESSNODE_NODE and so on.
+
+EXAMPLES
+  sessnode destroy 'PHPSESSID=0a1b2c3d4e5f60718293a4b5c6d7e8f9'
+  sessnode destroy -in-advance -app shop xN4qEw.0ZbD1Xb6aLhYwYBv0xXQhQ`,
 		FlagSet: flags,
 		Options: []ff.Option{cli.FromEnvironment()},
 		Exec: func(ctx context.Context, args []string) error {
-			id, err := cli.SessionID(ctx, std, args)
+			text, err := cli.SessionID(ctx, std, args)
 			if err != nil {
 				return err
 			}
-			return destroy(ctx, std, conn, id)
+			c, finder, err := where.dial(ctx, std)
+			if err != nil {
+				return err
+			}
+			defer c.Close()
+			done := std.Waiting("asking " + where.conn.Nodes)
+			lines, err := destroy(ctx, finder, text, *inAdvance)
+			done()
+			_, printErr := fmt.Fprint(std.Out, lines)
+			return errors.Join(exit.WithRemedy(err, client.ErrOutcomeUnknown, "run the command again: it is safe to repeat"), printErr)
 		},
 	}
 }
 
-// destroy ends a session and prints the number of copies that know it.
-func destroy(ctx context.Context, std *display.Streams, conn remote.Flags, id string) error {
-	c, err := remote.Dial(ctx, std, conn)
-	if err != nil {
-		return err
+// destroy ends the session that a text stands for. It returns lines that say what it did, also beside an error.
+func destroy(ctx context.Context, finder *lookup.Finder, text string, inAdvance bool) (lines string, err error) {
+	found, err := finder.Find(ctx, text)
+	switch {
+	case err != nil:
+		return "", err
+	case len(found.Live) > 1:
+		return "", fmt.Errorf("nothing was destroyed: %w", found.Ambiguous())
+	case found.Unsearched != nil && !inAdvance:
+		return "", fmt.Errorf("nothing was destroyed, because not all applications could be searched; name one with -app: %w", found.Unsearched)
 	}
-	defer c.Close()
-	defer std.Waiting("asking " + conn.Nodes)()
-	res, err := c.Commit(ctx, &replica.Commit{Key: replica.Key{App: c.App(), ID: id}, Destroy: true})
-	if err != nil {
-		return exit.WithRemedy(err, client.ErrOutcomeUnknown, "run the command again: it is safe to repeat")
+	doomed := found.Live
+	if len(doomed) == 0 && len(found.Ended) > 0 {
+		if doomed, err = finder.Successors(ctx, found.Ended[0]); err != nil {
+			return "", err
+		}
 	}
-	_, err = fmt.Fprintf(std.Out, "session %s of %s is destroyed; copies: %d\n", display.Quote(replica.ShortID(id)), display.Quote(c.App()), res.Copies)
-	return err
+	if len(doomed) == 0 {
+		return destroyMissing(ctx, finder, found, inAdvance)
+	}
+	for _, m := range doomed {
+		copies, err := finder.End(ctx, m)
+		if err != nil {
+			return lines, err
+		}
+		if err := lookup.Survivor(m); err != nil {
+			return lines, fmt.Errorf("the key is deleted, but %w", err)
+		}
+		lines += fmt.Sprintf("session %s of %s is destroyed; copies: %d\n", m.Name(), display.Quote(m.Key.App), copies)
+	}
+	if found.Partial {
+		lines += "a member is unreachable: if it still serves, the session ends there when it is back\n"
+	}
+	return lines, nil
+}
+
+// destroyMissing handles a text that stands for no live session. While a member is unreachable it records the logout of an id unasked, as
+// the client library does.
+func destroyMissing(ctx context.Context, finder *lookup.Finder, found *lookup.Found, inAdvance bool) (lines string, err error) {
+	m := found.Asked
+	if inAdvance || found.Partial && m.RedisKey == "" && len(found.Ended) == 0 {
+		if _, err := finder.End(ctx, m); err != nil {
+			return "", err
+		}
+		lines = fmt.Sprintf("no live session matches: only recorded a logout in advance, for the exact id or key %s of %s\n", m.Name(),
+			display.Quote(m.Key.App))
+	}
+	switch {
+	case inAdvance:
+		return lines, nil
+	case len(found.Ended) > 0 && !found.Partial:
+		return "", exit.Explain(replica.ErrDestroyed, "nothing was destroyed: session %s of %s has already ended; 'sessnode get' says more",
+			found.Ended[0].Name(), display.Quote(found.Ended[0].Key.App))
+	case lines != "":
+		return lines, found.NotFound()
+	}
+	return "", fmt.Errorf("nothing was destroyed: %w; -in-advance records the logout of an id or whole key anyway", found.NotFound())
 }

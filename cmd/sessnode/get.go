@@ -10,36 +10,36 @@ import (
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
-	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
-	"github.com/sessnode/sessnode/cmd/sessnode/internal/remote"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/report"
-	"github.com/sessnode/sessnode/replica"
 )
 
 func getCommand(std *display.Streams) *ffcli.Command {
 	flags := cli.NewFlags("get")
-	var conn remote.Flags
-	conn.Define(flags)
-	conn.DefineApp(flags)
+	var where lookupFlags
+	where.define(flags)
+	where.defineSession(flags)
 	asJSON := flags.Bool("json", false, "print JSON")
 	whole := flags.Bool("whole", false, "do not truncate values, and print all members of a Redis set")
 	return &ffcli.Command{
 		Name:       "get",
-		ShortUsage: "sessnode get [flags] ID",
+		ShortUsage: "sessnode get [flags] SESSION",
 		ShortHelp:  "show a session: its attributes, its age, and the nodes that hold it",
-		LongHelp: `ID is the value of the session cookie. With - the ID is read from standard input, where other users of the machine
-cannot see it. Reading does not reset the idle timeout. Flags may also be given as SESSNODE_NODE and so on.
+		LongHelp: sessionHelp + `
 
-EXAMPLE
-  sessnode get -app shop xN4qEw.0ZbD1Xb6aLhYwYBv0xXQhQ`,
+Reading does not reset the idle timeout. Flags may also be given as SESSNODE_NODE and so on.
+
+EXAMPLES
+  sessnode get xN4qEw.0ZbD1Xb6aLhYwYBv0xXQhQ
+  sessnode get 'PHPSESSID=0a1b2c3d4e5f60718293a4b5c6d7e8f9'
+  sessnode get -app shop -db 1 basket`,
 		FlagSet: flags,
 		Options: []ff.Option{cli.FromEnvironment()},
 		Exec: func(ctx context.Context, args []string) error {
-			id, err := cli.SessionID(ctx, std, args)
+			text, err := cli.SessionID(ctx, std, args)
 			if err != nil {
 				return err
 			}
-			view, err := lookUp(ctx, std, conn, id, *whole)
+			view, err := lookUp(ctx, std, &where, text, *whole)
 			if err != nil {
 				return err
 			}
@@ -51,20 +51,30 @@ EXAMPLE
 	}
 }
 
-// lookUp loads a session and finds the nodes that hold it.
-func lookUp(ctx context.Context, std *display.Streams, conn remote.Flags, id string, whole bool) (report.Session, error) {
+// lookUp finds a session and the nodes that hold it.
+func lookUp(ctx context.Context, std *display.Streams, where *lookupFlags, text string, whole bool) (report.Session, error) {
 	started := time.Now()
-	c, err := remote.Dial(ctx, std, conn)
+	c, finder, err := where.dial(ctx, std)
 	if err != nil {
 		return report.Session{}, err
 	}
 	defer c.Close()
-	defer std.Waiting("asking " + conn.Nodes)()
-	res, err := c.Load(ctx, &replica.Load{Key: replica.Key{App: c.App(), ID: id}, Peek: true})
-	if err != nil {
-		return report.Session{}, explainNotFound(err, c.App())
+	done := std.Waiting("asking " + where.conn.Nodes)
+	found, err := finder.Find(ctx, text)
+	if done(); err != nil {
+		return report.Session{}, err
 	}
-	where, err := c.Locate(ctx, id)
+	m, err := found.One()
+	if err != nil {
+		return report.Session{}, err
+	}
+	if len(found.Live) > 1 {
+		fmt.Fprintln(std.Err, "sessnode get:", display.ErrorLine(found.Ambiguous()))
+	}
+	if m.Err != nil {
+		return report.Session{}, m.Err
+	}
+	location, err := c.Locate(ctx, m.Key.ID)
 	if err != nil {
 		return report.Session{}, err
 	}
@@ -72,10 +82,5 @@ func lookUp(ctx context.Context, std *display.Streams, conn remote.Flags, id str
 	if whole {
 		valueLen = -1
 	}
-	return report.SessionOf(res.Session, where, time.Now(), time.Since(started), valueLen), nil
-}
-
-// explainNotFound adds the likely causes to the error for a session that was not found.
-func explainNotFound(err error, app string) error {
-	return exit.WithRemedy(err, replica.ErrNotFound, fmt.Sprintf("it expired, or it belongs to an application other than %q: see -app", app))
+	return report.SessionOf(m.Session, location, time.Now(), time.Since(started), valueLen), nil
 }

@@ -48,7 +48,11 @@ func TestLibraries(t *testing.T) {
 	t.Run("redis-tools", func(t *testing.T) { testTools(t, keeper.addr()) })
 	for _, l := range libraries {
 		t.Run(l.name, func(t *testing.T) {
-			v := newVisitors(l, startSite(t, l, keeper.addr()))
+			site := startSite(t, l, keeper.addr())
+			if n, ok := keeper.(*nodes); ok {
+				n.testOperator(t, newVisitors(l, site))
+			}
+			v := newVisitors(l, site)
 			ctx, close := context.WithCancel(t.Context())
 			defer close()
 			v.begin(ctx)

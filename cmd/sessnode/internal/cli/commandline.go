@@ -106,7 +106,7 @@ func flagsFirst(flags *flag.FlagSet, args []string) ([]string, error) {
 		case arg == "--":
 			behind = append(behind, args[i+1:]...)
 			i = len(args)
-		case arg == "-" || !strings.HasPrefix(arg, "-") || replica.WellFormedID(arg):
+		case arg == "-" || !strings.HasPrefix(arg, "-") || isSession(arg):
 			behind = append(behind, arg)
 		case !TakesValue(flags, arg):
 			first = append(first, arg)
@@ -121,6 +121,12 @@ func flagsFirst(flags *flag.FlagSet, args []string) ([]string, error) {
 		first = slices.Concat(first, []string{"--"}, behind)
 	}
 	return first, nil
+}
+
+// isSession reports whether an argument is a session's id, cookie or shortened name. No flag is so long and has capitals or digits.
+func isSession(arg string) bool {
+	name, _, _ := strings.Cut(arg, "=")
+	return replica.WellFormedID(arg) || strings.Contains(name, "…") || len(name) >= 28 && strings.Trim(name, "-abcdefghijklmnopqrstuvwxyz") != ""
 }
 
 // TakesValue reports whether the value of a flag is the next argument.

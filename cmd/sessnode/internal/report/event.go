@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/directory"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -51,7 +52,7 @@ func EventLine(app string, e *client.Event, wholeIDs bool) ([]byte, error) {
 		if wholeIDs || e.Kind == client.EventDestroyed || e.Kind == client.EventExpired {
 			return anyText(id)
 		}
-		return anyText(replica.ShortID(id))
+		return anyText(directory.Brief(id))
 	}
 	v := eventView{
 		ID: e.ID, Kind: e.Kind.String(), Time: e.Time.UTC(), App: anyText(app), Previous: shown(e.PreviousID), Principal: anyText(e.Principal),

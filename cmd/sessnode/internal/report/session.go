@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"encoding/hex"
 	"fmt"
 	"io"
@@ -11,6 +12,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
+	"github.com/sessnode/sessnode/internal/collection"
+	"github.com/sessnode/sessnode/internal/directory"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -33,6 +36,11 @@ type Session struct {
 	IdleMax     float64         `json:"idle_timeout_seconds"` // 0: none
 	Ends        time.Time       `json:"ends"`                 // absolute deadline
 	Attributes  []attributeView `json:"attributes"`           // sorted by name; never nil
+
+	User     string  `json:"user,omitempty"`
+	Database int     `json:"database,omitempty"` // of a Redis key
+	Key      anyText `json:"key,omitempty"`      // of a Redis key, if it differs from the id
+	name     string  // of a Redis key, fit for a screen
 
 	Set *setView `json:"redis_set,omitempty"` // what the attributes of a Redis set or sorted set hold
 }
@@ -67,6 +75,11 @@ func SessionOf(s *replica.Session, where replica.Location, now time.Time, mono t
 		Ends:        time.UnixMilli(s.Settings.Deadline).UTC(),
 		Attributes:  []attributeView{},
 		Set:         viewOfSet(s.Visible(), valueLen),
+	}
+	user, _ := s.Get(replica.AttrPrincipal)
+	v.User = string(user)
+	if database, key, ok := collection.KeyOf(s.Key.ID, s); ok && key != s.Key.ID {
+		v.Database, v.Key, v.name = database, anyText(key), directory.KeyName(database, key)
 	}
 	for _, m := range where.Backups {
 		v.Backups = append(v.Backups, viewOfMember(m))
@@ -119,7 +132,10 @@ func printable(value []byte, cut bool) string {
 // PrintSession prints a session as text. Its id is shortened, because other people may see the screen.
 func PrintSession(w io.Writer, v Session) error {
 	t := display.NewTable(w)
-	t.Row("session", display.Quote(replica.ShortID(v.ID))+" of "+display.Quote(v.App))
+	t.Row("session", cmp.Or(v.name, directory.Brief(v.ID))+" of "+display.Quote(v.App))
+	if v.User != "" {
+		t.Row("user", v.User)
+	}
 	t.Row("slot", fmt.Sprintf("%d, epoch %d", v.Slot, v.Epoch))
 	t.Row("primary", v.Primary)
 	t.Row("backups", joined(v.Backups))

@@ -1,0 +1,138 @@
+package lookup
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// visit sends a request with a session id through the Go client's manager. It returns the user and the id that the browser has afterwards.
+func (c *cluster) visit(id string, do func(*client.Session) error) (user, next string) {
+	c.t.Helper()
+	m, err := client.ManagerConfig{Store: c.nodes[0], App: "shop", Cookie: client.Cookie{Name: "sid"}, Log: quiet}.Build()
+	c.must(err)
+	w, r := httptest.NewRecorder(), httptest.NewRequest("POST", "https://example.com/", nil)
+	r.AddCookie(&http.Cookie{Name: "sid", Value: id})
+	m.Wrap(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		s := client.FromContext(r.Context())
+		if user, err = client.Principal(s); do != nil {
+			err = errors.Join(err, do(s))
+		}
+	})).ServeHTTP(w, r)
+	c.must(err)
+	for _, cookie := range w.Result().Cookies() {
+		id = cookie.Value
+	}
+	return user, id
+}
+
+func logIn(user string) func(*client.Session) error {
+	return func(s *client.Session) error { return errors.Join(s.RenewID(), client.SetPrincipal(s, user)) }
+}
+
+func TestFormerIDLeadsToItsSuccessorUntilThatIsUsed(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		f := c.finder("")
+		successors := func(id string) []Match {
+			found, err := f.Find(t.Context(), id)
+			if err != nil || len(found.Ended) != 1 {
+				t.Fatalf("the former id: %+v, %v", found, err)
+			}
+			next, err := f.Successors(t.Context(), found.Ended[0])
+			c.must(err)
+			return next
+		}
+		for name, begin := range map[string]func(*client.Session) error{
+			"deferred copy": func(s *client.Session) error { return client.Set(s, "basket", 1) }, "written copy": logIn("ann"),
+		} {
+			_, former := c.visit("", begin)
+			_, id := c.visit(former, logIn("ann"))
+			if next := successors(former); len(next) != 1 || next[0].Key.ID != id {
+				t.Errorf("%s: the successors are %+v", name, next)
+			}
+			c.visit(id, func(s *client.Session) error { return client.Set(s, "basket", 2) })
+			if next := successors(former); len(next) != 0 {
+				t.Errorf("%s: after the new id was used, the successors are %+v", name, next)
+			}
+		}
+	})
+}
+
+func TestEndUser(t *testing.T) {
+	const key = "sess:" + expressID
+	inCluster(t, func(t *testing.T, c *cluster) {
+		_, former := c.visit("", logIn("ann"))
+		_, renewed := c.visit(former, logIn("ann"))
+		_, switched := c.visit("", logIn("ann"))
+		_, bob := c.visit(switched, logIn("bob")) // for a minute the former id still opens Ann's session
+		c.redis(0, "blog", "SELECT 2", "SET "+key+" v")
+		c.create("blog", "\x002:0:"+key, "ann")
+
+		f := c.finder("")
+		got, err := f.EndUser(t.Context(), "ann")
+		if diff := cmp.Diff(Logout{Ended: map[string]int{"shop": 1, "blog": 1}}, got); err != nil || diff != "" {
+			t.Errorf("%v; (-want +got):\n%s", err, diff)
+		}
+		for id, want := range map[string]string{former: "", renewed: "", switched: ""} {
+			if user, _ := c.visit(id, nil); user != want {
+				t.Errorf("%s is still logged in", user)
+			}
+		}
+		if user, _ := c.visit(bob, nil); user != "bob" {
+			t.Error("Bob was logged out")
+		}
+		if got, want := c.redis(1, "blog", "SELECT 2", "SET "+key+" stale", "GET "+key, "SET "+key+" new", "GET "+key), "+OK +OK $-1 +OK $3 new"; got != want {
+			t.Errorf("a stale write and a new login: %q, want %q", got, want)
+		}
+
+		c.create("shop", goID, "sha256:0d4e2ca9e9cbced7a7a5380eb29e1a3783b9b6d0db72de36a1051038e1c1fbc7")
+		if got, err := f.EndUser(t.Context(), strings.Repeat("x", 300)); err != nil || got.Ended["shop"] != 1 {
+			t.Errorf("a name that Spring stores as its hash: %+v, %v", got, err)
+		}
+	})
+}
+
+func TestLogoutInAPartition(t *testing.T) {
+	const keys = 12
+	inCluster(t, func(t *testing.T, c *cluster) {
+		for i := range keys {
+			key := fmt.Sprint("PHPREDIS_SESSION:", i)
+			c.redis(0, "shop", "SET "+key+" v")
+			c.create("shop", key, "ann")
+		}
+		f, inShop := c.finder(""), c.finder("shop")
+		c.network.Isolate("10.0.0.1")
+		time.Sleep(10 * time.Second)
+		for i := range keys { // the other side uses each key again
+			key := fmt.Sprint("PHPREDIS_SESSION:", i)
+			c.redis(0, "shop", "DEL "+key, "GET "+key, "SET "+key+" again")
+		}
+		for _, f := range []*Finder{f, inShop} {
+			if got, err := f.EndUser(t.Context(), "ann"); err != nil || !got.Partial {
+				t.Errorf("logout in %q: %+v, %v, want a partial one", f.App, got, err)
+			}
+		}
+		found, err := f.Find(t.Context(), goID)
+		c.must(err)
+		if err := found.NotFound(); !errors.Is(err, replica.ErrUnavailable) {
+			t.Errorf("a session that this side lacks: %v, want ErrUnavailable", err)
+		}
+		c.network.Heal()
+		time.Sleep(30 * time.Second)
+		if got := c.redis(0, "shop", "KEYS *"); got != "*0" {
+			t.Errorf("after the heal the keys are %s, want none", got)
+		}
+		if got, err := f.EndUser(t.Context(), "ann"); err != nil || got.Partial || len(got.Silent) > 0 {
+			t.Errorf("logout after the heal: %+v, %v", got, err)
+		}
+	})
+}

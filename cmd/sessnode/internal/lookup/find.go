@@ -1,0 +1,303 @@
+package lookup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/internal/collection"
+	"github.com/sessnode/sessnode/internal/directory"
+	"github.com/sessnode/sessnode/redis"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// Scope says where a Finder looks.
+type Scope struct {
+	App        string        // empty: all that the client's key can list
+	Database   int           // of Redis; AnyDatabase for all
+	LaravelEnv string        // the file with the key of Laravel's cookies
+	Patience   time.Duration // with slots that have no primary
+}
+
+// AnyDatabase stands for all Redis databases.
+const AnyDatabase = -1
+
+// Finder finds and ends the sessions of one cluster.
+type Finder struct {
+	Scope
+	client *client.Client
+	redis  *redis.Server // for its handling of keys; it serves nothing
+}
+
+// New returns a Finder that uses a client.
+func New(c *client.Client, scope Scope) *Finder {
+	return &Finder{Scope: scope, client: c, redis: redis.New(redis.Config{Store: c, CurrentLifetimeMax: c.LifetimeMax})}
+}
+
+// Match is a session that a text may stand for.
+type Match struct {
+	Key      replica.Key
+	Database int
+	RedisKey string // empty for a session of the Go or Java client
+
+	Session *replica.Session // nil unless it is live
+	Err     error            // of loading it
+	partial bool
+}
+
+// Name returns a name that is fit for a screen.
+func (m *Match) Name() string {
+	if m.RedisKey != "" {
+		return directory.KeyName(m.Database, m.RedisKey)
+	}
+	return directory.Brief(m.Key.ID)
+}
+
+// Found is the result of a search.
+type Found struct {
+	Live, Ended []Match
+	// Asked is the text taken literally, in the application and database that are the default or were chosen.
+	Asked Match
+	// OnlyApp is the application that was searched, unless all were.
+	OnlyApp string
+	// Partial means that a member is unreachable, and may hold other sessions.
+	Partial bool
+	// Unsearched says why other sessions may match too; nil if none can.
+	Unsearched error
+}
+
+// matchesMax bounds the sessions that a search loads.
+const matchesMax = 20
+
+// Find returns the sessions that a text stands for. An id or a whole key takes a few requests. Only if it is neither do the nodes search
+// all keys for one that ends with the id in a cookie.
+func (f *Finder) Find(ctx context.Context, text string) (*Found, error) {
+	c := cluesOf(text)
+	if len(c.encrypted) > 0 {
+		if err := c.decrypt(f.LaravelEnv); err != nil {
+			return nil, err
+		}
+	}
+	if len(c.keys) == 0 || len(c.tokens) > directory.TokensMax {
+		return nil, exit.Usagef("the text is empty or has too many cookies: name one session")
+	}
+	found := &Found{Asked: f.literal(c), OnlyApp: f.App}
+	if found.Asked.RedisKey == "" { // the usual case needs only the session's primary
+		if err := f.load(ctx, found, []Match{found.Asked}); err != nil || len(found.Live) > 0 {
+			return found, err
+		}
+	}
+	apps, err := f.apps(ctx, found)
+	if err != nil {
+		return nil, err
+	}
+	if err := f.load(ctx, found, f.exact(c, apps)); err != nil || len(found.Live) > 0 {
+		return found, err
+	}
+	if slices.ContainsFunc(found.Ended, func(m Match) bool { return m.RedisKey == "" }) { // an id is no other session's cookie
+		return found, nil
+	}
+	return found, f.search(ctx, c, found)
+}
+
+func (f *Finder) literal(c *clues) Match {
+	m := Match{Key: replica.Key{App: f.client.App()}}
+	if len(c.ids) > 0 && f.Database <= 0 {
+		m.Key.ID = c.ids[0]
+	} else {
+		m.Database, m.RedisKey = max(f.Database, 0), c.keys[len(c.keys)-1]
+	}
+	return m
+}
+
+// apps returns the applications to look in. If the nodes cannot list them, that is the client's.
+func (f *Finder) apps(ctx context.Context, found *Found) ([]directory.App, error) {
+	own := directory.App{Name: directory.Text(f.client.App())}
+	r, _, err := directory.Search(ctx, f.client, directory.Query{App: directory.Text(f.App), AppsOnly: true}, f.Patience)
+	switch {
+	case ctx.Err() != nil:
+		return nil, ctx.Err()
+	case err != nil:
+		if found.OnlyApp = f.client.App(); f.App == "" && !CannotSearch(err) {
+			found.Unsearched = err
+		}
+		own.Databases = 1<<replica.RedisDatabases - 1
+	}
+	if !slices.ContainsFunc(r.Apps, func(a directory.App) bool { return a.Name == own.Name }) {
+		r.Apps = append(r.Apps, own)
+	}
+	found.Partial = found.Partial || r.Partial
+	return r.Apps, nil
+}
+
+// CannotSearch reports whether an error of directory.Search is due to a client key or an old node, so that repeating it will not help.
+func CannotSearch(err error) bool {
+	return errors.Is(err, replica.ErrForbidden) || errors.Is(err, directory.ErrOldNode)
+}
+
+// exact returns the sessions that the clues name in full.
+func (f *Finder) exact(c *clues, apps []directory.App) (all []Match) {
+	for _, app := range apps {
+		key := replica.Key{App: string(app.Name)}
+		for _, id := range slices.Concat(c.ids, c.hashed) {
+			if key.ID = id; f.Database <= 0 {
+				all = append(all, Match{Key: key})
+			}
+		}
+		for database := range replica.RedisDatabases {
+			if database != f.Database && (f.Database != AnyDatabase || (app.Databases|1)&(1<<database) == 0) {
+				continue
+			}
+			for _, name := range c.keys {
+				all = append(all, Match{Key: replica.Key{App: key.App}, Database: database, RedisKey: name})
+			}
+		}
+	}
+	return all
+}
+
+// search adds the sessions whose keys end with a token, or that have the name.
+func (f *Finder) search(ctx context.Context, c *clues, found *Found) error {
+	q := directory.Query{App: directory.Text(found.OnlyApp), Name: c.name, Newest: matchesMax}
+	for _, token := range slices.Concat(c.tokens, c.ids) { // the ids, for an application whose last session has just ended
+		q.Tokens = append(q.Tokens, directory.Text(token))
+	}
+	q.Tokens = q.Tokens[:min(len(q.Tokens), directory.TokensMax)]
+	r, _, err := directory.Search(ctx, f.client, q, f.Patience)
+	if err != nil && ctx.Err() == nil && q.App != "" { // requests for slots also reach a node that does not answer this machine
+		r, err = directory.SearchIDs(ctx, f.client, q)
+	}
+	if err != nil {
+		return err
+	}
+	found.Partial = found.Partial || r.Partial
+	var all []Match
+	for _, e := range r.Sessions {
+		m, err := f.matchOf(ctx, e.Key())
+		if err != nil {
+			return err
+		}
+		if f.Database == AnyDatabase || m.Database == f.Database {
+			all = append(all, m)
+		}
+	}
+	return f.load(ctx, found, slices.DeleteFunc(all, isCompanion))
+}
+
+// matchOf returns the Redis key or the id that a session has.
+func (f *Finder) matchOf(ctx context.Context, key replica.Key) (Match, error) {
+	database, name, ok := collection.KeyOf(key.ID, nil)
+	if !ok { // the session has the name
+		res, err := f.client.Load(ctx, &replica.Load{Key: key, Peek: true, Only: &replica.Selection{}})
+		if err != nil && !replica.Gone(err) {
+			return Match{}, err
+		} else if err == nil {
+			database, name, _ = collection.KeyOf(key.ID, res.Session)
+		}
+	}
+	if replica.WellFormedID(key.ID) || directory.IsCopy(key.ID) {
+		name = ""
+	}
+	return Match{Key: key, Database: database, RedisKey: name}, nil
+}
+
+// WholeKeys returns the id or Redis key of each session.
+func (f *Finder) WholeKeys(ctx context.Context, sessions []directory.Entry) ([]string, error) {
+	keys := make([]string, len(sessions))
+	return keys, directory.Each(len(keys), func(i int) error {
+		m, err := f.matchOf(ctx, sessions[i].Key())
+		keys[i] = cmp.Or(m.RedisKey, m.Key.ID)
+		return err
+	})
+}
+
+// isCompanion reports whether a key ends with a session's id, but only accompanies the session.
+func isCompanion(m Match) bool {
+	return strings.Contains(m.RedisKey, "sessions:expires:") || strings.Contains(m.RedisKey, "redisson:tomcat_notified_nodes:")
+}
+
+// load adds those of the candidates that exist or have ended. For a Redis key that is its current session.
+func (f *Finder) load(ctx context.Context, found *Found, candidates []Match) error {
+	err := directory.Each(len(candidates), func(i int) (err error) {
+		m := &candidates[i]
+		if m.RedisKey != "" {
+			if m.Key, err = f.redis.SessionOf(ctx, m.Key.App, m.Database, m.RedisKey); err != nil {
+				return err
+			}
+		}
+		res, err := f.client.Load(ctx, &replica.Load{Key: m.Key, Peek: true})
+		if m.Session, m.Err, m.partial = res.Session, err, res.Partial; replica.Gone(err) {
+			return nil
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	for _, m := range candidates {
+		found.Partial = found.Partial || m.partial
+		list := &found.Live
+		if errors.Is(m.Err, replica.ErrDestroyed) || errors.Is(m.Err, replica.ErrExpired) {
+			list = &found.Ended
+		} else if m.Err != nil {
+			continue
+		}
+		if !slices.ContainsFunc(*list, func(other Match) bool { return other.Key == m.Key }) {
+			*list = append(*list, m)
+		}
+	}
+	slices.SortFunc(found.Live, func(a, b Match) int {
+		return cmp.Or(cmp.Compare(a.Key.App, b.Key.App), cmp.Compare(a.Database, b.Database), cmp.Compare(a.RedisKey, b.RedisKey))
+	})
+	return nil
+}
+
+// One returns the session to show: the only live one, or of several the one that was asked for literally, or else one that has ended.
+func (r *Found) One() (Match, error) {
+	i := slices.IndexFunc(r.Live, func(m Match) bool {
+		return m.Key.App == r.Asked.Key.App && m.Database == r.Asked.Database && m.RedisKey == r.Asked.RedisKey
+	})
+	switch {
+	case len(r.Live) == 1 || i >= 0:
+		return r.Live[max(i, 0)], nil
+	case len(r.Live) > 1:
+		return Match{}, r.Ambiguous()
+	case len(r.Ended) > 0:
+		return r.Ended[0], nil
+	}
+	return Match{}, r.NotFound()
+}
+
+// NotFound returns the error for a search without a live session or an ended one.
+func (r *Found) NotFound() error {
+	where := "any application"
+	if r.OnlyApp != "" {
+		where = fmt.Sprintf("application %q", r.OnlyApp)
+	}
+	switch {
+	case r.Unsearched != nil:
+		return fmt.Errorf("no such session in %s, and others could not be searched: %w", where, r.Unsearched)
+	case r.Partial:
+		return exit.Explain(replica.ErrUnavailable, "no such session in %s on the members that answer, but one is unreachable and may hold it: "+
+			"see 'sessnode status'", where)
+	case r.OnlyApp != "":
+		return fmt.Errorf("%w: nothing in %s has this id, key or cookie; see -app for others", replica.ErrNotFound, where)
+	}
+	return fmt.Errorf("%w: nothing in %s has this id, key or cookie", replica.ErrNotFound, where)
+}
+
+// Ambiguous returns the error for several live sessions.
+func (r *Found) Ambiguous() error {
+	var names []string
+	for _, m := range r.Live {
+		names = append(names, fmt.Sprintf("%s (-app %q -db %d)", m.Name(), m.Key.App, m.Database))
+	}
+	return exit.Usagef("several sessions match: %s: choose one with -app and -db, or by its whole key, which 'sessnode sessions -ids' shows",
+		strings.Join(names, ", "))
+}

@@ -1,0 +1,105 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/peterbourgon/ff/v3"
+	"github.com/peterbourgon/ff/v3/ffcli"
+
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/lookup"
+	"github.com/sessnode/sessnode/replica"
+)
+
+func logoutCommand(std *display.Streams) *ffcli.Command {
+	flags := cli.NewFlags("logout")
+	var where lookupFlags
+	where.define(flags)
+	asJSON := flags.Bool("json", false, "print JSON")
+	return &ffcli.Command{
+		Name:       "logout",
+		ShortUsage: "sessnode logout [flags] USER",
+		ShortHelp:  "end all sessions of a user",
+		LongHelp: `USER is the name exactly as 'sessnode sessions' shows it. Go programs set it with SetPrincipal, Tomcat and Spring at the
+login, and Redis libraries through a user: rule in -redis-rules. Without -app, the user's sessions end in all applications.
+
+The command fails if the user has no session, or if an unreachable member may hold some: repeat it when that is back. The
+user can log in again, so change the password first. Flags may also be given as SESSNODE_NODE and so on.
+
+EXAMPLES
+  sessnode sessions -user ann@example.com      # what would end
+  sessnode logout -app shop ann@example.com`,
+		FlagSet: flags,
+		Options: []ff.Option{cli.FromEnvironment()},
+		Exec: func(ctx context.Context, args []string) error {
+			if len(args) != 1 || args[0] == "" {
+				return exit.Usagef("name one user, in quotes if the name has spaces: 'sessnode sessions -by user' lists them")
+			}
+			c, finder, err := where.dial(ctx, std)
+			if err != nil {
+				return err
+			}
+			defer c.Close()
+			done := std.Waiting("asking " + where.conn.Nodes)
+			result, err := finder.EndUser(ctx, args[0])
+			done()
+			r := logoutReport{User: args[0], Applications: result.Ended}
+			for _, count := range result.Ended {
+				r.Sessions += count
+			}
+			err = cmp.Or(err, incompleteLogout(result))
+			if r.Complete = err == nil; r.Complete && r.Sessions == 0 {
+				err = exit.Explain(replica.ErrNotFound, "%q has no session: 'sessnode sessions -by user' lists the users; "+
+					"sessions of Redis libraries have one only under a user: rule", r.User)
+			}
+			if *asJSON {
+				return cmp.Or(err, display.PrintJSON(std.Out, r))
+			}
+			return cmp.Or(err, printLogout(std.Out, r))
+		},
+	}
+}
+
+// logoutReport is what `sessnode logout -json` prints.
+type logoutReport struct {
+	User         string         `json:"user"`
+	Sessions     int            `json:"sessions"`     // that were ended
+	Applications map[string]int `json:"applications"` // the same, by application
+	Complete     bool           `json:"complete"`     // no session of the user is left
+}
+
+// incompleteLogout returns an error if sessions may be left on members that were not reached.
+func incompleteLogout(result lookup.Logout) error {
+	who := "a member is unreachable"
+	if len(result.Silent) > 0 {
+		who = "no answer from " + strings.Join(result.Silent, ", ")
+	} else if !result.Partial {
+		return nil
+	}
+	return exit.Explain(replica.ErrUnavailable, "the user may still be logged in: %s; repeat the command when 'sessnode status' "+
+		"shows no missing member", who)
+}
+
+func printLogout(w io.Writer, r logoutReport) error {
+	var text strings.Builder
+	for _, app := range slices.Sorted(maps.Keys(r.Applications)) {
+		fmt.Fprintf(&text, "ended %s of %s in %s\n", sessionCount(r.Applications[app]), display.Quote(r.User), display.Quote(app))
+	}
+	_, err := io.WriteString(w, text.String())
+	return err
+}
+
+func sessionCount(n int) string {
+	if n == 1 {
+		return "1 session"
+	}
+	return fmt.Sprint(n, " sessions")
+}
