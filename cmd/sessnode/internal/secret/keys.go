@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
@@ -16,12 +15,15 @@ import (
 )
 
 // KeyVariable is the environment variable that may hold the key itself. There is no such flag, because other users can read
-// the command lines of processes. credential is the name of the key's file in $CREDENTIALS_DIRECTORY, for LoadCredential= of
+// the command lines of processes. CredentialName is the name of the key's file in $CREDENTIALS_DIRECTORY, for LoadCredential= of
 // systemd.
 const (
 	KeyVariable    = "SESSNODE_KEY"
 	CredentialName = "sessnode-key"
 )
+
+// credentialsVariable names the directory of systemd's credentials. The container image sets it too.
+const credentialsVariable = "CREDENTIALS_DIRECTORY"
 
 // DefineKeyFile registers -key-file.
 func DefineKeyFile(flags *flag.FlagSet, file *string) {
@@ -40,7 +42,9 @@ func ReadKey(file string) (wire.Key, error) {
 	text := os.Getenv(KeyVariable)
 	switch {
 	case file == "" && text == "":
-		return readCredential()
+		if file = credentialFile(); file == "" {
+			return wire.Key{}, nil
+		}
 	case file == "":
 		key, err := wire.ParseKey(text)
 		if err != nil {
@@ -53,64 +57,33 @@ func ReadKey(file string) (wire.Key, error) {
 	return ReadKeyFile(file)
 }
 
-// readCredential reads the key from systemd's credentials, or returns the zero key if there is none. The file's mode is not
-// checked, because systemd protects the directory by other means.
-func readCredential() (wire.Key, error) {
-	dir := os.Getenv("CREDENTIALS_DIRECTORY")
-	if dir == "" {
-		return wire.Key{}, nil
-	}
+// credentialFile returns the file with the key among systemd's credentials, or "" if there is none.
+func credentialFile() string {
+	dir := os.Getenv(credentialsVariable)
 	file := filepath.Join(dir, CredentialName)
-	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
-		return wire.Key{}, nil
+	if _, err := os.Stat(file); dir == "" || errors.Is(err, fs.ErrNotExist) {
+		return ""
 	}
-	return parseKeyFile(file)
+	return file
 }
 
-// ReadKeyFile reads the key in a file that other users cannot access.
+// ReadKeyFile reads the key in a file.
 func ReadKeyFile(file string) (wire.Key, error) {
-	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
-		return wire.Key{}, exit.Configf("key file %s does not exist: generate one with 'sessnode keygen -o %s'", file, file)
-	}
-	if err := CheckFile("key file", file); err != nil {
+	text, err := ReadFile("key file", file)
+	switch {
+	case errors.Is(err, fs.ErrNotExist) && isMounted(file):
+		return wire.Key{}, exit.Configf("key file %s does not exist: add it to the secret that is mounted there", file)
+	case errors.Is(err, fs.ErrNotExist):
+		return wire.Key{}, exit.Configf("key file %s does not exist: copy the cluster's key there or, for a new cluster, generate one with "+
+			"'sessnode keygen -o %s'", file, usertext.ShellWord(file))
+	case err != nil:
 		return wire.Key{}, err
 	}
-	return parseKeyFile(file)
-}
-
-// CheckFile returns an error if the file is missing, is a directory, or is accessible to other users.
-func CheckFile(what, file string) error {
-	info, err := os.Stat(file)
-	switch {
-	case err != nil:
-		return exit.Configf("%s: %w: name one that exists and can be read", what, err)
-	case info.IsDir():
-		return exit.Configf("%s %s is a directory: name the file in it", what, file)
-	case isExposed(info.Mode()):
-		return exit.Configf("%s %s has mode %v, so other users can read or change it: run 'chmod 600 %s'", what,
-			file, info.Mode(), file)
-	}
-	return nil
-}
-
-// SizeMax limits the size of files with a key or token.
-const SizeMax = 64 << 10
-
-func parseKeyFile(file string) (wire.Key, error) {
-	text, err := usertext.ReadFile(file, SizeMax)
-	if err != nil {
-		return wire.Key{}, exit.Configf("key file: %w", err)
-	}
-	key, err := wire.ParseKey(string(text))
+	key, err := wire.ParseKey(text)
 	if err != nil {
 		return wire.Key{}, fmt.Errorf("key file %s: %w", file, err)
 	}
 	return key, nil
-}
-
-// isExposed reports whether other users than the owner may read or write a file. Windows has no such modes.
-func isExposed(mode fs.FileMode) bool {
-	return runtime.GOOS != "windows" && mode.Perm()&0o077 != 0
 }
 
 // ReadKeys reads the keys in a list of files.

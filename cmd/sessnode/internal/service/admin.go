@@ -9,13 +9,11 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"strings"
 
 	"github.com/sessnode/sessnode/admin"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/hostport"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
-	"github.com/sessnode/sessnode/internal/usertext"
 	"github.com/sessnode/sessnode/wire"
 )
 
@@ -47,14 +45,10 @@ func (a *AdminFlags) DefineToken(flags *flag.FlagSet) {
 func (a *AdminFlags) Config(pki *wire.PKI) (admin.Config, error) {
 	conf := admin.Config{Token: os.Getenv(tokenVariable), Pprof: a.pprof}
 	if a.tokenFile != "" {
-		if err := secret.CheckFile("token file", a.tokenFile); err != nil {
+		var err error
+		if conf.Token, err = secret.ReadFile("token file", a.tokenFile); err != nil {
 			return conf, err
 		}
-		text, err := usertext.ReadFile(a.tokenFile, secret.SizeMax)
-		if err != nil {
-			return conf, exit.Configf("token file: %w", err)
-		}
-		conf.Token = strings.TrimSpace(string(text))
 	}
 	if (a.tokenFile != "" || conf.Token != "") && len(conf.Token) < 16 {
 		return conf, exit.Configf("the admin token is shorter than 16 characters: generate one with 'openssl rand -hex 16'")

@@ -5,12 +5,10 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/remote"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
-	"github.com/sessnode/sessnode/internal/usertext"
 	"github.com/sessnode/sessnode/redis"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -25,14 +23,10 @@ type RedisSource struct {
 func ImportRedis(ctx context.Context, std *display.Streams, conn remote.Flags, source RedisSource) error {
 	password := ""
 	if source.PasswordFile != "" {
-		if err := secret.CheckFile("password file", source.PasswordFile); err != nil {
+		var err error
+		if password, err = secret.ReadFile("password file", source.PasswordFile); err != nil {
 			return err
 		}
-		text, err := usertext.ReadFile(source.PasswordFile, secret.SizeMax)
-		if err != nil {
-			return exit.AsConfig(err)
-		}
-		password = cli.Trim(string(text))
 	}
 	from, err := redis.DialSource(ctx, source.URL, password)
 	if err != nil && exit.Code(err) == exit.Failed {
