@@ -52,6 +52,8 @@ type intent struct {
 	// before is the former Idle and Deadline of a key whose lifetime was extended for the intent. Deadline is 1 if the key was missing.
 	before replica.Settings
 	change value // kind, text, edits, extra, cleared, deadline and expiry
+	// spareBytes is room for what the commit of the change adds to it. It is encoded as padding.
+	spareBytes int
 }
 
 // intentFormat is the first byte of an intent. The rest is a sequence of varints and length-prefixed strings.
@@ -82,7 +84,7 @@ func (in *intent) encode() []byte {
 		add([]byte(c.Name))
 		add(c.Value)
 	}
-	add(make([]byte, attrPaddingBytes*(min(len(v.edited), collection.Buckets)+len(v.extra))))
+	add(make([]byte, attrPaddingBytes*(min(len(v.edited), collection.Buckets)+len(v.extra))+in.spareBytes))
 	for _, field := range v.edited {
 		add([]byte(field))
 		b = binary.AppendVarint(b, flag(v.edits[field] != nil))
@@ -174,6 +176,9 @@ func (v *value) clone() *value {
 func (a *attempt) storeIntent(ctx context.Context, k *workingKey) error {
 	s, in := a.server, intent{token: a.token, change: *k.value}
 	v, now := &in.change, time.Now().UnixMilli()
+	if user, _ := s.conf.Rules.userRuleOf(k.name.key).userOf(v); len(user) > 0 {
+		in.spareBytes = len(replica.AttrPrincipal) + len(user) + attrPaddingBytes
+	}
 	if v.expiry == expiryRelative && v.deadline != 0 { // it counts from the commit, as on one key
 		v.deadline += now - v.now
 	}

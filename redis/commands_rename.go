@@ -52,7 +52,7 @@ func renameInWorkspace(ctx context.Context, r *request) error {
 	onlyNew := r.command.name == "renamenx"
 	moves := source != target && !(onlyNew && target.exists())
 	if moves {
-		target.replace(source)
+		r.conn.server.conf.Rules.moveValue(target, source, string(r.args[0]))
 		source.remove()
 	}
 	if onlyNew {
@@ -89,7 +89,7 @@ func (r *request) move(ctx context.Context, from, to name) error {
 	if !source.exists() {
 		return errNoKey
 	}
-	if err := write(to, func(v *value) { v.replace(source) }); err != nil {
+	if err := write(to, func(v *value) { s.conf.Rules.moveValue(v, source, from.key) }); err != nil {
 		_ = write(from, func(*value) {}) // ends the hold before it expires
 		return err
 	}

@@ -250,9 +250,13 @@ func (t *importer) put(ctx context.Context, e entry) error {
 	if f.generation > 0 {
 		return replica.ErrDestroyed
 	}
-	err = t.merge(ctx, t.version(&f, e, false))
+	user, _ := t.server.conf.Rules.userRuleOf(e.key).userOf(&e.value)
+	err = t.merge(ctx, t.version(&f, e, user, false))
 	if errors.Is(err, replica.ErrTooLarge) && e.value.kind != typeString {
-		err = t.merge(ctx, t.version(&f, e, true))
+		err = t.merge(ctx, t.version(&f, e, user, true))
+	}
+	if errors.Is(err, replica.ErrTooLarge) && len(user) > 0 {
+		err = t.merge(ctx, t.version(&f, e, nil, true))
 	}
 	return err
 }
@@ -266,7 +270,7 @@ func (t *importer) merge(ctx context.Context, v *replica.Session) error {
 }
 
 // version returns the parts of an entry that its session does not have yet. For overflow see value.commit.
-func (t *importer) version(f *found, e entry, overflow bool) *replica.Session {
+func (t *importer) version(f *found, e entry, user []byte, overflow bool) *replica.Session {
 	key := f.name.session(0)
 	until := time.Now().Add(t.server.lifetimeMax()).UnixMilli()
 	if e.ended { // it ends as if expired, so that writes made here since win
@@ -275,6 +279,9 @@ func (t *importer) version(f *found, e entry, overflow bool) *replica.Session {
 	changes := e.value.changes(overflow)
 	if f.name.isHashed() && strings.HasPrefix(key.ID, internalMark) {
 		changes = append(changes, replica.Change{Name: attrKey, Value: []byte(e.key)})
+	}
+	if len(user) > 0 {
+		changes = withUser(changes, nil, user)
 	}
 	settings := replica.Settings{Deadline: until, Stamp: t.stamp}
 	if e.until == 0 { // see isUnlimited

@@ -10,7 +10,10 @@ import (
 // Rules says which keys are sessions, whose logouts are protected from stale writes, and which are locks. All other keys behave as in
 // Redis. The first matching rule applies. The zero value has the default rules, which cover the default key prefixes of common session
 // libraries; [ParseRules] puts others before them. All nodes of a cluster need the same rules.
-type Rules struct{ own []*rule }
+type Rules struct {
+	own   []*rule
+	users []*userRule
+}
 
 // rule gives the keys that match a pattern a kind.
 type rule struct {
@@ -66,6 +69,10 @@ const rulesMax = 64
 //     reported it missing.
 //   - lock: SET with NX and a TTL waits up to 200 ms for a key that another client holds.
 //   - off: the keys behave as in Redis. "off=*" as the last rule, or the word "none", turns all default rules off.
+//
+// A rule of the form user:PATH=PATTERN, such as "user:passport.user=sess:*", applies in addition to those. Each write makes the string or
+// number at PATH the session's principal; see [replica.AttrPrincipal]. In a string, which holds JSON or a PHP session, PATH has names joined
+// by dots. In a hash it is the name of a field.
 func ParseRules(text string) (Rules, error) {
 	var rules Rules
 	noDefaults := false
@@ -77,22 +84,42 @@ func ParseRules(text string) (Rules, error) {
 			noDefaults = true
 			continue
 		}
-		r, err := parseRule(one)
-		if n := len(rules.own); err == nil && n > 0 && rules.own[n-1].pattern == "*" {
-			err = fmt.Errorf("%v before it matches every key: put that last", rules.own[n-1])
-		}
-		if err != nil {
+		if err := rules.add(one); err != nil {
 			return Rules{}, fmt.Errorf("rule %.80q: %w", one, err)
 		}
-		if rules.own = append(rules.own, r); len(rules.own) > rulesMax {
+		if len(rules.own)+len(rules.users) > rulesMax {
 			return Rules{}, fmt.Errorf("more than %d rules: join some with * or [...]", rulesMax)
 		}
 	}
 	if noDefaults {
 		all, err := parseRule(ruleOff + "=*")
-		return Rules{append(rules.own, all)}, err
+		rules.own = append(rules.own, all)
+		return rules, err
 	}
 	return rules, nil
+}
+
+// add parses one rule and appends it. After an error r must not be used.
+func (r *Rules) add(text string) error {
+	if isUserRule(text) {
+		u, err := parseUserRule(text)
+		if err != nil {
+			return err
+		}
+		for _, earlier := range r.users {
+			if (earlier.pattern == "*" || earlier.pattern == u.pattern) && earlier.String() != u.String() {
+				return fmt.Errorf("%v before it matches the same keys, and only the first match counts", earlier)
+			}
+		}
+		r.users = append(r.users, u)
+		return nil
+	}
+	one, err := parseRule(text)
+	if n := len(r.own); err == nil && n > 0 && r.own[n-1].pattern == "*" {
+		err = fmt.Errorf("%v before it matches every key: put that last", r.own[n-1])
+	}
+	r.own = append(r.own, one)
+	return err
 }
 
 func parseRule(text string) (*rule, error) {
@@ -100,19 +127,28 @@ func parseRule(text string) (*rule, error) {
 	kind = strings.NewReplacer("_", "-", " ", "-").Replace(strings.ToLower(strings.TrimSpace(kind)))
 	r := &rule{kind: kind, pattern: strings.TrimSpace(pattern)}
 	if !slices.Contains(ruleKinds, r.kind) || r.pattern == "" {
-		return nil, fmt.Errorf("write KIND=PATTERN, such as same-id=myapp:session:*; the kinds are %s", strings.Join(ruleKinds, ", "))
-	}
-	if i := strings.IndexFunc(r.pattern, func(c rune) bool { return unicode.IsSpace(c) || unicode.Is(unicode.Quotation_Mark, c) }); i >= 0 {
-		return nil, fmt.Errorf("the pattern has %.1q in it: separate rules by commas, and write ? for a space, comma or quote in a key", r.pattern[i:])
+		return nil, fmt.Errorf("write KIND=PATTERN, such as same-id=myapp:session:*; the kinds are %s and user:PATH", strings.Join(ruleKinds, ", "))
 	}
 	var err error
-	r.glob, err = compileGlob(r.pattern, true)
+	r.glob, err = compilePattern(r.pattern)
 	return r, err
 }
+
+func compilePattern(pattern string) (*glob, error) {
+	if i := strings.IndexFunc(pattern, isSpaceOrQuote); i >= 0 {
+		return nil, fmt.Errorf("the pattern has %.1q in it: separate rules by commas, and write ? for a space, comma or quote in a key", pattern[i:])
+	}
+	return compileGlob(pattern, true)
+}
+
+func isSpaceOrQuote(c rune) bool { return unicode.IsSpace(c) || unicode.Is(unicode.Quotation_Mark, c) }
 
 // String returns the rules that are in effect, the default ones included, as ParseRules takes them.
 func (r Rules) String() string {
 	var texts, patterns []string
+	for _, u := range r.users {
+		texts = append(texts, u.String())
+	}
 	for _, one := range slices.Concat(r.own, defaultRules) {
 		if !slices.Contains(patterns, one.pattern) && !slices.Contains(patterns, "*") {
 			texts, patterns = append(texts, one.String()), append(patterns, one.pattern)

@@ -35,7 +35,7 @@ func TestDefaultRules(t *testing.T) {
 // The rule that the guide gives for another namespace of Spring Session matches its sessions, and none of its other keys.
 func TestRuleForASpringNamespace(t *testing.T) {
 	const id = "b7e1d2c3-4f56-4a8b-9c0d-e1f2a3b4c5d6"
-	rules := Rules{mustParseRules("new-ids=shop:sessions:[-0-9a-f]{36}")}
+	rules := Rules{own: mustParseRules("new-ids=shop:sessions:[-0-9a-f]{36}")}
 	for suffix, want := range map[string]bool{
 		id: true, id + ":idx": false, "expires:" + id: false, "expirations": false, "index:PRINCIPAL_NAME_INDEX_NAME:anna": false,
 	} {
@@ -54,6 +54,8 @@ func TestRulesAsPeopleTypeThem(t *testing.T) {
 		"off=sess:*":                       "off=sess:*," + strings.Replace(defaults, "new-ids=sess:*,", "", 1),
 		"None, new-ids=a=b*":               "new-ids=a=b*,off=*",
 		defaults:                           defaults,
+		"none, USER: a.B_c = sess:*":       "user:a.B_c=sess:*,off=*",
+		"off=*,user:attr:id=a=b*":          "user:attr:id=a=b*,off=*",
 	} {
 		if rules, err := ParseRules(text); err != nil || rules.String() != want {
 			t.Errorf("%q: got %v, %v, want %s", text, rules, err, want)
@@ -63,6 +65,11 @@ func TestRulesAsPeopleTypeThem(t *testing.T) {
 		"sess:*":                             "write KIND=PATTERN",
 		"sameid=a":                           "the kinds are new-ids, same-id, pooled, lock, off",
 		"off=*,lock=a":                       "put that last",
+		"user=sess:*":                        "write user:PATH=PATTERN",
+		"user:id":                            "write user:PATH=PATTERN",
+		"user:$.id=a":                        "write only names joined by dots",
+		"user:id=a b":                        "separate rules by commas",
+		"user:id=a,user:name=a":              "only the first match counts",
 		"lock=":                              "write KIND=PATTERN",
 		"lock=a off=b":                       "separate rules by commas",
 		"lock='a*'":                          `has "'" in it`,

@@ -143,7 +143,7 @@ func (w *writer) commit(ctx context.Context, f *found, v *value, now time.Time) 
 			return err
 		}
 	}
-	res, err := s.conf.Store.Commit(ctx, &c)
+	res, err := w.commitWithUser(ctx, &c, v)
 	switch {
 	case err == nil:
 		if w.inDoubt != nil && f.session != nil && !f.session.Stamp.Less(res.Stamp) { // an earlier attempt is the one that took effect

@@ -133,6 +133,7 @@ func TestImportFromRedis(t *testing.T) {
 		"left out": importLeftOut,
 		"partial":  importPartial,
 		"sets":     importSets,
+		"users":    importUsers,
 		"address":  importOtherAddress,
 		"failover": importAfterFailover,
 		"another":  importAnotherRedis,
@@ -190,6 +191,23 @@ func importLeftOut(_ *testing.T, r *realRedis, to importTarget) {
 	to.take(r.url(), exit.OK, "but a list", "-skip-other-types")
 	to.take(r.url(), exit.OK, "", "-match", "[ab]")
 	to.has("ab")
+}
+
+// importUsers gives sessions their users by a rule, and follows a change of user in a second import.
+func importUsers(t *testing.T, r *realRedis, to importTarget) {
+	check := func(user, want string) {
+		t.Helper()
+		if ids, err := client.Sessions(t.Context(), to.client, to.app, user); err != nil || strings.Join(ids, "") != want {
+			t.Errorf("the sessions of %s: got %q, %v, want %q", user, ids, err, want)
+		}
+	}
+	r.do(`SET a '{"field":2}'`)
+	to.take(r.url(), exit.OK, "", "-redis-rules", "user:field=*")
+	check("2", "ab")
+	r.do("SET a {}", "HSET b field 3")
+	to.take(r.url(), exit.OK, "", "-redis-rules", "user:field=*")
+	check("2", "")
+	check("3", "b")
 }
 
 // importSets imports sets and sorted sets twice, and looks at them with get.

@@ -91,8 +91,9 @@ var diagram = map[string]may{
 	"internal/tcpport":    {},
 	"internal/quicsock":   {modules: []string{netModule, sysModule}, testOurs: []string{"udp"}},
 	"internal/quicktcp":   {modules: []string{sysModule}}, // sys: a socket option
+	"internal/userpath":   {},
 	"internal/collection": {ours: []string{"replica"}},
-	"redis":               {ours: []string{"internal/collection", "internal/feed", "internal/quicktcp", "replica", "internal/offheap", "internal/guard", "internal/lua", "internal/usertext"}, modules: []string{syncModule}, testOurs: []string{"client/clienttest", "node", "store/storetest"}},
+	"redis":               {ours: []string{"internal/collection", "internal/feed", "internal/quicktcp", "replica", "internal/offheap", "internal/guard", "internal/lua", "internal/userpath", "internal/usertext"}, modules: []string{syncModule}, testOurs: []string{"client/clienttest", "node", "store/storetest"}},
 	"metrics":             {ours: []string{"node", "client", "redis"}, modules: []string{prometheusModule}, testOurs: []string{"replica"}},
 	"store/storetest":     {ours: []string{"store"}},
 	"child":               {},
@@ -199,7 +200,7 @@ var diagram = map[string]may{
 	cmd + "storage": {ours: []string{cmd + "exit", cmd + "secret", "store", "store/archive", "store/archive/postgres"}},
 	cmd + "transfer": {
 		ours: []string{
-			cmd + "cli", cmd + "display", cmd + "exit", cmd + "remote", cmd + "secret",
+			cmd + "cli", cmd + "display", cmd + "exit", cmd + "flagvalue", cmd + "remote", cmd + "secret",
 			"client", "internal/usertext", "redis", "replica", "store", "wire",
 		},
 	},

@@ -7,6 +7,7 @@ import (
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/remote"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
 	"github.com/sessnode/sessnode/redis"
@@ -17,6 +18,7 @@ import (
 type RedisSource struct {
 	URL, Match, PasswordFile string
 	SkipOtherTypes           bool
+	Rules                    flagvalue.RedisRules
 }
 
 // ImportRedis imports the sessions of a Redis server.
@@ -43,7 +45,7 @@ func ImportRedis(ctx context.Context, std *display.Streams, conn remote.Flags, s
 	defer c.Close()
 	var tally importTally
 	done := std.Track("importing", tally.progress)
-	server := redis.New(redis.Config{Store: newRetryingStore(c), App: c.App(), CurrentLifetimeMax: c.LifetimeMax})
+	server := redis.New(redis.Config{Store: newRetryingStore(c), App: c.App(), CurrentLifetimeMax: c.LifetimeMax, Rules: source.Rules.Rules})
 	err = server.TakeOver(ctx, from, source.Match, func(k redis.TakenOver) error {
 		s := &replica.Session{Key: replica.Key{App: c.App(), ID: k.Key}}
 		if k.Ended {

@@ -1,0 +1,44 @@
+package userpath
+
+import (
+	"bytes"
+	"encoding/binary"
+	"strings"
+	"unicode/utf8"
+)
+
+// Find returns the string or number at a path, or nil. The path has the names of nested members, joined by dots; a name may contain dots
+// itself. The result may share the memory of session.
+func Find(session []byte, path string) []byte {
+	if text := trimSpace(session); len(text) > 0 && text[0] == '{' {
+		return findInJSON(text, path)
+	}
+	return findInPHP(session, path)
+}
+
+// javaString begins a string in Java's serialization format: magic number, version and TC_STRING. Two bytes of length follow.
+const javaString = "\xac\xed\x00\x05\x74"
+
+// Field returns the user that a hash field holds. That is the field itself, unless it is a Java object, as Spring Session stores them;
+// of those only a string counts.
+func Field(field []byte) []byte {
+	if !bytes.HasPrefix(field, []byte(javaString[:4])) {
+		return field
+	}
+	rest, ok := bytes.CutPrefix(field, []byte(javaString))
+	if !ok || len(rest) < 2 || int(binary.BigEndian.Uint16(rest)) != len(rest)-2 || !utf8.Valid(rest[2:]) {
+		return nil
+	}
+	return rest[2:]
+}
+
+// below returns what is left of a path below a member, which is "" if the member is the path's end. ok is false for any other member.
+func below(path string, member []byte) (rest string, ok bool) {
+	if len(path) < len(member) || path[:len(member)] != string(member) {
+		return "", false
+	}
+	if rest = path[len(member):]; rest == "" {
+		return "", true
+	}
+	return strings.CutPrefix(rest, ".")
+}

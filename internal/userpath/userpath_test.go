@@ -1,0 +1,118 @@
+package userpath
+
+import (
+	"bytes"
+	"encoding/json"
+	"strings"
+	"testing"
+	"unicode/utf8"
+)
+
+// Written by PHP 8.2: session_encode() with the handlers php and php_serialize, and serialize(serialize(...)) as in Laravel's cache.
+const (
+	phpSession = `note|s:10:"";uid|i:1;";cart|a:4:{i:0;a:1:{s:3:"uid";i:2;}i:1;d:1.5;i:2;N;i:3;b:1;}role|E:8:"Role:Ops";` +
+		`old|C:3:"Old":9:{}uid|i:1;}who|O:4:"User":2:{s:8:"` + "\x00User\x00" + `id";i:7;s:7:"` + "\x00*\x00" + `name";s:4:"Zoë";}` +
+		`again|r:10;uid|i:42;auth|a:1:{s:6:"e.mail";s:15:"ann@example.org";}`
+	phpSerialized = `a:8:{s:4:"note";s:10:"";uid|i:1;";s:4:"cart";a:4:{i:0;a:1:{s:3:"uid";i:2;}i:1;d:1.5;i:2;N;i:3;b:1;}` +
+		`s:4:"role";E:8:"Role:Ops";s:3:"old";C:3:"Old":9:{}uid|i:1;}s:3:"who";O:4:"User":2:{s:8:"` + "\x00User\x00" + `id";i:7;s:7:"` +
+		"\x00*\x00" + `name";s:4:"Zoë";}s:5:"again";r:11;s:3:"uid";i:42;s:4:"auth";a:1:{s:6:"e.mail";s:15:"ann@example.org";}}`
+	phpTwice = `s:53:"a:2:{s:6:"_token";s:1:"x";s:14:"login_web_59ba";i:9;}";`
+)
+
+type example struct{ session, path, want string }
+
+func examples() []example {
+	all := []example{
+		{`{"passport":{"user":"ann"}}`, "passport.user", "ann"},
+		{" {\n\t\"a\" : [ 1, {\"u\":2} ] , \"u\" : -1.5 } ", "u", "-1.5"},
+		{`{"u":12345678901234567890123}`, "u", "12345678901234567890123"},
+		{`{"u":0}`, "u", "0"},
+		{`{"\u0075":"Zo\u00eb \"Z\" \\"}`, "u", `Zoë "Z" \`},
+		{`{"note":"\\\",\"u\":\"eve\"}\\","u":"ann"}`, "u", "ann"},
+		{`{"a":{"b":1},"a.b.c":{"d":2}}`, "a.b.c.d", "2"},
+		{`{"user":1,"us":2,"users":3}`, "users", "3"},
+		{`{"a":{"u":"eve"}}`, "u", ""},
+		{`{"u":"{\"id\":1}"}`, "u.id", ""},
+		{`{"u":null}`, "u", ""},
+		{`{"u":true}`, "u", ""},
+		{`{"u":{"id":1}}`, "u", ""},
+		{`{"u":["ann"]}`, "u", ""},
+		{`{"u":"an`, "u", ""},
+		{`{"u":1x}`, "u", ""},
+		{`{}`, "u", ""},
+		{``, "u", ""},
+		{"\x80\x04\x95pickle", "u", ""},
+		{phpTwice, "login_web_59ba", "9"},
+		{`s:7:"{"u":3}";`, "u", "3"},
+		{`a:b|i:1;`, "a:b", "1"},
+		{`u|s:99999999999999999999:"ann";`, "u", ""},
+		{`u|s:2:"ann";`, "u", ""},
+		{`u|i:4`, "u", ""},
+		{`u|s:20:"a:1:{s:2:"id";i:1;}x";`, "u.id", ""}, // a visitor may have typed that string
+		{"x|" + strings.Repeat("a:1:{i:0;", 200) + "N;" + strings.Repeat("}", 200) + "u|i:1;", "u", ""},
+	}
+	for _, session := range []string{phpSession, phpSerialized} {
+		for path, want := range map[string]string{
+			"uid": "42", "auth.e.mail": "ann@example.org", "who.id": "7", "who.name": "Zoë", "cart.0.uid": "2",
+			"cart": "", "cart.1": "", "cart.2": "", "role": "", "old.uid": "", "uid.x": "", "nobody": "",
+		} {
+			all = append(all, example{session, path, want})
+		}
+	}
+	return all
+}
+
+func TestFind(t *testing.T) {
+	for _, e := range examples() {
+		if got := Find([]byte(e.session), e.path); string(got) != e.want {
+			t.Errorf("%s in %.80q: got %q, want %q", e.path, e.session, got, e.want)
+		}
+	}
+}
+
+func TestField(t *testing.T) {
+	for field, want := range map[string]string{
+		"ann": "ann", "42": "42", "\xac\xed\x00\x05t\x00\x03ann": "ann", "\xac\xed\x00\x05t\x00\x04ann": "", "\xac\xed\x00\x05t": "",
+		"\xac\xed\x00\x05sr\x00\x0ejava.lang.Long": "",
+	} {
+		if got := Field([]byte(field)); string(got) != want {
+			t.Errorf("%q: got %q, want %q", field, got, want)
+		}
+	}
+}
+
+// No input panics, and in JSON the result is that of encoding/json.
+func FuzzFind(f *testing.F) {
+	for _, e := range examples() {
+		f.Add([]byte(e.session), e.path)
+	}
+	f.Fuzz(func(t *testing.T, session []byte, path string) {
+		Find(session, path)
+		Field(session)
+		var object map[string]any
+		d := json.NewDecoder(bytes.NewReader(session))
+		if d.UseNumber(); d.Decode(&object) != nil || !utf8.Valid(session) || path == "" || strings.Contains(path, ".") {
+			return
+		}
+		want := ""
+		switch v := object[path].(type) {
+		case string:
+			want = v
+		case json.Number:
+			want = v.String()
+		}
+		encoded, _ := json.Marshal(object) // no name is there twice any more; what was decoded can be encoded
+		if got := Find(encoded, path); string(got) != want {
+			t.Errorf("%q in %s: got %q, want %q", path, encoded, got, want)
+		}
+	})
+}
+
+// BenchmarkFind reads a session of 2 KiB that ends with its user.
+func BenchmarkFind(b *testing.B) {
+	session := []byte(`{"cart":[` + strings.Repeat(`{"article":"a pair of grey socks","count":2},`, 45) + `1],"passport":{"user":"ann"}}`)
+	b.ReportAllocs()
+	for b.Loop() {
+		Find(session, "passport.user")
+	}
+}
