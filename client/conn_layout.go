@@ -208,6 +208,7 @@ func (l *layout) locate(id string) replica.Location {
 	slot := replica.SlotOf(id, len(l.claims))
 	claim := l.claims[slot]
 	where := replica.Location{Slot: slot, Epoch: claim.Epoch, Primary: l.members[claim.Primary]}
+	where.EmptyAt, where.Lost = claim.EmptyAt, len(claim.Emptied) > 0
 	for _, boot := range claim.Backups {
 		if m, ok := l.members[boot]; ok {
 			where.Backups = append(where.Backups, m)

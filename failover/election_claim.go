@@ -26,6 +26,7 @@ func (c *Core) claimAfterElection(now replica.Instant, r *election, q *slotElect
 			next.WholeSince = next.Epoch
 		}
 	}
+	next.EmptyAt = q.known.EmptyAt
 	next.Lineage = replica.Took(q.known.Lineage, next.Epoch, c.Self(), s.data.Newest())
 	var positions []uint64
 	switch q.purpose {
@@ -66,6 +67,7 @@ func (c *Core) claimAfterElection(now replica.Instant, r *election, q *slotElect
 		if q.purpose == claimLost && c.guardActive() { // above every lower ballot
 			next.Emptied[len(next.Emptied)-1] = next.Epoch - 1
 		}
+		next.EmptyAt = now.Wall
 	}
 	c.reportClaim(now, q, next, fx)
 	q.done = true

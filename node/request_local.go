@@ -90,7 +90,7 @@ func (n *Node) Locate(_ context.Context, id string) (replica.Location, error) {
 	defer n.mu.Unlock()
 	slot := replica.SlotOf(id, n.cfg.Slots)
 	claim := n.core.Claim(slot)
-	loc := replica.Location{Slot: slot, Epoch: claim.Epoch}
+	loc := replica.Location{Slot: slot, Epoch: claim.Epoch, EmptyAt: claim.EmptyAt, Lost: len(claim.Emptied) > 0}
 	if primary, alive := n.core.Member(claim.Primary); alive {
 		loc.Primary = primary
 	}

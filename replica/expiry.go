@@ -31,6 +31,7 @@ func (s *Slot) expire(now Instant, r *record, fx *Effects) {
 		Key: r.key(), Stamp: r.newest.Touched, Touched: r.newest.Touched, Ending: Expired, // equal, so that a tombstone can hold it
 		Until: roundUpToMinute(max(r.newest.Settings.Deadline, now.Wall) + s.graceMillis()),
 	}
+	ended.endedBy(s.expiryOf(now, r))
 	if r.newest.isProvisional() || r.key().InQueue() { // an old copy that returns does no harm
 		ended.Until = s.tombstoneUntil(now, 0)
 	}

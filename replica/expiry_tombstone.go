@@ -29,6 +29,7 @@ type tombstone struct {
 	id     [tombIDLen]byte
 	clock  [8]byte // of the timestamp
 	until  [4]byte // minutes since 1970
+	ended  [4]byte // Session.EndedAt
 	origin [2]byte // index into tombstones.origins
 }
 
@@ -37,6 +38,7 @@ type tombOrigin struct {
 	app    string
 	boot   Boot // of the timestamp
 	ending Ending
+	reason Reason
 	text   bool // the id is stored as text, padded with zeros, and its length in the last byte; otherwise it is one made by NewID, decoded
 }
 
@@ -44,7 +46,7 @@ const (
 	// tombIDLen is the size of a decoded id: the 168 bits of its tag and random part.
 	tombIDLen = 21
 	// tombBytes is the size of a tombstone.
-	tombBytes = tombIDLen + 8 + 4 + 2
+	tombBytes = tombIDLen + 8 + 4 + 4 + 2
 	// recent is merged into old when it exceeds tombRecentMin and this share of old: each insertion moves half of it.
 	tombRecentMin   = 64
 	tombRecentShare = 32
@@ -101,13 +103,14 @@ func (t *tombstones) add(v *Session) bool {
 		v.Until <= 0 || v.Until%minuteMillis != 0 || v.Until/minuteMillis > 1<<32-1 {
 		return false
 	}
-	origin := t.origin(tombOrigin{v.Key.App, v.Stamp.Boot, v.Ending, text})
+	origin := t.origin(tombOrigin{v.Key.App, v.Stamp.Boot, v.Ending, v.Reason, text})
 	if origin < 0 {
 		return false
 	}
 	s := tombstone{id: id}
 	binary.BigEndian.PutUint64(s.clock[:], v.Stamp.Clock)
 	binary.BigEndian.PutUint32(s.until[:], uint32(v.Until/minuteMillis))
+	binary.BigEndian.PutUint32(s.ended[:], v.EndedAt)
 	binary.BigEndian.PutUint16(s.origin[:], uint16(origin))
 	t.fingerprints ^= v.fingerprint()
 	if s.isBrief() {
@@ -226,7 +229,10 @@ func (t *tombstones) originOf(s *tombstone) *tombOrigin {
 func (t *tombstones) session(s *tombstone) *Session {
 	o := t.originOf(s)
 	stamp := Stamp{Clock: binary.BigEndian.Uint64(s.clock[:]), Boot: o.boot}
-	return &Session{Key: Key{o.app, idOf(&s.id, o.text)}, Stamp: stamp, Touched: stamp, Ending: o.ending, Until: s.expiresAt()}
+	return &Session{
+		Key: Key{o.app, idOf(&s.id, o.text)}, Stamp: stamp, Touched: stamp, Ending: o.ending, Until: s.expiresAt(),
+		Reason: o.reason, EndedAt: binary.BigEndian.Uint32(s.ended[:]),
+	}
 }
 
 // remove removes the tombstone of a key, and reports whether there was one.

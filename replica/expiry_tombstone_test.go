@@ -14,7 +14,8 @@ import (
 // endedSession returns a session that was ended by a logout.
 func endedSession(app, id string, n uint64, until int64) *Session {
 	stamp := Stamp{Clock: n, Boot: Boot(1 + n%3)}
-	return &Session{Key: Key{app, id}, Stamp: stamp, Touched: stamp, Ending: 1 + Ending(n%2), Until: until}
+	v := &Session{Key: Key{app, id}, Stamp: stamp, Touched: stamp, Ending: 1 + Ending(n%2), Until: until}
+	return v.endedBy(1+Reason(n%5), testWall+int64(n)*1000)
 }
 
 // randomID returns a generated id, or any text.

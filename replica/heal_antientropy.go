@@ -92,7 +92,7 @@ func (s *Slot) fingerprintOf(key Key) (uint64, bool) {
 	return 0, false
 }
 
-// fingerprint identifies a version by everything that merging looks at.
+// fingerprint identifies a version by everything that merging looks at, except its Reason and EndedAt: nodes of 063ccd0 drop those.
 func (s *Session) fingerprint() uint64 {
 	var space [512]byte
 	b := append(space[:0], s.Key.App...)

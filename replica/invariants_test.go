@@ -24,6 +24,7 @@ func (s *records) sorted() []*record {
 
 func describe(v *Session) string {
 	out := fmt.Sprintf("%s ending %d until %d stamp %v touched %v born %v settings %v:", v.Key.ID, v.Ending, v.Until, v.Stamp, v.Touched, v.Born, v.Settings)
+	out += fmt.Sprintf(" (%v at %d)", v.Reason, v.EndedAt)
 	for _, a := range v.Attrs {
 		out += fmt.Sprintf(" %s=%s@%v,%v", a.Name, a.Value, a.Stamp, a.Deleted)
 	}

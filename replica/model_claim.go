@@ -27,6 +27,9 @@ type Claim struct {
 	// WholeSince is set under the guard policy: the replicas have every commit that was acknowledged from this epoch on. Zero: not known.
 	// Comparisons ignore it.
 	WholeSince uint64
+	// EmptyAt is when the slot last started empty, as a new slot or as Emptied says, in milliseconds since 1970. Zero: not known; nodes of
+	// 063ccd0 drop it. Comparisons ignore it.
+	EmptyAt int64
 }
 
 // Turn is one incarnation's term as primary, as recorded in later claims.

@@ -36,6 +36,7 @@ func merged(a, b *Session) *Session {
 	m.Stamp = Later(a.Stamp, b.Stamp)
 	m.Touched = Later(a.Touched, b.Touched)
 	m.Accessed = max(a.Accessed, b.Accessed)
+	m.Reason, m.EndedAt = mergedReason(a, b)
 	if m.Ending, m.Until = mergedEnding(a, b); m.Ending == LoggedOut {
 		return m
 	}
@@ -180,7 +181,8 @@ func zipAttrs(m, a, b []*Attr) []*Attr {
 
 // sameVersion reports whether b, a merge of a with something else, adds nothing to a.
 func sameVersion(a, b *Session) bool {
-	return a.Stamp == b.Stamp && a.Touched == b.Touched && a.Ending == b.Ending && a.Until == b.Until && sameWrites(a, b)
+	return a.Stamp == b.Stamp && a.Touched == b.Touched && a.Ending == b.Ending && a.Until == b.Until &&
+		a.Reason == b.Reason && a.EndedAt == b.EndedAt && sameWrites(a, b)
 }
 
 // sameWrites reports whether two versions have the same attributes and settings.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 )
@@ -52,6 +53,9 @@ func (h *history) step() {
 	default:
 		name, deleted := fmt.Sprint(h.rng.IntN(4)), h.rng.IntN(4) == 0
 		p.Attrs = []*Attr{{Name: name, Stamp: st, Deleted: deleted, Value: fmt.Append(nil, st)}}
+	}
+	if reason := Reason(h.rng.IntN(3)); p.ended() && reason != ReasonUnknown && !slices.Contains(h.sides, p) {
+		p.endedBy(reason, h.rng.Int64N(3000))
 	}
 	h.sides[i] = Merge(s, p)
 	if h.rng.IntN(3) == 0 {

@@ -51,6 +51,9 @@ type Session struct {
 	Span int64
 
 	Ending Ending
+	// Reason is why the session ended, and EndedAt when, in seconds since 1970. Both are zero if that is unknown.
+	Reason  Reason
+	EndedAt uint32
 	// Until is when an ended session may be forgotten, as wall-clock time in milliseconds since 1970.
 	Until int64
 
@@ -188,5 +191,6 @@ func (s *Session) bare() *Session {
 	}
 	return &Session{
 		Key: s.Key, Stamp: s.Stamp, Touched: s.Touched, Accessed: s.Accessed, Ending: s.Ending, Until: s.Until,
+		Reason: s.Reason, EndedAt: s.EndedAt,
 	}
 }

@@ -31,6 +31,8 @@ type Commit struct {
 	Create  bool     // the session must not exist; without it, it must
 	Destroy bool     // end the session permanently (a logout); allowed for an unknown id; excludes all other changes and If
 	Changes []Change // no name twice
+	// Reason, with Destroy, is why the session ends; zero: [ReasonLogout]. Nodes of 063ccd0 ignore it.
+	Reason Reason
 	// Renew, when not empty, is the session's new id, in the same slot as Key.ID. The old id ends with the same commit.
 	Renew string
 
@@ -246,7 +248,7 @@ func (s *Slot) makeParts(now Instant, item *logEntry, r *record, c *Commit) erro
 		}
 	}
 	if c.Destroy {
-		item.entry.Parts = append(item.partRoom[:0], Part{Session: s.destroyed(now, base, c.Key, stamp)})
+		item.entry.Parts = append(item.partRoom[:0], Part{Session: s.destroyed(now, base, c, stamp)})
 		return s.checkMemory(base == nil)
 	}
 	p := s.written(now, c, stamp)
@@ -267,7 +269,7 @@ func (s *Slot) makeParts(now Instant, item *logEntry, r *record, c *Commit) erro
 		renewed.Key.ID, renewed.Born = c.Renew, stamp
 		p.Session.Key, p.Session.Born = renewed.Key, stamp
 		item.renewal = p
-		item.entry.Parts = []Part{{Session: &renewed}, {Session: s.tombstone(now, next, c.Key, stamp)}}
+		item.entry.Parts = []Part{{Session: &renewed}, {Session: s.tombstone(now, next, c.Key, stamp).endedBy(ReasonNewID, now.Wall)}}
 		return nil
 	}
 	item.entry.Parts = append(item.partRoom[:0], p)
@@ -295,11 +297,11 @@ func (s *Slot) written(now Instant, c *Commit, stamp Stamp) Part {
 }
 
 // destroyed returns the tombstone for a logout. An existing tombstone is kept, so that no commit can prolong it.
-func (s *Slot) destroyed(now Instant, base *Session, key Key, stamp Stamp) *Session {
+func (s *Slot) destroyed(now Instant, base *Session, c *Commit, stamp Stamp) *Session {
 	if base != nil && base.Ending == LoggedOut {
 		return base
 	}
-	return s.tombstone(now, base, key, stamp)
+	return s.tombstone(now, base, c.Key, stamp).destroyedBy(c.Reason, now, base)
 }
 
 // tombstone returns the tombstone for a logout of base, which is nil if unknown. It is kept for the longest lifetime that the

@@ -14,7 +14,8 @@ type Load struct {
 	Since Stamp
 	// Peek reads without counting as an access.
 	Peek bool
-	// Deleted, with Peek, asks for the attributes that were deleted too, so that another cluster can merge the session.
+	// Deleted, with Peek, asks for the attributes that were deleted too, so that another cluster can merge the session. If the session
+	// has ended, Result.Session is its tombstone, beside the error; nodes of 063ccd0 send none.
 	Deleted bool
 	// Only, with Peek, asks for some attributes alone, and overrides Known and Deleted; see Result.Omitted. Nodes of 063ccd0 send all.
 	Only *Selection
@@ -34,11 +35,8 @@ func (s *Slot) Load(now Instant, t Token, l *Load, fx *Effects) {
 	case r == nil || r.durable == nil:
 		fx.refuse(t, StatusNotFound, "")
 		return
-	case r.durable.Ending == Expired:
-		fx.done(t, Result{Status: StatusExpired, Stamp: r.durable.Stamp})
-		return
-	case r.durable.Ending == LoggedOut:
-		fx.refuse(t, StatusDestroyed, "")
+	case r.durable.ended():
+		fx.done(t, l.refusal(r.durable))
 		return
 	case s.isExpired(now, r) && s.isLogFull():
 		fx.fail(t, s.overloaded())
@@ -47,7 +45,7 @@ func (s *Slot) Load(now Instant, t Token, l *Load, fx *Effects) {
 		s.expire(now, r, fx)
 	}
 	if r.newest.Ending == Expired {
-		s.answerWhenDurable(t, r, Result{Status: StatusExpired, Stamp: r.newest.Stamp}, fx)
+		s.answerWhenDurable(t, r, l.refusal(r.newest), fx)
 		return
 	}
 	if !s.isWarmFor(now, r, l.reader(), fx) {

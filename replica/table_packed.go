@@ -76,6 +76,7 @@ func appendPackedHead(b []byte, s *Session, as storedAs) []byte {
 	}
 	if flags&packedEnding != 0 {
 		b = binary.AppendUvarint(append(b, byte(s.Ending)), uint64(s.Until))
+		b = binary.AppendUvarint(append(b, byte(s.Reason)), uint64(s.EndedAt))
 	}
 	if flags&packedSpan != 0 {
 		b = binary.AppendUvarint(b, uint64(s.Span))
@@ -231,6 +232,7 @@ func (p packed) head(s *Session) (r unpacker, as storedAs) {
 	}
 	if flags&packedEnding != 0 {
 		s.Ending, s.Until = Ending(r.byte()), int64(r.uvarint())
+		s.Reason, s.EndedAt = Reason(r.byte()), uint32(r.uvarint())
 	}
 	if flags&packedSpan != 0 {
 		s.Span = int64(r.uvarint())

@@ -78,7 +78,7 @@ func (r *reader) bootIndex(field string, table bootTable) replica.Boot {
 // isZeroClaim reports whether every field of c is zero. Claim.IsZero also holds for a claim with nothing but a slot number.
 func isZeroClaim(c *replica.Claim) bool {
 	return c.Slot == 0 && c.Epoch == 0 && c.Primary == 0 && len(c.Backups) == 0 && len(c.Emptied) == 0 && c.Seen == 0 &&
-		len(c.Lineage) == 0 && c.WholeSince == 0
+		len(c.Lineage) == 0 && c.WholeSince == 0 && c.EmptyAt == 0
 }
 
 // appendClaim appends c as a record, which is empty for the zero claim.
@@ -97,8 +97,11 @@ func appendClaim(b []byte, c *replica.Claim, table []replica.Boot) []byte {
 			b = appendUvarint(b, epoch)
 		}
 		b = appendUint32(b, c.Seen)
-		if b = appendLineage(b, c.Lineage, table); c.WholeSince != 0 {
+		if b = appendLineage(b, c.Lineage, table); c.WholeSince != 0 || c.EmptyAt != 0 {
 			b = appendUvarint(b, c.WholeSince)
+		}
+		if c.EmptyAt != 0 {
+			b = appendInt64(b, c.EmptyAt)
 		}
 	}
 	return endRecord(b, mark)
@@ -121,6 +124,9 @@ func readClaim(r *reader, table bootTable) replica.Claim {
 	}
 	if r.more() {
 		c.WholeSince = r.uvarint("whole since")
+	}
+	if r.more() {
+		c.EmptyAt = r.int64("empty at")
 	}
 	return c
 }

@@ -24,6 +24,7 @@ const (
 	commitImport    = 1 << 2
 	commitDeadline  = 1 << 3
 	commitDestroyIf = 1 << 4
+	commitReason    = 1 << 5
 
 	changeSizeMin = 1 + 1
 )
@@ -66,7 +67,7 @@ func appendCommit(b []byte, c *replica.Commit, now time.Duration) []byte {
 		b = appendOptional(b, c.Changes[i].Value, !c.Changes[i].Delete)
 	}
 	more := bitIf(!c.Lock.IsZero(), commitLock) | bitIf(c.Durability == replica.DurableDisc, commitDisk) | bitIf(c.Import != nil, commitImport) |
-		bitIf(c.Deadline != 0, commitDeadline) | bitIf(!c.DestroyIf.IsZero(), commitDestroyIf)
+		bitIf(c.Deadline != 0, commitDeadline) | bitIf(!c.DestroyIf.IsZero(), commitDestroyIf) | bitIf(c.Reason != 0, commitReason)
 	if more != 0 {
 		b = append(b, more)
 	}
@@ -81,6 +82,9 @@ func appendCommit(b []byte, c *replica.Commit, now time.Duration) []byte {
 	}
 	if more&commitDestroyIf != 0 {
 		b = appendStamp(b, c.DestroyIf)
+	}
+	if more&commitReason != 0 {
+		b = append(b, byte(c.Reason))
 	}
 	return endRecord(b, mark)
 }
@@ -121,6 +125,9 @@ func readCommit(r *reader, c *replica.Commit) {
 		}
 		if more&commitDestroyIf != 0 {
 			c.DestroyIf = r.stamp("destroy if")
+		}
+		if more&commitReason != 0 {
+			c.Reason = replica.Reason(r.byte("reason"))
 		}
 	}
 	detachCommit(c)

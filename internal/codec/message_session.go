@@ -49,8 +49,11 @@ func appendSession(b []byte, s *replica.Session, base replica.Stamp, now time.Du
 		b = appendInt64(b, s.Until)
 	}
 	b = appendAttrs(b, s.Attrs, s.Stamp)
-	if s.Span != 0 { // older versions do not send it
+	if s.Span != 0 || s.Reason != replica.ReasonUnknown { // older versions do not send it
 		b = appendInt64(b, s.Span)
+	}
+	if s.Reason != replica.ReasonUnknown {
+		b = appendUint32(append(b, byte(s.Reason)), s.EndedAt)
 	}
 	return b
 }
@@ -93,6 +96,12 @@ func readSession(r *reader, s *replica.Session) (base replica.Stamp) {
 	readAttrs(r, s)
 	if r.more() {
 		s.Span = r.int64("span")
+	}
+	if r.more() {
+		reason, at := replica.Reason(r.byte("reason")), r.uint32("ended at")
+		if reason != replica.ReasonUnknown && s.Ending != replica.Alive {
+			s.Reason, s.EndedAt = reason, at
+		}
 	}
 	return base
 }

@@ -210,9 +210,10 @@ func TestDecodeSkipsTrailingFieldsOfRecords(t *testing.T) {
 	entry := sampleUpdate().Entry
 	entry.Requests, entry.Disc = remembered, true
 	claim := sampleClaim
-	claim.WholeSince = 16
+	claim.WholeSince, claim.EmptyAt = 16, sampleWall
 	longest := *part.Session
 	longest.Span = 90 * 86_400_000
+	longest.Ending, longest.Reason, longest.EndedAt = replica.Expired, replica.ReasonIdle, sampleWall/1000
 	part.Session = &longest
 	commit := *sampleCommit().Commit
 	commit.Lock = sampleStamp

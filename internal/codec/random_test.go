@@ -191,6 +191,9 @@ func (f filler) mendRequest(m *replica.Request) {
 
 func (f filler) mendSession(s *replica.Session) {
 	s.Accessed = randomNow - time.Duration(f.number()%uint64(ageMax/time.Microsecond+1))*time.Microsecond
+	if s.Ending == replica.Alive || s.Reason == replica.ReasonUnknown {
+		s.Reason, s.EndedAt = replica.ReasonUnknown, 0
+	}
 	f.mendAttrs(s.Attrs, &s.Stamp)
 	if f.IntN(2) == 0 {
 		s.Touched = s.Stamp

@@ -247,6 +247,14 @@ func clientSamples() []sample {
 		{"Request-destroy-if", &replica.Request{Token: 4712, Commit: &replica.Commit{
 			Key: sampleKey, Destroy: true, DestroyIf: sampleStamp, NotAfter: sampleWall + 10_000,
 		}}},
+		{"Request-destroy-reason", &replica.Request{Token: 4712, Commit: &replica.Commit{
+			Key: sampleKey, Destroy: true, Reason: replica.ReasonOperator, NotAfter: sampleWall + 10_000,
+		}}},
+		{"Reply-tombstone", &replica.Reply{Token: 4712, Result: replica.Result{Status: replica.StatusDestroyed, Session: &replica.Session{
+			Key: sampleKey, Stamp: sampleStamp, Touched: sampleStamp, Accessed: sampleNow, Ending: replica.LoggedOut, Until: sampleWall + 60_000,
+			Reason: replica.ReasonOperator, EndedAt: sampleWall / 1000,
+		}}}},
+		{"Claims-empty-at", &replica.Claims{Claims: []replica.Claim{{Slot: 1, Epoch: 3, Primary: 7, Emptied: []uint64{2}, EmptyAt: sampleWall}}}},
 		{"Request-list-non-empty", &replica.Request{Token: 4, List: &replica.List{Slot: 700, App: sampleKey.App, NonEmpty: true}}},
 		{"Request-listen", &replica.Request{Token: 4, List: &replica.List{Slot: 700, App: sampleKey.App, Listen: &replica.Listen{
 			Ends: true, Messages: true, Cursor: replica.Cursor{Boot: sampleStamp.Boot, Ring: 2, Next: 300},
