@@ -73,7 +73,7 @@ peers_beside_release = $(call released,(cd "$$dir/tree" && $(GO) build -o "$$dir
 	bin/peers -from "$$dir" $(1))
 
 .DEFAULT_GOAL := help
-.PHONY: help check static format vet modules vuln lint imports cross race race-in-process race-processes test test-all ci-packages splits hundred replay fuzz bench-micro bench bench-java bench-java-if-possible bench-tomcat bench-network bench-release bin/peers figures page chaos chaos-ci chaos-network chaos-guard blackouts chaos-mutants compat upgrade-test stored-data-test install-test cover build packages image release package-test container-test release-test console-packages console-test applications-packages redis-applications redis-packages redis-test proxy-test direct-test java java-test java-build java-run java-tools tomcats archive-packages archive-test alerts-test alerts-record demo clean
+.PHONY: help check static format vet modules vuln lint imports cross race race-in-process race-processes test test-all ci-packages splits hundred replay fuzz bench-micro bench bench-java bench-java-if-possible bench-site bench-tomcat bench-network bench-release bin/peers figures page chaos chaos-ci chaos-network chaos-guard blackouts chaos-mutants compat upgrade-test stored-data-test install-test cover build packages image release package-test container-test release-test console-packages console-test applications-packages redis-applications redis-packages redis-test proxy-test direct-test java java-test java-build java-run java-tools tomcats archive-packages archive-test alerts-test alerts-record demo clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -223,10 +223,13 @@ bin/bench-java/sessnode: $(shell find java/pom.xml java/client/src/main java/tom
 	$(MAVEN) --quiet --file java/pom.xml --projects tomcat --also-make -DskipTests package
 	mkdir -p $@ && cp $$(ls java/tomcat/target/sessnode-tomcat-*.jar | grep -Ev -e '-(sources|javadoc|tests)\.jar') $@
 
+bench-site: bin/peers ## the first part of bench: 200,000 and 2,000,000 sessions beside Redis and Valkey, ten minutes; for example ARGS='-only remote -workloads site'
+	bin/peers -workloads site,site-disk,site-large -rounds 1 -out bin/bench-site.json $(ARGS)
+
 bench-tomcat: bin/peers bench-java-if-possible ## the part of bench that compares session managers in Tomcat, ten minutes; for example ARGS='-only tomcat-backup -workloads tomcats-2-sticky'
 	bin/peers -parts managers -out bin/bench-tomcat.json $(ARGS)
 
-bench: bin/peers bench-java-if-possible ## measure beside Redis, Olric and Tomcat, over an hour; for example ARGS='-quick -only redis', ARGS=-h for help
+bench: bin/peers bench-java-if-possible ## measure beside Redis, Valkey, Olric and Tomcat, over an hour; for example ARGS='-quick -only redis', ARGS=-h for help
 	bin/peers -out bin/bench.json $(ARGS)
 
 bench-network: build ## a table of commit latency at 0 to 80 ms round trip and 0 to 5 % loss, two minutes; for example ARGS='-cell 60s -rate 50'; TCP needs root

@@ -28,7 +28,7 @@ type options struct {
 	only, workloads, parts string
 	rounds                 int
 	span, warm             time.Duration
-	sessions               int
+	sessions, siteSessions int
 	out, add, dir, binary  string
 	profiles, from, java   string
 }
@@ -41,17 +41,19 @@ func parse(args []string) (o options, err error) {
 	flags.StringVar(&o.only, "only", "", "`PRODUCTS` to measure, comma-separated: "+strings.Join(productNames(), ", ")+
 		"; naming another product also measures its sessnode counterpart (default all)")
 	flags.BoolVar(&o.alone, "alone", false, "measure what -only names without sessnode's counterpart")
-	flags.StringVar(&o.workloads, "workloads", "", "`WORKLOADS` to measure, comma-separated: "+names(allWorkloadLabels())+" (default all)")
+	flags.StringVar(&o.workloads, "workloads", "", "`WORKLOADS` to measure, comma-separated: "+names(selectable())+" (default all)")
 	flags.StringVar(&o.parts, "parts", "", "`PARTS` of the measurement, comma-separated: "+strings.Join(rounds.Parts(), ", ")+
-		" (default all; with -quick due, rounds and memory; with -only or -workloads rounds and managers)")
+		" (default all; with -quick site, due, rounds and memory; with -only site, rounds and managers; with -workloads theirs)")
 	flags.IntVar(&o.rounds, "rounds", 0, "`number` of rounds (default 5; with -quick 1)")
-	flags.DurationVar(&o.span, "span", 0, "how long a workload is measured for (default 4s; with -quick 1.5s)")
-	flags.DurationVar(&o.warm, "warm", 0, "time per Tomcat to start and warm up, in the part managers (default 16s; with -quick 6s)")
+	flags.DurationVar(&o.span, "span", 0, "how long a workload is measured for; twice that in the part site (default 4s; with -quick 1.5s)")
+	flags.DurationVar(&o.warm, "warm", 0, "time per Tomcat to start and warm up, in the part managers (default 16s; with -quick 6s);\n"+
+		"warm-up in the part site (default 10s)")
 	flags.IntVar(&o.sessions, "sessions", 10_000, "`number` of sessions")
+	flags.IntVar(&o.siteSessions, "site-sessions", 0, "`number` of sessions in the part site; site-large has ten times that (default 200000)")
 	flags.StringVar(&o.out, "out", "", "`FILE` for all figures as JSON")
 	flags.StringVar(&o.add, "add", "", "`FILE` from an earlier -out: keep its figures where this run measures none")
 	flags.StringVar(&o.dir, "dir", "", "`DIR` in which to keep logs and sockets (default a temporary one)")
-	flags.StringVar(&o.profiles, "profiles", "", "`DIR` for the generators' CPU profiles, by mode and workload")
+	flags.StringVar(&o.profiles, "profiles", "", "`DIR` for the generators' CPU profiles, by mode and workload; in the part site also the nodes'")
 	flags.StringVar(&o.from, "from", "", "`DIR` with the programs sessnode and peers of the last release, for the part release")
 	flags.StringVar(&o.java, "java", "bin/bench-java", "`DIR` with Tomcat and the session managers' jars, as make bench-java fills it")
 	flags.StringVar(&o.binary, "sessnode", "bin/sessnode", "`FILE` of the sessnode binary to measure")
@@ -96,7 +98,16 @@ func workloadLabels() []report.Label {
 	return append(list, rounds.PartLabels()...)
 }
 
-func allWorkloadLabels() []report.Label { return append(workloadLabels(), rounds.ManagerLabels()...) }
+func allWorkloadLabels() []report.Label {
+	return slices.Concat(rounds.SiteLabels(), workloadLabels(), rounds.ManagerLabels())
+}
+
+// selectable returns what -workloads accepts.
+func selectable() []report.Label { return append(allWorkloadLabels(), rounds.DueLabels()...) }
+
+func has(labels []report.Label, name string) bool {
+	return slices.ContainsFunc(labels, func(l report.Label) bool { return l.Name == name })
+}
 
 func names(labels []report.Label) string {
 	var list []string
@@ -108,7 +119,8 @@ func names(labels []report.Label) string {
 
 // counterparts maps each other product to the sessnode setup that it is compared with.
 var counterparts = map[string][]string{
-	"redis": {"remote", "front", "embedded"}, "olric": {"remote", "embedded"}, "tomcat": {"http"},
+	"redis": {"remote", "front", "embedded"}, "valkey": {"remote", "front", "embedded"},
+	"olric": {"remote", "embedded"}, "tomcat": {"http"},
 	"tomcat-delta": {"tomcat-sessnode"}, "tomcat-backup": {"tomcat-sessnode"}, "tomcat-redisson": {"tomcat-sessnode"},
 	"sessnode": {"remote", "front", "embedded", "http", "tomcat-sessnode"},
 }
@@ -142,20 +154,25 @@ func (o options) products(plan rounds.Plan) (list, skipped []string, err error) 
 }
 
 // belongs reports whether a part may measure a product: session managers have one to themselves.
-func belongs(product, part string) bool { return (part == rounds.PartManagers) == isManager(product) }
+func belongs(product, part string) bool {
+	if part == rounds.PartSite {
+		return slices.Contains(report.SiteModes, product)
+	}
+	return (part == rounds.PartManagers) == isManager(product)
+}
 
 // selectedParts returns the parts that -only and -workloads imply.
-func selectedParts(workloads []string) (parts []string) {
-	isCell := func(name string) bool {
-		return slices.ContainsFunc(rounds.ManagerLabels(), func(l report.Label) bool { return l.Name == name })
+func selectedParts(workloads []string) []string {
+	if workloads == nil {
+		return []string{rounds.PartSite, rounds.PartRounds, rounds.PartManagers}
 	}
-	if workloads == nil || slices.ContainsFunc(workloads, func(name string) bool { return !isCell(name) }) {
-		parts = append(parts, rounds.PartRounds)
+	labels := map[string][]report.Label{
+		rounds.PartSite: rounds.SiteLabels(), rounds.PartDue: rounds.DueLabels(), rounds.PartRounds: workloadLabels(),
+		rounds.PartManagers: rounds.ManagerLabels(),
 	}
-	if workloads == nil || slices.ContainsFunc(workloads, isCell) {
-		parts = append(parts, rounds.PartManagers)
-	}
-	return parts
+	return slices.DeleteFunc(rounds.Parts(), func(part string) bool {
+		return !slices.ContainsFunc(workloads, func(name string) bool { return has(labels[part], name) })
+	})
 }
 
 // plan returns the plan that the flags select.
@@ -166,6 +183,10 @@ func (o options) plan() (p rounds.Plan, skipped []string, err error) {
 	}
 	p.Rounds, p.Span, p.Sessions = cmp.Or(o.rounds, p.Rounds), cmp.Or(o.span, p.Span), o.sessions
 	p.From, p.TomcatWarm = o.from, cmp.Or(o.warm, p.TomcatWarm)
+	p.SiteSessions, p.SiteWarm = cmp.Or(o.siteSessions, p.SiteSessions), cmp.Or(o.warm, p.SiteWarm)
+	if p.SiteSessions < 0 {
+		return p, nil, fmt.Errorf("-site-sessions %d: give a positive number", p.SiteSessions)
+	}
 	if p.Java, err = filepath.Abs(o.java); err != nil {
 		return p, nil, err
 	}
@@ -173,8 +194,8 @@ func (o options) plan() (p rounds.Plan, skipped []string, err error) {
 		p.Workloads = strings.Split(o.workloads, ",")
 	}
 	for _, name := range p.Workloads {
-		if !slices.ContainsFunc(allWorkloadLabels(), func(l report.Label) bool { return l.Name == name }) {
-			return p, nil, fmt.Errorf("-workloads %s: choose from %s", name, names(allWorkloadLabels()))
+		if !has(selectable(), name) {
+			return p, nil, fmt.Errorf("-workloads %s: choose from %s", name, names(selectable()))
 		}
 	}
 	switch {
@@ -185,14 +206,14 @@ func (o options) plan() (p rounds.Plan, skipped []string, err error) {
 	case !o.quick:
 		p.Parts = slices.DeleteFunc(rounds.Parts(), func(part string) bool { return part == rounds.PartRelease && o.from == "" })
 	default:
-		p.Parts = []string{rounds.PartDue, rounds.PartRounds, rounds.PartMemory}
+		p.Parts = []string{rounds.PartSite, rounds.PartDue, rounds.PartRounds, rounds.PartMemory}
 	}
 	if p.Products, skipped, err = o.products(p); err != nil {
 		return p, nil, err
 	}
 	if o.parts == "" { // leave out implied parts that have nothing to measure
 		p.Parts = slices.DeleteFunc(p.Parts, func(part string) bool {
-			return (part == rounds.PartRounds || part == rounds.PartManagers) &&
+			return (part == rounds.PartSite || part == rounds.PartRounds || part == rounds.PartManagers) &&
 				!slices.ContainsFunc(p.Products, func(product string) bool { return belongs(product, part) })
 		})
 	}

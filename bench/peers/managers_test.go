@@ -28,14 +28,17 @@ func planOf(t *testing.T, flags string) (selected, skipped string) {
 
 func TestSelection(t *testing.T) {
 	for _, c := range []struct{ flags, selected, skipped string }{
-		{"-only remote", "rounds: remote", ""},
+		{"-only remote", "site,rounds: remote", ""},
+		{"-only sessnode -workloads site-disk", "site: remote,front", ""},
+		{"-only remote -workloads login-64,due-1000", "due,rounds: remote", ""},
+		{"-site-sessions -1", "-site-sessions -1: give a positive number", ""},
 		{"-only sessnode -workloads cart-64", "rounds: remote,front,embedded,http", ""},
 		{"-only sessnode -parts managers", "managers: ", "SessnodeManager"},
 		{"-only tomcat-redisson -alone -workloads tomcats-4-sticky", ": ", "make bench-java"},
 		{"-workloads tomcats-3", "-workloads tomcats-3: choose from", ""},
 	} {
 		selected, skipped := planOf(t, c.flags)
-		selected, _, _ = strings.Cut(selected, " cart-64, ")
+		selected, _, _ = strings.Cut(selected, " site, ")
 		if selected != c.selected || !strings.Contains(skipped, c.skipped) || c.skipped == "" && skipped != "" {
 			t.Errorf("%s selects %q and skips %q, want %q and %q", c.flags, selected, skipped, c.selected, c.skipped)
 		}

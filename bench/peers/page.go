@@ -16,8 +16,8 @@ import (
 )
 
 // page writes bench/RESULTS.md and the charts in docs/images. Its arguments are the repository's root, the file that -out wrote, and
-// the file that 'sessnode bench -out' wrote. Without the last, it writes only the section on session managers. That section stays as
-// it is if the results have no figures for it.
+// the file that 'sessnode bench -out' wrote. Without the last, it writes only the sections on the site and on session managers. Each
+// of those stays as it is if the results have no figures for it.
 func page(args []string) error {
 	if len(args) != 2 && len(args) != 3 {
 		return errors.New("usage: peers page REPOSITORY COMPARISON.json [SCENARIOS.json]")
@@ -39,11 +39,20 @@ func page(args []string) error {
 	}
 	rest, older := report.CutManagers(string(published))
 	managers := results.ManagersSection(modeLabels(), rounds.ManagerLabels())
-	if len(args) == 2 {
-		if managers == "" {
-			return fmt.Errorf("%s has no figures of session managers: run make bench-tomcat, or name SCENARIOS.json too", args[1])
+	head, olderSite, rest := report.CutSite(rest)
+	site := results.SiteSection(modeLabels(), rounds.SiteLabels())
+	if chart, ok := results.SiteBars(); ok {
+		err := write(filepath.Join(dir, report.SiteChart), func(b *bytes.Buffer) error { return results.Draw(b, chart, modeLabels()) })
+		if err != nil {
+			return err
 		}
-		return os.WriteFile(file, []byte(rest+managers), 0o666)
+	}
+	if len(args) == 2 {
+		if site == "" && managers == "" {
+			return fmt.Errorf("%s has no figures of the site or of session managers: run make bench-site or make bench-tomcat, "+
+				"or name SCENARIOS.json too", args[1])
+		}
+		return os.WriteFile(file, []byte(head+cmp.Or(site, olderSite)+rest+cmp.Or(managers, older)), 0o666)
 	}
 	scenarios, err := scenarios(args[2])
 	if err != nil {
@@ -64,8 +73,10 @@ func page(args []string) error {
 		return err
 	}
 	return write(file, func(b *bytes.Buffer) error {
-		err := results.Page(b, modeLabels(), workloadLabels(), drawn)
-		b.WriteString(scenarios + cmp.Or(managers, older))
+		var page strings.Builder
+		err := results.Page(&page, modeLabels(), workloadLabels(), drawn)
+		head, _, rest := report.CutSite(page.String())
+		b.WriteString(head + cmp.Or(site, olderSite) + rest + scenarios + cmp.Or(managers, older))
 		return err
 	})
 }

@@ -22,6 +22,9 @@ func versions(ctx context.Context, plan rounds.Plan) []string {
 	if slices.Contains(plan.Products, "redis") || slices.Contains(plan.Products, "tomcat-redisson") {
 		list = append(list, firstLine(ctx, "redis-server", "--version"))
 	}
+	if slices.Contains(plan.Products, "valkey") {
+		list = append(list, firstLine(ctx, "valkey-server", "--version"))
+	}
 	if slices.Contains(plan.Products, "tomcat") || slices.ContainsFunc(plan.Products, isManager) {
 		catalina := filepath.Join(stand.TomcatHome(plan.Java), "lib", "catalina.jar")
 		tomcat := firstLine(ctx, "java", "-cp", catalina, "org.apache.catalina.util.ServerInfo")

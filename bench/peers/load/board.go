@@ -66,7 +66,7 @@ func (b *Board) Close() error {
 // Len is the number of sessions.
 func (b *Board) Len() int { return len(b.words) }
 
-// Set sets the version of a new session.
+// Set sets the version of a new session, or unlocks one that was only read.
 func (b *Board) Set(session int, version uint64) { b.words[session].Store(version * oneMore) }
 
 // Version returns a session's newest acknowledged version. If certain is false, the next version is valid too.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/offheap"
+	"github.com/sessnode/sessnode/internal/sleep"
 )
 
 // Setup is a generator's configuration.
@@ -64,40 +65,77 @@ func (g *Generator) OpenPool(n NewPool, _ *Nothing) error {
 // createCallers is how many sessions are created concurrently: few, as the servers have not warmed up.
 const createCallers = 8
 
-// createTries is how many times the creation of a session is tried, each time with a new id.
-const createTries = 3
+// With Span.Bulk, a Batcher gets batches of bulkBatch sessions, and other products get bulkCallers at a time.
+const bulkBatch, bulkCallers = 32, 128
+
+// The creation of a session is tried several times, each time with a new id. The pause lets servers that shed load catch up.
+const (
+	createTries = 50
+	createPause = 100 * time.Millisecond
+)
 
 // Span is sessions [From, To) of a pool.
 type Span struct {
 	Pool     string
 	From, To int
+	Bulk     bool // Create loads the servers fully
 }
 
 // Create creates sessions with the board's versions, and returns their ids.
 func (g *Generator) Create(span Span, ids *[]string) error {
 	pool, made := g.pools[span.Pool], make([]string, span.To-span.From)
-	err := forAll(len(made), func(ctx context.Context, i int) error {
-		version, _ := pool.Board.Version(span.From + i)
-		var err error
-		for range createTries {
-			made[i], err = g.product.Create(ctx, pool.Shape, version)
-			if err == nil || errors.Is(err, ErrShort) { // it exists; values and copies are verified later
-				return nil
-			}
-		}
-		return err
-	})
 	*ids = made
-	return err
+	callers := createCallers
+	if span.Bulk {
+		if b, ok := g.product.(Batcher); ok {
+			return createBatches(b, pool, span.From, made)
+		}
+		callers = bulkCallers
+	}
+	return forAll(len(made), callers, func(ctx context.Context, i int) error {
+		version, _ := pool.Board.Version(span.From + i)
+		return retryCreate(ctx, func() (err error) {
+			made[i], err = g.product.Create(ctx, pool.Shape, version)
+			return err
+		})
+	})
+}
+
+func retryCreate(ctx context.Context, create func() error) error {
+	for n := 1; ; n++ {
+		err := create()
+		if err == nil || errors.Is(err, ErrShort) { // it exists; values and copies are verified later
+			return nil
+		}
+		if n == createTries || !sleep.For(ctx, createPause) {
+			return err
+		}
+	}
+}
+
+// createBatches fills ids with new sessions, the first of which has the index from.
+func createBatches(b Batcher, pool *Pool, from int, ids []string) error {
+	return forAll((len(ids)+bulkBatch-1)/bulkBatch, createCallers, func(ctx context.Context, batch int) error {
+		first := batch * bulkBatch
+		versions := make([]uint64, min(bulkBatch, len(ids)-first))
+		for i := range versions {
+			versions[i], _ = pool.Board.Version(from + first + i)
+		}
+		return retryCreate(ctx, func() error {
+			made, err := b.CreateAll(ctx, pool.Shape, versions)
+			copy(ids[first:], made)
+			return err
+		})
+	})
 }
 
 // forAll calls do for each index below count, from several goroutines, until the first error.
-func forAll(count int, do func(ctx context.Context, i int) error) error {
+func forAll(count, callers int, do func(ctx context.Context, i int) error) error {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	defer cancel(nil)
 	var next atomic.Int64
 	var under sync.WaitGroup
-	for range createCallers {
+	for range callers {
 		under.Go(func() {
 			for i := int(next.Add(1)) - 1; i < count && ctx.Err() == nil; i = int(next.Add(1)) - 1 {
 				if err := do(ctx, i); err != nil {
@@ -168,7 +206,7 @@ func (g *Generator) Finish(_ Nothing, c *Counts) error {
 func (g *Generator) Verify(span Span, wrong *[]string) error {
 	var mu sync.Mutex
 	pool := g.pools[span.Pool]
-	return forAll(span.To-span.From, func(ctx context.Context, i int) error {
+	return forAll(span.To-span.From, createCallers, func(ctx context.Context, i int) error {
 		session := span.From + i
 		want, certain := pool.Board.Version(session)
 		read, err := g.product.Caller(pool, Way{ToHome: true}).Browse(ctx, session)
@@ -191,7 +229,7 @@ type Reading struct {
 // some requests with 500 while all sessions move at once.
 func (g *Generator) Warm(r Reading, _ *Nothing) error {
 	pool := g.pools[r.Pool]
-	return forAll(len(pool.IDs), func(ctx context.Context, i int) error {
+	return forAll(len(pool.IDs), createCallers, func(ctx context.Context, i int) error {
 		caller := g.product.Caller(pool, r.Way)
 		_, err := caller.Browse(ctx, i)
 		for n := 1; err != nil && n < warmTries; n++ {

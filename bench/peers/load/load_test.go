@@ -89,7 +89,7 @@ func pair(t *testing.T, sessions int) (generators [2]*Generator, store *memory, 
 		check(t, g.Open(Setup{Index: i, Count: 2}, nil))
 		check(t, g.OpenPool(NewPool{"p", file, Chatty}, nil))
 	}
-	check(t, generators[0].Create(Span{"p", 0, sessions}, &ids))
+	check(t, generators[0].Create(Span{Pool: "p", To: sessions}, &ids))
 	for i, id := range ids { // created by many at a time, in no order
 		store.versions[id] = uint64(i)
 	}
@@ -155,7 +155,7 @@ func TestGeneratorsAlternate(t *testing.T) {
 		t.Errorf("%d requests came from the generator that had made the one before", *repeated)
 	}
 	var wrong []string
-	check(t, g[0].Verify(Span{"p", 0, 10}, &wrong))
+	check(t, g[0].Verify(Span{Pool: "p", To: 10}, &wrong))
 	if len(wrong) > 0 {
 		t.Errorf("sessions are wrong: %v", wrong)
 	}
@@ -183,7 +183,7 @@ func TestStaleReadIsWrong(t *testing.T) {
 		t.Errorf("of stale reads %d were wrong and %d counted as answered", c.Wrong, c.Requests)
 	}
 	var wrong []string
-	check(t, g[0].Verify(Span{"p", 0, 10}, &wrong))
+	check(t, g[0].Verify(Span{Pool: "p", To: 10}, &wrong))
 	if len(wrong) == 0 {
 		t.Error("Verify found nothing")
 	}

@@ -23,6 +23,12 @@ type Product interface {
 	Close() error
 }
 
+// Batcher is a Product that creates many sessions in one round trip.
+type Batcher interface {
+	// CreateAll creates a session for each version and returns their ids.
+	CreateAll(ctx context.Context, shape Shape, versions []uint64) (ids []string, err error)
+}
+
 // Way says how requests are sent.
 type Way struct {
 	// ToHome sends each request to the server that the product named for the session. Otherwise requests go round robin.
@@ -54,6 +60,12 @@ type Caller interface {
 type Writer interface {
 	// Write sets a session's version to next.
 	Write(ctx context.Context, session int, next uint64) error
+}
+
+// Toucher is a Caller whose reads do not extend a session's idle timeout.
+type Toucher interface {
+	// Touch extends the idle timeout.
+	Touch(ctx context.Context, session int) error
 }
 
 // Counter is a Caller that keeps a counter for each session.

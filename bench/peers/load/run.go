@@ -17,6 +17,7 @@ type Kind string
 const (
 	KindCart   Kind = "cart"   // reads a session and changes an attribute
 	KindBrowse Kind = "browse" // reads
+	KindSite   Kind = "site"   // reads; one request in five is a cart, and the others extend the idle timeout
 	KindVisit  Kind = "visit"  // five requests in a row for one session: a cart, then four reads
 	KindLogin  Kind = "login"  // creates, renews, destroys
 	KindWrite  Kind = "write"  // changes an attribute without reading; only for a Writer
@@ -172,6 +173,8 @@ var errNoSession = errors.New("no session is free")
 
 func (r *run) request(ctx context.Context, c Caller, v *visit) error {
 	switch r.job.Kind {
+	case KindSite:
+		return r.siteRequest(ctx, c)
 	case KindVisit:
 		return v.next(ctx, c, r.rotation)
 	case KindBrowse:
@@ -184,6 +187,11 @@ func (r *run) request(ctx context.Context, c Caller, v *visit) error {
 	case KindIncr, KindScript:
 		return c.(Counter).Count(ctx, r.rotation.next(), r.job.Kind == KindScript)
 	}
+	return r.change(ctx, c)
+}
+
+// change raises the version of the next free session.
+func (r *run) change(ctx context.Context, c Caller) error {
 	session, version, ok := r.rotation.claim()
 	if !ok {
 		return errNoSession

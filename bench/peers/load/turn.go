@@ -1,6 +1,7 @@
 package load
 
 import (
+	"math/rand/v2"
 	"sync/atomic"
 )
 
@@ -12,22 +13,24 @@ const (
 	Alternate Turn = "alternate" // a different one each time
 	Sticky    Turn = "sticky"    // always the same one
 	Routed    Turn = "routed"    // the one that is the session's primary
+	AtRandom  Turn = "random"    // any: each generator picks sessions at random
 )
 
-// rotation is the round-robin order in which one generator uses the sessions.
+// rotation is the order in which one generator uses the sessions: round robin, or at random.
 type rotation struct {
 	board    *Board
 	sessions []int32
 	turns    bool // to take turns with the other generators
+	random   bool
 	index    uint64
 	count    uint64 // of generators
 	cursor   atomic.Uint64
 }
 
 func newRotation(pool *Pool, turn Turn, index, count int, home func(id string) int) *rotation {
-	r := &rotation{board: pool.Board, turns: turn == Alternate, index: uint64(index), count: uint64(count)}
+	r := &rotation{board: pool.Board, turns: turn == Alternate, random: turn == AtRandom, index: uint64(index), count: uint64(count)}
 	for i, id := range pool.IDs {
-		if turn == Alternate || turn == Sticky && i%count == index || turn == Routed && home(id) == index {
+		if turn == Alternate || turn == AtRandom || turn == Sticky && i%count == index || turn == Routed && home(id) == index {
 			r.sessions = append(r.sessions, int32(i))
 		}
 	}
@@ -38,6 +41,9 @@ func newRotation(pool *Pool, turn Turn, index, count int, home func(id string) i
 
 // next returns the next session in the rotation.
 func (r *rotation) next() int {
+	if r.random {
+		return rand.IntN(len(r.sessions))
+	}
 	return int(r.sessions[r.cursor.Add(1)%uint64(len(r.sessions))])
 }
 

@@ -3,7 +3,9 @@ package product
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -36,8 +38,26 @@ func (p *redisStore) Create(ctx context.Context, shape load.Shape, version uint6
 	return createValue(ctx, p, shape, version)
 }
 
+// CreateAll implements load.Batcher.
+func (p *redisStore) CreateAll(ctx context.Context, shape load.Shape, versions []uint64) (ids []string, err error) {
+	template := encode(shape, 0)
+	err = p.durably(ctx, func(pipe redis.Pipeliner) {
+		for _, version := range versions {
+			id, session := rand.Text(), slices.Clone(template)
+			change(shape, session, version)
+			pipe.Set(ctx, id, session, load.Idle)
+			ids = append(ids, id)
+		}
+	})
+	return ids, err
+}
+
 func (p *redisStore) get(ctx context.Context, id string) ([]byte, error) {
-	return p.client.Get(ctx, id).Bytes()
+	session, err := p.client.Get(ctx, id).Bytes()
+	if errors.Is(err, redis.Nil) {
+		err = fmt.Errorf("%w: GET finds no key", load.ErrWrong)
+	}
+	return session, err
 }
 
 // put stores a session on both nodes, in one round trip.
@@ -74,6 +94,15 @@ func (p *redisStore) Close() error { return p.client.Close() }
 type redisCaller struct {
 	valueCaller
 	p *redisStore
+}
+
+// Touch implements load.Toucher. Like the usual session libraries, it does not wait for the replica.
+func (c redisCaller) Touch(ctx context.Context, session int) error {
+	found, err := c.p.client.Expire(ctx, c.pool.IDs[session], load.Idle).Result()
+	if err == nil && !found {
+		err = fmt.Errorf("%w: EXPIRE finds no key", load.ErrWrong)
+	}
+	return err
 }
 
 // Login implements load.Caller.

@@ -8,19 +8,20 @@ import (
 
 // The JSON names of figures, with their units.
 const (
-	Rate    = "requests_per_second"
-	P50     = "p50_us"
-	P99     = "p99_us"
-	P999    = "p999_us"
-	Longest = "longest_us"
-	CPU     = "cpu_us_per_request"
-	Bytes   = "bytes_per_request"
-	Allocs  = "allocations_per_request" // in the generators' processes
-	Failed  = "requests_failed"
-	Wrong   = "answers_wrong"
-	Short   = "commits_with_too_few_copies"
-	Others  = "cores_used_by_others"
-	Left    = "share_of_processors_left" // by the other, idle build in a comparison
+	Sessions = "sessions"
+	Rate     = "requests_per_second"
+	P50      = "p50_us"
+	P99      = "p99_us"
+	P999     = "p999_us"
+	Longest  = "longest_us"
+	CPU      = "cpu_us_per_request"
+	Bytes    = "bytes_per_request"
+	Allocs   = "allocations_per_request" // in the generators' processes
+	Failed   = "requests_failed"
+	Wrong    = "answers_wrong"
+	Short    = "commits_with_too_few_copies"
+	Others   = "cores_used_by_others"
+	Left     = "share_of_processors_left" // by the other, idle build in a comparison
 
 	ServersCPU = "servers_cpu_ms_per_second"
 	ClientsCPU = "clients_cpu_ms_per_second"

@@ -18,18 +18,24 @@ func TestEveryTargetCanBeMissed(t *testing.T) {
 	for _, w := range rounds.Workloads() {
 		workloads = append(workloads, w.Name)
 	}
+	for _, w := range rounds.SiteLabels() {
+		workloads = append(workloads, w.Name)
+	}
 	all := func(ours, theirs float64) *report.Results {
 		r := &report.Results{}
 		for _, m := range rounds.Modes() {
 			for _, w := range workloads {
 				value := ours
-				if m.Name == "redis" || strings.HasPrefix(m.Name, "tomcat") || w == report.Nodes(3) || w == "incr-64" {
+				if m.Name == "redis" || strings.HasPrefix(m.Name, "tomcat") || w == report.Nodes(3) || w == "incr-64" || m.Name == "valkey" {
 					value = theirs
+				}
+				if strings.HasPrefix(w, report.SiteLarge) {
+					value *= value
 				}
 				f := report.Figures{}
 				for _, name := range []string{
 					report.Rate, report.P50, report.CPU, report.Bytes, report.Allocs, report.LiveBytes, report.ResidentBytes, report.ServersCPU,
-					report.PauseP99, report.Median, report.Worst, report.Longest,
+					report.PauseP99, report.Median, report.Worst, report.Longest, report.ServerCPU,
 				} {
 					f[name] = value
 				}
@@ -52,7 +58,7 @@ func TestEveryTargetCanBeMissed(t *testing.T) {
 		return r
 	}
 	missed := map[string]bool{}
-	for _, r := range []*report.Results{all(1e9, 1), all(1, 1e9)} {
+	for _, r := range []*report.Results{all(1e9, 1), all(1, 1e9), all(0.5, 1)} {
 		for _, j := range r.Judge() {
 			missed[j.Target.Name] = missed[j.Target.Name] || j.Verdict == report.Missed
 			if j.Verdict == report.Absent {

@@ -131,8 +131,8 @@ func TestPublishedPageBeginsLikeAGeneratedOne(t *testing.T) {
 	if err := compared(2).Page(&generated, nil, nil, false); err != nil {
 		t.Fatal(err)
 	}
-	got, _, _ := strings.Cut(string(published), "\n## Targets\n")
-	want, _, _ := strings.Cut(generated.String(), "\n## Targets\n")
+	got, _, _ := CutSite(string(published))
+	want, _, _ := CutSite(generated.String())
 	if got != want {
 		t.Errorf("bench/RESULTS.md begins with\n%s\nwant what page.go writes:\n%s", got, want)
 	}

@@ -116,6 +116,9 @@ func (r *Results) Print(w io.Writer, modes, workloads []Label) error {
 	}
 	fmt.Fprintln(t)
 	for _, v := range r.Judge() {
+		if v.Verdict == Absent {
+			continue
+		}
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t\n", v.Target.Name, v.Measured(), v.Target.Asked(), v.Verdict)
 	}
 	for _, note := range slices.Concat(r.settings(), r.Skipped, r.Notes) {

@@ -15,6 +15,7 @@ type column struct {
 
 // columns are those that tables show, if there is such a figure.
 var columns = []column{
+	{Sessions, "sessions", whole},
 	{Rate, "requests/s", whole},
 	{P50, "p50", duration},
 	{P99, "p99", duration},
@@ -23,7 +24,7 @@ var columns = []column{
 	{ClientsCPU, "clients, ms/s", tenths},
 	{CPU, "CPU µs", tenths},
 	{Bytes, "bytes", whole},
-	{ServerCPU, "servers' CPU µs", whole},
+	{ServerCPU, "servers' CPU µs", tenths},
 	{ServerBytes, "bytes between servers", whole},
 	{JIT, "JIT %", whole},
 	{Left, "processors left", tenths},

@@ -2,6 +2,7 @@ package report
 
 import (
 	"math"
+	"slices"
 	"strconv"
 )
 
@@ -34,7 +35,9 @@ type Judgement struct {
 }
 
 // Judge compares results with all targets.
-func (r *Results) Judge() []Judgement { return r.judge(append(targets(), managerTargets()...)) }
+func (r *Results) Judge() []Judgement {
+	return r.judge(slices.Concat(siteTargets(), targets(), managerTargets()))
+}
 
 func (r *Results) judge(targets []Target) []Judgement {
 	var all []Judgement
@@ -119,10 +122,15 @@ func bound(name, mode, workload, figure string, limit, moonshot, scale float64, 
 	}}
 }
 
+// ratio divides a figure by that of another mode. The other mode "redis" stands for the faster of Redis and Valkey.
 func ratio(mode, other, workload, figure string) func(*Results) (float64, bool) {
 	return func(r *Results) (float64, bool) {
+		base := other
+		if other == "redis" {
+			base = r.rival(workload)
+		}
 		a, ok := r.Get(mode, workload, figure)
-		b, okOther := r.Get(other, workload, figure)
+		b, okOther := r.Get(base, workload, figure)
 		return a / b, ok && okOther && b != 0
 	}
 }

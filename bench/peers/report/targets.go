@@ -4,10 +4,11 @@ package report
 func targets() []Target {
 	return []Target{
 		bound("idle, CPU time of a node in each second", "remote", Due(0), ServersCPU, 5, 0, 3, " ms"),
-		most("1,000 changes/s, servers' CPU time, remote / Redis", "remote", "redis", Due(1_000), ServersCPU, 1.5, 1),
-		most("3,000 changes/s, servers' CPU time, remote / Redis", "remote", "redis", Due(3_000), ServersCPU, 1.5, 1),
+		dueCPU(1_000),
+		dueCPU(3_000),
 		most("1,000 changes/s, p99, remote / Redis", "remote", "redis", Due(1_000), P99, 1, 0),
 		most("3,000 changes/s, p99, remote / Redis", "remote", "redis", Due(3_000), P99, 1, 0),
+		loginRate(),
 		most("login, 64 callers, CPU time, remote / Redis", "remote", "redis", "login-64", CPU, 1, 0),
 		least("cart, 64 callers, remote / Redis", "remote", "redis", "cart-64", Rate, 1.5, 2.5),
 		least("cart, 512 callers, remote / Redis", "remote", "redis", "cart-512", Rate, 2, 4),
@@ -40,6 +41,14 @@ func targets() []Target {
 		bound("longest of all at 512 callers, remote", "remote", "cart-512", Longest, 0.5, 0, 1e6, " s"),
 		bound("longest of all at 512 callers, embedded, routed", "embedded-routed", "cart-512", Longest, 0.5, 0, 1e6, " s"),
 	}
+}
+
+func dueCPU(rate int) Target {
+	return most(whole(float64(rate))+" changes/s, servers' CPU time, remote / Redis", "remote", "redis", Due(rate), ServersCPU, 1.5, 1)
+}
+
+func loginRate() Target {
+	return least("login, 64 callers, remote / Redis", "remote", "redis", "login-64", Rate, 1, 0)
 }
 
 // overTomcat compares with the faster of Tomcat's two modes.

@@ -3,7 +3,6 @@ package rounds
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/sessnode/sessnode/bench/peers/load"
@@ -17,12 +16,17 @@ var generatorsAlone = Mode{Name: "generators", Product: stand.None.Name, Turn: l
 // dueCallers is enough callers for the highest rate at a latency of 25 ms.
 const dueCallers = 256
 
+// DueLabels returns the workloads of PartDue, which share a table and so have no text.
+func DueLabels() (labels []report.Label) {
+	for _, rate := range report.DueRates {
+		labels = append(labels, report.Label{Name: report.Due(rate)})
+	}
+	return labels
+}
+
 // due measures small changes at fixed rates, from idle upwards. This is the typical load of a session store.
 func (p Plan) due(ctx context.Context, keep Keep) error {
-	modes := slices.DeleteFunc(Modes(), func(m Mode) bool {
-		compared := slices.Contains([]string{"redis", "remote", "front"}, m.Name) && slices.Contains(p.Products, m.Product)
-		return m.Name != generatorsAlone.Name && !compared
-	})
+	modes := append([]Mode{generatorsAlone}, p.compared()...)
 	for round := range p.Rounds {
 		for _, m := range modes {
 			p.Say("changes at fixed rates, round %d of %d: %s", round+1, p.Rounds, m.Title)
@@ -40,7 +44,7 @@ func (p Plan) dueTo(ctx context.Context, m Mode, keep Keep) error {
 			return err
 		}
 		for _, rate := range report.DueRates {
-			if rate == 0 && m.Name == generatorsAlone.Name {
+			if rate == 0 && m.Name == generatorsAlone.Name || !p.wants(report.Due(rate)) {
 				continue
 			}
 			f, err := s.dueAt(ctx, m, rate)

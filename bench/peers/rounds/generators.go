@@ -108,25 +108,40 @@ func (c *generators) fill(name string, shape load.Shape, sessions int) error {
 	if err := c.create(name, shape, sessions); err != nil {
 		return err
 	}
+	return c.know(name)
+}
+
+// know gives the generators the ids of a pool.
+func (c *generators) know(name string) error {
 	return c.each("Know", same(load.Known{Pool: name, IDs: c.pools[name].ids}))
 }
 
 // create is fill for sessions that get no requests: the generators keep no ids, which would count as memory of an embedded node.
 func (c *generators) create(name string, shape load.Shape, sessions int) error {
+	if err := c.open(name, shape, sessions); err != nil {
+		return err
+	}
+	return c.extend(load.Span{Pool: name, To: sessions})
+}
+
+// open creates a pool whose sessions do not exist yet.
+func (c *generators) open(name string, shape load.Shape, sessions int) error {
 	file := filepath.Join(c.dir, name+".board")
 	board, err := load.NewBoard(file, sessions)
 	if err != nil {
 		return err
 	}
-	p := &pool{board: board}
-	c.pools[name] = p
+	c.pools[name] = &pool{board: board}
 	for i := range sessions {
 		board.Set(i, uint64(len(c.lines)+i)) // so that every generator starts with an equal share
 	}
-	if err := c.each("OpenPool", same(load.NewPool{Name: name, Board: file, Shape: shape})); err != nil {
-		return err
-	}
-	made, err := ask[[]string](c, "Create", c.share(name))
+	return c.each("OpenPool", same(load.NewPool{Name: name, Board: file, Shape: shape}))
+}
+
+// extend creates the next sessions of a pool.
+func (c *generators) extend(span load.Span) error {
+	p := c.pools[span.Pool]
+	made, err := ask[[]string](c, "Create", c.share(span))
 	if err != nil {
 		return err
 	}
@@ -147,17 +162,23 @@ func (c *generators) warm(m Mode) error {
 	return nil
 }
 
-// share returns the part of a pool that each generator creates or verifies.
-func (c *generators) share(name string) func(i int) any {
-	sessions, count := c.pools[name].board.Len(), len(c.lines)
+// share returns the part of a span that each generator creates or verifies.
+func (c *generators) share(span load.Span) func(i int) any {
+	sessions, count := span.To-span.From, len(c.lines)
 	return func(i int) any {
-		return load.Span{Pool: name, From: sessions * i / count, To: sessions * (i + 1) / count}
+		own := span
+		own.From, own.To = span.From+sessions*i/count, span.From+sessions*(i+1)/count
+		return own
 	}
 }
 
 // verify compares every session with what was acknowledged last, and returns the first few that differ.
 func (c *generators) verify(name string) (wrong []string, err error) {
-	all, err := ask[[]string](c, "Verify", c.share(name))
+	return c.verifySpan(load.Span{Pool: name, To: c.pools[name].board.Len()})
+}
+
+func (c *generators) verifySpan(span load.Span) (wrong []string, err error) {
+	all, err := ask[[]string](c, "Verify", c.share(span))
 	for _, some := range all {
 		wrong = append(wrong, some...)
 	}

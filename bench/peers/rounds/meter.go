@@ -99,6 +99,12 @@ func compilerSeconds(pids []int) float64 {
 	return sum
 }
 
+// availableBytes returns the memory that new processes can use, or zero if that is unknown.
+func availableBytes() float64 {
+	table, _ := os.ReadFile("/proc/meminfo") // without it there is no number
+	return numberAfter(table, "MemAvailable:") * 1024
+}
+
 // residentBytes returns the resident memory of processes.
 func residentBytes(pids []int) float64 {
 	sum := 0.0

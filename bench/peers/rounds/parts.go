@@ -17,6 +17,7 @@ type part struct {
 
 // The parts that the command selects implicitly.
 const (
+	PartSite     = "site"
 	PartDue      = "due"
 	PartRounds   = "rounds"
 	PartMemory   = "memory"
@@ -26,6 +27,7 @@ const (
 
 func parts() []part {
 	return []part{
+		{PartSite, Plan.site, nil},
 		{PartDue, Plan.due, nil},
 		{PartRounds, Plan.rounds, nil},
 		{PartMemory, Plan.memory, []report.Label{{Name: report.Memory, Text: "memory per copy of a session of 1 KiB"}}},
@@ -47,7 +49,7 @@ func Parts() (names []string) {
 	return names
 }
 
-// PartLabels returns the workloads of the parts, except for [ManagerLabels].
+// PartLabels returns the workloads of the parts, except for [SiteLabels], [DueLabels] and [ManagerLabels].
 func PartLabels() (all []report.Label) {
 	for _, p := range parts() {
 		all = append(all, p.labels...)

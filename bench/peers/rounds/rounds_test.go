@@ -63,6 +63,27 @@ func TestRound(t *testing.T) {
 	}
 }
 
+// TestSite measures both interfaces of real nodes with disks for a moment.
+func TestSite(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs five processes")
+	}
+	plan := Plan{
+		Products: []string{"remote", "front"}, Workloads: []string{report.SiteLargeDisk}, Parts: []string{PartSite}, Rounds: 3,
+		Span: 100 * time.Millisecond, SiteSessions: 30, Dir: t.TempDir(), Sessnode: buildSessnode(t), Say: t.Logf, lease: testenv.Lease,
+	}
+	var r report.Results
+	if err := Run(t.Context(), plan, r.Add); err != nil { // it has verified values and copies
+		t.Fatal(err)
+	}
+	for _, mode := range plan.Products {
+		got := r.Rounds[mode][report.SiteLargeDisk]
+		if len(r.Rounds[mode]) != 1 || len(got) != 1 || got[0][report.Sessions] != 300 || got[0][report.ResidentBytes] <= 0 {
+			t.Errorf("%s: measured %v, want one round of 300 sessions", mode, r.Rounds[mode])
+		}
+	}
+}
+
 // TestRelease compares this build with itself, as if it were a release.
 func TestRelease(t *testing.T) {
 	if testing.Short() {

@@ -24,9 +24,7 @@ var remote = Mode{Name: "remote", Product: "remote", Turn: load.Alternate}
 
 // on calls do with a running product that has the sessions of one pool.
 func (p Plan) on(ctx context.Context, name string, opt stand.Options, pool string, shape load.Shape, sessions int, do func(*site) error) error {
-	products := append(stand.Products(), stand.None)
-	product := products[slices.IndexFunc(products, func(s stand.Product) bool { return s.Name == name })]
-	s, end, err := p.begin(ctx, product, opt)
+	s, end, err := p.begin(ctx, productNamed(name), opt)
 	defer end()
 	if err != nil {
 		return err
@@ -35,6 +33,11 @@ func (p Plan) on(ctx context.Context, name string, opt stand.Options, pool strin
 		return err
 	}
 	return do(s)
+}
+
+func productNamed(name string) stand.Product {
+	products := append(stand.Products(), stand.None)
+	return products[slices.IndexFunc(products, func(s stand.Product) bool { return s.Name == name })]
 }
 
 // measure runs one workload and prints its figures.

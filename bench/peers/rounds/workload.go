@@ -3,9 +3,11 @@ package rounds
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/sessnode/sessnode/bench/peers/load"
+	"github.com/sessnode/sessnode/bench/peers/report"
 )
 
 // Mode is a way in which a product is used.
@@ -26,6 +28,7 @@ func Modes() []Mode {
 		generatorsAlone,
 		{Name: "redis", Product: "redis", Turn: load.Alternate, Title: "Redis, primary and replica, WAIT 1"},
 		{Name: "redis-sticky", Product: "redis", Turn: load.Sticky, Title: "Redis, each session with one generator", Only: cartOnly},
+		{Name: "valkey", Product: "valkey", Turn: load.Alternate, Title: "Valkey, primary and replica, WAIT 1"},
 		{Name: "olric", Product: "olric", Turn: load.Alternate, Title: "Olric, three nodes, two copies"},
 		{Name: "olric-sticky", Product: "olric", Turn: load.Sticky, Title: "Olric, each session with one generator", Only: cartOnly},
 		{Name: "remote", Product: "remote", Turn: load.Alternate, Title: "sessnode, Go client"},
@@ -77,7 +80,7 @@ func Workloads() []Workload {
 
 // runs reports whether a mode has a workload.
 func (m Mode) runs(w Workload) bool {
-	if w.Kind.Counts() && m.Product != "redis" && m.Product != "front" {
+	if w.Kind.Counts() && !slices.Contains([]string{"redis", "valkey", "front"}, m.Product) {
 		return false
 	}
 	return m.Only == nil || slices.Contains(m.Only, w.Name)
@@ -94,49 +97,79 @@ type Plan struct {
 	FirstWarm  time.Duration // warm-up before a product's first workload, for JIT compilers
 	TomcatWarm time.Duration // in PartManagers, the time for each Tomcat to start, get its sessions and warm up
 	Sessions   int
-	Dir        string
-	Profiles   string // directory for the generators' CPU profiles; empty for none
-	Keep       bool   // keep the rounds' directories and logs
-	Sessnode   string // the binary of the daemons
-	Peers      string // the binary of generators and application servers; default: that of this process
-	Java       string // see stand.Options
-	From       string // directory with both binaries of the last release, sessnode and peers
-	Say        func(format string, args ...any)
-	Note       func(text string) // receives caveats about the figures
+
+	SiteSessions int           // in PartSite; its large workloads have ten times as many
+	SiteLarge    bool          // the large workloads run without being named
+	SiteWarm     time.Duration // in PartSite, the load between creating the sessions and measuring
+
+	Dir      string
+	Profiles string // directory for the generators' CPU profiles; empty for none
+	Keep     bool   // keep the rounds' directories and logs
+	Sessnode string // the binary of the daemons
+	Peers    string // the binary of generators and application servers; default: that of this process
+	Java     string // see stand.Options
+	From     string // directory with both binaries of the last release, sessnode and peers
+	Say      func(format string, args ...any)
+	Note     func(text string) // receives caveats about the figures
 
 	lease time.Duration // the nodes' lease, for tests on a busy machine; zero means their default
 }
 
 // workloads returns the plan's workloads that a mode supports. An open loop also needs the workload that its rate comes from.
 func (p Plan) workloads(m Mode) []Workload {
-	wanted := func(name string) bool { return p.Workloads == nil || slices.Contains(p.Workloads, name) }
-	return slices.DeleteFunc(Workloads(), func(w Workload) bool { return !m.runs(w) || !wanted(w.Name) || w.Half != "" && !wanted(w.Half) })
+	return slices.DeleteFunc(Workloads(), func(w Workload) bool { return !m.runs(w) || !p.wants(w.Name) || w.Half != "" && !p.wants(w.Half) })
 }
+
+func (p Plan) wants(workload string) bool {
+	return p.Workloads == nil || slices.Contains(p.Workloads, workload)
+}
+
+// compared returns the plan's modes among those that compare the daemons with Redis and Valkey.
+func (p Plan) compared() (modes []Mode) {
+	all := Modes()
+	for _, name := range report.SiteModes {
+		if m := all[slices.IndexFunc(all, func(m Mode) bool { return m.Name == name })]; slices.Contains(p.Products, m.Product) {
+			modes = append(modes, m)
+		}
+	}
+	return modes
+}
+
+// siteWarm is the nodes' touch interval: the access to a session that was written more recently costs less. It also lets the nodes pack
+// new sessions, and fills the clients' caches.
+const siteWarm = 10 * time.Second
 
 // Full returns the plan for published figures.
 func Full() Plan {
-	return Plan{Rounds: 5, Warm: time.Second, Span: 4 * time.Second, FirstWarm: 3 * time.Second, TomcatWarm: 16 * time.Second, Sessions: 10_000}
+	return Plan{
+		Rounds: 5, Warm: time.Second, Span: 4 * time.Second, FirstWarm: 3 * time.Second, TomcatWarm: 16 * time.Second,
+		Sessions: 10_000, SiteSessions: 200_000, SiteWarm: siteWarm, SiteLarge: true,
+	}
 }
 
 // Quick returns a plan that takes a few minutes per product.
 func Quick() Plan {
 	return Plan{
 		Rounds: 1, Warm: 300 * time.Millisecond, Span: 1500 * time.Millisecond, FirstWarm: 2 * time.Second, TomcatWarm: 6 * time.Second,
-		Sessions: 10_000,
+		Sessions: 10_000, SiteSessions: 200_000, SiteWarm: siteWarm,
 	}
 }
 
 // String describes the plan.
 func (p Plan) String() string {
-	managers := fmt.Sprintf("session managers: %d turns of %v, after %v per Tomcat to start and warm up",
-		p.Rounds, p.visitTime(p.Span), p.TomcatWarm)
-	switch {
-	case !slices.Contains(p.Parts, PartManagers):
-		return p.describeRounds()
-	case len(p.Parts) == 1:
-		return managers
+	var texts []string
+	if slices.Contains(p.Parts, PartSite) {
+		texts = append(texts, fmt.Sprintf("site: %d rounds (one with ten times the sessions) of %v, after %v of the same load",
+			p.Rounds, siteShare*p.Span, p.SiteWarm))
 	}
-	return p.describeRounds() + "; " + managers
+	if slices.ContainsFunc(p.Parts, func(part string) bool { return part != PartSite && part != PartManagers }) {
+		texts = append(texts, p.describeRounds())
+	}
+	if slices.Contains(p.Parts, PartManagers) {
+		texts = append(texts, fmt.Sprintf("session managers: %d turns of %v, after %v per Tomcat to start and warm up",
+			p.Rounds, p.visitTime(p.Span), p.TomcatWarm))
+	}
+	return strings.Join(texts, "; ")
 }
 
 func (p Plan) describeRounds() string {

@@ -18,14 +18,18 @@ import (
 // redisPair is a primary and its replica.
 type redisPair struct{ servers }
 
-func newRedis(opt Options) (Stand, error) {
+func newRedis(opt Options) (Stand, error)  { return newPair(opt, "redis") }
+func newValkey(opt Options) (Stand, error) { return newPair(opt, "valkey") }
+
+// newPair prepares servers of Redis or Valkey, which take the same arguments.
+func newPair(opt Options, kind string) (Stand, error) {
 	addrs, err := child.FreeAddrs(2)
 	if err != nil {
 		return nil, err
 	}
 	s := &redisPair{}
 	for i, addr := range addrs {
-		name := fmt.Sprintf("redis-%d", i+1)
+		name := fmt.Sprintf("%s-%d", kind, i+1)
 		dir := filepath.Join(opt.Dir, name)
 		if err := os.MkdirAll(dir, 0o700); err != nil {
 			return nil, err
@@ -35,10 +39,16 @@ func newRedis(opt Options) (Stand, error) {
 			return nil, err
 		}
 		args := []string{"--bind", host, "--port", port, "--dir", dir}
+		if opt.Storage != 0 {
+			args = append(args, "--save", "", "--repl-diskless-sync-delay", "0")
+		}
+		if opt.Storage == OnDisk {
+			args = append(args, "--appendonly", "yes", "--appendfsync", "everysec")
+		}
 		if i > 0 {
 			args = append(args, "--replicaof", strings.Replace(addrs[0], ":", " ", 1))
 		}
-		s.Group = append(s.Group, &child.Process{Name: name, Dir: opt.Dir, Binary: "redis-server", Args: args, Addr: addr})
+		s.Group = append(s.Group, &child.Process{Name: name, Dir: opt.Dir, Binary: kind + "-server", Args: args, Addr: addr})
 	}
 	return s, nil
 }

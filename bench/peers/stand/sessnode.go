@@ -33,7 +33,9 @@ func newSessnode(opt Options, embedded bool) (*sessnode, error) {
 	if opt.Lease != 0 {
 		flags = append(flags, "-lease", opt.Lease.String())
 	}
-	c, err := localcluster.New(localcluster.Config{Names: localcluster.Names(cmp.Or(opt.Nodes, 3)), Dir: opt.Dir, Binary: opt.Sessnode, Flags: flags})
+	c, err := localcluster.New(localcluster.Config{
+		Names: localcluster.Names(cmp.Or(opt.Nodes, 3)), Dir: opt.Dir, Binary: opt.Sessnode, Flags: flags, Discs: opt.Storage == OnDisk,
+	})
 	s := &sessnode{Cluster: c, opt: opt, embedded: embedded}
 	if err == nil && opt.Profiles {
 		err = s.serveProfiles()

@@ -18,10 +18,20 @@ type Options struct {
 	Backups  int           // for sessnode; zero means the default, -1 none
 	Slots    int           // for sessnode's daemons; zero means the default
 	Lease    time.Duration // for sessnode; zero means the default
-	Profiles bool          // sessnode's daemons serve profiles, see Collector
+	Profiles bool          // sessnode's daemons serve profiles, see Collector and Profiler
+	Storage  Storage       // for sessnode's daemons, Redis and Valkey
 	Java     string        // absolute path of what `make bench-java` gathers: tomcat, and the directories sessnode and redisson with jars
 	Tomcats  int           // number of servers, for Managers
 }
+
+// Storage says whether servers write sessions to disk. Zero leaves that to the product's defaults.
+type Storage int
+
+// The kinds of storage.
+const (
+	InMemory Storage = iota + 1
+	OnDisk
+)
 
 // Stand runs the servers of one product.
 type Stand interface {
@@ -63,7 +73,16 @@ func Products() []Product {
 		{Name: "http", Title: "sessnode, three application servers with net/http, the middleware and a node", Generators: 2, Lacks: nothing, Stand: newShops},
 		{
 			Name: "redis", Title: "Redis, a primary and a replica, WAIT 1", Generators: 2, Lacks: missing("redis-server", "apt-get install redis-server"), Stand: newRedis,
-			Settings: []string{"Redis has replicaof on the second server, without which there is no second copy"},
+			Settings: []string{
+				"Redis has replicaof on the second server, without which there is no second copy",
+				"in the site workloads Redis takes no snapshots and syncs its replica without delay; " +
+					"with disks both servers have appendonly yes and appendfsync everysec",
+			},
+		},
+		{
+			Name: "valkey", Title: "Valkey, a primary and a replica, WAIT 1", Generators: 2, Stand: newValkey,
+			Lacks:    missing("valkey-server", "apt-get install valkey-server, or get that package from conda-forge and add it to PATH"),
+			Settings: []string{"Valkey has the settings of Redis"},
 		},
 		{
 			Name: "olric", Title: "Olric, three nodes with two copies", Generators: 2, Lacks: nothing, Stand: newOlrics,
