@@ -98,9 +98,9 @@ func (s *search) ask(ctx context.Context, m replica.Member) error {
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
-		case errors.Is(err, replica.ErrBadRequest) && strings.Contains(err.Error(), "unknown command"):
+		case errors.Is(err, replica.ErrBadRequest): // each release words its refusal of a command differently
 			return fmt.Errorf("%s %w", m.Name, ErrOldNode)
-		case errors.Is(err, replica.ErrForbidden), errors.Is(err, replica.ErrBadRequest), errors.Is(err, replica.ErrTooLarge):
+		case errors.Is(err, replica.ErrForbidden), errors.Is(err, replica.ErrTooLarge):
 			return err
 		case err != nil:
 			if s.silent = append(s.silent, m.Name); next.Record != 0 {
