@@ -32,10 +32,10 @@ type page struct {
 	Moved bool      `json:"moved,omitempty"` // a slot was lost after it was begun, so the results cannot be completed
 }
 
-// A page ends after so many steps, which take well under a second, or at this size, which fits a frame together with the slots.
+// A page ends after so many steps, which take well under a second, or at this size, which fits a frame with one more batch.
 const (
-	pageStepsMax = 512
-	pageBytesMax = 1 << 20
+	pageStepsMax = 1024
+	pageBytesMax = 768 << 10
 )
 
 // Scan is a node's work on one request. It does no I/O.
@@ -46,6 +46,9 @@ type Scan struct {
 	at    position
 	steps int
 	page  page
+
+	batch     batch // of the last step
+	nowMillis int64 // its wall-clock time
 }
 
 // NewScan parses the argument of the admin command.
@@ -57,20 +60,22 @@ func NewScan(argument string, slots int) (*Scan, error) {
 	if len(r.Tokens) > TokensMax || r.Newest < 0 || r.From.Record < 0 {
 		return nil, fmt.Errorf("%w: the query has more than %d tokens, or a negative number", replica.ErrBadRequest, TokensMax)
 	}
-	return &Scan{done: r.Done, slots: slots, tally: NewTally(r.Query), at: r.From}, nil
+	return &Scan{done: r.Done, slots: slots, tally: NewTally(r.Query), at: r.From, batch: newBatch()}, nil
 }
 
-// Next returns the slot of the next step, or false if the page is complete.
+// Next evaluates what the last step has copied. It returns the slot of the next step, or false if the page is complete.
 func (s *Scan) Next() (slot uint32, ok bool) {
+	for v := range s.batch.drain() {
+		s.tally.addSession(s.nowMillis, v)
+	}
 	for int(s.at.Slot) < s.slots && hasBit(s.done, s.at.Slot) {
 		s.at = position{Slot: s.at.Slot + 1}
 	}
-	return s.at.Slot, int(s.at.Slot) < s.slots && !s.page.Moved && s.steps < pageStepsMax && s.hasRoom()
+	return s.at.Slot, int(s.at.Slot) < s.slots && !s.page.Moved && s.steps < pageStepsMax && s.tally.sizeBytes < pageBytesMax
 }
 
-func (s *Scan) hasRoom() bool { return s.tally.sizeBytes < pageBytesMax }
-
-// Step does a bounded amount of work on the slot that Next has named. data is nil if the node does not serve it.
+// Step does a bounded amount of work on the slot that Next has named. Only it needs the mutex of the slots.
+// data is nil if the node does not serve it.
 func (s *Scan) Step(now replica.Instant, data *replica.Slot, epoch uint64, partial bool) {
 	if s.page.Moved = s.at.Record != 0 && (data == nil || epoch != s.at.Epoch); s.page.Moved {
 		return
@@ -84,10 +89,7 @@ func (s *Scan) Step(now replica.Instant, data *replica.Slot, epoch uint64, parti
 		s.addApps(data)
 		s.at.Record = 0
 	} else {
-		s.at.Record = data.Survey(now, s.at.Record, func(v *replica.Session) bool {
-			s.tally.addSession(now.Wall, v)
-			return s.hasRoom()
-		})
+		s.at.Record, s.nowMillis = data.Survey(now, s.at.Record, s.batch.add), now.Wall
 	}
 	if s.at.Epoch = epoch; s.at.Record == 0 {
 		s.page.Slots = append(s.page.Slots, s.at.Slot)
