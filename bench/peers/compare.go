@@ -46,7 +46,7 @@ func parse(args []string) (o options, err error) {
 		" (default all; with -quick site, due, rounds and memory; with -only site, rounds and managers; with -workloads theirs)")
 	flags.IntVar(&o.rounds, "rounds", 0, "`number` of rounds (default 5; with -quick 1)")
 	flags.DurationVar(&o.span, "span", 0, "how long a workload is measured for; twice that in the part site (default 4s; with -quick 1.5s)")
-	flags.DurationVar(&o.warm, "warm", 0, "time per Tomcat to start and warm up, in the part managers (default 16s; with -quick 6s);\n"+
+	flags.DurationVar(&o.warm, "warm", 0, "time per Tomcat to start and warm up, in the part managers (default 40s; with -quick 6s);\n"+
 		"warm-up in the part site (default 10s)")
 	flags.IntVar(&o.sessions, "sessions", 10_000, "`number` of sessions")
 	flags.IntVar(&o.siteSessions, "site-sessions", 0, "`number` of sessions in the part site; site-large has ten times that (default 200000)")

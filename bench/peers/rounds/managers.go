@@ -18,7 +18,7 @@ const (
 	visitCallers = 64
 	// warmCallers is low, so that the JIT compilers' threads get their share of the CPUs.
 	warmCallers = 4
-	// visitShare is the fraction of the plan's Span and Warm that a turn takes. It leaves most of ten minutes to the JIT compilers.
+	// visitShare is the fraction of the plan's Span and Warm that a turn takes. It leaves most of the run to the JIT compilers.
 	visitShare = 0.35
 	// visitSessionsShare is the fraction of the plan's sessions that a cell has.
 	visitSessionsShare = 0.2

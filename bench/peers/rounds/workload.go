@@ -142,7 +142,7 @@ const siteWarm = 10 * time.Second
 // Full returns the plan for published figures.
 func Full() Plan {
 	return Plan{
-		Rounds: 5, Warm: time.Second, Span: 4 * time.Second, FirstWarm: 3 * time.Second, TomcatWarm: 16 * time.Second,
+		Rounds: 5, Warm: time.Second, Span: 4 * time.Second, FirstWarm: 3 * time.Second, TomcatWarm: 40 * time.Second,
 		Sessions: 10_000, SiteSessions: 200_000, SiteWarm: siteWarm, SiteLarge: true,
 	}
 }
