@@ -119,9 +119,7 @@ func (s *Slot) noteChange(now time.Duration, r *record, p *Part) {
 	if r.versions != nil {
 		// A merge may bring writes that are older than what the store has, and what was before an expiry must not come back.
 		if r.stored && p != nil && !p.Base.IsZero() && !r.newest.ended() {
-			if v.parts = append(v.parts, *p); len(v.parts) > 2*s.Known()+partsMin {
-				s.listParts()
-			}
+			s.notePart(now, p)
 			return
 		}
 		r.unsaved = true
@@ -132,6 +130,15 @@ func (s *Slot) noteChange(now time.Duration, r *record, p *Part) {
 		v.changed = slices.DeleteFunc(v.changed, func(r *record) bool { return r.heapIndex < 0 && s.findHead(r.key()) == nil })
 	}
 	v.changed = append(v.changed, r)
+}
+
+// notePart lists a change to a session that the store has.
+func (s *Slot) notePart(now time.Duration, p *Part) {
+	v := &s.saving
+	v.steppedAt = now
+	if v.parts = append(v.parts, *p); len(v.parts) > 2*s.Known()+partsMin {
+		s.listParts()
+	}
 }
 
 // partsMin is the number of unsaved changes from which their lists are compacted, so that they stay bounded while the store hangs.

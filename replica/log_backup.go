@@ -43,16 +43,28 @@ func (s *Slot) Update(now Instant, u *Update) {
 		s.backup.ackDue, s.backup.ackUrgent = true, true // sent again: the acknowledgement was lost, or is wanted now
 	case u.Entry.Seq > s.tail.head+1:
 		s.requestResend(now, Ack{Gap: true})
-	case s.lacksBase(&u.Entry):
+	case !s.applyUpdate(now, u):
 		s.requestResend(now, Ack{Whole: true})
 	default:
-		s.apply(now, s.renewed(u.Entry))
 		s.acknowledge(u)
 		s.backup.resendRequest, s.backup.resendRequestDue = Ack{}, false
 	}
 	s.epoch = u.Epoch
 	s.tail.committed = max(s.tail.committed, min(u.Committed, s.tail.head))
 	s.tail.trim(s.tail.committed)
+	s.packPassing()
+}
+
+// applyUpdate applies the next entry. It reports false if this replica lacks a version that the entry changes.
+func (s *Slot) applyUpdate(now Instant, u *Update) bool {
+	if s.applyOffHeap(now, u) {
+		return true
+	}
+	if s.lacksBase(&u.Entry) {
+		return false
+	}
+	s.apply(now, s.renewed(u.Entry))
+	return true
 }
 
 // requestResend asks the primary to send entries again, once until they come or some time has passed.

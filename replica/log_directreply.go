@@ -39,7 +39,7 @@ func (s *Slot) MayBeAnswered(m *Request, last uint64, fx *Effects) bool {
 		for _, item := range s.tail.items {
 			waits = waits || item.entry.Seq <= last && item.pending && item.delegated && m.List.changesWith(item)
 		}
-	} else if r := s.findHead(m.Key()); r != nil && r.hasPending() {
+	} else if r := s.records.table.onHeap(s.records.number(m.Key())); r != nil && r.hasPending() {
 		for _, seq := range r.pending {
 			waits = waits || seq <= last && s.tail.at(seq).delegated
 		}

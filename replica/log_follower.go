@@ -138,6 +138,7 @@ func (s *Slot) Ack(now Instant, from Boot, a *Ack, fx *Effects) {
 	if a.Gap || a.Whole {
 		s.resend(now, f, fx)
 	}
+	s.packPassing()
 }
 
 // Resend sends a follower all that it has not acknowledged: the connection was lost, or it refused an update under a

@@ -3,8 +3,6 @@ package replica
 import (
 	"cmp"
 	"time"
-
-	"github.com/sessnode/sessnode/internal/offheap"
 )
 
 // Memory accounts for what all slots of a node hold, in bytes, and says when that is too much. It estimates the memory in
@@ -30,7 +28,7 @@ type Memory struct {
 
 	unknown unknownQuota
 
-	arena *offheap.Arena // has the unused sessions of all slots
+	arena *arena // has the unused sessions of all slots
 }
 
 // Estimated sizes in bytes, contents not included.
@@ -43,12 +41,12 @@ const (
 )
 
 // sharedArena returns the arena for a new slot. Without accounting each slot has its own.
-func (m *Memory) sharedArena() *offheap.Arena {
+func (m *Memory) sharedArena() *arena {
 	if m == nil {
-		return offheap.New()
+		return newArena()
 	}
 	if m.arena == nil {
-		m.arena = offheap.New()
+		m.arena = newArena()
 	}
 	return m.arena
 }

@@ -27,11 +27,16 @@ type Load struct {
 // Load answers with the last durable version of a session. The caller has made sure that the slot is Serving and that
 // its lease holds.
 func (s *Slot) Load(now Instant, t Token, l *Load, fx *Effects) {
-	r := s.lookup(l.Key)
-	switch {
-	case s.isLate(now, l.NotAfter):
+	if s.isLate(now, l.NotAfter) {
 		fx.refuse(t, StatusTooLate, "")
 		return
+	}
+	n := s.records.number(l.Key)
+	if s.loadOffHeap(now, t, l, n, fx) {
+		return
+	}
+	r := s.lookupAt(n, l.Key)
+	switch {
 	case r == nil || r.durable == nil:
 		fx.refuse(t, StatusNotFound, "")
 		return
@@ -52,17 +57,26 @@ func (s *Slot) Load(now Instant, t Token, l *Load, fx *Effects) {
 		fx.refuse(t, StatusUnavailable, "the session is being read from the disk")
 		return
 	}
-	res := Result{Stamp: r.durable.Stamp}
-	if l.Peek && l.Only != nil {
-		res.Session, res.Omitted = l.Only.of(r.durable)
-	} else {
-		res.Session, res.Whole = l.answer(r.durable)
-	}
+	res := l.result(r.durable)
 	if l.Peek {
 		fx.done(t, res)
 		return
 	}
+	if now.Mono-r.accessed < busyWithin {
+		r.passing = false
+	}
 	s.slideExpiry(now, t, r, res, fx)
+}
+
+// result returns the answer to the load of a live session.
+func (l *Load) result(v *Session) Result {
+	res := Result{Stamp: v.Stamp}
+	if l.Peek && l.Only != nil {
+		res.Session, res.Omitted = l.Only.of(v)
+	} else {
+		res.Session, res.Whole = l.answer(v)
+	}
+	return res
 }
 
 // answer returns what the requester lacks of s; whole is the digest of s if that is only a part of it.
@@ -117,7 +131,7 @@ func (s *Slot) slideExpiry(now Instant, t Token, r *record, res Result, fx *Effe
 	r.accessed = now.Mono
 	v := r.newest
 	interval := s.cfg.Limits.touchInterval(v.Settings.Idle)
-	if interval > 0 && now.Mono-v.Accessed >= interval/2 && !s.isLogFull() {
+	if s.isAccessDue(now, v) && !s.isLogFull() {
 		touch := &Session{Key: r.key(), Stamp: v.Stamp, Touched: s.cfg.Clock.Next(now.Wall), Accessed: now.Mono}
 		s.append(now, &logEntry{entry: Entry{Parts: []Part{{Base: v.Stamp, Session: touch}}}, backupsNeeded: s.backupCount()}, fx)
 	}
@@ -129,4 +143,10 @@ func (s *Slot) slideExpiry(now Instant, t Token, r *record, res Result, fx *Effe
 	default:
 		s.answerWhenDurable(t, r, res, fx)
 	}
+}
+
+// isAccessDue reports whether an access to a session, whose newest version is v, is to be replicated.
+func (s *Slot) isAccessDue(now Instant, v *Session) bool {
+	interval := s.cfg.Limits.touchInterval(v.Settings.Idle)
+	return interval > 0 && now.Mono-v.Accessed >= interval/2
 }

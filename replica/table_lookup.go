@@ -91,8 +91,11 @@ func (s *Slot) findTombstone(key Key) *record {
 
 // lookup returns the record of a key, unpacked, or nil. For a tombstone it is a copy, which says only that the session
 // has ended.
-func (s *Slot) lookup(key Key) *record {
-	if r := s.records.find(key); r != nil {
+func (s *Slot) lookup(key Key) *record { return s.lookupAt(s.records.number(key), key) }
+
+// lookupAt is lookup for a caller that has the number of the key.
+func (s *Slot) lookupAt(n recordNumber, key Key) *record {
+	if r := s.records.table.at(n); r != nil {
 		s.unpack(r)
 		return r
 	}

@@ -18,7 +18,23 @@ type recordTable struct {
 	free        []recordNumber  // unused numbers, except 0
 	due         []recordNumber  // see expiryHeap
 	movedOnHeap []recordNumber  // moved to the heap, and perhaps unused; see moveBackOffHeap
-	arena       *offheap.Arena  // holds the off-heap sessions
+	arena       *arena          // holds the off-heap sessions
+}
+
+// arena holds off-heap sessions, and has room to work on one without allocating.
+type arena struct {
+	*offheap.Arena
+	borrowed []byte  // see borrow
+	session  Session // unpacked from borrowed
+	packing  []byte  // empty, with room for a small session
+}
+
+func newArena() *arena { return &arena{Arena: offheap.New(), packing: make([]byte, 0, packedSpace)} }
+
+// borrow returns the first bytes of a packed session. They, and all that is decoded from them, are valid until the next call.
+func (a *arena) borrow(ref offheap.Ref, sizeBytes int) packed {
+	a.borrowed = slices.Grow(a.borrowed[:0], sizeBytes)[:sizeBytes]
+	return sharing(a.Read(ref, a.borrowed))
 }
 
 // recordNumber is the index of a record in its slot's table; 0: none.
@@ -169,8 +185,7 @@ func (t *recordTable) moveOffHeap(r *record, v *Session, as storedAs) {
 	if grown := int(n) + 1 - len(t.offHeap); grown > 0 {
 		t.offHeap = append(t.offHeap, make([]offHeapRecord, grown)...)
 	}
-	var space [packedSpace]byte
-	head := appendPackedHead(space[:0], v, as)
+	head := appendPackedHead(t.arena.packing[:0], v, as)
 	t.all[n], t.offHeap[n] = nil, offHeapRecord{
 		accessed: r.accessed, dueAt: r.dueAt, heapIndex: r.heapIndex, chargedBytes: r.chargedBytes, fingerprint: v.fingerprint(),
 		packed: t.arena.Put(appendPackedAttrs(head, v)), headBytes: uint16(len(head)), mayCool: slices.ContainsFunc(v.Attrs, (*Attr).mayCool),

@@ -193,12 +193,12 @@ func (p packed) without(flag byte) packed {
 }
 
 // unpack decodes the session into s, which then shares the memory of p. It uses attrs if they are enough: attributes of
-// an earlier unpack that are not needed any more.
-func (p packed) unpack(s *Session, attrs []*Attr) {
-	r, _ := p.head(s)
+// an earlier unpack that are not needed any more. It returns where the store has the session.
+func (p packed) unpack(s *Session, attrs []*Attr) storedAs {
+	r, as := p.head(s)
 	n := int(r.uvarint())
 	if n == 0 {
-		return
+		return as
 	}
 	if n > cap(attrs) {
 		s.MakeAttrs(n)
@@ -208,6 +208,14 @@ func (p packed) unpack(s *Session, attrs []*Attr) {
 	for _, a := range s.Attrs {
 		r.attr(a, s.Stamp)
 	}
+	return as
+}
+
+// session returns the unpacked session, which shares the memory of p.
+func (p packed) session() *Session {
+	s := &Session{}
+	p.unpack(s, nil)
+	return s
 }
 
 // stored returns where the store has the session.

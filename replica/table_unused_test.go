@@ -90,7 +90,9 @@ func TestUnusedSessionIsPacked(t *testing.T) {
 	use := func() {
 		t.Helper()
 		fx.Reset()
-		s.Load(r.now, 1, &Load{Key: key("s")}, &fx)
+		for range 2 { // after one read it would stay off-heap
+			s.Load(r.now, 1, &Load{Key: key("s")}, &fx)
+		}
 		if got, _ := fx.Done[0].Result.Session.Get("a"); string(got) != "1" {
 			t.Fatalf("loaded %q", got)
 		}
@@ -106,8 +108,8 @@ func TestUnusedSessionIsPacked(t *testing.T) {
 		{"new and unused", false, 1200 * time.Millisecond, 0},
 		{"used again within five seconds", true, 4900 * time.Millisecond, 1},
 		{"unused for five seconds", false, 700 * time.Millisecond, 0},
-		{"used after a while", true, 400 * time.Millisecond, 1},
-		{"once", false, 900 * time.Millisecond, 0},
+		{"used twice after a while", true, 400 * time.Millisecond, 1},
+		{"and no more", false, 5200 * time.Millisecond, 0},
 	} {
 		if step.uses {
 			use()

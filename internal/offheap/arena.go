@@ -63,8 +63,22 @@ func (a *Arena) Put(value []byte) Ref {
 	return ref
 }
 
+// Size returns the length of a value.
+func (a *Arena) Size(ref Ref) int { return int(a.placeOfValue(ref).sizeBytes) }
+
 // Get returns a copy of a value.
-func (a *Arena) Get(ref Ref) []byte { return a.Read(ref, make([]byte, a.placeOfValue(ref).sizeBytes)) }
+func (a *Arena) Get(ref Ref) []byte { return a.Read(ref, make([]byte, a.Size(ref))) }
+
+// Overwrite replaces the first bytes of a value, which must have that many.
+func (a *Arena) Overwrite(ref Ref, start []byte) {
+	p := a.placeOfValue(ref)
+	if len(start) > int(p.sizeBytes) {
+		panic("offheap: the value is shorter than what is to overwrite it")
+	}
+	cells, cellBytes := a.cellsFor(int(p.sizeBytes))
+	cells.write(int(p.cell)*cellBytes+refBytes, start)
+	runtime.KeepAlive(a)
+}
 
 // Read copies as much of a value as fits into space, and returns that part of space.
 func (a *Arena) Read(ref Ref, space []byte) []byte {

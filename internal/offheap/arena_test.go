@@ -34,6 +34,9 @@ func TestValuesStayWhileOthersComeAndGo(t *testing.T) {
 		}
 		i := random.IntN(len(all))
 		want := all[i].value
+		start := want[:random.IntN(len(want)+1)]
+		_, _ = source.Read(start)
+		a.Overwrite(all[i].ref, start)
 		whole, half := a.Get(all[i].ref), a.Read(all[i].ref, make([]byte, len(want)/2))
 		a.Free(all[i].ref)
 		if !bytes.Equal(whole, want) || !bytes.Equal(half, want[:len(want)/2]) {

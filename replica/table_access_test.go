@@ -1,0 +1,196 @@
+package replica
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+)
+
+// site is a primary and a backup that get requests as a node passes them on, without the packing that a rig does between steps.
+type site struct {
+	*rig
+	backup *Slot
+}
+
+const siteIdle = 30 * time.Minute
+
+// newSite returns a site whose sessions s0, s1, ... have a value of a given size, and are off-heap.
+func newSite(t *testing.T, sessions, sizeBytes int, change func(*Config)) site {
+	r := newRig(t, 1, change)
+	for i := range sessions {
+		c := create(fmt.Sprint("s", i), "a", strings.Repeat("v", sizeBytes), "b", "0")
+		c.Idle = siteIdle
+		r.must(c)
+	}
+	for _, s := range r.nodes {
+		if s.cfg.Store != nil {
+			s.Save(r.now.Mono)
+		}
+		packAll(s)
+	}
+	r.advance(time.Second)
+	return site{r, r.slot(2)}
+}
+
+// ask returns the answer to a request, and how many entries it has replicated.
+func (w site) ask(m *Request) (res Result, entries int) {
+	w.t.Helper()
+	var fx, acks Effects
+	if m.Commit != nil {
+		m.Commit.NotAfter = w.now.Wall + 1000
+	}
+	w.primary().Request(w.now, 1, m, &fx)
+	for _, e := range fx.Send {
+		w.backup.Update(w.now, e.Msg.(*Update))
+		entries++
+	}
+	w.backup.FlushAck(&acks)
+	for _, e := range acks.Send {
+		w.primary().Ack(w.now, 2, e.Msg.(*Ack), &fx)
+	}
+	if len(fx.Done) != 1 {
+		w.t.Fatalf("%d answers, want 1", len(fx.Done))
+	}
+	return fx.Done[0].Result, entries
+}
+
+func visit(id string) *Request { return &Request{Load: &Load{Key: key(id)}} }
+
+func (w site) wantUnpacked(what string, primary, backup int) {
+	w.t.Helper()
+	if p, b := unpackedCount(w.primary()), unpackedCount(w.backup); p != primary || b != backup {
+		w.t.Errorf("%s: %d sessions are unpacked on the primary and %d on the backup, want %d and %d", what, p, b, primary, backup)
+	}
+}
+
+func TestOccasionalRequestsLeaveSessionsOffHeap(t *testing.T) {
+	w := newSite(t, 1, 2000, nil)
+	for _, step := range []struct {
+		what    string
+		after   time.Duration
+		request *Request
+		entries int
+	}{
+		{"a read", 0, visit("s0"), 0},
+		{"a read that is replicated", time.Minute, visit("s0"), 1},
+		{"the change after it", time.Millisecond, &Request{Commit: set("s0", "b", "1")}, 1},
+		{"a peek", time.Minute, &Request{Load: &Load{Key: key("s0"), Peek: true}}, 0},
+		{"a touch", time.Minute, &Request{Commit: set("s0")}, 1},
+	} {
+		w.advance(step.after)
+		if res, entries := w.ask(step.request); res.Status != StatusOK || entries != step.entries {
+			t.Errorf("%s: %v with %d entries, want %d", step.what, res.Status, entries, step.entries)
+		}
+		w.wantUnpacked(step.what, 0, 0)
+	}
+}
+
+func TestBusyAndLargeSessionsStayUnpacked(t *testing.T) {
+	w := newSite(t, 2, 100, nil)
+	w.ask(visit("s0"))
+	w.ask(visit("s0"))
+	w.wantUnpacked("two reads", 1, 0)
+	w.ask(&Request{Commit: set("s1", "b", "1")})
+	w.ask(&Request{Commit: set("s1", "b", "2")})
+	w.wantUnpacked("two changes", 2, 1)
+
+	w = newSite(t, 1, smallBytesMax, nil)
+	w.ask(visit("s0"))
+	w.wantUnpacked("a large session", 1, 0)
+}
+
+func TestBackupCopiesNoValuesForAnAccess(t *testing.T) {
+	w := newSite(t, 1, 2000, nil)
+	v := w.backup.Version(key("s0"))
+	u := &Update{Epoch: w.claim.Epoch, Entry: Entry{Parts: []Part{{Base: v.Stamp, Session: &Session{Key: v.Key, Stamp: v.Stamp, Touched: v.Stamp}}}}}
+	got := testing.AllocsPerRun(100, func() {
+		u.Committed, u.Entry.Seq = w.backup.tail.head, w.backup.tail.head+1
+		w.backup.Update(w.now, u)
+	})
+	if got > 1 || w.backup.tail.head != u.Entry.Seq {
+		t.Errorf("%v allocations, want 1 for the entry; the log ends at %d, want %d", got, w.backup.tail.head, u.Entry.Seq)
+	}
+}
+
+// The primary merges an access into an unpacked version, and the backup rewrites the packed one. Gaps of any length give heads of any length.
+func TestReplicasAgreeAfterAccessesOffHeap(t *testing.T) {
+	const sessions = 20
+	w, rng := newSite(t, sessions, 300, nil), rand.New(rand.NewPCG(1, 2))
+	values := map[string]string{}
+	for i := range 2000 {
+		w.advance(time.Millisecond << rng.IntN(14))
+		id := fmt.Sprint("s", rng.IntN(sessions))
+		res, _ := w.ask(visit(id))
+		if got, _ := res.Session.Get("c"); res.Status != StatusOK || string(got) != values[id] {
+			t.Fatalf("request %d: %v with %q, want %q", i, res.Status, got, values[id])
+		}
+		if rng.IntN(5) == 0 {
+			values[id] = strings.Repeat("c", rng.IntN(200))
+			w.ask(&Request{Commit: set(id, "c", values[id])})
+		}
+		if i%7 == 0 {
+			packAll(w.primary())
+			packAll(w.backup)
+		}
+		if w.primary().digest(w.now.Wall) != w.backup.digest(w.now.Wall) {
+			t.Fatalf("request %d: the primary has\n%sand the backup\n%s", i, dump(w.primary()), dump(w.backup))
+		}
+	}
+	for _, s := range w.nodes {
+		if err := check(s); err != nil || dump(s) != dump(w.primary()) {
+			t.Errorf("%v: a replica has\n%sand the primary\n%s", err, dump(s), dump(w.primary()))
+		}
+	}
+}
+
+func TestAccessOffHeapDelaysExpiry(t *testing.T) {
+	interval := Limits{}.WithDefaults().TouchInterval
+	for name, c := range map[string]struct {
+		readAfter time.Duration
+		promote   bool
+	}{"known to the primary": {interval / 4, false}, "on a promoted backup": {siteIdle / 2, true}} {
+		t.Run(name, func(t *testing.T) {
+			w := newSite(t, 1, 100, nil)
+			w.advance(c.readAfter)
+			w.ask(visit("s0"))
+			if c.promote {
+				w.reclaim(2)
+			}
+			peek := &Load{Key: key("s0"), Peek: true}
+			w.advance(siteIdle + interval - time.Millisecond)
+			if got := w.load(peek).Status; got != StatusOK {
+				t.Errorf("just before its end the session is %v", got)
+			}
+			packAll(w.primary())
+			w.advance(time.Millisecond)
+			if got := w.load(peek).Status; got != StatusExpired {
+				t.Errorf("at its end the session is %v", got)
+			}
+		})
+	}
+}
+
+func TestAccessOffHeapIsSaved(t *testing.T) {
+	w := newSite(t, 1, 100, func(c *Config) { c.Store = &Store{SaveEvery: time.Second} })
+	w.advance(time.Minute)
+	w.ask(visit("s0"))
+	w.wantUnpacked("an access", 0, 0)
+	if parts := w.backup.Save(w.now.Mono).Parts; len(parts) != 1 || parts[0].Session.Accessed != w.now.Mono {
+		t.Errorf("the backup saves %+v, want the access", parts)
+	}
+}
+
+func TestAccessToAMissingVersionAsksForTheSession(t *testing.T) {
+	w := newSite(t, 1, 100, nil)
+	later := w.primary().cfg.Clock.Next(w.now.Wall)
+	head := w.backup.tail.head
+	part := Part{Base: later, Session: &Session{Key: key("s0"), Stamp: later, Touched: later}}
+	w.backup.Update(w.now, &Update{Epoch: w.claim.Epoch, Entry: Entry{Seq: head + 1, Parts: []Part{part}}})
+	var fx Effects
+	w.backup.FlushAck(&fx)
+	if a := fx.Send[0].Msg.(*Ack); a.Head != head || !a.Whole {
+		t.Errorf("the backup answers %+v, want a request for the whole session after entry %d", a, head)
+	}
+}
