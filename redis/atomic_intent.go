@@ -202,7 +202,7 @@ func (a *attempt) storeIntent(ctx context.Context, k *workingKey) error {
 		err = s.point(ctx, &k.found, c.Lifetime)
 	}
 	if err == nil {
-		_, err = s.conf.Store.Commit(ctx, &c)
+		_, err = s.commit(ctx, &c)
 	}
 	if s.recent.forget(k.name); isConflict(err) {
 		return errAgain
@@ -267,7 +267,7 @@ func (s *Server) decide(ctx context.Context, record replica.Key, outcome string,
 		c.Lifetime = min(abortedLife, c.Lifetime)
 	}
 	c.NotAfter = now.Add(writeTimeout).UnixMilli()
-	res, err := s.conf.Store.Commit(ctx, &c)
+	res, err := s.commit(ctx, &c)
 	switch {
 	case err == nil:
 		return outcome, nil
@@ -296,7 +296,7 @@ func (s *Server) outcome(ctx context.Context, record replica.Key) (string, error
 // deleteRecord deletes the record of an attempt that has no intents left. If that fails, the record expires.
 func (s *Server) deleteRecord(ctx context.Context, record replica.Key) {
 	deletion := []replica.Change{{Name: attrOutcome, Delete: true}}
-	_, _ = s.conf.Store.Commit(ctx, &replica.Commit{Key: record, Changes: deletion, Configure: true, Lifetime: time.Millisecond, Deadline: 1})
+	_, _ = s.commit(ctx, &replica.Commit{Key: record, Changes: deletion, Configure: true, Lifetime: time.Millisecond, Deadline: 1})
 }
 
 // applyIntent replaces an intent by its change, unless another command already has.
@@ -348,7 +348,7 @@ func (s *Server) release(ctx context.Context, n name, token []byte) error {
 		if len(c.Changes) == 0 {
 			return nil
 		}
-		if _, err := s.conf.Store.Commit(ctx, &c); !isConflict(err) {
+		if _, err := s.commit(ctx, &c); !isConflict(err) {
 			return err
 		}
 	}

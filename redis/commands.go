@@ -16,7 +16,7 @@ type command struct {
 	onKey  keyCommand
 	key    func(args [][]byte) (key []byte, isOnly bool)
 	access access
-	// fields returns the attributes with the fields that onKey needs. If it is nil, the whole key is loaded.
+	// fields returns the attributes that onKey needs: those of fields, or attrString. If it is nil, the whole key is loaded.
 	fields func(args [][]byte) [][]byte
 	// run implements a command that is more than one step on one key. It writes the reply to r, or returns an error to reply with.
 	run func(ctx context.Context, r *request) error
@@ -24,6 +24,8 @@ type command struct {
 	// atomic makes run all-or-nothing across its keys. It must reach them only through request.do, and may be called again.
 	atomic   bool
 	isScript bool
+	// isBrief lets earlier replies wait for this one, to share its write. run must not stream, and must send them before a long wait.
+	isBrief bool
 
 	atOnce          func(c *conn, r *request) // replaces run for a command that does not use the store
 	beforeAuth      bool                      // allowed before AUTH

@@ -177,6 +177,7 @@ func TestWaitCountsTheBackupsThatThereAre(t *testing.T) {
 		}
 		takes(0, waitPoll, "SET a 1 → OK\nWAIT 1 0 → 1\nWAIT 0 0 → 1\nMULTI → OK\nWAIT 2 0 → QUEUED\nEXEC → [1]")
 		takes(250*time.Millisecond, 251*time.Millisecond, "WAIT 2 250 → 1")
+		time.Sleep(censusTrust)
 		c.kill(2)
 		takes(waitPoll, 10*time.Second, "WAIT 1 0 → 1") // once the copies are restored
 		if short := c.nodes[0].Status().Slots.Sole; short > 0 {

@@ -7,8 +7,8 @@ import (
 )
 
 var keyCommands = []command{
-	countingKeys(command{name: "del", access: writes}, (*value).remove),
-	countingKeys(command{name: "unlink", access: writes}, (*value).remove),
+	countingKeys(command{name: "del", access: writes, fields: noFields}, (*value).remove),
+	countingKeys(command{name: "unlink", access: writes, fields: noFields}, (*value).remove),
 	countingKeys(command{name: "exists", access: looks, fields: noFields}, (*value).exists),
 	countingKeys(command{name: "touch", access: looks, fields: noFields}, (*value).exists),
 	{name: "type", arity: 2, access: looks, fields: noFields, onKey: typeOf},

@@ -72,6 +72,9 @@ func (r *request) move(ctx context.Context, from, to name) error {
 	// These writers do not queue: the first in a queue may be waiting for this hold.
 	write := func(n name, apply func(v *value)) error {
 		st := &step{by: r, access: writes, apply: apply, giveUpAt: time.Now().Add(writeTimeout)}
+		if n == to {
+			st.access |= creates
+		}
 		return (&writer{server: s, name: n, rule: s.conf.Rules.of(n.key), steps: []*step{st}, token: token, failIfHeld: n == to}).run(ctx)
 	}
 	var source *value

@@ -12,7 +12,7 @@ import (
 
 var replicationCommands = []command{
 	{name: "role", arity: 1, atOnce: role},
-	{name: "wait", arity: 3, run: waitForBackups},
+	{name: "wait", arity: 3, run: waitForBackups, isBrief: true},
 	// Clients that are configured to read from replicas send these when they connect. Reads go to the primary in any case.
 	{name: "readonly", arity: 1, atOnce: func(_ *conn, r *request) { r.reply.ok() }},
 	{name: "readwrite", arity: 1, atOnce: func(_ *conn, r *request) { r.reply.ok() }},
@@ -49,6 +49,11 @@ func waitForBackups(ctx context.Context, r *request) error {
 		millis = waitMax.Milliseconds()
 	}
 	s := r.conn.server
+	if backups, ok := s.recentBackups(r.app); ok && int64(backups) >= wanted {
+		r.reply.int(int64(backups))
+		return nil
+	}
+	r.conn.out.send()
 	s.traffic.blocked.Add(1)
 	defer s.traffic.blocked.Add(-1)
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(millis)*time.Millisecond)

@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"math"
@@ -10,10 +11,10 @@ import (
 
 var stringCommands = []command{
 	{name: "get", arity: 2, access: reads, onKey: get},
-	{name: "set", arity: -3, access: writes, onKey: set, run: setOrLock},
-	{name: "setex", arity: 4, access: writes, onKey: setFor("ex")},
-	{name: "psetex", arity: 4, access: writes, onKey: setFor("px")},
-	{name: "setnx", arity: 3, access: writes, onKey: setNew},
+	{name: "set", arity: -3, access: writes | creates, fields: textForGetOption, onKey: set, run: setOrLock},
+	{name: "setex", arity: 4, access: writes | creates, fields: noFields, onKey: setFor("ex")},
+	{name: "psetex", arity: 4, access: writes | creates, fields: noFields, onKey: setFor("px")},
+	{name: "setnx", arity: 3, access: writes | creates, fields: noFields, onKey: setNew},
 	{name: "getset", arity: 3, access: writes, onKey: getSet},
 	{name: "getex", arity: -2, access: reads | writes, onKey: getAndExpire},
 	{name: "getdel", arity: 2, access: reads | writes, onKey: getAndDelete},
@@ -66,6 +67,14 @@ func set(r *request, v *value) error {
 		return err
 	}
 	return r.set(v, r.args[1], o)
+}
+
+// textForGetOption is command.fields for SET.
+func textForGetOption(args [][]byte) [][]byte {
+	if slices.ContainsFunc(args[2:], func(option []byte) bool { return bytes.EqualFold(option, []byte("get")) }) {
+		return [][]byte{[]byte(attrString)}
+	}
+	return nil
 }
 
 // set changes a string as SET does, and answers as it does.

@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"net"
@@ -40,7 +41,7 @@ type client struct {
 	library    string           // from CLIENT SETINFO
 	batch      *transaction     // since MULTI; nil outside
 	channels   map[channel]bool // subscribed to; at most channelsMax
-	shares     bool             // see conn.isShared
+	sharedFor  int              // commands; see conn.isShared
 	quit       bool             // no further command is read
 
 	watched      []watchedKey // at most atomicKeysMax
@@ -109,22 +110,41 @@ func (c *conn) take(args [][]byte) {
 	case cmd.atOnce != nil:
 		r.run(c.ctx)
 		c.out.answer(r)
-	case onOneKey && (c.isShared() || r.waitsForLock()) && (!cmd.isScript || r.isScriptOnOneKey()):
+	case onOneKey && (c.isShared(key) || r.waitsForLock()) && (!cmd.isScript || r.isScriptOnOneKey()):
 		if c.out.add(r, string(rune(r.database))+string(key)) {
 			c.runs.Go(func() { c.run(r) })
 		}
 	default: // after everything before it, and before everything after it
-		c.out.wait()
+		if isBrief := cmd.isBrief || onOneKey && !cmd.isScript; !isBrief || c.out.isRunning() {
+			c.out.wait()
+		}
 		r.run(c.ctx)
 		c.out.answer(r)
 	}
 }
 
-// isShared reports whether the client pipelines commands, as libraries do that multiplex all requests over one connection. Other clients'
-// commands run in the reading goroutine, which is cheaper.
-func (c *conn) isShared() bool {
-	c.client.shares = c.client.shares || c.in.in.Buffered() > 0
-	return c.client.shares
+// sharedCommands is for how many commands a connection counts as shared after the last sign of it. A pooled one may pipeline only once.
+const sharedCommands = 16
+
+// isShared reports whether the client has lately sent commands that can run concurrently, as libraries do that multiplex all requests over
+// one connection. Other clients' commands run in the reading goroutine, which is cheaper. key is that of the command just read.
+func (c *conn) isShared(key []byte) bool {
+	if c.client.sharedFor > 0 && c.out.isRunning() || c.nextCanOverlap(key) {
+		c.client.sharedFor = sharedCommands
+	} else if c.client.sharedFor > 0 {
+		c.client.sharedFor--
+	}
+	return c.client.sharedFor > 0
+}
+
+// nextCanOverlap reports whether another command has arrived that need not wait for one on the given key.
+func (c *conn) nextCanOverlap(key []byte) bool {
+	if c.in.in.Buffered() == 0 {
+		return false
+	}
+	name, first := c.in.peek()
+	next := commandOf(name)
+	return next == nil || !next.isBrief && !bytes.Equal(first, key)
 }
 
 // run runs a command, and then those that queued behind it on the same key.

@@ -82,6 +82,13 @@ func (q *queue) isLast(r *request) bool {
 	return len(q.list) == 0 || q.list[len(q.list)-1] == r
 }
 
+// isRunning reports whether a command has no reply yet.
+func (q *queue) isRunning() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.running > 0
+}
+
 func (q *queue) isFull() bool {
 	return len(q.list) >= inFlightMax || q.running >= unfinishedMax || q.bytes > inFlightBytesMax
 }

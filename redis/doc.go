@@ -17,12 +17,12 @@
 //	args*.go                           integers, times, floats and glob patterns, parsed as Redis does
 //	value*.go                          the working copy of a key, which handlers read and change without I/O
 //	key_*.go                           from a key to its session: ids, generations, logouts during a network partition
-//	write*.go                          the single-key path: load, apply, commit conditionally, retry
+//	write*.go                          the single-key path: load or guess, apply, commit conditionally, retry
 //	atomic*.go, scriptcache.go         multi-key scripts and transactions; compiled scripts
 //	rules*.go, stalewrite.go, lock.go  key rules, and what they turn on: principals, logout protection and lock waiting
 //	pubsub_*.go                        messages and keyspace notifications: from PUBLISH and the nodes' feeds to the subscribers
 //	import*.go                         import from a running Redis ([Server.TakeOver])
-//	stats*.go                          counters for INFO, metrics and warnings
+//	stats*.go                          counters for INFO, WAIT, metrics and warnings
 //
 // # Adding a command
 //

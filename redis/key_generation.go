@@ -26,6 +26,7 @@ type found struct {
 	session    *replica.Session // nil: there is none
 	stamp      replica.Stamp    // of the session, or of the tombstone of one that has expired; zero: there is none
 	omitted    int              // attributes that were not loaded
+	lacksText  bool             // the key is a string, whose text was not loaded
 	pointer    *replica.Session // nil: there is none
 	pointerAt  time.Time        // when the pointer was loaded
 	partial    bool             // see replica.Result.Partial
@@ -69,8 +70,15 @@ func (s *Server) find(ctx context.Context, n name, only *replica.Selection) (fou
 func (s *Server) load(ctx context.Context, f *found, only *replica.Selection) error {
 	res, err := s.conf.Store.Load(ctx, &replica.Load{Key: f.name.session(f.generation), Peek: true, Only: only})
 	f.session, f.stamp, f.omitted, f.partial = res.Session, res.Stamp, res.Omitted, f.partial || res.Partial
+	if f.lacksText = false; only != nil && f.session != nil {
+		text, isString := f.session.Get(attrString)
+		f.lacksText = isString && len(text) == 0
+	}
 	return err
 }
+
+// isNew reports whether a key is missing, and its next session would be the first generation.
+func (f *found) isNew() bool { return f.session == nil && f.generation == 0 }
 
 // pointed returns the generation that the pointer names, or 0.
 func (f *found) pointed() uint64 {
@@ -125,7 +133,7 @@ func (s *Server) point(ctx context.Context, f *found, life time.Duration) error 
 	if provisional && life == 0 { // no session depends on it yet
 		c.Changes = append(c.Changes, mark)
 	}
-	_, err := s.conf.Store.Commit(ctx, &c)
+	_, err := s.commit(ctx, &c)
 	return err
 }
 

@@ -51,7 +51,7 @@ func (s *Server) endOtherGenerations(ctx context.Context, f found, giveUpAt time
 
 // destroyVacant destroys an id unless it has a live session.
 func (s *Server) destroyVacant(ctx context.Context, key replica.Key) error {
-	_, err := s.conf.Store.Commit(ctx, &replica.Commit{Key: key, Destroy: true, DestroyIf: replica.NoSession})
+	_, err := s.commit(ctx, &replica.Commit{Key: key, Destroy: true, DestroyIf: replica.NoSession})
 	return err
 }
 
@@ -66,7 +66,7 @@ func (s *Server) raiseFloor(ctx context.Context, f *found) error {
 		c.Changes = append(c.Changes, mark)
 	}
 	c.Durability = replica.DurableDisc
-	res, err := s.conf.Store.Commit(ctx, &c)
+	res, err := s.commit(ctx, &c)
 	if res.Status == replica.StatusNotEnoughCopies && res.Copies > 0 { // like a logout, it waits only for the disks that work
 		return nil
 	}

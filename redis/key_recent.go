@@ -4,13 +4,16 @@ import (
 	"hash/maphash"
 	"sync"
 	"time"
+
+	"github.com/sessnode/sessnode/replica"
 )
 
-// recent caches the results of recent reads, which saves loads because a write usually follows a read of its key. Entries may be outdated,
+// recent caches recent reads and creations, which saves loads because a write usually follows one of its key. Entries may be outdated,
 // so they never answer a client, and commits based on them are conditional.
 type recent [2048]struct {
-	mu sync.Mutex // guards found
+	mu sync.Mutex // guards the fields below
 	found
+	isWhole bool // a write can start from found, unless one already has
 }
 
 // Larger keys and sessions are not remembered, so that the table takes 17 MiB at most.
@@ -23,39 +26,49 @@ const (
 // such partition is this short.
 const pointerTrust = time.Second
 
-// isCurrent reports whether the generation of an entry can be used without loading the pointer again.
+// isCurrent reports whether the generation of an entry, or that its key is new, can be used without loading the pointer again.
 func (f *found) isCurrent() bool {
-	return !f.partial && (f.generation == 0 || time.Since(f.pointerAt) < pointerTrust)
+	return !f.partial && (f.generation == 0 && f.session != nil || time.Since(f.pointerAt) < pointerTrust)
 }
 
 var hashSeed = maphash.MakeSeed()
 
 func (n name) hash() uint64 { return maphash.Comparable(hashSeed, n) }
 
-// put remembers a live session, in place of any key with the same hash.
+// put remembers a live session or a new key, in place of any key with the same hash.
 func (t *recent) put(f found) {
-	if f.session == nil || len(f.name.key) > recentKeyBytesMax {
+	if len(f.name.key) > recentKeyBytesMax {
 		return
 	}
-	const attrBytes = 80
-	if attrs, bytes := f.session.Live(); f.omitted > 0 || bytes+attrs*attrBytes > recentSessionBytesMax {
-		f.session = nil
-	}
+	isWhole := f.session == nil || f.omitted == 0 && !f.lacksText && isSmall(f.session)
 	e := &t[f.name.hash()%uint64(len(t))]
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.found = f
+	switch {
+	case isWhole:
+	case e.isWhole && e.name == f.name && e.version() == f.version(): // as after GET and TTL
+		f.session, f.omitted, f.lacksText, isWhole = e.session, 0, false, true
+	default:
+		f.session = nil
+	}
+	e.found, e.isWhole = f, isWhole
 }
 
-// take returns the session of a key once: the caller is about to change it.
+func isSmall(s *replica.Session) bool {
+	const attrBytes = 80
+	attrs, bytes := s.Live()
+	return bytes+attrs*attrBytes <= recentSessionBytesMax
+}
+
+// take returns what is known of a key once: the caller is about to change it.
 func (t *recent) take(n name) (f found, ok bool) {
 	e := &t[n.hash()%uint64(len(t))]
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.session == nil || e.name != n || !e.isCurrent() {
+	if !e.isWhole || e.name != n || !e.isCurrent() {
 		return found{}, false
 	}
-	f, e.session = e.found, nil
+	f, e.session, e.isWhole = e.found, nil, false
 	return f, true
 }
 
@@ -73,6 +86,6 @@ func (t *recent) forget(n name) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.name == n {
-		e.found = found{}
+		e.found, e.isWhole = found{}, false
 	}
 }

@@ -92,6 +92,17 @@ func (r *reader) name() string {
 	return ""
 }
 
+// peek returns the name and the first argument of the next command, as far as they have arrived. They are a hint: it checks no syntax, and
+// an argument with a line break is cut. They are valid until the next read.
+func (r *reader) peek() (name, first []byte) {
+	rest, _ := r.in.Peek(r.in.Buffered()) // it reads nothing, and so cannot fail
+	var lines [5][]byte                   // the number of words, then the length and the text of two
+	for i := range lines {
+		lines[i], rest, _ = bytes.Cut(rest, []byte("\r\n"))
+	}
+	return lines[2], lines[4]
+}
+
 // isInside reports whether a part of a command has arrived, and not all of it.
 func (r *reader) isInside() bool { return r.inside || r.in.Buffered() > 0 }
 
@@ -249,14 +260,15 @@ func (r *reader) longLine(line []byte) ([]byte, error) {
 
 // lineEnd reads the end of an argument.
 func (r *reader) lineEnd() error {
-	var end [2]byte
-	if _, err := io.ReadFull(r.in, end[:]); err != nil {
+	end, err := r.in.Peek(2)
+	if err != nil {
 		return err
 	}
-	if end != [2]byte{'\r', '\n'} {
+	if string(end) != "\r\n" {
 		return protocolError("an argument is longer than its length says")
 	}
-	return nil
+	_, err = r.in.Discard(len(end))
+	return err
 }
 
 // parseLength parses a length of at most 31 bits, without a plus or leading zeros. Every negative length gives -1.

@@ -98,15 +98,15 @@ func isPrincipal(c replica.Change) bool { return c.Name == replica.AttrPrincipal
 
 // commitWithUser sends the commit that stores v. A session that fits its limits only without a principal gets none.
 func (w *writer) commitWithUser(ctx context.Context, c *replica.Commit, v *value) (replica.Result, error) {
-	conf := &w.server.conf
-	user, known := conf.Rules.userRuleOf(w.name.key).userOf(v)
+	s := w.server
+	user, known := s.conf.Rules.userRuleOf(w.name.key).userOf(v)
 	if known {
 		c.Changes = withUser(c.Changes, v.stored, user)
 	}
-	res, err := conf.Store.Commit(ctx, c)
+	res, err := s.commit(ctx, c)
 	if len(user) > 0 && errors.Is(err, replica.ErrTooLarge) && !mayHaveTakenEffect(&res, err) && (w.overflow || len(v.edits) == 0) {
 		c.Changes = withUser(c.Changes, v.stored, nil)
-		return conf.Store.Commit(ctx, c)
+		return s.commit(ctx, c)
 	}
 	return res, err
 }

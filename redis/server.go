@@ -73,6 +73,9 @@ type Server struct {
 	client      uint64        // in the ids of its commits
 	lastRequest atomic.Uint64 // likewise
 
+	creations creations
+	copies    copies
+
 	scriptLoggedAt, slowLoggedAt atomic.Int64 // in Unix nanoseconds
 
 	// For Stats.

@@ -82,6 +82,14 @@ func (s *Server) census(ctx context.Context, app string, wait time.Duration) (la
 	return a.last, a.number >= wanted
 }
 
+// lastBackups returns when an application's last census began, or zero, and the fewest backups that it found.
+func (all *censuses) lastBackups(app string) (at time.Time, backups int) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	last := &all.of(app).last
+	return last.at, last.backups
+}
+
 // of is called with mu held.
 func (all *censuses) of(app string) *appCensus {
 	if all.apps[app] == nil {

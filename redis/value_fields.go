@@ -202,12 +202,15 @@ func appendAttrsOf(attrs [][]byte, kind string, field []byte) [][]byte {
 // selectionBytesMax bounds the names that a load asks for; beyond it the session is loaded whole.
 const selectionBytesMax = 16 << 10
 
+// holdsOnly selects a key's type, TTL and holds, and none of its content.
+var holdsOnly = &replica.Selection{Names: []string{attrRename, attrTurn, attrIntent}}
+
 // selectionOf returns the attributes that the steps need, or nil for all.
 func selectionOf(steps ...*step) *replica.Selection {
 	if slices.ContainsFunc(steps, func(st *step) bool { return !st.partial }) {
 		return nil
 	}
-	names, sizeBytes := []string{attrRename, attrTurn, attrIntent}, 0
+	names, sizeBytes := slices.Clip(holdsOnly.Names), 0
 	for _, st := range steps {
 		for _, attr := range st.fields {
 			if sizeBytes += len(attr); sizeBytes > selectionBytesMax || len(names) == replica.SelectionMax {
@@ -215,6 +218,9 @@ func selectionOf(steps ...*step) *replica.Selection {
 			}
 			names = append(names, string(attr))
 		}
+	}
+	if len(names) == len(holdsOnly.Names) {
+		return holdsOnly
 	}
 	return &replica.Selection{Names: names}
 }

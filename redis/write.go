@@ -39,7 +39,7 @@ const errBusy replyError = "TRYAGAIN the key was busy for 5 s; nothing was chang
 func (w *writer) run(ctx context.Context) error {
 	s := w.server
 	w.only, w.request = selectionOf(w.steps...), s.newRequestID()
-	if f, ok := s.recent.take(w.name); ok {
+	if f, ok := w.guess(ctx); ok {
 		if err := w.try(ctx, &f, true); err != errAgain {
 			return err
 		}
@@ -50,6 +50,9 @@ func (w *writer) run(ctx context.Context) error {
 			return unknownOutcome{err}
 		} else if err != nil {
 			return err
+		}
+		if w.steps[0].access&creates != 0 {
+			s.creations.note(f.isNew())
 		}
 		if err := w.try(ctx, &f, false); err != errAgain {
 			return err
@@ -85,7 +88,7 @@ func (w *writer) apply(f *found, now time.Time) *value {
 	return v
 }
 
-// try makes one attempt. If f is cached it may be outdated, and only a successful commit proves otherwise.
+// try makes one attempt. If f is cached or guessed it may be wrong, and only a successful commit proves otherwise.
 func (w *writer) try(ctx context.Context, f *found, isCached bool) error {
 	now := time.Now()
 	v := w.apply(f, now)
@@ -93,7 +96,7 @@ func (w *writer) try(ctx context.Context, f *found, isCached bool) error {
 	stale := changed && w.steps[0].by.isStaleWrite(w.rule, f, v)
 	hold := f.foreignHold(w.token, now)
 	switch {
-	case v.cleared && f.omitted > 0: // every attribute is to be deleted
+	case v.cleared && f.omitted > 0 && !w.logsOut(f, v): // every attribute is to be deleted
 		w.only = nil
 		return errAgain
 	case isCached && (!changed || stale || hold != "" || w.rule.protects() && !v.exists()): // a logout must know whether f is partial
@@ -126,8 +129,7 @@ func (w *writer) try(ctx context.Context, f *found, isCached bool) error {
 func (w *writer) commit(ctx context.Context, f *found, v *value, now time.Time) error {
 	s := w.server
 	c := v.commit(w.overflow)
-	unseen := f.deletesUnseen(v)
-	logout := !v.exists() && (v.existed || unseen) && (w.rule.protects() || v.isGoSession(w.name.key))
+	unseen, logout := f.deletesUnseen(v), w.logsOut(f, v)
 	if logout {
 		c = f.destroyCommit()
 	}
@@ -148,6 +150,9 @@ func (w *writer) commit(ctx context.Context, f *found, v *value, now time.Time) 
 	case err == nil:
 		if w.inDoubt != nil && f.session != nil && !f.session.Stamp.Less(res.Stamp) { // an earlier attempt is the one that took effect
 			w.inDoubt()
+		}
+		if w.inDoubt == nil {
+			s.rememberCommit(*f, &c, res.Stamp)
 		}
 		if logout && w.rule.protects() && f.partial {
 			if err := s.endOtherGenerations(ctx, *f, w.steps[0].giveUpAt); err != nil {
@@ -170,6 +175,11 @@ func (w *writer) commit(ctx context.Context, f *found, v *value, now time.Time) 
 		return errAgain
 	}
 	return err
+}
+
+// logsOut reports whether storing v destroys the session of f.
+func (w *writer) logsOut(f *found, v *value) bool {
+	return !v.exists() && (v.existed || f.deletesUnseen(v)) && (w.rule.protects() || v.isGoSession(w.name.key))
 }
 
 // finish records, for the key's rule, what the steps have read and written.

@@ -82,5 +82,5 @@ func awaitHold(ctx context.Context, waited time.Duration) time.Duration {
 // holdTurn puts a turn on a key. The commit is unconditional, so it cannot lose to other writers.
 func (s *Server) holdTurn(ctx context.Context, f *found, token []byte) {
 	// If this fails, the next attempt runs without a hold, and reports whatever is wrong with the store.
-	_, _ = s.conf.Store.Commit(ctx, &replica.Commit{Key: f.session.Key, Changes: []replica.Change{{Name: attrTurn, Value: token}}})
+	_, _ = s.commit(ctx, &replica.Commit{Key: f.session.Key, Changes: []replica.Change{{Name: attrTurn, Value: token}}})
 }

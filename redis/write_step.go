@@ -35,6 +35,7 @@ const (
 	writes       access = 1 << iota // it may change the key
 	looks                           // its reply tells whether the key exists
 	readsContent                    // its reply has the value, or a part of it
+	creates                         // it is often the first write of a key
 
 	reads = looks | readsContent
 )
@@ -59,9 +60,9 @@ func (s *Server) do(ctx context.Context, n name, st *step) error {
 
 // remember caches the result of a load, for the next command on the key.
 func (s *Server) remember(f found) {
-	if f.session != nil {
+	if f.session != nil || f.isNew() {
 		s.recent.put(f)
-	} else if f.generation > 0 {
+	} else {
 		s.recent.forget(f.name)
 	}
 }

@@ -271,7 +271,7 @@ func TestKeysSetAgainKeepNothingOfTheirEarlierLife(t *testing.T) {
 func TestTransactionOnOneKeyIsOneCommit(t *testing.T) {
 	store := &countingStore{Store: clienttest.NewStore()}
 	c := dial(t, serveTest(t, Config{Store: store}))
-	c.transcript("SET k 0 → OK")
+	c.transcript("SET k 0 EX 100 → OK")
 	before := store.loads.Load()
 	c.transcript("MULTI → OK\nMGET k → QUEUED\nMSET k 1 → QUEUED\nINCR k → QUEUED\nEXISTS k → QUEUED\nDEL k → QUEUED\nEXEC → [[0] OK 2 1 1]")
 	if loads := store.loads.Load() - before; loads != 1 {

@@ -68,8 +68,8 @@ func (s *Session) hasContent() bool {
 }
 
 // Selection names the attributes that a Load needs. Reserved attributes are always included, except those with
-// AttrRedisPrefix. For a Redis set or sorted set one additional attribute is included, if there is one: it shows the type,
-// and that there are other members.
+// AttrRedisPrefix; but AttrRedisString is empty unless it is named. For a Redis set or sorted set one additional attribute is
+// included, if there is one: it shows the type, and that there are other members.
 type Selection struct {
 	Names []string // at most SelectionMax
 }
@@ -85,7 +85,11 @@ func (sel *Selection) of(s *Session) (part *Session, omitted int) {
 			reserved = reserved[len(s.withPrefix(AttrRedisPrefix)):]
 			continue
 		}
-		attrs, reserved = append(attrs, reserved[0]), reserved[1:]
+		a := reserved[0]
+		if a.Name == AttrRedisString && !slices.Contains(sel.Names, a.Name) {
+			a = &Attr{Name: a.Name, Stamp: a.Stamp, Deleted: a.Deleted}
+		}
+		attrs, reserved = append(attrs, a), reserved[1:]
 	}
 	for _, name := range sel.Names {
 		if i, ok := s.find(name); ok {

@@ -23,6 +23,17 @@ func TestLoadSelectsAttributes(t *testing.T) {
 	}
 }
 
+func TestSelectionHasAStringOnlyByName(t *testing.T) {
+	r := newRig(t, 1, nil)
+	r.must(create("a", AttrRedisString, "text"))
+	for name, want := range map[string]string{AttrRedisString: "text", "other": ""} {
+		res := r.load(&Load{Key: key("a"), Peek: true, Only: &Selection{Names: []string{name}}})
+		if got, ok := res.Session.Get(AttrRedisString); !ok || string(got) != want || res.Omitted != 0 {
+			t.Errorf("selecting %s gives %q, %v and omits %d; want %q", name, got, ok, res.Omitted, want)
+		}
+	}
+}
+
 func TestLoadBringsAnotherMemberOfASet(t *testing.T) {
 	const set, sorted = AttrRedisSetPrefix, AttrRedisSortedSetPrefix
 	r := newRig(t, 1, nil)

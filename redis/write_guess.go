@@ -1,0 +1,77 @@
+package redis
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// A commit is conditional, so a write need not load its key if it can guess the state. A wrong guess costs a refused commit.
+
+// guess returns the likely state of the writer's key, if there is one.
+func (w *writer) guess(ctx context.Context) (f found, ok bool) {
+	s := w.server
+	if f, ok := s.recent.take(w.name); ok {
+		return f, true
+	}
+	if w.steps[0].access&creates == 0 || !s.creations.areLikely() {
+		return found{}, false
+	}
+	// The commit checks the first generation, but only the pointer shows that there is no later one. An existing key does not depend on
+	// the pointer's slot, so the load does not wait for a failover.
+	res, err := s.conf.Store.Load(replica.WithoutWaiting(ctx), &replica.Load{Key: w.name.pointer(), Peek: true})
+	return found{name: w.name}, replica.Gone(err) && !res.Partial
+}
+
+// creations tells whether the keys that clients set without reading them are new, as on a site where only logins do that.
+type creations struct {
+	inARow atomic.Int32 // such keys that were new; stops counting at about creationsLikelyFrom
+}
+
+// creationsLikelyFrom keeps guesses rare if new and existing keys are mixed: a wrong one costs more than a right one saves.
+const creationsLikelyFrom = 4
+
+func (c *creations) areLikely() bool { return c.inARow.Load() >= creationsLikelyFrom }
+
+func (c *creations) note(isNew bool) {
+	if !isNew {
+		c.inARow.Store(0)
+	} else if !c.areLikely() {
+		c.inARow.Add(1)
+	}
+}
+
+// rememberCommit caches the session that a commit has made of f, if this node is likely to write it next: it is new, as before the EXPIRE
+// that follows HSET or INCR, or the source of a RENAME. Other keys may have writers on other nodes, who would make the entry wrong.
+func (s *Server) rememberCommit(f found, c *replica.Commit, stamp replica.Stamp) {
+	switch {
+	case f.generation > 0 || sizeOfChanges(c.Changes) > recentSessionBytesMax:
+		return
+	case c.Create && (c.Idle > 0 || c.Deadline > 1): // only the primary knows when a relative TTL ends
+		f.session = (&replica.Session{Key: c.Key}).With(c.Changes, stamp).Visible()
+		f.session.Settings = replica.Settings{Idle: c.Idle, Deadline: c.Deadline, Stamp: stamp}
+		if c.Deadline == 0 { // see isUnlimited
+			f.session.Settings.Deadline = time.UnixMilli(stamp.Wall()).Add(c.Lifetime).UnixMilli()
+		}
+	case isRenameHold(c):
+		f.session = f.session.With(c.Changes, stamp).Visible()
+	default:
+		return
+	}
+	f.stamp = stamp
+	s.recent.put(f)
+}
+
+func sizeOfChanges(changes []replica.Change) (sizeBytes int) {
+	for _, c := range changes {
+		sizeBytes += len(c.Name) + len(c.Value)
+	}
+	return sizeBytes
+}
+
+// isRenameHold reports whether a commit does nothing but hold the source of a RENAME.
+func isRenameHold(c *replica.Commit) bool {
+	return !c.Configure && len(c.Changes) == 1 && c.Changes[0].Name == attrRename && !c.Changes[0].Delete
+}
