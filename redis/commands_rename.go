@@ -101,6 +101,7 @@ func (r *request) move(ctx context.Context, from, to name) error {
 		hold, _ := v.attr(attrRename)
 		if held = bytes.Equal(hold, token); held {
 			v.remove()
+			v.reason = replica.ReasonNewID
 		}
 	})
 	if expired := source.deadline != 0 && source.deadline <= time.Now().UnixMilli(); err == nil && !held && !expired {

@@ -33,7 +33,7 @@ func (s *Server) Logout(ctx context.Context, app string, database int, key strin
 			continue
 		}
 		// Without a condition on a live session, so that a busy writer cannot put the logout off.
-		c := replica.Commit{Key: n.session(f.generation), Destroy: true}
+		c := replica.Commit{Key: n.session(f.generation), Destroy: true, Reason: replica.ReasonOperator}
 		if f.session == nil {
 			c.DestroyIf = replica.NoSession
 		}

@@ -47,6 +47,7 @@ type value struct {
 	removed bool             // a command has deleted the key, or would have if it existed
 	expiry  expiry           // how deadline was set
 	extra   []replica.Change // reserved attributes to set
+	reason  replica.Reason   // of a logout, if it is no ordinary one
 }
 
 // expiry says how a command has set the deadline.

@@ -132,6 +132,7 @@ func (w *writer) commit(ctx context.Context, f *found, v *value, now time.Time) 
 	unseen, logout := f.deletesUnseen(v), w.logsOut(f, v)
 	if logout {
 		c = f.destroyCommit()
+		c.Reason = v.reason
 	}
 	c.Key, c.Request = f.name.session(f.generation), w.request
 	if c.Create {

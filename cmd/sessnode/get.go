@@ -26,6 +26,7 @@ func getCommand(std *display.Streams) *ffcli.Command {
 		ShortHelp:  "show a session: its attributes, its age, and the nodes that hold it",
 		LongHelp: sessionHelp + `
 
+For a session that has ended, the command says when and why, and exits with 6.
 Reading does not reset the idle timeout. Flags may also be given as SESSNODE_NODE and so on.
 
 EXAMPLES
@@ -64,6 +65,9 @@ func lookUp(ctx context.Context, std *display.Streams, where *lookupFlags, text 
 	if done(); err != nil {
 		return report.Session{}, err
 	}
+	if len(found.Live)+len(found.Ended) == 0 {
+		return report.Session{}, finder.WhyMissing(ctx, found)
+	}
 	m, err := found.One()
 	if err != nil {
 		return report.Session{}, err
@@ -72,7 +76,7 @@ func lookUp(ctx context.Context, std *display.Streams, where *lookupFlags, text 
 		fmt.Fprintln(std.Err, "sessnode get:", display.ErrorLine(found.Ambiguous()))
 	}
 	if m.Err != nil {
-		return report.Session{}, m.Err
+		return report.Session{}, finder.WhyEnded(ctx, m)
 	}
 	location, err := c.Locate(ctx, m.Key.ID)
 	if err != nil {

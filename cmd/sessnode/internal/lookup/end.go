@@ -23,7 +23,7 @@ func (f *Finder) End(ctx context.Context, m Match) (copies int, err error) {
 		_, copies, err = f.redis.Logout(ctx, m.Key.App, m.Database, m.RedisKey)
 		return copies, err
 	}
-	res, err := f.client.Commit(ctx, &replica.Commit{Key: m.Key, Destroy: true})
+	res, err := f.client.Commit(ctx, &replica.Commit{Key: m.Key, Destroy: true, Reason: replica.ReasonOperator})
 	return res.Copies, err
 }
 

@@ -1,0 +1,119 @@
+package lookup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// WhyEnded returns the error for a session that has ended, which says when and why. It changes nothing.
+func (f *Finder) WhyEnded(ctx context.Context, m Match) error {
+	res, err := f.client.Load(ctx, &replica.Load{Key: m.Key, Peek: true, Deleted: true})
+	if err != nil && !replica.Gone(err) {
+		return err
+	}
+	v := res.Session
+	if err == nil || v == nil { // it has just been forgotten or created again, or its primary is of 063ccd0
+		v = &replica.Session{Ending: replica.Expired}
+		if errors.Is(m.Err, replica.ErrDestroyed) {
+			v.Ending = replica.LoggedOut
+		}
+	}
+	text := describeEnd(v, m.RedisKey != "")
+	if v.Until > time.Now().UnixMilli() {
+		text += "; this is known until " + timeText(v.Until)
+	}
+	if res.Partial {
+		text += "; a member is unreachable, and may still serve the session"
+	}
+	return exit.Explain(m.Err, "session %s of %q %s", m.Name(), m.Key.App, text)
+}
+
+// describeEnd says what a tombstone knows.
+func describeEnd(v *replica.Session, isRedisKey bool) string {
+	const unknown = "; the reason is not known, as with a node of release 063ccd0"
+	switch {
+	case v.Reason != replica.ReasonUnknown:
+	case v.Ending == replica.Expired && isRedisKey:
+		return "has expired or was deleted" + unknown
+	case v.Ending == replica.Expired:
+		return "has expired" + unknown
+	case v.Stamp.IsZero():
+		return "was destroyed or got a new id" + unknown
+	default: // a merge may have moved the timestamp on
+		return "was destroyed or got a new id, at " + timeText(v.Stamp.Wall()) + " or before" + unknown
+	}
+	text := fmt.Sprintf("ended at %s: %v", timeText(int64(v.EndedAt)*1000), v.Reason)
+	switch {
+	case v.Reason == replica.ReasonLogout && isRedisKey:
+		return text + " (the application deleted the key, as many also do for a new id)"
+	case v.Reason == replica.ReasonLogout:
+		return text + " (the application destroyed it)"
+	case v.Reason == replica.ReasonOperator:
+		return text + " ('sessnode destroy' or 'sessnode logout')"
+	case v.Reason == replica.ReasonNewID:
+		return text + " (the application renewed it, as at a login)"
+	case v.Reason == replica.ReasonLifetime && isRedisKey:
+		return text + " (its TTL ran out)"
+	}
+	return text
+}
+
+// WhyMissing returns the error for a search that has found no session, live or ended. It names the ways to end without a trace.
+func (f *Finder) WhyMissing(ctx context.Context, found *Found) error {
+	const forgotten = "a session that reached its lifetime or TTL is forgotten within 3 minutes"
+	slots, err := f.slotsOf(ctx, found.Asked)
+	if err != nil {
+		return err
+	}
+	var lost []replica.Location
+	lostAt, startedAt := int64(0), int64(0)
+	longAgo := time.Now().Add(-f.client.LifetimeMax()).UnixMilli()
+	for _, s := range slots {
+		if !s.Lost {
+			startedAt = max(startedAt, s.EmptyAt)
+		} else if s.EmptyAt == 0 || s.EmptyAt > longAgo {
+			lost, lostAt = append(lost, s), max(lostAt, s.EmptyAt)
+		}
+	}
+	when := "at an unknown time"
+	if lostAt != 0 {
+		when = "at " + timeText(lostAt)
+	}
+	switch err := found.NotFound(); {
+	case len(lost) > 0 && len(slots) == 1:
+		return fmt.Errorf("%w; lost slot: its slot %d started empty %s, because no copy could be reached", err, lost[0].Slot, when)
+	case len(lost) > 0:
+		return fmt.Errorf("%w; it may have been in a lost slot: %d of %d started empty, last %s, because no copy could be reached",
+			err, len(lost), len(slots), when)
+	case startedAt > longAgo:
+		return fmt.Errorf("%w; %s, and the cluster started empty at %s", err, forgotten, timeText(startedAt))
+	default:
+		return fmt.Errorf("%w; %s", err, forgotten)
+	}
+}
+
+// slotsOf returns the slots in which a missing session may have been. Only an id tells that: the text of a Redis key may be a cookie.
+func (f *Finder) slotsOf(ctx context.Context, m Match) ([]replica.Location, error) {
+	if m.RedisKey == "" {
+		where, err := f.client.Locate(ctx, m.Key.ID)
+		return []replica.Location{where}, err
+	}
+	count, err := f.client.Slots(ctx)
+	slots, seen := make([]replica.Location, 0, count), make([]bool, count)
+	for n := 0; len(slots) < count && err == nil; n++ { // a client locates only ids, which takes no request
+		if id := strconv.Itoa(n); !seen[replica.SlotOf(id, count)] {
+			var where replica.Location
+			where, err = f.client.Locate(ctx, id)
+			slots, seen[where.Slot] = append(slots, where), true
+		}
+	}
+	return slots, err
+}
+
+func timeText(millis int64) string { return time.UnixMilli(millis).Format(time.DateTime + " MST") }
