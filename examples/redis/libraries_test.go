@@ -22,12 +22,13 @@ type library struct {
 	locks   bool   // the requests of a visitor run one after the other, so that no count is lost
 	merges  bool   // requests write only what they have changed, so that no count is lost
 	repeats bool   // a command whose connection breaks is sent again over another
+	named   bool   // a rule of the nodes names the user
 }
 
 var libraries = []library{
-	{name: "redis", dir: "express", command: "node server.js"},
+	{name: "redis", dir: "express", command: "node server.js", named: true},
 	{name: "ioredis", dir: "express-ioredis", command: "node server.js", repeats: true},
-	{name: "PHP", dir: "php", command: "php -d display_errors=0 -c . -S 127.0.0.1:$PORT index.php", single: true, locks: true},
+	{name: "PHP", dir: "php", command: "php -d display_errors=0 -c . -S 127.0.0.1:$PORT index.php", single: true, locks: true, named: true},
 	{name: "Django", dir: "django", command: "/usr/bin/gunicorn --threads 16 --bind 127.0.0.1:$PORT app", repeats: true},
 	{name: "Rails", dir: "rails", command: "/usr/bin/puma --environment production --threads 16 --bind tcp://127.0.0.1:$PORT", repeats: true},
 	{name: "gin", dir: "go", command: "../../../bin/examples/gin.test"},
@@ -51,6 +52,9 @@ func TestLibraries(t *testing.T) {
 			site := startSite(t, l, keeper.addr())
 			if n, ok := keeper.(*nodes); ok {
 				n.testOperator(t, newVisitors(l, site))
+				if l.named {
+					n.testLogout(t, newVisitors(l, site))
+				}
 			}
 			v := newVisitors(l, site)
 			ctx, close := context.WithCancel(t.Context())

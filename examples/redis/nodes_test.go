@@ -32,6 +32,7 @@ func startNodes(t *testing.T, binary string) *nodes {
 		Names: localcluster.Names(3), Dir: testenv.LogDir(t), Binary: binary,
 		Flags: []string{
 			"-lease", testenv.FailoverLease.String(),
+			"-redis-rules", "user:user=sess:*,user:user=PHPREDIS_SESSION:*",
 			"-settle", "1s", // so that a restarted node is soon a primary again, and can be killed
 		},
 	})

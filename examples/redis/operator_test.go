@@ -31,3 +31,23 @@ func (n *nodes) testOperator(t *testing.T, v *visitors) {
 		t.Error(err)
 	}
 }
+
+// testLogout ends a visitor's session by the name of the user, which a session rule has found in it.
+func (n *nodes) testLogout(t *testing.T, v *visitors) {
+	t.Helper()
+	b := newBrowser(v, "dismissed")
+	if _, err := b.expect("login", 0, 0, 0); err != nil {
+		t.Fatal(err)
+	}
+	cookies, nodes := b.cookies(), strings.Join(n.cluster.Nodes.Addrs(), ",")
+	if out, err := exec.Command(*sessnode, "logout", "-node", nodes, b.user).CombinedOutput(); err != nil {
+		t.Errorf("logout: %v: %s", err, out)
+	}
+	out, err := exec.Command(*sessnode, "get", "-node", nodes, cookies[0].String()).CombinedOutput()
+	if err == nil || !strings.Contains(string(out), ": operator") {
+		t.Errorf("get after the logout: %v: %s", err, out)
+	}
+	if err := b.isOut(cookies); err != nil {
+		t.Error(err)
+	}
+}
