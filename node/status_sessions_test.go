@@ -15,8 +15,8 @@ import (
 
 var million = flag.Bool("million", false, "time the searches of a million sessions, which needs an idle machine")
 
-// One node has all the sessions. The time of the mutex is the longest that another goroutine has waited for it, which includes whatever else
-// delays that goroutine, so the best of three attempts counts.
+// One node has all the sessions. The time of the mutex is the longest that another goroutine has waited for it, which includes
+// whatever else delays that goroutine, so the best of three attempts counts.
 func TestSearchesOfAMillionSessions(t *testing.T) {
 	if !*million {
 		t.Skip("make test-all runs it, with -million")
@@ -25,7 +25,8 @@ func TestSearchesOfAMillionSessions(t *testing.T) {
 	n, ctx, value := loneNode(t), t.Context(), bytes.Repeat([]byte{'v'}, 300)
 	idOf := func(i int) string { return fmt.Sprintf("PHPREDIS_SESSION:%032x", uint64(i)*0x9e3779b97f4a7c15) }
 	err := directory.Each(sessions, func(i int) error {
-		_, err := n.Commit(ctx, &replica.Commit{Key: replica.Key{App: fmt.Sprint("app", i%3), ID: idOf(i)}, Create: true, Changes: []replica.Change{
+		key := replica.Key{App: fmt.Sprint("app", i%3), ID: idOf(i)}
+		_, err := n.Commit(ctx, &replica.Commit{Key: key, Create: true, Changes: []replica.Change{
 			{Name: replica.AttrPrincipal, Value: fmt.Append(nil, "user", i%users)}, {Name: replica.AttrRedisString, Value: value},
 		}})
 		return err

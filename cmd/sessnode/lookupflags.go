@@ -14,10 +14,10 @@ import (
 )
 
 // sessionHelp describes the argument of get and destroy.
-const sessionHelp = `SESSION is a session id, a Redis key, a name from 'sessnode sessions' or 'sessnode top', or a cookie: its value, NAME=VALUE
-or the whole header. The cookies of Go, Express, PHP, Django, Rails, Laravel, Flask, Tomcat and Spring are understood. All
-applications and Redis databases are searched; a client key searches one application. With - SESSION is read from standard
-input, where other users of the machine cannot see it.`
+const sessionHelp = `SESSION is a session id, a Redis key, a name from 'sessnode sessions' or 'sessnode top', or a cookie:
+its value, NAME=VALUE or the whole header. The cookies of Go, Express, PHP, Django, Rails, Laravel, Flask, Tomcat and Spring
+are understood. All applications and Redis databases are searched; a client key searches one application. With - SESSION is
+read from standard input, where other users of the machine cannot see it.`
 
 // lookupFlags are the flags of the commands that look for sessions.
 type lookupFlags struct {

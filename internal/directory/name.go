@@ -36,9 +36,9 @@ func Name(id string, s *replica.Session) string {
 	return KeyName(database, key)
 }
 
-// Brief is [Name], but shortens an id of the Go client as logs do.
+// Brief is [Name], but shortens an id that begins with a placement tag as logs do.
 func Brief(id string) string {
-	if replica.WellFormedID(id) {
+	if isTagged(id) {
 		return replica.ShortID(id)
 	}
 	return Name(id, nil)
@@ -50,6 +50,12 @@ func KeyName(database int, key string) string {
 		return "db" + strconv.Itoa(database) + "/" + printable(shortKey(key))
 	}
 	return printable(shortKey(key))
+}
+
+// isTagged reports whether an id has the form of the Go client's, or is a shorter one like it.
+func isTagged(id string) bool {
+	const full = "tagtag.0123456789012345678901"
+	return len(id) > plainBytesMax && len(id) <= len(full) && replica.WellFormedID(id+full[len(id):])
 }
 
 func shortKey(key string) string {

@@ -51,7 +51,7 @@ func (q *Query) matches(id string, s *replica.Session) bool {
 		return true
 	case q.Name == "":
 		return false
-	case replica.WellFormedID(id) && strings.HasPrefix(q.Name, id[:tailMax]):
+	case isTagged(id) && strings.HasPrefix(q.Name, id[:2]):
 		return q.Name == Name(id, nil) || q.Name == Brief(id)
 	}
 	// To make a name takes long, and most keys differ from it in the last byte.

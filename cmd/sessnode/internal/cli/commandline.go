@@ -126,7 +126,8 @@ func flagsFirst(flags *flag.FlagSet, args []string) ([]string, error) {
 // isSession reports whether an argument is a session's id, cookie or shortened name. No flag is so long and has capitals or digits.
 func isSession(arg string) bool {
 	name, _, _ := strings.Cut(arg, "=")
-	return replica.WellFormedID(arg) || strings.Contains(name, "…") || len(name) >= 28 && strings.Trim(name, "-abcdefghijklmnopqrstuvwxyz") != ""
+	isRandom := len(name) >= 28 && strings.Trim(name, "-abcdefghijklmnopqrstuvwxyz") != ""
+	return isRandom || replica.WellFormedID(arg) || strings.Contains(name, "…")
 }
 
 // TakesValue reports whether the value of a flag is the next argument.

@@ -30,7 +30,8 @@ func cluesOf(text string) *clues {
 	c, bare := &clues{}, unquote(text)
 	add(&c.keys, text)
 	add(&c.keys, bare)
-	if name := strings.ReplaceAll(bare, "...", directory.Ellipsis); strings.Contains(name, directory.Ellipsis) || strings.HasPrefix(name, "db") {
+	name := strings.ReplaceAll(bare, "...", directory.Ellipsis)
+	if strings.Contains(name, directory.Ellipsis) || strings.HasPrefix(name, "db") { // a short key has only its database added
 		c.name = name
 	}
 	add(&c.tokens, bare)

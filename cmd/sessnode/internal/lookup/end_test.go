@@ -82,16 +82,17 @@ func TestEndUser(t *testing.T) {
 		if diff := cmp.Diff(Logout{Ended: map[string]int{"shop": 1, "blog": 1}}, got); err != nil || diff != "" {
 			t.Errorf("%v; (-want +got):\n%s", err, diff)
 		}
-		for id, want := range map[string]string{former: "", renewed: "", switched: ""} {
-			if user, _ := c.visit(id, nil); user != want {
+		for _, id := range []string{former, renewed, switched} {
+			if user, _ := c.visit(id, nil); user != "" {
 				t.Errorf("%s is still logged in", user)
 			}
 		}
 		if user, _ := c.visit(bob, nil); user != "bob" {
 			t.Error("Bob was logged out")
 		}
-		if got, want := c.redis(1, "blog", "SELECT 2", "SET "+key+" stale", "GET "+key, "SET "+key+" new", "GET "+key), "+OK +OK $-1 +OK $3 new"; got != want {
-			t.Errorf("a stale write and a new login: %q, want %q", got, want)
+		replies := c.redis(1, "blog", "SELECT 2", "SET "+key+" stale", "GET "+key, "SET "+key+" new", "GET "+key)
+		if want := "+OK +OK $-1 +OK $3 new"; replies != want {
+			t.Errorf("a stale write and a new login: %q, want %q", replies, want)
 		}
 
 		c.create("shop", goID, "sha256:0d4e2ca9e9cbced7a7a5380eb29e1a3783b9b6d0db72de36a1051038e1c1fbc7")

@@ -60,7 +60,8 @@ func TestFindByWhatAnOperatorHas(t *testing.T) {
 	long := strings.Repeat("long:", 30) + "d41d8cd98f00b204e9800998ecf8427e"
 	texts := map[string][]string{
 		goID: {
-			goID, `"` + goID + `"`, "__Host-sid=" + goID, "Cookie: theme=dark; sid=" + goID + "; a=b", "Bearer " + goID, "xN4qEw.0…", "xN4qEw.0...XQhQ",
+			goID, `"` + goID + `"`, "__Host-sid=" + goID, "Cookie: theme=dark; sid=" + goID + "; a=b", "Bearer " + goID,
+			"xN4qEw.0…", "xN4qEw.0...XQhQ",
 			"JSESSIONID=xN4qEw0ZbD1Xb6aLhYwYBv0xXQhQ", "xN4qEw0ZbD1Xb6aLhYwYBv0xXQhQ.node1.east",
 			"SESSION=eE40cUV3LjBaYkQxWGI2YUxoWXdZQnYweFhRaFE=", "eE40cUV3LjBaYkQxWGI2YUxoWXdZQnYweFhRaFEubm9kZTE=",
 		},
@@ -89,7 +90,8 @@ func TestFindByWhatAnOperatorHas(t *testing.T) {
 				c.redis(0, "blog", "SET "+key+" v")
 			}
 		}
-		c.redis(0, "blog", "SET basket v", "SET cart:12 v", "SET PHPREDIS_SESSION:"+phpID+"_LOCK v", "SET spring:session:sessions:expires:"+springID+" v",
+		c.redis(0, "blog", "SET basket v", "SET cart:12 v", "SET PHPREDIS_SESSION:"+phpID+"_LOCK v",
+			"SET spring:session:sessions:expires:"+springID+" v",
 			"SET redisson:tomcat_notified_nodes:5F3A9C0D1E2B4A6C8D7E9F0A1B2C3D4E.n2 v")
 		f := c.finder("")
 		f.LaravelEnv = writeEnv(t, "\ufeffAPP_NAME=x\r\nAPP_KEY=base64:YSBzZWNyZXQgb2YgdGhpcnR5LXR3byBsZXR0ZXJzLi4=\r\n")
@@ -168,11 +170,12 @@ func TestKeysInOtherDatabasesAndAfterLogouts(t *testing.T) {
 				c.must(err)
 			}
 		}
-		if got, want := c.redis(1, "shop", "GET "+key, "SELECT 3", "GET "+key)+" "+c.redis(1, "blog", "GET "+key), "$-1 +OK $-1 $3 joe"; got != want {
+		got := c.redis(1, "shop", "GET "+key, "SELECT 3", "GET "+key) + " " + c.redis(1, "blog", "GET "+key)
+		if want := "$-1 +OK $-1 $3 joe"; got != want {
 			t.Errorf("afterwards the keys are %q, want %q", got, want)
 		}
 		f.Database = 0
-		for _, wait := range []time.Duration{0, 2 * time.Minute} { // when the tombstone has become compact, if it can
+		for _, wait := range []time.Duration{0, 20 * time.Second} { // until the tombstone is packed
 			time.Sleep(wait)
 			found, err := f.Find(t.Context(), rackID)
 			c.must(err)
@@ -189,7 +192,7 @@ func TestSearchCountsEachSessionOnce(t *testing.T) {
 	user := func(i int) string { return strings.Repeat("\xff", 240) + string(rune(1000+i%users)) }
 	inCluster(t, func(t *testing.T, c *cluster) {
 		c.create("blog", "old", "")
-		time.Sleep(6 * time.Minute)
+		time.Sleep(5 * time.Minute)
 		c.must(directory.Each(sessions, func(i int) error {
 			_, err := c.nodes[0].Commit(t.Context(), &replica.Commit{
 				Key: replica.Key{App: "shop", ID: "s" + string(rune(1000+i))}, Create: true,
