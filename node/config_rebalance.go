@@ -36,7 +36,7 @@ func (m Moves) validate() error {
 	case m.Settle < 0:
 		return fmt.Errorf("%w: settle time %v is negative: choose more, such as 1s", ErrConfig, m.Settle)
 	case !(m.SlowFactor > 1):
-		return fmt.Errorf("%w: slow factor %v: choose more than 1", ErrConfig, m.SlowFactor)
+		return fmt.Errorf("%w: slow factor %v: choose more than 1, such as 4", ErrConfig, m.SlowFactor)
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/settings"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/storage"
 	"github.com/sessnode/sessnode/store"
 	"github.com/sessnode/sessnode/store/archive"
@@ -40,6 +41,11 @@ EXAMPLE
 // withArchive adds -archive to a command. The command checks the number of arguments, opens the archive and calls run.
 func withArchive(c *ffcli.Command, flags *flag.FlagSet, arguments int, run func(context.Context, archive.Place, []string) error) *ffcli.Command {
 	given := flags.String("archive", "", "`PLACE` of the archive, as for serve: postgres://USER@HOST/DATABASE or "+storage.DirPrefix+"/PATH; or in SESSNODE_ARCHIVE")
+	settings.DefineLocal(flags, func(local settings.Local) {
+		if !cli.IsGiven(flags, "archive") {
+			*given = local.Value("archive")
+		}
+	})
 	c.FlagSet, c.Options = flags, []ff.Option{cli.FromEnvironment()}
 	c.Exec = func(ctx context.Context, args []string) error {
 		if len(args) != arguments || *given == "" {

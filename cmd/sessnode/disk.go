@@ -18,6 +18,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/settings"
 	"github.com/sessnode/sessnode/store"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -60,6 +61,12 @@ func diskSubcommand(std *display.Streams, name, short, long string, run func(con
 	var keyFile string
 	secret.DefineKeyFile(flags, &keyFile)
 	accept := flags.String("accept-key-files", "", "`FILES` with earlier cluster keys, comma-separated")
+	var localKeyFile string
+	settings.DefineLocal(flags, func(local settings.Local) {
+		if !cli.IsGiven(flags, "key-file") && !secret.HasKeyInEnvironment() {
+			localKeyFile = local.KeyFile()
+		}
+	})
 	return &ffcli.Command{
 		Name:       name,
 		ShortUsage: "sessnode disk " + name + " [flags] DIR",
@@ -88,7 +95,15 @@ func diskSubcommand(std *display.Streams, name, short, long string, run func(con
 			}
 			defer d.backend.Close() // all that was written is synced
 			d.progress, d.done = diskProgress(std, name)
-			return explainDisk(run(ctx, std, d), d.dir, key)
+			err = run(ctx, std, d)
+			if errors.Is(err, store.ErrOtherNode) && localKeyFile != "" { // only now: a repair must not give a keyless disk this key
+				if key, err = secret.ReadKeyFile(localKeyFile); err != nil {
+					return err
+				}
+				d.config.Key = key
+				err = run(ctx, std, d)
+			}
+			return explainDisk(err, d.dir, key)
 		},
 	}
 }

@@ -86,10 +86,11 @@ func runDrain(ctx context.Context, std *display.Streams, conn remote.Flags, dead
 	defer c.Close()
 	d := &drain{addr: conn.Nodes, conn: conn, client: c, began: time.Now()}
 	defer d.close()
-	if d.status, err = remote.Ask[node.Status](ctx, c, d.addr, "status", ""); err != nil {
-		return err
+	asked := std.Waiting("asking " + d.addr + " and the other members")
+	if d.status, err = remote.Ask[node.Status](ctx, c, d.addr, "status", ""); err == nil {
+		err = d.findOthers(ctx)
 	}
-	if err := d.findOthers(ctx); err != nil {
+	if asked(); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, deadline, exit.ErrNotInTime)

@@ -102,6 +102,7 @@ func printEvents(ctx context.Context, std *display.Streams, c *client.Client, gr
 	defer stop()
 	group.Log = slog.New(slog.NewTextHandler(std.Err, nil))
 	out := &lineWriter{w: std.Out, turn: make(chan struct{}, 1), failed: stop}
+	joined := std.Waiting("joining group " + group.Name)
 	sub, err := client.Subscribe(ctx, c, group, func(ctx context.Context, e *client.Event) error {
 		line, err := report.EventLine(c.App(), e, wholeIDs)
 		if err != nil {
@@ -109,7 +110,7 @@ func printEvents(ctx context.Context, std *display.Streams, c *client.Client, gr
 		}
 		return out.write(ctx, line)
 	})
-	if err != nil {
+	if joined(); err != nil {
 		return cmp.Or(ctx.Err(), err)
 	}
 	fmt.Fprintf(std.Err, "listening to %s in group %s\n", display.Quote(c.App()), group.Name)

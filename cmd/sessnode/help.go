@@ -12,6 +12,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/settings"
 	"github.com/sessnode/sessnode/node"
 )
 
@@ -68,7 +69,7 @@ func manual(root *ffcli.Command) string {
 	m.text("Flags may also be given in the environment: -key-file as " + cli.VariableOf("key-file") + ". " + secret.KeyVariable + " may hold the key itself.")
 	m.section("FILES")
 	for _, file := range [][2]string{
-		{"/etc/sessnode/sessnode.toml", "settings of the service"},
+		{settings.InstalledFile, "settings of the service; other commands find the node there"},
 		{"/etc/sessnode/cluster.key", "the cluster's key, the same on all nodes"},
 		{"/var/lib/sessnode", "member list and encrypted sessions of the service"},
 	} {

@@ -42,13 +42,8 @@ func (l *lookupFlags) dial(ctx context.Context, std *display.Streams) (*client.C
 	if db := l.scope.Database; db < lookup.AnyDatabase || db >= replica.RedisDatabases {
 		return nil, nil, exit.Usagef("-db %d: choose 0 to %d", db, replica.RedisDatabases-1)
 	}
-	conf, err := l.conn.Config()
+	c, conf, err := remote.DialWithConfig(ctx, std, l.conn)
 	if err != nil {
-		return nil, nil, err
-	}
-	done := std.Waiting("asking " + l.conn.Nodes)
-	c, err := remote.DialConfig(ctx, conf)
-	if done(); err != nil {
 		return nil, nil, err
 	}
 	scope := l.scope

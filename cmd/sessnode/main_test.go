@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
@@ -14,10 +15,29 @@ import (
 // run runs a command line in this process.
 func run(t *testing.T, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
-	var out, errOut bytes.Buffer
+	var out bytes.Buffer
+	var errOut lockedBuffer
 	std := &display.Streams{In: strings.NewReader(""), Out: &out, Err: &errOut}
 	code = runCommand(t.Context(), std, args)
 	return code, out.String(), errOut.String()
+}
+
+// lockedBuffer stands in for standard error, to which a command that waits writes from another goroutine.
+type lockedBuffer struct {
+	mu   sync.Mutex // guards text
+	text strings.Builder
+}
+
+func (b *lockedBuffer) Write(text []byte) (int, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.text.Write(text)
+}
+
+func (b *lockedBuffer) String() string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.text.String()
 }
 
 // A command that reads standard input ends at the first signal.

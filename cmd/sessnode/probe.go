@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"strconv"
 	"strings"
 	"time"
 
@@ -19,6 +20,8 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/hostport"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/service"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/settings"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/sidecar"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -31,6 +34,19 @@ func probeCommand(std *display.Streams) *ffcli.Command {
 	addr := flags.String("admin", node.ListenDefault, "`ADDRESS` of the node's admin listener: TCP, or unix:/path")
 	var access service.AdminFlags
 	access.DefineToken(flags)
+	settings.DefineLocal(flags, func(local settings.Local) {
+		bind, _ := local.Node()
+		if local.Value("node") != "" { // the settings of a proxy
+			bind = net.JoinHostPort("127.0.0.1", strconv.Itoa(sidecar.AdminPort))
+		}
+		own := service.AdminAddress(local.Value("admin"), cmp.Or(bind, node.ListenDefault))
+		if !cli.IsGiven(flags, "admin") || *addr == local.Value("admin") {
+			*addr = own
+		}
+		if *addr == own && !cli.IsGiven(flags, "admin-token-file") {
+			access.DefaultTokenFile(local.File("admin-token-file"))
+		}
+	})
 	return &ffcli.Command{
 		Name:       "probe",
 		ShortUsage: "sessnode probe [flags] ready | live",
@@ -54,8 +70,9 @@ EXAMPLE
 			if err != nil {
 				return err
 			}
+			asked := std.Waiting("asking " + *addr)
 			answer, err := probe(ctx, *addr, "/"+args[0]+"z", conf.Token)
-			if err != nil {
+			if asked(); err != nil {
 				return err
 			}
 			_, err = fmt.Fprintln(std.Out, answer)

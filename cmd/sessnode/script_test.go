@@ -33,6 +33,11 @@ func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", strconv.Itoa(max(parallelMin, runtime.GOMAXPROCS(0)))); err != nil {
 		panic(err)
 	}
+	if filepath.Base(os.Args[0]) != "sessnode" { // not as the command: the scripts choose
+		if err := os.Setenv("SESSNODE_CONFIG", "none"); err != nil { // ignore an installed node
+			panic(err)
+		}
+	}
 	testscript.Main(m, map[string]func(){"sessnode": func() { os.Exit(mainCode()) }})
 }
 
@@ -52,6 +57,7 @@ func TestScripts(t *testing.T) {
 			env.Setenv("XDG_RUNTIME_DIR", run)
 			env.Setenv("TMPDIR", run)
 			env.Setenv("GORACE", "atexit_sleep_ms=0") // do not delay the exit under the race detector
+			env.Setenv("SESSNODE_CONFIG", "none")     // ignore an installed node
 			env.Setenv("SESSNODE_LEASE", testenv.Lease.String())
 			addrs, err := child.FreeAddrs(3)
 			for i, addr := range addrs {
@@ -61,12 +67,21 @@ func TestScripts(t *testing.T) {
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"exits": exits, "get": get, "metric": metric, "need": need, "redis": redisReply, "session": session, "until": until,
+			"write": writeLines,
 		},
 	})
 }
 
 // testKey is the key of a script's own test among its values.
 type testKey struct{}
+
+// writeLines writes a file whose text depends on variables: write FILE LINE….
+func writeLines(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) < 2 {
+		ts.Fatalf("usage: write FILE LINE…")
+	}
+	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(strings.Join(args[1:], "\n")+"\n"), 0o600))
+}
 
 // need ends the script if a program is not installed, see [testenv.Program]: need PROGRAM DEBIAN-PACKAGE.
 func need(ts *testscript.TestScript, neg bool, args []string) {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/hostport"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/remote"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/shop"
 )
@@ -20,7 +21,7 @@ import (
 func shopCommand(std *display.Streams) *ffcli.Command {
 	flags := cli.NewFlags("shop")
 	conn := remote.Flags{App: shop.App}
-	conn.Define(flags)
+	conn.DefineWithoutLocal(flags)
 	bind := flags.String("bind", "127.0.0.1:8080", "`ADDRESS` to listen on, HTTP; port 0 picks a free port")
 	name := flags.String("name", "shop", "`NAME` shown on the page")
 	return &ffcli.Command{
@@ -46,7 +47,7 @@ EXAMPLE
 // serveShop serves the shop until ctx is done. The timeouts of the HTTP server are longer than a request may wait for its
 // session.
 func serveShop(ctx context.Context, std *display.Streams, conn remote.Flags, bind, name string) error {
-	listener, err := net.Listen("tcp", bind)
+	listener, err := net.Listen("tcp", hostport.WithPort(bind, "8080"))
 	if err != nil {
 		return fmt.Errorf("%w: choose another address with -bind", err)
 	}

@@ -54,8 +54,9 @@ EXAMPLE
 				return cmp.Or(err, printTop(w, r), remote.SilentError(r.Silent))
 			})
 		}
+		asked := std.Waiting("asking all members")
 		r, err := askTop(ctx, c, *most)
-		switch {
+		switch asked(); {
 		case err != nil:
 			return err
 		case asJSON:

@@ -153,7 +153,7 @@ var diagram = map[string]may{
 	cmd + "exit": {
 		ours: []string{"admin", "chaos", "client", "internal/unixsock", "node", "replica", "ring", "store", "store/archive", "wire"},
 	},
-	cmd + "flagvalue": {ours: []string{cmd + "hostport", "internal/usertext", "node", "redis", "replica", "wire"}},
+	cmd + "flagvalue": {ours: []string{cmd + "hostport", "internal/unixsock", "internal/usertext", "node", "redis", "replica", "wire"}},
 	cmd + "hostport":  {ours: []string{cmd + "exit", "node", "wire"}},
 	cmd + "lookup": {
 		ours:     []string{cmd + "exit", "client", "internal/collection", "internal/directory", "internal/event", "internal/usertext", "redis", "replica"},
@@ -161,7 +161,7 @@ var diagram = map[string]may{
 	},
 	cmd + "remote": {
 		ours: []string{
-			cmd + "cli", cmd + "display", cmd + "exit", cmd + "flagvalue", cmd + "secret",
+			cmd + "cli", cmd + "display", cmd + "exit", cmd + "flagvalue", cmd + "secret", cmd + "settings",
 			"client", "node", "replica", "wire",
 		},
 		modules: []string{ffModule},
@@ -180,7 +180,7 @@ var diagram = map[string]may{
 	cmd + "service": {
 		ours: []string{
 			cmd + "exit", cmd + "flagvalue", cmd + "hostport", cmd + "secret",
-			"admin", "client", "internal/unixsock", "internal/usertext", "node", "redis", "replica", "wire",
+			"admin", "client", "internal/unixsock", "node", "redis", "replica", "wire",
 		},
 	},
 	cmd + "settings": {
@@ -201,7 +201,7 @@ var diagram = map[string]may{
 	cmd + "transfer": {
 		ours: []string{
 			cmd + "cli", cmd + "display", cmd + "exit", cmd + "flagvalue", cmd + "remote", cmd + "secret",
-			"client", "internal/usertext", "redis", "replica", "store", "wire",
+			"client", "redis", "replica", "store", "wire",
 		},
 	},
 	cmd + "waitsafe": {ours: []string{cmd + "display", cmd + "exit", cmd + "remote", "client", "node"}},

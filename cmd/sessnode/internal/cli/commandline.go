@@ -57,19 +57,21 @@ func CommandNames(c *ffcli.Command) (names []string) {
 }
 
 // unparsed matches the flag package's error for an invalid value.
-var unparsed = regexp.MustCompile(`flag "?-?([a-z-]+)"?(.*): parse error$`)
+var unparsed = regexp.MustCompile(`(?:flag "?-?|for -)([a-z-]+)"?(.*): parse error$`)
 
 // Parse parses the flags of a command. Invalid input becomes a usage error.
 func Parse(c *ffcli.Command, name string, args []string) error {
 	args, err := flagsFirst(c.FlagSet, args)
 	if err == nil {
-		err = c.Parse(args)
+		err = parseTyped(c, name, args)
 	}
 	if err == nil {
 		err = adoptFormerFlags(c.FlagSet)
 	}
 	switch {
-	case err == nil, errors.Is(err, flag.ErrHelp), errors.Is(err, os.ErrPermission):
+	case err == nil:
+		return afterParse(c.FlagSet)
+	case errors.Is(err, flag.ErrHelp), errors.Is(err, os.ErrPermission):
 		return err
 	}
 	text := err.Error()
@@ -84,6 +86,16 @@ func Parse(c *ffcli.Command, name string, args []string) error {
 		text = strings.TrimSuffix(text, "parse error") + "write " + flagvalue.FormOf(c.FlagSet.Lookup(m[1]))
 	}
 	return exit.Usagef("%s: %s '%s -h'", text, see, name)
+}
+
+// afterParse calls the method AfterParse of the values that have one. They depend on other flags.
+func afterParse(flags *flag.FlagSet) (err error) {
+	flags.VisitAll(func(f *flag.Flag) {
+		if v, ok := f.Value.(interface{ AfterParse() error }); ok && err == nil {
+			err = v.AfterParse()
+		}
+	})
+	return err
 }
 
 // FlagNames returns the names of all flags, without earlier spellings.
@@ -133,13 +145,7 @@ func isSession(arg string) bool {
 // TakesValue reports whether the value of a flag is the next argument.
 func TakesValue(flags *flag.FlagSet, arg string) bool {
 	f := flags.Lookup(strings.TrimPrefix(strings.TrimPrefix(arg, "-"), "-"))
-	return f != nil && !isToggle(f)
-}
-
-// isToggle reports whether a flag needs no value.
-func isToggle(f *flag.Flag) bool {
-	toggle, ok := f.Value.(interface{ IsBoolFlag() bool })
-	return ok && toggle.IsBoolFlag()
+	return f != nil && !flagvalue.IsToggle(f)
 }
 
 // NoArguments returns an error if there are arguments besides the flags.

@@ -22,6 +22,7 @@ func SessionID(ctx context.Context, std *display.Streams, args []string) (string
 		return args[0], nil
 	}
 	line := ""
+	defer std.WaitingForInput("waiting for a line on standard input")()
 	err := OrInterrupted(ctx, func() (err error) {
 		line, err = bufio.NewReader(usertext.NewReader(std.In)).ReadString('\n')
 		return err

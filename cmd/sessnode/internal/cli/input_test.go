@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"io"
 	"strings"
 	"testing"
 
@@ -9,11 +10,11 @@ import (
 )
 
 func TestSessionIDFromStandardInput(t *testing.T) {
-	std := &display.Streams{In: strings.NewReader("\ufeffthe-id\r\n")}
+	std := &display.Streams{Err: io.Discard, In: strings.NewReader("\ufeffthe-id\r\n")}
 	if id, err := SessionID(t.Context(), std, []string{"-"}); id != "the-id" || err != nil {
 		t.Errorf("sessionID = %q, %v", id, err)
 	}
-	if _, err := SessionID(t.Context(), &display.Streams{In: strings.NewReader("")}, []string{"-"}); exit.Code(err) != exit.Usage {
+	if _, err := SessionID(t.Context(), &display.Streams{Err: io.Discard, In: strings.NewReader("")}, []string{"-"}); exit.Code(err) != exit.Usage {
 		t.Errorf("empty input: %v", err)
 	}
 }

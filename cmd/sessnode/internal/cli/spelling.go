@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/peterbourgon/ff/v3/ffcli"
+
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
 )
 
 // Earlier releases spelled "disk" as "disc" in flags, settings and commands. Both spellings work.
@@ -23,7 +25,7 @@ type formerFlag struct {
 func DefineFormer(flags *flag.FlagSet, former, current string) {
 	f := flags.Lookup(current)
 	usage := formerSpellingOf + "-" + current
-	if what, _ := flag.UnquoteUsage(f); !isToggle(f) {
+	if what, _ := flag.UnquoteUsage(f); !flagvalue.IsToggle(f) {
 		usage = "`" + what + "`, " + usage
 	}
 	flags.Var(&formerFlag{current: f}, former, usage)
@@ -44,7 +46,7 @@ func (f *formerFlag) String() string {
 }
 
 // IsBoolFlag tells package flag whether the flag needs a value.
-func (f *formerFlag) IsBoolFlag() bool { return isToggle(f.current) }
+func (f *formerFlag) IsBoolFlag() bool { return flagvalue.IsToggle(f.current) }
 
 // CurrentFlag returns the flag that f is an earlier spelling of, or else f.
 func CurrentFlag(f *flag.Flag) *flag.Flag {

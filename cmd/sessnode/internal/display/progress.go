@@ -10,8 +10,8 @@ import (
 	"golang.org/x/term"
 )
 
-// QuietMax is how long a command may wait without showing why.
-const QuietMax = 2 * time.Second
+// QuietMax is how long a command may wait without showing why. With its start and a poll, that stays under two seconds.
+const QuietMax = 1500 * time.Millisecond
 
 // Notice shows why a command waits: in the last line of a terminal, otherwise as a line for each change.
 type Notice struct {
@@ -69,15 +69,30 @@ func (s *Steps) Say(format string, args ...any) {
 	fmt.Fprintf(s.out, format+"\n", args...)
 }
 
-// Waiting shows a spinner on a terminal if the caller does not call done within QuietMax.
+// Waiting says what the command is doing if the caller does not call done within QuietMax: with a spinner on a terminal, otherwise in a
+// line.
 func (std *Streams) Waiting(what string) (done func()) {
 	if !IsTerminal(std.Err) {
-		return func() {}
+		return std.WaitingForInput(what)
 	}
+	return afterQuiet(func(stop <-chan struct{}) { std.spin(what, stop) })
+}
+
+// WaitingForInput is Waiting without a spinner, which would overwrite what the user types.
+func (std *Streams) WaitingForInput(what string) (done func()) {
+	return afterQuiet(func(<-chan struct{}) { fmt.Fprintf(std.Err, "still %s\n", Escape(what)) })
+}
+
+// afterQuiet calls show unless the caller calls done within QuietMax. done closes stop, and waits for show.
+func afterQuiet(show func(stop <-chan struct{})) (done func()) {
 	stop, stopped := make(chan struct{}), make(chan struct{})
 	go func() { // owns the last line of the terminal; done joins it
 		defer close(stopped)
-		std.spin(what, stop)
+		select {
+		case <-stop:
+		case <-time.After(QuietMax):
+			show(stop)
+		}
 	}()
 	return func() {
 		close(stop)
@@ -85,13 +100,8 @@ func (std *Streams) Waiting(what string) (done func()) {
 	}
 }
 
-// spin shows a spinner after QuietMax, until stop is closed.
+// spin shows a spinner until stop is closed.
 func (std *Streams) spin(what string, stop <-chan struct{}) {
-	select {
-	case <-stop:
-		return
-	case <-time.After(QuietMax):
-	}
 	bar := progressbar.NewOptions(-1, progressbar.OptionSetWriter(std.Err), progressbar.OptionSetDescription(what),
 		progressbar.OptionSpinnerType(14), progressbar.OptionSetSpinnerChangeInterval(0), progressbar.OptionClearOnFinish())
 	defer bar.Finish()

@@ -22,7 +22,9 @@ func (std *Streams) Watch(ctx context.Context, show func(context.Context, io.Wri
 	defer tick.Stop()
 	for first := true; ; first = false {
 		var text bytes.Buffer
+		done := std.Waiting("waiting for an answer")
 		err := show(ctx, &text)
+		done()
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()

@@ -39,6 +39,9 @@ func (l limits) all() []limit {
 
 // Set implements flag.Value.
 func (l limits) Set(text string) error {
+	if text == None {
+		return nil
+	}
 	for one := range strings.SplitSeq(text, ",") {
 		name, value, _ := strings.Cut(one, "=")
 		name = strings.ToLower(strings.TrimSpace(name))
@@ -51,7 +54,7 @@ func (l limits) Set(text string) error {
 			}
 		}
 		if found == nil {
-			return fmt.Errorf("there is no limit %q: choose from %s", name, strings.Join(names, ", "))
+			return fmt.Errorf("there is no limit %q: choose from %s, and write it as in lifetime=720h", name, strings.Join(names, ", "))
 		}
 		if found.String() != "" {
 			return fmt.Errorf("limit %s is given twice: keep one", name)

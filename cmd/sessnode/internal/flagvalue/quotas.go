@@ -15,6 +15,9 @@ type Quotas map[string]replica.Quota
 
 // Set implements flag.Value.
 func (q *Quotas) Set(text string) error {
+	if text == None {
+		return nil
+	}
 	for one := range strings.SplitSeq(text, ",") {
 		app, what, _ := strings.Cut(one, "=")
 		app = strings.TrimSpace(app)

@@ -17,6 +17,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/settings"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -32,6 +33,9 @@ type Flags struct {
 	accept  flagvalue.FileList
 	tls     secret.TLSFiles
 	Timeout time.Duration
+
+	local credentials
+	hint  string // see Hint
 }
 
 // OnlyNode returns the node if exactly one is given, otherwise "".
@@ -42,8 +46,14 @@ func (c *Flags) OnlyNode() string {
 	return ""
 }
 
-// Define registers the flags.
+// Define registers the flags of an operator's command. The node and the key default to those of this machine's node.
 func (c *Flags) Define(flags *flag.FlagSet) {
+	c.DefineWithoutLocal(flags)
+	settings.DefineLocal(flags, func(local settings.Local) { c.useLocal(flags, local) })
+}
+
+// DefineWithoutLocal registers the flags of a server, which must not borrow a node's key.
+func (c *Flags) DefineWithoutLocal(flags *flag.FlagSet) {
 	c.Nodes = node.ListenDefault
 	flags.Var((*flagvalue.AddressList)(&c.Nodes), "node", "`ADDRESS` of a node, or a comma-separated list of nodes to try")
 	flagvalue.DefineDuration(flags, &c.Timeout, "timeout", TimeoutDefault, "how long to wait for an answer")
@@ -56,22 +66,26 @@ func (c *Flags) DefineApp(flags *flag.FlagSet) {
 	flags.StringVar(&c.App, "app", "", "`APP`lication that the session belongs to (default that of the key, or "+client.AppDefault+")")
 }
 
-// Dial connects to the cluster and shows progress on a terminal. The caller closes the client.
+// Dial connects to the cluster and says so if that takes long. The caller closes the client.
 func Dial(ctx context.Context, std *display.Streams, c Flags) (*client.Client, error) {
+	dialed, _, err := DialWithConfig(ctx, std, c)
+	return dialed, err
+}
+
+// DialWithConfig is Dial, and also returns the configuration that the cluster accepted.
+func DialWithConfig(ctx context.Context, std *display.Streams, c Flags) (*client.Client, client.Config, error) {
 	defer std.Waiting("asking " + c.Nodes)()
-	return c.Connect(ctx)
+	return c.connect(ctx)
 }
 
 // Connect is Dial without showing progress.
 func (c Flags) Connect(ctx context.Context) (*client.Client, error) {
-	conf, err := c.Config()
-	if err != nil {
-		return nil, err
-	}
-	return DialConfig(ctx, conf)
+	dialed, _, err := c.connect(ctx)
+	return dialed, err
 }
 
-// Config returns a valid configuration with the key and certificates that the flags name. It logs nothing.
+// Config returns a valid configuration with the key and certificates that the flags name. It logs nothing. Operator commands
+// use Dial instead, which also knows those of this machine's node.
 func (c Flags) Config() (client.Config, error) {
 	key, err := secret.ReadKey(c.KeyFile)
 	if err != nil {

@@ -44,7 +44,10 @@ func CheckFile(what, name string) error {
 		return nil
 	}
 	f.mode, f.owner, f.isReadable = info.Mode(), ownerOf(info), isReadable(name)
-	if problem := f.problem(); problem != "" {
+	switch problem := f.problem(); {
+	case !f.isReadable:
+		return exit.AsConfig(exit.Explain(fs.ErrPermission, "%s %s %s", what, name, problem))
+	case problem != "":
 		return exit.Configf("%s %s %s", what, name, problem)
 	}
 	return nil

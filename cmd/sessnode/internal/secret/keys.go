@@ -57,6 +57,9 @@ func ReadKey(file string) (wire.Key, error) {
 	return ReadKeyFile(file)
 }
 
+// HasKeyInEnvironment reports whether ReadKey finds a key without being given a file.
+func HasKeyInEnvironment() bool { return os.Getenv(KeyVariable) != "" || credentialFile() != "" }
+
 // credentialFile returns the file with the key among systemd's credentials, or "" if there is none.
 func credentialFile() string {
 	dir := os.Getenv(credentialsVariable)

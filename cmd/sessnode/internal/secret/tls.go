@@ -8,13 +8,13 @@ import (
 )
 
 // TLSFiles are the flags for the operator's own certificates.
-type TLSFiles struct{ cert, key, ca string }
+type TLSFiles struct{ Cert, Key, CA string }
 
 // Define registers the flags.
 func (t *TLSFiles) Define(flags *flag.FlagSet) {
-	flags.StringVar(&t.cert, "tls-cert", "", "`FILE` with a PEM certificate from your own CA, instead of one derived from the key; see docs/operations/security.md")
-	flags.StringVar(&t.key, "tls-key", "", "`FILE` with the certificate's PEM private key; other users must not be able to read it")
-	flags.StringVar(&t.ca, "tls-ca", "", "`FILE` with the PEM certificates of the CAs to trust")
+	flags.StringVar(&t.Cert, "tls-cert", "", "`FILE` with a PEM certificate from your own CA, instead of one derived from the key; see docs/operations/security.md")
+	flags.StringVar(&t.Key, "tls-key", "", "`FILE` with the certificate's PEM private key; other users must not be able to read it")
+	flags.StringVar(&t.CA, "tls-ca", "", "`FILE` with the PEM certificates of the CAs to trust")
 }
 
 // Load reads the certificates, or returns nil if no flag is given.
@@ -22,13 +22,13 @@ func (t *TLSFiles) Load() (*wire.PKI, error) {
 	if *t == (TLSFiles{}) {
 		return nil, nil
 	}
-	if t.cert == "" || t.key == "" || t.ca == "" {
+	if t.Cert == "" || t.Key == "" || t.CA == "" {
 		return nil, exit.Usagef("-tls-cert, -tls-key and -tls-ca must be used together: set all three")
 	}
-	if err := CheckFile("private key", t.key); err != nil {
+	if err := CheckFile("private key", t.Key); err != nil {
 		return nil, err
 	}
-	pki, err := wire.LoadPKI(t.cert, t.key, t.ca)
+	pki, err := wire.LoadPKI(t.Cert, t.Key, t.CA)
 	if err != nil {
 		return nil, exit.AsConfig(err)
 	}

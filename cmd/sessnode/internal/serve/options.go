@@ -160,7 +160,7 @@ func (s *Options) check(conf node.Config) error {
 	if err := cmp.Or(secret.CheckFileNames(s.KeyFile, s.acceptKeys), s.log.Check(), checkZero(conf), s.checkArchive(conf)); err != nil {
 		return err
 	}
-	if err := hostport.CheckPort("-bind", conf.Listen); err != nil {
+	if err := cmp.Or(hostport.CheckPort("-bind", conf.Listen), s.redis.Check(), service.CheckAdmin(s.admin)); err != nil {
 		return err
 	}
 	for _, addr := range conf.Join {
@@ -187,7 +187,7 @@ func checkZero(conf node.Config) error {
 		{conf.Moves.TransfersMax == 0, "transfers 0", "choose at least 1"},
 		{conf.Moves.MovesMax == 0, "moves 0", "choose at least 1; a large -settle postpones rebalancing"},
 		{conf.Moves.Settle == 0, "settle 0", "choose more, such as 1s"},
-		{conf.Moves.SlowFactor == 0, "slow-factor 0", "choose more than 1; a large number never pauses rebalancing"},
+		{conf.Moves.SlowFactor == 0, "slow-factor 0", "choose more than 1, such as 4; a large number never pauses rebalancing"},
 	} {
 		if z.zero {
 			return exit.Configf("-%s: %s", z.name, z.remedy)
@@ -202,7 +202,11 @@ func (s *Options) Check() error {
 	if err != nil {
 		return err
 	}
-	if _, err := s.adminAuth.Config(conf.PKI); err != nil {
+	access, err := s.adminAuth.Config(conf.PKI)
+	if err != nil {
+		return err
+	}
+	if err := service.CheckAdminAccess(s.admin, access); err != nil {
 		return err
 	}
 	if _, err := s.redis.Config(conf); err != nil {

@@ -8,10 +8,12 @@ import (
 	"runtime"
 	"strings"
 	"syscall"
+
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
 )
 
 // noDir is the value of -state-dir for no directory.
-const noDir = "none"
+const noDir = flagvalue.None
 
 // stateDir returns the directory for the value of -state-dir, which may be empty. It returns "" if there is none: a node
 // runs without saving its members.

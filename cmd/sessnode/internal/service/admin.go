@@ -12,13 +12,14 @@ import (
 
 	"github.com/sessnode/sessnode/admin"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/hostport"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
 	"github.com/sessnode/sessnode/wire"
 )
 
 // NoAdmin is the value of -admin for no listener.
-const NoAdmin = "none"
+const NoAdmin = flagvalue.None
 
 // tokenVariable is the environment variable that may hold the bearer token itself.
 const tokenVariable = "SESSNODE_ADMIN_TOKEN"
@@ -39,6 +40,13 @@ func (a *AdminFlags) Define(flags *flag.FlagSet) {
 func (a *AdminFlags) DefineToken(flags *flag.FlagSet) {
 	flags.StringVar(&a.tokenFile, "admin-token-file", "", "`FILE` with the bearer token that -admin requires, at least 16 characters; or put the "+
 		"token itself in "+tokenVariable)
+}
+
+// DefaultTokenFile names the file with the token, unless the environment has the token itself.
+func (a *AdminFlags) DefaultTokenFile(file string) {
+	if os.Getenv(tokenVariable) == "" {
+		a.tokenFile = file
+	}
 }
 
 // Config returns the access rules of the admin listener.
@@ -62,13 +70,13 @@ func (a *AdminFlags) Config(pki *wire.PKI) (admin.Config, error) {
 // OpenAdmin opens the admin listener of a node whose socket is bound, or returns nil for -admin none. The default is loopback with the
 // node's port number, or a free port if that one is in use.
 func OpenAdmin(given string, bound net.Addr, conf admin.Config, log *slog.Logger) (net.Listener, error) {
-	addr := hostport.WithPort(given, hostport.Port(bound.String()))
-	switch given {
-	case NoAdmin:
+	if given == NoAdmin {
 		return nil, nil
-	case "":
-		addr = adminDefault(bound)
 	}
+	if err := CheckAdminAccess(given, conf); err != nil {
+		return nil, err
+	}
+	addr := AdminAddress(given, bound.String())
 	l, err := admin.Listen(addr, conf)
 	if given == "" && errors.Is(err, admin.ErrTaken) {
 		if l, err = admin.Listen(net.JoinHostPort(hostport.Host(addr), "0"), conf); err == nil {
@@ -79,21 +87,46 @@ func OpenAdmin(given string, bound net.Addr, conf admin.Config, log *slog.Logger
 	switch {
 	case errors.Is(err, admin.ErrTaken):
 		return nil, fmt.Errorf("admin listener, TCP: %w: choose another with -admin, or -admin %s", err, NoAdmin)
-	case errors.Is(err, admin.ErrAddress):
-		return nil, fmt.Errorf("-admin: %w, with -admin-token-file or -tls-cert, -tls-key and -tls-ca", err)
 	case err != nil:
 		return nil, fmt.Errorf("admin listener: %w: choose another address with -admin, or -admin %s", err, NoAdmin)
 	}
 	return l, nil
 }
 
-// adminDefault is the default address of the admin listener of a node bound to the given one.
-func adminDefault(bound net.Addr) string {
-	at, err := netip.ParseAddrPort(bound.String())
-	if err != nil || !at.Addr().IsLoopback() {
-		return net.JoinHostPort("127.0.0.1", fmt.Sprint(at.Port()))
+// AdminAddress returns the address of the admin listener, for a value of -admin and the address that the node is bound to.
+func AdminAddress(given, bound string) string {
+	at, err := netip.ParseAddrPort(bound)
+	switch {
+	case given == NoAdmin:
+		return given
+	case given != "":
+		return hostport.WithPort(given, hostport.Port(bound))
+	case err != nil || !at.Addr().IsLoopback():
+		return net.JoinHostPort("127.0.0.1", hostport.Port(bound))
 	}
 	return at.String()
+}
+
+// CheckAdmin returns an error if the value of -admin is not an address.
+func CheckAdmin(given string) error {
+	if given == "" || given == NoAdmin {
+		return nil
+	}
+	_, _, err := parseListenAddress("-admin", given, wire.PortDefault)
+	return err
+}
+
+// CheckAdminAccess returns an error if other machines could use the admin listener without a token or certificate.
+func CheckAdminAccess(given string, conf admin.Config) error {
+	if given == "" || given == NoAdmin || conf.Token != "" || conf.TLS != nil {
+		return nil
+	}
+	addr, local, err := parseListenAddress("-admin", given, wire.PortDefault)
+	if err != nil || local {
+		return err
+	}
+	return exit.Configf("-admin %s can be reached from other machines: name a token with -admin-token-file, or certificates with -tls-cert, "+
+		"-tls-key and -tls-ca, or write -admin 127.0.0.1:%s", given, hostport.Port(addr))
 }
 
 // ServeAdmin serves the state of a node or proxy until stop is called. l may be nil.

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"crypto/subtle"
 	"crypto/tls"
@@ -26,11 +27,8 @@ import (
 	"github.com/sessnode/sessnode/wire"
 )
 
-const (
-	RedisPort = "6379" // the default port of -redis
-	// redisPlain marks an address where clients need a password, but no encryption.
-	redisPlain = "plain:"
-)
+// RedisPort is the default port of -redis.
+const RedisPort = "6379"
 
 // RedisFlags are the flags of the Redis listener.
 type RedisFlags struct {
@@ -43,7 +41,7 @@ type RedisFlags struct {
 // Define registers the flags; addr is the default address.
 func (r *RedisFlags) Define(flags *flag.FlagSet, addr string) {
 	usage := "`ADDRESS` to serve the Redis protocol (RESP) on: TCP, such as 127.0.0.1:6379, or unix:/path; beyond " +
-		"loopback it requires a client key as the password, and either -redis-tls-cert or, without encryption, " + redisPlain + "ADDRESS"
+		"loopback it requires a client key as the password, and either -redis-tls-cert or, without encryption, " + flagvalue.PlainPrefix + "ADDRESS"
 	if addr == "" {
 		usage += " (default none)"
 	}
@@ -69,14 +67,15 @@ func (r *RedisFlags) Config(conf node.Config) (RedisAccess, error) {
 	if r.Addr == "" {
 		return RedisAccess{}, nil
 	}
-	addr, plain := strings.CutPrefix(r.Addr, redisPlain)
-	addr, local, err := r.parse(addr)
+	addr, plain := strings.CutPrefix(r.Addr, flagvalue.PlainPrefix)
+	addr, local, err := parseListenAddress("-redis", addr, RedisPort)
 	l := RedisAccess{addr: addr, open: local && !plain}
 	if err != nil || l.open && r.cert == "" && r.key == "" {
 		return l, err
 	}
 	if conf.Key.IsZero() && !l.open {
-		return l, exit.Configf("-redis %s requires a password, which is derived from the cluster key: name the key with -key-file, or choose 127.0.0.1", r.Addr)
+		return l, exit.Configf("-redis %s requires a password, which is derived from the cluster key: name the key with -key-file, or write "+
+			"-redis 127.0.0.1:%s", r.Addr, cmp.Or(hostport.Port(addr), RedisPort))
 	}
 	if plain {
 		return l, nil
@@ -90,29 +89,24 @@ func (r *RedisFlags) Config(conf node.Config) (RedisAccess, error) {
 		l.tls = conf.PKI.HTTPS(true)
 		l.tls.ClientAuth, l.tls.VerifyConnection, l.tls.MinVersion = tls.NoClientCert, nil, tls.VersionTLS12 // clients authenticate by password
 	default:
-		err = exit.Configf("-redis %s needs a certificate: name it with -redis-tls-cert and -redis-tls-key, or write -redis %s%s to send sessions unencrypted", r.Addr, redisPlain, r.Addr)
+		err = exit.Configf("-redis %s needs a certificate: name it with -redis-tls-cert and -redis-tls-key, or write -redis %s%s to send "+
+			"sessions unencrypted", r.Addr, flagvalue.PlainPrefix, r.Addr)
 	}
 	return l, err
 }
 
-// parse returns the address in full, and whether only this machine can reach it.
-func (r *RedisFlags) parse(addr string) (full string, local bool, err error) {
-	if path, ok := strings.CutPrefix(addr, unixsock.Prefix); ok {
-		if err := unixsock.Check(path); err != nil {
-			return addr, true, exit.Configf("-redis: %w", err)
-		}
-		return addr, true, nil
+// Check returns an error if the value of -redis is not an address.
+func (r *RedisFlags) Check() error {
+	if r.Addr == "" {
+		return nil
 	}
-	addr = hostport.WithPort(addr, RedisPort)
-	if _, _, err := net.SplitHostPort(addr); err != nil || strings.Contains(addr, "/") {
-		return addr, false, exit.Configf("-redis %s: write host:port, such as 127.0.0.1:%s, or unix:/path", r.Addr, RedisPort)
-	}
-	return addr, hostport.IsLoopback(addr), hostport.CheckPort("-redis", addr)
+	_, _, err := parseListenAddress("-redis", strings.TrimPrefix(r.Addr, flagvalue.PlainPrefix), RedisPort)
+	return err
 }
 
 // HasPortOf reports whether the listener has the port number of an address.
 func (r *RedisFlags) HasPortOf(addr string) bool {
-	own := strings.TrimPrefix(r.Addr, redisPlain)
+	own := strings.TrimPrefix(r.Addr, flagvalue.PlainPrefix)
 	port := hostport.Port(hostport.WithPort(own, RedisPort))
 	return own != "" && !strings.HasPrefix(own, unixsock.Prefix) && port != "0" && port == hostport.Port(addr)
 }

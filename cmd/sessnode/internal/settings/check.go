@@ -9,6 +9,7 @@ import (
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/serve"
 	"github.com/sessnode/sessnode/node"
@@ -24,7 +25,7 @@ func Check(file string) ([]Mistake, error) {
 	}
 	var usable []Entry
 	for _, e := range entries {
-		if err := flags.Set(e.Name, e.Value); err != nil && !e.bad {
+		if err := flagvalue.Set(flags, e.Name, e.Value); err != nil && !e.bad {
 			mistakes = append(mistakes, badValue(e, flags, err))
 			e.bad = true
 		}
@@ -93,7 +94,7 @@ func startError(entries []Entry) error {
 	var s serve.Options
 	s.Define(flags)
 	for _, e := range entries {
-		if err := flags.Set(e.Name, e.Value); err != nil {
+		if err := flagvalue.Set(flags, e.Name, e.Value); err != nil {
 			return err
 		}
 	}

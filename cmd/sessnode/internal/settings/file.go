@@ -48,7 +48,9 @@ func (m Mistake) Error() string { return fmt.Sprintf("%d: %s: %s", m.Line, m.Pro
 func readSettings(file string, known *flag.FlagSet) ([]Entry, []Mistake, error) {
 	text, err := usertext.ReadFile(file, settingsSizeMax)
 	switch {
-	case errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrPermission):
+	case errors.Is(err, fs.ErrPermission):
+		return nil, nil, fmt.Errorf("%w: use sudo, or let this user read the file", err)
+	case errors.Is(err, fs.ErrNotExist):
 		return nil, nil, fmt.Errorf("%w: name a file that exists", err)
 	case err != nil:
 		return nil, nil, exit.AsConfig(err)
@@ -198,17 +200,20 @@ func valueOf(f *flag.Flag, value *unstable.Node) (text string, ok bool) {
 		}
 		return strings.Join(all, ","), true
 	}
+	isOff := (value.Kind == unstable.String || value.Kind == unstable.Bool) && flagvalue.IsOff(f, text)
 	switch flagvalue.TypeOf(f).(type) {
 	case int:
-		return text, value.Kind == unstable.Integer || value.Kind == unstable.String && isNumber(text)
+		return text, value.Kind == unstable.Integer || value.Kind == unstable.String && isNumber(text) || isOff
 	case float64:
 		return strings.ReplaceAll(text, "_", ""), value.Kind == unstable.Integer || value.Kind == unstable.Float || value.Kind == unstable.String && isNumber(text)
 	case bool:
-		return text, value.Kind == unstable.Bool || value.Kind == unstable.String && (text == "true" || text == "false")
+		return text, value.Kind == unstable.Bool || value.Kind == unstable.String
 	case flagvalue.ByteCount:
 		return strings.ReplaceAll(text, "_", ""), value.Kind == unstable.Integer || value.Kind == unstable.String
+	case time.Duration:
+		return text, value.Kind == unstable.String || text == "0" || isOff
 	}
-	return text, value.Kind == unstable.String
+	return text, value.Kind == unstable.String || value.Kind == unstable.Integer || isOff // such as redis = 6379, or redis = false
 }
 
 // isNumber reports whether a string holds a number.
@@ -221,7 +226,7 @@ func isNumber(text string) bool {
 func howToWrite(f *flag.Flag) string {
 	switch flagvalue.TypeOf(f).(type) {
 	case int:
-		return "write a whole number without quotes, such as " + f.Name + " = 8"
+		return "write a whole number without quotes, such as " + f.Name + " = " + flagvalue.ExampleNumber(f)
 	case float64:
 		return "write a number without quotes, such as " + f.Name + " = 2.5"
 	case bool:

@@ -63,7 +63,7 @@ func Resolve(flags *flag.FlagSet) (Origins, error) {
 		if from[e.Name] != "" {
 			continue
 		}
-		if err := flags.Set(e.Name, e.Value); err != nil {
+		if err := flagvalue.Set(flags, e.Name, e.Value); err != nil {
 			return nil, mistakeError(file, badValue(e, flags, err), flags)
 		}
 		from[e.Name] = fmt.Sprintf("%s:%d", file, e.Line)
@@ -97,7 +97,7 @@ func (from Origins) environment(flags *flag.FlagSet) (err error) {
 		if err != nil || other == originFlag || value == "" || f.Name == JSONFlag {
 			return
 		}
-		if bad := flags.Set(f.Name, value); bad != nil {
+		if bad := flagvalue.Set(flags, f.Name, value); bad != nil {
 			if flagvalue.TypeOf(f) != nil && bad.Error() == "parse error" {
 				bad = errors.New("write " + flagvalue.FormOf(f))
 			}

@@ -39,7 +39,7 @@ type Options struct {
 // Define registers the flags.
 func (o *Options) Define(flags *flag.FlagSet) {
 	service.DefineConfig(flags)
-	o.cluster.Define(flags)
+	o.cluster.DefineWithoutLocal(flags)
 	o.cluster.DefineApp(flags)
 	secret.DefineAcceptKeys(flags, &o.acceptKeys)
 	o.redis.Define(flags, "127.0.0.1:"+service.RedisPort)
@@ -55,7 +55,7 @@ func (o *Options) clientConfig(std *display.Streams) (client.Config, error) {
 	case err != nil:
 		return client.Config{}, err
 	case o.redis.Addr == "":
-		return client.Config{}, exit.AsConfig(errors.New("-redis is empty: write an address, such as 127.0.0.1:" + service.RedisPort))
+		return client.Config{}, exit.AsConfig(errors.New("a proxy needs -redis: write an address, such as 127.0.0.1:" + service.RedisPort))
 	case o.cluster.Timeout <= 0:
 		return client.Config{}, exit.Configf("-timeout %v: choose a value longer than a failover, such as 5s", o.cluster.Timeout)
 	}

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"errors"
+	"path/filepath"
 	"strings"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
@@ -19,6 +20,8 @@ func CheckArchive(given string) error {
 	switch {
 	case secret.HasPassword(given): // which the error must not repeat
 		return exit.AsConfig(errors.New("-archive has a password in it, which other users of this machine could read: " + secret.PasswordRemedy))
+	case filepath.IsAbs(given) || strings.HasPrefix(given, "~") || strings.HasPrefix(given, "."):
+		return exit.Configf("-archive %s: for a directory that all nodes share, write -archive %s%[1]s", given, DirPrefix)
 	case !strings.HasPrefix(given, DirPrefix) && scheme != "postgres" && scheme != "postgresql":
 		return exit.Configf("-archive %s: write postgres://USER@HOST/DATABASE or %s/PATH", given, DirPrefix)
 	}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/remote"
-	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store"
 	"github.com/sessnode/sessnode/wire"
@@ -18,7 +17,7 @@ import (
 
 // Export saves the sessions of a cluster in a file.
 func Export(ctx context.Context, std *display.Streams, conn remote.Flags, app, name string) error {
-	key, err := encryptionKey(std, conn.KeyFile)
+	key, err := encryptionKey(ctx, std, conn)
 	if err != nil {
 		return err
 	}
@@ -28,8 +27,9 @@ func Export(ctx context.Context, std *display.Streams, conn remote.Flags, app, n
 		return err
 	}
 	defer c.Close()
+	asked := std.Waiting("asking " + conn.Nodes)
 	slots, err := c.Slots(ctx)
-	if err != nil {
+	if asked(); err != nil {
 		return err
 	}
 	to, err := newExportFile(std, name)
@@ -52,8 +52,8 @@ func Export(ctx context.Context, std *display.Streams, conn remote.Flags, app, n
 }
 
 // encryptionKey reads the cluster's key, which protects an export. Without one it is the development key.
-func encryptionKey(std *display.Streams, file string) (wire.Key, error) {
-	key, err := secret.ReadKey(file)
+func encryptionKey(ctx context.Context, std *display.Streams, conn remote.Flags) (wire.Key, error) {
+	key, err := remote.Key(ctx, std, conn)
 	switch {
 	case err != nil:
 		return key, err

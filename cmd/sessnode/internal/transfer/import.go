@@ -34,12 +34,13 @@ func ImportFile(ctx context.Context, std *display.Streams, conn remote.Flags, ke
 			from.size = info.Size()
 		}
 	}
-	key, err := decryptionKey(conn.KeyFile, keyFile)
+	key, err := decryptionKey(ctx, std, conn, keyFile)
 	if err != nil {
 		return err
 	}
+	begun := std.Waiting("waiting for the export to begin")
 	file, err := store.NewExportReader(from, key)
-	if errors.Is(err, store.ErrExportKey) {
+	if begun(); errors.Is(err, store.ErrExportKey) {
 		err = fmt.Errorf("%w: name the source cluster's key with -from-key-file", err)
 	}
 	if err != nil {
@@ -62,11 +63,11 @@ func ImportFile(ctx context.Context, std *display.Streams, conn remote.Flags, ke
 }
 
 // decryptionKey reads the source cluster's key from the file from or, without one, uses the target cluster's key.
-func decryptionKey(own, from string) (wire.Key, error) {
+func decryptionKey(ctx context.Context, std *display.Streams, conn remote.Flags, from string) (wire.Key, error) {
 	if from != "" {
 		return secret.ReadKeyFile(from)
 	}
-	key, err := secret.ReadKey(own)
+	key, err := remote.Key(ctx, std, conn)
 	if err == nil && key.IsZero() {
 		key = wire.DevelopmentKey()
 	}

@@ -30,8 +30,9 @@ func ImportRedis(ctx context.Context, std *display.Streams, conn remote.Flags, s
 			return err
 		}
 	}
+	dialed := std.Waiting("connecting to the Redis server of -from")
 	from, err := redis.DialSource(ctx, source.URL, password)
-	if err != nil && exit.Code(err) == exit.Failed {
+	if dialed(); err != nil && exit.Code(err) == exit.Failed {
 		err = exit.AsConfig(err)
 	}
 	if err != nil {

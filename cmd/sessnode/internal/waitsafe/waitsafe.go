@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/sessnode/sessnode/client"
@@ -49,8 +50,10 @@ func Wait(ctx context.Context, std *display.Streams, conn remote.Flags, asJSON b
 	progress := std.Notice("waiting until it is safe to stop a node")
 	defer progress.End()
 	started := time.Now()
+	asked := sync.OnceFunc(std.Waiting("waiting for an answer from " + conn.Nodes + remedy(conn)))
 	for {
 		result, err := cluster.check(ctx)
+		asked()
 		result.Seconds = time.Since(started).Seconds()
 		switch {
 		case err != nil && ctx.Err() == nil:
@@ -66,6 +69,11 @@ func Wait(ctx context.Context, std *display.Streams, conn remote.Flags, asJSON b
 			return cluster.timedOut(ctx, limit)
 		}
 	}
+}
+
+// remedy follows the address of a node that does not answer.
+func remedy(conn remote.Flags) string {
+	return " (if no node runs there, name another with -node" + conn.Hint() + ")"
 }
 
 // timedOut returns the error for a wait that was ended.
@@ -90,12 +98,14 @@ type checker struct {
 // check checks all members once. It returns only errors that retrying cannot fix.
 func (k *checker) check(ctx context.Context) (safety, error) {
 	if k.client == nil {
-		c, err := k.conn.Connect(ctx)
+		attempt, cancel := context.WithTimeout(ctx, remote.TimeoutDefault) // client.Dial would try until the deadline of the whole wait
+		c, err := k.conn.Connect(attempt)
+		cancel()
 		switch {
 		case err != nil && exit.Code(err) != exit.Network:
 			return safety{}, err
 		case err != nil:
-			return safety{Waiting: "no node answers at " + k.conn.Nodes}, nil
+			return safety{Waiting: "no node answers at " + k.conn.Nodes + remedy(k.conn)}, nil
 		}
 		k.client = c
 	}
