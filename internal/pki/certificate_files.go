@@ -45,7 +45,7 @@ func (f *CertificateFiles) read() (*tls.Certificate, error) {
 	}
 	pair, err := tls.X509KeyPair(certificate, key)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrCertificate, err)
+		return nil, fmt.Errorf("%w: %s with the key %s: %w", ErrCertificate, f.certFile, f.keyFile, err)
 	}
 	return &pair, nil
 }
