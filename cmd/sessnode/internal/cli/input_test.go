@@ -14,7 +14,8 @@ func TestSessionIDFromStandardInput(t *testing.T) {
 	if id, err := SessionID(t.Context(), std, []string{"-"}); id != "the-id" || err != nil {
 		t.Errorf("sessionID = %q, %v", id, err)
 	}
-	if _, err := SessionID(t.Context(), &display.Streams{Err: io.Discard, In: strings.NewReader("")}, []string{"-"}); exit.Code(err) != exit.Usage {
+	std.In = strings.NewReader("")
+	if _, err := SessionID(t.Context(), std, []string{"-"}); exit.Code(err) != exit.Usage {
 		t.Errorf("empty input: %v", err)
 	}
 }

@@ -8,7 +8,8 @@ import (
 )
 
 func TestWaitingSaysWhatForWithinTwoSeconds(t *testing.T) {
-	for wait, want := range map[time.Duration]string{time.Second: "", 1900 * time.Millisecond: "still asking one\n", time.Hour: "still asking one\n"} {
+	const line = "still asking one\n"
+	for wait, want := range map[time.Duration]string{time.Second: "", 1900 * time.Millisecond: line, time.Hour: line} {
 		synctest.Test(t, func(t *testing.T) {
 			var out, errOut strings.Builder
 			done := (&Streams{Out: &out, Err: &errOut}).Waiting("asking one")

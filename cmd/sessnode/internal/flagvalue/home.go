@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// ExpandHome replaces ~ or ~USER at the start of a path, as a shell does. No shell sees settings files, unit files or -flag=~/x. A path that
-// exists as it is written stays: earlier releases stored sessions in a directory named ~.
+// ExpandHome replaces ~ or ~USER at the start of a path, as a shell does. No shell sees settings files, unit files or -flag=~/x. A path
+// that exists as it is written stays: earlier releases stored sessions in a directory named ~.
 func ExpandHome(path string) (string, error) {
 	if !strings.HasPrefix(path, "~") || exists(path) {
 		return path, nil

@@ -12,7 +12,8 @@ type TLSFiles struct{ Cert, Key, CA string }
 
 // Define registers the flags.
 func (t *TLSFiles) Define(flags *flag.FlagSet) {
-	flags.StringVar(&t.Cert, "tls-cert", "", "`FILE` with a PEM certificate from your own CA, instead of one derived from the key; see docs/operations/security.md")
+	flags.StringVar(&t.Cert, "tls-cert", "", "`FILE` with a PEM certificate from your own CA, instead of one derived from the key; "+
+		"see docs/operations/security.md")
 	flags.StringVar(&t.Key, "tls-key", "", "`FILE` with the certificate's PEM private key; other users must not be able to read it")
 	flags.StringVar(&t.CA, "tls-ca", "", "`FILE` with the PEM certificates of the CAs to trust")
 }

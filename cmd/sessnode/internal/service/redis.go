@@ -41,7 +41,8 @@ type RedisFlags struct {
 // Define registers the flags; addr is the default address.
 func (r *RedisFlags) Define(flags *flag.FlagSet, addr string) {
 	usage := "`ADDRESS` to serve the Redis protocol (RESP) on: TCP, such as 127.0.0.1:6379, or unix:/path; beyond " +
-		"loopback it requires a client key as the password, and either -redis-tls-cert or, without encryption, " + flagvalue.PlainPrefix + "ADDRESS"
+		"loopback it requires a client key as the password, and either -redis-tls-cert or, without encryption, " +
+		flagvalue.PlainPrefix + "ADDRESS"
 	if addr == "" {
 		usage += " (default none)"
 	}
