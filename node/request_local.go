@@ -28,7 +28,7 @@ func (n *Node) Load(ctx context.Context, l *replica.Load) (res replica.Result, e
 	own.load = *l
 	own.Load = &own.load
 	how, err := n.do(ctx, &own.Request, !l.Peek, &res) // the cache has nothing for a peek
-	if how == answeredAtOnce || how == notAsked { // the core has no reference to own
+	if how == answeredAtOnce || how == notAsked {      // the core has no reference to own
 		*own = ownLoad{}
 		n.local.loads.Put(own)
 	}

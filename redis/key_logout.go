@@ -19,14 +19,14 @@ func (s *Server) SessionOf(ctx context.Context, app string, database int, key st
 	return f.name.session(f.generation), err
 }
 
-// Logout deletes a key as DEL does under a session rule, whatever the rules are, and reports whether it existed. It records the logout of
-// a missing key too. copies is the number of nodes that are known to have it. The server need not be serving.
-func (s *Server) Logout(ctx context.Context, app string, database int, key string) (existed bool, copies int, err error) {
+// Logout deletes a key for an operator, as DEL does under a session rule, whatever the rules are. It records the logout of a missing key
+// too. copies is the number of nodes that are known to have it. The server need not be serving.
+func (s *Server) Logout(ctx context.Context, app string, database int, key string) (copies int, err error) {
 	n := name{app, database, key}
 	for giveUpAt, waited := time.Now().Add(writeTimeout), time.Duration(0); time.Now().Before(giveUpAt); {
 		f, err := s.findSettled(ctx, n, &replica.Selection{})
 		if err != nil {
-			return false, 0, err
+			return 0, err
 		}
 		if f.foreignHold(nil, time.Now()) == attrRename {
 			waited += awaitHold(ctx, waited)
@@ -46,7 +46,7 @@ func (s *Server) Logout(ctx context.Context, app string, database int, key strin
 				err = fmt.Errorf("the key is deleted here, but may survive on unreachable members: %w", err)
 			}
 		}
-		return f.session != nil, res.Copies, err
+		return res.Copies, err
 	}
-	return false, 0, errors.New("other commands kept the key busy; nothing was changed")
+	return 0, errors.New("other commands kept the key busy; nothing was changed")
 }

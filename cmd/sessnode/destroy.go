@@ -76,7 +76,8 @@ func destroy(ctx context.Context, finder *lookup.Finder, text string, inAdvance 
 	if len(doomed) == 0 {
 		return destroyMissing(ctx, finder, found, inAdvance)
 	}
-	for _, m := range doomed {
+	for i := 0; i < len(doomed); i++ {
+		m := doomed[i]
 		copies, err := finder.End(ctx, m)
 		if err != nil {
 			return lines, err
@@ -85,6 +86,11 @@ func destroy(ctx context.Context, finder *lookup.Finder, text string, inAdvance 
 			return lines, fmt.Errorf("the key is deleted, but %w", err)
 		}
 		lines += fmt.Sprintf("session %s of %s is destroyed; copies: %d\n", m.Name(), display.Quote(m.Key.App), copies)
+		next, err := finder.Successors(ctx, m) // a login may have renewed it since it was found
+		if err != nil {
+			return lines, err
+		}
+		doomed = append(doomed, next...)
 	}
 	if found.Partial {
 		lines += "a member is unreachable: if it still serves, the session ends there when it is back\n"

@@ -20,8 +20,7 @@ import (
 // known to have the logout.
 func (f *Finder) End(ctx context.Context, m Match) (copies int, err error) {
 	if m.RedisKey != "" {
-		_, copies, err = f.redis.Logout(ctx, m.Key.App, m.Database, m.RedisKey)
-		return copies, err
+		return f.redis.Logout(ctx, m.Key.App, m.Database, m.RedisKey)
 	}
 	res, err := f.client.Commit(ctx, &replica.Commit{Key: m.Key, Destroy: true, Reason: replica.ReasonOperator})
 	return res.Copies, err
