@@ -24,9 +24,10 @@ func keygenCommand(std *display.Streams) *ffcli.Command {
 	ofClient := flags.Bool("client", false, "derive the client key from the cluster key in -from or "+secret.KeyVariable)
 	from := flags.String("from", "", "`FILE` with the cluster key to derive from, or with -app also a client key; needs -client")
 	app := flags.String("app", "", "the only `APP`lication whose sessions the key gives access to; needs -client")
+	ifMissing := flags.Bool("if-missing", false, "succeed, and change nothing, if the file of -o already has such a key")
 	return &ffcli.Command{
 		Name:       "keygen",
-		ShortUsage: "sessnode keygen [-o FILE] [-client [-from FILE] [-app APP]]",
+		ShortUsage: "sessnode keygen [-o FILE [-if-missing]] [-client [-from FILE] [-app APP]]",
 		ShortHelp:  "generate a cluster key, or derive a client key from it",
 		LongHelp: `Nodes and operators use the cluster key. Applications use a client key, which gives access to sessions only. A cluster
 key always yields the same client key. With -app, the key gives access to the sessions of one application; nodes need no
@@ -41,9 +42,15 @@ EXAMPLE
 			if err := cli.NoArguments(args); err != nil {
 				return err
 			}
+			if *ifMissing && *output == "" {
+				return exit.Usagef("-if-missing requires -o: name the key's file")
+			}
 			key, err := chooseKey(*ofClient, *from, *app)
 			if err != nil {
 				return err
+			}
+			if _, err := os.Stat(*output); *ifMissing && err == nil {
+				return keepKey(std, key, *output)
 			}
 			return putKey(std, key, *output)
 		},
@@ -72,6 +79,19 @@ func chooseKey(ofClient bool, from, app string) (wire.Key, error) {
 		return cluster.AppKey(app)
 	}
 	return cluster.ClientKey()
+}
+
+// keepKey returns an error unless the file has a key that can stand for the new one: the same client key, or any cluster key.
+func keepKey(std *display.Streams, key wire.Key, file string) error {
+	old, err := secret.ReadKeyFile(file)
+	if err != nil {
+		return err
+	}
+	if old.IsClient() != key.IsClient() || key.IsClient() && old.Text() != key.Text() {
+		return exit.Configf("%s has another kind of key, or that of another cluster or application: remove it or choose another name", file)
+	}
+	_, err = fmt.Fprintf(std.Err, "%s exists and is kept; fingerprint %s\n", display.Escape(file), old.Fingerprint())
+	return err
 }
 
 // putKey writes a key to standard output or to a new file that only its owner can read. It prints the key's fingerprint,
