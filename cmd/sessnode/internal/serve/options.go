@@ -27,6 +27,7 @@ type Options struct {
 	disk                    string
 	archive, archiveCluster string
 	clock                   string // file with an error for the node's clock, for tests
+	requireZone             bool
 
 	// Keys and certificates.
 	KeyFile    string
@@ -53,6 +54,7 @@ func (s *Options) Define(flags *flag.FlagSet) {
 	flagvalue.DefineDuration(flags, &s.conf.AloneAfter, "alone-after", node.AloneAfterDefault, "how long a node with a saved cluster waits for the other members before it continues without them")
 	flags.StringVar(&s.conf.Name, "name", "", "`NAME` of this node, the same at each start (default the host's name, followed by -PORT unless the port is 7946)")
 	flags.StringVar(&s.conf.Zone, "zone", "", "`ZONE`, such as a rack or availability zone: replicas go to different zones if there are enough")
+	flags.BoolVar(&s.requireZone, "require-zone", false, "refuse to start if -zone is empty, for a zone that comes from a label or a script")
 	flags.IntVar(&s.conf.Slots, "slots", node.SlotsDefault, "`number` of slots (shards), the same on all nodes")
 	flags.IntVar(&s.backups, "backups", 1, "`number` of replicas in addition to the primary: 0, 1 or 2, the same on all nodes")
 	flags.IntVar(&s.conf.MinCopies, "min-copies", 1, "`number` of copies that a write must reach before it is acknowledged")
@@ -150,6 +152,9 @@ func (s *Options) check(conf node.Config) error {
 	switch {
 	case conf.Slots == 0:
 		return exit.Configf("-slots 0: choose 1 to 16384")
+	case s.requireZone && conf.Zone == "":
+		return exit.Configf("-require-zone is set, and -zone is empty: name the zone; in Kubernetes, the pod gets it from its machine's " +
+			"label topology.kubernetes.io/zone, in 1.35 or later")
 	case s.drain < 0:
 		return exit.Configf("-drain-deadline %v: choose 0, to leave at once, or more", s.drain)
 	case conf.MinCopies == 0:
