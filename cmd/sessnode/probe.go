@@ -3,6 +3,8 @@ package main
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -22,6 +24,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/service"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/settings"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/sidecar"
+	"github.com/sessnode/sessnode/internal/usertext"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -29,9 +32,13 @@ import (
 // probeTimeout is longer than the two seconds after which /livez itself gives up.
 const probeTimeout = 2500 * time.Millisecond
 
+// nodeHost is the name in the certificate of every node, see wire.PKI.
+const nodeHost = "node.sessnode"
+
 func probeCommand(std *display.Streams) *ffcli.Command {
 	flags := cli.NewFlags("probe")
-	addr := flags.String("admin", node.ListenDefault, "`ADDRESS` of the node's admin listener: TCP, or unix:/path")
+	addr := flags.String("admin", node.ListenDefault, "`ADDRESS` of the node's admin listener: TCP, https://host:port, or unix:/path")
+	authorities := flags.String("tls-ca", "", "`FILE` with the PEM certificates of the CAs to trust, for an https:// address")
 	var access service.AdminFlags
 	access.DefineToken(flags)
 	settings.DefineLocal(flags, func(local settings.Local) {
@@ -52,7 +59,8 @@ func probeCommand(std *display.Streams) *ffcli.Command {
 		ShortUsage: "sessnode probe [flags] ready | live",
 		ShortHelp:  "run a readiness or liveness check against the local node",
 		LongHelp: `The command requests /readyz or /livez from the admin listener, for health checks in containers without curl. It exits
-with 0 if the check passes, with 1 and the reason if it fails, and with 4 if there is no answer.
+with 0 if the check passes, with 1 and the reason if it fails, and with 4 if there is no answer. A node with your own
+certificates uses TLS if its admin listener is reachable beyond loopback: then write https:// before the address.
 
 EXAMPLE
   sessnode probe ready
@@ -71,7 +79,7 @@ EXAMPLE
 				return err
 			}
 			asked := std.Waiting("asking " + *addr)
-			answer, err := probe(ctx, *addr, "/"+args[0]+"z", conf.Token)
+			answer, err := probe(ctx, *addr, "/"+args[0]+"z", conf.Token, *authorities)
 			if asked(); err != nil {
 				return err
 			}
@@ -82,17 +90,26 @@ EXAMPLE
 }
 
 // probe requests a path of the admin listener and returns its text, or an error unless the status is 200.
-func probe(ctx context.Context, addr, path, token string) (string, error) {
+func probe(ctx context.Context, addr, path, token, authorities string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	host, transport := hostport.WithPort(addr, wire.PortDefault), &http.Transport{DisableKeepAlives: true} // no proxy
+	scheme, transport := "http://", &http.Transport{DisableKeepAlives: true} // no proxy
+	host, isSecure := strings.CutPrefix(addr, "https://")
+	if isSecure {
+		roots, err := readAuthorities(authorities)
+		if err != nil {
+			return "", err
+		}
+		scheme, transport.TLSClientConfig = "https://", &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: roots, ServerName: nodeHost}
+	}
+	host = hostport.WithPort(host, wire.PortDefault)
 	if socket, ok := strings.CutPrefix(addr, "unix:"); ok {
 		host = "localhost"
 		transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, "unix", socket)
 		}
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+host+path, nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+host+path, nil)
 	if err != nil {
 		return "", exit.Usagef("-admin %s: write host:port or unix:/path", addr)
 	}
@@ -113,4 +130,20 @@ func probe(ctx context.Context, addr, path, token string) (string, error) {
 		return "", errors.New(cmp.Or(text, response.Status))
 	}
 	return text, nil
+}
+
+// readAuthorities reads the file of -tls-ca.
+func readAuthorities(file string) (*x509.CertPool, error) {
+	if file == "" {
+		return nil, exit.Usagef("an https:// address needs the node's CA: name its certificate with -tls-ca")
+	}
+	text, err := usertext.ReadFile(file, 1<<20)
+	if err != nil {
+		return nil, exit.Configf("-tls-ca: %w", err)
+	}
+	roots := x509.NewCertPool()
+	if !roots.AppendCertsFromPEM(text) {
+		return nil, exit.Configf("-tls-ca %s contains no PEM certificate: name the file with your CA's certificate", file)
+	}
+	return roots, nil
 }
