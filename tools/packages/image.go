@@ -12,6 +12,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 )
 
@@ -36,6 +37,15 @@ type descriptor struct {
 	Size        int               `json:"size"`
 	Platform    *imagePlatform    `json:"platform,omitempty"`
 	Annotations map[string]string `json:"annotations,omitempty"`
+}
+
+// path returns the name of the blob in the archive.
+func (d descriptor) path() string { return "blobs/" + strings.Replace(d.Digest, ":", "/", 1) }
+
+// dockerImage is an entry of manifest.json. Without the containerd image store, Docker loads only that list, and a tag means one platform.
+type dockerImage struct {
+	Config           string
+	RepoTags, Layers []string
 }
 
 type imagePlatform struct {
@@ -81,16 +91,22 @@ func makeImage(_ context.Context, b *build) error {
 	return writeFile(name, func(w io.Writer) error {
 		image := imageWriter{archive: tar.NewWriter(w), at: b.time}
 		all := index{SchemaVersion: 2, MediaType: typeIndex}
+		tag := "localhost/sessnode:" + b.version // the name that Podman gives it
+		var forDocker []dockerImage
 		for _, p := range b.platforms {
 			if p.os == "linux" {
-				all.Manifests = append(all.Manifests, image.platform(b, p))
+				d, m := image.platform(b, p)
+				all.Manifests = append(all.Manifests, d)
+				forDocker = append(forDocker, dockerImage{m.Config.path(), []string{tag + "-" + p.arch}, []string{m.Layers[0].path()}})
 			}
 		}
 		if len(all.Manifests) == 0 {
 			return errors.New("images are for Linux: name linux/amd64 among the platforms")
 		}
 		whole := image.json(typeIndex, all)
-		whole.Annotations = map[string]string{"org.opencontainers.image.ref.name": "sessnode:" + b.version}
+		whole.Annotations = map[string]string{"org.opencontainers.image.ref.name": "sessnode:" + b.version, "io.containerd.image.name": tag}
+		forDocker[0].RepoTags = append(forDocker[0].RepoTags, tag)
+		image.file("manifest.json", marshal(forDocker))
 		image.file("index.json", marshal(index{2, typeIndex, []descriptor{whole}}))
 		image.file("oci-layout", []byte(`{"imageLayoutVersion": "1.0.0"}`))
 		return errors.Join(image.err, image.archive.Close())
@@ -112,9 +128,9 @@ func (w *imageWriter) file(name string, text []byte) {
 
 // blob adds a file under its digest.
 func (w *imageWriter) blob(mediaType string, text []byte) descriptor {
-	sum := sha256.Sum256(text)
-	w.file(fmt.Sprintf("blobs/sha256/%x", sum), text)
-	return descriptor{MediaType: mediaType, Digest: fmt.Sprintf("sha256:%x", sum), Size: len(text)}
+	d := descriptor{MediaType: mediaType, Digest: fmt.Sprintf("sha256:%x", sha256.Sum256(text)), Size: len(text)}
+	w.file(d.path(), text)
+	return d
 }
 
 func (w *imageWriter) json(mediaType string, v any) descriptor { return w.blob(mediaType, marshal(v)) }
@@ -129,15 +145,16 @@ func marshal(v any) []byte {
 }
 
 // platform adds the image for one platform.
-func (w *imageWriter) platform(b *build, p platform) descriptor {
+func (w *imageWriter) platform(b *build, p platform) (descriptor, manifest) {
 	layer, err := imageLayer(p.binary, b.time)
 	if w.err == nil {
 		w.err = err
 	}
 	config := configOf(b, p, layer)
-	d := w.json(typeManifest, manifest{2, typeManifest, w.json(typeConfig, config), []descriptor{w.blob(typeLayer, compressed(layer))}})
+	m := manifest{2, typeManifest, w.json(typeConfig, config), []descriptor{w.blob(typeLayer, compressed(layer))}}
+	d := w.json(typeManifest, m)
 	d.Platform = &config.imagePlatform
-	return d
+	return d, m
 }
 
 // configOf has a container run a node whose data are in the volume.
