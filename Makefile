@@ -24,6 +24,8 @@ JAR_DATE    := 2026-01-01T00:00:00Z
 SUDO        := $(shell [ "$$(id -u)" = 0 ] || echo sudo -n)
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.9.0
+# Another Helm may be named, as in HELM=/usr/local/bin/helm.
+HELM        ?= bin/helm-4.2.0
 
 # What the tests need from Debian, as PACKAGE or PACKAGE:PROGRAM, see .ci/debian-packages.
 DEBIAN_TEST    := gcc:gcc libc6-dev curl:curl e2fsprogs fish:fish groff-base:groff haproxy:haproxy iproute2 nginx-light:nginx openssl:openssl \
@@ -59,7 +61,7 @@ MAVEN = $(MVN) --batch-mode --no-transfer-progress
 MAVEN_JAVA = $(MAVEN) --file java/pom.xml -Drevision=$(JAR_VERSION) -Dproject.build.outputTimestamp=$(JAR_DATE)
 
 # The adapters are modules of their own, so that only their users depend on the libraries that they adapt.
-NESTED := $(dir $(wildcard client/*/go.mod redis/*/go.mod bench/*/go.mod tools/compat/go.mod tools/compat/*/go.mod examples/*/go.mod examples/redis/*/go.mod))
+NESTED := $(dir $(wildcard client/*/go.mod redis/*/go.mod bench/*/go.mod deploy/*/go.mod tools/compat/go.mod tools/compat/*/go.mod examples/*/go.mod examples/redis/*/go.mod))
 # $(call nested,COMMAND) runs a command in each of them, and ends at the first failure.
 nested = @for dir in $(NESTED); do echo "$$dir: $(1)"; (cd $$dir && $(1)) || exit 1; done
 # $(call released,COMMAND) runs a command with the release checked out in $$dir/tree, where $$dir goes afterwards.
@@ -73,7 +75,7 @@ peers_beside_release = $(call released,(cd "$$dir/tree" && $(GO) build -o "$$dir
 	bin/peers -from "$$dir" $(1))
 
 .DEFAULT_GOAL := help
-.PHONY: help check static format vet modules vuln lint imports cross race race-in-process race-processes test test-all ci-packages splits hundred replay fuzz bench-micro bench bench-java bench-java-if-possible bench-site bench-tomcat bench-network bench-release bin/peers figures page chaos chaos-ci chaos-network chaos-guard blackouts chaos-mutants compat upgrade-test stored-data-test install-test cover build packages image release package-test container-test release-test console-packages console-test applications-packages redis-applications redis-packages redis-test proxy-test direct-test java java-test java-build java-run java-tools tomcats archive-packages archive-test alerts-test alerts-record demo clean
+.PHONY: help check static format vet modules vuln lint imports cross race race-in-process race-processes test test-all ci-packages splits hundred replay fuzz bench-micro bench bench-java bench-java-if-possible bench-site bench-tomcat bench-network bench-release bin/peers figures page chaos chaos-ci chaos-network chaos-guard blackouts chaos-mutants compat upgrade-test stored-data-test install-test cover build packages image release package-test container-test deploy-test release-test console-packages console-test applications-packages redis-applications redis-packages redis-test proxy-test direct-test java java-test java-build java-run java-tools tomcats archive-packages archive-test alerts-test alerts-record demo clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -167,13 +169,16 @@ test-all: ## the long suites that .ci/run leaves out: cross, all of race, fuzzin
 	for release in $(or $(FROM),$(RELEASES)); do $(MAKE) package-test FROM=$$release || exit 1; done
 	$(MAKE) container-test
 
-ci-packages: # all that .ci/run needs from Debian, npm and PyPI
+ci-packages: # all that .ci/run needs from Debian, npm and PyPI, and Helm
 	.ci/debian-packages $(sort $(DEBIAN_TEST) $(DEBIAN_CONSOLE) $(DEBIAN_REDIS) $(DEBIAN_APPS) $(DEBIAN_ARCHIVE) $(DEBIAN_ALERTS) $(DEBIAN_JAVA))
-	$(MAKE) -j 3 $(NPM_CONSOLE) $(NPM_REDIS) $(APPS_PACKAGES)
+	$(MAKE) -j 3 $(NPM_CONSOLE) $(NPM_REDIS) $(APPS_PACKAGES) $(HELM)
 
 %/node_modules: %/package-lock.json
 	npm ci --prefix $(@D) --no-audit --no-fund --prefer-offline
 	@touch $@
+
+bin/helm-%:
+	GO=$(GO) .ci/helm $* $@
 
 bin/examples/flask/installed: $(APPS)/flask/requirements.txt
 	/usr/bin/python3 -m venv --clear $(@D)
@@ -310,6 +315,10 @@ container-test: ## run the image and, under systemd, the service of the .deb, in
 	$(GO) run ./tools/packages -out bin/container-test -platforms linux/$$($(GO) env GOARCH) packages image
 	$(SUDO) .ci/image-test bin/container-test/*-image.tar
 	$(SUDO) .ci/service-test bin/container-test/*.deb
+
+deploy-test: build archive-packages $(HELM) ## lint and render the Helm charts, and run them and the Compose file in namespaces (root); ARGS=-update writes deploy/kubernetes
+	.ci/debian-packages iproute2
+	$(GO) -C deploy/e2e test -count 1 -parallel 4 -timeout 10m -v -sessnode $(CURDIR)/bin/sessnode -helm $(abspath $(HELM)) $(ARGS)
 
 release-test: java-tools ## release the last commit in a clone, and get the adapters, the command and the jars by their version
 	.ci/release-test

@@ -19,7 +19,6 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
-	"github.com/sessnode/sessnode/cmd/sessnode/internal/remote"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/sdnotify"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/serve"
@@ -181,16 +180,9 @@ func TestKubernetesManifestMatchesCommands(t *testing.T) {
 	if err := limit.Set(one(`limits: {memory: ([0-9]+)Gi}`) + "GiB"); err != nil || int(limit) < 2*s.MemoryBytes {
 		t.Errorf("sessions may take %d bytes, the pod %d: it needs twice as much (%v)", s.MemoryBytes, limit, err)
 	}
-	var conn remote.Flags
-	drain := cli.NewFlags("drain")
-	defineDrain(drain, &conn)
-	deadline := drain.Duration("deadline", 0, "")
-	if err := drain.Parse(strings.Split(one(`\[sessnode, drain, (.*?)\]`), ", ")); err != nil {
-		t.Error(err)
-	}
 	grace, err := time.ParseDuration(one(`(?m)^      terminationGracePeriodSeconds: ([0-9]+)`) + "s")
-	if err != nil || grace <= *deadline+s.DrainDeadline {
-		t.Errorf("a pod is killed after %v (%v), it needs %v and %v", grace, err, *deadline, s.DrainDeadline)
+	if err != nil || grace <= s.DrainDeadline {
+		t.Errorf("a pod is killed after %v (%v), it drains for %v", grace, err, s.DrainDeadline)
 	}
 	if replicas := one(`replicas: ([0-9]+)`); replicas != fmt.Sprint(s.Expect) {
 		t.Errorf("%s pods, %d are expected", replicas, s.Expect)

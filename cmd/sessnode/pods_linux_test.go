@@ -23,10 +23,10 @@ import (
 
 // manifest has the commands and probes in the manifest of the pods.
 type manifest struct {
-	serve, ready, live, stop []string
-	replicas                 int
-	liveTimeout              time.Duration
-	replacedAfter            time.Duration // longest time until a hanging pod is replaced
+	serve, ready, live []string
+	replicas           int
+	liveTimeout        time.Duration
+	replacedAfter      time.Duration // longest time until a hanging pod is replaced
 }
 
 func readManifest(t *testing.T) manifest {
@@ -57,7 +57,6 @@ func readManifest(t *testing.T) manifest {
 		serve:       append(list(`\n +command: \[(.*?)\]`), args...),
 		ready:       list(`(?s)readinessProbe:\s+exec: {command: \[(.*?)\]`),
 		live:        list(`(?s)livenessProbe:\s+exec: {command: \[(.*?)\]`),
-		stop:        list(`(?s)preStop:\s+exec: {command: \[(.*?)\]`),
 		replicas:    number(`replicas: (\d+)`),
 		liveTimeout: time.Duration(timeout) * time.Second,
 		replacedAfter: time.Duration(probe("periodSeconds")*probe("failureThreshold")+timeout+probe("terminationGracePeriodSeconds")) *
@@ -217,9 +216,7 @@ func runPods(t *testing.T, m manifest, prefix, bits string) {
 	if out, err := p.command(t.Context(), 1, addrs[1], safe).CombinedOutput(); err != nil {
 		t.Errorf("after a pod has hung: %v %s", err, out)
 	}
-	if out, err := p.command(t.Context(), 1, addrs[1], m.stop).CombinedOutput(); err != nil {
-		t.Errorf("preStop: %v %s", err, out)
-	}
+	p.must(nodes[1].Process.Signal(syscall.SIGTERM))
 	if err := nodes[1].Wait(); err != nil {
 		t.Errorf("a drained pod exits with %v\n%s", err, logs[1].String())
 	}

@@ -1,23 +1,29 @@
 # An application with a sessnode proxy sidecar, for the nodes of sessnode.yaml (Kubernetes 1.29 or later). docs/guide/redis-proxy.md explains
 # the parts. First derive the application key from the cluster key:
 #   sessnode keygen -client -app shop -from sessnode-key -o shop.key && kubectl create secret generic shop-sessions --from-file=sessnode-key=shop.key
+# This is the chart deploy/helm/shop with its default values; 'make deploy-test ARGS=-update' writes all below this comment.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: shop
+  name: "shop"
 spec:
   replicas: 2
   selector:
-    matchLabels: {app: shop}
+    matchLabels: {app: "shop"}
   template:
     metadata:
-      labels: {app: shop}
+      labels: {app: "shop"}
     spec:
       initContainers:
         - name: sessnode-proxy
           restartPolicy: Always # a sidecar: it starts before the application, and stops after it
-          image: registry.example.org/sessnode:v0.1.0
-          command: [sessnode, proxy, -node=sessnode:7946, -redis=127.0.0.1:6379, -log=json]
+          image: "registry.example.org/sessnode:v0.1.0"
+          imagePullPolicy: IfNotPresent
+          command: [sessnode, proxy]
+          args:
+            - "-node=sessnode:7946"
+            - -redis=127.0.0.1:6379
+            - -log=json
           env:
             - {name: CREDENTIALS_DIRECTORY, value: /etc/sessnode} # contains the key, sessnode-key
           # The application starts when the cluster serves. There is no readiness probe: an outage of the cluster would take all pods out
@@ -32,22 +38,30 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 3
           resources:
-            requests: {cpu: 100m, memory: 64Mi}
-            limits: {memory: 256Mi}
+            limits:
+              memory: 256Mi
+            requests:
+              cpu: 100m
+              memory: 64Mi
           securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
             runAsNonRoot: true
             runAsUser: 7946
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
-            seccompProfile: {type: RuntimeDefault}
+            seccompProfile:
+              type: RuntimeDefault
           volumeMounts:
-            - {name: key, mountPath: /etc/sessnode, readOnly: true} # the application's container does not get the key
+            - {name: sessnode-proxy, mountPath: /etc/sessnode, readOnly: true} # the application's container does not get the key
       containers:
         - name: shop
-          image: registry.example.org/shop:latest
+          image: "registry.example.org/shop:latest"
           env:
             - {name: REDIS_URL, value: "redis://127.0.0.1:6379"}
       volumes:
-        - name: key
-          secret: {secretName: shop-sessions}
+        - name: sessnode-proxy
+          projected:
+            sources:
+              - secret: {name: "shop-sessions", items: [{key: sessnode-key, path: sessnode-key}]}

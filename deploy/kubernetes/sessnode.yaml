@@ -4,56 +4,82 @@
 #   skopeo copy --all oci-archive:sessnode-v0.1.0-image.tar docker://registry.example.org/sessnode:v0.1.0
 # Applications connect to sessnode-0.sessnode:7946 and the others, with a client key.
 # A client-side 'kubectl apply' merges ports by their number alone. To add the TCP port to existing objects, use --server-side.
+# This is the chart deploy/helm/sessnode with its default values; 'make deploy-test ARGS=-update' writes all below this comment.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: "sessnode"
+  labels:
+    app: "sessnode"
+    app.kubernetes.io/name: sessnode
+    app.kubernetes.io/instance: "sessnode"
+spec:
+  maxUnavailable: 1 # by default a session has two copies
+  selector:
+    matchLabels: {app: "sessnode"}
+---
 apiVersion: v1
 kind: Service
 metadata:
-  name: sessnode
-  labels: {app: sessnode}
+  name: "sessnode"
+  labels:
+    app: "sessnode"
+    app.kubernetes.io/name: sessnode
+    app.kubernetes.io/instance: "sessnode"
+    app.kubernetes.io/component: nodes
 spec:
   clusterIP: None
   publishNotReadyAddresses: true # nodes must find each other before they are ready
-  selector: {app: sessnode}
+  selector: {app: "sessnode"}
   ports:
     - {name: sessnode, port: 7946, protocol: UDP} # nodes, and clients without TCP
     - {name: clients, port: 7946, protocol: TCP}
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: sessnode
-spec:
-  maxUnavailable: 1 # each session has two copies
-  selector:
-    matchLabels: {app: sessnode}
----
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: sessnode
-  labels: {app: sessnode}
+  name: "sessnode"
+  labels:
+    app: "sessnode"
+    app.kubernetes.io/name: sessnode
+    app.kubernetes.io/instance: "sessnode"
 spec:
-  serviceName: sessnode
+  serviceName: "sessnode"
   replicas: 3
   podManagementPolicy: Parallel # a pod becomes ready only when -expect nodes have met
   minReadySeconds: 15 # slots move to a restarted pod after 10 s (-settle)
   selector:
-    matchLabels: {app: sessnode}
+    matchLabels: {app: "sessnode"}
   template:
     metadata:
-      labels: {app: sessnode}
+      labels:
+        app: sessnode
+        app.kubernetes.io/instance: sessnode
+        app.kubernetes.io/name: sessnode
     spec:
-      terminationGracePeriodSeconds: 180 # more than preStop and -drain-deadline together
+      terminationGracePeriodSeconds: 180 # SIGTERM drains the node for up to -drain-deadline; then it completes its disk and archive
+      automountServiceAccountToken: false
+      enableServiceLinks: false # their variables would begin with SESSNODE_, like settings
       topologySpreadConstraints:
-        - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: DoNotSchedule, labelSelector: {matchLabels: {app: sessnode}}}
-        - {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: sessnode}}}
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector: {matchLabels: {app: "sessnode"}}
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector: {matchLabels: {app: "sessnode"}}
       securityContext:
+        fsGroup: 7946
+        fsGroupChangePolicy: OnRootMismatch
         runAsNonRoot: true
         runAsUser: 7946
-        fsGroup: 7946
-        seccompProfile: {type: RuntimeDefault}
+        seccompProfile:
+          type: RuntimeDefault
       containers:
         - name: sessnode
-          image: registry.example.org/sessnode:v0.1.0
+          image: "registry.example.org/sessnode:v0.1.0"
+          imagePullPolicy: IfNotPresent
           command: [sessnode, serve]
           # The node's name is the host name, which is the pod's and does not change. The pod's address changes, so it is passed here.
           # It has no port, because Kubernetes writes IPv6 addresses without the brackets that a port would need.
@@ -63,20 +89,24 @@ spec:
             - -join=sessnode:7946
             - -expect=3
             - -join-timeout=5m
-            - -memory=1600MiB
-            - -drain-deadline=25s
+            - -memory=1638MiB
+            - -drain-deadline=2m
             - -log=json
-          # -zone is not set: it is a label of the machine, and the downward API has only fields of the pod. An init container with access
-          # to Kubernetes nodes could write it to a file for -config.
+          # Keys and certificates are set here, so that the probes and 'kubectl exec' find them too.
           env:
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
-            - {name: CREDENTIALS_DIRECTORY, value: /etc/sessnode} # contains the key, sessnode-key; its mode is not checked, as fsGroup changes it
-            - {name: GOMEMLIMIT, value: 3600MiB} # collect garbage more often before the kernel kills the process
+            - {name: CREDENTIALS_DIRECTORY, value: /etc/sessnode} # contains the key, sessnode-key
+            - {name: GOMEMLIMIT, value: 3686MiB} # collect garbage more often before the kernel kills the process
           ports:
             - {name: sessnode, containerPort: 7946, protocol: UDP}
             - {name: clients, containerPort: 7946, protocol: TCP}
-          # The probes run inside the pod: the admin listener is on loopback, and the kubelet cannot send a token from a secret.
+          # The probes run inside the pod: the admin listener is on loopback, or needs a token, which the kubelet cannot take from a secret.
+          startupProbe: # a node does not answer while it reads its disk or restores the archive
+            exec: {command: [sessnode, probe, live]}
+            periodSeconds: 2
+            timeoutSeconds: 3
+            failureThreshold: 1800
           readinessProbe:
             exec: {command: [sessnode, probe, ready]}
             periodSeconds: 5
@@ -87,24 +117,23 @@ spec:
             timeoutSeconds: 3
             failureThreshold: 3
             terminationGracePeriodSeconds: 10 # a pod that hangs cannot drain
-          lifecycle:
-            preStop:
-              exec: {command: [sessnode, drain, -node=127.0.0.1:7946, -deadline=2m]}
           resources:
             requests: {cpu: "1", memory: 4Gi}
-            limits: {memory: 4Gi} # 2.5 times -memory. No CPU limit: a pod that is throttled for half a second causes a failover
+            limits: {memory: 4Gi} # 2.5 times -memory. No CPU limit: throttling causes failovers
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
           volumeMounts:
-            - {name: key, mountPath: /etc/sessnode, readOnly: true}
+            - {name: secrets, mountPath: /etc/sessnode, readOnly: true}
             - {name: state, mountPath: /data} # where the image keeps the members and the sessions
       volumes:
-        - name: key
-          secret: {secretName: sessnode}
+        - name: secrets
+          projected:
+            sources:
+              - secret: {name: "sessnode", items: [{key: sessnode-key, path: sessnode-key}]}
   volumeClaimTemplates:
-    - metadata: {name: state} # sessions, encrypted, and the members
+    - metadata: {name: state} # sessions, encrypted, and the members. No labels: an upgrade cannot change anything here
       spec:
         accessModes: [ReadWriteOnce]
-        resources: {requests: {storage: 10Gi}} # 3 times -memory, and some room
+        resources: {requests: {storage: 10Gi}}

@@ -4,6 +4,7 @@ import (
 	"context"
 	_ "embed"
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"slices"
 
@@ -58,6 +59,7 @@ func (s *Shop) Handler() http.Handler {
 	mux.HandleFunc("DELETE /api/cart/{item}", s.remove)
 	mux.HandleFunc("POST /api/visit", s.visit)
 	mux.HandleFunc("GET /api/where", s.where)
+	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ready") }) // for sessnode probe
 	return s.sessions.Wrap(mux)
 }
 
