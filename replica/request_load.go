@@ -63,7 +63,7 @@ func (s *Slot) Load(now Instant, t Token, l *Load, fx *Effects) {
 		return
 	}
 	if now.Mono-r.accessed < busyWithin {
-		r.passing = false
+		s.keepUnpacked(r)
 	}
 	s.slideExpiry(now, t, r, res, fx)
 }

@@ -28,10 +28,10 @@ type Slot struct {
 	// What every request needs comes first, then what commits need: see Prefetcher.
 	num       uint32
 	hasCold   bool // some sessions may be cold
-	passing   bool // some sessions may be passing, see packPassing
 	role      Role
 	cfg       *Config
-	claim     Claim // under which the node plays its role; for Absent and Holder the last one known
+	claim     Claim     // under which the node plays its role; for Absent and Holder the last one known
+	passing   []*record // to be packed as soon as they have nothing pending, see packPassing; at most passingMax
 	records   records
 	tableRoom recordTable // backs the table of records, sorted and upkeep
 	tail      tail

@@ -1,5 +1,7 @@
 package replica
 
+import "github.com/sessnode/sessnode/internal/offheap"
+
 // Prefetcher brings what a batch of messages will need into the CPU cache. It changes nothing.
 //
 // A message follows a chain of pointers from its slot to the attributes of its session, and waits for memory at each link:
@@ -23,7 +25,8 @@ type chain struct {
 	name    string // of the first attribute that it changes
 	compare bool   // it is a load that looks at the timestamps of all attributes
 
-	record  *record
+	number  recordNumber // probably that of the key
+	record  *record      // nil if that is off-heap
 	session *Session
 }
 
@@ -113,7 +116,8 @@ func (c *chain) readTables() (sum uint64) {
 func (c *chain) findRecord() (sum uint64) {
 	s := c.slot
 	if c.key != 0 {
-		c.record = s.records.table.onHeap(s.records.index.Find(c.key, func(recordNumber) bool { return true }))
+		c.number = s.records.index.Find(c.key, func(recordNumber) bool { return true })
+		c.record = s.records.table.onHeap(c.number)
 	}
 	if c.onlyReads() {
 		return 0
@@ -136,12 +140,23 @@ func (c *chain) findRecord() (sum uint64) {
 
 func (c *chain) readRecord() uint64 {
 	if c.record == nil {
-		return 0
+		return uint64(c.offHeap())
 	}
 	return uint64(c.record.accessed)
 }
 
+// offHeap returns where the arena has the chain's session; zero: nowhere.
+func (c *chain) offHeap() offheap.Ref {
+	if t := c.slot.records.table; c.record == nil && t.isOffHeap(c.number) {
+		return t.offHeap[c.number].packed
+	}
+	return 0
+}
+
 func (c *chain) readVersions() uint64 {
+	if ref := c.offHeap(); ref != 0 {
+		return uint64(c.slot.records.table.arena.Size(ref))
+	}
 	r := c.record
 	if r == nil || r.versions == nil {
 		return 0
@@ -151,6 +166,10 @@ func (c *chain) readVersions() uint64 {
 }
 
 func (c *chain) readSession() uint64 {
+	if ref := c.offHeap(); ref != 0 {
+		var first [1]byte
+		return uint64(c.slot.records.table.arena.Read(ref, first[:])[0])
+	}
 	v := c.session
 	if v == nil {
 		return 0

@@ -38,7 +38,6 @@ type versions struct {
 	inStore       bool     // every value of the newest version is there
 	unsaved       bool     // listed in saving.changed
 	stored        bool     // the store has the session, or gets it with saving.parts
-	passing       bool     // to be packed as soon as nothing is pending; see packPassing
 	readFor       reader   // the purpose for which the values were read from disk, until they are used
 	attrsBytes    uint32   // of the live attributes of a live session, as in slotUsage.live
 	coolableBytes uint32   // as in slotUsage.coolableBytes

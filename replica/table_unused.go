@@ -2,7 +2,6 @@ package replica
 
 import (
 	"math"
-	"slices"
 	"time"
 )
 
@@ -67,37 +66,8 @@ func (s *Slot) unpack(r *record) {
 	v.Key = r.ownKey.hold(v.Key)
 	v.summary = summarize(v.Attrs)
 	r.attrsBytes, r.coolableBytes = v.summary.liveBytes, uint32(s.cfg.Memory.coolable(v))
-	r.passing = r.sizeBytes() <= smallBytesMax && !as.cold && s.cfg.Clock.now.Wall-v.Stamp.Wall() >= busyWithin.Milliseconds()
-	s.passing = s.passing || r.passing
-}
-
-// A small session is only passing through the heap, unless it is read twice or changed twice within busyWithin.
-const (
-	smallBytesMax = 8 << 10
-	busyWithin    = 250 * time.Millisecond
-)
-
-// passingMax bounds the sessions that packPassing looks at. It leaves earlier ones to packUnused.
-const passingMax = 8
-
-// packPassing ends a step: it packs the passing sessions that have nothing pending. They are still in the CPU cache, and the garbage
-// collector has not seen them, so that costs a fraction of what it would a second later.
-func (s *Slot) packPassing() {
-	if !s.passing {
-		return
-	}
-	s.passing = false
-	u := &s.upkeep
-	for i, first := len(u.unpacked)-1, max(0, len(u.unpacked)-passingMax); i >= first; i-- {
-		switch r := u.unpacked[i].record; {
-		case !r.passing:
-		case len(r.pending) > 0:
-			s.passing = true
-		case live(r.newest) && !r.unsaved:
-			u.unpacked = slices.Delete(u.unpacked, i, i+1)
-			s.cfg.Memory.countUnpacked(-1)
-			s.compactRecord(r)
-		}
+	if !as.cold {
+		s.notePassing(r)
 	}
 }
 

@@ -1,5 +1,7 @@
 package offheap
 
+import "unsafe"
+
 // array is a sequence of bytes on pages. It grows and shrinks at its end, without being copied.
 type array struct {
 	pages     []page
@@ -21,7 +23,10 @@ func (a *array) resize(sizeBytes int, spare *sparePages) {
 }
 
 // from returns the bytes from an offset to the end of its page.
-func (a *array) from(offset int) []byte { return a.pages[offset/pageBytes].bytes[offset%pageBytes:] }
+// Slicing the pointer would check it for nil by reading the first byte of the page, which is a cache miss.
+func (a *array) from(offset int) []byte {
+	return unsafe.Slice((*byte)(unsafe.Pointer(a.pages[offset/pageBytes].bytes)), pageBytes)[offset%pageBytes:]
+}
 
 func (a *array) read(offset int, into []byte) {
 	for done := 0; done < len(into); {
