@@ -53,7 +53,7 @@ func parse(args []string) (o options, err error) {
 	flags.StringVar(&o.out, "out", "", "`FILE` for all figures as JSON")
 	flags.StringVar(&o.add, "add", "", "`FILE` from an earlier -out: keep its figures where this run measures none")
 	flags.StringVar(&o.dir, "dir", "", "`DIR` in which to keep logs and sockets (default a temporary one)")
-	flags.StringVar(&o.profiles, "profiles", "", "`DIR` for the generators' CPU profiles, by mode and workload; in the part site also the nodes'")
+	flags.StringVar(&o.profiles, "profiles", "", "`DIR` for the CPU profiles of generators and nodes, by mode and workload")
 	flags.StringVar(&o.from, "from", "", "`DIR` with the programs sessnode and peers of the last release, for the part release")
 	flags.StringVar(&o.java, "java", "bin/bench-java", "`DIR` with Tomcat and the session managers' jars, as make bench-java fills it")
 	flags.StringVar(&o.binary, "sessnode", "bin/sessnode", "`FILE` of the sessnode binary to measure")

@@ -2,6 +2,7 @@ package rounds
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -73,7 +74,7 @@ func (s *site) runJob(ctx context.Context, m Mode, w Workload, rate float64) (re
 		job.Profile = filepath.Join(s.plan.Profiles, m.Name+"-"+w.Name)
 	}
 	if w.Callers >= len(s.generators.lines) {
-		counts, used, err := s.runAll(ctx, s.generators, w.Callers, job, s.plan.Warm, span)
+		counts, used, err := s.runProfiled(ctx, s.generators, w.Callers, job, s.plan.Warm, span)
 		return figures(counts, used, len(s.generators.lines)), counts.Faults, err
 	}
 	var parts []load.Counts
@@ -142,4 +143,16 @@ func wait(ctx context.Context, d time.Duration) error {
 		return fmt.Errorf("stopped: %w", context.Cause(ctx))
 	}
 	return nil
+}
+
+// runProfiled is runAll. If the job has a profile, it also writes those of the servers, for the span after the warm-up.
+func (s *site) runProfiled(ctx context.Context, c *generators, callers int, job load.Job, warm, span time.Duration) (load.Counts, usage, error) {
+	servers, ok := s.stand.(stand.Profiler)
+	if !ok || job.Profile == "" {
+		return s.runAll(ctx, c, callers, job, warm, span)
+	}
+	profiled := make(chan error, 1)
+	go func() { profiled <- errors.Join(wait(ctx, warm), servers.Profile(ctx, job.Profile, span)) }()
+	counts, used, err := s.runAll(ctx, c, callers, job, warm, span)
+	return counts, used, errors.Join(err, <-profiled)
 }

@@ -44,7 +44,7 @@ func (p Plan) selected() []stand.Product {
 
 // play runs one round of one product.
 func (p Plan) play(ctx context.Context, product stand.Product, keep Keep) error {
-	s, end, err := p.begin(ctx, product, stand.Options{})
+	s, end, err := p.begin(ctx, product, stand.Options{Profiles: p.Profiles != ""})
 	defer end()
 	if err != nil {
 		return err

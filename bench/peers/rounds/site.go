@@ -146,28 +146,14 @@ func (s *site) siteTurn(ctx context.Context, name string) (report.Figures, error
 	if s.plan.Profiles != "" {
 		job.Profile = filepath.Join(s.plan.Profiles, name)
 	}
-	profiled := make(chan error, 1)
-	go func() { profiled <- s.profileServers(ctx, job.Profile, span) }()
-	counts, used, err := s.runAll(ctx, s.generators, siteCallers, job, s.plan.SiteWarm, span)
+	counts, used, err := s.runProfiled(ctx, s.generators, siteCallers, job, s.plan.SiteWarm, span)
 	for _, fault := range counts.Faults {
 		s.plan.Say("  ! %s", fault)
 	}
 	f := figures(counts, used, len(s.generators.lines))
 	f[report.ServerCPU] = used.servers * 1e6 / max(1, float64(counts.Requests))
 	delete(f, report.Allocs)
-	return f, errors.Join(err, <-profiled, s.stand.Processes().Died())
-}
-
-// profileServers writes the servers' CPU profiles of the span after the warm-up, if there is a prefix for their files.
-func (s *site) profileServers(ctx context.Context, prefix string, span time.Duration) error {
-	servers, ok := s.stand.(stand.Profiler)
-	if !ok || prefix == "" {
-		return nil
-	}
-	if err := wait(ctx, s.plan.SiteWarm); err != nil {
-		return err
-	}
-	return servers.Profile(ctx, prefix, span)
+	return f, errors.Join(err, s.stand.Processes().Died())
 }
 
 // verifySample is verify for siteSample sessions.
