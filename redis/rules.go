@@ -71,8 +71,8 @@ const rulesMax = 64
 //   - off: the keys behave as in Redis. "off=*" as the last rule, or the word "none", turns all default rules off.
 //
 // A rule of the form user:PATH=PATTERN, such as "user:passport.user=sess:*", applies in addition to those. Each write makes the string or
-// number at PATH the session's principal; see [replica.AttrPrincipal]. In a string, which holds JSON or a PHP session, PATH has names joined
-// by dots. In a hash it is the name of a field.
+// number at PATH the session's principal; see [replica.AttrPrincipal]. In a string, which holds JSON or a PHP session, PATH has names
+// joined by dots. In a hash it is the name of a field.
 func ParseRules(text string) (Rules, error) {
 	var rules Rules
 	noDefaults := false
@@ -127,7 +127,8 @@ func parseRule(text string) (*rule, error) {
 	kind = strings.NewReplacer("_", "-", " ", "-").Replace(strings.ToLower(strings.TrimSpace(kind)))
 	r := &rule{kind: kind, pattern: strings.TrimSpace(pattern)}
 	if !slices.Contains(ruleKinds, r.kind) || r.pattern == "" {
-		return nil, fmt.Errorf("write KIND=PATTERN, such as same-id=myapp:session:*; the kinds are %s and user:PATH", strings.Join(ruleKinds, ", "))
+		return nil, fmt.Errorf("write KIND=PATTERN, such as same-id=myapp:session:*; the kinds are %s and user:PATH",
+			strings.Join(ruleKinds, ", "))
 	}
 	var err error
 	r.glob, err = compilePattern(r.pattern)
@@ -136,7 +137,8 @@ func parseRule(text string) (*rule, error) {
 
 func compilePattern(pattern string) (*glob, error) {
 	if i := strings.IndexFunc(pattern, isSpaceOrQuote); i >= 0 {
-		return nil, fmt.Errorf("the pattern has %.1q in it: separate rules by commas, and write ? for a space, comma or quote in a key", pattern[i:])
+		return nil, fmt.Errorf("the pattern has %.1q in it: separate rules by commas, and write ? for a space, comma or quote in a key",
+			pattern[i:])
 	}
 	return compileGlob(pattern, true)
 }

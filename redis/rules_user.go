@@ -39,7 +39,8 @@ func parseUserRule(text string) (*userRule, error) {
 		return nil, errors.New("write user:PATH=PATTERN, such as user:passport.user=sess:*")
 	}
 	if strings.ContainsFunc(u.path, isSpaceOrQuote) || strings.HasPrefix(u.path, "$") || strings.Contains(u.path, "[") {
-		return nil, fmt.Errorf("the path is %.80q: write only names joined by dots, such as passport.user, or the name of a hash field", u.path)
+		return nil, fmt.Errorf("the path is %.80q: write only names joined by dots, such as passport.user, or the name of a hash field",
+			u.path)
 	}
 	var err error
 	u.glob, err = compilePattern(u.pattern)

@@ -142,7 +142,8 @@ func TestUserNeverFailsAWrite(t *testing.T) {
 func TestUserRuleKeepsAPrincipalOfGo(t *testing.T) {
 	r := newUserRig(t)
 	changes := []replica.Change{{Name: replica.AttrPrincipal, Value: []byte("ann")}, {Name: "cart", Value: []byte("1")}}
-	if _, err := r.store.Commit(t.Context(), &replica.Commit{Key: replica.Key{App: "shop", ID: "h:go"}, Create: true, Changes: changes}); err != nil {
+	create := replica.Commit{Key: replica.Key{App: "shop", ID: "h:go"}, Create: true, Changes: changes}
+	if _, err := r.store.Commit(t.Context(), &create); err != nil {
 		t.Fatal(err)
 	}
 	r.after("HSET h:go cart 2", "h:go=ann")

@@ -68,7 +68,8 @@ func mergedReason(a, b *Session) (Reason, uint32) {
 		return ReasonUnknown, 0
 	}
 	isKnown := func(v *Session) Reason { return min(v.Reason, 1) }
-	if cmp.Or(compareEndings(a, b), cmp.Compare(isKnown(a), isKnown(b)), cmp.Compare(b.EndedAt, a.EndedAt), cmp.Compare(a.Reason, b.Reason)) < 0 {
+	byTime := cmp.Or(cmp.Compare(b.EndedAt, a.EndedAt), cmp.Compare(a.Reason, b.Reason))
+	if cmp.Or(compareEndings(a, b), cmp.Compare(isKnown(a), isKnown(b)), byTime) < 0 {
 		a = b
 	}
 	return a.Reason, a.EndedAt

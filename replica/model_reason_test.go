@@ -36,8 +36,10 @@ func TestReasonsSurviveAFailover(t *testing.T) {
 	r.must(destroy("logout"))
 	r.must(destroyAsOperator("operator"))
 	r.must(&Commit{Key: key("renewed"), Renew: "new"})
-	r.must(&Commit{Key: key("deleted"), Changes: []Change{{Name: "a", Delete: true}}, Configure: true, Lifetime: time.Millisecond, Deadline: 1})
-	r.must(&Commit{Key: key("moved"), Changes: []Change{{Name: event.AttrMoved, Value: []byte{1}}}, Configure: true, Lifetime: time.Millisecond})
+	r.must(&Commit{Key: key("deleted"), Changes: []Change{{Name: "a", Delete: true}},
+		Configure: true, Lifetime: time.Millisecond, Deadline: 1})
+	r.must(&Commit{Key: key("moved"), Changes: []Change{{Name: event.AttrMoved, Value: []byte{1}}},
+		Configure: true, Lifetime: time.Millisecond})
 	r.advance(20 * time.Second)
 	r.pass(time.Second)
 	r.run()

@@ -251,10 +251,12 @@ func clientSamples() []sample {
 			Key: sampleKey, Destroy: true, Reason: replica.ReasonOperator, NotAfter: sampleWall + 10_000,
 		}}},
 		{"Reply-tombstone", &replica.Reply{Token: 4712, Result: replica.Result{Status: replica.StatusDestroyed, Session: &replica.Session{
-			Key: sampleKey, Stamp: sampleStamp, Touched: sampleStamp, Accessed: sampleNow, Ending: replica.LoggedOut, Until: sampleWall + 60_000,
-			Reason: replica.ReasonOperator, EndedAt: sampleWall / 1000,
+			Key: sampleKey, Stamp: sampleStamp, Touched: sampleStamp, Accessed: sampleNow, Ending: replica.LoggedOut,
+			Until: sampleWall + 60_000, Reason: replica.ReasonOperator, EndedAt: sampleWall / 1000,
 		}}}},
-		{"Claims-empty-at", &replica.Claims{Claims: []replica.Claim{{Slot: 1, Epoch: 3, Primary: 7, Emptied: []uint64{2}, EmptyAt: sampleWall}}}},
+		{"Claims-empty-at", &replica.Claims{Claims: []replica.Claim{
+			{Slot: 1, Epoch: 3, Primary: 7, Emptied: []uint64{2}, EmptyAt: sampleWall},
+		}}},
 		{"Request-list-non-empty", &replica.Request{Token: 4, List: &replica.List{Slot: 700, App: sampleKey.App, NonEmpty: true}}},
 		{"Request-listen", &replica.Request{Token: 4, List: &replica.List{Slot: 700, App: sampleKey.App, Listen: &replica.Listen{
 			Ends: true, Messages: true, Cursor: replica.Cursor{Boot: sampleStamp.Boot, Ring: 2, Next: 300},
