@@ -1,6 +1,7 @@
 package failover
 
 import (
+	"iter"
 	"math"
 
 	"github.com/sessnode/sessnode/replica"
@@ -11,6 +12,14 @@ func (c *Core) Role(slot uint32) replica.Role { return c.slots[slot].data.Role()
 
 // Sessions counts the live sessions that this node holds of a slot, and the bytes of their attributes.
 func (c *Core) Sessions(slot uint32) (sessions, bytes int) { return c.slots[slot].data.Sessions() }
+
+// AppSessions yields the number of live sessions of each application that this node holds of a slot.
+func (c *Core) AppSessions(slot uint32) iter.Seq2[string, int] {
+	return c.slots[slot].data.AppSessions()
+}
+
+// QuotasUsed returns how full this node's share of each quota is; see [replica.Quotas.Used].
+func (c *Core) QuotasUsed() map[string]float64 { return c.shared.Quotas.Used() }
 
 // Memory returns the bytes that this node's sessions use and their limit, as [replica.Memory] counts them; a limit of 0 is none.
 func (c *Core) Memory() (used, most int) { return c.memory.Used(), c.memory.Hard }

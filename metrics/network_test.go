@@ -7,7 +7,7 @@ import (
 	"github.com/sessnode/sessnode/node"
 )
 
-// withPeer adds a member behind a lossy link, and a consumer group, to the metrics of a single node.
+// withPeer adds a member behind a lossy link, a consumer group and an application with a quota to the metrics of a single node.
 type withPeer struct{ *node.Node }
 
 func (n withPeer) Metrics() node.Metrics {
@@ -17,6 +17,9 @@ func (n withPeer) Metrics() node.Metrics {
 	})
 	m.Status.Network = []node.NetworkProblem{{Kind: "loss", Peers: []string{"peer"}}}
 	m.Status.Groups = []node.GroupStatus{{App: "shop", Group: "audit", Events: 1, Bytes: 2, AgeSeconds: 3, Dropped: 4, ContentsDropped: 5}}
+	m.Status.Applications = node.ApplicationsStatus{
+		Sessions: []node.AppSessions{{App: "shop", Sessions: 6}}, OtherSessions: 7, Quotas: []node.QuotaStatus{{App: "*", Used: 0.25}},
+	}
 	return m
 }
 

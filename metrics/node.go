@@ -127,6 +127,7 @@ func (c nodeCollector) Describe(to chan<- *prometheus.Desc) {
 		infoDesc, requestsDesc, refusalsDesc, tookDesc, copiesDesc, slotsDesc, heldDesc, membersDesc, movesDesc, promotedDesc, coldDesc, damagedDesc,
 		roundTripDesc, lossDesc, sentDesc, lostDesc, reconnectsDesc, problemsDesc,
 		backlogEventsDesc, backlogBytesDesc, backlogAgeDesc, droppedEventsDesc, droppedContentsDesc,
+		appSessionsDesc, quotaUsedDesc,
 	} {
 		to <- d
 	}
@@ -144,6 +145,7 @@ func (c nodeCollector) Collect(to chan<- prometheus.Metric) {
 	collectSlots(s, to)
 	collectNetwork(s, to)
 	collectGroups(s, to)
+	collectApplications(&s.Applications, to)
 	for state, count := range memberStates(s) {
 		to <- sample(membersDesc, count, state)
 	}

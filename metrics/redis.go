@@ -13,6 +13,7 @@ type redisCollector struct{ server *redis.Server }
 
 var (
 	redisClientsDesc  = describe("redis_clients", "Open Redis client connections.")
+	redisLimitDesc    = describe("redis_clients_limit", "Limit of Redis client connections.")
 	redisCommandsDesc = describe("redis_commands_total", "Redis commands, by name and result.", "command", "result")
 	redisTookDesc     = describe("redis_command_seconds_total", "Total duration of Redis commands.", "command")
 	redisStaleDesc    = describe("redis_late_writes_total", "Stale writes dropped because their session had been logged out.")
@@ -31,7 +32,7 @@ var (
 func (c redisCollector) Describe(to chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		redisClientsDesc, redisCommandsDesc, redisTookDesc, redisStaleDesc, redisUnknownDesc, redisRefusedDesc, redisRefusedAtDesc,
-		redisSubscriptionsDesc, redisGapsDesc, redisSlowDesc,
+		redisSubscriptionsDesc, redisGapsDesc, redisSlowDesc, redisLimitDesc,
 	} {
 		to <- d
 	}
@@ -41,6 +42,7 @@ func (c redisCollector) Describe(to chan<- *prometheus.Desc) {
 func (c redisCollector) Collect(to chan<- prometheus.Metric) {
 	s := c.server.Stats()
 	to <- prometheus.MustNewConstMetric(redisClientsDesc, prometheus.GaugeValue, float64(s.Connections))
+	to <- prometheus.MustNewConstMetric(redisLimitDesc, prometheus.GaugeValue, float64(s.ConnectionsMax))
 	to <- prometheus.MustNewConstMetric(redisStaleDesc, prometheus.CounterValue, float64(s.LateWrites))
 	to <- prometheus.MustNewConstMetric(redisUnknownDesc, prometheus.CounterValue, float64(s.Unknown))
 	to <- prometheus.MustNewConstMetric(redisSubscriptionsDesc, prometheus.GaugeValue, float64(s.Subscriptions))

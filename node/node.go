@@ -45,6 +45,8 @@ type Node struct {
 	gossip    *gossip
 	log       *slog.Logger
 
+	redis func() RedisStatus // set by ShowRedis before Run; nil without a Redis API
+
 	// Lifetime. Close joins every goroutine in tasks.
 	ctx          context.Context // done once the node is closed
 	stop         context.CancelFunc

@@ -25,6 +25,9 @@ type Status struct {
 	Slots   SlotStatus      `json:"slots"`
 	Held    HeldStatus      `json:"held"`
 
+	Applications ApplicationsStatus `json:"applications,omitzero"` // absent in release 063ccd0
+	Redis        RedisStatus        `json:"redis,omitzero"`        // absent without a Redis API
+
 	Network []NetworkProblem `json:"network_problems"` // at most one of each kind; never nil
 
 	Draining bool           `json:"draining"` // it is handing over its slots, then leaves

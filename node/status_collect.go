@@ -12,10 +12,26 @@ import (
 
 // Status returns the node's current view of itself and the cluster.
 func (n *Node) Status() Status {
-	others, backlogs := n.externalWarnings.list(), n.backlogs()
+	parts := n.statusParts()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.status(others, backlogs)
+	return n.status(parts)
+}
+
+// statusParts are the parts of a Status that are collected without Node.mu, or in several short turns with it.
+type statusParts struct {
+	warnings     []string
+	backlogs     []replica.GroupBacklog
+	applications ApplicationsStatus
+	redis        RedisStatus
+}
+
+func (n *Node) statusParts() statusParts {
+	parts := statusParts{warnings: n.externalWarnings.list(), backlogs: n.backlogs(), applications: n.applications()}
+	if n.redis != nil {
+		parts.redis = n.redis()
+	}
+	return parts
 }
 
 // MemoryBytes returns the values of [MemoryStatus]. Unlike Status, it is cheap.
@@ -48,13 +64,13 @@ func (n *Node) ready() (bool, string) {
 }
 
 // status is Status with Node.mu held. It visits every slot, but no session.
-func (n *Node) status(otherWarnings []string, backlogs []replica.GroupBacklog) Status {
+func (n *Node) status(parts statusParts) Status {
 	s := Status{
 		Node: n.self.Name, Boot: n.self.Boot.String(), Address: n.self.Addr, Admin: n.admin, Version: Version(), Events: map[string]uint64{},
 		Draining: n.draining, Backups: n.cfg.backups(), Split: n.cfg.Split, Conflicts: n.telemetry.conflicts.total,
 		Memory: n.memory(), Store: n.storeStatus(), Guard: n.guardStatus(),
 		MinMembers: n.members.minAlive, Missing: n.missingMembers(), Network: n.networkProblems(),
-		Clock: timeOf(n.cfg.Clock().Wall),
+		Clock: timeOf(n.cfg.Clock().Wall), Applications: parts.applications, Redis: parts.redis,
 	}
 	clock, ahead := n.core.ClockState()
 	s.ClockState, s.ClockAheadMS = clockStates[clock], ahead.Milliseconds()
@@ -84,8 +100,8 @@ func (n *Node) status(otherWarnings []string, backlogs []replica.GroupBacklog) S
 	s.Held = n.heldStatus()
 	s.Unsent = n.unsentStatus()
 	s.Progress = progressStatus(n.core.Progress(n.cfg.Clock()))
-	s.Warnings = append(warnings(&s), otherWarnings...)
-	n.addGroups(&s, backlogs, metas)
+	s.Warnings = append(warnings(&s), parts.warnings...)
+	n.addGroups(&s, parts.backlogs, metas)
 	return s
 }
 

@@ -84,10 +84,10 @@ func ResultNames() []string {
 func (n *Node) Metrics() Metrics {
 	var m Metrics
 	n.eachSlot(0, n.cfg.Slots, func(slot uint32) { m.add(n.core.Standing(n.cfg.Clock(), slot)) })
-	others, backlogs := n.externalWarnings.list(), n.backlogs()
+	parts := n.statusParts()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	m.Status = n.status(others, backlogs)
+	m.Status = n.status(parts)
 	for k := range kindCount {
 		m.Requests = append(m.Requests, n.telemetry.counters.requests(k))
 	}

@@ -78,7 +78,7 @@ func warnings(s *Status) []string {
 	for _, m := range s.Members {
 		warn(m.Differs != "", "%s and this node differ in %s: restart the members one at a time with the same values", m.Name, m.Differs)
 	}
-	for _, w := range slices.Concat(guardWarnings(s), storeWarnings(s), clockWarnings(s)) {
+	for _, w := range slices.Concat(guardWarnings(s), storeWarnings(s), clockWarnings(s), quotaWarnings(s), redisWarnings(s)) {
 		warn(true, "%s", w)
 	}
 	warn(memoryShort(s.Memory), "sessions use %d MiB of %d MiB: the node accepts no more slots, and at the limit no session can be created or grow: add a node, "+

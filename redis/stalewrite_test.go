@@ -410,7 +410,7 @@ func TestStatsCountStaleWritesAndErrors(t *testing.T) {
 			c.Took = 0
 		}
 	}
-	want := Stats{Connections: 2, LateWrites: 1, Unknown: 1, Commands: []CommandStats{
+	want := Stats{Connections: 2, ConnectionsMax: 10_000, LateWrites: 1, Unknown: 1, Commands: []CommandStats{
 		{Name: "del", Calls: 1}, {Name: "get", Calls: 2, Failed: 1}, {Name: "hset", Calls: 1}, {Name: "set", Calls: 2},
 	}, Refused: []Refusal{{Command: "nothing", Reason: RefusedUnknown, Remedy: defaultRemedy, Count: 1}}}
 	for i := range got.Refused {

@@ -10,7 +10,9 @@ import (
 // Stats has a server's counters since it was created.
 type Stats struct {
 	Connections int
-	Commands    []CommandStats // those that were sent at least once, sorted by name
+	// ConnectionsMax is the limit of Connections; see Config.
+	ConnectionsMax int
+	Commands       []CommandStats // those that were sent at least once, sorted by name
 	// LateWrites counts the stale writes that were dropped because their session had been deleted.
 	LateWrites uint64
 	Unknown    uint64 // unsupported commands
@@ -49,6 +51,7 @@ func (t *tally) add(failed bool, took time.Duration) {
 // Stats returns what the server has counted so far.
 func (s *Server) Stats() Stats {
 	all := Stats{Connections: s.connections(), LateWrites: s.staleWrites.Load(), Unknown: s.unknownCommands.Load(), Refused: s.refusals.list()}
+	all.ConnectionsMax = s.conf.ConnectionsMax
 	all.Subscriptions, all.MessageGaps, all.SlowSubscribers = s.hub.subscriptions(), s.hub.following.gaps.Load(), s.traffic.slowSubscribers.Load()
 	for _, c := range commands {
 		if t := &s.tallies[c.index]; t.calls.Load() > 0 {

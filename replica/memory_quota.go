@@ -65,6 +65,25 @@ func (q *Quotas) Share(slots []*Slot) {
 	}
 }
 
+// Used returns the fraction of this node's share that is in use, by the name of the quota: of its sessions or its bytes, whichever
+// is higher. At 1, growth is refused. It returns nil for a nil Quotas.
+func (q *Quotas) Used() map[string]float64 {
+	if q == nil {
+		return nil
+	}
+	fraction := func(used, share int) float64 {
+		if share == 0 {
+			return 0
+		}
+		return float64(used) / float64(share)
+	}
+	all := make(map[string]float64, len(q.byApp))
+	for app, a := range q.byApp {
+		all[app] = max(fraction(a.used.sessions, a.share.Sessions), fraction(a.used.bytes, a.share.Bytes))
+	}
+	return all
+}
+
 // of returns the allowance of an application and the name under which it is counted, or nil if it has no limit.
 func (q *Quotas) of(app string) (string, *allowance) {
 	if q == nil {

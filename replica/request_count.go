@@ -1,11 +1,14 @@
 package replica
 
 import (
+	"iter"
 	"strconv"
 	"strings"
+
+	"github.com/sessnode/sessnode/internal/event"
 )
 
-// Each replica counts the keys of the Redis API as it indexes sessions, so that INFO visits no session.
+// Each replica counts sessions and the keys of the Redis API as it indexes them, so that INFO and metrics visit no session.
 
 // RedisDatabases is the number of databases of an application in the Redis API.
 const RedisDatabases = 16
@@ -39,21 +42,27 @@ func RedisDatabase(id string) (database int, ok bool) {
 // keyCounts counts the keys of a slot by application. Invariant: no application has only zeros.
 type keyCounts map[string]*appKeys
 
-// appKeys counts the keys of an application by database.
-type appKeys [RedisDatabases]struct{ keys, expiring int32 }
+// appKeys counts the sessions of an application, and by database those that are keys.
+type appKeys struct {
+	sessions   int32
+	byDatabase [RedisDatabases]struct{ keys, expiring int32 }
+}
 
 // keyKind is how a session counts.
-type keyKind struct{ isKey, expires bool }
+type keyKind struct{ isSession, isKey, expires bool }
 
 // kindOf treats a session as having no TTL if its idle timeout is as long as its lifetime, which is how the Redis API writes
 // such keys. A session of the Go client has that form only by chance, unless the timeout is the maximum.
 func (s *Slot) kindOf(v *Session) keyKind {
-	if !live(v) || !v.hasContent() {
+	if !live(v) {
 		return keyKind{}
+	}
+	if !v.hasContent() { // with any other id it may be the remainder of a deleted Redis key
+		return keyKind{isSession: WellFormedID(v.Key.ID)}
 	}
 	set := &v.Settings
 	lasts := set.Idle > 0 && set.Idle.Milliseconds() >= set.Deadline-set.Stamp.Wall() && (set.Idle >= s.cfg.Limits.LifetimeMax || !WellFormedID(v.Key.ID))
-	return keyKind{isKey: true, expires: !lasts}
+	return keyKind{isSession: true, isKey: true, expires: !lasts}
 }
 
 // recount updates the counts when the version that reads see changes from before to next; nil for none.
@@ -65,7 +74,7 @@ func (s *Slot) recount(before, next *Session) {
 }
 
 func (c *keyCounts) add(v *Session, kind keyKind, delta int32) {
-	if !kind.isKey {
+	if !kind.isSession {
 		return
 	}
 	database, ok := RedisDatabase(v.Key.ID)
@@ -79,10 +88,16 @@ func (c *keyCounts) add(v *Session, kind keyKind, delta int32) {
 		}
 		(*c)[strings.Clone(v.Key.App)] = app // the name shares the session's memory
 	}
-	if app[database].keys += delta; kind.expires {
-		app[database].expiring += delta
+	if kind.isKey {
+		app.byDatabase[database].keys += delta
 	}
-	if app[database].keys == 0 && *app == (appKeys{}) {
+	if kind.expires {
+		app.byDatabase[database].expiring += delta
+	}
+	if !strings.HasPrefix(v.Key.ID, event.FormerPrefix) {
+		app.sessions += delta
+	}
+	if app.sessions == 0 && *app == (appKeys{}) {
 		delete(*c, v.Key.App)
 	}
 }
@@ -91,11 +106,23 @@ func (c *keyCounts) add(v *Session, kind keyKind, delta int32) {
 func (s *Slot) Count(app string) SlotCount {
 	count := SlotCount{Slot: s.num, Backups: s.backupCount()}
 	if all := s.keyCounts[app]; all != nil {
-		for database, c := range all {
+		for database, c := range all.byDatabase {
 			if c.keys > 0 {
 				count.Keys = append(count.Keys, KeyCount{Database: database, Keys: int(c.keys), Expiring: int(c.expiring)})
 			}
 		}
 	}
 	return count
+}
+
+// AppSessions yields the number of live sessions of each application, in no order. Keys of the Redis API count. Its own records,
+// events, and the copy that a login leaves under the former id do not. It visits no session.
+func (s *Slot) AppSessions() iter.Seq2[string, int] {
+	return func(yield func(string, int) bool) {
+		for app, c := range s.keyCounts {
+			if c.sessions > 0 && !yield(app, int(c.sessions)) {
+				return
+			}
+		}
+	}
 }

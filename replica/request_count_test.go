@@ -1,12 +1,15 @@
 package replica
 
 import (
+	"crypto/rand"
 	"fmt"
 	"maps"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/sessnode/sessnode/internal/event"
 )
 
 // checkKeyCounts compares the counts that a slot has kept with those of its sessions.
@@ -35,6 +38,27 @@ func TestCountIsOfTheKeysOfOneApplication(t *testing.T) {
 	got := r.result(r.request(&Request{List: &List{App: testApp, Count: true}})).Counts
 	want := []SlotCount{{Slot: r.primary().num, Backups: 1, Keys: []KeyCount{{0, 2, 1}, {15, 1, 1}}}}
 	if diff := cmp.Diff(want, got); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestAppSessions(t *testing.T) {
+	r := newRig(t, 1, nil)
+	for _, id := range []string{"a", "gone", "emptied", "\x0015:0:b", "\x000::pointer", event.FormerPrefix + "copy"} {
+		r.must(create(id, "f", "v"))
+	}
+	onlyUser, err := NewID(rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.must(create(onlyUser, AttrPrincipal, "zoe"))
+	for _, app := range []string{"blog", "wiki"} {
+		r.must(&Commit{Key: Key{app, "a"}, Create: true, Changes: []Change{{Name: "f", Value: []byte("v")}}})
+	}
+	r.must(&Commit{Key: Key{"wiki", "a"}, Destroy: true})
+	r.must(destroy("gone"))
+	r.must(&Commit{Key: Key{testApp, "emptied"}, Changes: []Change{{Name: "f", Delete: true}}})
+	if diff := cmp.Diff(map[string]int{testApp: 3, "blog": 1}, maps.Collect(r.primary().AppSessions())); diff != "" {
 		t.Error(diff)
 	}
 }

@@ -51,6 +51,14 @@ groups:
           summary: "sessions use {{ $value }} bytes on {{ $labels.instance }}, over 80 % of the limit"
           remedy: add a node, or add memory and raise -memory
           runbook: docs/operations/runbooks.md#memory-runs-out
+      - alert: SessnodeQuota
+        expr: max by (job, app) (sessnode_quota_used_ratio) > 0.8
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.app }} uses {{ $value | humanizePercentage }} of its quota: at 100 % no session can be created or grow"
+          remedy: look for sessions created for bots, or raise its part of -quota
+          runbook: docs/operations/runbooks.md#a-quota-runs-out
       - alert: SessnodeDiscFailing
         expr: sessnode_disc_failing == 1
         for: 1m
@@ -162,6 +170,14 @@ groups:
           summary: "{{ $labels.instance }} refused the Redis command {{ $labels.command }} ({{ $labels.reason }}): some clients hide the error, so a throttle or lock may silently not work"
           remedy: sessnode status or the proxy's log names the remedy
           runbook: docs/operations/runbooks.md#a-redis-command-is-refused
+      - alert: SessnodeRedisClients
+        expr: sessnode_redis_clients > 0.8 * sessnode_redis_clients_limit
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value }} Redis clients, over 80 % of the limit: beyond it new clients are refused"
+          remedy: look for leaked connections, shrink the pools, or spread the clients over more nodes
+          runbook: docs/operations/runbooks.md#too-many-redis-clients
       - alert: SessnodeBacklogOld
         # Excludes the groups of sessnode events without -group, which outlive a killed command by ten minutes.
         expr: max by (job, app, group) (sessnode_group_backlog_age_seconds{group!~"temporary-.*"}) > 300

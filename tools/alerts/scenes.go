@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -71,6 +72,35 @@ var scenes = []scene{
 			st.scrape(ctx, 3)
 			st.trouble = len(st.scrapes)
 			return cmp.Or(st.tell(0, "LPUSH jobs mail"), st.scrape(ctx, 5))
+		},
+	},
+	{
+		name: "redis-clients", what: "An application leaks Redis connections.", alerts: []string{"SessnodeRedisClients"}, nodes: 2,
+		play: func(ctx context.Context, st *stage) error {
+			for range 8500 {
+				conn, err := net.Dial("tcp", st.nodes[0].redis)
+				if err != nil {
+					return err
+				}
+				defer conn.Close()
+			}
+			err := st.scrape(ctx, 5)
+			st.extend(lasts)
+			return err
+		},
+	},
+	{
+		name: "quota", what: "An application creates sessions until its quota is used up.", alerts: []string{"SessnodeQuota"}, nodes: 2,
+		flags: []string{"-quota", app + "=1000:1GiB"},
+		play: func(ctx context.Context, st *stage) error {
+			for range 4 {
+				if err := st.createEmpty(ctx); err != nil {
+					return err
+				}
+			}
+			err := st.scrape(ctx, 3)
+			st.extend(lasts)
+			return err
 		},
 	},
 	{

@@ -133,9 +133,16 @@ type RedisServer struct {
 // Open opens the listener of a node; without an address it returns nil.
 func (r *RedisFlags) Open(n *node.Node, conf node.Config) (*RedisServer, error) {
 	limits := conf.Limits.WithDefaults()
-	return r.Listen(conf, redis.Config{
+	opened, err := r.Listen(conf, redis.Config{
 		Store: n, App: client.AppDefault, LifetimeMax: limits.LifetimeMax, CommandBytesMax: max(4<<20, 2*limits.SessionBytesMax),
 	})
+	if opened != nil {
+		n.ShowRedis(func() node.RedisStatus {
+			s := opened.Server.Stats()
+			return node.RedisStatus{Clients: s.Connections, ClientsLimit: s.ConnectionsMax}
+		})
+	}
+	return opened, err
 }
 
 // Listen opens the listener, and completes the server's configuration from the flags. Without an address it returns nil. It uses only

@@ -1,0 +1,109 @@
+package node
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// ApplicationsStatus counts the sessions in the slots of which one node is primary, so the sum over all members has each session once.
+type ApplicationsStatus struct {
+	SlotBits      []byte        `json:"slot_bits"`                // bit i%8 of byte i/8 is set if slot i was counted
+	Sessions      []AppSessions `json:"sessions"`                 // of at most 100 applications, largest first; never nil
+	OtherSessions int           `json:"other_sessions,omitempty"` // of the applications that are not listed
+	Quotas        []QuotaStatus `json:"quotas,omitempty"`         // sorted by application
+}
+
+// AppSessions is the number of an application's live sessions. Every key of the Redis API counts as one.
+type AppSessions struct {
+	App      string `json:"app"`
+	Sessions int    `json:"sessions"`
+}
+
+// QuotaStatus is the use of one node's share of a quota; see Config.Quotas.
+type QuotaStatus struct {
+	App  string  `json:"app"`  // as in Config.Quotas
+	Used float64 `json:"used"` // fraction of the sessions or the bytes, whichever is higher; at 1, growth is refused
+}
+
+const (
+	// Clients choose the names of applications, so there may be as many as sessions. appsListedMax bounds the status and the series of
+	// the metrics, appsTalliedMax the memory for counting, and appCountsPerLock the counts copied while requests wait for Node.mu.
+	appsListedMax    = 100
+	appsTalliedMax   = 10_000
+	appCountsPerLock = 2048
+
+	// quotaUsedWarning is the fraction of a quota from which an operator is warned.
+	quotaUsedWarning = 0.9
+)
+
+// applications counts the sessions in this node's primary slots. It takes Node.mu for a few slots at a time.
+func (n *Node) applications() ApplicationsStatus {
+	s := ApplicationsStatus{SlotBits: make([]byte, (n.cfg.Slots+7)/8)}
+	var counts []AppSessions
+	tally := map[string]int{}
+	for slot := 0; slot < n.cfg.Slots; {
+		counts = counts[:0]
+		n.mu.Lock()
+		for end := min(slot+slotsPerLock, n.cfg.Slots); slot < end && len(counts) < appCountsPerLock; slot++ {
+			if n.core.Role(uint32(slot)) != replica.Primary {
+				continue
+			}
+			s.SlotBits[slot/8] |= 1 << (slot % 8)
+			for app, sessions := range n.core.AppSessions(uint32(slot)) {
+				counts = append(counts, AppSessions{app, sessions})
+			}
+		}
+		n.mu.Unlock()
+		for _, c := range counts {
+			if _, known := tally[c.App]; known || len(tally) < appsTalliedMax {
+				tally[c.App] += c.Sessions
+			} else {
+				s.OtherSessions += c.Sessions
+			}
+		}
+	}
+	listed, rest := largestApps(tally)
+	s.Sessions, s.OtherSessions, s.Quotas = listed, s.OtherSessions+rest, n.quotas()
+	return s
+}
+
+// largestApps returns the largest applications of a tally, and the sessions of the rest.
+func largestApps(tally map[string]int) (listed []AppSessions, rest int) {
+	listed = make([]AppSessions, 0, len(tally))
+	for app, sessions := range tally {
+		listed = append(listed, AppSessions{app, sessions})
+	}
+	slices.SortFunc(listed, func(a, b AppSessions) int {
+		return cmp.Or(cmp.Compare(b.Sessions, a.Sessions), cmp.Compare(a.App, b.App))
+	})
+	end := min(len(listed), appsListedMax)
+	for _, a := range listed[end:] {
+		rest += a.Sessions
+	}
+	return listed[:end], rest
+}
+
+func (n *Node) quotas() (all []QuotaStatus) {
+	n.mu.Lock()
+	used := n.core.QuotasUsed()
+	n.mu.Unlock()
+	for _, app := range slices.Sorted(maps.Keys(used)) {
+		all = append(all, QuotaStatus{app, used[app]})
+	}
+	return all
+}
+
+// quotaWarnings has no figures, so that all members use the same words.
+func quotaWarnings(s *Status) (all []string) {
+	for _, q := range s.Applications.Quotas {
+		if q.Used >= quotaUsedWarning {
+			all = append(all, fmt.Sprintf("the quota of %q is at least %.0f %% used: at the limit no session can be created or grow: "+
+				"let sessions end, or raise its part of -quota", q.App, 100*quotaUsedWarning))
+		}
+	}
+	return all
+}
