@@ -156,6 +156,7 @@ test-all: ## the long suites that .ci/run leaves out: cross, all of race, fuzzin
 	$(MAKE) race QUICK=
 	$(GO) test ./chaos -count 1 -timeout 15m -default-nodes
 	$(GO) test ./node -count 1 -v -run TestSearchesOfAMillionSessions -million
+	$(GO) test ./node -run '^$$' -bench '^BenchmarkQuestions$$' -benchtime 50x
 	$(MAKE) fuzz
 	$(MAKE) upgrade-test ARGS='-slots 1024 -split available'
 	$(MAKE) upgrade-test ARGS='-slots 1024 -split guard'

@@ -78,6 +78,7 @@ func TestPage(t *testing.T) {
 	handler := admin.Handler(newFakeNode(), admin.Config{})
 	for path, kind := range map[string]string{
 		"/": "text/html", "/console.css": "text/css", "/console.js": "text/javascript", "/ring.js": "text/javascript",
+		"/cluster.js": "text/javascript", "/lookup.js": "text/javascript",
 		"/charts.js": "text/javascript", "/draw.js": "text/javascript", "/icon.svg": "image/svg+xml", "/status.json": "application/json",
 	} {
 		w := askAs(handler, "localhost:7946", path)

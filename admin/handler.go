@@ -27,6 +27,7 @@ const answerTimeout = 2 * time.Second
 //	/             the web page
 //	/status.json  the data of the page
 //	/events       the same data as server-sent events, whenever it changes, and the events of the cluster
+//	/lookup       POST: the sessions of a user, only with the token or a certificate; GET: whether that is allowed
 //
 // If conf has a token, requests without it get 401.
 func Handler(node Source, conf Config) http.Handler {
@@ -48,6 +49,7 @@ func Handler(node Source, conf Config) http.Handler {
 	teller, tells := node.(Teller)
 	if tells {
 		addPage(mux, teller, conf)
+		addLookup(mux, node, conf)
 	}
 	all := http.NewServeMux() // has the handlers without a time limit
 	all.Handle("/", http.TimeoutHandler(mux, answerTimeout, fmt.Sprintf("no answer from the node within %v\n", answerTimeout)))

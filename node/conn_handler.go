@@ -142,6 +142,8 @@ func (s *connHandler) receive(now replica.Instant, c *wire.Conn, m replica.Messa
 		s.receiveHello(c, m)
 	case *replica.PacketCount:
 		n.receivePacketCount(s.name, c, m)
+	case *replica.AdminReply:
+		n.survey.receive(s.peerBoot(), m)
 	case *replica.GivenUp:
 		n.receiveConflicts(m)
 	default:

@@ -78,6 +78,7 @@ type Node struct {
 	network   network
 	watchers  layoutWatchers
 	telemetry telemetry
+	survey    survey
 	draining  bool        // never reset
 	gossiped  gossipState // last metadata given to gossip
 	admin     string      // address of the admin listener; empty without one

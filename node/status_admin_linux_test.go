@@ -18,7 +18,7 @@ func TestQuestionsHoldNothingUp(t *testing.T) {
 	if underRace {
 		t.Skip("the race detector makes everything take many times as long")
 	}
-	n := crowdedNode(t, 50_000)
+	n := crowdedNode(t, 50_000, 1)
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	for _, q := range questionsFor(n) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -26,18 +27,24 @@ func questionsFor(n *node.Node) []question {
 	}
 	return []question{
 		command("status", ""), command("slots", ""), command("top", ""), command("conflicts", ""), command("forget", "nobody"),
-		command("drain", ""),
 		{"metrics", func() { n.Metrics() }},
 		{"console", func() { node.UncachedConsole(n) }},
 		{"events", func() { n.Happened(0) }},
 		{"readyz", func() { n.Ready() }},
+		command("drain", ""),
 	}
 }
 
-// BenchmarkQuestions is the median wait for the mutex of a node with a million sessions while it answers a command.
+// BenchmarkQuestions measures the longest wait for the mutex of a node with a million sessions while it answers a command. It reports
+// the median and the maximum of its runs, and fails if the median is over 5 ms. It needs an idle machine; make test-all runs it.
 func BenchmarkQuestions(b *testing.B) {
-	n := crowdedNode(b, 1_000_000)
-	for _, q := range questionsFor(n) {
+	n := crowdedNode(b, 1_000_000, 20)
+	lookup := question{"lookup", func() {
+		if found, err := n.ConsoleLookup(b.Context(), "user-7"); err != nil || !strings.Contains(string(found), `"total":100`) {
+			b.Errorf("lookup: got %s, %v, want 100 sessions", found, err)
+		}
+	}}
+	for _, q := range append([]question{lookup}, questionsFor(n)...) {
 		b.Run(q.name, func(b *testing.B) {
 			var waits []time.Duration
 			for b.Loop() {
@@ -45,12 +52,16 @@ func BenchmarkQuestions(b *testing.B) {
 			}
 			slices.Sort(waits)
 			b.ReportMetric(float64(waits[len(waits)/2].Microseconds())/1000, "ms-held")
+			b.ReportMetric(float64(waits[len(waits)-1].Microseconds())/1000, "max-ms-held")
+			if median := waits[len(waits)/2]; median > 5*time.Millisecond {
+				b.Errorf("requests wait %v for the mutex, want at most 5 ms", median)
+			}
 		})
 	}
 }
 
-// crowdedNode is a single node with the given number of sessions, marked as draining.
-func crowdedNode(t testing.TB, sessions int) *node.Node {
+// crowdedNode is a single node with the given number of sessions and applications, marked as draining. Each user has 100 sessions.
+func crowdedNode(t testing.TB, sessions, apps int) *node.Node {
 	t.Helper()
 	n, err := node.New(node.Config{Listen: "127.0.0.1:0", Name: "a", MemoryBytes: 8 << 30, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
@@ -68,11 +79,13 @@ func crowdedNode(t testing.TB, sessions int) *node.Node {
 	var writers sync.WaitGroup
 	for range 4 {
 		writers.Go(func() {
-			for range sessions / 4 {
+			for i := range sessions / 4 {
 				id, err := replica.NewID(rand.Reader)
 				if err == nil {
 					_, err = n.Commit(ctx, &replica.Commit{
-						Key: keyOf(id), Create: true, Idle: time.Hour, Changes: []replica.Change{{Name: "n", Value: []byte("1")}},
+						Key: replica.Key{App: fmt.Sprint("app-", i%apps), ID: id}, Create: true, Idle: time.Hour, Changes: []replica.Change{
+							{Name: "n", Value: []byte("1")}, {Name: replica.AttrPrincipal, Value: fmt.Append(nil, "user-", i/25)},
+						},
 					})
 				}
 				if err != nil {

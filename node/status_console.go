@@ -29,9 +29,11 @@ type Layout struct {
 	States  []string `json:"states"`
 }
 
-// Console returns the data for the web console, by section: "status" ([Status]), "pulse" ([PulseStatus]), "layout" ([Layout]) and
-// "top" ([Top]). The result is shared; do not modify it.
+// Console returns the data for the web console, by section: "status" ([Status]), "pulse" ([PulseStatus]), "layout" ([Layout]),
+// "top" ([Top]) and "cluster", a summary of all members. It asks the others for their status, and after a pause waits up to half a
+// second for their answers. The result is shared; do not modify it.
 func (n *Node) Console() map[string]json.RawMessage {
+	n.surveyMembers()
 	n.console.mu.Lock()
 	defer n.console.mu.Unlock()
 	now := n.cfg.Clock().Mono
@@ -41,8 +43,10 @@ func (n *Node) Console() map[string]json.RawMessage {
 	n.mu.Lock()
 	pulse := n.telemetry.counters.pulse(now - n.bootedAt)
 	n.mu.Unlock()
+	status := n.Status()
 	n.console.at, n.console.shown = now, map[string]json.RawMessage{
-		"status": marshal(n.Status()), "pulse": marshal(pulse), "top": marshal(n.Top()), "layout": marshal(n.layout()),
+		"status": marshal(status), "pulse": marshal(pulse), "top": marshal(n.Top()), "layout": marshal(n.layout()),
+		"cluster": marshal(overviewOf(n.memberReports(&status))),
 	}
 	return n.console.shown
 }

@@ -1,14 +1,21 @@
 // A cluster of real nodes, and the shop example whose visitors send requests to it.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { createServer } from "node:net";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { connect, createServer } from "node:net";
+import { tmpdir } from "node:os";
 
 // The random id of a session determines its node. With 60 sessions, the probability that a node has none and therefore shows no request
 // rates is about 1e-10; with six it is 1/11.
-const visitors = 60;
+export const visitors = 60;
 
 // On a busy machine a process can stall for longer than the default lease, and healthy nodes then declare each other failed.
 const lease = "2s";
+
+const quota = "shop=1000:1GiB";
+
+// The admin token of the first node. The others have none.
+export const token = "the token of the console's test";
 
 const binary = new URL("../../bin/sessnode", import.meta.url).pathname;
 
@@ -36,20 +43,33 @@ export async function until(what, within, test) {
 export class Cluster {
   processes = [];
   cookies = [];
+  sockets = [];
   running = true;
 
   async start(names) {
-    const ports = await freePorts(2 * names.length + 1);
+    const ports = await freePorts(3 * names.length + 1);
     this.addresses = names.map((_, i) => `127.0.0.1:${ports[i]}`);
     this.pages = names.map((_, i) => `http://127.0.0.1:${ports[names.length + i]}`);
+    this.redisPorts = ports.slice(2 * names.length, -1);
+    this.directory = mkdtempSync(`${tmpdir()}/console-`);
+    mkdirSync(`${this.directory}/archive`);
+    writeFileSync(`${this.directory}/token`, token, { mode: 0o600 });
     for (const [i, name] of names.entries()) {
       this.run("serve", "-name", name, "-zone", `rack-${i + 1}`, "-bind", this.addresses[i], "-join", this.addresses.join(), "-expect", String(names.length),
-        "-admin", this.pages[i].slice("http://".length), "-state-dir", "none", "-settle", "2s", "-lease", lease);
+        "-admin", this.pages[i].slice("http://".length), "-state-dir", "none", "-settle", "2s", "-lease", lease,
+        "-disk", `${this.directory}/${name}`, "-archive", `dir:${this.directory}/archive`, "-memory", "256MiB", "-quota", quota,
+        "-redis", `127.0.0.1:${this.redisPorts[i]}`, "-redis-rules", "user:user=sess:*",
+        ...(i === 0 ? ["-admin-token-file", `${this.directory}/token`] : []));
     }
-    for (const page of this.pages) await until(`${page} ready`, 60_000, async () => (await ask(`${page}/readyz`))?.ok);
+    for (const [i, page] of this.pages.entries()) {
+      await until(`${page} ready`, 60_000, async () => {
+        if (this.processes[i].exitCode !== null) throw new Error(`${names[i]} has ended: ${this.processes[i].log}`);
+        return (await ask(`${page}/readyz`))?.ok;
+      });
+    }
     await until("all copies exist", 60_000, async () => {
-      const s = (await (await ask(`${this.pages[0]}/status.json`)).json()).status;
-      return s.members.length === names.length && s.slots.home === s.slots.total;
+      const s = (await this.status())?.status;
+      return s?.members.length === names.length && s.slots.home === s.slots.total;
     });
     this.shop = `http://127.0.0.1:${ports.at(-1)}`;
     this.run("shop", "-bind", this.shop.slice("http://".length), "-node", this.addresses.join());
@@ -57,11 +77,36 @@ export class Cluster {
     this.visits = Array.from({ length: visitors }, (_, i) => this.visit(i));
   }
 
+  // status returns a node's status.json, or nothing if it does not answer.
+  async status(i = 0) {
+    const answer = await ask(`${this.pages[i]}/status.json`);
+    return answer?.ok ? answer.json() : undefined;
+  }
+
+  // redis stores a key over a new connection to a node, which stays open.
+  async redis(i, key, value) {
+    const socket = connect(this.redisPorts[i], "127.0.0.1").on("error", () => {}); // its node may be killed
+    this.sockets.push(socket);
+    const words = ["SETEX", key, "3600", value];
+    await until(`${key} is stored`, 60_000, async () => {
+      socket.write(`*${words.length}\r\n${words.map((w) => `$${Buffer.byteLength(w)}\r\n${w}\r\n`).join("")}`);
+      return String(await once(socket, "data")).startsWith("+OK");
+    });
+  }
+
+  // abandonGroup registers a consumer group and kills its consumer, so that the group's events pile up.
+  async abandonGroup(app, name) {
+    this.run("events", "-node", this.addresses.join(), "-app", app, "-group", name);
+    const consumer = this.processes.at(-1);
+    await until("the group is registered", 60_000, () => consumer.log.includes("listening to"));
+    await this.kill(this.processes.length - 1);
+  }
+
   // startWithWrongPort adds a node that advertises a port on which nothing listens.
   async startWithWrongPort(name) {
     const [bound, advertised, admin] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
     this.run("serve", "-name", name, "-bind", bound, "-advertise", advertised, "-join", this.addresses.join(), "-expect", String(this.addresses.length),
-      "-admin", admin, "-state-dir", "none", "-lease", lease);
+      "-admin", admin, "-state-dir", "none", "-lease", lease, "-quota", quota);
   }
 
   run(...args) {
@@ -92,7 +137,11 @@ export class Cluster {
     this.running = false;
     for (const i of this.processes.keys()) await this.kill(i);
     await Promise.all(this.visits ?? []);
+    for (const socket of this.sockets) socket.destroy();
+    if (this.directory) rmSync(this.directory, { recursive: true });
   }
 }
 
-const ask = (url, options) => fetch(url, { signal: AbortSignal.timeout(10_000), ...options }).catch(() => null);
+const ask = (url, options) => fetch(url, {
+  signal: AbortSignal.timeout(10_000), headers: { authorization: `Bearer ${token}` }, ...options,
+}).catch(() => null);

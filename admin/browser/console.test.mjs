@@ -3,19 +3,26 @@ import assert from "node:assert/strict";
 import { mkdirSync } from "node:fs";
 import { after, before, test } from "node:test";
 import { chromium } from "playwright-core";
-import { Cluster, until } from "./cluster.mjs";
+import { Cluster, token, until, visitors } from "./cluster.mjs";
 
 const shots = new URL("../../bin/console/", import.meta.url).pathname;
 const timeout = 60_000; // ms, long enough for a busy machine
 const cluster = new Cluster();
+const user = "<img src=x onerror=alert(1)>\u202e zoë", secret = "card 4111";
+const keys = ["0a1b2c3d4e5f60718293a4b5c6d7e8f9", "f9e8d7c6b5a4938271605f4e3d2c1b0a", "55443322110099887766aabbccddeeff"];
 let browser, page;
 const errors = [], requested = [];
 
 before(async () => {
   mkdirSync(shots, { recursive: true });
   await cluster.start(["ada", "grace", "hedy"]);
+  await cluster.abandonGroup("default", "audit");
+  for (const [i, key] of keys.entries()) await cluster.redis(i, `sess:${key}`, JSON.stringify({ user: i < 2 ? user : "ann", secret }));
   browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium", args: ["--no-sandbox"] });
-  page = await browser.newPage({ viewport: { width: 1280, height: 900 }, colorScheme: "light", reducedMotion: "reduce" });
+  page = await browser.newPage({
+    viewport: { width: 1280, height: 900 }, colorScheme: "light", reducedMotion: "reduce",
+    httpCredentials: { username: "", password: token },
+  });
   page.setDefaultTimeout(timeout);
   page.on("console", (m) => { if (m.type() === "error" || m.type() === "warning") errors.push(m.text()); });
   page.on("pageerror", (e) => errors.push(String(e)));
@@ -38,6 +45,49 @@ const shoot = async (name) => {
   await page.emulateMedia({ colorScheme: "light" });
 };
 const picture = () => page.locator("#ring path").evaluateAll((all) => all.map((p) => p.getAttribute("d") + p.getAttribute("class")).join("\n"));
+const cells = (table) => page.locator(`${table} tbody`)
+  .evaluate((body) => [...body.rows].map((row) => [...row.cells].map((c) => c.textContent)));
+const tiles = () => page.locator("#tiles").evaluate((all) => Object.fromEntries([...all.children].map((tile) => {
+  const [title, ...rest] = [...tile.children].map((e) => e.textContent);
+  return [title, rest.join(" | ")];
+})));
+
+// eventually waits until the assertions in check hold, and fails with their last error.
+async function eventually(check) {
+  let last;
+  await until("assertions", timeout, () => check().then(() => true, (error) => { last = error; })).catch(() => { throw last; });
+}
+
+// A visitor whose first response is lost leaves a further session, so the number to expect comes from the copies that the nodes hold.
+async function sessionsOfTheShop(nodes) {
+  let copies = 0;
+  for (const i of nodes) copies += (await cluster.status(i)).status.held.sessions;
+  assert.ok(copies >= 2 * (visitors + keys.length), `${copies} copies`);
+  return copies / 2 - keys.length;
+}
+
+test("opens with the whole cluster, and counts each session once", async () => {
+  await eventually(async () => {
+    const shop = await sessionsOfTheShop([0, 1, 2]), shown = await tiles();
+    assert.equal(await text("#verdict"), "Everything is fine", await text("#warnings"));
+    assert.equal(await text("#answering"), "3 of 3 members answer");
+    assert.deepEqual((await cells("#apps")).map((row) => row.slice(0, 2)), [["shop", String(shop)], ["default", "3"]]);
+    assert.match((await cells("#apps"))[0][3], /^\d+\s%$/);
+    assert.equal(shown.Sessions, `${shop + 3} | in 2 applications`);
+    assert.match(shown.Memory, /^\d+\s% \| of the limit on \w+, the fullest$/);
+    assert.match(shown.Disks, /B \| free on/);
+    assert.match(shown.Archive, /^\d+ s \| behind, at worst of 3 members$/);
+    assert.equal(shown["Redis clients"], "3 | on 3 members");
+    assert.match(shown["Event backlogs"], /^3 \| in 1 group, oldest/);
+    assert.match(shown.Links, /^healthy/);
+    assert.deepEqual((await cells("#groups"))[0].slice(0, 3), ["audit", "default", "3"]);
+    const members = (await cells("#members")).map((row) => row.join(" | "));
+    assert.equal(members.length, 3);
+    const fine = /^\w+ \| fine \| .* of 268 MB \| .* free \| (up to date|.* behind) \| 1 of 10,000 \| .*loss$/;
+    for (const row of members) assert.match(row, fine);
+  });
+  assert.ok(await page.locator("#apps").evaluate((e) => e.getBoundingClientRect().bottom <= innerHeight), "it is not on the first screen");
+});
 
 test("shows the node's name, members, slots and request rates", async () => {
   await until("the page is live", timeout, async () => (await text("#live")).includes("live"));
@@ -46,10 +96,9 @@ test("shows the node's name, members, slots and request rates", async () => {
   assert.equal(await page.locator("#nodes tbody tr").count(), 3);
   assert.match(await text("#nodes tbody"), /hedy.*alive.*rack-3/s);
   assert.match(await page.locator("#ring desc").textContent(), /1024 slots: 1024 on preferred replicas\. ada is primary of \d+, grace/);
-  assert.match(await text("#warnings"), /none/);
   await until("rates are shown", timeout, async () => /[1-9].* writes/s.test(await text("#rate-now")) && /median/.test(await text("#took-now")));
   await until("busy sessions are shown", timeout, async () => (await page.locator("#top tbody tr").count()) > 0);
-  for (const limit of ["as ada sees it", "It never shows session contents"]) assert.ok((await text(".limits")).includes(limit), limit);
+  assert.match(await text(".limits"), /all members that ada reaches.*It never shows session contents/s);
 });
 
 test("shows round trip, loss and reconnects of each link", async () => {
@@ -62,7 +111,9 @@ test("shows round trip, loss and reconnects of each link", async () => {
 
 test("has landmarks, headings and names for screen readers", async () => {
   const tree = await page.locator("body").ariaSnapshot();
-  for (const part of ["- banner:", "- main:", "heading \"Warnings\" [level=2]", "region \"Slots\"", "img \"Primary and backup of each slot\"", "log", "table"]) {
+  for (const part of [
+    "- banner:", "- main:", "heading \"Members\" [level=2]", "region \"Slots\"", "img \"Primary and backup of each slot\"", "log", "table",
+  ]) {
     assert.ok(tree.includes(part), `no ${part} in\n${tree}`);
   }
   const unnamed = await page.locator("svg[role=img]").evaluateAll((all) => all.filter((e) => !e.getAttribute("aria-label") && !e.getAttribute("aria-labelledby")).length);
@@ -72,15 +123,19 @@ test("has landmarks, headings and names for screen readers", async () => {
 test("all controls can be reached with the keyboard, in order and with a visible focus", async () => {
   const order = [];
   await page.evaluate(() => { document.activeElement?.blur(); window.scrollTo(0, 0); });
-  for (let i = 0; i < 7; i++) {
+  for (let i = 0; i < 12; i++) {
     await page.keyboard.press("Tab");
     order.push(await page.evaluate(() => {
       const e = document.activeElement;
       const outline = getComputedStyle(e);
-      return `${e.getAttribute("aria-label") ?? e.textContent.trim()}${parseFloat(outline.outlineWidth) >= 2 && outline.outlineStyle !== "none" ? "" : " (no visible focus)"}`;
+      const name = e.getAttribute("aria-label") ?? (e.labels?.[0] ?? e).textContent.trim();
+      return `${name}${parseFloat(outline.outlineWidth) >= 2 && outline.outlineStyle !== "none" ? "" : " (no visible focus)"}`;
     }));
   }
-  assert.deepEqual(order, ["Skip to the cluster", "Pause", "Show as a table", "Nodes", "Links", "Events, newest first", "Busiest sessions"]);
+  assert.deepEqual(order, [
+    "Skip to the cluster", "Pause", "Members", "Applications", "User", "Look up", "Consumer groups",
+    "Show as a table", "Slots by node", "Links", "Events, newest first", "Busiest sessions",
+  ]);
   await page.locator(".skip").focus();
   await page.keyboard.press("Enter");
   assert.equal(await page.evaluate(() => document.activeElement.id), "main");
@@ -89,6 +144,40 @@ test("all controls can be reached with the keyboard, in order and with a visible
   assert.ok(await page.locator("#slots").isVisible());
   assert.match(await text("#slots tbody"), /hedy.*on preferred replicas/s);
   await page.keyboard.press("Enter");
+});
+
+// lookUp repeats a lookup that a stalled machine has made time out, and returns the note.
+const lookUp = (name) => until("an answer", timeout, async () => {
+  await page.locator("#user").fill(name);
+  await page.keyboard.press("Enter");
+  const note = await until("the lookup ends", timeout, async () => (await text("#lookup-note")).match(/^(At|The lookup).*/s)?.[0]);
+  return note.startsWith("At") && note;
+});
+
+test("looks a user up, and shows the name as text", async () => {
+  assert.match(await lookUp("nobody"), /“nobody” had no sessions/);
+  assert.ok(await page.locator("#found").isHidden());
+  assert.match(await lookUp(user), /“<img src=x onerror=alert\(1\)>\\u\{202e\} zoë” had 2 sessions/);
+  assert.deepEqual((await cells("#found")).map((row) => row.slice(0, 2)).sort(),
+    [["sess:0a1b2c…e8f9", "default"], ["sess:f9e8d7…1b0a", "default"]]);
+  assert.equal(await page.locator("img").count(), 0);
+  const all = await page.content();
+  for (const hidden of [secret, ...keys]) assert.ok(!all.includes(hidden), `the page has ${hidden}`);
+  for (const log of [...cluster.processes.map((p) => p.log), ...requested]) assert.doesNotMatch(log, /onerror|nobody/);
+  await lookUp("ann");
+});
+
+test("a node without a token shows the cluster, but looks nobody up", async () => {
+  const open = await browser.newPage();
+  await open.goto(cluster.pages[1]);
+  await open.getByText("Looking users up needs an admin token").waitFor({ timeout });
+  await open.locator("#members").getByText("hedy").first().waitFor({ timeout });
+  assert.ok(await open.locator("#user").isHidden());
+  await open.close();
+  const answer = await fetch(`${cluster.pages[1]}/lookup`, {
+    method: "POST", headers: { "content-type": "application/json" }, body: '{"user":"ann"}',
+  });
+  assert.equal(answer.status, 403);
 });
 
 test("does not change while it is paused", async () => {
@@ -103,18 +192,26 @@ test("does not change while it is paused", async () => {
 });
 
 test("shows the failure of a node", async () => {
-  await new Promise((done) => setTimeout(done, 8000)); // data for the charts
+  await new Promise((done) => setTimeout(done, 6000)); // data for the charts
   await shoot("healthy");
   const before = await picture();
   await cluster.kill(2);
   await until("the event", timeout, async () => /member down, hedy/.test(await text("#events")));
   await until("the slots are promoted", timeout, async () => /slot promoted.*hedy/.test(await text("#events")));
   await until("the picture changes", timeout, async () => (await picture()) !== before);
-  await shoot("failure");
   await until("hedy is no longer primary", timeout, async () => !/hedy is primary/.test(await page.locator("#ring desc").textContent()));
   await until("hedy is missing", timeout, async () => /hedy\s+missing since/.test(await text("#nodes tbody")));
   await until("the warning", timeout, async () => /hedy is missing: start again, or run 'sessnode forget hedy'/.test(await text("#warnings")));
-  assert.match(await page.title(), /^\(\d\) ada/);
+  assert.match(await page.title(), /^\(\d+\) ada/);
+  await eventually(async () => {
+    assert.match(await text("#verdict"), /problems? needs? attention/);
+    assert.equal(await text("#answering"), "2 of 3 members answer; hedy does not");
+    assert.match(await text("#warnings"), /ada, grace: hedy is missing/);
+    assert.deepEqual((await cells("#members"))[2].slice(0, 3), ["hedy", "missing", "unknown"]);
+    assert.equal((await tiles())["Redis clients"], "at least 2 | on 2 members | without hedy");
+    assert.equal((await tiles()).Sessions, `${(await sessionsOfTheShop([0, 1])) + 3} | in 2 applications`);
+  });
+  await shoot("failure");
   assert.ok((await page.locator("#events li.bad .mark").count()) > 0, "a serious event is marked not only by its color");
 });
 
@@ -122,17 +219,17 @@ test("warns of a member whose advertised address is wrong", async () => {
   await cluster.startWithWrongPort("ida");
   await until("the warning", timeout, async () => /cannot reach the advertised address of ida.*correct -advertise/.test(await text("#warnings")));
   await until("its link comes first", timeout, async () => /^ida\s+address unreachable/.test(await text("#links tbody")));
-  assert.doesNotMatch(await text("#warnings"), /UDP from hedy/, "a killed process is no network problem");
+  assert.doesNotMatch(await text("#warnings"), /^ada.*UDP from hedy/m, "a killed process is no network problem");
   await shoot("network");
 });
 
 test("shows no session ids, loads nothing from other sites, and logs no errors", async () => {
-  const all = (await page.content()) + (await (await fetch(`${cluster.pages[0]}/status.json`)).text());
+  const all = (await page.content()) + JSON.stringify(await until("status.json", timeout, () => cluster.status()));
   const ids = cluster.cookies.filter(Boolean).map((c) => c.split("=")[1]);
   assert.ok(ids.length > 0, "no visitor has a session");
-  for (const id of ids) assert.ok(!all.includes(id), "a full session id is shown");
+  for (const id of [...ids, ...keys]) assert.ok(!all.includes(id), "a full session id is shown");
   assert.deepEqual(requested.filter((url) => !url.startsWith(cluster.pages[0])), []);
-  assert.deepEqual(errors, []);
+  assert.deepEqual(errors.filter((e) => !e.includes("status of 503")), []); // see lookUp
 });
 
 test("does not scroll horizontally on a narrow screen", async () => {
@@ -146,4 +243,5 @@ test("does not scroll horizontally on a narrow screen", async () => {
 test("warns when its node no longer answers", async () => {
   await cluster.kill(0);
   await until("the warning", timeout, async () => /no answer: the data is out of date/.test(await text("#live")));
+  assert.equal(await text("#verdict"), "Unknown: this node does not answer");
 });

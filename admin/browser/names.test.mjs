@@ -1,4 +1,5 @@
-// Tests the console with names of maximum length in a real browser. A local server sends the messages that a node would send.
+// Tests the console with names of maximum length, and with rare states, in a real browser. A local server sends the messages that
+// a node would send.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { mkdirSync, readFileSync } from "node:fs";
@@ -14,7 +15,27 @@ const names = [long("ada"), long("grace"), "W".repeat(64)];
 const slots = Array.from({ length: 96 }, (_, i) => i % names.length);
 const next = (index) => (index + 1) % names.length;
 
+const memory = { used_bytes: 950e6, limit_bytes: 1e9 };
+const cluster = {
+  slots: 96, counted_slots: 32, sessions: 1234570, other_sessions: 2,
+  applications: [{ app: "W".repeat(64), sessions: 1234567, quota_used: 0.97 }, { app: "<b>shop</b>\u202e", sessions: 1 }],
+  problems: [{ text: `<i>${names[2]}</i> is missing`, members: names }],
+  groups: ["W".repeat(64), "<b>shop</b>"].map((app) => ({
+    app, group: long("audit"), events: 1200, bytes: 345000, age_seconds: 420, dropped: 7, contents_dropped: 8, warnings: ["old"],
+  })),
+  members: [
+    {
+      name: names[0], state: "answered", ready: true, memory, redis: { clients: 9500, clients_limit: 10000 },
+      store: { used_bytes: 2e9, free_bytes: 4e10, late: true, archive: { lag_seconds: 600 } },
+      links: { faulty: ["slow"], round_trip_ms: 1, loss: 0 },
+    },
+    { name: "old", state: "answered", ready: true, older: true, memory: { used_bytes: 1e6 } },
+    { name: "slow", state: "silent" },
+  ],
+};
+
 const messages = {
+  cluster,
   layout: {
     names, primary: slots, backups: slots.map((p) => [next(p)]), home: slots.map((p) => [p, next(p)]), state: slots.map(() => 0), states: ["home"],
   },
@@ -22,7 +43,6 @@ const messages = {
     boot: "1", node: names[0], cluster: "c", address: "127.0.0.1:7946", version: "v1", split: "available", backups: 1, ready: false, reason: `waiting for ${names[2]}`,
     warnings: [`${names[2]} is missing`], missing: [{ name: names[2], address: "127.0.0.1:27946" }], slots: { total: slots.length, home: slots.length },
     members: names.map((name) => ({ name, zone: long("rack"), address: `${long("pod")}.example.org:7946`, primary: 32, backup: 32, connected: true })),
-    groups: ["W".repeat(64), "<b>shop</b>"].map((app) => ({ app, group: long("audit"), events: 1200, bytes: 345000, age_seconds: 420, dropped: 7, contents_dropped: 8 })),
     network_problems: [], held: { sessions: 1, bytes: 1 }, progress: { left: 0, restoring: 0, moving: 0, waiting: `for ${names[2]}` },
   },
   top: { sessions: ["W".repeat(64), "\u202eshop\u001b[31m"].map((app) => ({ session: "tagtag.0…", app, slot: 1, rate: 1 })) },
@@ -36,6 +56,11 @@ const server = createServer((request, answer) => {
     for (const [kind, message] of Object.entries(messages)) answer.write(`event: ${kind}\ndata: ${JSON.stringify(message)}\n\n`);
     return; // the stream stays open, like that of a node
   }
+  if (file === "lookup") {
+    const sessions = [{ session: "W".repeat(80), app: "<b>shop</b>", age_seconds: 1, unused_seconds: 1, left_seconds: 1 }];
+    answer.end(JSON.stringify(request.method === "GET" ? {} : { sessions, total: 101, warning: "a member is unreachable" }));
+    return;
+  }
   answer.writeHead(200, { "content-type": types[file.split(".").pop()] });
   answer.end(readFileSync(new URL(`../page/${file}`, import.meta.url)));
 });
@@ -48,6 +73,9 @@ before(async () => {
   page = await browser.newPage({ colorScheme: "light", reducedMotion: "reduce" });
   await page.goto(`http://127.0.0.1:${server.address().port}/`);
   await page.locator("#events li").waitFor();
+  await page.locator("#user").fill("W".repeat(256));
+  await page.keyboard.press("Enter");
+  await page.locator("#found").waitFor();
 });
 
 after(async () => {
@@ -91,5 +119,26 @@ test("invisible characters in names are escaped", async () => {
 
 test("consumer groups are listed, with the names of applications as text", async () => {
   const cells = await page.locator("#groups-card:visible tbody tr:last-child td").allInnerTexts();
-  assert.deepEqual(cells, ["<b>shop</b>", "1,200", "345 kB", "7 min", "7", "8"]);
+  assert.deepEqual(cells, ["<b>shop</b>", "at least 1,200", "345 kB", "7 min", "7", "8"]);
+});
+
+test("totals name the members that they lack", async () => {
+  const tile = (title) => page.locator("#tiles .card", { has: page.getByText(title, { exact: true }) }).locator("dd").allTextContents();
+  assert.deepEqual(await tile("Sessions"), ["at least 1,234,570", "in over 2 applications", "without old, slow"]);
+  assert.deepEqual(await tile("Redis clients"), ["at least 9,500", "on 1 member", "without old, slow"]);
+  assert.equal((await tile("Memory")).at(-1), "without slow");
+  for (const [title, want] of Object.entries({ Disks: "cannot write", Archive: "10 min behind", Links: "faulty" })) {
+    assert.equal((await tile(title))[0], want);
+  }
+  assert.equal(await page.locator("#tiles .card:has(.warn, .bad)").count(), 6);
+  const row = (i) => page.locator("#members tbody tr").nth(i).locator("td").allTextContents();
+  assert.deepEqual(await row(1), ["fine, older release", "1,000 kB, no limit", "–", "–", "unknown", "unknown"]);
+  assert.deepEqual(await row(2), ["no answer", "unknown", "unknown", "unknown", "unknown", "unknown"]);
+});
+
+test("names in problems, applications and lookups stay text", async () => {
+  assert.match(await page.locator("#warnings").innerText(), /<i>W+<\/i> is missing/);
+  assert.match(await page.locator("#apps").innerText(), /<b>shop<\/b>\\u\{202e\}/);
+  assert.match(await page.locator("#found").innerText(), /<b>shop<\/b>/);
+  assert.match(await page.locator("#lookup-note").innerText(), /had 101 sessions.*A member is unreachable/);
 });

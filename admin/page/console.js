@@ -1,11 +1,13 @@
 // The console: it receives the node's state as server-sent events and shows each part in its card.
-import { byId, bytes, colorClass, count, duration, integer, make, nameSpan, rounded, rows, setText, svg, swatch } from "./draw.js";
+import { bar, byId, bytes, colorClass, count, duration, integer, make, mark, nameSpan, rounded, rows, setText, swatch } from "./draw.js";
 import { Charts } from "./charts.js";
+import { showCluster, showOutdated } from "./cluster.js";
+import { startLookup } from "./lookup.js";
 import { drawRing } from "./ring.js";
 
 const charts = new Charts();
 const eventsMax = 200;
-let boot = "", layout = { names: [] }, receivedAt = 0, transfer = null, paused = false;
+let boot = "", layout = { names: [] }, receivedAt = 0, transfer = null, paused = false, problems = 0;
 const skipped = new Map(); // newest message of each kind that arrived while the page was paused
 
 function pill(id, className, text) {
@@ -18,16 +20,14 @@ function pill(id, className, text) {
 function showStatus(s) {
   if (boot && s.boot !== boot) reset();
   boot = s.boot;
-  document.title = `${s.warnings.length ? `(${s.warnings.length}) ` : ""}${s.node} – sessnode`;
   setText("node", s.node);
+  showTitle();
   setText("cluster", s.cluster || "none yet");
   setText("about", `${s.address}, version ${s.version}, partition policy ${s.split}, ${count(s.backups, "backup")} per slot`);
   for (const e of document.querySelectorAll(".self")) e.textContent = s.node;
   pill("ready", s.ready ? "good" : "bad", s.ready ? "ready" : `not ready: ${s.reason}`);
-  showWarnings(s.warnings);
   showNodes(s);
   showLinks(s);
-  showGroups(s.groups ?? []);
   showMoves(s.progress, s.draining);
 }
 
@@ -38,27 +38,17 @@ function reset() {
   byId("events").replaceChildren();
 }
 
-function showWarnings(warnings) {
-  byId("warnings-card").classList.toggle("warn", warnings.length > 0);
-  const list = byId("warnings");
-  const texts = warnings.length ? warnings : ["none"];
-  if (texts.join("\n") === [...list.children].map((li) => li.dataset.text).join("\n")) return;
-  list.replaceChildren(...texts.map((text) => {
-    const item = make("li", { class: warnings.length ? "warn" : "good" }, make("span", { class: "mark", "aria-hidden": "true" }), text);
-    item.dataset.text = text;
-    return item;
-  }));
-}
-
 function showNodes(s) {
   const indexOf = (name) => layout.names.indexOf(name);
   const member = (name) => make("span", {}, swatch(indexOf(name)), nameSpan(name), name === s.node ? " (this)" : "");
   const alive = s.members.map((m) => [
-    member(m.name), health(m), bar(indexOf(m.name), m.primary, s.slots.total), m.primary, m.backup, m.zone ? nameSpan(m.zone, 16) : "–", nameSpan(m.address, 28),
+    member(m.name), health(m), bar(m.primary / s.slots.total, colorClass(indexOf(m.name)), "of the slots"),
+    m.primary, m.backup, m.zone ? nameSpan(m.zone, 16) : "–", nameSpan(m.address, 28),
   ]);
   const missing = s.missing.map((m) => [make("span", {}, swatch(-1), nameSpan(m.name)), mark("bad", "missing" + (m.since ? ` since ${clock(m.since)}` : "")), "", 0, 0, "–", nameSpan(m.address, 28)]);
   rows("nodes", [...alive, ...missing]);
-  setText("held", `${s.node} holds ${count(s.held.sessions, "session")}, ${bytes(s.held.bytes)} (counted every ten seconds). Load is a node's share of the primary slots.`);
+  setText("held", `${s.node} holds ${count(s.held.sessions, "session")} with backups, ${bytes(s.held.bytes)}. `
+    + "Load is a node's share of the primary slots.");
 }
 
 const problemNames = {
@@ -75,15 +65,6 @@ function showLinks(s) {
     const state = p ? mark("bad", problemNames[p.kind]) : m.connected ? mark("good", "connected") : mark("bad", "not connected");
     return [nameSpan(m.name), state, ...(l ? [rounded(l.round_trip_ms), rounded(100 * l.loss), l.reconnects] : ["–", "–", "–"])];
   }));
-  for (const row of byId("links").tBodies[0].rows) for (const cell of [...row.cells].slice(2)) cell.className = "number";
-}
-
-function showGroups(groups) {
-  byId("groups-card").hidden = groups.length === 0;
-  rows("groups", groups.map((g) => [
-    nameSpan(g.group, 40), nameSpan(g.app, 40), g.events, bytes(g.bytes), g.events ? duration(g.age_seconds) : "–", g.dropped, g.contents_dropped,
-  ]));
-  for (const row of byId("groups").tBodies[0].rows) for (const cell of [...row.cells].slice(2)) cell.className = "number";
 }
 
 function health(m) {
@@ -91,14 +72,6 @@ function health(m) {
   if (!m.connected) return mark("bad", "not connected");
   if (m.draining) return mark("warn", "draining");
   return mark("good", "alive");
-}
-
-const mark = (className, text) => make("span", { class: className }, make("span", { class: "mark", "aria-hidden": "true" }), text);
-
-function bar(index, part, total) {
-  const share = total ? (part / total) * 100 : 0;
-  return svg("svg", { class: "share-bar", viewBox: "0 0 100 10", preserveAspectRatio: "none", role: "img", "aria-label": `${share.toFixed(0)} % of the slots` },
-    svg("rect", { width: 100, height: 10, class: "rest" }), svg("rect", { width: share, height: 10, class: colorClass(index) }));
 }
 
 // showMoves shows the progress of transfers. The remaining time is extrapolated from the progress since the page first saw them.
@@ -122,8 +95,7 @@ function showMoves(p, draining) {
 function showTop(t) {
   byId("no-top").hidden = t.sessions.length > 0;
   byId("top").hidden = t.sessions.length === 0;
-  rows("top", t.sessions.slice(0, 8).map((s) => [nameSpan(s.session), nameSpan(s.app, 40), make("span", { class: "number" }, String(s.slot)), make("span", {}, rounded(s.rate))]));
-  for (const row of byId("top").tBodies[0].rows) for (const cell of [row.cells[2], row.cells[3]]) cell.className = "number";
+  rows("top", t.sessions.slice(0, 8).map((s) => [nameSpan(s.session), nameSpan(s.app, 40), String(s.slot), rounded(s.rate)]));
 }
 
 function showLayout(l) {
@@ -149,7 +121,19 @@ function showEvent(e) {
   while (list.children.length > eventsMax) list.lastChild.remove();
 }
 
-const handlers = { status: showStatus, layout: showLayout, pulse: (p) => charts.add(p), top: showTop, happened: showEvent };
+function showOverview(c) {
+  problems = c.problems.length + (c.more_problems ?? 0);
+  showCluster(c);
+  showTitle();
+}
+
+function showTitle() {
+  document.title = `${problems ? `(${problems}) ` : ""}${byId("node").textContent} – sessnode`;
+}
+
+const handlers = {
+  cluster: showOverview, status: showStatus, layout: showLayout, pulse: (p) => charts.add(p), top: showTop, happened: showEvent,
+};
 
 function receive(kind, message) {
   receivedAt = Date.now();
@@ -171,6 +155,7 @@ function connect() {
 // showConnection warns when updates stop, because an outdated page looks like a quiet cluster.
 function showConnection() {
   const age = (Date.now() - receivedAt) / 1000;
+  showOutdated(!paused && receivedAt > 0 && age >= 4);
   if (paused) pill("live", "warn", "paused");
   else if (receivedAt && age < 4) pill("live", "good", "live");
   else if (receivedAt) pill("live", "bad", "no answer: the data is out of date");
@@ -190,3 +175,4 @@ byId("pause").addEventListener("click", () => {
 
 setInterval(showConnection, 1000);
 connect();
+startLookup();

@@ -19,10 +19,12 @@ export function setText(id, text) {
   if (element.textContent !== text) element.textContent = text;
 }
 
-// rows replaces the body of a table. Cells are strings, numbers or elements; the first cell is the header of its row.
+// rows replaces the body of a table. Cells are strings, numbers or elements; the first cell is the header of its row. Cells are
+// aligned like the head of their column.
 export function rows(id, all) {
+  const heads = byId(id).tHead.rows[0].cells;
   byId(id).tBodies[0].replaceChildren(...all.map((cells) => make("tr", {}, ...cells.map((cell, i) => {
-    const attributes = i === 0 ? { scope: "row" } : typeof cell === "number" ? { class: "number" } : {};
+    const attributes = i === 0 ? { scope: "row" } : { class: heads[i].className };
     return make(i === 0 ? "th" : "td", attributes, typeof cell === "number" ? integer(cell) : cell);
   }))));
 }
@@ -38,7 +40,8 @@ export function rounded(n) {
 export function bytes(n) {
   if (n < 10e3) return `${integer(n)} bytes`;
   if (n < 10e6) return `${integer(n / 1e3)} kB`;
-  return `${integer(n / 1e6)} MB`;
+  if (n < 10e9) return `${integer(n / 1e6)} MB`;
+  return `${integer(n / 1e9)} GB`;
 }
 
 // shortened replaces the middle of a long name with an ellipsis, because names often differ at their ends. It never splits a grapheme.
@@ -69,3 +72,15 @@ export const colorClass = (index) => (index < 0 ? "no-node" : `n${index % 8}`);
 
 export const swatch = (index) => svg("svg", { class: "swatch", viewBox: "0 0 10 10", "aria-hidden": "true" },
   svg("rect", { width: 10, height: 10, rx: 2, class: colorClass(index) }));
+
+// mark returns a text with the symbol of its class, "good", "warn" or "bad", so that color is not the only sign.
+export const mark = (className, ...text) => make("span", { class: className },
+  make("span", { class: "mark", "aria-hidden": "true" }), ...text);
+
+// percent rounds down, so that 100 % means full.
+export const percent = (fraction) => `${Math.floor(100 * fraction)}\u00a0%`;
+
+export const bar = (fraction, className, ofWhat) => svg("svg",
+  { class: "share-bar", viewBox: "0 0 100 10", preserveAspectRatio: "none", role: "img", "aria-label": `${percent(fraction)} ${ofWhat}` },
+  svg("rect", { width: 100, height: 10, class: "rest" }),
+  svg("rect", { width: 100 * Math.min(fraction, 1), height: 10, class: className }));

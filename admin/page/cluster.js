@@ -1,0 +1,216 @@
+// The upper part of the console: the verdict, figures and tables for all members. A figure that lacks a member says so.
+import {
+  bar, byId, bytes, count, duration, integer, make, mark, nameSpan, percent, plain, rounded, rows, setText, shortened,
+} from "./draw.js";
+
+// These thresholds are those of the node's warnings.
+const fullFrom = 0.9, archiveLagMaxSeconds = 60;
+const namesMax = 3;
+
+let cluster = null, isOutdated = false;
+
+export function showCluster(c) {
+  cluster = c;
+  showVerdict();
+  showProblems(c);
+  byId("tiles").replaceChildren(...Object.entries(tiles).map(([title, of]) => tile(title, ...of(c))));
+  rows("members", c.members.map((m) => [nameSpan(m.name), health(c, m), ...figures(m)]));
+  showApplications(c);
+  showGroups(c);
+}
+
+// showOutdated replaces the verdict while the node sends nothing.
+export function showOutdated(outdated) {
+  isOutdated = outdated;
+  document.body.classList.toggle("outdated", outdated);
+  if (cluster) showVerdict();
+}
+
+const answered = (c) => c.members.filter((m) => m.state === "answered");
+const unanswered = (c) => c.members.filter((m) => m.state !== "answered");
+const unansweredOrOlder = (c) => c.members.filter((m) => m.state !== "answered" || m.older);
+const sum = (all, of) => all.reduce((total, item) => total + of(item), 0);
+const highest = (all, of) => all.reduce((best, item) => (of(item) > of(best) ? item : best));
+const quiet = (text) => make("span", { class: "quiet" }, text);
+const warnIf = (applies, text) => (applies ? mark("warn", text) : text);
+
+function listOf(names) {
+  const shown = names.slice(0, namesMax).map((name) => shortened(plain(name), 24)).join(", ");
+  return names.length > namesMax ? `${shown} and ${names.length - namesMax} more` : shown;
+}
+
+const namesOf = (members) => listOf(members.map((m) => m.name));
+const without = (members) => (members.length ? `without ${namesOf(members)}` : "");
+
+function verdictOf(c) {
+  const problems = c.problems.length + (c.more_problems ?? 0);
+  if (isOutdated) return ["bad", "Unknown: this node does not answer"];
+  if (problems > 0) return ["warn", `${count(problems, "problem needs", "problems need")} attention`];
+  if (unanswered(c).length > 0) return ["", `Waiting for ${namesOf(unanswered(c))}`];
+  return ["good", "Everything is fine"];
+}
+
+function showVerdict() {
+  const [className, text] = verdictOf(cluster), words = byId("verdict").lastChild, lacking = unanswered(cluster);
+  byId("verdict").className = className;
+  if (words.textContent !== text) words.textContent = text;
+  byId("warnings-card").classList.toggle("warn", className === "warn" || className === "bad");
+  const answering = `${answered(cluster).length} of ${count(cluster.members.length, "member answers", "members answer")}`;
+  setText("answering", isOutdated ? "This is its last report. Open the console of another member."
+    : answering + (lacking.length ? `; ${namesOf(lacking)} ${lacking.length === 1 ? "does" : "do"} not` : ""));
+}
+
+// showProblems changes the list only if it differs, because screen readers announce each change.
+function showProblems(c) {
+  const list = byId("warnings"), shown = JSON.stringify([c.problems, c.more_problems]);
+  if (list.dataset.shown === shown) return;
+  list.dataset.shown = shown;
+  list.replaceChildren(...c.problems.map((p) => make("li", {}, make("b", {}, `${listOf(p.members)}: `), plain(p.text))));
+  if (c.more_problems) list.append(make("li", {}, `and ${integer(c.more_problems)} more: see 'sessnode members'`));
+}
+
+const tile = (title, value, ...notes) => make("div", { class: "card" }, make("dt", {}, title), make("dd", {}, value),
+  ...notes.filter(Boolean).map((note) => make("dd", {}, note)));
+
+const qualified = (word, text) => (word ? make("span", {}, make("small", {}, `${word} `), text) : text);
+
+// slotSum formats a sum over the primary slots of the members.
+function slotSum(c, n, isAtLeast = false) {
+  if (c.counted_slots === 0) return quiet("unknown");
+  return qualified(c.overlaps ? "about" : isAtLeast || c.counted_slots < c.slots ? "at least" : "", integer(n));
+}
+
+// slotGap says why sums over the primary slots are not exact, or is empty if they are.
+function slotGap(c) {
+  if (c.overlaps) return "slots are changing their primary";
+  if (c.counted_slots === c.slots) return "";
+  return without(unansweredOrOlder(c)) || `without ${count(c.slots - c.counted_slots, "slot")}`;
+}
+
+const memoryUsed = (m) => (m.memory.limit_bytes ? m.memory.used_bytes / m.memory.limit_bytes : 0);
+const redisUsed = (m) => m.redis.clients / m.redis.clients_limit;
+
+function diskProblem(store) {
+  if (store.late || store.problem) return "cannot write";
+  if (store.damage) return "damaged";
+  return store.free_bytes < store.used_bytes ? "nearly full" : "";
+}
+
+function archiveProblem(archive) {
+  if (archive.unusable_logs) return "unusable logs";
+  if (archive.problem) return "failing";
+  return archive.lag_seconds > archiveLagMaxSeconds ? `${duration(archive.lag_seconds)} behind` : "";
+}
+
+const archiveLag = (archive) => (archive.lag_seconds >= 1 ? `${duration(archive.lag_seconds)} behind` : "up to date");
+const linkFigures = (roundTripMS, loss) => `${rounded(roundTripMS)}\u00a0ms, ${rounded(100 * loss)}\u00a0%\u00a0loss`;
+
+// tiles has a function for each tile, which returns its value and its notes.
+const tiles = {
+  Sessions(c) {
+    const apps = c.other_sessions ? `over ${count(c.applications.length, "application")}` : count(c.applications.length, "application");
+    return [slotSum(c, c.sessions), `in ${apps}`, slotGap(c)];
+  },
+  Memory(c) {
+    const all = answered(c), fullest = highest(all, memoryUsed), gap = without(unanswered(c));
+    if (!all.some((m) => m.memory.limit_bytes)) return [bytes(sum(all, (m) => m.memory.used_bytes)), "no limit", gap];
+    const used = memoryUsed(fullest);
+    return [warnIf(used >= fullFrom, percent(used)), `of the limit on ${namesOf([fullest])}, the fullest`, gap];
+  },
+  Disks(c) {
+    const all = answered(c).filter((m) => m.store), failing = all.filter((m) => diskProblem(m.store)), gap = without(unanswered(c));
+    if (all.length === 0) return [quiet("none"), "sessions are in memory only", gap];
+    if (failing.length > 0) return [mark("bad", diskProblem(failing[0].store)), `on ${namesOf(failing)}`, gap];
+    const tightest = highest(all, (m) => -m.store.free_bytes);
+    return [bytes(tightest.store.free_bytes), `free on ${namesOf([tightest])}, which has least`, gap];
+  },
+  Archive(c) {
+    const all = answered(c).filter((m) => m.store?.archive), gap = without(unanswered(c));
+    const failing = all.filter((m) => archiveProblem(m.store.archive));
+    if (all.length === 0) return [quiet("none"), gap];
+    if (failing.length > 0) return [mark("bad", archiveProblem(failing[0].store.archive)), `on ${namesOf(failing)}`, gap];
+    return [duration(Math.max(...all.map((m) => m.store.archive.lag_seconds))), `behind, at worst of ${count(all.length, "member")}`, gap];
+  },
+  "Redis clients"(c) {
+    const all = answered(c).filter((m) => m.redis), gap = without(unansweredOrOlder(c));
+    if (all.length === 0) return [quiet("none"), "no Redis API", gap];
+    const total = qualified(gap && "at least", integer(sum(all, (m) => m.redis.clients)));
+    return [warnIf(all.some((m) => redisUsed(m) >= fullFrom), total), `on ${count(all.length, "member")}`, gap];
+  },
+  "Event backlogs"(c) {
+    if (c.groups.length === 0) return [quiet("none"), "no consumer groups"];
+    const events = sum(c.groups, (g) => g.events), oldest = Math.max(...c.groups.map((g) => g.age_seconds));
+    return [
+      warnIf(c.groups.some((g) => g.warnings), slotSum(c, events)),
+      `in ${count(c.groups.length, "group")}${events ? `, oldest ${duration(oldest)}` : ""}`, slotGap(c),
+    ];
+  },
+  Links(c) {
+    const all = answered(c).filter((m) => m.links), faulty = all.filter((m) => m.links.faulty.length), gap = without(unansweredOrOlder(c));
+    if (faulty.length > 0) return [mark("bad", "faulty"), `from ${namesOf(faulty)}`, gap];
+    if (all.length < 2 && !all[0]?.links.round_trip_ms) return [quiet("none"), gap];
+    const worst = (figure) => Math.max(...all.map((m) => m.links[figure]));
+    return ["healthy", `up to ${linkFigures(worst("round_trip_ms"), worst("loss"))}`, gap];
+  },
+};
+
+function health(c, m) {
+  const problems = c.problems.filter((p) => p.members.includes(m.name)).length;
+  if (m.state === "missing") return mark("bad", "missing");
+  if (m.state === "silent") return mark("bad", "no answer");
+  if (m.state === "awaited") return mark("", "asking");
+  if (!m.ready) return mark("bad", "not ready");
+  const state = problems ? mark("warn", count(problems, "warning")) : mark("good", "fine");
+  return m.older ? make("span", { title: plain(m.version ?? "") }, state, quiet(", older release")) : state;
+}
+
+// figures returns the cells from Memory to Links. A dash means that the member has no such part.
+function figures(m) {
+  if (m.state !== "answered") return Array.from({ length: 5 }, () => quiet("unknown"));
+  const store = m.store, archive = store?.archive;
+  const redis = m.redis && warnIf(redisUsed(m) >= fullFrom, `${integer(m.redis.clients)} of ${integer(m.redis.clients_limit)}`);
+  return [
+    memoryCell(m), store ? diskCell(store) : "–", archive ? archiveCell(archive) : "–",
+    m.older ? quiet("unknown") : redis ?? "–", m.older ? quiet("unknown") : linksCell(m.links),
+  ];
+}
+
+function memoryCell(m) {
+  if (!m.memory.limit_bytes) return `${bytes(m.memory.used_bytes)}, no limit`;
+  const isFull = memoryUsed(m) >= fullFrom;
+  return make("span", {}, bar(memoryUsed(m), isFull ? "full" : "n0", "of the limit"),
+    warnIf(isFull, `${bytes(m.memory.used_bytes)} of ${bytes(m.memory.limit_bytes)}`));
+}
+
+function diskCell(store) {
+  const free = `${bytes(store.free_bytes)} free`;
+  return diskProblem(store) ? mark("bad", `${diskProblem(store)}, ${free}`) : `${bytes(store.used_bytes)} used, ${free}`;
+}
+
+const archiveCell = (archive) => (archiveProblem(archive) ? mark("bad", archiveProblem(archive)) : archiveLag(archive));
+
+function linksCell(links) {
+  if (links.faulty.length > 0) return mark("bad", `faulty to ${listOf(links.faulty)}`);
+  return links.round_trip_ms ? linkFigures(links.round_trip_ms, links.loss) : "–";
+}
+
+function showApplications(c) {
+  const share = (sessions) => bar(sessions / c.sessions, "n0", "of all sessions");
+  const quota = (used) => (used === undefined ? "–" : warnIf(used >= fullFrom, percent(used)));
+  const all = c.applications.map((a) => [nameSpan(a.app, 40), slotSum(c, a.sessions, a.at_least), share(a.sessions), quota(a.quota_used)]);
+  if (c.other_sessions) all.push([quiet("all others"), qualified("about", integer(c.other_sessions)), share(c.other_sessions), "–"]);
+  rows("apps", all);
+  byId("apps").hidden = all.length === 0;
+  byId("apps").classList.toggle("no-quotas", c.applications.every((a) => a.quota_used === undefined));
+  const usual = all.length ? "Each session counts once. Every Redis key counts as a session." : "There are no sessions.";
+  setText("apps-note", slotGap(c) ? `Not exact: ${slotGap(c)}.` : usual);
+}
+
+function showGroups(c) {
+  byId("groups-card").hidden = c.groups.length === 0;
+  rows("groups", c.groups.map((g) => [
+    warnIf(g.warnings, nameSpan(g.group, 40)), nameSpan(g.app, 40), slotSum(c, g.events), bytes(g.bytes),
+    g.events ? duration(g.age_seconds) : "–", g.dropped, g.contents_dropped,
+  ]));
+  setText("groups-note", slotGap(c) ? `Not exact: ${slotGap(c)}.` : "");
+}

@@ -1,0 +1,207 @@
+package node
+
+import (
+	"cmp"
+	"math/bits"
+	"slices"
+	"strings"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// memberReport is what the console knows of one member.
+type memberReport struct {
+	name   string
+	state  memberState
+	status *Status // nil unless the state is memberAnswered
+}
+
+type memberState string
+
+const (
+	memberAnswered memberState = "answered"
+	memberAwaited  memberState = "awaited" // asked only just now
+	memberSilent   memberState = "silent"  // alive for gossip, but not connected or without a recent answer
+	memberMissing  memberState = "missing" // see MissingStatus
+)
+
+// problemsListedMax bounds the problems in an overview.
+const problemsListedMax = 50
+
+// overview summarizes all members. Its JSON form is the part "cluster" of the console.
+type overview struct {
+	Members      []memberOverview `json:"members"` // sorted by name
+	Problems     []problem        `json:"problems"`
+	MoreProblems int              `json:"more_problems,omitempty"` // warnings of members that are not listed
+
+	// Sessions and Groups add up the primary slots of the members that have answered and are not Older. They are exact if
+	// CountedSlots equals Slots and none Overlaps, which a slot can while it changes its primary.
+	Sessions      int           `json:"sessions"`
+	Applications  []appOverview `json:"applications"`             // largest first
+	OtherSessions int           `json:"other_sessions,omitempty"` // of applications that are not listed
+	Groups        []GroupStatus `json:"groups"`
+	CountedSlots  int           `json:"counted_slots"`
+	Slots         int           `json:"slots"`
+	Overlaps      bool          `json:"overlaps,omitempty"` // two members have counted the same slot
+}
+
+// problem is a warning, and the members that report it or that it is about.
+type problem struct {
+	Text    string   `json:"text"`
+	Members []string `json:"members"`
+}
+
+type appOverview struct {
+	AppSessions
+	// IsAtLeast means that a member may have more of its sessions among those that it does not list.
+	IsAtLeast bool     `json:"at_least,omitempty"`
+	QuotaUsed *float64 `json:"quota_used,omitempty"` // on the member whose share is fullest
+}
+
+// memberOverview has only a name and a state unless the member has answered.
+type memberOverview struct {
+	Name  string      `json:"name"`
+	State memberState `json:"state"`
+	// Older means that its release reports neither applications, Redis clients nor links.
+	Older   bool           `json:"older,omitempty"`
+	Version string         `json:"version,omitempty"`
+	Ready   bool           `json:"ready"`
+	Memory  *MemoryStatus  `json:"memory,omitempty"`
+	Store   *StoreStatus   `json:"store,omitempty"`
+	Redis   RedisStatus    `json:"redis,omitzero"`
+	Links   *linksOverview `json:"links,omitempty"`
+}
+
+// linksOverview summarizes a member's links to the others, because all links of all members would be too many.
+type linksOverview struct {
+	Faulty      []string `json:"faulty"`        // peers that are not connected or have a network problem
+	RoundTripMS float64  `json:"round_trip_ms"` // the longest
+	Loss        float64  `json:"loss"`          // the highest
+}
+
+// overviewOf summarizes the reports of all members. The first is this node's.
+func overviewOf(reports []memberReport) overview {
+	o := overview{Slots: reports[0].status.Slots.Total, Problems: []problem{}, Groups: []GroupStatus{}}
+	slices.SortStableFunc(reports, func(a, b memberReport) int { return strings.Compare(a.name, b.name) })
+	var counts []*ApplicationsStatus
+	for _, r := range reports {
+		if r.state == memberSilent { // first, because it explains why other figures are missing
+			o.addProblem(r.name, "no answer to this node, so its figures are missing: check its process and the network to it")
+		}
+	}
+	for _, r := range reports {
+		m := memberOverview{Name: r.name, State: r.state}
+		if s := r.status; s != nil {
+			m.Older, m.Version, m.Ready = s.Applications.Sessions == nil, s.Version, s.Ready
+			m.Memory, m.Store, m.Redis = &s.Memory, s.Store, s.Redis
+			if !m.Older {
+				m.Links, counts = linksOf(s), append(counts, &s.Applications)
+			}
+			for _, text := range problemsOf(s) {
+				o.addProblem(r.name, text)
+			}
+			for _, g := range s.Groups {
+				o.addGroup(g)
+			}
+		}
+		o.Members = append(o.Members, m)
+	}
+	o.addApplications(counts)
+	o.countSlots(counts)
+	return o
+}
+
+// problemsOf returns a member's warnings, and the states that have an alert but no warning.
+func problemsOf(s *Status) (all []string) {
+	if !s.Ready {
+		all = append(all, "not ready: "+s.Reason)
+	}
+	if d := s.Store; d != nil && d.FreeBytes < d.UsedBytes {
+		all = append(all, "the disk has less free space than its sessions use, and compaction may need as much: free space, or enlarge the disk")
+	}
+	return append(all, s.Warnings...)
+}
+
+func (o *overview) addProblem(member, text string) {
+	i := slices.IndexFunc(o.Problems, func(p problem) bool { return p.Text == text })
+	switch {
+	case i >= 0:
+		o.Problems[i].Members = append(o.Problems[i].Members, member)
+	case len(o.Problems) < problemsListedMax:
+		o.Problems = append(o.Problems, problem{text, []string{member}})
+	default:
+		o.MoreProblems++
+	}
+}
+
+func (o *overview) addGroup(part GroupStatus) {
+	i, found := slices.BinarySearchFunc(o.Groups, part, func(a, b GroupStatus) int {
+		return cmp.Or(cmp.Compare(a.App, b.App), cmp.Compare(a.Group, b.Group))
+	})
+	if !found {
+		o.Groups = slices.Insert(o.Groups, i, GroupStatus{App: part.App, Group: part.Group})
+	}
+	sum := &o.Groups[i]
+	sum.Events, sum.Bytes, sum.AgeSeconds = sum.Events+part.Events, sum.Bytes+part.Bytes, max(sum.AgeSeconds, part.AgeSeconds)
+	sum.Dropped, sum.ContentsDropped = sum.Dropped+part.Dropped, sum.ContentsDropped+part.ContentsDropped
+	if len(sum.Warnings) == 0 {
+		sum.Warnings = part.Warnings
+	}
+}
+
+func (o *overview) addApplications(members []*ApplicationsStatus) {
+	tally, quotaUsed := map[string]int{}, map[string]float64{}
+	cutLists, inCutLists := 0, map[string]int{} // of the members that do not list all applications
+	for _, m := range members {
+		o.OtherSessions += m.OtherSessions
+		cutLists += oneIf(m.OtherSessions > 0)
+		for _, a := range m.Sessions {
+			tally[a.App] += a.Sessions
+			inCutLists[a.App] += oneIf(m.OtherSessions > 0)
+		}
+		for _, q := range m.Quotas {
+			quotaUsed[q.App] = max(quotaUsed[q.App], q.Used)
+		}
+	}
+	listed, rest := largestApps(tally)
+	o.OtherSessions += rest
+	o.Sessions, o.Applications = o.OtherSessions, make([]appOverview, len(listed))
+	for i, a := range listed {
+		o.Sessions += a.Sessions
+		o.Applications[i] = appOverview{AppSessions: a, IsAtLeast: inCutLists[a.App] < cutLists}
+		if used, has := quotaUsed[a.App]; has {
+			o.Applications[i].QuotaUsed = &used
+		} else if used, has := quotaUsed[replica.OtherApps]; has {
+			o.Applications[i].QuotaUsed = &used
+		}
+	}
+}
+
+func (o *overview) countSlots(members []*ApplicationsStatus) {
+	counted := make([]byte, (o.Slots+7)/8)
+	for _, m := range members {
+		for i, b := range m.SlotBits[:min(len(m.SlotBits), len(counted))] {
+			o.CountedSlots += bits.OnesCount8(b &^ counted[i])
+			o.Overlaps = o.Overlaps || b&counted[i] != 0
+			counted[i] |= b
+		}
+	}
+}
+
+func linksOf(s *Status) *linksOverview {
+	l := &linksOverview{Faulty: []string{}}
+	for _, m := range s.Members {
+		if !m.Connected {
+			l.Faulty = append(l.Faulty, m.Name)
+		}
+		if m.Link != nil {
+			l.RoundTripMS, l.Loss = max(l.RoundTripMS, m.Link.RoundTripMS), max(l.Loss, m.Link.Loss)
+		}
+	}
+	for _, p := range s.Network {
+		l.Faulty = append(l.Faulty, p.Peers...)
+	}
+	slices.Sort(l.Faulty)
+	l.Faulty = slices.Compact(l.Faulty)
+	return l
+}

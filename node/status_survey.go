@@ -1,0 +1,131 @@
+package node
+
+import (
+	"encoding/json"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+const (
+	// A member is asked once per surveyIntervalMin, or per surveyIntervalPerMember times the number of members if that is longer: an
+	// answer lists all members, so their total size grows with the square.
+	surveyIntervalMin       = 900 * time.Millisecond // just below the console's refresh
+	surveyIntervalPerMember = 100 * time.Millisecond
+	// surveyPatience is how long a member may take to answer before the console calls it silent and drops its figures.
+	surveyPatience = 3 * time.Second
+	// surveyFirstWait is how long a view waits for members that have been asked for the first time since a pause.
+	surveyFirstWait = 500 * time.Millisecond
+)
+
+// survey holds the statuses of the other members, for the console. Only Console asks for them, so without a viewer nothing is sent.
+// It uses the admin command "status", which every release answers. Node.mu guards it.
+type survey struct {
+	members  map[replica.Boot]*surveyed
+	interval time.Duration
+}
+
+// surveyed is one member in a survey. Times are Instant.Mono. A request's token is the time at which it was sent, so that a late
+// answer does not pass for a fresh one.
+type surveyed struct {
+	firstAskedAt, lastAskedAt time.Duration
+	answer                    []byte        // JSON of its Status; nil before the first answer
+	answerAskedAt             time.Duration // when answer was requested
+	answered                  chan struct{} // closed at the first answer
+}
+
+// surveyMembers asks the members that are due, and waits briefly for those that have not answered yet.
+func (n *Node) surveyMembers() {
+	first, wait := n.sendSurvey()
+	if len(first) == 0 {
+		return
+	}
+	timeout := time.NewTimer(wait)
+	defer timeout.Stop()
+	for _, answered := range first {
+		select {
+		case <-answered:
+		case <-timeout.C:
+			return
+		}
+	}
+}
+
+// sendSurvey sends the requests that are due. It returns the first answers that are worth waiting for, and for how long.
+func (n *Node) sendSurvey() (first []<-chan struct{}, wait time.Duration) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	now, members, before := n.cfg.Clock().Mono, n.core.Members(), n.survey.members
+	n.survey = survey{
+		members:  make(map[replica.Boot]*surveyed, len(members)),
+		interval: max(surveyIntervalMin, time.Duration(len(members))*surveyIntervalPerMember),
+	}
+	for _, member := range members {
+		c := n.peers.conns.to(member.Boot)
+		if c == nil { // also this node
+			continue
+		}
+		m := before[member.Boot]
+		isNew := m == nil || n.survey.isOutdated(now, m.lastAskedAt)
+		if isNew {
+			m = &surveyed{firstAskedAt: now, answered: make(chan struct{})}
+		}
+		n.survey.members[member.Boot] = m
+		if isNew || now-m.lastAskedAt >= n.survey.interval {
+			m.lastAskedAt = now
+			// The member answers in the lane's reader, which must not be that of heartbeats or small commits.
+			_ = n.queue(c, bulkLane(c), &replica.AdminRequest{Token: uint64(now), Command: "status"}) // if it fails, the member is silent
+		}
+		if left := m.firstAskedAt + surveyFirstWait - now; m.answer == nil && left > 0 {
+			first, wait = append(first, m.answered), max(wait, left)
+		}
+	}
+	return first, wait
+}
+
+func (s *survey) isOutdated(now, askedAt time.Duration) bool {
+	return now-askedAt > s.interval+surveyPatience
+}
+
+// receive keeps a member's answer. It is decoded later, without Node.mu.
+func (s *survey) receive(from replica.Boot, reply *replica.AdminReply) {
+	m := s.members[from]
+	if m == nil || reply.Status != replica.StatusOK || len(reply.JSON) == 0 {
+		return
+	}
+	if m.answer == nil {
+		close(m.answered)
+	}
+	m.answer, m.answerAskedAt = reply.JSON, time.Duration(reply.Token)
+}
+
+// memberReports returns what is known of each live or missing member in this node's status, this node first.
+func (n *Node) memberReports(own *Status) []memberReport {
+	answers, isAwaited := map[string][]byte{}, map[string]bool{}
+	n.mu.Lock()
+	now := n.cfg.Clock().Mono
+	for boot, m := range n.survey.members {
+		if m.answer != nil && !n.survey.isOutdated(now, m.answerAskedAt) {
+			answers[boot.String()] = m.answer
+		}
+		isAwaited[boot.String()] = now-m.firstAskedAt < surveyPatience
+	}
+	n.mu.Unlock()
+	all := []memberReport{{name: own.Node, state: memberAnswered, status: own}}
+	for _, m := range own.Members {
+		r := memberReport{name: m.Name, state: memberSilent}
+		switch status := new(Status); {
+		case m.Boot == own.Boot:
+			continue
+		case json.Unmarshal(answers[m.Boot], status) == nil:
+			r.state, r.status = memberAnswered, status
+		case isAwaited[m.Boot]:
+			r.state = memberAwaited
+		}
+		all = append(all, r)
+	}
+	for _, m := range own.Missing {
+		all = append(all, memberReport{name: m.Name, state: memberMissing})
+	}
+	return all
+}

@@ -1,0 +1,196 @@
+package node_test
+
+import (
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/sessnode/sessnode/node"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// clusterPart is the part "cluster" of the console.
+type clusterPart struct {
+	Members      []struct{ Name, State string }
+	Problems     []struct{ Text string }
+	Sessions     int
+	CountedSlots int `json:"counted_slots"`
+	Overlaps     bool
+	Applications []node.AppSessions
+}
+
+func clusterPartOf(t *testing.T, n *node.Node) (p clusterPart) {
+	t.Helper()
+	if err := json.Unmarshal(n.Console()["cluster"], &p); err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+func (p clusterPart) states() string {
+	var all []string
+	for _, m := range p.Members {
+		all = append(all, m.Name+" "+m.State)
+	}
+	return strings.Join(all, ", ")
+}
+
+// The first view has all members, and each session once. While a member is failing, no view passes a wrong total off as complete.
+func TestConsoleCountsTheWholeCluster(t *testing.T) {
+	runCluster(t, 3, nil, func(c *cluster) {
+		c.wait(10 * time.Second)
+		write(t, c.nodes[1].node, 90)
+		time.Sleep(time.Minute) // until every slot is on its preferred replicas
+		p := clusterPartOf(t, c.nodes[0].node)
+		if diff := cmp.Diff([]node.AppSessions{{App: "test", Sessions: 90}}, p.Applications); diff != "" {
+			t.Error(diff)
+		}
+		if p.states() != "n1 answered, n2 answered, n3 answered" || p.CountedSlots != 64 || len(p.Problems) > 0 {
+			t.Errorf("first view: %+v", p)
+		}
+		c.kill(2)
+		for range 60 {
+			time.Sleep(time.Second)
+			if p = clusterPartOf(t, c.nodes[0].node); p.CountedSlots == 64 && !p.Overlaps && p.Sessions != 90 {
+				t.Errorf("got %d sessions in all slots, want 90", p.Sessions)
+			}
+		}
+		if p.states() != "n1 answered, n2 answered, n3 missing" || p.CountedSlots != 64 || len(p.Problems) == 0 {
+			t.Errorf("after the failure: %+v", p)
+		}
+	})
+}
+
+// A member that is alive but slow to answer is named, and its earlier figures are dropped. Members are asked only for a viewer.
+func TestConsoleAsksOnlyForAViewer(t *testing.T) {
+	runCluster(t, 2, nil, func(c *cluster) {
+		c.wait(10 * time.Second)
+		viewed := c.nodes[0].node
+		var asked atomic.Int64
+		var isStuck atomic.Bool
+		released := make(chan struct{})
+		defer c.nodes[1].node.ShowWarnings(func() []string { // runs for each status
+			if asked.Add(1); isStuck.Load() {
+				<-released
+			}
+			return nil
+		})()
+		view := func(times int, every time.Duration) (p clusterPart) {
+			for range times {
+				time.Sleep(every)
+				p = clusterPartOf(t, viewed)
+			}
+			return p
+		}
+		time.Sleep(time.Minute)
+		view(100, 100*time.Millisecond)
+		time.Sleep(time.Minute)
+		if got := asked.Load(); got < 10 || got > 12 {
+			t.Errorf("the member was asked %d times for 100 views in 10 s, want 10 to 12", got)
+		}
+
+		view(1, 0)
+		isStuck.Store(true)
+		p := view(5, time.Second)
+		if p.states() != "n1 answered, n2 silent" || p.CountedSlots >= 64 || len(p.Problems) != 1 {
+			t.Errorf("without an answer: %+v", p)
+		}
+		close(released)
+		if p = view(2, time.Second); p.states() != "n1 answered, n2 answered" || p.CountedSlots != 64 {
+			t.Errorf("with answers again: %+v", p)
+		}
+	})
+}
+
+// A lookup finds a user's sessions in all applications and on all members, and shows neither contents nor ids.
+func TestConsoleLookup(t *testing.T) {
+	const user, secret = "<b>zoe\u202e", "card number"
+	runCluster(t, 3, nil, func(c *cluster) {
+		c.wait(10 * time.Second)
+		hidden := []string{secret}
+		logIn := func(app, user string) {
+			id, err := replica.NewID(rand.Reader)
+			if err == nil {
+				key := replica.Key{App: app, ID: id}
+				_, err = c.nodes[1].node.Commit(c.t.Context(), &replica.Commit{Key: key, Create: true, Changes: []replica.Change{
+					{Name: "card", Value: []byte(secret)}, {Name: replica.AttrPrincipal, Value: []byte(user)},
+				}})
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			hidden = append(hidden, id)
+		}
+		expect := func(total, shown int, warning string) {
+			t.Helper()
+			time.Sleep(time.Minute)
+			raw, err := c.nodes[0].node.ConsoleLookup(c.t.Context(), user)
+			var found struct {
+				Total    int
+				Warning  string
+				Sessions []struct {
+					Unused float64 `json:"unused_seconds"`
+				}
+			}
+			if err := errors.Join(err, json.Unmarshal(raw, &found)); err != nil {
+				t.Fatal(err)
+			}
+			isWarned := strings.Contains(found.Warning, warning) && (warning == "") == (found.Warning == "")
+			if found.Total != total || len(found.Sessions) != shown || !isWarned {
+				t.Fatalf("got %s, want %d of %d sessions and the warning %q", raw, shown, total, warning)
+			}
+			if slices.ContainsFunc(hidden, func(text string) bool { return strings.Contains(string(raw), text) }) {
+				t.Errorf("the answer has contents or an id: %s", raw)
+			}
+			for _, s := range found.Sessions {
+				if s.Unused < 59 {
+					t.Errorf("a session was used %v s ago, but only by a lookup", s.Unused)
+				}
+			}
+		}
+		expect(0, 0, "")
+		for i := range 20 {
+			logIn(fmt.Sprint("app-", i), user)
+			logIn("shop", "another")
+		}
+		expect(20, 20, "")
+		for range 90 {
+			logIn("shop", user)
+		}
+		expect(110, 100, "")
+		for i := range 100 {
+			logIn(fmt.Sprint("tenant-", i), "another")
+		}
+		expect(110, 100, "only the 100 largest applications")
+	})
+}
+
+func TestQuotaUseIsReported(t *testing.T) {
+	quotas := map[string]replica.Quota{"test": {Sessions: 100}, replica.OtherApps: {Bytes: 1 << 20}}
+	runCluster(t, 1, func(cfg *node.Config) { cfg.Quotas = quotas }, func(c *cluster) {
+		c.wait(10 * time.Second)
+		n := c.nodes[0].node
+		for _, tt := range []struct {
+			used   float64
+			warned bool
+		}{{0.5, false}, {1, true}} {
+			time.Sleep(time.Second) // until the node has computed its share
+			writeCopies(t, n, 55, 1)
+			s := n.Status()
+			if diff := cmp.Diff([]node.QuotaStatus{{App: "*"}, {App: "test", Used: tt.used}}, s.Applications.Quotas); diff != "" {
+				t.Error(diff)
+			}
+			if strings.Contains(strings.Join(s.Warnings, "\n"), `the quota of "test"`) != tt.warned {
+				t.Errorf("at %v of the quota the warnings are %q", tt.used, s.Warnings)
+			}
+		}
+	})
+}
