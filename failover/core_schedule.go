@@ -130,7 +130,7 @@ func (c *Core) staysIdle(now replica.Instant) bool {
 
 // scan runs the timers of every slot that is not idle, then plans and starts elections, transfers and hand-offs.
 func (c *Core) scan(now replica.Instant, fx *replica.Effects) {
-	c.transfers.pace(c.latency.exceeds(now, c.cfg.SlowFactor, coldSlowAtLeast))
+	c.transfers.pace(c.latency.queued(now))
 	gone := c.suspects(now)
 	c.schedule.watchedSlots = c.schedule.watchedSlots[:0]
 	c.schedule.scanCount++

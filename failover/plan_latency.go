@@ -16,6 +16,7 @@ type latency struct {
 	sampledAt    time.Duration // Instant.Mono of the last one
 	recentNanos  float64       // average over recentOver
 	usualNanos   float64       // average over usualOver
+	baseNanos    float64       // the lowest recentNanos; it follows an increase over usualOver
 }
 
 // Constants of latency.
@@ -25,10 +26,11 @@ const (
 	usualAfter  = 20                   // samples before usualNanos means anything
 	unusual     = 2                    // times usualNanos: slower samples change it slowly
 	slowAtLeast = 5 * time.Millisecond // faster requests are never slow
+	queuedMin   = 4 * time.Millisecond // a smaller excess over baseNanos is no queue
 )
 
 // Observe records how long a request took that this node answered as primary. Rebalancing pauses while requests take
-// much longer than usual.
+// much longer than usual, and transfers of cold sessions slow down while requests queue.
 func (c *Core) Observe(took time.Duration) {
 	c.latency.pendingSum += took
 	c.latency.pendingCount++
@@ -51,16 +53,21 @@ func (l *latency) sample(now replica.Instant) {
 	}
 	l.recentNanos += (mean - l.recentNanos) * (1 - math.Exp(-float64(scanEvery)/float64(recentOver)))
 	l.usualNanos += (mean - l.usualNanos) * weight
+	if l.samples == 1 || l.recentNanos < l.baseNanos {
+		l.baseNanos = l.recentNanos
+	}
+	l.baseNanos += (l.recentNanos - l.baseNanos) * float64(scanEvery) / float64(usualOver)
 }
 
 // slow reports whether requests take more than factor times their usual duration. A lasting load becomes the usual
 // one; without requests nothing is slow.
 func (l *latency) slow(now replica.Instant, factor float64) bool {
-	return l.exceeds(now, factor, slowAtLeast)
+	return l.samples >= usualAfter && now.Mono-l.sampledAt <= recentOver &&
+		l.recentNanos > float64(slowAtLeast) && l.recentNanos > factor*l.usualNanos
 }
 
-// exceeds is slow with another threshold in place of slowAtLeast.
-func (l *latency) exceeds(now replica.Instant, factor float64, atLeast time.Duration) bool {
-	return l.samples >= usualAfter && now.Mono-l.sampledAt <= recentOver &&
-		l.recentNanos > float64(atLeast) && l.recentNanos > factor*l.usualNanos
+// queued reports whether requests take longer than they did without a queue, as LEDBAT (RFC 6817) compares with the base delay. The usual
+// duration does not serve here: after a busy period a multiple of it is so long that clients refuse requests first.
+func (l *latency) queued(now replica.Instant) bool {
+	return now.Mono-l.sampledAt <= recentOver && l.recentNanos-l.baseNanos > max(float64(queuedMin), l.baseNanos/2)
 }

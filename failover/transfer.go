@@ -23,8 +23,6 @@ const (
 	coldCostMax   = 16
 	coldCostRises = 1.06
 	coldCostFalls = 0.985
-
-	coldSlowAtLeast = 2 * time.Millisecond // faster requests are not slow
 )
 
 // coldTransfersMax is the number of active transfers from which no slot with cold sessions starts another, because each reads

@@ -43,31 +43,41 @@ func TestChunksOfColdSessions(t *testing.T) {
 	w.equal()
 }
 
-// While requests are slow, copies of cold sessions take less of the budget.
+// While requests wait in a queue, copies of cold sessions take less of the budget.
 func TestColdCopiesGiveWayToRequests(t *testing.T) {
-	took := map[bool]time.Duration{}
-	for _, slow := range []bool{false, true} {
+	const ms = time.Millisecond
+	// copyTime reports requests of three durations: earlier, just before a node fails, and from then on.
+	copyTime := func(earlier, before, after time.Duration) time.Duration {
 		w := coldCluster(t, 3200, 4<<10)
-		observe := func(d time.Duration) {
+		current := earlier
+		var observe func()
+		observe = func() {
 			for _, name := range w.up() {
-				w.nodes[name].core.Observe(d)
+				w.nodes[name].core.Observe(current)
 			}
+			w.after(20*ms, observe)
 		}
-		for range 60 {
-			observe(time.Millisecond)
-			w.run(50 * time.Millisecond)
-		}
-		var again func()
-		again = func() {
-			if slow {
-				observe(100 * time.Millisecond)
-			}
-			w.after(20*time.Millisecond, again)
-		}
-		again()
-		_, _, took[slow] = copyAll(w)
+		observe()
+		w.run(3 * time.Second)
+		current = before
+		w.run(3 * time.Second)
+		current = after
+		_, _, took := copyAll(w)
+		return took
 	}
-	if took[true] < 2*took[false] {
-		t.Errorf("copies took %v, and %v while requests were slow", took[false], took[true])
+	unhindered := copyTime(ms, ms, ms)
+	for _, c := range []struct {
+		name                   string
+		earlier, before, after time.Duration
+		givesWay               bool
+	}{
+		{"a queue", ms, ms, 20 * ms, true},
+		{"a queue after a busy period", 25 * ms, ms, 20 * ms, true},
+		{"a slow network", 80 * ms, 80 * ms, 90 * ms, false},
+	} {
+		took := copyTime(c.earlier, c.before, c.after)
+		if gaveWay := took > 2*unhindered; gaveWay != c.givesWay {
+			t.Errorf("%s: copies took %v, and %v unhindered; want them to give way: %v", c.name, took, unhindered, c.givesWay)
+		}
 	}
 }
