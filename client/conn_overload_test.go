@@ -75,19 +75,29 @@ func TestWindowFollowsMostAnswers(t *testing.T) {
 	if w.size != windowMin {
 		t.Errorf("a queue at the node with little in flight left the window at %v, want %d", w.size, windowMin)
 	}
-	before := w.size
+}
+
+// A node that answers 500 requests a second stalls twice for 400 ms, with fast answers in between.
+func TestWindowRecoversBetweenStalls(t *testing.T) {
+	const limit, stalled = 1000, 200
+	fast, slow := 2*time.Millisecond, 400*time.Millisecond
+	w := &windowAt{window: newWindow(limit)}
 	w.answer(fast)
-	if w.size != before {
-		t.Errorf("a window that nobody needs grew to %v", w.size)
+	w.answer(slow)
+	w.answer(slow)
+	if w.size != windowMin {
+		t.Fatalf("the first stall left the window at %v, want %d", w.size, windowMin)
 	}
-	w.full = true
-	w.answer(fast)
-	if w.size <= before {
-		t.Errorf("a full window of fast answers stayed at %v", w.size)
-	}
-	w.narrow()
-	for w.full = true; w.size < 1000; w.full = true {
+	for range 20 {
 		w.answer(fast)
+	}
+	for i := range stalled {
+		if w.enter(&call{}) == nil {
+			t.Fatalf("request %d of the second stall was refused by a window of %v", i+1, w.size)
+		}
+	}
+	if w.size != limit {
+		t.Errorf("the window is %v, want its limit of %d", w.size, limit)
 	}
 }
 

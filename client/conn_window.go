@@ -37,7 +37,6 @@ type window struct {
 	most    int           // highest value of used
 	fastest time.Duration // reply; zero: none came
 	refused bool          // the node was overloaded
-	full    bool          // a request had to wait
 	late    int           // slow replies minus fast ones
 
 	adjustAt time.Duration // client.now of the next adjustment
@@ -74,7 +73,6 @@ func (w *window) enter(c *call) *ticket {
 		w.grant(t)
 		return t
 	}
-	w.full = true
 	w.admit() // removes tickets that have given up
 	if float64(len(w.waiting)) >= w.size {
 		return nil
@@ -155,10 +153,10 @@ func (w *window) adapt() {
 	case w.refused || w.slow >= windowSlow:
 		w.size = max(windowMin, windowShrink*min(w.size, float64(w.most)))
 		w.slow = 0
-	case w.full && w.slow == 0 && w.fastest > 0:
+	case w.slow == 0 && w.fastest > 0: // even if it is not full: a window that stays small refuses requests in the next short stall
 		w.size = min(float64(w.max), windowGrow*w.size+2)
 	}
-	w.fastest, w.late, w.refused, w.full, w.most = 0, 0, false, false, w.used
+	w.fastest, w.late, w.refused, w.most = 0, 0, false, w.used
 }
 
 // admit fills the window from the queue, in order of arrival. Called with mu held.
