@@ -35,7 +35,7 @@ func TestSiteRequests(t *testing.T) {
 	}
 	// The bounds are ten standard deviations from the mean.
 	if changes < 1600 || changes > 2400 || changes+touches != requests || len(c.touched) != sessions {
-		t.Errorf("%d changes, %d touches of %d sessions; want a fifth of %d, and the rest of all sessions", changes, touches, len(c.touched), requests)
+		t.Errorf("%d requests made %d changes, and %d touches of %d sessions", requests, changes, touches, len(c.touched))
 	}
 	store.spoil = func(_ *memoryCaller, version uint64) uint64 { return version - 1 }
 	for range sessions {
