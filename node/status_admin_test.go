@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"log/slog"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -39,16 +40,19 @@ func questionsFor(n *node.Node) []question {
 // the median and the maximum of its runs, and fails if the median is over 5 ms. It needs an idle machine; make test-all runs it.
 func BenchmarkQuestions(b *testing.B) {
 	n := crowdedNode(b, 1_000_000, 20)
+	time.Sleep(5 * time.Second) // the node packs its new sessions meanwhile
+	runtime.GC()
+	idle := question{"nothing", func() { time.Sleep(5 * time.Millisecond) }} // shows the waits that no command causes
 	lookup := question{"lookup", func() {
 		if found, err := n.ConsoleLookup(b.Context(), "user-7"); err != nil || !strings.Contains(string(found), `"total":100`) {
 			b.Errorf("lookup: got %s, %v, want 100 sessions", found, err)
 		}
 	}}
-	for _, q := range append([]question{lookup}, questionsFor(n)...) {
+	for _, q := range append([]question{idle, lookup}, questionsFor(n)...) {
 		b.Run(q.name, func(b *testing.B) {
 			var waits []time.Duration
 			for b.Loop() {
-				waits = append(waits, n.LongestWait(q.ask))
+				waits = append(waits, n.LongestPause(q.ask))
 			}
 			slices.Sort(waits)
 			b.ReportMetric(float64(waits[len(waits)/2].Microseconds())/1000, "ms-held")

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"runtime"
 	"slices"
 
 	"github.com/sessnode/sessnode/replica"
@@ -58,6 +59,7 @@ func (n *Node) applications() ApplicationsStatus {
 			}
 		}
 		n.mu.Unlock()
+		runtime.Gosched() // lets a request that was woken take the mutex before the next turn
 		for _, c := range counts {
 			if _, known := tally[c.App]; known || len(tally) < appsTalliedMax {
 				tally[c.App] += c.Sessions
