@@ -36,7 +36,9 @@ user can log in again, so change the password first. Flags may also be given as 
 
 EXAMPLES
   sessnode sessions -user ann@example.com      # what would end
-  sessnode logout -app shop ann@example.com`,
+  sessnode logout -app shop ann@example.com
+  sessnode logout '"ann\tlee"'                 # a name that is shown in quotes
+  sessnode logout -- -ann                      # a name that begins with a hyphen`,
 		FlagSet: flags,
 		Options: []ff.Option{cli.FromEnvironment()},
 		Exec: func(ctx context.Context, args []string) error {
@@ -49,9 +51,10 @@ EXAMPLES
 			}
 			defer c.Close()
 			done := std.Waiting("asking " + where.conn.Nodes)
-			result, err := finder.EndUser(ctx, args[0])
+			user := display.UnquoteUser(args[0])
+			result, err := finder.EndUser(ctx, user)
 			done()
-			r := logoutReport{User: args[0], Applications: result.Ended}
+			r := logoutReport{User: user, Applications: result.Ended}
 			for _, count := range result.Ended {
 				r.Sessions += count
 			}
@@ -91,7 +94,7 @@ func incompleteLogout(result lookup.Logout) error {
 func printLogout(w io.Writer, r logoutReport) error {
 	var text strings.Builder
 	for _, app := range slices.Sorted(maps.Keys(r.Applications)) {
-		fmt.Fprintf(&text, "ended %s of %s in %s\n", sessionCount(r.Applications[app]), display.Quote(r.User), display.Quote(app))
+		fmt.Fprintf(&text, "ended %s of %s in %s\n", sessionCount(r.Applications[app]), display.QuoteUser(r.User), display.Quote(app))
 	}
 	_, err := io.WriteString(w, text.String())
 	return err

@@ -128,7 +128,7 @@ func (f *sessionsFlags) ask(ctx context.Context, c *client.Client, finder *looku
 	if err != nil {
 		return directory.Result{}, err
 	}
-	found, err := directory.OfUser(ctx, c, apps, f.user, math.MaxInt)
+	found, err := directory.OfUser(ctx, c, apps, display.UnquoteUser(f.user), math.MaxInt)
 	tally, now := directory.NewTally(q), time.Now()
 	for _, e := range found.Sessions {
 		tally.Add(now, e)

@@ -134,7 +134,7 @@ func PrintSession(w io.Writer, v Session) error {
 	t := display.NewTable(w)
 	t.Row("session", cmp.Or(v.name, directory.Brief(v.ID))+" of "+display.Quote(v.App))
 	if v.User != "" {
-		t.Row("user", v.User)
+		t.Row("user", display.QuoteUser(v.User))
 	}
 	t.Row("slot", fmt.Sprintf("%d, epoch %d", v.Slot, v.Epoch))
 	t.Row("primary", v.Primary)

@@ -130,7 +130,7 @@ func PrintSessions(w io.Writer, v Sessions) error {
 	case len(v.Users) > 0:
 		section("USER", "APPLICATION", "SESSIONS")
 		for _, c := range v.Users {
-			t.Row(c.User, c.App, c.Sessions)
+			t.Row(display.QuoteUser(string(c.User)), c.App, c.Sessions)
 		}
 		if len(v.Users) < v.UsersTotal {
 			cut = fmt.Sprintf("\n%d of %d users, those with the most sessions; -n 0 lists all\n", len(v.Users), v.UsersTotal)
@@ -143,7 +143,8 @@ func PrintSessions(w io.Writer, v Sessions) error {
 	case len(v.Sessions) > 0:
 		section("SESSION", "APPLICATION", "USER", "AGE", "LAST USED", "ENDS BY")
 		for _, s := range v.Sessions {
-			t.Row(cmp.Or(string(s.ID), s.Name), s.App, display.OrDash(string(s.User)), roughly(time.Duration(s.AgeSeconds)*time.Second),
+			user := display.OrDash(display.QuoteUser(string(s.User)))
+			t.Row(cmp.Or(string(s.ID), s.Name), s.App, user, roughly(time.Duration(s.AgeSeconds)*time.Second),
 				s.Used.Local().Format(time.DateTime), s.Ends.Local().Format(time.DateTime))
 		}
 		if len(v.Sessions) < v.Total {
