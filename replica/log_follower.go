@@ -173,11 +173,20 @@ func (s *Slot) follower(boot Boot) *follower {
 // base. Later versions must not take their place: they may be pending, and come without request ids.
 func (s *Slot) makeWhole(now Instant, seq uint64, fx *Effects) {
 	item := s.tail.at(seq)
-	if item == nil || len(item.versions) != len(item.entry.Parts) {
+	if item == nil {
 		return
 	}
-	parts := make([]Part, len(item.versions))
-	for i, v := range item.versions {
+	versions := item.versions
+	if p := item.entry.access(); p != nil && len(versions) == 0 { // applyOffHeap kept none while this replica was a backup
+		if r := s.lookup(p.Session.Key); r != nil && live(r.durable) && r.durable.Stamp == p.Base {
+			versions = []*Session{r.durable}
+		}
+	}
+	if len(versions) != len(item.entry.Parts) {
+		return
+	}
+	parts := make([]Part, len(versions))
+	for i, v := range versions {
 		if r := s.records.find(v.Key); v.IsCold() && r != nil {
 			s.isWarm(now, r, fx)
 			return // the backup asks again

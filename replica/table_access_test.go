@@ -194,3 +194,27 @@ func TestAccessToAMissingVersionAsksForTheSession(t *testing.T) {
 		t.Errorf("the backup answers %+v, want a request for the whole session after entry %d", a, head)
 	}
 }
+
+func TestPromotedBackupSendsTheSessionOfAnAccess(t *testing.T) {
+	r := newRig(t, 2, nil)
+	c := create("s", "a", "1")
+	c.Idle = siteIdle
+	r.must(c)
+	packAll(r.slot(2))
+	r.slot(3).forget(r.slot(3).lookup(key("s")))
+	r.advance(time.Minute)
+	r.read(&Load{Key: key("s")})
+	r.lose(3)
+	r.run()
+	r.lose(0)
+
+	r.reclaim(2, 3)
+	for i := 0; i < 100 && len(r.inFlight) > 0; i++ {
+		m := r.inFlight[0]
+		r.inFlight = r.inFlight[1:]
+		r.deliver(m)
+	}
+	if got, want := dump(r.slot(3)), dump(r.slot(2)); got != want {
+		t.Errorf("the backup has\n%swant\n%s", got, want)
+	}
+}
