@@ -35,9 +35,13 @@ func TestDeploymentsMatchProxy(t *testing.T) {
 	service, pod := unit(t, "../../deploy/systemd/sessnode-proxy.service"), read("deploy/kubernetes/proxy-sidecar.yaml")
 	flags := cli.NewFlags("proxy")
 	new(sidecar.Options).Define(flags)
+	podArgs := regexp.MustCompile(`command: \[sessnode, proxy\]\n +args:\n((?: +- .*\n)+)`).FindStringSubmatch(pod)
+	if podArgs == nil {
+		t.Fatal("no container of the pod runs sessnode proxy with arguments")
+	}
 	for _, args := range [][]string{
 		strings.Fields(service["ExecStart"][0]),
-		strings.Split(regexp.MustCompile(`\[(sessnode, proxy, .*)\]`).FindStringSubmatch(pod)[1], ", "),
+		strings.Fields("sessnode proxy " + strings.NewReplacer(" - ", " ", `"`, "").Replace(podArgs[1])),
 	} {
 		if err := flags.Parse(args[2:]); err != nil || args[1] != "proxy" || flags.NArg() > 0 {
 			t.Errorf("%q: %v", args, err)
