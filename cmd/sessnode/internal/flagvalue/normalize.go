@@ -4,6 +4,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -137,6 +138,9 @@ func redisURL(text string) (string, error) {
 		return "unix://" + path, err
 	case text == "" || isSocket || strings.Contains(text, "://") || exists(text):
 		return text, nil
+	}
+	if u, err := url.Parse("redis://" + text); err != nil || strings.Contains(u.Hostname(), ":") && !strings.HasPrefix(u.Host, "[") {
+		return text, nil // no address either, as in redis:HOST:6379: the import says what a URL looks like
 	}
 	return "redis://" + text, nil
 }
