@@ -230,7 +230,7 @@ bin/bench-java/sessnode: $(shell find java/pom.xml java/client/src/main java/tom
 	mkdir -p $@ && cp $$(ls java/tomcat/target/sessnode-tomcat-*.jar | grep -Ev -e '-(sources|javadoc|tests)\.jar') $@
 
 bench-site: bin/peers ## the first part of bench: 200,000 and 2,000,000 sessions beside Redis and Valkey, ten minutes; for example ARGS='-only remote -workloads site'
-	bin/peers -workloads site,site-disk,site-large -rounds 1 -out bin/bench-site.json $(ARGS)
+	bin/peers -workloads site,site-large -rounds 1 -out bin/bench-site.json $(ARGS)
 
 bench-tomcat: bin/peers bench-java-if-possible ## the part of bench that compares session managers in Tomcat, twenty minutes; for example ARGS='-only tomcat-backup -workloads tomcats-2-sticky'
 	bin/peers -parts managers -out bin/bench-tomcat.json $(ARGS)
