@@ -80,20 +80,15 @@ func CutManagers(page string) (before, section string) {
 // ManagersSection returns the last section of bench/RESULTS.md, or "" if no session manager was measured. The section is complete in
 // itself, so that it can be measured alone.
 func (r *Results) ManagersSection(modes, workloads []Label) string {
-	var tables strings.Builder
-	for _, w := range workloads {
-		if rows := r.rows(modes, w.Name); len(rows) > 0 {
-			newTable(w, rows).section(&tables, "###")
-		}
-	}
-	if tables.Len() == 0 {
+	tables := r.subsections(modes, workloads)
+	if tables == "" {
 		return ""
 	}
 	var s strings.Builder
 	s.WriteString(managersHeading + "\nFrom `make bench-tomcat`; ")
 	s.WriteString("see the [method](../docs/internals/benchmarking.md#session-managers-in-tomcat).\n\n")
 	writeTargets(&s, r.judge(managerTargets()))
-	s.WriteString(tables.String() + "\n")
+	s.WriteString(tables + "\n")
 	r.writeModes(&s, slices.DeleteFunc(slices.Clone(modes), func(m Label) bool {
 		return m.Name != ourManager && !slices.Contains(otherManagers, m.Name)
 	}))

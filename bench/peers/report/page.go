@@ -101,3 +101,14 @@ func (t table) section(s *strings.Builder, level string) {
 }
 
 func upper(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
+
+// subsections returns a table under a third-level heading for each workload that was measured.
+func (r *Results) subsections(modes, workloads []Label) string {
+	var tables strings.Builder
+	for _, w := range workloads {
+		if rows := r.rows(modes, w.Name); len(rows) > 0 {
+			newTable(w, rows).section(&tables, "###")
+		}
+	}
+	return tables.String()
+}

@@ -85,13 +85,8 @@ func CutSite(page string) (before, section, after string) {
 // SiteSection returns the first section of bench/RESULTS.md, or "" if none of its workloads was measured. The section is complete in
 // itself, so that it can be measured alone.
 func (r *Results) SiteSection(modes, workloads []Label) string {
-	var tables strings.Builder
-	for _, w := range workloads {
-		if rows := r.rows(modes, w.Name); len(rows) > 0 {
-			newTable(w, rows).section(&tables, "###")
-		}
-	}
-	if tables.Len() == 0 {
+	tables := r.subsections(modes, workloads)
+	if tables == "" {
 		return ""
 	}
 	var s strings.Builder
@@ -102,7 +97,7 @@ func (r *Results) SiteSection(modes, workloads []Label) string {
 	if chart, ok := r.SiteBars(); ok {
 		fmt.Fprintf(&s, "\n![%s](../%s/%s)\n", chart.Title, chartDir, SiteChart)
 	}
-	s.WriteString(tables.String() + "\n")
+	s.WriteString(tables + "\n")
 	r.writeModes(&s, slices.DeleteFunc(slices.Clone(modes), func(m Label) bool { return !slices.Contains(SiteModes, m.Name) }))
 	r.writeSettings(&s)
 	return s.String()
