@@ -6,7 +6,8 @@ import (
 )
 
 // An unpacked session takes about twice the memory of a packed one, and packing costs about as much as a commit. So a
-// session is packed after packAfter without use, or after packSoonAfter if it is new or was rarely used before.
+// session is packed after packAfter without use, or after packSoonAfter if it is new or was rarely used before. Small ones that
+// are used now and then are packed at once, see table_passing.go.
 const (
 	packAfter     = 5 * time.Second
 	packSoonAfter = time.Second

@@ -52,7 +52,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Contexts that start, stop and live side by side. */
 final class ContextsTest {
-    /** A value whose class each deployment loads anew. */
+    /** A value whose class each deployment loads again. */
     public static final class Own implements InvocationHandler, Serializable {
         private static final long serialVersionUID = 1;
 

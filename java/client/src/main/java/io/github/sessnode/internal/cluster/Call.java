@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * One request under way: it decides when and where to send it, until a reply is final or the deadline has passed. Several nodes may have
+ * One request in flight: it decides when and where to send it, until a reply is final or the deadline has passed. Several nodes may have
  * the request at once; its request id makes it take effect only once. After {@link #begin} it belongs to the I/O thread.
  */
 final class Call {

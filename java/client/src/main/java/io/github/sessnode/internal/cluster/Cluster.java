@@ -47,7 +47,7 @@ public final class Cluster implements AutoCloseable {
     private final Peers peers;
     private final Thread thread;
 
-    /** The calls under way, by token. Whoever removes one sets its outcome. */
+    /** The calls in flight, by token. Whoever removes one sets its outcome. */
     private final Map<Long, Call> calls = new ConcurrentHashMap<>();
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final Set<Runnable> tickers = ConcurrentHashMap.newKeySet();
