@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/sessnode/sessnode/chaos/check"
 )
 
 // ordinaryKinds are the faults that occur in healthy networks.
@@ -12,10 +14,8 @@ var ordinaryKinds = []Kind{EgressDrop, NoRoute, MTU, Reorder, Rebind}
 
 // Limits of the ordinary faults.
 const (
-	leaseDefault = 300 * time.Millisecond // the nodes' default lease
-	noRouteGap   = time.Second            // between two no-route faults, so that they do not add up to a partition
-	mtuMin       = 1228                   // QUIC's smallest packet plus the IPv4 and UDP headers
-	mtuMax       = 1499
+	mtuMin = 1228 // QUIC's smallest packet plus the IPv4 and UDP headers
+	mtuMax = 1499
 
 	// Beyond these a fault is not ordinary.
 	egressShareMax = 0.1
@@ -31,14 +31,15 @@ func (s Schedule) isOrdinary() bool {
 
 // checkNoRoute returns an error if the i-th step removes a route for so long that the nodes may see a network partition. The history would
 // not have that partition.
-func (s Schedule) checkNoRoute(i int) error {
+func (s Schedule) checkNoRoute(i int, lease time.Duration) error {
+	noRouteGap := check.FailoverLimit(lease) // Faults that are closer together could add up to a partition.
 	isNear := func(earlier Step) bool { return earlier.Kind == NoRoute && (s[i].At-earlier.At).Abs() < noRouteGap }
 	switch {
 	case s[i].Kind != NoRoute:
-	case s[i].For >= leaseDefault:
-		return fmt.Errorf("it must be shorter than the lease, %v: use pull or one-way for a longer outage", leaseDefault)
+	case s[i].For >= lease:
+		return fmt.Errorf("it must be shorter than the lease, %v: use pull or one-way for a longer outage", lease)
 	case slices.ContainsFunc(s[:i], isNear):
-		return fmt.Errorf("it must begin at least %v after the previous no-route", noRouteGap)
+		return fmt.Errorf("it must begin at least %v after the previous no-route", noRouteGap.Round(time.Millisecond))
 	}
 	return nil
 }

@@ -75,7 +75,7 @@ func forTest(t *testing.T, o Options) Options {
 	kept := testenv.LogDir(t)
 	o.Dir, o.Binary, o.Network, o.Say = filepath.Join(kept, "run"), binary, NetworkSwitch, t.Logf
 	if !*defaultNodes {
-		o.lease, o.Slots = testenv.FailoverLease, slotsInTests
+		o.Lease, o.Slots = testenv.FailoverLease, slotsInTests
 	}
 	// Run removes the logs if it finds no violation, but a test can fail for other reasons.
 	o.copyLogs = func(dir string) {

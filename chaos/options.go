@@ -47,8 +47,13 @@ const (
 // ErrOptions means that Options are invalid.
 var ErrOptions = errors.New("bad options")
 
-// slotsMax is the largest slot count that nodes accept.
-const slotsMax = 16384
+// These are the limits and defaults of the nodes' settings.
+const (
+	slotsMax     = 16384
+	leaseMin     = 50 * time.Millisecond
+	leaseDefault = 300 * time.Millisecond
+	leaseMax     = time.Minute
+)
 
 // Options configure a run. Only Dir is required.
 type Options struct {
@@ -57,6 +62,7 @@ type Options struct {
 	Version   string        // of Binary, for the report
 	Nodes     int           // default 5
 	Slots     int           // default: the nodes' default
+	Lease     time.Duration // The nodes' lease, by default 300 ms. The limit for a failover and a random schedule follow it.
 	Clients   int           // default 4
 	Length    time.Duration // duration of the load; default 1 min
 	Rate      float64       // actions per second; default 150
@@ -76,7 +82,6 @@ type Options struct {
 
 	// For tests.
 	wrap     func(client string, s store) store
-	lease    time.Duration    // the nodes' lease; zero means their default
 	copyLogs func(dir string) // called with the directory of the nodes before it is removed
 }
 
@@ -91,6 +96,9 @@ func (o Options) withDefaults() Options {
 	}
 	if o.Length == 0 {
 		o.Length = lengthDefault
+	}
+	if o.Lease == 0 {
+		o.Lease = leaseDefault
 	}
 	if o.Rate == 0 {
 		o.Rate = rateDefault
@@ -147,15 +155,12 @@ func (o Options) clientConfig(i int, place *lab.Place, network string) client.Co
 
 // nodeFlags are the flags that the options give every node.
 func (o Options) nodeFlags() []string {
-	var flags []string
+	flags := []string{"-lease", o.Lease.String()}
 	if o.Slots != 0 {
 		flags = append(flags, "-slots", fmt.Sprint(o.Slots))
 	}
 	if o.Guard {
 		flags = append(flags, "-split", "guard")
-	}
-	if o.lease != 0 {
-		flags = append(flags, "-lease", o.lease.String())
 	}
 	return flags
 }
@@ -170,6 +175,8 @@ func (o Options) Validate() error {
 		return fmt.Errorf("%w: %d nodes: choose %d to %d", ErrOptions, o.Nodes, nodesMin, nodesMax)
 	case o.Slots < 0 || o.Slots > slotsMax:
 		return fmt.Errorf("%w: %d slots: choose 1 to %d", ErrOptions, o.Slots, slotsMax)
+	case o.Lease < leaseMin || o.Lease > leaseMax:
+		return fmt.Errorf("%w: a lease of %v: choose %v to %v", ErrOptions, o.Lease, leaseMin, leaseMax)
 	case o.Clients < 1 || o.Clients > clientsMax:
 		return fmt.Errorf("%w: %d clients: choose 1 to %d", ErrOptions, o.Clients, clientsMax)
 	case o.Length < time.Second || o.Length > timeMax:
@@ -187,5 +194,5 @@ func (o Options) Validate() error {
 	if err := o.validateRedis(); err != nil {
 		return err
 	}
-	return o.Schedule.Validate(o.Nodes, o.Clients)
+	return o.Schedule.validate(o.Nodes, o.Clients, o.Lease)
 }

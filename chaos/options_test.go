@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"errors"
+	"slices"
 	"testing"
 	"time"
 
@@ -19,5 +20,31 @@ func TestInvalidOptions(t *testing.T) {
 	}
 	if _, err := Run(t.Context(), Options{Dir: "x", Nodes: 2, Schedule: Schedule{{Kind: Kill, Whom: []string{"node-3"}}}}); !errors.Is(err, ErrSchedule) {
 		t.Errorf("a fault of a node that there is not: %v, want ErrSchedule", err)
+	}
+}
+
+func TestRandomFaultsOutlastAFailover(t *testing.T) {
+	for _, lease := range []time.Duration{leaseMin, leaseDefault, time.Second, 5 * time.Second} {
+		for seed := range uint64(20) {
+			o := Options{Dir: "x", Guard: true, Lease: lease, Length: 5 * time.Minute, Seed: seed}.withDefaults()
+			var err error
+			if o.Schedule, err = o.drawSchedule(); err != nil || o.Validate() != nil {
+				t.Fatalf("lease %v, seed %d: %v, %v", lease, seed, err, o.Validate())
+			}
+			for _, s := range o.Schedule {
+				if slices.Contains(partitions, s.Kind) && s.For+tick < check.FailoverLimit(lease) || s.At+s.For > o.Length {
+					t.Errorf("with a lease of %v, %v ends before a failover or after the load", lease, s)
+				}
+			}
+		}
+	}
+}
+
+func TestNoRouteMustBeShorterThanTheLeaseOfTheRun(t *testing.T) {
+	schedule := Schedule{{At: time.Second, Kind: NoRoute, Whom: []string{Everybody}, For: 200 * time.Millisecond}}
+	for lease, want := range map[time.Duration]error{100 * time.Millisecond: ErrSchedule, time.Second: nil} {
+		if got := (Options{Dir: "x", Lease: lease, Schedule: schedule}).Validate(); !errors.Is(got, want) {
+			t.Errorf("lease %v: got %v, want %v", lease, got, want)
+		}
 	}
 }

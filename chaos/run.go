@@ -1,7 +1,6 @@
 package chaos
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,18 +26,10 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 	}
 	o = o.withDefaults()
 	if o.Schedule == nil {
-		draw := Draw
-		switch {
-		case o.Guard:
-			draw = o.drawForGuard
-		case o.Redis:
-			draw = drawForRedis
-		case o.Archive:
-			draw = DrawWithArchive
-		case o.Discs:
-			draw = DrawWithDiscs
+		var err error
+		if o.Schedule, err = o.drawSchedule(); err != nil {
+			return nil, err
 		}
-		o.Schedule = draw(o.Seed, o.Nodes, o.Clients, o.Length)
 	}
 	if err := os.MkdirAll(o.Dir, 0o755); err != nil {
 		return nil, err
@@ -124,7 +115,7 @@ func (o Options) runCluster(ctx context.Context, p *progressMonitor, l *lab.Lab,
 	if err != nil {
 		return nil, err
 	}
-	s.slotLoad, s.stalls.least = newSlotCounts(slots), o.lease/2
+	s.slotLoad, s.stalls.least = newSlotCounts(slots), o.Lease/2
 	actors, done, err := s.dialClients(ctx, o, network)
 	defer done()
 	if err != nil {
@@ -138,7 +129,7 @@ func (o Options) runCluster(ctx context.Context, p *progressMonitor, l *lab.Lab,
 	began := time.Now()
 	s.now = func() time.Duration { return time.Since(began) }
 	s.recorder = history.NewRecorder(history.Run{Version: o.Version, Seed: o.Seed, Began: began, Nodes: o.Nodes, Copies: min(copies, o.Nodes),
-		Slots: slots, Events: hasEvents, Redis: o.Redis, Guard: o.Guard, Ordinary: o.Schedule.isOrdinary()}, s.now, memoryBytes)
+		Slots: slots, Lease: o.Lease, Events: hasEvents, Redis: o.Redis, Guard: o.Guard, Ordinary: o.Schedule.isOrdinary()}, s.now, memoryBytes)
 	for _, a := range actors {
 		a.recorder = s.recorder
 	}
@@ -244,7 +235,7 @@ func (s *runState) finish(ctx context.Context, finalReads func(context.Context) 
 func (s *runState) judge(o Options, network string, failovers int) (*Result, error) {
 	s.progress.beginPhase(PhaseJudge)
 	h := s.recorder.History()
-	h.Run.Failovers, h.Run.Stalled = failovers, s.stalls.longest >= cmp.Or(o.lease, leaseDefault)
+	h.Run.Failovers, h.Run.Stalled = failovers, s.stalls.longest >= o.Lease
 	s.say("%7.1fs  checking %d operations, %d faults, %d partitions, %d conflicts, %d final reads", s.now().Seconds(),
 		len(h.Operations), len(h.Faults), len(h.Splits), len(h.Conflicts), len(h.Finals))
 	j, err := check.New(h, o.Limits)

@@ -54,6 +54,20 @@ func TestRunFindsNoViolation(t *testing.T) {
 	wantSameVerdicts(t, r, dir)
 }
 
+// wantNoViolationThenSkipIfStalled requires that every guarantee held, which no stall excuses. It skips the rest of the test if the machine
+// stalled so often that faults may have been left out.
+func wantNoViolationThenSkipIfStalled(t *testing.T, r *Result) {
+	t.Helper()
+	for _, v := range r.Verdicts {
+		if v.Result == check.Violated {
+			t.Errorf("%v", &v)
+		}
+	}
+	if r.Stalls > 3 {
+		t.Skipf("the machine stalled %d times, for up to %v: faults wait for a cluster that cannot come together", r.Stalls, r.Stalled)
+	}
+}
+
 // wantFiles requires the result files, and no others.
 func wantFiles(t *testing.T, dir string) {
 	t.Helper()
@@ -163,14 +177,7 @@ func TestMildFaultsHaveAnEffect(t *testing.T) {
 		3500ms reorder node-1 2s share=20% by=10ms
 		4s cut node-1,client-1,client-2/node-2,node-3,client-3,client-4 3s with=kill:node-2
 		10s rolling * 0s`, Options{})
-	for _, v := range r.Verdicts {
-		if v.Result == check.Violated && v.Check != "healed" { // it may also report a write that reached both sides
-			t.Errorf("%v", &v)
-		}
-	}
-	if r.Stalls > 3 {
-		t.Skipf("the machine stalled %d times, for up to %v: faults wait for a cluster that cannot come together", r.Stalls, r.Stalled)
-	}
+	wantNoViolationThenSkipIfStalled(t, r)
 	if len(r.Skipped) > 0 {
 		t.Errorf("left out: %v", r.Skipped)
 	}
@@ -210,14 +217,7 @@ func TestDiskFaultsHaveAnEffect(t *testing.T) {
 		7s slow-disc node-3 1s
 		8s damaged-disk node-2 100ms
 		9s blackout * 100ms`, Options{})
-	for _, v := range r.Verdicts {
-		if v.Result == check.Violated {
-			t.Errorf("%v", &v)
-		}
-	}
-	if r.Stalls > 3 {
-		t.Skipf("the machine stalled %d times, for up to %v: faults wait for a cluster that cannot come together", r.Stalls, r.Stalled)
-	}
+	wantNoViolationThenSkipIfStalled(t, r)
 	if len(r.Skipped) > 0 || len(r.history.Faults) != 9 {
 		t.Errorf("%d faults, want 9; left out: %v", len(r.history.Faults), r.Skipped)
 	}
@@ -234,14 +234,7 @@ func TestArchiveFaultsHaveAnEffect(t *testing.T) {
 	r, _ := run(t, 24*time.Second, `
 		3s away-archive * 16s
 		4s damaged-archive * 100ms`, Options{})
-	if r.Stalls > 3 {
-		t.Skipf("the machine stalled %d times, for up to %v: faults wait for a cluster that cannot come together", r.Stalls, r.Stalled)
-	}
-	for _, v := range r.Verdicts {
-		if v.Result == check.Violated {
-			t.Errorf("%v", &v)
-		}
-	}
+	wantNoViolationThenSkipIfStalled(t, r)
 	if len(r.Skipped) > 0 || len(r.history.Faults) != 2 {
 		t.Fatalf("%d faults, want 2; left out: %v", len(r.history.Faults), r.Skipped)
 	}

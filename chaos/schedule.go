@@ -167,15 +167,17 @@ func (s Schedule) String() string {
 }
 
 // Validate returns ErrSchedule, with the first invalid step, unless a cluster with the given numbers of nodes and clients can run the
-// schedule.
-func (s Schedule) Validate(nodes, clients int) error {
+// schedule with the default lease.
+func (s Schedule) Validate(nodes, clients int) error { return s.validate(nodes, clients, leaseDefault) }
+
+func (s Schedule) validate(nodes, clients int, lease time.Duration) error {
 	for i, step := range s {
 		err := step.validate()
 		if err == nil {
 			err = step.fits(nodes, clients)
 		}
 		if err == nil {
-			err = s.checkNoRoute(i)
+			err = s.checkNoRoute(i, lease)
 		}
 		if err == nil && step.Kind == Join && s.stopsAll() {
 			err = errors.New("blackout, powercut and disaster stop only the initial nodes: remove the join faults")

@@ -23,7 +23,7 @@ func (o Options) drawForGuard(seed uint64, nodes, clients int, length time.Durat
 	}
 	d := newDraw(seed, nodes, clients)
 	all := inOrder(
-		d.sequence(d.feasible(kinds), length, 2*time.Second, 4*time.Second, time.Second, 2*time.Second),
+		d.sequence(d.feasible(kinds), length, severeMin, 4*time.Second, time.Second, 2*time.Second),
 		d.sequence(packetFaults, length, 2*time.Second, 5*time.Second, 2*time.Second, 8*time.Second),
 		d.sequence(joins, length, 8*time.Second, 15*time.Second, 2*time.Second, 30*time.Second))
 	for i := range all {

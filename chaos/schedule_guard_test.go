@@ -6,19 +6,14 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/chaos/check"
-	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // TestGuardRun has clients on both sides of a partition that is long enough for a failover, and then a one-way partition.
 func TestGuardRun(t *testing.T) {
 	const schedule = "1s isolate node-1 4s\n6s one-way node-2,client-1/node-1,node-3,client-2 3s"
-	limits := check.Limits{Failover: 4 * testenv.FailoverLease} // longer than the partition: a busy machine must not fail the test
-	if *defaultNodes {
-		limits = check.Limits{}
-	}
 	for name, o := range map[string]Options{"go": {}, "redis": {Redis: true, Rate: 100}} {
 		t.Run(name, func(t *testing.T) {
-			o.Guard, o.Limits = true, limits
+			o.Guard = true
 			r, _ := run(t, 10*time.Second, schedule, o)
 			for _, v := range r.Verdicts {
 				if v.Result != check.OK && (v.Guarantee != check.NoGuarantee || v.Result == check.Violated) {

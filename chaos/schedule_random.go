@@ -1,9 +1,12 @@
 package chaos
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"time"
+
+	"github.com/sessnode/sessnode/chaos/check"
 )
 
 // Timing of random schedules.
@@ -35,6 +38,39 @@ var severeWithDisks = []Kind{Blackout, PowerCut, FullDisc, ReadOnlyDisc, HungDis
 // severeWithArchive are the severe kinds for nodes with an archive: the archive faults, and others that change what is uploaded.
 var severeWithArchive = []Kind{Disaster, AwayArchive, GoneDisc, Blackout, Kill, Cut, Restart}
 
+// severeMin is the shortest duration of a severe fault in a random schedule.
+const severeMin = 2 * time.Second
+
+// drawSchedule generates the random schedule for the options. If a failover may take longer than the shortest severe fault, it stretches
+// all times. A run with a long lease would otherwise pass without a single failover.
+func (o Options) drawSchedule() (Schedule, error) {
+	draw := Draw
+	switch {
+	case o.Guard:
+		draw = o.drawForGuard
+	case o.Redis:
+		draw = drawForRedis
+	case o.Archive:
+		draw = DrawWithArchive
+	case o.Discs:
+		draw = DrawWithDiscs
+	}
+	stretch := check.FailoverLimit(o.Lease).Seconds() / severeMin.Seconds()
+	if stretch <= 1 {
+		return draw(o.Seed, o.Nodes, o.Clients, o.Length), nil
+	}
+	scale := func(d time.Duration, by float64) time.Duration { return time.Duration(float64(d) * by).Round(tick) }
+	all := draw(o.Seed, o.Nodes, o.Clients, scale(o.Length, 1/stretch))
+	if !slices.ContainsFunc(all, func(s Step) bool { return !isMild[s.Kind] }) {
+		return nil, fmt.Errorf("%w: a load of %v is too short for a failover with a lease of %v: choose %v or more",
+			ErrOptions, o.Length, o.Lease, scale(lengthDefault, stretch).Round(time.Second))
+	}
+	for i := range all {
+		all[i].At, all[i].For = scale(all[i].At, stretch), scale(all[i].For, stretch)
+	}
+	return all, nil
+}
+
 // Draw generates a random schedule for a cluster. The same arguments give the same schedule. No kind repeats until every kind that fits
 // the cluster and the length has occurred. Clock offsets alternate between within and beyond the allowed skew.
 func Draw(seed uint64, nodes, clients int, length time.Duration) Schedule {
@@ -54,7 +90,7 @@ func DrawWithArchive(seed uint64, nodes, clients int, length time.Duration) Sche
 func drawFrom(kinds, joins []Kind, seed uint64, nodes, clients int, length time.Duration) Schedule {
 	d := newDraw(seed, nodes, clients)
 	return inOrder(
-		d.sequence(d.feasible(kinds), length, 2*time.Second, 8*time.Second, 2*time.Second, 5*time.Second),
+		d.sequence(d.feasible(kinds), length, severeMin, 8*time.Second, 2*time.Second, 5*time.Second),
 		d.sequence(mild, length, 3*time.Second, 10*time.Second, 2*time.Second, 8*time.Second),
 		d.sequence(joins, length, 10*time.Second, 30*time.Second, 2*time.Second, 15*time.Second))
 }

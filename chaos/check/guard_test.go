@@ -72,6 +72,24 @@ func TestConflictsUnderGuard(t *testing.T) {
 	}
 }
 
+func TestFailoverLimitFollowsTheLease(t *testing.T) {
+	for _, tt := range []struct {
+		lease, took time.Duration
+		want        Result
+	}{
+		{50 * time.Millisecond, time.Second, OK},
+		{300 * time.Millisecond, 1100 * time.Millisecond, Violated},
+		{time.Second, 3300 * time.Millisecond, OK},
+		{time.Second, 3400 * time.Millisecond, Violated},
+	} {
+		h := parse(t, "split 1-9-10 n1|n2,n3")
+		h.Run.Guard, h.Run.Lease, h.Splits[0].Resumed = true, tt.lease, time.Second+tt.took
+		if got := judgeOf(t, h).failover(); got.Result != tt.want {
+			t.Errorf("a failover of %v with a lease of %v: got %v, want %s", tt.took, tt.lease, &got, tt.want)
+		}
+	}
+}
+
 func TestFailover(t *testing.T) {
 	tests := []struct {
 		name    string

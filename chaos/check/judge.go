@@ -30,7 +30,7 @@ func New(h *history.History, l Limits) (*Judge, error) {
 	if err := h.Validate(); err != nil {
 		return nil, err
 	}
-	j := &Judge{h: h, limits: l.withDefaults(), byName: make(map[string]*session)}
+	j := &Judge{h: h, limits: l.withDefaults(h.Run.Lease), byName: make(map[string]*session)}
 	for i := range h.Splits {
 		j.partitions = append(j.partitions, windowOf(&h.Splits[i], j.limits.Rejoin))
 	}

@@ -21,7 +21,7 @@ type Limits struct {
 	// Converge is how long after the last heal the nodes may still give different answers. Default 30 s.
 	Converge time.Duration
 	// Failover is how long after the start of a network partition the majority side may take, under guard, to serve the slots
-	// that have a replica there. Default 1 s, which fits the default lease.
+	// that have a replica there. The default is FailoverLimit for the lease of the run.
 	Failover time.Duration
 	// Search limits the total time of the linearizability search over all registers. Default 30 s.
 	Search time.Duration
@@ -43,14 +43,19 @@ func (l Limits) Validate() error {
 	return nil
 }
 
-func (l Limits) withDefaults() Limits {
+// FailoverLimit returns how long a failover may take for nodes with the given lease. A member is suspected after 5/3 of a lease of
+// silence, and the election gets as long again. The limit is never under a second, which is what the default lease gives, because a shorter
+// lease does not make the election faster.
+func FailoverLimit(lease time.Duration) time.Duration { return max(time.Second, lease*10/3) }
+
+func (l Limits) withDefaults(lease time.Duration) Limits {
 	for _, d := range []struct {
 		limit *time.Duration
 		value time.Duration
 	}{
 		{&l.Rejoin, 30 * time.Second}, {&l.Restore, 30 * time.Second}, {&l.Unsaved, time.Second}, {&l.Unarchived, 15 * time.Second},
 		{&l.ExpiryLate, 2 * time.Second}, {&l.Converge, 30 * time.Second}, {&l.Search, 30 * time.Second},
-		{&l.Failover, time.Second},
+		{&l.Failover, FailoverLimit(lease)},
 	} {
 		if *d.limit == 0 {
 			*d.limit = d.value

@@ -30,6 +30,9 @@ type Run struct {
 	Guard   bool          `json:"guard,omitempty"`  // the nodes ran with -split guard: a network partition excuses nothing
 	Events  bool          `json:"events,omitempty"` // a consumer group was registered before the first operation, and consumed until after the final reads
 
+	// Lease is the lease of the nodes. It is zero in older histories, whose nodes had the default lease.
+	Lease time.Duration `json:"lease,omitempty"`
+
 	Ordinary  bool `json:"ordinary,omitempty"`  // all faults were ordinary network events, which users must not notice
 	Failovers int  `json:"failovers,omitempty"` // slots that were promoted or evicted a backup; counted only if Ordinary
 	Stalled   bool `json:"stalled,omitempty"`   // the machine stalled for longer than the nodes' lease

@@ -34,6 +34,7 @@ func (b *runOptions) define(flags *flag.FlagSet) {
 	o := &b.options
 	flags.IntVar(&o.Nodes, "nodes", 5, "`number` of nodes")
 	flags.IntVar(&o.Slots, "slots", 0, "`number` of slots; with few, most nodes share none, as in a large cluster (default that of serve)")
+	flagvalue.DefineDuration(flags, &o.Lease, "lease", node.LeaseDefault, "the nodes' lease; the limit for a failover and the generated faults grow with it")
 	flags.IntVar(&o.Clients, "clients", 4, "`number` of clients, each on its own lab host")
 	flagvalue.DefineDuration(flags, &o.Length, "duration", time.Minute, "duration of the load, excluding healing and checking")
 	flags.Float64Var(&o.Rate, "rate", 150, "`actions` per second, started without waiting for earlier ones; some have several operations")
@@ -80,12 +81,13 @@ With -redis the clients send Redis commands to all nodes, and each key is checke
 restart and rolling are allowed, and network faults with -split guard. The exit code is also 1 if a check is undecided.
 
 With -split guard most generated faults are network partitions. Every operation must be linearizable through them, and
-the majority side must serve again within 1 s.
+the majority side must serve again within 10/3 of the lease, or within 1 s if that is longer.
 
 EXAMPLE
   sessnode chaos run -nodes 3 -duration 30s -network switch
   sessnode chaos run -redis -nodes 3 -duration 30s
   sessnode chaos run -split guard -nodes 5 -disks
+  sessnode chaos run -split guard -lease 1s -duration 2m
   sessnode chaos run -schedule faults.txt -out /tmp/chaos`,
 		FlagSet: flags,
 		Exec: func(ctx context.Context, args []string) error {
