@@ -95,9 +95,11 @@ modules: ## compare the downloaded modules with go.sum
 	$(GO) mod verify
 	$(call nested,$(GO) mod verify)
 
-vuln: ## look for known vulnerabilities in reachable code; needs the Go vulnerability database, https://vuln.go.dev
-	$(GO) run $(GOVULNCHECK) ./...
-	$(call nested,$(GO) run $(GOVULNCHECK) ./...)
+# The Go team also publishes its vulnerability database as a module, so this works wherever a Go module proxy does.
+vuln: VULNDB = file://$(shell $(GO) mod download -json golang.org/x/vulndb@latest | sed -n 's/.*"Dir": "\(.*\)",/\1/p')/data/osv
+vuln: ## look for known vulnerabilities in reachable code; VULNDB=https://vuln.go.dev asks the live database
+	$(GO) run $(GOVULNCHECK) -db $(VULNDB) ./...
+	$(call nested,$(GO) run $(GOVULNCHECK) -db $(VULNDB) ./...)
 
 lint: ## staticcheck, configured in staticcheck.conf; the first run downloads it
 	$(GO) run $(STATICCHECK) ./...
@@ -149,26 +151,9 @@ test: ## the tests of all modules; needs only Go, about five minutes on two core
 	$(GO) test -timeout 15m ./...
 	$(call nested,$(GO) test -timeout 5m ./...)
 
-test-all: export CI := true
-test-all: ## the long suites that .ci/run leaves out: cross, all of race, fuzzing, mutants, all of java-test, release, packages, containers; needs Debian and root
+test-all: ## the long suites that .ci/run leaves out, such as all of race, fuzz, vuln, mutants, upgrades and packages; needs Debian, root and an idle machine
 	.ci/debian-packages $(DEBIAN_TEST) $(DEBIAN_ARCHIVE) $(DEBIAN_IMAGE)
-	$(MAKE) cross
-	$(MAKE) race QUICK=
-	$(GO) test ./chaos -count 1 -timeout 15m -default-nodes
-	$(GO) test ./node -count 1 -v -run TestSearchesOfAMillionSessions -million
-	$(GO) test ./node -run '^$$' -bench '^BenchmarkQuestions$$' -benchtime 50x
-	$(MAKE) fuzz
-	$(MAKE) upgrade-test ARGS='-slots 1024 -split available'
-	$(MAKE) upgrade-test ARGS='-slots 1024 -split guard'
-	$(MAKE) upgrade-test ARGS='-split "" -events'
-	$(MAKE) chaos-guard
-	$(MAKE) chaos-mutants
-	$(MAKE) chaos-mutants LAB=1 ARGS='-only "^(redis|lab-guard|lab-network)-"'
-	$(MAKE) direct-test
-	$(MAKE) java-test ALL=1
-	$(MAKE) release-test
-	for release in $(or $(FROM),$(RELEASES)); do $(MAKE) package-test FROM=$$release || exit 1; done
-	$(MAKE) container-test
+	.ci/test-all
 
 ci-packages: # all that .ci/run needs from Debian, npm and PyPI, and Helm
 	.ci/debian-packages $(sort $(DEBIAN_TEST) $(DEBIAN_CONSOLE) $(DEBIAN_REDIS) $(DEBIAN_APPS) $(DEBIAN_ARCHIVE) $(DEBIAN_ALERTS) $(DEBIAN_JAVA))

@@ -98,15 +98,17 @@ func TestEverySuiteRuns(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ci, err := os.ReadFile(".ci/run")
-	if err != nil {
-		t.Fatal(err)
+	var called []string
+	for _, script := range []string{".ci/run", ".ci/test-all"} {
+		text, err := os.ReadFile(script)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, line := range regexp.MustCompile(`(?m)^\t*(step|background|suite) .*`).FindAllString(string(text), -1) {
+			called = append(called, strings.Fields(line)...)
+		}
 	}
-	callers := slices.Concat(
-		regexp.MustCompile(`(?m)^(step|background) .*\n`).FindAllString(string(ci), -1),
-		regexp.MustCompile(`(?m)^test-all:.*\n(\t.*\n)+`).FindAllString(string(makefile), -1))
-	called := strings.Fields(strings.Join(callers, ""))
-	suites := []string{"format", "vet", "modules", "lint", "cross", "test", "race", "fuzz", "compat", "chaos-ci", "chaos-guard", "chaos-mutants"}
+	suites := []string{"format", "vet", "modules", "lint", "cross", "test", "race", "fuzz", "vuln", "compat", "chaos-ci", "chaos-guard", "chaos-mutants"}
 	for _, target := range regexp.MustCompile(`(?m)^([a-z-]+-test):`).FindAllStringSubmatch(string(makefile), -1) {
 		suites = append(suites, target[1])
 	}
