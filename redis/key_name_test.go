@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/replica"
@@ -63,5 +64,55 @@ func TestNamesAreSeparate(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// A session of the Go or Java libraries is a key whatever it holds, and every way to delete a key logs it out.
+func TestSessionWithoutFieldsIsAKey(t *testing.T) {
+	const id = "tagtag.0123456789012345678901"
+	for contents, changes := range map[string][]replica.Change{
+		"nothing":  nil,
+		"a user":   {{Name: replica.AttrPrincipal, Value: []byte("ann")}},
+		"reserved": {{Name: "sessnode:tomcat:created", Value: []byte("1")}},
+	} {
+		for _, deletion := range []string{
+			"DEL # → 1", "UNLINK # other → 1", "EXPIRE # -1 → 1", "PEXPIREAT # 1 → 1", "FLUSHDB → OK", "FLUSHALL → OK",
+			"HSET # f v → 1\nHDEL # f → 1",
+			"MULTI → OK\nDEL # → QUEUED\nEXEC → [1]",
+			"MULTI → OK\nDEL # → QUEUED\nSET other 1 → QUEUED\nEXEC → [1 OK]\nDEL other → 1",
+			"EVAL redis.call('SET','other',1);return(redis.call('DEL',KEYS[1])) 1 # → 1\nDEL other → 1",
+			"RENAME # other → OK\nTYPE other → hash\nKEYS * → [other]\nRENAME other third → OK\nDEL third → 1",
+		} {
+			t.Run(contents+"/"+deletion, func(t *testing.T) {
+				store, key := clienttest.NewStore(), replica.Key{App: "shop", ID: id}
+				if _, err := store.Commit(t.Context(), &replica.Commit{Key: key, Create: true, Changes: changes, Lifetime: time.Hour}); err != nil {
+					t.Fatal(err)
+				}
+				c := dial(t, serveTest(t, Config{Store: store, App: key.App}))
+				play := func(lines string) { c.transcript(strings.ReplaceAll(lines, "#", id)) }
+				play("EXISTS # → 1\nTYPE # → hash\nHLEN # → 0\nHDEL # f → 0\nDBSIZE → 1\nKEYS * → [#]\nSCAN 0 TYPE hash → [0 [#]]")
+				if ttl := c.do("TTL", id); strings.HasPrefix(ttl, "-") {
+					t.Errorf("TTL = %s, want about an hour", ttl)
+				}
+				play(deletion)
+				play("EXISTS # → 0\nTYPE # → none\nTTL # → -2\nDBSIZE → 0\nKEYS * → []")
+				if _, err := store.Load(t.Context(), &replica.Load{Key: key}); !errors.Is(err, replica.ErrDestroyed) {
+					t.Errorf("load after the deletion: got %v, want ErrDestroyed", err)
+				}
+			})
+		}
+	}
+}
+
+func TestFirstFieldKeepsTheUserOfASession(t *testing.T) {
+	store, key := clienttest.NewStore(), replica.Key{App: "shop", ID: "tagtag.0123456789012345678901"}
+	user := []replica.Change{{Name: replica.AttrPrincipal, Value: []byte("ann")}}
+	if _, err := store.Commit(t.Context(), &replica.Commit{Key: key, Create: true, Changes: user}); err != nil {
+		t.Fatal(err)
+	}
+	dial(t, serveTest(t, Config{Store: store, App: key.App})).transcript("HSET " + key.ID + " cart 1 → 1")
+	res, err := store.List(t.Context(), &replica.List{App: key.App, Principal: "ann"})
+	if err != nil || len(res.IDs) != 1 {
+		t.Errorf("the user has the sessions %q, %v, want one", res.IDs, err)
 	}
 }

@@ -14,6 +14,8 @@ const (
 	attrReserved = "sessnode:"
 	attrString   = replica.AttrRedisString
 	attrKey      = collection.AttrKey
+	// attrFieldless keeps a hash without fields in existence under a name that is no session id; see [replica.Session.IsRedisKey].
+	attrFieldless = attrReserved + "fieldless"
 )
 
 // The replies to TYPE.
@@ -67,7 +69,7 @@ func (s *Server) valueOf(f *found, now time.Time) *value {
 	if layout := collection.Of(v.stored); layout == nil {
 		text, _ := v.stored.Get(attrString)
 		v.kind, v.text = typeString, slices.Clip(text)
-	} else if v.kind = layout.Type; !v.hasOmittedFields() && !v.hasFields() {
+	} else if v.kind = layout.Type; !v.hasOmittedFields() && !v.stored.IsRedisKey() {
 		v.kind, v.cleared = typeNone, true
 		return v
 	}
@@ -136,7 +138,7 @@ func (v *value) persist() (had bool) {
 // replace gives the key the content and the TTL of another, which was loaded whole.
 func (v *value) replace(source *value) {
 	v.setString(source.text)
-	if source.kind != typeString {
+	if v.kind = source.kind; v.kind != typeString {
 		for name, text := range source.fields() {
 			v.put(source.kind, name, text)
 		}
@@ -150,6 +152,9 @@ func (v *value) replace(source *value) {
 		if strings.HasPrefix(a.Name, attrReserved) && !strings.HasPrefix(a.Name, replica.AttrRedisPrefix) && a.Name != attrString && a.Name != attrKey {
 			v.extra = append(v.extra, replica.Change{Name: a.Name, Value: a.Value})
 		}
+	}
+	if v.kind == typeHash && !v.hasFields() && !slices.ContainsFunc(v.extra, func(c replica.Change) bool { return c.Name == attrFieldless }) {
+		v.extra = append(v.extra, replica.Change{Name: attrFieldless, Value: []byte{1}})
 	}
 	if v.persist(); source.deadline != 0 {
 		v.expire(source.deadline, expiryAbsolute)
@@ -215,5 +220,7 @@ func (v *value) isGoSession(key string) bool {
 	if v.stored == nil {
 		return replica.WellFormedID(key)
 	}
-	return collection.Of(v.stored) == collection.Hash && (replica.WellFormedID(v.stored.Key.ID) || v.stored.Settings.Idle > 0 && !isUnlimited(v.stored.Settings))
+	id, set := v.stored.Key.ID, v.stored.Settings
+	isFormerCopy := !replica.IsVisitorSession(id)
+	return collection.Of(v.stored) == collection.Hash && (replica.WellFormedID(id) || isFormerCopy || set.Idle > 0 && !isUnlimited(set))
 }

@@ -20,7 +20,7 @@ const (
 	renameLease = 3 * time.Second
 
 	// attrTurn is the hold of a writer that keeps losing conflicts. Without it, a node nearer to the primary could starve that writer.
-	attrTurn            = replica.AttrRedisPrefix + "turn"
+	attrTurn            = replica.AttrRedisTurn
 	turnLease           = time.Second
 	conflictsBeforeTurn = 3
 )

@@ -61,7 +61,7 @@ type Notice struct {
 	Name string // the session's id, or the message's channel
 	// Data is the message's payload or, of a session that ended, its AttrRedisKey if it had one.
 	Data []byte
-	// Empty means that the session that ended had only reserved attributes, or that RENAME has moved its content. Either
+	// Empty means that the session that ended was no key of the Redis API, or that RENAME has moved its content. Either
 	// way the Redis API reports no end of a key.
 	Empty bool
 	// Request identifies a message. A publish that is retried may add it again, also on another node.
@@ -151,6 +151,6 @@ func (s *Slot) noticeEnd(item *logEntry, i int, before *Session) {
 	}
 	key, _ := before.Get(AttrRedisKey)
 	_, renaming := before.Get(AttrRedisRename)
-	empty := !before.hasContent() || renaming && kind == NoticeDestroyed
+	empty := !before.IsRedisKey() || renaming && kind == NoticeDestroyed
 	s.cfg.Feed.push(s.cfg.Clock.now, before.Key.App, Notice{Kind: kind, Slot: s.num, Name: before.Key.ID, Data: key, Empty: empty})
 }

@@ -61,7 +61,7 @@ func (l *List) changesWith(item *logEntry) bool {
 }
 
 func (l *List) lists(v *Session) bool {
-	return live(v) && v.Key.App == l.App && (l.Principal == "" || v.belongsTo([]byte(l.Principal))) && (!l.NonEmpty || v.hasContent())
+	return live(v) && v.Key.App == l.App && (l.Principal == "" || v.belongsTo([]byte(l.Principal))) && (!l.NonEmpty || v.IsRedisKey())
 }
 
 // Hurry makes the backup send its delayed acknowledgement now, by sending it the last entry again.

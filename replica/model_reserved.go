@@ -19,6 +19,8 @@ const (
 	AttrRedisIntent = AttrRedisPrefix + "intent"
 	// AttrRedisRename marks the source of a RENAME until that deletes it.
 	AttrRedisRename = AttrRedisPrefix + "rename"
+	// AttrRedisTurn asks other writers of a key to wait for one that keeps losing conflicts.
+	AttrRedisTurn = AttrRedisPrefix + "turn"
 	// AttrRedisSetPrefix begins the attributes of a Redis set.
 	AttrRedisSetPrefix = AttrRedisPrefix + "set:"
 	// AttrRedisSortedSetPrefix begins the attributes of a Redis sorted set.
@@ -59,11 +61,28 @@ func (s *Session) counted() (live, names int) {
 	return live, names
 }
 
-// hasContent reports whether the session has a live attribute that is not mere bookkeeping.
+// IsRedisKey reports whether a live session exists as a key of the Redis API. Lists, counts and commands all follow this rule.
+//
+// A session of the Go or Java libraries is a key even if it has no field: it may hold only a principal, or nothing at all. A session
+// that is no key is a leftover of the Redis API: of a key that was deleted, that a transaction has yet to create, or that lost its last
+// field in a merge.
+func (s *Session) IsRedisKey() bool {
+	if s.hasContent() {
+		return true
+	}
+	i, hasIntent := s.find(AttrRedisIntent)
+	isPlaceholder := hasIntent && !s.Attrs[i].Deleted && s.Attrs[i].Stamp == s.Born
+	return WellFormedID(s.Key.ID) && !isPlaceholder && !s.isDeletion()
+}
+
+// hasContent reports whether the session has a live attribute other than the bookkeeping of the Redis API.
 func (s *Session) hasContent() bool {
 	return slices.ContainsFunc(s.Attrs, func(a *Attr) bool {
-		return !a.Deleted && a.Name != AttrRedisIntent &&
-			(!strings.HasPrefix(a.Name, attrReserved) || a.Name == AttrRedisString || strings.HasPrefix(a.Name, AttrRedisPrefix))
+		switch a.Name {
+		case AttrRedisKey, AttrRedisIntent, AttrRedisRename, AttrRedisTurn:
+			return false
+		}
+		return !a.Deleted
 	})
 }
 

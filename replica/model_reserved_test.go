@@ -74,16 +74,22 @@ func TestRedisAttributesKeepASessionWithinAMessage(t *testing.T) {
 	}
 }
 
-func TestListLeavesOutEmptySessions(t *testing.T) {
+func TestListLeavesOutSessionsThatAreNoKeys(t *testing.T) {
 	r := newRig(t, 1, nil)
 	r.must(create("field", "f", "1"))
 	r.must(create("string", AttrRedisString, "1"))
 	r.must(create("bucket", AttrRedisPrefix+"00", "1"))
 	r.must(create("principal", AttrPrincipal, "ann"))
+	const empty, inTransaction, placeholder = "tagtag.emptyemptyemptyempty00", "tagtag.inTransaction000000000", "tagtag.placeholder00000000000"
+	r.must(create(empty))
+	r.must(create(inTransaction))
+	r.must(set(inTransaction, AttrRedisIntent, "1"))
+	r.must(create(placeholder, AttrRedisIntent, "1"))
+	r.must(create("held", AttrRedisTurn, "1"))
 	r.must(create("emptied", "f", "1"))
 	r.must(&Commit{Key: key("emptied"), Changes: []Change{{Name: "f", Delete: true}}})
 	got := r.result(r.request(&Request{List: &List{App: testApp, NonEmpty: true}})).IDs
-	if want := []string{"bucket", "field", "string"}; !slices.Equal(got, want) {
+	if want := []string{"bucket", "field", "principal", "string", empty, inTransaction}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -20,7 +20,7 @@ type SlotCount struct {
 	Keys    []KeyCount // of the databases that have keys, ascending
 }
 
-// KeyCount counts the sessions with content in one database. Those that have reached their end count until they expire.
+// KeyCount counts the keys of one database. Those that have reached their end count until they expire.
 type KeyCount struct {
 	Database int // below RedisDatabases
 	Keys     int
@@ -49,20 +49,17 @@ type appKeys struct {
 }
 
 // keyKind is how a session counts.
-type keyKind struct{ isSession, isKey, expires bool }
+type keyKind struct{ isKey, expires bool }
 
 // kindOf treats a session as having no TTL if its idle timeout is as long as its lifetime, which is how the Redis API writes
 // such keys. A session of the Go client has that form only by chance, unless the timeout is the maximum.
 func (s *Slot) kindOf(v *Session) keyKind {
-	if !live(v) {
+	if !live(v) || !v.IsRedisKey() {
 		return keyKind{}
-	}
-	if !v.hasContent() { // with any other id it may be the remainder of a deleted Redis key
-		return keyKind{isSession: WellFormedID(v.Key.ID)}
 	}
 	set := &v.Settings
 	lasts := set.Idle > 0 && set.Idle.Milliseconds() >= set.Deadline-set.Stamp.Wall() && (set.Idle >= s.cfg.Limits.LifetimeMax || !WellFormedID(v.Key.ID))
-	return keyKind{isSession: true, isKey: true, expires: !lasts}
+	return keyKind{isKey: true, expires: !lasts}
 }
 
 // recount updates the counts when the version that reads see changes from before to next; nil for none.
@@ -74,7 +71,7 @@ func (s *Slot) recount(before, next *Session) {
 }
 
 func (c *keyCounts) add(v *Session, kind keyKind, delta int32) {
-	if !kind.isSession {
+	if !kind.isKey {
 		return
 	}
 	database, ok := RedisDatabase(v.Key.ID)
@@ -88,9 +85,7 @@ func (c *keyCounts) add(v *Session, kind keyKind, delta int32) {
 		}
 		(*c)[strings.Clone(v.Key.App)] = app // the name shares the session's memory
 	}
-	if kind.isKey {
-		app.byDatabase[database].keys += delta
-	}
+	app.byDatabase[database].keys += delta
 	if kind.expires {
 		app.byDatabase[database].expiring += delta
 	}

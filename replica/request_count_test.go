@@ -30,13 +30,14 @@ func TestCountIsOfTheKeysOfOneApplication(t *testing.T) {
 	for _, id := range []string{"a", "gone", "emptied", "\x000:7:again", "\x0015:0:b", "\x000::pointer", "\x0016:0:hidden"} {
 		r.must(create(id, "f", "v"))
 	}
-	r.must(create("bookkeeping", AttrPrincipal, "zoe"))
+	r.must(create("bookkeeping", AttrRedisKey, "name"))
+	r.must(create("user", AttrPrincipal, "zoe"))
 	r.must(&Commit{Key: Key{"blog", "a"}, Create: true, Changes: []Change{{Name: "f", Value: []byte("v")}}})
 	r.must(destroy("gone"))
 	r.must(&Commit{Key: Key{testApp, "emptied"}, Changes: []Change{{Name: "f", Delete: true}}})
 	r.must(&Commit{Key: Key{testApp, "a"}, Configure: true, Idle: time.Hour, Lifetime: time.Hour})
 	got := r.result(r.request(&Request{List: &List{App: testApp, Count: true}})).Counts
-	want := []SlotCount{{Slot: r.primary().num, Backups: 1, Keys: []KeyCount{{0, 2, 1}, {15, 1, 1}}}}
+	want := []SlotCount{{Slot: r.primary().num, Backups: 1, Keys: []KeyCount{{0, 3, 2}, {15, 1, 1}}}}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}

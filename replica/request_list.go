@@ -29,7 +29,8 @@ type List struct {
 	// is. All excludes Principal, Prefix and MoreSlots.
 	All      bool
 	AfterApp string
-	// NonEmpty leaves out sessions that have no attributes, or only those of the client library. Nodes of 063ccd0 list them too.
+	// NonEmpty leaves out the sessions for which [Session.IsRedisKey] is false. Nodes of 063ccd0 list them too, and nodes of c7ba9cac
+	// leave out all sessions without a field.
 	NonEmpty bool
 	// Count asks for Result.Counts in place of ids, and excludes All, Principal and Prefix. Nodes of 063ccd0 answer with ids.
 	Count bool

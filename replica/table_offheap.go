@@ -48,7 +48,7 @@ type offHeapRecord struct {
 	packed                  offheap.Ref
 	headBytes               uint16 // of the packed session, before its attributes
 	mayCool                 bool   // see Attr.mayCool
-	hasContent              bool   // see Session.hasContent
+	isRedisKey              bool   // see Session.IsRedisKey
 }
 
 func (z *offHeapRecord) isLive() bool { return z.chargedBytes < 0 }
@@ -170,12 +170,12 @@ func (t *recordTable) unusedSince(n recordNumber) (time.Duration, bool) {
 	return 0, false
 }
 
-// hasContent reports whether the durable version of a number's session has content. An off-heap record stays there.
-func (t *recordTable) hasContent(n recordNumber) bool {
+// isRedisKey reports whether the durable version of a number's session is a key of the Redis API. An off-heap record stays there.
+func (t *recordTable) isRedisKey(n recordNumber) bool {
 	if t.isOffHeap(n) {
-		return t.offHeap[n].hasContent
+		return t.offHeap[n].isRedisKey
 	}
-	return t.all[n].durableIn(&Session{}).hasContent()
+	return t.all[n].durableIn(&Session{}).IsRedisKey()
 }
 
 // moveOffHeap moves a record off-heap, with v as its session. It must have nothing pending. The record returns to the heap as
@@ -189,7 +189,7 @@ func (t *recordTable) moveOffHeap(r *record, v *Session, as storedAs) {
 	t.all[n], t.offHeap[n] = nil, offHeapRecord{
 		accessed: r.accessed, dueAt: r.dueAt, heapIndex: r.heapIndex, chargedBytes: r.chargedBytes, fingerprint: v.fingerprint(),
 		packed: t.arena.Put(appendPackedAttrs(head, v)), headBytes: uint16(len(head)), mayCool: slices.ContainsFunc(v.Attrs, (*Attr).mayCool),
-		hasContent: v.hasContent(),
+		isRedisKey: v.IsRedisKey(),
 	}
 	r.packed = packed(append(head, 0))
 	r.dropVersions()

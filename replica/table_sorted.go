@@ -179,7 +179,7 @@ func (x *sortedIndex) from(group uint32, id string, nonEmpty bool) iter.Seq[*rec
 		i, j := x.seek(group, id)
 		for ; i < len(x.blocks); i, j = i+1, 0 {
 			for _, e := range x.blocks[i][j:] {
-				if e.group != group || (!nonEmpty || x.table.hasContent(e.record)) && !yield(look(e.record)) {
+				if e.group != group || (!nonEmpty || x.table.isRedisKey(e.record)) && !yield(look(e.record)) {
 					return
 				}
 			}
