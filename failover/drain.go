@@ -1,7 +1,9 @@
 package failover
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/sessnode/sessnode/replica"
@@ -49,6 +51,59 @@ func (c *Core) LostLately() bool {
 // that the primary may lack.
 func (s *slot) blocksDrain(self replica.Boot) bool {
 	return s.claim.Holds(self) || s.data.Role() == replica.Holder
+}
+
+// drainWaitsFor describes what a draining node waits for when no limit holds it back, and none of its own slots is moving. Most
+// steps of a drain are taken by other members, because only the primary of a slot can replace a backup or merge a stale copy.
+func (c *Core) drainWaitsFor(now replica.Instant) string {
+	if len(c.transfers.active)+len(c.handOffs) > 0 {
+		return ""
+	}
+	var silent, merging, replacing []string
+	own := ""
+	for i := range c.slots {
+		s := &c.slots[i]
+		if !s.blocksDrain(c.Self()) {
+			continue
+		}
+		primary, _ := c.Member(s.claim.Primary)
+		switch name := cmp.Or(primary.Name, "an unknown member"); {
+		case s.claim.Primary == c.Self():
+			own = cmp.Or(own, c.ownSlotWaitsFor(s))
+		case !c.reaches(now, s.claim.Primary):
+			silent = append(silent, name)
+		case s.data.Role() == replica.Holder:
+			merging = append(merging, name)
+		default:
+			replacing = append(replacing, name)
+		}
+	}
+	list := func(names []string) string {
+		slices.Sort(names)
+		return strings.Join(slices.Compact(names), ", ")
+	}
+	switch {
+	case len(silent) > 0:
+		return "no answer from " + list(silent)
+	case own != "":
+		return own
+	case len(merging) > 0:
+		return "this node's stale copies are being merged by " + list(merging)
+	case len(replacing) > 0:
+		return "this node has yet to be replaced as a backup of " + list(replacing)
+	}
+	return ""
+}
+
+// ownSlotWaitsFor describes why a slot that this draining node leads is not moving.
+func (c *Core) ownSlotWaitsFor(s *slot) string {
+	switch {
+	case s.agreement.electionID != 0 || c.schedule.steppedAt < s.agreement.electNotBefore || !c.mayExtend(s):
+		return "the members have yet to agree on a slot's replicas"
+	case s.data.Reuniting() || s.data.Uncompared() || s.placement.compares > 0:
+		return "copies that differ are being merged"
+	}
+	return "the next slots are being chosen"
 }
 
 // drains reports whether an incarnation is draining.

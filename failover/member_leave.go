@@ -82,3 +82,14 @@ func (c *Core) receiveLeaving(from replica.Boot) {
 		p.left, p.lease.grantedAt = true, 0
 	}
 }
+
+// Stays reports whether an incarnation has confirmed this node's leave, and will keep or hand over the copies that it holds. A member
+// that drains while no other takes slots does neither.
+func (c *Core) Stays(b replica.Boot) bool {
+	confirmed := func(b replica.Boot) bool { p := c.peers[b]; return p != nil && p.knowsLeave && !p.left }
+	takesSlots := func(b replica.Boot) bool { return confirmed(b) && !c.drains(b) }
+	return confirmed(b) && slices.ContainsFunc(c.alive, takesSlots)
+}
+
+// Unread reports whether the node's store may have sessions of a slot that [Core.Sessions] does not count.
+func (c *Core) Unread(slot uint32) bool { return c.slots[slot].isUnread() }

@@ -35,10 +35,16 @@ func (c *Core) waiting(now replica.Instant) string {
 	if c.cfg.Self.Draining && !c.othersTakeSlots() {
 		return c.describeBlocker(now, forDrain, blockedByNoReceiver)
 	}
+	if why := c.CutOff(now); why != "" && c.cfg.Self.Draining {
+		return why
+	}
 	for why, by := range c.blocked {
 		if by != notBlocked {
 			return c.describeBlocker(now, cause(why), by)
 		}
+	}
+	if c.cfg.Self.Draining {
+		return c.drainWaitsFor(now)
 	}
 	if wait, _ := c.settling.remaining(now, c.cfg.Settle); wait > 0 {
 		for i := range c.slots { // the last plan skipped idle slots
@@ -55,7 +61,7 @@ func (c *Core) describeBlocker(now replica.Instant, why cause, by blocker) strin
 	case blockedByNoReceiver:
 		return "no member can take a copy"
 	case blockedByReceiver:
-		return "the receiver is busy"
+		return "the receiver is busy or short of memory"
 	case blockedByMembership:
 		return "waiting for gossip to report a failed member"
 	case blockedByInFlight:
