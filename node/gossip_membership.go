@@ -77,9 +77,21 @@ func (n *Node) followGossip() {
 		select {
 		case <-n.gossip.changed:
 		case <-ticker.C:
+			n.repeatDraining()
 		case <-n.ctx.Done():
 			return
 		}
+	}
+}
+
+// repeatDraining announces a drain again until it is done. Gossip sends an announcement only a few times within a moment, and a
+// member that has missed it would keep this node as a backup until a full exchange, which may take many seconds.
+func (n *Node) repeatDraining() {
+	n.mu.Lock()
+	isDue := n.gossiped.draining && !n.core.Drained()
+	n.mu.Unlock()
+	if isDue {
+		_ = n.gossip.list.UpdateNode(time.Nanosecond) // the announcement is queued; the error says only that it is not sent yet
 	}
 }
 
