@@ -131,11 +131,12 @@ func NewExportReader(from io.Reader, key pki.Key) (*ExportReader, error) {
 		return nil, fmt.Errorf("%w: it has no export header", ErrExport)
 	case h.Format > ExportVersion:
 		return nil, fmt.Errorf("%w: a later release wrote it, in format %d, and this one knows %d: import it with that release", ErrExport, h.Format, ExportVersion)
-	case h.Fingerprint != key.Fingerprint():
-		return nil, fmt.Errorf("%w: it needs the key of cluster %.16s, not that of %s", ErrExportKey, h.Fingerprint, key.Fingerprint())
 	}
 	secret, err := newSealer(wrap).open(nil, forSecret, h.Secret)
-	if err != nil {
+	switch namesKey := h.Fingerprint == key.Fingerprint(); {
+	case err != nil && !namesKey:
+		return nil, fmt.Errorf("%w: it needs the key of cluster %.16s, not that of %s", ErrExportKey, h.Fingerprint, key.Fingerprint())
+	case err != nil || !namesKey:
 		return nil, fmt.Errorf("%w: its first line is damaged", ErrExport)
 	}
 	r.opener = newSealer(secret)

@@ -12,7 +12,17 @@ import (
 // secretsMax bounds the secrets of one store, so that they fit a header. Each key rotation adds one until the older files are rewritten.
 const secretsMax = 16
 
-var errOtherKey = fmt.Errorf("%w: the cluster's key does not open it: if the key was changed, start once with the old one in -accept-key-files", ErrOtherNode)
+// otherKeyError means that none of the keys opens the store. It matches ErrOtherNode, as for the files of any other cluster.
+type otherKeyError struct{}
+
+// Error implements error.
+func (otherKeyError) Error() string {
+	return "the store was written with another key, so this key does not open it: name the right one with -key-file or, if the key was " +
+		"changed, start once with the old one in -accept-key-files"
+}
+
+// Unwrap returns ErrOtherNode.
+func (otherKeyError) Unwrap() error { return ErrOtherNode }
 
 func newSecret() []byte {
 	secret := make([]byte, secretSize)

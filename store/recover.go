@@ -23,7 +23,9 @@ func (s *Store) recover() error {
 	}
 	secrets, err := s.admit(newest)
 	if err != nil {
-		return cmp.Or(firstOf(s.faults(v, newest.header.First)), err) // the newest file may be the only foreign one
+		// The newest file may be the only foreign one. Files before the oldest do not count as missing, because a change that cannot be
+		// decrypted may have retired them.
+		return cmp.Or(firstOf(s.faults(v, max(newest.header.First, v.files[0].number))), err)
 	}
 	r := newScanner()
 	newest.secret = secrets[0]
@@ -74,7 +76,7 @@ func (s *Store) admit(newest *file) ([][]byte, error) {
 	err := h.check(s.cfg)
 	secrets := h.secrets(s.cfg.keys()...)
 	if err == nil && secrets == nil {
-		err = errOtherKey
+		err = otherKeyError{}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w (%s)", err, s.name(newest.number))

@@ -52,6 +52,9 @@ func check(ctx context.Context, b Backend, c Config, progress Progress) (_ *Stor
 	if first, ok := errors.AsType[*Damage](err); ok {
 		s = newStore(unclosed{b}, c)
 		err = s.salvage(ctx, &report, progress.of("searching the damaged files"))
+		if errors.Is(err, ErrOtherNode) { // the damage is not wrapped, so that no caller sets the files aside
+			err = fmt.Errorf("%w; apart from that, %v", err, first)
+		}
 		if len(report.Damage) == 0 {
 			report.Damage = append(report.Damage, *first)
 		}

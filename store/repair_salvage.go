@@ -172,7 +172,27 @@ func (g *salvage) chooseSecrets(v survey) (secrets [][]byte, refused error) {
 	if best == nil {
 		return nil, refused
 	}
+	if f := g.underLaterKey(v, secrets); f != nil {
+		return g.admit(f)
+	}
 	return g.admit(best)
+}
+
+// underLaterKey returns a file that continues the log after the last file with one of the secrets, and that none of the keys opens. Then
+// the keys are those from before a rotation, and the file must not be taken for a foreign one. It returns nil if there is no such file.
+func (g *salvage) underLaterKey(v survey, secrets [][]byte) (later *file) {
+	lastID := ""
+	for _, f := range v.files {
+		h := f.header
+		switch own := h.secrets(g.cfg.keys()...); {
+		case h.size == 0 || f.originalNumber() != f.number:
+		case own != nil && hasSecret(secrets, own[0]):
+			later, lastID = nil, h.id
+		case own == nil && (h.id == v.mark.id || lastID != "" && h.Previous == lastID):
+			later = f
+		}
+	}
+	return later
 }
 
 // findSecret gives a file its secret, and returns false if it has none of the store's.

@@ -273,9 +273,12 @@ func checkNewestIsUsable(logs []*entry, every time.Duration) error {
 
 // explainEmptyStart says why a node restores nothing from an archive that is not empty.
 func (r *restore) explainEmptyStart(all []*entry) {
-	if others := len(where(all, (*entry).hasSessions)); others+r.catalog.otherKeys > 0 {
+	if others := len(where(all, (*entry).hasSessions)); others > 0 {
 		r.log.Warn("the archive has no sessions for this node, but logs of other clusters", "with_this_key", others, "with_other_keys", r.catalog.otherKeys,
 			"remedy", "if one of them is this cluster, see 'sessnode archive list', and check -archive-cluster and -accept-key-files")
+	} else if r.catalog.otherKeys > 0 {
+		r.log.Warn("this node starts without sessions, because the logs in the archive were written with another key", "with_other_keys", r.catalog.otherKeys,
+			"remedy", "if they belong to this cluster, stop the node and name their key with -key-file or -accept-key-files; the logs are kept")
 	}
 }
 

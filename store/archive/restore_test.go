@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"testing"
@@ -154,6 +155,21 @@ func TestFirstIn(t *testing.T) {
 			m.start(backend)
 			if got := m.value(); got != 199 {
 				t.Errorf("the node has %d", got)
+			}
+		},
+		"the key is wrong": func(t *testing.T, backend *archivetest.Memory, m *machine) {
+			var logged strings.Builder
+			mistaken := newMachine(t, "n1", newKey(t))
+			mistaken.config.Store.Log = slog.New(slog.NewTextHandler(&logged, nil))
+			mistaken.start(backend)
+			mistaken.write(0, 1, true)
+			time.Sleep(10 * time.Minute)
+			if err := mistaken.end(t.Context()); err != nil || !strings.Contains(logged.String(), "written with another key") {
+				t.Errorf("the node ended with %v, and logged:\n%s", err, &logged)
+			}
+			m.start(backend)
+			if got := m.value(); got != 199 {
+				t.Errorf("with the right key the node has %d", got)
 			}
 		},
 		"the archived log is damaged": func(t *testing.T, backend *archivetest.Memory, m *machine) {
