@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/peterbourgon/ff/v3"
 	"github.com/peterbourgon/ff/v3/ffcli"
@@ -28,9 +29,10 @@ func destroyCommand(std *display.Streams) *ffcli.Command {
 		ShortHelp:  "end a session on all nodes (force a logout)",
 		LongHelp: sessionHelp + `
 
-The command fails if no live session matches, and destroys nothing if several do. With -in-advance it records the logout
-of an id or whole key that it does not find, which ends that session if it arrives from the other side of a network
-partition. Flags may also be given as SESSNODE_NODE and so on.
+The command fails if no live session matches, and destroys nothing if several do, as two cookies of one header may.
+With -in-advance it records the logout of an id or whole key that it does not find, which ends that session if it arrives
+from the other side of a network partition. Without it, an unreachable member makes the command exit with 4, also after
+it has ended the session on the others. Flags may also be given as SESSNODE_NODE and so on.
 
 EXAMPLES
   sessnode destroy 'PHPSESSID=0a1b2c3d4e5f60718293a4b5c6d7e8f9'
@@ -62,16 +64,16 @@ func destroy(ctx context.Context, finder *lookup.Finder, text string, inAdvance 
 	switch {
 	case err != nil:
 		return "", err
-	case len(found.Live) > 1:
-		return "", fmt.Errorf("nothing was destroyed: %w", found.Ambiguous())
 	case found.Unsearched != nil && !inAdvance:
 		return "", fmt.Errorf("nothing was destroyed, because not all applications could be searched; name one with -app: %w", found.Unsearched)
 	}
-	doomed := found.Live
-	if len(doomed) == 0 && len(found.Ended) > 0 {
-		if doomed, err = finder.Successors(ctx, found.Ended[0]); err != nil {
-			return "", err
-		}
+	doomed, err := withSuccessors(ctx, finder, found)
+	if err != nil {
+		return "", err
+	}
+	if len(found.Live) > 0 && len(doomed) > 1 {
+		found.Live = doomed
+		return "", fmt.Errorf("nothing was destroyed: %w", found.Ambiguous())
 	}
 	if len(doomed) == 0 {
 		return destroyMissing(ctx, finder, found, inAdvance)
@@ -92,21 +94,45 @@ func destroy(ctx context.Context, finder *lookup.Finder, text string, inAdvance 
 		}
 		doomed = append(doomed, next...)
 	}
-	if found.Partial {
+	switch {
+	case found.Partial && inAdvance:
 		lines += "a member is unreachable: if it still serves, the session ends there when it is back\n"
+	case found.Partial:
+		return lines, exit.Explain(replica.ErrUnavailable, "a member is unreachable: if it still serves, the session lives there until it is "+
+			"back, and it may hold others that match; repeat the command when 'sessnode status' shows no missing member")
 	}
 	return lines, nil
+}
+
+// withSuccessors returns the live sessions that were found, and those to which the id of an ended one still leads.
+func withSuccessors(ctx context.Context, finder *lookup.Finder, found *lookup.Found) ([]lookup.Match, error) {
+	all := slices.Clone(found.Live)
+	for _, ended := range found.Ended {
+		next, err := finder.Successors(ctx, ended)
+		if err != nil {
+			return nil, err
+		}
+		for _, m := range next {
+			if !slices.ContainsFunc(all, func(known lookup.Match) bool { return known.Key == m.Key }) {
+				all = append(all, m)
+			}
+		}
+	}
+	return all, nil
 }
 
 // destroyMissing handles a text that stands for no live session. While a member is unreachable it records the logout of an id unasked, as
 // the client library does.
 func destroyMissing(ctx context.Context, finder *lookup.Finder, found *lookup.Found, inAdvance bool) (lines string, err error) {
-	m := found.Asked
-	if inAdvance || found.Partial && m.RedisKey == "" && len(found.Ended) == 0 {
-		if _, err := finder.End(ctx, m); err != nil {
-			return "", err
+	for _, m := range append([]lookup.Match{found.Asked}, found.AlsoAsked...) {
+		hasEnded := slices.ContainsFunc(found.Ended, func(ended lookup.Match) bool { return ended.Key.ID == m.Key.ID })
+		if !inAdvance && (!found.Partial || m.RedisKey != "" || hasEnded) {
+			continue
 		}
-		lines = fmt.Sprintf("no live session matches: only recorded a logout in advance, for the exact id or key %s of %s\n", m.Name(),
+		if _, err := finder.End(ctx, m); err != nil {
+			return lines, err
+		}
+		lines += fmt.Sprintf("no live session matches: only recorded a logout in advance, for the exact id or key %s of %s\n", m.Name(),
 			display.Quote(m.Key.App))
 	}
 	switch {

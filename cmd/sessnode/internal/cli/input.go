@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"strings"
 
@@ -21,14 +22,20 @@ func SessionID(ctx context.Context, std *display.Streams, args []string) (string
 	case args[0] != "-":
 		return args[0], nil
 	}
-	line := ""
+	line, hasMore := "", false
 	defer std.WaitingForInput("waiting for a line on standard input")()
 	err := OrInterrupted(ctx, func() (err error) {
-		line, err = bufio.NewReader(usertext.NewReader(std.In)).ReadString('\n')
+		in := bufio.NewReader(usertext.NewReader(std.In))
+		line, err = in.ReadString('\n')
+		rest, _ := in.Peek(in.Buffered()) // only what has arrived, because the writer may keep its end open
+		hasMore = len(bytes.TrimSpace(rest)) > 0
 		return err
 	})
 	if ctx.Err() != nil {
 		return "", ctx.Err()
+	}
+	if hasMore {
+		return "", exit.Usagef("standard input has several lines: name one session, and run the command once for each")
 	}
 	if id := strings.TrimSpace(line); id != "" {
 		return id, nil

@@ -16,11 +16,16 @@ import (
 
 // clues are the readings of an operator's text. No signature is checked: whoever may run the commands can read all sessions.
 type clues struct {
-	keys   []string // the text itself, and without its quotes
+	keys    []string  // the text itself, and without its quotes
+	name    string    // as lists show it
+	cookies []*cookie // at least one; a text that is no header counts as one cookie
+}
+
+// cookie has the readings of one cookie, all of which stand for the same session.
+type cookie struct {
 	ids    []string // of the Go and Java clients
 	hashed []string // the ids that the adapters for scs and fiber would make of the tokens
 	tokens []string // what a Redis key may end with
-	name   string   // as lists show it
 
 	encrypted []laravelCookie
 }
@@ -34,18 +39,42 @@ func cluesOf(text string) *clues {
 	if strings.Contains(name, directory.Ellipsis) || strings.HasPrefix(name, "db") { // a short key has only its database added
 		c.name = name
 	}
-	add(&c.tokens, bare)
-	for pair := range strings.SplitSeq(header.ReplaceAllString(bare, ""), ";") {
-		c.addValue(pair)
+	for _, pair := range separator.Split(header.ReplaceAllString(bare, ""), -1) {
+		k := &cookie{}
+		k.addValue(pair)
 		if _, value, ok := strings.Cut(pair, "="); ok {
-			c.addValue(value)
+			k.addValue(value)
 		}
+		c.cookies = append(c.cookies, k)
 	}
+	add(&c.cookies[0].tokens, bare)
 	return c
 }
 
+// ids returns the ids of the Go and Java clients in all cookies.
+func (c *clues) ids() (all []string) {
+	for _, k := range c.cookies {
+		for _, id := range k.ids {
+			add(&all, id)
+		}
+	}
+	return all
+}
+
+// tokensOf returns the tokens of some cookies.
+func tokensOf(cookies []*cookie) (all []string) {
+	for _, k := range cookies {
+		for _, token := range k.tokens {
+			add(&all, token)
+		}
+	}
+	return all
+}
+
 var (
-	header = regexp.MustCompile(`(?i)^((set-)?cookie:|(authorization:\s*)?bearer)\s+`)
+	header = regexp.MustCompile(`(?im)^((set-)?cookie:\s*|(authorization:\s*)?bearer\s+)`)
+	// separator matches what stands between cookies, also in a header that has several lines or was joined from them.
+	separator = regexp.MustCompile(`[;\n]|,\s`)
 	// token matches the session ids of all libraries, with a route or a signature after a dot.
 	token = regexp.MustCompile(`^([-\w,]{16,256})(\.|$)`)
 	// gorillaID matches the id of redistore within its gob encoding.
@@ -63,7 +92,7 @@ func unquote(text string) string {
 }
 
 // addValue adds the readings of a cookie's value.
-func (c *clues) addValue(value string) {
+func (c *cookie) addValue(value string) {
 	value = unquote(value)
 	if decoded, err := url.PathUnescape(value); err == nil { // Express, PHP and Laravel encode it
 		value = unquote(decoded)
@@ -81,8 +110,8 @@ func (c *clues) addValue(value string) {
 		return
 	}
 	c.addID(string(decoded)) // Spring Session
-	if cookie, ok := parseLaravel(decoded); ok {
-		c.encrypted = append(c.encrypted, cookie)
+	if sealed, ok := parseLaravel(decoded); ok {
+		c.encrypted = append(c.encrypted, sealed)
 	}
 	if parts := bytes.SplitN(decoded, []byte("|"), 3); len(parts) == 3 { // gorilla's securecookie: DATE|VALUE|MAC
 		gob, _ := decodeBase64(string(parts[1])) // an encrypted value has no id to find
@@ -94,7 +123,7 @@ func (c *clues) addValue(value string) {
 const idLen, tagLen = 29, 6
 
 // addID adds the readings of a library's session id, which may be followed by a dot and a jvmRoute or a signature.
-func (c *clues) addID(id string) {
+func (c *cookie) addID(id string) {
 	if len(id) >= idLen && replica.WellFormedID(id[:idLen]) && (len(id) == idLen || id[idLen] == '.') {
 		add(&c.ids, id[:idLen])
 		return

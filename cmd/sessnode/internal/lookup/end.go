@@ -133,8 +133,8 @@ func (f *Finder) EndUser(ctx context.Context, user string) (Logout, error) {
 			return done, survivor
 		}
 		err = directory.Each(len(keys), func(i int) error {
-			m, err := f.endListed(ctx, keys[i])
-			if err == nil && !directory.IsCopy(keys[i].ID) {
+			m, wasLive, err := f.endListed(ctx, keys[i])
+			if err == nil && wasLive && !directory.IsCopy(keys[i].ID) {
 				mu.Lock()
 				defer mu.Unlock()
 				if done.Ended[m.Key.App]++; survivor == nil {
@@ -150,20 +150,25 @@ func (f *Finder) EndUser(ctx context.Context, user string) (Logout, error) {
 	return done, fmt.Errorf("the user got new sessions %d times during the logout: block the account, then repeat the command", listingsMax)
 }
 
-func (f *Finder) endListed(ctx context.Context, key replica.Key) (Match, error) {
-	m, err := f.matchOf(ctx, key)
-	if err != nil {
-		return m, err
+// endListed ends a session from a list. wasLive is false if it has expired, got a new id or been ended by somebody else since.
+func (f *Finder) endListed(ctx context.Context, key replica.Key) (m Match, wasLive bool, err error) {
+	if m, err = f.matchOf(ctx, key); err != nil {
+		return m, false, err
 	}
 	if m.RedisKey != "" {
 		current, err := f.redis.SessionOf(ctx, key.App, m.Database, m.RedisKey)
 		if err != nil {
-			return m, err
+			return m, false, err
 		}
 		if current != key { // the key has a later session, which may be another user's
 			m.RedisKey = ""
 		}
 	}
+	res, err := f.client.Load(ctx, &replica.Load{Key: key, Peek: true, Only: &replica.Selection{}})
+	if err == nil && m.RedisKey == "" { // of several callers, only one succeeds with the condition
+		_, err = f.client.Commit(ctx, &replica.Commit{Key: key, Destroy: true, DestroyIf: res.Session.Stamp, Reason: replica.ReasonOperator})
+	}
+	wasLive = !replica.Gone(err) // after any other error, the logout without a condition decides
 	_, err = f.End(ctx, m)
-	return m, err
+	return m, wasLive, err
 }

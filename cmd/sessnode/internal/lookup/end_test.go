@@ -102,6 +102,28 @@ func TestEndUser(t *testing.T) {
 	})
 }
 
+func TestConcurrentLogoutsCountEachSessionOnce(t *testing.T) {
+	const sessions = 20
+	inCluster(t, func(t *testing.T, c *cluster) {
+		for range sessions {
+			c.visit("", logIn("ann"))
+		}
+		counts := make(chan int)
+		for _, f := range []*Finder{c.finder("shop"), c.finder("shop")} {
+			go func() {
+				done, err := f.EndUser(t.Context(), "ann")
+				if err != nil {
+					t.Error(err)
+				}
+				counts <- done.Ended["shop"]
+			}()
+		}
+		if got := <-counts + <-counts; got != sessions {
+			t.Errorf("together they count %d sessions, want %d", got, sessions)
+		}
+	})
+}
+
 func TestLogoutInAPartition(t *testing.T) {
 	const keys = 12
 	inCluster(t, func(t *testing.T, c *cluster) {

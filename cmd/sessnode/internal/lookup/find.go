@@ -64,31 +64,35 @@ type Found struct {
 	Live, Ended []Match
 	// Asked is the text taken literally, in the application and database that are the default or were chosen.
 	Asked Match
+	// AlsoAsked has the further Go and Java ids of a header, taken in the same way.
+	AlsoAsked []Match
 	// OnlyApp is the application that was searched, unless all were.
 	OnlyApp string
 	// Partial means that a member is unreachable, and may hold other sessions.
 	Partial bool
 	// Unsearched says why other sessions may match too; nil if none can.
 	Unsearched error
+
+	isHeader bool // the text has several cookies, so that none of their sessions goes before the others
 }
 
 // matchesMax bounds the sessions that a search loads.
 const matchesMax = 20
 
-// Find returns the sessions that a text stands for. An id or a whole key takes a few requests. Only if it is neither do the nodes search
-// all keys for one that ends with the id in a cookie.
+// Find returns the sessions that a text stands for, which for a header are those of all its cookies. An id or a whole key takes a few
+// requests. Only for a cookie that is neither do the nodes search all keys for one that ends with the id in it.
 func (f *Finder) Find(ctx context.Context, text string) (*Found, error) {
 	c := cluesOf(text)
-	if len(c.encrypted) > 0 {
-		if err := c.decrypt(f.LaravelEnv); err != nil {
-			return nil, err
-		}
+	if err := c.decrypt(f.LaravelEnv); err != nil {
+		return nil, err
 	}
-	if len(c.keys) == 0 || len(c.tokens) > directory.TokensMax {
+	if len(c.keys) == 0 || len(tokensOf(c.cookies)) > directory.TokensMax {
 		return nil, exit.Usagef("the text is empty or has too many cookies: name one session")
 	}
-	found := &Found{Asked: f.literal(c), OnlyApp: f.App}
-	if found.Asked.RedisKey == "" { // the usual case needs only the session's primary
+	asked := f.literal(c)
+	found := &Found{Asked: asked[0], AlsoAsked: asked[1:], OnlyApp: f.App}
+	found.isHeader = len(c.cookies) > 1
+	if found.Asked.RedisKey == "" && !found.isHeader { // the usual case needs only the session's primary
 		if err := f.load(ctx, found, []Match{found.Asked}); err != nil || len(found.Live) > 0 {
 			return found, err
 		}
@@ -97,23 +101,34 @@ func (f *Finder) Find(ctx context.Context, text string) (*Found, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := f.load(ctx, found, f.exact(c, apps)); err != nil || len(found.Live) > 0 {
-		return found, err
+	if err := f.load(ctx, found, f.exact(c, apps)); err != nil {
+		return nil, err
 	}
-	if slices.ContainsFunc(found.Ended, func(m Match) bool { return m.RedisKey == "" }) { // an id is no other session's cookie
+	isKey := slices.ContainsFunc(found.Live, func(m Match) bool { return m.RedisKey != "" })
+	unexplained := slices.DeleteFunc(slices.Clone(c.cookies), found.hasSessionOf) // an id is no other session's cookie
+	if isKey || len(unexplained) == 0 {
 		return found, nil
 	}
-	return found, f.search(ctx, c, found)
+	return found, f.search(ctx, c.name, unexplained, found)
 }
 
-func (f *Finder) literal(c *clues) Match {
-	m := Match{Key: replica.Key{App: f.client.App()}}
-	if len(c.ids) > 0 && f.Database <= 0 {
-		m.Key.ID = c.ids[0]
-	} else {
-		m.Database, m.RedisKey = max(f.Database, 0), c.keys[len(c.keys)-1]
+// hasSessionOf reports whether a cookie is the id of a session that was found, live or ended.
+func (r *Found) hasSessionOf(k *cookie) bool {
+	return slices.ContainsFunc(slices.Concat(r.Live, r.Ended), func(m Match) bool {
+		return m.RedisKey == "" && (slices.Contains(k.ids, m.Key.ID) || slices.Contains(k.hashed, m.Key.ID))
+	})
+}
+
+// literal returns the sessions of the ids in the text or, if it has none, the text as a Redis key.
+func (f *Finder) literal(c *clues) (all []Match) {
+	app, ids := f.client.App(), c.ids()
+	if len(ids) == 0 || f.Database > 0 {
+		return []Match{{Key: replica.Key{App: app}, Database: max(f.Database, 0), RedisKey: c.keys[len(c.keys)-1]}}
 	}
-	return m
+	for _, id := range ids {
+		all = append(all, Match{Key: replica.Key{App: app, ID: id}})
+	}
+	return all
 }
 
 // apps returns the applications to look in. If the nodes cannot list them, that is the client's.
@@ -143,9 +158,13 @@ func CannotSearch(err error) bool {
 
 // exact returns the sessions that the clues name in full.
 func (f *Finder) exact(c *clues, apps []directory.App) (all []Match) {
+	ids := c.ids()
+	for _, k := range c.cookies {
+		ids = append(ids, k.hashed...)
+	}
 	for _, app := range apps {
 		key := replica.Key{App: string(app.Name)}
-		for _, id := range slices.Concat(c.ids, c.hashed) {
+		for _, id := range ids {
 			if key.ID = id; f.Database <= 0 {
 				all = append(all, Match{Key: key})
 			}
@@ -162,13 +181,19 @@ func (f *Finder) exact(c *clues, apps []directory.App) (all []Match) {
 	return all
 }
 
-// search adds the sessions whose keys end with a token, or that have the name.
-func (f *Finder) search(ctx context.Context, c *clues, found *Found) error {
-	q := directory.Query{App: directory.Text(found.OnlyApp), Name: c.name, Newest: matchesMax}
-	for _, token := range slices.Concat(c.tokens, c.ids) { // the ids, for an application whose last session has just ended
+// search adds the sessions that have the name, or whose keys end with a token of one of the cookies.
+func (f *Finder) search(ctx context.Context, name string, cookies []*cookie, found *Found) error {
+	q := directory.Query{App: directory.Text(found.OnlyApp), Name: name, Newest: matchesMax}
+	tokens := tokensOf(cookies)
+	for _, k := range cookies {
+		tokens = append(tokens, k.ids...) // for an application whose last session has just ended
+	}
+	for _, token := range tokens[:min(len(tokens), directory.TokensMax)] {
 		q.Tokens = append(q.Tokens, directory.Text(token))
 	}
-	q.Tokens = q.Tokens[:min(len(q.Tokens), directory.TokensMax)]
+	if len(q.Tokens) == 0 && name == "" { // such a query would select all sessions
+		return nil
+	}
 	r, _, err := directory.Search(ctx, f.client, q, f.Patience)
 	if err != nil && ctx.Err() == nil && q.App != "" { // requests for slots also reach a node that does not answer this machine
 		r, err = directory.SearchIDs(ctx, f.client, q)
@@ -264,7 +289,7 @@ func (r *Found) One() (Match, error) {
 		return m.Key.App == r.Asked.Key.App && m.Database == r.Asked.Database && m.RedisKey == r.Asked.RedisKey
 	})
 	switch {
-	case len(r.Live) == 1 || i >= 0:
+	case len(r.Live) == 1 || i >= 0 && !r.isHeader:
 		return r.Live[max(i, 0)], nil
 	case len(r.Live) > 1:
 		return Match{}, r.Ambiguous()
@@ -298,6 +323,6 @@ func (r *Found) Ambiguous() error {
 	for _, m := range r.Live {
 		names = append(names, fmt.Sprintf("%s (-app %q -db %d)", m.Name(), m.Key.App, m.Database))
 	}
-	return exit.Usagef("several sessions match: %s: choose one with -app and -db, or by its whole key, which 'sessnode sessions -ids' shows",
-		strings.Join(names, ", "))
+	return exit.Usagef("several sessions match: %s: choose one with -app and -db, by its name or cookie, or by its whole key, which "+
+		"'sessnode sessions -ids' shows", strings.Join(names, ", "))
 }

@@ -116,6 +116,36 @@ func TestFindByWhatAnOperatorHas(t *testing.T) {
 	})
 }
 
+func TestFindConsidersEveryCookie(t *testing.T) {
+	const otherID, endedID = "zY9xWv.1QcE2Yc7bMiZxZCw1yYRiA", "aB3dEf.0ZbD1Xb6aLhYwYBv0xXQhQ"
+	const express = "connect.sid=s%3A" + expressID + ".c2ln"
+	inCluster(t, func(t *testing.T, c *cluster) {
+		f := c.finder("")
+		c.create("default", goID, "ann")
+		c.create("shop", otherID, "ann")
+		c.create("default", endedID, "ann")
+		_, err := f.End(t.Context(), Match{Key: replica.Key{App: "default", ID: endedID}})
+		c.must(err)
+		c.redis(0, "shop", "SET sess:"+expressID+" v", "SET cart:"+goID+" v")
+		for cookies, want := range map[[2]string]string{
+			{"a=" + goID, "b=" + otherID}:    goID + " " + otherID,
+			{"a=" + goID, express}:           goID + " sess:" + expressID,
+			{"a=" + endedID, express}:        "sess:" + expressID,
+			{"a=" + endedID, "b=" + otherID}: otherID,
+			{"a=" + goID, "b=" + goID}:       goID,
+			{"a=" + goID, "theme=dark"}:      goID,
+		} {
+			for _, between := range []string{"; ", ";", ", ", "\r\ncookie: "} {
+				for _, text := range []string{cookies[0] + between + cookies[1], "Cookie:" + cookies[1] + between + cookies[0]} {
+					if got := c.find(f, text); got != want {
+						t.Errorf("%q finds %q, want %q", text, got, want)
+					}
+				}
+			}
+		}
+	})
+}
+
 func TestLaravelNeedsItsKey(t *testing.T) {
 	for _, cookie := range []string{laravelCBC, laravelGCM} {
 		for file, want := range map[string]int{
@@ -134,14 +164,15 @@ func FuzzClues(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		c := cluesOf(text)
-		for _, id := range append(c.ids, c.hashed...) {
-			if !replica.WellFormedID(id) {
-				t.Errorf("%q is no id", id)
+		for _, k := range cluesOf(text).cookies {
+			for _, id := range append(k.ids, k.hashed...) {
+				if !replica.WellFormedID(id) {
+					t.Errorf("%q is no id", id)
+				}
 			}
-		}
-		for _, cookie := range c.encrypted {
-			cookie.open([]byte("a secret of thirty-two letters.."))
+			for _, sealed := range k.encrypted {
+				sealed.open([]byte("a secret of thirty-two letters.."))
+			}
 		}
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"io"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
@@ -33,8 +34,11 @@ var (
 // envBytesMax bounds what is read of a .env file.
 const envBytesMax = 1 << 20
 
-// decrypt adds the ids in Laravel's cookies. envFile has the application's APP_KEY.
+// decrypt adds the ids in Laravel's cookies, if there are any. envFile has the application's APP_KEY.
 func (c *clues) decrypt(envFile string) error {
+	if !slices.ContainsFunc(c.cookies, func(k *cookie) bool { return len(k.encrypted) > 0 }) {
+		return nil
+	}
 	if envFile == "" {
 		return exit.Usagef("this is a cookie of Laravel, which is encrypted: name the application's .env file with -laravel-env")
 	}
@@ -42,15 +46,22 @@ func (c *clues) decrypt(envFile string) error {
 	if err != nil {
 		return err
 	}
-	opened := false
-	for _, cookie := range c.encrypted {
-		if m := laravelPlaintext.FindSubmatch(cookie.open(key)); m != nil {
-			add(&c.tokens, string(m[1]))
-			opened = true
+	hasID, hasUnopened := false, false
+	for _, k := range c.cookies {
+		for _, sealed := range k.encrypted {
+			plain := sealed.open(key)
+			hasUnopened = hasUnopened || plain == nil
+			if m := laravelPlaintext.FindSubmatch(plain); m != nil {
+				add(&k.tokens, string(m[1]))
+				hasID = true
+			}
 		}
 	}
-	if !opened {
+	switch {
+	case !hasID:
 		return exit.Configf("the APP_KEY in %s opens no session id in this cookie: name the .env file of the application that set it", envFile)
+	case hasUnopened:
+		return exit.Configf("the APP_KEY in %s opens only some of Laravel's cookies in this header: name one cookie at a time", envFile)
 	}
 	return nil
 }
