@@ -27,6 +27,9 @@ during the export. A session that changes meanwhile is saved as it was either be
 are not in the file. With - as FILE, the export goes to standard output. Flags may also be given as SESSNODE_NODE and so
 on.
 
+If a member is unreachable and may hold other sessions, the command writes FILE.partial instead, and exits with 4. If
+-app names an application without sessions, it writes no file, and exits with 6.
+
 EXAMPLES
   sessnode export -key-file cluster.key sessions.export
   sessnode export -key-file old.key -node 10.0.0.1 - | sessnode import -from-key-file old.key -key-file new.key -node 10.1.0.1 -`,

@@ -27,6 +27,7 @@ func importCommand(std *display.Streams) *ffcli.Command {
 	flags.Var(&source.Rules, "redis-rules",
 		"`RULES` of the nodes, so that keys from Redis get their users and held locks are skipped; see 'sessnode serve -h'")
 	flags.StringVar(&conn.App, "app", "", "`APP`lication to import the Redis keys into (default "+client.AppDefault+")")
+	asJSON := flags.Bool("json", false, "print JSON")
 	return &ffcli.Command{
 		Name:       "import",
 		ShortUsage: "sessnode import [flags] FILE | -from URL",
@@ -37,7 +38,8 @@ FILE, the command reads standard input. Flags may also be given as SESSNODE_NODE
 
 With -from, it imports strings, hashes, sets and sorted sets from Redis, with their TTL, for 'sessnode serve -redis'.
 Import once while the application still uses Redis, and again after it has switched to sessnode. The second import
-brings the changes and logouts in between. See docs/operations/migrating-from-redis.md.
+brings the changes and logouts in between. Give -app the application that the proxy or the clients use, because they read
+no other. If -match matches no key, the command exits with 6. See docs/operations/migrating-from-redis.md.
 
 Append ?cluster=node to the URL to import from one primary of a Redis Cluster. Append ?same-as=HOST:PORT or
 ?same-as=none if the command cannot tell whether an earlier import came from the same Redis server.
@@ -45,7 +47,7 @@ Append ?cluster=node to the URL to import from one primary of a Redis Cluster. A
 EXAMPLES
   sessnode import -key-file cluster.key sessions.export
   sessnode import -key-file new.key -from-key-file old.key sessions.export
-  sessnode import -key-file cluster.key -from redis://10.0.0.9:6379/0 -match 'sess:*'`,
+  sessnode import -key-file cluster.key -app shop -from redis://10.0.0.9:6379/0 -match 'sess:*'`,
 		FlagSet: flags,
 		Options: []ff.Option{cli.FromEnvironment()},
 		Exec: func(ctx context.Context, args []string) error {
@@ -53,13 +55,13 @@ EXAMPLES
 			case source.URL != "" && len(args) > 0:
 				return exit.Usagef("both a file and -from are given: choose one")
 			case source.URL != "":
-				return transfer.ImportRedis(ctx, std, conn, source)
+				return transfer.ImportRedis(ctx, std, conn, source, *asJSON)
 			case source.Match != "" && len(args) == 1:
 				return exit.Usagef("-match applies only to an import from Redis: remove it to import the whole file")
 			case len(args) != 1:
 				return exit.Usagef("name the file to read, - for standard input, or a Redis server with -from")
 			}
-			return transfer.ImportFile(ctx, std, conn, *fromKey, args[0])
+			return transfer.ImportFile(ctx, std, conn, *fromKey, args[0], *asJSON)
 		},
 	}
 }

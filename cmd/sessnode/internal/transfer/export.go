@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/remote"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store"
@@ -44,11 +46,20 @@ func Export(ctx context.Context, std *display.Streams, conn remote.Flags, app, n
 	if err != nil {
 		return explain(err)
 	}
+	var incomplete error
+	switch {
+	case x.isPartial.Load():
+		incomplete = exit.Explain(replica.ErrUnavailable, "a member is unreachable, and may hold sessions that %s lacks: export again when "+
+			"'sessnode status' shows no missing member", to.markPartial())
+	case app != "" && x.sessions.Load()+x.logouts.Load() == 0:
+		return exit.Explain(replica.ErrNotFound, "nothing was exported: application %q has no sessions or logouts; 'sessnode sessions -by app' "+
+			"lists the applications", app)
+	}
 	if err := to.keep(); err != nil {
 		return err
 	}
 	_, err = fmt.Fprintf(to.messages, "sessions exported: %d\nlogouts exported: %d\nsize: %s\n", x.sessions.Load(), x.logouts.Load(), display.Size(to.written))
-	return err
+	return cmp.Or(incomplete, err)
 }
 
 // encryptionKey reads the cluster's key, which protects an export. Without one it is the development key.
@@ -75,6 +86,7 @@ type exporter struct {
 
 	begun, done       atomic.Int64 // slots
 	sessions, logouts atomic.Int64
+	isPartial         atomic.Bool // a member is unreachable, and may hold other sessions
 }
 
 func (x *exporter) progress() string {
@@ -139,6 +151,9 @@ func (x *exporter) readSlot(ctx context.Context, slot uint32) error {
 nextPage:
 	for {
 		page, err := x.store.List(ctx, &list)
+		if page.Partial {
+			x.isPartial.Store(true)
+		}
 		if err != nil || len(page.Sessions) == 0 {
 			return err
 		}

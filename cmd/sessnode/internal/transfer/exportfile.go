@@ -8,6 +8,7 @@ import (
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/internal/durable"
 )
 
 // exportFile is the output of an export. It has a temporary name until it is complete, so that a failed export does not replace an
@@ -45,6 +46,16 @@ func (f *exportFile) Write(b []byte) (int, error) {
 	return n, err
 }
 
+// markPartial changes the final name, so that an export which may lack sessions does not replace a complete one. It returns what to call
+// the export in a message.
+func (f *exportFile) markPartial() string {
+	if f.temp == nil {
+		return "the export"
+	}
+	f.name += ".partial"
+	return f.name
+}
+
 // keep syncs the file and renames it to its final name.
 func (f *exportFile) keep() error {
 	if f.temp == nil {
@@ -57,6 +68,9 @@ func (f *exportFile) keep() error {
 		return err
 	}
 	f.temp = nil
+	if err := durable.SyncDir(filepath.Dir(f.name)); !errors.Is(err, os.ErrPermission) { // a drop box cannot be opened for syncing
+		return err
+	}
 	return nil
 }
 

@@ -21,7 +21,10 @@ import (
 )
 
 // ImportFile imports the sessions in a file.
-func ImportFile(ctx context.Context, std *display.Streams, conn remote.Flags, keyFile, name string) error {
+func ImportFile(ctx context.Context, std *display.Streams, conn remote.Flags, keyFile, name string, asJSON bool) error {
+	if conn.App != "" {
+		fmt.Fprintln(std.Err, "WARNING: -app applies only to an import from Redis: the sessions of a file keep their applications")
+	}
 	from := &countedReader{from: std.In}
 	if name != "-" {
 		file, err := os.Open(name)
@@ -58,8 +61,10 @@ func ImportFile(ctx context.Context, std *display.Streams, conn remote.Flags, ke
 	if errors.Is(err, store.ErrExport) {
 		err = exit.Configf("%s: %w; the sessions before that point were imported", name, err)
 	}
-	refused := im.print(std.Out)
-	return cmp.Or(explain(err), refused)
+	if err == nil && im.all == 0 {
+		fmt.Fprintln(std.Err, "WARNING: nothing was imported, because the export has no sessions: check -node and -app of 'sessnode export'")
+	}
+	return im.finish(std.Out, asJSON, explain(err))
 }
 
 // decryptionKey reads the source cluster's key from the file from or, without one, uses the target cluster's key.
@@ -111,7 +116,8 @@ func (im *importer) load(ctx context.Context, file *store.ExportReader) error {
 		writers.Go(func() {
 			for s := range im.found {
 				_, err := im.store.Commit(ctx, &replica.Commit{Key: s.Key, Import: s})
-				if err := im.count(s, err); err != nil {
+				database, _ := replica.RedisDatabase(s.Key.ID) // 0 for other sessions
+				if err := im.count(s, database, err); err != nil {
 					fail(err)
 				}
 			}

@@ -4,12 +4,17 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/url"
+	"strconv"
+	"strings"
 
+	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/remote"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
+	"github.com/sessnode/sessnode/internal/directory"
 	"github.com/sessnode/sessnode/redis"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -22,7 +27,7 @@ type RedisSource struct {
 }
 
 // ImportRedis imports the sessions of a Redis server.
-func ImportRedis(ctx context.Context, std *display.Streams, conn remote.Flags, source RedisSource) error {
+func ImportRedis(ctx context.Context, std *display.Streams, conn remote.Flags, source RedisSource, asJSON bool) error {
 	password := ""
 	if source.PasswordFile != "" {
 		var err error
@@ -44,7 +49,10 @@ func ImportRedis(ctx context.Context, std *display.Streams, conn remote.Flags, s
 		return err
 	}
 	defer c.Close()
+	warnOfOtherApps(ctx, std, c, conn.App != "")
 	var tally importTally
+	database := databaseOf(source.URL)
+	tally.into(c.App(), database)
 	done := std.Track("importing", tally.progress)
 	server := redis.New(redis.Config{Store: newRetryingStore(c), App: c.App(), CurrentLifetimeMax: c.LifetimeMax, Rules: source.Rules.Rules})
 	err = server.TakeOver(ctx, from, source.Match, func(k redis.TakenOver) error {
@@ -52,12 +60,59 @@ func ImportRedis(ctx context.Context, std *display.Streams, conn remote.Flags, s
 		if k.Ended {
 			s.Ending = replica.Expired
 		}
-		return tally.count(s, k.Err)
+		return tally.count(s, database, k.Err)
 	})
 	done()
-	refused := tally.print(std.Out)
-	if refused == nil && tally.otherTypes && !source.SkipOtherTypes {
-		refused = fmt.Errorf("%w: only strings, hashes, sets and sorted sets are supported; exclude the other keys with -match, or skip them with -skip-other-types", exit.ErrNotAllImported)
+	const whereElse = "the database is the number at the end of the URL, and 'redis-cli info keyspace' lists those with keys"
+	switch {
+	case err != nil || tally.refused:
+	case tally.otherTypes && !source.SkipOtherTypes:
+		err = fmt.Errorf("%w: only strings, hashes, sets and sorted sets are supported; exclude the other keys with -match, or skip them with -skip-other-types", exit.ErrNotAllImported)
+	case tally.all == 0 && source.Match != "":
+		err = exit.Explain(replica.ErrNotFound, "nothing was imported, because no key in database %d of this Redis matches %q: the pattern must "+
+			"match whole keys, as 'sess:*' does, and 'redis-cli --scan' lists them; %s", database, source.Match, whereElse)
+	case tally.all == 0:
+		fmt.Fprintf(std.Err, "WARNING: nothing was imported, because database %d of this Redis has no keys: %s\n", database, whereElse)
 	}
-	return cmp.Or(explain(err), refused)
+	return tally.finish(std.Out, asJSON, explain(err))
+}
+
+// databaseOf returns the database in a URL that redis.DialSource has accepted. Its keys go into the database of the same number.
+func databaseOf(address string) int {
+	u, err := url.Parse(address)
+	if err != nil {
+		return 0
+	}
+	text := u.Query().Get("db")
+	if u.Scheme != "unix" {
+		text = cmp.Or(text, strings.Trim(u.Path, "/"))
+	}
+	database, _ := strconv.Atoi(text) // 0 if the URL names none
+	return database
+}
+
+// otherAppsShown bounds the applications that a warning names.
+const otherAppsShown = 5
+
+// warnOfOtherApps warns if the sessions in the cluster suggest that the import is meant for another application than the client's. That is
+// so if others have sessions, unless the operator has chosen an application that has some too.
+func warnOfOtherApps(ctx context.Context, std *display.Streams, c *client.Client, isChosen bool) {
+	asked := std.Waiting("asking for the applications")
+	r, _, _ := directory.Search(ctx, c, directory.Query{AppsOnly: true}, 0) // the import does not depend on this hint
+	asked()
+	var others []string
+	for _, app := range r.Apps {
+		if string(app.Name) != c.App() {
+			others = append(others, display.Quote(string(app.Name)))
+		} else if isChosen {
+			return
+		}
+	}
+	if len(others) > otherAppsShown {
+		others = append(others[:otherAppsShown], "and more")
+	}
+	if len(others) > 0 {
+		fmt.Fprintf(std.Err, "WARNING: the keys go into application %s, but the cluster has sessions of %s: a proxy or client reads only the "+
+			"application of its key, so if that is another, import again with -app\n", display.Quote(c.App()), strings.Join(others, ", "))
+	}
 }

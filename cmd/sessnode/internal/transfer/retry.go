@@ -30,12 +30,13 @@ func (s retryingStore) Load(ctx context.Context, l *replica.Load) (replica.Resul
 }
 
 func (s retryingStore) Commit(ctx context.Context, c *replica.Commit) (replica.Result, error) {
-	attempts := 0
+	mayHaveApplied := false
 	res, err := retry(ctx, func() (replica.Result, error) {
-		attempts++
-		return s.window.do(c.Import, func() (replica.Result, error) { return s.Client.Commit(ctx, c) })
+		res, err := s.window.do(c.Import, func() (replica.Result, error) { return s.Client.Commit(ctx, c) })
+		mayHaveApplied = mayHaveApplied || isUndecided(err)
+		return res, err
 	})
-	if attempts > 1 && errors.Is(err, replica.ErrExists) {
+	if mayHaveApplied && errors.Is(err, replica.ErrExists) {
 		return res, nil // an earlier attempt has imported it
 	}
 	return res, err
@@ -64,14 +65,12 @@ func retry(ctx context.Context, ask func() (replica.Result, error)) (replica.Res
 
 // isTransient reports whether a retry may succeed.
 func isTransient(err error) bool {
-	for _, transient := range []error{
-		replica.ErrUnavailable, replica.ErrOverloaded, replica.ErrNotEnoughCopies, client.ErrOutcomeUnknown, context.DeadlineExceeded,
-	} {
-		if errors.Is(err, transient) {
-			return true
-		}
-	}
-	return false
+	return isUndecided(err) || errors.Is(err, replica.ErrUnavailable) || errors.Is(err, replica.ErrOverloaded)
+}
+
+// isUndecided reports whether a commit that has failed may have taken effect nevertheless.
+func isUndecided(err error) bool {
+	return errors.Is(err, replica.ErrNotEnoughCopies) || errors.Is(err, client.ErrOutcomeUnknown) || errors.Is(err, context.DeadlineExceeded)
 }
 
 // explain adds the remedy to an error of an export or import.

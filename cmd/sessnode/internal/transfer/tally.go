@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -16,16 +17,17 @@ import (
 // importOutcomes are the reasons why a session is not imported; the first match counts.
 var importOutcomes = []struct {
 	errors []error
+	key    string // in JSON
 	what   string
 	named  bool // the first ones are listed, with the reason
 }{
-	{[]error{replica.ErrExists}, "here already, unchanged or with later writes", false},
-	{[]error{replica.ErrDestroyed}, "logged out here", false},
-	{[]error{replica.ErrExpired}, "expired since", false},
-	{[]error{redis.ErrEmptied}, "kept, though this Redis lacks them (was it emptied, or did they come from another?)", false},
-	{[]error{replica.ErrLocked}, "locks left behind", true},
-	{[]error{redis.ErrNoSession}, "left out", true},
-	{refusals, "refused", true},
+	{[]error{replica.ErrExists}, "unchanged", "here already, unchanged or with later writes", false},
+	{[]error{replica.ErrDestroyed}, "logged_out", "logged out here", false},
+	{[]error{replica.ErrExpired}, "expired", "expired since", false},
+	{[]error{redis.ErrEmptied}, "kept", "kept, though this Redis lacks them (was it emptied, or did they come from another?)", false},
+	{[]error{replica.ErrLocked}, "locks", "locks left behind", true},
+	{[]error{redis.ErrNoSession}, "other_types", "left out", true},
+	{refusals, "refused", "refused", true},
 }
 
 // refusals are the errors with which a cluster refuses a session that exceeds a limit.
@@ -38,20 +40,44 @@ const importNamedMax = 10
 type importTally struct {
 	mu         sync.Mutex // guards the fields below
 	all        int
-	imported   [replica.LoggedOut + 1]int // by ending
-	counts     []int                      // as importOutcomes
+	filled     []filled // sorted by application and database
+	counts     []int    // as importOutcomes
 	named      [][]string
 	refused    bool
 	otherTypes bool // a Redis key was skipped because of its type
 }
 
+// filled counts what an import has put into one Redis database of an application. Sessions of the Go and Java clients are in database 0.
+type filled struct {
+	App      string `json:"app"`
+	Database int    `json:"database"`
+	Sessions int    `json:"sessions"`
+	Logouts  int    `json:"logouts"`
+}
+
+// into returns the counts of a database, and adds it to the report if it is new. t.mu is held, or the import has not begun.
+func (t *importTally) into(app string, database int) *filled {
+	place := filled{App: app, Database: database}
+	i, isKnown := slices.BinarySearchFunc(t.filled, place, func(a, b filled) int {
+		return cmp.Or(cmp.Compare(a.App, b.App), cmp.Compare(a.Database, b.Database))
+	})
+	if !isKnown {
+		t.filled = slices.Insert(t.filled, i, place)
+	}
+	return &t.filled[i]
+}
+
 // count records the outcome for one session. It returns err if that must end the whole import.
-func (t *importTally) count(s *replica.Session, err error) error {
+func (t *importTally) count(s *replica.Session, database int, err error) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if err == nil {
 		t.all++
-		t.imported[s.Ending]++
+		if place := t.into(s.Key.App, database); s.Ending == replica.Alive {
+			place.Sessions++
+		} else {
+			place.Logouts++
+		}
 		return nil
 	}
 	isErr := func(target error) bool { return errors.Is(err, target) }
@@ -80,11 +106,45 @@ func (t *importTally) progress() string {
 	return fmt.Sprintf("%d sessions", t.all)
 }
 
-// print prints the counts. It returns ErrNotAllImported if any was refused.
-func (t *importTally) print(w io.Writer) error {
+// importReport is what `sessnode import -json` prints.
+type importReport struct {
+	Sessions    int            `json:"sessions"`
+	Logouts     int            `json:"logouts"`
+	Into        []filled       `json:"into"`
+	NotImported map[string]int `json:"not_imported"` // by the keys of importOutcomes
+	Complete    bool           `json:"complete"`     // the command exits with 0
+}
+
+// finish prints the counts of an import that has ended with err, and returns the command's error. That is ErrNotAllImported if the only
+// failure is that sessions were refused.
+func (t *importTally) finish(w io.Writer, asJSON bool, err error) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	fmt.Fprintf(w, "sessions imported: %d\nlogouts imported: %d\n", t.imported[replica.Alive], t.imported[replica.Expired]+t.imported[replica.LoggedOut])
+	if err == nil && t.refused {
+		err = exit.ErrNotAllImported
+	}
+	r := importReport{Into: append([]filled{}, t.filled...), NotImported: map[string]int{}, Complete: err == nil}
+	for _, place := range t.filled {
+		r.Sessions, r.Logouts = r.Sessions+place.Sessions, r.Logouts+place.Logouts
+	}
+	for i, count := range t.counts {
+		if count > 0 {
+			r.NotImported[importOutcomes[i].key] = count
+		}
+	}
+	if asJSON {
+		return cmp.Or(err, display.PrintJSON(w, r))
+	}
+	t.print(w, r)
+	return err
+}
+
+// print prints a report as text. t.mu is held.
+func (t *importTally) print(w io.Writer, r importReport) {
+	fmt.Fprintf(w, "sessions imported: %d\nlogouts imported: %d\n", r.Sessions, r.Logouts)
+	for _, place := range r.Into {
+		fmt.Fprintf(w, "  into application %s, database %d: sessions %d, logouts %d\n", display.Quote(place.App), place.Database, place.Sessions, place.Logouts)
+	}
 	for i, count := range t.counts {
 		if count == 0 {
 			continue
@@ -97,8 +157,4 @@ func (t *importTally) print(w io.Writer) error {
 			fmt.Fprintf(w, "  and %d more\n", more)
 		}
 	}
-	if t.refused {
-		return exit.ErrNotAllImported
-	}
-	return nil
 }
