@@ -52,7 +52,10 @@ func Clean(dir string) (removed []string, err error) {
 		some, err := removeLeftovers(f, strings.TrimSuffix(path, lockSuffix)+socketSuffix)
 		removed = append(removed, some...)
 		if err == nil {
-			removed, err = append(removed, path), os.Remove(path)
+			err = os.Remove(path)
+		}
+		if err == nil {
+			removed = append(removed, path)
 		}
 		errs = append(errs, err, f.Close())
 	}

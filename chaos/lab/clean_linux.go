@@ -38,22 +38,24 @@ func Clean() (removed []string, err error) {
 		running[runOf(file)] = lives
 		errs = append(errs, err)
 	}
+	note := func(name string, err error) {
+		if errs = append(errs, err); err == nil {
+			removed = append(removed, name)
+		}
+	}
 	for _, link := range links { // before the namespaces, whose removal would take the links with it
 		if !running[strings.TrimPrefix(link.Attrs().Name, hostLinkPrefix)] {
-			removed = append(removed, link.Attrs().Name)
-			errs = append(errs, removeHostLink(link))
+			note(link.Attrs().Name, removeHostLink(link))
 		}
 	}
 	for _, path := range names {
 		if name := filepath.Base(path); !running[runOf(path)] {
-			removed = append(removed, name)
-			errs = append(errs, removeNamespace(name))
+			note(name, removeNamespace(name))
 		}
 	}
 	for _, file := range files {
 		if !running[runOf(file)] {
-			removed = append(removed, file)
-			errs = append(errs, removeState(file)) // last, so that a Clean that is killed can be repeated
+			note(file, removeState(file)) // last, so that a Clean that is killed can be repeated
 		}
 	}
 	return removed, errors.Join(errs...)

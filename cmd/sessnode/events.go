@@ -78,11 +78,7 @@ EXAMPLES
 			}
 			defer c.Close()
 			if *deletes {
-				if err := deleteGroup(ctx, std, c, group.Name, conn.Timeout); err != nil {
-					return exit.WithRemedy(err, context.DeadlineExceeded, "run the command again, or with a longer -timeout")
-				}
-				_, err := fmt.Fprintf(std.Out, "%s has no group %s any more\n", display.Quote(c.App()), group.Name)
-				return err
+				return deleteNamedGroup(ctx, std, c, group.Name, conn.Timeout)
 			}
 			// A closed pipe must fail the write and not kill the process, which has to clean up.
 			_, release := signal.NotifyContext(context.Background(), syscall.SIGPIPE)
@@ -145,11 +141,11 @@ func (l *lineWriter) write(ctx context.Context, line []byte) error {
 	return nil
 }
 
-func deleteGroup(ctx context.Context, std *display.Streams, c *client.Client, name string, timeout time.Duration) error {
+func deleteGroup(ctx context.Context, std *display.Streams, store client.Store, name string, timeout time.Duration) error {
 	defer std.Waiting("deleting group " + name)()
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(timeout, remote.TimeoutDefault))
 	defer cancel()
-	return client.DeleteGroup(ctx, c, "", name)
+	return client.DeleteGroup(ctx, store, "", name)
 }
 
 // eventKinds is the value of -kinds.

@@ -91,7 +91,10 @@ func forget(ctx context.Context, c *client.Client, name string) (forgotten, erro
 			}
 		}
 	}
-	if !known {
+	if silent := remote.Silent(asked); !known && len(silent) > 0 {
+		return result, exit.Explain(exit.ErrNotInTime, "%q was not forgotten, because no member that answers misses it: %s: run this again", name,
+			listGone(result.Missing, silent))
+	} else if !known {
 		return result, fmt.Errorf("%q: %w: %s", name, exit.ErrUnknownMember, listGone(result.Missing, remote.Silent(asked)))
 	}
 	told := remote.AskAll[node.Forgotten](ctx, c, "forget", name)
@@ -128,7 +131,7 @@ func printForgotten(std *display.Streams, f forgotten, asJSON bool) error {
 		if err := display.PrintJSON(std.Out, f); err != nil {
 			return err
 		}
-	} else {
+	} else if len(f.Told) > 0 {
 		fmt.Fprintf(std.Out, "%s is forgotten by %s\n", f.Name, strings.Join(f.Told, ", "))
 	}
 	if len(f.Missing) > 0 {

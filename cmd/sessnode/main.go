@@ -40,6 +40,8 @@ func runCommand(ctx context.Context, std *display.Streams, args []string) int {
 	for i := range args { // a script with CRLF line ends leaves \r at the end of each line
 		args[i] = strings.TrimRight(args[i], "\r\n")
 	}
+	out := &display.CheckedWriter{To: std.Out}
+	std = &display.Streams{In: std.In, Out: out, Err: std.Err, Self: std.Self}
 	root := rootCommand(std)
 	if len(args) == 0 {
 		fmt.Fprint(std.Err, ffcli.DefaultUsageFunc(root))
@@ -56,11 +58,14 @@ func runCommand(ctx context.Context, std *display.Streams, args []string) int {
 	if err == nil {
 		err = chosen.Run(ctx)
 	}
-	switch {
-	case err == nil:
-		return exit.OK
-	case errors.Is(err, flag.ErrHelp):
-		fmt.Fprint(std.Out, ffcli.DefaultUsageFunc(chosen))
+	if errors.Is(err, flag.ErrHelp) {
+		_, err = fmt.Fprint(std.Out, ffcli.DefaultUsageFunc(chosen))
+	}
+	// A reader may close the pipe when it has enough, and serve prints only a greeting.
+	if lost := out.Err(); err == nil && lost != nil && !errors.Is(lost, syscall.EPIPE) && name != "sessnode serve" {
+		err = fmt.Errorf("the command has run, but its output is lost: %w", lost)
+	}
+	if err == nil {
 		return exit.OK
 	}
 	fmt.Fprintf(std.Err, "%s: %s\n", name, display.ErrorLine(err))

@@ -6,6 +6,7 @@ import (
 	"io"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
@@ -49,5 +50,19 @@ func TestInterruptWhileReadingInput(t *testing.T) {
 	std := &display.Streams{In: silent, Out: io.Discard, Err: io.Discard}
 	if code := runCommand(ctx, std, []string{"get", "-"}); code != exit.Interrupted {
 		t.Errorf("exit code %d", code)
+	}
+}
+
+type fullDisk struct{}
+
+func (fullDisk) Write([]byte) (int, error) { return 0, syscall.ENOSPC }
+
+func TestLostOutputIsAFailure(t *testing.T) {
+	for _, args := range [][]string{{"archive", "list", "-archive", "dir:" + t.TempDir()}, {"destroy", "-h"}, {"version"}} {
+		var errOut lockedBuffer
+		code := runCommand(t.Context(), &display.Streams{Out: fullDisk{}, Err: &errOut}, args)
+		if code != exit.Failed || !strings.Contains(errOut.String(), syscall.ENOSPC.Error()) {
+			t.Errorf("%q: exit code %d: %s", args, code, errOut.String())
+		}
 	}
 }

@@ -35,7 +35,7 @@ EXAMPLE
 				fmt.Fprintf(std.Out, "removed %s\n", name)
 			}
 			if err == nil && len(removed) == 0 {
-				fmt.Fprintln(std.Out, "nothing was left")
+				fmt.Fprintln(std.Out, "nothing was left that this user may remove")
 			}
 			return err
 		},

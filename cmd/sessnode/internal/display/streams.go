@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"io"
 	"os"
+	"sync/atomic"
 
 	"golang.org/x/term"
 )
@@ -20,6 +21,32 @@ func (std *Streams) ProgramName() string { return cmp.Or(std.Self, "sessnode") }
 
 // IsTerminal reports whether w is a terminal.
 func IsTerminal(w io.Writer) bool {
+	if checked, ok := w.(*CheckedWriter); ok {
+		w = checked.To
+	}
 	f, ok := w.(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))
+}
+
+// CheckedWriter remembers the first write that has failed, so that a command need not check each line that it prints.
+type CheckedWriter struct {
+	To     io.Writer
+	failed atomic.Pointer[error]
+}
+
+// Write implements io.Writer.
+func (w *CheckedWriter) Write(b []byte) (int, error) {
+	n, err := w.To.Write(b)
+	if err != nil {
+		w.failed.CompareAndSwap(nil, &err)
+	}
+	return n, err
+}
+
+// Err returns the error of the first write that has failed, or nil.
+func (w *CheckedWriter) Err() error {
+	if err := w.failed.Load(); err != nil {
+		return *err
+	}
+	return nil
 }

@@ -1,0 +1,52 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// deleteNamedGroup deletes the group that an operator has named, and fails if there was none.
+func deleteNamedGroup(ctx context.Context, std *display.Streams, c *client.Client, name string, timeout time.Duration) error {
+	seen := &deletionWitness{Client: c}
+	if err := deleteGroup(ctx, std, seen, name, timeout); err != nil {
+		return exit.WithRemedy(err, context.DeadlineExceeded, "run the command again, or with a longer -timeout")
+	}
+	// The answers to a deletion do not say whether a member is unreachable, but the answer to any plain list does.
+	listed, err := c.List(ctx, &replica.List{App: c.App(), Prefix: name})
+	switch app := display.Quote(c.App()); {
+	case err != nil:
+		return fmt.Errorf("the group is gone from the members that answered, but they could not be asked about others: %w", err)
+	case listed.Partial:
+		return exit.Explain(replica.ErrUnavailable, "the members that answer have no group %s of %s now, but one is unreachable and may have it: "+
+			"repeat the command when 'sessnode status' shows no missing member", name, app)
+	case !seen.mayHaveExisted.Load():
+		return exit.Explain(replica.ErrNotFound, "nothing was deleted: %s has no group %s; 'sessnode status' lists the groups, and -app "+
+			"selects another application", app, name)
+	default:
+		_, err = fmt.Fprintf(std.Out, "%s has no group %s any more\n", app, name)
+		return err
+	}
+}
+
+// deletionWitness is a client that notes what the nodes answer to client.DeleteGroup, which succeeds whether or not the group exists.
+type deletionWitness struct {
+	*client.Client
+	mayHaveExisted atomic.Bool
+}
+
+// List implements client.Lister.
+func (w *deletionWitness) List(ctx context.Context, l *replica.List) (replica.Result, error) {
+	res, err := w.Client.List(ctx, l)
+	isAnswerLost := err != nil && ctx.Err() == nil // the request may have deleted the group
+	if isAnswerLost || res.Consumed != nil && res.Consumed.Unfinished > 0 {
+		w.mayHaveExisted.Store(true)
+	}
+	return res, err
+}

@@ -1,0 +1,50 @@
+//go:build unix
+
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// A silent member may be serving the other side of a partition, so no command may report a complete result.
+func TestUnreachableMemberIsNoSuccess(t *testing.T) {
+	t.Parallel()
+	const id = "xN4qEw.0ZbD1Xb6aLhYwYBv0xXQhQ"
+	c := startCluster(t, 3, "-slots", "16")
+	if _, err := dialTo(t, c).Commit(t.Context(), &replica.Commit{Key: replica.Key{App: "default", ID: id}, Create: true}); err != nil {
+		t.Fatal(err)
+	}
+	if err := c.Nodes[2].Pause(); err != nil {
+		t.Fatal(err)
+	}
+	defer c.Nodes[2].Kill()
+	node := "-node=" + c.Founders.Addrs()[0]
+	for until := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
+		if _, _, errOut := run(t, "sessions", node, "-timeout", "1s"); strings.Contains(errOut, "a member is unreachable") {
+			break
+		} else if time.Now().After(until) {
+			t.Fatalf("the member is not missed: %s", errOut)
+		}
+	}
+	file := filepath.Join(t.TempDir(), "all.export")
+	for _, test := range []struct{ args, wantOut string }{
+		{"export " + file, "sessions exported: 1"},
+		{"destroy " + id, "is destroyed"},
+		{"events -group audit -delete", ""},
+	} {
+		code, out, errOut := run(t, append(strings.Fields(test.args), node, "-timeout=30s")...)
+		if code != exit.Network || !strings.Contains(out, test.wantOut) || !strings.Contains(errOut, "unreachable") {
+			t.Errorf("%s: exit code %d, want %d and %q\n%s%s", test.args, code, exit.Network, test.wantOut, out, errOut)
+		}
+	}
+	if files, err := os.ReadDir(filepath.Dir(file)); err != nil || len(files) != 1 || files[0].Name() != "all.export.partial" {
+		t.Errorf("the export has left %v, %v, want only all.export.partial", files, err)
+	}
+}
