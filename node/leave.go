@@ -1,10 +1,6 @@
 package node
 
-import (
-	"time"
-
-	"github.com/sessnode/sessnode/replica"
-)
+import "time"
 
 // leaveWait bounds each wait of a leave: for open commits, for gossip, for queued messages.
 const leaveWait = time.Second
@@ -13,8 +9,9 @@ const leaveWait = time.Second
 // this node stalls, the others need a moment to reconnect.
 const confirmWait = 3 * time.Second
 
-// leave releases every slot once no commit is in flight, flushes the queues, and tells gossip.
-func (n *Node) leave() {
+// leave releases every slot once no commit is in flight, flushes the queues, reports what became of the sessions, and tells gossip.
+// It returns false if the node was closed before it had left.
+func (n *Node) leave() (left bool) {
 	n.waitUntil(confirmWait, func() bool { return !n.core.LostLately() }) // first, while this node still grants leases
 	n.mu.Lock()
 	n.core.Quiesce()
@@ -23,32 +20,26 @@ func (n *Node) leave() {
 	n.mu.Unlock()
 	n.waitUntil(leaveWait, func() bool { return n.core.Open() == 0 })
 	n.mu.Lock()
-	if s := n.soleCopies(); s > 0 && n.cfg.Store == nil {
-		n.log.Warn("leaving with slots that no other node holds: their sessions are lost", "slots", s)
-	}
+	held := n.heldCopies()
 	n.core.Leave(&n.effects)
 	n.dispatch(n.cfg.Clock())
 	n.mu.Unlock()
 	n.waitUntil(confirmWait, n.core.LeaveConfirmed)
 	n.mu.Lock()
+	departure := n.judgeDeparture(held)
 	n.sendConflicts()
 	n.dispatch(n.cfg.Clock())
 	n.mu.Unlock()
 	n.waitUntil(leaveWait, n.queuesEmpty)
 	n.saveAll()
-	n.gossip.leave(leaveWait)
-	n.log.Info("left the cluster")
-}
-
-// soleCopies counts the slots with sessions of which no other node has a copy.
-func (n *Node) soleCopies() int {
-	sole := 0
-	for slot := range uint32(n.cfg.Slots) {
-		if sessions, _ := n.core.Sessions(slot); sessions > 0 && n.core.Role(slot) == replica.Primary && len(n.core.Claim(slot).Backups) == 0 {
-			sole++
-		}
+	if n.ctx.Err() != nil {
+		return false
 	}
-	return sole
+	departure.DiskFailed = n.storeError() != nil
+	departure.Saved = n.cfg.Store != nil && !departure.DiskFailed
+	n.reportDeparture(departure) // before gossip is told: clients then close their connections to this node
+	n.gossip.leave(leaveWait)
+	return true
 }
 
 // queuesEmpty reports whether every message to another member has been sent. Node.mu is held.

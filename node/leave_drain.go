@@ -10,29 +10,44 @@ import (
 // drainLogEvery is how often the progress of draining is logged.
 const drainLogEvery = time.Second
 
-// Drain makes the node hand off all its slots and leave the cluster, which ends Run. It returns nil once the node has left, or
-// [ErrClosed] if it was closed first. If ctx is done first, Drain returns its error and the node keeps draining.
+// Drain makes the node hand off all its slots and leave the cluster, which ends Run. A node that no member can take over from leaves
+// too. Once the node has left, Drain returns [Departure.Err], which is nil unless sessions are lost or out of the cluster's reach.
+//
+// Drain returns [ErrClosed] if the node was closed first. If ctx is done first, Drain returns its error and the node keeps draining.
 func (n *Node) Drain(ctx context.Context) error {
 	n.mu.Lock()
 	n.startDraining()
 	n.mu.Unlock()
 	select {
 	case <-n.left:
-		return nil
 	case <-n.ctx.Done():
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	select {
-	case <-n.left: // left, then closed
-		return nil
-	default:
-		return ErrClosed
+	if d := n.Departure(); d.Left {
+		return d.Err()
 	}
+	return ErrClosed
 }
 
 // Draining returns a channel that is closed when the node starts to drain, for any reason.
 func (n *Node) Draining() <-chan struct{} { return n.drainStarted }
+
+// drainAnswer is the answer to the admin command "drain".
+type drainAnswer struct {
+	Status
+	Departure Departure `json:"departure"`
+}
+
+// drainCommand starts to drain, unless boot names another incarnation: a command that is repeated must not drain a restarted node.
+func (n *Node) drainCommand(boot string) drainAnswer {
+	if boot == "" || boot == n.self.Boot.String() {
+		n.mu.Lock()
+		n.startDraining()
+		n.mu.Unlock()
+	}
+	return drainAnswer{n.Status(), n.Departure()}
+}
 
 // startDraining begins to drain, once, and wakes Run, which waits for the end. Node.mu is held.
 func (n *Node) startDraining() {
@@ -86,8 +101,9 @@ func (n *Node) logDraining(p failover.Progress) {
 	n.log.Info("draining", args...)
 }
 
-// drainAndLeave shuts down gracefully: it hands off slots for up to Config.DrainDeadline, then leaves.
-func (n *Node) drainAndLeave() {
+// drainAndLeave shuts down gracefully: it hands off slots for up to Config.DrainDeadline, then leaves. It returns false if the node
+// was closed before it had left.
+func (n *Node) drainAndLeave() (left bool) {
 	if n.cfg.DrainDeadline > 0 {
 		n.mu.Lock()
 		n.startDraining()
@@ -96,15 +112,18 @@ func (n *Node) drainAndLeave() {
 		defer cancel()
 		if !n.handOver(ctx) && n.ctx.Err() == nil {
 			n.mu.Lock()
-			left := n.core.Progress(n.cfg.Clock()).Left
+			p := n.core.Progress(n.cfg.Clock())
 			n.mu.Unlock()
-			n.log.Warn("leaving before all slots are handed off: the backups take over the rest",
-				"slots_left", left, "drain_deadline", n.cfg.DrainDeadline)
+			n.log.Warn("leaving before all slots are handed off",
+				"slots_left", p.Left, "waiting", p.Waiting, "drain_deadline", n.cfg.DrainDeadline)
 		}
 	}
 	if n.cfg.BeforeLeave != nil {
 		n.cfg.BeforeLeave()
 	}
-	n.leave()
+	if !n.leave() {
+		return false
+	}
 	close(n.left)
+	return true
 }

@@ -79,6 +79,7 @@ type Node struct {
 	watchers  layoutWatchers
 	telemetry telemetry
 	survey    survey
+	farewell  farewell
 	draining  bool        // never reset
 	gossiped  gossipState // last metadata given to gossip
 	admin     string      // address of the admin listener; empty without one
@@ -238,7 +239,8 @@ func (n *Node) Member() replica.Member { return n.self }
 // only once.
 //
 // After a graceful shutdown Run returns nil, or [ErrUnsaved] if some changes did not reach the disk. Otherwise it returns why the node
-// cannot be a member, such as [store.ErrDamaged].
+// cannot be a member, such as [store.ErrDamaged]. Stopping a whole cluster is graceful too, so nil does not mean that another member
+// has the sessions: [Node.Departure] says what became of them.
 func (n *Node) Run(ctx context.Context) error {
 	defer n.Close()
 	if err := n.replaceDamagedStore(ctx); err != nil {
@@ -254,8 +256,7 @@ func (n *Node) Run(ctx context.Context) error {
 	case <-n.diskState.stopped:
 	case <-n.ctx.Done():
 	}
-	if n.ctx.Err() == nil {
-		n.drainAndLeave()
+	if n.ctx.Err() == nil && n.drainAndLeave() {
 		_ = n.Close() // always nil
 		return n.storeError()
 	}
@@ -288,7 +289,7 @@ func (n *Node) startTasks() bool {
 // fail stops the node with an error that makes membership impossible. The first error wins.
 func (n *Node) fail(err error) {
 	n.mu.Lock()
-	if n.problem == nil {
+	if n.problem == nil && n.ctx.Err() == nil { // whatever fails after Close fails because of it
 		n.problem = err
 	}
 	n.mu.Unlock()

@@ -21,6 +21,9 @@ func (n *Node) administer(c *wire.Conn, lane int, m *replica.AdminRequest) {
 		n.externalWarnings.fromProxies.Add(c.Peer().App, m.Argument, time.Now())
 		reply.Status, reply.JSON = replica.StatusOK, []byte("{}")
 	} else if c.Peer().Administers() {
+		if m.Command == "drain" && m.Argument == n.self.Boot.String() {
+			n.noteDrainWatcher(c) // first, because the node may leave at once
+		}
 		doc, refused := n.command(m.Command, m.Argument)
 		reply.Status, reply.Detail = refused.Status, refused.Detail
 		if refused.Status == replica.StatusOK {
@@ -37,12 +40,12 @@ func (n *Node) administer(c *wire.Conn, lane int, m *replica.AdminRequest) {
 func (n *Node) command(name, argument string) (doc any, refused replica.Result) {
 	switch name {
 	case "", "status":
+		if argument == "departure" { // tells a drain command beforehand that this node reports
+			return drainAnswer{n.Status(), n.Departure()}, refused
+		}
 		return n.Status(), refused
 	case "drain":
-		n.mu.Lock()
-		n.startDraining()
-		n.mu.Unlock()
-		return n.Status(), refused
+		return n.drainCommand(argument), refused
 	case "forget":
 		n.mu.Lock()
 		defer n.mu.Unlock()

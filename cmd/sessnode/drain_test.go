@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
 	"strings"
@@ -44,7 +45,8 @@ draining n2: 0 slots left, 0 bytes on the way
 	}
 }
 
-// TestDrainOfASilentNode drains a node that is silent for so long that the others replace it, and one that crashes.
+// TestDrainOfASilentNode drains a node that is silent for so long that the others replace it, one that crashes, and the last one, which
+// crashes too.
 func TestDrainOfASilentNode(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
@@ -52,20 +54,11 @@ func TestDrainOfASilentNode(t *testing.T) {
 	}
 	c := startCluster(t, 3)
 	begin := func(p *child.Process) *drain {
-		conn := remote.Flags{Nodes: p.Addr, Timeout: remote.PollTimeout}
-		dialed, err := conn.Connect(t.Context())
+		d, err := beginDrain(t.Context(), &display.Streams{Err: io.Discard}, remote.Flags{Nodes: p.Addr, Timeout: remote.PollTimeout})
 		if err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup(func() { _ = dialed.Close() })
-		d := &drain{addr: p.Addr, conn: conn, client: dialed, began: time.Now()}
 		t.Cleanup(d.close)
-		if d.status, err = c.Status(t.Context(), p); err != nil {
-			t.Fatal(err)
-		}
-		if err := d.findOthers(t.Context()); err != nil {
-			t.Fatal(err)
-		}
 		return d
 	}
 	survivor := c.Nodes[2]
@@ -97,7 +90,18 @@ func TestDrainOfASilentNode(t *testing.T) {
 
 	d = begin(c.Nodes[1])
 	c.Nodes[1].Kill()
-	if err := d.wait(t.Context(), view); err == nil || !strings.Contains(err.Error(), "failed while draining") {
+	if err := d.wait(t.Context(), view); err == nil || !strings.Contains(err.Error(), "cannot tell") {
 		t.Errorf("after the node failed: %v", err)
+	}
+	if got := d.result(); got.Left || got.Sessions != node.SessionsUnknown {
+		t.Errorf("after the node failed: %+v", got)
+	}
+
+	d = begin(survivor)
+	survivor.Kill()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	if err := d.wait(ctx, view); err == nil || !strings.Contains(err.Error(), "has ended without a report") {
+		t.Errorf("after the last node failed: %v", err)
 	}
 }

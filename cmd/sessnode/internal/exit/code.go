@@ -34,7 +34,8 @@ const (
 const Help = `EXIT CODES
     0  success; for serve: left the cluster gracefully
     1  any failure without a code of its own; for 'demo -once': wrong count or slow response;
-       for 'chaos run' and 'chaos judge': a guarantee was violated, the cluster did not reunite, or no fault had an effect
+       for 'chaos run' and 'chaos judge': a guarantee was violated, the cluster did not reunite, or no fault had an effect;
+       for 'drain': the node has left with sessions that no member took over
     2  usage: unknown command or flag, invalid value, several sessions match;
        serve and proxy use 3 instead, because a crashed process exits with 2
     3  configuration: an unusable value, a missing or corrupted key or file, no key when listening beyond loopback
