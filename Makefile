@@ -265,8 +265,8 @@ chaos-mutants: ## remove one protocol rule at a time, and check that a test fail
 compat: ## check that the API, commands, settings and metrics of every release, or of FROM=REV, still work
 	cd tools/compat && $(GO) run . api $(if $(FROM),-from $(FROM))
 
-upgrade-test: ## replace the nodes of every release, or of FROM=REV, by today's, one at a time, under load: no request may fail
-	cd tools/compat && $(GO) run . upgrade $(if $(FROM),-from $(FROM)) $(ARGS)
+upgrade-test: ## replace the nodes of the newest release, or of FROM=REV or FROM=all, by today's, one at a time, under load: no request may fail
+	cd tools/compat && $(GO) run . upgrade -from $(or $(FROM),newest) $(ARGS)
 
 stored-data-test: archive-packages ## open the disks, archives and exports that the releases, or FROM=REV, write; installs PostgreSQL (apt-get, root)
 	cd tools/compat && $(GO) run . data $(if $(FROM),-from $(FROM))

@@ -112,6 +112,9 @@ func (v *version) facts(scripts map[string]string) (facts, error) {
 	if v.hasStorage && scripts != nil {
 		questions = append(questions, func(all facts) error { return b.storageFacts(all, scripts) })
 	}
+	if v.hasEvents {
+		questions = append(questions, b.eventsFacts)
+	}
 	answers := make([]facts, len(questions))
 	var tasks []task
 	for i, ask := range questions {

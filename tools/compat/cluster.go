@@ -37,11 +37,9 @@ func (b *binary) clusterFacts(all facts) (err error) {
 	if err := b.documentFacts(all, n.addr, "shop", id); err != nil {
 		return err
 	}
-	scrape, err := n.get("/metrics", "")
-	if err != nil {
+	if err := n.scrapeFacts(all); err != nil {
 		return err
 	}
-	metricFacts(all, scrape)
 	if err := b.codeFacts(all, n.addr, id); err != nil {
 		return err
 	}
@@ -112,8 +110,11 @@ func fieldFacts(all facts, name, document string) error {
 // fieldName matches names of fields. Other keys of objects are data, such as the names of events.
 var fieldName = regexp.MustCompile(`^[a-z0-9_]+$`)
 
-// mayBeMissing has the fields that are omitted when empty. documents.go compares them in the source.
-var mayBeMissing = map[string]bool{"reason": true, "waiting": true, "computed": true, "clock_state": true}
+// mayBeMissing has the fields that are omitted when empty, and that a busy machine can make appear. documents.go compares them in the source.
+var mayBeMissing = map[string]bool{
+	"reason": true, "waiting": true, "computed": true, "clock_state": true, "clock_off": true, "late": true, "problem": true, "unread": true,
+	"wait_seconds": true, "unsent": true, "grave": true, "peer": true,
+}
 
 func walk(all facts, path string, v any) {
 	switch v := v.(type) {
@@ -141,6 +142,15 @@ func walk(all facts, path string, v any) {
 var seriesLine = regexp.MustCompile(`^(\w+)\{(.*)\} `)
 
 var labelPair = regexp.MustCompile(`(\w+)="([^"]*)"`)
+
+// scrapeFacts records the metrics of a running node or proxy.
+func (n *node) scrapeFacts(all facts) error {
+	scrape, err := n.get("/metrics", n.token)
+	if err == nil {
+		metricFacts(all, scrape)
+	}
+	return err
+}
 
 // metricFacts records the metrics of a scrape with their types, and the label values that queries may select.
 func metricFacts(all facts, scrape string) {

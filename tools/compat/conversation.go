@@ -1,9 +1,7 @@
 package main
 
 import (
-	"crypto/sha1"
 	_ "embed"
-	"encoding/hex"
 	"fmt"
 	"math"
 	"slices"
@@ -12,12 +10,16 @@ import (
 	"time"
 )
 
-//go:embed conversation.txt
-var conversation string
+var (
+	//go:embed conversation.txt
+	storageConversation string
+	//go:embed conversation-events.txt
+	eventsConversation string
+)
 
-// converse sends conversation.txt over one connection in a version of the protocol, 2 or 3, and records the replies. Each version
+// converse sends a conversation over one connection in a version of the protocol, 2 or 3, and records the replies. Each version
 // has databases of its own. password is for the user default.
-func converse(all facts, addr string, protocol int, password string, scripts map[string]string) error {
+func converse(all facts, conversation, addr string, protocol int, password string, scripts map[string]string) error {
 	c, err := dialRedis(addr)
 	if err != nil {
 		return err
@@ -30,8 +32,7 @@ func converse(all facts, addr string, protocol int, password string, scripts map
 		"<in-an-hour>": strconv.FormatInt(inAnHour.Unix(), 10), "<in-an-hour-ms>": strconv.FormatInt(inAnHour.UnixMilli(), 10),
 	}
 	for name, text := range scripts {
-		sum := sha1.Sum([]byte(text))
-		values["<"+name+">"], values["<"+name+"-sha>"] = text, hex.EncodeToString(sum[:])
+		values["<"+name+">"], values["<"+name+"-sha>"] = text, scriptHash(text)
 	}
 	seen := map[string]int{}
 	for line := range strings.Lines(conversation) {
@@ -44,7 +45,7 @@ func converse(all facts, addr string, protocol int, password string, scripts map
 			if value, ok := values[w]; ok {
 				words[i] = value
 			} else if strings.HasPrefix(w, "<") {
-				return fmt.Errorf("conversation.txt: %s has no value", w)
+				return fmt.Errorf("%s in a conversation has no value", w)
 			}
 		}
 		asked := fmt.Sprintf("RESP%d %s", protocol, command)
@@ -98,7 +99,7 @@ func (c *redisConn) view(view string, words []string) (string, error) {
 	case "has":
 		return fmt.Sprint(slices.DeleteFunc(strings.Fields(fields), func(f string) bool { return !strings.Contains(r.text, f) })), nil
 	}
-	return "", fmt.Errorf("conversation.txt: there is no view %q", name)
+	return "", fmt.Errorf("conversations have no view %q", name)
 }
 
 // sortedGroups prints a list in groups of so many elements, whose order does not count.

@@ -1,12 +1,15 @@
 package main
 
 import (
+	"crypto/rand"
+	"errors"
 	"fmt"
 	"os"
 	"path"
 	"path/filepath"
 	"slices"
 	"strconv"
+	"time"
 )
 
 // checkData lets each release store data in every form that it has, and opens it with today's build.
@@ -22,7 +25,7 @@ func checkData(v *versions) error {
 		if err := one.build(); err != nil || one == v.today || !one.hasStorage {
 			return err
 		}
-		return one.buildPrograms(sessionsProgram)
+		return one.buildPrograms(one.dataPrograms()...)
 	})
 	if err != nil {
 		return err
@@ -44,6 +47,7 @@ func checkData(v *versions) error {
 			}})
 		}
 		add("disk with cold sessions", 1, (*storedData).openColdDisk)
+		add("disk of a killed node", 1, (*storedData).openKilledDisk)
 		add("disks", 2, (*storedData).openDisks)
 		add("directory archive", 1, (*storedData).openDirectoryArchive)
 		add("PostgreSQL archive", 1, func(d *storedData) error { return d.openPostgresArchive(postgresBin) })
@@ -56,9 +60,13 @@ func checkData(v *versions) error {
 type storedData struct {
 	old, current *binary
 	goClient     *binary // tools/compat/program/sessions, with the release's library
+	interrupted  *binary // tools/compat/program/interrupted, likewise
+	hasEvents    bool    // of the release; otherwise interrupted is nil
+	isExport     bool
 	nodes        []*node
 	entries      []*entry
 	ballast      []*entry // see makeCold
+	unfinished   []*entry // the keys of unfinished transactions, as they must be afterwards
 }
 
 func newStoredData(release, today *version, name string, nodes int) (*storedData, error) {
@@ -69,7 +77,10 @@ func newStoredData(release, today *version, name string, nodes int) (*storedData
 	old = old.with("PGPASSWORD=" + postgresPassword)
 	d := &storedData{
 		old: old, current: old.replacedBy(today.executable("sessnode")),
-		goClient: old.replacedBy(release.executable(path.Base(sessionsProgram))), entries: newEntries(),
+		goClient: old.replacedBy(release.executable(path.Base(sessionsProgram))), entries: newEntries(), hasEvents: release.hasEvents,
+	}
+	if release.hasEvents {
+		d.interrupted, d.entries = old.replacedBy(release.executable(path.Base(interruptedProgram))), append(d.entries, newCollections()...)
 	}
 	d.nodes, err = newNodes(nodes)
 	return d, err
@@ -89,6 +100,34 @@ func (d *storedData) openColdDisk() error {
 	}
 	d.ballast = ballast
 	return d.reopen(flags)
+}
+
+// openKilledDisk opens the disk of a node that was ended by SIGKILL.
+func (d *storedData) openKilledDisk() error {
+	flags := func(*node) []string { return []string{"-state-dir", "members", "-disc", "disk"} }
+	if err := d.write(flags); err != nil {
+		return err
+	}
+	if err := awaitSaved(d.nodes[0]); err != nil {
+		return err
+	}
+	d.nodes[0].kill()
+	return d.open(flags)
+}
+
+// awaitSaved returns when the disk of a single node has all changes so far. A logout waits for a save, which includes them all.
+func awaitSaved(n *node) error {
+	const diskWait = 2 * time.Second // after which a logout is answered without the disk
+	return n.await(func() error {
+		key, began := expressKey(rand.Text()), time.Now()
+		if err := errors.Join(n.expect("+OK", "SET", key, "x"), n.expect(":1", "DEL", key)); err != nil {
+			return errors.Join(errFinal, err)
+		}
+		if took := time.Since(began); took >= diskWait {
+			return fmt.Errorf("a logout took %v, so it may not have waited for the disk", took)
+		}
+		return nil
+	})
 }
 
 // openDisks opens the disks of a cluster, which also hold backup copies.
@@ -129,10 +168,19 @@ func (d *storedData) openArchive(place string) error {
 	if err := d.write(on("old")); err != nil {
 		return err
 	}
-	return d.reopen(on("new"))
+	if err := d.nodes[0].stopGracefully(); err != nil {
+		return err
+	}
+	if d.hasEvents {
+		if err := d.checkArchiveFormat(place); err != nil {
+			return err
+		}
+	}
+	return d.open(on("new"))
 }
 
 func (d *storedData) openExport() error {
+	d.isExport = true
 	inMemory := func(*node) []string { return []string{"-state-dir", "none"} }
 	args := []string{"-node", d.nodes[0].addr, "-key-file", "cluster.key", "-timeout", "30s", "sessions.export"}
 	if err := d.write(inMemory); err != nil {
@@ -151,7 +199,7 @@ func (d *storedData) openExport() error {
 	return d.verify()
 }
 
-// write starts the release's nodes, and stores sessions of the Go client and the entries.
+// write starts the release's nodes, and stores sessions of the Go client, the entries, and what else the release can store.
 func (d *storedData) write(flags func(*node) []string) error {
 	if err := d.start(d.old, flags); err != nil {
 		return fmt.Errorf("starting the release: %w", err)
@@ -162,14 +210,22 @@ func (d *storedData) write(flags func(*node) []string) error {
 	if err := eachEntry(d.nodes[0].redisAddr, d.entries, (*entry).write); err != nil {
 		return fmt.Errorf("writing with the release: %w", err)
 	}
-	return nil
+	if !d.hasEvents {
+		return nil
+	}
+	return d.writeSinceEvents()
 }
 
-// reopen stops the release's nodes, starts today's, and verifies what they have.
+// reopen stops the release's nodes gracefully, and calls open.
 func (d *storedData) reopen(flags func(*node) []string) error {
 	if err := each(d.nodes, (*node).stopGracefully); err != nil {
 		return err
 	}
+	return d.open(flags)
+}
+
+// open starts today's nodes, and verifies what they have.
+func (d *storedData) open(flags func(*node) []string) error {
 	if err := d.start(d.current, flags); err != nil {
 		return fmt.Errorf("starting today's build: %w", err)
 	}
@@ -188,7 +244,12 @@ func (d *storedData) start(b *binary, flags func(*node) []string) error {
 // verify checks everything once, without retries: a node that is ready must not answer "not found" for what it has yet to read.
 func (d *storedData) verify() error {
 	n := d.nodes[len(d.nodes)-1]
-	if err := verifyListing(n.redisAddr, slices.Concat(d.entries, d.ballast)); err != nil {
+	if d.hasEvents {
+		if err := d.verifySinceEvents(n); err != nil {
+			return err
+		}
+	}
+	if err := verifyListing(n.redisAddr, slices.Concat(d.entries, d.unfinished, d.ballast)); err != nil {
 		return err
 	}
 	if err := eachEntry(n.redisAddr, d.entries, (*entry).verify); err != nil {

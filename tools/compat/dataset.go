@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,8 +15,9 @@ import (
 type entry struct {
 	database int
 	key      string
+	kind     *collection       // nil for a string
 	value    string            // of a string
-	fields   map[string]string // of a hash; nil for a string
+	fields   map[string]string // of a hash; the members of a set, with empty values; those of a sorted set, with their scores
 	ttl      time.Duration     // zero: none
 	reuses   int               // how often the key was set, deleted and read before
 	deleted  bool
@@ -45,7 +45,7 @@ func newEntries() []*entry {
 		add := func(e entry, isHash bool) {
 			e.database, e.value = database, fmt.Sprintf("value %d \x00\xff\r\n", len(all))
 			if isHash {
-				e.fields = map[string]string{"text": e.value, "empty": "", "\x00\xff field": strconv.Itoa(len(all))}
+				e.kind, e.fields = hash, map[string]string{"text": e.value, "empty": "", "\x00\xff field": strconv.Itoa(len(all))}
 			}
 			all = append(all, &e)
 		}
@@ -105,14 +105,10 @@ func (e *entry) write(c *redisConn) error {
 		}
 	}
 	var err error
-	if e.fields == nil {
+	if e.kind == nil {
 		err = c.expect("+OK", "SET", e.key, e.value)
 	} else {
-		words := []string{"HSET", e.key, "removed", "x"}
-		for name, value := range e.fields {
-			words = append(words, name, value)
-		}
-		err = errors.Join(c.expect(fmt.Sprint(":", len(e.fields)+1), words...), c.expect(":1", "HDEL", e.key, "removed"))
+		err = e.kind.write(c, e.key, e.fields)
 	}
 	if err == nil && e.ttl > 0 {
 		e.earliest = time.Now().Add(e.ttl)
@@ -132,21 +128,10 @@ func (e *entry) verify(c *redisConn) error {
 		return errors.Join(c.expect("+OK", "SET", e.key, "late", "EX", "3600"), c.expect("nil$", "GET", e.key))
 	case e.deleted:
 		return c.expect("+none", "TYPE", e.key)
-	case e.fields == nil:
+	case e.kind == nil:
 		return errors.Join(c.expect("+string", "TYPE", e.key), c.expect("$"+e.value, "GET", e.key), e.verifyTTL(c))
 	}
-	r, err := c.do("HGETALL", e.key)
-	if err != nil {
-		return err
-	}
-	got := map[string]string{}
-	for pair := range slices.Chunk(r.list, 2) {
-		got[pair[0].text] = pair[len(pair)-1].text
-	}
-	if !maps.Equal(got, e.fields) {
-		return fmt.Errorf("HGETALL %.160q: got %q, want %q", e.key, r, e.fields)
-	}
-	return errors.Join(c.expect("+hash", "TYPE", e.key), e.verifyTTL(c))
+	return errors.Join(e.kind.verify(c, e.key, e.fields), e.verifyTTL(c))
 }
 
 func (e *entry) verifyTTL(c *redisConn) error {

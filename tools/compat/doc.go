@@ -4,16 +4,16 @@
 //	go run . upgrade   # make upgrade-test
 //	go run . data      # make stored-data-test
 //
-// With -from REV it checks against that revision alone.
+// With -from REV it checks against that revision alone, and with -from newest against the last release, as make upgrade-test does.
 //
 // api compares the Go API, the commands with their flags, settings, exit codes and JSON, the metrics, and the replies to Redis
 // commands. Anything removed, renamed or changed is a break, unless exceptions.txt gives the reason. Additions are allowed. There
 // is no list of expected results: both versions are built from source and asked the same questions. It needs redis-py (Debian's
 // python3-redis) for the text of its lock scripts.
 //
-// upgrade replaces the nodes of a release by today's, one at a time and under load. With -events it also does so while a consumer
-// group waits, and rolls back with a backlog.
+// upgrade replaces the nodes of a release by today's, one at a time and under load. With -events it also does so with consumer
+// groups, and rolls back with a backlog.
 //
 // data lets a release write a disk, a directory archive, a PostgreSQL archive, an export and members' files, and requires today's
-// build to open each with everything in it. It needs PostgreSQL.
+// build to open each with everything in it. One disk comes from a node that was killed. It needs PostgreSQL.
 package main

@@ -5,6 +5,13 @@ import "fmt"
 // facts are observations about one version, by what was tested.
 type facts map[string]string
 
+// add copies other facts, with a prefix that says in which setup they were observed.
+func (all facts) add(prefix string, others facts) {
+	for asked, result := range others {
+		all[prefix+asked] = result
+	}
+}
+
 // factBreaks lists the facts about the release that are missing or different today.
 func factBreaks(was, is facts) []string {
 	var breaks []string

@@ -99,6 +99,16 @@ func (n *node) get(path, token string) (string, error) {
 	return string(body), err
 }
 
+// expect sends one Redis command over a new connection; see redisConn.expect.
+func (n *node) expect(want string, words ...string) error {
+	c, err := dialRedis(n.redisAddr)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return c.expect(want, words...)
+}
+
 // String returns the node's name.
 func (n *node) String() string { return n.name }
 

@@ -13,6 +13,8 @@ const (
 	libraryProgram  = "program"          // written for 723fdfd
 	storageProgram  = "program/storage"  // written for 063ccd0
 	sessionsProgram = "program/sessions" // the Go client of checkData
+	// interruptedProgram leaves the unfinished transactions of checkData. It was written for c7ba9cac.
+	interruptedProgram = "program/interrupted"
 )
 
 // apiPrograms returns the programs that were written for the version or an earlier one.
@@ -21,6 +23,14 @@ func (v *version) apiPrograms() []string {
 		return []string{libraryProgram, storageProgram}
 	}
 	return []string{libraryProgram}
+}
+
+// dataPrograms returns the programs with which checkData fills a release that has storage.
+func (v *version) dataPrograms() []string {
+	if v.hasEvents {
+		return []string{sessionsProgram, interruptedProgram}
+	}
+	return []string{sessionsProgram}
 }
 
 // buildPrograms builds programs with the version's library, in a copy of their module.

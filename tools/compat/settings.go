@@ -2,9 +2,11 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -21,7 +23,12 @@ var samples = map[string]string{
 	"split": "guard", "state-dir": "state", "transfers": "32", "zone": "rack-a",
 	"alone-after": "3m", "archive": "dir:/mnt/shared/sessions", "disc": "disk", "redis": "127.0.0.1:7997", "redis-tls-cert": "node.pem",
 	"redis-tls-key": "node-key.pem", "tls-ca": "ca.pem", "tls-cert": "node.pem", "tls-key": "node-key.pem",
+	"archive-cluster": "shop", "disk": "disk", "lost-after": "1h", "redis-rules": "pooled=shop:*,user:passport.user=sess:*",
+	"redis-socket-mode": "600", "require-zone": "true",
 }
+
+// secondNames are settings that also have an earlier name. They are tried apart from it, because either would hide that the other is ignored.
+var secondNames = []string{"disk"}
 
 // limitSamples has a value for each name of -limits.
 var limitSamples = []string{
@@ -39,19 +46,31 @@ func (b *binary) settingFacts(all facts) error {
 	if err != nil {
 		return err
 	}
-	var flags, env, file []string
+	var names, apart []string
 	for _, s := range known {
-		value, ok := samples[s.Name]
-		if !ok && s.Name != "config" { // which names the file below
+		switch {
+		case slices.Contains(secondNames, s.Name):
+			apart = append(apart, s.Name)
+		case samples[s.Name] != "":
+			names = append(names, s.Name)
+		case s.Name != "config": // which names the file in sampleFacts
 			all[untried+s.Name] = ""
 		}
-		if ok {
-			flags = append(flags, "-"+s.Name+"="+value)
-			env = append(env, "SESSNODE_"+strings.ToUpper(strings.ReplaceAll(s.Name, "-", "_"))+"="+value)
-			file = append(file, s.Name+" = "+toml(value))
-		}
 	}
-	settings := filepath.Join(b.dir, "sessnode.toml")
+	b.limitFacts(all)
+	return errors.Join(b.sampleFacts(all, names, "sessnode.toml"), b.sampleFacts(all, apart, "second-names.toml"))
+}
+
+// sampleFacts gives settings their samples, all together and in each way. It leaves a settings file with the given name.
+func (b *binary) sampleFacts(all facts, names []string, fileName string) error {
+	var flags, env, file []string
+	for _, name := range names {
+		value := samples[name]
+		flags = append(flags, "-"+name+"="+value)
+		env = append(env, "SESSNODE_"+strings.ToUpper(strings.ReplaceAll(name, "-", "_"))+"="+value)
+		file = append(file, name+" = "+toml(name, value))
+	}
+	settings := filepath.Join(b.dir, fileName)
 	if err := os.WriteFile(settings, []byte(strings.Join(file, "\n")+"\n"), 0o600); err != nil {
 		return err
 	}
@@ -68,12 +87,11 @@ func (b *binary) settingFacts(all facts) error {
 			return err
 		}
 		for _, s := range understood {
-			if samples[s.Name] != "" {
+			if slices.Contains(names, s.Name) {
 				all[fmt.Sprintf("setting %s by %s", s.Name, way.name)] = s.Value
 			}
 		}
 	}
-	b.limitFacts(all)
 	return nil
 }
 
@@ -89,9 +107,9 @@ func (b *binary) limitFacts(all facts) {
 	}
 }
 
-// toml formats a value for the settings file: numbers and booleans bare, other values in quotes.
-func toml(value string) string {
-	if value == "true" || strings.Trim(value, "0123456789") == "" {
+// toml formats a value for the settings file: decimal numbers and booleans bare, other values in quotes.
+func toml(name, value string) string {
+	if value == "true" || strings.Trim(value, "0123456789") == "" && name != "redis-socket-mode" {
 		return value
 	}
 	return fmt.Sprintf("%q", value)

@@ -32,22 +32,18 @@ func (b *binary) storageFacts(all facts, scripts map[string]string) (err error) 
 		return err
 	}
 	for _, protocol := range []int{2, 3} {
-		if err := converse(all, n.redisAddr, protocol, strings.TrimSpace(string(password)), scripts); err != nil {
+		if err := converse(all, storageConversation, n.redisAddr, protocol, strings.TrimSpace(string(password)), scripts); err != nil {
 			return err
 		}
 	}
-	scrape, err := n.get("/metrics", n.token)
-	if err != nil {
+	own := facts{}
+	if err := n.scrapeFacts(own); err != nil {
 		return err
 	}
-	own := facts{}
-	metricFacts(own, scrape)
 	if err := b.documentFacts(own, n.addr, "default", "basket"); err != nil {
 		return err
 	}
-	for asked, result := range own {
-		all["with -redis, -disc and -archive, "+asked] = result
-	}
+	all.add("with -redis, -disc and -archive, ", own)
 	if _, err := n.get("/metrics", ""); err != nil {
 		all["SESSNODE_ADMIN_TOKEN protects /metrics"] = "yes"
 	}

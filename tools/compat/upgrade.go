@@ -29,7 +29,7 @@ func checkUpgrade(v *versions) error {
 				tasks = append(tasks, task{name + " with disks and Redis clients", func() error { return upgradeWithRedis(release, v.today, policy) }})
 			}
 		}
-		if upgradeEvents && release.name == storageRelease[:7] { // the last release without events
+		if upgradeEvents && release.hasStorage { // the load needs the Redis protocol
 			tasks = append(tasks, task{"upgrade from " + release.name + " with consumer groups", func() error { return upgradeWithGroups(release, v.today) }})
 		}
 	}

@@ -3,12 +3,11 @@ package main
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 )
 
-// upgradeEvents adds upgradeWithGroups to the upgrades. It restarts nodes nine times.
+// upgradeEvents adds upgradeWithGroups to the upgrades. It restarts nodes up to nine times.
 var upgradeEvents bool
 
 // groupUpgrade is a cluster with disks whose nodes are replaced while Redis clients use them.
@@ -18,8 +17,7 @@ type groupUpgrade struct {
 	load         redisLoad
 }
 
-// upgradeWithGroups upgrades a release without session events while a consumer waits. Then it rolls back without deleting the groups, and
-// upgrades again.
+// upgradeWithGroups upgrades a release while it has consumers, and rolls back without deleting the groups.
 func upgradeWithGroups(release, today *version) (err error) {
 	u := &groupUpgrade{}
 	if u.old, err = release.newBinary("groups"); err != nil {
@@ -36,10 +34,14 @@ func upgradeWithGroups(release, today *version) (err error) {
 	if err := u.awaitCopies(); err != nil {
 		return err
 	}
-	if err := u.upgrade(); err != nil {
+	upgrade, rollBack := u.upgradeToEvents, u.rollBackFromEvents
+	if release.hasEvents {
+		upgrade, rollBack = func() error { return u.carryGroups(u.old, u.current) }, func() error { return u.carryGroups(u.current, u.old) }
+	}
+	if err := upgrade(); err != nil {
 		return fmt.Errorf("upgrade: %w", err)
 	}
-	if err := u.rollBack(); err != nil {
+	if err := rollBack(); err != nil {
 		return fmt.Errorf("rollback: %w", err)
 	}
 	for round := range u.load.rounds {
@@ -50,9 +52,37 @@ func upgradeWithGroups(release, today *version) (err error) {
 	return nil
 }
 
-// upgrade checks that a consumer says why it waits, starts after the last old node, and misses nothing from then on.
-func (u *groupUpgrade) upgrade() (err error) {
-	consumer, err := u.consume("audit")
+// carryGroups replaces all nodes of one version with events by those of another. A consumer of the first version must miss nothing
+// meanwhile, and one of the second must get the whole backlog of a group that had no consumer.
+func (u *groupUpgrade) carryGroups(from, to *binary) (err error) {
+	if err := from.register(u.nodes[0], "second"); err != nil {
+		return err
+	}
+	consumer, err := from.consume(u.nodes[0], "audit")
+	if err != nil {
+		return err
+	}
+	defer func() {
+		consumer.stop()
+		err = consumer.explain(err)
+	}()
+	if err := awaitOutput(consumer, "listening"); err != nil {
+		return err
+	}
+	first := u.load.rounds
+	if err := errors.Join(u.rounds(10), u.replace(to, u.nodes...), u.rounds(10)); err != nil {
+		return err
+	}
+	if err := awaitLogouts(consumer, first, u.load.rounds); err != nil {
+		return err
+	}
+	return to.drainBacklog(u.nodes[0], "second", first, u.load.rounds)
+}
+
+// upgradeToEvents upgrades a release without events. It checks that a consumer says why it waits, starts after the last old node, and
+// misses nothing from then on.
+func (u *groupUpgrade) upgradeToEvents() (err error) {
+	consumer, err := u.current.consume(u.nodes[0], "audit")
 	if err != nil {
 		return err
 	}
@@ -66,7 +96,7 @@ func (u *groupUpgrade) upgrade() (err error) {
 	if err := u.replace(u.current, u.nodes[:2]...); err != nil {
 		return err
 	}
-	if err := u.awaitStatus("a consumer group cannot start until all members have session events: upgrade node-3"); err != nil {
+	if err := u.current.awaitStatus(u.nodes[0], "a consumer group cannot start until all members have session events: upgrade node-3"); err != nil {
 		return err
 	}
 	if strings.Contains(consumer.output(), "listening") {
@@ -85,15 +115,12 @@ func (u *groupUpgrade) upgrade() (err error) {
 	return awaitLogouts(consumer, first, u.load.rounds)
 }
 
-// rollBack checks that two groups with a backlog harm neither the old release nor its export, and that the backlog outlasts it.
-func (u *groupUpgrade) rollBack() (err error) {
-	second, err := u.consume("second") // an entry would have the contents once for both groups, which an old node cannot read
-	if err != nil {
+// rollBackFromEvents checks that two groups with a backlog harm neither a release without events nor its export, and that the backlog
+// is there after another upgrade.
+func (u *groupUpgrade) rollBackFromEvents() error {
+	// With two groups, an entry would have the contents once for both, which an old node cannot read.
+	if err := u.current.register(u.nodes[0], "second"); err != nil {
 		return err
-	}
-	err = awaitOutput(second, "listening")
-	if second.stop(); err != nil {
-		return second.explain(err)
 	}
 	first := u.load.rounds
 	if err := u.rounds(10); err != nil {
@@ -103,7 +130,7 @@ func (u *groupUpgrade) rollBack() (err error) {
 	if err := u.replace(u.old, u.nodes[2]); err != nil {
 		return err
 	}
-	if err := u.awaitStatus("consumer groups get no new events until all members have session events: upgrade node-3"); err != nil {
+	if err := u.current.awaitStatus(u.nodes[0], "consumer groups get no new events until all members have session events: upgrade node-3"); err != nil {
 		return err
 	}
 	if err := errors.Join(u.rounds(10), u.replace(u.old, u.nodes[:2]...)); err != nil {
@@ -120,16 +147,8 @@ func (u *groupUpgrade) rollBack() (err error) {
 		return err
 	}
 	for _, group := range []string{"audit", "second"} {
-		consumer, err := u.consume(group)
-		if err != nil {
+		if err := u.current.drainBacklog(u.nodes[0], group, first, end); err != nil {
 			return err
-		}
-		err = errors.Join(awaitLogouts(consumer, first, end), u.awaitEmptyBacklog(group))
-		if consumer.stop(); err == nil && strings.Contains(consumer.output(), "level=ERROR") {
-			err = errors.New("the consumer has logged an error")
-		}
-		if err != nil {
-			return consumer.explain(fmt.Errorf("group %s: %w", group, err))
 		}
 	}
 	return nil
@@ -168,44 +187,4 @@ func (u *groupUpgrade) rounds(count int) (err error) {
 		err = u.load.roundOnEach(u.nodes)
 	}
 	return err
-}
-
-func (u *groupUpgrade) consume(group string) (*process, error) {
-	return u.current.start("events", "-node", u.nodes[0].addr, "-key-file", "client.key", "-group", group, "-kinds", "destroyed", "-contents")
-}
-
-// awaitStatus waits until the status of the first node has a match of a regular expression.
-func (u *groupUpgrade) awaitStatus(pattern string) error {
-	return await(func() error {
-		out, err := u.current.must("status", "-node", u.nodes[0].addr, "-key-file", "cluster.key")
-		if err == nil && !regexp.MustCompile(pattern).MatchString(out) {
-			err = fmt.Errorf("the status lacks %q:\n%s", pattern, out)
-		}
-		return err
-	})
-}
-
-func (u *groupUpgrade) awaitEmptyBacklog(group string) error {
-	return u.awaitStatus(`\n` + group + ` +default +0 `)
-}
-
-// awaitOutput waits until a process has printed a match of a regular expression.
-func awaitOutput(p *process, pattern string) error {
-	return p.await(func() error {
-		if !regexp.MustCompile(pattern).MatchString(p.output()) {
-			return fmt.Errorf("the output lacks %q", pattern)
-		}
-		return nil
-	})
-}
-
-// awaitLogouts waits until a consumer has printed the logout of each round from first to end-1, with its contents.
-func awaitLogouts(consumer *process, first, end int) error {
-	for number := first; number < end; number++ {
-		round := fmt.Sprint(number)
-		if err := awaitOutput(consumer, `"kind":"destroyed".*"key":"`+regexp.QuoteMeta(expressKey("ended", round))+`".*"value":"`+round+`"`); err != nil {
-			return err
-		}
-	}
-	return nil
 }

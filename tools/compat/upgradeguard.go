@@ -5,17 +5,21 @@ import (
 	"fmt"
 )
 
-// checkLinearizable requires that today's nodes say in their status whether guard is linearizable: once all members are of
-// today, and never while one is of a release.
-func checkLinearizable(nodes []*node, running map[*node]*binary, current *binary) error {
+// checkLinearizable requires that nodes say in their status whether guard is linearizable. From eventsRelease on it is so on every
+// node throughout an upgrade. With an earlier release, today's nodes must say so once all members are of today, and never before.
+func checkLinearizable(release *version, nodes []*node, running map[*node]*binary, current *binary) error {
 	var upgraded []*node
 	for _, n := range nodes {
 		if running[n] == current {
 			upgraded = append(upgraded, n)
 		}
 	}
-	want := len(upgraded) == len(nodes)
-	return each(upgraded, func(n *node) error {
+	asked := upgraded
+	if release.hasEvents {
+		asked = nodes
+	}
+	want := len(asked) == len(nodes)
+	return each(asked, func(n *node) error {
 		check := func() error {
 			out, err := current.must("status", "-json", "-node", n.addr, "-key-file", "cluster.key")
 			if err != nil {

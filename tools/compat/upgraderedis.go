@@ -53,7 +53,7 @@ func upgradeWithRedis(release, today *version, policy string) (err error) {
 				return err
 			}
 			running[step.node] = step.to
-			return checkLinearizable(nodes, running, current)
+			return checkLinearizable(release, nodes, running, current)
 		})
 		if err != nil {
 			return fmt.Errorf("while %s restarts: %w", step.node, err)

@@ -11,8 +11,18 @@ import (
 	"strings"
 )
 
-// storageRelease is the first release with disks, archives, exports and the Redis protocol.
-const storageRelease = "063ccd0cd3ae80c5067343e69fa931127ff20b15"
+const (
+	// storageRelease is the first release with disks, archives, exports and the Redis protocol.
+	storageRelease = "063ccd0cd3ae80c5067343e69fa931127ff20b15"
+	// eventsRelease is the first release with session events, a linearizable guard, the proxy, and Redis sets and atomic transactions.
+	eventsRelease = "c7ba9cacdfab69efc4f22fb0b6f95a87f40d9a89"
+)
+
+// The values of -from that choose from released.txt. Any other value is a revision.
+const (
+	fromAll    = "all"
+	fromNewest = "newest"
+)
 
 // versions are the source trees that a check works on.
 type versions struct {
@@ -27,21 +37,20 @@ type version struct {
 	tree       string // absolute; read-only
 	work       string // for what is built from it, and for its nodes
 	hasStorage bool   // it is storageRelease or later
+	hasEvents  bool   // it is eventsRelease or later
 }
 
-// checkOut extracts the releases of a repository into dir: the revision from, or without one those of released.txt.
+// checkOut extracts into dir the releases of a repository that from, the value of -from, chooses.
 func checkOut(repository, from, dir string) (*versions, error) {
 	repository, err := filepath.Abs(repository)
 	if err != nil {
 		return nil, err
 	}
-	revs := []string{from}
-	if from == "" {
-		if revs, err = readReleased(filepath.Join(repository, "tools", "compat", "released.txt")); err != nil {
-			return nil, err
-		}
+	revs, err := chooseReleases(filepath.Join(repository, "tools", "compat", "released.txt"), from)
+	if err != nil {
+		return nil, err
 	}
-	for _, rev := range append(slices.Clone(revs), storageRelease) {
+	for _, rev := range append(slices.Clone(revs), storageRelease, eventsRelease) {
 		if _, err := output(repository, "git", "cat-file", "-e", "--end-of-options", rev+"^{commit}"); err != nil {
 			if _, exited := errors.AsType[*exec.ExitError](err); !exited {
 				return nil, err
@@ -49,7 +58,8 @@ func checkOut(repository, from, dir string) (*versions, error) {
 			return nil, fmt.Errorf("%s is not in this clone: get it with git fetch --unshallow --tags", rev)
 		}
 	}
-	v := &versions{today: &version{name: "today", tree: repository, work: filepath.Join(dir, "today"), hasStorage: true}, complete: from == ""}
+	today := &version{name: "today", tree: repository, work: filepath.Join(dir, "today"), hasStorage: true, hasEvents: true}
+	v := &versions{today: today, complete: from == fromAll}
 	for i, rev := range revs {
 		release, err := extract(repository, rev, filepath.Join(dir, strconv.Itoa(i)))
 		if err != nil {
@@ -58,6 +68,18 @@ func checkOut(repository, from, dir string) (*versions, error) {
 		v.releases = append(v.releases, release)
 	}
 	return v, os.Mkdir(v.today.work, 0o700)
+}
+
+// chooseReleases returns the revisions that a value of -from stands for. file is released.txt.
+func chooseReleases(file, from string) ([]string, error) {
+	if from != fromAll && from != fromNewest {
+		return []string{from}, nil
+	}
+	revs, err := readReleased(file)
+	if err == nil && from == fromNewest {
+		revs = revs[len(revs)-1:]
+	}
+	return revs, err
 }
 
 // readReleased returns the revisions in released.txt.
@@ -94,9 +116,14 @@ func extract(repository, rev, work string) (*version, error) {
 	if _, err := output(v.tree, "tar", "-xf", archive); err != nil {
 		return nil, err
 	}
-	lacking, err := output(repository, "git", "rev-list", "-1", storageRelease, "^"+rev)
-	v.hasStorage = lacking == ""
-	return v, err
+	for release, has := range map[string]*bool{storageRelease: &v.hasStorage, eventsRelease: &v.hasEvents} {
+		lacking, err := output(repository, "git", "rev-list", "-1", release, "^"+rev)
+		if err != nil {
+			return nil, err
+		}
+		*has = lacking == ""
+	}
+	return v, nil
 }
 
 // all returns the releases and, last, today's version.

@@ -25,13 +25,13 @@ func TestReadReleased(t *testing.T) {
 
 func TestMissingReleaseIsNamed(t *testing.T) {
 	clone := t.TempDir() // has no commits
-	if err := os.CopyFS(clone, fstest.MapFS{"tools/compat/released.txt": {Data: []byte("v0.0.1\n")}}); err != nil {
+	if err := os.CopyFS(clone, fstest.MapFS{"tools/compat/released.txt": {Data: []byte("v0.0.1\nv0.0.2\n")}}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := output(clone, "git", "init", "-q"); err != nil {
 		t.Skip(err)
 	}
-	for from, rev := range map[string]string{"": "v0.0.1", "v9.9.9": "v9.9.9"} {
+	for from, rev := range map[string]string{fromAll: "v0.0.1", fromNewest: "v0.0.2", "v9.9.9": "v9.9.9"} {
 		want := rev + " is not in this clone: get it with git fetch --unshallow --tags"
 		if _, err := checkOut(clone, from, t.TempDir()); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("-from %q: got %v, want %s", from, err, want)
