@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"net/http"
 	"path"
+
+	"github.com/sessnode/sessnode/internal/exactjson"
 )
 
 // Teller is a node that provides the data of the console, such as a *node.Node.
@@ -65,6 +67,11 @@ func addPage(mux *http.ServeMux, node Teller, conf Config) {
 			all[name] = part
 		}
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(all) // the client may have disconnected
+		document, err := exactjson.Marshal(all)
+		if err != nil {
+			writeText(w, http.StatusInternalServerError, err.Error())
+			return
+		}
+		_, _ = w.Write(append(document, '\n')) // the client may have disconnected
 	}))
 }

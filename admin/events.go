@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/exactjson"
 )
 
 const (
@@ -118,14 +120,14 @@ func (s *stream) next() []byte {
 	parts := s.node.Console()
 	for _, name := range slices.Sorted(maps.Keys(parts)) {
 		if !bytes.Equal(parts[name], s.sent[name]) {
-			fmt.Fprintf(&b, "event: %s\ndata: %s\n\n", name, parts[name])
+			fmt.Fprintf(&b, "event: %s\ndata: %s\n\n", name, exactjson.Public(parts[name]))
 			s.sent[name] = parts[name]
 		}
 	}
 	events, last := s.node.Happened(s.last)
 	s.last = last
 	for _, e := range events {
-		fmt.Fprintf(&b, "id: %s.%d\nevent: happened\ndata: %s\n\n", s.run, last, e)
+		fmt.Fprintf(&b, "id: %s.%d\nevent: happened\ndata: %s\n\n", s.run, last, exactjson.Public(e))
 	}
 	if b.Len() == 0 {
 		b.WriteString(":\n\n")

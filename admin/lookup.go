@@ -7,6 +7,8 @@ import (
 	"mime"
 	"net/http"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/exactjson"
 )
 
 const (
@@ -80,5 +82,5 @@ func (l *lookups) lookUp(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
-	_, _ = w.Write(found) // the client may have disconnected
+	_, _ = w.Write(exactjson.Public(found)) // the client may have disconnected
 }

@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"strings"
 	"sync"
+
+	"github.com/sessnode/sessnode/internal/redact"
 )
 
 // Browsers silently drop a cookie or attribute that they do not accept (RFC 6265, sections 5.2 and 5.3), so the manager logs it.
@@ -17,7 +19,7 @@ func (m *Manager) warnAboutCookie(w http.ResponseWriter, r *http.Request) {
 	if w, ok := w.(interface{ Written() bool }); ok && w.Written() { // the interface of gin and its successors
 		m.cookieWarnings.late.Do(func() {
 			m.log.Error("browsers do not get the session cookie, so that each request begins a new session: the handler's response bypassed the middleware",
-				"path", r.URL.Path, "remedy", "wrap the whole router, as in http.ListenAndServe(addr, sessions.Wrap(router))")
+				"path", redact.Tokens(r.URL.Path), "remedy", "wrap the whole router, as in http.ListenAndServe(addr, sessions.Wrap(router))")
 		})
 	}
 	host := browserHost(r)

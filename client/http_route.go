@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/redact"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -101,7 +102,7 @@ func serveWith(ctx context.Context, next http.Handler, w http.ResponseWriter, r 
 
 // answerError is the default OnError. The response reveals nothing about the cluster.
 func (m *Manager) answerError(w http.ResponseWriter, r *http.Request, err error) {
-	m.log.Warn("cannot load or commit a request's session", "method", r.Method, "path", r.URL.Path, "error", err)
+	m.log.Warn("cannot load or commit a request's session", "method", r.Method, "path", redact.Tokens(r.URL.Path), "error", err)
 	switch {
 	case errors.Is(err, ErrEndedMeanwhile):
 		http.Error(w, "The session ended while the request ran.", http.StatusConflict)

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/redact"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -24,7 +25,7 @@ func (s *Session) warnIfExtended(r *http.Request) {
 	if m := s.manager; extended {
 		m.passiveTooLate.Do(func() {
 			m.log.Warn("a passive route extends sessions: other middleware has loaded the session before the route applied",
-				"path", r.URL.Path, "remedy", "put WrapWith outside the middleware that uses the session")
+				"path", redact.Tokens(r.URL.Path), "remedy", "put WrapWith outside the middleware that uses the session")
 		})
 	}
 }

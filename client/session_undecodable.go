@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"reflect"
 
+	"github.com/sessnode/sessnode/internal/redact"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -69,7 +70,7 @@ func (s *Session) warn(name string, t reflect.Type) {
 	s.state.warned = true
 	s.mu.Unlock()
 	if !warned {
-		s.manager.log.Warn("attribute cannot be decoded", "session", replica.ShortID(id), "attribute", name, "type", t.String(),
+		s.manager.log.Warn("attribute cannot be decoded", "session", replica.ShortID(id), "attribute", redact.Tokens(name), "type", t.String(),
 			"policy", s.manager.undecodable.String())
 	}
 }

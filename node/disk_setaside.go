@@ -3,7 +3,6 @@ package node
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -12,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/failover"
+	"github.com/sessnode/sessnode/internal/exactjson"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store"
@@ -225,7 +225,7 @@ func (n *Node) askMember(ctx context.Context, addr string) *memberAnswer {
 		select {
 		case m := <-answers:
 			if reply, ok := m.(*replica.AdminReply); ok {
-				hasStatus = json.Unmarshal(reply.JSON, &a.status) == nil
+				hasStatus = exactjson.UnmarshalWire(reply.JSON, &a.status) == nil
 			} else {
 				a.claims, hasClaims = m.(*replica.Claims).Claims, true
 			}

@@ -1,11 +1,11 @@
 package node
 
 import (
-	"encoding/json"
 	"fmt"
 	"time"
 
 	"github.com/sessnode/sessnode/internal/directory"
+	"github.com/sessnode/sessnode/internal/exactjson"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -65,7 +65,7 @@ func (n *Node) command(name, argument string) (doc any, refused replica.Result) 
 }
 
 func marshal(doc any) []byte {
-	b, err := json.Marshal(doc)
+	b, err := exactjson.MarshalWire(doc)
 	if err != nil {
 		panic("node: BUG: an answer does not marshal: " + err.Error())
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/directory"
+	"github.com/sessnode/sessnode/internal/redact"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -27,7 +28,7 @@ type ConflictStatus struct {
 	App         string    `json:"app"`
 	Session     string    `json:"session"`             // shortened session id
 	Name        string    `json:"name,omitempty"`      // of a Redis key: the part that tells it from others, which Session may lack
-	Attribute   string    `json:"attribute,omitempty"` // empty: the whole session, or its settings
+	Attribute   string    `json:"attribute,omitempty"` // ids in it are shortened; empty: the whole session, or its settings
 	Lost        string    `json:"lost"`                // HLC timestamp of the dropped write
 	LostWritten time.Time `json:"lost_written"`
 	Kept        string    `json:"kept"` // HLC timestamp of the winning write
@@ -73,7 +74,7 @@ func (c *conflicts) describe(node string) Conflicts {
 	all := Conflicts{Node: node, Total: c.total, Kept: []ConflictStatus{}}
 	for _, k := range c.kept {
 		all.Kept = append(all.Kept, ConflictStatus{
-			Found: timeOf(k.Found), Slot: k.Slot, App: k.Key.App, Session: replica.ShortID(k.Key.ID), Attribute: k.Attr,
+			Found: timeOf(k.Found), Slot: k.Slot, App: k.Key.App, Session: replica.ShortID(k.Key.ID), Attribute: redact.Tokens(k.Attr),
 			Lost: k.Lost.String(), LostWritten: timeOf(k.Lost.Wall()),
 			Kept: k.Kept.String(), KeptWritten: timeOf(k.Kept.Wall()), Why: k.Cause.String(),
 		})
@@ -100,7 +101,7 @@ func (n *Node) recordConflicts(found []replica.Conflict) {
 		}
 		args := []any{"slot", c.Slot, "session", c.Key.String(), "lost", c.Lost.String(), "kept", c.Kept.String(), "why", c.Cause.String()}
 		if c.Attr != "" {
-			args = append(args, "attribute", c.Attr)
+			args = append(args, "attribute", redact.Tokens(c.Attr))
 		}
 		n.log.Warn(eventConflict, args...)
 		n.recordConsoleEvent(eventConflict, 0, 1)

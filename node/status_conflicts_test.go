@@ -26,6 +26,18 @@ func conflict(i int) replica.Conflict {
 	}
 }
 
+func TestConflictsShowNoIDInAnAttributeName(t *testing.T) {
+	const id = "0a1b2c3d4e5f60718293a4b5c6d7e8f9"
+	n, log := noting()
+	c := conflict(1)
+	c.Key.ID, c.Attr = "\x000:2:sess:"+id, "device:"+id
+	n.effects.Conflicts = append(n.effects.Conflicts, c)
+	n.dispatch(n.cfg.Clock())
+	if shown := string(marshal(n.Conflicts())) + log.String(); strings.Count(shown, "device:0a1b2c…e8f9") != 2 || strings.Contains(shown, id[4:12]) {
+		t.Errorf("the list and the log are\n%s", shown)
+	}
+}
+
 func TestConflictsAreListedOnce(t *testing.T) {
 	n, log := noting()
 	for range 2 {

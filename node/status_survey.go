@@ -1,9 +1,9 @@
 package node
 
 import (
-	"encoding/json"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/exactjson"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -117,7 +117,7 @@ func (n *Node) memberReports(own *Status) []memberReport {
 		switch status := new(Status); {
 		case m.Boot == own.Boot:
 			continue
-		case json.Unmarshal(answers[m.Boot], status) == nil:
+		case exactjson.UnmarshalWire(answers[m.Boot], status) == nil:
 			r.state, r.status = memberAnswered, status
 		case isAwaited[m.Boot]:
 			r.state = memberAwaited

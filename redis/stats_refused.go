@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/redact"
 	"github.com/sessnode/sessnode/internal/usertext"
 )
 
@@ -73,7 +74,7 @@ func (s *Server) noteNotInScripts(name string) {
 // noteError notes an error reply to a command.
 func (s *Server) noteError(command, text string) {
 	if s.errorReplies.add(text); atLimit.MatchString(text) && !strings.HasPrefix(text, "ERR unknown ") {
-		s.refused(command, RefusedLimit, usertext.Printable(text, remedyRunesMax))
+		s.refused(command, RefusedLimit, usertext.Printable(redact.Tokens(text), remedyRunesMax))
 	}
 }
 
@@ -94,7 +95,7 @@ func (l *refusals) add(command, reason, remedy string, now time.Time) (r Refusal
 			command = otherCommand
 		}
 	}
-	if !plainName.MatchString(command) {
+	if !plainName.MatchString(command) || redact.Tokens(command) != command {
 		command = otherCommand
 	}
 	i := slices.IndexFunc(l.all, isSame)

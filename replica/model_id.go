@@ -5,9 +5,10 @@ import (
 	"encoding/base64"
 	"fmt"
 	"io"
-	"unicode/utf8"
 
 	"github.com/cespare/xxhash/v2"
+
+	"github.com/sessnode/sessnode/internal/redact"
 )
 
 // A session id is a placement tag, a dot, and 132 random bits: "tagtag.RRRRRRRRRRRRRRRRRRRRRR", in the alphabet of
@@ -106,17 +107,9 @@ func isBase64URL(s string) bool {
 	return true
 }
 
-// ShortID is the first eight characters of an id and an ellipsis: enough to follow it in a log, not to use it.
-func ShortID(id string) string {
-	if len(id) <= 8 {
-		return id
-	}
-	end := 8
-	for end > 0 && !utf8.RuneStart(id[end]) { // not everything that users type is ASCII
-		end--
-	}
-	return id[:end] + "…"
-}
+// ShortID is the start of an id and an ellipsis: enough to follow it in a log, not to use it. It has eight bytes of the id, and at most
+// half. An id of up to eight bytes is returned whole.
+func ShortID(id string) string { return redact.Start(id) }
 
 // SlotOf returns the slot of a session id: the xxHash64 of its tag, modulo slots.
 func SlotOf(id string, slots int) uint32 { return uint32(xxhash.Sum64String(Tag(id)) % uint64(slots)) }

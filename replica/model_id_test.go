@@ -107,8 +107,11 @@ func TestKeysAreLoggedShortened(t *testing.T) {
 	if got, want := k.String(), "shop/tagtag.0…"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if got := ShortID("Käse für alle"); got != "Käse f…" { // the eighth byte begins a character that has two
+	if got := ShortID("Käse für alle Tage"); got != "Käse f…" { // the eighth byte begins a character that has two
 		t.Errorf("ShortID cuts a character: %q", got)
+	}
+	if got := ShortID("Zq8Kd0Lm3X"); got != "Zq8Kd…" {
+		t.Errorf("ShortID shows more than half of an id: %q", got)
 	}
 	if got := ShortID("short"); got != "short" {
 		t.Errorf("got %q", got)

@@ -1,5 +1,5 @@
 // The console: it receives the node's state as server-sent events and shows each part in its card.
-import { bar, byId, bytes, colorClass, count, duration, integer, make, mark, nameSpan, rounded, rows, setText, swatch } from "./draw.js";
+import { bar, byId, bytes, colorClass, count, duration, integer, make, mark, nameSpan, parse, rounded, rows, setText, swatch } from "./draw.js";
 import { Charts } from "./charts.js";
 import { showCluster, showOutdated } from "./cluster.js";
 import { startLookup } from "./lookup.js";
@@ -144,7 +144,7 @@ function receive(kind, message) {
 
 function connect() {
   const stream = new EventSource("events");
-  for (const kind of Object.keys(handlers)) stream.addEventListener(kind, (e) => receive(kind, JSON.parse(e.data)));
+  for (const kind of Object.keys(handlers)) stream.addEventListener(kind, (e) => receive(kind, parse(e.data)));
   stream.onerror = () => {
     showConnection();
     if (stream.readyState !== EventSource.CLOSED) return; // the browser reconnects

@@ -52,6 +52,11 @@ export function shortened(name, most) {
   return [...characters.slice(0, most - 1 - end), "…", ...characters.slice(-end)].join("");
 }
 
+// parse parses JSON from the node. A name that is not UTF-8 arrives as {"hex": …}, and becomes text with escapes such as \xff.
+export const parse = (text) => JSON.parse(text, (_, value) => (typeof value?.hex === "string" ? value.hex.replace(/../g, byteText) : value));
+
+const byteText = (digits) => (digits >= "20" && digits < "7f" && digits !== "5c" ? String.fromCharCode(parseInt(digits, 16)) : `\\x${digits}`);
+
 // nameSpan returns an element with a shortened name and the full name as its tooltip.
 export const nameSpan = (name, most = 24) => make("span", { title: plain(name) }, shortened(plain(name), most));
 

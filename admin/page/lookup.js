@@ -1,5 +1,5 @@
 // The lookup of a user's sessions. The name is sent in the body of a request, and never becomes part of a URL.
-import { byId, count, duration, integer, nameSpan, plain, rows, setText, shortened } from "./draw.js";
+import { byId, count, duration, integer, nameSpan, parse, plain, rows, setText, shortened } from "./draw.js";
 
 let latest = 0; // number of the last lookup, so that the answer to an earlier one is ignored
 
@@ -20,7 +20,7 @@ async function ask(options) {
   // fetch refuses a relative URL if the page's own has a password in it.
   const answer = await fetch(new URL("lookup", location.origin + location.pathname), options);
   if (!answer.ok) throw new Error((await answer.text()).trim() || `status ${answer.status}`);
-  return answer.json();
+  return parse(await answer.text());
 }
 
 async function lookUp(user) {

@@ -15,6 +15,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/serve"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/settings"
+	"github.com/sessnode/sessnode/internal/redact"
 )
 
 func configCommand(std *display.Streams) *ffcli.Command {
@@ -69,6 +70,9 @@ func configCheck(std *display.Streams, file string, asJSON bool) error {
 	found, err := settings.Check(file)
 	if err != nil {
 		return err
+	}
+	for i, m := range found {
+		found[i].Problem, found[i].Remedy = redact.Secrets(m.Problem), redact.Secrets(m.Remedy)
 	}
 	if asJSON {
 		err = display.PrintJSON(std.Out, configReport{file, append([]settings.Mistake{}, found...)})

@@ -39,7 +39,7 @@ func eventsCommand(std *display.Streams) *ffcli.Command {
 	flags.Var((*eventKinds)(&group.Kinds), "kinds", "`KINDS` of events, with commas: created, renewed, destroyed, expired (default all)")
 	flags.BoolVar(&group.Contents, "contents", false, "add the last contents of sessions that end")
 	flagvalue.DefineDuration(flags, &group.Retention, "retention", 0, "how long an event waits to be printed (default 24h with -group, else 1m)")
-	wholeIDs := flags.Bool("whole-ids", false, "do not shorten the ids and keys of live sessions, which are credentials")
+	wholeIDs := flags.Bool("whole-ids", false, "do not shorten ids and Redis keys, which may open sessions")
 	deletes := flags.Bool("delete", false, "delete the group of -group with its events, and exit")
 	return &ffcli.Command{
 		Name:       "events",

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/peterbourgon/ff/v3"
@@ -11,6 +12,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/report"
+	"github.com/sessnode/sessnode/internal/redact"
 )
 
 func getCommand(std *display.Streams) *ffcli.Command {
@@ -19,7 +21,7 @@ func getCommand(std *display.Streams) *ffcli.Command {
 	where.define(flags)
 	where.defineSession(flags)
 	asJSON := flags.Bool("json", false, "print JSON")
-	whole := flags.Bool("whole", false, "do not truncate values, and print all members of a Redis set")
+	whole := flags.Bool("whole", false, "print whole values, all members of a Redis set, and whole ids, which open sessions")
 	return &ffcli.Command{
 		Name:       "get",
 		ShortUsage: "sessnode get [flags] SESSION",
@@ -86,5 +88,9 @@ func lookUp(ctx context.Context, std *display.Streams, where *lookupFlags, text 
 	if whole {
 		valueLen = -1
 	}
-	return report.SessionOf(m.Session, location, time.Now(), time.Since(started), valueLen), nil
+	view := report.SessionOf(m.Session, location, time.Now(), time.Since(started), valueLen)
+	if isName := strings.Contains(text, redact.Ellipsis) || strings.Contains(text, "..."); isName && !whole { // any other text opens the session
+		view.ShortenID()
+	}
+	return view, nil
 }

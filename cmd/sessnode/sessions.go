@@ -18,6 +18,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/lookup"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/report"
 	"github.com/sessnode/sessnode/internal/directory"
+	"github.com/sessnode/sessnode/internal/redact"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -58,7 +59,7 @@ EXAMPLES
 		Options: []ff.Option{cli.FromEnvironment()},
 		Exec: func(ctx context.Context, args []string) error {
 			if len(args) > 0 {
-				return exit.Usagef("unexpected argument %q: name a user with -user, or an application with -app", args[0])
+				return exit.Usagef("unexpected argument %q: name a user with -user, or an application with -app", redact.Tokens(args[0]))
 			}
 			return f.run(ctx, std)
 		},

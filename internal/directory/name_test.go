@@ -29,7 +29,7 @@ func TestNameKeepsLabelsAndHidesCredentials(t *testing.T) {
 		"a b\x1b\xff":                              "a?b??",
 		"\x001:0:sess:" + token:                    "db1/sess:0a1b2c…e8f9",
 		"\x000:3:sess:" + token:                    "sess:0a1b2c…e8f9",
-		"\x000::sess:" + token:                     "#0::sess:0a1b2c…e8f9",
+		"\x000::sess:" + token:                     "sess:0a1b2c…e8f9",
 		"\x000:0:\x00" + token:                     "#0:0:0a1b2c…e8f9",
 	} {
 		if got := Name(id, nil); got != want {
@@ -63,7 +63,7 @@ func FuzzName(f *testing.F) {
 	f.Fuzz(func(t *testing.T, prefix, suffix string) {
 		const token = "Zq8Kd0Lm3Xv7Rt1Yw5Hn"
 		got := Name(prefix+token+suffix, nil)
-		if strings.Contains(got, token[:headMax+1]) && !strings.Contains(prefix+suffix, token[:2]) {
+		if strings.Contains(got, token[:7]) && !strings.Contains(prefix+suffix, token[:2]) {
 			t.Errorf("%q shows too much of the token", got)
 		}
 		if !utf8.ValidString(got) || strings.ContainsFunc(got, func(c rune) bool { return c == ' ' || !unicode.IsPrint(c) }) {

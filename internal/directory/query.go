@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/collection"
+	"github.com/sessnode/sessnode/internal/redact"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -56,7 +57,7 @@ func (q *Query) matches(id string, s *replica.Session) bool {
 	}
 	// To make a name takes long, and most keys differ from it in the last byte.
 	last := q.Name[len(q.Name)-1]
-	return key != "" && (key[len(key)-1] == last || last == '?' || strings.HasSuffix(q.Name, Ellipsis)) && q.Name == Name(id, s) ||
+	return key != "" && (key[len(key)-1] == last || last == '?' || strings.HasSuffix(q.Name, redact.Ellipsis)) && q.Name == Name(id, s) ||
 		q.Name[0] == '#' && q.Name == Name(id, nil)
 }
 
@@ -75,7 +76,7 @@ func endsWithToken(key, token string) bool {
 	switch {
 	case !ok || token == "":
 		return false
-	case len(token) < tokenBytesMin:
+	case len(token) < redact.TokenBytesMin:
 		return slices.Contains(sessionPrefixes, prefix)
 	case prefix == "":
 		return len(token) >= bareTokenBytesMin
@@ -83,5 +84,5 @@ func endsWithToken(key, token string) bool {
 	last := prefix[len(prefix)-1]
 	isAlphanumeric := '0' <= last && last <= '9' || 'a' <= last && last <= 'z' || 'A' <= last && last <= 'Z'
 	return !isAlphanumeric || len(token) >= gluedTokenBytesMin ||
-		slices.ContainsFunc(gluedPrefixes, func(glued string) bool { return strings.HasSuffix(prefix, glued) })
+		slices.ContainsFunc(redact.GluedPrefixes, func(glued string) bool { return strings.HasSuffix(prefix, glued) })
 }

@@ -50,7 +50,7 @@ type may struct {
 // diagram names all that each package may depend on. A new package needs a line here.
 var diagram = map[string]may{
 	".":        {},
-	"replica":  {ours: []string{"internal/event", "internal/offheap", "replica/internal/hashindex"}, modules: []string{xxhashModule}, pure: true},
+	"replica":  {ours: []string{"internal/event", "internal/offheap", "replica/internal/hashindex", "internal/redact"}, modules: []string{xxhashModule}, pure: true},
 	"ring":     {modules: []string{xxhashModule}, pure: true},
 	"failover": {ours: []string{"ring", "replica"}, testOurs: []string{"internal/event"}, modules: []string{timeModule}, pure: true},                                   // time: the byte budget, told the time
 	"store":    {ours: []string{"replica", "internal/codec", "internal/pki", "internal/durable"}, modules: []string{sysModule}, testOurs: []string{"store/storetest"}}, // sys: locking and syncing files
@@ -58,7 +58,7 @@ var diagram = map[string]may{
 	"wire":     {ours: []string{"replica", "udp", "internal/codec", "internal/pki", "internal/quicsock", "internal/quicktcp", "internal/sleep", "internal/tcpport"}, modules: []string{quicModule}, testOurs: []string{"internal/pki/pkitest"}},
 	"node": {
 		ours: []string{"ring", "replica", "failover", "wire", "cache", "store", "internal/archivelink", "internal/durable", "internal/guard", "internal/histogram", "internal/linkhealth",
-			"internal/directory", "node/internal/clock", "node/internal/probefilter", "node/internal/proxywarn", "node/internal/seeds", "node/internal/sysmem"},
+			"internal/directory", "node/internal/clock", "node/internal/probefilter", "node/internal/proxywarn", "node/internal/seeds", "node/internal/sysmem", "internal/redact", "internal/exactjson"},
 		modules: []string{memberlistModule}, testModules: []string{sysModule},
 		testOurs: []string{"client", "client/clienttest", "internal/feed", "store/storetest"}, // a node is a store too
 	},
@@ -85,15 +85,15 @@ var diagram = map[string]may{
 		testOurs: []string{"store", "store/archive/archivetest", "internal/archivemodel", "child", "child/localcluster", "client", "node", "replica", "wire"},
 	},
 	"cache":               {ours: []string{"replica"}},
-	"client":              {ours: []string{"internal/histogram", "internal/feed", "replica", "wire", "cache", "internal/collection", "internal/cover", "internal/event", "internal/guard", "internal/sleep", "client/internal/lossless"}, testOurs: []string{"node", "client/clienttest", "client/internal/adapter"}},
+	"client":              {ours: []string{"internal/histogram", "internal/feed", "replica", "wire", "cache", "internal/collection", "internal/cover", "internal/event", "internal/guard", "internal/sleep", "client/internal/lossless", "internal/redact"}, testOurs: []string{"node", "client/clienttest", "client/internal/adapter"}},
 	"client/clienttest":   {ours: []string{"client", "replica"}},
-	"admin":               {ours: []string{"internal/tcpport", "internal/unixsock"}},
+	"admin":               {ours: []string{"internal/tcpport", "internal/unixsock", "internal/exactjson"}},
 	"internal/tcpport":    {},
 	"internal/quicsock":   {modules: []string{netModule, sysModule}, testOurs: []string{"udp"}},
 	"internal/quicktcp":   {modules: []string{sysModule}}, // sys: a socket option
 	"internal/userpath":   {},
 	"internal/collection": {ours: []string{"replica"}},
-	"redis":               {ours: []string{"internal/collection", "internal/feed", "internal/quicktcp", "replica", "internal/offheap", "internal/guard", "internal/lua", "internal/userpath", "internal/usertext"}, modules: []string{syncModule}, testOurs: []string{"client/clienttest", "node", "store/storetest"}},
+	"redis":               {ours: []string{"internal/collection", "internal/feed", "internal/quicktcp", "replica", "internal/offheap", "internal/guard", "internal/lua", "internal/userpath", "internal/usertext", "internal/redact"}, modules: []string{syncModule}, testOurs: []string{"client/clienttest", "node", "store/storetest"}},
 	"metrics":             {ours: []string{"node", "client", "redis"}, modules: []string{prometheusModule}, testOurs: []string{"replica"}},
 	"store/storetest":     {ours: []string{"store"}},
 	"child":               {},
@@ -124,7 +124,9 @@ var diagram = map[string]may{
 	"internal/unixsock":          {},
 	"internal/proxy":             {ours: []string{"client", "replica"}, testOurs: []string{"node", "redis"}},
 
-	"internal/directory": {ours: []string{"replica", "internal/collection", "internal/event"}},
+	"internal/exactjson": {},
+	"internal/redact":    {pure: true},
+	"internal/directory": {ours: []string{"replica", "internal/collection", "internal/event", "internal/redact"}},
 
 	"java/e2e":           {testOurs: []string{"chaos/lab", "child", "child/localcluster", "client", "wire"}},
 	"internal/repocheck": {},
@@ -143,30 +145,30 @@ var diagram = map[string]may{
 		modules: []string{ffModule, progressbarModule},
 	},
 	cmd + "cli": {
-		ours:    []string{cmd + "display", cmd + "exit", cmd + "flagvalue", "internal/usertext", "replica"},
+		ours:    []string{cmd + "display", cmd + "exit", cmd + "flagvalue", "internal/usertext", "replica", "internal/redact"},
 		modules: []string{ffModule},
 	},
 	cmd + "demo": {
 		ours: []string{cmd + "display", cmd + "report", cmd + "service", cmd + "shop", "child", "child/localcluster", "client"},
 	},
-	cmd + "display": {modules: []string{progressbarModule, termModule, unisegModule}},
+	cmd + "display": {ours: []string{"internal/redact", "internal/exactjson"}, modules: []string{progressbarModule, termModule, unisegModule}},
 	cmd + "exit": {
 		ours: []string{"admin", "chaos", "client", "internal/unixsock", "node", "replica", "ring", "store", "store/archive", "wire"},
 	},
 	cmd + "flagvalue": {ours: []string{cmd + "hostport", "internal/unixsock", "internal/usertext", "node", "redis", "replica", "wire"}},
 	cmd + "hostport":  {ours: []string{cmd + "exit", "node", "wire"}},
 	cmd + "lookup": {
-		ours:     []string{cmd + "exit", "client", "internal/collection", "internal/directory", "internal/event", "internal/usertext", "redis", "replica"},
+		ours:     []string{cmd + "exit", "client", "internal/collection", "internal/directory", "internal/event", "internal/usertext", "redis", "replica", "internal/redact"},
 		testOurs: []string{"node", "wire"},
 	},
 	cmd + "remote": {
 		ours: []string{
 			cmd + "cli", cmd + "display", cmd + "exit", cmd + "flagvalue", cmd + "secret", cmd + "settings",
-			"client", "node", "replica", "wire",
+			"client", "node", "replica", "wire", "internal/exactjson",
 		},
 		modules: []string{ffModule},
 	},
-	cmd + "report":      {ours: []string{cmd + "display", "client", "internal/collection", "internal/directory", "node", "replica"}},
+	cmd + "report":      {ours: []string{cmd + "display", "client", "internal/collection", "internal/directory", "node", "replica", "internal/redact", "internal/exactjson"}},
 	cmd + "runtimetune": {ours: []string{"internal/offheap"}, testModules: []string{sysModule}},
 	cmd + "sdnotify":    {},
 	cmd + "secret":      {ours: []string{cmd + "exit", cmd + "flagvalue", "internal/usertext", "wire"}},
@@ -180,13 +182,13 @@ var diagram = map[string]may{
 	cmd + "service": {
 		ours: []string{
 			cmd + "exit", cmd + "flagvalue", cmd + "hostport", cmd + "secret",
-			"admin", "client", "internal/unixsock", "node", "redis", "replica", "wire",
+			"admin", "client", "internal/unixsock", "node", "redis", "replica", "wire", "internal/redact", "internal/exactjson",
 		},
 	},
 	cmd + "settings": {
 		ours: []string{
 			cmd + "cli", cmd + "display", cmd + "exit", cmd + "flagvalue", cmd + "secret", cmd + "serve", cmd + "service",
-			"internal/usertext", "node", "redis",
+			"internal/usertext", "node", "redis", "internal/redact",
 		},
 		modules: []string{tomlModule},
 	},

@@ -14,6 +14,7 @@ import (
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
+	"github.com/sessnode/sessnode/internal/redact"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -45,7 +46,7 @@ func CheckSubcommand(c *ffcli.Command, name string, args []string) error {
 	if len(c.Subcommands) == 0 || len(args) == 0 || strings.HasPrefix(args[0], "-") {
 		return nil
 	}
-	return exit.Usagef("unknown command %q: %s '%s -h'", args[0], Suggestion(args[0], CommandNames(c), ""), name)
+	return exit.Usagef("unknown command %q: %s '%s -h'", redact.Tokens(args[0]), Suggestion(args[0], CommandNames(c), ""), name)
 }
 
 // CommandNames returns the names of the subcommands.
@@ -151,7 +152,7 @@ func TakesValue(flags *flag.FlagSet, arg string) bool {
 // NoArguments returns an error if there are arguments besides the flags.
 func NoArguments(args []string) error {
 	if len(args) > 0 {
-		return exit.Usagef("unexpected argument %q: remove it, or write the flag that it belongs to before it", args[0])
+		return exit.Usagef("unexpected argument %q: remove it, or write the flag that it belongs to before it", redact.Tokens(args[0]))
 	}
 	return nil
 }

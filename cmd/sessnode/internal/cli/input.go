@@ -8,6 +8,7 @@ import (
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/internal/redact"
 	"github.com/sessnode/sessnode/internal/usertext"
 )
 
@@ -18,7 +19,7 @@ func SessionID(ctx context.Context, std *display.Streams, args []string) (string
 	case len(args) == 0:
 		return "", exit.Usagef("no session id given: name one, or - to read it from standard input")
 	case len(args) > 1:
-		return "", exit.Usagef("unexpected argument %q: name one session", args[1])
+		return "", exit.Usagef("unexpected argument %q: name one session", redact.Tokens(args[1]))
 	case args[0] != "-":
 		return args[0], nil
 	}

@@ -1,30 +1,27 @@
 package display
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
-	"regexp"
 	"strings"
 	"text/tabwriter"
-	"unicode/utf8"
+
+	"github.com/sessnode/sessnode/internal/exactjson"
 )
 
-// controlsInJSON matches the control characters that encoding/json does not escape: DEL, C1 controls and changes of text
-// direction.
-var controlsInJSON = regexp.MustCompile("[\u007f-\u009f\u200e\u200f\u202a-\u202e\u2066-\u2069]")
-
-// PrintJSON prints a value as indented JSON.
+// PrintJSON prints a value as indented JSON, in which all strings keep their bytes; see package exactjson.
 func PrintJSON(w io.Writer, v any) error {
-	text, err := json.MarshalIndent(v, "", "  ")
+	document, err := exactjson.Marshal(v)
 	if err != nil {
 		return err
 	}
-	text = controlsInJSON.ReplaceAllFunc(text, func(c []byte) []byte {
-		r, _ := utf8.DecodeRune(c)
-		return fmt.Appendf(nil, `\u%04x`, r)
-	})
-	_, err = w.Write(append(text, '\n'))
+	var text bytes.Buffer
+	if err := json.Indent(&text, append(document, '\n'), "", "  "); err != nil {
+		return err
+	}
+	_, err = text.WriteTo(w)
 	return err
 }
 

@@ -11,6 +11,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/rivo/uniseg"
+
+	"github.com/sessnode/sessnode/internal/redact"
 )
 
 // Quote returns the text unchanged if a terminal can show it, otherwise quoted as in Go.
@@ -83,12 +85,12 @@ var packagePrefix = regexp.MustCompile(`(^|: |; )(?:(?:node|wire|client|replica|
 // memberlistPrefix matches the text that memberlist puts before the reason why a node refused this one.
 var memberlistPrefix = regexp.MustCompile(`failed to join [^ :]\S*: `)
 
-// ErrorLine formats an error for the user, in one line.
+// ErrorLine formats an error for the user, in one line and without the passwords and keys that it may quote.
 func ErrorLine(err error) string {
 	if errors.Is(err, context.Canceled) {
 		return "interrupted"
 	}
 	text := strings.Join(strings.FieldsFunc(err.Error(), func(r rune) bool { return r == '\n' || r == '\r' }), "; ")
-	text = memberlistPrefix.ReplaceAllString(text, "")
+	text = memberlistPrefix.ReplaceAllString(redact.Secrets(text), "")
 	return Escape(packagePrefix.ReplaceAllString(text, "$1"))
 }

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sessnode/sessnode/internal/directory"
+	"github.com/sessnode/sessnode/internal/redact"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -35,8 +35,8 @@ func cluesOf(text string) *clues {
 	c, bare := &clues{}, unquote(text)
 	add(&c.keys, text)
 	add(&c.keys, bare)
-	name := strings.ReplaceAll(bare, "...", directory.Ellipsis)
-	if strings.Contains(name, directory.Ellipsis) || strings.HasPrefix(name, "db") { // a short key has only its database added
+	name := strings.ReplaceAll(bare, "...", redact.Ellipsis)
+	if strings.Contains(name, redact.Ellipsis) || strings.HasPrefix(name, "db") { // a short key has only its database added
 		c.name = name
 	}
 	for _, pair := range separator.Split(header.ReplaceAllString(bare, ""), -1) {

@@ -2,7 +2,6 @@ package remote
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -12,6 +11,7 @@ import (
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/internal/exactjson"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -74,7 +74,7 @@ func Ask[T any](ctx context.Context, c *client.Client, addr, command, argument s
 	if err != nil {
 		return value, err
 	}
-	if err := json.Unmarshal(document, &value); err != nil {
+	if err := exactjson.UnmarshalWire(document, &value); err != nil {
 		return value, fmt.Errorf("%s of %s: invalid response from the node: %w", command, addr, err)
 	}
 	return value, nil

@@ -1,18 +1,14 @@
 package report
 
 import (
-	"encoding/hex"
-	"encoding/json"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
-	"unicode"
-	"unicode/utf16"
-	"unicode/utf8"
 
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/internal/directory"
+	"github.com/sessnode/sessnode/internal/exactjson"
+	"github.com/sessnode/sessnode/internal/redact"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -46,54 +42,46 @@ type fieldView struct {
 	Value anyText `json:"value"`
 }
 
-// EventLine returns an event as a line of JSON. Ids that may still open a session are shortened, unless wholeIDs is set.
+// EventLine returns an event as a line of JSON. Unless wholeIDs is set, it shortens every id and key that may open a session. The end of a
+// Redis key does not make its name safe: the key may be written again, or be the lock of a session that lives on.
 func EventLine(app string, e *client.Event, wholeIDs bool) ([]byte, error) {
-	shown := func(id string) anyText {
-		if wholeIDs || e.Kind == client.EventDestroyed || e.Kind == client.EventExpired {
+	shown := func(id string, shorten func(string) string) anyText {
+		if wholeIDs {
 			return anyText(id)
 		}
-		return anyText(directory.Brief(id))
+		return anyText(shorten(id))
 	}
 	v := eventView{
-		ID: e.ID, Kind: e.Kind.String(), Time: e.Time.UTC(), App: anyText(app), Previous: shown(e.PreviousID), Principal: anyText(e.Principal),
+		ID: e.ID, Kind: e.Kind.String(), Time: e.Time.UTC(), App: anyText(app), Previous: shown(e.PreviousID, directory.Brief), Principal: anyText(e.Principal),
 		Created: e.Created.UTC(), Accessed: e.Accessed.UTC(), Attempt: e.Attempt, Count: e.Count, ContentsDropped: e.ContentsDropped,
 	}
 	key, isNamed := e.RedisKey()
 	if e.SessionID == "" || replica.WellFormedID(e.SessionID) {
-		v.Session = shown(e.SessionID)
+		v.Session = shown(e.SessionID, directory.Brief)
+		if e.Kind == client.EventDestroyed || e.Kind == client.EventExpired { // the client libraries never use an id again
+			v.Session = anyText(e.SessionID)
+		}
 	} else if v.Database, v.Type = &key.Database, key.Type; isNamed {
-		v.Key = new(shown(key.Name))
+		v.Key = new(shown(key.Name, redact.Key))
 	}
 	if key.Type == "string" {
 		v.Value = new(anyText(key.Value))
 	} else if contents := e.Contents(); contents != nil {
 		v.Contents = []fieldView{}
 		for _, name := range slices.Sorted(maps.Keys(contents)) {
-			v.Contents = append(v.Contents, fieldView{anyText(name), anyText(contents[name])})
+			a := replica.Attr{Name: name, Value: contents[name]}
+			if !wholeIDs {
+				a = withoutIDs(a)
+			}
+			v.Contents = append(v.Contents, fieldView{anyText(a.Name), anyText(a.Value)})
 		}
 	}
-	line, err := json.Marshal(&v)
+	line, err := exactjson.Marshal(&v)
 	return append(line, '\n'), err
 }
 
 // anyText is bytes from users of the cluster.
 type anyText string
 
-// MarshalJSON writes a string in which all that a terminal cannot show is escaped, or {"hex": …} if the text is not UTF-8.
-func (t anyText) MarshalJSON() ([]byte, error) {
-	if !utf8.ValidString(string(t)) {
-		return append(hex.AppendEncode([]byte(`{"hex":"`), []byte(t)), `"}`...), nil
-	}
-	quoted, err := json.Marshal(string(t))
-	b := make([]byte, 0, len(quoted))
-	for _, r := range string(quoted) {
-		if unicode.IsPrint(r) {
-			b = utf8.AppendRune(b, r)
-			continue
-		}
-		for _, unit := range utf16.AppendRune(nil, r) {
-			b = fmt.Appendf(b, `\u%04x`, unit)
-		}
-	}
-	return b, err
-}
+// MarshalJSON implements json.Marshaler.
+func (t anyText) MarshalJSON() ([]byte, error) { return exactjson.MarshalWire(string(t)) }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
+	"github.com/sessnode/sessnode/internal/exactjson"
 	"github.com/sessnode/sessnode/node"
 )
 
@@ -17,7 +18,7 @@ import (
 // askMembers only if the node knows a consumer group. A warning names the members that are not among its results.
 func WithClusterGroups(document []byte, askMembers func() []node.Status) ([]byte, error) {
 	var s node.Status
-	if err := json.Unmarshal(document, &s); err != nil {
+	if err := exactjson.UnmarshalWire(document, &s); err != nil {
 		return nil, fmt.Errorf("status: the node's answer: %w", err)
 	}
 	if len(s.Groups) == 0 || len(s.Members) <= 1 {
@@ -42,7 +43,7 @@ func WithClusterGroups(document []byte, askMembers func() []node.Status) ([]byte
 		s.Warnings = append(s.Warnings, "the backlogs leave out the slots of "+strings.Join(silent, ", ")+", which did not answer: ask again")
 	}
 	var raw map[string]json.RawMessage // keeps the fields of a later release
-	if err := json.Unmarshal(document, &raw); err != nil {
+	if err := exactjson.UnmarshalWire(document, &raw); err != nil {
 		return nil, fmt.Errorf("status: the node's answer: %w", err)
 	}
 	fields := map[string]any{}
@@ -50,7 +51,7 @@ func WithClusterGroups(document []byte, askMembers func() []node.Status) ([]byte
 		fields[name] = value
 	}
 	fields["groups"], fields["warnings"] = s.Groups, s.Warnings
-	return json.Marshal(fields)
+	return exactjson.MarshalWire(fields)
 }
 
 // addGroup adds a member's part of a backlog to sums, which are ordered by application and group.

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/hex"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/internal/collection"
 	"github.com/sessnode/sessnode/internal/directory"
+	"github.com/sessnode/sessnode/internal/redact"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -58,11 +60,11 @@ type attributeView struct {
 	Bytes int    `json:"bytes"` // of the value
 	Text  string `json:"text,omitempty"`
 	Hex   string `json:"hex,omitempty"`
-	Cut   bool   `json:"cut,omitempty"` // text or hex is truncated
+	Cut   bool   `json:"cut,omitempty"` // text or hex is not the whole value
 }
 
 // SessionOf describes a session. mono is the current time on the clock of the session's last access. Values are truncated to
-// valueLen bytes, unless that is negative.
+// valueLen bytes and ids in the names of attributes are shortened, unless valueLen is negative.
 func SessionOf(s *replica.Session, where replica.Location, now time.Time, mono time.Duration, valueLen int) Session {
 	v := Session{
 		App: s.Key.App, ID: s.Key.ID,
@@ -92,6 +94,25 @@ func SessionOf(s *replica.Session, where replica.Location, now time.Time, mono t
 	return v
 }
 
+// ShortenID replaces the id and the key by names that do not open the session.
+func (v *Session) ShortenID() {
+	v.name = cmp.Or(v.name, directory.Brief(v.ID))
+	v.ID, v.Key = v.name, anyText(redact.Key(string(v.Key)))
+}
+
+// withoutIDs shortens the ids of other sessions in an attribute: those in its name, and those in a value that the Redis API has made of
+// keys, fields or members. The values of applications are unchanged.
+func withoutIDs(a replica.Attr) replica.Attr {
+	switch {
+	case a.Name == replica.AttrRedisKey:
+		a.Value = []byte(redact.Key(string(a.Value)))
+	case strings.HasPrefix(a.Name, replica.AttrRedisPrefix):
+		a.Value = []byte(redact.Tokens(string(a.Value)))
+	}
+	a.Name = redact.Tokens(a.Name)
+	return a
+}
+
 func viewOfMember(m replica.Member) memberView {
 	if m.Name == "" {
 		return memberView{}
@@ -102,6 +123,10 @@ func viewOfMember(m replica.Member) memberView {
 func viewOfAttribute(a *replica.Attr, valueLen int) attributeView {
 	v := attributeView{Name: a.Name, Bytes: len(a.Value)}
 	shown := a.Value
+	if valueLen >= 0 {
+		safe := withoutIDs(*a)
+		v.Name, shown, v.Cut = safe.Name, safe.Value, !bytes.Equal(safe.Value, a.Value)
+	}
 	if valueLen >= 0 && len(shown) > valueLen {
 		shown, v.Cut = shown[:valueLen], true
 	}

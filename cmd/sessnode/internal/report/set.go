@@ -9,6 +9,7 @@ import (
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/internal/collection"
+	"github.com/sessnode/sessnode/internal/redact"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -48,7 +49,11 @@ func viewOfSet(s *replica.Session, valueLen int) *setView {
 		members = members[:min(len(members), membersShown)]
 	}
 	for _, m := range members {
-		shown := viewOfAttribute(&replica.Attr{Value: []byte(m.Name)}, valueLen)
+		name := m.Name
+		if valueLen >= 0 { // the members of an index are the ids of sessions
+			name = redact.Tokens(name)
+		}
+		shown := viewOfAttribute(&replica.Attr{Value: []byte(name)}, valueLen)
 		member := setMemberView{Text: shown.Text, Hex: shown.Hex, Cut: shown.Cut}
 		if layout == collection.SortedSet {
 			member.Score = strconv.FormatFloat(collection.Score(m.Value), 'f', -1, 64)

@@ -1,9 +1,9 @@
 package report
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -13,18 +13,17 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
+	"github.com/sessnode/sessnode/internal/exactjson"
 	"github.com/sessnode/sessnode/node"
 )
 
 // PrintStatus prints a node's status as JSON or text.
 func PrintStatus(w io.Writer, document []byte, asJSON bool) error {
 	if asJSON {
-		var b bytes.Buffer
-		if err := json.Indent(&b, document, "", "  "); err != nil {
-			return fmt.Errorf("status: invalid response from the node: %w", err)
+		if !json.Valid(document) {
+			return errors.New("status: invalid response from the node: it is not JSON")
 		}
-		_, err := fmt.Fprintln(w, b.String())
-		return err
+		return display.PrintJSON(w, json.RawMessage(document))
 	}
 	return PrintStatusText(w, document, new(ETA))
 }
@@ -32,7 +31,7 @@ func PrintStatus(w io.Writer, document []byte, asJSON bool) error {
 // PrintStatusText prints a node's status as text. seen estimates the remaining time of moves.
 func PrintStatusText(w io.Writer, document []byte, seen *ETA) error {
 	var s node.Status
-	if err := json.Unmarshal(document, &s); err != nil {
+	if err := exactjson.UnmarshalWire(document, &s); err != nil {
 		return fmt.Errorf("status: invalid response from the node: %w", err)
 	}
 	fmt.Fprintf(w, "%s at %s: %s; cluster %s\n\n", s.Node, s.Address, Readiness(s), cmp.Or(s.Cluster, "not joined yet"))

@@ -1,12 +1,15 @@
 package service
 
 import (
+	"encoding/json"
 	"flag"
 	"io"
 	"log/slog"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
+	"github.com/sessnode/sessnode/internal/exactjson"
+	"github.com/sessnode/sessnode/internal/redact"
 )
 
 // ConfigFlag is the flag for the settings file. The file itself cannot set it.
@@ -39,9 +42,25 @@ func (l *LogFlags) Check() error {
 
 // Logger returns a logger that writes to w.
 func (l *LogFlags) Logger(w io.Writer) *slog.Logger {
-	options := &slog.HandlerOptions{Level: l.level}
 	if l.format == "json" {
-		return slog.New(slog.NewJSONHandler(w, options))
+		return slog.New(slog.NewJSONHandler(w, &slog.HandlerOptions{Level: l.level, ReplaceAttr: forJSON}))
 	}
-	return slog.New(slog.NewTextHandler(w, options))
+	return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: l.level, ReplaceAttr: withoutSecrets}))
+}
+
+// withoutSecrets hides the passwords and keys that a text or an error may quote.
+func withoutSecrets(_ []string, a slog.Attr) slog.Attr {
+	if _, isError := a.Value.Any().(error); isError || a.Value.Kind() == slog.KindString {
+		a.Value = slog.StringValue(redact.Secrets(a.Value.String()))
+	}
+	return a
+}
+
+// forJSON is withoutSecrets, and also keeps the bytes of a text that is not UTF-8. The message is always a string.
+func forJSON(groups []string, a slog.Attr) slog.Attr {
+	if a = withoutSecrets(groups, a); a.Value.Kind() == slog.KindString && a.Key != slog.MessageKey {
+		text, _ := exactjson.Marshal(a.Value.String()) // it cannot fail for a string
+		a.Value = slog.AnyValue(json.RawMessage(text))
+	}
+	return a
 }

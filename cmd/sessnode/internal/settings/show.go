@@ -12,6 +12,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
+	"github.com/sessnode/sessnode/internal/redact"
 	"github.com/sessnode/sessnode/redis"
 )
 
@@ -47,7 +48,7 @@ func List(flags *flag.FlagSet, from Origins) []Setting {
 		if rules, ok := f.Value.(*flagvalue.RedisRules); ok {
 			s.Value, s.isRules = rules.Rules.String(), true
 		}
-		if secret.IsKey(s.Value) || secret.HasPassword(s.Value) {
+		if secret.IsKey(s.Value) || secret.HasPassword(s.Value) || redact.Secrets(s.Value) != s.Value {
 			s.Value = hidden
 		}
 		if f.Name == "key-file" && os.Getenv(secret.KeyVariable) != "" {
