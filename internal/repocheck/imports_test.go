@@ -202,6 +202,7 @@ var diagram = map[string]may{
 	cmd + "storage": {ours: []string{cmd + "exit", cmd + "secret", "store", "store/archive", "store/archive/postgres"}},
 	cmd + "transfer": {
 		ours: []string{
+		"internal/directory", "internal/durable",
 			cmd + "cli", cmd + "display", cmd + "exit", cmd + "flagvalue", cmd + "remote", cmd + "secret",
 			"client", "redis", "replica", "store", "wire",
 		},
