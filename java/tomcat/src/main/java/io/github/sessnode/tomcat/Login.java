@@ -1,23 +1,27 @@
 package io.github.sessnode.tomcat;
 
+import io.github.sessnode.Attribute;
+import io.github.sessnode.Commit;
+import io.github.sessnode.ConflictException;
+import io.github.sessnode.SessionEndedException;
+import io.github.sessnode.SessionVersion;
+import io.github.sessnode.SessnodeException;
 import io.github.sessnode.internal.attributes.Attributes;
 import io.github.sessnode.internal.attributes.Serializer;
 import jakarta.servlet.http.Cookie;
 import java.io.IOException;
+import java.io.InvalidObjectException;
 import java.nio.charset.StandardCharsets;
 import java.security.Principal;
 import java.util.Arrays;
-import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.apache.catalina.authenticator.SavedRequest;
 import org.apache.catalina.realm.GenericPrincipal;
 
-/** What Tomcat's authenticators keep in a session, stored in reserved attributes. Passwords are not among it. */
+/** Stores what Tomcat's authenticators keep in a session. {@link Principals} and {@link SavedRequests} keep passwords out of it. */
 final class Login {
     private static final String PRINCIPAL_NAME = "sessnode:principal";
     private static final String PRINCIPAL = "sessnode:tomcat:principal";
@@ -38,6 +42,8 @@ final class Login {
     private final Attributes attributes;
     private volatile Decoded principal = new Decoded(null, null);
     private volatile Decoded savedRequest = new Decoded(null, null);
+    /** The stored principal if an earlier release has written it with its password, and otherwise null. */
+    private volatile Decoded withPassword;
 
     /** An object and the bytes that it stands for. They are null for an object that cannot be serialized. */
     private record Decoded(byte[] bytes, Object value) {
@@ -54,14 +60,44 @@ final class Login {
     }
 
     Principal principal() {
-        Decoded decoded = decode(PRINCIPAL, principal, Principal.class);
+        Decoded known = principal;
+        Decoded decoded = decode(PRINCIPAL, known, Principal.class);
+        if (decoded != known) {
+            withPassword = store.principals.hasPassword((Principal) decoded.value()) ? decoded : null;
+        }
         principal = decoded;
         return (Principal) decoded.value();
     }
 
     void setPrincipal(Principal value) {
-        principal = new Decoded(encode(PRINCIPAL, withoutPassword(value)), value);
+        principal = new Decoded(encode(PRINCIPAL, value == null ? null : store.principals.storable(value)), value);
         setText(PRINCIPAL_NAME, value == null ? null : value.getName());
+    }
+
+    /**
+     * Replaces a principal that an earlier release has stored with its password. This is a commit of its own with a condition, because
+     * a plain write could undo a parallel {@code logout()}.
+     */
+    void removeStoredPassword(String storedId) {
+        Decoded found = withPassword;
+        if (found == null) {
+            return;
+        }
+        try {
+            store.loads.increment();
+            SessionVersion newest = store.client.peek(storedId);
+            Attribute stored = newest.attribute(PRINCIPAL);
+            if (stored != null && Arrays.equals(stored.value(), found.bytes())) {
+                byte[] clean = store.loginSerializer.serialize(store.principals.storable((Principal) found.value()));
+                store.commits.increment();
+                store.client.commit(Commit.update(storedId).set(PRINCIPAL, clean).ifStamp(newest.stamp()));
+            }
+            withPassword = null;
+        } catch (ConflictException | SessionEndedException e) {
+            return; // a parallel request came first, and the next commit tries again
+        } catch (IOException | SessnodeException e) {
+            store.warnOnce("a password that an earlier release has stored is not removed yet", e);
+        }
     }
 
     String authType() {
@@ -72,14 +108,18 @@ final class Login {
         setText(AUTH_TYPE, value);
     }
 
-    Object savedRequest() {
-        Decoded decoded = decode(SAVED_REQUEST, savedRequest, SavedRequest.class);
+    SavedRequest savedRequest() {
+        Decoded decoded = decode(SAVED_REQUEST, savedRequest, SavedRequest.class, String[].class);
         savedRequest = decoded;
-        return decoded.value();
+        return decoded.value() == null ? null : store.savedRequests.restore(decoded.value(), RequestScope.currentRequest());
     }
 
-    void setSavedRequest(Object value) {
-        savedRequest = new Decoded(encode(SAVED_REQUEST, value), value);
+    void setSavedRequest(SavedRequest value) {
+        Object storable = value == null ? null : store.savedRequests.storable(value, RequestScope.currentRequest());
+        savedRequest = new Decoded(encode(SAVED_REQUEST, storable), storable);
+        if (value == null) {
+            LoginSeal.removeCookie(RequestScope.currentRequest());
+        }
     }
 
     /** Returns the id under which the login form was sent, with this server's route: Tomcat compares it with the request's. */
@@ -101,14 +141,18 @@ final class Login {
         attributes.setReserved(name, value == null ? null : value.getBytes(StandardCharsets.UTF_8));
     }
 
-    private Decoded decode(String name, Decoded known, Class<?> type) {
+    private Decoded decode(String name, Decoded known, Class<?>... types) {
         byte[] bytes = attributes.getReserved(name);
         if (Arrays.equals(bytes, known.bytes())) {
             return known;
         }
         try {
-            return new Decoded(bytes, bytes == null ? null : type.cast(store.loginSerializer.deserialize(bytes)));
-        } catch (IOException | ClassCastException e) {
+            Object value = bytes == null ? null : store.loginSerializer.deserialize(bytes);
+            if (value != null && Arrays.stream(types).noneMatch(type -> type.isInstance(value))) {
+                throw new InvalidObjectException("it is a " + value.getClass().getName());
+            }
+            return new Decoded(bytes, value);
+        } catch (IOException e) {
             store.warnOnce(name + " cannot be deserialized, so the user must log in again", e);
             return new Decoded(bytes, null);
         }
@@ -123,27 +167,5 @@ final class Login {
         }
         attributes.setReserved(name, bytes);
         return bytes;
-    }
-
-    /** The realms of Tomcat 9 put the password into the principal. Later versions have no such field. */
-    private static Principal withoutPassword(Principal value) {
-        if (value == null || value.getClass() != GenericPrincipal.class) {
-            return value;
-        }
-        GenericPrincipal generic = (GenericPrincipal) value;
-        for (var constructor : GenericPrincipal.class.getConstructors()) {
-            if (constructor.getParameterCount() == 7 && constructor.getParameterTypes()[1] == String.class) {
-                Map<String, Object> details = new HashMap<>();
-                Collections.list(generic.getAttributeNames()).forEach(name -> details.put(name, generic.getAttribute(name)));
-                Principal user = generic.getUserPrincipal() == generic ? null : generic.getUserPrincipal();
-                try {
-                    return (Principal) constructor.newInstance(generic.getName(), null, Arrays.asList(generic.getRoles()), user, null, null,
-                            details);
-                } catch (ReflectiveOperationException e) {
-                    throw new IllegalStateException("the principal cannot be copied without its password", e);
-                }
-            }
-        }
-        return value;
     }
 }

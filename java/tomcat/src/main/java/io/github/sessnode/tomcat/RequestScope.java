@@ -67,6 +67,12 @@ final class RequestScope implements AsyncListener {
         return CURRENT.get();
     }
 
+    /** Returns the request of this thread's scope, or null. */
+    static Request currentRequest() {
+        RequestScope scope = CURRENT.get();
+        return scope == null ? null : scope.request;
+    }
+
     /** Reports whether this thread's scope will commit the session. */
     static boolean holds(SessnodeSession session) {
         RequestScope scope = CURRENT.get();

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.catalina.SessionListener;
 import org.apache.catalina.authenticator.Constants;
+import org.apache.catalina.authenticator.SavedRequest;
 import org.apache.catalina.session.StandardSession;
 
 /**
@@ -129,6 +130,7 @@ final class SessnodeSession extends StandardSession {
             if (invalidatesAtCommit) {
                 expire();
             }
+            login.removeStoredPassword(stored.idInCluster());
             stored.commit(lock);
         } catch (SessnodeException e) {
             if (e instanceof SessionEndedException || stored.isAbandoned()) {
@@ -345,7 +347,7 @@ final class SessnodeSession extends StandardSession {
 
     private boolean setStoredNote(String name, Object value) {
         switch (name) {
-            case Constants.FORM_REQUEST_NOTE -> login.setSavedRequest(value);
+            case Constants.FORM_REQUEST_NOTE -> login.setSavedRequest((SavedRequest) value);
             case Constants.SESSION_ID_NOTE -> login.setExpectedId((String) value);
             default -> {
                 return false;

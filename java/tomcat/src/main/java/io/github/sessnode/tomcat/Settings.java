@@ -10,6 +10,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 import org.apache.catalina.Context;
@@ -17,7 +18,8 @@ import org.apache.catalina.Context;
 /** The checked attributes of the Manager element. A wrong one is an {@link IllegalArgumentException} that names it. */
 final class Settings {
     private static final List<String> NAMES = List.of("nodes", "keyFile", "key", "acceptKeyFile", "application", "contextName", "timeout",
-            "durability", "skipPaths", "peekPaths", "lock", "lockWait", "maxCopies", "serialFilter", "unreadable");
+            "durability", "skipPaths", "peekPaths", "lock", "lockWait", "maxCopies", "serialFilter", "unreadable", "principalClasses",
+            "principalAttributes");
 
     final String contextName;
     final Duration timeout;
@@ -28,6 +30,8 @@ final class Settings {
     final int maxCopies;
     final String serialFilter; // null: none
     final Unreadable unreadable;
+    final Set<String> principalClasses;
+    final Set<String> principalAttributes;
 
     private final Map<String, String> values;
     private final Path base;
@@ -49,6 +53,8 @@ final class Settings {
         maxCopies = number("maxCopies", 10_000, 1, 100_000_000, "sessions");
         serialFilter = text("serialFilter", null);
         unreadable = Unreadable.parse(text("unreadable", "skip"));
+        principalClasses = names("principalClasses");
+        principalAttributes = names("principalAttributes");
     }
 
     /** Starts a client. */
@@ -87,6 +93,10 @@ final class Settings {
     private String text(String name, String byDefault) {
         String value = values.getOrDefault(name, "").strip();
         return value.isEmpty() ? byDefault : value;
+    }
+
+    private Set<String> names(String name) {
+        return Set.copyOf(Arrays.asList(text(name, "").split("[,\\s]+")));
     }
 
     private Path file(String name) {

@@ -24,6 +24,8 @@ final class Store {
     final CookieIds ids;
     final Serializer serializer;
     final Serializer loginSerializer;
+    final Principals principals;
+    final SavedRequests savedRequests;
     final SessnodeClient client;
 
     private final ClassLoader loader;
@@ -41,6 +43,8 @@ final class Store {
         Predicate<String> classNames = filter == null ? name -> true : Pattern.compile(filter).asMatchPredicate();
         serializer = new Serializer(loader, classNames, settings.serialFilter);
         loginSerializer = Login.serializer(loader, classNames, settings.serialFilter);
+        principals = new Principals(this);
+        savedRequests = new SavedRequests(this);
         client = settings.connect();
     }
 

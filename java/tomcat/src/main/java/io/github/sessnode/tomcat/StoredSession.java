@@ -77,6 +77,11 @@ final class StoredSession {
         return id;
     }
 
+    /** Returns the id that the session has in the cluster, which differs from {@link #id} until a renewal is committed. */
+    synchronized String idInCluster() {
+        return version == null ? id : version.id();
+    }
+
     /** Changes the id with the next commit. */
     synchronized void renew(String newId) {
         id = newId;
