@@ -6,10 +6,12 @@ import io.github.sessnode.KeyRefusedException;
 import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.UnavailableException;
 import io.github.sessnode.internal.attributes.Serializer;
+import io.github.sessnode.internal.codec.Ids;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import org.springframework.boot.context.properties.bind.BindException;
 import org.springframework.boot.context.properties.bind.BindHandler;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -17,6 +19,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.context.properties.bind.handler.NoUnboundElementsBindHandler;
 import org.springframework.boot.context.properties.source.UnboundElementsSourceFilter;
 import org.springframework.boot.convert.DurationUnit;
+import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
 
@@ -47,7 +50,13 @@ record SessnodeProperties(
     /** Reads the properties. An unknown one is an error, except in the environment and system properties, which others share. */
     static SessnodeProperties of(Environment environment) {
         BindHandler strict = new NoUnboundElementsBindHandler(BindHandler.DEFAULT, new UnboundElementsSourceFilter());
-        return Binder.get(environment).bindOrCreate("sessnode", Bindable.of(SessnodeProperties.class), strict);
+        try {
+            return Binder.get(environment).bindOrCreate("sessnode", Bindable.of(SessnodeProperties.class), strict);
+        } catch (BindException e) {
+            // Boot's own report, and the causes, would show the value, which is the key if only the property's name is wrong.
+            throw new StartException(Ids.printable(e.getMessage() + ": " + NestedExceptionUtils.getMostSpecificCause(e).getMessage()),
+                    "Correct or remove the property.");
+        }
     }
 
     /** Starts a client, and waits until it has reached the cluster. */

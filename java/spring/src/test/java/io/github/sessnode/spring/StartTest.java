@@ -74,6 +74,15 @@ class StartTest {
     }
 
     @Test
+    void aKeyInTheWrongPropertyIsNotShown() {
+        String secret = Server.cluster().key();
+        for (String property : List.of("client-key", "timeout", "durability", "nodes", "key-file", "accept-key-file")) {
+            String said = assertFails("sessnode." + property, nodes, "sessnode." + property + "=" + secret);
+            assertFalse(said.contains(secret.substring(secret.length() - 30)), said);
+        }
+    }
+
+    @Test
     void anUnreachableClusterFailsTheStart() throws IOException {
         try (var silent = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"))) {
             assertFails("correct sessnode.nodes", "sessnode.nodes=127.0.0.1:" + silent.getLocalPort(), key, "sessnode.timeout=20ms",

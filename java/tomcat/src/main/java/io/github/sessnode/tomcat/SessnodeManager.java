@@ -4,7 +4,9 @@ import io.github.sessnode.SessionEndedException;
 import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.SessnodeException;
 import io.github.sessnode.UnavailableException;
+import io.github.sessnode.internal.codec.Ids;
 import jakarta.servlet.SessionTrackingMode;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.catalina.Container;
@@ -149,6 +151,68 @@ public final class SessnodeManager extends ManagerBase {
         if (now != null) {
             now.copies().evictUnused();
         }
+    }
+
+    /**
+     * Ends a session, whichever server has used it. This is an operation of JMX.
+     *
+     * @throws IllegalArgumentException if this context has no such session
+     * @throws UnavailableException if the cluster does not answer
+     */
+    @Override
+    public void expireSession(String id) {
+        Running now = running;
+        if (now == null) {
+            throw stopped();
+        }
+        String storedId = CookieIds.stored(id);
+        Session session = storedId == null ? null : now.copies().load(storedId, false);
+        if (session == null) {
+            throw new IllegalArgumentException("the context \"" + getContext().getName() + "\" has no session " + Ids.shorten(id));
+        }
+        session.expire();
+    }
+
+    // If this server has no copy, Tomcat's versions of the following JMX operations log the whole id, which may be live on another.
+
+    @Override
+    public String getSessionAttribute(String id, String name) {
+        return sessions.containsKey(id) ? super.getSessionAttribute(id, name) : null;
+    }
+
+    @Override
+    public HashMap<String, String> getSession(String id) {
+        return sessions.containsKey(id) ? super.getSession(id) : null;
+    }
+
+    @Override
+    public long getThisAccessedTimestamp(String id) {
+        return sessions.containsKey(id) ? super.getThisAccessedTimestamp(id) : -1;
+    }
+
+    @Override
+    public String getThisAccessedTime(String id) {
+        return sessions.containsKey(id) ? super.getThisAccessedTime(id) : "";
+    }
+
+    @Override
+    public long getLastAccessedTimestamp(String id) {
+        return sessions.containsKey(id) ? super.getLastAccessedTimestamp(id) : -1;
+    }
+
+    @Override
+    public String getLastAccessedTime(String id) {
+        return sessions.containsKey(id) ? super.getLastAccessedTime(id) : "";
+    }
+
+    @Override
+    public long getCreationTimestamp(String id) {
+        return sessions.containsKey(id) ? super.getCreationTimestamp(id) : -1;
+    }
+
+    @Override
+    public String getCreationTime(String id) {
+        return sessions.containsKey(id) ? super.getCreationTime(id) : "";
     }
 
     @Override

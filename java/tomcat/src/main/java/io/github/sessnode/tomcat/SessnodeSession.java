@@ -7,6 +7,7 @@ import io.github.sessnode.SessnodeException;
 import io.github.sessnode.Stamp;
 import io.github.sessnode.internal.attributes.Attributes;
 import io.github.sessnode.internal.attributes.Unreadable;
+import io.github.sessnode.internal.codec.Ids;
 import jakarta.servlet.http.HttpSessionActivationListener;
 import jakarta.servlet.http.HttpSessionEvent;
 import jakarta.servlet.http.HttpSessionListener;
@@ -261,7 +262,10 @@ final class SessnodeSession extends StandardSession {
 
     @Override
     public void setAttribute(String name, Object value, boolean notify) {
-        if (name != null && isValid && store.settings.unreadable == Unreadable.FAIL && values.readable(name) == null) {
+        if (!isValid) { // Tomcat's message has the whole id, and the session may live on in the cluster
+            throw new IllegalStateException("setAttribute: " + this + " has already been invalidated");
+        }
+        if (name != null && store.settings.unreadable == Unreadable.FAIL && values.readable(name) == null) {
             values.remove(name); // Tomcat reads the old value first
         }
         super.setAttribute(name, value, notify);
@@ -342,7 +346,7 @@ final class SessnodeSession extends StandardSession {
 
     @Override
     public String toString() {
-        return "SessnodeSession[" + id.substring(0, 7) + "...]";
+        return "SessnodeSession[" + Ids.shorten(id) + "]";
     }
 
     private boolean setStoredNote(String name, Object value) {

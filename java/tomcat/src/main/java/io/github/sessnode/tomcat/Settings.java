@@ -3,6 +3,7 @@ package io.github.sessnode.tomcat;
 import io.github.sessnode.Durability;
 import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.internal.attributes.Unreadable;
+import io.github.sessnode.internal.codec.Ids;
 import io.github.sessnode.internal.transport.Key;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -133,6 +134,6 @@ final class Settings {
     }
 
     private IllegalArgumentException wrong(String name, String remedy) {
-        return new IllegalArgumentException(name + "=\"" + values.get(name) + "\" is not valid: " + remedy);
+        return new IllegalArgumentException(name + "=\"" + Ids.printable(values.get(name)) + "\" is not valid: " + remedy);
     }
 }

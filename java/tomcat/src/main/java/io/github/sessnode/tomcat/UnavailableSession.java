@@ -1,6 +1,7 @@
 package io.github.sessnode.tomcat;
 
 import io.github.sessnode.SessnodeException;
+import io.github.sessnode.internal.codec.Ids;
 import java.util.Enumeration;
 import org.apache.catalina.Manager;
 import org.apache.catalina.session.StandardSession;
@@ -55,6 +56,11 @@ final class UnavailableSession extends StandardSession {
     @Override
     public void expire(boolean notify) {
         throw cause;
+    }
+
+    @Override
+    public String toString() {
+        return "UnavailableSession[" + Ids.shorten(id) + "]";
     }
 
     private void check() {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.sessnode.Commit;
@@ -261,6 +262,11 @@ final class ContextsTest {
             Visitor other = site.visitor().set(A, "x", 2);
             jmx.invoke(name, "expireSession", new Object[] {other.cookie}, new String[] {String.class.getName()});
             assertEquals(List.of("destroyed {x=2}"), Journal.ends(other));
+
+            Visitor elsewhere = site.visitor().set(B, "x", 3);
+            jmx.invoke(name, "expireSession", new Object[] {elsewhere.cookie}, new String[] {String.class.getName()});
+            assertEquals("no session", elsewhere.get(B, "x"));
+            assertThrows(IllegalArgumentException.class, () -> site.manager(A).expireSession(elsewhere.cookie));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.github.sessnode.internal.attributes;
 
+import io.github.sessnode.internal.codec.Ids;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -72,7 +73,7 @@ public final class Serializer {
             }
             this.pattern = ObjectInputFilter.Config.createFilter(String.join(";", parts));
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("bad deserialization filter \"" + pattern + "\": " + e.getMessage()
+            throw new IllegalArgumentException("bad deserialization filter \"" + Ids.printable(pattern) + "\": " + e.getMessage()
                     + "; write it like \"com.example.**;java.**;!*\"", e);
         }
         depthMax = sets(parts, "maxdepth=") ? Long.MAX_VALUE : DEPTH_MAX;

@@ -1,5 +1,6 @@
 package io.github.sessnode.internal.attributes;
 
+import io.github.sessnode.internal.codec.Ids;
 import java.util.Locale;
 
 /** What {@link Attributes#get} does with a stored value that cannot be deserialized, for example after a deploy. */
@@ -18,8 +19,8 @@ public enum Unreadable {
         try {
             return valueOf(setting.strip().toUpperCase(Locale.ROOT));
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException(
-                    "unknown policy \"" + setting + "\" for unreadable attributes; use skip, fail, quarantine or invalidate", e);
+            throw new IllegalArgumentException("unknown policy \"" + Ids.printable(setting)
+                    + "\" for unreadable attributes; use skip, fail, quarantine or invalidate"); // the cause would repeat the text
         }
     }
 }

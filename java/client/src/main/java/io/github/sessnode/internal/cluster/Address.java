@@ -1,7 +1,6 @@
 package io.github.sessnode.internal.cluster;
 
 import io.github.sessnode.internal.codec.Ids;
-import io.github.sessnode.internal.transport.Key;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Arrays;
@@ -27,7 +26,7 @@ public record Address(String host, int port) {
             throw invalid(text, "put an IPv6 address in brackets, as in [::1]:7946");
         }
         Matcher form = FORM.matcher(isBareIpv6 ? "[" + text + "]" : text);
-        if (!form.matches() || !Key.hideKey(text).equals(text)) {
+        if (!form.matches() || !Ids.hideKey(text).equals(text)) {
             throw invalid(text, "write host:port, such as 10.0.0.1:7946 or [::1]:7946, with commas between nodes");
         }
         int port = form.group(3) == null ? PORT_DEFAULT : Integer.parseInt(form.group(3));
@@ -62,6 +61,6 @@ public record Address(String host, int port) {
     }
 
     private static IllegalArgumentException invalid(String text, String remedy) {
-        return new IllegalArgumentException("invalid node address \"" + Ids.printable(Key.hideKey(text)) + "\": " + remedy);
+        return new IllegalArgumentException("invalid node address \"" + Ids.printable(text) + "\": " + remedy);
     }
 }

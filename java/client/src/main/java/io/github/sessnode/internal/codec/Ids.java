@@ -3,11 +3,14 @@ package io.github.sessnode.internal.codec;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.Base64;
+import java.util.regex.Pattern;
 
 /** Session ids: a tag that decides the slot, a dot, and 132 random bits. */
 public final class Ids {
     private static final int TAG_LENGTH = 6;
     private static final int RANDOM_LENGTH = 22;
+    private static final int SHOWN_LENGTH_MAX = 8;
+    private static final Pattern KEY = Pattern.compile("(?i)(sessnode-(?:cluster|client|app)-)[a-z2-7]{32,}");
     private static final SecureRandom RANDOM = new SecureRandom();
 
     private Ids() {
@@ -19,10 +22,15 @@ public final class Ids {
     }
 
     public static String withTagOf(String id) {
+        return tagOf(id) + randomText().substring(0, RANDOM_LENGTH);
+    }
+
+    /** Returns the tag and the dot, which a session keeps when it gets a new id. */
+    public static String tagOf(String id) {
         if (!isWellFormed(id)) {
             throw new IllegalArgumentException("the id " + shorten(id) + " was not made by newId(), so no other id has its slot");
         }
-        return id.substring(0, TAG_LENGTH + 1) + randomText().substring(0, RANDOM_LENGTH);
+        return id.substring(0, TAG_LENGTH + 1);
     }
 
     public static boolean isWellFormed(String id) {
@@ -54,14 +62,19 @@ public final class Ids {
 
     /** Returns enough of an id to follow it in a log, but not to use it. */
     public static String shorten(String id) {
-        return id == null || id.length() <= 8 ? printable(String.valueOf(id)) : printable(id.substring(0, 8)) + "...";
+        return id == null ? "null" : printable(id.substring(0, Math.min(SHOWN_LENGTH_MAX, id.length() / 3))) + "...";
     }
 
-    /** Replaces control characters, so that text from outside cannot forge a line in a log. */
+    /** Makes text from outside fit for a log: it hides keys, and replaces control characters, which could forge a line. */
     public static String printable(String text) {
         StringBuilder out = new StringBuilder(text.length());
-        text.chars().forEach(c -> out.append(Character.isISOControl(c) ? '?' : (char) c));
+        hideKey(text).chars().forEach(c -> out.append(Character.isISOControl(c) ? '?' : (char) c));
         return out.toString();
+    }
+
+    /** Removes keys from a message, for a key that was typed into the wrong setting. */
+    public static String hideKey(String message) {
+        return KEY.matcher(message).replaceAll("$1... (a key, in the wrong setting)");
     }
 
     private static boolean isBase64Url(char c) {

@@ -1,5 +1,6 @@
 package io.github.sessnode.internal.transport;
 
+import io.github.sessnode.internal.codec.Ids;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -57,7 +58,7 @@ public final class Key {
         try (InputStream in = Files.newInputStream(file)) {
             bytes = in.readNBytes(FILE_BYTES_MAX + 1);
         } catch (IOException e) {
-            throw new IllegalArgumentException("cannot read the key file " + hideKey(file.toAbsolutePath() + ": " + e));
+            throw new IllegalArgumentException("cannot read the key file " + Ids.hideKey(file.toAbsolutePath() + ": " + e));
         }
         if (bytes.length > FILE_BYTES_MAX) {
             throw new IllegalArgumentException("the key file " + file + " has more than " + FILE_BYTES_MAX + " bytes; name the right file");
@@ -96,11 +97,6 @@ public final class Key {
         } catch (GeneralSecurityException e) {
             throw Ed25519.unsupported(e);
         }
-    }
-
-    /** Removes keys from a message, for a key that was typed into the wrong setting. */
-    public static String hideKey(String message) {
-        return message.replaceAll("(?i)(sessnode-(?:cluster|client|app)-)[a-z2-7]{32,}", "$1... (a key, in the wrong setting)");
     }
 
     /** Returns the application of an application key, or null. */
