@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
 
@@ -35,6 +36,8 @@ public final class SessnodeClient implements AutoCloseable {
     private final Cluster cluster;
     private final Events events;
     private final Durability durability;
+    /** Whether the last listing was partial, so that an outage gets one warning. */
+    private final AtomicBoolean listedPartially = new AtomicBoolean();
 
     private SessnodeClient(Cluster cluster, Durability durability) {
         this.durability = durability;
@@ -129,13 +132,41 @@ public final class SessnodeClient implements AutoCloseable {
 
     /**
      * Returns the sorted ids of the live sessions whose attribute {@link #PRINCIPAL} has this value. It has every session that existed
-     * throughout the call, also across a failover, or it fails. In a network partition it lists one side's sessions.
+     * throughout the call, also across a failover, or it fails. While a member is unreachable, which may be the other side of a network
+     * partition, it lists the sessions of the others and logs a warning. To log a user out, call {@link #destroySessionsOf}.
      */
     public List<String> sessionsOf(String principal) {
-        if (principal.isEmpty()) {
-            throw new IllegalArgumentException("the principal is empty");
+        Listing listing = Listing.of(cluster, principal);
+        if (!listedPartially.getAndSet(listing.isPartial()) && listing.isPartial()) {
+            System.getLogger(SessnodeClient.class.getPackageName()).log(System.Logger.Level.WARNING,
+                    "sessnode: lists of a user's sessions may be incomplete, because a cluster member is unreachable");
         }
-        return Listing.sessionsOf(cluster, principal);
+        return listing.sessions();
+    }
+
+    /**
+     * Logs a user out everywhere. It returns when a complete listing shows no session with this {@link #PRINCIPAL}, so it also ends a
+     * session that gets a new id meanwhile. It does not stop a later login, so change the user's credentials first.
+     *
+     * @return the number of sessions that this call is known to have ended; 0 if the user had none
+     * @throws UnavailableException if sessions may remain: the cluster did not answer, a member is unreachable and may hold some, or new
+     *     ones kept appearing. The call can be repeated
+     */
+    public int destroySessionsOf(String principal) {
+        return Logouts.ofUser(this, () -> Listing.of(cluster, principal));
+    }
+
+    /**
+     * Ends what has become of a session that another server may have given a {@linkplain #newIdFor new id}. Call it when a logout finds
+     * that the session is gone. Unrelated ids can begin alike, so an attribute tells whether a session is the same.
+     *
+     * @param held the session as it was last seen, under a {@linkplain #isId well-formed} id
+     * @param marker an attribute that never changes and that tells sessions apart, such as the time of creation. If {@code held} lacks
+     *     it, nothing is ended
+     * @throws UnavailableException if the session may live on
+     */
+    public void destroyRenewed(SessionVersion held, String marker) {
+        Logouts.ofRenewed(this, held.attribute(marker), () -> Listing.withTagOf(cluster, held.id()));
     }
 
     /**

@@ -49,11 +49,16 @@ final class Saver {
         }
     }
 
-    /** Ends a session under the id that it has in the cluster. */
+    /** Ends a session under the id that it has in the cluster, also if another server has given it a new one. */
     void destroy(SessnodeSession session) {
         SessnodeSession.State state = resolved(session);
         if (state.stored() != null) {
-            client.commit(Commit.destroy(state.stored().id()));
+            try {
+                client.commit(Commit.destroy(state.stored().id()).ifStamp(state.stored().stamp()));
+            } catch (ConflictException | SessionEndedException e) {
+                client.commit(Commit.destroy(state.stored().id()));
+                client.destroyRenewed(state.stored(), SessnodeSession.CREATED);
+            }
         }
         session.end();
     }

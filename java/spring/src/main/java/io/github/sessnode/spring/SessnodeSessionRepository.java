@@ -4,6 +4,7 @@ import io.github.sessnode.Attribute;
 import io.github.sessnode.Commit;
 import io.github.sessnode.SessionEndedException;
 import io.github.sessnode.SessnodeClient;
+import io.github.sessnode.UnavailableException;
 import io.github.sessnode.internal.attributes.Attributes;
 import io.github.sessnode.internal.attributes.Serializer;
 import io.github.sessnode.internal.attributes.Unreadable;
@@ -12,7 +13,9 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,11 +25,12 @@ import org.springframework.session.FindByIndexNameSessionRepository;
 
 /**
  * Spring Session's repository on a sessnode cluster, with the index by principal. {@link SessnodeAutoConfiguration} creates it. Its
- * methods throw {@link io.github.sessnode.UnavailableException} if the cluster does not answer.
+ * methods throw {@link UnavailableException} if the cluster does not answer.
  */
 public final class SessnodeSessionRepository implements FindByIndexNameSessionRepository<SessnodeSession> {
     private static final Log LOG = LogFactory.getLog(SessnodeSessionRepository.class);
     private static final int WARNINGS_MAX = 1000;
+    private static final int LISTINGS_MAX = 8;
 
     private final SessnodeClient client;
     private final Serializer serializer;
@@ -101,6 +105,16 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
         }
     }
 
+    /**
+     * Logs a user out everywhere, and returns the number of sessions that it has ended. Unlike {@link #deleteById} for each of the
+     * user's sessions, it also ends one that gets a new id meanwhile, and fails if any may remain.
+     *
+     * @see SessnodeClient#destroySessionsOf
+     */
+    public int deleteByPrincipalName(String name) {
+        return client.destroySessionsOf(Principals.indexed(name));
+    }
+
     /** Returns a user's sessions by id, without extending them. The principal is the only index. */
     @Override
     public Map<String, SessnodeSession> findByIndexNameAndIndexValue(String indexName, String indexValue) {
@@ -109,14 +123,25 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
             return sessions;
         }
         String principal = Principals.indexed(indexValue);
-        for (String id : client.sessionsOf(principal)) {
-            SessnodeSession session = SessnodeClient.isId(id) ? read(id, false) : null;
-            Attribute owner = session == null ? null : session.state().stored().attribute(SessnodeClient.PRINCIPAL);
-            if (owner != null && Arrays.equals(owner.value(), principal.getBytes(StandardCharsets.UTF_8))) { // it may have changed since
-                sessions.put(id, session);
+        Set<String> asked = new HashSet<>();
+        for (int round = 0; round < LISTINGS_MAX; round++) {
+            List<String> ids = client.sessionsOf(principal);
+            sessions.keySet().retainAll(new HashSet<>(ids));
+            boolean complete = true;
+            for (String id : ids) {
+                if (SessnodeClient.isId(id) && asked.add(id)) {
+                    SessnodeSession session = read(id, false);
+                    complete &= session != null; // it may live on under a new id, which only another listing shows
+                    if (session != null && belongsTo(session, principal)) { // its user may have changed since the listing
+                        sessions.put(id, session);
+                    }
+                }
+            }
+            if (complete) {
+                return sessions;
             }
         }
-        return sessions;
+        throw new UnavailableException("the user's sessions get new ids faster than they can be read; try again", false, null);
     }
 
     /** Sets the scope of this thread's request, or with null removes it. It returns the scope before. */
@@ -136,6 +161,11 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
 
     Duration timeout() {
         return timeout;
+    }
+
+    private static boolean belongsTo(SessnodeSession session, String principal) {
+        Attribute owner = session.state().stored().attribute(SessnodeClient.PRINCIPAL);
+        return owner != null && Arrays.equals(owner.value(), principal.getBytes(StandardCharsets.UTF_8));
     }
 
     private SessnodeSession read(String id, boolean access) {

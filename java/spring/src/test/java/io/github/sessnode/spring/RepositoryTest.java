@@ -13,6 +13,7 @@ import io.github.sessnode.Commit;
 import io.github.sessnode.LimitException;
 import io.github.sessnode.SessionVersion;
 import io.github.sessnode.SessnodeClient;
+import io.github.sessnode.UnavailableException;
 import io.github.sessnode.testing.Await;
 import java.time.Duration;
 import java.time.Instant;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
@@ -212,6 +214,50 @@ class RepositoryTest {
             assertNull(repository.findById(odd));
         }
         assertNotNull(repository.findById(id));
+    }
+
+    @Test
+    void deleteByPrincipalNameCountsTheSessions() {
+        String name = "CN=" + "ö".repeat(200);
+        String id = create(session -> session.setAttribute(PRINCIPAL_NAME_INDEX_NAME, name));
+        assertEquals(1, repository.deleteByPrincipalName(name));
+        assertNull(repository.findById(id));
+        assertEquals(0, repository.deleteByPrincipalName(name));
+    }
+
+    @Test
+    void logoutEndsASessionThatAParallelRequestHasRenewed() {
+        String id = create(session -> session.setAttribute(PRINCIPAL_NAME_INDEX_NAME, "max"));
+        RequestScope outer = repository.enter(new RequestScope(List.of(id)));
+        try {
+            repository.findById(id);
+            client.commit(Commit.update(id).renew(SessnodeClient.newIdFor(id)));
+            repository.deleteById(id);
+        } finally {
+            repository.enter(outer);
+        }
+        assertEquals(List.of(), client.sessionsOf("max"));
+    }
+
+    @Test
+    void theIndexDoesNotMissASessionThatGetsNewIds() {
+        String first = create(session -> session.setAttribute(PRINCIPAL_NAME_INDEX_NAME, "ole"));
+        CompletableFuture<Void> renewing = CompletableFuture.runAsync(() -> {
+            String id = first;
+            for (int i = 0; i < 100; i++) {
+                String next = SessnodeClient.newIdFor(id);
+                client.commit(Commit.update(id).renew(next));
+                id = next;
+            }
+        });
+        while (!renewing.isDone()) {
+            try {
+                assertEquals(1, repository.findByPrincipalName("ole").size());
+            } catch (UnavailableException gaveUp) {
+                assertTrue(gaveUp.getMessage().contains("new ids"), gaveUp::getMessage);
+            }
+        }
+        renewing.join();
     }
 
     private String create(Consumer<SessnodeSession> fill) {

@@ -80,8 +80,8 @@ final class RequestScope implements AsyncListener {
     }
 
     /**
-     * Removes the browser's cookie if the session is that of this thread's request. A logout that finds its session gone cannot tell
-     * whether another server has given it a new id, under which the browser would stay logged in.
+     * Removes the browser's cookie if the session is that of this thread's request. A logout that finds its session gone does so,
+     * because in a network partition the other side may have given it a new id, under which the browser would stay logged in.
      */
     static void removeCookie(SessnodeSession session) {
         Request request = holds(session) ? CURRENT.get().request : null;

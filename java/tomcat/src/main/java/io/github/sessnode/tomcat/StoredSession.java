@@ -231,13 +231,12 @@ final class StoredSession {
      * that version picks one of several servers.
      */
     private boolean destroyFirst(SessionVersion known) {
-        Commit destroy = Commit.destroy(known.id());
         Stamp stamp;
         try {
             refresh(known.id()); // the listeners get the last contents
             stamp = send(Commit.update(known.id()).set(INVALIDATED, encodeTime(System.currentTimeMillis()))).stamp();
         } catch (SessnodeException unmarked) {
-            send(destroy); // nodes accept a logout also if the session is full or seems to be gone
+            destroyUnderAnyId(known); // nodes accept a logout also if the session is full or seems to be gone
             return unmarked instanceof UnavailableException e && e.outcomeUnknown(); // the event may have the mark after all
         }
         for (int attempt = 1; attempt < DESTROY_ATTEMPTS; attempt++) {
@@ -249,12 +248,18 @@ final class StoredSession {
                     stamp = refresh(known.id());
                 }
             } catch (SessionEndedException e) {
-                send(destroy);
+                destroyUnderAnyId(known);
                 return false;
             }
         }
-        send(destroy); // parallel commits must not hold up a logout
+        destroyUnderAnyId(known); // parallel commits must not hold up a logout
         return true;
+    }
+
+    /** Destroys the session without a condition, also if another server has given it a new id. */
+    private void destroyUnderAnyId(SessionVersion known) {
+        send(Commit.destroy(known.id()));
+        store.client.destroyRenewed(known, CREATED);
     }
 
     private Stamp refresh(String storedId) {

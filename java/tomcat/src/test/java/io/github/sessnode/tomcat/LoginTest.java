@@ -169,7 +169,7 @@ final class LoginTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void logoutTakesTheCookieOfAParallelChangeOfId(boolean startsAnother) {
+    void logoutEndsTheSessionAfterAParallelChangeOfId(boolean startsAnother) {
         Visitor visitor = PLAIN.visitor().set(A, "user", "ann");
         Pause pause = new Pause();
         var logout = visitor.start(A, (request, response) -> {
@@ -182,8 +182,10 @@ final class LoginTest {
         });
         pause.awaitReached();
         visitor.run(B, (request, response) -> request.changeSessionId());
+        Visitor renewed = visitor.at(PLAIN);
         pause.resume();
         assertEquals(200, logout.join().statusCode());
+        assertEquals("no session", renewed.get(B, "user"));
         assertEquals(1, logout.join().headers().allValues("Set-Cookie").size());
         assertEquals(startsAnother ? "guest" : "no session", visitor.get(B, "user"));
     }

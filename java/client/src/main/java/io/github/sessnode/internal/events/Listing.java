@@ -4,6 +4,7 @@ import io.github.sessnode.SessnodeException;
 import io.github.sessnode.UnavailableException;
 import io.github.sessnode.internal.cluster.Cluster;
 import io.github.sessnode.internal.cluster.Layout;
+import io.github.sessnode.internal.codec.Ids;
 import io.github.sessnode.internal.codec.Reply;
 import io.github.sessnode.internal.codec.SlotList;
 import java.util.ArrayList;
@@ -20,16 +21,22 @@ public final class Listing {
     private static final int REQUESTS_MAX = 64; // at once
     private static final String FORMER = "former:"; // begins the ids of the copies that the Go middleware leaves at a login
 
+    private final Set<String> ids = new TreeSet<>(); // a slot may be answered twice if its primary changes
+    private boolean partial;
+
     private Listing() {
     }
 
-    /** Returns the sorted ids when every slot has answered. */
-    public static List<String> sessionsOf(Cluster cluster, String principal) {
+    /** Returns the listing when every slot has answered. */
+    public static Listing of(Cluster cluster, String principal) {
+        if (principal.isEmpty()) {
+            throw new IllegalArgumentException("the principal is empty");
+        }
+        Listing listing = new Listing();
         Layout layout = cluster.layout();
         int slots = layout.slots();
         BitSet left = new BitSet();
         left.set(0, slots);
-        Set<String> ids = new TreeSet<>(); // a slot may be answered twice if its primary changes
         while (!left.isEmpty()) {
             List<SlotList> requests = new ArrayList<>();
             Set<Long> asked = new HashSet<>();
@@ -42,17 +49,44 @@ public final class Listing {
             for (int i = 0; i < requests.size(); i++) {
                 SlotList request = requests.get(i);
                 Reply reply = await(replies.get(i));
-                ids.addAll(reply.ids());
+                listing.add(reply);
                 while (reply.slots().length == 0 && reply.ids().size() >= SlotList.IDS_MAX) {
                     String last = reply.ids().get(reply.ids().size() - 1);
                     reply = cluster.call(SlotList.ofPrincipal(request.slot(), cluster.application(), principal, last, request.moreSlots()));
-                    ids.addAll(reply.ids());
+                    listing.add(reply);
                 }
                 left.clear(request.slot());
                 left.andNot(Loop.slotsOf(reply, slots));
             }
         }
+        return listing;
+    }
+
+    /** Returns the live ids that begin with the tag of a well-formed id. They are the first in the slot's sorted list after that tag. */
+    public static List<String> withTagOf(Cluster cluster, String id) {
+        String tag = Ids.tagOf(id);
+        Reply reply = cluster.call(SlotList.ofPrincipal(Ids.slotOf(id, cluster.layout().slots()), cluster.application(), "", tag, 0));
+        return reply.ids().stream().filter(other -> other.startsWith(tag)).toList();
+    }
+
+    /** Returns the sorted ids of the sessions. */
+    public List<String> sessions() {
         return ids.stream().filter(id -> !id.startsWith(FORMER)).toList();
+    }
+
+    /** Returns the ids of the copies that the Go middleware has left under former ids. A logout must end them too. */
+    public List<String> copies() {
+        return ids.stream().filter(id -> id.startsWith(FORMER)).toList();
+    }
+
+    /** Reports whether a member is unreachable, and may hold sessions that the listing lacks. */
+    public boolean isPartial() {
+        return partial;
+    }
+
+    private void add(Reply reply) {
+        ids.addAll(reply.ids());
+        partial |= reply.isMemberMissing();
     }
 
     private static Reply await(CompletableFuture<Reply> reply) {
