@@ -75,7 +75,7 @@ peers_beside_release = $(call released,(cd "$$dir/tree" && $(GO) build -o "$$dir
 	bin/peers -from "$$dir" $(1))
 
 .DEFAULT_GOAL := help
-.PHONY: help check static format vet modules vuln lint imports cross race race-in-process race-processes test test-all ci-packages splits hundred replay fuzz bench-micro bench bench-java bench-java-if-possible bench-site bench-tomcat bench-network bench-release bin/peers figures page chaos chaos-ci chaos-network chaos-guard blackouts chaos-mutants compat upgrade-test stored-data-test install-test cover build packages image release package-test container-test deploy-test release-test console-packages console-test applications-packages redis-applications redis-packages redis-test proxy-test direct-test java java-test java-build java-run java-tools tomcats archive-packages archive-test alerts-test alerts-record demo clean
+.PHONY: help check static format vet modules vuln lint imports cross race race-in-process race-processes test test-all ci-packages splits hundred replay fuzz bench-micro bench bench-java bench-java-if-possible bench-site bench-tomcat bench-network bench-release bin/peers figures page chaos chaos-ci chaos-network chaos-guard blackouts chaos-mutants compat compat-jars compat-charts upgrade-test stored-data-test stored-java-sessions install-test cover build packages image release package-test container-test deploy-test release-test console-packages console-test applications-packages redis-applications redis-packages redis-test proxy-test direct-test java java-test java-build java-run java-tools tomcats archive-packages archive-test alerts-test alerts-record demo clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -262,14 +262,31 @@ blackouts: build ## under load, kill all nodes 20 times and cut the power of the
 chaos-mutants: ## remove one protocol rule at a time, and check that a test fails; LAB=1 uses real processes
 	$(GO) run ./chaos/mutants $(if $(LAB),-lab) $(ARGS)
 
-compat: ## check that the API, commands, settings and metrics of every release, or of FROM=REV, still work
+# $(call compat,CHECK) runs a check of tools/compat that needs Helm or Java.
+compat = cd tools/compat && HELM=$(abspath $(HELM)) TOMCATS='$(notdir $(TOMCATS))' $(GO) run . $(1) $(if $(FROM),-from $(FROM))
+
+compat: compat-jars compat-charts ## check that the API, commands, settings, metrics, jars and charts of every release, or of FROM=REV, still work
 	cd tools/compat && $(GO) run . api $(if $(FROM),-from $(FROM))
+
+compat-jars: build bin/java/built bin/japicmp # the part of compat about the jars' API, <Manager> attributes and Spring properties
+	$(call compat,jars)
+
+compat-charts: $(HELM) # the part of compat about Helm values
+	$(call compat,charts)
+
+bin/japicmp: tools/compat/japicmp.xml | java-tools
+	rm -rf $@ $@.part
+	$(MAVEN) --quiet --file $< org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies -DoutputDirectory=$(CURDIR)/$@.part
+	mv $@.part $@
 
 upgrade-test: ## replace the nodes of the newest release, or of FROM=REV or FROM=all, by today's, one at a time, under load: no request may fail
 	cd tools/compat && $(GO) run . upgrade -from $(or $(FROM),newest) $(ARGS)
 
-stored-data-test: archive-packages ## open the disks, archives and exports that the releases, or FROM=REV, write; installs PostgreSQL (apt-get, root)
+stored-data-test: archive-packages stored-java-sessions ## open the disks, archives, exports and Java sessions that the releases, or FROM=REV, write; installs PostgreSQL and a JDK (apt-get, root)
 	cd tools/compat && $(GO) run . data $(if $(FROM),-from $(FROM))
+
+stored-java-sessions: build bin/java/built # the part of stored-data-test that runs Tomcat and Spring Boot
+	$(call compat,java-sessions)
 
 install-test: ## install the last commit as users do: go get each adapter, go install the command, store sessions
 	.ci/install-test
@@ -352,6 +369,11 @@ java-test: java-build ## Checkstyle, JUnit, and real Tomcats and Spring Boot whi
 java-build: java-tools tomcats # the part of java-test that has no deadlines: download, compile, lint
 	$(MAVEN_JAVA) --quiet -Prelease -Dgroups=no-test verify
 	tools/jars $(JAR_VERSION) $(JAR_DATE)
+	@touch bin/java/built
+
+# The checks against releases repeat java-build only after a change. Directories are listed, so that a deleted file is a change too.
+bin/java/built: $(shell find java/*/src/main java/e2e/shop java/e2e/bootshop 2>/dev/null) $(wildcard java/pom.xml java/*/pom.xml java/e2e/*/pom.xml)
+	$(MAKE) java-build
 
 java-run: build # the tests, after java-build; with ALL=1 they need root and an idle machine
 	$(MAVEN_JAVA) $(if $(ALL),-Pall) test

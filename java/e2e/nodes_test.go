@@ -1,6 +1,7 @@
 package e2e_test
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"os"
@@ -51,7 +52,7 @@ func startCluster(t *testing.T, conf localcluster.Config) *nodes {
 	must(t, err)
 	clientKey, err := key.ClientKey()
 	must(t, err)
-	conf.Names, conf.Dir, conf.Binary = localcluster.Names(3), testenv.LogDir(t), filepath.Join(*bin, "sessnode")
+	conf.Names, conf.Dir, conf.Binary = localcluster.Names(3), testenv.LogDir(t), cmp.Or(conf.Binary, filepath.Join(*bin, "sessnode"))
 	n := &nodes{keyFile: write(t, filepath.Join(conf.Dir, "client.key"), clientKey.Text())}
 	conf.Flags = append(conf.Flags, "-key-file", write(t, filepath.Join(conf.Dir, "cluster.key"), key.Text()), "-settle", "1s")
 	n.Cluster, err = localcluster.New(conf)

@@ -148,7 +148,13 @@ func tomcatHome(t *testing.T, major string) string {
 // builtFile returns the path of a file that `make java` has built, whatever its version.
 func builtFile(t *testing.T, name, extension string) string {
 	t.Helper()
-	pattern := filepath.Join(cmp.Or(*jars, filepath.Join(*bin, "java")), name+"-[0-9]*."+extension)
+	return fileIn(t, cmp.Or(*jars, filepath.Join(*bin, "java")), name, extension)
+}
+
+// fileIn returns the path of a file in a directory, whatever its version.
+func fileIn(t *testing.T, dir, name, extension string) string {
+	t.Helper()
+	pattern := filepath.Join(dir, name+"-[0-9]*."+extension)
 	files, err := filepath.Glob(pattern)
 	if err != nil || len(files) != 1 {
 		t.Fatalf("got %q, %v, want one %s: run make java", files, err, pattern)

@@ -11,6 +11,10 @@
 // is no list of expected results: both versions are built from source and asked the same questions. It needs redis-py (Debian's
 // python3-redis) for the text of its lock scripts.
 //
+// jars and charts are the other parts of make compat. They compare the Java API, the attributes of <Manager>, the Spring properties
+// and the Helm values, and allow no exceptions. java-sessions is the part of make stored-data-test that runs Tomcat and Spring Boot.
+// Run these three through make, which builds today's jars and names Helm and the Tomcats in the environment.
+//
 // upgrade replaces the nodes of a release by today's, one at a time and under load. With -events it also does so with consumer
 // groups, and rolls back with a backlog.
 //

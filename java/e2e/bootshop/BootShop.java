@@ -4,6 +4,7 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.boot.web.servlet.ServletRegistrationBean;
 import org.springframework.context.annotation.Bean;
+import shop.Keepsakes;
 import shop.Shop;
 
 /** The shop as a Spring Boot application. Spring Session calls its listener, because that is a bean. */
@@ -21,5 +22,10 @@ public class BootShop {
     @Bean
     ServletRegistrationBean<Shop> registration(Shop shop) {
         return new ServletRegistrationBean<>(shop, "/shop/*");
+    }
+
+    @Bean
+    ServletRegistrationBean<Keepsakes> keepsakes() {
+        return new ServletRegistrationBean<>(new Keepsakes(), "/keepsakes/*");
     }
 }
