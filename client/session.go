@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -88,13 +89,11 @@ func FromContext(ctx context.Context) *Session {
 }
 
 // Destroy logs the visitor out. When the request commits, the session is destroyed permanently on all nodes and the cookie is deleted.
-// Earlier changes in this request are dropped. A later [Set] creates a new session with a new id.
+// Earlier changes in this request are dropped. A later [Set] creates a new session with a new id. If the request carries several ids, all
+// of their sessions are destroyed, because the next request would otherwise use the one that is left.
 func (s *Session) Destroy() error {
 	if s == nil {
 		return ErrNotWrapped
-	}
-	if len(s.carried) > 1 {
-		_ = s.ensureLoaded() // finds out which id is valid; all are destroyed if it fails
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -102,9 +101,7 @@ func (s *Session) Destroy() error {
 	if st.phase == phaseOver {
 		return ErrRequestOver
 	}
-	if !st.discarded {
-		st.toDestroy = append(st.toDestroy, st.idsToDestroy(s.carried)...)
-	}
+	st.toDestroy = append(st.toDestroy, st.idsToDestroy(s.carried)...)
 	s.carried, st.unseen, st.unstored = nil, nil, false
 	st.id, st.former, st.base, st.err, st.missing = "", "", nil, nil, replica.ErrDestroyed
 	st.pending, st.sending, st.tracked = intent{}, intent{}, nil
@@ -112,7 +109,7 @@ func (s *Session) Destroy() error {
 	return nil
 }
 
-// idsToDestroy returns the ids that a logout destroys. If no session was found, these are all ids in the request, because one may
+// idsToDestroy returns the ids that a logout destroys. They include the request's ids that were not found, because those may
 // exist on the other side of a network partition.
 func (st *sessionState) idsToDestroy(carried []string) []string {
 	if st.base == nil {
@@ -122,11 +119,17 @@ func (st *sessionState) idsToDestroy(carried []string) []string {
 	if former, ok := st.base.Get(attrFormer); ok {
 		ids = append(ids, string(former))
 	}
+	for _, id := range carried {
+		if !slices.Contains(ids, id) && !slices.Contains(ids, formerID(id)) {
+			ids = append(ids, id)
+		}
+	}
 	return ids
 }
 
-// Discard drops all of this request's changes, including a Destroy, and ignores a failed load, so that the response is sent as the
-// handler wrote it. Use it in a handler that can work without its session, or that failed halfway.
+// Discard drops all of this request's changes, including an earlier Destroy, and ignores a failed load, so that the response is sent as
+// the handler wrote it. Use it in a handler that can work without its session, or that failed halfway. Later changes are dropped too,
+// but a later Destroy takes effect.
 func (s *Session) Discard() {
 	if s == nil {
 		return

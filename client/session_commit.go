@@ -75,6 +75,9 @@ func (s *Session) commitAll(ctx context.Context) (copies int, err error) {
 			when = nil
 		}
 		copies, err = s.commitOnce(ctx, when)
+		if renews {
+			renews, _ = s.renews() // false if the id was renewed, and it is the move to another place that failed
+		}
 		changed := conditional && unchanged.hasConflict(err)
 		if !changed && !(renews && attempt < 2 && errors.Is(err, replica.ErrDestroyed)) {
 			return copies, err
@@ -105,7 +108,7 @@ func (s *Session) needsCommit() bool {
 }
 
 func (st *sessionState) needsCommit() bool {
-	return !st.discarded && st.err == nil && (len(st.toDestroy) > 0 || st.pending.wanted() || len(st.tracked) > 0)
+	return st.err == nil && (len(st.toDestroy) > 0 || !st.discarded && (st.pending.wanted() || len(st.tracked) > 0))
 }
 
 // isSettled reports whether the request can end without calling the store.
@@ -213,6 +216,9 @@ func (s *Session) commitOnce(ctx context.Context, when *condition) (copies int, 
 	if errors.Is(err, replica.ErrTooLarge) && len(commit.Changes) > len(plain) { // it may fit without the link to the copy
 		commit.Changes = plain
 		stamp, copies, err = s.manager.commit(ctx, commit)
+	}
+	if err == nil && commit.Create {
+		err = s.confirmFormer(ctx, commit.Key.ID)
 	}
 	if err != nil {
 		s.commitFailed(commit, generation)

@@ -33,7 +33,7 @@ func (s *Session) warnIfExtended(r *http.Request) {
 // viewDeferred is makeDeferred for a passive request: it returns the copy without storing it, which takes a commit to the successor. It
 // returns nil if no successor has a deferred copy, since a parallel request may just have stored it.
 func (m *Manager) viewDeferred(ctx context.Context, id string) (*replica.Session, error) {
-	found, err := m.successorsByTag(ctx, id)
+	found, _, err := m.successorsByTag(ctx, id)
 	if err != nil {
 		return nil, err
 	}

@@ -169,20 +169,14 @@ func (s *Session) moveToPlace(ctx context.Context, generation int) error {
 		s.mu.Unlock()
 		return nil
 	}
-	commit, expires := st.commit(s.manager, id), st.commit(s.manager, id)
+	commit := st.commit(s.manager, id)
 	s.mu.Unlock()
-	err := s.moveTo(ctx, place, commit, generation)
-	if err != nil {
+	if err := s.moveTo(ctx, place, commit, generation); err != nil {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		st.idUpdate = idUpdate{}
 		return commitError(id, err)
 	}
-	// Let the old session expire: destroying it would end the former id too. If this commit fails it expires later, and no browser
-	// knows its id.
-	expires.Configure, expires.Lifetime = true, time.Millisecond
-	expires.Changes = []replica.Change{{Name: AttrPrincipal, Delete: true}}
-	_, _ = s.manager.commitMarked(ctx, expires, replica.Change{Name: event.AttrMoved, Value: []byte{1}})
 	return nil
 }
 
@@ -192,7 +186,7 @@ func (s *Session) moveTo(ctx context.Context, place replica.Place, commit *repli
 	if err != nil {
 		return err
 	}
-	from := commit.Key.ID
+	from, expires := commit.Key.ID, *commit
 	if commit.Key.ID, err = place.NewID(rand.Reader); err != nil {
 		return err
 	}
@@ -214,6 +208,14 @@ func (s *Session) moveTo(ctx context.Context, place replica.Place, commit *repli
 	commit.Lifetime = max(time.Millisecond, time.UnixMilli(settings.Deadline).Sub(sent))
 	stamp, err := s.manager.commitMarked(ctx, commit, movedFrom(from))
 	if err != nil {
+		return err
+	}
+	// Let the old session expire: destroying it would end the former id too. If a logout has destroyed it meanwhile, that applies to
+	// the new one. After any other failure it expires later, and no browser knows its id.
+	expires.Configure, expires.Lifetime = true, time.Millisecond
+	expires.Changes = []replica.Change{{Name: AttrPrincipal, Delete: true}}
+	if _, err := s.manager.commitMarked(ctx, &expires, replica.Change{Name: event.AttrMoved, Value: []byte{1}}); errors.Is(err, replica.ErrDestroyed) {
+		s.manager.abandon(ctx, commit.Key.ID)
 		return err
 	}
 	s.committed(commit, generation, sent, stamp)

@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
+	"github.com/sessnode/sessnode/internal/logout"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -51,67 +53,71 @@ func (m *Manager) allOfPrincipal(ctx context.Context, principal string) (listed,
 // isFormer reports whether an id is that of a copy that RenewID has left.
 func isFormer(id string) bool { return strings.HasPrefix(id, formerMark) }
 
-const (
-	destroyAtOnce = 16 // parallel commits
-	destroyRounds = 8  // listings before it gives up
-)
+// destroyAtOnce limits how many sessions are destroyed in parallel.
+const destroyAtOnce = 16
 
-// DestroyByPrincipal logs a principal out everywhere and returns the number of sessions destroyed. It spares keep, which is nil or
+// DestroyByPrincipal logs a principal out everywhere and returns the number of sessions that ended. It spares keep, which is nil or
 // this request's session. It lists again until none is left, so it also catches a session that got a new id meanwhile (see
-// [Session.RenewID]). Sessions created during the call may survive, so change the credentials first.
+// [Session.RenewID]). A login during the call may survive, so change the credentials first.
 //
-// It fails with [ErrPartial], an error from [Manager.ListByPrincipal], or the joined errors of the [Store]. Some sessions may then
-// remain, and the call can be repeated.
+// After any of these errors some sessions may remain, and the call can be repeated:
+//   - [ErrChanged] if it gave up, because the principal's sessions kept getting new ids or new ones kept appearing.
+//   - [ErrPartial] if a member of the cluster is unreachable.
+//   - An error from [Manager.ListByPrincipal], or the joined errors of the [Store].
 func (m *Manager) DestroyByPrincipal(ctx context.Context, principal string, keep *Session) (int, error) {
 	return m.destroyListed(ctx, func() (listed, error) { return m.allOfPrincipal(ctx, principal) }, keep)
 }
 
-// destroyListed destroys the listed sessions except keep until the list is empty.
-func (m *Manager) destroyListed(ctx context.Context, list func() (listed, error), keep *Session) (ended int, err error) {
+// destroyListed destroys the listed sessions except keep until the list stays empty.
+func (m *Manager) destroyListed(ctx context.Context, list func() (listed, error), keep *Session) (int, error) {
+	var ended atomic.Int64
 	partial := false
-	for range destroyRounds {
+	err := logout.Repeat(func() (bool, error) {
 		all, err := list()
 		if err != nil {
-			return ended, err
+			return false, err
 		}
 		ids := all.ids
-		partial = all.partial
+		partial = partial || all.partial
 		if keep != nil {
 			id := keep.exemptFromLogout()
 			ids = slices.DeleteFunc(ids, func(other string) bool { return other == id })
 		}
-		if len(ids) == 0 {
-			break
-		}
-		for _, id := range ids {
-			if !isFormer(id) {
-				ended++
-			}
-		}
-		if err := m.destroyAll(ctx, ids); err != nil {
-			return ended, err
-		}
+		return len(ids) == 0, m.destroyAll(ctx, ids, &ended)
+	})
+	if err == nil && partial {
+		err = ErrPartial
 	}
-	if partial {
-		return ended, ErrPartial
-	}
-	return ended, nil
+	return int(ended.Load()), err
 }
 
-// destroyAll destroys sessions. One that has ended already is not an error.
-func (m *Manager) destroyAll(ctx context.Context, ids []string) error {
+// destroyAll destroys sessions, and counts those that ended. One that has ended already is not an error.
+func (m *Manager) destroyAll(ctx context.Context, ids []string, ended *atomic.Int64) error {
 	failed := make([]error, len(ids))
 	var workers sync.WaitGroup
 	for first := range min(destroyAtOnce, len(ids)) {
 		workers.Go(func() {
 			for i := first; i < len(ids); i += destroyAtOnce {
-				_, _, err := m.commit(ctx, &replica.Commit{Key: replica.Key{App: m.app, ID: ids[i]}, Destroy: true})
-				if err != nil && !replica.Gone(err) {
-					failed[i] = fmt.Errorf("destroy session %s: %w", replica.ShortID(ids[i]), err)
-				}
+				failed[i] = m.destroyCounting(ctx, replica.Key{App: m.app, ID: ids[i]}, ended)
 			}
 		})
 	}
 	workers.Wait()
 	return errors.Join(failed...)
+}
+
+// destroyCounting destroys an id. It counts the session unless that is a copy, has expired, or lives on under a new id.
+func (m *Manager) destroyCounting(ctx context.Context, key replica.Key, ended *atomic.Int64) error {
+	_, _, err := m.commit(ctx, &replica.Commit{Key: key, Destroy: true})
+	switch {
+	case replica.Gone(err), err == nil && isFormer(key.ID):
+		return nil
+	case err != nil:
+		return fmt.Errorf("destroy session %s: %w", replica.ShortID(key.ID), err)
+	}
+	fate, err := logout.FateOf(ctx, m.store, key)
+	if err == nil && fate == logout.Ended {
+		ended.Add(1)
+	}
+	return err
 }

@@ -96,3 +96,82 @@ func TestDestroyByPrincipalFindsRenewed(t *testing.T) {
 		t.Errorf("%d sessions are left, %v", len(ids), err)
 	}
 }
+
+// A logout that a session outruns reports that it gave up, and counts none of the ids that the session left behind.
+func TestDestroyByPrincipalReportsThatItGaveUp(t *testing.T) {
+	store := newSpyStore()
+	m := manager(t, client.ManagerConfig{Store: store})
+	other := manager(t, client.ManagerConfig{Store: store.Store})
+	var thief browser
+	thief.visit(other.Wrap, signIn(t, "zoe"))
+	store.fail = func(_ context.Context, _ *replica.Load, c *replica.Commit) error {
+		if c != nil && !strings.HasPrefix(c.Key.ID, "former:") {
+			thief.visit(other.Wrap, func(_ http.ResponseWriter, s *client.Session) { must(t, s.RenewID()) })
+		}
+		return nil
+	}
+	if n, err := m.DestroyByPrincipal(t.Context(), "zoe", nil); n != 0 || !errors.Is(err, client.ErrChanged) {
+		t.Errorf("got %d, %v, want 0 and ErrChanged", n, err)
+	}
+	store.fail = nil
+	if n, err := m.DestroyByPrincipal(t.Context(), "zoe", nil); n != 1 || err != nil {
+		t.Errorf("repeated: got %d, %v, want 1", n, err)
+	}
+}
+
+// overlookingStore finds nothing in its first list, as when a session moves to a slot that was listed already.
+type overlookingStore struct {
+	*spyStore
+	hasListed bool
+}
+
+func (s *overlookingStore) List(ctx context.Context, l *replica.List) (replica.Result, error) {
+	if !s.hasListed {
+		s.hasListed = true
+		return replica.Result{}, nil
+	}
+	return s.spyStore.List(ctx, l)
+}
+
+func TestDestroyByPrincipalDistrustsOneEmptyList(t *testing.T) {
+	m := manager(t, client.ManagerConfig{Store: &overlookingStore{spyStore: newSpyStore()}})
+	new(browser).visit(m.Wrap, signIn(t, "zoe"))
+	if n, err := m.DestroyByPrincipal(t.Context(), "zoe", nil); n != 1 || err != nil {
+		t.Errorf("got %d, %v, want 1", n, err)
+	}
+}
+
+// Two kinds of renewal create the new session in a commit of their own. A logout just before that commit still ends the session.
+func TestLogoutBeatsARenewalInFlight(t *testing.T) {
+	renew := func(_ http.ResponseWriter, s *client.Session) { must(t, s.RenewID()) }
+	for _, kind := range []string{"under the former id", "to another place"} {
+		t.Run(kind, func(t *testing.T) {
+			store := newSpyStore()
+			m := manager(t, client.ManagerConfig{Store: store, PlaceBy: func(r *http.Request) string { return r.Header.Get("Place") }})
+			var thief browser
+			thief.visit(m.Wrap, signIn(t, "zoe"))
+			if lost := thief; kind == "under the former id" {
+				lost.visit(m.Wrap, renew)
+			} else {
+				thief.header = http.Header{"Place": {"acme"}}
+			}
+			store.fail = func(_ context.Context, _ *replica.Load, c *replica.Commit) error {
+				if c != nil && c.Create && replica.WellFormedID(c.Key.ID) {
+					store.fail = nil
+					_, err := m.DestroyByPrincipal(t.Context(), "zoe", nil)
+					must(t, err)
+				}
+				return nil
+			}
+			if got := thief.visit(m.Wrap, renew).StatusCode; got != http.StatusConflict {
+				t.Errorf("status %d, want %d", got, http.StatusConflict)
+			}
+			if got := thief.shows(t, m); got != over {
+				t.Errorf("the browser finds %s, want %s", got, over)
+			}
+			if ids, err := m.ListByPrincipal(t.Context(), "zoe"); err != nil || len(ids) > 0 {
+				t.Errorf("%d sessions are left, %v", len(ids), err)
+			}
+		})
+	}
+}

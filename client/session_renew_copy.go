@@ -177,6 +177,31 @@ func (s *Session) keepFormer(ctx context.Context, commit *replica.Commit) error 
 	return nil
 }
 
+// confirmFormer runs after the request has created the session id. If that continues the copy under a former id, a logout may have
+// destroyed the copy meanwhile and found no other session, so the new one must not be used.
+func (s *Session) confirmFormer(ctx context.Context, id string) error {
+	s.mu.Lock()
+	former := s.state.former
+	s.mu.Unlock()
+	if former == "" {
+		return nil
+	}
+	m := s.manager
+	_, err := m.load(ctx, &replica.Load{Key: replica.Key{App: m.app, ID: formerID(former)}, Peek: true})
+	switch {
+	case errors.Is(err, replica.ErrDestroyed):
+		m.abandon(ctx, id)
+	case errors.Is(err, replica.ErrNotFound): // an expiry is no logout
+		return nil
+	}
+	return err
+}
+
+// abandon destroys a session whose id no browser will be told. If that fails, the session expires unused.
+func (m *Manager) abandon(ctx context.Context, id string) {
+	_, _, _ = m.commit(ctx, &replica.Commit{Key: replica.Key{App: m.app, ID: id}, Destroy: true})
+}
+
 // linkTo returns the change that names the copy under a former id in a successor.
 func linkTo(id string) replica.Change {
 	return replica.Change{Name: attrFormer, Value: []byte(formerID(id))}
@@ -245,8 +270,8 @@ func (st *sessionState) continueFormer(commit *replica.Commit, now time.Time) {
 // endFormer destroys the copy and the successors of a destroyed session. id is that of the session or of the copy.
 func (m *Manager) endFormer(ctx context.Context, id string, end func(id string) error) error {
 	if m.findsByTag() && !isFormer(id) {
-		found, err := m.successorsByTag(ctx, id)
-		if err != nil || len(found) == 0 { // without a successor no copy is valid
+		found, isCut, err := m.successorsByTag(ctx, id)
+		if err != nil || len(found) == 0 && !isCut { // without a successor no copy is valid
 			return err
 		}
 		for _, next := range found { // successors first: a copy that is made after this is not valid

@@ -101,7 +101,7 @@ func deferredCopy(next *replica.Session, now time.Time) (c formerCopy, ok bool) 
 // makeDeferred creates the copy under a former id if its login has deferred it. The error is replica.ErrDestroyed if
 // no copy can be valid, or there is no room for one.
 func (m *Manager) makeDeferred(ctx context.Context, id string) error {
-	found, err := m.successorsByTag(ctx, id)
+	found, _, err := m.successorsByTag(ctx, id)
 	if err != nil {
 		return err
 	}
@@ -126,16 +126,17 @@ func (m *Manager) makeDeferred(ctx context.Context, id string) error {
 	return nil
 }
 
-// successorsByTag returns the live successors of an id that no request has carried yet.
-func (m *Manager) successorsByTag(ctx context.Context, id string) (found []*replica.Session, err error) {
+// successorsByTag returns the live successors of an id that no request has carried yet. isCut means that there may be others,
+// because too many sessions have the tag. Those were placed by a manager with PlaceBy, which defers no copy.
+func (m *Manager) successorsByTag(ctx context.Context, id string) (found []*replica.Session, isCut bool, err error) {
 	lister, slots, err := listerOf(ctx, m.store)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	tag := replica.Tag(id) + "."
 	listed, err := answer(lister.List(ctx, &replica.List{Slot: replica.SlotOf(id, slots), App: m.app, Prefix: tag, After: tag}))
 	if err != nil {
-		return nil, fmt.Errorf("list sessions: %w", err)
+		return nil, false, fmt.Errorf("list sessions: %w", err)
 	}
 	for _, sibling := range listed.IDs[:min(len(listed.IDs), siblingsMax)] {
 		if !strings.HasPrefix(sibling, tag) { // older nodes ignore the prefix
@@ -146,11 +147,11 @@ func (m *Manager) successorsByTag(ctx context.Context, id string) (found []*repl
 			continue
 		}
 		if err != nil {
-			return nil, err
+			return nil, false, err
 		}
 		if link, linked := next.Get(attrFormer); linked && string(link) == formerID(id) {
 			found = append(found, next)
 		}
 	}
-	return found, nil
+	return found, len(listed.IDs) > siblingsMax, nil
 }

@@ -85,7 +85,7 @@ var diagram = map[string]may{
 		testOurs: []string{"store", "store/archive/archivetest", "internal/archivemodel", "child", "child/localcluster", "client", "node", "replica", "wire"},
 	},
 	"cache":               {ours: []string{"replica"}},
-	"client":              {ours: []string{"internal/histogram", "internal/feed", "replica", "wire", "cache", "internal/collection", "internal/cover", "internal/event", "internal/guard", "internal/sleep", "client/internal/lossless", "internal/redact"}, testOurs: []string{"node", "client/clienttest", "client/internal/adapter"}},
+	"client":              {ours: []string{"internal/histogram", "internal/feed", "replica", "wire", "cache", "internal/collection", "internal/cover", "internal/event", "internal/guard", "internal/sleep", "client/internal/lossless", "internal/redact", "internal/logout"}, testOurs: []string{"node", "client/clienttest", "client/internal/adapter"}},
 	"client/clienttest":   {ours: []string{"client", "replica"}},
 	"admin":               {ours: []string{"internal/tcpport", "internal/unixsock", "internal/exactjson"}},
 	"internal/tcpport":    {},
@@ -93,7 +93,7 @@ var diagram = map[string]may{
 	"internal/quicktcp":   {modules: []string{sysModule}}, // sys: a socket option
 	"internal/userpath":   {},
 	"internal/collection": {ours: []string{"replica"}},
-	"redis":               {ours: []string{"internal/collection", "internal/feed", "internal/quicktcp", "replica", "internal/offheap", "internal/guard", "internal/lua", "internal/userpath", "internal/usertext", "internal/redact"}, modules: []string{syncModule}, testOurs: []string{"client/clienttest", "node", "store/storetest"}},
+	"redis":               {ours: []string{"internal/collection", "internal/feed", "internal/quicktcp", "replica", "internal/offheap", "internal/guard", "internal/lua", "internal/userpath", "internal/usertext", "internal/redact", "internal/logout"}, modules: []string{syncModule}, testOurs: []string{"client/clienttest", "node", "store/storetest"}},
 	"metrics":             {ours: []string{"node", "client", "redis"}, modules: []string{prometheusModule}, testOurs: []string{"replica"}},
 	"store/storetest":     {ours: []string{"store"}},
 	"child":               {},
@@ -109,6 +109,7 @@ var diagram = map[string]may{
 	"chaos/mutants":              {},                             // it builds and runs the others
 	"chaos/control":              {},
 	"internal/guard":             {ours: []string{"replica"}},
+	"internal/logout":            {ours: []string{"replica"}},
 	"internal/lua":               {modules: []string{luaModule}},
 	"internal/event":             {pure: true},
 	"internal/cover":             {ours: []string{"internal/sleep"}},
@@ -133,7 +134,7 @@ var diagram = map[string]may{
 	"tools/alerts":       {anyOfOurs: true},
 	"tools/packages":     {}, // it runs the go command
 	"client/internal/adapter": { // of the adapters, which are modules of their own
-		ours: []string{"client", "replica"}, testOurs: []string{"client/clienttest"},
+		ours: []string{"client", "replica", "internal/logout"}, testOurs: []string{"client/clienttest"},
 	},
 
 	"cmd/sessnode": {anyOfOurs: true, modules: []string{ffModule, progressbarModule}},
@@ -158,7 +159,7 @@ var diagram = map[string]may{
 	cmd + "flagvalue": {ours: []string{cmd + "hostport", "internal/unixsock", "internal/usertext", "node", "redis", "replica", "wire"}},
 	cmd + "hostport":  {ours: []string{cmd + "exit", "node", "wire"}},
 	cmd + "lookup": {
-		ours:     []string{cmd + "exit", "client", "internal/collection", "internal/directory", "internal/event", "internal/usertext", "redis", "replica", "internal/redact"},
+		ours:     []string{cmd + "exit", "client", "internal/collection", "internal/directory", "internal/event", "internal/usertext", "redis", "replica", "internal/redact", "internal/logout"},
 		testOurs: []string{"node", "wire"},
 	},
 	cmd + "remote": {

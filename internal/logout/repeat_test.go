@@ -1,0 +1,30 @@
+package logout
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+func TestRepeat(t *testing.T) {
+	for passes, want := range map[string]error{ // s is a settled pass, u an unsettled one, and f one that fails
+		"ss":                              nil,
+		"ususs":                           nil,
+		"usf":                             replica.ErrUnavailable,
+		strings.Repeat("u", passesMax):    ErrUnsettled,
+		strings.Repeat("us", passesMax/2): ErrUnsettled,
+	} {
+		calls := 0
+		got := Repeat(func() (bool, error) {
+			if calls++; passes[calls-1] == 'f' {
+				return true, replica.ErrUnavailable
+			}
+			return passes[calls-1] == 's', nil
+		})
+		if !errors.Is(got, want) || calls != len(passes) {
+			t.Errorf("%s: got %v after %d passes, want %v after %d", passes, got, calls, want, len(passes))
+		}
+	}
+}
