@@ -80,15 +80,16 @@ func (s *Store) New(r *http.Request, name string) (*sessions.Session, error) {
 	options := *s.Options
 	session.Options, session.IsNew = &options, true
 	var unseen []string
-	for _, id := range carried(r, name) {
+	ids := carried(r, name)
+	for _, id := range ids {
 		found, err := s.target.Look(r.Context(), id)
 		if err != nil {
 			session.ID = id
-			s.origin.set(session, origin{id: id})
+			s.origin.set(session, origin{id: id, carried: ids})
 			return session, fmt.Errorf("gorillastore: load session %q: %w", name, err)
 		}
 		if found.Session != nil && isNamed(found.Session, name) {
-			return session, s.fill(session, id, found.Session)
+			return session, s.fill(session, origin{id: id, carried: ids}, found.Session)
 		}
 		if found.Unseen {
 			unseen = append(unseen, id)
@@ -115,10 +116,10 @@ func carried(r *http.Request, name string) []string {
 }
 
 // fill copies a stored session into session.
-func (s *Store) fill(session *sessions.Session, id string, stored *replica.Session) error {
-	session.ID, session.IsNew = id, false
-	attrs, err := decodeAll(stored, session.Values)
-	s.origin.set(session, origin{id: id, attrs: attrs})
+func (s *Store) fill(session *sessions.Session, from origin, stored *replica.Session) (err error) {
+	session.ID, session.IsNew = from.id, false
+	from.attrs, err = decodeAll(stored, session.Values)
+	s.origin.set(session, from)
 	if err != nil {
 		return fmt.Errorf("gorillastore: load session %q: %w", session.Name(), err)
 	}
@@ -168,13 +169,21 @@ func (s *Store) endUnseen(ctx context.Context, session *sessions.Session) error 
 	return nil
 }
 
-// end destroys the loaded session, even if the handler has cleared its id.
+// end destroys the loaded session, even if the handler has cleared its id. It also destroys the sessions of the request's other cookies
+// with that name, because the next request would use one of them.
 func (s *Store) end(ctx context.Context, session *sessions.Session) error {
-	id := cmp.Or(s.origin.of(session).id, session.ID)
+	from := s.origin.of(session)
+	id := cmp.Or(from.id, session.ID)
 	if id == "" {
 		return nil // it was never saved
 	}
-	return s.target.Destroy(ctx, id)
+	err := s.target.Destroy(ctx, id)
+	for _, other := range from.carried {
+		if other != id {
+			err = errors.Join(err, s.target.Destroy(ctx, other))
+		}
+	}
+	return err
 }
 
 // write creates, changes or renews the session.
@@ -202,7 +211,7 @@ func (s *Store) write(ctx context.Context, session *sessions.Session) error {
 		return err
 	}
 	session.ID = id
-	s.origin.set(session, origin{id: id, attrs: attrs})
+	s.origin.set(session, origin{id: id, attrs: attrs, carried: from.carried})
 	return nil
 }
 
@@ -226,7 +235,8 @@ type origin struct {
 	id    string            // "" if the session is not stored
 	attrs map[string][]byte // encoded values by attribute, without those that cannot be decoded
 
-	unseen []string // if id is "": the request's ids that may exist on the other side of a network partition
+	carried []string // if a session was loaded: all ids in the request's cookies with its name
+	unseen  []string // if id is "": the request's ids that may exist on the other side of a network partition
 }
 
 // diff returns the changes from the origin to values, and the encoded values.

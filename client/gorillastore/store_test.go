@@ -185,6 +185,24 @@ func TestLiveSessionOfSeveralCookiesCounts(t *testing.T) {
 	}
 }
 
+func TestLogoutEndsTheSessionsOfAllCookies(t *testing.T) {
+	g := newRig(t)
+	g.put("user", "ann")
+	second := g.cookie
+	g.cookie = nil
+	g.put("user", "ann")
+	q := g.raw()
+	q.r.AddCookie(second)
+	s, err := g.store.Get(q.r, sessionName)
+	if err != nil {
+		t.Fatal(err)
+	}
+	q.s, s.Options.MaxAge = s, -1
+	if err := q.save(); err != nil || g.under.Sessions() != 0 {
+		t.Errorf("%d sessions are left, %v", g.under.Sessions(), err)
+	}
+}
+
 func TestFirstSaveCreates(t *testing.T) {
 	g := newRig(t)
 	g.holds()

@@ -90,8 +90,8 @@ func (s *Store) DeleteCtx(ctx context.Context, token string) (err error) {
 	return nil
 }
 
-// AllCtx returns the values of all live tokens. It loads one session after the other. Errors: errors.ErrUnsupported for
-// a client.Store that cannot list; otherwise those of the store.
+// AllCtx returns the values of all live tokens. It loads one session after the other. Errors: client.ErrPartial while a member is
+// unreachable; errors.ErrUnsupported for a client.Store that cannot list; otherwise those of the store.
 func (s *Store) AllCtx(ctx context.Context) (map[string][]byte, error) {
 	all, err := s.target.All(ctx)
 	if err != nil {

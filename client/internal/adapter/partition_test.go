@@ -22,6 +22,12 @@ func (c cutOff) Load(ctx context.Context, l *replica.Load) (replica.Result, erro
 	return res, err
 }
 
+func (c cutOff) List(ctx context.Context, l *replica.List) (replica.Result, error) {
+	res, err := c.Store.List(ctx, l)
+	res.Partial = true
+	return res, err
+}
+
 func TestTokenOutOfReachIsNotReportedMissing(t *testing.T) {
 	for emptied, want := range map[bool]error{false: nil, true: client.ErrPartial} {
 		target := Target{Store: cutOff{clienttest.NewStore(), emptied}, App: "test"}
@@ -30,6 +36,9 @@ func TestTokenOutOfReachIsNotReportedMissing(t *testing.T) {
 		}
 		if err := target.Reset(t.Context()); !errors.Is(err, client.ErrPartial) {
 			t.Errorf("reset: got %v, want ErrPartial", err)
+		}
+		if _, err := target.All(t.Context()); !errors.Is(err, client.ErrPartial) {
+			t.Errorf("all: got %v, want ErrPartial", err)
 		}
 	}
 }

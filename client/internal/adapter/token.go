@@ -5,9 +5,12 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
+	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/logout"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -69,9 +72,13 @@ func (t Target) Write(ctx context.Context, token string, value []byte, lifetime 
 }
 
 // All returns the values of all live tokens. It loads one session after the other, which does not count as access.
-// Errors: errors.ErrUnsupported for a store that cannot list; otherwise those of the store.
+// Errors: client.ErrPartial while a member is unreachable, because scs logs a user out everywhere by going through this list;
+// errors.ErrUnsupported for a store that cannot list; otherwise those of the store.
 func (t Target) All(ctx context.Context) (map[string][]byte, error) {
-	ids, err := client.Sessions(ctx, t.Store, t.App, "")
+	ids, partial, err := t.list(ctx)
+	if err == nil && partial {
+		err = client.ErrPartial
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -93,19 +100,59 @@ func (t Target) All(ctx context.Context) (map[string][]byte, error) {
 	return all, nil
 }
 
-// Reset ends every session of the application permanently, including those that the adapter did not create. Errors: client.ErrPartial,
-// and as for All; then some may be left.
+// Reset ends every session of the application permanently, including those that the adapter did not create. A session that begins
+// during the call may survive. Errors: replica.ErrChanged if sessions kept getting new ids, and as for All; then some may be left.
 func (t Target) Reset(ctx context.Context) error {
-	ids, err := client.Sessions(ctx, t.Store, t.App, "")
-	if err != nil {
-		return err
-	}
-	for _, id := range ids {
-		if err := t.Destroy(ctx, id); err != nil {
-			return err
+	anyPartial := false
+	err := logout.Repeat(func() (settled bool, err error) {
+		ids, partial, err := t.list(ctx)
+		if err != nil {
+			return false, err
 		}
+		anyPartial, settled = anyPartial || partial, true
+		for _, id := range ids {
+			if err := t.Destroy(ctx, id); err != nil {
+				return false, err
+			}
+			fate, err := logout.FateOf(ctx, t.Store, replica.Key{App: t.App, ID: id})
+			if err != nil {
+				return false, err
+			}
+			settled = settled && fate != logout.Renewed
+		}
+		return settled, nil
+	})
+	if err == nil && anyPartial {
+		return client.ErrPartial
 	}
-	return t.CheckReach(ctx)
+	return err
+}
+
+// list returns the ids of the application's sessions. partial means that an unreachable member may hold others.
+func (t Target) list(ctx context.Context) (ids []string, partial bool, err error) {
+	lister, ok := t.Store.(client.Lister)
+	if !ok {
+		return nil, false, fmt.Errorf("list sessions: %w by %T", errors.ErrUnsupported, t.Store)
+	}
+	w := &watchedLister{Store: t.Store, Lister: lister}
+	ids, err = client.Sessions(ctx, w, t.App, "")
+	return ids, w.partial.Load(), err
+}
+
+// watchedLister notes whether any answer to a list was partial, which client.Sessions does not tell.
+type watchedLister struct {
+	client.Store
+	client.Lister
+	partial atomic.Bool
+}
+
+// List lists the sessions of one slot.
+func (w *watchedLister) List(ctx context.Context, l *replica.List) (replica.Result, error) {
+	res, err := w.Lister.List(ctx, l)
+	if res.Partial {
+		w.partial.Store(true)
+	}
+	return res, err
 }
 
 // CheckReach returns client.ErrPartial if a member is unreachable.

@@ -1,0 +1,38 @@
+package adapter
+
+import (
+	"context"
+	"errors"
+	"testing"
+
+	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// renewing gives a session a new id just before each of its first commits.
+type renewing struct {
+	*clienttest.Store
+	renewals int
+}
+
+func (r *renewing) Commit(ctx context.Context, c *replica.Commit) (replica.Result, error) {
+	if r.renewals--; r.renewals >= 0 {
+		if res, err := r.Store.Commit(ctx, &replica.Commit{Key: c.Key, Renew: ID(c.Key.ID)}); err != nil {
+			return res, err
+		}
+	}
+	return r.Store.Commit(ctx, c)
+}
+
+func TestResetFollowsNewIDs(t *testing.T) {
+	for renewals, want := range map[int]error{3: nil, 100: replica.ErrChanged} {
+		store := clienttest.NewStore()
+		if err := (Target{Store: store, App: "test"}).Write(t.Context(), "token", []byte("v"), 0); err != nil {
+			t.Fatal(err)
+		}
+		err := Target{Store: &renewing{store, renewals}, App: "test"}.Reset(t.Context())
+		if left := store.Sessions(); !errors.Is(err, want) || err == nil && left > 0 {
+			t.Errorf("%d renewals: got %v with %d sessions left, want %v", renewals, err, left, want)
+		}
+	}
+}
