@@ -93,7 +93,8 @@ func (c GroupConfig) options() event.Options {
 // DeleteGroup deletes a consumer group and the events that wait for it. An empty app is the store's. Close the group's subscriptions
 // first, or they register it again. It is no error if there is no such group.
 //
-// It waits for every slot, and fails, as [Subscribe] does. After an error a part of the group may remain; repeat the call.
+// It waits for every slot, and fails, as [Subscribe] does. It also fails with [ErrPartial] if an unreachable member may still hold the
+// group. After an error a part of the group may remain; repeat the call.
 func DeleteGroup(ctx context.Context, store Store, app, name string) error {
 	g, err := newGroup(store, GroupConfig{App: app, Name: name, Log: slog.New(slog.DiscardHandler)})
 	if err == nil {
@@ -215,6 +216,8 @@ func (g *group) settle(ctx context.Context, c replica.Consume) error {
 		}
 	})
 	switch {
+	case p.left == 0 && c.Delete && p.partial:
+		return ErrPartial
 	case p.left == 0:
 		return nil
 	case p.refusal != nil:
@@ -228,6 +231,7 @@ type settling struct {
 	mu      sync.Mutex // guards the fields below
 	isDone  []bool     // by slot
 	left    int        // slots that are not done
+	partial bool       // see replica.Result.Partial
 	failure error      // the last that may pass
 	refusal error      // one that does not
 }
@@ -242,6 +246,7 @@ func (p *settling) add(res *replica.Result, err error) (isOver bool) {
 	case err != nil:
 		p.refusal = err
 	case res.Consumed.Unfinished == 0:
+		p.partial = p.partial || res.Partial
 		for _, slot := range res.Slots {
 			if int(slot) < len(p.isDone) && !p.isDone[slot] {
 				p.isDone[slot], p.left = true, p.left-1

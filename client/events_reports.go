@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -66,6 +67,8 @@ func (r *reporter) add(o outcome) {
 	queue, isSending := r.waiting[o.slot]
 	if len(queue) < replica.ConsumeMax {
 		r.waiting[o.slot] = append(queue, o)
+	} else if o.isDone {
+		r.unsent, r.failure = r.unsent+1, cmp.Or(r.failure, error(ErrOverloaded))
 	}
 	if !isSending {
 		r.sending.Go(func() { r.send(o.slot) })

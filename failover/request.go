@@ -44,6 +44,7 @@ func (c *Core) request(now replica.Instant, slot uint32, q request, fx *replica.
 	}
 	if l := q.List; l != nil && l.Consume != nil && !l.Consume.Reports() {
 		c.consume(now, q.token, l, fx)
+		c.markPartial(now, slot, q, fx)
 		return
 	}
 	if !q.List.Waits() {

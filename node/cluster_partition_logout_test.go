@@ -49,6 +49,9 @@ func TestHandlersEndSessionsThatTheirSideLacks(t *testing.T) {
 		if _, err := m.DestroyByPrincipal(t.Context(), "ann", nil); !errors.Is(err, client.ErrPartial) {
 			t.Errorf("logout everywhere in the partition: %v, want ErrPartial", err)
 		}
+		if err := client.DeleteGroup(t.Context(), c.nodes[0].node, "", "audit"); !errors.Is(err, client.ErrPartial) {
+			t.Errorf("deleting a group in the partition: %v, want ErrPartial", err)
+		}
 		c.net.Heal()
 		c.wait(30 * time.Second)
 		time.Sleep(5 * time.Second)
