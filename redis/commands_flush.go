@@ -2,9 +2,13 @@ package redis
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
+
+	"github.com/sessnode/sessnode/internal/logout"
+	"github.com/sessnode/sessnode/replica"
 )
 
 var flushCommands = []command{
@@ -15,37 +19,55 @@ var flushCommands = []command{
 // flushWorkers is how many keys a flush deletes at a time.
 const flushWorkers = 64
 
+// The errors of a flush that cannot tell whether it has deleted all keys.
+const (
+	errFlushPartial   replyError = "ERR a member is unreachable and may hold keys: flush again when 'sessnode status' shows none missing"
+	errFlushUnsettled replyError = "TRYAGAIN sessions kept getting new ids during the flush"
+)
+
 // flush deletes the application's keys in the databases [first, end), each as DEL does. ASYNC waits too, because in Redis the keys are gone
 // for all clients once it has replied.
 func flush(ctx context.Context, r *request, first, end int) error {
 	if len(r.args) > 1 || len(r.args) == 1 && lower(r.args[0]) != "sync" && lower(r.args[0]) != "async" {
 		return errSyntax
 	}
-	var deleted atomic.Int64
-	for database := first; database < end; database++ {
-		own := request{conn: r.conn, command: r.command, app: r.app, database: database}
-		if err := own.deleteAll(ctx, &deleted); err != nil && deleted.Load() > 0 {
-			return unknownOutcome{fmt.Errorf("%d keys were deleted and others may be left, repeat the command: %w", deleted.Load(), err)}
-		} else if err != nil {
-			return err
-		}
+	f := &flusher{by: r, listing: r.listing()}
+	// It lists all sessions, because nodes of c7ba9cac take fewer of them for keys, and a failed transaction may have yet to create a key.
+	f.listing.first, f.listing.end, f.listing.all = first, end, true
+	err := logout.Repeat(func() (bool, error) { return f.pass(ctx) })
+	switch {
+	case errors.Is(err, logout.ErrUnsettled):
+		err = errFlushUnsettled
+	case err == nil && f.listing.partial:
+		err = errFlushPartial
+	}
+	if deleted := f.deleted.Load(); err != nil && deleted > 0 {
+		return unknownOutcome{fmt.Errorf("%d keys were deleted and others may be left, repeat the command: %w", deleted, err)}
 	}
 	r.reply.ok()
-	return nil
+	return err
 }
 
-// deleteAll deletes the keys of the database, and counts them. It stops at the first error.
-func (r *request) deleteAll(ctx context.Context, deleted *atomic.Int64) error {
+// flusher is one flush while it runs.
+type flusher struct {
+	by      *request
+	listing *listing
+	deleted atomic.Int64 // keys
+	escaped atomic.Bool  // in the current pass, a listed session got a new id before it was deleted
+}
+
+// pass lists the keys and deletes them; see [logout.Repeat]. It stops at the first error.
+func (f *flusher) pass(ctx context.Context) (settled bool, err error) {
 	going, stop := context.WithCancelCause(ctx) // deletions in flight run under ctx, so that their outcome is known
 	defer stop(nil)
 	var workers sync.WaitGroup
 	room := make(chan struct{}, flushWorkers)
-	err := r.slots(ctx, func(ids []string) error {
+	err = f.listing.slots(ctx, func(ids []string) error {
 		for i := 0; i < len(ids) && going.Err() == nil; i++ {
 			room <- struct{}{}
 			workers.Go(func() {
 				defer func() { <-room }()
-				if err := r.deleteID(ctx, ids[i], deleted); err != nil {
+				if err := f.deleteID(ctx, ids[i]); err != nil {
 					stop(err)
 				}
 			})
@@ -54,21 +76,31 @@ func (r *request) deleteAll(ctx context.Context, deleted *atomic.Int64) error {
 	})
 	workers.Wait()
 	if err != nil {
-		return err
+		return false, err
 	}
-	return context.Cause(going)
+	return !f.escaped.Swap(false), context.Cause(going)
 }
 
-// deleteID deletes the key whose session has an id, unless it has ended meanwhile.
-func (r *request) deleteID(ctx context.Context, id string, deleted *atomic.Int64) error {
+// deleteID deletes the key whose session has an id. If the id has ended meanwhile, it notes whether the session has a new one.
+func (f *flusher) deleteID(ctx context.Context, id string) error {
+	database, _, _, _ := nameOf(id) // the listing has checked the id
+	r := &request{conn: f.by.conn, command: f.by.command, app: f.by.app, database: database}
 	var l keyList
-	if err := l.add(ctx, r, []string{id}); err != nil || len(l.keys) == 0 {
+	err := l.add(ctx, r, []string{id})
+	existed := false
+	if err == nil && len(l.keys) > 0 {
+		err = r.conn.server.do(ctx, r.name([]byte(l.keys[0])), &step{by: r, access: writes, apply: func(v *value) { existed = v.remove() }})
+	}
+	if err != nil {
 		return err
 	}
-	existed := false
-	err := r.conn.server.do(ctx, r.name([]byte(l.keys[0])), &step{by: r, access: writes, apply: func(v *value) { existed = v.remove() }})
-	if err == nil && existed {
-		deleted.Add(1)
+	if existed {
+		f.deleted.Add(1)
+		return nil
+	}
+	fate, err := logout.FateOf(ctx, f.listing.store, replica.Key{App: r.app, ID: id})
+	if fate == logout.Renewed {
+		f.escaped.Store(true)
 	}
 	return err
 }

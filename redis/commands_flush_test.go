@@ -2,9 +2,11 @@ package redis
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/replica"
@@ -71,4 +73,61 @@ func TestFlushReportsThatItDidNotFinish(t *testing.T) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
+}
+
+// renewingStore gives the listed sessions new ids right after each of its first lists.
+type renewingStore struct {
+	*clienttest.Store
+	renewals int
+}
+
+func (s *renewingStore) List(ctx context.Context, l *replica.List) (replica.Result, error) {
+	res, err := s.Store.List(ctx, l)
+	if err != nil || l.Count || l.Listen != nil {
+		return res, err
+	}
+	for _, id := range res.IDs {
+		if s.renewals--; s.renewals >= 0 {
+			_, err = s.Commit(ctx, &replica.Commit{Key: replica.Key{App: l.App, ID: id}, Renew: fmt.Sprintf("tagtag.%022d", s.renewals)})
+		}
+	}
+	return res, err
+}
+
+func TestFlushFollowsNewIDs(t *testing.T) {
+	for renewals, want := range map[int]string{3: "OK", 100: string(errFlushUnsettled)} {
+		store := &renewingStore{clienttest.NewStore(), renewals}
+		c := dial(t, serveTest(t, Config{Store: store}))
+		c.transcript("HSET tagtag.aaaaaaaaaaaaaaaaaaaaaa user ann → 1")
+		if got := c.do("FLUSHALL"); got != want || got == "OK" && store.Sessions() > 0 {
+			t.Errorf("%d renewals: got %q with %d sessions left, want %q", renewals, got, store.Sessions(), want)
+		}
+	}
+}
+
+// The copy is destroyed, not left to expire, so that a login in flight can tell that it was logged out.
+func TestFlushDestroysTheCopyUnderAFormerID(t *testing.T) {
+	store, key := clienttest.NewStore(), replica.Key{App: "shop", ID: "former:" + strings.Repeat("a", 43)}
+	user := []replica.Change{{Name: replica.AttrPrincipal, Value: []byte("ann")}}
+	if _, err := store.Commit(t.Context(), &replica.Commit{Key: key, Create: true, Changes: user, Idle: time.Hour, Lifetime: time.Minute}); err != nil {
+		t.Fatal(err)
+	}
+	dial(t, serveTest(t, Config{Store: store, App: key.App})).transcript("FLUSHALL → OK")
+	if _, err := store.Load(t.Context(), &replica.Load{Key: key}); !errors.Is(err, replica.ErrDestroyed) {
+		t.Errorf("got %v, want ErrDestroyed", err)
+	}
+}
+
+func TestFlushInAPartitionIsNoSuccess(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.play(t, []partitionCase{{prefix: "key"}}, func(partitionCase) string { return loginAt1 })
+		c.isolateFirst()
+		for _, door := range c.doors[:2] {
+			if got := door.dial(t).do("FLUSHALL"); !strings.HasSuffix(got, string(errFlushPartial)) {
+				t.Errorf("got %q, want %q", got, errFlushPartial)
+			}
+		}
+		c.heal(t)
+		c.doors[0].dial(t).transcript("FLUSHALL → OK\nDBSIZE → 0")
+	})
 }

@@ -34,6 +34,20 @@ type keyList struct {
 	sizeBytes int
 }
 
+// listing lists the session ids of an application's keys, by slot.
+type listing struct {
+	store      Store
+	app        string
+	first, end int  // the databases are [first, end)
+	all        bool // sessions that are no keys are listed too
+	partial    bool // an answer was partial; see replica.Result.Partial
+}
+
+// listing returns a listing of the keys in the request's database.
+func (r *request) listing() *listing {
+	return &listing{store: r.conn.server.conf.Store, app: r.app, first: r.database, end: r.database + 1}
+}
+
 // scan lists whole slots, so that the cursor is the next slot and any node can continue from it.
 func scan(ctx context.Context, r *request) error {
 	cursor, ok := parseCursor(string(r.args[0]))
@@ -45,7 +59,7 @@ func scan(ctx context.Context, r *request) error {
 	if err != nil {
 		return err
 	}
-	bySlot, next, err := r.page(ctx, cursor, int(min(max(count, scanLeast), keysMax)))
+	bySlot, next, err := r.listing().page(ctx, cursor, int(min(max(count, scanLeast), keysMax)))
 	if err != nil {
 		return err
 	}
@@ -106,7 +120,7 @@ func keys(ctx context.Context, r *request) (err error) {
 	if l.glob, err = compileGlob(string(r.args[0]), false); err != nil {
 		return err
 	}
-	err = r.slots(ctx, func(ids []string) error {
+	err = r.listing().slots(ctx, func(ids []string) error {
 		err := l.add(ctx, r, ids)
 		if len(l.keys) > keysMax || l.sizeBytes > keysBytesMax {
 			return errTooManyKeys
@@ -133,7 +147,7 @@ func (r *request) streamTexts(all []string) error {
 // databaseSize is DBSIZE. It lists the keys because, unlike a census, that excludes those that have just expired.
 func databaseSize(ctx context.Context, r *request) error {
 	count := 0
-	err := r.slots(ctx, func(ids []string) error {
+	err := r.listing().slots(ctx, func(ids []string) error {
 		count += len(ids)
 		return nil
 	})
@@ -141,10 +155,10 @@ func databaseSize(ctx context.Context, r *request) error {
 	return err
 }
 
-// slots calls do with the ids of the database's sessions, slot by slot.
-func (r *request) slots(ctx context.Context, do func(ids []string) error) error {
+// slots calls do with the listed ids, slot by slot.
+func (l *listing) slots(ctx context.Context, do func(ids []string) error) error {
 	for at := uint64(0); ; {
-		bySlot, next, err := r.page(ctx, at, keysMax)
+		bySlot, next, err := l.page(ctx, at, keysMax)
 		for i := 0; i < len(bySlot) && err == nil; i++ {
 			err = do(bySlot[i])
 		}
@@ -193,10 +207,10 @@ func (l *keyList) add(ctx context.Context, r *request, ids []string) error {
 
 func (l *keyList) matches(key string) bool { return l.glob == nil || l.glob.matches(key) }
 
-// page returns the database's session ids by slot, starting at from, and the next slot, which is 0 after the last. It adds slots until it
+// page returns the listed ids by slot, starting at from, and the next slot, which is 0 after the last. It adds slots until it
 // has least ids.
-func (r *request) page(ctx context.Context, from uint64, least int) (bySlot [][]string, next uint64, err error) {
-	slots, err := r.conn.server.conf.Store.Slots(ctx)
+func (l *listing) page(ctx context.Context, from uint64, least int) (bySlot [][]string, next uint64, err error) {
+	slots, err := l.store.Slots(ctx)
 	if err != nil || from >= uint64(slots) {
 		return nil, 0, err
 	}
@@ -204,7 +218,7 @@ func (r *request) page(ctx context.Context, from uint64, least int) (bySlot [][]
 	answered := make([]bool, slots)
 	for next = from; next < uint64(slots) && least > 0; next++ {
 		if !answered[next] {
-			if err := r.list(ctx, uint32(next), bySlot, answered); err != nil {
+			if err := l.list(ctx, uint32(next), bySlot, answered); err != nil {
 				return nil, 0, err
 			}
 		}
@@ -214,14 +228,15 @@ func (r *request) page(ctx context.Context, from uint64, least int) (bySlot [][]
 }
 
 // list lists one slot, and the slots after it that the same node can answer for at once.
-func (r *request) list(ctx context.Context, slot uint32, bySlot [][]string, answered []bool) error {
+func (l *listing) list(ctx context.Context, slot uint32, bySlot [][]string, answered []bool) error {
 	slots := len(bySlot)
-	page := replica.List{Slot: slot, App: r.app, MoreSlots: uint32(slots) - 1 - slot, NonEmpty: true}
+	page := replica.List{Slot: slot, App: l.app, MoreSlots: uint32(slots) - 1 - slot, NonEmpty: !l.all}
 	for !answered[slot] {
-		res, err := r.conn.server.conf.Store.List(ctx, &page)
+		res, err := l.store.List(ctx, &page)
 		if err != nil {
 			return err
 		}
+		l.partial = l.partial || res.Partial
 		complete := map[uint32]bool{slot: true}
 		for _, other := range res.Slots {
 			if int(other) < slots && !answered[other] {
@@ -230,7 +245,7 @@ func (r *request) list(ctx context.Context, slot uint32, bySlot [][]string, answ
 		}
 		for _, id := range res.IDs {
 			database, _, _, ok := nameOf(id)
-			if at := replica.SlotOf(id, slots); ok && database == r.database && complete[at] {
+			if at := replica.SlotOf(id, slots); ok && l.first <= database && database < l.end && complete[at] {
 				bySlot[at] = append(bySlot[at], id)
 			}
 		}
