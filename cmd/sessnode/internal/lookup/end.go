@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -13,6 +12,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/internal/directory"
 	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/logout"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -112,9 +112,6 @@ type Logout struct {
 	Partial bool           // a member is unreachable, and may hold other sessions
 }
 
-// listingsMax bounds how often EndUser lists a user's sessions.
-const listingsMax = 8
-
 // EndUser ends a user's sessions, and the copies under their former ids. It lists them until none is left, so it also catches one that
 // got a new id meanwhile. The result is valid beside an error.
 func (f *Finder) EndUser(ctx context.Context, user string) (Logout, error) {
@@ -125,12 +122,12 @@ func (f *Finder) EndUser(ctx context.Context, user string) (Logout, error) {
 	}
 	var mu sync.Mutex // guards done.Ended and survivor
 	var survivor error
-	for range listingsMax {
+	err = logout.Repeat(func() (bool, error) {
 		keys, partial, err := directory.KeysOfUser(ctx, f.client, apps, user)
 		if done.Partial = done.Partial || partial; err != nil {
-			return done, err
+			return false, err
 		} else if len(keys) == 0 {
-			return done, survivor
+			return true, nil
 		}
 		err = directory.Each(len(keys), func(i int) error {
 			m, wasLive, err := f.endListed(ctx, keys[i])
@@ -143,11 +140,15 @@ func (f *Finder) EndUser(ctx context.Context, user string) (Logout, error) {
 			}
 			return err
 		})
-		if err != nil {
-			return done, err
-		}
+		return false, err
+	})
+	switch {
+	case errors.Is(err, logout.ErrUnsettled):
+		return done, errors.New("the user kept getting new sessions during the logout: block the account, then repeat the command")
+	case err != nil:
+		return done, err
 	}
-	return done, fmt.Errorf("the user got new sessions %d times during the logout: block the account, then repeat the command", listingsMax)
+	return done, survivor
 }
 
 // endListed ends a session from a list. wasLive is false if it has expired, got a new id or been ended by somebody else since.
