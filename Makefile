@@ -24,6 +24,10 @@ JAR_DATE    := 2026-01-01T00:00:00Z
 SUDO        := $(shell [ "$$(id -u)" = 0 ] || echo sudo -n)
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.9.0
+# Packages, images and releases are built with this Go, and `make vuln` checks its standard library. The go command downloads it as a module.
+# TOOLCHAIN=local uses the installed Go instead.
+TOOLCHAIN   ?= go1.27.3
+RELEASE_GO   = GOTOOLCHAIN=$(TOOLCHAIN) $(GO)
 # Another Helm may be named, as in HELM=/usr/local/bin/helm.
 HELM        ?= bin/helm-4.2.0
 
@@ -98,8 +102,8 @@ modules: ## compare the downloaded modules with go.sum
 # The Go team also publishes its vulnerability database as a module, so this works wherever a Go module proxy does.
 vuln: VULNDB = file://$(shell $(GO) mod download -json golang.org/x/vulndb@latest | sed -n 's/.*"Dir": "\(.*\)",/\1/p')/data/osv
 vuln: ## look for known vulnerabilities in reachable code; VULNDB=https://vuln.go.dev asks the live database
-	$(GO) run $(GOVULNCHECK) -db $(VULNDB) ./...
-	$(call nested,$(GO) run $(GOVULNCHECK) -db $(VULNDB) ./...)
+	$(RELEASE_GO) run $(GOVULNCHECK) -db $(VULNDB) ./...
+	$(call nested,$(RELEASE_GO) run $(GOVULNCHECK) -db $(VULNDB) ./...)
 
 lint: ## staticcheck, configured in staticcheck.conf; the first run downloads it
 	$(GO) run $(STATICCHECK) ./...
@@ -299,23 +303,23 @@ build: ## the static binary bin/sessnode
 	$(GO) build -o bin/sessnode ./cmd/sessnode
 
 packages: ## build archives, .deb, .rpm and checksums of the last commit in bin/packages; for example PLATFORMS=linux/amd64
-	$(GO) run ./tools/packages $(if $(PLATFORMS),-platforms $(PLATFORMS)) packages
+	$(RELEASE_GO) run ./tools/packages $(if $(PLATFORMS),-platforms $(PLATFORMS)) packages
 
 image: ## an OCI image of the last commit, in bin/packages
-	$(GO) run ./tools/packages -platforms '$(if $(PLATFORMS),$(PLATFORMS),linux/amd64,linux/arm64)' image
+	$(RELEASE_GO) run ./tools/packages -platforms '$(if $(PLATFORMS),$(PLATFORMS),linux/amd64,linux/arm64)' image
 
 release: ## prepare VERSION=v0.1.0 in bin/release without publishing it: module tags, notes, packages, image, jars
-	PLATFORMS='$(PLATFORMS)' tools/release '$(VERSION)'
+	GOTOOLCHAIN=$(TOOLCHAIN) PLATFORMS='$(PLATFORMS)' tools/release '$(VERSION)'
 
 package-test: ## install the .deb on this machine over one with the last release, run its service, remove it; needs Debian and root
 	rm -rf bin/package-test
-	$(GO) run ./tools/packages -out bin/package-test -platforms linux/$$($(GO) env GOARCH) packages
+	$(RELEASE_GO) run ./tools/packages -out bin/package-test -platforms linux/$$($(GO) env GOARCH) packages
 	$(call released,(cd "$$dir/tree" && $(GO) build -o "$$dir/sessnode" ./cmd/sessnode) && \
 		$(SUDO) .ci/package-test bin/package-test/*.deb "$$dir/sessnode" "$$dir/tree/deploy/systemd/sessnode.service")
 
 container-test: ## run the image and, under systemd, the service of the .deb, in containers; needs root, and skopeo, umoci and runc, which Debian has
 	rm -rf bin/container-test
-	$(GO) run ./tools/packages -out bin/container-test -platforms linux/$$($(GO) env GOARCH) packages image
+	$(RELEASE_GO) run ./tools/packages -out bin/container-test -platforms linux/$$($(GO) env GOARCH) packages image
 	$(SUDO) .ci/image-test bin/container-test/*-image.tar
 	$(SUDO) .ci/service-test bin/container-test/*.deb
 
