@@ -203,9 +203,8 @@ var diagram = map[string]may{
 	cmd + "storage": {ours: []string{cmd + "exit", cmd + "secret", "store", "store/archive", "store/archive/postgres"}},
 	cmd + "transfer": {
 		ours: []string{
-		"internal/directory", "internal/durable",
 			cmd + "cli", cmd + "display", cmd + "exit", cmd + "flagvalue", cmd + "remote", cmd + "secret",
-			"client", "redis", "replica", "store", "wire",
+			"client", "internal/directory", "internal/durable", "redis", "replica", "store", "wire",
 		},
 	},
 	cmd + "waitsafe": {ours: []string{cmd + "display", cmd + "exit", cmd + "remote", "client", "node"}},
