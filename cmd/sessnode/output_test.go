@@ -23,9 +23,9 @@ import (
 
 	"github.com/peterbourgon/ff/v3/ffcli"
 
-	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/internal/directory"
