@@ -101,7 +101,8 @@ modules: ## compare the downloaded modules with go.sum
 
 # The Go team also publishes its vulnerability database as a module, so this works wherever a Go module proxy does.
 vuln: VULNDB = file://$(shell $(GO) mod download -json golang.org/x/vulndb@latest | sed -n 's/.*"Dir": "\(.*\)",/\1/p')/data/osv
-vuln: ## look for known vulnerabilities in reachable code; VULNDB=https://vuln.go.dev asks the live database
+vuln: NESTED = $(dir $(wildcard client/*store/go.mod))
+vuln: ## look for known vulnerabilities in the modules that users get; VULNDB=https://vuln.go.dev asks the live database
 	$(RELEASE_GO) run $(GOVULNCHECK) -db $(VULNDB) ./...
 	$(call nested,$(RELEASE_GO) run $(GOVULNCHECK) -db $(VULNDB) ./...)
 
