@@ -47,7 +47,9 @@ func checkData(v *versions) error {
 			}})
 		}
 		add("disk with cold sessions", 1, (*storedData).openColdDisk)
-		add("disk of a killed node", 1, (*storedData).openKilledDisk)
+		if release.hasEvents { // in 063ccd0, the logout of awaitSaved does not show that earlier changes are saved
+			add("disk of a killed node", 1, (*storedData).openKilledDisk)
+		}
 		add("disks", 2, (*storedData).openDisks)
 		add("directory archive", 1, (*storedData).openDirectoryArchive)
 		add("PostgreSQL archive", 1, func(d *storedData) error { return d.openPostgresArchive(postgresBin) })
@@ -115,9 +117,11 @@ func (d *storedData) openKilledDisk() error {
 	return d.open(flags)
 }
 
-// awaitSaved returns when the disk of a single node has all changes so far. A logout waits for a save, which includes them all.
+// awaitSaved returns when the disk of a single node has all changes so far. A crash may lose the last second, so it lets that
+// pass. Then it ends a session, because a logout waits for a save even if the machine is too busy to keep that schedule.
 func awaitSaved(n *node) error {
 	const diskWait = 2 * time.Second // after which a logout is answered without the disk
+	time.Sleep(time.Second)
 	return n.await(func() error {
 		key, began := expressKey(rand.Text()), time.Now()
 		if err := errors.Join(n.expect("+OK", "SET", key, "x"), n.expect(":1", "DEL", key)); err != nil {
