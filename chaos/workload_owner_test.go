@@ -28,6 +28,11 @@ func (r register) List(_ context.Context, l *replica.List) (res replica.Result, 
 	return res, nil
 }
 
+// Load is asked only why a session has ended, which the register does not know.
+func (register) Load(context.Context, *replica.Load) (replica.Result, error) {
+	return replica.Result{}, replica.ErrDestroyed
+}
+
 func (r register) Commit(_ context.Context, c *replica.Commit) (replica.Result, error) {
 	if delete(r.principals, c.Key.ID); c.Create {
 		r.principals[c.Key.ID] = string(c.Changes[0].Value)
