@@ -84,8 +84,10 @@ EXAMPLES
 			_, release := signal.NotifyContext(context.Background(), syscall.SIGPIPE)
 			defer release()
 			err = printEvents(ctx, std, c, group, *wholeIDs)
-			if isTemporary {
-				err = cmp.Or(err, deleteGroup(context.WithoutCancel(ctx), std, c, group.Name, conn.Timeout))
+			if isTemporary { // On an unreachable member, the group expires by itself.
+				if failed := deleteGroup(context.WithoutCancel(ctx), std, c, group.Name, conn.Timeout); !errors.Is(failed, client.ErrPartial) {
+					err = cmp.Or(err, failed)
+				}
 			}
 			return err
 		},

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
@@ -15,10 +16,10 @@ import (
 // deleteNamedGroup deletes the group that an operator has named, and fails if there was none.
 func deleteNamedGroup(ctx context.Context, std *display.Streams, c *client.Client, name string, timeout time.Duration) error {
 	seen := &deletionWitness{Client: c}
-	if err := deleteGroup(ctx, std, seen, name, timeout); err != nil {
+	if err := deleteGroup(ctx, std, seen, name, timeout); err != nil && !errors.Is(err, client.ErrPartial) {
 		return exit.WithRemedy(err, context.DeadlineExceeded, "run the command again, or with a longer -timeout")
 	}
-	// The answers to a deletion do not say whether a member is unreachable, but the answer to any plain list does.
+	// Nodes of c7ba9cac do not say in their answer to a deletion that a member is unreachable, but they do in the answer to a list.
 	listed, err := c.List(ctx, &replica.List{App: c.App(), Prefix: name})
 	switch app := display.Quote(c.App()); {
 	case err != nil:

@@ -68,7 +68,7 @@ var codes = []struct {
 	{Refused, []error{wire.ErrKeyMismatch, wire.ErrKeyRefused, wire.ErrVersion, wire.ErrClock, wire.ErrRole,
 		replica.ErrForbidden, node.ErrNameTaken, node.ErrOtherCluster, ErrAliveMember, archive.ErrInUse, ErrNotAllImported}},
 	{Network, []error{wire.ErrAddressTaken, admin.ErrTaken, unixsock.ErrTaken, ErrNotInTime, node.ErrNoSeed, wire.ErrPeerSilent, wire.ErrBusy, replica.ErrUnavailable,
-		client.ErrOutcomeUnknown, context.DeadlineExceeded}},
+		client.ErrOutcomeUnknown, client.ErrPartial, context.DeadlineExceeded}},
 	{Interrupted, []error{context.Canceled}},
 }
 
