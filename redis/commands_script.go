@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/lua"
+	"github.com/sessnode/sessnode/internal/redact"
 )
 
 var scriptCommands = []command{
@@ -171,5 +172,5 @@ func (s *Server) scriptLog(level int, text string) {
 	if level > notice {
 		severity = slog.LevelWarn
 	}
-	s.conf.Log.Log(context.Background(), severity, "redis: script log message", "text", text[:min(len(text), textMax)])
+	s.conf.Log.Log(context.Background(), severity, "redis: script log message", "text", redact.Tokens(text[:min(len(text), textMax)]))
 }

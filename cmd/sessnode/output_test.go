@@ -236,6 +236,7 @@ func (s *outputSite) plantRedisKeys() (keys []string) {
 		indexes := []string{"SADD set expires:" + id, "ZADD zset 1 " + id, "HSET hash " + id + " 1"}
 		s.send(addr, slices.Concat(indexes, []string{"DEL set zset hash"}, indexes, []string{
 			"SET " + strconv.Quote(oddKey) + " 1", "PUBLISH room:" + s.secret("a channel") + " hello", s.secret("an unknown command"),
+			`EVAL "redis.log(redis.LOG_WARNING, KEYS[1])" 1 ` + s.secret("a key that a script logs"),
 			"CONFIG " + s.secret("an unknown subcommand"), `EVAL "return redis.error_reply('the limit is 5 for ' .. KEYS[1])" 1 ` + s.secret("the key of a script"),
 			"AUTH " + s.secret("a Redis password"),
 		})...)

@@ -39,6 +39,8 @@ func TestSecrets(t *testing.T) {
 	for text, want := range map[string]string{
 		"dial redis://:p@ss/w0rd@h:1/0: refused":         "dial redis://:…@h:1/0: refused",
 		`invalid "postgres://u:two words@h/d" for -x`:    `invalid "postgres://u:…@h/d" for -x`,
+		"tcp://h:6379?auth=hunter2&database=1":           "tcp://h:6379?auth=…&database=1",
+		"tcp://h?auth[]=ann&auth[]=hunter2":              "tcp://h?auth[]=…&auth[]=…",
 		"rediss://hunter2@h":                             "rediss://…@h",
 		"unix:///s?password=hunter2&db=1":                "unix:///s?password=…&db=1",
 		`-archive host=h password='a \' b' user=u: no`:   "-archive host=h password=… user=u: no",

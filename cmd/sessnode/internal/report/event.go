@@ -42,11 +42,12 @@ type fieldView struct {
 	Value anyText `json:"value"`
 }
 
-// EventLine returns an event as a line of JSON. Unless wholeIDs is set, it shortens every id and key that may open a session. The end of a
-// Redis key does not make its name safe: the key may be written again, or be the lock of a session that lives on.
+// EventLine returns an event as a line of JSON. Unless wholeIDs is set, it shortens every id and key. An end does not make a name safe: a
+// Redis key may be written again or be the lock of a live session, Tomcat's contexts can share an id, and a session that expired on one side
+// of a partition may live on the other.
 func EventLine(app string, e *client.Event, wholeIDs bool) ([]byte, error) {
 	shown := func(id string, shorten func(string) string) anyText {
-		if wholeIDs {
+		if wholeIDs || id == "" {
 			return anyText(id)
 		}
 		return anyText(shorten(id))
@@ -58,9 +59,6 @@ func EventLine(app string, e *client.Event, wholeIDs bool) ([]byte, error) {
 	key, isNamed := e.RedisKey()
 	if e.SessionID == "" || replica.WellFormedID(e.SessionID) {
 		v.Session = shown(e.SessionID, directory.Brief)
-		if e.Kind == client.EventDestroyed || e.Kind == client.EventExpired { // the client libraries never use an id again
-			v.Session = anyText(e.SessionID)
-		}
 	} else if v.Database, v.Type = &key.Database, key.Type; isNamed {
 		v.Key = new(shown(key.Name, redact.Key))
 	}
