@@ -95,7 +95,7 @@ func runDrain(ctx context.Context, std *display.Streams, conn remote.Flags, dead
 	defer cancel()
 	err = d.wait(ctx, drainProgress(std, d.status))
 	switch inTime := !errors.Is(context.Cause(ctx), exit.ErrNotInTime); {
-	case err == nil && d.departure.Err() != nil:
+	case err == nil && !d.hasLeftUnreported && d.departure.Err() != nil:
 		err = exit.Explain(d.departure.Err(), "%s has left, but %s", d.status.Node, d.departure)
 	case err == nil || inTime:
 	case d.isDraining():
@@ -110,9 +110,13 @@ func runDrain(ctx context.Context, std *display.Streams, conn remote.Flags, dead
 	if err != nil {
 		return err
 	}
-	if took := time.Since(d.began).Round(100 * time.Millisecond); d.departure.Outcome() == node.SessionsHandedOver {
+	switch took := time.Since(d.began).Round(100 * time.Millisecond); {
+	case d.hasLeftUnreported:
+		_, err = fmt.Fprintf(std.Out, "%s has left, after %v; its release does not report what became of its sessions, "+
+			"so check 'sessnode status' of another member\n", d.status.Node, took)
+	case d.departure.Outcome() == node.SessionsHandedOver:
 		_, err = fmt.Fprintf(std.Out, "%s has handed over everything and left, after %v\n", d.status.Node, took)
-	} else {
+	default:
 		_, err = fmt.Fprintf(std.Out, "%s has left, after %v: %s\n", d.status.Node, took, d.departure)
 	}
 	return err

@@ -148,11 +148,14 @@ func (d *drain) inferDeparture(ctx context.Context, hasRestarted bool) (left boo
 	witness, hasLeft := d.askOthers(ctx)
 	isEmpty := d.status.Draining && slotsLeft(d.status) == 0
 	switch {
-	case hasLeft && (isEmpty || !d.reports): // an earlier release leaves by itself only after it has handed over everything
+	case hasLeft && isEmpty:
 		d.departure = node.Departure{Left: true, Remaining: []string{witness.Node}}
 		return true, nil
 	case hasLeft:
 		d.hasLeftUnreported = true
+		if !d.reports { // An earlier release has no report, so that it has left is all that the command can say.
+			return true, nil
+		}
 		return false, d.cannotTell("has left, as " + witness.Node + " confirms, but its report did not arrive")
 	case hasRestarted:
 		return false, d.cannotTell("has restarted")
