@@ -9,7 +9,9 @@ import java.util.function.Supplier;
 
 /** Ends sessions that may get new ids meanwhile, by listing them again until none is left. */
 final class Logouts {
-    private static final int ROUNDS_MAX = 8;
+    private static final int ROUNDS_MAX = 12;
+    /** Slots are listed one after another, so a single listing misses a session that a Go application moves to an earlier slot. */
+    private static final int EMPTY_LISTINGS_MIN = 2;
     private static final int ATTEMPTS_MAX = 3;
 
     private Logouts() {
@@ -18,23 +20,25 @@ final class Logouts {
     /** Returns the number of sessions that this call has ended. */
     static int ofUser(SessnodeClient client, Supplier<Listing> list) {
         int ended = 0;
-        for (int round = 0; ; round++) {
+        int emptyInARow = 0;
+        boolean isPartial = false;
+        for (int round = 0; round < ROUNDS_MAX; round++) {
             Listing listing = list.get();
-            if (listing.sessions().isEmpty() && listing.copies().isEmpty()) {
-                if (listing.isPartial()) {
+            isPartial |= listing.isPartial();
+            emptyInARow = listing.sessions().isEmpty() && listing.copies().isEmpty() ? emptyInARow + 1 : 0;
+            if (emptyInARow == EMPTY_LISTINGS_MIN) {
+                if (isPartial) {
                     throw incomplete(ended, "a cluster member is unreachable and may hold more; try again when 'sessnode status' shows"
                             + " none missing");
                 }
                 return ended;
-            }
-            if (round == ROUNDS_MAX) {
-                throw incomplete(ended, "the user still logs in or gets new session ids; try again");
             }
             listing.copies().forEach(id -> client.commit(Commit.destroy(id)));
             for (String id : listing.sessions()) {
                 ended += destroy(client, id) ? 1 : 0;
             }
         }
+        throw incomplete(ended, "the user still logs in or gets new session ids; try again");
     }
 
     /** Ends the listed sessions that have the marker, which may be null. */

@@ -38,8 +38,16 @@ class LogoutsTest {
 
     @Test
     void sessionThatHasEndedSinceTheListingIsNotCounted() throws Exception {
-        var listings = List.of(listing(0, SessnodeClient.newId()), listing(0)).iterator();
+        var listings = List.of(listing(0, SessnodeClient.newId()), listing(0), listing(0)).iterator();
         assertEquals(0, Logouts.ofUser(client, listings::next));
+    }
+
+    @Test
+    void endsASessionThatOneListingHasMissed() throws Exception {
+        String moved = create(SessnodeClient.newId(), "ann").id();
+        var listings = List.of(listing(0), listing(0, moved), listing(0), listing(0)).iterator();
+        assertEquals(1, Logouts.ofUser(client, listings::next));
+        assertThrows(SessionEndedException.class, () -> client.peek(moved));
     }
 
     @Test
@@ -49,7 +57,7 @@ class LogoutsTest {
                 .contains("new session ids"));
 
         String visible = create(SessnodeClient.newId(), "ann").id();
-        var partial = List.of(listing(MEMBER_MISSING, visible), listing(MEMBER_MISSING)).iterator();
+        var partial = List.of(listing(MEMBER_MISSING, visible), listing(MEMBER_MISSING), listing(MEMBER_MISSING)).iterator();
         assertTrue(assertThrows(UnavailableException.class, () -> Logouts.ofUser(client, partial::next)).getMessage()
                 .contains("ended 1 sessions, but a cluster member is unreachable"));
     }
