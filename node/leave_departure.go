@@ -128,7 +128,8 @@ const farewellWait = 3 * time.Second
 // heldCopy is a slot with sessions that the node still held when it stopped serving.
 type heldCopy struct {
 	sessions int
-	replicas []replica.Boot // that have the same sessions; none if this node's copy is stale and not merged yet
+	// replicas are the members that have the same sessions. There are none if this node's copy is stale and not merged yet.
+	replicas []replica.Boot
 }
 
 // heldCopies lists the slots with sessions that the node has not handed over. Node.mu is held.

@@ -74,9 +74,9 @@ type drained struct {
 	Left bool   `json:"left"` // it is known to have left the cluster
 	// Sessions is what became of its sessions: a value of node.Departure.Outcome, or sessionsDraining.
 	Sessions         string   `json:"sessions"`
-	StrandedSessions int      `json:"stranded_sessions,omitempty"` // that no member took over
+	StrandedSessions int      `json:"stranded_sessions,omitempty"` // No member took these over.
 	Unreachable      []string `json:"unreachable,omitempty"`
-	SlotsLeft        int      `json:"slots_left"` // not handed over
+	SlotsLeft        int      `json:"slots_left"` // These slots were not handed over.
 	Waiting          string   `json:"waiting,omitempty"`
 	Seconds          float64  `json:"seconds"` // duration of the command
 }

@@ -12,11 +12,11 @@ const Ellipsis = "…"
 const TokenBytesMin = 16
 
 const (
-	plainBytesMax = 8  // of a key, or a word or number at its end, that is too short to be a credential
-	wordBytesMax  = 12 // a longer run of letters may be random
-	labelBytesMax = 80 // of the words before a random part
-	headMax       = 6  // characters shown of the start of a random part
-	tailMax       = 4  // and of its end
+	plainBytesMax = 8  // A key up to this length, or a word or number at its end, is too short to be a credential.
+	wordBytesMax  = 12 // A longer run of letters may be random.
+	labelBytesMax = 80 // The words before a random part are shown up to this length.
+	headMax       = 6  // So many characters are shown at the start of a random part.
+	tailMax       = 4  // So many characters are shown at its end.
 )
 
 // Start shortens an id to its first eight bytes, or to its first half if that is less.
