@@ -38,22 +38,37 @@ var (
 	// ErrEmptied means that a previously imported session is kept although Redis lacks it, because Redis has none of that import's sessions
 	// left, or because they came from another server.
 	ErrEmptied = errors.New("this Redis was flushed")
+	// ErrUndecided means that a previously imported session is kept although Redis lacks it, because its value was written here since. It
+	// may have been logged out in Redis, or have expired there. The error also matches replica.ErrExists.
+	ErrUndecided error = laterWrite("it has ended in Redis, but was written here")
+	// ErrDeletedHere means that the key stays absent, because it was deleted or has expired here. The error also matches replica.ErrExists.
+	ErrDeletedHere error = laterWrite("it was deleted or has expired here")
 )
+
+// laterWrite is a kind of replica.ErrExists: a write made here wins over the import.
+type laterWrite string
+
+func (e laterWrite) Error() string { return string(e) }
+func (laterWrite) Unwrap() error   { return replica.ErrExists }
 
 var errHeldLock = fmt.Errorf("%w but a lock: %w", ErrNoSession, replica.ErrLocked)
 
-// TakenOver is the result of importing one key. Err is nil if the cluster now has what Redis had. Otherwise it is [ErrNoSession] or
-// [ErrEmptied]; replica.ErrExists if the session is unchanged or has later writes; replica.ErrDestroyed if it was logged out here; or
-// replica.ErrOverCapacity or replica.ErrTooLarge if it was refused.
+// TakenOver is the result of importing one key. Err is nil if the cluster now has what Redis had. Otherwise it is [ErrNoSession],
+// [ErrEmptied], [ErrUndecided] or [ErrDeletedHere]; replica.ErrExists if the session is unchanged or has later writes;
+// replica.ErrDestroyed if it was logged out here; or replica.ErrOverCapacity or replica.ErrTooLarge if it was refused.
 type TakenOver struct {
 	Key   string
 	Ended bool // the session was imported earlier, and has since ended in Redis
 	Err   error
+
+	Renewed   bool // the import has ended the session although its TTL was changed here
+	Shortened bool // its TTL in Redis exceeds the cluster's longest lifetime, and was cut to that
+	NoUser    bool // the session lives here and has no principal
 }
 
 // TakeOver imports the Redis keys that match a pattern, or all keys if match is "". Previously imported sessions end if they have ended in
-// Redis and were not written here since. done is called for each key, from several goroutines; an error from it stops the import. The store
-// must accept imports; see replica.Commit.
+// Redis and their values were not written here since. done is called for each key, from several goroutines; an error from it stops the
+// import. The store must accept imports; see replica.Commit.
 //
 // TakeOver fails if Redis refuses a command. It also returns an error, after importing all keys, if it cannot tell whether sessions that
 // Redis lacks came from that server; see same-as at [DialSource].
@@ -73,7 +88,7 @@ type importer struct {
 	stamp  replica.Stamp // of everything imported; its incarnation is the source server's mark
 	done   func(TakenOver) error
 
-	mu    sync.Mutex // guards marks during the scan
+	mu    sync.Mutex // guards marks and what it points to while goroutines run
 	marks map[replica.Boot]*marked
 }
 
@@ -83,6 +98,7 @@ type entry struct {
 	value value
 	until int64 // when it ends, in Unix milliseconds; 0: it has no TTL
 	ended bool  // it is gone
+	used  bool  // it is gone, and its session was committed to here
 	err   error
 }
 
@@ -95,10 +111,17 @@ func (t *importer) run(ctx context.Context, find func(context.Context, func(entr
 	for range importWriters {
 		writers.Go(func() {
 			for e := range found {
-				if e.err == nil {
-					e.err = t.put(ctx, e)
+				result := TakenOver{Key: e.key, Ended: e.ended, Err: e.err}
+				if e.err == nil && e.used {
+					result.Err = t.endUsed(ctx, e.key)
+					result.Renewed = result.Err == nil
+				} else if e.err == nil {
+					result.Err = t.put(ctx, e, &result)
 				}
-				if err := t.done(TakenOver{e.key, e.ended, e.err}); err != nil {
+				if errors.Is(result.Err, ErrUndecided) && !t.matches(e.key) {
+					continue // nothing was done to it, and the import is about other keys
+				}
+				if err := t.done(result); err != nil {
 					fail(err)
 				}
 			}
@@ -113,6 +136,12 @@ func (t *importer) run(ctx context.Context, find func(context.Context, func(entr
 	close(found)
 	writers.Wait()
 	return cmp.Or(context.Cause(ctx), err)
+}
+
+// matches reports whether a key matches the import's pattern. All keys match one that only Redis understands.
+func (t *importer) matches(key string) bool {
+	pattern, err := compileGlob(cmp.Or(t.match, "*"), false)
+	return err != nil || pattern.matches(key)
 }
 
 // scan passes on all keys that match.
@@ -240,25 +269,60 @@ func (e *entry) takeFields(list []sourceReply) error {
 	return nil
 }
 
-// put merges an entry into the session of its key. One that was logged out here, or is a later generation, stays as it is.
-func (t *importer) put(ctx context.Context, e entry) error {
+// put merges an entry into the session of its key. One that was logged out here, or is a later generation, stays as it is. put notes in
+// result where the session differs from what the operator may expect.
+func (t *importer) put(ctx context.Context, e entry, result *TakenOver) error {
 	f, err := t.server.find(ctx, name{t.server.conf.App, t.from.database, e.key}, nil)
 	if err != nil {
 		return err
 	}
-	t.noteLeft(f.session)
+	if !e.ended {
+		t.noteLeft(f.session)
+	}
 	if f.generation > 0 {
 		return replica.ErrDestroyed
 	}
-	user, _ := t.server.conf.Rules.userRuleOf(e.key).userOf(&e.value)
+	user := t.userOf(&f, &e)
 	err = t.merge(ctx, t.version(&f, e, user, false))
 	if errors.Is(err, replica.ErrTooLarge) && e.value.kind != typeString {
 		err = t.merge(ctx, t.version(&f, e, user, true))
 	}
 	if errors.Is(err, replica.ErrTooLarge) && len(user) > 0 {
+		user = nil
 		err = t.merge(ctx, t.version(&f, e, nil, true))
 	}
+	now, unchanged := time.Now(), errors.Is(err, replica.ErrExists)
+	if e.ended || err != nil && !unchanged {
+		return err
+	}
+	if unchanged && !f.stamp.IsZero() && !t.server.valueOf(&f, now).exists() {
+		return ErrDeletedHere
+	}
+	hasOwnTTL := f.session != nil && t.stamp.Less(f.session.Settings.Stamp)
+	result.Shortened = !hasOwnTTL && e.until > now.Add(t.server.lifetimeMax()).UnixMilli()
+	if f.session != nil {
+		isPrincipal := func(a *replica.Attr) bool { return a.Name == replica.AttrPrincipal }
+		if i := slices.IndexFunc(f.session.Attrs, isPrincipal); i >= 0 && t.stamp.Less(f.session.Attrs[i].Stamp) {
+			user = f.session.Attrs[i].Value // it was written here, and wins
+		}
+	}
+	result.NoUser = len(user) == 0
 	return err
+}
+
+// userOf returns the user of an entry. Without a user rule, a session whose value is unchanged keeps the user that it has.
+func (t *importer) userOf(f *found, e *entry) []byte {
+	rule := t.server.conf.Rules.userRuleOf(e.key)
+	if rule != nil || f.session == nil {
+		user, _ := rule.userOf(&e.value)
+		return user
+	}
+	user, has := f.session.Get(replica.AttrPrincipal)
+	changesValue := func(c replica.Change) bool { return !isPrincipal(c) && c.Name != attrKey }
+	if !has || slices.ContainsFunc(differing(e.value.changes(false), f.session), changesValue) {
+		return nil
+	}
+	return user
 }
 
 func (t *importer) merge(ctx context.Context, v *replica.Session) error {

@@ -1,10 +1,13 @@
 package redis
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/sessnode/sessnode/replica"
 )
@@ -12,11 +15,46 @@ import (
 // emptiedMin is how many sessions must be gone from Redis, and none be left, for it to count as emptied.
 const emptiedMin = 10
 
-// marked tracks the sessions that have one mark: they were imported from one server, and not written since.
+// endAttempts bounds how often the logout of a session is tried while its TTL keeps changing.
+const endAttempts = 10
+
+// marked tracks the sessions that have one mark: they were imported from one server.
 type marked struct {
-	gone   []string // keys that this Redis lacks
-	left   int      // keys that it has, or had when the import gave them its own mark
-	native bool     // the incarnation is a node's, not a mark
+	gone   []goneKey // keys that this Redis lacks
+	oldest uint64    // the clock of the earliest import of a key that it still has; 0: it has none
+	native bool      // the incarnation is a node's, not a mark
+}
+
+// goneKey is an imported key that Redis lacks.
+type goneKey struct {
+	key      string
+	imported uint64 // the clock of the last import that wrote it
+	used     bool   // its session was committed to here since
+}
+
+// addLeft records that Redis still has a key that was imported at a clock, which may be 0 for none.
+func (m *marked) addLeft(clock uint64) {
+	if clock != 0 && (m.oldest == 0 || clock < m.oldest) {
+		m.oldest = clock
+	}
+}
+
+// takeFlushed removes and returns the keys that a flush may have deleted. Those were imported before all keys that Redis still has, so
+// keys that were created after the flush do not hide it, neither in this import nor in a later one.
+func (m *marked) takeFlushed() (flushed []goneKey) {
+	var others []goneKey
+	for _, g := range m.gone {
+		if m.oldest == 0 || g.imported < m.oldest {
+			flushed = append(flushed, g)
+		} else {
+			others = append(others, g)
+		}
+	}
+	if len(flushed) < emptiedMin {
+		return nil
+	}
+	m.gone = others
+	return flushed
 }
 
 // markedBy returns the sessions with a mark. The caller holds t.mu while writers run.
@@ -29,14 +67,19 @@ func (t *importer) markedBy(mark replica.Boot) *marked {
 
 // noteLeft records that Redis still has a session's key, before the import replaces its mark.
 func (t *importer) noteLeft(v *replica.Session) {
-	if v != nil && mayBeImported(v.Stamp, t.stamp) {
+	if v == nil {
+		return
+	}
+	if last := lastImport(v, t.stamp); !last.IsZero() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		t.markedBy(v.Stamp.Boot).left++
+		m := t.markedBy(last.Boot)
+		m.addLeft(last.Clock)
+		m.addLeft(v.Born.Clock)
 	}
 }
 
-// findEnded passes on the sessions that were imported earlier and not written since, and are gone from Redis.
+// findEnded passes on the sessions that were imported earlier, and are gone from Redis.
 func (t *importer) findEnded(ctx context.Context, pass func(entry)) error {
 	if err := t.checkAll(ctx); err != nil {
 		return err
@@ -45,26 +88,28 @@ func (t *importer) findEnded(ctx context.Context, pass func(entry)) error {
 		return t.from.failed(err)
 	}
 	var own marked
-	var kept, doubtful []string
+	var kept []goneKey
+	var doubtful []string
 	for mark, m := range t.marks {
 		switch {
-		case t.from.owns(mark, m.left > 0):
-			own.gone, own.left = append(own.gone, m.gone...), own.left+m.left
+		case t.from.owns(mark, m.oldest != 0):
+			own.gone = append(own.gone, m.gone...)
+			own.addLeft(m.oldest)
 		case m.native:
-		case t.from.sameAsNone || m.isEmptied(): // those would stay even if they were of this Redis
-			kept = append(kept, m.gone...)
+		case t.from.sameAsNone, m.oldest == 0 && !slices.ContainsFunc(m.gone, func(g goneKey) bool { return !g.used }):
+			kept = append(kept, m.gone...) // in the second case they may be old sessions that no import has created
 		default:
-			doubtful = append(doubtful, m.gone...)
+			kept = append(kept, m.takeFlushed()...) // those would stay even if they were of this Redis
+			for _, g := range m.gone {
+				doubtful = append(doubtful, g.key)
+			}
 		}
 	}
-	if own.isEmptied() {
-		kept, own.gone = append(kept, own.gone...), nil
+	for _, g := range append(kept, own.takeFlushed()...) {
+		pass(entry{key: g.key, ended: true, err: ErrEmptied})
 	}
-	for _, key := range own.gone {
-		pass(entry{key: key, ended: true})
-	}
-	for _, key := range kept {
-		pass(entry{key: key, ended: true, err: ErrEmptied})
+	for _, g := range own.gone {
+		pass(entry{key: g.key, ended: true, used: g.used})
 	}
 	if len(doubtful) > 0 {
 		return fmt.Errorf("cannot tell whether %d sessions of an earlier import, such as %q, came from the Redis at %s, which does not have them. They are kept, "+
@@ -74,9 +119,31 @@ func (t *importer) findEnded(ctx context.Context, pass func(entry)) error {
 	return nil
 }
 
-func (m *marked) isEmptied() bool { return m.left == 0 && len(m.gone) >= emptiedMin }
+// endUsed logs out a session that has ended in Redis and was committed to here, unless one of those commits wrote its value. A merge
+// could not end it, because the change of its TTL is later than the import.
+func (t *importer) endUsed(ctx context.Context, key string) error {
+	id := name{t.server.conf.App, t.from.database, key}.session(0)
+	isWrite := func(a *replica.Attr) bool { return !isHold(a.Name) && !mayBeImported(a.Stamp, t.stamp) }
+	for range endAttempts {
+		res, err := t.server.conf.Store.Load(ctx, &replica.Load{Key: id, Peek: true, Deleted: true})
+		if replica.Gone(err) && !errors.Is(err, replica.ErrDestroyed) {
+			return ErrDeletedHere
+		}
+		if err != nil {
+			return err
+		}
+		if slices.ContainsFunc(res.Session.Attrs, isWrite) {
+			break
+		}
+		_, err = t.server.conf.Store.Commit(ctx, &replica.Commit{Key: id, Destroy: true, DestroyIf: res.Session.Stamp})
+		if !isConflict(err) {
+			return err
+		}
+	}
+	return ErrUndecided
+}
 
-// checkAll looks up in Redis every session of the application that has a mark.
+// checkAll looks up in Redis every session of the application that an import has created.
 func (t *importer) checkAll(ctx context.Context) error {
 	slots, err := t.server.conf.Store.Slots(ctx)
 	if err != nil {
@@ -106,30 +173,13 @@ func (t *importer) checkAll(ctx context.Context) error {
 
 // check is checkAll for some sessions.
 func (t *importer) check(ctx context.Context, sessions []*replica.Session) error {
-	var marks []*marked
+	imported, err := t.importedOf(ctx, sessions)
+	if err != nil {
+		return err
+	}
 	var commands [][]string
-	for _, v := range sessions {
-		database, key, hashed, ok := nameOf(v.Key.ID)
-		if !ok || database != t.from.database || v.Ending != replica.Alive {
-			continue
-		}
-		m := t.markedBy(v.Stamp.Boot)
-		if !mayBeImported(v.Stamp, t.stamp) {
-			m.native = true
-			continue
-		}
-		if hashed {
-			res, err := t.server.conf.Store.Load(ctx, &replica.Load{Key: v.Key, Peek: true, Only: &replica.Selection{}})
-			if replica.Gone(err) {
-				continue // it has ended meanwhile
-			}
-			if err != nil {
-				return err
-			}
-			own, _ := res.Session.Get(attrKey)
-			key = string(own)
-		}
-		marks, commands = append(marks, m), append(commands, []string{"EXISTS", key})
+	for _, k := range imported {
+		commands = append(commands, []string{"EXISTS", k.key})
 	}
 	replies, err := t.from.roundTrip(ctx, commands...)
 	if err != nil {
@@ -140,14 +190,62 @@ func (t *importer) check(ctx context.Context, sessions []*replica.Session) error
 			continue // the import from the node that has the key decides
 		}
 		count, err := r.number()
-		switch {
+		switch m := t.markedBy(imported[i].mark); {
 		case err != nil:
 			return t.from.failedCommand(commands[i], err)
 		case count == 0:
-			marks[i].gone = append(marks[i].gone, commands[i][1])
+			m.gone = append(m.gone, imported[i].goneKey)
 		default:
-			marks[i].left++
+			m.addLeft(imported[i].imported)
 		}
 	}
 	return nil
+}
+
+// markedKey is an imported key that Redis may lack.
+type markedKey struct {
+	goneKey
+	mark replica.Boot
+}
+
+// importedOf returns the keys of those listed sessions that an import has created. A list has only the last timestamp and the id, so it
+// loads the sessions that were committed to here, and those whose ids are hashes.
+func (t *importer) importedOf(ctx context.Context, sessions []*replica.Session) (keys []markedKey, failure error) {
+	var loaders sync.WaitGroup
+	room := make(chan struct{}, importWriters)
+	for _, v := range sessions {
+		database, key, hashed, ok := nameOf(v.Key.ID)
+		if !ok || database != t.from.database || v.Ending != replica.Alive {
+			continue
+		}
+		room <- struct{}{}
+		loaders.Go(func() {
+			defer func() { <-room }()
+			res, err := replica.Result{Session: v}, error(nil)
+			used := !mayBeImported(v.Stamp, t.stamp)
+			if used || hashed {
+				res, err = t.server.conf.Store.Load(ctx, &replica.Load{Key: v.Key, Peek: true, Only: &replica.Selection{}})
+			}
+			t.mu.Lock()
+			defer t.mu.Unlock()
+			if used {
+				t.markedBy(v.Stamp.Boot).native = true
+			}
+			if err != nil {
+				if !replica.Gone(err) { // otherwise it has ended meanwhile
+					failure = cmp.Or(failure, err)
+				}
+				return
+			}
+			if hashed {
+				own, _ := res.Session.Get(attrKey)
+				key = string(own)
+			}
+			if last := lastImport(res.Session, t.stamp); !last.IsZero() {
+				keys = append(keys, markedKey{goneKey{key, last.Clock, last != res.Session.Stamp}, last.Boot})
+			}
+		})
+	}
+	loaders.Wait()
+	return keys, failure
 }

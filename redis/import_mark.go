@@ -52,6 +52,23 @@ func importStamp(now time.Time, mark replica.Boot) replica.Stamp {
 	return replica.Stamp{Clock: uint64(now.Add(-importBackdate).UnixMilli()) << 16, Boot: mark}
 }
 
+// lastImport returns the timestamp of the last import that wrote to a session, or zero if no import created it.
+func lastImport(v *replica.Session, own replica.Stamp) (last replica.Stamp) {
+	if mayBeImported(v.Stamp, own) {
+		return v.Stamp
+	}
+	if v.Born.IsZero() || !mayBeImported(v.Born, own) {
+		return last
+	}
+	last = v.Born
+	for _, a := range v.Attrs {
+		if mayBeImported(a.Stamp, own) {
+			last = replica.Later(last, a.Stamp)
+		}
+	}
+	return last
+}
+
 // mayBeImported reports whether a timestamp may come from an import before own, allowing for a machine whose clock was ahead.
 func mayBeImported(stamp, own replica.Stamp) bool {
 	return uint16(stamp.Clock) == 0 && stamp.Wall() < own.Wall()+(24*time.Hour).Milliseconds()

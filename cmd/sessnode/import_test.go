@@ -132,6 +132,8 @@ func TestImportFromRedis(t *testing.T) {
 		"URL":      importURL,
 		"left out": importLeftOut,
 		"partial":  importPartial,
+		"flushed":  importFlushed,
+		"long TTL": importLongTTL,
 		"sets":     importSets,
 		"users":    importUsers,
 		"address":  importOtherAddress,
@@ -191,6 +193,26 @@ func importLeftOut(_ *testing.T, r *realRedis, to importTarget) {
 	to.take(r.url(), exit.OK, "but a list", "-skip-other-types")
 	to.take(r.url(), exit.OK, "", "-match", "[ab]")
 	to.has("ab")
+}
+
+// importFlushed imports from a Redis that has got a new key since it was flushed.
+func importFlushed(_ *testing.T, r *realRedis, to importTarget) {
+	r.do("MSET 0 x 1 x 2 x 3 x 4 x 5 x 6 x 7 x")
+	to.take(r.url(), exit.OK, "sessions imported: 10")
+	r.do("FLUSHALL", "SET c 3", "SET d 4")
+	for range 2 { // the second time, the new keys are of an earlier import too
+		to.take(r.url(), exit.OK, `"kept": 10`, "-json")
+		to.has("abc")
+	}
+	r.do("DEL c")
+	to.take(r.url(), exit.OK, "logouts imported: 1\n")
+	to.has("ab")
+}
+
+func importLongTTL(_ *testing.T, r *realRedis, to importTarget) {
+	r.do("SET c 3 EX 31536000")
+	to.take(r.url(), exit.OK, "longest lifetime: 1.")
+	to.take(r.url(), exit.OK, `"ttl_shortened": 1`, "-json")
 }
 
 // importUsers gives sessions their users by a rule, and follows a change of user in a second import.

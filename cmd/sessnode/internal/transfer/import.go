@@ -15,6 +15,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/remote"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
+	"github.com/sessnode/sessnode/redis"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store"
 	"github.com/sessnode/sessnode/wire"
@@ -115,7 +116,7 @@ func (im *importer) load(ctx context.Context, file *store.ExportReader) error {
 	for range concurrency {
 		writers.Go(func() {
 			for s := range im.found {
-				_, err := im.store.Commit(ctx, &replica.Commit{Key: s.Key, Import: s})
+				err := im.put(ctx, s)
 				database, _ := replica.RedisDatabase(s.Key.ID) // 0 for other sessions
 				if err := im.count(s, database, err); err != nil {
 					fail(err)
@@ -127,6 +128,20 @@ func (im *importer) load(ctx context.Context, file *store.ExportReader) error {
 	close(im.found)
 	writers.Wait()
 	return cmp.Or(context.Cause(ctx), err)
+}
+
+// put imports one session. The cluster gives the same answer if it has the session and if it has a later expiry of it, so put looks which
+// it is.
+func (im *importer) put(ctx context.Context, s *replica.Session) error {
+	_, err := im.store.Commit(ctx, &replica.Commit{Key: s.Key, Import: s})
+	if !errors.Is(err, replica.ErrExists) || s.Ending != replica.Alive {
+		return err
+	}
+	_, loadErr := im.store.Load(ctx, &replica.Load{Key: s.Key, Peek: true, Only: &replica.Selection{}})
+	if errors.Is(loadErr, replica.ErrNotFound) {
+		return redis.ErrDeletedHere
+	}
+	return cmp.Or(loadErr, err)
 }
 
 // read sends the sessions of an export to im.found.

@@ -60,9 +60,11 @@ func ImportRedis(ctx context.Context, std *display.Streams, conn remote.Flags, s
 		if k.Ended {
 			s.Ending = replica.Expired
 		}
+		tally.note(k)
 		return tally.count(s, database, k.Err)
 	})
 	done()
+	tally.caveats.warn(std.Err, c.LifetimeMax())
 	const whereElse = "the database is the number at the end of the URL, and 'redis-cli info keyspace' lists those with keys"
 	switch {
 	case err != nil || tally.refused:

@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
@@ -21,6 +22,8 @@ var importOutcomes = []struct {
 	what   string
 	named  bool // the first ones are listed, with the reason
 }{
+	{[]error{redis.ErrUndecided}, "undecided", "kept, though they may have been logged out in Redis", true},
+	{[]error{redis.ErrDeletedHere}, "deleted_here", "deleted or expired here, and not restored", false},
 	{[]error{replica.ErrExists}, "unchanged", "here already, unchanged or with later writes", false},
 	{[]error{replica.ErrDestroyed}, "logged_out", "logged out here", false},
 	{[]error{replica.ErrExpired}, "expired", "expired since", false},
@@ -45,6 +48,45 @@ type importTally struct {
 	named      [][]string
 	refused    bool
 	otherTypes bool // a Redis key was skipped because of its type
+	caveats    caveats
+}
+
+// caveats counts the keys from Redis that are not here as the operator may expect.
+type caveats struct {
+	Shortened int `json:"ttl_shortened,omitempty"`
+	NoUser    int `json:"without_user,omitempty"`
+	Renewed   int `json:"logouts_of_renewed,omitempty"`
+}
+
+// note counts the caveats of one key.
+func (t *importTally) note(k redis.TakenOver) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if k.Shortened {
+		t.caveats.Shortened++
+	}
+	if k.NoUser {
+		t.caveats.NoUser++
+	}
+	if k.Renewed {
+		t.caveats.Renewed++
+	}
+}
+
+// warn explains the caveats that have occurred.
+func (c caveats) warn(w io.Writer, lifetimeMax time.Duration) {
+	if c.Shortened > 0 {
+		fmt.Fprintf(w, "WARNING: keys whose TTL was cut to %s, the cluster's longest lifetime: %d. To keep their TTL, raise the nodes' "+
+			"-limits lifetime= and import again\n", lifetimeMax, c.Shortened)
+	}
+	if c.NoUser > 0 {
+		fmt.Fprintf(w, "WARNING: keys without a user, which 'sessnode logout USER' will miss: %d. If the nodes or proxies have a user: rule "+
+			"for them, import again with the same -redis-rules; if you did, these values name no user\n", c.NoUser)
+	}
+	if c.Renewed > 0 {
+		fmt.Fprintf(w, "WARNING: sessions that were logged out although their TTL was renewed here: %d. Redis no longer has them, and does not "+
+			"tell a logout from an expiry\n", c.Renewed)
+	}
 }
 
 // filled counts what an import has put into one Redis database of an application. Sessions of the Go and Java clients are in database 0.
@@ -113,6 +155,7 @@ type importReport struct {
 	Into        []filled       `json:"into"`
 	NotImported map[string]int `json:"not_imported"` // by the keys of importOutcomes
 	Complete    bool           `json:"complete"`     // the command exits with 0
+	caveats
 }
 
 // finish prints the counts of an import that has ended with err, and returns the command's error. That is ErrNotAllImported if the only
@@ -123,7 +166,7 @@ func (t *importTally) finish(w io.Writer, asJSON bool, err error) error {
 	if err == nil && t.refused {
 		err = exit.ErrNotAllImported
 	}
-	r := importReport{Into: append([]filled{}, t.filled...), NotImported: map[string]int{}, Complete: err == nil}
+	r := importReport{Into: append([]filled{}, t.filled...), NotImported: map[string]int{}, Complete: err == nil, caveats: t.caveats}
 	for _, place := range t.filled {
 		r.Sessions, r.Logouts = r.Sessions+place.Sessions, r.Logouts+place.Logouts
 	}
