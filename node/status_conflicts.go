@@ -88,8 +88,9 @@ func (c *conflicts) describe(node string) Conflicts {
 // Conflicts returns the writes that this node has dropped in merges since it started.
 func (n *Node) Conflicts() Conflicts {
 	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.telemetry.conflicts.describe(n.self.Name)
+	found := conflicts{kept: slices.Clone(n.telemetry.conflicts.kept), total: n.telemetry.conflicts.total}
+	n.mu.Unlock()
+	return found.describe(n.self.Name) // Shortening a thousand names takes too long to hold the mutex.
 }
 
 // recordConflicts keeps and logs the conflicts of one step. Node.mu is held.

@@ -15,7 +15,10 @@ var (
 // Tokens shortens every long run of letters and digits in a text, unless the run consists of words and numbers, as "lastAccessedTime"
 // does. It also hides what [Secrets] hides.
 func Tokens(text string) string {
-	return run.ReplaceAllStringFunc(Secrets(text), func(token string) string {
+	if text = Secrets(text); len(text) < TokenBytesMin { // Most names are too short to hold an id.
+		return text
+	}
+	return run.ReplaceAllStringFunc(text, func(token string) string {
 		for part := range strings.FieldsFuncSeq(token, isSeparator) {
 			if !identifier.MatchString(part) {
 				label := labelLen(token)
