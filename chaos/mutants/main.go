@@ -10,7 +10,10 @@ import (
 	"os/signal"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"text/tabwriter"
 	"time"
 )
@@ -20,7 +23,7 @@ func main() {
 	defer stop()
 	r := &runner{root: "."}
 	flag.IntVar(&r.seeds, "seeds", 300, "`number` of seeds that the replay of one mutant runs")
-	flag.DurationVar(&r.limit, "limit", 2*time.Minute, "how long the replay of one mutant may take")
+	flag.DurationVar(&r.limit, "limit", 5*time.Minute, "how long the replay of one mutant may take")
 	inLab := flag.Bool("lab", false, "run mutants in the lab instead of the replay: those that have faults for it")
 	only := flag.String("only", "", "`regexp` of the names of mutants")
 	flag.Parse()
@@ -75,23 +78,33 @@ func (r *runner) run(ctx context.Context, only string, inLab bool) error {
 	return err
 }
 
-// runAll runs every mutant and prints a line for each. A mutant that does not build or run is an error and does not stop the
-// others.
+// runAll runs every mutant and prints a line for each. A mutant that does not build or run is an error and does not stop the others.
+// Building a mutant keeps only about one CPU busy, so several are in progress at once, except in the lab, which needs an idle machine.
 func (r *runner) runAll(ctx context.Context, mutants []mutant, inLab bool, began time.Time) ([]finding, error) {
-	var findings []finding
-	var broken []error
-	for i, m := range mutants {
-		f, err := r.runOne(ctx, m, inLab)
-		if err != nil {
-			broken = append(broken, fmt.Errorf("%s: %w", m.name, err))
-			f = finding{text: "does not build or run, see below"}
-		}
-		if ctx.Err() != nil {
-			break
-		}
-		findings = append(findings, f)
-		fmt.Printf("%5.0f s  %d of %d  %s\n", time.Since(began).Seconds(), i+1, len(mutants), sentence(m.name, f))
+	count := runtime.GOMAXPROCS(0)
+	if inLab {
+		count = 1
 	}
+	findings, broken := make([]finding, len(mutants)), make([]error, len(mutants))
+	var started, done atomic.Int64
+	var workers sync.WaitGroup
+	for range count {
+		workers.Go(func() {
+			for i := started.Add(1) - 1; i < int64(len(mutants)); i = started.Add(1) - 1 {
+				m := mutants[i]
+				f, err := r.runOne(ctx, m, inLab)
+				if ctx.Err() != nil {
+					return
+				}
+				if err != nil {
+					broken[i], f = fmt.Errorf("%s: %w", m.name, err), finding{text: "does not build or run, see below"}
+				}
+				findings[i] = f
+				fmt.Printf("%5.0f s  %d of %d  %s\n", time.Since(began).Seconds(), done.Add(1), len(mutants), sentence(m.name, f))
+			}
+		})
+	}
+	workers.Wait()
 	return findings, errors.Join(broken...)
 }
 

@@ -29,7 +29,8 @@ type finding struct {
 func (r *runner) replay(ctx context.Context, overlay, dir string, m mutant) (finding, error) {
 	binary := filepath.Join(dir, "replay.test")
 	pkg := cmp.Or(m.pkg, "failover")
-	if err := r.goTool(ctx, "test", "-c", "-vet=off", "-ldflags=-s -w", "-overlay", overlay, "-o", binary, "./"+pkg); err != nil {
+	// Compiling takes much longer than catching a mutant, so it leaves out inlining and debug information.
+	if err := r.goTool(ctx, "test", "-c", "-vet=off", "-gcflags=./...=-l -dwarf=false", "-ldflags=-s -w", "-overlay", overlay, "-o", binary, "./"+pkg); err != nil {
 		return finding{}, err
 	}
 	if m.trial != "" {
@@ -97,7 +98,7 @@ func readReplay(out string) finding {
 // goTool runs the go command in the root of the module.
 func (r *runner) goTool(ctx context.Context, args ...string) error {
 	cmd := exec.CommandContext(ctx, "go", args...)
-	cmd.Dir = r.root
+	cmd.Dir, cmd.Env = r.root, append(cmd.Environ(), "GOGC=400") // The compiler is faster with more memory.
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("go %s: %w\n%s", strings.Join(args, " "), err, out)
 	}
