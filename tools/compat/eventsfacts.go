@@ -33,11 +33,13 @@ func (b *binary) eventsFacts(all facts) (err error) {
 	if err := b.proxyFacts(all, n, proxy); err != nil {
 		return fmt.Errorf("proxy: %w", err)
 	}
+	replies := facts{} // Some commands are also in the other conversation, where they get other replies.
 	for _, protocol := range []int{2, 3} {
-		if err := converse(all, eventsConversation, n.redisAddr, protocol, "", nil); err != nil {
+		if err := converse(replies, eventsConversation, n.redisAddr, protocol, "", nil); err != nil {
 			return err
 		}
 	}
+	all.add("in conversation-events.txt, ", replies)
 	return b.operatorFacts(all, n, place)
 }
 
