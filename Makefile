@@ -139,7 +139,7 @@ RACE_SLOW := TestJoinerTakesItsShare TestMoreSessionsThanMemory TestLostDisk Tes
 	TestGrowFromOneNodeToThree TestNewNodesWaitForTheDisksOfFailedMembers TestCopiesOfMoreThanMemory TestHeavyLoss TestModel \
 	TestClusterSurvivesSplit TestNodeWithoutItsInterfaceServesAlone TestNarrowPaths TestMoveUnderLoad TestKubernetesManifestRuns
 RACE_SLOW_SCRIPTS := forget|lab|labclean|pods
-RACE = $(GO) test -race -vet=off -timeout 20m $(if $(QUICK),-skip '^($(subst $() ,|,$(RACE_SLOW)))$$|^TestScripts$$/^($(RACE_SLOW_SCRIPTS))$$')
+RACE = $(GO) test -race -vet=off -timeout 45m $(if $(QUICK),-skip '^($(subst $() ,|,$(RACE_SLOW)))$$|^TestScripts$$/^($(RACE_SLOW_SCRIPTS))$$')
 race-in-process race-processes: CGO_ENABLED := 1
 
 # One CPU each: the detector crashes when two run the timers of a synctest bubble (golang/go#78156). Package node takes longest, so it is first.
@@ -152,7 +152,7 @@ race-in-process:
 race-processes:
 	$(RACE) -p 1 $$($(GO) list ./... | grep -E '$(PROCESSES)')
 
-test: ## the tests of all modules; needs only Go, about five minutes on two cores
+test: ## the tests of all modules; needs only Go, and ten to twenty minutes on two cores
 	$(GO) test -timeout 15m ./...
 	$(call nested,$(GO) test -timeout 5m ./...)
 

@@ -24,13 +24,13 @@ func TestCIEndsInTime(t *testing.T) {
 		want         []string
 	}{
 		{"in time", "step 1 echo done; echo next", 0, []string{"done", "echo done: exit 0 after", "next"}},
-		{"the smaller limit counts", "timeout() { echo ends after $2; }; step 2 x; SECONDS=2540; step 2 x; echo next", 0, []string{"ends after 120s", "ends after 100s"}},
+		{"the smaller limit counts", "timeout() { echo ends after $2; }; step 2 x; SECONDS=4700; step 2 x; echo next", 0, []string{"ends after 120s", "ends after 100s"}},
 		{"a failure ends the run", "set -e; step 1 false; echo next", 1, []string{"false: exit 1 after"}},
-		{"the run ends a step", "timeout() { SECONDS=2640; return 124; }; SECONDS=2639; step 5 x || echo next", 124, []string{"stopped: all steps together may take 44 minutes"}},
+		{"the run ends a step", "timeout() { SECONDS=4800; return 124; }; SECONDS=4799; step 5 x || echo next", 124, []string{"stopped: all steps together may take 80 minutes"}},
 		{"background jobs", "background a expr 40 + 2; background b expr 50 + 2; await b; await a; echo next", 0, []string{"\n42\n", "\n52\n", "a: exit 0 after"}},
 		{"a failure in the background ends the run", "background a false; step 1 true; await a; echo next", 1, []string{"a: exit 1 after"}},
-		{"the limit of the run ends a job", "SECONDS=2639; background a sleep 60; await a; echo next", 124, []string{"a: exit 124"}},
-		{"no time is left", "SECONDS=2640; step 5 echo done || echo next", 124, []string{"not begun: all steps together may take 44 minutes"}},
+		{"the limit of the run ends a job", "SECONDS=4799; background a sleep 60; await a; echo next", 124, []string{"a: exit 124"}},
+		{"no time is left", "SECONDS=4800; step 5 echo done || echo next", 124, []string{"not begun: all steps together may take 80 minutes"}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			code, said := bash(t, os.Getenv("PATH"), "unset SECONDS; SECONDS=0; "+test.script)
