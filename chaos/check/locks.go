@@ -107,7 +107,7 @@ func (s *session) holds() []hold {
 	byToken := make(map[string]*hold)
 	var all []*hold
 	for _, o := range s.grants() {
-		h := &hold{grant: o, proven: o.Returned, believed: o.Returned}
+		h := &hold{grant: o, proven: o.Invoked, believed: o.Returned}
 		byToken[o.Granted] = h
 		all = append(all, h)
 	}
@@ -133,16 +133,26 @@ func (j *Judge) checkOverlaps(v *Verdict, s *session) {
 	holds := s.holds()
 	for i, b := range holds {
 		for _, a := range holds[:i] {
-			if a.grant.Granted == b.grant.Granted || a.believed <= b.grant.Returned || j.unsaved(b.grant, a.end.Returned) {
-				continue
-			}
-			proven := a.proven > b.grant.Returned && j.bothVisible(a.end, b.grant)
-			if proven || !j.faultBetween(a.grant.Invoked, b.grant.Returned) {
-				v.violated(fmt.Sprintf("session %s: two clients held the lock at %.3f s: token %s until %.3f s at least, %s, and token %s, %s",
-					s.name, b.grant.Returned.Seconds(), a.grant.Granted, a.believed.Seconds(), describe(a.grant), b.grant.Granted, describe(b.grant)),
-					a.grant, a.end, b.grant)
+			// The answers to concurrent requests can overtake each other, and then only the tokens tell which grant came first.
+			if b.grant.Granted < a.grant.Granted && b.grant.Invoked < a.grant.Returned {
+				j.checkOverlap(v, s, b, a)
+			} else if a.grant.Granted != b.grant.Granted {
+				j.checkOverlap(v, s, a, b)
 			}
 		}
+	}
+}
+
+// checkOverlap checks that hold a had ended when the later hold b was granted.
+func (j *Judge) checkOverlap(v *Verdict, s *session, a, b hold) {
+	if a.end == nil || a.believed <= b.grant.Returned || j.unsaved(b.grant, a.end.Returned) {
+		return
+	}
+	proven := a.proven > b.grant.Returned && j.bothVisible(a.end, b.grant)
+	if proven || !j.faultBetween(a.grant.Invoked, b.grant.Returned) {
+		v.violated(fmt.Sprintf("session %s: two clients held the lock at %.3f s: token %s until %.3f s at least, %s, and token %s, %s",
+			s.name, b.grant.Returned.Seconds(), a.grant.Granted, a.believed.Seconds(), describe(a.grant), b.grant.Granted, describe(b.grant)),
+			a.grant, a.end, b.grant)
 	}
 }
 

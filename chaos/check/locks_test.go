@@ -126,6 +126,21 @@ func TestLocks(t *testing.T) {
 			kill 0 n1
 			0-5 c lock s ok granted=02
 			1-6 d lock s ok granted=01`},
+		{name: "a fault ended a hold before its late answer", want: OK, text: `
+			kill 1 n1
+			0-3 c lock s ok granted=01
+			1-2 d lock s ok granted=02
+			4-5 c write s.a=1 refused token=01
+			4-5 d unlock s ok token=02`},
+		{name: "a hold with a late answer ended without a fault", want: Violated, says: "two clients held", text: `
+			0-3 c lock s ok granted=01
+			1-2 d lock s ok granted=02
+			4-5 c write s.a=1 refused token=01`},
+		{name: "a hold with a late answer is proven after the next grant", want: Violated, says: "two clients held", text: `
+			kill 1 n1
+			0-3 c lock s ok granted=01
+			1-2 d lock s ok granted=02
+			4-5 c write s.a=1 ok token=01`},
 		{name: "one side of a partition has two", want: Violated, text: `
 			split 0-9-10 n1,c,d|n2
 			1-2 c lock s ok granted=01
