@@ -184,7 +184,7 @@ func TestWaitCountsTheBackupsThatThereAre(t *testing.T) {
 			t.Errorf("%d slots have no backup", short)
 		}
 		c.kill(1)
-		_ = client.conn.SetDeadline(time.Time{})
+		client.patience = 2 * waitMax
 		client.transcript("SET a 2 → OK")
 		takes(waitMax, waitMax+time.Millisecond, "WAIT 1 0 → 0")
 	})

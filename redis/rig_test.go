@@ -54,6 +54,9 @@ type testClient struct {
 	t    *testing.T
 	conn net.Conn
 	in   *bufio.Reader
+
+	// patience is how long the client waits for the reply to a command.
+	patience time.Duration
 }
 
 // dial connects a client, which is closed with the test.
@@ -68,9 +71,13 @@ func dial(t *testing.T, addr string) *testClient {
 }
 
 func newTestClient(t *testing.T, conn net.Conn) *testClient {
-	_ = conn.SetDeadline(time.Now().Add(20 * time.Second)) // a test that waits for ever says nothing
-	return &testClient{t: t, conn: conn, in: bufio.NewReader(conn)}
+	c := &testClient{t: t, conn: conn, in: bufio.NewReader(conn), patience: 20 * time.Second}
+	c.renewDeadline()
+	return c
 }
+
+// renewDeadline limits the wait for the next replies, because a test that waits for ever says nothing.
+func (c *testClient) renewDeadline() { _ = c.conn.SetDeadline(time.Now().Add(c.patience)) }
 
 // send sends a command without waiting for its reply.
 func (c *testClient) send(words ...string) {
@@ -97,6 +104,7 @@ func (c *testClient) writeAside(text string) {
 // do sends a command and returns its reply as receive does.
 func (c *testClient) do(words ...string) string {
 	c.t.Helper()
+	c.renewDeadline()
 	c.send(words...)
 	return c.receive()
 }
