@@ -16,7 +16,9 @@ import (
 // deleteNamedGroup deletes the group that an operator has named, and fails if there was none.
 func deleteNamedGroup(ctx context.Context, std *display.Streams, c *client.Client, name string, timeout time.Duration) error {
 	seen := &deletionWitness{Client: c}
-	if err := deleteGroup(ctx, std, seen, name, timeout); err != nil && !errors.Is(err, client.ErrPartial) {
+	err := deleteGroup(ctx, std, seen, name, timeout)
+	wasPartial := errors.Is(err, client.ErrPartial)
+	if err != nil && !wasPartial {
 		return exit.WithRemedy(err, context.DeadlineExceeded, "run the command again, or with a longer -timeout")
 	}
 	// Nodes of c7ba9cac do not say in their answer to a deletion that a member is unreachable, but they do in the answer to a list.
@@ -24,7 +26,7 @@ func deleteNamedGroup(ctx context.Context, std *display.Streams, c *client.Clien
 	switch app := display.Quote(c.App()); {
 	case err != nil:
 		return fmt.Errorf("the group is gone from the members that answered, but they could not be asked about others: %w", err)
-	case listed.Partial:
+	case wasPartial || listed.Partial:
 		return exit.Explain(replica.ErrUnavailable, "the members that answer have no group %s of %s now, but one is unreachable and may have it: "+
 			"repeat the command when 'sessnode status' shows no missing member", name, app)
 	case !seen.mayHaveExisted.Load():
