@@ -99,7 +99,7 @@ func (t *importer) findEnded(ctx context.Context, pass func(entry)) error {
 		case t.from.sameAsNone, m.oldest == 0 && !slices.ContainsFunc(m.gone, func(g goneKey) bool { return !g.used }):
 			kept = append(kept, m.gone...) // in the second case they may be old sessions that no import has created
 		default:
-			kept = append(kept, m.takeFlushed()...) // those would stay even if they were of this Redis
+			kept = append(kept, m.takeFlushed()...) // These sessions would stay even if they came from this Redis.
 			for _, g := range m.gone {
 				doubtful = append(doubtful, g.key)
 			}

@@ -98,7 +98,7 @@ type outputSite struct {
 	dir                                   string
 	node, redis, admin, proxy, proxyAdmin string // addresses
 	key                                   wire.Key
-	stops                                 []func()                 // of the node and the proxy
+	stops                                 []func()                 // These stop the node and the proxy.
 	secrets                               map[string]string        // by kind
 	outputs                               map[string]*lockedBuffer // by command or page
 }

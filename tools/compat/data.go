@@ -63,7 +63,7 @@ type storedData struct {
 	old, current *binary
 	goClient     *binary // tools/compat/program/sessions, with the release's library
 	interrupted  *binary // tools/compat/program/interrupted, likewise
-	hasEvents    bool    // of the release; otherwise interrupted is nil
+	hasEvents    bool    // The release has events. If it has none, interrupted is nil.
 	isExport     bool
 	nodes        []*node
 	entries      []*entry

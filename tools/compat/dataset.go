@@ -17,7 +17,7 @@ type entry struct {
 	key      string
 	kind     *collection       // nil for a string
 	value    string            // of a string
-	fields   map[string]string // of a hash; the members of a set, with empty values; those of a sorted set, with their scores
+	fields   map[string]string // It holds a hash's fields, a set's members without values, or a sorted set's members with scores.
 	ttl      time.Duration     // zero: none
 	reuses   int               // how often the key was set, deleted and read before
 	deleted  bool

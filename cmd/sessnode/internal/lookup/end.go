@@ -166,7 +166,7 @@ func (f *Finder) endListed(ctx context.Context, key replica.Key) (m Match, wasLi
 		}
 	}
 	res, err := f.client.Load(ctx, &replica.Load{Key: key, Peek: true, Only: &replica.Selection{}})
-	if err == nil && m.RedisKey == "" { // of several callers, only one succeeds with the condition
+	if err == nil && m.RedisKey == "" { // With the condition, only one of several callers succeeds.
 		_, err = f.client.Commit(ctx, &replica.Commit{Key: key, Destroy: true, DestroyIf: res.Session.Stamp, Reason: replica.ReasonOperator})
 	}
 	wasLive = !replica.Gone(err) // after any other error, the logout without a condition decides
