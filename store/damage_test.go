@@ -20,6 +20,7 @@ import (
 	"github.com/sessnode/sessnode/internal/pki"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store"
+	"github.com/sessnode/sessnode/store/storetest"
 )
 
 var damageSeeds = flag.Uint64("damage.seeds", 200, "TestDamageIsNeverSilent: histories to try")
@@ -420,6 +421,28 @@ func TestEveryBitIsChecked(t *testing.T) {
 		if err := store.Verify(holding(t, changed), d.config); !errors.Is(err, store.ErrDamaged) && !endsInZeroSector(changed) {
 			t.Fatalf("bit %d of byte %d of %d: %v, want %v", bit%8, bit/8, len(data), err, store.ErrDamaged)
 		}
+	}
+}
+
+// The size of a short list begins with three zeros. If a sector ends after them, that is no sign of an interrupted write.
+func TestDamageIsNoTornWriteAtAnyOffset(t *testing.T) {
+	config := store.Config{Key: newKey(t), Node: "n1", Slots: 4}
+	for length := range 520 {
+		disk := storetest.NewMemory()
+		s, _ := open(t, disk, config)
+		first := save(2, session("a", strings.Repeat("x", 200+length)))
+		first.Begins = true
+		must(t, s.Write(now, []*replica.Save{first}))
+		start := int(s.Health().UsedBytes)
+		must(t, s.WriteMembers(store.Members{Cluster: 7}))
+		must(t, s.Close())
+		disk.Change(1, func(data []byte) []byte {
+			data[start+32] ^= 1
+			if err := store.Verify(holding(t, data), config); !errors.Is(err, store.ErrDamaged) && !endsInZeroSector(data) {
+				t.Errorf("a damaged batch at byte %d of its sector: %v, want %v", start%512, err, store.ErrDamaged)
+			}
+			return data
+		})
 	}
 }
 

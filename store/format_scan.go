@@ -154,7 +154,15 @@ func (r *scanner) isTorn(f *file, at int64, l listed, cause error) (bool, error)
 	const sectorBytes, zerosMin = 512, 16
 	isZero := func(b []byte) bool { return len(bytes.TrimLeft(b, "\x00")) == 0 }
 	head, tail := min(sectorBytes-at%sectorBytes, l.next-at), min((l.next-1)%sectorBytes+1, l.next-at)
-	return bytes.Contains(batch, make([]byte, zerosMin)) || head > 2 && isZero(batch[:head]) || isZero(batch[len(batch)-int(tail):]), nil
+	// A short list has three zeros in its size anyway. They were not lost if the sizes still add up to the end of the file.
+	lostHead := head > 2 && isZero(batch[:head]) && !hasSizeOf(batch, f.size-at)
+	return bytes.Contains(batch, make([]byte, zerosMin)) || lostHead || isZero(batch[len(batch)-int(tail):]), nil
+}
+
+// hasSizeOf reports whether the sizes at the start of a batch describe one that has a list, and the given length.
+func hasSizeOf(batch []byte, length int64) bool {
+	list, bodies := uint64(binary.BigEndian.Uint32(batch)), binary.BigEndian.Uint64(batch[4:])
+	return list > 0 && sizesBytes+list+bodies == uint64(length)
 }
 
 // hasChangedSize reports whether a batch only seems truncated, because of a flipped bit in the size of its list.
