@@ -108,7 +108,8 @@ func TestEverySuiteRuns(t *testing.T) {
 			called = append(called, strings.Fields(line)...)
 		}
 	}
-	suites := []string{"format", "vet", "modules", "lint", "cross", "test", "race", "fuzz", "vuln", "compat", "chaos-ci", "chaos-guard", "chaos-mutants"}
+	suites := []string{"format", "vet", "modules", "lint", "cross", "test", "race-in-process", "race-processes", "fuzz", "vuln", "compat",
+		"chaos-ci", "chaos-guard", "chaos-mutants"}
 	for _, target := range regexp.MustCompile(`(?m)^([a-z-]+-test):`).FindAllStringSubmatch(string(makefile), -1) {
 		suites = append(suites, target[1])
 	}
