@@ -204,11 +204,12 @@ func until(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: until TEXT COMMAND [ARGUMENT…]")
 	}
-	for range 300 {
+	// The limit only ends a script that hangs. Under the race detector, a restarted node takes over 15 s to get its copies.
+	for began := time.Now(); time.Since(began) < 90*time.Second; {
 		if ts.Exec(args[1], args[2:]...) == nil && strings.Contains(ts.ReadFile("stdout"), args[0]) {
 			return
 		}
-		<-time.After(50 * time.Millisecond)
+		<-time.After(max(50*time.Millisecond, time.Since(began)/10))
 	}
 	ts.Fatalf("%q never printed %q", args[1:], args[0])
 }
