@@ -7,24 +7,33 @@ import (
 
 // upgradeSlots also sets the rate of requests, one a second for each slot. With the nodes' default of 1024 a busy machine cannot keep up,
 // and they refuse requests as overloaded.
-var upgradeSlots = "128"
+var upgradeSlots = 128
+
+// upgradeRateMax is the number of requests a second that all upgrades with Go clients send together. Two cores can keep up with it.
+const upgradeRateMax = 1024
 
 // upgradePolicies are the values of -split to upgrade under, with commas.
 var upgradePolicies = "available,guard"
 
-// checkUpgrade replaces the nodes of each release by today's. The upgrades run side by side, because they mostly wait.
+// checkUpgrade replaces the nodes of each release by today's. The upgrades mostly wait, so they run side by side as far as
+// upgradeRateMax allows.
 func checkUpgrade(v *versions) error {
 	if err := each(v.all(), (*version).build); err != nil {
 		return err
 	}
 	var tasks []task
+	running := make(chan struct{}, max(upgradeRateMax/max(upgradeSlots, 1), 1))
 	for _, release := range v.releases {
 		for policy := range strings.FieldsFuncSeq(upgradePolicies, func(r rune) bool { return r == ',' }) {
 			if policy == "guard" && !release.hasStorage { // only from 063ccd0 on, to keep the number of clusters small
 				continue
 			}
 			name := "upgrade from " + release.name + " under -split " + policy
-			tasks = append(tasks, task{name + " with Go clients", func() error { return upgradeWithGo(release, v.today, policy) }})
+			tasks = append(tasks, task{name + " with Go clients", func() error {
+				running <- struct{}{}
+				defer func() { <-running }()
+				return upgradeWithGo(release, v.today, policy)
+			}})
 			if release.hasStorage {
 				tasks = append(tasks, task{name + " with disks and Redis clients", func() error { return upgradeWithRedis(release, v.today, policy) }})
 			}
@@ -42,7 +51,7 @@ func checkUpgrade(v *versions) error {
 // upgradeWithGo replaces the nodes of a release by today's while Go clients use them. policy is the value of -split.
 func upgradeWithGo(release, today *version, policy string) error {
 	figures, err := output(release.work, today.executable("sessnode"),
-		"bench", "rolling", "-from", release.executable("sessnode"), "-serve", "-slots "+upgradeSlots+" -lease "+lease+" -split "+policy, "-check")
+		"bench", "rolling", "-from", release.executable("sessnode"), "-serve", fmt.Sprintf("-slots %d -lease %s -split %s", upgradeSlots, lease, policy), "-check")
 	if err == nil {
 		fmt.Printf("from %s, -split %s:\n%s", release, policy, figures)
 	}
