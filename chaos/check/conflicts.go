@@ -29,6 +29,10 @@ func (j *Judge) checkConflict(v *Verdict, c *history.Conflict) {
 		if why = j.whyInvalid(s, c); why == "" {
 			return
 		}
+		if j.isOverwrittenInHeal(s, c) {
+			v.Excused++
+			return
+		}
 	}
 	v.violated(fmt.Sprintf("%s lists %s of session %s as discarded (%s): %s", c.Node, nameOf(c.Attr), c.Session, c.Why, why),
 		named[0].writes()[c.Attr]...)
@@ -43,6 +47,18 @@ func (j *Judge) isAbandonedAttempt(s *session, c *history.Conflict) bool {
 	}
 	return slices.ContainsFunc(writes, func(o *history.Operation) bool {
 		return !isPrompt(o) && slices.ContainsFunc(j.blackouts, func(f history.Fault) bool { return o.Invoked < f.From && f.From < c.At })
+	})
+}
+
+// isOverwrittenInHeal reports whether an entry may be the false conflict that G5 allows. A side that had no copy of a slot shares no
+// lineage with the other. If its primary fetches a session and changes it before the slot is merged, the merge takes the older write
+// for a rival.
+func (j *Judge) isOverwrittenInHeal(s *session, c *history.Conflict) bool {
+	writes := s.writesOf(c.Attr)
+	lost := slices.IndexFunc(writes, func(o *history.Operation) bool { return o.Stamp != "" && o.Stamp == c.Lost })
+	kept := slices.IndexFunc(writes, func(o *history.Operation) bool { return o.Stamp != "" && o.Stamp == c.Kept })
+	return !j.h.Run.Guard && lost >= 0 && kept >= 0 && slices.ContainsFunc(j.windows, func(w window) bool {
+		return writes[lost].Returned <= w.from && writes[kept].Returned >= w.until && writes[kept].Invoked < w.merged
 	})
 }
 

@@ -154,6 +154,18 @@ func TestHealed(t *testing.T) {
 			7-7.1 d write s.r=2 ok
 			conflict s.r
 			final 9 n1 s r:2`},
+		{name: "written before the partition, overwritten while it heals", want: OK, excuse: 1, text: `
+			split 1-5-6 n1,c|n2,d
+			0.1-0.2 c write s.r=1 ok stamp=1
+			5.5-5.6 d write s.r=2 ok stamp=2
+			conflict s.r lost=1 kept=2
+			final 9 n1 s r:2`},
+		{name: "written before the partition, overwritten after the merge", want: Violated, says: "neither written", text: `
+			split 1-5-6 n1,c|n2,d
+			0.1-0.2 c write s.r=1 ok stamp=1
+			7-7.1 d write s.r=2 ok stamp=2
+			conflict s.r lost=1 kept=2
+			final 9 n1 s r:2`},
 		{name: "listed without a partition", want: Violated, text: `
 			2-3 c write s.r=1 ok
 			2-3 d write s.r=2 ok
