@@ -13,9 +13,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// namesDir is where ip(8) and other tools keep the names of network namespaces.
-const namesDir = "/run/netns"
-
 // killLimit bounds the time that the kernel takes to end a killed process.
 const killLimit = 5 * time.Second
 

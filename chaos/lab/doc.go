@@ -13,7 +13,7 @@
 // and the switch's sockets and goroutines. Close removes all of them. Defer Close, so that it also runs after a panic in the same
 // goroutine, and after Ctrl-C if the signal cancels a context. [Clean] removes the leftovers of a killed lab.
 //
-// It changes nothing else on the machine, except that it creates the shared directory /run/netns if necessary. The namespaces are
+// It changes nothing else on the machine, except that it prepares the directory /run/netns as ip(8) does. The namespaces are
 // isolated, so their addresses cannot collide with others. [Lab.Admit] connects them to this machine only, through a link named sess-RUN
 // that Close removes.
 //

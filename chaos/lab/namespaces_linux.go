@@ -95,7 +95,10 @@ func newNet() netip.Prefix {
 
 // build makes the hub with its bridge and filter.
 func (n *namespaces) build() error {
-	var err error
+	err := prepareNamesDir()
+	if err != nil {
+		return fmt.Errorf("mount %s: %w", namesDir, err)
+	}
 	if n.hub, err = n.namespace(namePrefix + n.run); err != nil {
 		return err
 	}
