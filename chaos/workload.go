@@ -138,10 +138,13 @@ func expiry(ctx context.Context, l *load, r *rand.Rand) {
 			a.add(name, id, l.newValue("e"))
 		}
 	}
-	if sleep.For(ctx, idle*7/10) {
+	if sleep.For(ctx, idle/9) { // This read is within half of the slack, so usually only the primary knows of it.
+		l.randomActor(r).load(name, id, false)
+	}
+	if sleep.For(ctx, idle*19/20) {
 		l.randomActor(r).load(name, id, true) // must still be there
 	}
-	if sleep.For(ctx, idle*6/10+2500*time.Millisecond) {
+	if sleep.For(ctx, idle*7/20+2500*time.Millisecond) {
 		l.randomActor(r).load(name, id, true) // must have expired
 	}
 }

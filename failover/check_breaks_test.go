@@ -51,6 +51,9 @@ var breaks = []struct {
 	{"a deposed primary whose clock stands still", "serve", func(w *world, _ *workload) {
 		n := w.nodes["n1"]
 		w.after(time.Second, func() {
+			for _, s := range w.check.idle { // Otherwise a late expiry may be the first violation.
+				s.tried += time.Hour
+			}
 			n.clock.frozen = n.instant(w.now)
 			w.partition([]string{"n1"}, cutDrop)
 			w.check.strict = true

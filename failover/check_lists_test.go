@@ -38,5 +38,5 @@ func (w *world) checkListed(n *simNode, slot uint32) {
 
 // isDue reports whether a session may have expired.
 func isDue(now replica.Instant, s *replica.Session) bool {
-	return now.Wall >= s.Settings.Deadline || s.Settings.Idle > 0 && now.Mono >= s.Accessed+s.Settings.Idle
+	return now.Wall >= s.Settings.Deadline-int64(s.Settings.Slide.SlackMillis) || s.Settings.Idle > 0 && now.Mono >= s.Accessed+s.Settings.Idle
 }

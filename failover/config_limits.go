@@ -9,8 +9,11 @@ func (c *Core) SetLimits(l replica.Limits) {
 	l, own := l.WithDefaults(), c.cfg.Limits
 	own.SessionBytesMax, own.AttrsMax, own.NameBytesMax = l.SessionBytesMax, l.AttrsMax, l.NameBytesMax
 	own.LifetimeMax, own.LifetimeDefault, own.TouchInterval = l.LifetimeMax, l.LifetimeDefault, l.TouchInterval
-	c.shared.Limits = own
+	c.shared.Limits, c.shared.SharedSlack = own, min(own.AccessSlack, l.AccessSlack)
 }
+
+// SetSlidesSupported tells the core whether all members know deadlines that slide; see [replica.Slide].
+func (c *Core) SetSlidesSupported(all bool) { c.shared.FixedDeadlines = !all }
 
 // shareQuotas recomputes each application's usage, and its share of the quota, in the slots that this node leads.
 func (c *Core) shareQuotas() {

@@ -106,7 +106,7 @@ func (c *Core) offerHandOff(now replica.Instant, h *handOff, fx *replica.Effects
 	}
 	h.offeredAt = now.Mono
 	s.agreement.promisedEpoch = max(s.agreement.promisedEpoch, s.claim.Epoch+1) // the backup may claim this epoch
-	send(fx, h.to, &replica.HandOff{Slot: h.slot, Epoch: s.claim.Epoch, Head: head, Locks: s.data.Locks(now)})
+	send(fx, h.to, &replica.HandOff{Slot: h.slot, Epoch: s.claim.Epoch, Head: head, Locks: s.data.Locks(now), Accesses: s.data.Accesses(now)})
 }
 
 // receiveHandOff claims a slot that its primary hands over to this node. No election is needed: the primary has stopped
@@ -132,6 +132,7 @@ func (c *Core) receiveHandOff(now replica.Instant, from replica.Boot, m *replica
 		positions[i] = m.Head
 	}
 	c.issueAndBroadcast(now, next, positions, fx)
+	s.data.TakeAccesses(now, m.Accesses)
 	s.data.TakeLocks(now, m.Locks)
 	if preferred, _ := c.preferredReplicas(m.Slot); len(preferred) > 0 && preferred[0] == from { // the sender is draining, and gossip has not told this node yet
 		s.placement.moveNotBefore = now.Mono + c.cfg.Lease

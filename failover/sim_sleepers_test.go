@@ -24,6 +24,9 @@ type idleSession struct {
 	used    time.Duration // last answered access
 	tried   time.Duration // last access that may have counted
 	expired int
+	slides  bool // It has a TTL that slides in place of an idle timeout.
+	// exactUnder is the claim under which the last access was answered. It is zero once a stale replica has offered its sessions.
+	exactUnder replica.Claim
 }
 
 func (s *sleeper) next() {
@@ -33,12 +36,17 @@ func (s *sleeper) next() {
 	s.run++
 	id := fmt.Sprintf("%s-%d", s.id, s.run)
 	m := s.commit(id, true, replica.Change{Name: "u", Value: []byte("v")})
-	m.Idle = time.Second + s.w.upTo(time.Second)
-	s.w.check.idle[m.Key] = &idleSession{idle: m.Idle, used: s.w.now, tried: s.w.now}
+	idle := (time.Second + s.w.upTo(time.Second)).Truncate(time.Millisecond)
+	if m.Slides = s.run%3 == 0; m.Slides {
+		m.Lifetime = idle
+	} else {
+		m.Idle = idle
+	}
+	s.w.check.idle[m.Key] = &idleSession{idle: idle, used: s.w.now, tried: s.w.now, slides: m.Slides}
 	s.ask(id, &replica.Request{Commit: m}, func(r replica.Result) {
 		switch r.Status {
 		case replica.StatusOK, replica.StatusExists:
-			s.use(id, m.Idle, 1+s.w.rng.IntN(4))
+			s.use(id, idle, 1+s.w.rng.IntN(4))
 		case replica.StatusTooLate: // after a full restart it is unknown whether it took effect
 			delete(s.w.check.idle, m.Key)
 			s.next()
@@ -50,17 +58,25 @@ func (s *sleeper) next() {
 
 // use reads the session so many times, and later checks that it has expired.
 func (s *sleeper) use(id string, idle time.Duration, times int) {
-	if times == 0 {
-		s.w.after(2*idle, func() {
-			s.ask(id, &replica.Request{Load: &replica.Load{Key: replica.Key{App: "a", ID: id}, Peek: true}}, func(replica.Result) {
-				s.w.after(s.w.upTo(time.Second), s.next)
-			})
+	key := replica.Key{App: "a", ID: id}
+	peekAfter := func(d time.Duration, then func()) {
+		s.w.after(d, func() {
+			s.ask(id, &replica.Request{Load: &replica.Load{Key: key, Peek: true}}, func(replica.Result) { then() })
 		})
+	}
+	if times == 0 {
+		peekAfter(idle*11/10, func() { peekAfter(idle*9/10, s.next) })
 		return
 	}
-	s.w.after(s.w.upTo(idle*9/10), func() {
-		s.ask(id, read(id), func(replica.Result) { s.use(id, idle, times-1) })
-	})
+	m, pause := read(id), s.w.upTo(idle*9/10)
+	slides := s.w.check.idle[key].slides
+	if slides {
+		m.Load.Peek, m.Load.Only, m.Load.SlideMillis = true, &replica.Selection{}, uint32(idle.Milliseconds())
+	}
+	if slides || times == 1 { // These uses are mostly within the slack.
+		pause /= 6
+	}
+	s.w.after(pause, func() { s.ask(id, m, func(replica.Result) { s.use(id, idle, times-1) }) })
 }
 
 // checkTried records an access that reached a node.
@@ -69,7 +85,7 @@ func (w *world) checkTried(m *replica.Request) {
 	switch {
 	case m.Commit != nil:
 		s = w.check.idle[m.Commit.Key]
-	case m.Load != nil && !m.Load.Peek:
+	case m.Load != nil && (!m.Load.Peek || m.Load.SlideMillis != 0):
 		s = w.check.idle[m.Load.Key]
 	}
 	if s != nil {
@@ -88,20 +104,43 @@ func (w *world) checkIdle(n *simNode, p *pending, r *replica.Result) {
 	}
 	switch r.Status {
 	case replica.StatusOK:
-		if over := s.tried + s.idle*4/3; p.request.Load.Peek && p.arrived > over {
+		claim, over := n.core.Claim(p.slot), s.tried+s.idle*4/3+w.skewOf(s)
+		if claim.Same(s.exactUnder) { // Nothing has failed, so there is no slack. Clocks may run two percent slow.
+			over = s.tried + s.idle*21/20 + w.skewOf(s)
+		}
+		if p.request.Load.Peek && p.arrived > over {
 			w.fail("%s still lives on %s, %v after it was over: %s", p.request.Load.Key.ID, n.name, p.arrived-over, show(p, r))
 		}
-		if !p.request.Load.Peek {
-			s.used = max(s.used, p.arrived)
+		if !p.request.Load.Peek || r.Slid {
+			s.used, s.tried, s.exactUnder = max(s.used, p.arrived), w.now, claim
 		}
 	case replica.StatusNotFound, replica.StatusExpired:
 		w.checkAge(n, p.request.Load.Key, s)
 	}
 }
 
+// skewOf returns how much the nodes may disagree about a session's end. A TTL counts on their wall clocks.
+func (w *world) skewOf(s *idleSession) time.Duration {
+	if s.slides {
+		return 2 * w.cfg.skew
+	}
+	return 0
+}
+
+// checkOffered records that a primary may learn of a side on which sessions were used.
+func (w *world) checkOffered(m replica.Message) {
+	if o, ok := m.(*replica.Offer); ok {
+		for _, s := range w.check.idle {
+			if s.exactUnder.Slot == o.Slot {
+				s.exactUnder = replica.Claim{}
+			}
+		}
+	}
+}
+
 // checkAge fails if a session has expired too early. Clocks may run two percent fast.
 func (w *world) checkAge(n *simNode, key replica.Key, s *idleSession) {
-	if age := w.now - s.used; age < s.idle*19/20 {
+	if age := w.now - s.used; age < s.idle*19/20-w.skewOf(s) {
 		w.fail("%s is over on %s after %v, idle time-out %v", key.ID, n.name, age, s.idle)
 	}
 }

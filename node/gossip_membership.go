@@ -58,6 +58,7 @@ func (n *Node) followGossip() {
 		for _, m := range alive {
 			members = append(members, m.member())
 		}
+		n.applyLimits(alive) // A new member gets no copy before its limits apply.
 		if err := n.setMembers(members); err != nil {
 			n.fail(err)
 			return
@@ -67,7 +68,6 @@ func (n *Node) followGossip() {
 		}
 		n.dropLeft()
 		n.endpoint.CloseUnanswered(unansweredTimeout)
-		n.applyLimits(alive)
 		if n.takeGossipChange() {
 			n.rememberMembers()
 			if err := n.gossip.list.UpdateNode(gossipUpdateTimeout); err != nil {

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"hash/fnv"
@@ -36,13 +37,16 @@ type settings struct {
 	features uint64 // what the release can do; 0 from members of 063ccd0
 }
 
-// featureEvents is the bit of settings.features for session events.
-const featureEvents = 1 << 0
+// These are the bits of settings.features.
+const (
+	featureEvents = 1 << 0
+	featureSlack  = 1 << 1
+)
 
 // sessionLimits is the part of replica.Limits that all primaries must apply alike.
 type sessionLimits struct {
-	sessionBytes, attrs, nameBytes   int
-	lifetime, lifetimeDefault, touch time.Duration
+	sessionBytes, attrs, nameBytes          int
+	lifetime, lifetimeDefault, touch, slack time.Duration
 }
 
 func (n *Node) settings() settings {
@@ -50,8 +54,8 @@ func (n *Node) settings() settings {
 	return settings{
 		known: true, backups: n.cfg.backups(), lease: n.cfg.Lease, skew: l.ClockSkewMax,
 		guard: n.cfg.Split == SplitGuard, seeds: len(n.cfg.Join), expect: n.cfg.Expect, minMembers: n.members.minAlive, quotas: quotaDigest(n.cfg.Quotas),
-		limits: sessionLimits{l.SessionBytesMax, l.AttrsMax, l.NameBytesMax, l.LifetimeMax, l.LifetimeDefault, l.TouchInterval},
-		join:   n.members.joinDigest, lastCluster: n.members.lastCluster, features: featureEvents,
+		limits: sessionLimits{l.SessionBytesMax, l.AttrsMax, l.NameBytesMax, l.LifetimeMax, l.LifetimeDefault, l.TouchInterval, l.AccessSlack},
+		join:   n.members.joinDigest, lastCluster: n.members.lastCluster, features: featureEvents | featureSlack,
 	}
 }
 
@@ -76,7 +80,7 @@ func (s settings) append(b []byte) []byte {
 	for _, v := range []uint64{
 		guard, uint64(s.seeds), uint64(s.expect), uint64(s.minMembers), s.quotas, uint64(s.backups), uint64(s.lease), uint64(s.skew),
 		uint64(l.sessionBytes), uint64(l.attrs), uint64(l.nameBytes), uint64(l.lifetime), uint64(l.lifetimeDefault), uint64(l.touch),
-		s.join, s.lastCluster, s.features,
+		s.join, s.lastCluster, s.features, uint64(l.slack),
 	} {
 		b = binary.AppendUvarint(b, v)
 	}
@@ -86,7 +90,7 @@ func (s settings) append(b []byte) []byte {
 // decodeSettings returns the zero value, known false, if a required setting is missing.
 func decodeSettings(b []byte) settings {
 	const required = 14
-	var v [17]uint64
+	var v [18]uint64
 	for i := range v {
 		n, size := binary.Uvarint(b)
 		if size <= 0 && i >= required {
@@ -97,10 +101,11 @@ func decodeSettings(b []byte) settings {
 		}
 		v[i], b = n, b[size:]
 	}
+	slack := time.Duration(cmp.Or(v[17], v[13])) // An earlier release allows for one touch interval.
 	return settings{
 		known: true, guard: v[0] == 1, seeds: int(v[1]), expect: int(v[2]), minMembers: int(v[3]), quotas: v[4],
 		backups: int(v[5]), lease: time.Duration(v[6]), skew: time.Duration(v[7]),
-		limits: sessionLimits{int(v[8]), int(v[9]), int(v[10]), time.Duration(v[11]), time.Duration(v[12]), time.Duration(v[13])},
+		limits: sessionLimits{int(v[8]), int(v[9]), int(v[10]), time.Duration(v[11]), time.Duration(v[12]), time.Duration(v[13]), slack},
 		join:   v[14], lastCluster: v[15], features: v[16],
 	}
 }
@@ -148,6 +153,7 @@ func (s settings) differing(other settings) []string {
 		comparison{"-limits session", a.sessionBytes != b.sessionBytes}, comparison{"-limits attributes", a.attrs != b.attrs},
 		comparison{"-limits name", a.nameBytes != b.nameBytes}, comparison{"-limits touch", a.touch != b.touch},
 		comparison{"-limits lifetime", a.lifetime != b.lifetime || a.lifetimeDefault != b.lifetimeDefault},
+		comparison{"-limits slack", a.slack != b.slack && s.features&other.features&featureSlack != 0},
 	)...)
 }
 
@@ -155,12 +161,12 @@ func (s settings) differing(other settings) []string {
 func (l sessionLimits) strictest(other settings) sessionLimits {
 	o := other.limits
 	if !other.known { // 723fdfd: sessions live no longer than the default lifetime
-		l.lifetime = min(l.lifetime, l.lifetimeDefault)
+		l.lifetime, l.slack = min(l.lifetime, l.lifetimeDefault), l.touch
 		return l
 	}
 	return sessionLimits{
 		min(l.sessionBytes, o.sessionBytes), min(l.attrs, o.attrs), min(l.nameBytes, o.nameBytes),
-		min(l.lifetime, o.lifetime), min(l.lifetimeDefault, o.lifetimeDefault), min(l.touch, o.touch),
+		min(l.lifetime, o.lifetime), min(l.lifetimeDefault, o.lifetimeDefault), min(l.touch, o.touch), min(l.slack, o.slack),
 	}
 }
 
@@ -175,12 +181,13 @@ func (n *Node) applyLimits(alive []meta) {
 		}
 	}
 	n.core.SetEventsSupported(features&featureEvents != 0)
+	n.core.SetSlidesSupported(features&featureSlack != 0)
 	if l.lifetime != n.watchers.lifetimeMax {
 		n.watchers.lifetimeMax, n.watchers.membersChanged = l.lifetime, true
 	}
 	n.core.SetLimits(replica.Limits{
 		SessionBytesMax: l.sessionBytes, AttrsMax: l.attrs, NameBytesMax: l.nameBytes,
-		LifetimeMax: l.lifetime, LifetimeDefault: min(l.lifetimeDefault, l.lifetime), TouchInterval: l.touch,
+		LifetimeMax: l.lifetime, LifetimeDefault: min(l.lifetimeDefault, l.lifetime), TouchInterval: l.touch, AccessSlack: l.slack,
 	})
 }
 

@@ -264,7 +264,7 @@ func (r *record) toStore() *Session {
 	} else {
 		r.unsaved, r.stored = false, true
 	}
-	return r.wholeVersion()
+	return r.view()
 }
 
 // StoreAgain makes the next save a full one.

@@ -37,7 +37,7 @@
 //	heal_*      merging after a network partition, conflicts, anti-entropy
 //	lock*       session locks
 //	feed*       notices of ends and messages, for listeners
-//	expiry*     timeouts and tombstones
+//	expiry*     timeouts, the slack for accesses, and tombstones
 //	table_*     the in-memory table of sessions and its indexes
 //	memory*     accounting, quotas, and reclaiming memory
 //	disk_*      saving, recovery, and cold sessions

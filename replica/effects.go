@@ -38,6 +38,10 @@ type Effects struct {
 	Reads []uint32
 	// Wanted are the cold sessions to read from disk.
 	Wanted []Wanted
+
+	// Buffer may be set by the caller for a step with one load. If that load is answered in the step, its session may lie in the buffer,
+	// and is then valid only until the buffer is used again.
+	Buffer *Buffer
 }
 
 // Event is something that an operator may want to know.

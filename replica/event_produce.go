@@ -96,7 +96,7 @@ func newEvent(now Instant, kind event.Kind, v *Session, accessed time.Duration) 
 	principal := v.principal()
 	return event.Event{
 		Kind: kind, SessionID: v.Key.ID, Principal: string(principal[:min(len(principal), PrincipalLenMax)]),
-		TimeMillis: now.Wall, CreatedMillis: v.Born.Wall(), AccessedMillis: max(0, now.Wall-(now.Mono-accessed).Milliseconds()),
+		TimeMillis: now.Wall, CreatedMillis: v.Born.Wall(), AccessedMillis: max(0, now.wallAt(accessed)),
 	}
 }
 

@@ -2,19 +2,18 @@ package replica
 
 import "time"
 
-// touchInterval returns the grace period that is added to an idle timeout, because backups learn of accesses late: the
-// primary replicates an access only when half of this interval has passed since the last one.
-func (l *Limits) touchInterval(idle time.Duration) time.Duration { return min(l.TouchInterval, idle/4) }
-
-// endsAt returns the Instant.Mono at which the session, whose newest version is v, ends by its settings. Idle timeouts count
-// on the monotonic clock, the absolute deadline on the wall clock.
-func (r *record) endsAt(v *Session, now Instant, l *Limits) time.Duration {
-	set := &v.Settings
-	end := now.at(set.Deadline)
+// end returns the Instant.Mono at which a session with the given last use and deadline ends. Idle timeouts count on the monotonic clock,
+// and the deadline on the wall clock.
+func (set *Settings) end(now Instant, used time.Duration, deadline int64) time.Duration {
 	if set.Idle > 0 && set.Idle < forever {
-		end = min(end, r.accessed+set.Idle+l.touchInterval(set.Idle))
+		return min(now.at(deadline), used+set.Idle)
 	}
-	return end
+	return now.at(deadline)
+}
+
+// endsAt returns the Instant.Mono at which a session ends, given its newest version and the last access that this node knows of.
+func (s *Slot) endsAt(now Instant, accessed time.Duration, v *Session) time.Duration {
+	return v.Settings.end(now, s.latestUse(accessed, v), s.deadline(v))
 }
 
 // isExpired reports whether a live session has reached its end.
@@ -22,7 +21,7 @@ func (s *Slot) isExpired(now Instant, r *record) bool { return s.isVersionExpire
 
 // isVersionExpired is isExpired for a record that may be packed; v is its newest version.
 func (s *Slot) isVersionExpired(now Instant, r *record, v *Session) bool {
-	return live(v) && now.Mono >= r.endsAt(v, now, &s.cfg.Limits)
+	return live(v) && now.Mono >= s.endsAt(now, r.accessed, v)
 }
 
 // expire ends a session that has reached its end, by an entry of the log.
@@ -67,6 +66,9 @@ func (s *Slot) handleDue(now Instant, r *record, fx *Effects) {
 		s.forget(r) // no primary would merge it any more
 	default:
 		due := s.dueAt(now, r, v)
+		if due <= now.Mono && s.role != Primary {
+			due = s.latestEnd(now, r, v)
+		}
 		if due <= now.Mono {
 			due = now.Mono + dueRetryAfter
 		}

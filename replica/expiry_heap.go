@@ -70,6 +70,16 @@ func (h expiryHeap) schedule(r *record, due time.Duration) {
 	heap.Push(h, r)
 }
 
+// advance is schedule for the record with a number, which may be off-heap and stays there.
+func (h expiryHeap) advance(n recordNumber, due time.Duration) {
+	if r := h.all[n]; r != nil {
+		h.schedule(r, due)
+	} else if z := &h.offHeap[n]; due < z.dueAt {
+		z.dueAt = due
+		heap.Fix(h, int(z.heapIndex))
+	}
+}
+
 // remove removes r, if it is there.
 func (h expiryHeap) remove(r *record) {
 	if r.heapIndex >= 0 {

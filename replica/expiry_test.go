@@ -125,7 +125,7 @@ func TestLostTouchDoesNotExpireEarly(t *testing.T) {
 func TestAccessAfterAPauseWaitsForTheBackups(t *testing.T) {
 	r := newRig(t, 1, nil)
 	c := create("s")
-	c.Idle = time.Minute
+	c.Idle = 40 * time.Second
 	r.must(c)
 	for range 10 {
 		r.advance(4900 * time.Millisecond)

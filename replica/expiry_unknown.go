@@ -123,7 +123,7 @@ func (s *Slot) isObsolete(now Instant, v *Session) bool {
 
 // dueAt returns the Instant.Mono at which expiry must look at a live session, whose newest version is v.
 func (s *Slot) dueAt(now Instant, r *record, v *Session) time.Duration {
-	end := r.endsAt(v, now, &s.cfg.Limits)
+	end := s.endsAt(now, r.accessed, v)
 	if v.isProvisional() {
 		return min(end, now.Mono+time.Minute)
 	}

@@ -83,10 +83,10 @@ func (s *Slot) digest(cut int64) uint64 {
 
 // fingerprintOf returns the fingerprint of a session's newest version; false if the slot has none.
 func (s *Slot) fingerprintOf(key Key) (uint64, bool) {
-	if t, n := s.records.table, s.records.number(key); t.isOffHeap(n) {
-		return t.offHeap[n].fingerprint, true
+	if n := s.records.number(key); n != 0 {
+		return s.records.table.fingerprint(n), true
 	}
-	if r := s.find(key); r != nil {
+	if r := s.findTombstone(key); r != nil {
 		return r.view().fingerprint(), true
 	}
 	return 0, false

@@ -67,7 +67,9 @@ func (s *Slot) Offer(now Instant, from Boot, m *Offer, fx *Effects) {
 		s.hold(now, from, m)
 		return
 	}
-	o.nextChunk++
+	if o.nextChunk++; m.Chunk == 0 && !m.Last && !o.fromBackup && s.mayHaveServed(from, m.Lineage) {
+		s.inherit(now)
+	}
 	s.mergeOffered(now, o, m.Parts, m.Requests, fx)
 	chunk := mergedChunk{from: from, reply: reply, mergedTo: o.mergedTo, last: m.Last}
 	if len(m.Items) > 0 {
@@ -79,6 +81,13 @@ func (s *Slot) Offer(now Instant, from Boot, m *Offer, fx *Effects) {
 	chunk.seq = s.tail.head
 	s.primary.mergedChunks = append(s.primary.mergedChunks, chunk)
 	s.answerMergedChunks(fx)
+}
+
+// mayHaveServed reports whether a stale replica's side may have served accesses of which this side has not heard. That is so if the
+// replica was the primary, or followed one that is not among this primary's predecessors.
+func (s *Slot) mayHaveServed(from Boot, lineage []Turn) bool {
+	last := len(lineage) - 1
+	return last < 0 || lineage[last].Primary == from || !slices.Contains(s.claim.Lineage, lineage[last])
 }
 
 // inboundOfferFor returns the offer that a chunk continues or, as the first one, begins. It returns nil for a chunk out
@@ -213,7 +222,9 @@ func (s *Slot) mergeSession(now Instant, o *inboundOffer, p *Part, fx *Effects) 
 	}
 	s.cfg.Clock.Observe(offer.Touched)
 	var known *Session
-	if rec := s.find(offer.Key); rec != nil {
+	if rec := s.find(offer.Key); rec != nil && offer.Ending == Expired {
+		known = s.versionForMerge(now, rec)
+	} else if rec != nil {
 		known = rec.view()
 	}
 	if offer.predates(known) {
@@ -235,6 +246,9 @@ func (s *Slot) mergeSession(now Instant, o *inboundOffer, p *Part, fx *Effects) 
 			return false
 		}
 		m = s.withOwnStamp(now, m, known, offer)
+		if live(m) && (known == nil || known.Touched.Less(offer.Touched)) { // The other side may have used the slack of its newer version.
+			s.inherit(now)
+		}
 	}
 	item := &logEntry{entry: Entry{Parts: []Part{{Session: m}}, Requests: requests}, backupsNeeded: s.backupCount()}
 	if unreported != nil {
@@ -309,7 +323,7 @@ func (s *Slot) sendUnlisted(now Instant, o *inboundOffer, m *Offer, fx *Effects)
 			break
 		}
 		rec = cmp.Or(s.records.look(rec.key()), rec) // with its attributes
-		s.append(now, &logEntry{entry: Entry{Parts: []Part{{Session: rec.wholeVersion()}}}, backupsNeeded: s.backupCount()}, fx)
+		s.append(now, &logEntry{entry: Entry{Parts: []Part{{Session: s.versionForLearner(rec)}}}, backupsNeeded: s.backupCount()}, fx)
 		given++
 	}
 	if given > 0 {

@@ -97,7 +97,7 @@ func (s *Slot) fillOffer(now Instant, m *Offer, o *offering, fx *Effects) (sizeB
 				s.warmNext(now, o.wanted, fx)
 				return sizeBytes
 			}
-			for _, p := range s.offeredParts(r) {
+			for _, p := range s.offeredParts(now, r) {
 				sizeBytes += partSize(&p)
 				m.Parts = append(m.Parts, p)
 			}
@@ -161,7 +161,7 @@ func (s *Slot) FetchAt(now Instant, from Boot, m *Fetch, fx *Effects) {
 			s.pendingFetches = append(s.pendingFetches[:min(len(s.pendingFetches), pendingFetchesMax)], pendingFetch{from, m.Key})
 			return
 		}
-		reply.Parts = s.offeredParts(r)
+		reply.Parts = s.offeredParts(now, r)
 		reply.Requests = s.offeredRequests(s.requests.of(m.Key))
 	}
 	fx.send(from, reply)

@@ -37,11 +37,11 @@ func (s *Slot) continuesFromBackup() bool {
 }
 
 // offeredParts returns the session of a warm record in the form to offer to the primary, or nothing.
-func (s *Slot) offeredParts(r *record) []Part {
+func (s *Slot) offeredParts(now Instant, r *record) []Part {
 	before, changed := s.unconfirmed.before[r.key()]
 	switch {
 	case !changed || !s.continuesFromBackup() || before != nil && before.IsCold(): // only a logout is committed to a cold session
-		return []Part{{Session: r.wholeVersion()}}
+		return []Part{{Session: s.versionForMerge(now, r)}}
 	case before == nil:
 		return nil
 	}

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 )
@@ -13,9 +14,15 @@ type Limits struct {
 
 	LifetimeMax     time.Duration // longest lifetime that a commit may give a session, from that commit on; default 90 days
 	LifetimeDefault time.Duration // of sessions whose commits name none; default 24 h, or LifetimeMax if that is set
-	TouchInterval   time.Duration // accesses are replicated at most once per half of it, and idle sessions expire that much later; default 10 s
 	ClockSkewMax    time.Duration // between members' clocks; default 500 ms
 	RequestAgeMax   time.Duration // how far in the future a request's not-after may lie; default 60 s
+
+	// AccessSlack is how far the backups' time of a session's last use may lag behind the primary's, and therefore how late the session may
+	// expire after a failover. A quarter of the session's timeout applies if that is less. The default and the maximum is five minutes.
+	AccessSlack time.Duration
+	// TouchInterval replaces AccessSlack while a member of an earlier release is in the cluster; the default is 10 s. If it is set, it is
+	// also the default of AccessSlack.
+	TouchInterval time.Duration
 
 	LockWaitersMax int // requests that wait for one session's lock; default 256
 
@@ -25,6 +32,9 @@ type Limits struct {
 	TailBytesMax int // bytes of the same; default 8 MiB
 	ChunkBytes   int // snapshot chunk; default 64 KiB
 }
+
+// AccessSlackMax is the default and the highest value of Limits.AccessSlack.
+const AccessSlackMax = 5 * time.Minute
 
 func orDefault[T int | time.Duration](v *T, d T) {
 	if *v == 0 {
@@ -42,7 +52,8 @@ func (l Limits) WithDefaults() Limits {
 		orDefault(&l.LifetimeDefault, 24*time.Hour)
 	}
 	orDefault(&l.LifetimeDefault, l.LifetimeMax)
-	orDefault(&l.TouchInterval, 10*time.Second)
+	orDefault(&l.AccessSlack, cmp.Or(l.TouchInterval, AccessSlackMax))
+	l.TouchInterval = min(cmp.Or(l.TouchInterval, 10*time.Second), l.AccessSlack)
 	orDefault(&l.ClockSkewMax, 500*time.Millisecond)
 	orDefault(&l.RequestAgeMax, time.Minute)
 	orDefault(&l.LockWaitersMax, 256)
@@ -66,6 +77,7 @@ func (l Limits) Validate() error {
 		{"NameBytesMax", int64(l.NameBytesMax), 1},
 		{"LifetimeMax", int64(l.LifetimeMax), int64(time.Second)},
 		{"LifetimeDefault", int64(l.LifetimeDefault), int64(time.Second)},
+		{"AccessSlack", int64(l.AccessSlack), int64(time.Millisecond)},
 		{"TouchInterval", int64(l.TouchInterval), int64(time.Millisecond)},
 		{"ClockSkewMax", int64(l.ClockSkewMax), int64(time.Millisecond)},
 		{"RequestAgeMax", int64(l.RequestAgeMax), int64(time.Second)},
@@ -79,6 +91,9 @@ func (l Limits) Validate() error {
 		if f.v < f.least {
 			return fmt.Errorf("limit %s is %d; it must be at least %d", f.name, f.v, f.least)
 		}
+	}
+	if l.AccessSlack > max(AccessSlackMax, l.TouchInterval) { // Earlier releases accepted any TouchInterval.
+		return fmt.Errorf("limit AccessSlack is %v; it must be at most %v", l.AccessSlack, AccessSlackMax)
 	}
 	return nil
 }

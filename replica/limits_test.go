@@ -15,7 +15,8 @@ func TestLimitsValidate(t *testing.T) {
 		t.Error(err)
 	}
 	for _, l := range []Limits{
-		{SessionBytesMax: -1}, {AttrsMax: -1}, {NameBytesMax: -1}, {LifetimeMax: 1}, {TouchInterval: 1}, {ClockSkewMax: 1},
+		{SessionBytesMax: -1}, {AttrsMax: -1}, {NameBytesMax: -1}, {LifetimeMax: 1}, {TouchInterval: 1}, {AccessSlack: 1}, {AccessSlack: AccessSlackMax + 1},
+		{ClockSkewMax: 1},
 		{RequestAgeMax: 1}, {SessionsMax: -1}, {RequestsMax: -1}, {TailMax: -1}, {TailBytesMax: 1}, {ChunkBytes: -1},
 	} {
 		if l.Validate() == nil {

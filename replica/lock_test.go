@@ -290,7 +290,7 @@ func TestLockEndsWithItsSession(t *testing.T) {
 			r.must(short)
 			a := &lockClient{r: r}
 			held, _ := a.get("s")
-			r.pass(2400 * time.Millisecond) // idle timeout and touch interval together are 2.5 s
+			r.pass(1900 * time.Millisecond) // The idle timeout is 2 s.
 			w, _ := a.ask("s", LockWaitMax)
 			test.end(r)
 			a.release("s", held.Stamp)

@@ -5,6 +5,7 @@ import "time"
 // primaryState is what only the primary of a slot keeps. It is discarded when the node steps down.
 type primaryState struct {
 	followers        []*follower   // the claim's backups in its order, then learners
+	inheritedAt      Instant       // This node knows of every access after inheritedAt; see expiry_slack.go.
 	readBarrier      uint64        // reads wait until every backup has the log up to this entry
 	uncompared       bool          // the backups follow with copies from their disks, which may lack older commits
 	answered         answered      // by the last acknowledgement

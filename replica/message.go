@@ -250,6 +250,8 @@ type HandOff struct {
 	Epoch uint64 // of the sender's claim
 	Head  uint64
 	Locks []HeldLock // in the order of keys, with their queues
+	// Accesses is nil if the sender is of an earlier release, or has too many.
+	Accesses *Accesses
 }
 
 // Released ends promises: the sender will not claim these slots.

@@ -25,6 +25,14 @@ func (now Instant) at(wall int64) time.Duration {
 	return now.Mono + time.Duration(min(max(ahead, -most), most))*time.Millisecond
 }
 
+// wallAt returns what the wall clock showed at an earlier Instant.Mono, unless it has jumped since.
+func (now Instant) wallAt(mono time.Duration) int64 {
+	return now.Wall - (now.Mono - mono).Milliseconds()
+}
+
+// clockAt returns the lowest Stamp.Clock of a wall-clock time.
+func clockAt(wall int64) uint64 { return uint64(max(wall, 0)) << 16 }
+
 // Stamp is a hybrid logical clock (HLC) timestamp, which orders commits. The issuing incarnation breaks ties. A timestamp is
 // issued once and never changed.
 //
@@ -67,7 +75,7 @@ type Clock struct {
 
 // Next issues a timestamp later than every one issued or observed before.
 func (c *Clock) Next(wall int64) Stamp {
-	c.last = max(c.last+1, uint64(max(wall, 0))<<16)
+	c.last = max(c.last+1, clockAt(wall))
 	return Stamp{Clock: c.last, Boot: c.Boot}
 }
 

@@ -51,7 +51,9 @@ func (s *Session) mergeSettings(a, b *Session) {
 	if a.Settings.Stamp.Less(b.Settings.Stamp) {
 		a, b = b, a
 	}
-	s.Settings = a.Settings
+	if s.Settings = a.Settings; a.Settings.Stamp == b.Settings.Stamp {
+		s.Settings.mergeSlide(&b.Settings)
+	}
 	if span := max(a.span(), b.span()); span > s.span() {
 		s.Span = span
 	}

@@ -49,14 +49,14 @@ func (s *Session) destroyedBy(reason Reason, now Instant, base *Session) *Sessio
 // expiryOf returns why a record that is due has expired, and when, in milliseconds since 1970. That may be well before a primary notices.
 func (s *Slot) expiryOf(now Instant, r *record) (Reason, int64) {
 	v := r.newest
-	end := r.endsAt(v, now, &s.cfg.Limits)
-	wall := now.Wall - max(now.Mono-end, 0).Milliseconds()
+	end := s.endsAt(now, r.accessed, v)
+	wall := now.wallAt(min(end, now.Mono))
 	switch _, moved := v.Get(event.AttrMoved); {
 	case moved:
 		return ReasonNewID, wall
 	case v.isDeletion():
 		return ReasonLogout, v.Settings.Stamp.Wall()
-	case end < now.at(v.Settings.Deadline):
+	case end < now.at(s.deadline(v)):
 		return ReasonIdle, wall
 	}
 	return ReasonLifetime, wall

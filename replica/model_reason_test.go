@@ -55,8 +55,8 @@ func TestReasonsSurviveAFailover(t *testing.T) {
 	r.wantEnd("renewed", ReasonNewID, 3*time.Second)
 	r.wantEnd("deleted", ReasonLogout, 3*time.Second)
 	r.wantEnd("moved", ReasonNewID, 3*time.Second)
-	r.wantEnd("idle", ReasonIdle, 10*time.Second) // with the touch interval
-	r.wantEnd("idle, destroyed", ReasonIdle, 10*time.Second)
+	r.wantEnd("idle", ReasonIdle, 8*time.Second)
+	r.wantEnd("idle, destroyed", ReasonIdle, 8*time.Second)
 	r.wantEnd("lifetime", ReasonLifetime, 7*time.Second)
 	if res := r.load(&Load{Key: key("logout"), Peek: true}); res.Session != nil {
 		t.Error("an ordinary load got a tombstone")

@@ -128,3 +128,15 @@ func (sel *Selection) of(s *Session) (part *Session, omitted int) {
 	live, _ := s.Live()
 	return s.withAttrs(attrs), live - len(attrs)
 }
+
+// withoutValues returns s as [Load.NamesOnly] describes, and the length of its Redis string.
+func (s *Session) withoutValues() (names *Session, textBytes int) {
+	attrs := slices.Clone(s.Visible().Attrs)
+	for i, a := range attrs {
+		if a.Name == AttrRedisString || !strings.HasPrefix(a.Name, attrReserved) {
+			attrs[i] = &Attr{Name: a.Name, Stamp: a.Stamp}
+		}
+	}
+	text, _ := s.Get(AttrRedisString)
+	return s.withAttrs(attrs), len(text)
+}

@@ -65,6 +65,7 @@ type Settings struct {
 	Idle     time.Duration // ends after this long without access; zero: never
 	Deadline int64         // ends at this wall-clock time, milliseconds since 1970; never zero in a whole session
 	Stamp    Stamp
+	Slide    Slide
 }
 
 // NewSession makes an empty session with room for at least that many attributes. Up to twelve share its block of

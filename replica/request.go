@@ -56,7 +56,7 @@ func (m *Request) Validate(slots int) error {
 		return m.List.Validate(slots)
 	case m.Load != nil && m.Load.Only != nil && len(m.Load.Only.Names) > SelectionMax:
 		return fmt.Errorf("%w: a load selects %d attributes, limit %d", ErrTooMany, len(m.Load.Only.Names), SelectionMax)
-	case c != nil && c.Deadline < 0:
+	case c != nil && min(c.Deadline, c.IfDeadline) < 0:
 		return fmt.Errorf("%w: the deadline is negative", ErrBadRequest)
 	case c != nil && c.NotAfter < 0:
 		return fmt.Errorf("%w: not-after is negative", ErrBadRequest)

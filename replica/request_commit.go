@@ -45,6 +45,8 @@ type Commit struct {
 	// Deadline, when not zero, replaces Lifetime by a wall-clock time in milliseconds since 1970, which may have passed. Nodes
 	// of 063ccd0 ignore it, so set Lifetime too.
 	Deadline int64
+	// Slides lets [Load.SlideMillis] restart the Lifetime. It has no effect together with Idle or Deadline.
+	Slides bool
 
 	// Import, when not nil, is a version of the session from another cluster, to be merged into the one here. It excludes everything
 	// else but Durability. A client sets its Accessed to minus the time since the last access.
@@ -52,6 +54,8 @@ type Commit struct {
 
 	// If, when not zero, is the timestamp that the session must have. It does not apply to Create.
 	If Stamp
+	// IfDeadline, when not zero, is the deadline that the session must have. A deadline can slide without a new timestamp.
+	IfDeadline int64
 	// DestroyIf, when not zero, is the timestamp that the session must have for Destroy, so that one of several callers ends it;
 	// or [NoSession]. Nodes of 063ccd0 ignore it, and destroy the session in any case.
 	DestroyIf Stamp
@@ -69,6 +73,14 @@ type Commit struct {
 // Touch reports whether c changes only the time of the last access.
 func (c *Commit) Touch() bool {
 	return !c.Create && !c.Destroy && len(c.Changes) == 0 && c.Renew == "" && !c.Configure && c.Import == nil
+}
+
+// ChangedBytes returns the size of the names and values in Changes.
+func (c *Commit) ChangedBytes() (sizeBytes int) {
+	for i := range c.Changes {
+		sizeBytes += len(c.Changes[i].Name) + len(c.Changes[i].Value)
+	}
+	return sizeBytes
 }
 
 // isLogout reports whether c ends the session in whatever state that is.
@@ -183,6 +195,8 @@ func (s *Slot) checkConditions(now Instant, r *record, c *Commit) error {
 		return ErrLockLost
 	case !c.If.IsZero() && v.Stamp != c.If, c.Destroy && v.Stamp != c.DestroyIf:
 		return ErrChanged
+	case c.IfDeadline != 0 && live(v) && s.deadline(v) != c.IfDeadline:
+		return ErrChanged
 	case c.Renew != "" && s.findHead(Key{c.Key.App, c.Renew}) != nil:
 		return ErrExists
 	}
@@ -291,6 +305,8 @@ func (s *Slot) written(now Instant, c *Commit, stamp Stamp) Part {
 			// A deadline in the past has passed on every member's clock.
 			earliest := now.Wall - 2*s.cfg.Limits.ClockSkewMax.Milliseconds()
 			p.Settings.Deadline = min(max(c.Deadline, earliest), now.Wall+s.cfg.Limits.LifetimeMax.Milliseconds())
+		} else if c.Slides && c.Idle == 0 {
+			s.cfg.addSlack(&p.Settings, life)
 		}
 	}
 	return Part{Session: p}

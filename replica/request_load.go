@@ -19,6 +19,12 @@ type Load struct {
 	Deleted bool
 	// Only, with Peek, asks for some attributes alone, and overrides Known and Deleted; see Result.Omitted. Nodes of 063ccd0 send all.
 	Only *Selection
+	// NamesOnly, with Peek and without Only, leaves the values of the application's attributes and of a Redis string empty. Earlier
+	// releases send them.
+	NamesOnly bool
+	// SlideMillis, with Peek, restarts the session's TTL if that is possible without a log entry: the last commit has set the same TTL
+	// with Commit.Slides, and slack is left. Without Only, the session must also be a Redis string. Result.Slid tells the outcome.
+	SlideMillis uint32
 	// NotAfter, when not zero, is the wall-clock time, in milliseconds since 1970, after which the load is refused: the
 	// requester no longer waits, and a delayed request must not count as an access.
 	NotAfter int64
@@ -57,7 +63,13 @@ func (s *Slot) Load(now Instant, t Token, l *Load, fx *Effects) {
 		fx.refuse(t, StatusUnavailable, "the session is being read from the disk")
 		return
 	}
+	slid := l.slideRecord(now, r)
 	res := l.result(r.durable)
+	if res.Slid = slid; res.Session != nil {
+		shown := *res.Session
+		s.showTimes(&shown, r.accessed)
+		res.Session = &shown
+	}
 	if l.Peek {
 		fx.done(t, res)
 		return
@@ -73,6 +85,8 @@ func (l *Load) result(v *Session) Result {
 	res := Result{Stamp: v.Stamp}
 	if l.Peek && l.Only != nil {
 		res.Session, res.Omitted = l.Only.of(v)
+	} else if l.Peek && l.NamesOnly {
+		res.Session, res.OmittedBytes = v.withoutValues()
 	} else {
 		res.Session, res.Whole = l.answer(v)
 	}
@@ -123,30 +137,4 @@ func (s *Session) since(stamp Stamp) *Session {
 		}
 	}
 	return s.withAttrs(changed)
-}
-
-// slideExpiry records an access and answers t with res. Most accesses are not replicated. The answer waits for the backups
-// only if they would otherwise expire the session too early, should they take over.
-func (s *Slot) slideExpiry(now Instant, t Token, r *record, res Result, fx *Effects) {
-	r.accessed = now.Mono
-	v := r.newest
-	interval := s.cfg.Limits.touchInterval(v.Settings.Idle)
-	if s.isAccessDue(now, v) && !s.isLogFull() {
-		touch := &Session{Key: r.key(), Stamp: v.Stamp, Touched: s.cfg.Clock.Next(now.Wall), Accessed: now.Mono}
-		s.append(now, &logEntry{entry: Entry{Parts: []Part{{Base: v.Stamp, Session: touch}}}, backupsNeeded: s.backupCount()}, fx)
-	}
-	switch {
-	case interval == 0 || now.Mono-r.durable.Accessed < interval:
-		fx.done(t, res)
-	case len(r.pending) == 0:
-		fx.fail(t, s.overloaded())
-	default:
-		s.answerWhenDurable(t, r, res, fx)
-	}
-}
-
-// isAccessDue reports whether an access to a session, whose newest version is v, is to be replicated.
-func (s *Slot) isAccessDue(now Instant, v *Session) bool {
-	interval := s.cfg.Limits.touchInterval(v.Settings.Idle)
-	return interval > 0 && now.Mono-v.Accessed >= interval/2
 }

@@ -30,7 +30,11 @@ type Result struct {
 	Whole uint64
 	// Omitted is the number of live attributes that Session lacks because of Load.Only.
 	Omitted int
-	IDs     []string // the answer to a List
+	// OmittedBytes is the length of the Redis string whose text Session lacks because of Load.NamesOnly.
+	OmittedBytes int
+	// Slid means that the load has restarted the session's TTL; see Load.SlideMillis.
+	Slid bool
+	IDs  []string // the answer to a List
 	// Slots lists those of a List's MoreSlots whose ids are all in IDs, ascending. If there are any, IDs is complete
 	// for the List's own slot too.
 	Slots []uint32

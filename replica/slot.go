@@ -1,5 +1,7 @@
 package replica
 
+import "time"
+
 // Config is shared by all slots of a node. It is read-only after NewSlot.
 type Config struct {
 	Slots     int // of the whole cluster
@@ -15,6 +17,11 @@ type Config struct {
 	Members    Members // nil: no other incarnation has a store
 	Store      *Store  // accounts for saves; nil: the node has no store
 	Clock      *Clock  // issues this incarnation's timestamps; guarded by the same lock as the slots
+
+	// SharedSlack is the lowest Limits.AccessSlack of all members, this one included. Zero stands for this node's own.
+	SharedSlack time.Duration
+	// FixedDeadlines is set while a member does not know [Slide], and would report a sliding deadline as later than it is.
+	FixedDeadlines bool
 }
 
 // Members answers questions about the cluster's incarnations.

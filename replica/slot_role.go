@@ -29,6 +29,7 @@ func (s *Slot) Serving() bool {
 func (s *Slot) Lead(now Instant, claim Claim, positions []uint64, fx *Effects) {
 	s.exclusion.note(s.claim, claim)
 	if s.role != Primary {
+		s.inherit(now)
 		s.primary.readBarrier = s.tail.head
 		s.cfg.Feed.pushLeading(now, s.num)
 	}

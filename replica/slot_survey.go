@@ -16,9 +16,10 @@ const (
 // the position to continue from, or 0 after the last. A survey begins at 0, and meets every session that exists throughout once, unless
 // the slot's assignment changes. It leaves out compact tombstones, and changes nothing: packed sessions stay where they are.
 //
-// A session that has reached its end is shown as Expired. The session and its memory are valid only during the call.
+// A session that has reached its end is shown as Expired, and Touched is the last use that this node knows of, replicated or not. The
+// session and its memory are valid only during the call.
 func (s *Slot) Survey(now Instant, from int, visit func(*Session) bool) (next int) {
-	var space, expired Session
+	var space, shown Session
 	var offHeap record
 	var buffer []byte
 	table := s.records.table
@@ -45,11 +46,15 @@ func (s *Slot) Survey(now Instant, from int, visit func(*Session) bool) (next in
 		if v == nil || v.Key.InQueue() {
 			continue
 		}
-		if s.isVersionExpired(now, r, v) {
-			expired = *v
-			v, expired.Ending = &expired, Expired
+		shown = *v
+		s.showTimes(&shown, r.accessed)
+		if r.accessed > v.Accessed {
+			shown.Touched.Clock = max(v.Touched.Clock, clockAt(now.wallAt(r.accessed)))
 		}
-		more = visit(v)
+		if s.isVersionExpired(now, r, v) {
+			shown.Ending = Expired
+		}
+		more = visit(&shown)
 	}
 	return 0
 }

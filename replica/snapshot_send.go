@@ -218,7 +218,7 @@ func (s *Slot) fillChunk(now Instant, m *Snapshot, t *transfer, fx *Effects) (si
 			s.warmNext(now, t.keysLeft, fx)
 			return sizeBytes
 		}
-		p := Part{Session: r.wholeVersion()}
+		p := Part{Session: s.versionForLearner(r)}
 		n := partSize(&p)
 		if sizeBytes > 0 && sizeBytes+n > limit || t.nextChunk == 0 && n > firstChunkBytes {
 			s.warmNext(now, t.keysLeft, fx)

@@ -1,6 +1,12 @@
 package replica
 
-import "time"
+import (
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/offheap"
+)
 
 // On a site with many sessions, most requests read one that was not used for a while, and its backups only learn of the access. Neither
 // needs a record on the heap: a read decodes a copy of the off-heap session, and an access rewrites its head.
@@ -16,18 +22,43 @@ func (s *Slot) loadOffHeap(now Instant, t Token, l *Load, n recordNumber, fx *Ef
 	if !l.Peek && now.Mono-z.accessed < busyWithin {
 		return false
 	}
-	var head Session
-	if _, as := table.arena.borrow(z.packed, int(z.headBytes)).head(&head); as.cold {
+	v, as := fx.Buffer.decode(table.arena, z.packed)
+	if as.cold || now.Mono >= s.endsAt(now, z.accessed, v) || !l.Peek && s.isAccessDue(now, v) {
 		return false
 	}
-	if s.isVersionExpired(now, &record{accessed: z.accessed}, &head) || !l.Peek && s.isAccessDue(now, &head) {
-		return false
-	}
-	if !l.Peek {
+	slid, accessed := l.slide(now, v), z.accessed
+	if slid || !l.Peek {
 		z.accessed = now.Mono
 	}
-	fx.done(t, l.result(sharing(table.arena.Get(z.packed)).session()))
+	if slid {
+		table.arena.Overwrite(z.packed, appendPackedHead(table.arena.packing[:0], v, as))
+	}
+	s.showTimes(v, accessed)
+	res := l.result(v)
+	res.Slid = slid
+	fx.done(t, res)
 	return true
+}
+
+// Buffer is reusable memory for the session that answers a load. The zero value is ready to use.
+type Buffer struct {
+	packed  []byte
+	session Session
+	attrs   []*Attr
+}
+
+// decode returns a copy of an off-heap session, which is valid until the next call. If b is nil, the copy has memory of its own.
+func (b *Buffer) decode(a *arena, ref offheap.Ref) (*Session, storedAs) {
+	if b == nil {
+		v := &Session{}
+		return v, sharing(a.Get(ref)).unpack(v, nil)
+	}
+	b.packed = slices.Grow(b.packed[:0], a.Size(ref))
+	as := sharing(a.Read(ref, b.packed[:cap(b.packed)])).unpack(&b.session, b.attrs)
+	if len(b.session.Attrs) > len(b.attrs) {
+		b.attrs = b.session.Attrs
+	}
+	return &b.session, as
 }
 
 // access returns the part of an entry that replicates nothing but an access, or nil.
@@ -86,4 +117,61 @@ func (t *recordTable) touch(n recordNumber, base, touched Stamp, accessed time.D
 	a.Free(z.packed)
 	z.packed, z.headBytes = a.Put(append(head, p[z.headBytes:]...)), uint16(len(head))
 	return true
+}
+
+// liveHeads yields the number and the newest version of each live session, and moves none to the heap. A version may lack its attributes,
+// and is valid only until the next one.
+func (t *recordTable) liveHeads() iter.Seq2[recordNumber, *Session] {
+	return func(yield func(recordNumber, *Session) bool) {
+		var head Session
+		for n := range recordNumber(len(t.all)) {
+			var v *Session
+			if t.isOffHeap(n) {
+				v = &head
+				t.arena.borrow(t.offHeap[n].packed, int(t.offHeap[n].headBytes)).head(v)
+			} else if r := t.all[n]; r != nil {
+				v = r.view()
+			}
+			if live(v) && !yield(n, v) {
+				return
+			}
+		}
+	}
+}
+
+// accessed returns the last access that this node knows of for the record with a number.
+func (t *recordTable) accessed(n recordNumber) time.Duration {
+	accessed, _ := t.unusedSince(n)
+	return accessed
+}
+
+// fingerprint returns the fingerprint of the newest version of the record with a number.
+func (t *recordTable) fingerprint(n recordNumber) uint64 {
+	if t.isOffHeap(n) {
+		return t.offHeap[n].fingerprint
+	}
+	return t.all[n].view().fingerprint()
+}
+
+// noteUse merges an access that is not in the log into the record with a number, which must have nothing pending.
+func (t *recordTable) noteUse(n recordNumber, accessed time.Duration, slackMillis uint32) {
+	var v Session
+	slide := &v.Settings.Slide
+	switch r := t.all[n]; {
+	case r == nil:
+		z := &t.offHeap[n]
+		_, as := t.arena.borrow(z.packed, int(z.headBytes)).head(&v)
+		z.accessed, slide.SlackMillis = max(z.accessed, accessed), min(slide.SlackMillis, slackMillis)
+		t.arena.Overwrite(z.packed, appendPackedHead(t.arena.packing[:0], &v, as))
+	case r.versions == nil:
+		unsaved, as := r.packed.has(packedUnsaved), r.packed.unpack(&v, nil)
+		r.accessed, slide.SlackMillis = max(r.accessed, accessed), min(slide.SlackMillis, slackMillis)
+		if r.packed = packAs(&v, as); unsaved {
+			r.packed = r.packed.with(packedUnsaved)
+		}
+	default:
+		v = *r.newest
+		r.accessed, slide.SlackMillis = max(r.accessed, accessed), min(slide.SlackMillis, slackMillis)
+		r.setDurable(new(v))
+	}
 }

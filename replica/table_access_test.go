@@ -74,10 +74,10 @@ func TestOccasionalRequestsLeaveSessionsOffHeap(t *testing.T) {
 		entries int
 	}{
 		{"a read", 0, visit("s0"), 0},
-		{"a read that is replicated", time.Minute, visit("s0"), 1},
+		{"a read that is replicated", AccessSlackMax / 2, visit("s0"), 1},
 		{"the change after it", time.Millisecond, &Request{Commit: set("s0", "b", "1")}, 1},
 		{"a peek", time.Minute, &Request{Load: &Load{Key: key("s0"), Peek: true}}, 0},
-		{"a touch", time.Minute, &Request{Commit: set("s0")}, 1},
+		{"a touch", AccessSlackMax / 2, &Request{Commit: set("s0")}, 1},
 	} {
 		w.advance(step.after)
 		if res, entries := w.ask(step.request); res.Status != StatusOK || entries != step.entries {
@@ -120,7 +120,7 @@ func TestReplicasAgreeAfterAccessesOffHeap(t *testing.T) {
 	w, rng := newSite(t, sessions, 300, nil), rand.New(rand.NewPCG(1, 2))
 	values := map[string]string{}
 	for i := range 2000 {
-		w.advance(time.Millisecond << rng.IntN(14))
+		w.advance(time.Millisecond << rng.IntN(17))
 		id := fmt.Sprint("s", rng.IntN(sessions))
 		res, _ := w.ask(visit(id))
 		if got, _ := res.Session.Get("c"); res.Status != StatusOK || string(got) != values[id] {
@@ -146,11 +146,10 @@ func TestReplicasAgreeAfterAccessesOffHeap(t *testing.T) {
 }
 
 func TestAccessOffHeapDelaysExpiry(t *testing.T) {
-	interval := Limits{}.WithDefaults().TouchInterval
 	for name, c := range map[string]struct {
 		readAfter time.Duration
 		promote   bool
-	}{"known to the primary": {interval / 4, false}, "on a promoted backup": {siteIdle / 2, true}} {
+	}{"known to the primary": {AccessSlackMax / 4, false}, "on a promoted backup": {siteIdle / 2, true}} {
 		t.Run(name, func(t *testing.T) {
 			w := newSite(t, 1, 100, nil)
 			w.advance(c.readAfter)
@@ -159,7 +158,7 @@ func TestAccessOffHeapDelaysExpiry(t *testing.T) {
 				w.reclaim(2)
 			}
 			peek := &Load{Key: key("s0"), Peek: true}
-			w.advance(siteIdle + interval - time.Millisecond)
+			w.advance(siteIdle - time.Millisecond)
 			if got := w.load(peek).Status; got != StatusOK {
 				t.Errorf("just before its end the session is %v", got)
 			}
@@ -174,7 +173,7 @@ func TestAccessOffHeapDelaysExpiry(t *testing.T) {
 
 func TestAccessOffHeapIsSaved(t *testing.T) {
 	w := newSite(t, 1, 100, func(c *Config) { c.Store = &Store{SaveEvery: time.Second} })
-	w.advance(time.Minute)
+	w.advance(AccessSlackMax)
 	w.ask(visit("s0"))
 	w.wantUnpacked("an access", 0, 0)
 	if parts := w.backup.Save(w.now.Mono).Parts; len(parts) != 1 || parts[0].Session.Accessed != w.now.Mono {
@@ -202,7 +201,7 @@ func TestPromotedBackupSendsTheSessionOfAnAccess(t *testing.T) {
 	r.must(c)
 	packAll(r.slot(2))
 	r.slot(3).forget(r.slot(3).lookup(key("s")))
-	r.advance(time.Minute)
+	r.advance(AccessSlackMax)
 	r.read(&Load{Key: key("s")})
 	r.lose(3)
 	r.run()

@@ -71,6 +71,9 @@ func appendPackedHead(b []byte, s *Session, as storedAs) []byte {
 	if flags&packedSettings != 0 {
 		b = binary.AppendUvarint(b, uint64(s.Settings.Idle))
 		b = binary.AppendUvarint(b, uint64(s.Settings.Deadline))
+		if b = binary.AppendUvarint(b, uint64(s.Settings.Slide.TTLMillis)); s.Settings.Slide.TTLMillis != 0 {
+			b = binary.LittleEndian.AppendUint64(b, uint64(s.Settings.Slide.SlackMillis)) // With a fixed size, it can change in place.
+		}
 		b = append(b, formOf(s.Settings.Stamp, s.Stamp))
 		b = appendBeside(b, s.Settings.Stamp, s.Stamp)
 	}
@@ -236,6 +239,9 @@ func (p packed) head(s *Session) (r unpacker, as storedAs) {
 	s.Accessed = time.Duration(r.fixed64())
 	if flags&packedSettings != 0 {
 		s.Settings = Settings{Idle: time.Duration(r.uvarint()), Deadline: int64(r.uvarint())}
+		if ttlMillis := uint32(r.uvarint()); ttlMillis != 0 {
+			s.Settings.Slide = Slide{ttlMillis, uint32(r.fixed64())}
+		}
 		s.Settings.Stamp = r.beside(r.byte(), s.Stamp)
 	}
 	if flags&packedEnding != 0 {

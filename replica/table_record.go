@@ -109,14 +109,3 @@ func (r *record) setDurable(s *Session) {
 	r.durable, r.newest = s, s
 	r.accessed = max(r.accessed, s.Accessed)
 }
-
-// wholeVersion returns the newest version with the time of the last access, as other replicas need it.
-func (r *record) wholeVersion() *Session {
-	v := r.view()
-	if v.Accessed >= r.accessed {
-		return v
-	}
-	s := *v
-	s.Accessed = r.accessed
-	return &s
-}

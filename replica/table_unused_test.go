@@ -156,7 +156,7 @@ func TestOneTickPacksSome(t *testing.T) {
 // TestPackedSessionIsSmall limits the memory that a packed session of 1 KiB takes.
 func TestPackedSessionIsSmall(t *testing.T) {
 	s := &Session{Key: Key{testApp, strings.Repeat("i", idLen)}, Stamp: Stamp{testWall << 16, 1}}
-	s.Born, s.Touched, s.Settings = s.Stamp, s.Stamp, Settings{30 * time.Minute, testWall * 2, s.Stamp}
+	s.Born, s.Touched, s.Settings = s.Stamp, s.Stamp, Settings{30 * time.Minute, testWall * 2, s.Stamp, Slide{}}
 	for i := range measuredAttrs {
 		earlier := Stamp{s.Stamp.Clock - uint64(time.Hour/time.Millisecond)<<16, 1}
 		s.Attrs = append(s.Attrs, &Attr{Name: fmt.Sprint("a", i), Value: make([]byte, measuredSize(i)), Stamp: earlier})
@@ -179,7 +179,7 @@ func FuzzPacked(f *testing.F) {
 			Ending: Ending(bits % 3), Until: b,
 		}
 		if bits&4 != 0 {
-			s.Born, s.Settings = Stamp{clock, Boot(other)}, Settings{time.Duration(b), a, Stamp{other, Boot(other)}}
+			s.Born, s.Settings = Stamp{clock, Boot(other)}, Settings{time.Duration(b), a, Stamp{other, Boot(other)}, Slide{uint32(a) | 1, uint32(b)}}
 		}
 		if bits&8 != 0 {
 			s.Attrs = []*Attr{{Name: name, Value: value, Stamp: s.Touched}, {Name: name, Stamp: s.Born, Deleted: true}, {Name: name, Stamp: s.Born, Cold: uint32(len(value))}, {Name: app, Value: value, Stamp: s.Stamp}}

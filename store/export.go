@@ -84,7 +84,7 @@ func (w *ExportWriter) flush(now replica.Instant) error {
 		return nil
 	}
 	w.body.reset()
-	w.body.addBody(w.sealer, now, w.blocks, w.parts, nil)
+	w.body.addBody(w.sealer, now, w.blocks, w.parts, nil, 0) // A primary has already allowed for the slack.
 	clear(w.parts)
 	w.parts, w.sizeBytes = w.parts[:0], 0
 	w.blocks++

@@ -2,10 +2,7 @@ package store
 
 import (
 	"encoding/binary"
-	"errors"
-	"time"
 
-	"github.com/sessnode/sessnode/internal/codec"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -73,7 +70,7 @@ func (b *batch) add(s *sealer, now replica.Instant, c change, parts []replica.Pa
 			c.flags, c.about = c.flags|last, about
 		}
 		from := len(b.bodies)
-		c.size = b.addBody(s, now, c.slot, parts[:n], requests)
+		c.size = b.addBody(s, now, c.slot, parts[:n], requests, replica.AccessSlackMax)
 		b.changes = append(b.changes, c)
 		for i := range at[:min(n, len(at))] {
 			b.locations = append(b.locations, location{&at[i], from, c.size})
@@ -91,48 +88,4 @@ func (b *batch) add(s *sealer, now replica.Instant, c change, parts []replica.Pa
 func sizeOf(s *replica.Session) int {
 	_, bytes := s.Live()
 	return bytes + len(s.Key.ID)
-}
-
-// addBody adds a body and returns its size.
-func (b *batch) addBody(s *sealer, now replica.Instant, slot uint32, parts []replica.Part, requests []replica.EarlierRequest) int {
-	if len(parts)+len(requests) == 0 {
-		return 0
-	}
-	b.plain = binary.BigEndian.AppendUint64(b.plain[:0], uint64(now.Wall)) // to which the ages in the frames are relative
-	m := &replica.Snapshot{Slot: slot, Parts: parts}
-	for _, q := range requests {
-		m.Requests = append(m.Requests, replica.RememberedRequest{Request: q.Request, NotAfter: q.NotAfter})
-	}
-	b.plain = codec.AppendMessage(b.plain, m, now.Mono)
-	from := len(b.bodies)
-	b.bodies = s.seal(b.bodies, forSlot(slot), b.plain)
-	return len(b.bodies) - from
-}
-
-// readBody calls f for each frame of a decrypted body. The sessions alias it.
-func readBody(plain []byte, now replica.Instant, f func(m *replica.Snapshot)) error {
-	if len(plain) < 8 {
-		return errSealed
-	}
-	since := time.Duration(max(now.Wall-int64(binary.BigEndian.Uint64(plain)), 0)) * time.Millisecond
-	for plain = plain[8:]; len(plain) > 0; yield() {
-		m, err := cutMessage(&plain, now.Mono-since)
-		if err != nil {
-			return err
-		}
-		if m, ok := m.(*replica.Snapshot); ok {
-			f(m)
-		}
-	}
-	return nil
-}
-
-// cutMessage decodes the message at the start of b. Its sessions alias b.
-func cutMessage(b *[]byte, now time.Duration) (replica.Message, error) {
-	f, rest, err := codec.ParseFrame(*b, len(*b))
-	if err != nil {
-		return nil, errors.Join(errList, err)
-	}
-	*b = rest
-	return codec.DecodeShared(f, now)
 }

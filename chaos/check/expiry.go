@@ -7,9 +7,8 @@ import (
 	"github.com/sessnode/sessnode/chaos/history"
 )
 
-// touchIntervalMax bounds the expiry delay caused by replicating accesses only periodically. The touch interval is this, or a quarter of
-// the idle timeout if that is less.
-const touchIntervalMax = 10 * time.Second
+// slackMax bounds how late a session may expire after a fault. Its slack is this, or a quarter of the idle timeout if that is less.
+const slackMax = 5 * time.Minute
 
 // Expiry checks G9 for sessions with an idle timeout or a lifetime. They must live for that long after the last answered access, be gone
 // soon after the last access that may have counted, and never come back.
@@ -98,7 +97,7 @@ func (j *Judge) checkLate(v *Verdict, s *session, at time.Duration, o *history.O
 	}
 	end := deadline
 	if idle < never && accessed < never {
-		end = min(end, accessed+idle+min(touchIntervalMax, idle/4))
+		end = min(end, accessed+idle+min(slackMax, idle/4))
 	}
 	if last == nil || end == never || at <= end+j.limits.ExpiryLate {
 		return

@@ -40,7 +40,7 @@ func TestExpiry(t *testing.T) {
 		{name: "late", want: Violated, says: "should have expired by 8.000 s", text: `
 			0-1 c create s ok idle=4
 			8.1-8.2 c load s ok`},
-		{name: "the touch interval and the limit are allowed for", want: OK, text: `
+		{name: "the slack and the limit are allowed for", want: OK, text: `
 			0-1 c create s ok idle=4
 			7.9-8.2 c load s ok`},
 		{name: "late at the end", want: Violated, text: `

@@ -15,7 +15,7 @@ type Limits struct {
 	Unsaved time.Duration
 	// Unarchived is the same for a disaster and the archive, and includes logouts. Default 15 s.
 	Unarchived time.Duration
-	// ExpiryLate is how late a session may expire, beyond its idle timeout and the touch interval (10 s, or a
+	// ExpiryLate is how late a session may expire, beyond its idle timeout and its slack (five minutes, or a
 	// quarter of a shorter idle timeout). Default 2 s.
 	ExpiryLate time.Duration
 	// Converge is how long after the last heal the nodes may still give different answers. Default 30 s.

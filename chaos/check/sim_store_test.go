@@ -23,7 +23,7 @@ type record struct {
 	destroyed   int // stamp of the logout; zero: none
 	expired     bool
 	idle        time.Duration // zero: no timeout
-	expiryDelay time.Duration // beyond idle, as by the touch interval
+	expiryDelay time.Duration // beyond idle, as by the slack
 	accessed    time.Duration
 	lock        string // token of the holder; empty: free
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// The shortest idle timeout. Expiry may take a quarter longer.
+// The shortest idle timeout. After a failover, expiry may take a quarter longer.
 const (
 	idleMin     = time.Second
 	idleMinOver = idleMin + idleMin/4

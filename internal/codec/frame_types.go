@@ -6,7 +6,8 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// Frame types. The list is append-only: numbers are never reused. Numbers up to 127 take one byte. 0 and 2 are reserved.
+// Frame types. The list is append-only: numbers are never reused. Numbers up to 127 take one byte. 0 and 2 are reserved, and
+// package store uses 127 on disk.
 const (
 	// 1–31: between nodes, about membership and claims.
 	TypeHello          = 1

@@ -21,10 +21,12 @@ const (
 	commitDisk = 1 << 1 // the durability is DurableDisc; without this flag it would be DurableAll
 	// commitImport means that a session follows, to be merged. The commit then also destroys the session on a condition, which a node
 	// that does not know this flag refuses.
-	commitImport    = 1 << 2
-	commitDeadline  = 1 << 3
-	commitDestroyIf = 1 << 4
-	commitReason    = 1 << 5
+	commitImport     = 1 << 2
+	commitDeadline   = 1 << 3
+	commitDestroyIf  = 1 << 4
+	commitReason     = 1 << 5
+	commitSlides     = 1 << 6
+	commitIfDeadline = 1 << 7
 
 	changeSizeMin = 1 + 1
 )
@@ -67,7 +69,8 @@ func appendCommit(b []byte, c *replica.Commit, now time.Duration) []byte {
 		b = appendOptional(b, c.Changes[i].Value, !c.Changes[i].Delete)
 	}
 	more := bitIf(!c.Lock.IsZero(), commitLock) | bitIf(c.Durability == replica.DurableDisc, commitDisk) | bitIf(c.Import != nil, commitImport) |
-		bitIf(c.Deadline != 0, commitDeadline) | bitIf(!c.DestroyIf.IsZero(), commitDestroyIf) | bitIf(c.Reason != 0, commitReason)
+		bitIf(c.Deadline != 0, commitDeadline) | bitIf(!c.DestroyIf.IsZero(), commitDestroyIf) | bitIf(c.Reason != 0, commitReason) |
+		bitIf(c.Slides, commitSlides) | bitIf(c.IfDeadline != 0, commitIfDeadline)
 	if more != 0 {
 		b = append(b, more)
 	}
@@ -85,6 +88,9 @@ func appendCommit(b []byte, c *replica.Commit, now time.Duration) []byte {
 	}
 	if more&commitReason != 0 {
 		b = append(b, byte(c.Reason))
+	}
+	if more&commitIfDeadline != 0 {
+		b = appendInt64(b, c.IfDeadline)
 	}
 	return endRecord(b, mark)
 }
@@ -128,6 +134,9 @@ func readCommit(r *reader, c *replica.Commit) {
 		}
 		if more&commitReason != 0 {
 			c.Reason = replica.Reason(r.byte("reason"))
+		}
+		if c.Slides = more&commitSlides != 0; more&commitIfDeadline != 0 {
+			c.IfDeadline = r.int64("if deadline")
 		}
 	}
 	detachCommit(c)

@@ -75,7 +75,11 @@ func readAck(r *reader) *replica.Ack {
 }
 
 func appendHandOff(b []byte, m *replica.HandOff) []byte {
-	return appendLocks(appendUvarint(appendUvarint(appendUint32(b, m.Slot), m.Epoch), m.Head), m.Locks)
+	b = appendLocks(appendUvarint(appendUvarint(appendUint32(b, m.Slot), m.Epoch), m.Head), m.Locks)
+	if m.Accesses != nil {
+		b = appendAccesses(b, m.Accesses)
+	}
+	return b
 }
 
 func readHandOff(r *reader) *replica.HandOff {
@@ -83,7 +87,27 @@ func readHandOff(r *reader) *replica.HandOff {
 	if r.more() {
 		m.Locks = readLocks(r)
 	}
+	if r.more() {
+		m.Accesses = readAccesses(r)
+	}
 	return m
+}
+
+func appendAccesses(b []byte, all *replica.Accesses) []byte {
+	b = appendCount(appendInt64(appendDuration(b, all.InheritedAgo), all.InheritedWall), len(all.Sessions))
+	for _, a := range all.Sessions {
+		b = appendUint32(appendDuration(appendFixed64(b, a.Version), a.Ago), a.SlackMillis)
+	}
+	return b
+}
+
+func readAccesses(r *reader) *replica.Accesses {
+	const accessSizeMin = 8 + 1 + 1
+	all := &replica.Accesses{InheritedAgo: r.duration("inherited ago"), InheritedWall: r.int64("inherited wall")}
+	for range r.count("accesses", replica.AccessesMax, accessSizeMin) {
+		all.Sessions = append(all.Sessions, replica.Access{Version: r.fixed64("version"), Ago: r.duration("ago"), SlackMillis: r.uint32("slack")})
+	}
+	return all
 }
 
 func appendFenced(b []byte, m *replica.Fenced) []byte {

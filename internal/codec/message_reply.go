@@ -28,6 +28,10 @@ const (
 	replyCounts   = 1 << 5
 	replyConsumed = 1 << 6
 	replyHeard    = 1 << 7
+
+	// The optional third flags follow the fields of the second.
+	replySlid         = 1 << 0
+	replyOmittedBytes = 1 << 1
 )
 
 func replyFlags(m *replica.Reply) byte {
@@ -72,7 +76,8 @@ func appendReply(b []byte, m *replica.Reply, now time.Duration) []byte {
 	more := bitIf(len(m.Result.Slots) > 0, replySlots) | bitIf(len(m.Result.Sessions) > 0, replySessions) | bitIf(m.Result.Omitted > 0, replyOmitted) |
 		bitIf(m.Result.Partial, replyPartial) | bitIf(m.Result.Emptied, replyEmptied) | bitIf(len(m.Result.Counts) > 0, replyCounts) |
 		bitIf(m.Result.Consumed != nil, replyConsumed) | bitIf(m.Result.Heard != nil, replyHeard)
-	if more != 0 {
+	third := bitIf(m.Result.Slid, replySlid) | bitIf(m.Result.OmittedBytes > 0, replyOmittedBytes)
+	if more|third != 0 {
 		b = append(b, more)
 	}
 	if more&replySlots != 0 {
@@ -92,6 +97,12 @@ func appendReply(b []byte, m *replica.Reply, now time.Duration) []byte {
 	}
 	if more&replyHeard != 0 {
 		b = appendHeard(b, m.Result.Heard)
+	}
+	if third != 0 {
+		b = append(b, third)
+	}
+	if third&replyOmittedBytes != 0 {
+		b = appendCount(b, m.Result.OmittedBytes)
 	}
 	return b
 }
@@ -144,6 +155,12 @@ func readReply(r *reader, m *replica.Reply) {
 		}
 		if more&replyHeard != 0 {
 			m.Result.Heard = readHeard(r)
+		}
+	}
+	if r.more() {
+		third := r.byte("third flags")
+		if m.Result.Slid = third&replySlid != 0; third&replyOmittedBytes != 0 {
+			m.Result.OmittedBytes = readSmallNumber(r, "omitted bytes")
 		}
 	}
 }

@@ -82,6 +82,10 @@ const (
 	loadSinceKnown = 1 << 5 // the since stamp equals the known stamp
 	loadDeleted    = 1 << 6
 	loadOnly       = 1 << 7 // the selected names follow
+
+	// The optional second flags come at the end.
+	loadSlide     = 1 << 0
+	loadNamesOnly = 1 << 1
 )
 
 func appendLoad(b []byte, l *replica.Load) []byte {
@@ -106,6 +110,12 @@ func appendLoad(b []byte, l *replica.Load) []byte {
 	}
 	if l.Only != nil {
 		b = appendTexts(b, l.Only.Names)
+	}
+	if more := bitIf(l.SlideMillis != 0, loadSlide) | bitIf(l.NamesOnly, loadNamesOnly); more != 0 {
+		b = append(b, more)
+	}
+	if l.SlideMillis != 0 {
+		b = appendUint32(b, l.SlideMillis)
 	}
 	return endRecord(b, mark)
 }
@@ -132,6 +142,12 @@ func readLoad(r *reader, l *replica.Load) {
 	}
 	if flags&loadOnly != 0 {
 		l.Only = &replica.Selection{Names: readTexts(r, "only", replica.SelectionMax)}
+	}
+	if r.more() {
+		more := r.byte("load flags")
+		if l.NamesOnly = more&loadNamesOnly != 0; more&loadSlide != 0 {
+			l.SlideMillis = r.uint32("slide")
+		}
 	}
 	r.leave(after)
 }

@@ -49,11 +49,15 @@ func appendSession(b []byte, s *replica.Session, base replica.Stamp, now time.Du
 		b = appendInt64(b, s.Until)
 	}
 	b = appendAttrs(b, s.Attrs, s.Stamp)
-	if s.Span != 0 || s.Reason != replica.ReasonUnknown { // older versions do not send it
+	slide := s.Settings.Slide
+	if s.Span != 0 || s.Reason != replica.ReasonUnknown || slide.TTLMillis != 0 { // older versions do not send it
 		b = appendInt64(b, s.Span)
 	}
-	if s.Reason != replica.ReasonUnknown {
+	if s.Reason != replica.ReasonUnknown || slide.TTLMillis != 0 {
 		b = appendUint32(append(b, byte(s.Reason)), s.EndedAt)
+	}
+	if slide.TTLMillis != 0 {
+		b = appendUint32(appendUint32(b, slide.TTLMillis), slide.SlackMillis)
 	}
 	return b
 }
@@ -101,6 +105,11 @@ func readSession(r *reader, s *replica.Session) (base replica.Stamp) {
 		reason, at := replica.Reason(r.byte("reason")), r.uint32("ended at")
 		if reason != replica.ReasonUnknown && s.Ending != replica.Alive {
 			s.Reason, s.EndedAt = reason, at
+		}
+	}
+	if r.more() {
+		if slide := (replica.Slide{TTLMillis: r.uint32("ttl"), SlackMillis: r.uint32("slack")}); slide.TTLMillis != 0 {
+			s.Settings.Slide = slide
 		}
 	}
 	return base

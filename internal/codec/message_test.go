@@ -189,6 +189,13 @@ func TestDecodeSkipsTrailingFields(t *testing.T) {
 			if m.Ballot == 0 {
 				f.Payload = append(f.Payload, 0, 0)
 			}
+		case *replica.HandOff:
+			if m.Accesses == nil { // They have no encoding but their absence, and another sample has them.
+				continue
+			}
+		}
+		if m, ok := s.message.(*replica.Reply); ok && !m.Result.Slid {
+			f.Payload = append(f.Payload, 0) // These are the third flags.
 		}
 		f.Payload = append(f.Payload, 0xff, 0xff, 0xff)
 		got, err := Decode(f, sampleNow)
@@ -214,6 +221,7 @@ func TestDecodeSkipsTrailingFieldsOfRecords(t *testing.T) {
 	longest := *part.Session
 	longest.Span = 90 * 86_400_000
 	longest.Ending, longest.Reason, longest.EndedAt = replica.Expired, replica.ReasonIdle, sampleWall/1000
+	longest.Settings.Slide = replica.Slide{TTLMillis: 60_000, SlackMillis: 15_000}
 	part.Session = &longest
 	commit := *sampleCommit().Commit
 	commit.Lock = sampleStamp
@@ -245,7 +253,7 @@ func TestDecodeSkipsTrailingFieldsOfRecords(t *testing.T) {
 			return l
 		}},
 		{"list", appendList(nil, &list), list, func(r *reader) any { return *readList(r) }},
-		{"load", appendLoad(nil, &replica.Load{Key: sampleKey}), replica.Load{Key: sampleKey}, func(r *reader) any {
+		{"load", appendLoad(nil, &replica.Load{Key: sampleKey, SlideMillis: 5}), replica.Load{Key: sampleKey, SlideMillis: 5}, func(r *reader) any {
 			var l replica.Load
 			readLoad(r, &l)
 			return l
@@ -282,7 +290,7 @@ var endsEarlier = map[string][]int{
 	"Reply-counts":   {4},
 	"Reply-consumed": {4},
 	"Reply-heard":    {4},
-	"Hello-settings": {52}, "HandOff": {5}, "Ack-stored": {7}, "Ack-answered": {7, 8}, "Update-asker": {17, 19}, "Update-token": {17}, "LayoutWanted-asker": {0}, "Layout-lifetime": {13}, "Heartbeat": {14}, "Heartbeat-off": {14}, "Heartbeat-repeated": {14}, "HeartbeatReply": {15}, "HeartbeatReply-led": {15, 21}, "AdminRequest": {1}, "AdminRequest-forget": {1}, "AdminReply": {14}, "AdminReply-refused": {2}, "Reply-slots": {35}, "Reply-sessions": {4}, "Reply-omitted": {460}, "Vote": {10}, "Ask-ballot": {3}, "Answer-ballot": {3}}
+	"Hello-settings": {52}, "HandOff": {5}, "HandOff-accesses": {5, 6}, "Ack-stored": {7}, "Ack-answered": {7, 8}, "Update-asker": {17, 19}, "Update-token": {17}, "LayoutWanted-asker": {0}, "Layout-lifetime": {13}, "Heartbeat": {14}, "Heartbeat-off": {14}, "Heartbeat-repeated": {14}, "HeartbeatReply": {15}, "HeartbeatReply-led": {15, 21}, "AdminRequest": {1}, "AdminRequest-forget": {1}, "AdminReply": {14}, "AdminReply-refused": {2}, "Reply-slots": {35}, "Reply-sessions": {4}, "Reply-omitted": {460}, "Vote": {10}, "Ask-ballot": {3}, "Answer-ballot": {3}}
 
 func TestDecodeEarlierVersions(t *testing.T) {
 	for _, c := range []struct {

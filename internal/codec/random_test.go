@@ -194,6 +194,9 @@ func (f filler) mendSession(s *replica.Session) {
 	if s.Ending == replica.Alive || s.Reason == replica.ReasonUnknown {
 		s.Reason, s.EndedAt = replica.ReasonUnknown, 0
 	}
+	if s.Settings.Slide.TTLMillis == 0 {
+		s.Settings.Slide.SlackMillis = 0
+	}
 	f.mendAttrs(s.Attrs, &s.Stamp)
 	if f.IntN(2) == 0 {
 		s.Touched = s.Stamp

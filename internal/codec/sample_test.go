@@ -183,6 +183,10 @@ func slotSamples() []sample {
 			Key: sampleKey, Token: sampleStamp, Request: sampleRequest, Holder: "app1:8080", Left: 7 * time.Second,
 			Queue: []replica.RequestID{{Client: sampleRequest.Client, Seq: 9}},
 		}}}},
+		{"HandOff-accesses", &replica.HandOff{Slot: 700, Epoch: 12, Head: 4711, Accesses: &replica.Accesses{
+			InheritedAgo: time.Hour, InheritedWall: sampleWall,
+			Sessions: []replica.Access{{Version: 0xf1f2f3f4f5f6f7f8, Ago: time.Minute, SlackMillis: 15_000}},
+		}}},
 		{"OfferReply", &replica.OfferReply{Slot: 700, Transfer: 78, Chunk: 1, Wanted: []uint32{0, 5}}},
 	}
 }
@@ -226,6 +230,7 @@ func clientSamples() []sample {
 			Slot: 700, All: true, AfterApp: sampleKey.App, After: sampleKey.ID, NotAfter: sampleWall + 10_000,
 		}}},
 		{"Request-load", &replica.Request{Token: 4712, Load: &replica.Load{Key: sampleKey, Known: sampleStamp}}},
+		{"Request-slide", &replica.Request{Token: 4712, Load: &replica.Load{Key: sampleKey, Peek: true, NamesOnly: true, SlideMillis: 60_000}}},
 		{"Request-reload", &replica.Request{Token: 4712, Load: &replica.Load{
 			Key: sampleKey, Known: sampleStamp, KnownDigest: 0xf1f2f3f4f5f6f7f8,
 		}}},

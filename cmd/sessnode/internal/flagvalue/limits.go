@@ -28,8 +28,8 @@ func (l limits) all() []limit {
 	r, t := &l.conf.Limits, &l.conf.Traffic
 	return []limit{
 		{"session", (*ByteCount)(&r.SessionBytesMax)}, {"attributes", (*count)(&r.AttrsMax)}, {"name", (*ByteCount)(&r.NameBytesMax)},
-		{"lifetime", (*span)(&r.LifetimeMax)}, {"touch", (*span)(&r.TouchInterval)}, {"skew", (*span)(&r.ClockSkewMax)},
-		{"request-age", (*span)(&r.RequestAgeMax)}, {"lock-waiters", (*count)(&r.LockWaitersMax)},
+		{"lifetime", (*span)(&r.LifetimeMax)}, {"slack", (*span)(&r.AccessSlack)}, {"touch", (*span)(&r.TouchInterval)},
+		{"skew", (*span)(&r.ClockSkewMax)}, {"request-age", (*span)(&r.RequestAgeMax)}, {"lock-waiters", (*count)(&r.LockWaitersMax)},
 		{"slot-sessions", (*count)(&r.SessionsMax)}, {"slot-requests", (*count)(&r.RequestsMax)},
 		{"tail", (*count)(&r.TailMax)}, {"tail-bytes", (*ByteCount)(&r.TailBytesMax)}, {"chunk", (*ByteCount)(&r.ChunkBytes)},
 		{"conns", (*count)(&t.ConnsMax)}, {"handshakes", (*count)(&t.HandshakesMax)},

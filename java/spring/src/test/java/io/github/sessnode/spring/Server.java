@@ -20,7 +20,7 @@ record Server(ConfigurableApplicationContext context) implements AutoCloseable {
      */
     static synchronized TestCluster cluster() {
         if (cluster == null) {
-            cluster = TestCluster.start(1, "-limits", "touch=200ms");
+            cluster = TestCluster.start(1);
         }
         return cluster;
     }

@@ -1,0 +1,102 @@
+package replica
+
+import (
+	"cmp"
+	"time"
+)
+
+// Most requests only read their session, and that restarts its idle timeout. Replicating each of these accesses would cost more than all
+// changes together. So the primary alone knows the exact time of the last access, and it promises the other replicas that this time is at
+// most the slack later than the one they have. It replicates an access when half of the slack is used up, and an answer waits for that
+// only when all of it is.
+//
+// A node that takes over from a failed primary, or from a disk, cannot know how much of the slack was used. It assumes that each session
+// was used as late as the promise allows. Such a session may therefore expire late by the slack, but never early, and its next access
+// makes it exact again. A hand-off passes the exact times on; see expiry_handoff.go. Redis keys have the same slack in another form; see
+// expiry_slide.go.
+
+// slackOf returns the slack of a session with the given timeout, under a limit.
+func slackOf(timeout, limit time.Duration) time.Duration { return min(limit, timeout/4) }
+
+// usableSlack returns the slack that this node may use as primary. It is no more than any member would allow for in a failover.
+func (c *Config) usableSlack(timeout time.Duration) time.Duration {
+	return slackOf(timeout, cmp.Or(c.SharedSlack, c.Limits.AccessSlack))
+}
+
+// inherit records that another primary may have served accesses until now, of which this node has not heard.
+func (s *Slot) inherit(now Instant) { s.primary.inheritedAt = now }
+
+// latestUse returns the latest Instant.Mono at which a session can have been used, given the last access that this node knows of. On a
+// node that is not the primary, it returns that access.
+func (s *Slot) latestUse(accessed time.Duration, v *Session) time.Duration {
+	if s.role != Primary {
+		return accessed
+	}
+	return max(accessed, min(accessed+slackOf(v.Settings.Idle, s.cfg.Limits.AccessSlack), s.primary.inheritedAt.Mono))
+}
+
+// latestEnd returns the Instant.Mono by which a backup will hear of a session again, because the primary either expires it or uses up its
+// slack.
+func (s *Slot) latestEnd(now Instant, r *record, v *Session) time.Duration {
+	return v.Settings.end(now, r.accessed+slackOf(v.Settings.Idle, s.cfg.Limits.AccessSlack), v.Settings.Deadline)
+}
+
+// slideExpiry records an access and answers t with res.
+func (s *Slot) slideExpiry(now Instant, t Token, r *record, res Result, fx *Effects) {
+	r.accessed = now.Mono
+	v := r.newest
+	slack := s.cfg.usableSlack(v.Settings.Idle)
+	if s.isAccessDue(now, v) && !s.isLogFull() {
+		touch := &Session{Key: r.key(), Stamp: v.Stamp, Touched: s.cfg.Clock.Next(now.Wall), Accessed: now.Mono}
+		s.append(now, &logEntry{entry: Entry{Parts: []Part{{Base: v.Stamp, Session: touch}}}, backupsNeeded: s.backupCount()}, fx)
+	}
+	switch {
+	case slack == 0 || now.Mono-r.durable.Accessed < slack:
+		fx.done(t, res)
+	case len(r.pending) == 0:
+		fx.fail(t, s.overloaded())
+	default:
+		s.answerWhenDurable(t, r, res, fx)
+	}
+}
+
+// isAccessDue reports whether an access to a session, whose newest version is v, is to be replicated.
+func (s *Slot) isAccessDue(now Instant, v *Session) bool {
+	slack := s.cfg.usableSlack(v.Settings.Idle)
+	return slack > 0 && now.Mono-v.Accessed >= slack/2
+}
+
+// showTimes gives a copy of a version the last use and the deadline by which this primary would expire it. Clients and exports get these
+// times, and need not know about slack.
+func (s *Slot) showTimes(v *Session, accessed time.Duration) {
+	v.Accessed = s.latestUse(accessed, v)
+	v.Settings.Deadline, v.Settings.Slide.SlackMillis = s.deadline(v), 0
+}
+
+// versionForLearner returns the version that a snapshot carries. Normally that has the access which the other replicas have, because the
+// slack must count from the same time on all of them. If some member allows for less slack than this node may have used, the learner gets
+// the latest possible access instead.
+func (s *Slot) versionForLearner(r *record) *Session {
+	v := r.view()
+	if idle := v.Settings.Idle; s.cfg.usableSlack(idle) == slackOf(idle, s.cfg.Limits.AccessSlack) {
+		return v
+	}
+	later := *v
+	later.Accessed = s.latestUse(r.accessed, v)
+	return &later
+}
+
+// versionForMerge returns the newest version of a record, with any access that this node has served and not replicated. If the session
+// is alive, that access gets a timestamp, so that it overrules an expiry by a primary on the other side of a partition.
+func (s *Slot) versionForMerge(now Instant, r *record) *Session {
+	v := r.view()
+	if v.Accessed >= r.accessed {
+		return v
+	}
+	used, skew := *v, s.cfg.Limits.ClockSkewMax
+	used.Accessed = r.accessed
+	if live(v) && v.Settings.end(now, r.accessed, v.Settings.knownDeadline()) > now.Mono+skew {
+		used.Touched.Clock = max(v.Touched.Clock+1, clockAt(now.wallAt(r.accessed-skew)))
+	}
+	return &used
+}

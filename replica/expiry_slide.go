@@ -1,0 +1,74 @@
+package replica
+
+import (
+	"math"
+	"time"
+)
+
+// Session libraries for Redis restart a key's TTL in every request. That is not an idle timeout, because reads and most writes leave it
+// alone, and clients can ask for its end. So the slack of such a key is part of its deadline: the commit that sets the TTL stores a
+// deadline that is later than the true one, together with the difference. To restart the same TTL, the primary only reduces the difference
+// in its own copy. When none is left, the client commits again.
+//
+// Whatever does not know of the difference, such as a node of an earlier release, sees a deadline that is late and never early.
+
+// Slide describes a deadline that [Load.SlideMillis] can move without a log entry. It is zero for a fixed deadline.
+type Slide struct {
+	// TTLMillis is the time from the last restart to the end of the session.
+	TTLMillis uint32
+	// SlackMillis is how much earlier than Settings.Deadline the session ends, as far as this replica knows. It is zero in the answer to
+	// a load, which has the true deadline.
+	SlackMillis uint32
+}
+
+// knownDeadline returns the deadline after the last restart that this replica knows of.
+func (set *Settings) knownDeadline() int64 { return set.Deadline - int64(set.Slide.SlackMillis) }
+
+// mergeSlide adds the restarts that another copy of the same settings knows of.
+func (set *Settings) mergeSlide(other *Settings) {
+	known := max(set.knownDeadline(), other.knownDeadline())
+	set.Deadline = max(set.Deadline, other.Deadline)
+	set.Slide = Slide{max(set.Slide.TTLMillis, other.Slide.TTLMillis), uint32(set.Deadline - known)}
+}
+
+// deadline returns the wall-clock time at which a version ends. A primary assumes that a TTL was restarted just before it took over.
+func (s *Slot) deadline(v *Session) int64 {
+	set := &v.Settings
+	return max(set.knownDeadline(), min(set.Deadline, s.primary.inheritedAt.Wall+int64(set.Slide.TTLMillis)))
+}
+
+// addSlack turns the fixed deadline that a commit has just set from a TTL into one that can slide.
+func (c *Config) addSlack(set *Settings, ttl time.Duration) {
+	slackMillis := min(c.usableSlack(ttl), c.Limits.LifetimeMax-ttl).Milliseconds()
+	if slackMillis > 0 && ttl.Milliseconds() <= math.MaxUint32 && !c.FixedDeadlines {
+		set.Deadline, set.Slide = set.Deadline+slackMillis, Slide{uint32(ttl.Milliseconds()), uint32(slackMillis)}
+	}
+}
+
+// slide restarts the TTL in v, a copy of a live session's only version, if the load asks for that and the slack allows it. The last commit
+// must be the one that set the TTL, because a later one may be a transaction's hold on the key.
+func (l *Load) slide(now Instant, v *Session) (slid bool) {
+	set := &v.Settings
+	leftMillis := set.Deadline - now.Wall - int64(l.SlideMillis)
+	if l.SlideMillis == 0 || !l.Peek || l.SlideMillis != set.Slide.TTLMillis || leftMillis < 0 || set.Stamp != v.Stamp {
+		return false
+	}
+	if _, isString := v.Get(AttrRedisString); l.Only == nil && !isString {
+		return false
+	}
+	set.Slide.SlackMillis = uint32(min(leftMillis, int64(set.Slide.SlackMillis)))
+	return true
+}
+
+// slideRecord is slide for an unpacked record.
+func (l *Load) slideRecord(now Instant, r *record) (slid bool) {
+	if l.SlideMillis == 0 || r.hasPending() {
+		return false
+	}
+	v := *r.newest
+	if slid = l.slide(now, &v); slid {
+		r.accessed = now.Mono
+		r.setDurable(&v)
+	}
+	return slid
+}
