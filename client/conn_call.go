@@ -74,8 +74,19 @@ func (c *call) AppendFrame(b []byte) []byte { return wire.AppendMessage(b, c.mes
 
 var _ wire.Appender = (*call)(nil)
 
+// largeQueueBytes is the length of the large lane's queue from which further commits wait.
+const largeQueueBytes = wire.QueueSizeMax / 2
+
+// isLarge reports whether the request is a commit that takes the large lane.
+func (c *call) isLarge() bool {
+	return c.request.Commit != nil && c.request.Commit.ChangedBytes() > wire.LargeFrame
+}
+
 // send puts the request on a connection.
 func (c *call) send(conn *wire.Conn) error {
+	if c.isLarge() && conn.Queued(largeLane) > largeQueueBytes { // Looking first saves encoding it for nothing.
+		return wire.ErrQueueFull
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.attempts) == attemptsMax {

@@ -21,6 +21,10 @@ const (
 	backoffSparse     = 250 * time.Millisecond // when the retry budget is spent
 	redirectsMax      = 4                      // followed without a pause; a limit, because nodes may disagree about the primary
 
+	// lossesFree is how many attempts may be lost with their connections before a retry needs a pause and the budget. Beyond that, the
+	// request itself may be what ends them.
+	lossesFree = 2
+
 	// refusalHoldTime is how long a rejection is held back while other attempts may still get a reply.
 	refusalHoldTime = attemptTimeoutMin
 )
@@ -102,11 +106,16 @@ func (c *Client) do(ctx context.Context, call *call, s span) (a peerReply, t att
 // act sends the request to the best node, or decides to wait.
 func (r *request) act(now time.Time) error {
 	if !r.holding && r.lastConn != nil && r.call.asked(r.lastConn) { // timed out
-		if r.lastPeer.silentSince(r.lastSent) {
+		isQueued := r.isQueued()
+		if !isQueued && r.lastPeer.silentSince(r.lastSent) {
 			r.lastPeer.markSuspect() // other requests avoid it at once
 		}
 		if r.noWait && r.call.request.Lock == nil { // a lock request may wait for its turn
 			return errNoWaiting
+		}
+		if isQueued && r.primaryAsked() { // Another member would only add a second copy to the primary's load.
+			r.next = now.Add(attemptTimeoutMin)
+			return nil
 		}
 		r.attemptTimeout = min(2*r.attemptTimeout, attemptTimeoutMax)
 	}
@@ -137,12 +146,21 @@ func (r *request) act(now time.Time) error {
 		return fmt.Errorf("%w: %w", replica.ErrTooLarge, err)
 	case errors.Is(err, wire.ErrQueueFull):
 		r.attemptLog.refused(p.addr, fmt.Errorf("%w: %w", replica.ErrOverloaded, err))
-		r.pause(now, p)
+		r.awaitRoom(now)
 	default: // the connection is ending
 		p.conn.CompareAndSwap(conn, nil)
 		r.next = now
 	}
 	return nil
+}
+
+// isQueued reports whether the last attempt is probably late because it, or its reply, waits behind other traffic of a working connection.
+// A commit waits only so long for that reason, because the reply of its backup may have been lost.
+func (r *request) isQueued() bool {
+	if r.call.isLarge() {
+		return r.lastConn.Queued(largeLane) > 0 && r.lastConn.Responds() && time.Since(r.lastSentAt) < attemptTimeoutMax
+	}
+	return r.call.request.Load != nil && r.lastConn.Busy()
 }
 
 // admitted reports whether the request may be sent now. The first attempt needs room in the node's window and waits up to windowWait
@@ -289,8 +307,14 @@ func (r *request) processEvents() (a peerReply, final bool) {
 		if !r.primaryAsked() {
 			r.retryNow()
 		}
-	case h.changed && !r.holding && !r.call.asked(nil), r.gotTicket(h.changed):
+	case r.gotTicket(h.changed):
 		r.retryNow()
+	case h.changed && !r.holding && !r.call.asked(nil):
+		if r.attemptLog.unsure > lossesFree {
+			r.pause(time.Now(), r.lastPeer)
+		} else {
+			r.retryNow()
+		}
 	}
 	return peerReply{}, false
 }
@@ -376,6 +400,12 @@ func (r *request) backOffOverloaded(now time.Time, a peerReply) {
 		return
 	}
 	r.next, r.holding, r.freeRetry = now.Add(wait), true, true
+	r.backoff = min(2*r.backoff, backoffMax)
+}
+
+// awaitRoom waits for a connection's queue to drain. Nothing was sent, so the next attempt is free, and goes to the same node.
+func (r *request) awaitRoom(now time.Time) {
+	r.next, r.holding, r.freeRetry = now.Add(r.backoff/2+rand.N(r.backoff/2)), true, true
 	r.backoff = min(2*r.backoff, backoffMax)
 }
 

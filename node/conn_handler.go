@@ -21,6 +21,7 @@ type connHandler struct {
 	requester   uint64     // the client's replica.LayoutWanted.Asker; guarded by Node.mu
 	name        string     // of the member, once its Hello is accepted; guarded by Node.mu
 	lockOwnerID uint64     // 0 until it asks for a lock; guarded by Node.mu
+	backlog     backlog
 
 	mu      sync.Mutex // guards the rest
 	boot    replica.Boot
@@ -31,7 +32,7 @@ func newConnHandler(n *Node, peer wire.Peer) *connHandler {
 	return &connHandler{node: n, peer: peer, greeted: make(chan struct{})}
 }
 
-var _ wire.Handler = (*connHandler)(nil)
+var _ wire.WriteHandler = (*connHandler)(nil)
 
 // accept takes connections until the endpoint closes. Close joins it.
 func (n *Node) accept() {
@@ -74,6 +75,9 @@ func (s *connHandler) Frames(c *wire.Conn, lane int, frames []wire.Frame) {
 	if s.peer.Role == wire.RoleNode {
 		s.step(c, messages, now.Mono)
 		return
+	}
+	if n.awaitRoom(messages) > 0 {
+		now = n.cfg.Clock() // That wait is no reason to shed other requests.
 	}
 	for batch := range slices.Chunk(messages, clientBatchMax) {
 		n.clientTurn.Lock() // nodes skip this queue: their heartbeats and acknowledgements go first
@@ -135,6 +139,7 @@ func (s *connHandler) receive(now replica.Instant, c *wire.Conn, m replica.Messa
 	case *replica.Request:
 		n.receiveRequest(now, s, c, m)
 	case *replica.Reply:
+		n.peers.out.now = now.Mono
 		n.receiveReply(m)
 	case *replica.LayoutWanted:
 		n.watchLayout(s, c, m.Asker)
@@ -214,6 +219,7 @@ func (s *connHandler) Closed(c *wire.Conn, err error) {
 	n := s.node
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	n.dropBacklog(s)
 	delete(n.watchers.clients, s)
 	n.watchers.requesters.remove(replica.Boot(s.requester), c)
 	n.peers.largeLogs.forget(c)

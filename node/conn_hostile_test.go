@@ -85,8 +85,8 @@ func heap() int {
 	return int(m.HeapAlloc)
 }
 
-// A client that sends requests and never reads is disconnected when its queue of answers is full. Other clients are not
-// affected.
+// A client that sends requests and never reads is disconnected when its queue of answers has been full for five seconds. Other
+// clients are not affected.
 func TestClientThatNeverReads(t *testing.T) {
 	runCluster(t, 2, nil, func(c *cluster) {
 		c.wait(5 * time.Second)
@@ -108,6 +108,7 @@ func TestClientThatNeverReads(t *testing.T) {
 			if _, err := friend.Load(ctx, &replica.Load{Key: sessionKey("large")}); err != nil || time.Since(start) > 100*time.Millisecond {
 				t.Fatalf("another client was answered after %v: %v", time.Since(start), err)
 			}
+			time.Sleep(250 * time.Millisecond)
 		}
 		close(a.block)
 		if most := wire.QueueSizeMax/(200<<10) + 40; sent > most {

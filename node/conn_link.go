@@ -99,6 +99,9 @@ func (h *linkHandler) Frames(c *wire.Conn, lane int, frames []wire.Frame) {
 	h.handler(c).Frames(c, lane, frames)
 }
 
+// Written implements wire.WriteHandler.
+func (h *linkHandler) Written(c *wire.Conn) { h.handler(c).Written(c) }
+
 // Gossip implements wire.Handler.
 func (h *linkHandler) Gossip(c *wire.Conn, s net.Conn) { h.handler(c).Gossip(c, s) }
 

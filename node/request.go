@@ -13,7 +13,9 @@ import (
 type requests struct {
 	pending       map[replica.Token]pendingRequest // Traffic.RequestsMax at most
 	lastToken     replica.Token
-	lastLockOwner uint64 // last id given to a connection that asked for a lock
+	lastLockOwner uint64         // last id given to a connection that asked for a lock
+	postponed     int            // postponed counts the requests in the backlogs of all connections.
+	buffer        replica.Buffer // buffer holds the session of a reply until that is encoded.
 	overload      overload
 	turnWait      time.Duration // queueing delay of the current client batch; zero between batches
 	answeredIn    time.Duration // latency of the last commit whose direct reply by a backup could be timed
@@ -21,12 +23,14 @@ type requests struct {
 
 // pendingRequest is a request in flight, from a connection or from this process, and where its answer goes.
 type pendingRequest struct {
-	conn        *wire.Conn   // nil: the request is from this process
-	handler     *connHandler // of conn
-	clientToken uint64       // the one in the client's request
+	conn          *wire.Conn       // nil: the request is from this process
+	handler       *connHandler     // of conn
+	request       *replica.Request // request is as it came over conn.
+	reservedBytes int              // reservedBytes is this request's part of backlog.reservedBytes.
 
-	local     *localCall // set if conn is nil
-	localOnly bool       // not to be forwarded: refused unless this node is primary
+	local     *localCall      // set if conn is nil
+	localOnly bool            // not to be forwarded: refused unless this node is primary
+	into      *replica.Buffer // into may receive the session of a load that is answered at once.
 
 	kind          kind
 	requestID     replica.RequestID // zero unless requests are traced
@@ -49,7 +53,7 @@ const (
 
 // receiveRequest takes a request from a client, or one that another node forwarded.
 func (n *Node) receiveRequest(now replica.Instant, s *connHandler, c *wire.Conn, m *replica.Request) {
-	w := &pendingRequest{conn: c, handler: s, clientToken: m.Token}
+	w := &pendingRequest{conn: c, handler: s, request: m}
 	if app := m.Key().App; !s.peer.Opens(app) {
 		n.refuse(w, replica.StatusForbidden, "it is valid only for the application "+strconv.Quote(s.peer.App)+"")
 		return
@@ -76,7 +80,7 @@ func isImport(m *replica.Request) bool { return m.Commit != nil && m.Commit.Impo
 // serve passes a request to the core, or forwards it to the slot's primary. If the request is local-only and another node is primary,
 // it returns false without answering.
 func (n *Node) serve(now replica.Instant, w *pendingRequest, m *replica.Request) bool {
-	w.kind = kindOf(m)
+	w.kind, n.peers.out.now = kindOf(m), now.Mono
 	if err := m.Validate(n.cfg.Slots); err != nil {
 		n.refuseInvalid(w, err)
 		return true
@@ -89,6 +93,10 @@ func (n *Node) serve(now replica.Instant, w *pendingRequest, m *replica.Request)
 		n.refuseOverloaded(w, detail)
 		return true
 	}
+	if w.local != nil && isLargeCommit(m) && n.isCongested(w.slot) {
+		w.local.deliver(&congested)
+		return true
+	}
 	n.requests.lastToken++
 	t := n.requests.lastToken
 	if n.forward(now, t, w, m) {
@@ -97,15 +105,19 @@ func (n *Node) serve(now replica.Instant, w *pendingRequest, m *replica.Request)
 	w.startedAt, w.waited = now.Mono, n.requests.turnWait
 	w.mayWait, w.listens = m.Lock != nil || n.waitsForDisk(), m.List.Waits()
 	if m.Commit != nil && w.handler != nil {
-		m.Commit.Asker = replica.Asker{ID: w.handler.requesterID(), Token: w.clientToken}
+		m.Commit.Asker = replica.Asker{ID: w.handler.requesterID(), Token: m.Token}
 	}
 	n.traceTaken(w, m)
 	n.telemetry.top.request(now.Mono, m)
+	if n.effects.Buffer = w.into; w.conn != nil {
+		n.effects.Buffer = &n.requests.buffer
+	}
 	n.core.Request(now, w.slot, t, m, &n.effects)
-	if done := n.effects.Done; w.local != nil && len(done) == 1 && done[0].Token == t { // most local reads: they need no entry in pending
-		n.finish(now, w, &done[0])
-		clear(done)
-		n.effects.Done = done[:0]
+	n.effects.Buffer = nil
+	if done, last := n.effects.Done, len(n.effects.Done)-1; last >= 0 && done[last].Token == t { // Most reads need no entry in pending.
+		n.finish(now, w, &done[last])
+		clear(done[last:])
+		n.effects.Done = done[:last]
 		return true
 	}
 	n.addPending(t, w)
@@ -152,7 +164,6 @@ func (n *Node) forward(now replica.Instant, t replica.Token, w *pendingRequest, 
 	if on.Token = uint64(t); next == primary {
 		on.Hops++
 	}
-	n.peers.out.now = now.Mono
 	if err := n.queueBySize(c, on); errors.Is(err, wire.ErrFrameTooLarge) { // no retry would help
 		n.refuse(w, replica.StatusTooLarge, "the commit is larger than a session, limit "+strconv.Itoa(n.cfg.Limits.SessionBytesMax)+
 			"; to raise it give every node -limits session=…")
@@ -233,6 +244,9 @@ func (n *Node) finish(now replica.Instant, w *pendingRequest, d *replica.Done) {
 
 // answer delivers a result without blocking.
 func (n *Node) answer(w *pendingRequest, r *replica.Result) {
+	if w.conn != nil && n.postpone(w, r) {
+		return
+	}
 	if r.Status == replica.StatusUnavailable && r.Detail == "" {
 		r.Detail = n.network.tooFar
 	}
@@ -243,7 +257,7 @@ func (n *Node) answer(w *pendingRequest, r *replica.Result) {
 		return
 	}
 	reply := &n.peers.out.reply
-	reply.Token, reply.Result, reply.Claim = w.clientToken, *r, replica.Claim{}
+	reply.Token, reply.Result, reply.Claim = w.request.Token, *r, replica.Claim{}
 	if r.Status == replica.StatusNotPrimary || r.Status == replica.StatusUnavailable {
 		reply.Claim = n.core.Claim(w.slot)
 	}
@@ -283,11 +297,16 @@ func (n *Node) failMoved() {
 	})
 }
 
-// expireForwarded fails the forwarded requests past their deadline.
+// expireForwarded fails the forwarded requests past their deadline. A load waits longer while the primary's connection is busy, because its
+// reply is probably queued there, and a second attempt would only lengthen that queue.
 func (n *Node) expireForwarded(now replica.Instant) {
-	if len(n.requests.pending) > 0 {
-		n.failPending(func(w pendingRequest) bool { return w.forwardedTo != 0 && now.Mono > w.forwardExpiry })
-	}
+	n.failPending(func(w pendingRequest) bool {
+		if w.forwardedTo == 0 || now.Mono <= w.forwardExpiry {
+			return false
+		}
+		c := n.peers.conns.to(w.sentTo)
+		return w.kind != kindLoad || c == nil || !c.Busy() || now.Mono > w.forwardExpiry+localTimeout
+	})
 }
 
 // failAllPending fails every request when the node closes.

@@ -21,26 +21,44 @@ type localRequests struct {
 // Load reads a session; it implements client.Store. If this node is the slot's primary, no network is involved. While the slot has no
 // primary, Load retries until ctx is done or for up to five seconds. With replica.WithoutWaiting it does not retry.
 func (n *Node) Load(ctx context.Context, l *replica.Load) (res replica.Result, err error) {
+	_, err = n.load(ctx, l, nil, &res)
+	return res, err
+}
+
+// LoadInto is Load for a caller that does not keep the session. If borrowed is true, the session is valid only until the buffer is used
+// again.
+func (n *Node) LoadInto(ctx context.Context, l *replica.Load, into *replica.Buffer) (res replica.Result, borrowed bool, err error) {
+	how, err := n.load(ctx, l, into, &res)
+	return res, how == answeredAtOnce, err
+}
+
+func (n *Node) load(ctx context.Context, l *replica.Load, into *replica.Buffer, res *replica.Result) (callPath, error) {
 	own, _ := n.local.loads.Get().(*ownLoad)
 	if own == nil {
 		own = new(ownLoad)
 	}
 	own.load = *l
 	own.Load = &own.load
-	how, err := n.do(ctx, &own.Request, !l.Peek, &res) // the cache has nothing for a peek
-	if how == answeredAtOnce || how == notAsked {      // the core has no reference to own
+	how, err := n.do(ctx, &own.Request, !l.Peek, into, res) // the cache has nothing for a peek
+	if how == answeredAtOnce || how == notAsked {           // the core has no reference to own
 		*own = ownLoad{}
 		n.local.loads.Put(own)
 	}
 	if how != notAsked {
-		return res, err
+		return how, err
 	}
-	return n.local.cache.Load(l, func(l replica.Load) (res replica.Result, err error) {
+	return how, n.loadCached(ctx, l, res)
+}
+
+// loadCached loads a session of another node's slot.
+func (n *Node) loadCached(ctx context.Context, l *replica.Load, res *replica.Result) (err error) {
+	*res, err = n.local.cache.Load(l, func(l replica.Load) (res replica.Result, err error) {
 		own := &ownLoad{load: l}
 		own.Load = &own.load
-		_, err = n.do(ctx, &own.Request, false, &res)
+		_, err = n.do(ctx, &own.Request, false, nil, &res)
 		return res, err
 	})
+	return err
 }
 
 // Commit changes a session; it implements client.Store. It fills in a missing request id and deadline, so that the commit takes effect
@@ -49,7 +67,7 @@ func (n *Node) Commit(ctx context.Context, c *replica.Commit) (res replica.Resul
 	own := &ownCommit{commit: *c}
 	n.assignID(&own.commit.Request)
 	own.Commit = &own.commit
-	how, err := n.do(ctx, &own.Request, false, &res)
+	how, err := n.do(ctx, &own.Request, false, nil, &res)
 	if how == answeredElsewhere || err != nil { // the cache holds other nodes' sessions only
 		n.local.cache.Committed(c, &res, err)
 	}
@@ -60,14 +78,14 @@ func (n *Node) Commit(ctx context.Context, c *replica.Commit) (res replica.Resul
 func (n *Node) Lock(ctx context.Context, l *replica.Lock) (res replica.Result, err error) {
 	own := *l
 	n.assignID(&own.Request)
-	_, err = n.do(ctx, &replica.Request{Lock: &own}, false, &res)
+	_, err = n.do(ctx, &replica.Request{Lock: &own}, false, nil, &res)
 	return res, err
 }
 
 // List lists the sessions of one slot; it implements client.Lister.
 func (n *Node) List(ctx context.Context, l *replica.List) (res replica.Result, err error) {
 	own := *l
-	_, err = n.do(ctx, &replica.Request{List: &own}, false, &res)
+	_, err = n.do(ctx, &replica.Request{List: &own}, false, nil, &res)
 	return res, err
 }
 

@@ -33,7 +33,7 @@ func deadlineOf(m *replica.Request) (deadline *int64, optional bool) {
 	case m.List != nil:
 		return &m.List.NotAfter, false
 	}
-	return &m.Load.NotAfter, m.Load.Peek
+	return &m.Load.NotAfter, m.Load.Peek && m.Load.SlideMillis == 0
 }
 
 const (
@@ -85,8 +85,8 @@ func (w *localCall) deliver(r *replica.Result) {
 }
 
 // do runs a local request, retrying while its slot has no primary, and sets r. With localOnly it returns notAsked if another node is
-// primary.
-func (n *Node) do(ctx context.Context, m *replica.Request, localOnly bool, r *replica.Result) (callPath, error) {
+// primary. The first attempt may use into, unless that is nil.
+func (n *Node) do(ctx context.Context, m *replica.Request, localOnly bool, into *replica.Buffer, r *replica.Result) (callPath, error) {
 	if err := ctx.Err(); err != nil {
 		return answeredAtOnce, err
 	}
@@ -95,7 +95,7 @@ func (n *Node) do(ctx context.Context, m *replica.Request, localOnly bool, r *re
 		w = newLocalCall()
 	}
 	w.forwarded, w.hasDeadline = false, false
-	switch how := n.try(w, m, localOnly); {
+	switch how := n.try(w, m, localOnly, into); {
 	case how == notAsked:
 		n.local.calls.Put(w)
 		return how, nil
@@ -120,7 +120,7 @@ func (n *Node) do(ctx context.Context, m *replica.Request, localOnly bool, r *re
 
 // try makes one attempt. With answeredAtOnce w has the result; with answeredLater it will be signalled. It returns notAsked for a
 // local-only request if another node is primary.
-func (n *Node) try(w *localCall, m *replica.Request, localOnly bool) callPath {
+func (n *Node) try(w *localCall, m *replica.Request, localOnly bool, into *replica.Buffer) callPath {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	now := n.cfg.Clock()
@@ -132,7 +132,7 @@ func (n *Node) try(w *localCall, m *replica.Request, localOnly bool) callPath {
 		n.core.Prefetch(m)
 	}
 	w.trying = true
-	if !n.serve(now, &pendingRequest{local: w, localOnly: localOnly}, m) {
+	if !n.serve(now, &pendingRequest{local: w, localOnly: localOnly, into: into}, m) {
 		return notAsked
 	}
 	n.dispatch(now)
@@ -181,7 +181,7 @@ func (n *Node) await(ctx context.Context, w *localCall, m *replica.Request, r *r
 			*r = replica.Result{}
 			return true, ErrClosed
 		}
-		if n.try(w, m, false) == answeredAtOnce {
+		if n.try(w, m, false, nil) == answeredAtOnce {
 			w.answered <- struct{}{}
 		}
 	}

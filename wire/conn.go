@@ -25,6 +25,13 @@ type Handler interface {
 	Closed(c *Conn, err error)
 }
 
+// WriteHandler is a Handler that wants to know when a queue has room again.
+type WriteHandler interface {
+	Handler
+	// Written is called after each write of queued frames, on the goroutine that writes the lane.
+	Written(c *Conn)
+}
+
 // Conn is a connection to one peer, from Endpoint.Dial or Endpoint.Accept. The caller must call Start or Close. All methods are
 // safe for concurrent use.
 type Conn struct {
@@ -37,6 +44,7 @@ type Conn struct {
 	done     chan struct{} // closed after Handler.Closed has returned
 
 	progress progress // over QUIC
+	inflow   inflow
 
 	gossipSlots chan struct{} // one element per open incoming gossip stream
 
@@ -79,8 +87,12 @@ func (c *Conn) Start(h Handler) {
 	c.startOnce.Do(func() {
 		c.handler = h
 		c.endpoint.noteStarted(c)
+		written := func() {}
+		if w, ok := h.(WriteHandler); ok {
+			written = func() { w.Written(c) }
+		}
 		for _, l := range c.lanes {
-			c.run(func() error { return l.write(c.noteWrite) })
+			c.run(func() error { return l.write(c.noteWrite, written) })
 			c.run(func() error { return c.readLane(l) })
 		}
 		if c.quic != nil {
@@ -179,7 +191,7 @@ func (c *Conn) fail(err error) {
 
 // readLane passes frames to the handler until the stream fails.
 func (c *Conn) readLane(l *lane) error {
-	r := newFrameReader(l.stream, c.endpoint.conf.FrameSizeMax)
+	r := newFrameReader(meteredReader{l.stream, &c.inflow}, c.endpoint.conf.FrameSizeMax)
 	for {
 		frames, err := r.next()
 		if err == io.EOF {

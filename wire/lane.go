@@ -87,8 +87,9 @@ func (l *lane) check(sizeBytes int) error {
 
 func (l *lane) wakeUp() { signal(l.wake) }
 
-// write sends queued frames until the lane is closed or the stream fails, and returns the reason. It calls before ahead of each write.
-func (l *lane) write(before func()) error {
+// write sends queued frames until the lane is closed or the stream fails, and returns the reason. It calls before and after around
+// each write.
+func (l *lane) write(before, after func()) error {
 	for range l.wake {
 		for {
 			runtime.Gosched() // see the comment on lane
@@ -105,6 +106,7 @@ func (l *lane) write(before func()) error {
 			if err != nil {
 				return err
 			}
+			after()
 		}
 	}
 	return nil

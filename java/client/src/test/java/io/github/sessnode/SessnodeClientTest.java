@@ -68,6 +68,14 @@ class SessnodeClientTest {
     }
 
     @Test
+    void aBurstOfLargeReadsIsAnswered() throws Exception {
+        String id = SessnodeClient.newId();
+        String page = "x".repeat(800_000);
+        client.commit(Commit.create(id).set("page", bytes(page)));
+        inParallel(64, i -> assertTrue(page.equals(contents(client.load(id)).get("page"))));
+    }
+
+    @Test
     void theVersionOfEveryKindOfCommitIsConfirmedAsUnchanged() {
         // The node compares digests, so names of all lengths check the hash function too.
         Commit create = Commit.create(SessnodeClient.newId());

@@ -7,6 +7,7 @@ import io.github.sessnode.SessnodeException;
 import io.github.sessnode.UnavailableException;
 import io.github.sessnode.internal.codec.Claim;
 import io.github.sessnode.internal.codec.CommitRequest;
+import io.github.sessnode.internal.codec.LoadRequest;
 import io.github.sessnode.internal.codec.Reply;
 import io.github.sessnode.internal.codec.Request;
 import io.github.sessnode.internal.codec.Status;
@@ -33,6 +34,8 @@ final class Call {
     private static final long HOLD_MAX = MILLISECONDS.toNanos(2500);
     /** It does not wait for a node that has been silent this long. */
     private static final long HOLD_SILENCE_MAX = MILLISECONDS.toNanos(800);
+    /** After this many attempts were lost with their connections, a retry needs a pause, because the request may be what ends them. */
+    private static final int LOSSES_FREE = 2;
 
     private final Cluster cluster;
     private final long token;
@@ -99,19 +102,23 @@ final class Call {
         return primary;
     }
 
-    /** Takes back an attempt that did not fit into the connection's queue. */
+    /** Takes back an attempt that did not fit into the connection's queue. The next one waits for room on the same connection. */
     void notSent(Connection connection, long now) {
         asked.remove(connection);
         attempts--;
         unsure--;
-        pause(now);
-        avoided = connection;
+        retryAt(now + ThreadLocalRandom.current().nextLong(backoff / 2, backoff));
+        backoff = Math.min(2 * backoff, BACKOFF_MAX);
     }
 
     /** Reacts to the passing of time, to lost connections and to a new layout. */
     void advance(long now) {
         if (asked.removeIf(Connection::isClosed) && asked.isEmpty() && refusal == null) {
-            retryAt(now);
+            if (unsure > LOSSES_FREE) {
+                pause(now);
+            } else {
+                retryAt(now);
+            }
         }
         if (refusal != null) {
             if (now - nextAt >= 0 || now - deadline >= 0 || asked.stream().allMatch(to -> to.silence(now) >= HOLD_SILENCE_MAX)) {
@@ -202,6 +209,10 @@ final class Call {
     }
 
     private void attempt(long now) {
+        if (!isFree && isPrimaryAsked() && isQueued(cluster.peers().primary(slot), now)) {
+            nextAt = now + ATTEMPT_TIMEOUT_MIN; // Another node would only add a second copy to the primary's load.
+            return;
+        }
         Connection target = route();
         if (target == null) {
             failIfKeyRefused();
@@ -218,6 +229,11 @@ final class Call {
         if (!target.send(frame)) {
             notSent(target, now);
         }
+    }
+
+    /** Reports whether the attempt is probably late because it, or its reply, waits behind other traffic. */
+    private boolean isQueued(Connection primary, long now) {
+        return request instanceof LoadRequest ? primary.isBusy(now) : primary.holds(frame);
     }
 
     /** Picks a connection that has no open attempt: the primary's, or else any, because nodes forward requests. Silent ones come last. */

@@ -47,6 +47,7 @@ public final class Connection {
     private final int[] takenBytes = new int[Chunk.LANES];
     private final FrameAssembler.Sink sink;
     private final Pinger pinger = new Pinger();
+    private final Inflow inflow;
     private State state = State.CONNECTING;
     private long stateSince;
 
@@ -78,6 +79,7 @@ public final class Connection {
         this.handler = handler;
         this.sink = (type, payload) -> handler.frame(this, type, payload);
         this.stateSince = now;
+        this.inflow = new Inflow(now);
         this.engine = credentials.engineFor(address);
         this.socket = SocketChannel.open();
         try {
@@ -118,6 +120,16 @@ public final class Connection {
     /** Reports whether the connection is open and the node answers pings. */
     public boolean isResponsive() {
         return responsive;
+    }
+
+    /** Reports whether the node is sending much. A reply that is late is then probably queued behind others. */
+    public boolean isBusy(long now) {
+        return inflow.isBusy(now);
+    }
+
+    /** Reports whether a large frame has not been written whole yet. */
+    public boolean holds(Writer frame) {
+        return outbox.holds(2, frame.array());
     }
 
     /** Reports whether the node has admitted the connection, and it has not ended. */
@@ -278,7 +290,10 @@ public final class Connection {
         }
         switch (kind) {
             case Chunk.OPEN -> opened(argument, now);
-            case Chunk.DATA -> data(argument, at, length);
+            case Chunk.DATA -> {
+                inflow.add(length, now);
+                data(argument, at, length);
+            }
             case Chunk.CREDIT -> {
                 outbox.credit(argument, Integer.toUnsignedLong(chunks.getInt(at)));
                 dirty = true;

@@ -30,6 +30,11 @@ final class Outbox {
         return to.frames.add(frame);
     }
 
+    /** Reports whether a lane still holds a part of the frame in this array. */
+    synchronized boolean holds(int lane, byte[] frame) {
+        return lanes[lane].frames.stream().anyMatch(queued -> queued.array() == frame);
+    }
+
     /** Queues a pad, ping, pong or close. */
     synchronized void signal(int kind) {
         signals |= 1 << kind;

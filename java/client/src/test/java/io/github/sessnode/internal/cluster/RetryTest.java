@@ -237,6 +237,23 @@ class RetryTest {
     }
 
     @Test
+    void aLoadIsNotRepeatedWhileThePrimarySendsOtherReplies() throws Exception {
+        CompletableFuture<Reply> call = rig.cluster.callAsync(LOAD);
+        primary.take();
+        for (int step = 0; step < 20; step++) {
+            for (int i = 0; i < 3; i++) {
+                primary.reply(new Seen(-1, null), Status.OK, 0, out -> out.u8(0).u8(0).bytes(new byte[8000]));
+            }
+            rig.settle();
+            rig.jump(50);
+        }
+        assertEquals(0, other.pending());
+        rig.run(700);
+        other.reply(other.take(), Status.OK, 0);
+        call.join();
+    }
+
+    @Test
     void anInterruptEndsTheWaitAndSparesTheConnection() throws Exception {
         CompletableFuture<Boolean> result = new CompletableFuture<>();
         Thread caller = new Thread(() -> {

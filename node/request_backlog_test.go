@@ -1,0 +1,55 @@
+package node_test
+
+import (
+	"bytes"
+	"fmt"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// The replies to a burst are several times what a connection's queue holds, and take longer than an attempt's timeout.
+func TestBurstOfLargeReadsIsSentOnce(t *testing.T) {
+	const reads, sizeBytes = 24, 800_000
+	runCluster(t, 2, nil, func(c *cluster) {
+		c.wait(5 * time.Second)
+		cl := c.dial("10.0.1.1")
+		defer cl.Close()
+		var key replica.Key
+		for i := 0; key.ID == ""; i++ {
+			if where, _ := cl.Locate(c.t.Context(), fmt.Sprint(i)); where.Primary.Addr == c.nodes[0].addr {
+				key = sessionKey(fmt.Sprint(i))
+			}
+		}
+		value := bytes.Repeat([]byte("v"), sizeBytes)
+		if _, err := cl.Commit(c.t.Context(), &replica.Commit{Key: key, Create: true, Changes: []replica.Change{{Name: "a", Value: value}}}); err != nil {
+			c.t.Fatal(err)
+		}
+		c.net.SetLatency(host(1), "10.0.1.1", 30*time.Millisecond, 0)
+		for name, store := range map[string]client.Store{"a client": cl, "another node": c.nodes[1].node} {
+			before := c.net.Stats().Sent
+			var readers sync.WaitGroup
+			for range reads {
+				readers.Go(func() {
+					if res, err := store.Load(c.t.Context(), &replica.Load{Key: key, Peek: true}); err != nil {
+						c.t.Errorf("%s: %v", name, err)
+					} else if got, _ := res.Session.Get("a"); !bytes.Equal(got, value) {
+						c.t.Errorf("%s: read another value, of %d bytes", name, len(got))
+					}
+				})
+			}
+			readers.Wait()
+			time.Sleep(time.Second)
+			// A packet carries about 1,200 bytes, and at most every second one is acknowledged.
+			if sent, most := c.net.Stats().Sent-before, uint64(reads*sizeBytes/1200*7/4); sent > most {
+				c.t.Errorf("%s: %d packets were sent, want %d at most", name, sent, most)
+			}
+		}
+		if got := cl.Stats().Retries; got > 0 {
+			c.t.Errorf("the client has retried %d times", got)
+		}
+	})
+}
