@@ -182,7 +182,7 @@ func (a *attempt) storeIntent(ctx context.Context, k *workingKey) error {
 	if v.expiry == expiryRelative && v.deadline != 0 { // it counts from the commit, as on one key
 		v.deadline += now - v.now
 	}
-	c := replica.Commit{Key: k.name.session(k.generation), Create: k.session == nil}
+	c := replica.Commit{Key: k.name.session(k.generation), Create: k.session == nil, IfDeadline: k.slidingDeadline()}
 	life := s.lifetimeMax()
 	if v.deadline != 0 {
 		life = min(time.Duration(max(v.deadline-now, 1))*time.Millisecond, life)
@@ -304,7 +304,7 @@ func (s *Server) applyIntent(ctx context.Context, n name, token []byte) error {
 	giveUpAt := time.Now().Add(writeTimeout)
 	w := &writer{server: s, name: n, rule: s.conf.Rules.of(n.key), steps: []*step{{giveUpAt: giveUpAt}}, request: s.newRequestID()}
 	for time.Now().Before(giveUpAt) {
-		f, err := s.find(ctx, n, nil)
+		f, err := s.find(ctx, n, namesOnly)
 		if err != nil {
 			return err
 		}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/sessnode/sessnode/replica"
 )
 
 // workspace has the working copies of the keys that one attempt of a script or transaction has used. It loads a key at its first use, and
@@ -59,7 +61,7 @@ func (w *workspace) run(ctx context.Context, q *request) error {
 
 // do applies a step to the working copy of a key.
 func (w *workspace) do(ctx context.Context, n name, st *step) error {
-	k, err := w.key(ctx, n)
+	k, err := w.key(ctx, n, allAttrsFor(st))
 	if err != nil {
 		return err
 	}
@@ -68,11 +70,13 @@ func (w *workspace) do(ctx context.Context, n name, st *step) error {
 	return nil
 }
 
-// key returns the working copy of a key.
-func (w *workspace) key(ctx context.Context, n name) (*workingKey, error) {
+// key returns the working copy of a key. only is namesOnly, or nil if the values are needed.
+func (w *workspace) key(ctx context.Context, n name, only *replica.Selection) (*workingKey, error) {
 	switch k := w.byName[n]; {
 	case w.err != nil:
 		return nil, w.err
+	case k != nil && only == nil && k.lacksValues && !k.value.cleared:
+		w.loadValues(ctx, k)
 	case k != nil:
 		return k, nil
 	case w.closed && w.keys[0].name == n:
@@ -82,14 +86,14 @@ func (w *workspace) key(ctx context.Context, n name) (*workingKey, error) {
 	case len(w.keys) == atomicKeysMax:
 		w.err = tooBig{replyError(fmt.Sprintf("ERR too many keys: the limit is %d in one script or watched transaction; nothing was changed", atomicKeysMax))}
 	default:
-		w.load(ctx, n)
+		w.load(ctx, n, only)
 	}
 	return w.byName[n], w.err
 }
 
-func (w *workspace) load(ctx context.Context, n name) {
+func (w *workspace) load(ctx context.Context, n name, only *replica.Selection) {
 	s := w.by.conn.server
-	f, err := s.findSettled(ctx, n, nil)
+	f, err := s.findSettled(ctx, n, only)
 	if w.err = err; err != nil {
 		return
 	}
@@ -99,6 +103,23 @@ func (w *workspace) load(ctx context.Context, n name) {
 		_, sizeBytes := f.session.Live()
 		w.grow(sizeBytes)
 	}
+}
+
+// loadValues adds the values to a key that was loaded without them. If the key has changed since, the attempt starts over.
+func (w *workspace) loadValues(ctx context.Context, k *workingKey) {
+	s := w.by.conn.server
+	f, err := s.find(ctx, k.name, nil)
+	if w.err = err; err != nil {
+		return
+	}
+	if f.version() != k.version() {
+		w.err = errAgain
+		return
+	}
+	_, beforeBytes := k.session.Live()
+	_, sizeBytes := f.session.Live()
+	w.grow(sizeBytes - beforeBytes)
+	k.found, k.value.stored, k.value.text, k.value.omittedBytes = f, f.session, s.valueOf(&f, w.now).text, 0
 }
 
 // bytesMax returns the limit of sizeBytes.

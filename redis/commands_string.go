@@ -16,12 +16,12 @@ var stringCommands = []command{
 	{name: "psetex", arity: 4, access: writes | creates, fields: noFields, onKey: setFor("px")},
 	{name: "setnx", arity: 3, access: writes | creates, fields: noFields, onKey: setNew},
 	{name: "getset", arity: 3, access: writes, onKey: getSet},
-	{name: "getex", arity: -2, access: reads | writes, onKey: getAndExpire},
+	{name: "getex", arity: -2, access: reads | writes, slides: slideTTLOfOption, onKey: getAndExpire},
 	{name: "getdel", arity: 2, access: reads | writes, onKey: getAndDelete},
-	{name: "strlen", arity: 2, access: looks, onKey: stringLength},
+	{name: "strlen", arity: 2, access: looks, namesOnly: true, onKey: stringLength},
 	{name: "mget", arity: -2, access: reads, key: keyIfAlone(1), onKey: getOne, run: getSeveral},
-	{name: "mset", arity: -3, access: writes, key: keyIfAlone(2), onKey: setOne, run: setSeveral},
-	{name: "msetnx", arity: -3, access: writes, key: keyIfAlone(2), onKey: setNew, atomic: true, run: setSeveralNew},
+	{name: "mset", arity: -3, access: writes, key: keyIfAlone(2), fields: noFields, onKey: setOne, run: setSeveral},
+	{name: "msetnx", arity: -3, access: writes, key: keyIfAlone(2), fields: noFields, onKey: setNew, atomic: true, run: setSeveralNew},
 	{name: "append", arity: 3, access: writes, onKey: on(typeString, appendText)},
 	{name: "getrange", arity: 4, access: reads, onKey: getRange},
 	{name: "setrange", arity: 4, access: writes, onKey: setRange},
@@ -57,7 +57,7 @@ func getSeveral(ctx context.Context, r *request) error {
 }
 
 func stringLength(r *request, v *value) error {
-	r.reply.int(int64(len(v.text)))
+	r.reply.int(int64(len(v.text) + v.omittedBytes))
 	return v.must(typeString)
 }
 
@@ -146,7 +146,7 @@ func (r *request) setPairs(ctx context.Context) error {
 	sizeOf := func(pair [][]byte) int { return r.name(pair[0]).attrKeyBytes() + len(pair[1]) }
 	slices.SortStableFunc(pairs, func(a, b [][]byte) int { return cmp.Compare(sizeOf(b), sizeOf(a)) })
 	for i, pair := range pairs {
-		err := r.do(ctx, pair[0], &step{by: r, access: writes, apply: func(v *value) {
+		err := r.do(ctx, pair[0], &step{by: r, access: writes, partial: true, apply: func(v *value) {
 			v.setString(pair[1])
 			v.persist()
 		}})

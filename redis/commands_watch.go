@@ -14,9 +14,12 @@ type version struct {
 	generation uint64
 	exists     bool
 	stamp      replica.Stamp // of the session, or of its tombstone; zero: there is none
+	deadline   int64         // deadline is found.slidingDeadline.
 }
 
-func (f *found) version() version { return version{f.generation, f.session != nil, f.stamp} }
+func (f *found) version() version {
+	return version{f.generation, f.session != nil, f.stamp, f.slidingDeadline()}
+}
 
 // follows reports whether nothing was written since an earlier version. A tombstone may have gone.
 func (v version) follows(earlier version) bool {
@@ -71,7 +74,7 @@ func (c *client) unwatch() { c.watched, c.watchedBytes, c.watchFailed = nil, 0, 
 
 // check loads a watched key into a workspace, whose commit then depends on it.
 func (w *watchedKey) check(ctx context.Context, space *workspace) error {
-	k, err := space.key(ctx, w.name)
+	k, err := space.key(ctx, w.name, namesOnly)
 	switch {
 	case err != nil:
 		return err

@@ -142,6 +142,7 @@ func (q *queue) send() {
 		}
 		for _, r := range q.list[:count] {
 			q.bytes -= r.size + len(r.reply.buf)
+			r.release()
 		}
 		q.list = slices.Delete(q.list, 0, count)
 		q.changed.Signal()

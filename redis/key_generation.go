@@ -21,26 +21,43 @@ const (
 
 // found is the result of looking up a key: its session, or the generation in which one can be created.
 type found struct {
-	name       name
-	generation uint64
-	session    *replica.Session // nil: there is none
-	stamp      replica.Stamp    // of the session, or of the tombstone of one that has expired; zero: there is none
-	omitted    int              // attributes that were not loaded
-	lacksText  bool             // the key is a string, whose text was not loaded
-	pointer    *replica.Session // nil: there is none
-	pointerAt  time.Time        // when the pointer was loaded
-	partial    bool             // see replica.Result.Partial
+	name         name
+	generation   uint64
+	session      *replica.Session // nil: there is none
+	stamp        replica.Stamp    // of the session, or of the tombstone of one that has expired; zero: there is none
+	omitted      int              // attributes that were not loaded
+	omittedBytes int              // omittedBytes is replica.Result.OmittedBytes.
+	lacksValues  bool             // lacksValues means that the text of a string, or the values of fields, were not loaded.
+	slid         bool             // slid means that the load has restarted the TTL.
+	borrowed     bool             // borrowed means that session may lie in a scratch, and must not be kept.
+	pointer      *replica.Session // nil: there is none
+	pointerAt    time.Time        // when the pointer was loaded
+	partial      bool             // see replica.Result.Partial
 }
 
 // find looks for the session of a key, and loads the selected attributes; nil selects all.
 func (s *Server) find(ctx context.Context, n name, only *replica.Selection) (found, error) {
+	return s.lookUp(ctx, n, query{only: only})
+}
+
+// query says how to load a key.
+type query struct {
+	only *replica.Selection
+	// slideMillis is [replica.Load.SlideMillis].
+	slideMillis uint32
+	// scratch may be nil. Otherwise the result may borrow its memory.
+	scratch *scratch
+}
+
+// lookUp is find with all options.
+func (s *Server) lookUp(ctx context.Context, n name, q query) (found, error) {
 	if f, ok := s.recent.generation(n); ok {
-		if err := s.load(ctx, &f, only); !replica.Gone(err) {
+		if err := s.load(ctx, &f, q); !replica.Gone(err) {
 			return f, err // at most one generation is alive
 		}
 	}
 	f := found{name: n}
-	err := s.load(ctx, &f, only)
+	err := s.load(ctx, &f, q)
 	if !replica.Gone(err) {
 		return f, err
 	}
@@ -52,13 +69,13 @@ func (s *Server) find(ctx context.Context, n name, only *replica.Selection) (fou
 			return f, fmt.Errorf("%w: session %v names no generation", replica.ErrBadRequest, n.pointer())
 		}
 		f.generation = f.pointed()
-		err = s.load(ctx, &f, only)
+		err = s.load(ctx, &f, q)
 	} else if !replica.Gone(pointerErr) {
 		return f, pointerErr
 	}
 	for errors.Is(err, replica.ErrDestroyed) {
 		f.generation++
-		err = s.load(ctx, &f, only)
+		err = s.load(ctx, &f, q)
 	}
 	if replica.Gone(err) {
 		return f, nil
@@ -67,12 +84,23 @@ func (s *Server) find(ctx context.Context, n name, only *replica.Selection) (fou
 }
 
 // load loads the generation of f without resetting its idle timeout, because a Redis key expires at a fixed time.
-func (s *Server) load(ctx context.Context, f *found, only *replica.Selection) error {
-	res, err := s.conf.Store.Load(ctx, &replica.Load{Key: f.name.session(f.generation), Peek: true, Only: only})
-	f.session, f.stamp, f.omitted, f.partial = res.Session, res.Stamp, res.Omitted, f.partial || res.Partial
-	if f.lacksText = false; only != nil && f.session != nil {
+func (s *Server) load(ctx context.Context, f *found, q query) (err error) {
+	l := replica.Load{Key: f.name.session(f.generation), Peek: true, Only: q.only, SlideMillis: q.slideMillis}
+	if q.only == namesOnly {
+		l.Only, l.NamesOnly = nil, true
+	}
+	var res replica.Result
+	if store, ok := s.conf.Store.(directStore); ok && q.scratch != nil {
+		q.scratch.load = l
+		res, f.borrowed, err = store.LoadInto(ctx, &q.scratch.load, &q.scratch.buffer)
+	} else {
+		res, err = s.conf.Store.Load(ctx, new(l))
+		f.borrowed = false
+	}
+	f.session, f.stamp, f.partial, f.slid = res.Session, res.Stamp, f.partial || res.Partial, res.Slid
+	if f.omitted, f.omittedBytes, f.lacksValues = res.Omitted, res.OmittedBytes, false; q.only != nil && f.session != nil {
 		text, isString := f.session.Get(attrString)
-		f.lacksText = isString && len(text) == 0
+		f.lacksValues = l.NamesOnly || isString && len(text) == 0
 	}
 	return err
 }

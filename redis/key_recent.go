@@ -40,14 +40,15 @@ func (t *recent) put(f found) {
 	if len(f.name.key) > recentKeyBytesMax {
 		return
 	}
-	isWhole := f.session == nil || f.omitted == 0 && !f.lacksText && isSmall(f.session)
+	isWhole := f.session == nil || f.omitted == 0 && !f.lacksValues && !f.borrowed && isSmall(f.session)
 	e := &t[f.name.hash()%uint64(len(t))]
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	switch {
 	case isWhole:
 	case e.isWhole && e.name == f.name && e.version() == f.version(): // as after GET and TTL
-		f.session, f.omitted, f.lacksText, isWhole = e.session, 0, false, true
+		f.session, f.omitted, f.omittedBytes, f.lacksValues, isWhole = e.session, 0, 0, false, true
+		f.borrowed = false
 	default:
 		f.session = nil
 	}

@@ -18,6 +18,7 @@ type request struct {
 	inside   *request // the EXEC that runs it, or nil
 	gotValue bool     // it is a write whose reply has the former value
 	streamed bool     // a part of the reply has been sent
+	scratch  *scratch // scratch holds the reply of a command that ran directly.
 
 	space          *workspace // has its keys while it runs in a script or transaction
 	script         *script    // that it runs
@@ -46,6 +47,8 @@ func (r *request) execute(ctx context.Context) error {
 		return r.atomically(ctx, nil, func(w *workspace) error { return w.run(ctx, r) })
 	case c.run != nil:
 		return c.run(ctx, r)
+	case r.space == nil:
+		return r.runOnKey(ctx)
 	}
 	return r.do(ctx, r.args[0], stepOf(r))
 }
@@ -73,9 +76,9 @@ func (r *request) finish(err error, took time.Duration) {
 	}
 }
 
-// stepOf returns the step that runs some commands on their common key.
-func stepOf(group ...*request) *step {
-	st := &step{by: group[0], partial: true}
+// needsOf returns a step without apply, which says what some commands need of their common key.
+func needsOf(group ...*request) step {
+	st := step{by: group[0], partial: true, namesOnly: len(group) == 1 && group[0].command.namesOnly}
 	for _, r := range group {
 		if r.command.access&writes != 0 {
 			st.by = r
@@ -85,6 +88,12 @@ func stepOf(group ...*request) *step {
 			st.fields = append(st.fields, r.command.fields(r.args)...)
 		}
 	}
+	return st
+}
+
+// stepOf returns the step that runs some commands on their common key.
+func stepOf(group ...*request) *step {
+	st := new(needsOf(group...))
 	access := st.access
 	st.apply = func(v *value) {
 		st.access = access

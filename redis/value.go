@@ -30,10 +30,11 @@ const (
 // value is the working copy of a key. Commands read and change it without any I/O, and commit turns the result into one conditional
 // commit. A command that fails must not have changed it.
 type value struct {
-	stored      *replica.Session // nil: there is none
-	omitted     int              // attributes that stored lacks; the commands need none of them
-	now         int64            // wall clock, in Unix milliseconds
-	lifetimeMax time.Duration
+	stored       *replica.Session // nil: there is none
+	omitted      int              // attributes that stored lacks; the commands need none of them
+	omittedBytes int              // omittedBytes is the length of a text that was not loaded; see namesOnly.
+	now          int64            // wall clock, in Unix milliseconds
+	lifetimeMax  time.Duration
 
 	kind     string
 	text     []byte            // of a string; spare capacity belongs to this value, for APPEND
@@ -61,8 +62,11 @@ const (
 	expiryAbsolute
 )
 
-func (s *Server) valueOf(f *found, now time.Time) *value {
-	v := &value{stored: f.session, omitted: f.omitted, now: now.UnixMilli(), lifetimeMax: s.lifetimeMax(), kind: typeNone}
+func (s *Server) valueOf(f *found, now time.Time) *value { return s.fillValue(new(value), f, now) }
+
+// fillValue makes v the working copy of f, and returns it.
+func (s *Server) fillValue(v *value, f *found, now time.Time) *value {
+	*v = value{stored: f.session, omitted: f.omitted, omittedBytes: f.omittedBytes, now: now.UnixMilli(), lifetimeMax: s.lifetimeMax(), kind: typeNone}
 	if v.stored == nil {
 		return v
 	}
@@ -108,6 +112,7 @@ func (v *value) setString(text []byte) {
 
 func (v *value) clear() {
 	v.text, v.edits, v.edited, v.counted, v.ranked, v.extra, v.cleared = nil, nil, nil, nil, nil, nil, true
+	v.omittedBytes = 0
 }
 
 // remove deletes the key, and reports whether it existed.

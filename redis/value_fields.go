@@ -205,10 +205,21 @@ const selectionBytesMax = 16 << 10
 // holdsOnly selects a key's type, TTL and holds, and none of its content.
 var holdsOnly = &replica.Selection{Names: []string{attrRename, attrTurn, attrIntent}}
 
+// namesOnly stands for [replica.Load.NamesOnly] in place of a selection.
+var namesOnly = &replica.Selection{}
+
+// allAttrsFor selects all attributes, with their values only if a step needs some.
+func allAttrsFor(steps ...*step) *replica.Selection {
+	if slices.ContainsFunc(steps, (*step).needsValues) {
+		return nil
+	}
+	return namesOnly
+}
+
 // selectionOf returns the attributes that the steps need, or nil for all.
 func selectionOf(steps ...*step) *replica.Selection {
 	if slices.ContainsFunc(steps, func(st *step) bool { return !st.partial }) {
-		return nil
+		return allAttrsFor(steps...)
 	}
 	names, sizeBytes := slices.Clip(holdsOnly.Names), 0
 	for _, st := range steps {

@@ -39,7 +39,12 @@ const errBusy replyError = "TRYAGAIN the key was busy for 5 s; nothing was chang
 func (w *writer) run(ctx context.Context) error {
 	s := w.server
 	w.only, w.request = selectionOf(w.steps...), s.newRequestID()
-	if f, ok := w.guess(ctx); ok {
+	if f := w.steps[0].loaded; f != nil {
+		s.recent.forget(w.name)
+		if err := w.try(ctx, f, false); err != errAgain {
+			return err
+		}
+	} else if f, ok := w.guess(ctx); ok {
 		if err := w.try(ctx, &f, true); err != errAgain {
 			return err
 		}
@@ -97,7 +102,7 @@ func (w *writer) try(ctx context.Context, f *found, isCached bool) error {
 	hold := f.foreignHold(w.token, now)
 	switch {
 	case v.cleared && f.omitted > 0 && !w.logsOut(f, v): // every attribute is to be deleted
-		w.only = nil
+		w.only = allAttrsFor(w.steps...)
 		return errAgain
 	case isCached && (!changed || stale || hold != "" || w.rule.protects() && !v.exists()): // a logout must know whether f is partial
 		return errAgain
@@ -135,6 +140,7 @@ func (w *writer) commit(ctx context.Context, f *found, v *value, now time.Time) 
 		c.Reason = v.reason
 	}
 	c.Key, c.Request = f.name.session(f.generation), w.request
+	c.IfDeadline, c.Slides = f.slidingDeadline(), c.Configure && w.rule.protects()
 	if c.Create {
 		c.Changes = append(c.Changes, f.name.keyChanges(c.Key)...)
 	}

@@ -47,7 +47,7 @@ func (c *creations) note(isNew bool) {
 // that follows HSET or INCR, or the source of a RENAME. Other keys may have writers on other nodes, who would make the entry wrong.
 func (s *Server) rememberCommit(f found, c *replica.Commit, stamp replica.Stamp) {
 	switch {
-	case f.generation > 0 || sizeOfChanges(c.Changes) > recentSessionBytesMax:
+	case f.generation > 0 || c.ChangedBytes() > recentSessionBytesMax:
 		return
 	case c.Create && (c.Idle > 0 || c.Deadline > 1): // only the primary knows when a relative TTL ends
 		f.session = (&replica.Session{Key: c.Key}).With(c.Changes, stamp).Visible()
@@ -62,13 +62,6 @@ func (s *Server) rememberCommit(f found, c *replica.Commit, stamp replica.Stamp)
 	}
 	f.stamp = stamp
 	s.recent.put(f)
-}
-
-func sizeOfChanges(changes []replica.Change) (sizeBytes int) {
-	for _, c := range changes {
-		sizeBytes += len(c.Name) + len(c.Value)
-	}
-	return sizeBytes
 }
 
 // isRenameHold reports whether a commit does nothing but hold the source of a RENAME.

@@ -19,6 +19,10 @@ type step struct {
 	// partial means that the commands need no fields but those in these attributes.
 	partial bool
 	fields  [][]byte
+	// namesOnly is that of the step's only command.
+	namesOnly bool
+	// loaded is the key as a failed attempt to slide has just found it, or nil.
+	loaded *found
 
 	giveUpAt time.Time
 
@@ -27,6 +31,9 @@ type step struct {
 	done  bool
 	err   error
 }
+
+// needsValues reports whether the step's commands use the text of a string or the value of a field.
+func (st *step) needsValues() bool { return !st.namesOnly && (!st.partial || len(st.fields) > 0) }
 
 // access says what a command does to its key.
 type access uint8
@@ -45,8 +52,9 @@ const writeTimeout = 5 * time.Second
 
 // do runs a step on a key.
 func (s *Server) do(ctx context.Context, n name, st *step) error {
+	rule := s.conf.Rules.of(n.key)
 	if st.access&writes != 0 {
-		return s.write(ctx, n, st)
+		return s.write(ctx, n, rule, st)
 	}
 	f, err := s.findSettled(ctx, n, selectionOf(st))
 	if err != nil {
@@ -55,7 +63,7 @@ func (s *Server) do(ctx context.Context, n name, st *step) error {
 	s.remember(f)
 	v := s.valueOf(&f, time.Now())
 	st.apply(v)
-	return s.noteRead(ctx, s.conf.Rules.of(n.key), st, &f, v.existed)
+	return s.noteRead(ctx, rule, st, &f, v.existed)
 }
 
 // remember caches the result of a load, for the next command on the key.
@@ -72,14 +80,14 @@ const batchMax = 64
 
 // write runs a step that may change its key. A node has one commit in flight for each key. The steps that arrive meanwhile share the next
 // one, so that a busy key costs few conflicts.
-func (s *Server) write(ctx context.Context, n name, st *step) error {
+func (s *Server) write(ctx context.Context, n name, rule *rule, st *step) error {
 	st.giveUpAt = time.Now().Add(writeTimeout)
 	if !s.writers.enter(n, st) {
 		if <-st.woken; st.done { // the wait ends with the batches before, each of which has a time limit
 			return st.err
 		}
 	}
-	rule, most := s.conf.Rules.of(n.key), batchMax
+	most := batchMax
 	if rule.protects() {
 		most = 1 // each write is checked for staleness separately, and each logout commits
 	}

@@ -1,0 +1,72 @@
+package redis
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// Nine commands in ten read one key or restart its TTL. They need one load, and nothing that they load outlives their reply. So they skip
+// the steps and queues of writes, and work in reused memory. If this node is the key's primary, its core decodes the session straight into
+// that memory.
+
+// directStore is a Store that can load into a buffer, as a node does.
+type directStore interface {
+	LoadInto(ctx context.Context, l *replica.Load, into *replica.Buffer) (res replica.Result, borrowed bool, err error)
+}
+
+// scratch is the memory of a command that runs directly.
+type scratch struct {
+	load   replica.Load
+	buffer replica.Buffer
+	value  value
+	reply  []byte
+}
+
+var scratches = sync.Pool{New: func() any { return new(scratch) }}
+
+// runOnKey runs a command that is one step on one key, outside any workspace.
+func (r *request) runOnKey(ctx context.Context) error {
+	s, c, n := r.conn.server, r.command, r.name(r.args[0])
+	rule, isWrite := s.conf.Rules.of(n.key), c.access&writes != 0
+	var q query
+	if c.slides != nil && rule.protects() {
+		q.slideMillis = c.slides(r.args)
+	}
+	if isWrite && q.slideMillis == 0 {
+		return s.write(ctx, n, rule, stepOf(r))
+	}
+	st := needsOf(r)
+	r.scratch = scratches.Get().(*scratch)
+	q.only, q.scratch, r.reply.buf = selectionOf(&st), r.scratch, r.scratch.reply[:0]
+	f, err := s.lookUp(ctx, n, q)
+	switch {
+	case err != nil:
+		return err
+	case f.hold(attrIntent) != nil:
+		return s.do(ctx, n, stepOf(r))
+	case isWrite && !f.slid:
+		write := stepOf(r)
+		if !f.borrowed {
+			write.loaded = new(f)
+		}
+		return s.write(ctx, n, rule, write)
+	}
+	s.remember(f)
+	v := s.fillValue(&r.scratch.value, &f, time.Now())
+	if err := c.onKey(r, v); err != nil {
+		r.reply.buf = r.reply.buf[:0]
+		r.reply.fail(errorText(err))
+	}
+	return s.noteRead(ctx, rule, &st, &f, v.existed)
+}
+
+// release returns the memory of a command whose reply has been sent.
+func (r *request) release() {
+	if r.scratch != nil && cap(r.reply.buf) <= batchBytes {
+		r.scratch.reply, r.scratch.value = r.reply.buf, value{}
+		scratches.Put(r.scratch)
+	}
+}

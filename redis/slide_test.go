@@ -1,0 +1,71 @@
+package redis
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/client/clienttest"
+)
+
+// One server has read or watched a key, and ten seconds later another one restarts its TTL without a commit.
+func TestCommandsSeeATTLThatHasSlid(t *testing.T) {
+	for name, c := range map[string]struct{ before, after string }{
+		"TTL":     {"GET sess:k → v", "PTTL sess:k → 100000"},
+		"RENAME":  {"GET sess:k → v", "RENAME sess:k other → OK\nTTL other → 100"},
+		"GT":      {"GET sess:k → v", "EXPIRE sess:k 95 GT → 0\nTTL sess:k → 100"},
+		"KEEPTTL": {"GET sess:k → v", "SET sess:k w KEEPTTL → OK\nTTL sess:k → 100"},
+		"WATCH":   {"WATCH sess:k → OK", "MULTI → OK\nSET sess:k w → QUEUED\nEXEC → nil"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+				store := clienttest.NewStore()
+				here, there := serve(Config{Store: store}).dial(t), serve(Config{Store: store}).dial(t)
+				there.transcript("SET sess:k v EX 100 → OK")
+				here.transcript(c.before)
+				time.Sleep(10 * time.Second)
+				there.transcript("EXPIRE sess:k 100 → 1")
+				here.transcript(c.after)
+			})
+		})
+	}
+}
+
+func TestSlidingTTLIsExactAndSurvivesAFailover(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		each := func(lines string) {
+			client := c.doors[0].dial(t)
+			for i := range 20 {
+				client.transcript(strings.ReplaceAll(lines, "#", fmt.Sprint("sess:", i)))
+			}
+		}
+		each("SET # v EX 40 → OK")
+		for range 5 { // The slack of 10 s runs out once.
+			time.Sleep(4 * time.Second)
+			each("GET # → v\nTTL # → 36\nGETEX # EX 40 → v\nTTL # → 40")
+		}
+		end := time.Now().Add(40 * time.Second)
+		time.Sleep(15 * time.Second)
+		c.kill(1)
+		time.Sleep(time.Until(end) - time.Second)
+		each("GET # → v")
+		time.Sleep(11 * time.Second)
+		each("GET # → nil")
+	})
+}
+
+func TestTransactionLoadsOnlyTheValuesThatItUses(t *testing.T) {
+	const sizeBytes = 10_000
+	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+		store := &costStore{Store: clienttest.NewStore()}
+		c, text := serve(Config{Store: store}).dial(t), strings.Repeat("v", sizeBytes)
+		c.transcript(fmt.Sprintf("MSET a %[1]s b %[1]s c %[1]s → OK\nHSET h f %[1]s → 1", text))
+		store.reset()
+		c.transcript("MULTI → OK\nDEL a h → QUEUED\nEXPIRE b 9 → QUEUED\nSTRLEN c → QUEUED\nGETRANGE c 0 1 → QUEUED\nEXEC → [2 1 10000 vv]")
+		if got := store.reset().LoadedBytes; got/sizeBytes != 1 {
+			t.Errorf("loaded %d bytes, want one value of %d", got, sizeBytes)
+		}
+		c.transcript("GET b → " + text + "\nEXISTS a h → 0")
+	})
+}
