@@ -17,6 +17,7 @@ type Cache struct {
 	byKey     map[replica.Key]*list.Element
 	order     list.List // of *version, most recently used first
 	sizeBytes int       // Invariant: the sum over order, <= bytesMax.
+	missed    *missed   // missed is nil until the cache has been full.
 	hits      uint64
 	updates   uint64
 	misses    uint64
@@ -100,6 +101,7 @@ func (c *Cache) complete(l *replica.Load, cached *version, res *replica.Result, 
 		}
 		res.Session, res.Whole = v.session, 0
 		c.replace(cached, v, &c.updates)
+	case res.Session != nil && cached == nil && !c.admits(res.Session):
 	case res.Session != nil:
 		c.replace(cached, newVersion(res.Session, res.Session.Stamp), &c.misses)
 	case cached != nil:

@@ -22,9 +22,12 @@ const (
 )
 
 func newVersion(s *replica.Session, confirmed replica.Stamp) *version {
+	return &version{session: s, confirmed: confirmed, digest: s.Digest(), sizeBytes: sizeOf(s)}
+}
+
+func sizeOf(s *replica.Session) int {
 	attrs, bytes := s.Live()
-	sizeBytes := overheadBytes + attrs*attrOverheadBytes + bytes + len(s.Key.App) + len(s.Key.ID)
-	return &version{session: s, confirmed: confirmed, digest: s.Digest(), sizeBytes: sizeBytes}
+	return overheadBytes + attrs*attrOverheadBytes + bytes + len(s.Key.App) + len(s.Key.ID)
 }
 
 // merge returns the version with the given changes, which the primary returned.

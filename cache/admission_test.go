@@ -1,0 +1,25 @@
+package cache
+
+import (
+	"testing"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+func TestFullCacheAdmitsAtTheSecondMiss(t *testing.T) {
+	c := New(overheadBytes + 1)
+	for i, step := range []struct {
+		id     string
+		cached bool
+	}{{"a", false}, {"a", true}, {"b", false}, {"a", true}, {"b", false}, {"b", true}, {"a", false}} {
+		_, err := c.Load(&replica.Load{Key: replica.Key{ID: step.id}}, func(l replica.Load) (replica.Result, error) {
+			if cached := l.KnownDigest != 0; cached != step.cached {
+				t.Errorf("load %d: cached is %v", i, cached)
+			}
+			return replica.Result{Session: &replica.Session{Key: l.Key}}, nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
