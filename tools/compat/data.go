@@ -50,6 +50,10 @@ func checkData(v *versions) error {
 		if release.hasEvents { // in 063ccd0, the logout of awaitSaved does not show that earlier changes are saved
 			add("disk of a killed node", 1, (*storedData).openKilledDisk)
 		}
+		if release.hasEvents {
+			add("rollback of a killed node to the build", 1, (*storedData).rollBackFromDisk)
+			add("rolling rollback to the build", 2, (*storedData).rollBackInTurn)
+		}
 		add("disks", 2, (*storedData).openDisks)
 		add("directory archive", 1, (*storedData).openDirectoryArchive)
 		add("PostgreSQL archive", 1, func(d *storedData) error { return d.openPostgresArchive(postgresBin) })
@@ -237,12 +241,14 @@ func (d *storedData) open(flags func(*node) []string) error {
 }
 
 func (d *storedData) start(b *binary, flags func(*node) []string) error {
-	return each(d.nodes, func(n *node) error {
-		if err := n.serve(b, append(flags(n), "-slots", "64", "-redis", n.redisAddr)...); err != nil {
-			return err
-		}
-		return n.awaitCopies(b, len(d.nodes))
-	})
+	return each(d.nodes, func(n *node) error { return d.startNode(n, b, flags) })
+}
+
+func (d *storedData) startNode(n *node, b *binary, flags func(*node) []string) error {
+	if err := n.serve(b, append(flags(n), "-slots", "64", "-redis", n.redisAddr)...); err != nil {
+		return err
+	}
+	return n.awaitCopies(b, len(d.nodes))
 }
 
 // verify checks everything once, without retries: a node that is ready must not answer "not found" for what it has yet to read.

@@ -1,8 +1,9 @@
 // Command sessions is the Go client of the stored-data test. It is built with the library of a release.
 //
-//	sessions write|verify NODE KEY-FILE FILE
+//	sessions write|verify|use|verify-use NODE KEY-FILE FILE
 //
-// write stores sessions and notes in FILE what each must be. verify fails unless the cluster has exactly that.
+// write stores sessions and notes in FILE what each must be. verify fails unless the cluster has exactly that. use reads the
+// sessions, and verify-use fails if the cluster dates their last use earlier.
 package main
 
 import (
@@ -39,8 +40,8 @@ type session struct {
 
 func main() {
 	log.SetFlags(0)
-	if len(os.Args) != 5 || os.Args[1] != "write" && os.Args[1] != "verify" {
-		log.Fatal("usage: sessions write|verify NODE KEY-FILE FILE")
+	if len(os.Args) != 5 || !slices.Contains([]string{"write", "verify", "use", "verify-use"}, os.Args[1]) {
+		log.Fatal("usage: sessions write|verify|use|verify-use NODE KEY-FILE FILE")
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -51,6 +52,7 @@ func main() {
 	c, err := client.Dial(ctx, client.Config{Nodes: []string{os.Args[2]}, App: app, Key: key, Timeout: 30 * time.Second})
 	check(err)
 	defer c.Close()
+	dialed := time.Now()
 	var sessions []session
 	if os.Args[1] == "write" {
 		for i := range sessionCount {
@@ -64,10 +66,38 @@ func main() {
 	text, err = os.ReadFile(os.Args[4])
 	check(err)
 	check(json.Unmarshal(text, &sessions))
-	verifyLists(ctx, c, sessions)
-	for _, s := range sessions {
-		verify(ctx, c, s)
+	switch os.Args[1] {
+	case "use":
+		check(os.WriteFile(os.Args[4]+".used", []byte(time.Now().Format(time.RFC3339Nano)), 0o600))
+		loadIdle(ctx, c, sessions, false)
+	case "verify-use":
+		text, err = os.ReadFile(os.Args[4] + ".used")
+		check(err)
+		used, err := time.Parse(time.RFC3339Nano, string(text))
+		check(err)
+		for _, s := range loadIdle(ctx, c, sessions, true) { // Accessed counts from a moment within Dial.
+			if early := used.Sub(dialed.Add(s.Accessed)); early > 100*time.Millisecond {
+				log.Fatalf("session %s would expire %v early", s.Key.ID, early)
+			}
+		}
+	default:
+		verifyLists(ctx, c, sessions)
+		for _, s := range sessions {
+			verify(ctx, c, s)
+		}
 	}
+}
+
+// loadIdle loads the sessions that have an idle timeout.
+func loadIdle(ctx context.Context, c *client.Client, sessions []session, peek bool) (loaded []*replica.Session) {
+	for _, s := range sessions {
+		if s.Idle > 0 {
+			res, err := c.Load(ctx, &replica.Load{Key: replica.Key{App: app, ID: s.ID}, Peek: peek})
+			check(err)
+			loaded = append(loaded, res.Session)
+		}
+	}
+	return loaded
 }
 
 // write creates a session and changes it. The number decides its settings, and whether it is logged out.
