@@ -28,6 +28,8 @@ GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.9.0
 # TOOLCHAIN=local uses the installed Go instead.
 TOOLCHAIN   ?= go1.27.3
 RELEASE_GO   = GOTOOLCHAIN=$(TOOLCHAIN) $(GO)
+# The profile that `make build` optimizes with: auto stands for cmd/sessnode/default.pgo. PGO=off saves compiling every package once more.
+PGO         ?= auto
 # Another Helm may be named, as in HELM=/usr/local/bin/helm.
 HELM        ?= bin/helm-4.2.0
 
@@ -55,9 +57,10 @@ NPM_REDIS      := examples/redis/express/node_modules examples/redis/express-ior
 APPS           := examples/redis/applications
 APPS_PACKAGES  := $(APPS)/better-auth/node_modules $(APPS)/express-rate-limit/node_modules bin/examples/flask/installed
 
-# All targets compile as a release does, so that they share Go's build cache: each other setting compiles everything once more.
+# All targets compile as a release does, apart from its profile, so that they share Go's build cache: each other setting
+# compiles everything once more.
 export CGO_ENABLED := 0
-export GOFLAGS     := -trimpath $(filter-out -trimpath,$(shell $(GO) env GOFLAGS))
+export GOFLAGS     := -trimpath -pgo=off $(filter-out -trimpath -pgo=off,$(shell $(GO) env GOFLAGS))
 
 # Maven runs for seconds, which is too short for the optimizing compiler to pay off.
 export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
@@ -75,11 +78,11 @@ released = @if ! git cat-file -e '$(RELEASE)^{commit}' 2>/dev/null; then \
 	dir=$$(mktemp -d) && trap 'git worktree remove --force "$$dir/tree"; rm -rf "$$dir"' EXIT && \
 	git worktree add --quiet --detach "$$dir/tree" $(RELEASE) && $(1)
 # $(call peers_beside_release,FLAGS) runs bin/peers with the programs of the release in -from.
-peers_beside_release = $(call released,(cd "$$dir/tree" && $(GO) build -o "$$dir" ./cmd/sessnode && $(GO) -C bench/peers build -o "$$dir" .) && \
+peers_beside_release = $(call released,(cd "$$dir/tree" && $(GO) build -pgo=auto -o "$$dir" ./cmd/sessnode && $(GO) -C bench/peers build -o "$$dir" .) && \
 	bin/peers -from "$$dir" $(1))
 
 .DEFAULT_GOAL := help
-.PHONY: help check static format vet modules vuln lint imports cross race race-in-process race-processes test test-all ci-packages splits hundred replay fuzz bench-micro bench bench-java bench-java-if-possible bench-site bench-tomcat bench-network bench-release bin/peers figures page chaos chaos-ci chaos-network chaos-guard blackouts chaos-mutants compat compat-jars compat-charts upgrade-test stored-data-test stored-java-sessions install-test cover build packages image release package-test container-test deploy-test release-test console-packages console-test applications-packages redis-applications redis-packages redis-test proxy-test direct-test java java-test java-build java-run java-tools tomcats archive-packages archive-test alerts-test alerts-record demo clean
+.PHONY: help check static format vet modules vuln lint imports cross race race-in-process race-processes test test-all ci-packages splits hundred replay fuzz bench-micro bench bench-java bench-java-if-possible bench-site pgo bench-tomcat bench-network bench-release bin/peers figures page chaos chaos-ci chaos-network chaos-guard blackouts chaos-mutants compat compat-jars compat-charts upgrade-test stored-data-test stored-java-sessions install-test cover build packages image release package-test container-test deploy-test release-test console-packages console-test applications-packages redis-applications redis-packages redis-test proxy-test direct-test java java-test java-build java-run java-tools tomcats archive-packages archive-test alerts-test alerts-record demo clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -219,11 +222,18 @@ bin/bench-java/sessnode: $(shell find java/pom.xml java/client/src/main java/tom
 	$(MAVEN) --quiet --file java/pom.xml --projects tomcat --also-make -DskipTests package
 	mkdir -p $@ && cp $$(ls java/tomcat/target/sessnode-tomcat-*.jar | grep -Ev -e '-(sources|javadoc|tests)\.jar') $@
 
-bench-site: bin/peers ## the first part of bench: 200,000 and 2,000,000 sessions beside Redis and Valkey, ten minutes; for example ARGS='-only remote -workloads site'
-	bin/peers -workloads site,site-large -rounds 1 -out bin/bench-site.json $(ARGS)
+bench-site: SITE_WORKLOADS = site,site-large
+bench-site: bin/peers ## the first part of bench: 200,000 and 2,000,000 sessions beside Redis, Valkey and the last release, an hour; for example ARGS='-only remote -workloads site'
+	$(call peers_beside_release,-workloads $(SITE_WORKLOADS) -rounds 1 -out bin/bench-site.json $(ARGS))
+
+pgo: PGO = off
+pgo: bin/peers ## profile the nodes under the site workload, and write cmd/sessnode/default.pgo; two minutes on an idle machine
+	rm -rf bin/pgo
+	bin/peers -workloads site -modes remote,front -rounds 1 -warm 30s -span 8s -profiles bin/pgo
+	$(GO) tool pprof -proto -output cmd/sessnode/default.pgo bin/sessnode bin/pgo/*-node-*.pprof
 
 bench-tomcat: bin/peers bench-java-if-possible ## the part of bench that compares session managers in Tomcat, twenty minutes; for example ARGS='-only tomcat-backup -workloads tomcats-2-sticky'
-	bin/peers -parts managers -out bin/bench-tomcat.json $(ARGS)
+	$(call peers_beside_release,-parts managers -out bin/bench-tomcat.json $(ARGS))
 
 bench: bin/peers bench-java-if-possible ## measure beside Redis, Valkey, Olric and Tomcat, over an hour; for example ARGS='-quick -only redis', ARGS=-h for help
 	bin/peers -out bin/bench.json $(ARGS)
@@ -301,7 +311,7 @@ cover: ## test coverage across packages; details in cover.out
 	$(GO) tool cover -func cover.out | tail -n 1
 
 build: ## the static binary bin/sessnode
-	$(GO) build -o bin/sessnode ./cmd/sessnode
+	$(GO) build -pgo=$(PGO) -o bin/sessnode ./cmd/sessnode
 
 packages: ## build archives, .deb, .rpm and checksums of the last commit in bin/packages; for example PLATFORMS=linux/amd64
 	$(RELEASE_GO) run ./tools/packages $(if $(PLATFORMS),-platforms $(PLATFORMS)) packages

@@ -23,14 +23,14 @@ import (
 
 // options are the flags.
 type options struct {
-	quick, check, asJSON   bool
-	alone                  bool
-	only, workloads, parts string
-	rounds                 int
-	span, warm             time.Duration
-	sessions, siteSessions int
-	out, add, dir, binary  string
-	profiles, from, java   string
+	quick, check, asJSON          bool
+	alone                         bool
+	only, workloads, parts, modes string
+	rounds                        int
+	span, warm                    time.Duration
+	sessions, siteSessions        int
+	out, add, dir, binary         string
+	profiles, from, java          string
 }
 
 func parse(args []string) (o options, err error) {
@@ -44,17 +44,18 @@ func parse(args []string) (o options, err error) {
 	flags.StringVar(&o.workloads, "workloads", "", "`WORKLOADS` to measure, comma-separated: "+names(selectable())+" (default all)")
 	flags.StringVar(&o.parts, "parts", "", "`PARTS` of the measurement, comma-separated: "+strings.Join(rounds.Parts(), ", ")+
 		" (default all; with -quick site, due, rounds and memory; with -only site, rounds and managers; with -workloads theirs)")
+	flags.StringVar(&o.modes, "modes", "", "`MODES` of the part site, comma-separated: "+names(rounds.SiteModeLabels())+" (default all)")
 	flags.IntVar(&o.rounds, "rounds", 0, "`number` of rounds (default 5; with -quick 1)")
 	flags.DurationVar(&o.span, "span", 0, "how long a workload is measured for; twice that in the part site (default 4s; with -quick 1.5s)")
 	flags.DurationVar(&o.warm, "warm", 0, "time per Tomcat to start and warm up, in the part managers (default 40s; with -quick 6s);\n"+
-		"warm-up in the part site (default 10s)")
+		"warm-up in the part site, two thirds of which is the nodes' slack (default 1m)")
 	flags.IntVar(&o.sessions, "sessions", 10_000, "`number` of sessions")
 	flags.IntVar(&o.siteSessions, "site-sessions", 0, "`number` of sessions in the part site; site-large has ten times that (default 200000)")
 	flags.StringVar(&o.out, "out", "", "`FILE` for all figures as JSON")
 	flags.StringVar(&o.add, "add", "", "`FILE` from an earlier -out: keep its figures where this run measures none")
 	flags.StringVar(&o.dir, "dir", "", "`DIR` in which to keep logs and sockets (default a temporary one)")
 	flags.StringVar(&o.profiles, "profiles", "", "`DIR` for the CPU profiles of generators and nodes, by mode and workload")
-	flags.StringVar(&o.from, "from", "", "`DIR` with the programs sessnode and peers of the last release, for the part release")
+	flags.StringVar(&o.from, "from", "", "`DIR` with the programs sessnode and peers of the last release, to compare with")
 	flags.StringVar(&o.java, "java", "bin/bench-java", "`DIR` with Tomcat and the session managers' jars, as make bench-java fills it")
 	flags.StringVar(&o.binary, "sessnode", "bin/sessnode", "`FILE` of the sessnode binary to measure")
 	if err := flags.Parse(args); err != nil {
@@ -84,8 +85,12 @@ func modeLabels() (list []report.Label) {
 	for _, m := range rounds.Modes() {
 		list = append(list, report.Label{Name: m.Name, Text: m.Title})
 	}
+	list = append(list, slices.DeleteFunc(rounds.SiteModeLabels(), func(l report.Label) bool { return has(list, l.Name) })...)
 	for _, p := range stand.Managers() {
-		list = append(list, report.Label{Name: p.Name, Text: p.Title})
+		label := report.Label{Name: p.Name, Text: p.Title}
+		if list = append(list, label); p.Name == report.OurManager {
+			list = append(list, label.OfRelease())
+		}
 	}
 	return list
 }
@@ -156,7 +161,7 @@ func (o options) products(plan rounds.Plan) (list, skipped []string, err error) 
 // belongs reports whether a part may measure a product: session managers have one to themselves.
 func belongs(product, part string) bool {
 	if part == rounds.PartSite {
-		return slices.Contains(report.SiteModes, product)
+		return slices.Contains(report.SiteProducts, product)
 	}
 	return (part == rounds.PartManagers) == isManager(product)
 }
@@ -196,6 +201,14 @@ func (o options) plan() (p rounds.Plan, skipped []string, err error) {
 	for _, name := range p.Workloads {
 		if !has(selectable(), name) {
 			return p, nil, fmt.Errorf("-workloads %s: choose from %s", name, names(selectable()))
+		}
+	}
+	if o.modes != "" {
+		p.SiteModes = strings.Split(o.modes, ",")
+	}
+	for _, name := range p.SiteModes {
+		if !has(rounds.SiteModeLabels(), name) {
+			return p, nil, fmt.Errorf("-modes %s: choose from %s", name, names(rounds.SiteModeLabels()))
 		}
 	}
 	switch {

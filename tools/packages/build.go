@@ -75,7 +75,7 @@ func (b *build) compile(ctx context.Context, dir, name string) (platform, error)
 		p.binary += ".exe"
 	}
 	_, err := command(ctx, b.source, []string{"CGO_ENABLED=0", "GOOS=" + system, "GOARCH=" + arch},
-		"go", "build", "-buildvcs=true", "-trimpath", "-ldflags=-s -w", "-o", p.binary, "./cmd/sessnode")
+		"go", "build", "-buildvcs=true", "-trimpath", "-pgo=auto", "-ldflags=-s -w", "-o", p.binary, "./cmd/sessnode")
 	return p, err
 }
 

@@ -25,6 +25,9 @@ type Setup struct {
 	Lease   time.Duration // that node's lease; zero means the default
 	Index   int           // this generator's index
 	Count   int           // number of generators
+
+	GetEx       bool   // GetEx makes a Redis client read with GETEX, and send no EXPIRE.
+	Certificate string // Certificate is the PEM file that a Redis client trusts, if it uses TLS.
 }
 
 // Generator is the net/rpc service of a generator process. Its methods are called one at a time.

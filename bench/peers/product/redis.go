@@ -3,8 +3,11 @@ package product
 import (
 	"context"
 	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"time"
 
@@ -22,15 +25,24 @@ type redisStore struct {
 	nowhere
 	client *redis.Client
 	waits  bool
+	getEx  bool
 }
 
 func openRedis(s load.Setup) (load.Product, error) {
 	opt := &redis.Options{Addr: s.Addrs[0]}
+	if s.Certificate != "" {
+		text, err := os.ReadFile(s.Certificate)
+		if err != nil {
+			return nil, err
+		}
+		opt.TLSConfig = &tls.Config{RootCAs: x509.NewCertPool()}
+		opt.TLSConfig.RootCAs.AppendCertsFromPEM(text)
+	}
 	c := redis.NewClient(opt)
 	if err := c.Ping(context.Background()).Err(); err != nil {
 		return nil, err
 	}
-	return &redisStore{client: c, waits: s.Product == "redis"}, nil
+	return &redisStore{client: c, waits: s.Product == "redis", getEx: s.GetEx}, nil
 }
 
 // Create implements load.Product.
@@ -52,8 +64,12 @@ func (p *redisStore) CreateAll(ctx context.Context, shape load.Shape, versions [
 	return ids, err
 }
 
-func (p *redisStore) get(ctx context.Context, id string) ([]byte, error) {
-	session, err := p.client.Get(ctx, id).Bytes()
+func (p *redisStore) get(ctx context.Context, id string) (session []byte, err error) {
+	if p.getEx {
+		session, err = p.client.GetEx(ctx, id, load.Idle).Bytes()
+	} else {
+		session, err = p.client.Get(ctx, id).Bytes()
+	}
 	if errors.Is(err, redis.Nil) {
 		err = fmt.Errorf("%w: GET finds no key", load.ErrWrong)
 	}
@@ -98,6 +114,9 @@ type redisCaller struct {
 
 // Touch implements load.Toucher. Like the usual session libraries, it does not wait for the replica.
 func (c redisCaller) Touch(ctx context.Context, session int) error {
+	if c.p.getEx {
+		return nil
+	}
 	found, err := c.p.client.Expire(ctx, c.pool.IDs[session], load.Idle).Result()
 	if err == nil && !found {
 		err = fmt.Errorf("%w: EXPIRE finds no key", load.ErrWrong)

@@ -17,19 +17,21 @@ func Tomcats(count int, sticky bool) string {
 	return fmt.Sprintf("tomcats-%d", count)
 }
 
-// The modes of the session managers.
-const ourManager, backupManager = "tomcat-sessnode", "tomcat-backup"
+// OurManager is the mode of sessnode's session manager.
+const OurManager = "tomcat-sessnode"
+
+const backupManager = "tomcat-backup"
 
 var otherManagers = []string{"tomcat-delta", backupManager, "tomcat-redisson"}
 
 // managerTargets returns the targets of the session manager for Tomcat.
 func managerTargets() (all []Target) {
 	for _, count := range TomcatCounts {
-		all = append(all, overBestManager(count))
+		all = append(all, overBestManager(count), overRelease(OurManager, Tomcats(count, false), 1.2))
 	}
 	for _, count := range TomcatCounts {
 		name := fmt.Sprintf("%d Tomcats, sticky, sessnode / BackupManager", count)
-		all = append(all, least(name, ourManager, backupManager, Tomcats(count, true), Rate, 1, 0))
+		all = append(all, least(name, OurManager, backupManager, Tomcats(count, true), Rate, 1, 0))
 	}
 	return append(all, trafficGrowth("not sticky", false), trafficGrowth("sticky", true), managerFaults())
 }
@@ -38,7 +40,7 @@ func managerTargets() (all []Target) {
 func overBestManager(count int) Target {
 	name, workload := fmt.Sprintf("%d Tomcats, not sticky, sessnode / the best other", count), Tomcats(count, false)
 	return Target{Name: name, Limit: 2, Unit: " ×", value: func(r *Results) (float64, bool) {
-		ours, measured := r.Get(ourManager, workload, Rate)
+		ours, measured := r.Get(OurManager, workload, Rate)
 		best := 0.0
 		for _, other := range otherManagers {
 			rate, ok := r.Get(other, workload, Rate)
@@ -53,15 +55,15 @@ func trafficGrowth(routing string, sticky bool) Target {
 	few, many := TomcatCounts[0], TomcatCounts[len(TomcatCounts)-1]
 	name := fmt.Sprintf("bytes between servers, sessnode, %s, %d Tomcats / %d", routing, many, few)
 	return Target{Name: name, AtMost: true, Limit: 1.1, Unit: " ×", value: func(r *Results) (float64, bool) {
-		a, okMany := r.Get(ourManager, Tomcats(many, sticky), ServerBytes)
-		b, okFew := r.Get(ourManager, Tomcats(few, sticky), ServerBytes)
+		a, okMany := r.Get(OurManager, Tomcats(many, sticky), ServerBytes)
+		b, okFew := r.Get(OurManager, Tomcats(few, sticky), ServerBytes)
 		return a / b, okMany && okFew
 	}}
 }
 
 func managerFaults() Target {
 	return Target{Name: "wrong or failed requests, sessnode in Tomcat", AtMost: true, value: func(r *Results) (faults float64, ok bool) {
-		for _, f := range r.Modes[ourManager] {
+		for _, f := range r.Modes[OurManager] {
 			faults, ok = faults+f[Wrong]+f[Failed], true
 		}
 		return faults, ok
@@ -90,7 +92,7 @@ func (r *Results) ManagersSection(modes, workloads []Label) string {
 	writeTargets(&s, r.judge(managerTargets()))
 	s.WriteString(tables + "\n")
 	r.writeModes(&s, slices.DeleteFunc(slices.Clone(modes), func(m Label) bool {
-		return m.Name != ourManager && !slices.Contains(otherManagers, m.Name)
+		return m.Name != OurManager && !slices.Contains(otherManagers, m.Name)
 	}))
 	r.writeSettings(&s)
 	return s.String()

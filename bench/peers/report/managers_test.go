@@ -8,10 +8,10 @@ import (
 
 func TestManagerVerdicts(t *testing.T) {
 	var r Results
-	r.Add(ourManager, "tomcats-2", Figures{Rate: 200, ServerBytes: 1000})
-	r.Add(ourManager, "tomcats-4", Figures{Rate: 200, ServerBytes: 1200, Wrong: 1})
-	r.Add(ourManager, "tomcats-2-sticky", Figures{Rate: 300, ServerBytes: 1000})
-	r.Add(ourManager, "tomcats-4-sticky", Figures{Rate: 299, ServerBytes: 1000})
+	r.Add(OurManager, "tomcats-2", Figures{Rate: 200, ServerBytes: 1000})
+	r.Add(OurManager, "tomcats-4", Figures{Rate: 200, ServerBytes: 1200, Wrong: 1})
+	r.Add(OurManager, "tomcats-2-sticky", Figures{Rate: 300, ServerBytes: 1000})
+	r.Add(OurManager, "tomcats-4-sticky", Figures{Rate: 299, ServerBytes: 1000})
 	for _, other := range []string{"tomcat-backup", "tomcat-delta"} {
 		for workload, rate := range map[string]float64{"tomcats-2": 100, "tomcats-4": 50, "tomcats-2-sticky": 300, "tomcats-4-sticky": 300} {
 			r.Add(other, workload, Figures{Rate: rate})

@@ -17,8 +17,8 @@ const (
 // SiteChart is the file name of the chart that [Results.SiteBars] describes.
 const SiteChart = "bench-site.svg"
 
-// SiteModes are the modes of those workloads, in running order.
-var SiteModes = []string{"redis", "remote", "valkey", "front"}
+// SiteProducts are the products of those workloads. Each has a mode of the same name.
+var SiteProducts = []string{"redis", "remote", "valkey", "front"}
 
 // rival returns the faster of Redis and Valkey in a workload. At a fixed rate that is the one whose servers take less CPU time.
 func (r *Results) rival(workload string) string {
@@ -42,6 +42,9 @@ func siteTargets() (all []Target) {
 			most(w+", p99, remote / Redis", "remote", "redis", w, P99, 1, 0),
 			least(w+", requests, front / Redis", "front", "redis", w, Rate, 0.7, 0))
 	}
+	for _, w := range []string{Site, SiteLarge} {
+		all = append(all, overRelease("remote", w, 1.4), overRelease("front", w, 1.35), overRelease("proxy", w, 1.35))
+	}
 	for _, w := range [][2]string{{SiteLarge, Site}, {SiteLargeDisk, SiteDisk}} {
 		for _, mode := range []string{"remote", "front"} {
 			memory := fmt.Sprintf("%s, resident memory, %s / Redis", w[0], mode)
@@ -63,7 +66,7 @@ func rateKept(mode, large, small string) Target {
 
 // SiteBars returns the chart of the workload Site; ok is false if it was not measured.
 func (r *Results) SiteBars() (b Bars, ok bool) {
-	for _, mode := range SiteModes {
+	for _, mode := range SiteProducts {
 		if sessions, ok := r.Get(mode, Site, Sessions); ok {
 			title := whole(sessions) + " sessions of 2 KiB, 64 callers, one request in five writes: requests per second"
 			return Bars{title, Site, Rate, whole}, true
@@ -98,7 +101,9 @@ func (r *Results) SiteSection(modes, workloads []Label) string {
 		fmt.Fprintf(&s, "\n![%s](../%s/%s)\n", chart.Title, chartDir, SiteChart)
 	}
 	s.WriteString(tables + "\n")
-	r.writeModes(&s, slices.DeleteFunc(slices.Clone(modes), func(m Label) bool { return !slices.Contains(SiteModes, m.Name) }))
+	r.writeModes(&s, slices.DeleteFunc(slices.Clone(modes), func(m Label) bool {
+		return !slices.ContainsFunc(workloads, func(w Label) bool { return r.Modes[m.Name][w.Name] != nil })
+	}))
 	r.writeSettings(&s)
 	return s.String()
 }

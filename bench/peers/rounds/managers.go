@@ -54,7 +54,13 @@ func (p Plan) managers(ctx context.Context, keep Keep) error {
 		for j, product := range products {
 			p.Say("session managers, %d of %d, after %v: %d × %s", i*len(products)+j+1, len(counts)*len(products),
 				time.Since(began).Round(time.Second), count, product.Title)
-			if err := p.manager(ctx, product, count, keep); err != nil {
+			err := p.manager(ctx, product, count, keep)
+			if err == nil && p.From != "" && product.Name == report.OurManager {
+				p.Say("  the same with the nodes of the release")
+				product.Name = report.OfRelease(product.Name)
+				err = p.ofRelease().manager(ctx, product, count, keep)
+			}
+			if err != nil {
 				p.Say("  ! %v", err)
 				errs = append(errs, fmt.Errorf("%d × %s: %w", count, product.Name, err))
 			}

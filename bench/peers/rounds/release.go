@@ -57,6 +57,12 @@ func (p Plan) release(ctx context.Context, keep Keep) error {
 	return nil
 }
 
+// ofRelease returns the plan with the programs of the release.
+func (p Plan) ofRelease() Plan {
+	p.Sessnode, p.Peers = filepath.Join(p.From, "sessnode"), filepath.Join(p.From, "peers")
+	return p
+}
+
 // builds holds the sites of one product in both builds.
 type builds struct {
 	today, release *site
@@ -67,8 +73,8 @@ type builds struct {
 func (p Plan) playBoth(ctx context.Context, product stand.Product, keep Keep) error {
 	pairs := max(1, int(p.Span/turnSpan))
 	p.Warm, p.Span = turnWarm, turnSpan
-	previous := p
-	previous.Sessnode, previous.Peers, previous.Profiles = filepath.Join(p.From, "sessnode"), filepath.Join(p.From, "peers"), ""
+	previous := p.ofRelease()
+	previous.Profiles = ""
 	previous.Say = func(format string, args ...any) { p.Say(format+" (the release)", args...) }
 	var sites []*site
 	for _, plan := range []Plan{p, previous} {

@@ -53,7 +53,7 @@ func SiteLabels() (labels []report.Label) {
 func (p Plan) site(ctx context.Context, keep Keep) error {
 	type turn struct {
 		w siteWorkload
-		m Mode
+		m siteMode
 	}
 	var turns []turn
 	for _, w := range siteWorkloads() {
@@ -64,14 +64,14 @@ func (p Plan) site(ctx context.Context, keep Keep) error {
 		if w.times > 1 {
 			rounds = 1
 		}
-		for _, m := range slices.Repeat(p.compared(), rounds) {
+		for _, m := range slices.Repeat(p.siteModes(), rounds) {
 			turns = append(turns, turn{w, m})
 		}
 	}
 	var errs []error
 	began := time.Now()
 	for i, t := range turns {
-		p.Say("%s, %d of %d, after %v: %s", t.w.Name, i+1, len(turns), time.Since(began).Round(time.Second), t.m.Title)
+		p.Say("%s, %d of %d, after %v: %s", t.w.Name, i+1, len(turns), time.Since(began).Round(time.Second), t.m.Text)
 		if err := p.siteOn(ctx, t.m, t.w, keep); err != nil {
 			p.Say("  ! %v", err)
 			errs = append(errs, fmt.Errorf("%s, %s: %w", t.w.Name, t.m.Name, err))
@@ -99,8 +99,11 @@ func (p Plan) runsSite(w siteWorkload) bool {
 }
 
 // siteOn measures one workload on new servers.
-func (p Plan) siteOn(ctx context.Context, m Mode, w siteWorkload, keep Keep) error {
-	s, end, err := p.begin(ctx, productNamed(m.Product), stand.Options{Storage: w.storage, Profiles: p.Profiles != ""})
+func (p Plan) siteOn(ctx context.Context, m siteMode, w siteWorkload, keep Keep) error {
+	if p.SiteWarm, m.variant.Slack = p.siteTimes(m, w); m.released {
+		p = p.ofRelease()
+	}
+	s, end, err := p.begin(ctx, productNamed(m.product), stand.Options{Storage: w.storage, Profiles: p.Profiles != "", Variant: m.variant})
 	defer end()
 	if err != nil {
 		return err
@@ -114,7 +117,7 @@ func (p Plan) siteOn(ctx context.Context, m Mode, w siteWorkload, keep Keep) err
 		return err
 	}
 	f[report.Sessions], f[report.ResidentBytes] = float64(sessions), residentBytes(pids(s.stand.Processes()))/float64(2*sessions)
-	p.Say("  %-8s %6.0f/s  p99 %6.0f us  servers %5.1f us  all %5.1f us  %5.0f bytes per copy  %.0f wrong  %.0f failed  others %.2f cores",
+	p.Say("  %-14s %6.0f/s  p99 %6.0f us  servers %5.1f us  all %5.1f us  %5.0f bytes per copy  %.0f wrong  %.0f failed  others %.2f cores",
 		m.Name, f[report.Rate], f[report.P99], f[report.ServerCPU], f[report.CPU], f[report.ResidentBytes], f[report.Wrong],
 		f[report.Failed], f[report.Others])
 	keep(m.Name, w.Name, f)
@@ -142,6 +145,7 @@ func (s *site) fillSite(ctx context.Context, sessions int) error {
 
 // siteTurn runs the load without a pause between warm-up and measurement, so that the work that requests leave for later counts.
 func (s *site) siteTurn(ctx context.Context, name string) (report.Figures, error) {
+	s.plan.Say("  warming up for %v", s.plan.SiteWarm.Round(time.Second))
 	job, span := load.Job{Kind: load.KindSite, Pool: sitePool, Turn: load.AtRandom}, siteShare*s.plan.Span
 	if s.plan.Profiles != "" {
 		job.Profile = filepath.Join(s.plan.Profiles, name)

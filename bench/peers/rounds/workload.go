@@ -99,6 +99,7 @@ type Plan struct {
 	Sessions   int
 
 	SiteSessions int           // in PartSite; its large workloads have ten times as many
+	SiteModes    []string      // SiteModes selects among SiteModeLabels; nil selects all.
 	SiteLarge    bool          // the large workloads run without being named
 	SiteWarm     time.Duration // in PartSite, the load between creating the sessions and measuring
 
@@ -127,7 +128,7 @@ func (p Plan) wants(workload string) bool {
 // compared returns the plan's modes among those that compare the daemons with Redis and Valkey.
 func (p Plan) compared() (modes []Mode) {
 	all := Modes()
-	for _, name := range report.SiteModes {
+	for _, name := range report.SiteProducts {
 		if m := all[slices.IndexFunc(all, func(m Mode) bool { return m.Name == name })]; slices.Contains(p.Products, m.Product) {
 			modes = append(modes, m)
 		}
@@ -135,9 +136,9 @@ func (p Plan) compared() (modes []Mode) {
 	return modes
 }
 
-// siteWarm is the nodes' touch interval: the access to a session that was written more recently costs less. It also lets the nodes pack
-// new sessions, and fills the clients' caches.
-const siteWarm = 10 * time.Second
+// siteWarm gives the nodes a slack of 40 s; see siteTimes. At 50,000 requests a second, a session is then used ten times within the slack,
+// as it is on a site with the default slack and a click every 30 s.
+const siteWarm = time.Minute
 
 // Full returns the plan for published figures.
 func Full() Plan {
@@ -159,8 +160,9 @@ func Quick() Plan {
 func (p Plan) String() string {
 	var texts []string
 	if slices.Contains(p.Parts, PartSite) {
-		texts = append(texts, fmt.Sprintf("site: %d rounds (one with ten times the sessions) of %v, after %v of the same load",
-			p.Rounds, siteShare*p.Span, p.SiteWarm))
+		texts = append(texts, fmt.Sprintf("site: %d rounds (one with ten times the sessions) of %v, after %v of the same load, or for this "+
+			"build after 1.5 times its slack, which is %v (%v with ten times the sessions)",
+			p.Rounds, siteShare*p.Span, min(p.SiteWarm, baselineWarm), p.siteSlack(1), p.siteSlack(10)))
 	}
 	if slices.ContainsFunc(p.Parts, func(part string) bool { return part != PartSite && part != PartManagers }) {
 		texts = append(texts, p.describeRounds())

@@ -16,19 +16,29 @@ import (
 )
 
 // redisPair is a primary and its replica.
-type redisPair struct{ servers }
+type redisPair struct {
+	servers
+	setup load.Setup
+}
 
 func newRedis(opt Options) (Stand, error)  { return newPair(opt, "redis") }
 func newValkey(opt Options) (Stand, error) { return newPair(opt, "valkey") }
 
 // newPair prepares servers of Redis or Valkey, which take the same arguments.
 func newPair(opt Options, kind string) (Stand, error) {
-	addrs, err := child.FreeAddrs(2)
+	addrs, err := child.FreeAddrs(3)
 	if err != nil {
 		return nil, err
 	}
-	s := &redisPair{}
-	for i, addr := range addrs {
+	s := &redisPair{setup: load.Setup{Product: "redis", Addrs: addrs[:1], GetEx: opt.GetEx}}
+	if opt.TLS { // The plain ports remain, for the checks.
+		s.setup.Addrs, s.setup.Certificate = addrs[2:], filepath.Join(opt.Dir, "redis.pem")
+		if err := writeCertificate(s.setup.Certificate); err != nil {
+			return nil, err
+		}
+	}
+	primaryHost, primaryPort, _ := strings.Cut(s.setup.Addrs[0], ":")
+	for i, addr := range addrs[:2] {
 		name := fmt.Sprintf("%s-%d", kind, i+1)
 		dir := filepath.Join(opt.Dir, name)
 		if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -45,8 +55,14 @@ func newPair(opt Options, kind string) (Stand, error) {
 		if opt.Storage == OnDisk {
 			args = append(args, "--appendonly", "yes", "--appendfsync", "everysec")
 		}
+		if pem := s.setup.Certificate; opt.TLS {
+			args = append(args, "--tls-cert-file", pem, "--tls-key-file", pem, "--tls-ca-cert-file", pem,
+				"--tls-auth-clients", "no", "--tls-replication", "yes")
+		}
 		if i > 0 {
-			args = append(args, "--replicaof", strings.Replace(addrs[0], ":", " ", 1))
+			args = append(args, "--replicaof", primaryHost+" "+primaryPort)
+		} else if opt.TLS {
+			args = append(args, "--tls-port", primaryPort)
 		}
 		s.Group = append(s.Group, &child.Process{Name: name, Dir: opt.Dir, Binary: kind + "-server", Args: args, Addr: addr})
 	}
@@ -70,9 +86,7 @@ func (s *redisPair) Begin(ctx context.Context) error {
 }
 
 // Generator implements Stand.
-func (s *redisPair) Generator(int) load.Setup {
-	return load.Setup{Product: "redis", Addrs: s.Addrs()}
-}
+func (s *redisPair) Generator(int) load.Setup { return s.setup }
 
 // Copies implements Stand: the replica is asked for each session.
 func (s *redisPair) Copies(ctx context.Context, ids []string, board *load.Board, _ int) error {

@@ -1,32 +1,79 @@
 package stand
 
 import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/redis/go-redis/v9"
+
 	"github.com/sessnode/sessnode/bench/peers/load"
 	"github.com/sessnode/sessnode/child"
 )
 
-// redisAPI is a sessnode cluster with the Redis API.
+// redisAPI is a sessnode cluster with the Redis API, on the nodes or on proxies.
 type redisAPI struct {
 	*sessnode
-	addrs []string // Redis listeners, by node
+	addrs   []string // addrs are the Redis listeners, by node or by proxy.
+	proxies child.Group
 }
+
+// proxyCount is the number of generators, because a proxy runs beside each application server.
+const proxyCount = 2
 
 func newRedisAPI(opt Options) (Stand, error) {
 	s, err := newSessnode(opt, false)
 	if err != nil {
 		return nil, err
 	}
-	addrs, err := child.FreeAddrs(len(s.Nodes))
-	if err != nil {
+	f, listeners := &redisAPI{sessnode: s}, s.Nodes
+	if opt.Proxy {
+		for i := range proxyCount {
+			args := []string{"proxy", "-node", strings.Join(s.Nodes.Addrs(), ","), "-admin", "none"}
+			f.proxies = append(f.proxies, &child.Process{Name: fmt.Sprint("proxy-", i+1), Dir: opt.Dir, Binary: opt.Sessnode, Args: args})
+		}
+		listeners = f.proxies
+	}
+	if f.addrs, err = child.FreeAddrs(len(listeners)); err != nil {
 		return nil, err
 	}
-	for i, m := range s.Nodes {
-		m.Args = append(m.Args, "-redis", addrs[i])
+	for i, p := range listeners {
+		if p.Args = append(p.Args, "-redis", f.addrs[i]); opt.SessionRule {
+			p.Args = append(p.Args, "-redis-rules", "new-ids=[A-Z2-7]{26}") // The keys come from crypto/rand.Text.
+		}
 	}
-	return &redisAPI{s, addrs}, nil
+	return f, nil
+}
+
+// Begin implements Stand.
+func (f *redisAPI) Begin(ctx context.Context) error {
+	if err := f.sessnode.Begin(ctx); err != nil {
+		return err
+	}
+	if err := f.proxies.Start(); err != nil {
+		return err
+	}
+	return f.proxies.Await(ctx, startLimit, func() (err error) {
+		for _, addr := range f.addrs {
+			c := redis.NewClient(&redis.Options{Addr: addr})
+			err = errors.Join(err, c.Exists(ctx, "ready").Err(), c.Close())
+		}
+		return err
+	})
 }
 
 // Generator implements Stand.
 func (f *redisAPI) Generator(i int) load.Setup {
-	return load.Setup{Product: "front", Addrs: []string{f.addrs[i%len(f.addrs)]}}
+	return load.Setup{Product: "front", Addrs: []string{f.addrs[i%len(f.addrs)]}, GetEx: f.opt.GetEx}
+}
+
+// Processes implements Stand.
+func (f *redisAPI) Processes() child.Group { return slices.Concat(f.Nodes, f.proxies) }
+
+// End implements Stand.
+func (f *redisAPI) End() {
+	f.proxies.Retire()
+	f.sessnode.End()
 }

@@ -22,6 +22,21 @@ type Options struct {
 	Storage  Storage       // for sessnode's daemons, Redis and Valkey
 	Java     string        // absolute path of what `make bench-java` gathers: tomcat, and the directories sessnode and redisson with jars
 	Tomcats  int           // number of servers, for Managers
+	Variant
+}
+
+// Variant holds the options in which the setups of the site workloads differ.
+type Variant struct {
+	// Slack is the nodes' -limits slack; zero means their default.
+	Slack time.Duration
+	// SessionRule puts the generators' Redis keys under a session rule, as those of a session library are.
+	SessionRule bool
+	// Proxy gives each generator a sessnode proxy.
+	Proxy bool
+	// GetEx makes the generators send GETEX in place of GET and EXPIRE.
+	GetEx bool
+	// TLS encrypts the traffic of Redis with its clients and its replica.
+	TLS bool
 }
 
 // Storage says whether servers write sessions to disk. Zero leaves that to the product's defaults.

@@ -1,0 +1,74 @@
+package rounds
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sessnode/sessnode/bench/peers/report"
+	"github.com/sessnode/sessnode/bench/peers/stand"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// siteMode is a setup that PartSite measures.
+type siteMode struct {
+	report.Label
+	product string
+	variant stand.Variant
+	// released means that the programs are those in Plan.From.
+	released bool
+}
+
+// siteModes returns the setups in running order. Each of this build follows the same one of the release.
+func siteModes() []siteMode {
+	mode := func(name, product, text string, variant stand.Variant) siteMode {
+		return siteMode{Label: report.Label{Name: name, Text: text}, product: product, variant: variant}
+	}
+	all := []siteMode{
+		mode("redis", "redis", "Redis, primary and replica, WAIT 1", stand.Variant{}),
+		mode("redis-tls", "redis", "Redis with TLS", stand.Variant{TLS: true}),
+		mode("redis-getex", "redis", "Redis with GETEX", stand.Variant{GetEx: true}),
+		mode("valkey", "valkey", "Valkey, primary and replica, WAIT 1", stand.Variant{}),
+	}
+	for _, m := range []siteMode{
+		mode("remote", "remote", "sessnode, Go client", stand.Variant{}),
+		mode("front", "front", "sessnode, Redis API", stand.Variant{SessionRule: true}),
+		mode("proxy", "front", "sessnode, Redis API through the proxy", stand.Variant{SessionRule: true, Proxy: true}),
+	} {
+		before := m
+		before.Label, before.released = m.OfRelease(), true
+		all = append(all, before, m)
+	}
+	return append(all, mode("front-getex", "front", "sessnode, Redis API with GETEX", stand.Variant{SessionRule: true, GetEx: true}))
+}
+
+// SiteModeLabels returns the setups of PartSite.
+func SiteModeLabels() (labels []report.Label) {
+	for _, m := range siteModes() {
+		labels = append(labels, m.Label)
+	}
+	return labels
+}
+
+// siteModes returns the setups that the plan selects.
+func (p Plan) siteModes() []siteMode {
+	return slices.DeleteFunc(siteModes(), func(m siteMode) bool {
+		return !slices.Contains(p.Products, m.product) || m.released && p.From == "" || p.SiteModes != nil && !slices.Contains(p.SiteModes, m.Name)
+	})
+}
+
+// baselineWarm is the longest warm-up of a setup without slack. It lets nodes pack new sessions, and fills the clients' caches.
+const baselineWarm = 10 * time.Second
+
+// siteTimes returns how long a setup is loaded before it is measured, and the slack of its nodes. A session that was just written is
+// cheaper to read, so the slack must run out during the warm-up.
+func (p Plan) siteTimes(m siteMode, w siteWorkload) (warm, slack time.Duration) {
+	if m.released || m.product == "redis" || m.product == "valkey" {
+		return min(p.SiteWarm, baselineWarm), 0
+	}
+	return p.siteSlack(w.times) * 3 / 2, p.siteSlack(w.times)
+}
+
+// siteSlack returns the slack for so many times the plan's sessions. It grows with them, as the time between a session's requests does.
+func (p Plan) siteSlack(times int) time.Duration {
+	return min(time.Duration(times)*p.SiteWarm*2/3, replica.AccessSlackMax).Round(time.Millisecond)
+}
