@@ -219,7 +219,7 @@ func (s *connHandler) Closed(c *wire.Conn, err error) {
 	n := s.node
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.dropBacklog(s)
+	n.requests.backlogs.drop(s)
 	delete(n.watchers.clients, s)
 	n.watchers.requesters.remove(replica.Boot(s.requester), c)
 	n.peers.largeLogs.forget(c)

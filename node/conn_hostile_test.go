@@ -102,18 +102,17 @@ func TestClientThatNeverReads(t *testing.T) {
 		a := &attacker{block: make(chan struct{})}
 		conn := c.attack(a)
 		before, sent := heap(), 0
-		for ; conn.Err() == nil && sent < 1000; sent++ {
+		for ; sent < 2*wire.QueueSizeMax/(200<<10); sent++ {
 			_ = conn.Send(1, &frame{&replica.Request{Token: uint64(sent + 1), Load: &replica.Load{Key: sessionKey("large"), Peek: true}}})
 			start := time.Now()
 			if _, err := friend.Load(ctx, &replica.Load{Key: sessionKey("large")}); err != nil || time.Since(start) > 100*time.Millisecond {
 				t.Fatalf("another client was answered after %v: %v", time.Since(start), err)
 			}
-			time.Sleep(250 * time.Millisecond)
+		}
+		if time.Sleep(6 * time.Second); conn.Err() == nil {
+			t.Errorf("the connection is still open, with %d unread replies of 200 KiB", sent)
 		}
 		close(a.block)
-		if most := wire.QueueSizeMax/(200<<10) + 40; sent > most {
-			t.Errorf("the connection stood %d requests of 200 KiB, want %d at most", sent, most)
-		}
 		time.Sleep(10 * time.Second)
 		after := heap()
 		t.Logf("cut off after %d requests; heap: %d KiB before, %d KiB after", sent, before>>10, after>>10)

@@ -13,8 +13,8 @@ import (
 type requests struct {
 	pending       map[replica.Token]pendingRequest // Traffic.RequestsMax at most
 	lastToken     replica.Token
-	lastLockOwner uint64         // last id given to a connection that asked for a lock
-	postponed     int            // postponed counts the requests in the backlogs of all connections.
+	lastLockOwner uint64 // last id given to a connection that asked for a lock
+	backlogs      backlogs
 	buffer        replica.Buffer // buffer holds the session of a reply until that is encoded.
 	overload      overload
 	turnWait      time.Duration // queueing delay of the current client batch; zero between batches
@@ -23,10 +23,10 @@ type requests struct {
 
 // pendingRequest is a request in flight, from a connection or from this process, and where its answer goes.
 type pendingRequest struct {
-	conn          *wire.Conn       // nil: the request is from this process
-	handler       *connHandler     // of conn
-	request       *replica.Request // request is as it came over conn.
-	reservedBytes int              // reservedBytes is this request's part of backlog.reservedBytes.
+	conn    *wire.Conn       // nil: the request is from this process
+	handler *connHandler     // of conn
+	request *replica.Request // request is as it came over conn.
+	resumed bool             // resumed means that the request comes from the backlog of conn.
 
 	local     *localCall      // set if conn is nil
 	localOnly bool            // not to be forwarded: refused unless this node is primary

@@ -10,21 +10,22 @@ import (
 
 // A few small requests can ask for more bytes than a connection's queue holds. Refusing them, or closing the connection, would make the
 // requester send them all again. So a node drops a reply for which there is no room, keeps the request, and serves it again when the queue
-// has drained. That is as safe as a retry, and a slow reader costs only the memory of its requests.
+// has drained. That is as safe as a retry, and a slow reader costs only the memory of its requests. A reply from another node
+// has already crossed the network, so it is kept instead, within a limit.
 
 const (
 	// replyQueueBytes is how much of a lane's queue replies with sessions may fill. The rest is for log entries and short replies.
 	replyQueueBytes = wire.QueueSizeMax / 2
-	// backlogStallMax is how long a full queue may stand still. At the next request that finds it so, the connection is closed.
+	// backlogStallMax is how long a full queue may stand still.
 	backlogStallMax = 5 * time.Second
+	// keptBytesMax bounds the replies from other nodes in all backlogs. Further ones are refused as overload.
+	keptBytesMax = 64 << 20
 )
 
 // backlog holds the requests of one connection whose replies wait for room. Node.mu guards it, except for wanted.
 type backlog struct {
 	// requests are in the order of their arrival, and count as in flight.
 	requests []postponed
-	// reservedBytes is the room that was promised to requests which are being served again.
-	reservedBytes int
 	// movedAt is the Instant.Mono at which the backlog began, or at which a request last left it.
 	movedAt time.Duration
 	// wanted tells the connection's writers to look at the backlog.
@@ -33,8 +34,46 @@ type backlog struct {
 
 // postponed is a request in a backlog.
 type postponed struct {
-	request    *replica.Request
+	pendingRequest
 	replyBytes int
+	// kept is the reply to a forwarded request, or nil.
+	kept *replica.Result
+}
+
+// backlogs accounts for the backlogs of all connections. Node.mu guards it.
+type backlogs struct {
+	conns               map[*connHandler]*wire.Conn
+	requests, keptBytes int
+}
+
+// count records that a request has entered its backlog (1) or left it (-1).
+func (all *backlogs) count(p *postponed, change int) {
+	p.handler.inFlight += change
+	if all.requests += change; p.kept != nil {
+		all.keptBytes += change * p.replyBytes
+	}
+}
+
+// drop empties a connection's backlog.
+func (all *backlogs) drop(s *connHandler) {
+	for i := range s.backlog.requests {
+		all.count(&s.backlog.requests[i], -1)
+	}
+	s.backlog.requests = nil
+	s.backlog.wanted.Store(false)
+	delete(all.conns, s)
+}
+
+// dropStalled gives up the backlogs that stand still. A client is disconnected, and another node's requests have timed out by then.
+func (all *backlogs) dropStalled(now time.Duration) {
+	for s, c := range all.conns {
+		if now-s.backlog.movedAt <= backlogStallMax {
+			continue
+		}
+		if all.drop(s); s.peer.Role != wire.RoleNode {
+			c.Close("replies are not being read")
+		}
+	}
 }
 
 // replyBytes returns about how many bytes the sessions and ids in a result take.
@@ -57,43 +96,45 @@ func replyBytes(r *replica.Result) (sizeBytes int) {
 }
 
 // hasRoom reports whether a reply may join the queue of its lane. An empty queue takes a reply of any size.
-func (b *backlog) hasRoom(c *wire.Conn, sizeBytes int) bool {
+func hasRoom(c *wire.Conn, sizeBytes int) bool {
 	queued := c.Queued(smallLane(c))
 	if sizeBytes > wire.LargeFrame {
 		queued = c.Queued(largeLane(c))
 	}
-	queued += b.reservedBytes
 	return queued == 0 || queued+sizeBytes <= replyQueueBytes
 }
 
-// postpone puts a request into its connection's backlog if there is no room for its reply, and reports whether it did.
+// postpone puts a request into its connection's backlog if there is no room for its reply. It reports whether it has dealt with it.
 func (n *Node) postpone(w *pendingRequest, r *replica.Result) bool {
-	b, sizeBytes := &w.handler.backlog, replyBytes(r)
-	b.reservedBytes -= w.reservedBytes
-	overtakes := len(b.requests) > 0 && w.reservedBytes == 0 && sizeBytes > wire.LargeFrame
-	if sizeBytes == 0 || !overtakes && b.hasRoom(w.conn, sizeBytes) {
+	all, b, sizeBytes := &n.requests.backlogs, &w.handler.backlog, replyBytes(r)
+	overtakes := len(b.requests) > 0 && !w.resumed && sizeBytes > wire.LargeFrame
+	if sizeBytes == 0 || !overtakes && hasRoom(w.conn, sizeBytes) {
 		return false
 	}
 	b.wanted.Store(true)
-	if !overtakes && b.hasRoom(w.conn, sizeBytes) || w.conn.Err() != nil { // No further write may come that would see wanted.
+	if !overtakes && hasRoom(w.conn, sizeBytes) || w.conn.Err() != nil { // No further write may come that would see wanted.
 		return false
 	}
-	if now := n.cfg.Clock().Mono; len(b.requests) == 0 {
-		b.movedAt = now
-	} else if now-b.movedAt > backlogStallMax {
-		w.conn.Close("replies are not being read")
+	p := postponed{pendingRequest: *w, replyBytes: sizeBytes}
+	if p.resumed = true; w.forwardedTo != 0 {
+		if all.keptBytes+sizeBytes > keptBytesMax {
+			n.refuseOverloaded(w, "too many large replies wait for their clients")
+			return true
+		}
+		p.kept = new(*r)
 	}
-	b.requests = append(b.requests, postponed{w.request, sizeBytes})
-	n.countPostponed(w.handler, 1)
+	if all.conns == nil {
+		all.conns = map[*connHandler]*wire.Conn{}
+	}
+	if len(b.requests) == 0 {
+		all.conns[w.handler], b.movedAt = w.conn, n.cfg.Clock().Mono
+	}
+	b.requests = append(b.requests, p)
+	all.count(&p, 1)
 	return true
 }
 
-func (n *Node) countPostponed(s *connHandler, change int) {
-	s.inFlight += change
-	n.requests.postponed += change
-}
-
-// Written implements wire.WriteHandler: it serves the postponed requests for which there is room now.
+// Written implements wire.WriteHandler: it answers the postponed requests for which there is room now.
 func (s *connHandler) Written(c *wire.Conn) {
 	n, b := s.node, &s.backlog
 	if !b.wanted.Load() {
@@ -102,25 +143,18 @@ func (s *connHandler) Written(c *wire.Conn) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	now := n.cfg.Clock()
-	for range len(b.requests) {
+	n.peers.out.now = now.Mono
+	for left := len(b.requests); left > 0 && hasRoom(c, b.requests[0].replyBytes); left-- {
 		p := b.requests[0]
-		if !b.hasRoom(c, p.replyBytes) {
-			break
-		}
 		b.requests[0] = postponed{}
-		b.requests, b.reservedBytes, b.movedAt = b.requests[1:], b.reservedBytes+p.replyBytes, now.Mono
-		n.countPostponed(s, -1)
-		n.serve(now, &pendingRequest{conn: c, handler: s, request: p.request, reservedBytes: p.replyBytes}, p.request)
+		b.requests, b.movedAt = b.requests[1:], now.Mono
+		if n.requests.backlogs.count(&p, -1); p.kept != nil {
+			n.answer(&p.pendingRequest, p.kept)
+		} else {
+			n.serve(now, &p.pendingRequest, p.request)
+		}
 	}
-	n.dispatch(now)
-	if len(b.requests) == 0 {
-		b.requests = nil
-		b.wanted.Store(false)
+	if n.dispatch(now); len(b.requests) == 0 {
+		n.requests.backlogs.drop(s)
 	}
-}
-
-// dropBacklog forgets the postponed requests of a connection that has closed.
-func (n *Node) dropBacklog(s *connHandler) {
-	n.countPostponed(s, -len(s.backlog.requests))
-	s.backlog.requests = nil
 }

@@ -29,7 +29,16 @@ func TestBurstOfLargeReadsIsSentOnce(t *testing.T) {
 			c.t.Fatal(err)
 		}
 		c.net.SetLatency(host(1), "10.0.1.1", 30*time.Millisecond, 0)
-		for name, store := range map[string]client.Store{"a client": cl, "another node": c.nodes[1].node} {
+		c.net.Cut(host(1), "10.0.1.2")
+		c.net.SetLatency(host(2), "10.0.1.2", 30*time.Millisecond, 0)
+		forwarded := c.dial("10.0.1.2")
+		defer forwarded.Close()
+		for _, way := range []struct {
+			name  string
+			store client.Store
+			hops  int
+		}{{"a client", cl, 1}, {"another node", c.nodes[1].node, 1}, {"a client of another node", forwarded, 2}} {
+			name, store := way.name, way.store
 			before := c.net.Stats().Sent
 			var readers sync.WaitGroup
 			for range reads {
@@ -44,11 +53,11 @@ func TestBurstOfLargeReadsIsSentOnce(t *testing.T) {
 			readers.Wait()
 			time.Sleep(time.Second)
 			// A packet carries about 1,200 bytes, and at most every second one is acknowledged.
-			if sent, most := c.net.Stats().Sent-before, uint64(reads*sizeBytes/1200*7/4); sent > most {
+			if sent, most := c.net.Stats().Sent-before, uint64(way.hops*reads*sizeBytes/1200*7/4); sent > most {
 				c.t.Errorf("%s: %d packets were sent, want %d at most", name, sent, most)
 			}
 		}
-		if got := cl.Stats().Retries; got > 0 {
+		if got := cl.Stats().Retries + forwarded.Stats().Retries; got > 0 {
 			c.t.Errorf("the client has retried %d times", got)
 		}
 	})

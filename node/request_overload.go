@@ -92,8 +92,8 @@ func (o *overload) refusal(detail string) replica.Result {
 func (n *Node) overloaded(w *pendingRequest, m *replica.Request) (detail string, refused bool) {
 	freesResources := m.Commit != nil && m.Commit.Destroy || m.Lock != nil && !m.Lock.Held.IsZero()
 	switch {
-	case w.reservedBytes > 0: // It was admitted before it went into the backlog.
-	case len(n.requests.pending)+n.requests.postponed >= n.cfg.Traffic.RequestsMax:
+	case w.resumed: // It was admitted before it went into the backlog.
+	case len(n.requests.pending)+n.requests.backlogs.requests >= n.cfg.Traffic.RequestsMax:
 		return "too many requests in flight on this node", true
 	case w.handler != nil && w.handler.peer.Role != wire.RoleNode && w.handler.inFlight >= n.cfg.Traffic.RequestsPerConn:
 		return "too many requests in flight on this connection", true

@@ -54,6 +54,7 @@ func (n *Node) tickOnce(now replica.Instant) {
 	}
 	n.wakeProbe(now, false)
 	n.expireForwarded(now)
+	n.requests.backlogs.dropStalled(now.Mono)
 	n.requests.overload.update(now.Mono)
 	if now.Mono >= n.telemetry.drops.due {
 		n.checkDrops(now.Mono)
