@@ -37,12 +37,12 @@ func (s *sleeper) next() {
 	id := fmt.Sprintf("%s-%d", s.id, s.run)
 	m := s.commit(id, true, replica.Change{Name: "u", Value: []byte("v")})
 	idle := (time.Second + s.w.upTo(time.Second)).Truncate(time.Millisecond)
-	if m.Slides = s.run%3 == 0; m.Slides {
+	if m.Slack = s.run%3 == 0; m.Slack {
 		m.Lifetime = idle
 	} else {
 		m.Idle = idle
 	}
-	s.w.check.idle[m.Key] = &idleSession{idle: idle, used: s.w.now, tried: s.w.now, slides: m.Slides}
+	s.w.check.idle[m.Key] = &idleSession{idle: idle, used: s.w.now, tried: s.w.now, slides: m.Slack}
 	s.ask(id, &replica.Request{Commit: m}, func(r replica.Result) {
 		switch r.Status {
 		case replica.StatusOK, replica.StatusExists:

@@ -89,7 +89,8 @@ func (f *flusher) deleteID(ctx context.Context, id string) error {
 	err := l.add(ctx, r, []string{id})
 	existed := false
 	if err == nil && len(l.keys) > 0 {
-		err = r.conn.server.do(ctx, r.name([]byte(l.keys[0])), &step{by: r, access: writes, apply: func(v *value) { existed = v.remove() }})
+		st := &step{by: r, access: writes, namesOnly: true, apply: func(v *value) { existed = v.remove() }}
+		err = r.conn.server.do(ctx, r.name([]byte(l.keys[0])), st)
 	}
 	if err != nil {
 		return err

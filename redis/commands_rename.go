@@ -46,7 +46,7 @@ func renameInWorkspace(ctx context.Context, r *request) error {
 	if !source.exists() {
 		return errNoKey
 	}
-	if err := r.do(ctx, r.args[1], &step{by: r, access: writes, apply: func(v *value) { target = v }}); err != nil {
+	if err := r.do(ctx, r.args[1], &step{by: r, access: writes, partial: true, apply: func(v *value) { target = v }}); err != nil {
 		return err
 	}
 	onlyNew := r.command.name == "renamenx"
@@ -71,7 +71,7 @@ func (r *request) move(ctx context.Context, from, to name) error {
 	s, token := r.conn.server, newToken()
 	// These writers do not queue: the first in a queue may be waiting for this hold.
 	write := func(n name, apply func(v *value)) error {
-		st := &step{by: r, access: writes, apply: apply, giveUpAt: time.Now().Add(writeTimeout)}
+		st := &step{by: r, access: writes, partial: n == to, apply: apply, giveUpAt: time.Now().Add(writeTimeout)}
 		if n == to {
 			st.access |= creates
 		}

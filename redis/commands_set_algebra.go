@@ -86,7 +86,7 @@ func storeCombined(operation setOperation) func(context.Context, *request) error
 			return err
 		}
 		r.reply.int(int64(len(members)))
-		return r.do(ctx, r.args[0], &step{by: r, access: writes, apply: func(v *value) {
+		return r.do(ctx, r.args[0], &step{by: r, access: writes, namesOnly: true, apply: func(v *value) {
 			if len(members) == 0 {
 				v.remove()
 				return

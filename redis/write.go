@@ -140,7 +140,7 @@ func (w *writer) commit(ctx context.Context, f *found, v *value, now time.Time) 
 		c.Reason = v.reason
 	}
 	c.Key, c.Request = f.name.session(f.generation), w.request
-	c.IfDeadline, c.Slides = f.slidingDeadline(), c.Configure && w.rule.protects()
+	c.IfDeadline, c.Slack = f.slidingDeadline(), c.Configure && w.rule.protects()
 	if c.Create {
 		c.Changes = append(c.Changes, f.name.keyChanges(c.Key)...)
 	}

@@ -51,7 +51,7 @@ func (s *Slot) slideExpiry(now Instant, t Token, r *record, res Result, fx *Effe
 		s.append(now, &logEntry{entry: Entry{Parts: []Part{{Base: v.Stamp, Session: touch}}}, backupsNeeded: s.backupCount()}, fx)
 	}
 	switch {
-	case slack == 0 || now.Mono-r.durable.Accessed < slack:
+	case slack == 0 || r.durable.usedSlack(now) < slack:
 		fx.done(t, res)
 	case len(r.pending) == 0:
 		fx.fail(t, s.overloaded())
@@ -63,7 +63,13 @@ func (s *Slot) slideExpiry(now Instant, t Token, r *record, res Result, fx *Effe
 // isAccessDue reports whether an access to a session, whose newest version is v, is to be replicated.
 func (s *Slot) isAccessDue(now Instant, v *Session) bool {
 	slack := s.cfg.usableSlack(v.Settings.Idle)
-	return slack > 0 && now.Mono-v.Accessed >= slack/2
+	return slack > 0 && v.usedSlack(now) >= slack/2
+}
+
+// usedSlack returns the time since the access that all replicas know of. This replica may have been given a later Accessed than the
+// others, as in versionForLearner, but Touched is the same on all.
+func (s *Session) usedSlack(now Instant) time.Duration {
+	return now.Mono - min(s.Accessed, now.at(s.Touched.Wall()))
 }
 
 // showTimes gives a copy of a version the last use and the deadline by which this primary would expire it. Clients and exports get these

@@ -20,7 +20,7 @@ func forTimeouts(t *testing.T, test func(t *testing.T, k timeout)) {
 
 func createSliding() *Commit {
 	c := create("s", AttrRedisString, "text")
-	c.Lifetime, c.Slides = siteIdle, true
+	c.Lifetime, c.Slack = siteIdle, true
 	return c
 }
 
@@ -207,4 +207,49 @@ func TestLoadIntoABufferAllocatesNothing(t *testing.T) {
 	if value, _ := fx.Done[0].Result.Session.Get("a"); allocs > 0 || len(value) != 2000 {
 		t.Errorf("%v allocations, and a value of %d bytes", allocs, len(value))
 	}
+}
+
+// A site moves to a new cluster, and imports a second time after the switch.
+func TestImportKeepsUsesWithinTheSlack(t *testing.T) {
+	export := func(from *rig) *Session { return from.load(&Load{Key: key("s"), Peek: true, Deleted: true}).Session }
+	forTimeouts(t, func(t *testing.T, k timeout) {
+		for _, fromDisk := range []bool{false, true} {
+			old, next := newRig(t, 1, nil), newRig(t, 1, nil)
+			old.must(k.create())
+			next.must(&Commit{Key: key("s"), Import: export(old)})
+			k.useSilently(old)
+			v := export(old)
+			if fromDisk {
+				v = old.slot(2).Version(key("s"))
+			}
+			next.now = old.now
+			next.commit(&Commit{Key: key("s"), Import: v, Slack: fromDisk})
+			next.wantStatus(next.send(&Commit{Key: key("s"), Import: v}), StatusExists)
+			next.wantEndIn(siteIdle)
+		}
+
+		old, next := newRig(t, 1, nil), newRig(t, 1, nil)
+		next.must(k.create())
+		old.advance(time.Second)
+		old.must(k.create())
+		k.useSilently(next)
+		next.must(&Commit{Key: key("s"), Import: export(old)})
+		next.wantEndIn(siteIdle)
+	})
+}
+
+// During a rolling upgrade, a learner gets a later access than its primary has, and then takes the slot over.
+func TestSlackCountsFromWhatTheBackupKnows(t *testing.T) {
+	r := newRig(t, 1, nil)
+	r.must(&Commit{Key: key("s"), Create: true, Idle: siteIdle})
+	r.advance(AccessSlackMax)
+	r.reclaim(2)
+	r.primary().cfg.SharedSlack = time.Second
+	r.fill(3)
+	r.reclaim(2, 3)
+	r.handOff(3, 2)
+	r.advance(time.Minute)
+	r.load(&Load{Key: key("s")})
+	r.reclaim(2)
+	r.wantEndIn(siteIdle)
 }

@@ -255,7 +255,9 @@ func TestClockJumps(t *testing.T) {
 		r.now.Wall += jump
 		r.pass(time.Second)
 		r.run()
-		r.wantStatus(r.read(&Load{Key: key("idle")}), StatusOK)
+		read := r.read(&Load{Key: key("idle")})
+		r.run()
+		r.wantStatus(read, StatusOK)
 	}
 	r.now.Wall += 2 * 3_600_000 // past the deadline, permanently
 	r.pass(time.Second)

@@ -45,11 +45,12 @@ type Commit struct {
 	// Deadline, when not zero, replaces Lifetime by a wall-clock time in milliseconds since 1970, which may have passed. Nodes
 	// of 063ccd0 ignore it, so set Lifetime too.
 	Deadline int64
-	// Slides lets [Load.SlideMillis] restart the Lifetime. It has no effect together with Idle or Deadline.
-	Slides bool
+	// Slack lets [Load.SlideMillis] restart the Lifetime, unless Idle or Deadline is set. With Import it means that the version comes from a
+	// disk, so that the session may have been used later than it says.
+	Slack bool
 
 	// Import, when not nil, is a version of the session from another cluster, to be merged into the one here. It excludes everything
-	// else but Durability. A client sets its Accessed to minus the time since the last access.
+	// else but Durability and Slack. A client sets its Accessed to minus the time since the last access.
 	Import *Session
 
 	// If, when not zero, is the timestamp that the session must have. It does not apply to Create.
@@ -100,6 +101,9 @@ func (s *Slot) Commit(now Instant, t Token, c *Commit, fx *Effects) {
 	if err := s.admit(now, c); err != nil {
 		fx.fail(t, err)
 		return
+	}
+	if c.Import != nil && c.Slack {
+		s.inherit(now)
 	}
 	r := s.lookup(c.Key)
 	if r != nil && !c.isLogout() && s.isExpired(now, r) {
@@ -305,7 +309,7 @@ func (s *Slot) written(now Instant, c *Commit, stamp Stamp) Part {
 			// A deadline in the past has passed on every member's clock.
 			earliest := now.Wall - 2*s.cfg.Limits.ClockSkewMax.Milliseconds()
 			p.Settings.Deadline = min(max(c.Deadline, earliest), now.Wall+s.cfg.Limits.LifetimeMax.Milliseconds())
-		} else if c.Slides && c.Idle == 0 {
+		} else if c.Slack && c.Idle == 0 {
 			s.cfg.addSlack(&p.Settings, life)
 		}
 	}

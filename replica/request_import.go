@@ -51,8 +51,14 @@ func (s *Slot) imported(now Instant, r *record, v *Session) (*Session, error) {
 	accessed := v.Accessed
 	if r != nil {
 		known, accessed = r.newest, max(accessed, r.accessed)
+		if v.Ending == Expired {
+			known = s.versionForMerge(now, r)
+		}
 	}
 	m := Reconcile(known, v)
+	if live(known) && live(v) {
+		s.keepUses(now, m, r, v)
+	}
 	switch {
 	case known != nil && known.Ending == LoggedOut && !v.ended():
 		return nil, ErrDestroyed
@@ -68,6 +74,21 @@ func (s *Slot) imported(now Instant, r *record, v *Session) (*Session, error) {
 	}
 	s.cfg.Clock.Observe(m.Touched)
 	return s.withOwnStamp(now, m, known, nil), nil // no client of this cluster has seen v
+}
+
+// keepUses completes m, the merge of a record with an imported version v, by the uses that have no timestamp in either cluster.
+func (s *Slot) keepUses(now Instant, m *Session, r *record, v *Session) {
+	known := r.newest
+	if m.Touched == known.Touched && s.endsAt(now, v.Accessed, m) > s.endsAt(now, r.accessed, m)+s.cfg.Limits.ClockSkewMax {
+		m.Touched = s.cfg.Clock.Next(now.Wall)
+	}
+	ttlMillis, other := v.Settings.Slide.TTLMillis, v.Settings.knownDeadline()
+	if m.Settings.Stamp != known.Settings.Stamp {
+		other = s.deadline(known)
+	}
+	if ttlMillis != 0 && ttlMillis == known.Settings.Slide.TTLMillis {
+		m.Settings.mergeSlide(&Settings{Deadline: other})
+	}
 }
 
 // checkImportRoom refuses an import if the node or the application has no room for what it adds. The import turns known,

@@ -23,7 +23,7 @@ type Load struct {
 	// releases send them.
 	NamesOnly bool
 	// SlideMillis, with Peek, restarts the session's TTL if that is possible without a log entry: the last commit has set the same TTL
-	// with Commit.Slides, and slack is left. Without Only, the session must also be a Redis string. Result.Slid tells the outcome.
+	// with Commit.Slack, and slack is left. Without Only, the session must also be a Redis string. Result.Slid tells the outcome.
 	SlideMillis uint32
 	// NotAfter, when not zero, is the wall-clock time, in milliseconds since 1970, after which the load is refused: the
 	// requester no longer waits, and a delayed request must not count as an access.

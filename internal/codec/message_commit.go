@@ -25,7 +25,7 @@ const (
 	commitDeadline   = 1 << 3
 	commitDestroyIf  = 1 << 4
 	commitReason     = 1 << 5
-	commitSlides     = 1 << 6
+	commitSlack      = 1 << 6
 	commitIfDeadline = 1 << 7
 
 	changeSizeMin = 1 + 1
@@ -70,7 +70,7 @@ func appendCommit(b []byte, c *replica.Commit, now time.Duration) []byte {
 	}
 	more := bitIf(!c.Lock.IsZero(), commitLock) | bitIf(c.Durability == replica.DurableDisc, commitDisk) | bitIf(c.Import != nil, commitImport) |
 		bitIf(c.Deadline != 0, commitDeadline) | bitIf(!c.DestroyIf.IsZero(), commitDestroyIf) | bitIf(c.Reason != 0, commitReason) |
-		bitIf(c.Slides, commitSlides) | bitIf(c.IfDeadline != 0, commitIfDeadline)
+		bitIf(c.Slack, commitSlack) | bitIf(c.IfDeadline != 0, commitIfDeadline)
 	if more != 0 {
 		b = append(b, more)
 	}
@@ -135,7 +135,7 @@ func readCommit(r *reader, c *replica.Commit) {
 		if more&commitReason != 0 {
 			c.Reason = replica.Reason(r.byte("reason"))
 		}
-		if c.Slides = more&commitSlides != 0; more&commitIfDeadline != 0 {
+		if c.Slack = more&commitSlack != 0; more&commitIfDeadline != 0 {
 			c.IfDeadline = r.int64("if deadline")
 		}
 	}

@@ -70,7 +70,7 @@ func (m *merger) importAll(ctx context.Context, parts []replica.Part, tally *imp
 // importOne repeats an import while its slot is waiting for a member, or its primary is busy.
 func (m *merger) importOne(ctx context.Context, v *replica.Session, tally *importTally) error {
 	for began := time.Now(); ; {
-		_, err := m.node.Commit(ctx, &replica.Commit{Key: v.Key, Import: v})
+		_, err := m.node.Commit(ctx, &replica.Commit{Key: v.Key, Import: v, Slack: true})
 		if tally.count(err) {
 			return nil
 		}
