@@ -81,6 +81,8 @@ func TestCostOfCommands(t *testing.T) {
 		{name: "both in one command", counted: "GETEX sess:s EX 100 → 0123456789", want: cost{1, 0, 10}},
 		{name: "another TTL for a session", counted: "EXPIRE sess:s 99 → 1\nEXPIRE sess:s 99 → 1", want: cost{2, 1, 0}},
 		{name: "the same TTL for another key", counted: "EXPIRE s 100 → 1", want: cost{1, 1, 0}},
+		{name: "read and set another TTL", counted: "GET sess:s → 0123456789\nEXPIRE sess:s 99 → 1", want: cost{1, 1, 10}},
+		{name: "read and slide without slack", between: "APPEND sess:s x → 11", counted: "GET sess:s → 0123456789x\nEXPIRE sess:s 100 → 1", want: cost{1, 1, 11}},
 		{name: "lengths", counted: "STRLEN s → 10\nHLEN h → 1", want: cost{2, 0, 0}},
 		{name: "overwrite several", counted: "MSET s v sess:s v → OK", want: cost{2, 2, 0}},
 		{name: "create", counted: "SET new v EX 9 → OK", want: cost{2, 1, 0}},
@@ -91,7 +93,7 @@ func TestCostOfCommands(t *testing.T) {
 		{name: "overwrite among logins", before: logins, counted: "SETNX s v → 0\nSETNX sess:s v → 0", want: cost{3, 1, 0}},
 		{
 			name: "logout between read and slide", before: "GET sess:s → 0123456789", between: "DEL sess:s → 1",
-			counted: "EXPIRE sess:s 500 → 0", want: cost{3, 0, 0},
+			counted: "EXPIRE sess:s 500 → 0", want: cost{3, 1, 0},
 		},
 		{name: "created since the miss", before: "GET new → nil", between: "SET new 5 → OK", counted: "INCR new → 6", want: cost{1, 2, 1}},
 		{name: "changed since its creation", before: "INCR new → 1", between: "INCR new → 2", counted: "INCR new → 3", want: cost{1, 2, 1}},

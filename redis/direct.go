@@ -35,7 +35,7 @@ func (r *request) runOnKey(ctx context.Context) error {
 	if c.slides != nil && rule.protects() {
 		q.slideMillis = c.slides(r.args)
 	}
-	if isWrite && q.slideMillis == 0 {
+	if isWrite && (q.slideMillis == 0 || s.recent.rulesOutSlide(n, q.slideMillis)) {
 		return s.write(ctx, n, rule, stepOf(r))
 	}
 	st := needsOf(r)

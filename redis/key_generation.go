@@ -29,6 +29,7 @@ type found struct {
 	omittedBytes int              // omittedBytes is replica.Result.OmittedBytes.
 	lacksValues  bool             // lacksValues means that the text of a string, or the values of fields, were not loaded.
 	slid         bool             // slid means that the load has restarted the TTL.
+	hasSlack     bool             // hasSlack is replica.Result.HasSlack.
 	borrowed     bool             // borrowed means that session may lie in a scratch, and must not be kept.
 	pointer      *replica.Session // nil: there is none
 	pointerAt    time.Time        // when the pointer was loaded
@@ -97,7 +98,7 @@ func (s *Server) load(ctx context.Context, f *found, q query) (err error) {
 		res, err = s.conf.Store.Load(ctx, new(l))
 		f.borrowed = false
 	}
-	f.session, f.stamp, f.partial, f.slid = res.Session, res.Stamp, f.partial || res.Partial, res.Slid
+	f.session, f.stamp, f.partial, f.slid, f.hasSlack = res.Session, res.Stamp, f.partial || res.Partial, res.Slid, res.HasSlack
 	if f.omitted, f.omittedBytes, f.lacksValues = res.Omitted, res.OmittedBytes, false; q.only != nil && f.session != nil {
 		text, isString := f.session.Get(attrString)
 		f.lacksValues = l.NamesOnly || isString && len(text) == 0

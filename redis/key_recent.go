@@ -73,6 +73,14 @@ func (t *recent) take(n name) (f found, ok bool) {
 	return f, true
 }
 
+// rulesOutSlide reports whether a write can start from what is known of a key, and setting this TTL is likely to need one.
+func (t *recent) rulesOutSlide(n name, ttlMillis uint32) bool {
+	e := &t[n.hash()%uint64(len(t))]
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.isWhole && e.name == n && e.session != nil && (!e.hasSlack || e.session.Settings.Slide.TTLMillis != ttlMillis)
+}
+
 // generation returns the cached entry of a reused key.
 func (t *recent) generation(n name) (f found, ok bool) {
 	e := &t[n.hash()%uint64(len(t))]

@@ -45,12 +45,20 @@ func (c *Config) addSlack(set *Settings, ttl time.Duration) {
 	}
 }
 
-// slide restarts the TTL in v, a copy of a live session's only version, if the load asks for that and the slack allows it. The last commit
-// must be the one that set the TTL, because a later one may be a transaction's hold on the key.
+// slackLeftMillis returns the slack that would be left after restarting the TTL now. It is negative if that is not possible. The last
+// commit must be the one that set the TTL, because a later one may be a transaction's hold on the key.
+func (s *Session) slackLeftMillis(now Instant) int64 {
+	set := &s.Settings
+	if set.Slide.TTLMillis == 0 || set.Stamp != s.Stamp {
+		return -1
+	}
+	return set.Deadline - now.Wall - int64(set.Slide.TTLMillis)
+}
+
+// slide restarts the TTL in v, a copy of a live session's only version, if the load asks for that and the slack allows it.
 func (l *Load) slide(now Instant, v *Session) (slid bool) {
-	set := &v.Settings
-	leftMillis := set.Deadline - now.Wall - int64(l.SlideMillis)
-	if l.SlideMillis == 0 || !l.Peek || l.SlideMillis != set.Slide.TTLMillis || leftMillis < 0 || set.Stamp != v.Stamp {
+	set, leftMillis := &v.Settings, v.slackLeftMillis(now)
+	if !l.Peek || l.SlideMillis != set.Slide.TTLMillis || leftMillis < 0 {
 		return false
 	}
 	if _, isString := v.Get(AttrRedisString); l.Only == nil && !isString {

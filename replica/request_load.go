@@ -65,7 +65,7 @@ func (s *Slot) Load(now Instant, t Token, l *Load, fx *Effects) {
 	}
 	slid := l.slideRecord(now, r)
 	res := l.result(r.durable)
-	if res.Slid = slid; res.Session != nil {
+	if res.Slid, res.HasSlack = slid, r.durable.slackLeftMillis(now) >= 0; res.Session != nil {
 		shown := *res.Session
 		s.showTimes(&shown, r.accessed)
 		res.Session = &shown

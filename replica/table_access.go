@@ -26,7 +26,7 @@ func (s *Slot) loadOffHeap(now Instant, t Token, l *Load, n recordNumber, fx *Ef
 	if as.cold || now.Mono >= s.endsAt(now, z.accessed, v) || !l.Peek && s.isAccessDue(now, v) {
 		return false
 	}
-	slid, accessed := l.slide(now, v), z.accessed
+	slid, hasSlack, accessed := l.slide(now, v), v.slackLeftMillis(now) >= 0, z.accessed
 	if slid || !l.Peek {
 		z.accessed = now.Mono
 	}
@@ -35,7 +35,7 @@ func (s *Slot) loadOffHeap(now Instant, t Token, l *Load, n recordNumber, fx *Ef
 	}
 	s.showTimes(v, accessed)
 	res := l.result(v)
-	res.Slid = slid
+	res.Slid, res.HasSlack = slid, hasSlack
 	fx.done(t, res)
 	return true
 }

@@ -32,6 +32,7 @@ const (
 	// The optional third flags follow the fields of the second.
 	replySlid         = 1 << 0
 	replyOmittedBytes = 1 << 1
+	replyHasSlack     = 1 << 2
 )
 
 func replyFlags(m *replica.Reply) byte {
@@ -76,7 +77,7 @@ func appendReply(b []byte, m *replica.Reply, now time.Duration) []byte {
 	more := bitIf(len(m.Result.Slots) > 0, replySlots) | bitIf(len(m.Result.Sessions) > 0, replySessions) | bitIf(m.Result.Omitted > 0, replyOmitted) |
 		bitIf(m.Result.Partial, replyPartial) | bitIf(m.Result.Emptied, replyEmptied) | bitIf(len(m.Result.Counts) > 0, replyCounts) |
 		bitIf(m.Result.Consumed != nil, replyConsumed) | bitIf(m.Result.Heard != nil, replyHeard)
-	third := bitIf(m.Result.Slid, replySlid) | bitIf(m.Result.OmittedBytes > 0, replyOmittedBytes)
+	third := bitIf(m.Result.Slid, replySlid) | bitIf(m.Result.OmittedBytes > 0, replyOmittedBytes) | bitIf(m.Result.HasSlack, replyHasSlack)
 	if more|third != 0 {
 		b = append(b, more)
 	}
@@ -159,7 +160,8 @@ func readReply(r *reader, m *replica.Reply) {
 	}
 	if r.more() {
 		third := r.byte("third flags")
-		if m.Result.Slid = third&replySlid != 0; third&replyOmittedBytes != 0 {
+		m.Result.Slid, m.Result.HasSlack = third&replySlid != 0, third&replyHasSlack != 0
+		if third&replyOmittedBytes != 0 {
 			m.Result.OmittedBytes = readSmallNumber(r, "omitted bytes")
 		}
 	}
