@@ -28,7 +28,8 @@ GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.9.0
 # TOOLCHAIN=local uses the installed Go instead.
 TOOLCHAIN   ?= go1.27.3
 RELEASE_GO   = GOTOOLCHAIN=$(TOOLCHAIN) $(GO)
-# The profile that `make build` optimizes with: auto stands for cmd/sessnode/default.pgo. PGO=off saves compiling every package once more.
+# The profile that `make build` optimizes with: auto stands for cmd/sessnode/default.pgo, if `make pgo` has written it.
+# PGO=off saves compiling every package once more.
 PGO         ?= auto
 # Another Helm may be named, as in HELM=/usr/local/bin/helm.
 HELM        ?= bin/helm-4.2.0

@@ -214,13 +214,6 @@ func (p packed) unpack(s *Session, attrs []*Attr) storedAs {
 	return as
 }
 
-// session returns the unpacked session, which shares the memory of p.
-func (p packed) session() *Session {
-	s := &Session{}
-	p.unpack(s, nil)
-	return s
-}
-
 // stored returns where the store has the session.
 func (p packed) stored() storedAs {
 	var space Session
