@@ -36,7 +36,7 @@ type Result struct {
 	Slid bool
 	// HasSlack means that a load could restart the TTL now. Otherwise the requester can save that attempt, and commit.
 	HasSlack bool
-	IDs  []string // the answer to a List
+	IDs      []string // the answer to a List
 	// Slots lists those of a List's MoreSlots whose ids are all in IDs, ascending. If there are any, IDs is complete
 	// for the List's own slot too.
 	Slots []uint32

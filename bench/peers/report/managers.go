@@ -27,13 +27,17 @@ var otherManagers = []string{"tomcat-delta", backupManager, "tomcat-redisson"}
 // managerTargets returns the targets of the session manager for Tomcat.
 func managerTargets() (all []Target) {
 	for _, count := range TomcatCounts {
-		all = append(all, overBestManager(count), overRelease(OurManager, Tomcats(count, false), 1.2))
+		all = append(all, overBestManager(count))
 	}
 	for _, count := range TomcatCounts {
 		name := fmt.Sprintf("%d Tomcats, sticky, sessnode / BackupManager", count)
 		all = append(all, least(name, OurManager, backupManager, Tomcats(count, true), Rate, 1, 0))
 	}
-	return append(all, trafficGrowth("not sticky", false), trafficGrowth("sticky", true), managerFaults())
+	all = append(all, trafficGrowth("not sticky", false), trafficGrowth("sticky", true), managerFaults())
+	for _, count := range TomcatCounts {
+		all = append(all, overRelease(OurManager, Tomcats(count, false), 1.2))
+	}
+	return all
 }
 
 // overBestManager compares with the fastest of the others, even if some of its answers were wrong.

@@ -23,7 +23,7 @@ func TestManagerVerdicts(t *testing.T) {
 		}
 		return all
 	}
-	if diff := cmp.Diff([]Verdict{Absent, Absent, Met, Missed, Missed, Met, Missed}, verdicts()); diff != "" {
+	if diff := cmp.Diff([]Verdict{Absent, Absent, Met, Missed, Missed, Met, Missed, Absent, Absent}, verdicts()); diff != "" {
 		t.Errorf("without Redisson: %s", diff)
 	}
 	r.Add("tomcat-redisson", "tomcats-2", Figures{Rate: 10})

@@ -55,6 +55,17 @@ func TestEveryTargetCanBeMissed(t *testing.T) {
 				r.Add(m.Name, w.Name, f)
 			}
 		}
+		for _, w := range rounds.SiteLabels() {
+			r.Add("proxy", w.Name, report.Figures{report.Rate: ours})
+			for _, m := range rounds.SiteModeLabels() {
+				if strings.HasSuffix(m.Name, report.OfRelease("")) {
+					r.Add(m.Name, w.Name, report.Figures{report.Rate: theirs})
+				}
+			}
+		}
+		for _, w := range rounds.ManagerLabels() {
+			r.Add(report.OfRelease(report.OurManager), w.Name, report.Figures{report.Rate: theirs})
+		}
 		return r
 	}
 	missed := map[string]bool{}

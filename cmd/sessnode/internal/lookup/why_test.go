@@ -67,7 +67,7 @@ func TestWhyASessionEnded(t *testing.T) {
 			c.wantWhy(f, name("f"), "is forgotten within 3 minutes, and the cluster started empty at ")
 		}
 		c.wantWhy(f, "s%3A"+expressID+"a.signature", at(0, "logout"))
-		c.wantWhy(f, id("d"), at(5*time.Second, "idle timeout; this is known until "))
+		c.wantWhy(f, id("d"), at(4*time.Second, "idle timeout; this is known until "))
 
 		// Two of three nodes fail, and with them both copies of some slots.
 		var doomed string
