@@ -23,10 +23,12 @@ type requests struct {
 
 // pendingRequest is a request in flight, from a connection or from this process, and where its answer goes.
 type pendingRequest struct {
-	conn    *wire.Conn       // nil: the request is from this process
-	handler *connHandler     // of conn
-	request *replica.Request // request is as it came over conn.
-	resumed bool             // resumed means that the request comes from the backlog of conn.
+	conn    *wire.Conn   // conn is nil if the request is from this process.
+	handler *connHandler // handler belongs to conn.
+	token   uint64       // token is the requester's, and returns in the reply.
+	// repeatable is the request, if it can be served again in place of keeping its reply.
+	repeatable *replica.Request
+	resumed    bool // resumed means that the request comes from the backlog of conn.
 
 	local     *localCall      // set if conn is nil
 	localOnly bool            // not to be forwarded: refused unless this node is primary
@@ -53,7 +55,10 @@ const (
 
 // receiveRequest takes a request from a client, or one that another node forwarded.
 func (n *Node) receiveRequest(now replica.Instant, s *connHandler, c *wire.Conn, m *replica.Request) {
-	w := &pendingRequest{conn: c, handler: s, request: m}
+	w := &pendingRequest{conn: c, handler: s, token: m.Token}
+	if m.Commit == nil && (m.List == nil || m.List.Consume == nil) {
+		w.repeatable = m
+	}
 	if app := m.Key().App; !s.peer.Opens(app) {
 		n.refuse(w, replica.StatusForbidden, "it is valid only for the application "+strconv.Quote(s.peer.App)+"")
 		return
@@ -257,7 +262,7 @@ func (n *Node) answer(w *pendingRequest, r *replica.Result) {
 		return
 	}
 	reply := &n.peers.out.reply
-	reply.Token, reply.Result, reply.Claim = w.request.Token, *r, replica.Claim{}
+	reply.Token, reply.Result, reply.Claim = w.token, *r, replica.Claim{}
 	if r.Status == replica.StatusNotPrimary || r.Status == replica.StatusUnavailable {
 		reply.Claim = n.core.Claim(w.slot)
 	}

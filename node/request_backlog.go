@@ -11,14 +11,14 @@ import (
 // A few small requests can ask for more bytes than a connection's queue holds. Refusing them, or closing the connection, would make the
 // requester send them all again. So a node drops a reply for which there is no room, keeps the request, and serves it again when the queue
 // has drained. That is as safe as a retry, and a slow reader costs only the memory of its requests. A reply from another node
-// has already crossed the network, so it is kept instead, within a limit.
+// has already crossed the network, and the events in a reply are already leased, so those replies are kept instead, within a limit.
 
 const (
 	// replyQueueBytes is how much of a lane's queue replies with sessions may fill. The rest is for log entries and short replies.
 	replyQueueBytes = wire.QueueSizeMax / 2
 	// backlogStallMax is how long a full queue may stand still.
 	backlogStallMax = 5 * time.Second
-	// keptBytesMax bounds the replies from other nodes in all backlogs. Further ones are refused as overload.
+	// keptBytesMax bounds the replies that are kept in all backlogs. Further ones are refused as overload.
 	keptBytesMax = 64 << 20
 )
 
@@ -36,7 +36,7 @@ type backlog struct {
 type postponed struct {
 	pendingRequest
 	replyBytes int
-	// kept is the reply to a forwarded request, or nil.
+	// kept is the reply, or nil if the request is to be served again.
 	kept *replica.Result
 }
 
@@ -76,7 +76,7 @@ func (all *backlogs) dropStalled(now time.Duration) {
 	}
 }
 
-// replyBytes returns about how many bytes the sessions and ids in a result take.
+// replyBytes returns about how many bytes the sessions, ids, events and messages in a result take.
 func replyBytes(r *replica.Result) (sizeBytes int) {
 	const attrBytes, headBytes = 20, 100
 	add := func(s *replica.Session) {
@@ -91,6 +91,16 @@ func replyBytes(r *replica.Result) (sizeBytes int) {
 	}
 	for _, id := range r.IDs {
 		sizeBytes += len(id)
+	}
+	if r.Consumed != nil {
+		for _, e := range r.Consumed.Events {
+			add(e.Record)
+		}
+	}
+	if r.Heard != nil {
+		for _, notice := range r.Heard.Notices {
+			sizeBytes += attrBytes + len(notice.Name) + len(notice.Data)
+		}
 	}
 	return sizeBytes
 }
@@ -116,7 +126,7 @@ func (n *Node) postpone(w *pendingRequest, r *replica.Result) bool {
 		return false
 	}
 	p := postponed{pendingRequest: *w, replyBytes: sizeBytes}
-	if p.resumed = true; w.forwardedTo != 0 {
+	if p.resumed = true; w.forwardedTo != 0 || w.repeatable == nil {
 		if all.keptBytes+sizeBytes > keptBytesMax {
 			n.refuseOverloaded(w, "too many large replies wait for their clients")
 			return true
@@ -151,7 +161,7 @@ func (s *connHandler) Written(c *wire.Conn) {
 		if n.requests.backlogs.count(&p, -1); p.kept != nil {
 			n.answer(&p.pendingRequest, p.kept)
 		} else {
-			n.serve(now, &p.pendingRequest, p.request)
+			n.serve(now, &p.pendingRequest, p.repeatable)
 		}
 	}
 	if n.dispatch(now); len(b.requests) == 0 {

@@ -62,3 +62,29 @@ func TestBurstOfLargeReadsIsSentOnce(t *testing.T) {
 		}
 	})
 }
+
+// Large commits arrive faster than the link to the backup carries them. They wait at the entrance, so no log entry is dropped and resent.
+func TestBurstOfLargeCommitsIsReplicatedOnce(t *testing.T) {
+	const commits, sizeBytes = 32, 800_000
+	runCluster(t, 2, nil, func(c *cluster) {
+		c.wait(5 * time.Second)
+		c.net.SetLatency(host(1), host(2), 20*time.Millisecond, 0)
+		cl := c.dial("10.0.1.1")
+		defer cl.Close()
+		changes := []replica.Change{{Name: "a", Value: bytes.Repeat([]byte("v"), sizeBytes)}}
+		before := c.net.Stats().Sent
+		var writers sync.WaitGroup
+		for i := range commits {
+			writers.Go(func() {
+				res, err := cl.Commit(c.t.Context(), &replica.Commit{Key: sessionKey(fmt.Sprint(i)), Create: true, Changes: changes})
+				if err != nil || res.Copies != 2 {
+					c.t.Errorf("commit %d: %d copies, %v", i, res.Copies, err)
+				}
+			})
+		}
+		writers.Wait()
+		if sent, most := c.net.Stats().Sent-before, uint64(2*commits*sizeBytes/1200*7/4); sent > most {
+			c.t.Errorf("%d packets were sent, want %d at most", sent, most)
+		}
+	})
+}

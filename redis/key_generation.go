@@ -24,7 +24,7 @@ type found struct {
 	name         name
 	generation   uint64
 	session      *replica.Session // nil: there is none
-	stamp        replica.Stamp    // of the session, or of the tombstone of one that has expired; zero: there is none
+	stamp        replica.Stamp    // stamp is that of the session or of its tombstone after expiry, and zero if there is neither.
 	omitted      int              // attributes that were not loaded
 	omittedBytes int              // omittedBytes is replica.Result.OmittedBytes.
 	lacksValues  bool             // lacksValues means that the text of a string, or the values of fields, were not loaded.
