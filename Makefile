@@ -28,7 +28,7 @@ GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.9.0
 # TOOLCHAIN=local uses the installed Go instead.
 TOOLCHAIN   ?= go1.27.3
 RELEASE_GO   = GOTOOLCHAIN=$(TOOLCHAIN) $(GO)
-# The profile that `make build` optimizes with: auto stands for cmd/sessnode/default.pgo, if `make pgo` has written it.
+# The profile that `make build` optimizes with: auto stands for cmd/sessnode/default.pgo, which `make pgo` writes.
 # PGO=off saves compiling every package once more.
 PGO         ?= auto
 # Another Helm may be named, as in HELM=/usr/local/bin/helm.
@@ -228,7 +228,7 @@ bench-site: bin/peers ## the first part of bench: 200,000 and 2,000,000 sessions
 	$(call peers_beside_release,-workloads $(SITE_WORKLOADS) -rounds 1 -out bin/bench-site.json $(ARGS))
 
 pgo: PGO = off
-pgo: bin/peers ## profile the nodes under the site workload, and write cmd/sessnode/default.pgo; two minutes on an idle machine
+pgo: bin/peers ## profile the nodes under the site workload, and write cmd/sessnode/default.pgo; three minutes on an idle machine
 	rm -rf bin/pgo
 	bin/peers -workloads site -modes remote,front -rounds 1 -warm 30s -span 8s -profiles bin/pgo
 	$(GO) tool pprof -proto -output cmd/sessnode/default.pgo bin/sessnode bin/pgo/*-node-*.pprof
