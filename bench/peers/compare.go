@@ -48,7 +48,7 @@ func parse(args []string) (o options, err error) {
 	flags.IntVar(&o.rounds, "rounds", 0, "`number` of rounds (default 5; with -quick 1)")
 	flags.DurationVar(&o.span, "span", 0, "how long a workload is measured for; twice that in the part site (default 4s; with -quick 1.5s)")
 	flags.DurationVar(&o.warm, "warm", 0, "time per Tomcat to start and warm up, in the part managers (default 40s; with -quick 6s);\n"+
-		"warm-up in the part site, two thirds of which is the nodes' slack (default 1m)")
+		"warm-up in the part site, which must exceed the nodes' slack for true figures (default 5m30s; with -quick 10s)")
 	flags.IntVar(&o.sessions, "sessions", 10_000, "`number` of sessions")
 	flags.IntVar(&o.siteSessions, "site-sessions", 0, "`number` of sessions in the part site; site-large has ten times that (default 200000)")
 	flags.StringVar(&o.out, "out", "", "`FILE` for all figures as JSON")

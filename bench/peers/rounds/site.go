@@ -17,6 +17,7 @@ const (
 	sitePool    = "site"
 	siteCallers = 64
 	siteShare   = 2       // times the plan's Span
+	siteTurns   = 6       // The measurement of a setup is divided into so many turns.
 	siteStep    = 200_000 // sessions that are created between two lines of progress
 	siteSample  = 5_000   // sessions that are verified after the last request; requests pick at random, so the first are a fair sample
 	// siteBytes is the memory that a session needs in any product: two copies, with overhead and headroom.
@@ -48,33 +49,33 @@ func SiteLabels() (labels []report.Label) {
 	return labels
 }
 
-// site measures many sessions that are each visited now and then. The large workloads get one round, because most of their time goes
-// into creating sessions.
+// site measures many sessions that are each visited now and then. Only the first workload gets more than one round, because most
+// of the time goes into creating sessions.
 func (p Plan) site(ctx context.Context, keep Keep) error {
-	type turn struct {
-		w siteWorkload
-		m siteMode
+	type match struct {
+		w     siteWorkload
+		modes []siteMode
 	}
-	var turns []turn
+	var matches []match
 	for _, w := range siteWorkloads() {
 		if !p.runsSite(w) {
 			continue
 		}
-		rounds := p.Rounds
-		if w.times > 1 {
-			rounds = 1
+		groups := slices.Repeat(siteGroups(p.siteModes()), p.Rounds)
+		if w.times > 1 || w.storage == stand.OnDisk { // These setups would take each other's memory or disk time.
+			groups = slices.Collect(slices.Chunk(p.siteModes(), 1))
 		}
-		for _, m := range slices.Repeat(p.siteModes(), rounds) {
-			turns = append(turns, turn{w, m})
+		for _, modes := range groups {
+			matches = append(matches, match{w, modes})
 		}
 	}
 	var errs []error
 	began := time.Now()
-	for i, t := range turns {
-		p.Say("%s, %d of %d, after %v: %s", t.w.Name, i+1, len(turns), time.Since(began).Round(time.Second), t.m.Text)
-		if err := p.siteOn(ctx, t.m, t.w, keep); err != nil {
+	for i, m := range matches {
+		p.Say("%s, %d of %d, after %v", m.w.Name, i+1, len(matches), time.Since(began).Round(time.Second))
+		if err := p.siteOn(ctx, m.modes, m.w, keep); err != nil {
 			p.Say("  ! %v", err)
-			errs = append(errs, fmt.Errorf("%s, %s: %w", t.w.Name, t.m.Name, err))
+			errs = append(errs, fmt.Errorf("%s: %w", m.w.Name, err))
 		}
 		if ctx.Err() != nil {
 			break
@@ -98,33 +99,60 @@ func (p Plan) runsSite(w siteWorkload) bool {
 	return true
 }
 
-// siteOn measures one workload on new servers.
-func (p Plan) siteOn(ctx context.Context, m siteMode, w siteWorkload, keep Keep) error {
-	if p.SiteWarm, m.variant.Slack = p.siteTimes(m, w); m.released {
-		p = p.ofRelease()
+// siteOn measures one workload on new servers for each mode. They run at the same time and get the load in turns, so that changes in the
+// machine's speed affect all alike.
+func (p Plan) siteOn(ctx context.Context, modes []siteMode, w siteWorkload, keep Keep) error {
+	sites, sessions := make([]*site, len(modes)), w.times*p.SiteSessions
+	for i, m := range modes {
+		p.Say("  starting %s", m.Text)
+		plan := p
+		if m.released {
+			plan = p.ofRelease()
+		}
+		s, end, err := plan.begin(ctx, productNamed(m.product), stand.Options{Storage: w.storage, Profiles: p.Profiles != "", Variant: m.variant})
+		defer end()
+		if sites[i] = s; err == nil {
+			err = s.fillSite(ctx, sessions)
+		}
+		if err == nil {
+			p.Say("  warming up %s for %v", m.Name, p.siteWarm(m))
+			_, err = s.siteTurn(ctx, p.siteWarm(m), "")
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", m.Name, err)
+		}
 	}
-	s, end, err := p.begin(ctx, productNamed(m.product), stand.Options{Storage: w.storage, Profiles: p.Profiles != "", Variant: m.variant})
-	defer end()
-	if err != nil {
-		return err
+	for turn := range siteTurns * len(modes) {
+		m, s := modes[turn%len(modes)], sites[turn%len(modes)]
+		f, err := s.siteTurn(ctx, siteShare*p.Span/siteTurns, "")
+		if err != nil {
+			return fmt.Errorf("%s: %w", m.Name, err)
+		}
+		f[report.Sessions], f[report.ResidentBytes] = float64(sessions), residentBytes(pids(s.stand.Processes()))/float64(2*sessions)
+		p.saySiteTurn(m.Name, f)
+		keep(m.Name, w.Name, f)
 	}
-	sessions := w.times * p.SiteSessions
-	if err := s.fillSite(ctx, sessions); err != nil {
-		return err
+	for i, s := range slices.Backward(sites) {
+		if err := errors.Join(s.profileSite(ctx, modes[i].Name+"-"+w.Name), s.verifySample(ctx)); err != nil {
+			return fmt.Errorf("%s: %w", modes[i].Name, err)
+		}
 	}
-	f, err := s.siteTurn(ctx, m.Name+"-"+w.Name)
-	if err != nil {
-		return err
+	return nil
+}
+
+func (p Plan) saySiteTurn(name string, f report.Figures) {
+	p.Say("  %-14s %6.0f/s  p99 %6.0f us  servers %5.1f us  all %5.1f us  %.0f failed  others %.2f cores",
+		name, f[report.Rate], f[report.P99], f[report.ServerCPU], f[report.CPU], f[report.Failed], f[report.Others])
+}
+
+// profileSite takes the CPU profiles that the plan asks for, in a turn of their own.
+func (s *site) profileSite(ctx context.Context, name string) error {
+	if _, canProfile := s.stand.(stand.Profiler); !canProfile || s.plan.Profiles == "" {
+		return nil
 	}
-	f[report.Sessions], f[report.ResidentBytes] = float64(sessions), residentBytes(pids(s.stand.Processes()))/float64(2*sessions)
-	p.Say("  %-14s %6.0f/s  p99 %6.0f us  servers %5.1f us  all %5.1f us  %5.0f bytes per copy  %.0f wrong  %.0f failed  others %.2f cores",
-		m.Name, f[report.Rate], f[report.P99], f[report.ServerCPU], f[report.CPU], f[report.ResidentBytes], f[report.Wrong],
-		f[report.Failed], f[report.Others])
-	keep(m.Name, w.Name, f)
-	if f[report.Wrong] > 0 {
-		return fmt.Errorf("%w to %.0f requests", load.ErrWrong, f[report.Wrong])
-	}
-	return s.verifySample(ctx)
+	f, err := s.siteTurn(ctx, siteShare*s.plan.Span, filepath.Join(s.plan.Profiles, name))
+	s.plan.saySiteTurn("profile "+name, f)
+	return err
 }
 
 // fillSite creates the sessions as fast as the product takes them.
@@ -143,20 +171,18 @@ func (s *site) fillSite(ctx context.Context, sessions int) error {
 	return s.generators.know(sitePool)
 }
 
-// siteTurn runs the load without a pause between warm-up and measurement, so that the work that requests leave for later counts.
-func (s *site) siteTurn(ctx context.Context, name string) (report.Figures, error) {
-	s.plan.Say("  warming up for %v", s.plan.SiteWarm.Round(time.Second))
-	job, span := load.Job{Kind: load.KindSite, Pool: sitePool, Turn: load.AtRandom}, siteShare*s.plan.Span
-	if s.plan.Profiles != "" {
-		job.Profile = filepath.Join(s.plan.Profiles, name)
-	}
-	counts, used, err := s.runProfiled(ctx, s.generators, siteCallers, job, s.plan.SiteWarm, span)
+// siteTurn runs the load for a while, and writes CPU profiles unless profile is empty.
+func (s *site) siteTurn(ctx context.Context, span time.Duration, profile string) (report.Figures, error) {
+	job := load.Job{Kind: load.KindSite, Pool: sitePool, Turn: load.AtRandom, Profile: profile}
+	counts, used, err := s.runProfiled(ctx, s.generators, siteCallers, job, 2*turnWarm, span)
 	for _, fault := range counts.Faults {
 		s.plan.Say("  ! %s", fault)
 	}
 	f := figures(counts, used, len(s.generators.lines))
 	f[report.ServerCPU] = used.servers * 1e6 / max(1, float64(counts.Requests))
-	delete(f, report.Allocs)
+	if delete(f, report.Allocs); f[report.Wrong] > 0 {
+		err = errors.Join(err, fmt.Errorf("%w to %.0f requests", load.ErrWrong, f[report.Wrong]))
+	}
 	return f, errors.Join(err, s.stand.Processes().Died())
 }
 

@@ -6,7 +6,6 @@ import (
 
 	"github.com/sessnode/sessnode/bench/peers/report"
 	"github.com/sessnode/sessnode/bench/peers/stand"
-	"github.com/sessnode/sessnode/replica"
 )
 
 // siteMode is a setup that PartSite measures.
@@ -38,7 +37,7 @@ func siteModes() []siteMode {
 		before.Label, before.released = m.OfRelease(), true
 		all = append(all, before, m)
 	}
-	return append(all, mode("front-getex", "front", "sessnode, Redis API with GETEX", stand.Variant{SessionRule: true, GetEx: true}))
+	return all
 }
 
 // SiteModeLabels returns the setups of PartSite.
@@ -59,16 +58,29 @@ func (p Plan) siteModes() []siteMode {
 // baselineWarm is the longest warm-up of a setup without slack. It lets nodes pack new sessions, and fills the clients' caches.
 const baselineWarm = 10 * time.Second
 
-// siteTimes returns how long a setup is loaded before it is measured, and the slack of its nodes. A session that was just written is
-// cheaper to read, so the slack must run out during the warm-up.
-func (p Plan) siteTimes(m siteMode, w siteWorkload) (warm, slack time.Duration) {
-	if m.released || m.product == "redis" || m.product == "valkey" {
-		return min(p.SiteWarm, baselineWarm), 0
-	}
-	return p.siteSlack(w.times) * 3 / 2, p.siteSlack(w.times)
+func (m siteMode) isBaseline() bool {
+	return m.released || m.product == "redis" || m.product == "valkey"
 }
 
-// siteSlack returns the slack for so many times the plan's sessions. It grows with them, as the time between a session's requests does.
-func (p Plan) siteSlack(times int) time.Duration {
-	return min(time.Duration(times)*p.SiteWarm*2/3, replica.AccessSlackMax).Round(time.Millisecond)
+// siteGroups divides setups into those that are measured together: each one of this build, with the baselines before it.
+func siteGroups(modes []siteMode) (groups [][]siteMode) {
+	first := 0
+	for i, m := range modes {
+		if !m.isBaseline() || i == len(modes)-1 {
+			groups, first = append(groups, modes[first:i+1]), i+1
+		}
+	}
+	return groups
+}
+
+// siteWarm returns how long a setup is loaded before it is measured. A session that was just written is cheaper to read, so the slack must
+// run out during the warm-up. An access through the Go client is replicated after half of the slack.
+func (p Plan) siteWarm(m siteMode) time.Duration {
+	switch {
+	case m.isBaseline():
+		return min(p.SiteWarm, baselineWarm)
+	case m.product == "remote":
+		return p.SiteWarm / 2
+	}
+	return p.SiteWarm
 }

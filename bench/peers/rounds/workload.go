@@ -136,9 +136,8 @@ func (p Plan) compared() (modes []Mode) {
 	return modes
 }
 
-// siteWarm gives the nodes a slack of 40 s; see siteTimes. At 50,000 requests a second, a session is then used ten times within the slack,
-// as it is on a site with the default slack and a click every 30 s.
-const siteWarm = time.Minute
+// siteWarm exceeds the nodes' default slack of five minutes.
+const siteWarm = 330 * time.Second
 
 // Full returns the plan for published figures.
 func Full() Plan {
@@ -152,7 +151,7 @@ func Full() Plan {
 func Quick() Plan {
 	return Plan{
 		Rounds: 1, Warm: 300 * time.Millisecond, Span: 1500 * time.Millisecond, FirstWarm: 2 * time.Second, TomcatWarm: 6 * time.Second,
-		Sessions: 10_000, SiteSessions: 200_000, SiteWarm: siteWarm,
+		Sessions: 10_000, SiteSessions: 200_000, SiteWarm: baselineWarm,
 	}
 }
 
@@ -160,9 +159,8 @@ func Quick() Plan {
 func (p Plan) String() string {
 	var texts []string
 	if slices.Contains(p.Parts, PartSite) {
-		texts = append(texts, fmt.Sprintf("site: %d rounds (one with ten times the sessions) of %v, after %v of the same load, or for this "+
-			"build after 1.5 times its slack, which is %v (%v with ten times the sessions)",
-			p.Rounds, siteShare*p.Span, min(p.SiteWarm, baselineWarm), p.siteSlack(1), p.siteSlack(10)))
+		texts = append(texts, fmt.Sprintf("site: %d rounds of %v in %d turns, after %v of the same load (half of that for the Go client, and %v "+
+			"for the baselines)", p.Rounds, siteShare*p.Span, siteTurns, p.SiteWarm, min(p.SiteWarm, baselineWarm)))
 	}
 	if slices.ContainsFunc(p.Parts, func(part string) bool { return part != PartSite && part != PartManagers }) {
 		texts = append(texts, p.describeRounds())

@@ -33,9 +33,6 @@ func newSessnode(opt Options, embedded bool) (*sessnode, error) {
 	if opt.Lease != 0 {
 		flags = append(flags, "-lease", opt.Lease.String())
 	}
-	if opt.Slack != 0 {
-		flags = append(flags, "-limits", "slack="+opt.Slack.String())
-	}
 	c, err := localcluster.New(localcluster.Config{
 		Names: localcluster.Names(cmp.Or(opt.Nodes, 3)), Dir: opt.Dir, Binary: opt.Sessnode, Flags: flags, Discs: opt.Storage == OnDisk,
 	})

@@ -27,8 +27,6 @@ type Options struct {
 
 // Variant holds the options in which the setups of the site workloads differ.
 type Variant struct {
-	// Slack is the nodes' -limits slack; zero means their default.
-	Slack time.Duration
 	// SessionRule puts the generators' Redis keys under a session rule, as those of a session library are.
 	SessionRule bool
 	// Proxy gives each generator a sessnode proxy.
