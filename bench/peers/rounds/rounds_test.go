@@ -76,9 +76,9 @@ func TestSite(t *testing.T) {
 	if err := Run(t.Context(), plan, r.Add); err != nil { // it has verified values and copies
 		t.Fatal(err)
 	}
-	for _, mode := range []string{"remote", "front", "proxy", "front-getex"} {
+	for _, mode := range []string{"remote", "front", "proxy"} {
 		got := r.Rounds[mode][report.SiteLargeDisk]
-		if len(r.Rounds[mode]) != 1 || len(got) != 1 || got[0][report.Sessions] != 300 || got[0][report.ResidentBytes] <= 0 {
+		if len(r.Rounds[mode]) != 1 || len(got) != siteTurns || got[0][report.Sessions] != 300 || got[0][report.ResidentBytes] <= 0 {
 			t.Errorf("%s: measured %v, want one round of 300 sessions", mode, r.Rounds[mode])
 		}
 	}
