@@ -43,6 +43,8 @@ type Config struct {
 	// MinMembers is how many members, this one included, the node must see alive to accept commits other than logouts, and to
 	// restart lost slots as empty; 0: any number.
 	MinMembers int
+	// MinMembersUntilRoster means that MinMembers is only an estimate of a majority. It ends once majorities are counted over the voters.
+	MinMembersUntilRoster bool
 	// Guard makes operations linearizable through network partitions, once all members have it; see [Core.SetMixed].
 	Guard bool
 	// Remembered lists the names of the members that the node knew in its last run. With Guard it does not bootstrap a cluster

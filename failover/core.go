@@ -33,6 +33,8 @@ type Core struct {
 	fencing   fencing
 	elections map[uint64]*election // by id
 	clocks    clocks
+	time      timekeeper
+	doubts    doubts
 	deferred  deferred
 	prefetch  prefetch
 
@@ -119,9 +121,15 @@ func (c *Core) SetHome(preferred *ring.Table) {
 
 // Tick runs the timers that are due. Call it at the time that Next returns. A long pause between two calls counts as a stall.
 func (c *Core) Tick(now replica.Instant, fx *replica.Effects) {
+	machine := now
+	if c.cluster != 0 {
+		c.keepTime(machine, fx)
+	}
+	now = c.beginStep(machine)
 	c.schedule.steppedAt = now.Mono
 	c.sendLateAcks(fx)
 	if c.stalled(now) {
+		c.doubtAfterStall(now)
 		c.resetAfterStall(now)
 	}
 	c.schedule.tickedAt, c.schedule.repeatsAt = now.Mono, never
@@ -133,6 +141,7 @@ func (c *Core) Tick(now replica.Instant, fx *replica.Effects) {
 		return
 	}
 	c.tickMissing(now)
+	c.tickDoubt(now, fx)
 	if c.shared.Store != nil {
 		c.memory.Age(now)
 		c.shared.Store.Update(now)
@@ -140,7 +149,7 @@ func (c *Core) Tick(now replica.Instant, fx *replica.Effects) {
 	scan := now.Mono-c.schedule.scannedAt >= scanEvery
 	if scan {
 		c.latency.sample(now)
-		c.judgeClock(now, fx) // before the heartbeats: they tell members whether this node may be handed slots
+		c.judgeClock(machine, fx) // before the heartbeats: they tell members whether this node may be handed slots
 	}
 	c.chooseWatched(now)
 	c.sendHeartbeats(now, fx)
@@ -165,6 +174,7 @@ func (c *Core) Tick(now replica.Instant, fx *replica.Effects) {
 // Receive handles a message from a member. It ignores messages about slots out of range, because the codec does not know the
 // number of slots.
 func (c *Core) Receive(now replica.Instant, from replica.Boot, m replica.Message, fx *replica.Effects) {
+	now = c.beginStep(now)
 	c.schedule.steppedAt = now.Mono
 	c.noteHeard(now, from)
 	switch m := m.(type) {

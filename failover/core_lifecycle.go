@@ -20,7 +20,7 @@ func (c *Core) Belong(now replica.Instant, cluster uint64) {
 	if c.cluster != 0 {
 		return
 	}
-	c.cluster, c.lifecycle.joinedAt = cluster, now.Mono
+	c.cluster, c.lifecycle.joinedAt, c.time.offset = cluster, now.Mono, clockOffset(now)
 	for _, p := range c.peers {
 		p.heardAt = now.Mono // members are silent while they belong to no cluster
 	}

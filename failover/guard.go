@@ -46,6 +46,14 @@ func (c *Core) guardActive() bool {
 	return c.cfg.Guard && !g.isMixed && (g.roster.version != 0 || !g.wasMixed)
 }
 
+// MinMembers returns Config.MinMembers while that applies, and otherwise zero.
+func (c *Core) MinMembers() int {
+	if c.cfg.MinMembersUntilRoster && c.guardActive() && c.guard.roster.version != 0 {
+		return 0
+	}
+	return c.cfg.MinMembers
+}
+
 // hasMajority reports whether this node is a voter, and holds leases of a quorum.
 func (c *Core) hasMajority(now replica.Instant) bool {
 	g := &c.guard

@@ -31,11 +31,10 @@ const clockHold = 500 * time.Millisecond
 
 // clocks is the state of the clock check.
 type clocks struct {
-	state         ClockState
-	ahead         time.Duration // the last result of compareClocks
-	majority      time.Duration // the clock that most members agree on, as a clockOffset
-	majorityKnown bool
-	changeSince   time.Duration // Instant.Mono since which another state is due; zero: none is
+	state       ClockState
+	ahead       time.Duration // the last result of compareClocks
+	changeSince time.Duration // Instant.Mono since which another state is due; zero: none is
+	readings    []reading     // readings is the memory of recentReadings.
 }
 
 // reading is a sample of a peer's wall clock, from a heartbeat reply. It is relative to this node's monotonic clock, so it
@@ -44,6 +43,14 @@ type reading struct {
 	offset    time.Duration // the peer's wall clock minus this node's Instant.Mono
 	roundTrip time.Duration // up to half of it may be error
 	readAt    time.Duration // Instant.Mono of the reply; zero: there was none
+
+	machineAhead time.Duration // machineAhead is how far that clock is ahead of the time that the peer uses.
+	isConfirmed  bool          // isConfirmed is the peer's timekeeper.isConfirmed.
+}
+
+// shows reports whether the clock may be within skew of a clockOffset.
+func (r reading) shows(offset, skew time.Duration) bool {
+	return (r.offset - offset).Abs() <= skew+r.roundTrip/2
 }
 
 // clockOffset returns the wall clock minus the monotonic clock, comparable with reading.offset.
@@ -51,26 +58,42 @@ func clockOffset(now replica.Instant) time.Duration {
 	return time.Duration(now.Wall)*time.Millisecond - now.Mono
 }
 
-// readClock records the clock sample in a heartbeat reply, unless the current sample is recent and had a shorter round trip.
+// readClock records the clock sample in a heartbeat reply, unless a recent sample says the same and had a shorter round trip.
 // A reply that took longer than a lease is too imprecise.
 func (c *Core) readClock(now replica.Instant, p *peer, m *replica.HeartbeatReply) {
 	trip := now.Mono - m.Sent
-	if m.Wall == 0 || trip < 0 || trip > c.cfg.Lease ||
-		p.clock.reading.readAt != 0 && p.clock.reading.roundTrip < trip && now.Mono-p.clock.reading.readAt < c.cfg.suspectAfter() {
+	if m.Wall == 0 { // The first release tells no time, so it cannot contradict this node's.
+		c.time.isConfirmed = true
 		return
 	}
-	clock := clockOffset(replica.Instant{Mono: now.Mono, Wall: m.Wall}) + trip/2
-	p.clock.reading = reading{offset: clock, roundTrip: trip, readAt: now.Mono}
+	if trip < 0 || trip > c.cfg.Lease {
+		return
+	}
+	next, last := reading{offset: clockOffset(replica.Instant{Mono: now.Mono, Wall: m.Wall}) + trip/2, roundTrip: trip, readAt: now.Mono}, &p.clock.reading
+	if last.readAt == 0 || last.roundTrip >= trip || now.Mono-last.readAt >= c.cfg.suspectAfter() || !next.shows(last.offset, c.cfg.Limits.ClockSkewMax) {
+		*last = next
+	}
+	last.machineAhead, last.isConfirmed = time.Duration(m.WallAheadMillis)*time.Millisecond, m.TimeConfirmed
+}
+
+// recentReadings returns the samples of the live members' clocks that still count. The result is valid until the next call.
+func (c *Core) recentReadings(now replica.Instant) []reading {
+	all := slices.Grow(c.clocks.readings[:0], len(c.alive)+1)
+	for _, b := range c.alive {
+		if r := c.peers[b].clock.reading; r.readAt != 0 && now.Mono-r.readAt <= 2*c.cfg.suspectAfter() {
+			all = append(all, r)
+		}
+	}
+	c.clocks.readings = all
+	return all
 }
 
 // compareClocks returns how far this node's clock is ahead of the one that most members agree on, this node's vote
 // included. Without a majority it returns the distance to the clock that differs most, and false.
 func (c *Core) compareClocks(now replica.Instant) (ahead time.Duration, agreed bool) {
 	all := []time.Duration{0}
-	for _, b := range c.alive {
-		if r := c.peers[b].clock.reading; r.readAt != 0 && now.Mono-r.readAt <= 2*c.cfg.suspectAfter() {
-			all = append(all, clockOffset(now)-r.offset)
-		}
+	for _, r := range c.recentReadings(now) {
+		all = append(all, clockOffset(now)-r.offset)
 	}
 	return mostAgree(all, c.cfg.Limits.ClockSkewMax)
 }
@@ -113,11 +136,6 @@ func (c *Core) judgeClock(now replica.Instant, fx *replica.Effects) {
 		want = ClockDisputed
 	}
 	k.ahead = ahead
-	if agreed {
-		k.majority, k.majorityKnown = clockOffset(now)-ahead, true
-	} else if want != ClockOff { // without a majority, the last majority's verdict stays
-		k.majorityKnown = false
-	}
 	switch {
 	case want == k.state:
 		k.changeSince = 0
@@ -137,22 +155,6 @@ func (c *Core) judgeClock(now replica.Instant, fx *replica.Effects) {
 // agree on, or without a majority of the one that differs most; negative: behind.
 func (c *Core) ClockState() (state ClockState, ahead time.Duration) {
 	return c.clocks.state, c.clocks.ahead
-}
-
-// ClockError is how far this node's wall-clock time is ahead of the one that most members agree on; zero if that is within
-// the allowed skew. It changes as soon as the clock is set, while ClockState waits until the difference lasts.
-func (c *Core) ClockError(now replica.Instant) time.Duration {
-	ahead := clockOffset(now) - c.clocks.majority
-	if !c.clocks.majorityKnown || ahead.Abs() <= c.cfg.Limits.ClockSkewMax {
-		return 0
-	}
-	return ahead
-}
-
-// misjudgesDeadline reports whether this node would refuse a request for its deadline only because its own clock is
-// wrong.
-func (c *Core) misjudgesDeadline(now replica.Instant, m *replica.Request) bool {
-	return c.ClockError(now) != 0 && (m.Late(now, &c.cfg.Limits) || m.Early(now, &c.cfg.Limits))
 }
 
 // ClockOff reports whether a member says that its clock is off, so that it leads no slot.

@@ -108,9 +108,11 @@ func (c *Core) receiveHeartbeat(now replica.Instant, from replica.Boot, m *repli
 		p.lease.grantedAt = now.Mono
 	}
 	c.noteClock(now, p, m.ClockOff)
-	fx.Send = append(fx.Send, replica.Envelope{
-		To: from, Msg: &replica.HeartbeatReply{Sent: m.Sent, Digest: c.claims.digest, Granted: grant, Wall: now.Wall, Led: c.claims.led[from]}, Unsure: !m.Repeated,
-	})
+	aheadMillis := c.time.machineAhead.Milliseconds()
+	fx.Send = append(fx.Send, replica.Envelope{To: from, Unsure: !m.Repeated, Msg: &replica.HeartbeatReply{
+		Sent: m.Sent, Digest: c.claims.digest, Granted: grant, Led: c.claims.led[from],
+		Wall: now.Wall + aheadMillis, WallAheadMillis: aheadMillis, TimeConfirmed: c.time.isConfirmed,
+	}})
 	if p.alive && p.watchMode == asked && now.Mono-p.heartbeats.sentAt >= c.cfg.heartbeatEvery()/2 {
 		c.sendFirst(now, from, c.newHeartbeat(now), fx)
 		c.planRepeats(now)
@@ -134,6 +136,9 @@ func (c *Core) receiveHeartbeatReply(now replica.Instant, from replica.Boot, m *
 	c.readClock(now, p, m)
 	p.lease.hardToRenew = m.Led == 0 && c.claims.led[c.Self()] != 0
 	current := m.Led == c.claims.led[c.Self()] || m.Digest == c.claims.digest || c.holdsLeaseFrom(now, from)
+	if current && m.Sent >= c.lifecycle.stalledAt {
+		delete(c.doubts.unheard, from)
+	}
 	switch {
 	case m.Granted && m.Sent <= now.Mono && current:
 		p.lease.heldFrom = max(p.lease.heldFrom, m.Sent)

@@ -155,7 +155,7 @@ func (c *Core) claimAction(v view, gone func(replica.Boot) bool) action {
 		if c.mayRevive(v) {
 			return action{slot: v.slot, purpose: revive}
 		}
-	case v.lostFor > c.waitForStores(v.claim) && c.aliveMembers() >= c.cfg.MinMembers && (v.prefersSelf && c.takesSlots() || v.claim.Holds(c.Self())):
+	case v.lostFor > c.waitForStores(v.claim) && c.aliveMembers() >= c.MinMembers() && (v.prefersSelf && c.takesSlots() || v.claim.Holds(c.Self())):
 		return action{slot: v.slot, purpose: claimLost}
 	}
 	return action{}

@@ -120,7 +120,7 @@ func (c *Core) Restore(now replica.Instant, slot uint32, sessions []*replica.Ses
 		s.stored.state = storeKept
 		return
 	}
-	s.data.Restore(now, sessions, at, requests)
+	s.data.Restore(c.Time(now), sessions, at, requests)
 	if last {
 		s.stored.state = storeKept
 		s.data.Restored(*s.data.StoredCopy(), s.claim)
@@ -180,13 +180,14 @@ func (c *Core) recovering(now replica.Instant) string {
 // Saved reports that the store has written this save and all before it.
 func (c *Core) Saved(now replica.Instant, m *replica.Save, fx *replica.Effects) {
 	c.schedule.wake(m.Slot)
-	c.slots[m.Slot].data.Saved(now, m, fx)
+	c.slots[m.Slot].data.Saved(c.Time(now), m, fx)
 	c.retryLater(m.Slot)
 }
 
 // Warm delivers the version of a cold session that Effects.Wanted asked for; nil if the store cannot read it. It returns
 // false if the session's values are lost on this node.
 func (c *Core) Warm(now replica.Instant, w replica.Wanted, stored *replica.Session, fx *replica.Effects) bool {
+	now = c.beginStep(now)
 	c.schedule.wake(w.Slot)
 	ok := c.slots[w.Slot].data.Warm(now, w, stored, fx)
 	c.retryLater(w.Slot)

@@ -11,6 +11,7 @@ import (
 // names another node, or asks the client to retry. The slot is the request's and must be in range; t identifies the
 // request in the effects.
 func (c *Core) Request(now replica.Instant, slot uint32, t replica.Token, m *replica.Request, fx *replica.Effects) {
+	m, now = c.inOwnTime(now, m), c.beginStep(now)
 	if m.Lock != nil { // its wait or lease may be short
 		c.schedule.wake(slot)
 	} else if l := m.List; l == nil || l.Listen == nil && (l.Consume == nil || l.Consume.Reports()) { // idle consumers and listeners keep the node idle
@@ -27,9 +28,6 @@ func (c *Core) request(now replica.Instant, slot uint32, q request, fx *replica.
 	}
 	if d := c.slots[slot].data; st == replica.StatusOK && (c.belowMinMembers(q, &why) || q.List != nil && q.List.ReadsSessions() && d.Reuniting() || d.MayBeAnswered(q.Request, q.head, fx)) {
 		st = replica.StatusUnavailable
-	}
-	if st == replica.StatusOK && c.misjudgesDeadline(now, q.Request) { // another member will lead the slot soon
-		st, why = replica.StatusUnavailable, "the node's clock is off"
 	}
 	if st != replica.StatusOK {
 		if refusal := c.Refusal(now, slot); refusal != "" {
@@ -61,7 +59,7 @@ func (c *Core) request(now replica.Instant, slot uint32, q request, fx *replica.
 // A logout is never refused for that.
 func (c *Core) belowMinMembers(q request, why *string) bool {
 	changes := q.Commit != nil && !q.Commit.Destroy || q.Lock != nil
-	if !changes || c.aliveMembers() >= c.cfg.MinMembers {
+	if !changes || c.aliveMembers() >= c.MinMembers() {
 		return false
 	}
 	*why = fmt.Sprintf("guard: %d members are alive, %d are needed", c.aliveMembers(), c.cfg.MinMembers)
@@ -73,7 +71,7 @@ func (c *Core) belowMinMembers(q request, why *string) bool {
 func (c *Core) Disown(now replica.Instant, owner uint64, fx *replica.Effects) {
 	for i := range c.slots {
 		s := &c.slots[i]
-		s.data.Disown(now, owner, fx)
+		s.data.Disown(c.Time(now), owner, fx)
 		s.waiting = slices.DeleteFunc(s.waiting, func(q request) bool {
 			gone := q.Lock != nil && q.Lock.Owner == owner && !q.Lock.Release
 			if gone {

@@ -13,6 +13,8 @@ type faultState struct {
 	counts map[string]int // by name
 	deaths []time.Duration
 	endAt  time.Duration // when all faults so far are over
+	// areOfHosts means that only clocks jump and processes pause. Then nothing may expire early, even if the cluster has had two sides.
+	areOfHosts bool
 }
 
 // countFault counts a fault.

@@ -11,6 +11,8 @@ type sideClient struct {
 	client
 	nodes []string
 	last  map[string]write // the last acknowledged write, by session and attribute
+
+	clockAhead time.Duration // clockAhead shifts the deadlines of setTTL's requests.
 }
 
 type write struct {

@@ -148,11 +148,11 @@ func (w *world) checkAge(n *simNode, key replica.Key, s *idleSession) {
 // checkExpired fails if a session expires early or twice.
 func (w *world) checkExpired(n *simNode, e replica.Event) {
 	s := w.check.idle[e.Key]
-	if s == nil || !w.check.intact(e.Slot) {
+	if s == nil || !w.check.intact(e.Slot) && !w.faults.areOfHosts {
 		return
 	}
 	w.checkAge(n, e.Key, s)
-	if s.expired++; s.expired > 1 && w.faults.counts["split"] == 0 {
+	if s.expired++; s.expired > 1 && w.check.intact(e.Slot) && w.faults.counts["split"] == 0 {
 		w.fail("%s expires again, on %s", e.Key.ID, n.name)
 	}
 }

@@ -55,14 +55,14 @@ func (s *Slot) handleDue(now Instant, r *record, fx *Effects) {
 			return
 		}
 		s.upkeep.expiry.schedule(r, max(v.forgetAt(now), now.Mono+dueRetryAfter))
-	case s.role == Primary && !s.primary.surrendered && (s.isVersionExpired(now, r, v) || s.isObsolete(now, v)) && !s.isLogFull():
+	case s.role == Primary && !s.primary.surrendered && (s.hasSurelyExpired(now, r, v) || s.isObsolete(now, v)) && !s.isLogFull():
 		if s.expiryAwaitsContents(now, r, fx) {
 			s.upkeep.expiry.schedule(r, now.Mono+upkeepEvery/2)
 			return
 		}
 		s.unpack(r)
 		s.expire(now, r, fx) // schedules the ended version
-	case s.role == Holder && now.Mono >= now.at(v.Settings.Deadline+max(s.graceMillis(), s.reportableMillis(v.Key))):
+	case s.role == Holder && s.knowsTime() && now.Mono >= now.at(v.Settings.Deadline+max(s.graceMillis(), s.reportableMillis(v.Key))):
 		s.forget(r) // no primary would merge it any more
 	default:
 		due := s.dueAt(now, r, v)

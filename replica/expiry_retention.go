@@ -35,6 +35,8 @@ func (s *Slot) isRetained(v *Session) bool {
 // retains is isRetained for the fields of a compact tombstone.
 func (s *Slot) retains(ending Ending, brief bool, stamp Stamp) bool {
 	switch ageMillis := s.cfg.Clock.now.Wall - stamp.Wall(); {
+	case !s.knowsTime():
+		return true
 	case !s.awaitsOldCopies():
 		return false
 	case ending == LoggedOut:

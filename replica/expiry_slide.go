@@ -34,7 +34,7 @@ func (set *Settings) mergeSlide(other *Settings) {
 // deadline returns the wall-clock time at which a version ends. A primary assumes that a TTL was restarted just before it took over.
 func (s *Slot) deadline(v *Session) int64 {
 	set := &v.Settings
-	return max(set.knownDeadline(), min(set.Deadline, s.primary.inheritedAt.Wall+int64(set.Slide.TTLMillis)))
+	return s.afterSkips(max(set.knownDeadline(), min(set.Deadline, s.primary.inheritedAt.Wall+int64(set.Slide.TTLMillis))), v)
 }
 
 // addSlack turns the fixed deadline that a commit has just set from a TTL into one that can slide.

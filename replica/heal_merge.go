@@ -134,6 +134,11 @@ func (s *Slot) Reuniting() bool {
 	return slices.ContainsFunc(s.primary.inboundOffers, func(o *inboundOffer) bool { return !o.fromBackup })
 }
 
+// awaitsOfferOf reports whether a stale replica's offer has not reached a key yet.
+func (s *Slot) awaitsOfferOf(key Key) bool {
+	return slices.ContainsFunc(s.primary.inboundOffers, func(o *inboundOffer) bool { return !o.fromBackup && key.compare(o.mergedTo) > 0 })
+}
+
 // repairing reports whether a backup that differs is being repaired.
 func (s *Slot) repairing() bool {
 	return len(s.primary.heldChunks) > 0 || slices.ContainsFunc(s.primary.inboundOffers, func(o *inboundOffer) bool { return o.fromBackup && s.claim.Holds(o.from) })
@@ -217,7 +222,7 @@ func (s *Slot) mergeOffered(now Instant, o *inboundOffer, parts []Part, requests
 func (s *Slot) mergeSession(now Instant, o *inboundOffer, p *Part, fx *Effects) bool {
 	offer := p.Session
 	if offer.ended() && offer.Until <= now.Wall && !s.isRetained(offer) || !offer.ended() && offer.Settings.Deadline <= now.Wall && !offer.isDeletion() &&
-		!s.owesExpiry(now, o, offer) {
+		s.knowsTime() && !s.owesExpiry(now, o, offer) {
 		return false
 	}
 	s.cfg.Clock.Observe(offer.Touched)

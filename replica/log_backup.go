@@ -158,7 +158,7 @@ func (s *Slot) apply(now Instant, e Entry) {
 		item.versions = nil // incomplete until the rest of the snapshot has come
 	}
 	s.rememberRequests(&e, records, over)
-	s.requests.sweepBatch(now.Wall, s.exclusion.last(now), &s.cfg.Limits)
+	s.forgetSomeRequests(now)
 	item.recordRoom[0] = nil
 	s.tail.append(item)
 	if e.logsOut() || e.Disc {

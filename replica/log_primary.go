@@ -55,7 +55,7 @@ func (s *Slot) append(now Instant, item *logEntry, fx *Effects) {
 		s.schedule(now, r, p)
 	}
 	s.rememberRequests(&item.entry, item.records, over)
-	s.requests.sweepBatch(now.Wall, s.exclusion.last(now), &s.cfg.Limits)
+	s.forgetSomeRequests(now)
 	s.tail.append(item)
 	if item.waitsForStores = len(item.waiters) > 0 && s.waitsForStores(&item.entry); item.waitsForStores && s.cfg.Store != nil && !s.cfg.Store.Late {
 		s.saving.urgent = true

@@ -88,6 +88,11 @@ type HeartbeatReply struct {
 	Granted bool
 	Wall    int64  // Instant.Wall of the replier; zero from earlier versions
 	Led     uint64 // digest of the claims by which the receiver is primary, as the replier knows them; zero from earlier versions
+
+	// WallAheadMillis is how far Wall, which is the machine's clock, is ahead of the time that the replier uses.
+	WallAheadMillis int64
+	// TimeConfirmed means that a node that has just started may take the replier's time.
+	TimeConfirmed bool
 }
 
 // AskedSlot is a slot that the candidate wants to claim, above the claim Known.

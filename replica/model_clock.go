@@ -71,6 +71,11 @@ type Clock struct {
 	Boot Boot
 	last uint64  // Invariant: every timestamp issued or observed has Clock <= last.
 	now  Instant // of the last step that any of the node's slots has made
+
+	// These fields record the latest corrections of the wall clock; see Change.
+	keepsRequestsUntil time.Duration
+	skipCount          int
+	skips              [skipsMax]skip
 }
 
 // Next issues a timestamp later than every one issued or observed before.

@@ -329,7 +329,7 @@ func (s *Slot) destroyed(now Instant, base *Session, c *Commit, stamp Stamp) *Se
 func (s *Slot) tombstone(now Instant, base *Session, key Key, stamp Stamp) *Session {
 	v := &Session{Key: key, Stamp: stamp, Touched: stamp, Ending: LoggedOut}
 	if live(base) {
-		v.Until = s.tombstoneUntil(now, base.span())
+		v.Until = s.tombstoneUntil(now, max(base.span(), base.Settings.Deadline-now.Wall)) // A timestamp that is ahead shortens the span.
 	} else {
 		v.Until = s.unknownUntil(now)
 	}

@@ -22,6 +22,10 @@ type Config struct {
 	SharedSlack time.Duration
 	// FixedDeadlines is set while a member does not know [Slide], and would report a sliding deadline as later than it is.
 	FixedDeadlines bool
+
+	doubt Doubt
+	// doubtSince is the lowest Stamp.Clock that this node can have issued during the current doubt.
+	doubtSince uint64
 }
 
 // Members answers questions about the cluster's incarnations.

@@ -106,7 +106,7 @@ func (s *Slot) doUpkeep(now Instant, fx *Effects) bool {
 	if s.SaveDue(now) && !s.saveInTurn(now, fx) {
 		return false
 	}
-	if !s.packUnused(now.Mono) || !s.requests.sweep(now.Wall, s.exclusion.last(now), &s.cfg.Limits, u) {
+	if !s.packUnused(now.Mono) || s.mayForgetRequests(now) && !s.requests.sweep(now.Wall, s.exclusion.last(now), &s.cfg.Limits, u) {
 		return false
 	}
 	s.coolUnused(now)

@@ -12,9 +12,12 @@ func appendControl(b []byte, m replica.Message) []byte {
 		return append(b, bitIf(m.ClockOff, heartbeatClockOff)|bitIf(m.Repeated, heartbeatRepeated))
 	case *replica.HeartbeatReply:
 		b = appendFixed64(appendDuration(b, m.Sent), m.Digest)
-		b = append(b, bitIf(m.Granted, heartbeatGranted))
-		if b = appendInt64(b, m.Wall); m.Led != 0 {
+		b = append(b, bitIf(m.Granted, heartbeatGranted)|bitIf(m.TimeConfirmed, heartbeatTimeConfirmed))
+		if b = appendInt64(b, m.Wall); m.Led != 0 || m.WallAheadMillis != 0 {
 			b = appendFixed64(b, m.Led)
+		}
+		if m.WallAheadMillis != 0 {
+			b = appendFixed64(b, uint64(m.WallAheadMillis))
 		}
 		return b
 	case *replica.Claims:
@@ -88,13 +91,14 @@ func readControl(r *reader, frameType uint64) replica.Message {
 }
 
 const (
-	heartbeatClockOff = 1 << 0
-	heartbeatRepeated = 1 << 1
-	heartbeatGranted  = 1 << 0
-	voteGranted       = 1 << 0
+	heartbeatClockOff      = 1 << 0
+	heartbeatRepeated      = 1 << 1
+	heartbeatGranted       = 1 << 0
+	heartbeatTimeConfirmed = 1 << 1
+	voteGranted            = 1 << 0
 )
 
-// Older versions omit the last field of Heartbeat, Vote and Hello, and the last two of HeartbeatReply.
+// Older versions omit the last field of Heartbeat, Vote and Hello, and the last three of HeartbeatReply.
 
 func readHeartbeat(r *reader) *replica.Heartbeat {
 	m := &replica.Heartbeat{Sent: r.duration("sent"), Digest: r.fixed64("digest")}
@@ -106,16 +110,17 @@ func readHeartbeat(r *reader) *replica.Heartbeat {
 }
 
 func readHeartbeatReply(r *reader) *replica.HeartbeatReply {
-	m := &replica.HeartbeatReply{
-		Sent:    r.duration("sent"),
-		Digest:  r.fixed64("digest"),
-		Granted: r.byte("flags")&heartbeatGranted != 0,
-	}
+	m := &replica.HeartbeatReply{Sent: r.duration("sent"), Digest: r.fixed64("digest")}
+	flags := r.byte("flags")
+	m.Granted, m.TimeConfirmed = flags&heartbeatGranted != 0, flags&heartbeatTimeConfirmed != 0
 	if r.more() {
 		m.Wall = r.int64("wall clock")
 	}
 	if r.more() {
 		m.Led = r.fixed64("led")
+	}
+	if r.more() {
+		m.WallAheadMillis = int64(r.fixed64("wall ahead"))
 	}
 	return m
 }

@@ -156,8 +156,8 @@ func TestDecodeSkipsTrailingFields(t *testing.T) {
 		if m, ok := s.message.(*replica.Hello); ok && len(m.Settings) == 0 {
 			f.Payload = append(f.Payload, 0) // the last known field, which may be missing
 		}
-		if m, ok := s.message.(*replica.HeartbeatReply); ok && m.Led == 0 {
-			f.Payload = append(f.Payload, make([]byte, 8)...) // the last known field, which may be missing
+		if m, ok := s.message.(*replica.HeartbeatReply); ok && m.WallAheadMillis == 0 {
+			f.Payload = append(f.Payload, make([]byte, 16)...) // These are the last known fields, which may be missing.
 		}
 		switch m := s.message.(type) { // the last known fields, which may be missing
 		case *replica.Ack:
@@ -290,7 +290,7 @@ var endsEarlier = map[string][]int{
 	"Reply-counts":   {4},
 	"Reply-consumed": {4},
 	"Reply-heard":    {4},
-	"Hello-settings": {52}, "HandOff": {5}, "HandOff-accesses": {5, 6}, "Ack-stored": {7}, "Ack-answered": {7, 8}, "Update-asker": {17, 19}, "Update-token": {17}, "LayoutWanted-asker": {0}, "Layout-lifetime": {13}, "Heartbeat": {14}, "Heartbeat-off": {14}, "Heartbeat-repeated": {14}, "HeartbeatReply": {15}, "HeartbeatReply-led": {15, 21}, "AdminRequest": {1}, "AdminRequest-forget": {1}, "AdminReply": {14}, "AdminReply-refused": {2}, "Reply-slots": {35}, "Reply-sessions": {4}, "Reply-omitted": {460}, "Vote": {10}, "Ask-ballot": {3}, "Answer-ballot": {3}}
+	"Hello-settings": {52}, "HandOff": {5}, "HandOff-accesses": {5, 6}, "Ack-stored": {7}, "Ack-answered": {7, 8}, "Update-asker": {17, 19}, "Update-token": {17}, "LayoutWanted-asker": {0}, "Layout-lifetime": {13}, "Heartbeat": {14}, "Heartbeat-off": {14}, "Heartbeat-repeated": {14}, "HeartbeatReply": {15}, "HeartbeatReply-led": {15, 21}, "HeartbeatReply-time": {15, 21, 29}, "AdminRequest": {1}, "AdminRequest-forget": {1}, "AdminReply": {14}, "AdminReply-refused": {2}, "Reply-slots": {35}, "Reply-sessions": {4}, "Reply-omitted": {460}, "Vote": {10}, "Ask-ballot": {3}, "Answer-ballot": {3}}
 
 func TestDecodeEarlierVersions(t *testing.T) {
 	for _, c := range []struct {

@@ -110,6 +110,7 @@ func controlSamples() []sample {
 		{"Heartbeat-repeated", &replica.Heartbeat{Sent: sampleNow, Digest: 0xf1f2f3f4f5f6f7f8, Repeated: true}},
 		{"HeartbeatReply", &replica.HeartbeatReply{Sent: sampleNow, Digest: 0xf1f2f3f4f5f6f7f8, Granted: true, Wall: sampleWall}},
 		{"HeartbeatReply-led", &replica.HeartbeatReply{Sent: sampleNow, Digest: 0xf1f2f3f4f5f6f7f8, Granted: true, Wall: sampleWall, Led: 0xa1a2a3a4a5a6a7a8}},
+		{"HeartbeatReply-time", &replica.HeartbeatReply{Sent: sampleNow, Wall: sampleWall, WallAheadMillis: -8000, TimeConfirmed: true}},
 		{"Claims", &replica.Claims{Claims: []replica.Claim{sampleClaim, other}}},
 		{"ClaimsWanted", &replica.ClaimsWanted{}},
 		{"Ask", &replica.Ask{Round: 9, Slots: []replica.AskedSlot{{Slot: 700, Known: sampleClaim}, {Slot: 702}}}},

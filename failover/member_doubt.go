@@ -1,0 +1,145 @@
+package failover
+
+import (
+	"maps"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// Expiry cannot be undone, so a node that may be wrong postpones it. This file decides when a node is in doubt, and [replica.Doubt] says
+// what follows from that. Each cause ends when the node knows better, and after doubtMax at the latest.
+//
+//   - It has just started among other members, and its time is not confirmed yet.
+//   - It was paused for so long that it may have been deposed, and a member that may have taken over has not answered since.
+//   - It reaches at most half of the members that may be running.
+
+// These events report that a doubt has lasted for longer than a failover, and that it has ended.
+const (
+	EventExpiryPostponed replica.EventKind = "expiry is postponed"
+	EventExpiryResumed   replica.EventKind = "expiry has resumed"
+)
+
+const (
+	doubtMax = 5 * time.Minute
+	// refuseMax bounds the part of a doubt about the node's copy in which requests for overdue sessions are refused.
+	refuseMax = time.Minute
+)
+
+// doubts holds the causes of a node's doubt. Its times are Instant.Mono.
+type doubts struct {
+	// unheard has the members that have not confirmed this node's slots since it was paused.
+	unheard map[replica.Boot]unheardMember
+	// minoritySince is zero while the node reaches a majority.
+	minoritySince time.Duration
+	// A member that answers again needs a moment to announce its copies, so a doubt outlasts its cause.
+	postponing, refusing lingering
+	// since is when the current doubt began, or zero.
+	since      time.Duration
+	isReported bool
+}
+
+// unheardMember says until when a silent member makes this node postpone expiry, and refuse overdue sessions.
+type unheardMember struct{ postponeUntil, refuseUntil time.Duration }
+
+// doubtAfterStall records the members that may have taken over during a stall that has just ended.
+func (c *Core) doubtAfterStall(now replica.Instant) {
+	before := replica.Instant{Mono: c.schedule.tickedAt}
+	if c.cluster == 0 || now.Mono-before.Mono < c.cfg.Lease {
+		return
+	}
+	if c.doubts.unheard == nil {
+		c.doubts.unheard = map[replica.Boot]unheardMember{}
+	}
+	for b, p := range c.peers {
+		if _, isKnown := c.doubts.unheard[b]; isKnown || !c.mayHaveNewerCopy(p) || p.unanswered(before) > doubtMax {
+			continue
+		}
+		m := unheardMember{postponeUntil: now.Mono + doubtMax}
+		if p.unanswered(before) <= c.cfg.suspectAfter() && !c.guardActive() { // Under guard a deposed node commits nothing.
+			m.refuseUntil = now.Mono + refuseMax
+		}
+		c.doubts.unheard[b] = m
+	}
+}
+
+// mayHaveNewerCopy reports whether a peer, which may be nil, can still return with sessions. It cannot if it has left, was forgotten or
+// restarted, or has crashed without a disk.
+func (c *Core) mayHaveNewerCopy(p *peer) bool {
+	return p != nil && !p.left && (!p.portRefused || p.member.Store) && (p.alive || p.droppedAt != 0 && c.incarnationOf(p.member.Name) == 0)
+}
+
+// tickDoubt tells the slots whether the node is in doubt.
+func (c *Core) tickDoubt(now replica.Instant, fx *replica.Effects) {
+	d := &c.doubts
+	maps.DeleteFunc(d.unheard, func(b replica.Boot, m unheardMember) bool {
+		return now.Mono >= m.postponeUntil || !c.mayHaveNewerCopy(c.peers[b])
+	})
+	refuses := false
+	for _, m := range d.unheard {
+		refuses = refuses || now.Mono < m.refuseUntil
+	}
+	if !c.isInMinority(now) {
+		d.minoritySince = 0
+	} else if d.minoritySince == 0 {
+		d.minoritySince = now.Mono
+	}
+	d.refusing.set(refuses, now.Mono+2*compareAfter)
+	d.postponing.set(len(d.unheard) > 0 || d.minoritySince != 0 && now.Mono-d.minoritySince < doubtMax, now.Mono+2*max(c.cfg.LostAfter, c.cfg.Lease))
+
+	level := replica.NoDoubt
+	switch {
+	case !c.time.isConfirmed && len(c.alive) > 0 && now.Mono-c.lifecycle.joinedAt < doubtMax:
+		level = replica.DoubtsClock
+	case d.refusing.holds(now.Mono):
+		level = replica.DoubtsCopy
+	case d.postponing.holds(now.Mono):
+		level = replica.DoubtsSide
+	}
+	c.shared.SetDoubt(now, level)
+	c.reportDoubt(now, level, fx)
+}
+
+// isInMinority reports whether at least half of the members that may be running are out of reach.
+func (c *Core) isInMinority(now replica.Instant) bool {
+	lead := 1 - len(c.missing.unmet)
+	countAgainst := func(p *peer) {
+		if !p.left && !p.portRefused {
+			lead--
+		}
+	}
+	for _, p := range c.missing.dropped {
+		countAgainst(p)
+	}
+	for _, b := range c.alive {
+		if c.reaches(now, b) {
+			lead++
+		} else {
+			countAgainst(c.peers[b])
+		}
+	}
+	return lead <= 0
+}
+
+func (c *Core) reportDoubt(now replica.Instant, level replica.Doubt, fx *replica.Effects) {
+	switch d := &c.doubts; {
+	case level == replica.NoDoubt:
+		if d.isReported {
+			report(fx, EventExpiryResumed, replica.Claim{}, 0, milliseconds(now.Mono-d.since))
+		}
+		d.since, d.isReported = 0, false
+	case d.since == 0:
+		d.since = now.Mono
+	case !d.isReported && now.Mono-d.since > 4*max(c.cfg.LostAfter, c.cfg.Lease):
+		d.isReported = true
+		report(fx, EventExpiryPostponed, replica.Claim{}, 0, 1)
+	}
+}
+
+// Doubt returns why the node postpones expiry, once that has lasted for longer than a failover.
+func (c *Core) Doubt() replica.Doubt {
+	if !c.doubts.isReported {
+		return replica.NoDoubt
+	}
+	return c.shared.Doubt()
+}

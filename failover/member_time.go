@@ -1,0 +1,187 @@
+package failover
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// Deadlines, tombstones and timestamps count on the wall clock, and what a node does by them cannot be undone. So a node does not believe
+// every reading of its machine's clock. It keeps its own time, which runs with the monotonic clock and follows the wall clock that most
+// members agree on. Normally that is the machine's own. If that clock jumps, the node follows only when another member already uses the new
+// time, or when the jump has lasted for jumpWait. All of the core works with the node's time, so a jump that returns has no effect.
+//
+// A node that has just started has no time to keep. It takes that of a member whose time is confirmed. If all have just started,
+// and no clock has a majority, they take the earliest, by which no session ends too soon.
+
+// These events report the node's time. Count is the size of the jump in milliseconds.
+const (
+	EventClockJumped replica.EventKind = "clock has jumped"
+	EventTimeChanged replica.EventKind = "time was changed"
+)
+
+const (
+	// jumpWait is how long a jump must last to count as a correction.
+	jumpWait = time.Minute
+	// formerTimeFor is how long requests may still carry deadlines of the time before a correction.
+	formerTimeFor = 5 * time.Second
+)
+
+// timekeeper holds the node's time.
+type timekeeper struct {
+	// offset is the node's time, as a clockOffset.
+	offset time.Duration
+	// machineAhead is how far the machine's clock is ahead of the node's time in the current step.
+	machineAhead time.Duration
+	// isConfirmed means that another member has used the same time, or that nobody has contradicted it for jumpWait.
+	isConfirmed bool
+	// jump is the change that the node waits to follow, and jumpedAt is the Instant.Mono at which it appeared.
+	jump, jumpedAt time.Duration
+	// change is the last jump that the node has followed, and changedAt is the Instant.Mono at which it did.
+	change, changedAt time.Duration
+}
+
+// Time returns the node's time for a reading of the machine's clocks. The methods of Core take the machine's reading.
+func (c *Core) Time(machine replica.Instant) replica.Instant {
+	machine.Wall -= c.ClockError(machine).Milliseconds()
+	return machine
+}
+
+// ClockError returns how far the machine's wall clock is ahead of the node's time, or zero if that is within the allowed skew. It changes
+// as soon as the clock is set, while ClockState waits until the difference lasts.
+func (c *Core) ClockError(now replica.Instant) time.Duration {
+	if ahead := clockOffset(now) - c.time.offset; ahead.Abs() > c.cfg.Limits.ClockSkewMax && c.cluster != 0 {
+		return ahead
+	}
+	return 0
+}
+
+// ClockJump returns how far the clocks of most members have jumped ahead, while the node waits to see whether that lasts.
+func (c *Core) ClockJump() time.Duration { return c.time.jump }
+
+// beginStep returns the node's time for a step.
+func (c *Core) beginStep(machine replica.Instant) replica.Instant {
+	c.time.machineAhead = c.ClockError(machine)
+	machine.Wall -= c.time.machineAhead.Milliseconds()
+	return machine
+}
+
+// keepTime lets the node's time follow the clock that it trusts most.
+func (c *Core) keepTime(machine replica.Instant, fx *replica.Effects) {
+	k, skew := &c.time, c.cfg.Limits.ClockSkewMax
+	readings := c.recentReadings(machine)
+	isUsed := func(offset time.Duration) bool {
+		return slices.ContainsFunc(readings, func(r reading) bool { return r.shows(offset+r.machineAhead, skew) })
+	}
+	if !k.isConfirmed {
+		k.isConfirmed = isUsed(k.offset) || len(readings) == 0 && machine.Mono-c.lifecycle.joinedAt > jumpWait
+	}
+	trusted, hasMajority := c.trustedClock(clockOffset(machine), readings)
+	switch i := slices.IndexFunc(readings, func(r reading) bool { return r.isConfirmed }); {
+	case k.isConfirmed:
+	case i >= 0:
+		trusted = readings[i].offset - readings[i].machineAhead
+	case !hasMajority && len(readings) == len(c.alive):
+		for _, r := range readings {
+			trusted = min(trusted, r.offset)
+		}
+	}
+	switch jump := trusted - k.offset; {
+	case jump.Abs() <= skew:
+		k.offset, k.jump = trusted, 0
+	case isUsed(trusted) || k.jump != 0 && machine.Mono-k.jumpedAt >= jumpWait:
+		c.clock.Change(c.Time(machine), jump)
+		k.offset, k.jump, k.change, k.changedAt = trusted, 0, jump, machine.Mono
+		c.schedule.wakeAll()
+		report(fx, EventTimeChanged, replica.Claim{}, 0, milliseconds(jump.Abs()))
+	case k.jump == 0:
+		k.jump, k.jumpedAt = jump, machine.Mono
+		report(fx, EventClockJumped, replica.Claim{}, 0, milliseconds(jump.Abs()))
+	default:
+		k.jump = jump
+	}
+}
+
+// trustedClock returns the machine clock with which most others agree, as a clockOffset. Of equally good ones it takes the nearest to the
+// node's time, so that of two nodes both ignore the clock that has jumped.
+func (c *Core) trustedClock(own time.Duration, readings []reading) (offset time.Duration, hasMajority bool) {
+	skew, best := c.cfg.Limits.ClockSkewMax, reading{offset: own}
+	all := append(readings, best)
+	votesFor := func(clock reading) (votes int) {
+		for _, r := range all {
+			if r.shows(clock.offset, skew) {
+				votes++
+			}
+		}
+		return votes
+	}
+	most := votesFor(best)
+	if 2*most > len(all) {
+		return own, true
+	}
+	for _, r := range readings {
+		isNearer := (r.offset - c.time.offset).Abs() < (best.offset - c.time.offset).Abs()
+		if votes := votesFor(r); votes > most || votes == most && isNearer {
+			best, most = r, votes
+		}
+	}
+	if best.shows(own, skew) {
+		best.offset = own
+	}
+	return best.offset, 2*most > len(all)
+}
+
+// otherTimeAhead returns how far ahead of the node's time another one is that requesters may use, or zero if there is none. They may share
+// the machine's clock, or not have followed a correction yet.
+func (c *Core) otherTimeAhead(machine replica.Instant) time.Duration {
+	if k := &c.time; k.change != 0 && machine.Mono-k.changedAt < formerTimeFor {
+		return -k.change
+	}
+	return c.ClockError(machine)
+}
+
+// IsLate reports whether a request's deadline has passed on every clock that its sender may use.
+func (c *Core) IsLate(machine replica.Instant, m *replica.Request) bool {
+	return c.inOwnTime(machine, m).Late(c.Time(machine), &c.cfg.Limits)
+}
+
+// inOwnTime returns m, or a copy whose deadline is converted from the other time. If the deadline makes sense in both, the later reading
+// counts, so that the request is remembered for as long as a retry would be accepted.
+func (c *Core) inOwnTime(machine replica.Instant, m *replica.Request) *replica.Request {
+	ahead := c.otherTimeAhead(machine)
+	if ahead == 0 {
+		return m
+	}
+	now, converted := c.Time(machine), shiftNotAfter(*m, -ahead.Milliseconds())
+	if ahead > 0 && !m.Early(now, &c.cfg.Limits) || converted.Early(now, &c.cfg.Limits) {
+		return m
+	}
+	if k := converted.Commit; k != nil && ahead < 0 && m.Late(now, &c.cfg.Limits) && k.Deadline > now.Wall+ahead.Milliseconds() && k.Deadline < now.Wall {
+		k.Deadline -= ahead.Milliseconds() // On its sender's clock the session's deadline has not passed.
+	}
+	return converted
+}
+
+// shiftNotAfter returns a copy of a request with a deadline that is later by so many milliseconds.
+func shiftNotAfter(m replica.Request, millis int64) *replica.Request {
+	var notAfter *int64
+	switch {
+	case m.Load != nil:
+		m.Load = new(*m.Load)
+		notAfter = &m.Load.NotAfter
+	case m.Commit != nil:
+		m.Commit = new(*m.Commit)
+		notAfter = &m.Commit.NotAfter
+	case m.Lock != nil:
+		m.Lock = new(*m.Lock)
+		notAfter = &m.Lock.NotAfter
+	default:
+		m.List = new(*m.List)
+		notAfter = &m.List.NotAfter
+	}
+	if *notAfter != 0 {
+		*notAfter += millis
+	}
+	return &m
+}

@@ -1,0 +1,75 @@
+package replica
+
+// Doubt says why a node cannot be sure that an overdue session has ended. Each level has the effects of the lower ones too.
+type Doubt uint8
+
+const (
+	// NoDoubt lets sessions expire on time.
+	NoDoubt Doubt = iota
+	// DoubtsSide means that most members may be serving without this node. It ends an overdue session only when a request asks for it,
+	// because each side of a network partition promises an answer.
+	DoubtsSide
+	// DoubtsCopy means that the node was paused, so that its copy is probably stale. It refuses requests for overdue sessions.
+	DoubtsCopy
+	// DoubtsClock means that the node does not know the time. It also keeps all tombstones and old copies.
+	DoubtsClock
+)
+
+// String returns the cause of the doubt, for an operator.
+func (d Doubt) String() string {
+	switch d {
+	case DoubtsSide:
+		return "members that may have newer copies are out of reach"
+	case DoubtsCopy:
+		return "the node was paused, and members that may have newer copies have not answered since"
+	case DoubtsClock:
+		return "no other member confirms the node's clock"
+	}
+	return ""
+}
+
+// SetDoubt sets the doubt of all slots.
+func (c *Config) SetDoubt(now Instant, d Doubt) {
+	if c.doubt == NoDoubt {
+		c.doubtSince = max(c.Clock.last+1, clockAt(now.Wall))
+	}
+	c.doubt = d
+}
+
+// Doubt returns what SetDoubt has set.
+func (c *Config) Doubt() Doubt { return c.doubt }
+
+// doubtAbout returns the doubt about the end of a live session. There is none if a client has deleted the session, or if this node has
+// created it during the doubt, because then nobody else can have extended it.
+func (s *Slot) doubtAbout(v *Session) Doubt {
+	switch c := s.cfg; {
+	case v.isDeletion():
+		return NoDoubt
+	case c.doubt != NoDoubt && (v.Born.Boot != c.Clock.Boot || v.Born.Clock < c.doubtSince):
+		return c.doubt
+	case s.awaitsOfferOf(v.Key):
+		return DoubtsSide
+	}
+	return NoDoubt
+}
+
+// hasSurelyExpired reports whether a primary may end a session for which no request asks. v is the record's newest version.
+func (s *Slot) hasSurelyExpired(now Instant, r *record, v *Session) bool {
+	return s.isVersionExpired(now, r, v) && s.doubtAbout(v) == NoDoubt
+}
+
+// refusesOverdue reports whether a request would end a session about which the node is in too much doubt. Logouts always work.
+func (s *Slot) refusesOverdue(now Instant, m *Request) bool {
+	if s.cfg.doubt < DoubtsCopy || m.List != nil || m.Commit != nil && m.Commit.isLogout() || m.Lock != nil && m.Lock.Release {
+		return false
+	}
+	r := s.find(m.Key())
+	if r == nil {
+		return false
+	}
+	v := r.view()
+	return s.isVersionExpired(now, r, v) && s.doubtAbout(v) >= DoubtsCopy
+}
+
+// knowsTime reports whether the node may forget tombstones and old copies whose time has passed.
+func (s *Slot) knowsTime() bool { return s.cfg.doubt < DoubtsClock }
