@@ -19,7 +19,7 @@ var (
 	// ErrKeyRefused: the peer refuses this side's certificate, because it does not come from a key that the peer accepts.
 	ErrKeyRefused = errors.New("wire: the peer rejects this key: give both sides the same cluster key, or use a client key made from it")
 	// ErrClock: by the clock of one side, a certificate has expired or is not valid yet.
-	ErrClock = errors.New("wire: a certificate has expired or is not yet valid: check the clocks of both machines")
+	ErrClock = errors.New("wire: a certificate has expired or is not yet valid: renew it, or check the clocks of both machines")
 	// ErrVersion: the two sides have no protocol version in common.
 	ErrVersion = errors.New("wire: the peer uses an incompatible protocol version: upgrade the older side")
 	// ErrBusy: the peer accepts no connection at the moment, because of too many handshakes or connections.

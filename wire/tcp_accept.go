@@ -10,6 +10,7 @@ import (
 	"net"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/openfiles"
 	"github.com/sessnode/sessnode/internal/tcpport"
 )
 
@@ -45,9 +46,14 @@ func (e *Endpoint) listenTCP(listener net.Listener) {
 		if !e.allowHandshake(time.Now()) {
 			return nil, ErrBusy // the dialer gets alertInternal
 		}
+		if !openfiles.Native.Take() {
+			return nil, ErrBusy // A Go client then uses QUIC, which needs no descriptor.
+		}
+		openfiles.Native.Release()
 		return nil, nil
 	}
 	e.tcpListener = listener
+	openfiles.Native.LogLowered(e.conf.Logger, e.conf.ConnsMax)
 	e.tasks.Go(func() {
 		for {
 			c, err := listener.Accept()
@@ -109,6 +115,10 @@ func (e *Endpoint) admitTCP(t *tcpConn, peer Peer) error {
 	if err := t.open(&e.conf); err != nil {
 		return err
 	}
+	if !openfiles.Native.Take() {
+		return ErrFull
+	}
+	context.AfterFunc(t.Context(), openfiles.Native.Release)
 	if err := e.register(t, true); err != nil {
 		return err
 	}

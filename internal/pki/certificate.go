@@ -132,7 +132,7 @@ func newLeafSource(key Key, role Role, name string, now func() time.Time) (*leaf
 func (s *leafSource) get() (*tls.Certificate, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	now := s.now()
+	now := s.now().Round(0) // Validity counts on the wall clock, so the monotonic reading is dropped.
 	if age := now.Sub(s.madeAt); s.leaf != nil && age >= 0 && age < leafRenew {
 		return s.leaf, nil
 	}

@@ -18,6 +18,7 @@ type CertificateFiles struct {
 	mu          sync.Mutex // guards the fields below
 	certificate *tls.Certificate
 	modTime     time.Time // of certFile when the certificate was read
+	unusable    error     // unusable says why the file's new content was not taken.
 }
 
 // LoadCertificate reads a certificate and its private key.
@@ -61,11 +62,14 @@ func (f *CertificateFiles) GetCertificate(*tls.ClientHelloInfo) (*tls.Certificat
 		return current, nil
 	}
 	next, err := f.read()
-	if err != nil || f.accept != nil && f.accept(next) != nil {
-		return current, nil // perhaps half written: the next handshake tries again
+	if err == nil && f.accept != nil {
+		err = f.accept(next)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if f.unusable = err; err != nil {
+		return current, nil // perhaps half written: the next handshake tries again
+	}
 	f.certificate, f.modTime = next, info.ModTime()
 	return next, nil
 }

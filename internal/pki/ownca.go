@@ -5,6 +5,8 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"slices"
+	"sync/atomic"
 
 	"github.com/sessnode/sessnode/internal/usertext"
 )
@@ -19,6 +21,10 @@ type PKI struct {
 	files *CertificateFiles
 	roots *x509.CertPool
 	peer  Peer // the identity that the certificate states
+
+	caFile string
+	// root is the CA certificate that keeps the last verified certificate valid for longest.
+	root *atomic.Pointer[x509.Certificate]
 }
 
 // LoadPKI reads three PEM files: a certificate with its intermediate certificates, its private key, and the CAs whose certificates
@@ -29,7 +35,7 @@ func LoadPKI(certFile, keyFile, caFile string) (*PKI, error) {
 	if err != nil {
 		return nil, fmt.Errorf("authorities: %w", err)
 	}
-	p := &PKI{roots: x509.NewCertPool()}
+	p := &PKI{roots: x509.NewCertPool(), caFile: caFile, root: new(atomic.Pointer[x509.Certificate])}
 	if !p.roots.AppendCertsFromPEM(authorities) {
 		return nil, fmt.Errorf("%w: %s contains no PEM certificate: name the file with your CA's certificate", ErrCertificate, caFile)
 	}
@@ -100,7 +106,7 @@ func (p *PKI) verify(pair *tls.Certificate) (Peer, error) {
 		}
 		options.Intermediates.AddCert(intermediate)
 	}
-	_, err = pair.Leaf.Verify(options)
+	chains, err := pair.Leaf.Verify(options)
 	if err == nil && peer.Role == RoleNode {
 		options.DNSName, options.KeyUsages = nodeHost, []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
 		_, err = pair.Leaf.Verify(options)
@@ -108,6 +114,8 @@ func (p *PKI) verify(pair *tls.Certificate) (Peer, error) {
 	if err != nil {
 		return Peer{}, fmt.Errorf("%w: %s: peers would refuse it: %w", ErrCertificate, p.files.certFile, err)
 	}
+	chain := slices.MaxFunc(chains, func(a, b []*x509.Certificate) int { return a[len(a)-1].NotAfter.Compare(b[len(b)-1].NotAfter) })
+	p.root.Store(chain[len(chain)-1])
 	return peer, nil
 }
 

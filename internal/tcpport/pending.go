@@ -6,9 +6,11 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+
+	"github.com/sessnode/sessnode/internal/openfiles"
 )
 
-// PendingMax is the number of connections that a Pending holds.
+// PendingMax is the number of connections that a Pending holds, unless the process may open few files.
 const PendingMax = 512
 
 // Pending bounds connections that have not authenticated. When it is full, a new one evicts the oldest of the source that has most.
@@ -32,7 +34,7 @@ func (p *Pending) Add(parent context.Context, c net.Conn) (ctx context.Context, 
 	ctx, cancel := context.WithCancel(parent)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.count == PendingMax {
+	for most := min(PendingMax, openfiles.PendingMax()); p.count >= most; {
 		p.evict()
 	}
 	if p.bySource == nil {

@@ -53,6 +53,14 @@ func (a *CA) write(name, kind string, der []byte) {
 	}
 }
 
+// InNewDirectory returns the same CA with files of its own, so that its certificates do not replace those that a has issued.
+func (a *CA) InNewDirectory() *CA {
+	other := *a
+	other.dir = a.t.TempDir()
+	other.write("ca.pem", "CERTIFICATE", a.certificate.Raw)
+	return &other
+}
+
 // Issue writes a certificate with the given URIs over the previous one, and returns the arguments for LoadPKI. change may alter the
 // template, or be nil.
 func (a *CA) Issue(change func(*x509.Certificate), uris ...string) (certFile, keyFile, caFile string) {

@@ -1,0 +1,79 @@
+package openfiles
+
+import (
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+)
+
+const (
+	unlimited = 1 << 30
+	remedy    = "raise the limit of open files (ulimit -n, or LimitNOFILE= under systemd) to at least 16384"
+)
+
+// Kind is a kind of client connection.
+type Kind int
+
+// The kinds are the connections of Redis clients, and those of Go and Java clients over TCP.
+const (
+	Redis Kind = iota
+	Native
+)
+
+// clients is global, as the limit is.
+var clients struct {
+	sync.Mutex // The mutex guards the other fields.
+	open       [2]int
+	refusedAt  time.Time
+}
+
+// reserve returns the descriptors that admitted clients leave free.
+func reserve(limit int) int { return min(limit/2, max(256, limit/8)) }
+
+// ClientsMax returns how many clients of one kind may be connected. That leaves some room for the other kind.
+func ClientsMax() int {
+	all := limit()
+	return (all - reserve(all)) / 8 * 7
+}
+
+// PendingMax returns how many connections may wait in each stage before their admission. They use a part of the reserve.
+func PendingMax() int { return max(reserve(limit())/4, 1) }
+
+// Take counts a new client connection, unless there is no room for it. After true, the caller must call Release.
+func (k Kind) Take() bool {
+	all, most := limit(), ClientsMax()
+	clients.Lock()
+	defer clients.Unlock()
+	if clients.open[k] >= most || clients.open[Redis]+clients.open[Native] >= all-reserve(all) {
+		clients.refusedAt = time.Now()
+		return false
+	}
+	clients.open[k]++
+	return true
+}
+
+// Release ends the count of a connection.
+func (k Kind) Release() {
+	clients.Lock()
+	defer clients.Unlock()
+	clients.open[k]--
+}
+
+// LogLowered logs it if fewer clients of the kind than wanted can be connected.
+func (k Kind) LogLowered(log *slog.Logger, wanted int) {
+	if most := ClientsMax(); most < wanted {
+		log.Warn("the limit of clients is lowered to fit the limit of open files", "clients", [...]string{Redis: "Redis", Native: "Go and Java over TCP"}[k],
+			"from", wanted, "to", most, "open_files", limit(), "remedy", remedy)
+	}
+}
+
+// Warnings returns a warning for an operator if a client was refused within the last minute.
+func Warnings() []string {
+	clients.Lock()
+	defer clients.Unlock()
+	if time.Since(clients.refusedAt) > time.Minute {
+		return nil
+	}
+	return []string{fmt.Sprintf("clients were refused, because the process may open only %d files: look for leaked connections, or %s", limit(), remedy)}
+}

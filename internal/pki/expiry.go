@@ -1,0 +1,129 @@
+package pki
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/sleep"
+)
+
+// An expired certificate breaks no connection, so it may go unnoticed until a restart or a pause needs a new one.
+
+const (
+	// A certificate causes a warning in the last quarter of its validity, and at most warnBeforeMax before its end. Tools that renew
+	// certificates usually do so after two thirds.
+	warnBeforeMax = 14 * 24 * time.Hour
+	checkEvery    = 5 * time.Second
+	logAgainAfter = time.Hour
+)
+
+// Expiry says when the first certificate that is needed from a file expires.
+type Expiry struct {
+	File     string    `json:"file"`
+	NotAfter time.Time `json:"not_after"`
+	// Warning is empty unless the certificate expires soon, or has expired.
+	Warning string `json:"warning,omitempty"`
+}
+
+// Watch follows the expiry of certificates. The zero value has none. Certificates are added before Run.
+type Watch struct {
+	files []*CertificateFiles
+	pki   *PKI
+
+	mu   sync.Mutex // mu guards last.
+	last []Expiry
+}
+
+// Add adds a certificate, unless files is nil.
+func (w *Watch) Add(files *CertificateFiles) {
+	if files != nil {
+		w.files = append(w.files, files)
+	}
+}
+
+// AddPKI adds a certificate and its CA, unless p is nil.
+func (w *Watch) AddPKI(p *PKI) {
+	if w.pki = p; p != nil {
+		w.Add(p.files)
+	}
+}
+
+// Run checks the files and logs their warnings until ctx is done.
+func (w *Watch) Run(ctx context.Context, log *slog.Logger) {
+	var logged []string
+	var loggedAt time.Time
+	for running := len(w.files) > 0; running; running = sleep.For(ctx, checkEvery) {
+		w.check(time.Now())
+		if all := w.Warnings(); !slices.Equal(all, logged) || time.Since(loggedAt) >= logAgainAfter {
+			for _, warning := range all {
+				log.Warn("a certificate needs renewal", "warning", warning)
+			}
+			logged, loggedAt = all, time.Now()
+		}
+	}
+}
+
+// Expiries returns the result of the last check, with one entry for each file.
+func (w *Watch) Expiries() []Expiry {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.Clone(w.last)
+}
+
+// Warnings returns the warnings of the last check.
+func (w *Watch) Warnings() (all []string) {
+	for _, e := range w.Expiries() {
+		if e.Warning != "" {
+			all = append(all, e.Warning)
+		}
+	}
+	return all
+}
+
+func (w *Watch) check(now time.Time) {
+	var all []Expiry
+	for _, f := range w.files {
+		all = append(all, f.expiry(now))
+	}
+	if p := w.pki; p != nil {
+		all = append(all, expiryOf(p.root.Load(), p.caFile, "add a new CA certificate to that file, and restart the processes one at a time", now))
+	}
+	slices.SortFunc(all, func(a, b Expiry) int { return cmp.Or(cmp.Compare(a.File, b.File), a.NotAfter.Compare(b.NotAfter)) })
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.last = slices.CompactFunc(all, func(a, b Expiry) bool { return a.File == b.File })
+}
+
+// expiry reads the file again if it has changed, and describes the certificate or the intermediate one that expires first.
+func (f *CertificateFiles) expiry(now time.Time) Expiry {
+	pair, _ := f.GetCertificate(nil) // It never fails.
+	first, remedy := pair.Leaf, "replace the file and its key, which needs no restart"
+	for _, der := range pair.Certificate[1:] {
+		if c, err := x509.ParseCertificate(der); err == nil && c.NotAfter.Before(first.NotAfter) {
+			first = c
+		}
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.unusable != nil {
+		remedy = "correct the new file, which is not used: " + f.unusable.Error()
+	}
+	return expiryOf(first, f.certFile, remedy, now)
+}
+
+func expiryOf(c *x509.Certificate, file, remedy string, now time.Time) Expiry {
+	e, at := Expiry{File: file, NotAfter: c.NotAfter}, c.NotAfter.UTC().Format(time.RFC3339)
+	switch left := c.NotAfter.Sub(now); {
+	case left < 0:
+		e.Warning = fmt.Sprintf("the certificate %q in %s expired at %s, so new connections fail: %s", c.Subject.CommonName, file, at, remedy)
+	case left < min(warnBeforeMax, c.NotAfter.Sub(c.NotBefore)/4):
+		e.Warning = fmt.Sprintf("the certificate %q in %s expires at %s, and new connections will fail: %s", c.Subject.CommonName, file, at, remedy)
+	}
+	return e
+}
