@@ -14,6 +14,9 @@ import (
 
 // entry is what is known of a log without reading its sessions.
 type entry struct {
+	// stillSince is when the log was first seen with these files and a last use that is not in the past.
+	stillSince time.Time
+
 	Stored // Problem: the log cannot be used as it is
 	logName
 	about  manifest // for format 1, derived from its newest file
@@ -87,12 +90,27 @@ func (c *catalog) lookOnce(ctx context.Context) (all []*entry, err error) {
 			continue
 		}
 		before := c.last[s.Name]
+		c.boundUnused(e, before)
 		c.describe(ctx, e, before)
 		e.writer = c.writerLiveness(e, before)
 		all, next[s.Name] = append(all, e), e
 	}
 	c.last, c.lookedOnce = next, true
 	return all, ctx.Err()
+}
+
+// boundUnused lets a log age on this machine's clock while its last use lies in the future, because the backend's clock was set back. A
+// running writer would have used it again.
+func (c *catalog) boundUnused(e, before *entry) {
+	if e.Unused > 0 {
+		return
+	}
+	if e.stillSince = e.seenAt; before != nil && !before.stillSince.IsZero() && slices.Equal(before.Files, e.Files) {
+		e.stillSince = before.stillSince
+	}
+	if still := e.seenAt.Sub(e.stillSince); still >= c.times.reconnect {
+		e.Unused = still
+	}
 }
 
 // describe reads a log's manifest, unless the previous look has it.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/archivelink"
+	"github.com/sessnode/sessnode/internal/logqueue"
 	"github.com/sessnode/sessnode/store"
 )
 
@@ -88,6 +89,7 @@ type Log struct {
 	logName       string            // of the node's own log; empty: none yet
 
 	files    map[uint32]File
+	unread   []uint32         // unread has the files of earlier runs that could not be read yet.
 	found    []File           // as the store has opened them
 	stores   int              // how often the disk was emptied: each store has a log of its own
 	archived map[string]int64 // how much of each file the archive has
@@ -107,7 +109,9 @@ func Open(ctx context.Context, disk store.Backend, backend Place, c Config) (*Lo
 	if c.Report == nil {
 		c.Report = func(string) {}
 	}
-	l := &Log{Backend: disk, cfg: c, times: timesFor(c.Every), log: cmp.Or(c.Store.Log, slog.Default()), calls: newCalls(backend),
+	c.Store.Log = logqueue.Wrap(cmp.Or(c.Store.Log, slog.Default()))
+	defer logqueue.Flush(c.Store.Log)
+	l := &Log{Backend: disk, cfg: c, times: timesFor(c.Every), log: c.Store.Log, calls: newCalls(backend),
 		wake: make(chan struct{}, 1), final: make(chan context.Context, 1), attached: make(chan struct{}),
 		took: map[string]*entry{}, unusable: map[string]error{}, files: map[uint32]File{}, archived: map[string]int64{},
 	}
@@ -209,6 +213,7 @@ func (l *Log) Close() error { return nil }
 // Finish uploads the remaining changes until ctx is done, and closes the archive backend and the disk. Call it after the node has
 // stopped. It returns an error if some changes are not archived.
 func (l *Log) Finish(ctx context.Context) error {
+	defer logqueue.Flush(l.log)
 	err := l.end(ctx)
 	if h := l.Archive(); l.isBehind() {
 		lacks := fmt.Errorf("the archive lacks what changed in the last %v, %d bytes", h.Behind.Round(time.Second), h.BytesLeft)

@@ -30,38 +30,64 @@ func fileNumber(name string) (number uint32, err error) {
 	return number, err
 }
 
-// findFiles notes the files of earlier runs.
+// findFiles notes the files of earlier runs. A file that cannot be read is left to the store, which treats it as it does without an archive.
 func (l *Log) findFiles() error {
 	numbers, err := l.Files()
 	if err != nil {
 		return err
 	}
-	found := map[uint32]File{}
+	l.mu.Lock()
+	l.files, l.unread = map[uint32]File{}, numbers
+	l.mu.Unlock()
+	_ = l.findUnread() // The sender tries again, and uploads nothing until then.
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.found = l.snapshot().files
+	return nil
+}
+
+// findUnread notes those files of earlier runs whose names and sizes are not known yet.
+func (l *Log) findUnread() error {
+	l.mu.Lock()
+	numbers := slices.Clone(l.unread)
+	l.mu.Unlock()
 	for _, number := range numbers {
-		f, err := l.Backend.Open(number)
+		f, err := l.describeFile(number)
 		if err != nil {
 			return err
 		}
-		size, err := f.Size()
-		head := make([]byte, headMax)
-		n, err2 := f.ReadAt(head, 0)
-		if err2 == io.EOF {
-			err2 = nil
+		l.mu.Lock()
+		if l.markRead(number) && f.Name != "" {
+			l.files[number], l.newSince = f, time.Now()
 		}
-		if err := errors.Join(err, err2, f.Close()); err != nil {
-			return err
-		}
-		if bytes.IndexByte(head[:n], '\n') >= 0 { // else the power failed while it was made
-			found[number] = File{fileName(number, head[:n]), size}
-		}
+		l.mu.Unlock()
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.files = found; len(found) > 0 {
-		l.newSince = time.Now()
-	}
-	l.found = l.snapshot().files
 	return nil
+}
+
+// markRead removes a file from Log.unread, and reports whether it was there. l.mu is held.
+func (l *Log) markRead(number uint32) bool {
+	before := len(l.unread)
+	l.unread = slices.DeleteFunc(l.unread, func(n uint32) bool { return n == number })
+	return len(l.unread) < before
+}
+
+// describeFile returns the zero File if the power failed before the file had its first line.
+func (l *Log) describeFile(number uint32) (File, error) {
+	f, err := l.Backend.Open(number)
+	if err != nil {
+		return File{}, err
+	}
+	size, err := f.Size()
+	head := make([]byte, headMax)
+	n, readErr := f.ReadAt(head, 0)
+	if readErr == io.EOF {
+		readErr = nil
+	}
+	if err := errors.Join(err, readErr, f.Close()); err != nil || bytes.IndexByte(head[:n], '\n') < 0 {
+		return File{}, err
+	}
+	return File{fileName(number, head[:n]), size}, nil
 }
 
 // Files implements [store.Backend].
@@ -88,6 +114,7 @@ func (l *Log) SetAside() (where string, err error) {
 func (l *Log) Create(number uint32) (store.File, error) {
 	l.mu.Lock()
 	delete(l.files, number)
+	l.markRead(number)
 	l.mu.Unlock()
 	f, err := l.Backend.Create(number)
 	if err != nil {
@@ -103,6 +130,7 @@ func (l *Log) Remove(number uint32) error {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		delete(l.files, number)
+		l.markRead(number)
 	}
 	return err
 }

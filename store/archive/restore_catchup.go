@@ -21,10 +21,10 @@ const (
 // with stale sessions. Logs that cannot be read now are left to the merger.
 func (l *Log) catchUp(ctx context.Context) error {
 	l.mu.Lock()
-	disk := l.snapshot()
+	disk, isWhole := l.snapshot(), len(l.unread) == 0
 	l.mu.Unlock()
 	members, err := l.peekMembers(disk)
-	if err != nil {
+	if err != nil || !isWhole {
 		return nil // the store reports it
 	}
 	l.mu.Lock()

@@ -28,6 +28,9 @@ type sender struct {
 	usedAt  time.Time // when the log was last marked as in use
 	rounds  uint64    // see manifest.Round
 	changed int       // rounds in a row that found the log changed by another process
+	// isReplacement means that the log replaces one that was read wrongly, and has not been read back itself. It is not replaced in turn, so
+	// that an archive which damages everything does not fill up.
+	isReplacement bool
 }
 
 func newSender(l *Log) *sender {
@@ -123,6 +126,9 @@ func (s *sender) report(ctx context.Context, err error) error {
 // round brings the node's log up to date. A new phase is committed first, because other nodes may be waiting for it. Files follow once the
 // node is in a cluster.
 func (s *sender) round(ctx context.Context, m manifest, cluster string) error {
+	if err := s.findUnread(); err != nil {
+		return fmt.Errorf("read the disk: %w", err)
+	}
 	if err := s.openOwn(ctx, cluster); err != nil {
 		return err
 	}
@@ -159,11 +165,11 @@ func (s *sender) round(ctx context.Context, m manifest, cluster string) error {
 	if err := s.commit(ctx, m, sent); err != nil {
 		return err
 	}
-	s.mu.Lock()
-	s.dueSince = time.Time{}
-	s.mu.Unlock()
-	s.removeTaken(ctx)
-	return nil
+	isReadable, err := s.confirm(ctx)
+	if isReadable {
+		s.removeTaken(ctx)
+	}
+	return err
 }
 
 // beginFiles returns the files that a round sends.
@@ -269,7 +275,7 @@ func (s *sender) commit(ctx context.Context, m manifest, files []summedFile) err
 	}
 	s.own.files, s.own.manifest, s.own.phase = files, about, m.Phase
 	s.setArchived(all)
-	return nil
+	return s.readBackManifest(ctx, about, text)
 }
 
 // removeTaken removes the logs whose sessions the node's own log has now. One that was used meanwhile stays.

@@ -23,6 +23,10 @@ type ownLog struct {
 	inherited []File // that it had when this run continued it; nil before the first use
 	// isVerified is set when the data that this run uploads has been checked for older damage; see verifyDisk.
 	isVerified bool
+
+	readBack readBack
+	// damage is what reading back has found, until the log reads right again.
+	damage error
 }
 
 // errOtherWriter means that a copy of the node's disk is running, and has continued the same log.
@@ -94,6 +98,7 @@ func (s *sender) use(ctx context.Context) error {
 	s.setArchived(files)
 	if slices.ContainsFunc(s.own.files, func(f summedFile) bool { return s.sizeOf(f.Name) < f.Size }) {
 		s.own.files, s.own.phase, s.own.isVerified = nil, "", false // it was removed, or the archive was rolled back: all is sent again
+		s.own.readBack = readBack{}
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if s.dueSince.IsZero() {
@@ -110,7 +115,7 @@ func (s *sender) isForeign(f File) bool {
 // noteOutcome abandons the log if another process has written or damaged it. The next round starts a new one.
 func (s *sender) noteOutcome(ctx context.Context, err error) {
 	const changedMax = 3
-	if s.changed++; !errors.Is(err, ErrChanged) {
+	if s.changed++; !errors.Is(err, ErrChanged) && (!errors.Is(err, errReadsWrong) || s.isReplacement) {
 		s.changed = 0
 	}
 	if err == nil || s.own.name == "" {
@@ -123,7 +128,7 @@ func (s *sender) noteOutcome(ctx context.Context, err error) {
 		}
 	}
 	s.log.Warn("this node's archived log was modified or damaged; starting a new one", "log", s.own.name, "error", err)
-	s.own, s.changed = ownLog{}, 0
+	s.own, s.changed, s.isReplacement = ownLog{}, 0, errors.Is(err, errReadsWrong)
 }
 
 // withdraw removes the log of a node that ends without having written sessions to it.

@@ -3,10 +3,12 @@ package postgres
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 )
 
 const (
@@ -26,36 +28,57 @@ func (d *database) Close() error {
 	return conn.Close(ctx)
 }
 
-// transaction runs f in a transaction; see writing.
-func (d *database) transaction(ctx context.Context, f func(tx pgx.Tx) error) error {
-	return d.writing(ctx, func(conn *pgx.Conn) error { return pgx.BeginFunc(ctx, conn, f) })
-}
+// begin starts every transaction. It overrides the server settings on which the statements depend, and bounds all waits, so that the
+// transaction of a node whose connection was cut does not keep its locks. The settings are local to the transaction, because a connection
+// pooler may give each transaction another session, and refuses them as startup parameters.
+const begin = `BEGIN ISOLATION LEVEL READ COMMITTED;
+SET LOCAL statement_timeout = '20s'; SET LOCAL lock_timeout = '5s'; SET LOCAL idle_in_transaction_session_timeout = '10s';
+SET LOCAL search_path = pg_catalog; SET LOCAL bytea_output = hex; SET LOCAL extra_float_digits = 3;
+SELECT set_config('synchronous_commit', 'on', true) WHERE current_setting('synchronous_commit') = 'off';
+SELECT set_config('transaction_timeout', '0', true) WHERE current_setting('transaction_timeout', true) IS NOT NULL`
+
+// endOrphans ends the writing transactions of nodes that have given up on them, which they do after 20 s. No timeout of the server ends a
+// transaction whose client was cut off in the middle of a message, and earlier releases set none.
+const endOrphans = `SELECT pg_terminate_backend(a.pid) FROM pg_stat_activity a
+WHERE a.datname = current_database() AND a.usename = session_user AND a.application_name = current_setting('application_name')
+	AND a.xact_start < now() - interval '20 s' AND EXISTS (SELECT FROM pg_locks l JOIN pg_class c ON c.oid = l.relation
+		WHERE l.pid = a.pid AND l.mode IN ('RowExclusiveLock', 'RowShareLock') AND c.relnamespace = to_regnamespace('sessnode'))`
+
+// lockNotAvailable is the SQLSTATE of a lock timeout.
+const lockNotAvailable = "55P03"
 
 // writing is like reading, but first creates the tables that are missing.
-func (d *database) writing(ctx context.Context, f func(conn *pgx.Conn) error) error {
-	return d.reading(ctx, func(conn *pgx.Conn) error {
-		if d.has != allTables {
-			if err := createTables(ctx, conn); err != nil {
-				return err
+func (d *database) writing(ctx context.Context, f func(tx pgx.Tx) error) error {
+	if d.has != allTables {
+		err := d.reading(ctx, func(tx pgx.Tx) error {
+			if d.has == allTables {
+				return nil
 			}
-		}
-		return f(conn)
-	})
-}
-
-// reading runs f with an open connection and d.has set. Any error closes the connection, so that the next call chooses a server and looks
-// for the tables again: a server that has become read-only keeps its connections open.
-func (d *database) reading(ctx context.Context, f func(conn *pgx.Conn) error) (err error) {
-	if d.conn == nil {
-		if d.conn, err = connect(ctx, d.url); err != nil {
+			return createTables(ctx, tx)
+		})
+		if err != nil {
 			return err
 		}
 	}
-	if d.has != allTables {
-		d.has, err = findTables(ctx, d.conn)
+	return d.reading(ctx, f)
+}
+
+// reading runs f in a transaction, with d.has set. Any error closes the connection, so that the next call chooses a server and looks
+// for the tables again: a server that has become read-only keeps its connections open.
+func (d *database) reading(ctx context.Context, f func(tx pgx.Tx) error) error {
+	tx, err := d.begin(ctx)
+	if err == nil && d.has != allTables {
+		d.has, err = findTables(ctx, tx)
 	}
 	if err == nil {
-		err = f(d.conn)
+		err = f(tx)
+	}
+	if err == nil {
+		err = tx.Commit(ctx)
+	}
+	if sqlState(err) == lockNotAvailable && tx != nil {
+		_, _ = d.conn.Exec(ctx, "ROLLBACK;"+begin+";"+endOrphans) // If this fails, the next call reports the lock again.
+		err = fmt.Errorf("another session holds a lock in the schema sessnode, see pg_stat_activity: %w", err)
 	}
 	if err != nil {
 		_ = d.Close() // the first error is more useful
@@ -63,29 +86,45 @@ func (d *database) reading(ctx context.Context, f func(conn *pgx.Conn) error) (e
 	return err
 }
 
-func connect(ctx context.Context, url string) (*pgx.Conn, error) {
-	config, err := parse(url) // each time, because the password in a file may have changed
-	if err != nil {
-		return nil, err
+// begin starts a transaction. It connects again if a server or a pooler has closed the idle connection.
+func (d *database) begin(ctx context.Context) (tx pgx.Tx, err error) {
+	options := pgx.TxOptions{BeginQuery: begin}
+	if d.conn != nil {
+		if tx, err = d.conn.BeginTx(ctx, options); err == nil || ctx.Err() != nil {
+			return tx, err
+		}
+		_ = d.Close() // It is broken already.
 	}
-	conn, err := pgx.ConnectConfig(ctx, config)
-	if err != nil {
-		return nil, errors.New(strings.Join(strings.Fields(err.Error()), " ")) // it has a line for each attempt
+	if d.conn, err = connect(ctx, d.url); err != nil {
+		return nil, inOneLine(err)
 	}
-	return conn, nil
+	return d.conn.BeginTx(ctx, options)
 }
 
-func parse(url string) (*pgx.ConnConfig, error) {
-	config, err := pgx.ParseConfig(url)
+// connect parses the URL each time, because the password in a file may have changed.
+func connect(ctx context.Context, url string) (*pgx.Conn, error) {
+	config, err := parse(url)
 	if err != nil {
 		return nil, err
 	}
-	if config.ConnectTimeout == 0 {
-		config.ConnectTimeout = connectTimeout
+	configs, failures := withPasswords(config, url)
+	for _, config := range configs {
+		conn, err := pgx.ConnectConfig(ctx, config)
+		if err == nil {
+			return conn, nil
+		}
+		failures = errors.Join(failures, err)
 	}
-	if config.RuntimeParams["application_name"] == "" {
-		config.RuntimeParams["application_name"] = "sessnode"
+	return nil, failures
+}
+
+// inOneLine shortens an error of connect, which has a line for each attempt.
+func inOneLine(err error) error { return errors.New(strings.Join(strings.Fields(err.Error()), " ")) }
+
+// sqlState returns the code of an error from the server, or the empty string.
+func sqlState(err error) string {
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return e.Code
 	}
-	config.DefaultQueryExecMode = pgx.QueryExecModeExec // connection poolers may not support prepared statements
-	return config, nil
+	return ""
 }

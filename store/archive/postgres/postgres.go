@@ -23,9 +23,10 @@ type database struct {
 }
 
 // Open returns the archive in the database that a URL names, as in postgres://user@host/database?sslmode=verify-full. What the URL leaves
-// out comes from the variables and files of PostgreSQL's own programs, such as PGPASSWORD and PGPASSFILE. Open does not connect.
+// out comes from the variables and files of PostgreSQL's own programs, such as PGPASSWORD and PGPASSFILE.
+// Open refuses options that cannot work. It connects only if the URL has server settings, to ask whether those are valid.
 func Open(url string) (archive.Place, error) {
-	if _, err := parse(url); err != nil {
+	if err := check(url); err != nil {
 		return nil, err
 	}
 	return &database{url: url}, nil
@@ -34,7 +35,7 @@ func Open(url string) (archive.Place, error) {
 // Logs implements [archive.Place]. It needs no write access and creates no tables.
 func (d *database) Logs(ctx context.Context) (all []archive.Stored, err error) {
 	const logs = `SELECT l.name, extract(epoch FROM now() - l.used)::float8, `
-	err = d.reading(ctx, func(conn *pgx.Conn) error {
+	err = d.reading(ctx, func(tx pgx.Tx) error {
 		statement := logs + `coalesce(f.name, ''), coalesce(f.committed, 0) FROM sessnode.log l
 			LEFT JOIN sessnode.file f ON f.log = l.id AND f.committed > 0 ORDER BY l.name COLLATE "C", f.name COLLATE "C"`
 		var s archive.Stored
@@ -47,7 +48,7 @@ func (d *database) Logs(ctx context.Context) (all []archive.Stored, err error) {
 		}
 		var seconds float64
 		var f archive.File
-		rows, _ := conn.Query(ctx, statement) // rows has the error
+		rows, _ := tx.Query(ctx, statement) // rows has the error
 		_, err := pgx.ForEachRow(rows, []any{&s.Name, &seconds, &f.Name, &f.Size}, func() error {
 			s.Unused = time.Duration(max(seconds, 0) * float64(time.Second))
 			if n := len(all); n == 0 || all[n-1].Name != s.Name {
@@ -66,12 +67,12 @@ func (d *database) Logs(ctx context.Context) (all []archive.Stored, err error) {
 
 // Use implements [archive.Place]. It omits files that have lost all their chunks, so that the writer sends them again.
 func (d *database) Use(ctx context.Context, log string) (files []archive.File, err error) {
-	err = d.writing(ctx, func(conn *pgx.Conn) error {
-		_, err := conn.Exec(ctx, `INSERT INTO sessnode.log (name) VALUES ($1) ON CONFLICT (name) DO UPDATE SET used = now()`, log)
+	err = d.writing(ctx, func(tx pgx.Tx) error {
+		_, err := tx.Exec(ctx, `INSERT INTO sessnode.log (name) VALUES ($1) ON CONFLICT (name) DO UPDATE SET used = now()`, log)
 		if err != nil {
 			return err
 		}
-		files, err = collectFiles(conn.Query(ctx, `SELECT f.name, f.size FROM sessnode.file f JOIN sessnode.log l ON f.log = l.id
+		files, err = collectFiles(tx.Query(ctx, `SELECT f.name, f.size FROM sessnode.file f JOIN sessnode.log l ON f.log = l.id
 			WHERE l.name = $1 AND EXISTS (SELECT FROM sessnode.chunk WHERE file = f.id) ORDER BY f.name COLLATE "C"`, log))
 		return err
 	})
@@ -92,8 +93,8 @@ func (d *database) Append(ctx context.Context, log, file string, size int64, dat
 		grow = `INSERT INTO sessnode.file AS f (log, name, size) SELECT id, $2, $4::bigint FROM sessnode.log WHERE name = $1
 			ON CONFLICT (log, name) DO UPDATE SET size = excluded.size WHERE NOT EXISTS (SELECT FROM sessnode.chunk WHERE file = f.id) RETURNING id`
 	}
-	return d.writing(ctx, func(conn *pgx.Conn) error {
-		done, err := conn.Exec(ctx, `WITH grown AS (`+grow+`) INSERT INTO sessnode.chunk (file, start, data) SELECT id, $3::bigint, $5::bytea FROM grown`,
+	return d.writing(ctx, func(tx pgx.Tx) error {
+		done, err := tx.Exec(ctx, `WITH grown AS (`+grow+`) INSERT INTO sessnode.chunk (file, start, data) SELECT id, $3::bigint, $5::bytea FROM grown`,
 			log, file, size, size+int64(len(data)), data)
 		if err == nil && done.RowsAffected() == 0 {
 			return archive.ErrChanged
@@ -108,7 +109,7 @@ func (d *database) Commit(ctx context.Context, log string, files []archive.File)
 	for _, f := range files {
 		names, sizes = append(names, f.Name), append(sizes, f.Size)
 	}
-	return d.transaction(ctx, func(tx pgx.Tx) error {
+	return d.writing(ctx, func(tx pgx.Tx) error {
 		var id int64 // locks the log
 		err := tx.QueryRow(ctx, `UPDATE sessnode.log SET used = now() WHERE name = $1 RETURNING id`, log).Scan(&id)
 		if errors.Is(err, pgx.ErrNoRows) {
@@ -140,13 +141,13 @@ func (d *database) Read(ctx context.Context, log, file string, offset int64) (da
 	lacks := func() error {
 		return fmt.Errorf("%w: file %s of log %s has no data at byte %d", archive.ErrChanged, file, log, offset+int64(len(data)))
 	}
-	err = d.reading(ctx, func(conn *pgx.Conn) error {
+	err = d.reading(ctx, func(tx pgx.Tx) error {
 		if !d.has.log || !d.has.file || !d.has.chunk {
 			return lacks()
 		}
 		var start int64
 		var chunk []byte
-		rows, _ := conn.Query(ctx, // rows has the error
+		rows, _ := tx.Query(ctx, // rows has the error
 			`SELECT c.start, c.data FROM sessnode.chunk c JOIN sessnode.file f ON c.file = f.id JOIN sessnode.log l ON f.log = l.id
 			WHERE l.name = $1 AND f.name = $2 AND c.start >= $3 AND c.start < $4 ORDER BY c.start`, log, file, offset, offset+readWindow)
 		_, err := pgx.ForEachRow(rows, []any{&start, &chunk}, func() error {
@@ -170,7 +171,7 @@ func (d *database) Read(ctx context.Context, log, file string, offset int64) (da
 // Rename implements [archive.Place].
 func (d *database) Rename(ctx context.Context, from, to string, unused time.Duration) (bool, error) {
 	renamed := false
-	err := d.transaction(ctx, func(tx pgx.Tx) error {
+	err := d.writing(ctx, func(tx pgx.Tx) error {
 		id, found, err := lockUnused(ctx, tx, from, unused)
 		if !found {
 			return err
@@ -189,7 +190,7 @@ func (d *database) Rename(ctx context.Context, from, to string, unused time.Dura
 // Remove removes a log if exactly these files are committed and it has been unused for so long.
 func (d *database) Remove(ctx context.Context, log string, files []archive.File, unused time.Duration) (bool, error) {
 	removed := false
-	err := d.transaction(ctx, func(tx pgx.Tx) error {
+	err := d.writing(ctx, func(tx pgx.Tx) error {
 		id, found, err := lockUnused(ctx, tx, log, unused)
 		if !found {
 			return err

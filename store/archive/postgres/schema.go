@@ -16,7 +16,8 @@ const schemaLock int64 = 0x73657373_6e6f6465
 // tables holds the chunks of the files of each log. They are encrypted, so PostgreSQL need not try to compress them.
 const tables = `
 DO $$ BEGIN
-	IF to_regnamespace('sessnode') IS NULL THEN CREATE SCHEMA sessnode; END IF; -- IF NOT EXISTS asks for the right to make one anyway
+	-- CREATE SCHEMA IF NOT EXISTS asks for the right to make one anyway, and to_regnamespace may answer from an outdated cache.
+	IF NOT EXISTS (SELECT FROM pg_namespace WHERE nspname = 'sessnode') THEN CREATE SCHEMA sessnode; END IF;
 END $$;
 CREATE TABLE IF NOT EXISTS sessnode.version (version integer NOT NULL);
 CREATE TABLE IF NOT EXISTS sessnode.log (
@@ -58,14 +59,14 @@ type tableSet struct{ version, log, file, chunk bool }
 var allTables = tableSet{true, true, true, true}
 
 // findTables returns the tables that exist. It refuses those of a later release.
-func findTables(ctx context.Context, conn *pgx.Conn) (has tableSet, err error) {
-	err = conn.QueryRow(ctx, `SELECT to_regclass('sessnode.version') IS NOT NULL, to_regclass('sessnode.log') IS NOT NULL,
+func findTables(ctx context.Context, tx pgx.Tx) (has tableSet, err error) {
+	err = tx.QueryRow(ctx, `SELECT to_regclass('sessnode.version') IS NOT NULL, to_regclass('sessnode.log') IS NOT NULL,
 		to_regclass('sessnode.file') IS NOT NULL, to_regclass('sessnode.chunk') IS NOT NULL`).Scan(&has.version, &has.log, &has.file, &has.chunk)
 	if err != nil || !has.version {
 		return has, err
 	}
 	var found int
-	if err := conn.QueryRow(ctx, `SELECT coalesce(max(version), 0) FROM sessnode.version`).Scan(&found); err != nil {
+	if err := tx.QueryRow(ctx, `SELECT coalesce(max(version), 0) FROM sessnode.version`).Scan(&found); err != nil {
 		return has, err
 	}
 	if found > version {
@@ -75,9 +76,8 @@ func findTables(ctx context.Context, conn *pgx.Conn) (has tableSet, err error) {
 }
 
 // createTables creates the tables that are missing.
-func createTables(ctx context.Context, conn *pgx.Conn) error {
-	// One message without parameters is one transaction.
-	if _, err := conn.PgConn().Exec(ctx, fmt.Sprintf("SELECT pg_advisory_xact_lock(%d);", schemaLock)+tables).ReadAll(); err != nil {
+func createTables(ctx context.Context, tx pgx.Tx) error {
+	if _, err := tx.Exec(ctx, fmt.Sprintf("SELECT pg_advisory_xact_lock(%d);", schemaLock)+tables); err != nil {
 		return fmt.Errorf("create the tables of the archive: %w", err)
 	}
 	return nil

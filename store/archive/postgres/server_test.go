@@ -91,6 +91,9 @@ func program(name string) string {
 	}
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/" + name)
 	if len(found) == 0 {
+		found, _ = filepath.Glob("/usr/sbin/" + name)
+	}
+	if len(found) == 0 {
 		return ""
 	}
 	return slices.Max(found)
@@ -126,6 +129,11 @@ func (s *server) start() {
 	}
 	s.ended = make(chan error, 1)
 	go func(cmd *exec.Cmd, ended chan error) { ended <- cmd.Wait() }(s.cmd, s.ended)
+	s.awaitReady()
+}
+
+func (s *server) awaitReady() {
+	s.t.Helper()
 	for range 300 {
 		if exec.Command(program("pg_isready"), "-q", "-h", "127.0.0.1", "-p", s.port).Run() == nil {
 			return
