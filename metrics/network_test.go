@@ -16,6 +16,7 @@ func (n withPeer) Metrics() node.Metrics {
 		Name: "peer", Link: &node.LinkStatus{RoundTripMS: 20, Loss: 0.125, Reconnects: 2, PacketsSent: 800, PacketsLost: 100},
 	})
 	m.Status.Network = []node.NetworkProblem{{Kind: "loss", Peers: []string{"peer"}}}
+	m.Status.Certificates = []node.CertificateStatus{{File: "node.crt"}}
 	m.Status.Groups = []node.GroupStatus{{App: "shop", Group: "audit", Events: 1, Bytes: 2, AgeSeconds: 3, Dropped: 4, ContentsDropped: 5}}
 	m.Status.Applications = node.ApplicationsStatus{
 		Sessions: []node.AppSessions{{App: "shop", Sessions: 6}}, OtherSessions: 7, Quotas: []node.QuotaStatus{{App: "*", Used: 0.25}},

@@ -131,6 +131,7 @@ func (c nodeCollector) Describe(to chan<- *prometheus.Desc) {
 	} {
 		to <- d
 	}
+	describeHost(to)
 }
 
 // Collect implements prometheus.Collector.
@@ -145,6 +146,7 @@ func (c nodeCollector) Collect(to chan<- prometheus.Metric) {
 	collectSlots(s, to)
 	collectNetwork(s, to)
 	collectGroups(s, to)
+	collectHost(s.DroppedLogLines, s.Certificates, to)
 	collectApplications(&s.Applications, to)
 	for state, count := range memberStates(s) {
 		to <- sample(membersDesc, count, state)

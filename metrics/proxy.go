@@ -7,6 +7,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/logqueue"
+	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/redis"
 )
 
@@ -19,17 +21,21 @@ type Proxy interface {
 // ProxyHandler answers scrapes with the metrics of a Redis server, the client behind it, the Go runtime and the process. It logs errors.
 func ProxyHandler(p Proxy, s *redis.Server, log *slog.Logger) http.Handler {
 	r := prometheus.NewRegistry()
-	r.MustRegister(NewRedis(s), proxyCollector{p})
+	r.MustRegister(NewRedis(s), proxyCollector{p, log})
 	return withProcess(r, log)
 }
 
-type proxyCollector struct{ proxy Proxy }
+type proxyCollector struct {
+	proxy Proxy
+	log   *slog.Logger
+}
 
 var proxyReadyDesc = describe("proxy_ready", "1 if the cluster behind the proxy serves, otherwise 0.")
 
 // Describe implements prometheus.Collector.
 func (c proxyCollector) Describe(to chan<- *prometheus.Desc) {
 	to <- proxyReadyDesc
+	describeHost(to)
 	clientCollector{}.Describe(to)
 }
 
@@ -40,6 +46,13 @@ func (c proxyCollector) Collect(to chan<- prometheus.Metric) {
 		ready = 1
 	}
 	to <- prometheus.MustNewConstMetric(proxyReadyDesc, prometheus.GaugeValue, ready)
+	var certificates []node.CertificateStatus
+	if p, ok := c.proxy.(interface {
+		Expiries() []node.CertificateStatus
+	}); ok {
+		certificates = p.Expiries()
+	}
+	collectHost(logqueue.Dropped(c.log), certificates, to)
 	if dialed := c.proxy.Client(); dialed != nil {
 		clientCollector{dialed}.Collect(to)
 	}

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"math"
 	"time"
 
 	"github.com/sessnode/sessnode/node/internal/clock"
@@ -17,3 +18,39 @@ func SteadyClock() func() replica.Instant { return clock.Monotonic() }
 
 // timeOf converts Unix milliseconds.
 func timeOf(wall int64) time.Time { return time.UnixMilli(wall).UTC() }
+
+// Time returns the time by which the node judges deadlines. It is that of Config.Clock, unless that clock has jumped or differs from those
+// of the other members. setBack is how far the clocks of most members were set back, while the node waits to see whether that lasts.
+func (n *Node) Time() (now time.Time, setBack time.Duration) {
+	at, jump := n.readTime()
+	return time.UnixMilli(at.Wall), max(-jump, 0)
+}
+
+// now returns the node's time. Node.mu is not held.
+func (n *Node) now() replica.Instant {
+	now, _ := n.readTime()
+	return now
+}
+
+// readTime takes Node.mu only if the machine's clock is not the one that the core has last agreed with.
+func (n *Node) readTime() (now replica.Instant, jump time.Duration) {
+	const roundingMillis = 2
+	now = n.cfg.Clock()
+	if moved := offsetMillis(now) - n.agreedOffsetMillis.Load(); max(moved, -moved) <= roundingMillis {
+		return now, 0
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.core.Time(now), n.core.ClockJump()
+}
+
+// noteTime records after a tick whether the core agrees with the machine's clock. Node.mu is held.
+func (n *Node) noteTime(machine replica.Instant) {
+	if n.core.ClockError(machine) == 0 && n.core.ClockJump() == 0 {
+		n.agreedOffsetMillis.Store(offsetMillis(machine))
+	} else {
+		n.agreedOffsetMillis.Store(math.MinInt64 / 2)
+	}
+}
+
+func offsetMillis(now replica.Instant) int64 { return now.Wall - now.Mono.Milliseconds() }

@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
+	"github.com/sessnode/sessnode/store/storetest"
 )
 
 // offClock is a clock that a test makes wrong.
@@ -145,4 +147,49 @@ func TestClocksDiffer(t *testing.T) {
 			}
 		}
 	})
+}
+
+// All nodes start from their disks, one of them with a wrong clock that is corrected ten minutes later.
+func TestRestartWithAWrongClock(t *testing.T) {
+	for nodes := 2; nodes <= 3; nodes++ {
+		for _, ahead := range []time.Duration{8 * time.Hour, -8 * time.Hour} {
+			var clock offClock
+			disks := map[string]*storetest.Memory{}
+			change := func(cfg *node.Config) {
+				clock.of("n2")(cfg)
+				disks[cfg.Name] = cmp.Or(disks[cfg.Name], storetest.NewMemory()).Clone()
+				cfg.Store, cfg.Lease, cfg.Slots = disks[cfg.Name], 2*time.Second, 8
+			}
+			runCluster(t, nodes, change, func(c *cluster) {
+				var ids []string
+				createAndUse := func(when string) {
+					for range 20 {
+						ids = append(ids, fmt.Sprint("s", len(ids)))
+						create := &replica.Commit{Key: keyOf(ids[len(ids)-1]), Create: true, Idle: time.Hour, Lifetime: 2 * time.Hour}
+						if _, err := c.nodes[0].node.Commit(c.t.Context(), create); err != nil {
+							c.t.Fatal(err)
+						}
+					}
+					if failed, err := commits(c.nodes[1].node, ids); failed > 0 {
+						c.t.Errorf("%d nodes, %v ahead, %s: %d of %d sessions fail: %v", nodes, ahead, when, failed, len(ids), err)
+					}
+				}
+				c.wait(20 * time.Second)
+				createAndUse("before")
+				time.Sleep(2 * time.Second)
+				for i := range nodes {
+					c.kill(i)
+				}
+				clock.aheadMS.Store(ahead.Milliseconds())
+				for i := range nodes {
+					c.start(i, change)
+				}
+				time.Sleep(10 * time.Minute)
+				createAndUse("with the wrong clock")
+				clock.aheadMS.Store(0)
+				time.Sleep(2 * time.Minute)
+				createAndUse("after the correction")
+			})
+		}
+	}
 }

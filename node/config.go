@@ -82,8 +82,8 @@ type Config struct {
 	// Split is the network partition policy. With SplitAvailable, the default, both sides keep serving. With SplitGuard only a
 	// majority serves, and operations stay linearizable. See docs/operations/partitions.md.
 	Split string
-	// MinMembers applies to SplitGuard. With fewer live members, no cluster is bootstrapped and only destroys are committed. Default:
-	// a majority of Join plus this node. Use the same value on all members.
+	// MinMembers applies to SplitGuard. With fewer live members, no cluster is bootstrapped and only destroys are committed. By default
+	// a majority of Join plus this node is needed to bootstrap, and then only the voters count. Use the same value on all members.
 	MinMembers int
 	// LostAfter applies to SplitGuard. A slot whose replicas have been unreachable for this long restarts empty, which ends the
 	// guarantee for its sessions. Default: never; the slot waits for its replicas or for [Node.Forget].
@@ -134,7 +134,9 @@ type Config struct {
 	// Clock returns the current time. Its Mono must never decrease. Default [MachineClock].
 	Clock func() replica.Instant
 
-	Log *slog.Logger // default slog.Default()
+	// Log is called from a goroutine of its own, so a slow handler delays nothing. Lines are dropped and counted while 4,096 are waiting.
+	// Default slog.Default().
+	Log *slog.Logger
 }
 
 // ErrConfig is wrapped by the errors of Validate.

@@ -203,7 +203,7 @@ func (n *Node) inspectStore() (pause time.Duration) {
 	n.mu.Lock()
 	isFinalSave := n.diskState.isFinalSave
 	n.mu.Unlock()
-	more, _ := n.diskState.store.Inspect(n.cfg.Clock()) // it fails only after Close, as the next write does
+	more, _ := n.diskState.store.Inspect(n.now()) // it fails only after Close, as the next write does
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.diskState.wasInspected = isFinalSave
@@ -228,7 +228,7 @@ func (n *Node) writeSaves(saves []*replica.Save, members store.Members) error {
 		n.diskState.noted = members
 	}
 	for len(saves) > 0 { // report each batch separately, or a long backlog would look like a hung disk
-		written, err := n.diskState.store.WriteBatch(n.cfg.Clock(), saves)
+		written, err := n.diskState.store.WriteBatch(n.now(), saves)
 		if err != nil {
 			return err
 		}
@@ -263,7 +263,7 @@ func (n *Node) rewriteStore(left []*replica.Save) error {
 	saves, members, _ := n.takeSaves()
 	err := n.writeSaves(saves, members)
 	for more := true; more && err == nil; {
-		more, err = n.diskState.store.Clean(n.cfg.Clock(), n.saveAgain, n.noteRelocated)
+		more, err = n.diskState.store.Clean(n.now(), n.saveAgain, n.noteRelocated)
 	}
 	return err
 }
@@ -285,7 +285,7 @@ func (n *Node) noteSaved(saves []*replica.Save) {
 func (n *Node) compactStore() error {
 	began := n.cfg.Clock().Mono
 	for {
-		more, err := n.diskState.store.Clean(n.cfg.Clock(), n.saveAgain, n.noteRelocated)
+		more, err := n.diskState.store.Clean(n.now(), n.saveAgain, n.noteRelocated)
 		if !more || err != nil || n.ctx.Err() != nil || len(n.diskState.soon) > 0 || len(n.diskState.due) > 0 && n.cfg.Clock().Mono-began >= saveBatchDelay {
 			return err
 		}
@@ -345,7 +345,7 @@ func (n *Node) restoreSlot(slot uint32) {
 		defer n.mu.Unlock()
 		n.core.Restore(n.cfg.Clock(), slot, sessions, at, requests, last)
 	}
-	if err := n.diskState.store.Read(n.cfg.Clock(), slot, take); err != nil && n.ctx.Err() == nil {
+	if err := n.diskState.store.Read(n.now(), slot, take); err != nil && n.ctx.Err() == nil {
 		n.log.Error("cannot read a slot from disk: fetching it from the other nodes", "slot", slot, "error", err)
 		n.mu.Lock()
 		defer n.mu.Unlock()

@@ -63,7 +63,7 @@ func (n *Node) noteBootstrap() {
 type archiveView struct{ *Node }
 
 // Now implements [archivelink.Node].
-func (a archiveView) Now() replica.Instant { return a.cfg.Clock() }
+func (a archiveView) Now() replica.Instant { return a.now() }
 
 // View implements [archivelink.Node].
 func (a archiveView) View() archivelink.View {

@@ -13,6 +13,11 @@ import (
 
 // membership is what the node knows about its cluster's live and missing members. Node.mu guards it.
 type membership struct {
+	// rulesDigest is set by ShowRules.
+	rulesDigest uint32
+	// differences has the differing settings that were logged for each live member.
+	differences map[replica.Boot]string
+
 	alive     []replica.Member       // as last given to the core, including this node; only followGossip changes it
 	known     map[string]knownMember // every member met, by name; knownMax at most
 	forgotten map[string]bool        // addresses of members that an operator has forgotten; not searched
@@ -99,9 +104,12 @@ func (n *Node) repeatDraining() {
 type gossipState struct {
 	cluster  uint64
 	draining bool
+	rules    uint32
 }
 
-func (n *Node) gossipState() gossipState { return gossipState{n.core.Cluster(), n.draining} }
+func (n *Node) gossipState() gossipState {
+	return gossipState{n.core.Cluster(), n.draining, n.members.rulesDigest}
+}
 
 // takeGossipChange reports, once for each change, that gossip has outdated metadata of this node.
 func (n *Node) takeGossipChange() bool {

@@ -9,7 +9,11 @@ func (n *Node) updateQuorums() error {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.members.listed, n.members.minAlive = listed, n.cfg.minMembers(listed)
+	others := listed
+	if known := n.knownOthers(); n.members.lastCluster != 0 && known > 0 { // Config.Join may still list members that were replaced.
+		others = min(listed, known)
+	}
+	n.members.listed, n.members.minAlive = listed, n.cfg.minMembers(others)
 	n.core.SetQuorums(n.bootstrapQuorum(listed), n.members.minAlive)
 	return nil
 }
@@ -26,12 +30,7 @@ const rediscoveryTimeout = 5 * rejoinInterval
 
 // bootstrapQuorum returns how many nodes must meet to bootstrap the cluster, given how many others Config.Join lists. Node.mu is held.
 func (n *Node) bootstrapQuorum(listed int) int {
-	others := 0
-	for name := range n.members.known {
-		if name != n.self.Name {
-			others++
-		}
-	}
+	others := n.knownOthers()
 	expect := n.cfg.bootstrapQuorum(max(listed, others))
 	switch {
 	case n.members.lastCluster != 0 && others == 0 && (len(n.members.forgotten) > 0 || n.members.searched && n.cfg.Expect == 0):
@@ -40,4 +39,12 @@ func (n *Node) bootstrapQuorum(listed int) int {
 		return max(expect, 2)
 	}
 	return expect
+}
+
+// knownOthers counts the other members that this node has met or remembers. Node.mu is held.
+func (n *Node) knownOthers() int {
+	if _, hasSelf := n.members.known[n.self.Name]; hasSelf {
+		return len(n.members.known) - 1
+	}
+	return len(n.members.known)
 }

@@ -7,6 +7,7 @@ import (
 	"hash/fnv"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/sessnode/sessnode/replica"
@@ -26,6 +27,10 @@ type settings struct {
 	expect     int  // Config.Expect; 0: derived from Config.Join
 	minMembers int  // in effect; 0 without guard
 	quotas     uint64
+	// isMinDerived means that minMembers comes from Config.Join, so that members may differ in it.
+	isMinDerived bool
+	// rules is the digest of the session rules of the node's Redis API, or zero if it has none.
+	rules uint32
 
 	// May differ: the strictest applies.
 	limits sessionLimits
@@ -56,6 +61,7 @@ func (n *Node) settings() settings {
 		guard: n.cfg.Split == SplitGuard, seeds: len(n.cfg.Join), expect: n.cfg.Expect, minMembers: n.members.minAlive, quotas: quotaDigest(n.cfg.Quotas),
 		limits: sessionLimits{l.SessionBytesMax, l.AttrsMax, l.NameBytesMax, l.LifetimeMax, l.LifetimeDefault, l.TouchInterval, l.AccessSlack},
 		join:   n.members.joinDigest, lastCluster: n.members.lastCluster, features: featureEvents | featureSlack,
+		isMinDerived: n.cfg.MinMembers == 0, rules: n.members.rulesDigest,
 	}
 }
 
@@ -72,15 +78,12 @@ func quotaDigest(quotas map[string]replica.Quota) uint64 {
 }
 
 func (s settings) append(b []byte) []byte {
-	guard := uint64(0)
-	if s.guard {
-		guard = 1
-	}
+	number := map[bool]uint64{true: 1}
 	l := s.limits
 	for _, v := range []uint64{
-		guard, uint64(s.seeds), uint64(s.expect), uint64(s.minMembers), s.quotas, uint64(s.backups), uint64(s.lease), uint64(s.skew),
+		number[s.guard], uint64(s.seeds), uint64(s.expect), uint64(s.minMembers), s.quotas, uint64(s.backups), uint64(s.lease), uint64(s.skew),
 		uint64(l.sessionBytes), uint64(l.attrs), uint64(l.nameBytes), uint64(l.lifetime), uint64(l.lifetimeDefault), uint64(l.touch),
-		s.join, s.lastCluster, s.features, uint64(l.slack),
+		s.join, s.lastCluster, s.features, uint64(l.slack), number[s.isMinDerived], uint64(s.rules),
 	} {
 		b = binary.AppendUvarint(b, v)
 	}
@@ -90,7 +93,7 @@ func (s settings) append(b []byte) []byte {
 // decodeSettings returns the zero value, known false, if a required setting is missing.
 func decodeSettings(b []byte) settings {
 	const required = 14
-	var v [18]uint64
+	var v [20]uint64
 	for i := range v {
 		n, size := binary.Uvarint(b)
 		if size <= 0 && i >= required {
@@ -106,7 +109,7 @@ func decodeSettings(b []byte) settings {
 		known: true, guard: v[0] == 1, seeds: int(v[1]), expect: int(v[2]), minMembers: int(v[3]), quotas: v[4],
 		backups: int(v[5]), lease: time.Duration(v[6]), skew: time.Duration(v[7]),
 		limits: sessionLimits{int(v[8]), int(v[9]), int(v[10]), time.Duration(v[11]), time.Duration(v[12]), time.Duration(v[13]), slack},
-		join:   v[14], lastCluster: v[15], features: v[16],
+		join:   v[14], lastCluster: v[15], features: v[16], isMinDerived: v[18] == 1, rules: uint32(v[19]),
 	}
 }
 
@@ -138,7 +141,7 @@ func (s settings) differingChangeable(other settings) []string {
 	return differing(
 		comparison{"-split", s.guard != other.guard},
 		comparison{"-expect", s.expect != other.expect && s.expect > 0 && other.expect > 0},
-		comparison{"-min-members", s.minMembers != other.minMembers && s.guard && other.guard},
+		comparison{"-min-members", s.minMembers != other.minMembers && s.guard && other.guard && !(s.isMinDerived && other.isMinDerived)},
 		comparison{"-quota", s.quotas != other.quotas},
 	)
 }
@@ -153,6 +156,7 @@ func (s settings) differing(other settings) []string {
 		comparison{"-limits session", a.sessionBytes != b.sessionBytes}, comparison{"-limits attributes", a.attrs != b.attrs},
 		comparison{"-limits name", a.nameBytes != b.nameBytes}, comparison{"-limits touch", a.touch != b.touch},
 		comparison{"-limits lifetime", a.lifetime != b.lifetime || a.lifetimeDefault != b.lifetimeDefault},
+		comparison{"-redis-rules", s.rules != other.rules && s.rules != 0 && other.rules != 0},
 		comparison{"-limits slack", a.slack != b.slack && s.features&other.features&featureSlack != 0},
 	)...)
 }
@@ -180,6 +184,7 @@ func (n *Node) applyLimits(alive []meta) {
 			l, features = l.strictest(m.settings), features&m.settings.features
 		}
 	}
+	n.logDifferences(alive)
 	n.core.SetEventsSupported(features&featureEvents != 0)
 	n.core.SetSlidesSupported(features&featureSlack != 0)
 	if l.lifetime != n.watchers.lifetimeMax {
@@ -189,6 +194,18 @@ func (n *Node) applyLimits(alive []meta) {
 		SessionBytesMax: l.sessionBytes, AttrsMax: l.attrs, NameBytesMax: l.nameBytes,
 		LifetimeMax: l.lifetime, LifetimeDefault: min(l.lifetimeDefault, l.lifetime), TouchInterval: l.touch, AccessSlack: l.slack,
 	})
+}
+
+// logDifferences logs once for each member the settings in which it differs from this node. Node.mu is held.
+func (n *Node) logDifferences(alive []meta) {
+	own, now := n.settings(), map[replica.Boot]string{}
+	for _, m := range alive {
+		names := strings.Join(own.differing(m.settings), ", ")
+		if now[m.boot] = names; names != "" && names != n.members.differences[m.boot] && m.boot != n.self.Boot {
+			n.log.Warn("a member has other settings", "peer", m.name, "settings", names, "remedy", "restart the members one at a time with the same values")
+		}
+	}
+	n.members.differences = now
 }
 
 // legacyDigest is what nodes of 723fdfd compare in place of settings. Their longest lifetime is today's default lifetime.

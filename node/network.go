@@ -50,6 +50,8 @@ type path struct {
 	unlinked int            // ticks during which gossip reported it alive but there was no connection
 	timedOut bool           // the last search there got no answer
 	port     portState
+	// certificateFailed means that a dial has failed for the validity of a certificate since the last connection was made.
+	certificateFailed bool
 }
 
 // portState is what probes of a silent address have shown.
@@ -159,7 +161,8 @@ func (n *Node) wantPaths(seeds []string) map[string]linkhealth.Link {
 // connected records a new connection. If the member's address is wrong, gossip may drop it before the next tick.
 func (w *network) connected(m replica.Member, c *wire.Conn) {
 	w.meters.opened(m.Name, c)
-	w.pathTo(m.Addr).source = addrPortOf(c.RemoteAddr().String())
+	p := w.pathTo(m.Addr)
+	p.source, p.certificateFailed = addrPortOf(c.RemoteAddr().String()), false
 }
 
 func (w *network) pathTo(addr string) *path {
@@ -251,11 +254,21 @@ func (w *network) nonMembers() (count int) {
 
 // noteSearch records how a search at an address has ended. Memberlist keeps only the text of errors.
 func (n *Node) noteSearch(addr string, err error) {
+	n.noteDial(addr, err)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if p := n.network.paths[addr]; p != nil {
 		p.timedOut = err != nil &&
 			(strings.Contains(err.Error(), wire.ErrPeerSilent.Error()) || strings.Contains(err.Error(), context.DeadlineExceeded.Error()))
+	}
+}
+
+// noteDial records it if a dial has failed for the validity of a certificate.
+func (n *Node) noteDial(addr string, err error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if p := n.network.paths[addr]; p != nil && err != nil && strings.Contains(err.Error(), wire.ErrClock.Error()) {
+		p.certificateFailed = true
 	}
 }
 

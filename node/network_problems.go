@@ -30,11 +30,13 @@ const (
 	problemSilent       = "silent"
 	problemLease        = "lease_too_short"
 	problemLoss         = "loss"
+	problemCertificate  = "certificate"
 )
 
 // NetworkProblemKinds lists the possible values of NetworkProblem.Kind.
 func NetworkProblemKinds() []string {
-	return []string{problemOwnAddress, problemPeerAddress, problemOneWay, problemNoConnection, problemBlocked, problemSilent, problemLease, problemLoss}
+	return []string{problemOwnAddress, problemPeerAddress, problemOneWay, problemNoConnection, problemBlocked, problemSilent, problemLease, problemLoss,
+		problemCertificate}
 }
 
 const (
@@ -104,6 +106,8 @@ func (n *Node) pathProblem(addr string, p *path) (kind, detail string) {
 		return problemPeerAddress, fmt.Sprintf("advertises %s, sends from %s", addr, p.source)
 	case v == linkhealth.OneWay:
 		return problemOneWay, detail
+	case v == linkhealth.NoConnection && p.certificateFailed:
+		return problemCertificate, detail
 	case v == linkhealth.NoConnection && (cutOff || p.timedOut):
 		return problemNoConnection, detail
 	case v == linkhealth.Silent && cutOff:
@@ -129,6 +133,9 @@ func (n *Node) networkWarning(kind, peers string, farthest time.Duration) string
 	case problemNoConnection:
 		return fmt.Sprintf("small UDP packets pass between this node and %s, but no connection can be made: raise the path's MTU to 1,228 bytes "+
 			"(IPv6: 1,248), or -limits conns= if it is reached", peers)
+	case problemCertificate:
+		return fmt.Sprintf("this node cannot connect to %s, because a certificate has expired or is not valid yet: renew it, or check the "+
+			"clocks of both machines", peers)
 	case problemBlocked:
 		return fmt.Sprintf("no UDP packet arrives from %s, which other members reach: allow the port in both directions in firewalls, and "+
 			"check the routes and -advertise", peers)
@@ -204,7 +211,7 @@ func (n *Node) explainTimeout(err error) error {
 // stoppedMembers returns the missing members, except those that are known to be running, for which a restart would not help.
 func stoppedMembers(s *Status) []MissingStatus {
 	return slices.DeleteFunc(slices.Clone(s.Missing), func(m MissingStatus) bool {
-		return concerns(s.Network, m.Name, problemOwnAddress, problemPeerAddress, problemOneWay, problemNoConnection, problemLease)
+		return concerns(s.Network, m.Name, problemOwnAddress, problemPeerAddress, problemOneWay, problemNoConnection, problemLease, problemCertificate)
 	})
 }
 

@@ -16,6 +16,8 @@ import (
 
 	"github.com/sessnode/sessnode/cache"
 	"github.com/sessnode/sessnode/failover"
+	"github.com/sessnode/sessnode/internal/logqueue"
+	"github.com/sessnode/sessnode/internal/pki"
 	"github.com/sessnode/sessnode/node/internal/seeds"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
@@ -63,6 +65,10 @@ type Node struct {
 	diskState diskState
 
 	externalWarnings externalWarnings
+	certificates     pki.Watch
+
+	// agreedOffsetMillis is the machine's wall clock minus its monotonic clock, while the core uses that time; see readTime.
+	agreedOffsetMillis atomic.Int64
 
 	// clientTurn is held, before mu, by the next batch of client requests. It keeps all other client batches out of the queue for mu,
 	// so that heartbeats and acknowledgements from other nodes go first.
@@ -95,6 +101,8 @@ func New(cfg Config) (_ *Node, err error) {
 		return nil, err
 	}
 	cfg = cfg.withDefaults()
+	cfg.Log = logqueue.Wrap(cfg.Log)
+	defer logqueue.Flush(cfg.Log)
 	boot, err := replica.NewBoot(rand.Reader)
 	if err != nil {
 		return nil, err
@@ -158,6 +166,7 @@ func assemble(cfg Config, boot replica.Boot, endpoint *wire.Endpoint) (*Node, er
 		watchers:  layoutWatchers{clients: map[*connHandler]bool{}, requesters: conns{}},
 		telemetry: newTelemetry(cfg.Clock().Mono),
 	}
+	n.certificates.AddPKI(cfg.PKI)
 	n.ctx, n.stop = context.WithCancel(context.Background())
 	if err := n.makeCore(); err != nil {
 		n.abortNew()
@@ -203,7 +212,7 @@ func (n *Node) makeCore() error {
 		Settle: n.cfg.Moves.Settle, SlowFactor: n.cfg.Moves.SlowFactor,
 		Cluster: cmp.Or(r.cluster(), members.Cluster), AloneAfter: n.cfg.AloneAfter,
 		Guard: n.cfg.Split == SplitGuard, Remembered: namesOf(r.Members), GiveUpAfter: n.cfg.LostAfter,
-		Stored: stored, RecoverWait: n.cfg.AloneAfter,
+		MinMembersUntilRoster: n.cfg.MinMembers == 0, Stored: stored, RecoverWait: n.cfg.AloneAfter,
 		Random: mrand.New(mrand.NewPCG(binary.LittleEndian.Uint64(seed[:]), binary.LittleEndian.Uint64(seed[8:]))),
 	}
 	if err := cfg.Validate(); err != nil {
@@ -242,6 +251,7 @@ func (n *Node) Member() replica.Member { return n.self }
 // cannot be a member, such as [store.ErrDamaged]. Stopping a whole cluster is graceful too, so nil does not mean that another member
 // has the sessions: [Node.Departure] says what became of them.
 func (n *Node) Run(ctx context.Context) error {
+	defer logqueue.Flush(n.log)
 	defer n.Close()
 	if err := n.replaceDamagedStore(ctx); err != nil {
 		return err
@@ -281,6 +291,7 @@ func (n *Node) startTasks() bool {
 	n.tasks.Go(n.probe)
 	n.tasks.Go(n.watchNetwork)
 	n.tasks.Go(n.saveStateWhenDue)
+	n.tasks.Go(func() { n.certificates.Run(n.ctx, n.log) })
 	n.startStore()
 	n.tasks.Go(func() { n.join(n.ctx) })
 	return true
@@ -304,6 +315,7 @@ func (n *Node) Close() error {
 		return nil
 	}
 	defer close(n.closed)
+	defer logqueue.Flush(n.log)
 	n.stop()
 	n.gossip.shutdown()
 	n.mu.Lock()

@@ -160,7 +160,7 @@ func (n *Node) forward(now replica.Instant, t replica.Token, w *pendingRequest, 
 	if c == nil {
 		return false
 	}
-	if n.core.ClockError(now) == 0 && m.Late(now, &n.cfg.Limits) {
+	if n.core.IsLate(now, m) {
 		n.refuse(w, replica.StatusTooLate, "")
 		return true
 	}

@@ -12,13 +12,15 @@ import (
 )
 
 // setDeadline sets a missing deadline, except on a Load that only peeks. Deadlines follow this machine's clock; ahead converts them to
-// the other nodes' time.
+// the node's time.
 func setDeadline(now replica.Instant, m *replica.Request, ahead time.Duration) {
 	deadline, optional := deadlineOf(m)
 	if *deadline == 0 && !optional {
 		*deadline = now.Wall + localTimeout.Milliseconds()
 	}
-	if *deadline > 0 {
+	// A caller reads the system's clock, which Config.Clock may have replaced. Then the deadline is nearer to the node's time already.
+	left := time.Duration(*deadline-now.Wall) * time.Millisecond
+	if *deadline > 0 && (left > 0 && left <= time.Minute || left.Abs() < (left+ahead).Abs()) {
 		*deadline -= ahead.Milliseconds()
 	}
 }

@@ -89,8 +89,8 @@ func TestOneRequestCanBeFollowed(t *testing.T) {
 			}); err != nil {
 				t.Fatal(err)
 			}
-			got = log.steps(request.String())
 			time.Sleep(10 * time.Millisecond)
+			got = log.steps(request.String())
 		}
 		if !slices.Equal(got, want) {
 			t.Errorf("steps are\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
@@ -110,6 +110,7 @@ func passedOn(t *testing.T, c *cluster, log *lines, backup int, id string) {
 	}); err != nil {
 		t.Fatal(err)
 	}
+	time.Sleep(10 * time.Millisecond)
 	if got := log.steps("0000000000000007-43"); len(got) != 5 || !strings.HasSuffix(got[0], ": request forwarded") {
 		t.Errorf("steps are\n%s", strings.Join(got, "\n"))
 	}

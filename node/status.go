@@ -43,6 +43,11 @@ type Status struct {
 
 	Unsent UnsentStatus `json:"unsent,omitzero"`
 
+	// DroppedLogLines counts the lines that the log did not take.
+	DroppedLogLines uint64 `json:"dropped_log_lines,omitempty"`
+	// Certificates is empty unless the node uses the operator's own.
+	Certificates []CertificateStatus `json:"certificates,omitempty"`
+
 	Groups []GroupStatus `json:"groups,omitempty"` // consumer groups, sorted by application and name
 
 	// Warnings lists problems that need an operator, each with its remedy. It is never nil.

@@ -13,13 +13,15 @@ import (
 // answerMax limits the JSON of an admin reply, so that it fits a frame.
 const answerMax = wire.FrameSizeMax - 1024
 
-// administer runs an admin command and sends the reply. Client keys may run only "warn". Node.mu is not held: encoding a long reply
-// would delay requests.
+// administer runs an admin command and sends the reply. Client keys may run only "warn" and "rules". Node.mu is not held:
+// encoding a long reply would delay requests.
 func (n *Node) administer(c *wire.Conn, lane int, m *replica.AdminRequest) {
 	reply := &replica.AdminReply{Token: m.Token, Status: replica.StatusForbidden}
 	if m.Command == "warn" {
 		n.externalWarnings.fromProxies.Add(c.Peer().App, m.Argument, time.Now())
 		reply.Status, reply.JSON = replica.StatusOK, []byte("{}")
+	} else if m.Command == "rules" {
+		reply.Status, reply.JSON = replica.StatusOK, marshal(n.compareRules(c, m.Argument))
 	} else if c.Peer().Administers() {
 		if m.Command == "drain" && m.Argument == n.self.Boot.String() {
 			n.noteDrainWatcher(c) // first, because the node may leave at once

@@ -69,7 +69,7 @@ func (n *Node) status(parts statusParts) Status {
 		Node: n.self.Name, Boot: n.self.Boot.String(), Address: n.self.Addr, Admin: n.admin, Version: Version(), Events: map[string]uint64{},
 		Draining: n.draining, Backups: n.cfg.backups(), Split: n.cfg.Split, Conflicts: n.telemetry.conflicts.total,
 		Memory: n.memory(), Store: n.storeStatus(), Guard: n.guardStatus(),
-		MinMembers: n.members.minAlive, Missing: n.missingMembers(), Network: n.networkProblems(),
+		MinMembers: n.core.MinMembers(), Missing: n.missingMembers(), Network: n.networkProblems(),
 		Clock: timeOf(n.cfg.Clock().Wall), Applications: parts.applications, Redis: parts.redis,
 	}
 	clock, ahead := n.core.ClockState()
@@ -101,6 +101,11 @@ func (n *Node) status(parts statusParts) Status {
 	s.Unsent = n.unsentStatus()
 	s.Progress = progressStatus(n.core.Progress(n.cfg.Clock()))
 	s.Warnings = append(warnings(&s), parts.warnings...)
+	s.Warnings = append(s.Warnings, n.externalWarnings.proxyRules.Warnings(n.members.rulesDigest, time.Now())...)
+	if s.Guard != nil && s.Guard.Linearizable { // Without this majority the guard has a warning of its own.
+		s.MinMembers = max(s.MinMembers, majority(len(s.Guard.Voters)-1))
+	}
+	n.addHost(&s)
 	n.addGroups(&s, parts.backlogs, metas)
 	return s
 }

@@ -124,7 +124,7 @@ func (n *Node) backlogs() []replica.GroupBacklog {
 
 // addGroups adds the groups and their warnings to a status that has its members. Node.mu is held.
 func (n *Node) addGroups(s *Status, backlogs []replica.GroupBacklog, metas map[replica.Boot]meta) {
-	now := n.cfg.Clock()
+	now := n.core.Time(n.cfg.Clock())
 	n.checkDrops(now.Mono)
 	for _, b := range backlogs {
 		g := GroupStatus{App: b.App, Group: b.Group, Events: b.Events, Bytes: b.SizeBytes, Dropped: b.Dropped, ContentsDropped: b.ContentsDropped}

@@ -11,8 +11,11 @@ import (
 // sessionEvents concern single sessions: too many to log above debug level.
 var sessionEvents = map[replica.EventKind]bool{replica.EventExpired: true, replica.EventMerged: true}
 
-// clockEvents need an operator: this node's clock is off, or may be.
-var clockEvents = map[replica.EventKind]bool{failover.EventClockOff: true, failover.EventClockDisputed: true}
+// warningEvents need an operator.
+var warningEvents = map[replica.EventKind]bool{
+	failover.EventClockOff: true, failover.EventClockDisputed: true, failover.EventClockJumped: true, failover.EventTimeChanged: true,
+	failover.EventExpiryPostponed: true, failover.EventMajorityLost: true,
+}
 
 // recordEvents counts and logs the events of one step. Events of one kind about the same peer share a line, because one node failure
 // moves hundreds of slots.
@@ -53,7 +56,7 @@ func (n *Node) logEvent(e replica.Event, slots int) {
 		level = slog.LevelDebug
 	case e.Kind == failover.EventLost:
 		level = slog.LevelError // sessions are lost
-	case clockEvents[e.Kind], e.Kind == failover.EventMajorityLost:
+	case warningEvents[e.Kind]:
 		level = slog.LevelWarn
 	}
 	args := []any{"slots", slots}
@@ -72,6 +75,10 @@ func (n *Node) logEvent(e replica.Event, slots int) {
 	case failover.EventClockOff, failover.EventClockDisputed:
 		_, ahead := n.core.ClockState()
 		args = []any{"ahead_ms", ahead.Milliseconds(), "remedy", "check NTP"}
+	case failover.EventClockJumped, failover.EventTimeChanged:
+		args = []any{"by_ms", e.Count, "remedy", "check NTP"}
+	case failover.EventExpiryPostponed:
+		args = []any{"reason", n.core.Doubt().String()}
 	case failover.EventFounded, failover.EventRoster:
 		args = append(args, "members", e.Count)
 	case replica.EventMerged:

@@ -15,7 +15,7 @@ func (n *Node) sessionsPage(argument string) (doc any, refused replica.Result) {
 	}
 	for slot, more := scan.Next(); more; slot, more = scan.Next() {
 		n.mu.Lock()
-		now := n.cfg.Clock()
+		now := n.core.Time(n.cfg.Clock())
 		data, partial := n.core.Served(now, slot)
 		scan.Step(now, data, n.core.Claim(slot).Epoch, partial)
 		n.mu.Unlock()

@@ -33,6 +33,7 @@ func (n *Node) ShowWarnings(list func() []string) (stop func()) {
 // externalWarnings holds the sources registered with ShowWarnings, and the warnings that proxies have sent.
 type externalWarnings struct {
 	fromProxies proxywarn.List
+	proxyRules  proxywarn.Rules // Node.mu guards proxyRules.
 
 	mu      sync.Mutex // guards sources
 	sources map[*func() []string]bool

@@ -48,6 +48,7 @@ func (n *Node) tickOnce(now replica.Instant) {
 	n.notePause(now)
 	n.ticker.last, n.ticker.due = now.Mono, noTick
 	n.core.Tick(now, &n.effects)
+	n.noteTime(now)
 	n.dispatch(now)
 	if n.gossipState() != n.gossiped {
 		n.gossip.wake()

@@ -90,7 +90,7 @@ func (a *attempt) run(ctx context.Context, contended []name, giveUpAt time.Time,
 			read = append(read, k)
 		case a.by.isStaleWrite(a.server.conf.Rules.of(k.name.key), &k.found, k.value):
 			read, stale = append(read, k), append(stale, k)
-		case k.foreignHold(a.token, time.Now()) != "":
+		case a.server.foreignHold(&k.found, a.token, time.Now()) != "":
 			return errAgain
 		default:
 			changed = append(changed, k)
@@ -118,7 +118,7 @@ func (a *attempt) takeTurn(ctx context.Context, n name, giveUpAt time.Time) erro
 		switch {
 		case err != nil || f.session == nil || f.hasHold(attrTurn, a.token):
 			return err
-		case f.foreignHold(a.token, time.Now()) != "":
+		case a.server.foreignHold(&f, a.token, time.Now()) != "":
 			waited += awaitHold(ctx, waited)
 		default:
 			a.held = append(a.held, n)
@@ -197,7 +197,7 @@ func (a *attempt) validate(ctx context.Context, keys []*workingKey) error {
 // validateIntents returns errAgain if a key has expired together with its intent, because other commands may then have found it missing
 // before the last intent was stored. It loads only keys that were about to expire.
 func (a *attempt) validateIntents(ctx context.Context, changed []*workingKey) error {
-	soon := time.Now().Add(clockMargin).UnixMilli()
+	soon := a.server.now().Add(clockMargin).UnixMilli()
 	expiring := slices.DeleteFunc(slices.Clone(changed), func(k *workingKey) bool {
 		deadline := a.server.valueOf(&k.found, a.now).deadline
 		return deadline == 0 || deadline > soon

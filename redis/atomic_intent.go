@@ -175,7 +175,7 @@ func (v *value) clone() *value {
 // limit can refuse the change later. The key's lifetime is extended to at least what it will be afterwards.
 func (a *attempt) storeIntent(ctx context.Context, k *workingKey) error {
 	s, in := a.server, intent{token: a.token, change: *k.value}
-	v, now := &in.change, time.Now().UnixMilli()
+	v, now := &in.change, s.now().UnixMilli()
 	if user, _ := s.conf.Rules.userRuleOf(k.name.key).userOf(v); len(user) > 0 {
 		in.spareBytes = len(replica.AttrPrincipal) + len(user) + attrPaddingBytes
 	}
@@ -228,7 +228,7 @@ func (s *Server) findSettled(ctx context.Context, n name, only *replica.Selectio
 		case !bytes.Equal(in.token, token):
 			token, forThis = in.token, 0
 		}
-		d, age := holdPause(forThis), time.Since(time.UnixMilli(f.hold(attrIntent).Stamp.Wall()))
+		d, age := holdPause(forThis), s.ageOf(f.hold(attrIntent).Stamp, time.Now())
 		if forThis >= intentLease || age >= intentLease {
 			err = s.settle(ctx, n, token, age)
 		} else {
@@ -342,7 +342,7 @@ func (s *Server) release(ctx context.Context, n name, token []byte) error {
 			c.Changes = append(c.Changes, replica.Change{Name: attrIntent, Delete: true})
 			if c.Configure = in.before.Deadline != 0; c.Configure {
 				c.Idle, c.Deadline = in.before.Idle, in.before.Deadline
-				c.Lifetime = min(max(time.Until(time.UnixMilli(c.Deadline)), time.Millisecond), s.lifetimeMax())
+				c.Lifetime = min(max(s.until(c.Deadline), time.Millisecond), s.lifetimeMax())
 			}
 		}
 		if len(c.Changes) == 0 {

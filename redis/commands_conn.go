@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/sessnode/sessnode/replica"
 )
@@ -191,7 +190,7 @@ func clientInfo(c *conn, r *request) {
 func (s *Server) settings() [][2]string {
 	_, memoryLimit := s.memory()
 	return [][2]string{
-		{"appendonly", "no"}, {"databases", strconv.Itoa(databases)}, {"maxclients", strconv.Itoa(s.conf.ConnectionsMax)},
+		{"appendonly", "no"}, {"databases", strconv.Itoa(databases)}, {"maxclients", strconv.Itoa(s.connectionsMax())},
 		{"maxmemory", strconv.FormatUint(memoryLimit, 10)}, {"maxmemory-policy", evictionPolicy},
 		{keyEventsSetting, keyEventsFlags}, {"save", ""}, {"slave-read-only", "yes"}, {"timeout", "0"},
 	}
@@ -199,7 +198,7 @@ func (s *Server) settings() [][2]string {
 
 // clock is TIME.
 func clock(_ *conn, r *request) {
-	now := time.Now()
+	now := r.conn.server.now()
 	r.reply.texts([]string{strconv.FormatInt(now.Unix(), 10), strconv.Itoa(now.Nanosecond() / 1000)})
 }
 

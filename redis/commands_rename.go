@@ -104,7 +104,7 @@ func (r *request) move(ctx context.Context, from, to name) error {
 			v.reason = replica.ReasonNewID
 		}
 	})
-	if expired := source.deadline != 0 && source.deadline <= time.Now().UnixMilli(); err == nil && !held && !expired {
+	if expired := source.deadline != 0 && r.conn.server.until(source.deadline) <= 0; err == nil && !held && !expired {
 		err = errHoldLapsed
 	}
 	if err != nil {

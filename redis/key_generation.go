@@ -150,7 +150,7 @@ func (s *Server) point(ctx context.Context, f *found, life time.Duration) error 
 	}
 	longest, left := s.lifetimeMax(), time.Duration(0)
 	if f.pointer != nil {
-		left = time.Until(time.UnixMilli(f.pointer.Settings.Deadline))
+		left = s.until(f.pointer.Settings.Deadline)
 	}
 	mark, provisional := replica.Provisional(f.pointer)
 	provisional = provisional && f.pointer != nil

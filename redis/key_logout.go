@@ -28,7 +28,7 @@ func (s *Server) Logout(ctx context.Context, app string, database int, key strin
 		if err != nil {
 			return 0, err
 		}
-		if f.foreignHold(nil, time.Now()) == attrRename {
+		if s.foreignHold(&f, nil, time.Now()) == attrRename {
 			waited += awaitHold(ctx, waited)
 			continue
 		}

@@ -59,7 +59,7 @@ func (s *Server) destroyVacant(ctx context.Context, key replica.Key) error {
 // writer can create a session without a commit to the pointer. The floor is the wall clock in microseconds, which rises faster than
 // generations do.
 func (s *Server) raiseFloor(ctx context.Context, f *found) error {
-	floor := strconv.AppendUint(nil, max(uint64(time.Now().UnixMicro()), f.generation+1), 10)
+	floor := strconv.AppendUint(nil, max(uint64(s.now().UnixMicro()), f.generation+1), 10)
 	c := f.pointerCommit(s.lifetimeMax()) // the other side's session may live so long
 	c.Changes = []replica.Change{{Name: attrGeneration, Value: floor}, {Name: attrFloor, Value: floor}}
 	if mark, ok := replica.Provisional(f.pointer); ok {

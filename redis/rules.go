@@ -2,6 +2,7 @@ package redis
 
 import (
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"strings"
 	"unicode"
@@ -178,3 +179,13 @@ func (r *rule) is(kind string) bool { return r != nil && r.kind == kind }
 
 // protects reports whether deleting a key under the rule is a logout.
 func (r *rule) protects() bool { return r.is(ruleNewIDs) || r.is(ruleSameID) || r.is(rulePooled) }
+
+// showRules lets the nodes compare the server's rules with those of others, if the store is a node or a proxy's cluster, until stop is called.
+func (s *Server) showRules() (stop func()) {
+	if n, ok := s.conf.Store.(interface {
+		ShowRules(app string, digest uint32) (stop func())
+	}); ok {
+		return n.ShowRules(s.conf.App, max(crc32.ChecksumIEEE([]byte(s.conf.Rules.String())), 1))
+	}
+	return func() {}
+}

@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/logqueue"
+	"github.com/sessnode/sessnode/internal/openfiles"
 	"github.com/sessnode/sessnode/internal/quicktcp"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
@@ -30,7 +32,7 @@ type Config struct {
 	LifetimeMax time.Duration
 	// CurrentLifetimeMax, if set, replaces LifetimeMax, for a store whose limit is learned later or changes. It must not block.
 	CurrentLifetimeMax func() time.Duration
-	// ConnectionsMax is how many clients may be connected at a time; default 10,000.
+	// ConnectionsMax is how many clients may be connected at a time; default 10,000. The process's limit of open files may lower it.
 	ConnectionsMax int
 	// CommandBytesMax bounds the arguments of one command, and replies that cannot be streamed; default 4 MiB.
 	CommandBytesMax int
@@ -51,9 +53,7 @@ func (c Config) withDefaults() Config {
 	if c.Ready == nil {
 		c.Ready = readyOf(c.Store)
 	}
-	if c.Log == nil {
-		c.Log = slog.Default()
-	}
+	c.Log = logqueue.Wrap(cmp.Or(c.Log, slog.Default()))
 	return c
 }
 
@@ -75,6 +75,7 @@ type Server struct {
 
 	creations creations
 	copies    copies
+	firstSeen firstSeen
 
 	scriptLoggedAt, slowLoggedAt atomic.Int64 // in Unix nanoseconds
 
@@ -113,6 +114,7 @@ const stopTimeout = 3 * time.Second
 // Serve accepts and serves clients on a listener, and closes it before returning. It returns nil once ctx is done and all clients have
 // disconnected, or else the listener's error.
 func (s *Server) Serve(ctx context.Context, l net.Listener) error {
+	defer logqueue.Flush(s.conf.Log)
 	working, abandon := context.WithCancel(context.WithoutCancel(ctx)) // for commands, which may end after ctx
 	defer abandon()
 	ctx, cancel := context.WithCancel(ctx)
@@ -122,6 +124,9 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	running.Go(func() { s.watch(ctx) })
 	running.Go(func() { s.takeCensuses(ctx) })
 	defer s.showWarnings()()
+	defer s.showRules()()
+	openfiles.Redis.LogLowered(s.conf.Log, s.conf.ConnectionsMax)
+	refusing := make(chan struct{}, refusingMax)
 	stop := context.AfterFunc(ctx, func() {
 		_ = l.Close()
 		s.closeAll()
@@ -143,7 +148,18 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 			sleep.For(ctx, 100*time.Millisecond)
 			continue
 		}
-		running.Go(func() { s.serve(ctx, working, socket) })
+		if openfiles.Redis.Take() {
+			running.Go(func() {
+				defer openfiles.Redis.Release()
+				s.serve(ctx, working, socket)
+			})
+			continue
+		}
+		refusing <- struct{}{}
+		running.Go(func() {
+			s.refuseClient(socket)
+			<-refusing
+		})
 	}
 }
 
@@ -165,9 +181,7 @@ func (s *Server) serve(ctx, working context.Context, socket net.Conn) {
 		c.authorize(s.conf.App)
 	}
 	if !s.add(ctx, c) {
-		s.traffic.rejectedConns.Add(1)
-		_ = socket.SetDeadline(time.Now().Add(authTimeout))
-		_, _ = socket.Write([]byte("-ERR max number of clients reached\r\n"))
+		s.refuseClient(socket)
 		return
 	}
 	defer s.remove(c)
@@ -175,6 +189,20 @@ func (s *Server) serve(ctx, working context.Context, socket net.Conn) {
 	defer c.reads.close()
 	c.serve()
 }
+
+// refusingMax bounds the descriptors that clients take while they are refused for a lack of descriptors. Over TLS that needs a handshake.
+const refusingMax = 16
+
+// refuseClient tells a client that there are too many, and disconnects it. A client that is gone needs no answer, so errors are ignored.
+func (s *Server) refuseClient(socket net.Conn) {
+	s.traffic.rejectedConns.Add(1)
+	_ = socket.SetDeadline(time.Now().Add(time.Second))
+	_, _ = socket.Write([]byte("-ERR max number of clients reached\r\n"))
+	_ = socket.Close()
+}
+
+// connectionsMax returns how many clients may be connected.
+func (s *Server) connectionsMax() int { return min(s.conf.ConnectionsMax, openfiles.ClientsMax()) }
 
 // add registers a connection, unless there are too many or the server is stopping.
 func (s *Server) add(ctx context.Context, c *conn) bool {

@@ -14,13 +14,15 @@ import (
 
 func TestUnknownCommandIsLoggedOnceWithARemedy(t *testing.T) {
 	var log bytes.Buffer
-	addr := serveTest(t, Config{Log: slog.New(slog.NewTextHandler(&log, nil))})
-	for range 2 {
-		dial(t, addr).transcript(`
+	t.Run("serve", func(t *testing.T) { // The log is complete when the server has stopped.
+		addr := serveTest(t, Config{Log: slog.New(slog.NewTextHandler(&log, nil))})
+		for range 2 {
+			dial(t, addr).transcript(`
 LPUSH jobs secret → ERR unknown command 'LPUSH', with args beginning with: 'jobs' 'secret' (` + remedies["lpush"] + `)
 CLIENT TRACKING ON → ERR unknown subcommand 'TRACKING'. Try CLIENT HELP. (` + remedies["client|tracking"] + `)
 CLUSTER SLOTS → ERR This instance has cluster support disabled (` + remedies["cluster"] + `)`)
-	}
+		}
+	})
 	if got := log.String(); strings.Count(got, "command=lpush") != 1 || strings.Count(got, "turn off client-side caching") != 1 || strings.Contains(got, "secret") {
 		t.Errorf("the log is\n%s", got)
 	}

@@ -34,6 +34,7 @@ type value struct {
 	omitted      int              // attributes that stored lacks; the commands need none of them
 	omittedBytes int              // omittedBytes is the length of a text that was not loaded; see namesOnly.
 	now          int64            // wall clock, in Unix milliseconds
+	setBack      time.Duration    // setBack is as in timedStore.
 	lifetimeMax  time.Duration
 
 	kind     string
@@ -66,7 +67,8 @@ func (s *Server) valueOf(f *found, now time.Time) *value { return s.fillValue(ne
 
 // fillValue makes v the working copy of f, and returns it.
 func (s *Server) fillValue(v *value, f *found, now time.Time) *value {
-	*v = value{stored: f.session, omitted: f.omitted, omittedBytes: f.omittedBytes, now: now.UnixMilli(), lifetimeMax: s.lifetimeMax(), kind: typeNone}
+	*v = value{stored: f.session, omitted: f.omitted, omittedBytes: f.omittedBytes, lifetimeMax: s.lifetimeMax(), kind: typeNone}
+	v.now, v.setBack = s.clusterTime(now)
 	if v.stored == nil {
 		return v
 	}
@@ -125,6 +127,9 @@ func (v *value) remove() (existed bool) {
 
 // expire sets the deadline. One that has passed deletes the key.
 func (v *value) expire(deadline int64, how expiry) {
+	if how == expiryAbsolute && deadline < v.now-clockMargin.Milliseconds() { // On the client's clock it may not have passed.
+		deadline += v.setBack.Milliseconds()
+	}
 	if deadline <= v.now {
 		v.remove()
 		return

@@ -99,7 +99,7 @@ func (w *writer) try(ctx context.Context, f *found, isCached bool) error {
 	v := w.apply(f, now)
 	changed := v.isChanged() || f.deletesUnseen(v) || f.hasHold(attrRename, w.token) || f.hasHold(attrTurn, w.token)
 	stale := changed && w.steps[0].by.isStaleWrite(w.rule, f, v)
-	hold := f.foreignHold(w.token, now)
+	hold := w.server.foreignHold(f, w.token, now)
 	switch {
 	case v.cleared && f.omitted > 0 && !w.logsOut(f, v): // every attribute is to be deleted
 		w.only = allAttrsFor(w.steps...)

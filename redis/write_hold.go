@@ -51,7 +51,7 @@ func (f *found) hasHold(attr string, token []byte) bool {
 }
 
 // foreignHold returns the attribute of another writer's hold that the owner of token must wait for, or "".
-func (f *found) foreignHold(token []byte, now time.Time) string {
+func (s *Server) foreignHold(f *found, token []byte, now time.Time) string {
 	for _, c := range []struct {
 		attr  string
 		lease time.Duration
@@ -60,7 +60,7 @@ func (f *found) foreignHold(token []byte, now time.Time) string {
 		case a == nil:
 		case bytes.Equal(a.Value, token):
 			return ""
-		case now.Sub(time.UnixMilli(a.Stamp.Wall())) < c.lease:
+		case s.ageOf(a.Stamp, now) < c.lease:
 			return c.attr
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/internal/logqueue"
 )
 
 func main() { os.Exit(mainCode()) }
@@ -51,6 +52,9 @@ func runCommand(ctx context.Context, std *display.Streams, args []string) int {
 		args = slices.Concat([]string{"version"}, args[1:])
 	}
 	chosen, name, rest := cli.FindCommand(root, args)
+	if isService(name) {
+		signal.Ignore(syscall.SIGPIPE) // Otherwise Go ends a process whose log has no reader.
+	}
 	err := cli.CheckSubcommand(chosen, name, rest)
 	if err == nil {
 		err = cli.Parse(chosen, name, rest)
@@ -68,7 +72,11 @@ func runCommand(ctx context.Context, std *display.Streams, args []string) int {
 	if err == nil {
 		return exit.OK
 	}
-	fmt.Fprintf(std.Err, "%s: %s\n", name, display.ErrorLine(err))
+	if report := func() { fmt.Fprintf(std.Err, "%s: %s\n", name, display.ErrorLine(err)) }; isService(name) {
+		logqueue.Briefly(report)
+	} else {
+		report()
+	}
 	return commandExitCode(name, err)
 }
 
@@ -104,10 +112,14 @@ func rootCommand(std *display.Streams) *ffcli.Command {
 // error or SIGABRT. So serve and proxy never return 2: a service manager must restart a crashed process, but not one with an
 // invalid flag.
 func commandExitCode(command string, err error) int {
-	if code := exit.Code(err); code != exit.Usage || command != "sessnode serve" && command != "sessnode proxy" {
+	if code := exit.Code(err); code != exit.Usage || !isService(command) {
 		return code
 	}
 	return exit.Config
+}
+
+func isService(command string) bool {
+	return command == "sessnode serve" || command == "sessnode proxy"
 }
 
 // disableBufferWarning disables quic-go's warning about small UDP buffers on standard error. The node logs its own, with the remedy.

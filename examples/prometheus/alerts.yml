@@ -125,11 +125,11 @@ groups:
           runbook: docs/operations/runbooks.md#the-lease-is-too-short
       - alert: SessnodeUnreachable
         # Excludes the kind "silent", which a machine that is down also causes.
-        expr: sessnode_network_problems{kind=~"own_address|peer_address|one_way|blocked|no_connection"} > 0
+        expr: sessnode_network_problems{kind=~"own_address|peer_address|one_way|blocked|no_connection|certificate"} > 0
         for: 2m
         labels: {severity: ticket}
         annotations:
-          summary: "UDP is blocked between {{ $labels.instance }} and {{ $value }} running nodes: {{ $labels.kind }}"
+          summary: "no connection can be made between {{ $labels.instance }} and {{ $value }} running nodes: {{ $labels.kind }}"
           remedy: sessnode status names them; check firewalls and -advertise
           runbook: docs/operations/runbooks.md#a-node-cannot-be-reached
       - alert: SessnodePacketLoss
@@ -148,6 +148,14 @@ groups:
           summary: "the clock of {{ $labels.instance }} is off by {{ $value }} s; beyond 0.5 s the node hands its slots over"
           remedy: check NTP on that node
           runbook: docs/operations/runbooks.md#a-clock-is-off
+      - alert: SessnodeCertificateExpires
+        expr: sessnode_expiring_certificates > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "a certificate of {{ $labels.instance }} expires soon or has expired; then no new connection can be made"
+          remedy: renew the file that the log and sessnode status name
+          runbook: docs/operations/runbooks.md#a-certificate-expires
       - alert: SessnodeConflicts
         expr: increase(sessnode_conflicts_total[15m]) > 0
         labels: {severity: ticket}

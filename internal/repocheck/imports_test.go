@@ -22,6 +22,7 @@ const (
 	netnsModule       = "github.com/vishvananda/netns"
 	nftablesModule    = "github.com/google/nftables"
 	prometheusModule  = "github.com/prometheus/client_golang"
+	pgpassModule      = "github.com/jackc/pgpassfile"
 	pgxModule         = "github.com/jackc/pgx/v5"
 	porcupineModule   = "github.com/anishathalye/porcupine"
 	progressbarModule = "github.com/schollz/progressbar/v3"
@@ -55,12 +56,13 @@ var diagram = map[string]may{
 	"failover": {ours: []string{"ring", "replica"}, testOurs: []string{"internal/event"}, modules: []string{timeModule}, pure: true},                                   // time: the byte budget, told the time
 	"store":    {ours: []string{"replica", "internal/codec", "internal/pki", "internal/durable"}, modules: []string{sysModule}, testOurs: []string{"store/storetest"}}, // sys: locking and syncing files
 	"udp":      {modules: []string{netModule, sysModule}},                                                                                                              // net: the type of a message, as quic-go wants it; sys: the kernel's structures
-	"wire":     {ours: []string{"replica", "udp", "internal/codec", "internal/pki", "internal/quicsock", "internal/quicktcp", "internal/sleep", "internal/tcpport"}, modules: []string{quicModule}, testOurs: []string{"internal/pki/pkitest"}},
+	"wire":     {ours: []string{"replica", "udp", "internal/codec", "internal/pki", "internal/quicsock", "internal/quicktcp", "internal/sleep", "internal/tcpport", "internal/openfiles"}, modules: []string{quicModule}, testOurs: []string{"internal/pki/pkitest"}},
 	"node": {
 		ours: []string{"ring", "replica", "failover", "wire", "cache", "store", "internal/archivelink", "internal/durable", "internal/guard", "internal/histogram", "internal/linkhealth",
-			"internal/directory", "node/internal/clock", "node/internal/probefilter", "node/internal/proxywarn", "node/internal/seeds", "node/internal/sysmem", "internal/redact", "internal/exactjson"},
+			"internal/directory", "node/internal/clock", "node/internal/probefilter", "node/internal/proxywarn", "node/internal/seeds", "node/internal/sysmem", "internal/redact", "internal/exactjson",
+			"internal/logqueue", "internal/openfiles", "internal/pki"},
 		modules: []string{memberlistModule}, testModules: []string{sysModule},
-		testOurs: []string{"client", "client/clienttest", "internal/feed", "store/storetest"}, // a node is a store too
+		testOurs: []string{"client", "client/clienttest", "internal/feed", "store/storetest", "internal/pki/pkitest"}, // a node is a store too
 	},
 	"internal/codec":            {ours: []string{"internal/event", "replica"}},
 	"internal/pki":              {ours: []string{"replica", "internal/usertext"}, testOurs: []string{"internal/pki/pkitest"}},
@@ -73,7 +75,7 @@ var diagram = map[string]may{
 	"client/internal/lossless":  {},
 	"internal/sleep":            {},
 	"store/archive": {
-		ours:     []string{"store", "replica", "internal/codec", "internal/pki", "internal/archivelink", "internal/durable", "internal/sleep"},
+		ours:     []string{"store", "replica", "internal/codec", "internal/pki", "internal/archivelink", "internal/durable", "internal/sleep", "internal/logqueue"},
 		testOurs: []string{"store/archive/archivetest", "store/storetest", "internal/archivemodel", "node"},
 	},
 	"internal/durable":          {},
@@ -81,26 +83,28 @@ var diagram = map[string]may{
 	"internal/archivemodel":     {ours: []string{"chaos/simnet", "node", "replica", "store", "store/archive", "store/storetest", "wire"}},
 	"store/archive/archivetest": {ours: []string{"store/archive"}},
 	"store/archive/postgres": {
-		ours: []string{"store/archive"}, modules: []string{pgxModule},
+		ours: []string{"store/archive", "internal/usertext"}, modules: []string{pgxModule, pgpassModule},
 		testOurs: []string{"store", "store/archive/archivetest", "internal/archivemodel", "child", "child/localcluster", "client", "node", "replica", "wire"},
 	},
 	"cache":               {ours: []string{"replica"}},
 	"client":              {ours: []string{"internal/histogram", "internal/feed", "replica", "wire", "cache", "internal/collection", "internal/cover", "internal/event", "internal/guard", "internal/sleep", "client/internal/lossless", "internal/redact", "internal/logout"}, testOurs: []string{"node", "client/clienttest", "client/internal/adapter"}},
 	"client/clienttest":   {ours: []string{"client", "replica"}},
 	"admin":               {ours: []string{"internal/tcpport", "internal/unixsock", "internal/exactjson"}},
-	"internal/tcpport":    {},
+	"internal/tcpport":    {ours: []string{"internal/openfiles"}},
+	"internal/openfiles":  {},
+	"internal/logqueue":   {},
 	"internal/quicsock":   {modules: []string{netModule, sysModule}, testOurs: []string{"udp"}},
 	"internal/quicktcp":   {modules: []string{sysModule}}, // sys: a socket option
 	"internal/userpath":   {},
 	"internal/collection": {ours: []string{"replica"}},
-	"redis":               {ours: []string{"internal/collection", "internal/feed", "internal/quicktcp", "replica", "internal/offheap", "internal/guard", "internal/lua", "internal/userpath", "internal/usertext", "internal/redact", "internal/logout"}, modules: []string{syncModule}, testOurs: []string{"client/clienttest", "node", "store/storetest"}},
-	"metrics":             {ours: []string{"node", "client", "redis"}, modules: []string{prometheusModule}, testOurs: []string{"replica"}},
+	"redis":               {ours: []string{"internal/collection", "internal/feed", "internal/quicktcp", "replica", "internal/offheap", "internal/guard", "internal/lua", "internal/userpath", "internal/usertext", "internal/redact", "internal/logout", "internal/logqueue", "internal/openfiles"}, modules: []string{syncModule}, testOurs: []string{"client/clienttest", "node", "store/storetest"}},
+	"metrics":             {ours: []string{"node", "client", "redis", "internal/logqueue"}, modules: []string{prometheusModule}, testOurs: []string{"replica"}},
 	"store/storetest":     {ours: []string{"store"}},
 	"child":               {},
-	"child/localcluster":  {ours: []string{"child", "client", "node", "failover"}},                                                                                                                                                                            // node, failover: what a status says
-	"internal/usertext":   {modules: []string{textModule}},                                                                                                                                                                                                    // text: byte order marks and UTF-16
-	"bench":               {ours: []string{"node", "client", "child", "child/localcluster", "internal/sleep", "chaos/disc", "chaos/lab", "ring", "replica", "wire"}, testOurs: []string{"client/clienttest"}},                                                 // ring: what a change must move; replica: the messages
-	"chaos":               {ours: []string{"client", "replica", "wire", "child", "child/localcluster", "internal/sleep", "internal/usertext", "chaos/disc", "chaos/lab", "chaos/history", "chaos/check", "chaos/control", "internal/guard", "store/archive"}}, // wire: the cluster's key; archive: which bytes are committed
+	"child/localcluster":  {ours: []string{"child", "client", "node", "failover"}},                                                                                                                                                                                                          // node, failover: what a status says
+	"internal/usertext":   {modules: []string{textModule}},                                                                                                                                                                                                                                  // text: byte order marks and UTF-16
+	"bench":               {ours: []string{"node", "client", "child", "child/localcluster", "internal/sleep", "chaos/disc", "chaos/lab", "ring", "replica", "wire"}, testOurs: []string{"client/clienttest"}},                                                                               // ring: what a change must move; replica: the messages
+	"chaos":               {ours: []string{"client", "replica", "wire", "child", "child/localcluster", "internal/sleep", "internal/usertext", "chaos/disc", "chaos/lab", "chaos/history", "chaos/check", "chaos/control", "internal/guard", "store/archive"}, modules: []string{sysModule}}, // wire: the cluster's key; archive: which bytes are committed
 	"chaos/lab": {
 		ours: []string{"child"}, modules: []string{netlinkModule, netnsModule, nftablesModule, sysModule}, // sys: constants of the kernel
 		testOurs: []string{"child/localcluster", "client", "replica", "wire"},
@@ -176,7 +180,7 @@ var diagram = map[string]may{
 	cmd + "serve": {
 		ours: []string{
 			cmd + "cli", cmd + "display", cmd + "exit", cmd + "flagvalue", cmd + "hostport", cmd + "runtimetune", cmd + "sdnotify", cmd + "secret", cmd + "service", cmd + "storage",
-			"admin", "internal/usertext", "metrics", "node", "replica", "store", "store/archive", "wire",
+			"admin", "internal/logqueue", "internal/usertext", "metrics", "node", "replica", "store", "store/archive", "wire",
 		},
 		testOurs: []string{"child"},
 	},
@@ -197,7 +201,7 @@ var diagram = map[string]may{
 	cmd + "sidecar": {
 		ours: []string{
 			cmd + "display", cmd + "exit", cmd + "flagvalue", cmd + "remote", cmd + "sdnotify", cmd + "secret", cmd + "service",
-			"admin", "client", "internal/proxy", "metrics", "node", "redis",
+			"admin", "client", "internal/logqueue", "internal/openfiles", "internal/pki", "internal/proxy", "metrics", "node", "redis",
 		},
 	},
 	cmd + "storage": {ours: []string{cmd + "exit", cmd + "secret", "store", "store/archive", "store/archive/postgres"}},

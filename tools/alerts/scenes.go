@@ -277,6 +277,10 @@ var scenes = []scene{
 		},
 	},
 	{
+		name: "certificate", what: "One node is restarted with a certificate for the Redis API that expires in a day.", nodes: 3,
+		alerts: []string{"SessnodeCertificateExpires"}, play: useExpiringCertificate,
+	},
+	{
 		name: "split", what: "Both sides of a network partition write the same attributes.", alerts: []string{"SessnodeConflicts"}, nodes: 3,
 		play: func(ctx context.Context, st *stage) error {
 			heal, err := st.partition()

@@ -70,7 +70,8 @@ A schedule has one fault per line: start, kind, nodes, duration.
   20s pause node-1 3s                           30s loss * 10s share=20%
   25s isolate node-2 5s                         45s delay node-3 5s by=40ms jitter=20ms
 Kinds: kill pause restart rolling cut isolate one-way ring bridge flap pull loss delay duplicate reorder skew join
-stop-reading; blackout powercut full-disk readonly-disk hung-disk slow-disk torn-disk old-disk gone-disk damaged-disk,
+stop-reading; clock-jump blocked-log closed-log few-files overlapping-pauses;
+blackout powercut full-disk readonly-disk hung-disk slow-disk torn-disk old-disk gone-disk damaged-disk,
 which are generated only with -disks; disaster away-archive, only with -archive; damaged-archive, never. Generated
 faults are printed in this format.
 

@@ -13,6 +13,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/service"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/storage"
+	"github.com/sessnode/sessnode/internal/logqueue"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -139,7 +140,7 @@ func (s *Options) config(std *display.Streams) (node.Config, error) {
 	if err != nil {
 		return conf, err
 	}
-	conf.Log = s.log.Logger(std.Err)
+	conf.Log = logqueue.Wrap(s.log.Logger(std.Err))
 	if err := conf.Validate(); err != nil {
 		return conf, err
 	}

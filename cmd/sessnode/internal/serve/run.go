@@ -16,6 +16,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/runtimetune"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/sdnotify"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/service"
+	"github.com/sessnode/sessnode/internal/logqueue"
 	"github.com/sessnode/sessnode/metrics"
 	"github.com/sessnode/sessnode/node"
 )
@@ -26,6 +27,7 @@ const drainingText = "draining: handing over what this node holds"
 // Run runs a node until ctx is done. When the machine's address changes, it replaces the node by a new one.
 func Run(ctx context.Context, std *display.Streams, s Options) error {
 	conf, err := s.config(std)
+	defer logqueue.Flush(conf.Log)
 	if err != nil {
 		return err
 	}
@@ -102,7 +104,7 @@ func serveAt(ctx context.Context, std *display.Streams, s Options, conf node.Con
 	var watchers sync.WaitGroup
 	watchers.Go(func() {
 		if awaitReady(running, n, conf.Log) {
-			announce(std, n.Status(), s.KeyFile, conf.Log)
+			logqueue.Briefly(func() { announce(std, n.Status(), s.KeyFile, conf.Log) })
 		}
 	})
 	if follow {
@@ -148,6 +150,7 @@ func awaitReady(ctx context.Context, n *node.Node, log *slog.Logger) bool {
 // announce logs that the node is ready, and prints commands to try next.
 func announce(std *display.Streams, s node.Status, keyFile string, log *slog.Logger) {
 	log.Info("ready", "node", s.Node, "address", s.Address, "cluster", s.Cluster, "members", len(s.Members))
+	logqueue.Flush(log) // On a terminal the hints follow the log.
 	flag, field := "", ""
 	if keyFile != "" {
 		flag, field = " -key-file "+keyFile, ", Key: clientKey"

@@ -58,9 +58,10 @@ func (r *RedisFlags) Define(flags *flag.FlagSet, addr string) {
 
 // RedisAccess is the address, authentication and encryption of the Redis listener.
 type RedisAccess struct {
-	addr string      // TCP, or unix:PATH
-	open bool        // clients need no password
-	tls  *tls.Config // nil: no encryption
+	addr        string                 // TCP, or unix:PATH
+	open        bool                   // clients need no password
+	tls         *tls.Config            // nil: no encryption
+	certificate *wire.CertificateFiles // certificate is nil without -redis-tls-cert.
 }
 
 // Config returns what the flags describe; without an address the zero value.
@@ -83,7 +84,8 @@ func (r *RedisFlags) Config(conf node.Config) (RedisAccess, error) {
 	}
 	switch {
 	case r.cert != "" && r.key != "":
-		l.tls, err = watchedCertificate(r.cert, r.key)
+		l.certificate, err = loadCertificate(r.cert, r.key)
+		l.tls = &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: l.certificate.GetCertificate}
 	case r.cert != "" || r.key != "":
 		err = exit.Usagef("-redis-tls-cert and -redis-tls-key must be used together: set both")
 	case conf.PKI != nil:
@@ -112,8 +114,8 @@ func (r *RedisFlags) HasPortOf(addr string) bool {
 	return own != "" && !strings.HasPrefix(own, unixsock.Prefix) && port != "0" && port == hostport.Port(addr)
 }
 
-// watchedCertificate returns a configuration with the certificate in two files, which are read again when they change.
-func watchedCertificate(certFile, keyFile string) (*tls.Config, error) {
+// loadCertificate returns the certificate in two files, which are read again when they change.
+func loadCertificate(certFile, keyFile string) (*wire.CertificateFiles, error) {
 	if err := secret.CheckFile("private key", keyFile); err != nil {
 		return nil, err
 	}
@@ -121,13 +123,14 @@ func watchedCertificate(certFile, keyFile string) (*tls.Config, error) {
 	if err != nil {
 		return nil, exit.Configf("certificate of -redis: %w", err)
 	}
-	return &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: files.GetCertificate}, nil
+	return files, nil
 }
 
 // RedisServer is the Redis listener with its server. A nil one does nothing.
 type RedisServer struct {
-	listener net.Listener
-	Server   *redis.Server
+	listener    net.Listener
+	Server      *redis.Server
+	Certificate *wire.CertificateFiles // Certificate is nil without -redis-tls-cert.
 }
 
 // Open opens the listener of a node; without an address it returns nil.
@@ -137,6 +140,7 @@ func (r *RedisFlags) Open(n *node.Node, conf node.Config) (*RedisServer, error) 
 		Store: n, App: client.AppDefault, LifetimeMax: limits.LifetimeMax, CommandBytesMax: max(4<<20, 2*limits.SessionBytesMax),
 	})
 	if opened != nil {
+		n.WatchCertificate(opened.Certificate)
 		n.ShowRedis(func() node.RedisStatus {
 			s := opened.Server.Stats()
 			return node.RedisStatus{Clients: s.Connections, ClientsLimit: s.ConnectionsMax}
@@ -172,7 +176,7 @@ func (r *RedisFlags) Listen(conf node.Config, server redis.Config) (*RedisServer
 	}
 	conf.Log.Info("serving the Redis protocol", "address", l.Addr(), "password", !access.open, "tls", access.tls != nil)
 	server.Open, server.Authenticate, server.Rules, server.Log = access.open, redisPassword(conf, server.App), r.rules.Rules, conf.Log
-	return &RedisServer{listener: l, Server: redis.New(server)}, nil
+	return &RedisServer{listener: l, Server: redis.New(server), Certificate: access.certificate}, nil
 }
 
 // Serve answers clients until stop is called.

@@ -6,6 +6,7 @@ import (
 	"flag"
 	"log/slog"
 	"net"
+	"slices"
 	"strconv"
 
 	"github.com/sessnode/sessnode/admin"
@@ -17,6 +18,9 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/sdnotify"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/service"
+	"github.com/sessnode/sessnode/internal/logqueue"
+	"github.com/sessnode/sessnode/internal/openfiles"
+	"github.com/sessnode/sessnode/internal/pki"
 	"github.com/sessnode/sessnode/internal/proxy"
 	"github.com/sessnode/sessnode/metrics"
 	"github.com/sessnode/sessnode/node"
@@ -66,7 +70,7 @@ func (o *Options) clientConfig(std *display.Streams) (client.Config, error) {
 	if err != nil {
 		return conf, err
 	}
-	conf.Log = o.log.Logger(std.Err)
+	conf.Log = logqueue.Wrap(o.log.Logger(std.Err))
 	conf.CacheBytes = -1 // package redis has its own cache, and a cache would hold memory for as long as the process runs
 	conf.Accept, err = secret.ReadKeys(string(o.acceptKeys))
 	return conf, err
@@ -75,6 +79,7 @@ func (o *Options) clientConfig(std *display.Streams) (client.Config, error) {
 // Run serves Redis clients until ctx is done.
 func Run(ctx context.Context, std *display.Streams, o Options) error {
 	conf, err := o.clientConfig(std)
+	defer logqueue.Flush(conf.Log)
 	if err != nil {
 		return err
 	}
@@ -102,8 +107,15 @@ func Run(ctx context.Context, std *display.Streams, o Options) error {
 	if err != nil {
 		return err
 	}
+	certificates := &pki.Watch{}
+	certificates.AddPKI(conf.PKI)
+	certificates.Add(redisServer.Certificate)
+	defer service.InBackground(func(ctx context.Context) { certificates.Run(ctx, conf.Log) })()
+	defer cluster.ShowWarnings(func() []string {
+		return slices.Concat(certificates.Warnings(), logqueue.Warnings(conf.Log), openfiles.Warnings())
+	})()
 	state := proxyState{cluster, ctx.Done()}
-	access.Pages = []admin.Page{{Path: "/metrics", Handler: metrics.ProxyHandler(cluster, redisServer.Server, conf.Log)}}
+	access.Pages = []admin.Page{{Path: "/metrics", Handler: metrics.ProxyHandler(metricsSource{cluster, certificates}, redisServer.Server, conf.Log)}}
 	defer service.ServeAdmin(listener, state, access, conf.Log)()
 	defer sdnotify.Start(ctx, state, "stopping: answering the commands in flight", conf.Log)()
 	logProxy(conf, listener, conf.Log)
@@ -114,6 +126,12 @@ func Run(ctx context.Context, std *display.Streams, o Options) error {
 		stopRedis()
 		return nil
 	}
+}
+
+// metricsSource is a metrics.Proxy with certificates.
+type metricsSource struct {
+	metrics.Proxy
+	*pki.Watch
 }
 
 // logProxy logs what the proxy serves. listener may be nil.

@@ -1,0 +1,37 @@
+package node
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/logqueue"
+	"github.com/sessnode/sessnode/internal/openfiles"
+	"github.com/sessnode/sessnode/internal/pki"
+	"github.com/sessnode/sessnode/replica"
+	"github.com/sessnode/sessnode/wire"
+)
+
+// CertificateStatus describes a file with the operator's own certificates. Its fields:
+//
+//	File     string
+//	NotAfter time.Time // when the first certificate that is needed from the file expires
+//	Warning  string    // empty unless that is soon, or has happened
+type CertificateStatus = pki.Expiry
+
+// WatchCertificate makes the node warn before a certificate expires, as it does for those of Config.PKI. Call it before Run.
+func (n *Node) WatchCertificate(files *wire.CertificateFiles) { n.certificates.Add(files) }
+
+// addHost adds to a status what the node knows of its clock, log, open files and certificates. Node.mu is held.
+func (n *Node) addHost(s *Status) {
+	if jump := n.core.ClockJump(); jump != 0 {
+		s.Warnings = append(s.Warnings, fmt.Sprintf("the clock has jumped by %v: the node keeps its former time until the jump has lasted "+
+			"for a minute: check NTP", jump.Round(time.Second)))
+	}
+	if doubt := n.core.Doubt(); doubt != replica.NoDoubt {
+		s.Warnings = append(s.Warnings, fmt.Sprintf("expiry is postponed for at most five minutes, because %v", doubt))
+	}
+	s.DroppedLogLines, s.Certificates = logqueue.Dropped(n.log), n.certificates.Expiries()
+	s.Warnings = append(s.Warnings, logqueue.Warnings(n.log)...)
+	s.Warnings = append(s.Warnings, openfiles.Warnings()...)
+	s.Warnings = append(s.Warnings, n.certificates.Warnings()...)
+}
