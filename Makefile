@@ -42,7 +42,7 @@ DEBIAN_CONSOLE := $(DEBIAN_NODE) chromium:$(CHROMIUM)
 DEBIAN_REDIS   := $(DEBIAN_NODE) php-cli php-redis gunicorn python3-django-redis puma ruby-railties ruby-redis redis-tools redis-server:redis-server
 # With php-cgi, Roundcube's dependency on php installs no web server. Roundcube brings two cleanup timers.
 DEBIAN_APPS    := $(DEBIAN_NODE) php-cli php-cgi php-redis php-laravel-framework roundcube-core roundcube-sqlite3 python3-venv redis-server:redis-server
-DEBIAN_ARCHIVE := postgresql:initdb procps:pgrep
+DEBIAN_ARCHIVE := postgresql:initdb pgbouncer:pgbouncer procps:pgrep
 DEBIAN_ALERTS  := prometheus:promtool
 DEBIAN_IMAGE   := runc:runc skopeo:skopeo umoci:umoci
 DEBIAN_JAVA    := default-jdk-headless:javac maven:mvn
@@ -83,7 +83,7 @@ peers_beside_release = $(call released,(cd "$$dir/tree" && $(GO) build -pgo=auto
 	bin/peers -from "$$dir" $(1))
 
 .DEFAULT_GOAL := help
-.PHONY: help check static format vet modules vuln lint imports cross race race-in-process race-processes test test-all ci-packages splits hundred replay fuzz bench-micro bench bench-java bench-java-if-possible bench-site pgo bench-tomcat bench-network bench-release bin/peers figures page chaos chaos-ci chaos-network chaos-guard blackouts chaos-mutants compat compat-jars compat-charts upgrade-test stored-data-test stored-java-sessions install-test cover build packages image release package-test container-test deploy-test release-test console-packages console-test applications-packages redis-applications redis-packages redis-test proxy-test direct-test java java-test java-build java-run java-tools tomcats archive-packages archive-test alerts-test alerts-record demo clean
+.PHONY: help check static format vet modules vuln lint imports cross race race-in-process race-processes test test-all ci-packages splits hundred replay fuzz bench-micro bench bench-java bench-java-if-possible bench-site pgo bench-tomcat bench-network bench-release bin/peers figures page chaos chaos-ci chaos-network chaos-host chaos-guard blackouts chaos-mutants compat compat-jars compat-charts upgrade-test stored-data-test stored-java-sessions install-test cover build packages image release package-test container-test deploy-test release-test console-packages console-test applications-packages redis-applications redis-packages redis-test proxy-test direct-test java java-test java-build java-run java-tools tomcats archive-packages archive-test alerts-test alerts-record demo clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -256,12 +256,16 @@ page: bin/peers ## bench/RESULTS.md and its charts from bin/bench.json and bin/f
 chaos: build ## inject the faults of SEED=1 into real nodes for DURATION=60s, and check what clients saw; for example ARGS=-nodes 7
 	bin/sessnode chaos run -duration $(DURATION) -seed $(SEED) $(ARGS)
 
-chaos-ci: build chaos-network ## a short chaos run (40 s on 3 nodes, results in bin/chaos), and chaos-network
+chaos-ci: build chaos-network chaos-host ## a short chaos run (40 s on 3 nodes, results in bin/chaos), chaos-network and chaos-host
 	bin/sessnode chaos run -nodes 3 -duration 40s -seed $(SEED) -out bin/chaos $(ARGS)
 
 chaos-network: build ## 12 s of egress drops, missing routes, a smaller MTU, reordering and NAT rebinding: no request may fail; needs Linux and root
 	@if [ "$$(uname) $$(id -u)" != 'Linux 0' ]; then echo 'chaos-network is skipped: it needs Linux and root'; else set -x; \
 		bin/sessnode chaos run -nodes 3 -duration 12s -seed $(SEED) -schedule chaos/ordinary.txt -out bin/chaos-network $(ARGS); fi
+
+chaos-host: build ## 20 s of clock jumps, blocked and closed logs, few descriptors and overlapping pauses; needs Linux
+	@if [ "$$(uname)" != Linux ]; then echo 'chaos-host is skipped: it needs Linux'; else set -x; \
+		bin/sessnode chaos run -nodes 3 -duration 20s -seed $(SEED) -schedule chaos/host.txt -out bin/chaos-host $(ARGS); fi
 
 # NODES-STORAGE-CLIENTS. Each has a seed of its own, so that the runs differ in their faults.
 GUARD_RUNS := $(foreach nodes,3 4 5,$(foreach storage,memory disks,$(nodes)-$(storage)-go $(nodes)-$(storage)-redis))

@@ -46,11 +46,12 @@ type cluster struct {
 }
 
 // startCluster starts count nodes and waits until they are one cluster with all copies. After an error nothing runs.
-func startCluster(ctx context.Context, p *progressMonitor, l *lab.Lab, dir, binary string, count int, need diskNeed, archived, redis bool, flags ...string) (*cluster, error) {
+func startCluster(ctx context.Context, p *progressMonitor, l *lab.Lab, dir, binary string, count int, need diskNeed, archived, redis bool, faults Schedule, flags ...string) (*cluster, error) {
 	c := &cluster{progress: p, lab: l, dir: dir}
 	if err := c.prepare(binary, count, flags); err != nil {
 		return nil, err
 	}
+	c.prepareHosts(faults)
 	err := c.addDisks(need)
 	if err == nil && archived {
 		err = c.addArchive()

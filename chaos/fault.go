@@ -31,6 +31,9 @@ type activeFault struct {
 	note      string
 	finalNote func() string // if not nil, returns a further note after end
 
+	// harm, if not nil, is called after end. It describes what trouble on a host has broken.
+	harm func(ctx context.Context) []string
+
 	// missed reports whether the fault had no effect. If it is nil, the fault had no effect unless it dropped packets.
 	missed func(dropped uint64) bool
 
@@ -155,6 +158,9 @@ func (s *runState) inject(ctx context.Context, step Step, whole time.Duration) {
 	if err != nil {
 		f.Note = joinNotes(f.Note, err.Error())
 	}
+	if f.OfHost = fault.harm != nil; f.OfHost {
+		f.Harm = fault.harm(context.WithoutCancel(ctx))
+	}
 	f.Missed = fault.missed == nil && f.Dropped == 0 || fault.missed != nil && fault.missed(dropped)
 	s.keepErr(s.recorder.Fault(f))
 	s.say("%7.1fs  %s over: %s", s.now().Seconds(), step.Kind, effectOf(&f))
@@ -233,6 +239,8 @@ func (s *runState) beginFault(ctx context.Context, step Step) (activeFault, erro
 		return s.join(ctx, s.spare(step.Whom[0]))
 	case Skew:
 		return s.skew(ctx, s.Founders.Named(step.Whom[0]), step)
+	case ClockJump, BlockedLog, ClosedLog, FewFiles, OverlappingPauses:
+		return s.troubleHost(ctx, s.Founders.Named(step.Whom[0]), step)
 	case StopReading:
 		return s.stopReading(ctx)
 	case Blackout, PowerCut, Disaster:

@@ -29,7 +29,7 @@ func (s *runState) skew(ctx context.Context, m *child.Process, step Step) (activ
 	if err != nil {
 		return activeFault{}, errors.Join(fmt.Errorf("its clock did not change: %w", err), setClock(m, 0, 1))
 	}
-	fault := activeFault{kind: string(Skew), targets: []string{m.Name}, missed: neverMissed}
+	fault := activeFault{kind: string(step.Kind), targets: []string{m.Name}, missed: neverMissed}
 	fault.note = fmt.Sprintf("its clock is off by %v, and runs %v times as fast", off.Round(time.Millisecond), rate)
 	fault.end = func(ctx context.Context) (uint64, error) {
 		if err := setClock(m, 0, 1); err != nil {

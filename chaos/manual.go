@@ -74,7 +74,7 @@ func Keep(ctx context.Context, o KeepOptions) (err error) {
 	if o.Discs || o.Archive {
 		need = bestDisks
 	}
-	c, err := startCluster(ctx, nil, l, labDir, o.Binary, common.Nodes, need, o.Archive, false)
+	c, err := startCluster(ctx, nil, l, labDir, o.Binary, common.Nodes, need, o.Archive, false, nil)
 	if err != nil {
 		return fmt.Errorf("start the cluster: %w", err)
 	}

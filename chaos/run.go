@@ -104,7 +104,7 @@ func (o Options) runCluster(ctx context.Context, p *progressMonitor, l *lab.Lab,
 	if (o.Discs || o.Archive) && need < ownDisks {
 		need = bestDisks
 	}
-	c, err := startCluster(ctx, p, l, dir, o.Binary, o.Nodes, need, o.Archive || o.Schedule.needsArchive(), o.Redis, o.nodeFlags()...)
+	c, err := startCluster(ctx, p, l, dir, o.Binary, o.Nodes, need, o.Archive || o.Schedule.needsArchive(), o.Redis, o.Schedule, o.nodeFlags()...)
 	if err != nil {
 		return nil, fmt.Errorf("start the cluster: %w", err)
 	}

@@ -59,6 +59,12 @@ const (
 	Join        Kind = "join"         // a spare node: it joins, and leaves gracefully at the end
 	Skew        Kind = "skew"         // a node, or primary: its clock is off=DURATION and runs at rate=FACTOR
 	StopReading Kind = "stop-reading" // *: an extra client requests large sessions from every node and reads no reply
+
+	ClockJump         Kind = "clock-jump"         // a node, or primary: its wall clock jumps by off=DURATION, and returns at the end
+	BlockedLog        Kind = "blocked-log"        // likewise: its log is a full pipe
+	ClosedLog         Kind = "closed-log"         // likewise: its log is a pipe without a reader, until it restarts
+	FewFiles          Kind = "few-files"          // likewise: it may open few files, and gets more idle Redis connections than that
+	OverlappingPauses Kind = "overlapping-pauses" // likewise: it is paused for the first half, and all other nodes for the second
 )
 
 // diskFaults are the kinds in which a node's disk fails while the node uses it.
@@ -69,7 +75,7 @@ var crashes = []Kind{Kill, TornDisc, OldDisc, GoneDisc, DamagedDisk}
 
 // isMild holds the kinds that may overlap any other fault, because they remove no node.
 var isMild = map[Kind]bool{Loss: true, Delay: true, Duplicate: true, Reorder: true, Join: true, Skew: true, StopReading: true,
-	MTU: true, EgressDrop: true, NoRoute: true, Rebind: true}
+	MTU: true, EgressDrop: true, NoRoute: true, Rebind: true, ClockJump: true, BlockedLog: true, ClosedLog: true, FewFiles: true}
 
 // stopAll are the kinds that kill all nodes at once and start them again at the end.
 var stopAll = []Kind{Blackout, PowerCut, Disaster, DamagedArchive}
@@ -86,6 +92,8 @@ const (
 	shareMax = 0.3
 
 	sparesMax    = 2 // spare nodes of a cluster
+	jumpMax      = 100_000 * time.Hour
+	overlapMax   = time.Minute
 	skewMax      = time.Hour
 	clockRateMin = 0.9 // of the monotonic clock; leases tolerate 10 % drift
 	clockRateMax = 1.1
@@ -104,7 +112,7 @@ type Step struct {
 	Share   float64       // for Loss, Duplicate, Reorder and EgressDrop, in (0, 0.3]
 	By      time.Duration // for Delay, Reorder and OldDisc; for the last two, zero means the default
 	Jitter  time.Duration // for Delay
-	Off     time.Duration // for Skew: how far the wall clock is ahead; negative means behind
+	Off     time.Duration // for Skew and ClockJump: how far the wall clock is ahead; negative means behind
 	Rate    float64       // for Skew: speed of the monotonic clock; zero means 1
 	Size    int           // for MTU, in bytes
 	ICMP    bool          // for MTU
@@ -136,7 +144,7 @@ func (s Step) String() string {
 	if s.Kind == Delay {
 		text += fmt.Sprintf(" jitter=%v", s.Jitter)
 	}
-	if s.Kind == Skew {
+	if s.Kind == Skew || s.Kind == ClockJump {
 		text += fmt.Sprintf(" off=%v", s.Off)
 	}
 	if s.Rate > 0 {
@@ -225,7 +233,8 @@ func (s *Step) validate() error {
 		if err := s.validateSides(); err != nil {
 			return err
 		}
-	case Kill, Pause, Restart, Isolate, Bridge, Pull, Skew, Join, FullDisc, ReadOnlyDisc, HungDisc, SlowDisc, TornDisc, OldDisc, GoneDisc, DamagedDisk:
+	case Kill, Pause, Restart, Isolate, Bridge, Pull, Skew, Join, FullDisc, ReadOnlyDisc, HungDisc, SlowDisc, TornDisc, OldDisc, GoneDisc, DamagedDisk,
+		ClockJump, BlockedLog, ClosedLog, FewFiles, OverlappingPauses:
 		if sided || !alone || !isNode(s.Whom[0]) || s.Kind == Join && s.Whom[0] == BusyPrimary {
 			return errors.New("name one node, or primary")
 		}
@@ -256,6 +265,14 @@ func (s *Step) validateNumbers() error {
 	case Delay:
 		if s.By <= 0 {
 			return errors.New("by must be more than 0")
+		}
+	case ClockJump:
+		if s.Off.Abs() < time.Second || s.Off.Abs() > jumpMax {
+			return fmt.Errorf("write a jump such as off=8h or off=-8h, from 1s to %v", jumpMax)
+		}
+	case OverlappingPauses:
+		if s.For > overlapMax {
+			return fmt.Errorf("overlapping pauses may last at most %v", overlapMax)
 		}
 	case Skew:
 		if !(s.Rate == 0 || s.Rate >= clockRateMin && s.Rate <= clockRateMax) {

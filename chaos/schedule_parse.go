@@ -120,7 +120,7 @@ func (s *Step) setOption(option string) (err error) {
 		s.By, err = usertext.ParseDuration(value)
 	case name == "jitter" && s.Kind == Delay:
 		s.Jitter, err = usertext.ParseDuration(value)
-	case name == "off" && s.Kind == Skew:
+	case name == "off" && (s.Kind == Skew || s.Kind == ClockJump):
 		s.Off, err = usertext.ParseDuration(value)
 	default:
 		return fmt.Errorf("%s takes no %q", s.Kind, option)

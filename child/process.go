@@ -27,10 +27,13 @@ type Process struct {
 	// returns the child's process id. The thread must live as long as the child: on Linux the child is killed with it.
 	// Default: start is called directly.
 	Within func(start func() (pid int, err error)) error
+	// PipedLog passes the child's output to the log through a pipe, for BlockLog and CloseLog.
+	PipedLog bool
 
 	mu           sync.Mutex    // guards the fields below
 	running      *exec.Cmd     // nil when the process is not running
 	exited       chan struct{} // closed when the process last started has exited
+	pipe         *logPipe      // pipe belongs to the process last started, and is nil without PipedLog.
 	started      bool          // at least once
 	exitExpected bool          // this package has stopped the current process, or is about to
 	retired      bool          // Start fails
@@ -58,17 +61,24 @@ func (c *Process) Start() error {
 	if err != nil {
 		return err
 	}
-	defer log.Close() // the child has its own descriptor
+	if !c.PipedLog {
+		defer log.Close() // the child has its own descriptor
+	} else if c.pipe, err = newLogPipe(log); err == nil {
+		log = c.pipe.in
+	} else {
+		return err
+	}
 	cmd := exec.Command(binary, c.Args...)
 	cmd.Env = WithoutOurs(os.Environ())
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = dieWithParent()
 	if err := c.begin(cmd); err != nil {
+		c.pipe.end()
 		return fmt.Errorf("start %s: %w", c.Name, err)
 	}
 	c.running, c.exited = cmd, make(chan struct{})
 	c.started, c.exitExpected = true, false
-	go c.reap(cmd, c.exited) // ends with the child; Kill and Terminate wait for it
+	go c.reap(cmd, c.pipe, c.exited) // ends with the child; Kill and Terminate wait for it
 	return nil
 }
 
@@ -108,8 +118,9 @@ func (c *Process) binary() (string, error) {
 }
 
 // reap waits until the child has exited.
-func (c *Process) reap(cmd *exec.Cmd, exited chan<- struct{}) {
+func (c *Process) reap(cmd *exec.Cmd, pipe *logPipe, exited chan<- struct{}) {
 	_ = cmd.Wait() // the log has the reason
+	pipe.end()
 	c.mu.Lock()
 	c.running = nil
 	c.mu.Unlock()

@@ -105,6 +105,9 @@ func (j *Judge) All() []Verdict {
 	if j.h.Run.Guard {
 		all = append(all, j.failover())
 	}
+	if v := j.hosts(); v.Looked > 0 {
+		all = append(all, v)
+	}
 	if j.h.Run.Ordinary {
 		all = append(all, j.unnoticed())
 	}

@@ -19,6 +19,7 @@ const (
 	G6  Guarantee = "G6"
 	G9  Guarantee = "G9"
 	G12 Guarantee = "G12"
+	G13 Guarantee = "G13"
 	E1  Guarantee = "E1"
 	// NoGuarantee marks verdicts about limits that the user set.
 	NoGuarantee Guarantee = ""
@@ -26,7 +27,8 @@ const (
 
 var titles = map[Guarantee]string{
 	G1: "honest acknowledgement", G2: "a destroyed session stays destroyed", G3: "fencing", G4: "per-session order",
-	G5: "heal without loss", G6: "exactly once", G9: "expiry", G12: "rejoin", E1: "every end has its event",
+	G5: "heal without loss", G6: "exactly once", G9: "expiry", G12: "rejoin", G13: "one host's trouble stays there",
+	E1: "every end has its event",
 }
 
 // Title describes the guarantee in a few words; empty for NoGuarantee.

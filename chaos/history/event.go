@@ -61,6 +61,10 @@ type Fault struct {
 	Begun    int           `json:"begun,omitempty"`     // operations that began during it
 	Missed   bool          `json:"missed,omitempty"`    // it is known to have had no effect, whatever was in flight
 	Note     string        `json:"note,omitempty"`
+
+	// OfHost means that the fault was trouble around a node's process. Harm describes what that has broken.
+	OfHost bool     `json:"of_host,omitempty"`
+	Harm   []string `json:"harm,omitempty"`
 }
 
 // Bit reports whether the fault is known to have had an effect.

@@ -1,0 +1,111 @@
+package chaos
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// witnesses are sessions that a fault plants in an application of their own, with deadlines that a node in trouble would misjudge. They
+// must outlive the fault, and neither an answer nor an event may call them expired.
+type witnesses struct {
+	run    *runState
+	app    string
+	events *client.Subscription
+	keys   []replica.Key
+
+	mu       sync.Mutex // mu guards reported.
+	reported map[string]string
+}
+
+const witnessCount = 32
+
+// newWitnesses returns an empty set. The caller must call finish.
+func (s *runState) newWitnesses(ctx context.Context) (w *witnesses, err error) {
+	w = &witnesses{run: s, app: "witness-" + rand.Text(), reported: map[string]string{}}
+	group := groupConfig()
+	group.App = w.app
+	ctx, cancel := context.WithTimeout(ctx, healthyLimit)
+	defer cancel()
+	w.events, err = client.Subscribe(ctx, s.Control, group, func(_ context.Context, e *client.Event) error {
+		if e.Kind == client.EventExpired {
+			w.report(e.SessionID, "had an expired event")
+		}
+		return nil
+	})
+	return w, err
+}
+
+func (w *witnesses) report(id, how string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.reported[id] = how
+}
+
+// plant adds sessions with a lifetime.
+func (w *witnesses) plant(ctx context.Context, lifetime time.Duration) {
+	for range witnessCount {
+		key := replica.Key{App: w.app, ID: rand.Text()}
+		c := &replica.Commit{Key: key, Create: true, Lifetime: lifetime, Changes: []replica.Change{{Name: "user", Value: []byte("a")}}}
+		if _, err := w.run.Control.Commit(ctx, c); err == nil {
+			w.keys = append(w.keys, key)
+		}
+	}
+}
+
+// extend gives the sessions another hour, and forgets those for which that fails.
+func (w *witnesses) extend(ctx context.Context) {
+	var extended []replica.Key
+	for _, key := range w.keys {
+		if _, err := w.run.Control.Commit(ctx, &replica.Commit{Key: key, Configure: true, Lifetime: time.Hour}); err == nil {
+			extended = append(extended, key)
+		}
+	}
+	w.keys = extended
+}
+
+// read asks for all sessions at once. They may be refused, or unknown to a node that has no copy. It returns how many were unknown.
+func (w *witnesses) read(ctx context.Context) (unknown int) {
+	answers := make(chan error)
+	for _, key := range w.keys {
+		go func() { // The loop below joins it.
+			_, err := w.run.Control.Load(ctx, &replica.Load{Key: key, Peek: true})
+			if errors.Is(err, replica.ErrExpired) {
+				w.report(key.ID, "was answered as expired")
+			}
+			answers <- err
+		}()
+	}
+	for range w.keys {
+		if errors.Is(<-answers, replica.ErrNotFound) {
+			unknown++
+		}
+	}
+	return unknown
+}
+
+// finish describes what has happened to the sessions.
+func (w *witnesses) finish(ctx context.Context) (harm []string) {
+	if w.read(ctx) > 0 && w.run.awaitHealthy(ctx, healthyLimit) == nil { // Another fault may have hidden them.
+		if lost := w.read(ctx); lost > 0 {
+			harm = append(harm, fmt.Sprintf("%d of %d live sessions are gone", lost, len(w.keys)))
+		}
+	}
+	sleep.For(ctx, time.Second) // Events may be on their way.
+	_ = w.events.Close()        // Nothing depends on its last acknowledgements.
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, key := range w.keys {
+		if how := w.reported[key.ID]; how != "" {
+			harm = append(harm, "a live session "+how)
+		}
+	}
+	return harm
+}
