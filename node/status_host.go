@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/sessnode/sessnode/internal/logqueue"
@@ -34,4 +35,11 @@ func (n *Node) addHost(s *Status) {
 	s.Warnings = append(s.Warnings, logqueue.Warnings(n.log)...)
 	s.Warnings = append(s.Warnings, openfiles.Warnings()...)
 	s.Warnings = append(s.Warnings, n.certificates.Warnings()...)
+}
+
+// isCutOffByCertificate reports whether this node's own certificate keeps it from all other members. Node.mu is held.
+func (n *Node) isCutOffByCertificate() bool {
+	return slices.ContainsFunc(n.network.problems, func(p NetworkProblem) bool { return p.Kind == problemCertificate }) &&
+		!slices.ContainsFunc(n.members.alive, func(m replica.Member) bool { return n.peers.conns.to(m.Boot) != nil }) &&
+		slices.ContainsFunc(n.certificates.Expiries(), func(c CertificateStatus) bool { return time.Now().After(c.NotAfter) })
 }

@@ -65,6 +65,9 @@ func TestCertificateExpires(t *testing.T) {
 			if got := c.warningsOf(i); !strings.Contains(got, "a certificate has expired") || strings.Contains(got, "MTU") {
 				t.Errorf("afterwards: n%d warns %q", i+1, got)
 			}
+			if ready, why := c.nodes[i].node.Ready(); ready == (i == 2) {
+				t.Errorf("afterwards: n%d is ready: %t, %s", i+1, ready, why)
+			}
 		}
 		shortLived.Issue(nil, "sessnode:node")
 		time.Sleep(20 * time.Second)
