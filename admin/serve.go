@@ -17,12 +17,16 @@ const (
 	idleTimeout    = 30 * time.Second
 	headerSizeMax  = 8 << 10
 	connsMax       = 64 // further connections wait in the system's backlog
+	// A connection that has had no request for evictAfter makes room for a new one, so that leaked ones cannot lock health probes out.
+	evictAfter = 100 * time.Millisecond
 )
 
 // Serve handles requests on l until ctx is done. Then it closes the listener and all connections, and returns nil. It returns an
 // error if it ends for another reason.
 func Serve(ctx context.Context, l net.Listener, node Source, conf Config, log *slog.Logger) error {
+	limited := &limitedListener{Listener: l, open: make(chan struct{}, connsMax), closed: make(chan struct{}), idle: map[net.Conn]time.Time{}}
 	server := &http.Server{
+		ConnState:         limited.noteState,
 		Handler:           Handler(node, conf),
 		ReadHeaderTimeout: headerTimeout, ReadTimeout: requestTimeout, WriteTimeout: requestTimeout, IdleTimeout: idleTimeout,
 		MaxHeaderBytes: headerSizeMax,
@@ -30,7 +34,7 @@ func Serve(ctx context.Context, l net.Listener, node Source, conf Config, log *s
 	}
 	stop := context.AfterFunc(ctx, func() { _ = server.Close() }) // the server is ending anyway
 	defer stop()
-	err := server.Serve(&limitedListener{Listener: l, open: make(chan struct{}, connsMax), closed: make(chan struct{})})
+	err := server.Serve(limited)
 	if errors.Is(err, http.ErrServerClosed) {
 		return nil
 	}
@@ -43,6 +47,9 @@ type limitedListener struct {
 	open   chan struct{} // one element per connection
 	closed chan struct{}
 	once   sync.Once // closes closed
+
+	mu   sync.Mutex             // mu guards idle.
+	idle map[net.Conn]time.Time // idle says since when each connection has been waiting for a request.
 }
 
 // Accept waits for a connection, and then until it is within the limit.
@@ -51,12 +58,42 @@ func (b *limitedListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	select {
-	case b.open <- struct{}{}:
-		return &limitedConn{Conn: conn, open: b.open}, nil
-	case <-b.closed:
-		_ = conn.Close()
-		return nil, net.ErrClosed
+	for {
+		if len(b.open) == connsMax {
+			b.evictIdlest()
+		}
+		select {
+		case b.open <- struct{}{}:
+			return &limitedConn{Conn: conn, open: b.open}, nil
+		case <-time.After(evictAfter / 4):
+		case <-b.closed:
+			_ = conn.Close()
+			return nil, net.ErrClosed
+		}
+	}
+}
+
+func (b *limitedListener) noteState(c net.Conn, state http.ConnState) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if delete(b.idle, c); state == http.StateNew || state == http.StateIdle {
+		b.idle[c] = time.Now()
+	}
+}
+
+func (b *limitedListener) evictIdlest() {
+	var idlest net.Conn
+	before := time.Now().Add(-evictAfter)
+	b.mu.Lock()
+	for c, since := range b.idle {
+		if since.Before(before) {
+			idlest, before = c, since
+		}
+	}
+	delete(b.idle, idlest)
+	b.mu.Unlock()
+	if idlest != nil {
+		_ = idlest.Close() // No response is lost.
 	}
 }
 

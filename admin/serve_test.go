@@ -30,7 +30,7 @@ func TestServe(t *testing.T) {
 	}
 }
 
-// The connection after the 64th waits until another one is closed. Serve ends without waiting for any.
+// The connection after the 64th replaces the one that has been idle for longest. Serve ends without waiting for any.
 func TestServeBoundsConnections(t *testing.T) {
 	addr, stop := serve(t, source(""))
 	var conns []net.Conn
@@ -50,12 +50,17 @@ func TestServeBoundsConnections(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer last.Close()
-	if err := ask(last, 100*time.Millisecond); err == nil {
-		t.Error("the connection beyond the limit was answered")
+	if err := ask(last, 5*time.Second); err != nil {
+		t.Errorf("the connection beyond the limit: %v", err)
 	}
-	_ = conns[0].Close()
-	if err := await(last, 5*time.Second); err != nil {
-		t.Errorf("after another connection was closed: %v", err)
+	closed := 0
+	for _, conn := range conns {
+		if ask(conn, 5*time.Second) != nil {
+			closed++
+		}
+	}
+	if closed != 1 {
+		t.Errorf("%d of the 64 connections were closed, want 1", closed)
 	}
 	if err := stop(); err != nil {
 		t.Error(err)

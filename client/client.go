@@ -229,6 +229,9 @@ func (c *Client) roundTrip(ctx context.Context, s span, slot uint32, put func(*c
 	put(call)
 	call.request.Token, call.message = call.token, &call.request
 	a, attemptLog, err := c.do(ctx, call, s)
+	if err != nil && attemptLog.sends == 0 {
+		attemptLog.unconnected = c.peers.whyUnconnected()
+	}
 	explainClockSkew(&call.request, &a)
 	c.traceEnded(&call.request, attemptLog.sends, &a.reply.Result, err)
 	return a.reply.Result, attemptLog, err

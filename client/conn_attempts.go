@@ -22,7 +22,7 @@ func (e *unansweredError) Error() string {
 	t := e.attemptLog
 	text := fmt.Sprintf("no final answer after %d attempts", t.sends)
 	if t.sends == 0 {
-		text = "no node could be asked"
+		text = "no node could be asked" + t.unconnected
 	}
 	if t.last != nil {
 		text += fmt.Sprintf("; %s%s: %v", t.lastOf, ago(e.ended.Sub(t.lastAt)), t.last)
@@ -74,6 +74,8 @@ type attemptLog struct {
 	unsure int    // attempts that may have taken effect
 	asked  string // address of the node asked last
 	silent bool   // that node has not replied
+	// unconnected is appended to the error of a request that was never sent; see peers.whyUnconnected.
+	unconnected string
 
 	last   error     // the last retryable refusal
 	lastOf string    // address of the node that refused

@@ -2,6 +2,8 @@ package client
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -62,6 +64,19 @@ func (ps *peers) get(addr string) *peer {
 	})
 	ps.byAddr[addr] = p
 	return p
+}
+
+// whyUnconnected names a node that refuses connections for a certificate or a key, which waiting will not mend, or returns "".
+func (ps *peers) whyUnconnected() string {
+	for _, p := range ps.all() {
+		p.mu.Lock()
+		err := p.err
+		p.mu.Unlock()
+		if errors.Is(err, wire.ErrClock) || errors.Is(err, wire.ErrKeyRefused) || errors.Is(err, wire.ErrKeyMismatch) {
+			return fmt.Sprintf(" (%s: %v)", p.addr, err)
+		}
+	}
+	return ""
 }
 
 // another returns a connected peer that skip does not reject. Suspect ones come last.

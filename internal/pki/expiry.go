@@ -89,10 +89,13 @@ func (w *Watch) Warnings() (all []string) {
 func (w *Watch) check(now time.Time) {
 	var all []Expiry
 	for _, f := range w.files {
-		all = append(all, f.expiry(now))
-	}
-	if p := w.pki; p != nil {
-		all = append(all, expiryOf(p.root.Load(), p.caFile, "add a new CA certificate to that file, and restart the processes one at a time", now))
+		chain, remedy := f.reload()
+		if p := w.pki; p != nil && p.files == f { // The file may have certificates that peers do not need.
+			chain = *p.chain.Load()
+			all = append(all, expiryOf(chain[len(chain)-1], p.caFile, "add a new CA certificate to that file, and restart the processes one at a time", now))
+			chain = chain[:max(len(chain)-1, 1)]
+		}
+		all = append(all, expiryOf(firstToExpire(chain), f.certFile, remedy, now))
 	}
 	slices.SortFunc(all, func(a, b Expiry) int { return cmp.Or(cmp.Compare(a.File, b.File), a.NotAfter.Compare(b.NotAfter)) })
 	w.mu.Lock()
@@ -100,21 +103,24 @@ func (w *Watch) check(now time.Time) {
 	w.last = slices.CompactFunc(all, func(a, b Expiry) bool { return a.File == b.File })
 }
 
-// expiry reads the file again if it has changed, and describes the certificate or the intermediate one that expires first.
-func (f *CertificateFiles) expiry(now time.Time) Expiry {
+// reload reads the file again if it has changed. It returns the certificates in use, and how to renew them.
+func (f *CertificateFiles) reload() (chain []*x509.Certificate, remedy string) {
 	pair, _ := f.GetCertificate(nil) // It never fails.
-	first, remedy := pair.Leaf, "replace the file and its key, which needs no restart"
-	for _, der := range pair.Certificate[1:] {
-		if c, err := x509.ParseCertificate(der); err == nil && c.NotAfter.Before(first.NotAfter) {
-			first = c
+	for _, der := range pair.Certificate {
+		if c, err := x509.ParseCertificate(der); err == nil {
+			chain = append(chain, c)
 		}
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.unusable != nil {
-		remedy = "correct the new file, which is not used: " + f.unusable.Error()
+		return chain, "correct the new file, which is not used: " + f.unusable.Error()
 	}
-	return expiryOf(first, f.certFile, remedy, now)
+	return chain, "replace the file and its key, which needs no restart"
+}
+
+func firstToExpire(chain []*x509.Certificate) *x509.Certificate {
+	return slices.MinFunc(chain, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
 }
 
 func expiryOf(c *x509.Certificate, file, remedy string, now time.Time) Expiry {

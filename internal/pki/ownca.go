@@ -23,8 +23,8 @@ type PKI struct {
 	peer  Peer // the identity that the certificate states
 
 	caFile string
-	// root is the CA certificate that keeps the last verified certificate valid for longest.
-	root *atomic.Pointer[x509.Certificate]
+	// chain is that of the last verified certificate, up to its CA. Of several it is the one that stays valid for longest.
+	chain *atomic.Pointer[[]*x509.Certificate]
 }
 
 // LoadPKI reads three PEM files: a certificate with its intermediate certificates, its private key, and the CAs whose certificates
@@ -35,7 +35,7 @@ func LoadPKI(certFile, keyFile, caFile string) (*PKI, error) {
 	if err != nil {
 		return nil, fmt.Errorf("authorities: %w", err)
 	}
-	p := &PKI{roots: x509.NewCertPool(), caFile: caFile, root: new(atomic.Pointer[x509.Certificate])}
+	p := &PKI{roots: x509.NewCertPool(), caFile: caFile, chain: new(atomic.Pointer[[]*x509.Certificate])}
 	if !p.roots.AppendCertsFromPEM(authorities) {
 		return nil, fmt.Errorf("%w: %s contains no PEM certificate: name the file with your CA's certificate", ErrCertificate, caFile)
 	}
@@ -114,8 +114,10 @@ func (p *PKI) verify(pair *tls.Certificate) (Peer, error) {
 	if err != nil {
 		return Peer{}, fmt.Errorf("%w: %s: peers would refuse it: %w", ErrCertificate, p.files.certFile, err)
 	}
-	chain := slices.MaxFunc(chains, func(a, b []*x509.Certificate) int { return a[len(a)-1].NotAfter.Compare(b[len(b)-1].NotAfter) })
-	p.root.Store(chain[len(chain)-1])
+	chain := slices.MaxFunc(chains, func(a, b []*x509.Certificate) int {
+		return firstToExpire(a).NotAfter.Compare(firstToExpire(b).NotAfter)
+	})
+	p.chain.Store(&chain)
 	return peer, nil
 }
 

@@ -83,7 +83,7 @@ var diagram = map[string]may{
 	"internal/archivemodel":     {ours: []string{"chaos/simnet", "node", "replica", "store", "store/archive", "store/storetest", "wire"}},
 	"store/archive/archivetest": {ours: []string{"store/archive"}},
 	"store/archive/postgres": {
-		ours: []string{"store/archive", "internal/usertext"}, modules: []string{pgxModule, pgpassModule},
+		ours: []string{"store/archive", "internal/usertext"}, modules: []string{pgxModule, pgpassModule, sysModule},
 		testOurs: []string{"store", "store/archive/archivetest", "internal/archivemodel", "child", "child/localcluster", "client", "node", "replica", "wire"},
 	},
 	"cache":               {ours: []string{"replica"}},

@@ -43,6 +43,11 @@ var options = map[string]option{
 	"keepalives_idle":     {"", keepAlive(func(k *net.KeepAliveConfig, n int) { k.Idle = time.Duration(n) * time.Second })},
 	"keepalives_interval": {"", keepAlive(func(k *net.KeepAliveConfig, n int) { k.Interval = time.Duration(n) * time.Second })},
 	"keepalives_count":    {"", keepAlive(func(k *net.KeepAliveConfig, n int) { k.Count = n })},
+	"tcp_user_timeout": {"", func(s *settings, value string) error {
+		millis, err := strconv.Atoi(value)
+		s.dialer.Control = withUserTimeout(millis)
+		return err
+	}},
 	"fallback_application_name": {"", func(s *settings, name string) error {
 		s.RuntimeParams["application_name"] = cmp.Or(s.RuntimeParams["application_name"], name)
 		return nil
