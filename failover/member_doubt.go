@@ -10,7 +10,7 @@ import (
 // Expiry cannot be undone, so a node that may be wrong postpones it. This file decides when a node is in doubt, and [replica.Doubt] says
 // what follows from that. Each cause ends when the node knows better, and after doubtMax at the latest.
 //
-//   - It has just started among other members, and its time is not confirmed yet.
+//   - It has just started, and none of the members that it sees or remembers has confirmed its time.
 //   - It was paused for so long that it may have been deposed, and a member that may have taken over has not answered since.
 //   - It reaches at most half of the members that may be running.
 
@@ -52,7 +52,7 @@ func (c *Core) doubtAfterStall(now replica.Instant) {
 		c.doubts.unheard = map[replica.Boot]unheardMember{}
 	}
 	for b, p := range c.peers {
-		if _, isKnown := c.doubts.unheard[b]; isKnown || !c.mayHaveNewerCopy(p) || p.unanswered(before) > doubtMax {
+		if _, isKnown := c.doubts.unheard[b]; isKnown || !p.mayHaveNewerCopy() || c.hasRestarted(p) || p.unanswered(before) > doubtMax {
 			continue
 		}
 		m := unheardMember{postponeUntil: now.Mono + doubtMax}
@@ -63,17 +63,20 @@ func (c *Core) doubtAfterStall(now replica.Instant) {
 	}
 }
 
-// mayHaveNewerCopy reports whether a peer, which may be nil, can still return with sessions. It cannot if it has left, was forgotten or
-// restarted, or has crashed without a disk.
-func (c *Core) mayHaveNewerCopy(p *peer) bool {
-	return p != nil && !p.left && (!p.portRefused || p.member.Store) && (p.alive || p.droppedAt != 0 && c.incarnationOf(p.member.Name) == 0)
+// mayHaveNewerCopy reports whether a peer can still return with sessions. It cannot if it has left, was forgotten, or has crashed without
+// a disk.
+func (p *peer) mayHaveNewerCopy() bool {
+	return !p.left && (!p.portRefused || p.member.Store) && (p.alive || p.droppedAt != 0)
 }
+
+func (c *Core) hasRestarted(p *peer) bool { return !p.alive && c.incarnationOf(p.member.Name) != 0 }
 
 // tickDoubt tells the slots whether the node is in doubt.
 func (c *Core) tickDoubt(now replica.Instant, fx *replica.Effects) {
 	d := &c.doubts
 	maps.DeleteFunc(d.unheard, func(b replica.Boot, m unheardMember) bool {
-		return now.Mono >= m.postponeUntil || !c.mayHaveNewerCopy(c.peers[b])
+		p := c.peers[b] // A successor with a disk needs an unknown time to read and offer it.
+		return now.Mono >= m.postponeUntil || p == nil || !p.mayHaveNewerCopy() || c.hasRestarted(p) && !p.member.Store
 	})
 	refuses := false
 	for _, m := range d.unheard {
@@ -84,12 +87,13 @@ func (c *Core) tickDoubt(now replica.Instant, fx *replica.Effects) {
 	} else if d.minoritySince == 0 {
 		d.minoritySince = now.Mono
 	}
-	d.refusing.set(refuses, now.Mono+2*compareAfter)
+	hasOldDisk := d.minoritySince != 0 && len(c.missing.unmet) > 0 && now.Mono-c.lifecycle.joinedAt < refuseMax
+	d.refusing.set(refuses || hasOldDisk, now.Mono+2*compareAfter)
 	d.postponing.set(len(d.unheard) > 0 || d.minoritySince != 0 && now.Mono-d.minoritySince < doubtMax, now.Mono+2*max(c.cfg.LostAfter, c.cfg.Lease))
 
 	level := replica.NoDoubt
 	switch {
-	case !c.time.isConfirmed && len(c.alive) > 0 && now.Mono-c.lifecycle.joinedAt < doubtMax:
+	case !c.time.isConfirmed && len(c.alive)+len(c.missing.unmet) > 0 && now.Mono-c.lifecycle.joinedAt < doubtMax:
 		level = replica.DoubtsClock
 	case d.refusing.holds(now.Mono):
 		level = replica.DoubtsCopy

@@ -134,9 +134,10 @@ func TestMinorityPostponesExpiry(t *testing.T) {
 // All clocks are corrected for good, the clients' too. Requests are served throughout, and sessions keep the time that they had left.
 func TestClocksAreCorrected(t *testing.T) {
 	for nodes := 1; nodes <= 3; nodes++ {
-		for _, by := range []time.Duration{8 * time.Hour, -8 * time.Hour} {
+		for _, by := range []time.Duration{50 * time.Second, 8 * time.Hour, -8 * time.Hour} {
 			w, all := troubledWorld(t, 1, nodes)
 			all.setTTL("before", true, 2*time.Minute)
+			w.run(6 * time.Second)
 			w.jump(w.names, by)
 			all.clockAhead = by
 			for _, name := range []string{"waiting", "corrected"} {
@@ -178,5 +179,21 @@ func TestOneClockStaysWrong(t *testing.T) {
 			w.run(70 * time.Second)
 			all.wantAll("after", true)
 		}
+	}
+}
+
+// One of two nodes follows a wrong clock during a long partition. Afterwards it returns to the other's time.
+func TestClockJumpsInAPartition(t *testing.T) {
+	for _, by := range []time.Duration{8 * time.Hour, -8 * time.Hour} {
+		w, all := troubledWorld(t, 1, 2)
+		all.setTTL("before", true, time.Hour)
+		w.partition(w.names[:1], cutDrop)
+		w.run(10 * time.Second)
+		w.jump(w.names[:1], by)
+		w.run(2 * time.Minute)
+		w.heal()
+		w.run(20 * time.Second)
+		all.setTTL("after", true, time.Hour)
+		all.wantAll("before", true)
 	}
 }

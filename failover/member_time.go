@@ -13,7 +13,7 @@ import (
 // time, or when the jump has lasted for jumpWait. All of the core works with the node's time, so a jump that returns has no effect.
 //
 // A node that has just started has no time to keep. It takes that of a member whose time is confirmed. If all have just started,
-// and no clock has a majority, they take the earliest, by which no session ends too soon.
+// and no clock has a majority, they take the earliest that is possible, by which no session ends too soon.
 
 // These events report the node's time. Count is the size of the jump in milliseconds.
 const (
@@ -34,7 +34,7 @@ type timekeeper struct {
 	offset time.Duration
 	// machineAhead is how far the machine's clock is ahead of the node's time in the current step.
 	machineAhead time.Duration
-	// isConfirmed means that another member has used the same time, or that nobody has contradicted it for jumpWait.
+	// isConfirmed means that another member has used the same time, or that this is the only member and has run for jumpWait.
 	isConfirmed bool
 	// jump is the change that the node waits to follow, and jumpedAt is the Instant.Mono at which it appeared.
 	jump, jumpedAt time.Duration
@@ -75,7 +75,7 @@ func (c *Core) keepTime(machine replica.Instant, fx *replica.Effects) {
 		return slices.ContainsFunc(readings, func(r reading) bool { return r.shows(offset+r.machineAhead, skew) })
 	}
 	if !k.isConfirmed {
-		k.isConfirmed = isUsed(k.offset) || len(readings) == 0 && machine.Mono-c.lifecycle.joinedAt > jumpWait
+		k.isConfirmed = isUsed(k.offset) || len(c.alive) == 0 && !c.isInMinority(machine) && machine.Mono-c.lifecycle.joinedAt > jumpWait
 	}
 	trusted, hasMajority := c.trustedClock(clockOffset(machine), readings)
 	switch i := slices.IndexFunc(readings, func(r reading) bool { return r.isConfirmed }); {
@@ -83,17 +83,15 @@ func (c *Core) keepTime(machine replica.Instant, fx *replica.Effects) {
 	case i >= 0:
 		trusted = readings[i].offset - readings[i].machineAhead
 	case !hasMajority && len(readings) == len(c.alive):
-		for _, r := range readings {
-			trusted = min(trusted, r.offset)
-		}
+		trusted = c.earliestClock(machine, readings)
 	}
 	switch jump := trusted - k.offset; {
 	case jump.Abs() <= skew:
 		k.offset, k.jump = trusted, 0
 	case isUsed(trusted) || k.jump != 0 && machine.Mono-k.jumpedAt >= jumpWait:
-		c.clock.Change(c.Time(machine), jump)
+		c.changeTime(c.Time(machine), jump)
+		k.isConfirmed = k.isConfirmed && !c.isInMinority(machine) // The members that are out of reach may know better.
 		k.offset, k.jump, k.change, k.changedAt = trusted, 0, jump, machine.Mono
-		c.schedule.wakeAll()
 		report(fx, EventTimeChanged, replica.Claim{}, 0, milliseconds(jump.Abs()))
 	case k.jump == 0:
 		k.jump, k.jumpedAt = jump, machine.Mono
@@ -101,6 +99,41 @@ func (c *Core) keepTime(machine replica.Instant, fx *replica.Effects) {
 	default:
 		k.jump = jump
 	}
+}
+
+// changeTime tells the slots of a correction. It is none if the node has only just joined, or if it catches up with the others at once,
+// because its monotonic clock has stood still.
+func (c *Core) changeTime(now replica.Instant, jump time.Duration) {
+	waited := time.Duration(0)
+	if k := &c.time; k.jump != 0 {
+		waited = now.Mono - k.jumpedAt
+	} else if jump > 0 && (k.isConfirmed || now.Mono-c.lifecycle.joinedAt < c.cfg.suspectAfter()) {
+		return
+	}
+	c.clock.Change(now, jump, waited)
+	c.schedule.wakeAll()
+	if jump > formerTimeFor { // The disk dates the last use of each session by the wall clock.
+		for slot := range c.slots {
+			c.SaveAgain(uint32(slot))
+		}
+	}
+}
+
+// earliestClock returns the earliest machine clock that is not behind the timestamps on this node's disk, or else the latest one.
+func (c *Core) earliestClock(machine replica.Instant, readings []reading) time.Duration {
+	const margin = 10 * time.Second // Timestamps are a few seconds ahead after a restart.
+	saved, all := replica.Instant{Mono: machine.Mono}, []time.Duration{clockOffset(machine)}
+	if c.cfg.Stored != nil {
+		for _, held := range c.cfg.Stored.Copies {
+			saved.Wall = max(saved.Wall, held.Newest.Wall())
+		}
+	}
+	for _, r := range readings {
+		all = append(all, r.offset)
+	}
+	slices.Sort(all)
+	i, _ := slices.BinarySearch(all, clockOffset(saved)-margin)
+	return all[min(i, len(all)-1)]
 }
 
 // trustedClock returns the machine clock with which most others agree, as a clockOffset. Of equally good ones it takes the nearest to the

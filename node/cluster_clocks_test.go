@@ -149,14 +149,15 @@ func TestClocksDiffer(t *testing.T) {
 	})
 }
 
-// All nodes start from their disks, one of them with a wrong clock that is corrected ten minutes later.
+// All nodes start from their disks, one of them with a wrong clock that is right at the next start. Then all clocks change.
 func TestRestartWithAWrongClock(t *testing.T) {
 	for nodes := 2; nodes <= 3; nodes++ {
 		for _, ahead := range []time.Duration{8 * time.Hour, -8 * time.Hour} {
-			var clock offClock
+			var clock, all offClock
 			disks := map[string]*storetest.Memory{}
 			change := func(cfg *node.Config) {
 				clock.of("n2")(cfg)
+				all.of(cfg.Name)(cfg)
 				disks[cfg.Name] = cmp.Or(disks[cfg.Name], storetest.NewMemory()).Clone()
 				cfg.Store, cfg.Lease, cfg.Slots = disks[cfg.Name], 2*time.Second, 8
 			}
@@ -176,20 +177,53 @@ func TestRestartWithAWrongClock(t *testing.T) {
 				}
 				c.wait(20 * time.Second)
 				createAndUse("before")
-				time.Sleep(2 * time.Second)
-				for i := range nodes {
-					c.kill(i)
+				restart := func(ahead time.Duration) {
+					time.Sleep(2 * time.Second)
+					for i := range nodes {
+						c.kill(i)
+					}
+					clock.aheadMS.Store(ahead.Milliseconds())
+					for i := range nodes {
+						c.start(i, change)
+					}
+					time.Sleep(6 * time.Minute)
 				}
-				clock.aheadMS.Store(ahead.Milliseconds())
-				for i := range nodes {
-					c.start(i, change)
-				}
-				time.Sleep(10 * time.Minute)
+				restart(ahead)
 				createAndUse("with the wrong clock")
-				clock.aheadMS.Store(0)
-				time.Sleep(2 * time.Minute)
+				restart(0)
 				createAndUse("after the correction")
+				all.aheadMS.Store(ahead.Milliseconds())
+				time.Sleep(70 * time.Second)
+				restart(0)
+				createAndUse("after all clocks were changed")
 			})
 		}
 	}
+}
+
+// A node restarts from its disk with a clock that is ahead, and continues alone. It refuses its sessions until it meets the other member.
+func TestAloneWithAWrongClock(t *testing.T) {
+	var clock offClock
+	disks, stateDir := map[string]*storetest.Memory{}, t.TempDir()
+	change := func(cfg *node.Config) {
+		clock.of("n2")(cfg)
+		disks[cfg.Name] = cmp.Or(disks[cfg.Name], storetest.NewMemory()).Clone()
+		cfg.Store, cfg.StateDir, cfg.AloneAfter = disks[cfg.Name], stateDir, 5*time.Second
+	}
+	runCluster(t, 2, change, func(c *cluster) {
+		c.wait(10 * time.Second)
+		ids := write(t, c.nodes[0].node, 10)
+		time.Sleep(2 * time.Second)
+		c.kill(1)
+		c.net.Cut(host(1), host(2))
+		clock.aheadMS.Store((30 * time.Hour).Milliseconds())
+		c.start(1, change)
+		time.Sleep(70 * time.Second)
+		if _, err := commits(c.nodes[1].node, ids); !strings.Contains(fmt.Sprint(err), "unknown whether the session has expired") {
+			t.Errorf("the node answers %v", err)
+		}
+		c.net.Heal()
+		time.Sleep(30 * time.Second)
+		verify(t, c.nodes[0].node, ids)
+	})
 }

@@ -13,15 +13,12 @@ import (
 // answerMax limits the JSON of an admin reply, so that it fits a frame.
 const answerMax = wire.FrameSizeMax - 1024
 
-// administer runs an admin command and sends the reply. Client keys may run only "warn" and "rules". Node.mu is not held:
+// administer runs an admin command and sends the reply. Client keys may run only those of proxyCommand. Node.mu is not held:
 // encoding a long reply would delay requests.
 func (n *Node) administer(c *wire.Conn, lane int, m *replica.AdminRequest) {
 	reply := &replica.AdminReply{Token: m.Token, Status: replica.StatusForbidden}
-	if m.Command == "warn" {
-		n.externalWarnings.fromProxies.Add(c.Peer().App, m.Argument, time.Now())
-		reply.Status, reply.JSON = replica.StatusOK, []byte("{}")
-	} else if m.Command == "rules" {
-		reply.Status, reply.JSON = replica.StatusOK, marshal(n.compareRules(c, m.Argument))
+	if doc, ok := n.proxyCommand(c, m); ok {
+		reply.Status, reply.JSON = replica.StatusOK, marshal(doc)
 	} else if c.Peer().Administers() {
 		if m.Command == "drain" && m.Argument == n.self.Boot.String() {
 			n.noteDrainWatcher(c) // first, because the node may leave at once
@@ -36,6 +33,21 @@ func (n *Node) administer(c *wire.Conn, lane int, m *replica.AdminRequest) {
 		}
 	}
 	_ = c.Send(lane, &outgoing{msg: reply}) // the operator retries after a failure
+}
+
+// proxyCommand runs a command that proxies send. It returns false for all others.
+func (n *Node) proxyCommand(c *wire.Conn, m *replica.AdminRequest) (doc any, ok bool) {
+	switch m.Command {
+	case "warn":
+		n.externalWarnings.fromProxies.Add(c.Peer().App, m.Argument, time.Now())
+		return struct{}{}, true
+	case "rules":
+		return n.compareRules(c, m.Argument), true
+	case "time":
+		now, setBack := n.Time()
+		return []int64{now.UnixMilli(), setBack.Milliseconds()}, true
+	}
+	return nil, false
 }
 
 // command runs one command and returns its answer, or why it was refused.

@@ -9,7 +9,7 @@ const (
 	// DoubtsSide means that most members may be serving without this node. It ends an overdue session only when a request asks for it,
 	// because each side of a network partition promises an answer.
 	DoubtsSide
-	// DoubtsCopy means that the node was paused, so that its copy is probably stale. It refuses requests for overdue sessions.
+	// DoubtsCopy means that the node was paused or stopped, so that its copy is probably stale. It refuses requests for overdue sessions.
 	DoubtsCopy
 	// DoubtsClock means that the node does not know the time. It also keeps all tombstones and old copies.
 	DoubtsClock
@@ -21,7 +21,7 @@ func (d Doubt) String() string {
 	case DoubtsSide:
 		return "members that may have newer copies are out of reach"
 	case DoubtsCopy:
-		return "the node was paused, and members that may have newer copies have not answered since"
+		return "the node was paused or stopped, and members that may have newer copies have not answered since"
 	case DoubtsClock:
 		return "no other member confirms the node's clock"
 	}

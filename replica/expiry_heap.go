@@ -80,6 +80,17 @@ func (h expiryHeap) advance(n recordNumber, due time.Duration) {
 	}
 }
 
+// advanceAll makes every record due at the given time at the latest, which keeps their order.
+func (h expiryHeap) advanceAll(due time.Duration) {
+	for _, n := range h.due {
+		if r := h.all[n]; r != nil {
+			r.dueAt = min(r.dueAt, due)
+		} else {
+			h.offHeap[n].dueAt = min(h.offHeap[n].dueAt, due)
+		}
+	}
+}
+
 // remove removes r, if it is there.
 func (h expiryHeap) remove(r *record) {
 	if r.heapIndex >= 0 {

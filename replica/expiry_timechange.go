@@ -2,49 +2,101 @@ package replica
 
 import "time"
 
-// When a clock is corrected forwards, no real time passes. A session whose deadline lies in the time that was skipped therefore keeps the
-// time that it had left. Stored deadlines are not rewritten, so this holds on the nodes that saw the correction, until they restart.
+// When a clock is corrected forwards, no real time passes. Each session that was alive before the correction therefore keeps the
+// time that it had left. The nodes that saw the correction allow for that at once. The primary then writes the later deadlines to the
+// log in the background, for the nodes that join or restart afterwards.
 
 // skip is the wall-clock time that a correction has skipped, in milliseconds since 1970.
-type skip struct{ from, to int64 }
+// The machines' clocks have had the new time since jumpedAt.
+type skip struct{ jumpedAt, from, to int64 }
 
 const (
 	skipsMax = 8
+	// stampErrorMillis is how far a timestamp is normally ahead of the time at most. Timestamps cannot tell the two sides of a correction
+	// apart unless that is twice as long.
+	stampErrorMillis = 5000
+	// reviewWithin is how long after a correction a new primary looks for skipped deadlines. Its predecessor has moved them by then.
+	reviewWithin = 10 * time.Minute
 	// requestsKeptFor is how long after a correction no request id is forgotten. The retries of requests in flight have ended by then.
 	requestsKeptFor = 10 * time.Second
 )
 
-// Change records that the node's wall-clock time jumps from now by the given amount. A change backwards takes back earlier ones.
-func (c *Clock) Change(now Instant, by time.Duration) {
-	c.keepsRequestsUntil = now.Mono + requestsKeptFor
-	if by > 0 {
+// Change records that the node's wall-clock time jumps from now by the given amount, which the machines' clocks did some time ago.
+// A change backwards takes back earlier ones.
+func (c *Clock) Change(now Instant, by, ago time.Duration) {
+	c.changedAt = now.Mono
+	if by.Milliseconds() > 2*stampErrorMillis {
 		c.skipCount = copy(c.skips[:], c.skips[max(0, c.skipCount+1-skipsMax):c.skipCount]) + 1
-		c.skips[c.skipCount-1] = skip{now.Wall, now.Wall + by.Milliseconds()}
+		c.skips[c.skipCount-1] = skip{now.Wall - ago.Milliseconds() - stampErrorMillis, now.Wall, now.Wall + by.Milliseconds()}
 	}
 	for back := -by.Milliseconds(); back > 0 && c.skipCount > 0; {
 		last := &c.skips[c.skipCount-1]
-		if last.to, back = last.to-back, back-(last.to-last.from); last.to <= last.from {
+		if last.to, back = last.to-back, back-(last.to-last.from); last.to-last.from <= 2*stampErrorMillis {
 			c.skipCount--
 		}
 	}
 }
 
-// afterSkips returns a deadline of a version, moved past the corrections that have skipped it.
+// afterSkips returns a deadline of a version, moved by the corrections since it was set.
 func (s *Slot) afterSkips(deadline int64, v *Session) int64 {
-	skew := s.cfg.Limits.ClockSkewMax.Milliseconds()
 	for _, k := range s.cfg.Clock.skips[:s.cfg.Clock.skipCount] {
-		// Timestamps never go back, so a deadline before its timestamp was also set by the clock that was behind. A deadline that a client
-		// has put into the past since the correction is at most twice the skew before it; see Slot.written.
-		setAt := v.Settings.Stamp.Wall()
-		if k.from < deadline && deadline < k.to-3*skew && (setAt <= k.from+lostStamps.Milliseconds() || deadline < setAt) {
+		if k.shortens(deadline, &v.Settings) {
 			deadline += k.to - k.from
 		}
 	}
 	return deadline
 }
 
+// shortens reports whether a deadline was set in the time before the correction, and had not passed by then.
+func (k skip) shortens(deadline int64, set *Settings) bool {
+	setAt := set.Stamp.Wall()
+	switch {
+	case deadline <= k.from:
+		return false
+	case setAt > k.from+stampErrorMillis: // Timestamps never go back, so they are ahead of the deadlines that a clock sets while it is behind.
+		return deadline < min(setAt, k.to-stampErrorMillis)
+	case setAt >= k.jumpedAt && set.Idle == 0 && set.Slide.TTLMillis == 0: // A client may have named a time on the corrected clock.
+		return deadline < setAt+k.to-k.from
+	}
+	return true
+}
+
+// owesReview reports whether this primary has yet to look at all its deadlines after a correction.
+func (s *Slot) owesReview(now Instant) bool {
+	c := s.cfg.Clock
+	return c.skipCount > 0 && s.Serving() && now.Mono-c.changedAt <= reviewWithin && s.primary.reviewedChange != c.changedAt
+}
+
+// reviewAfterSkip makes all records of the slot due, if it owes that.
+func (s *Slot) reviewAfterSkip(now Instant) {
+	if s.owesReview(now) && s.cfg.Upkeep.spend(1+s.upkeep.expiry.Len()/tombsPerCost) {
+		s.primary.reviewedChange = s.cfg.Clock.changedAt
+		s.upkeep.expiry.advanceAll(now.Mono)
+	}
+}
+
+// isSkipped reports whether a correction moves the deadline of a live session, whose newest version is v.
+func (s *Slot) isSkipped(v *Session) bool {
+	known := v.Settings.knownDeadline()
+	return s.afterSkips(known, v) != known && !v.Key.InQueue() && !v.isDeletion()
+}
+
+// moveDeadline writes the later deadline of a skipped session to the log, or tries again soon.
+func (s *Slot) moveDeadline(now Instant, r *record, fx *Effects) {
+	s.upkeep.expiry.schedule(r, now.Mono+dueRetryAfter)
+	if s.isLogHalfFull() || s.doubtAbout(r.view()) != NoDoubt || r.isCold() && s.recentReads(now) >= expiryReadsMax || !s.isWarm(now, r, fx) {
+		return
+	}
+	s.unpack(r)
+	v, moved := r.newest, Written(r.key(), nil, s.cfg.Clock.Next(now.Wall))
+	moved.Accessed, moved.Settings = s.latestUse(r.accessed, v), Settings{Idle: v.Settings.Idle, Deadline: s.deadline(v), Stamp: moved.Stamp}
+	s.append(now, &logEntry{entry: Entry{Parts: []Part{{Base: v.Stamp, Session: moved}}}, backupsNeeded: s.backupCount()}, fx)
+}
+
 // mayForgetRequests reports whether expired request ids may be dropped.
-func (s *Slot) mayForgetRequests(now Instant) bool { return now.Mono >= s.cfg.Clock.keepsRequestsUntil }
+func (s *Slot) mayForgetRequests(now Instant) bool {
+	return s.cfg.Clock.changedAt == 0 || now.Mono-s.cfg.Clock.changedAt >= requestsKeptFor
+}
 
 // forgetSomeRequests drops a few expired request ids, as each new log entry does.
 func (s *Slot) forgetSomeRequests(now Instant) {

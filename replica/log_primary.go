@@ -27,6 +27,9 @@ type primaryState struct {
 	mergedChunks  []mergedChunk   // of inbound offers, oldest first; at most mergedChunksMax
 	heldChunks    []heldChunk     // that wait for cold sessions, one for each node
 	duplicates    duplicates      // found in merging inbound offers
+
+	// reviewedChange is the Clock.changedAt for which reviewAfterSkip has run.
+	reviewedChange time.Duration
 }
 
 func newPrimaryState() primaryState { return primaryState{locks: map[Key]*lock{}} }

@@ -73,9 +73,9 @@ type Clock struct {
 	now  Instant // of the last step that any of the node's slots has made
 
 	// These fields record the latest corrections of the wall clock; see Change.
-	keepsRequestsUntil time.Duration
-	skipCount          int
-	skips              [skipsMax]skip
+	changedAt time.Duration
+	skipCount int
+	skips     [skipsMax]skip
 }
 
 // Next issues a timestamp later than every one issued or observed before.

@@ -114,6 +114,7 @@ func (s *Slot) doUpkeep(now Instant, fx *Effects) bool {
 	if s.savesForRoom(now) && !s.saveInTurn(now, fx) {
 		return false
 	}
+	s.reviewAfterSkip(now)
 	for range expiriesPerTurn {
 		if !s.upkeep.expiry.isDue(now.Mono) {
 			break
@@ -154,7 +155,7 @@ func (s *Slot) RestsUntil(now Instant) time.Duration {
 	if s.tail.pending > 0 || s.Offers() || len(p.inboundOffers) > 0 || p.surrendered || p.uncompared || s.SaveDue(now) || s.saving.reportTo != 0 {
 		return 0
 	}
-	if s.reclaiming() && s.usage.coolableBytes+len(u.unpacked) > 0 || s.usage.pinnedBytes > 0 || s.owesCommitIndex(now) {
+	if s.reclaiming() && s.usage.coolableBytes+len(u.unpacked) > 0 || s.usage.pinnedBytes > 0 || s.owesCommitIndex(now) || s.owesReview(now) {
 		return 0
 	}
 	if len(s.records.table.movedOnHeap) > 0 && len(u.unpacked) == 0 { // otherwise they move off-heap when the others are packed

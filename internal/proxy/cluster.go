@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sessnode/sessnode/client"
@@ -29,6 +30,7 @@ type Cluster struct {
 	conf   Config
 	dialed chan struct{}  // closed when client is set
 	client *client.Client // constant from then on
+	time   atomic.Pointer[timeSample]
 
 	mu      sync.Mutex // guards unready
 	unready error
@@ -61,7 +63,10 @@ func (c *Cluster) Run(ctx context.Context) error {
 		}
 	}
 	close(c.dialed)
+	var following sync.WaitGroup
+	following.Go(func() { c.followTime(ctx) })
 	c.probe(ctx)
+	following.Wait()
 	_ = c.client.Close() // it only releases sockets
 	return nil
 }

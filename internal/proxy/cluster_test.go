@@ -80,7 +80,10 @@ func (w *world) start(i int, conf node.Config) (leave func()) {
 	if conf.Join == nil {
 		conf.Join, conf.Expect = []string{addr(1), addr(2), addr(3)}, 3
 	}
-	conf.Name, conf.PacketConn, conf.Resolve, conf.Clock, conf.Log, conf.Slots = fmt.Sprint("n", i), socket, numeric, node.SteadyClock(), discard, 16
+	conf.Name, conf.PacketConn, conf.Resolve, conf.Log, conf.Slots = fmt.Sprint("n", i), socket, numeric, discard, 16
+	if conf.Clock == nil {
+		conf.Clock = node.SteadyClock()
+	}
 	n, err := node.New(conf)
 	if err != nil {
 		w.t.Fatal(err)
