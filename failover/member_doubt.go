@@ -42,6 +42,8 @@ type doubts struct {
 // unheardMember says until when a silent member makes this node postpone expiry, and refuse overdue sessions.
 type unheardMember struct{ postponeUntil, refuseUntil time.Duration }
 
+func (d *doubts) awaits(b replica.Boot) bool { return d.unheard[b].postponeUntil != 0 }
+
 // doubtAfterStall records the members that may have taken over during a stall that has just ended.
 func (c *Core) doubtAfterStall(now replica.Instant) {
 	before := replica.Instant{Mono: c.schedule.tickedAt}

@@ -27,7 +27,7 @@ type conn struct {
 	// For Server.watch.
 	openedAt     time.Time
 	isAuthorized atomic.Bool
-	readingSince atomic.Int64 // when the server began to wait for the rest of a command, in Unix nanoseconds; 0 if it is not waiting
+	readingSince atomic.Int64 // when the server began to wait for the rest of a command, as an ageAt; 0 if it is not waiting
 	writingSince atomic.Int64 // likewise for the client to read a reply
 }
 
@@ -190,7 +190,7 @@ func (c *conn) hangUp() {
 func (c *conn) Read(p []byte) (int, error) {
 	c.out.send()
 	if c.in.isInside() {
-		c.readingSince.Store(time.Now().UnixNano())
+		c.readingSince.Store(c.ageAt(time.Now()))
 		defer c.readingSince.Store(0)
 	}
 	n, err := c.socket.Read(p)
@@ -200,7 +200,7 @@ func (c *conn) Read(p []byte) (int, error) {
 
 // Write writes to the client for c.out.
 func (c *conn) Write(p []byte) (int, error) {
-	c.writingSince.Store(time.Now().UnixNano())
+	c.writingSince.Store(c.ageAt(time.Now()))
 	defer c.writingSince.Store(0)
 	n, err := c.socket.Write(p)
 	c.server.traffic.outputBytes.Add(uint64(n))
@@ -211,7 +211,7 @@ func (c *conn) Write(p []byte) (int, error) {
 func (c *conn) isStalled(now time.Time) bool {
 	stalled := func(since *atomic.Int64) bool {
 		at := since.Load()
-		return at != 0 && now.Sub(time.Unix(0, at)) > stallTimeout
+		return at != 0 && time.Duration(c.ageAt(now)-at) > stallTimeout
 	}
 	return !c.isAuthorized.Load() && now.Sub(c.openedAt) > authTimeout || stalled(&c.readingSince) || stalled(&c.writingSince)
 }
@@ -224,3 +224,6 @@ func hostOf(a net.Addr) string {
 	}
 	return host
 }
+
+// ageAt returns the age of the connection in nanoseconds, and at least 1. Unlike the wall clock, it cannot jump.
+func (c *conn) ageAt(now time.Time) int64 { return int64(now.Sub(c.openedAt)) + 1 }
