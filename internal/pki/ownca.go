@@ -23,7 +23,7 @@ type PKI struct {
 	peer  Peer // the identity that the certificate states
 
 	caFile string
-	// chain is that of the last verified certificate, up to its CA. Of several it is the one that stays valid for longest.
+	// chain is that of the certificate in use, up to its CA. Of several it is the one that stays valid for longest.
 	chain *atomic.Pointer[[]*x509.Certificate]
 }
 
@@ -42,17 +42,26 @@ func LoadPKI(certFile, keyFile, caFile string) (*PKI, error) {
 	if p.files, err = LoadCertificate(certFile, keyFile); err != nil {
 		return nil, err
 	}
-	if p.peer, err = p.verify(p.files.certificate); err != nil {
+	peer, chain, err := p.verify(p.files.certificate)
+	if err != nil {
 		return nil, err
 	}
-	p.files.accept = func(next *tls.Certificate) error {
-		peer, err := p.verify(next)
-		if err == nil && (peer.Role != p.peer.Role || peer.App != p.peer.App) {
-			err = ErrCertificate
-		}
+	p.peer, p.files.accept = peer, p.acceptRenewal
+	p.chain.Store(&chain)
+	return p, nil
+}
+
+// acceptRenewal returns an error unless next may replace the certificate in use.
+func (p *PKI) acceptRenewal(next *tls.Certificate) error {
+	peer, chain, err := p.verify(next)
+	if err != nil {
 		return err
 	}
-	return p, nil
+	if peer.Role != p.peer.Role || peer.App != p.peer.App {
+		return fmt.Errorf("%w: it states another role or application than the one in use", ErrCertificate)
+	}
+	p.chain.Store(&chain)
+	return nil
 }
 
 // Role returns the role that the certificate states.
@@ -92,17 +101,17 @@ func CheckRole(p *PKI, role Role) error {
 	return nil
 }
 
-// verify checks a certificate as peers will, and returns the identity that it states.
-func (p *PKI) verify(pair *tls.Certificate) (Peer, error) {
+// verify checks a certificate as peers will, and returns the identity that it states and its chain.
+func (p *PKI) verify(pair *tls.Certificate) (Peer, []*x509.Certificate, error) {
 	peer, err := peerByURI(pair.Leaf)
 	if err != nil {
-		return Peer{}, fmt.Errorf("%s: %w", p.files.certFile, err)
+		return Peer{}, nil, fmt.Errorf("%s: %w", p.files.certFile, err)
 	}
 	options := x509.VerifyOptions{Roots: p.roots, Intermediates: x509.NewCertPool(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}
 	for _, der := range pair.Certificate[1:] {
 		intermediate, err := x509.ParseCertificate(der)
 		if err != nil {
-			return Peer{}, fmt.Errorf("%w: %s: %w", ErrCertificate, p.files.certFile, err)
+			return Peer{}, nil, fmt.Errorf("%w: %s: %w", ErrCertificate, p.files.certFile, err)
 		}
 		options.Intermediates.AddCert(intermediate)
 	}
@@ -112,13 +121,12 @@ func (p *PKI) verify(pair *tls.Certificate) (Peer, error) {
 		_, err = pair.Leaf.Verify(options)
 	}
 	if err != nil {
-		return Peer{}, fmt.Errorf("%w: %s: peers would refuse it: %w", ErrCertificate, p.files.certFile, err)
+		return Peer{}, nil, fmt.Errorf("%w: %s: peers would refuse it: %w", ErrCertificate, p.files.certFile, err)
 	}
 	chain := slices.MaxFunc(chains, func(a, b []*x509.Certificate) int {
 		return firstToExpire(a).NotAfter.Compare(firstToExpire(b).NotAfter)
 	})
-	p.chain.Store(&chain)
-	return peer, nil
+	return peer, chain, nil
 }
 
 // get returns the current certificate.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -119,5 +120,25 @@ func TestOwnCertificatesOverHTTPS(t *testing.T) {
 		if (err == nil) != c.served {
 			t.Errorf("certificate %q, optional %v: error %v, want served %v", c.uri, c.optional, err, c.served)
 		}
+	}
+}
+
+// A new file with another role is not used, so the warning about the certificate in use must stay.
+func TestRefusedRenewalKeepsTheWarning(t *testing.T) {
+	own := pkitest.NewCA(t)
+	p, err := LoadPKI(own.Issue(func(c *x509.Certificate) { c.NotAfter = time.Now().Add(time.Minute) }, "sessnode:node"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	issue(t, own, "sessnode:admin")
+	later := time.Now().Add(55 * time.Second)
+	if err := os.Chtimes(p.files.certFile, later, later); err != nil {
+		t.Fatal(err)
+	}
+	var w Watch
+	w.AddPKI(p)
+	w.check(later)
+	if got := w.Warnings(); len(got) != 1 || !strings.Contains(got[0], "another role") {
+		t.Errorf("the warnings are %q, want one that says why the new file is not used", got)
 	}
 }
