@@ -17,8 +17,10 @@ const answerMax = wire.FrameSizeMax - 1024
 // encoding a long reply would delay requests.
 func (n *Node) administer(c *wire.Conn, lane int, m *replica.AdminRequest) {
 	reply := &replica.AdminReply{Token: m.Token, Status: replica.StatusForbidden}
-	if doc, ok := n.proxyCommand(c, m); ok {
-		reply.Status, reply.JSON = replica.StatusOK, marshal(doc)
+	if doc, status, ok := n.proxyCommand(c, m); ok {
+		if reply.Status = status; status == replica.StatusOK {
+			reply.JSON = marshal(doc)
+		}
 	} else if c.Peer().Administers() {
 		if m.Command == "drain" && m.Argument == n.self.Boot.String() {
 			n.noteDrainWatcher(c) // first, because the node may leave at once
@@ -36,18 +38,19 @@ func (n *Node) administer(c *wire.Conn, lane int, m *replica.AdminRequest) {
 }
 
 // proxyCommand runs a command that proxies send. It returns false for all others.
-func (n *Node) proxyCommand(c *wire.Conn, m *replica.AdminRequest) (doc any, ok bool) {
+func (n *Node) proxyCommand(c *wire.Conn, m *replica.AdminRequest) (doc any, status replica.Status, ok bool) {
 	switch m.Command {
 	case "warn":
 		n.externalWarnings.fromProxies.Add(c.Peer().App, m.Argument, time.Now())
-		return struct{}{}, true
+		return struct{}{}, replica.StatusOK, true
 	case "rules":
-		return n.compareRules(c, m.Argument), true
+		doc, status = n.compareRules(c, m.Argument)
+		return doc, status, true
 	case "time":
 		now, setBack := n.Time()
-		return []int64{now.UnixMilli(), setBack.Milliseconds()}, true
+		return []int64{now.UnixMilli(), setBack.Milliseconds()}, replica.StatusOK, true
 	}
-	return nil, false
+	return nil, status, false
 }
 
 // command runs one command and returns its answer, or why it was refused.

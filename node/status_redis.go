@@ -32,16 +32,19 @@ func (n *Node) ShowRules(_ string, digest uint32) (stop func()) {
 }
 
 // compareRules answers the admin command "rules" with the warnings for the proxy's application.
-func (n *Node) compareRules(c *wire.Conn, argument string) []string {
+func (n *Node) compareRules(c *wire.Conn, argument string) (warnings []string, status replica.Status) {
 	text, app, _ := strings.Cut(argument, " ")
 	digest, err := strconv.ParseUint(text, 10, 32)
-	if err != nil || len(app) > replica.AppLenMax || !c.Peer().Opens(app) {
-		return nil
+	if err != nil || len(app) > replica.AppLenMax {
+		return nil, replica.StatusBadRequest
+	}
+	if !c.Peer().Opens(app) {
+		return nil, replica.StatusForbidden
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	host := addrPortOf(c.RemoteAddr().String()).Addr().String()
-	return n.externalWarnings.proxyRules.Add(app, host, uint32(digest), n.members.rulesDigest, time.Now())
+	return n.externalWarnings.proxyRules.Add(app, host, uint32(digest), n.members.rulesDigest, time.Now()), replica.StatusOK
 }
 
 func redisWarnings(s *Status) []string {

@@ -2,6 +2,7 @@ package proxy_test
 
 import (
 	"context"
+	"errors"
 	"net"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/redis"
+	"github.com/sessnode/sessnode/replica"
 )
 
 func TestDifferingRulesAreReported(t *testing.T) {
@@ -46,5 +48,19 @@ func TestDifferingRulesAreReported(t *testing.T) {
 		want("")
 		defer serve(w.nodes[1], "shop", "")()
 		want("n2 and this node differ in -redis-rules")
+	})
+}
+
+func TestMalformedRulesAreRefused(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		for i := 1; i <= 3; i++ {
+			w.start(i, node.Config{})
+		}
+		w.wantReady(true, 10*time.Second)
+		for _, argument := range []string{"", "shop", "1 " + strings.Repeat("a", replica.AppLenMax+1)} {
+			if answer, err := w.Client().Admin(t.Context(), w.Client().Members()[0].Addr, "rules", argument); !errors.Is(err, replica.ErrBadRequest) {
+				t.Errorf("%q is answered with %s and %v, want a bad request", argument, answer, err)
+			}
+		}
 	})
 }
