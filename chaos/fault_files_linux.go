@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -36,8 +37,9 @@ func limitFiles(m *child.Process) (activeFault, error) {
 		}
 	}
 	var harm []string
+	var countErr error
 	return activeFault{kind: string(FewFiles), targets: []string{m.Name}, note: fmt.Sprintf("%d connections were leaked", len(leaked)),
-		missed: func(uint64) bool { return len(leaked) < fewFiles }, harm: func(context.Context) []string { return harm },
+		missed: func(uint64) bool { return len(leaked) < fewFiles || countErr != nil }, harm: func(context.Context) []string { return harm },
 		end: func(context.Context) (uint64, error) {
 			for _, c := range leaked {
 				defer c.Close()
@@ -45,9 +47,10 @@ func limitFiles(m *child.Process) (activeFault, error) {
 			if m.PID() != pid { // Another fault has ended the process.
 				return 0, nil
 			}
-			if open, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", pid)); err == nil && len(open) > fewFiles-freeFilesMin {
+			open, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", pid))
+			if countErr = err; len(open) > fewFiles-freeFilesMin {
 				harm = append(harm, fmt.Sprintf("the node has used %d of its %d file descriptors", len(open), fewFiles))
 			}
-			return 0, unix.Prlimit(pid, unix.RLIMIT_NOFILE, &before, nil)
+			return 0, errors.Join(err, unix.Prlimit(pid, unix.RLIMIT_NOFILE, &before, nil))
 		}}, nil
 }

@@ -71,7 +71,7 @@ func (s *runState) jumpClock(ctx context.Context, m *child.Process, step Step) (
 	}
 	w.read(ctx)
 	w.plant(ctx, time.Hour+step.For)
-	fault.harm = w.finish
+	fault.harm, fault.missed = w.finish, w.missed
 	return fault, nil
 }
 
@@ -101,7 +101,7 @@ func (s *runState) overlapPauses(ctx context.Context, m *child.Process, half tim
 		}
 	})
 	return activeFault{kind: history.Pause, targets: nodeNames(len(s.Founders)), note: "first " + m.Name + ", then the others", isPartition: true,
-		missed:    func(uint64) bool { return len(w.keys) == 0 },
+		missed:    w.missed,
 		finalNote: func() string { return fmt.Sprintf("%d sessions were extended meanwhile", len(w.keys)) },
 		end: func(context.Context) (uint64, error) {
 			cancel()

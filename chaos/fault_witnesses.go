@@ -71,8 +71,8 @@ func (w *witnesses) extend(ctx context.Context) {
 	w.keys = extended
 }
 
-// read asks for all sessions at once. They may be refused, or unknown to a node that has no copy. It returns how many were unknown.
-func (w *witnesses) read(ctx context.Context) (unknown int) {
+// read asks for all sessions at once. They may be refused, or unknown to a node that has no copy. It returns how many were not read.
+func (w *witnesses) read(ctx context.Context) (failed int) {
 	answers := make(chan error)
 	for _, key := range w.keys {
 		go func() { // The loop below joins it.
@@ -84,18 +84,22 @@ func (w *witnesses) read(ctx context.Context) (unknown int) {
 		}()
 	}
 	for range w.keys {
-		if errors.Is(<-answers, replica.ErrNotFound) {
-			unknown++
+		if <-answers != nil {
+			failed++
 		}
 	}
-	return unknown
+	return failed
 }
+
+// missed reports whether there is no session that the fault could harm.
+func (w *witnesses) missed(uint64) bool { return len(w.keys) == 0 }
 
 // finish describes what has happened to the sessions.
 func (w *witnesses) finish(ctx context.Context) (harm []string) {
-	if w.read(ctx) > 0 && w.run.awaitHealthy(ctx, healthyLimit) == nil { // Another fault may have hidden them.
-		if lost := w.read(ctx); lost > 0 {
-			harm = append(harm, fmt.Sprintf("%d of %d live sessions are gone", lost, len(w.keys)))
+	if w.read(ctx) > 0 { // Another fault may have hidden them.
+		w.run.keepErr(w.run.awaitHealthy(ctx, healthyLimit))
+		if failed := w.read(ctx); failed > 0 {
+			harm = append(harm, fmt.Sprintf("%d of %d live sessions cannot be read", failed, len(w.keys)))
 		}
 	}
 	sleep.For(ctx, time.Second) // Events may be on their way.
