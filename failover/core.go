@@ -125,7 +125,7 @@ func (c *Core) Tick(now replica.Instant, fx *replica.Effects) {
 	if c.cluster != 0 {
 		c.keepTime(machine, fx)
 	}
-	now = c.beginStep(machine)
+	now = c.Time(machine)
 	c.schedule.steppedAt = now.Mono
 	c.sendLateAcks(fx)
 	if c.stalled(now) {
@@ -174,7 +174,8 @@ func (c *Core) Tick(now replica.Instant, fx *replica.Effects) {
 // Receive handles a message from a member. It ignores messages about slots out of range, because the codec does not know the
 // number of slots.
 func (c *Core) Receive(now replica.Instant, from replica.Boot, m replica.Message, fx *replica.Effects) {
-	now = c.beginStep(now)
+	machineWall := now.Wall
+	now = c.Time(now)
 	c.schedule.steppedAt = now.Mono
 	c.noteHeard(now, from)
 	switch m := m.(type) {
@@ -187,12 +188,12 @@ func (c *Core) Receive(now replica.Instant, from replica.Boot, m replica.Message
 		c.schedule.wakeAll()
 		c.alert(now)
 	}
-	c.receive(now, from, m, fx)
+	c.receive(now, machineWall, from, m, fx)
 	c.retryWaiting(now, fx)
 	c.announceYielded(fx)
 }
 
-func (c *Core) receive(now replica.Instant, from replica.Boot, m replica.Message, fx *replica.Effects) {
+func (c *Core) receive(now replica.Instant, machineWall int64, from replica.Boot, m replica.Message, fx *replica.Effects) {
 	switch m := m.(type) {
 	case *replica.Update:
 		c.receiveUpdate(now, from, m, fx)
@@ -205,7 +206,7 @@ func (c *Core) receive(now replica.Instant, from replica.Boot, m replica.Message
 	case *replica.Fenced:
 		c.receiveFenced(now, from, m, fx)
 	case *replica.Heartbeat:
-		c.receiveHeartbeat(now, from, m, fx)
+		c.receiveHeartbeat(now, machineWall, from, m, fx)
 	case *replica.HeartbeatReply:
 		c.receiveHeartbeatReply(now, from, m, fx)
 	case *replica.Claims:

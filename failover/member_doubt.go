@@ -12,6 +12,7 @@ import (
 //
 //   - It has just started, and none of the members that it sees or remembers has confirmed its time.
 //   - It was paused for so long that it may have been deposed, and a member that may have taken over has not answered since.
+//   - It has started without a majority of the members that it remembers, so its disk may be stale.
 //   - It reaches at most half of the members that may be running.
 
 // These events report that a doubt has lasted for longer than a failover, and that it has ended.
@@ -54,7 +55,7 @@ func (c *Core) doubtAfterStall(now replica.Instant) {
 		c.doubts.unheard = map[replica.Boot]unheardMember{}
 	}
 	for b, p := range c.peers {
-		if _, isKnown := c.doubts.unheard[b]; isKnown || !p.mayHaveNewerCopy() || c.hasRestarted(p) || p.unanswered(before) > doubtMax {
+		if c.doubts.awaits(b) || !p.mayHaveNewerCopy() || c.hasRestarted(p) || p.unanswered(before) > doubtMax {
 			continue
 		}
 		m := unheardMember{postponeUntil: now.Mono + doubtMax}

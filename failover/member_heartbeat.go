@@ -98,7 +98,7 @@ func (c *Core) newHeartbeat(now replica.Instant) *replica.Heartbeat {
 
 // receiveHeartbeat answers a member, and grants it a lease unless one of its slots is promised to another candidate. The node
 // piggybacks its own heartbeat on the reply if its last one is at least half an interval old.
-func (c *Core) receiveHeartbeat(now replica.Instant, from replica.Boot, m *replica.Heartbeat, fx *replica.Effects) {
+func (c *Core) receiveHeartbeat(now replica.Instant, machineWall int64, from replica.Boot, m *replica.Heartbeat, fx *replica.Effects) {
 	p := c.peers[from]
 	if p == nil || c.cluster == 0 || c.lifecycle.leaving {
 		return
@@ -108,10 +108,9 @@ func (c *Core) receiveHeartbeat(now replica.Instant, from replica.Boot, m *repli
 		p.lease.grantedAt = now.Mono
 	}
 	c.noteClock(now, p, m.ClockOff)
-	aheadMillis := c.time.machineAhead.Milliseconds()
 	fx.Send = append(fx.Send, replica.Envelope{To: from, Unsure: !m.Repeated, Msg: &replica.HeartbeatReply{
 		Sent: m.Sent, Digest: c.claims.digest, Granted: grant, Led: c.claims.led[from],
-		Wall: now.Wall + aheadMillis, WallAheadMillis: aheadMillis, TimeConfirmed: c.time.isConfirmed,
+		Wall: machineWall, WallAheadMillis: machineWall - now.Wall, TimeConfirmed: c.time.isConfirmed,
 	}})
 	if p.alive && p.watchMode == asked && now.Mono-p.heartbeats.sentAt >= c.cfg.heartbeatEvery()/2 {
 		c.sendFirst(now, from, c.newHeartbeat(now), fx)

@@ -10,7 +10,7 @@ import (
 // Deadlines, tombstones and timestamps count on the wall clock, and what a node does by them cannot be undone. So a node does not believe
 // every reading of its machine's clock. It keeps its own time, which runs with the monotonic clock and follows the wall clock that most
 // members agree on. Normally that is the machine's own. If that clock jumps, the node follows only when another member already uses the new
-// time, or when the jump has lasted for jumpWait. All of the core works with the node's time, so a jump that returns has no effect.
+// time, or when the jump has lasted for jumpWait. All of the core works with the node's time, so a jump that returns sooner has no effect.
 //
 // A node that has just started has no time to keep. It takes that of a member whose time is confirmed. If all have just started,
 // and no clock has a majority, they take the earliest that is possible, by which no session ends too soon.
@@ -32,8 +32,6 @@ const (
 type timekeeper struct {
 	// offset is the node's time, as a clockOffset.
 	offset time.Duration
-	// machineAhead is how far the machine's clock is ahead of the node's time in the current step.
-	machineAhead time.Duration
 	// isConfirmed means that another member has used the same time, or that this is the only member and has run for jumpWait.
 	isConfirmed bool
 	// jump is the change that the node waits to follow, and jumpedAt is the Instant.Mono at which it appeared.
@@ -59,13 +57,6 @@ func (c *Core) ClockError(now replica.Instant) time.Duration {
 
 // ClockJump returns how far the clocks of most members have jumped ahead, while the node waits to see whether that lasts.
 func (c *Core) ClockJump() time.Duration { return c.time.jump }
-
-// beginStep returns the node's time for a step.
-func (c *Core) beginStep(machine replica.Instant) replica.Instant {
-	c.time.machineAhead = c.ClockError(machine)
-	machine.Wall -= c.time.machineAhead.Milliseconds()
-	return machine
-}
 
 // keepTime lets the node's time follow the clock that it trusts most.
 func (c *Core) keepTime(machine replica.Instant, fx *replica.Effects) {

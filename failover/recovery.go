@@ -187,7 +187,7 @@ func (c *Core) Saved(now replica.Instant, m *replica.Save, fx *replica.Effects) 
 // Warm delivers the version of a cold session that Effects.Wanted asked for; nil if the store cannot read it. It returns
 // false if the session's values are lost on this node.
 func (c *Core) Warm(now replica.Instant, w replica.Wanted, stored *replica.Session, fx *replica.Effects) bool {
-	now = c.beginStep(now)
+	now = c.Time(now)
 	c.schedule.wake(w.Slot)
 	ok := c.slots[w.Slot].data.Warm(now, w, stored, fx)
 	c.retryLater(w.Slot)

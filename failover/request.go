@@ -11,7 +11,7 @@ import (
 // names another node, or asks the client to retry. The slot is the request's and must be in range; t identifies the
 // request in the effects.
 func (c *Core) Request(now replica.Instant, slot uint32, t replica.Token, m *replica.Request, fx *replica.Effects) {
-	m, now = c.inOwnTime(now, m), c.beginStep(now)
+	m, now = c.inOwnTime(now, m), c.Time(now)
 	if m.Lock != nil { // its wait or lease may be short
 		c.schedule.wake(slot)
 	} else if l := m.List; l == nil || l.Listen == nil && (l.Consume == nil || l.Consume.Reports()) { // idle consumers and listeners keep the node idle

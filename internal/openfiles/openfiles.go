@@ -33,8 +33,15 @@ func reserve(limit int) int { return min(limit/2, max(256, limit/8)) }
 
 // ClientsMax returns how many clients of one kind may be connected. That leaves some room for the other kind.
 func ClientsMax() int {
+	perKind, _ := room()
+	return perKind
+}
+
+// room returns how many clients may be connected, of one kind and in total.
+func room() (perKind, total int) {
 	all := limit()
-	return (all - reserve(all)) / 8 * 7
+	total = all - reserve(all)
+	return total / 8 * 7, total
 }
 
 // PendingMax returns how many connections may wait in each stage before their admission. They use a part of the reserve.
@@ -42,10 +49,10 @@ func PendingMax() int { return max(reserve(limit())/4, 1) }
 
 // Take counts a new client connection, unless there is no room for it. After true, the caller must call Release.
 func (k Kind) Take() bool {
-	all, most := limit(), ClientsMax()
+	perKind, total := room()
 	clients.Lock()
 	defer clients.Unlock()
-	if clients.open[k] >= most || clients.open[Redis]+clients.open[Native] >= all-reserve(all) {
+	if clients.open[k] >= perKind || clients.open[Redis]+clients.open[Native] >= total {
 		clients.refusedAt = time.Now()
 		return false
 	}
