@@ -236,7 +236,7 @@ pgo: bin/peers ## profile the nodes under the site workload, and write cmd/sessn
 bench-tomcat: bin/peers bench-java-if-possible ## the part of bench that compares session managers in Tomcat, twenty minutes; for example ARGS='-only tomcat-backup -workloads tomcats-2-sticky'
 	$(call peers_beside_release,-parts managers -out bin/bench-tomcat.json $(ARGS))
 
-bench: bin/peers bench-java-if-possible ## measure beside Redis, Valkey, Olric and Tomcat, over an hour; for example ARGS='-quick -only redis', ARGS=-h for help
+bench: bin/peers bench-java-if-possible ## measure beside Redis, Valkey, Olric and Tomcat, several hours; for example ARGS='-quick -only redis', ARGS=-h for help
 	bin/peers -out bin/bench.json $(ARGS)
 
 bench-network: build ## a table of commit latency at 0 to 80 ms round trip and 0 to 5 % loss, two minutes; for example ARGS='-cell 60s -rate 50'; TCP needs root
@@ -245,7 +245,7 @@ bench-network: build ## a table of commit latency at 0 to 80 ms round trip and 0
 bench-release: bin/peers ## compare with the last release or FROM=REV, ten minutes a round; for example ARGS='-rounds 1 -only remote -workloads cart-64'
 	$(call peers_beside_release,-parts release $(ARGS))
 
-figures: bin/peers bench-java-if-possible ## measure both and every scenario, about three hours on an idle machine, and write bench/RESULTS.md
+figures: bin/peers bench-java-if-possible ## measure both and every scenario, several hours on an idle machine, and write bench/RESULTS.md
 	$(call peers_beside_release,-out bin/bench.json $(ARGS))
 	bin/sessnode bench all -out bin/figures.json
 	$(MAKE) page

@@ -16,7 +16,7 @@ const (
 	requestTimeout = 5 * time.Second // to read a request and write the response
 	idleTimeout    = 30 * time.Second
 	headerSizeMax  = 8 << 10
-	connsMax       = 64 // further connections wait in the system's backlog
+	connsMax       = 64 // A further connection replaces the one that has been idle for longest.
 	// A connection that has had no request for evictAfter makes room for a new one, so that leaked ones cannot lock health probes out.
 	evictAfter = 100 * time.Millisecond
 )
