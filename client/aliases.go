@@ -12,10 +12,10 @@ type Durability = replica.Durability
 
 // The choices for Durability.
 const (
-	DurableAll  = replica.DurableAll  // wait for all backups; the default
-	DurableOne  = replica.DurableOne  // wait for one backup
-	DurableNone = replica.DurableNone // do not wait for backups
-	DurableDisc = replica.DurableDisc // wait for all backups and for the disk of every replica; see sessnode serve -disk
+	DurableAll  = replica.DurableAll  // DurableAll waits for all backups. It is the default.
+	DurableOne  = replica.DurableOne  // DurableOne waits for one backup.
+	DurableNone = replica.DurableNone // DurableNone does not wait for backups.
+	DurableDisc = replica.DurableDisc // DurableDisc waits for all backups and for the disk of every replica; see sessnode serve -disk.
 )
 
 // Limits bounds the size and lifetime of sessions. Limits are configured on the nodes.

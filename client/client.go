@@ -27,21 +27,21 @@ type Client struct {
 	peers    *peers
 	calls    *calls
 	cache    *cache.Cache
-	budget   budget // limits retries
+	budget   budget // budget limits retries.
 
 	// Statistics.
 	counters counters
-	started  time.Time // origin of Client.now
+	started  time.Time // started is the origin of Client.now.
 
 	// Request ids.
-	id      uint64 // random; the client part of every request id
+	id      uint64 // id is random, and is the client's part of every request id.
 	lastSeq atomic.Uint64
 
 	// Life cycle.
-	connChanged chan struct{} // capacity 1: a connection was made, lost or refused; for Dial
-	done        chan struct{} // closed when Close begins
+	connChanged chan struct{} // connChanged tells Dial that a connection was made, lost or refused. Its capacity is 1.
+	done        chan struct{} // done is closed when Close begins.
 	stop        context.CancelFunc
-	tasks       sync.WaitGroup // the goroutine of peers.maintainConns
+	tasks       sync.WaitGroup // tasks tracks the goroutine of peers.maintainConns.
 	closeOnce   sync.Once
 	closeErr    error
 }
@@ -207,7 +207,7 @@ func (c *Client) Commit(ctx context.Context, commit *replica.Commit) (replica.Re
 	}
 	if err != nil {
 		no, err := refused(attemptLog.explain(err, attemptLog.unsure > 0))
-		if errors.Is(err, res.Status) { // one node's rejection, which holds on every node
+		if errors.Is(err, res.Status) { // Every node would have given the same rejection.
 			no.Status = res.Status
 		}
 		return no, err

@@ -75,9 +75,8 @@ var _ Codec = Gob{}
 // Encode writes v as a gob stream. It fails if Decode would not return the value unchanged.
 func (Gob) Encode(v any) ([]byte, error) { return encodeGob(v, nil) }
 
-// encodeGob writes v. If as, a pointer to an interface, is not nil, the value follows once more with its type's name,
-// for a Get of the interface type; a Get of the concrete type reads only the first. An unregistered type has no name,
-// and then only the first is written.
+// encodeGob writes v. If as is not nil, it points to an interface, and the value is written a second time with its type's name. A Get of the
+// concrete type reads the first form, and a Get of the interface type the second. An unregistered type has only the first.
 func encodeGob(v, as any) ([]byte, error) {
 	doubtful, err := lossless.CheckGob(reflect.ValueOf(v))
 	if err != nil {
@@ -115,7 +114,7 @@ func (Gob) Decode(data []byte, v any) error {
 // encodeAs encodes v for a Get of type T.
 func encodeAs[T any](c Codec, v T) ([]byte, error) {
 	if reflect.TypeFor[T]().Kind() == reflect.Interface {
-		as := v // separate, so that v need not escape to the heap
+		as := v // The copy keeps v from escaping to the heap.
 		return encodeInterface(c, reflect.ValueOf(&as).Elem())
 	}
 	return c.Encode(v)

@@ -11,10 +11,10 @@ import (
 
 // unansweredError ends a request without a final reply.
 type unansweredError struct {
-	cause      error // the context's error, ErrClosed, errCutOff, or a OneSidedError
+	cause      error // cause is the context's error, ErrClosed, errCutOff, or a OneSidedError.
 	attemptLog attemptLog
 	ended      time.Time
-	unknown    bool // the commit may have taken effect
+	unknown    bool // unknown means that the commit may have taken effect.
 }
 
 // Error describes the attempts.
@@ -71,15 +71,15 @@ func (t attemptLog) explain(cause error, unknown bool) error {
 // attemptLog records the attempts of a request, for its error.
 type attemptLog struct {
 	sends  int
-	unsure int    // attempts that may have taken effect
-	asked  string // address of the node asked last
-	silent bool   // that node has not replied
+	unsure int    // unsure counts the attempts that may have taken effect.
+	asked  string // asked is the address of the node that was asked last.
+	silent bool   // silent means that the node that was asked last has not replied.
 	// unconnected is appended to the error of a request that was never sent; see peers.whyUnconnected.
 	unconnected string
 
-	last   error     // the last retryable refusal
-	lastOf string    // address of the node that refused
-	lastAt time.Time // and when
+	last   error     // last is the last retryable refusal.
+	lastOf string    // lastOf is the address of the node that refused.
+	lastAt time.Time // lastAt is the time of that refusal.
 }
 
 // refused notes a retryable refusal.

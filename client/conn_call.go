@@ -12,9 +12,9 @@ import (
 
 // Limits of one request.
 const (
-	callIndexBits = 16 // low bits of a token: the call's index in the table
-	repliesMax    = 16 // replies not yet processed; more are dropped like lost packets
-	attemptsMax   = 32 // connections remembered per request
+	callIndexBits = 16 // callIndexBits is how many low bits of a token hold the call's index in the table.
+	repliesMax    = 16 // repliesMax limits unprocessed replies; more are dropped like lost packets.
+	attemptsMax   = 32 // attemptsMax limits the connections that a request remembers.
 )
 
 // Requests use one of two streams (lanes), depending on their size. Lane 0 is for control messages.
@@ -26,19 +26,19 @@ const (
 // call is the state that an in-flight request shares with the connection readers and the layout. They add events and signal wake, on
 // which the caller waits. Calls are reused; each use has its own token.
 type call struct {
-	wake chan struct{} // capacity 1: there are events, or the timer fired
+	wake chan struct{} // wake signals that there are events or that the timer fired. Its capacity is 1.
 
 	// Used only by the caller.
-	timer        *time.Timer     // signals; stopped while the call is free
-	request      replica.Request // backs message, except for admin commands
-	load         replica.Load    // backs request for loads, so that the caller's need not escape to the heap
-	commit       replica.Commit  // the same for commits
-	message      replica.Message // to send; carries the token
-	takenReplies []peerReply     // buffer for takeEvents
-	ticket       *ticket         // from the previous use, for reuse; may be nil
+	timer        *time.Timer     // timer signals wake. It is stopped while the call is free.
+	request      replica.Request // request backs message, except for admin commands.
+	load         replica.Load    // load backs request, so that the caller's Load need not escape to the heap.
+	commit       replica.Commit  // commit does the same for a Commit.
+	message      replica.Message // message is what the call sends. It carries the token.
+	takenReplies []peerReply     // takenReplies is the buffer for takeEvents.
+	ticket       *ticket         // ticket is kept from the previous use to save an allocation. It may be nil.
 
-	mu       sync.Mutex // guards the fields below; the caller may read token and slot without it
-	token    uint64     // zero while the call is free
+	mu       sync.Mutex // mu guards the fields below; the caller may read token and slot without it.
+	token    uint64     // token is zero while the call is free.
 	slot     uint32
 	attempts []attempt
 	callEvents
@@ -49,22 +49,22 @@ var errInFlight = fmt.Errorf("%w: this client has reached Config.InFlightMax req
 // attempt is a connection on which the request was sent.
 type attempt struct {
 	conn *wire.Conn
-	open bool // a reply may still come
+	open bool // open means that a reply may still come.
 }
 
 // callEvents holds the events that the caller has not processed yet.
 type callEvents struct {
 	replies []peerReply
-	moved   bool // the slot has a newer assignment
-	changed bool // a connection was made or lost
-	closed  bool // the client was closed
+	moved   bool // moved means that the slot has a newer assignment.
+	changed bool // changed means that a connection was made or lost.
+	closed  bool // closed means that the client was closed.
 }
 
 // peerReply is a reply and the node that sent it.
 type peerReply struct {
 	from  *peer
 	reply replica.Reply
-	json  []byte // of an AdminReply
+	json  []byte // json is the document of an AdminReply.
 	// direct marks a reply from the slot's backup, which answers on behalf of the node that received the request.
 	direct bool
 }

@@ -11,12 +11,12 @@ import (
 
 // calls is the table of in-flight requests. Its size limits their number.
 type calls struct {
-	table  []atomic.Pointer[call] // calls are allocated on first use, to keep an idle client small; allocated ones come first
+	table  []atomic.Pointer[call] // table is filled from the front as calls are first used, to keep an idle client small.
 	closed atomic.Bool
 
-	mu   sync.Mutex // guards the fields below
-	free []uint32   // indices into table; the last is reused first, while it is in the CPU cache
-	used uint64     // number of uses so far: makes tokens unique
+	mu   sync.Mutex // mu guards the fields below.
+	free []uint32   // free holds indices into table; the last is reused first, while it is in the CPU cache.
+	used uint64     // used counts the calls begun so far, which makes tokens unique.
 }
 
 func newCalls(size int) *calls {

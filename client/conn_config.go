@@ -19,7 +19,7 @@ type Config struct {
 	// Nodes lists the seed nodes as host:port. Host names are resolved, and the default port is 7946. One reachable seed is enough:
 	// the client learns the other members from it.
 	Nodes []string
-	App   string // namespace of the sessions; default: the application of Key, or AppDefault
+	App   string // App is the namespace of the sessions. The default is the application of Key, or AppDefault.
 	// Key is the [AuthKey] to authenticate with: the cluster's client key or one of its application keys. [Client.Status] requires the
 	// cluster key. Default: the development key, which works only on loopback. To read a key from a file:
 	//
@@ -27,15 +27,15 @@ type Config struct {
 	//	key, err := client.ParseKey(string(text)) // surrounding white space is ignored
 	//	c, err := client.Dial(ctx, client.Config{Nodes: nodes, Key: key})
 	Key    wire.Key
-	Accept []wire.Key // additional keys that nodes may use during a key rotation
+	Accept []wire.Key // Accept lists additional keys that nodes may use during a key rotation.
 	// PKI holds your own certificates; see [wire.LoadPKI]. They replace the ones derived from Key, which is then not needed.
 	PKI *wire.PKI
 
 	// Timeout limits each request, and Dial if its context has no deadline. Default 5 s, at most 30 s. Nodes drop a commit that
 	// arrives after this deadline by their own clock, so this machine's clock must lag theirs by less than Timeout.
 	Timeout     time.Duration
-	InFlightMax int // limit on concurrent requests; more fail with ErrOverloaded; default 4096
-	ConnsMax    int // limit on connections; other members are reached by forwarding; default 128
+	InFlightMax int // InFlightMax limits concurrent requests; more fail with ErrOverloaded. The default is 4096.
+	ConnsMax    int // ConnsMax limits connections; other members are reached by forwarding. The default is 128.
 	// CacheBytes is the approximate memory limit of the session cache. Default 64 MiB; a negative value disables the cache. Every load
 	// still checks with the slot's primary. A session that has ended stays cached until it is evicted or loaded again.
 	CacheBytes int
@@ -51,7 +51,7 @@ type Config struct {
 	DialTCP    func(ctx context.Context, addr string) (net.Conn, error)
 	Resolve    func(ctx context.Context, addr string) ([]net.Addr, error)
 
-	Log *slog.Logger // default slog.Default()
+	Log *slog.Logger // Log defaults to slog.Default().
 }
 
 const (
@@ -59,7 +59,7 @@ const (
 	inFlightMaxLimit   = 1 << callIndexBits
 	connsMaxDefault    = 128
 	cacheBytesDefault  = 64 << 20
-	timeoutMax         = 30 * time.Second // well under replica.Limits.RequestAgeMax
+	timeoutMax         = 30 * time.Second // timeoutMax is well under replica.Limits.RequestAgeMax.
 )
 
 func (c Config) withDefaults() Config {

@@ -76,9 +76,9 @@ func (c *Client) dialError(cause error) *DialError {
 
 // DialError reports why [Dial] could not connect to any node. It wraps each node's error and the context's error.
 type DialError struct {
-	Nodes []NodeError // in the order of Config.Nodes
+	Nodes []NodeError // Nodes is in the order of Config.Nodes.
 	cause error
-	tried string // the IP protocols
+	tried string // tried names the IP protocols that were dialed.
 }
 
 // NodeError is the failure to connect to one node. Err is nil if the node has not answered yet.

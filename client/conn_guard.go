@@ -13,8 +13,8 @@ import (
 // With -split guard, a node on the minority side rejects requests with the cause, and retrying there does not help. Another node may
 // be on the majority side, so the request tries each other node once before it fails.
 const (
-	searchTimeout  = time.Second // from the first refusal
-	searchNodesMax = 8           // refusals after which the search ends, and members that are dialed for it
+	searchTimeout  = time.Second // searchTimeout counts from the first refusal.
+	searchNodesMax = 8           // searchNodesMax limits the refusals in a search, and the members that are dialed for it.
 )
 
 // errCutOff ends a search. The rejection that names the cause is in the request's attemptLog.

@@ -26,14 +26,14 @@ const adoptAfter = 3 * time.Second
 // layout merges what all connected nodes report about the cluster: the newest assignment of each slot, and every member that at least
 // one of them considers alive.
 type layout struct {
-	ready       chan struct{} // closed by the first accepted layout
-	lifetimeMax atomic.Int64  // as last reported by a node; zero: not reported
+	ready       chan struct{} // ready is closed by the first accepted layout.
+	lifetimeMax atomic.Int64  // lifetimeMax is the limit that a node reported last, or zero.
 
-	mu        sync.RWMutex // guards the fields below
-	cluster   uint64       // id of the cluster; zero until ready
+	mu        sync.RWMutex // mu guards the fields below.
+	cluster   uint64       // cluster is the cluster's id, or zero until ready is closed.
 	claims    []replica.Claim
-	sources   map[*peer][]replica.Member // members by the connected node that reported them
-	lostSince time.Duration              // client.now when the last source disconnected
+	sources   map[*peer][]replica.Member // sources holds the members that each connected node reported.
+	lostSince time.Duration              // lostSince is client.now when the last source disconnected.
 	members   map[replica.Boot]replica.Member
 }
 
@@ -43,8 +43,8 @@ func newLayout() *layout {
 
 // layoutChanges is what a node's layout changed.
 type layoutChanges struct {
-	moved           []uint32 // slots with a newer assignment
-	clusterReplaced bool     // the known cluster was replaced by another
+	moved           []uint32 // moved lists the slots with a newer assignment.
+	clusterReplaced bool     // clusterReplaced means that the known cluster was replaced by another.
 }
 
 // apply merges a node's layout. It rejects another cluster's layout, unless no node of the known cluster has been connected for adoptAfter.

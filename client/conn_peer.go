@@ -20,24 +20,24 @@ type peer struct {
 	client *Client
 	addr   string
 	window *window
-	link   *wire.Link // set right after the peer is made; used only by peers
+	link   *wire.Link // link is set right after the peer is made. Only peers uses it.
 
-	conn         atomic.Pointer[wire.Conn] // set while connected to a node of the known cluster
-	heard        atomic.Int64              // client.now of the last message
-	suspectUntil atomic.Int64              // client.now when the suspicion ends; zero: none
+	conn         atomic.Pointer[wire.Conn] // conn is set while connected to a node of the known cluster.
+	heard        atomic.Int64              // heard is client.now at the last message.
+	suspectUntil atomic.Int64              // suspectUntil is client.now when the suspicion ends, or zero.
 
-	mu            sync.Mutex // guards the fields below
+	mu            sync.Mutex // mu guards the fields below.
 	pendingConn   pendingConn
-	refusal       error  // why this client closed the connection; consumed by down
-	err           error  // of the last attempt or connection; nil while connected and before the first attempt
-	loggedRefusal string // the refusal that was logged last
+	refusal       error  // refusal is why this client closed the connection. down consumes it.
+	err           error  // err is why the last attempt or connection failed. It is nil while connected.
+	loggedRefusal string // loggedRefusal is the refusal that was logged last.
 }
 
 // pendingConn is a connection whose first layout has not been accepted yet. Until then the node may belong to another
 // cluster, so no request uses the connection.
 type pendingConn struct {
 	conn     *wire.Conn
-	accepted chan struct{} // closed when the layout is accepted
+	accepted chan struct{} // accepted is closed when the layout is accepted.
 }
 
 var _ wire.Handler = (*peer)(nil)

@@ -26,11 +26,11 @@ type peers struct {
 	client *Client
 	seeds  []string
 	max    int
-	work   chan struct{} // capacity 1: wakes maintainConns
+	work   chan struct{} // work wakes maintainConns. Its capacity is 1.
 
-	dialMoreAt atomic.Int64 // client.now from which dialMore dials again
+	dialMoreAt atomic.Int64 // dialMoreAt is the client.now from which dialMore dials again.
 
-	mu     sync.RWMutex // guards the fields below
+	mu     sync.RWMutex // mu guards the fields below.
 	byAddr map[string]*peer
 	closed bool
 }

@@ -14,12 +14,12 @@ import (
 
 // Time limits and pauses between attempts.
 const (
-	attemptTimeoutMin = 300 * time.Millisecond // after this long without a reply, another member is tried too
+	attemptTimeoutMin = 300 * time.Millisecond // attemptTimeoutMin is the wait for a reply before another member is tried too.
 	attemptTimeoutMax = 2 * time.Second
-	backoffMin        = 5 * time.Millisecond // after a retryable refusal
+	backoffMin        = 5 * time.Millisecond // backoffMin is the first pause after a retryable refusal.
 	backoffMax        = 100 * time.Millisecond
-	backoffSparse     = 250 * time.Millisecond // when the retry budget is spent
-	redirectsMax      = 4                      // followed without a pause; a limit, because nodes may disagree about the primary
+	backoffSparse     = 250 * time.Millisecond // backoffSparse is the pause when the retry budget is spent.
+	redirectsMax      = 4                      // redirectsMax limits redirects without a pause, as nodes may disagree about the primary.
 
 	// lossesFree is how many attempts may be lost with their connections before a retry needs a pause and the budget. Beyond that, the
 	// request itself may be what ends them.
@@ -36,34 +36,34 @@ type request struct {
 	client *Client
 	call   *call
 	span
-	noWait bool // fail instead of waiting, see WithoutWaiting
+	noWait bool // noWait makes the request fail instead of waiting; see WithoutWaiting.
 
 	// When to act next.
-	next           time.Time // act at this time even without an event
-	holding        bool      // next ends a pause, which only a newer assignment cuts short
+	next           time.Time // next is when to act even without an event.
+	holding        bool      // holding means that next ends a pause, which only a newer assignment cuts short.
 	attemptTimeout time.Duration
 	backoff        time.Duration
 	pauses         int
 	redirects      int
-	wouldWait      bool // a noWait request would have to pause here
-	closed         bool // the client was closed
+	wouldWait      bool // wouldWait means that a noWait request would have to pause here.
+	closed         bool // closed means that the client was closed.
 
 	// Where to send.
-	avoidPrimary bool  // for the next attempt
-	lastPeer     *peer // of the last attempt
+	avoidPrimary bool  // avoidPrimary sends the next attempt to another member.
+	lastPeer     *peer // lastPeer received the last attempt.
 	lastConn     *wire.Conn
-	lastSent     time.Duration // client.now of the last attempt
+	lastSent     time.Duration // lastSent is client.now at the last attempt.
 	lastSentAt   time.Time
 
 	// Flow control.
-	freeRetry bool    // the next retry is not charged to the budget
-	window    *window // of the node that is tried first
-	ticket    *ticket // in window; may be nil
+	freeRetry bool    // freeRetry means that the next retry is not charged to the budget.
+	window    *window // window belongs to the node that is tried first.
+	ticket    *ticket // ticket is the request's entry in window, or nil.
 	queuedAt  time.Time
-	sampled   bool // the latency of the reply is a sample for the window
+	sampled   bool // sampled means that the latency of the reply is a sample for the window.
 
-	refusal    peerReply // held back until the other attempts have replies
-	hasRefusal bool      // no further node is tried
+	refusal    peerReply // refusal is held back until the other attempts have replies.
+	hasRefusal bool      // hasRefusal means that refusal is set, so no further node is tried.
 
 	search     search
 	attemptLog attemptLog
@@ -110,7 +110,7 @@ func (r *request) act(now time.Time) error {
 		if !isQueued && r.lastPeer.silentSince(r.lastSent) {
 			r.lastPeer.markSuspect() // other requests avoid it at once
 		}
-		if r.noWait && r.call.request.Lock == nil { // a lock request may wait for its turn
+		if r.noWait && r.call.request.Lock == nil { // A lock request may wait in the lock's queue.
 			return errNoWaiting
 		}
 		if isQueued && r.primaryAsked() { // Another member would only add a second copy to the primary's load.
@@ -195,7 +195,7 @@ func (r *request) admitted(now time.Time, p *peer) (bool, error) {
 		return false, nil
 	case first:
 		return false, errWindow
-	default: // a retry after a refusal for another reason than load waits longer
+	default: // The node refused for another reason than load, so the retry waits and does not fail.
 		r.releaseTicket()
 		r.next, r.holding = now.Add(backoffSparse), true
 		return false, nil
@@ -291,7 +291,7 @@ func (r *request) processEvents() (a peerReply, final bool) {
 			r.attemptLog.unsure = 0
 			r.sample(a)
 			if a.direct && r.attemptLog.sends == 1 {
-				r.lastPeer.heard.Store(int64(r.client.now())) // through its backup
+				r.lastPeer.heard.Store(int64(r.client.now())) // The node has answered through its backup.
 			}
 			return a, true
 		default:
@@ -368,7 +368,7 @@ func (r *request) retryable(a peerReply) {
 		r.continueSearch(now, a.from)
 	case status == replica.StatusOverloaded:
 		r.backOffOverloaded(now, a)
-	case r.primaryAsked(): // its reply counts
+	case r.primaryAsked(): // Wait for the primary's reply.
 	case r.redirect(status) && elsewhere && r.redirects < redirectsMax:
 		r.redirects++
 		r.retryNow()

@@ -9,13 +9,13 @@ import (
 
 // Stats holds a [Client]'s request and cache counters. See Config.CacheBytes for the cache.
 type Stats struct {
-	Retries    uint64 // requests sent again, to the same node or another
-	Unanswered uint64 // requests without a final reply: timed out, cancelled, or ended by Close
+	Retries    uint64 // Retries counts requests sent again, to the same node or another.
+	Unanswered uint64 // Unanswered counts requests that timed out, were cancelled, or were ended by Close.
 
 	// CacheHits counts loads answered by the cached version, after the slot's primary confirmed that it is the newest.
 	CacheHits    uint64
-	CacheUpdates uint64 // loads that transferred only the changes since the cached version
-	CacheMisses  uint64 // loads that transferred the whole session
+	CacheUpdates uint64 // CacheUpdates counts loads that transferred only the changes since the cached version.
+	CacheMisses  uint64 // CacheMisses counts loads that transferred the whole session.
 	// CacheSessions and CacheBytes are the current size of the cache.
 	CacheSessions, CacheBytes int
 }
@@ -60,7 +60,7 @@ type counters struct {
 	retries    atomic.Uint64
 	unanswered atomic.Uint64
 	counts     [len(latencyBounds) + 1]atomic.Uint64
-	sum        atomic.Int64 // of latencies, nanoseconds
+	sum        atomic.Int64 // sum is the total latency in nanoseconds.
 }
 
 // ended counts a request by its latency, number of attempts and error.

@@ -8,15 +8,15 @@ import (
 
 // How a window adapts to its node.
 const (
-	windowMin      = 64                     // requests, and as many in the queue: a few callers are never refused
-	windowInterval = 100 * time.Millisecond // interval between adjustments
-	windowQueue    = 40 * time.Millisecond  // latency above the usual one that counts as slow
-	windowSlow     = 2                      // slow intervals in a row before the window shrinks
-	windowWait     = time.Second            // for room in the window; then the request fails unsent
+	windowMin      = 64                     // windowMin is the smallest window and queue, so a few callers are never refused.
+	windowInterval = 100 * time.Millisecond // windowInterval is the time between adjustments.
+	windowQueue    = 40 * time.Millisecond  // windowQueue is how far above the usual latency a reply counts as slow.
+	windowSlow     = 2                      // windowSlow is how many slow intervals in a row shrink the window.
+	windowWait     = time.Second            // windowWait is how long a request waits for room before it fails unsent.
 
 	windowShrink = 0.7
 	windowGrow   = 1.25
-	usualWeight  = 0.01 // of each interval in the usual latency
+	usualWeight  = 0.01 // usualWeight is the weight of each interval in the usual latency.
 )
 
 var errWindow = fmt.Errorf("%w: the node is slow, and this client's queue for it is full", ErrOverloaded)
@@ -28,34 +28,34 @@ var errWindow = fmt.Errorf("%w: the node is slow, and this client's queue for it
 type window struct {
 	max int
 
-	mu      sync.Mutex // guards the fields below
+	mu      sync.Mutex // mu guards the fields below.
 	size    float64    // Invariant: windowMin <= size, or size == max.
 	used    int
-	waiting []*ticket // in order of arrival; at most size of them have not given up
+	waiting []*ticket // waiting is in order of arrival. At most size of its tickets have not given up.
 
 	// Since the last adjustment.
-	most    int           // highest value of used
-	fastest time.Duration // reply; zero: none came
-	refused bool          // the node was overloaded
-	late    int           // slow replies minus fast ones
+	most    int           // most is the highest value of used.
+	fastest time.Duration // fastest is the lowest latency, or zero if no reply came.
+	refused bool          // refused means that the node was overloaded.
+	late    int           // late is the number of slow replies minus fast ones.
 
-	adjustAt time.Duration // client.now of the next adjustment
-	slow     int           // intervals in a row in which most replies were slow
-	usual    time.Duration // lowest latency; an increase is adopted over about ten seconds
+	adjustAt time.Duration // adjustAt is client.now at the next adjustment.
+	slow     int           // slow counts the intervals in a row in which most replies were slow.
+	usual    time.Duration // usual is the lowest latency; an increase is adopted over about ten seconds.
 }
 
 // ticket is a request's entry in a window or in its queue.
 type ticket struct {
 	call      *call
-	in        bool // the request may be sent
-	immediate bool // it did not have to wait; constant
-	uncounted bool // lock requests are not counted: their reply may depend on a request that needs room
+	in        bool // in means that the request may be sent.
+	immediate bool // immediate means that the request did not have to wait. It never changes.
+	uncounted bool // uncounted marks a lock request, whose reply may depend on a request that needs room.
 	givenUp   bool
 }
 
 func newWindow(max int) *window { return &window{max: max, size: float64(max)} }
 
-// enter admits a call to the window, or queues it and wakes it when its turn comes. It returns nil if both are full.
+// enter admits a call to the window, or queues it and wakes it when there is room. It returns nil if both are full.
 func (w *window) enter(c *call) *ticket {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -110,7 +110,7 @@ func (w *window) leave(t *ticket, now, took time.Duration) {
 	if t.givenUp = true; t.in && !t.uncounted {
 		w.used--
 	}
-	if t.in { // not referred to by the queue: it can be reused
+	if t.in { // The queue does not refer to the ticket, so it can be reused.
 		t.call.ticket = t
 	}
 	if took > 0 {
@@ -153,7 +153,7 @@ func (w *window) adapt() {
 	case w.refused || w.slow >= windowSlow:
 		w.size = max(windowMin, windowShrink*min(w.size, float64(w.most)))
 		w.slow = 0
-	case w.slow == 0 && w.fastest > 0: // even if it is not full: a window that stays small refuses requests in the next short stall
+	case w.slow == 0 && w.fastest > 0: // Grow even if not full, or the next short stall would refuse requests.
 		w.size = min(float64(w.max), windowGrow*w.size+2)
 	}
 	w.fastest, w.late, w.refused, w.most = 0, 0, false, w.used

@@ -19,10 +19,10 @@ type EventKind uint8
 // The kinds of events.
 const (
 	EventCreated   = EventKind(event.Created)
-	EventRenewed   = EventKind(event.Renewed)   // the session got a new id, see [Session.RenewID]
-	EventDestroyed = EventKind(event.Destroyed) // a logout, or the deletion of a Redis key
-	EventExpired   = EventKind(event.Expired)   // by its idle timeout or its lifetime
-	EventDropped   = EventKind(event.Dropped)   // stands for Event.Count events that the backlog had no room or time for
+	EventRenewed   = EventKind(event.Renewed)   // EventRenewed means that the session got a new id; see [Session.RenewID].
+	EventDestroyed = EventKind(event.Destroyed) // EventDestroyed reports a logout, or the deletion of a Redis key.
+	EventExpired   = EventKind(event.Expired)   // EventExpired means that the idle timeout or the lifetime has passed.
+	EventDropped   = EventKind(event.Dropped)   // EventDropped stands for Event.Count events that the backlog had no room or time for.
 )
 
 // String returns the kind in lower case, as in "expired".
@@ -35,20 +35,20 @@ type Event struct {
 	Kind EventKind
 	// SessionID is a credential while the session lives. It is the new id for EventRenewed, and empty for EventDropped.
 	SessionID  string
-	PreviousID string // of EventRenewed
-	Principal  string // see [SetPrincipal]
+	PreviousID string // PreviousID is the id that an EventRenewed replaced.
+	Principal  string // Principal is the session's owner; see [SetPrincipal].
 
-	Time     time.Time // of the event, by the clock of the session's primary
-	Created  time.Time // when the session got its id; for EventRenewed, the previous one
-	Accessed time.Time // the session's last use before the event
+	Time     time.Time // Time is when the event happened, by the clock of the session's primary.
+	Created  time.Time // Created is when the session got its id, or for EventRenewed its previous id.
+	Accessed time.Time // Accessed is the session's last use before the event.
 
 	// Attempt counts the deliveries of the event from 1. It begins again after a failover, so 1 does not rule out a repeat.
 	Attempt int
-	Count   uint64 // of EventDropped
+	Count   uint64 // Count is the number of events that an EventDropped stands for.
 	// ContentsDropped means that the group asks for contents, but they could not be kept for this event.
 	ContentsDropped bool
 
-	contents *replica.Session // nil if the event has none
+	contents *replica.Session // contents is nil if the event has none.
 	codec    Codec
 }
 
@@ -100,8 +100,8 @@ func (e *Event) Contents() map[string][]byte {
 type RedisKey struct {
 	Database int
 	Name     string
-	Type     string // string, hash, set or zset; empty if the event has no contents
-	Value    string // of a string
+	Type     string // Type is string, hash, set or zset, or empty if the event has no contents.
+	Value    string // Value is set if the key is a string.
 }
 
 // RedisKey returns the key that the event is about. A session of this library is a hash in database 0, named by its id. ok is false if

@@ -109,17 +109,17 @@ func DeleteGroup(ctx context.Context, store Store, app, name string) error {
 // group sends the requests of a consumer group.
 type group struct {
 	lister      Lister
-	conf        GroupConfig // with defaults
+	conf        GroupConfig // conf has its defaults filled in.
 	options     event.Options
 	sinceMillis int64
 
-	mu       sync.Mutex // guards warnedAt
+	mu       sync.Mutex // mu guards warnedAt.
 	warnedAt map[string]time.Time
 }
 
 const (
-	pollIdle = 200 * time.Millisecond // between requests to a node that has no events, and after a failure
-	pollSoon = 10 * time.Millisecond  // to a node that may have more: events gather meanwhile
+	pollIdle = 200 * time.Millisecond // pollIdle is the pause after a failure, or after a node had no events.
+	pollSoon = 10 * time.Millisecond  // pollSoon is the pause if a node may have more events, which gather meanwhile.
 	// warnEvery is how often a problem that lasts is logged.
 	warnEvery = time.Minute
 )
@@ -155,7 +155,7 @@ func mayPass(err error) bool {
 	return errors.Is(err, errNoEvents) || Unreachable(err) && !errors.Is(err, ErrClosed)
 }
 
-// warn logs why a request failed, unless it has lately.
+// warn logs why a request failed, unless it has logged the same message recently.
 func (g *group) warn(message string, err error) {
 	if errors.Is(err, errNoEvents) {
 		message = "the consumer group waits until all members have session events"
@@ -228,12 +228,12 @@ func (g *group) settle(ctx context.Context, c replica.Consume) error {
 
 // settling is the progress of group.settle.
 type settling struct {
-	mu      sync.Mutex // guards the fields below
-	isDone  []bool     // by slot
-	left    int        // slots that are not done
-	partial bool       // see replica.Result.Partial
-	failure error      // the last that may pass
-	refusal error      // one that does not
+	mu      sync.Mutex // mu guards the fields below.
+	isDone  []bool     // isDone is indexed by slot.
+	left    int        // left counts the slots that are not done.
+	partial bool       // partial means that an answer had replica.Result.Partial set.
+	failure error      // failure is the last temporary error.
+	refusal error      // refusal is a permanent error.
 }
 
 // add takes an answer, and reports whether settling is over.

@@ -5,13 +5,16 @@ import (
 	"time"
 )
 
+// An event's lease runs from the moment a node hands it out, so a consumer asks only for as many events as it can start at once. Each permit
+// stands for a free handler, and the pollers of all nodes share them.
+
 // permits is a semaphore that serves waiters in order. It has an element for each permit in use.
 type permits chan struct{}
 
 const (
 	// permitGather is how long a taker with one permit waits for more, so that requests are for batches.
 	permitGather = 2 * time.Millisecond
-	// permitHold is how long a request without an answer keeps its permits. A silent node delays the others no longer.
+	// permitHold is how long a request without an answer keeps its permits, and so the longest that a silent node delays the others.
 	permitHold = 200 * time.Millisecond
 )
 

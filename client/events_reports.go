@@ -11,19 +11,22 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
+// A primary delivers an event again until it learns that the event was handled. Each report costs a commit, so a consumer collects the
+// outcomes of a slot and sends them in batches, without making its handlers wait.
+
 // outcome is how the delivery of an event ended.
 type outcome struct {
 	slot     uint32
-	id       string // of the event's record
+	id       string // id identifies the event's record.
 	isDone   bool
-	leaseEnd time.Time // a failure is not reported later: it would cut short the lease of another consumer
+	leaseEnd time.Time // leaseEnd is the last moment to report a failure; a later report would cut short another consumer's lease.
 	source   *source
 }
 
 // source is the node that an event came from.
 type source struct {
-	reporting    permits       // one for each report in flight, so that a silent node delays no other
-	acknowledged chan struct{} // capacity 1: an event is done, so the next of its session can be taken
+	reporting    permits       // reporting limits the reports in flight to this node, so that a silent node delays no other.
+	acknowledged chan struct{} // acknowledged signals that an event is done, so the next of its session can be taken. Its capacity is 1.
 }
 
 func newSource() *source {
@@ -33,19 +36,19 @@ func newSource() *source {
 // reporter sends outcomes to the primaries of their slots. Each slot with outcomes has a goroutine, which close joins.
 type reporter struct {
 	group   *group
-	closing chan struct{}     // closed by close
-	send    func(slot uint32) // runs sendAll until stop
+	closing chan struct{}     // closing is closed by close.
+	send    func(slot uint32) // send runs sendAll until stop is called.
 	stop    context.CancelFunc
 	sending sync.WaitGroup
 
-	mu      sync.Mutex           // guards the fields below
-	waiting map[uint32][]outcome // by slot; has the slots with a goroutine
-	unsent  int                  // handled events whose report was given up
-	failure error                // of the last report that failed
+	mu      sync.Mutex           // mu guards the fields below.
+	waiting map[uint32][]outcome // waiting holds the queue of each slot that has a goroutine.
+	unsent  int                  // unsent counts the handled events whose report was given up.
+	failure error                // failure is the error of the last report that failed.
 }
 
 const (
-	reportsInFlight = 8 // to one node; few enough to leave a client's window to the application
+	reportsInFlight = 8 // reportsInFlight is the limit per node. It is low, to leave the client's window to the application.
 	// A report costs as much as a commit. Outcomes gather for reportGather times the number of slots that have some, so batches grow with
 	// the load, and there are about 2,000 reports a second at most.
 	reportGather    = 500 * time.Microsecond
@@ -96,7 +99,7 @@ func (r *reporter) sendAll(ctx context.Context, slot uint32) {
 		case <-r.closing:
 		}
 		turn := batch[0].source.reporting
-		turn <- struct{}{} // the reports before it end with ctx
+		turn <- struct{}{} // This cannot block for ever, because the reports in flight end with ctx.
 		batch, _ = r.queued(slot)
 		err := r.report(ctx, slot, batch)
 		turn.give(1)

@@ -18,11 +18,11 @@ import (
 type Subscription struct {
 	group    *group
 	handle   func(context.Context, *Event) error
-	handlers permits // one for each call of handle
+	handlers permits // handlers has a permit in use for each call of handle.
 	reports  *reporter
 
-	stop      context.CancelFunc // of the pollers and the handlers
-	running   sync.WaitGroup     // the same
+	stop      context.CancelFunc // stop cancels the pollers and the handlers.
+	running   sync.WaitGroup     // running tracks the pollers and the handlers.
 	closeOnce sync.Once
 	closeErr  error
 }
@@ -122,9 +122,9 @@ type poller struct {
 	slots  int
 	source *source
 
-	share    int           // the most events that one request takes; 0 until the node has answered
-	fromSlot uint32        // see replica.Consume
-	wait     time.Duration // before the next request
+	share    int           // share is the most events that one request takes, or 0 until the node has answered.
+	fromSlot uint32        // fromSlot is the next request's replica.Consume.FromSlot.
+	wait     time.Duration // wait is the pause before the next request.
 }
 
 // pause waits until the next request is due, and reports whether ctx is still alive.

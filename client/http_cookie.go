@@ -22,7 +22,7 @@ const (
 	// SecureAlways behind a proxy that rewrites the Host header to a loopback address and adds no Forwarded, X-Forwarded-* or Via
 	// header.
 	SecureAuto Secure = iota
-	// SecureAlways sets Secure forevery host.
+	// SecureAlways sets Secure for every host.
 	SecureAlways
 	// SecureNever is for networks without HTTPS. Anyone who can read the traffic can hijack sessions.
 	SecureNever
@@ -31,12 +31,12 @@ const (
 // Cookie configures the cookie that carries the session id. The zero value is safe: scripts cannot read the cookie, browsers send it
 // only over HTTPS and withhold it from cross-site requests (SameSite=Lax), and they delete it when they close.
 type Cookie struct {
-	Name     string        // default "sid"; the prefix "__Host-" keeps sibling domains from setting it
-	Path     string        // default "/"
-	Domain   string        // default: the request's host, without subdomains
-	MaxAge   time.Duration // counted from the last visit, capped at the session's deadline; default: until the browser closes
-	SameSite http.SameSite // default Lax
-	Secure   Secure        // default: Secure unless the host is loopback
+	Name     string        // Name defaults to "sid". The prefix "__Host-" keeps sibling domains from setting the cookie.
+	Path     string        // Path defaults to "/".
+	Domain   string        // Domain defaults to the request's host, without subdomains.
+	MaxAge   time.Duration // MaxAge counts from the last visit, up to the session's deadline. By default the cookie lasts until the browser closes.
+	SameSite http.SameSite // SameSite defaults to Lax.
+	Secure   Secure        // Secure defaults to SecureAuto.
 	// ScriptAccess omits HttpOnly, so that scripts on the page can read the id.
 	ScriptAccess bool
 	// Partitioned gives each embedding site its own session (CHIPS). It requires a Secure cookie.

@@ -8,6 +8,9 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
+// A cookie with a Max-Age expires in the browser even while its session is in use. The manager therefore sends it again from time to time,
+// with an age that never exceeds the session's deadline.
+
 // deadlineAfter returns the session's deadline in Unix milliseconds after a commit that was sent at the given time, or 0 if only the
 // store knows it. The lifetime of a new id starts at the commit.
 func (st *sessionState) deadlineAfter(c *replica.Commit, sent time.Time) int64 {

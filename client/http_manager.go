@@ -22,14 +22,14 @@ type Manager struct {
 	cookie         Cookie
 	cookieWarnings cookieWarnings
 	token          token
-	routeCookie    string // "": no route hints
+	routeCookie    string // routeCookie is "" if route hints are off.
 
 	// Settings of sessions.
 	idle, lifetime time.Duration
 	durability     replica.Durability
 	renewGrace     time.Duration
-	placeBy        func(*http.Request) string // nil: sessions are placed anywhere
-	placeSlots     int                        // 0: one
+	placeBy        func(*http.Request) string // placeBy is nil if sessions are placed anywhere.
+	placeSlots     int                        // placeSlots is the number of slots per group; 0 means one.
 
 	// Settings of requests.
 	timeout     time.Duration
@@ -38,10 +38,10 @@ type Manager struct {
 	onError     func(http.ResponseWriter, *http.Request, error)
 	skip        func(*http.Request) bool
 
-	passiveTooLate sync.Once // see warnIfExtended
+	passiveTooLate sync.Once // passiveTooLate guards the warning of warnIfExtended.
 
 	bufferBytesMax int
-	buffers        sync.Pool // of empty *responseBuffer
+	buffers        sync.Pool // buffers holds empty *responseBuffer values.
 }
 
 // NewManager returns a manager with the defaults of [ManagerConfig]. It panics if store is nil or if browsers would never send the

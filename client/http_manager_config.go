@@ -20,16 +20,16 @@ type ManagerConfig struct {
 	// requests and responses carry the bare id in that header. After Destroy the response header is empty. A site with both pages and
 	// an API needs two managers over the same store.
 	Header string
-	App    string // namespace of the sessions; default: the store's, else AppDefault
-	Codec  Codec  // default JSON
+	App    string // App is the namespace of the sessions. The default is the store's, or AppDefault.
+	Codec  Codec  // Codec defaults to JSON.
 
-	Tracking    Tracking    // which changes are committed; default: only what was Set
-	Undecodable Undecodable // how Get handles attributes that cannot be decoded; default: it fails
+	Tracking    Tracking    // Tracking selects which changes are committed. The default is only what was Set.
+	Undecodable Undecodable // Undecodable selects how Get handles attributes that cannot be decoded. By default it fails.
 
-	Idle       time.Duration // idle timeout; at least 1 s, default 30 min, negative: none
-	Lifetime   time.Duration // absolute timeout; default 24 h, at most the cluster's limit (90 days by default)
+	Idle       time.Duration // Idle is the idle timeout, at least 1 s. The default is 30 min; a negative value disables it.
+	Lifetime   time.Duration // Lifetime is the absolute timeout. The default is 24 h, and the maximum is the cluster's limit (90 days by default).
 	Durability replica.Durability
-	Timeout    time.Duration // for each load or commit, see Route; default 5 s, at most 30 s
+	Timeout    time.Duration // Timeout limits each load or commit; see Route. The default is 5 s and the maximum 30 s.
 	// RenewGrace is how long the old id still opens the session as it was before [Session.RenewID]. The period ends early when a
 	// request arrives with the new id. Default 1 min; a negative value disables it.
 	RenewGrace time.Duration
@@ -61,7 +61,7 @@ type ManagerConfig struct {
 	// BufferBytesMax limits how much of a response is buffered. A longer response triggers the commit when it reaches the limit.
 	// Default 64 KiB.
 	BufferBytesMax int
-	Log            *slog.Logger // default slog.Default()
+	Log            *slog.Logger // Log defaults to slog.Default().
 }
 
 const (

@@ -18,20 +18,20 @@ type recorder struct {
 	session *Session
 
 	// The buffered response.
-	headerBefore      http.Header // as it was before the handler ran
-	headerAtFirstByte http.Header // nil if unchanged since the status was set
-	status            int         // zero: not set yet
+	headerBefore      http.Header // headerBefore is the header as it was before the handler ran.
+	headerAtFirstByte http.Header // headerAtFirstByte is nil if the header is unchanged since the status was set.
+	status            int         // status is zero until it is set.
 	buffer            *responseBuffer
-	written           bool // Write was called, even with no bytes: some middleware tells the difference
+	written           bool // written means that Write was called, even with no bytes, which matters to some middleware.
 
-	released bool  // the commit has ended, with or without an error
-	err      error // the commit's error: OnError has answered, and the handler's further writes are dropped
+	released bool  // released means that the commit has ended, with or without an error.
+	err      error // err is the commit's error. If it is set, OnError has answered and further writes are dropped.
 }
 
 // responseBuffer holds the part of a response that has not been passed to the server yet. The manager reuses it.
 type responseBuffer struct {
-	header http.Header // as of the status
-	values []string    // backing array of the values in header
+	header http.Header // header is the header as it was when the status was set.
+	values []string    // values is the backing array of the values in header.
 	body   []byte
 }
 

@@ -40,9 +40,9 @@ func (m *Manager) vary() string {
 
 // idUpdate tells the browser to set or delete its session id.
 type idUpdate struct {
-	id      string        // to set; "" for none
-	age     time.Duration // of the cookie, see cookieAge
-	expired bool          // the browser must forget its id
+	id      string        // id is the id to set, or "".
+	age     time.Duration // age is the cookie's Max-Age; see cookieAge.
+	expired bool          // expired means that the browser must forget its id.
 }
 
 // writeIDUpdate adds an id update to a response's headers.

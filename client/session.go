@@ -16,66 +16,66 @@ import (
 // concurrent use until the handler returns.
 type Session struct {
 	manager *Manager
-	carried []string // well-formed ids in the request; they may not exist
+	carried []string // carried lists the well-formed ids in the request. Their sessions may not exist.
 
 	// find looks the session up. It closes over the context of the request, which lives as long as the Session.
 	find func() found
 	// placeBy calls ManagerConfig.PlaceBy with the request; nil without PlaceBy.
 	placeBy func() string
 
-	mu      sync.Mutex    // guards the fields below; never held during a call of the store
-	loading chan struct{} // closed when the current load ends; nil without one
-	saving  chan struct{} // the same for commits
+	mu      sync.Mutex    // mu guards the fields below. It is never held during a call of the store.
+	loading chan struct{} // loading is closed when the current load ends, and nil if there is none.
+	saving  chan struct{} // saving is closed when the current commit ends, and nil if there is none.
 	state   sessionState
 }
 
 // sessionState is what a request knows of its session and what it has changed.
 type sessionState struct {
 	// The session as it is stored.
-	id         string           // "" without a session; known to exist once base is set
-	former     string           // the browser's id, if base is the copy that was left under it; else ""
-	unstored   bool             // base is such a copy, but a deferred one that the store does not have, see viewDeferred
-	extended   bool             // a load that was not passive has found the session
-	base       *replica.Session // newest version known to this request
-	exact      bool             // base includes every commit up to its timestamp
-	deadline   int64            // Unix milliseconds; 0 if it is unknown
-	missing    error            // why there is no session when id is ""
-	unseen     []string         // see found
-	err        error            // of the load; the request's commit fails with it
-	generation int              // how often this request has called Destroy
+	id         string           // id is "" without a session. The session is known to exist once base is set.
+	former     string           // former is the browser's id if base is the copy that was left under it, and otherwise "".
+	unstored   bool             // unstored means that base is a deferred copy, which the store does not have; see viewDeferred.
+	extended   bool             // extended means that a load that was not passive has found the session.
+	base       *replica.Session // base is the newest version known to this request.
+	exact      bool             // exact means that base includes every commit up to its timestamp.
+	deadline   int64            // deadline is in Unix milliseconds, or 0 if it is unknown.
+	missing    error            // missing says why there is no session when id is "".
+	unseen     []string         // unseen lists the request's ids that may exist across a network partition.
+	err        error            // err is the error of the load; the request's commit fails with it.
+	generation int              // generation counts how often this request has called Destroy.
 
 	// Changes of this request.
-	pending   intent        // not committed yet
-	sending   intent        // in the current commit; still visible to this request
-	toDestroy []string      // ids of ended sessions, for the next commit
-	place     replica.Place // id prefix for a new or renewed session; "": none
-	noFormer  bool          // a new id leaves no copy, see exemptFromLogout
+	pending   intent        // pending is not committed yet.
+	sending   intent        // sending is in the current commit, and still visible to this request.
+	toDestroy []string      // toDestroy lists the ids of ended sessions, for the next commit.
+	place     replica.Place // place is the id prefix for a new or renewed session, or "".
+	noFormer  bool          // noFormer means that a new id leaves no copy; see exemptFromLogout.
 	discarded bool
-	idUpdate  idUpdate // for the browser
+	idUpdate  idUpdate // idUpdate is what the response tells the browser.
 
-	lock *Lock // for commits, unless it is released
+	lock *Lock // lock fences the request's commits until it is released.
 
-	tracked map[string]*trackedValue // values that Get returned, by attribute name
-	flashed int64                    // time of the last flash message, Unix nanoseconds; strictly increasing
+	tracked map[string]*trackedValue // tracked holds the values that Get returned, by attribute name.
+	flashed int64                    // flashed is the time of the last flash message in Unix nanoseconds. It always increases.
 
 	// Settings of the route.
-	timeout    time.Duration // for each load or commit
+	timeout    time.Duration // timeout limits each load or commit.
 	onError    func(http.ResponseWriter, *http.Request, error)
 	durability replica.Durability
 	passive    bool
 
 	phase  phase
-	used   bool // the response may depend on the session
-	warned bool // about an attribute that cannot be decoded
+	used   bool // used means that the response may depend on the session.
+	warned bool // warned means that an undecodable attribute has been logged.
 }
 
 // phase is the progress of the response.
 type phase uint8
 
 const (
-	phaseOpen    phase = iota // nothing was sent
-	phaseStarted              // headers were sent: no cookie can follow
-	phaseOver                 // the handler has returned: changes would not be committed
+	phaseOpen    phase = iota // phaseOpen means that nothing was sent.
+	phaseStarted              // phaseStarted means that the headers were sent, so no cookie can follow.
+	phaseOver                 // phaseOver means that the handler has returned, so changes would not be committed.
 )
 
 // contextKey is the context key of the Session.
@@ -270,7 +270,6 @@ func (s *Session) ensureLoaded() error {
 	return st.err
 }
 
-// enter sets the phase.
 func (s *Session) enter(p phase) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -13,7 +13,7 @@ import (
 // Limits of one commit. They are above the default session limits, and low enough to fit one frame.
 const (
 	changesMax      = 4096
-	changesBytesMax = wire.FrameSizeMax - 4096 // names and values, with changeBytes of overhead each
+	changesBytesMax = wire.FrameSizeMax - 4096 // changesBytesMax limits names and values, with changeBytes of overhead each.
 	changeBytes     = 16
 )
 
@@ -21,9 +21,9 @@ var errTooMany = fmt.Errorf("%w: one commit may change %d attributes", replica.E
 
 // changes is a set of attribute changes to one session. The zero value is empty.
 type changes struct {
-	list      []replica.Change // sorted by name, no name twice; at most changesMax
-	sizeBytes int              // Invariant: sum of sizeOf over list, <= changesBytesMax.
-	forced    []string         // names whose change is committed even if it equals the stored value
+	list      []replica.Change // list is sorted by name, has no name twice, and holds at most changesMax changes.
+	sizeBytes int              // sizeBytes is the sum of sizeOf over list, and at most changesBytesMax.
+	forced    []string         // forced lists the names whose change is committed even if it equals the stored value.
 }
 
 func (c *changes) len() int { return len(c.list) }

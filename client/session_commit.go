@@ -76,7 +76,7 @@ func (s *Session) commitAll(ctx context.Context) (copies int, err error) {
 		}
 		copies, err = s.commitOnce(ctx, when)
 		if renews {
-			renews, _ = s.renews() // false if the id was renewed, and it is the move to another place that failed
+			renews, _ = s.renews() // This is false if the id was renewed and only the move to another place failed.
 		}
 		changed := conditional && unchanged.hasConflict(err)
 		if !changed && !(renews && attempt < 2 && errors.Is(err, replica.ErrDestroyed)) {

@@ -13,13 +13,13 @@ const idsMax = 8
 
 // found is the result of looking up the ids of a request.
 type found struct {
-	id      string // of the session
-	former  string // the browser's id, if id is the copy that was left under it, see formerID
+	id      string // id identifies the session.
+	former  string // former is the browser's id if id names the copy that was left under it; see formerID.
 	session *replica.Session
-	err     error    // why there is no session
-	unseen  []string // if there is no session: ids that may exist on the other side of a network partition
+	err     error    // err says why there is no session.
+	unseen  []string // unseen lists the ids that may exist across a network partition, if there is no session.
 
-	unstored bool // see sessionState
+	unstored bool // unstored means that session is a deferred copy, which the store does not have.
 }
 
 // find looks up the ids of a request. A browser may send several cookies with the same name, longest Path first, set by an older

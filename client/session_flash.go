@@ -16,16 +16,16 @@ import (
 // Each flash message has its own attribute, so that messages from both sides of a network partition survive the merge. The few names
 // are reused, because a session remembers every name that was ever deleted.
 const (
-	attrFlash    = AttrReserved + "flash:" // followed by one of flashDigits
+	attrFlash    = AttrReserved + "flash:" // attrFlash is followed by one of flashDigits.
 	flashDigits  = "0123456789abcdef"
 	flashesMax   = len(flashDigits)
-	flashTimeLen = 8 // prefix of each message: Unix nanoseconds, big-endian, so that messages sort by age
+	flashTimeLen = 8 // flashTimeLen is the length of the prefix that sorts messages by age: their time in Unix nanoseconds, big-endian.
 )
 
 // flashes holds the flash messages that a request adds and takes. The zero value is empty.
 type flashes struct {
-	added [][]byte         // in their stored form; at most flashesMax
-	taken []replica.Change // attributes of messages that were taken
+	added [][]byte         // added holds at most flashesMax messages in their stored form.
+	taken []replica.Change // taken holds the attributes of messages that were taken.
 }
 
 // Flash stores a flash message for the next page that calls [TakeFlashes], typically after a redirect. Like [Set], it creates a

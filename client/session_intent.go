@@ -10,8 +10,8 @@ import (
 // intent holds what a request wants to change in its session and has not committed. The zero value changes nothing.
 type intent struct {
 	changes
-	renew bool      // the session gets a new id
-	keep  *timeouts // from Session.Keep; nil: unchanged
+	renew bool      // renew means that the session gets a new id.
+	keep  *timeouts // keep is set by Session.Keep. If it is nil, the timeouts stay.
 	flash flashes
 }
 

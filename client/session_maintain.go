@@ -81,5 +81,5 @@ func (s *Session) maintenanceDone(commit *replica.Commit, stamp replica.Stamp, s
 // destroying it would leave a long-lived tombstone.
 func (m *Manager) expireFormer(ctx context.Context, c replica.Commit, id string) {
 	c.Key.ID, c.Changes, c.Configure, c.Lifetime = id, nil, true, time.Millisecond
-	_, _ = m.store.Commit(ctx, &c) // without the commit it expires a little later
+	_, _ = m.store.Commit(ctx, &c) // If the commit fails, the copy expires a little later.
 }

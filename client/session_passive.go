@@ -9,7 +9,8 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// A passive request (Route.Passive) loads with Peek, and makes no commit that its handler has not asked for: every commit is an access.
+// Requests that the visitor did not cause, such as polls, must not keep a session alive. A passive request (Route.Passive) loads with Peek,
+// and makes no commit that its handler has not asked for: every commit is an access.
 
 func (s *Session) isPassive() bool {
 	s.mu.Lock()
@@ -30,8 +31,8 @@ func (s *Session) warnIfExtended(r *http.Request) {
 	}
 }
 
-// viewDeferred is makeDeferred for a passive request: it returns the copy without storing it, which takes a commit to the successor. It
-// returns nil if no successor has a deferred copy, since a parallel request may just have stored it.
+// viewDeferred is makeDeferred for a passive request: it returns the copy without storing it, because storing it would take a commit to the
+// successor. It returns nil if no successor has a deferred copy, since a parallel request may just have stored it.
 func (m *Manager) viewDeferred(ctx context.Context, id string) (*replica.Session, error) {
 	found, _, err := m.successorsByTag(ctx, id)
 	if err != nil {

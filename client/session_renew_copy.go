@@ -25,10 +25,12 @@ import (
 const (
 	renewGraceDefault = time.Minute
 
-	formerMark    = event.FormerPrefix          // prefix of the ids of copies
-	attrSuccessor = AttrReserved + "successor:" // plus a successor's id; in the copy, with the session's deadline
-	attrFormer    = AttrReserved + "former"     // the copy's id; in a successor that no request has carried yet
-	successorsMax = 8                           // the former id ends after this many logins by a browser that ignores cookies
+	formerMark = event.FormerPrefix // formerMark begins the id of every copy.
+	// attrSuccessor is followed by a successor's id. A copy has one such attribute per successor, whose value is the session's deadline.
+	attrSuccessor = AttrReserved + "successor:"
+	// attrFormer links a successor to its copy: the value is the copy's id. It is removed once a request has carried the successor's id.
+	attrFormer    = AttrReserved + "former"
+	successorsMax = 8 // successorsMax is how many logins end the former id of a browser that ignores cookies.
 )
 
 // formerID returns the id of the copy that is left under a former id.
@@ -161,7 +163,7 @@ func (s *Session) keepFormer(ctx context.Context, commit *replica.Commit) error 
 	case leaves:
 		c := formerCopy{id: formerID(commit.Key.ID), content: contentOf(base), successor: successor(commit.Renew, base.Settings.Deadline),
 			idle: base.Settings.Idle, lifetime: m.renewGrace}
-		if m.writeFormer(replica.WithoutWaiting(ctx), *commit, c) == nil { // its slot is another one, and must not delay the login
+		if m.writeFormer(replica.WithoutWaiting(ctx), *commit, c) == nil { // The copy's slot is another one, and must not delay the login.
 			links = append(links, linkTo(commit.Key.ID))
 		}
 	}

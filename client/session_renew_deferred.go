@@ -16,16 +16,16 @@ import (
 // can: the successor holds an undo record, from which the copy is built when a request arrives with the former id. That request finds
 // the successor by listing the ids with the same tag.
 const (
-	attrUndo     = AttrReserved + "undo" // an undo record; in a successor that no request has carried yet
-	undoBytesMax = 1024                  // of the values in an undo record; a login that replaces more makes the copy at once
-	siblingsMax  = 4 * successorsMax     // sessions with the tag of a former id that are searched for its successors
+	attrUndo     = AttrReserved + "undo" // attrUndo holds the undo record until a request has carried the successor's id.
+	undoBytesMax = 1024                  // undoBytesMax limits the values in an undo record. A login that replaces more makes the copy at once.
+	siblingsMax  = 4 * successorsMax     // siblingsMax limits how many sessions with a former id's tag are searched for its successors.
 )
 
 // undo records what a login's commit replaced. The attributes that it added are those with the commit's timestamp. Times are Unix
 // milliseconds.
 type undo struct {
-	At       int64         `json:"at"`    // of the login
-	Until    int64         `json:"until"` // when the former id expires
+	At       int64         `json:"at"`    // At is the time of the login.
+	Until    int64         `json:"until"` // Until is when the former id expires.
 	Deadline int64         `json:"deadline"`
 	Idle     time.Duration `json:"idle,omitempty"`
 	Replaced []replaced    `json:"replaced,omitempty"`

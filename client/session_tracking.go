@@ -29,13 +29,13 @@ const (
 
 // trackedValue is a value that Get returned to the handler. Only the committing goroutine changes it.
 type trackedValue struct {
-	value  any    // the handler may change what it points to
-	data   []byte // from which value was decoded
+	value  any    // value may point to memory that the handler changes.
+	data   []byte // data is the encoding from which value was decoded.
 	decode func(c Codec, data []byte) (any, error)
 	encode func(c Codec, v any) ([]byte, error)
 
-	mutable bool // the handler's copy shares memory with value
-	written bool // by a commit of this request
+	mutable bool // mutable means that the handler's copy shares memory with value.
+	written bool // written means that a commit of this request has written the value.
 }
 
 // decodeAs decodes data as Get does.

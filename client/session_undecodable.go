@@ -30,7 +30,7 @@ const (
 // AttrQuarantine is the prefix that is added to the name of a quarantined attribute. The result is truncated to 256 bytes.
 const AttrQuarantine = AttrReserved + "quarantine:"
 
-const quarantineNameMax = 256 // the nodes' default limit
+const quarantineNameMax = 256 // quarantineNameMax is the nodes' default limit.
 
 // undecodable returns the error of a Get whose stored value is not a T, after applying the manager's policy.
 func (s *Session) undecodable(name string, data []byte, t reflect.Type, cause error) error {

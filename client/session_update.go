@@ -66,7 +66,7 @@ func (s *Session) Update(ctx context.Context, fn func() error) error {
 	}
 }
 
-// updateOnce makes one attempt. changed: another request has changed the session first.
+// updateOnce makes one attempt. changed means that another request has changed the session first.
 func (s *Session) updateOnce(ctx context.Context, fn func() error, unchanged *condition) (changed bool, err error) {
 	if err := s.reload(ctx); err != nil {
 		return false, err

@@ -103,12 +103,12 @@ func cancelled(ctx context.Context, cause error) (context.Context, context.Cance
 var watchers = watcherTable{running: map[watcherKey]*watcher{}}
 
 type watcherTable struct {
-	mu      sync.Mutex // guards running, and watcher.users
+	mu      sync.Mutex // mu guards running, and watcher.users.
 	running map[watcherKey]*watcher
 }
 
 type watcherKey struct {
-	store any // the Store, or its Manager if it cannot be a map key
+	store any // store is the Store, or its Manager if the Store cannot be a map key.
 	app   string
 }
 

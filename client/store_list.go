@@ -28,7 +28,7 @@ func Sessions(ctx context.Context, store Store, app, principal string) ([]string
 // listed is the result of a listing.
 type listed struct {
 	ids     []string
-	partial bool // see replica.Result.Partial
+	partial bool // partial means that an answer had replica.Result.Partial set.
 }
 
 func sessions(ctx context.Context, store Store, app, principal string) (listed, error) {
@@ -91,12 +91,12 @@ func (l *listed) addPlace(ctx context.Context, store Store, app string, place re
 type listing struct {
 	lister         Lister
 	app, principal string
-	left           []uint32 // slots without an answer, ascending
+	left           []uint32 // left lists the slots without an answer, in ascending order.
 
-	mu sync.Mutex // guards the fields below
+	mu sync.Mutex // mu guards the fields below.
 	listed
-	answered []bool // by slot
-	err      error  // the first error
+	answered []bool // answered is indexed by slot.
+	err      error  // err is the first error.
 }
 
 // run asks about the remaining slots in rounds. If the answers are short, it takes one round per node.

@@ -45,21 +45,21 @@ type Lock struct {
 	session *replica.Session
 	lease   time.Duration
 
-	lost chan struct{} // closed by renew
+	lost chan struct{} // lost is closed by renew.
 	stop context.CancelFunc
-	kept sync.WaitGroup // the goroutine of renew; Release joins it
+	kept sync.WaitGroup // kept tracks the goroutine of renew; Release joins it.
 	once sync.Once
-	err  error // of Release; guarded by once
+	err  error // err is the result of Release. It is guarded by once.
 
-	mu       sync.Mutex // guards the fields below
+	mu       sync.Mutex // mu guards the fields below.
 	key      replica.Key
-	moving   bool // a commit that renews the session's id is in flight
+	moving   bool // moving means that a commit that renews the session's id is in flight.
 	released bool
 }
 
 // LockedError is the error that [Acquire] returns when another request holds the lock. It matches [ErrLocked].
 type LockedError struct {
-	Holder string // the holder's LockOptions.Holder; may be empty
+	Holder string // Holder is the holder's LockOptions.Holder. It may be empty.
 	cause  error
 }
 

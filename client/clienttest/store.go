@@ -16,15 +16,15 @@ const requestTimeout = 5 * time.Second
 // Store keeps sessions in memory, like a cluster with one node and one slot: every commit has one copy, and it holds up to 100,000
 // sessions. It is safe for concurrent use. Create one with [NewStore].
 type Store struct {
-	started time.Time // origin of replica.Instant.Mono
+	started time.Time // started is the origin of replica.Instant.Mono.
 
-	mu     sync.Mutex // guards the fields below
+	mu     sync.Mutex // mu guards the fields below.
 	slot   *replica.Slot
 	groups replica.Groups
 	feed   replica.Feed
-	fx     replica.Effects                       // of the current step
-	last   replica.Token                         // the last token given out
-	waits  map[replica.Token]chan replica.Result // requests without a reply: they wait for a lock or a notice
+	fx     replica.Effects                       // fx holds the effects of the current step.
+	last   replica.Token                         // last is the last token given out.
+	waits  map[replica.Token]chan replica.Result // waits holds the requests that wait for a lock or a notice.
 }
 
 var (

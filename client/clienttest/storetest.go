@@ -55,13 +55,11 @@ func (st *storeTest) request() replica.RequestID {
 	return id
 }
 
-// load reads a session.
 func (st *storeTest) load(l replica.Load) (replica.Result, error) {
 	st.Helper()
 	return st.answer(st.store.Load(st.Context(), &l))
 }
 
-// commit changes a session.
 func (st *storeTest) commit(c replica.Commit) (replica.Result, error) {
 	st.Helper()
 	return st.answer(st.store.Commit(st.Context(), &c))

@@ -30,8 +30,8 @@ type Suite struct {
 	// Virtual runs each test, including Open, in a testing/synctest bubble, so that sleeps take no real time. The store must not use
 	// sockets, and its goroutines must exit in cleanups of the test that Open receives.
 	Virtual bool
-	Copies  int            // how many nodes hold a commit with DurableAll; zero if unknown
-	Limits  replica.Limits // the store's limits; zero fields mean the defaults
+	Copies  int            // Copies is how many nodes hold a commit with DurableAll, or zero if that is unknown.
+	Limits  replica.Limits // Limits holds the store's limits; zero fields mean the defaults.
 	// Strict requires the store to report each rejection in both the Result and the error. This module's stores do; a store written
 	// for an earlier release may use only one of them.
 	Strict bool

@@ -9,7 +9,7 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// attributes: attributes that are set exist, deleted ones do not, and others are unchanged.
+// attributes checks that attributes that are set exist, deleted ones do not, and others are unchanged.
 func attributes(st *storeTest) {
 	key, created := st.create("a", "1", "b", "2", "empty", "")
 	if got := st.holds(key, "a", "1", "b", "2", "empty", ""); got.Stamp != created.Stamp || got.Session.Key != key {
@@ -24,7 +24,7 @@ func attributes(st *storeTest) {
 	st.holds(key, "a", "5", "b", "3", "c", "4", "empty", "")
 }
 
-// answersDoNotChange: a loaded session is not modified by later commits.
+// answersDoNotChange checks that a loaded session is not modified by later commits.
 func answersDoNotChange(st *storeTest) {
 	key, _ := st.create("a", "1", "b", "2")
 	before := st.holds(key, "a", "1", "b", "2").Session
@@ -34,7 +34,7 @@ func answersDoNotChange(st *storeTest) {
 	}
 }
 
-// parallelChangesMerge: parallel commits of different attributes all take effect.
+// parallelChangesMerge checks that parallel commits of different attributes all take effect.
 func parallelChangesMerge(st *storeTest) {
 	key, _ := st.create()
 	var writers sync.WaitGroup
@@ -52,7 +52,7 @@ func parallelChangesMerge(st *storeTest) {
 	st.holds(key, want...)
 }
 
-// conditionsHold: a commit for another stamp changes nothing, and a counter with conditional commits is exact.
+// conditionsHold checks that a commit for another stamp changes nothing, and a counter with conditional commits is exact.
 func conditionsHold(st *storeTest) {
 	key, created := st.create("n", "0")
 	st.do(replica.Commit{Key: key, If: created.Stamp, Changes: set("n", "1")})
@@ -92,7 +92,7 @@ func (st *storeTest) increment(key replica.Key) error {
 	})
 }
 
-// knownIsNotSent: a load with the newest stamp returns no session.
+// knownIsNotSent checks that a load with the newest stamp returns no session.
 func knownIsNotSent(st *storeTest) {
 	key, created := st.create("a", "1")
 	res, err := st.load(replica.Load{Key: key, Known: created.Stamp})
@@ -106,7 +106,7 @@ func knownIsNotSent(st *storeTest) {
 	}
 }
 
-// applications: the same id in two applications names two sessions.
+// applications checks that the same id in two applications names two sessions.
 func applications(st *storeTest) {
 	key, _ := st.create("a", "1")
 	other := replica.Key{App: suiteApp2, ID: key.ID}

@@ -33,7 +33,8 @@ func withEvents(run func(*storeTest)) func(*storeTest) {
 	})
 }
 
-// eventsInOrder: a session's events arrive in order, with its principal and last contents, although the first attempt at one fails.
+// eventsInOrder checks that a session's events arrive in order, with its principal and last contents, although the first attempt at one
+// fails.
 func eventsInOrder(st *storeTest) {
 	key := st.key()
 	next := st.sibling(key)
@@ -66,7 +67,8 @@ func eventsInOrder(st *storeTest) {
 	}
 }
 
-// eventsWait: each group gets the kinds that it chose of its own application, also from a time without consumers, until it is deleted.
+// eventsWait checks that each group gets the kinds that it chose of its own application, also from a time without consumers, until it is
+// deleted.
 func eventsWait(st *storeTest) {
 	ends, all := st.group(client.GroupConfig{Kinds: []client.EventKind{client.EventExpired}}), st.group(client.GroupConfig{})
 	st.subscribe(ends, nil).close()
@@ -116,7 +118,7 @@ type consumer struct {
 	st  *storeTest
 	sub *client.Subscription
 
-	mu     sync.Mutex // guards events
+	mu     sync.Mutex // mu guards events.
 	events []*client.Event
 }
 

@@ -27,7 +27,7 @@ func (st *storeTest) alive(end time.Time, ask func() (replica.Result, error)) {
 	}
 }
 
-// idle: each access delays the expiry. After it the session is not found, and its id can be reused.
+// idle checks that each access delays the expiry. After it the session is not found, and its id can be reused.
 func idle(st *storeTest) {
 	used := time.Now()
 	key := st.key()
@@ -49,7 +49,7 @@ func idle(st *storeTest) {
 	st.holds(key, "b", "1")
 }
 
-// peek: a load with Peek does not count as an access and does not delay the expiry.
+// peek checks that a load with Peek does not count as an access and does not delay the expiry.
 func peek(st *storeTest) {
 	key, used := st.key(), time.Now()
 	st.do(replica.Commit{Key: key, Create: true, Idle: idleMin})
@@ -59,7 +59,7 @@ func peek(st *storeTest) {
 	st.gone(key, replica.ErrNotFound)
 }
 
-// lifetime: the absolute deadline applies however often the session is used.
+// lifetime checks that the absolute deadline applies however often the session is used.
 func lifetime(st *storeTest) {
 	const life = 300 * time.Millisecond
 	key, born := st.key(), time.Now()
@@ -70,7 +70,7 @@ func lifetime(st *storeTest) {
 	st.gone(key, replica.ErrNotFound)
 }
 
-// configure: timeouts can be changed during the session's life, and commits without Configure leave them unchanged.
+// configure checks that timeouts can be changed during the session's life, and commits without Configure leave them unchanged.
 func configure(st *storeTest) {
 	const life = 300 * time.Millisecond
 	longer, shorter, born := st.key(), st.key(), time.Now()

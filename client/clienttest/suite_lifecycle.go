@@ -6,7 +6,7 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// createOnce: creating an existing session fails and does not change it.
+// createOnce checks that creating an existing session fails and does not change it.
 func createOnce(st *storeTest) {
 	key, created := st.create("a", "1")
 	st.refused(replica.Commit{Key: key, Create: true, Changes: set("a", "2", "b", "2")}, replica.ErrExists)
@@ -15,7 +15,7 @@ func createOnce(st *storeTest) {
 	}
 }
 
-// unknownIsNotCreated: commits without Create do not create a session.
+// unknownIsNotCreated checks that commits without Create do not create a session.
 func unknownIsNotCreated(st *storeTest) {
 	key := st.key()
 	st.gone(key, replica.ErrNotFound)
@@ -30,7 +30,7 @@ func unknownIsNotCreated(st *storeTest) {
 	st.gone(key, replica.ErrNotFound)
 }
 
-// destroyedForGood: no later request finds or restores a destroyed session.
+// destroyedForGood checks that no later request finds or restores a destroyed session.
 func destroyedForGood(st *storeTest) {
 	key, _ := st.create("a", "1")
 	unknown := st.key()
@@ -46,7 +46,7 @@ func destroyedForGood(st *storeTest) {
 	}
 }
 
-// destroyBeatsLateCommits: neither a concurrent commit nor a retry of an earlier one restores a destroyed session.
+// destroyBeatsLateCommits checks that neither a concurrent commit nor a retry of an earlier one restores a destroyed session.
 func destroyBeatsLateCommits(st *storeTest) {
 	key := st.key()
 	create := replica.Commit{Key: key, Create: true, Request: st.request(), Changes: set("a", "1")}
@@ -68,7 +68,7 @@ func destroyBeatsLateCommits(st *storeTest) {
 	st.gone(key, replica.ErrDestroyed)
 }
 
-// renew: the session continues under its new id with the changes of the same commit, and the old id is destroyed.
+// renew checks that the session continues under its new id with the changes of the same commit, and the old id is destroyed.
 func renew(st *storeTest) {
 	key, _ := st.create("a", "1", "b", "2")
 	next := st.sibling(key)
@@ -83,7 +83,7 @@ func renew(st *storeTest) {
 	st.holds(next, "a", "4", "b", "3")
 }
 
-// renewInOneStep: once the old id is destroyed the new one exists.
+// renewInOneStep checks that once the old id is destroyed the new one exists.
 func renewInOneStep(st *storeTest) {
 	key, _ := st.create("a", "1")
 	next := st.sibling(key)
@@ -102,7 +102,7 @@ func renewInOneStep(st *storeTest) {
 	readers.Wait()
 }
 
-// renewRefused: a refused renewal changes neither id.
+// renewRefused checks that a refused renewal changes neither id.
 func renewRefused(st *storeTest) {
 	key, created := st.create("a", "1")
 	stamp := st.do(replica.Commit{Key: key, Changes: set("a", "2")}).Stamp
@@ -122,7 +122,7 @@ func renewRefused(st *storeTest) {
 	st.gone(dead, replica.ErrDestroyed)
 }
 
-// retryTakesEffectOnce: a retry with the same request id gets the same reply and changes nothing.
+// retryTakesEffectOnce checks that a retry with the same request id gets the same reply and changes nothing.
 func retryTakesEffectOnce(st *storeTest) {
 	key := st.key()
 	create := replica.Commit{Key: key, Create: true, Request: st.request(), Changes: set("n", "0")}
@@ -145,7 +145,7 @@ func retryTakesEffectOnce(st *storeTest) {
 	st.gone(misused.Key, replica.ErrNotFound)
 }
 
-// durability: the reply says how many nodes hold the commit, at least as many as were requested.
+// durability checks that the reply says how many nodes hold the commit, at least as many as were requested.
 func durability(st *storeTest) {
 	key, created := st.create()
 	all := st.suite.Copies

@@ -11,7 +11,7 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// locks: one request holds the lock while others wait in turn or are refused. The session comes with the lock. A commit
+// locks checks that one request holds the lock while others queue or are refused, that the session comes with the lock, and that a commit
 // with a lost lock changes nothing.
 func locks(st *storeTest) {
 	key, _ := st.create("a", "1")
@@ -49,7 +49,7 @@ func locks(st *storeTest) {
 	st.holds(key, "a", "2")
 }
 
-// locksRefused: sessions that cannot be locked, and the errors that Lock returns.
+// locksRefused checks the errors that Lock returns for sessions that cannot be locked.
 func locksRefused(st *storeTest) {
 	dead, _ := st.create("a", "1")
 	st.do(replica.Commit{Key: dead, Destroy: true})
@@ -79,7 +79,7 @@ func locksRefused(st *storeTest) {
 	}
 }
 
-// lockedCounter: a hundred concurrent increments under the lock are counted exactly.
+// lockedCounter checks that a hundred concurrent increments under the lock are counted exactly.
 func lockedCounter(st *storeTest) {
 	key, _ := st.create("n", "0")
 	var all sync.WaitGroup
@@ -115,7 +115,7 @@ func (st *storeTest) lock(key replica.Key, o client.LockOptions) *client.Lock {
 	return held
 }
 
-// lists: live sessions are listed by application and principal.
+// lists checks that live sessions are listed by application and principal.
 func lists(st *storeTest) {
 	var want []string
 	for i := range 20 {

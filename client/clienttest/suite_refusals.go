@@ -10,7 +10,7 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// limits: a commit beyond a limit is refused completely, whether it creates or changes a session.
+// limits checks that a commit beyond a limit is refused completely, whether it creates or changes a session.
 func limits(st *storeTest) {
 	l := st.suite.Limits
 	var many []replica.Change
@@ -43,7 +43,7 @@ func limits(st *storeTest) {
 	}
 }
 
-// sessionGrowsToItsLimit: the limit applies to the resulting session, not to the size of the commit.
+// sessionGrowsToItsLimit checks that the limit applies to the resulting session, not to the size of the commit.
 func sessionGrowsToItsLimit(st *storeTest) {
 	big := strings.Repeat("x", st.suite.Limits.SessionBytesMax*6/10)
 	key, _ := st.create("a", big)
@@ -53,7 +53,7 @@ func sessionGrowsToItsLimit(st *storeTest) {
 	st.holds(key, "b", big)
 }
 
-// badRequests: an invalid request is refused as such and changes nothing.
+// badRequests checks that an invalid request is refused as such and changes nothing.
 func badRequests(st *storeTest) {
 	key, created := st.create("a", "1")
 	other := st.key()
@@ -84,7 +84,7 @@ func badRequests(st *storeTest) {
 	st.gone(other, replica.ErrNotFound)
 }
 
-// tooLate: a commit after its not-after time changes nothing.
+// tooLate checks that a commit after its not-after time changes nothing.
 func tooLate(st *storeTest) {
 	key, _ := st.create("a", "1")
 	past := time.Now().Add(-2*st.suite.Limits.ClockSkewMax - time.Second).UnixMilli()
@@ -93,7 +93,7 @@ func tooLate(st *storeTest) {
 	st.holds(key, "a", "1")
 }
 
-// contextIsOver: a request with an ended context fails at once with the context's error, and the store keeps working.
+// contextIsOver checks that a request with an ended context fails at once with the context's error, and the store keeps working.
 func contextIsOver(st *storeTest) {
 	key, _ := st.create("a", "1")
 	gone, cancel := context.WithCancel(st.Context())

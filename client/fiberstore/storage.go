@@ -16,8 +16,8 @@ import (
 // Config configures a [Storage]. Only Store is required.
 type Config struct {
 	Store      client.Store
-	App        string             // namespace of the sessions; default the store's, else client.AppDefault
-	Durability replica.Durability // copies that a write waits for; default all
+	App        string             // App is the namespace of the sessions. The default is the store's, or client.AppDefault.
+	Durability replica.Durability // Durability selects the copies that a write waits for. The default is all.
 }
 
 // Build returns a storage. The error names an invalid field.

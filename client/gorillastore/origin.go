@@ -11,12 +11,11 @@ import (
 // origins remembers the stored state of sessions while they are in use. A sessions.Session has no field for it, and may
 // be saved with another request than the one that loaded it.
 type origins struct {
-	mu sync.Mutex // guards all
+	mu sync.Mutex // mu guards all.
 	// all does not keep sessions alive: an entry is removed when its session is garbage-collected.
 	all map[weak.Pointer[sessions.Session]]origin
 }
 
-// set stores a session's origin.
 func (o *origins) set(session *sessions.Session, from origin) {
 	key := weak.Make(session)
 	o.mu.Lock()
@@ -31,7 +30,7 @@ func (o *origins) set(session *sessions.Session, from origin) {
 	}
 }
 
-// of returns a session's origin; zero if this store has neither loaded nor saved the session.
+// The method of returns a session's origin, which is zero if this store has neither loaded nor saved the session.
 func (o *origins) of(session *sessions.Session) origin {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -19,9 +19,9 @@ import (
 // Config configures a [Store]. Only Store is required.
 type Config struct {
 	Store      client.Store
-	App        string             // namespace of the sessions; default the store's, else client.AppDefault
-	Durability replica.Durability // copies that a Save waits for; default all
-	// Options of new sessions. Default: path /, 24 hours, Secure, HttpOnly, SameSite Lax.
+	App        string             // App is the namespace of the sessions. The default is the store's, or client.AppDefault.
+	Durability replica.Durability // Durability selects the copies that a Save waits for. The default is all.
+	// Options applies to new sessions. The default is path /, 24 hours, Secure, HttpOnly and SameSite Lax.
 	Options *sessions.Options
 }
 
@@ -57,7 +57,7 @@ func New(store client.Store) *Store {
 
 // Store is a sessions.Store. It is safe for concurrent use; its sessions are not.
 type Store struct {
-	Options *sessions.Options // for new sessions; change them only before the first request
+	Options *sessions.Options // Options applies to new sessions. Change it only before the first request.
 
 	target adapter.Target
 	origin origins
@@ -65,7 +65,7 @@ type Store struct {
 
 var _ sessions.Store = (*Store)(nil)
 
-// Get returns the request's session with the given name, the same one forevery call. Errors are those of [Store.New].
+// Get returns the request's session with the given name, the same one for every call. Errors are those of [Store.New].
 func (s *Store) Get(r *http.Request, name string) (*sessions.Session, error) {
 	return sessions.GetRegistry(r).Get(s, name)
 }
@@ -232,11 +232,11 @@ func nextID(id, old string) (string, error) {
 
 // origin is the stored state of a session when it was loaded or last saved.
 type origin struct {
-	id    string            // "" if the session is not stored
-	attrs map[string][]byte // encoded values by attribute, without those that cannot be decoded
+	id    string            // id is "" if the session is not stored.
+	attrs map[string][]byte // attrs holds the encoded values by attribute, without those that cannot be decoded.
 
-	carried []string // if a session was loaded: all ids in the request's cookies with its name
-	unseen  []string // if id is "": the request's ids that may exist on the other side of a network partition
+	carried []string // carried lists the ids in all cookies with the session's name, if a session was loaded.
+	unseen  []string // unseen lists the request's ids that may exist across a network partition, if id is "".
 }
 
 // diff returns the changes from the origin to values, and the encoded values.

@@ -14,8 +14,8 @@ import (
 // Config configures a [Store]. Only Store is required.
 type Config struct {
 	Store      client.Store
-	App        string             // namespace of the sessions; default the store's, else client.AppDefault
-	Durability replica.Durability // copies that a write waits for; default all
+	App        string             // App is the namespace of the sessions. The default is the store's, or client.AppDefault.
+	Durability replica.Durability // Durability selects the copies that a write waits for. The default is all.
 }
 
 // Build returns a store. The error names an invalid field.
@@ -40,7 +40,7 @@ func New(store client.Store) *Store {
 // use the time limit of the client.Store.
 type Store struct{ target adapter.Target }
 
-// errNoToken: scs gives every session a token before it commits.
+// errNoToken is not expected from scs, which gives every session a token before it commits.
 var errNoToken = errors.New("scsstore: commit without a token")
 
 // hashedEmptyToken is the empty token with scs.SessionManager.HashTokenInStore: its SHA-256 in base64url.

@@ -14,7 +14,7 @@ import (
 // Target says where an adapter keeps its sessions, and how.
 type Target struct {
 	Store      client.Store
-	App        string // namespace of the sessions; default the store's, else client.AppDefault
+	App        string // App is the namespace of the sessions. The default is the store's, or client.AppDefault.
 	Durability replica.Durability
 }
 
@@ -38,9 +38,9 @@ func (t Target) Checked() (Target, error) {
 
 // Found is the result of a load.
 type Found struct {
-	Session *replica.Session // nil if there is none; it must not be modified
-	Unseen  bool             // there is none, but the other side of a network partition may hold it
-	lost    bool             // Unseen, and all of the slot's replicas are on that side
+	Session *replica.Session // Session is nil if there is none. It must not be modified.
+	Unseen  bool             // Unseen means that there is none, but the other side of a network partition may hold it.
+	lost    bool             // lost means that Unseen is set and all of the slot's replicas are on that side.
 }
 
 // Load is Look as the adapters of release 063ccd0 call it. They are separate modules and may be built against this version.

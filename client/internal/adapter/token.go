@@ -16,8 +16,8 @@ import (
 
 // Attributes of a session.
 const (
-	valueName = "value" // what was written under the token
-	tokenName = "token" // the token itself, for All
+	valueName = "value" // valueName holds what was written under the token.
+	tokenName = "token" // tokenName holds the token itself, for All.
 )
 
 // upsertsMax limits the attempts of a write that competes with others for creating the session.

@@ -47,8 +47,8 @@ func within(step string, err *loss) *loss {
 // lossCheck looks for parts of a value that a format would lose.
 type lossCheck struct {
 	*format
-	strings  bool // a string may be invalid UTF-8
-	doubtful bool // result: only decoding the value again can tell, because a type encodes itself but does not decode itself, or the reverse
+	strings  bool // strings means that a string may be invalid UTF-8.
+	doubtful bool // doubtful is set if a type has only one of its encoding and decoding methods, so only decoding can tell.
 	depth    int
 }
 
@@ -59,7 +59,7 @@ func (s *lossCheck) run(v reflect.Value) (doubtful bool, err error) {
 	return s.doubtful, nil
 }
 
-// value checks v. loose: v is inside an any, where JSON decodes all numbers as float64 and structs as maps.
+// value checks v. loose means that v is inside an any, where JSON decodes all numbers as float64 and structs as maps.
 func (s *lossCheck) value(v reflect.Value, loose bool) *loss {
 	if !v.IsValid() {
 		return nil

@@ -12,10 +12,10 @@ import (
 
 // format describes what encoding/json or encoding/gob loses without an error.
 type format struct {
-	methods []methods          // with which types encode and decode themselves
-	encoded func(v any) []byte // calls the encoding method of v; nil on an error
+	methods []methods          // methods lists the interfaces with which types encode and decode themselves.
+	encoded func(v any) []byte // encoded calls the encoding method of v, and returns nil on an error.
 	fields  func(t reflect.Type) (kept, lost []field)
-	types   sync.Map // reflect.Type to *typeInfo; bounded by the application's types in sessions
+	types   sync.Map // types maps reflect.Type to *typeInfo. It is bounded by the types that the application stores.
 }
 
 // methods is a pair of interfaces for custom encoding.
@@ -57,20 +57,20 @@ type protoMessage interface{ ProtoMessage() }
 
 // typeInfo is what a format does with the values of a type.
 type typeInfo struct {
-	whole bool // values lose nothing, except invalid strings: they need no check
+	whole bool // whole means that values lose nothing except invalid strings, so they need no check.
 
-	// The type's own methods for encoding and decoding.
+	// encodes, encodesByPointer and decodes say whether the type has its own methods for encoding and decoding.
 	encodes, encodesByPointer, decodes bool
-	embedded                           *field // the field from which they are promoted, if any
+	embedded                           *field // embedded is the field from which those methods are promoted, if any.
 
-	kept, lost []field // fields of a struct without such methods
+	kept, lost []field // kept and lost are the fields of a struct without such methods.
 }
 
 // field is a field of a struct or of an embedded struct.
 type field struct {
 	index []int
-	name  string // in Go
-	why   string // the reason if it is lost
+	name  string // name is the field's name in Go.
+	why   string // why is the reason if the field is lost.
 }
 
 // typeOf returns the cached information about a type.
