@@ -52,12 +52,12 @@ type Config struct {
 	// Name identifies the node across restarts and must be unique in the cluster. It has at most 64 letters, digits, dots, hyphens and
 	// underscores. Default: the host name, followed by the port unless that is 7946.
 	Name string
-	Zone string // failure domain, with the same syntax as Name; default none
+	Zone string // Zone is the node's failure domain, with the same syntax as Name. By default there is none.
 
 	// Addresses are host:port. The default port is 7946.
 
-	Listen    string // address to bind; port 0 picks a free one; default 127.0.0.1:7946
-	Advertise string // address at which other nodes reach this one; default: the bound address
+	Listen    string // Listen is the address to bind; port 0 picks a free one. The default is 127.0.0.1:7946.
+	Advertise string // Advertise is the address at which other nodes reach this one. The default is the bound address.
 	// TCP makes the node also accept clients on the TCP port of Listen, as sessnode serve does. Without it, clients connect over QUIC
 	// and the program may use that TCP port itself. admin.Listen can share the port either way.
 	TCP bool
@@ -76,9 +76,9 @@ type Config struct {
 	// without them, like one side of a network partition, and merges with them when they return.
 	AloneAfter time.Duration
 
-	Slots     int // must be the same on all members; default 1024
-	Backups   int // replicas of each session besides the primary: 1, 2 or NoBackups; must be the same on all members; default 1
-	MinCopies int // a commit that reaches fewer nodes returns replica.ErrNotEnoughCopies; default 1
+	Slots     int // Slots must be the same on all members. The default is 1024.
+	Backups   int // Backups is the number of replicas besides the primary: 1 (the default), 2 or NoBackups. All members must agree.
+	MinCopies int // MinCopies is how many nodes a commit must reach, or it returns replica.ErrNotEnoughCopies. The default is 1.
 	// Split is the network partition policy. With SplitAvailable, the default, both sides keep serving. With SplitGuard only a
 	// majority serves, and operations stay linearizable. See docs/operations/partitions.md.
 	Split string
@@ -102,10 +102,10 @@ type Config struct {
 	// Use the same quotas on all members. Each node enforces its share, in proportion to its primary slots, plus 10 %. Beyond that it
 	// rejects new and growing sessions with replica.ErrOverCapacity. Default none.
 	Quotas map[string]replica.Quota
-	Lease  time.Duration // see failover.Config; must be the same on all members; default 300 ms
+	Lease  time.Duration // Lease must be the same on all members; see failover.Config. The default is 300 ms.
 
-	Key    wire.Key   // the cluster key; default: the development key, which works only on loopback
-	Accept []wire.Key // additional keys to accept during a key rotation
+	Key    wire.Key   // Key is the cluster key. The default is the development key, which works only on loopback.
+	Accept []wire.Key // Accept lists additional keys to accept during a key rotation.
 	// PKI holds your own certificates, which replace the ones derived from Key. Key still encrypts gossip. Default none.
 	PKI *wire.PKI
 
@@ -127,7 +127,7 @@ type Config struct {
 
 	// PacketConn replaces the socket on Listen and is closed with the node. With it, the node does not listen on TCP.
 	PacketConn net.PacketConn
-	// Resolve replaces DNS. For simulated networks.
+	// Resolve replaces DNS in simulated networks.
 	Resolve func(ctx context.Context, addr string) ([]net.Addr, error)
 	// Names resolves the host names in Join. Default net.DefaultResolver.
 	Names Names
@@ -236,7 +236,7 @@ func (c *Config) bootstrapQuorum(others int) int {
 // majority returns the size of a majority of this node and the others.
 func majority(others int) int { return (others+1)/2 + 1 }
 
-// minMembers is how many members must be alive to accept commits, given the other nodes in Join; 0: any number.
+// minMembers is how many members must be alive to accept commits, given the other nodes in Join. Zero means any number.
 func (c *Config) minMembers(others int) int {
 	switch {
 	case c.Split != SplitGuard:

@@ -9,11 +9,11 @@ import (
 // Moves limits the cost of re-replication and rebalancing after a membership change. Zero fields select the defaults, which
 // failover.Config explains.
 type Moves struct {
-	BytesPerSecond int           // bandwidth for copying, moving and repairing slots; default 32 MiB
-	TransfersMax   int           // concurrent slot transfers, in or out, for any reason; default 64
-	MovesMax       int           // concurrent rebalancing moves, in or out; default 8
-	Settle         time.Duration // how long membership must be stable before rebalancing starts; default 10 s
-	SlowFactor     float64       // rebalancing pauses while latency is this many times the usual; default 4
+	BytesPerSecond int           // BytesPerSecond is the bandwidth for copying, moving and repairing slots. The default is 32 MiB.
+	TransfersMax   int           // TransfersMax limits concurrent slot transfers, in or out, for any reason. The default is 64.
+	MovesMax       int           // MovesMax limits concurrent rebalancing moves, in or out. The default is 8.
+	Settle         time.Duration // Settle is how long membership must be stable before rebalancing starts. The default is 10 s.
+	SlowFactor     float64       // SlowFactor is the multiple of the usual latency at which rebalancing pauses. The default is 4.
 }
 
 func (m Moves) withDefaults() Moves {

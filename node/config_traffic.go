@@ -8,10 +8,10 @@ import (
 
 // Traffic limits the load that clients and unauthenticated peers can put on a node. Zero fields select the defaults.
 type Traffic struct {
-	ConnsMax        int // incoming connections, including those from nodes; default 4096
-	HandshakesMax   int // incoming handshakes per second, see wire.EndpointConfig; default 500
-	RequestsMax     int // requests in flight; more are rejected as overload; default 65536
-	RequestsPerConn int // the same, per client connection; default 8192
+	ConnsMax        int // ConnsMax limits incoming connections, including those from nodes. The default is 4096.
+	HandshakesMax   int // HandshakesMax limits incoming handshakes per second; see wire.EndpointConfig. The default is 500.
+	RequestsMax     int // RequestsMax limits the requests in flight; more are rejected as overload. The default is 65536.
+	RequestsPerConn int // RequestsPerConn is the same limit for each client connection. The default is 8192.
 }
 
 func (t Traffic) withDefaults() Traffic {

@@ -15,17 +15,17 @@ import (
 // connHandler handles the messages that arrive on one connection.
 type connHandler struct {
 	node        *Node
-	peer        wire.Peer  // wire rejects frames that its role forbids
-	conn        *wire.Conn // set for layout watchers; guarded by Node.mu
-	inFlight    int        // requests without an answer yet; guarded by Node.mu
-	requester   uint64     // the client's replica.LayoutWanted.Asker; guarded by Node.mu
-	name        string     // of the member, once its Hello is accepted; guarded by Node.mu
-	lockOwnerID uint64     // 0 until it asks for a lock; guarded by Node.mu
+	peer        wire.Peer  // peer is the other end. Package wire rejects frames that its role forbids.
+	conn        *wire.Conn // conn is set for layout watchers. Node.mu guards it.
+	inFlight    int        // inFlight counts the unanswered requests. Node.mu guards it.
+	requester   uint64     // requester is the client's replica.LayoutWanted.Asker. Node.mu guards it.
+	name        string     // name is the member's name, once its Hello is accepted. Node.mu guards it.
+	lockOwnerID uint64     // lockOwnerID is 0 until the peer asks for a lock. Node.mu guards it.
 	backlog     backlog
 
-	mu      sync.Mutex // guards the rest
+	mu      sync.Mutex // mu guards the rest.
 	boot    replica.Boot
-	greeted chan struct{} // closed once the peer's Hello is accepted
+	greeted chan struct{} // greeted is closed once the peer's Hello is accepted.
 }
 
 func newConnHandler(n *Node, peer wire.Peer) *connHandler {
@@ -39,7 +39,7 @@ func (n *Node) accept() {
 	for {
 		c, err := n.endpoint.Accept(n.ctx)
 		if err != nil {
-			return // closed
+			return // The endpoint is closed.
 		}
 		s := newConnHandler(n, c.Peer())
 		c.Start(s)
@@ -122,7 +122,7 @@ func (s *connHandler) step(c *wire.Conn, messages []replica.Message, came time.D
 	for group := range slices.Chunk(messages, replica.PrefetchMax) {
 		n.core.Prefetch(group...)
 		for _, m := range group {
-			if m != nil { // nil: a type from a later version
+			if m != nil { // A message type from a later version is decoded as nil.
 				s.receive(now, c, m)
 			}
 		}

@@ -9,13 +9,13 @@ import (
 
 // A connection has several independent streams, called lanes. Most messages share the small lane, so that they fill packets. Large
 // messages use another lane, so that they do not delay small ones.
-const controlLane = 0 // heartbeats and other messages that must not wait
+const controlLane = 0 // controlLane carries heartbeats and other messages that must not wait.
 
 func smallLane(c *wire.Conn) int { return min(1, c.Lanes()-1) }
 
 func largeLane(c *wire.Conn) int { return min(2, c.Lanes()-1) }
 
-func bulkLane(c *wire.Conn) int { return c.Lanes() - 1 } // snapshots
+func bulkLane(c *wire.Conn) int { return c.Lanes() - 1 } // bulkLane carries snapshots.
 
 // largeLog is a slot's log on one connection.
 type largeLog struct {
@@ -55,8 +55,8 @@ type outgoing struct {
 	msg replica.Message
 	now time.Duration
 
-	reply   replica.Reply   // backs msg
-	request replica.Request // backs msg
+	reply   replica.Reply   // reply backs msg if that is a reply.
+	request replica.Request // request backs msg if that is a request.
 }
 
 // AppendFrame implements wire.Appender.

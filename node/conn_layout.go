@@ -13,11 +13,11 @@ const watchersMax = 4096
 
 // layoutWatchers holds the clients that subscribe to the layout, and what they have not been sent yet. Node.mu guards it.
 type layoutWatchers struct {
-	clients        map[*connHandler]bool // true: to be sent the whole layout, not only changes; watchersMax at most
-	requesters     conns                 // clients that accept replies from any node, by the id that they chose
-	anyNew         bool                  // one of clients is true
-	membersChanged bool                  // members or their limits, since the last publishLayout
-	lifetimeMax    time.Duration         // the lowest of all members; zero until applyLimits
+	clients        map[*connHandler]bool // clients has at most watchersMax entries, which are true if the whole layout is due.
+	requesters     conns                 // requesters holds the clients that accept replies from any node, by the id that they chose.
+	anyNew         bool                  // anyNew means that an entry of clients is true.
+	membersChanged bool                  // membersChanged means that members or their limits changed since the last publishLayout.
+	lifetimeMax    time.Duration         // lifetimeMax is the lowest limit of all members, or zero until applyLimits.
 }
 
 // watchLayout subscribes a client to the layout: it gets the whole layout at the next tick, and every change after that. A subscribed

@@ -14,8 +14,8 @@ import (
 
 // Every pair of members has a connection, and in a large cluster most are idle. Client connections use the client's shorter timeout.
 const (
-	memberIdleTimeout = 30 * time.Second // keep-alive packets are a third of it apart
-	unansweredTimeout = 4 * time.Second  // for a connection in use; followGossip checks once a second
+	memberIdleTimeout = 30 * time.Second // memberIdleTimeout is three times the interval of keep-alive packets.
+	unansweredTimeout = 4 * time.Second  // unansweredTimeout applies to a connection in use; followGossip checks once a second.
 )
 
 // updateLinks keeps a link to exactly those members that have a higher incarnation id, so that each pair of members shares one connection.
@@ -60,7 +60,7 @@ func (n *Node) linkTo(m replica.Member) *wire.Link {
 // linkHandler gives each connection of a link its own connHandler, since a link redials.
 type linkHandler struct {
 	node     *Node
-	mu       sync.Mutex // guards handlers
+	mu       sync.Mutex // mu guards handlers.
 	handlers map[*wire.Conn]*connHandler
 }
 

@@ -9,10 +9,10 @@ import (
 
 // peers holds the connections to the other members. Node.mu guards it.
 type peers struct {
-	links     map[replica.Boot]*wire.Link // dialed by this node, to members with a higher incarnation id; nil after Close
-	conns     conns                       // dialed by either side; Hello accepted
+	links     map[replica.Boot]*wire.Link // links dial the members with a higher incarnation id. The map is nil after Close.
+	conns     conns                       // conns holds the connections whose Hello was accepted, whichever side dialed.
 	largeLogs largeLogs
-	out       outgoing // encodes one message at a time
+	out       outgoing // out encodes one message at a time.
 }
 
 func newPeers() peers {

@@ -15,35 +15,39 @@ import (
 	"github.com/sessnode/sessnode/wire"
 )
 
+// The core runs under Node.mu, so it must never wait for a disk. It only asks for saves and reads. Separate goroutines carry them out without
+// the mutex, and report each result to the core in a later step.
+
 // diskState passes sessions between the core and the node's store. Node.mu guards saves, reads, wanted and later, and guards store
 // until Run has started the goroutines.
 type diskState struct {
-	store  *store.Store // nil without persistence
+	store  *store.Store // store is nil without persistence.
 	saves  []*replica.Save
 	reads  []uint32
 	wanted []replica.Wanted
-	due    chan struct{} // capacity 1; filled when there are saves
-	soon   chan struct{} // capacity 1; filled when a save is urgent
-	read   chan struct{} // capacity readersMax; filled when there are reads
-	cold   chan struct{} // capacity coldReadersMax; filled when wanted has entries
+	due    chan struct{} // due signals that there are saves. Its capacity is 1.
+	soon   chan struct{} // soon signals that a save is urgent. Its capacity is 1.
+	read   chan struct{} // read signals that there are reads. Its capacity is readersMax.
+	cold   chan struct{} // cold signals that wanted has entries. Its capacity is coldReadersMax.
 	later  []replica.Wanted
-	bulk   chan struct{} // capacity 1; filled when later has entries
-	noted  store.Members // as last written; owned by the writer
+	bulk   chan struct{} // bulk signals that later has entries. Its capacity is 1.
+	noted  store.Members // noted is the membership record that was written last. The writer owns it.
 
-	// Guarded by Node.mu.
-	writing                   []savedSessions  // what the writer has taken from saves, and not written yet
-	isFinalSave, wasInspected bool             // the final save has begun; the files have been inspected since
-	setAside                  []store.Damage   // of a store that did not open
-	unreadable                map[uint32]error // by slot: why Read failed
-	fatal                     error            // why the node stops
+	// Node.mu guards these fields.
+	writing []savedSessions // writing is what the writer has taken from saves and not written yet.
+	// isFinalSave and wasInspected mean that the final save has begun, and that the files have been inspected since.
+	isFinalSave, wasInspected bool
+	setAside                  []store.Damage   // setAside is the damage of a store that did not open.
+	unreadable                map[uint32]error // unreadable says why Read failed, by slot.
+	fatal                     error            // fatal is why the node stops.
 
-	refused   error          // why the store did not open; set by New
-	isHidden  atomic.Bool    // until that store is replaced, the node takes no part in gossip
-	replacing sync.WaitGroup // Run is using that store's backend
-	stopped   chan struct{}  // closed when fatal is set
+	refused   error          // refused is why the store did not open. New sets it.
+	isHidden  atomic.Bool    // isHidden keeps the node out of gossip until that store is replaced.
+	replacing sync.WaitGroup // replacing is held while Run uses that store's backend.
+	stopped   chan struct{}  // stopped is closed when fatal is set.
 
 	started atomic.Bool
-	written chan struct{} // closed when the writer has ended
+	written chan struct{} // written is closed when the writer has ended.
 }
 
 const (

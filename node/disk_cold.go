@@ -7,6 +7,9 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
+// A node with a disk can hold more sessions than fit in memory, by keeping the values of idle ones on disk only. Reads for requests and reads
+// for other nodes have separate queues, so that re-replication does not delay requests.
+
 // want queues cold sessions for reading. Node.mu is held.
 func (q *diskState) want(all []replica.Wanted) {
 	for _, w := range all {

@@ -14,14 +14,14 @@ import (
 // DamageStatus lists the corruption found in the node's store since the node started.
 type DamageStatus struct {
 	Files     []DamagedFile `json:"files"`
-	Repairing bool          `json:"repairing,omitempty"` // the affected sessions have not been saved again yet
+	Repairing bool          `json:"repairing,omitempty"` // Repairing means that the affected sessions have not been saved again yet.
 }
 
 // DamagedFile is a store file that is modified, truncated, unreadable, missing or foreign.
 type DamagedFile struct {
 	File    string `json:"file"`
 	Problem string `json:"problem"`
-	KeptIn  string `json:"kept_in,omitempty"` // the directory to which the files were moved
+	KeptIn  string `json:"kept_in,omitempty"` // KeptIn is the directory to which the files were moved.
 }
 
 // damagedFilesMax limits how many files Status lists for a store that failed to open. The log has all of them.

@@ -13,32 +13,32 @@ import (
 // StoreStatus describes the node's disk; see Config.Store.
 type StoreStatus struct {
 	UsedBytes uint64 `json:"used_bytes"`
-	FreeBytes uint64 `json:"free_bytes"` // on its file system
+	FreeBytes uint64 `json:"free_bytes"` // FreeBytes is the free space on the disk's file system.
 	// Late means that the disk does not respond. Requests do not wait for it, and newer changes are only in memory.
 	Late    bool   `json:"late,omitempty"`
-	Problem string `json:"problem,omitempty"` // the error of a write that is being tried again
-	Unread  int    `json:"unread,omitempty"`  // slots that remain to be read since startup
+	Problem string `json:"problem,omitempty"` // Problem is the error of a write that is being tried again.
+	Unread  int    `json:"unread,omitempty"`  // Unread counts the slots that remain to be read since startup.
 	// Waiting counts slots that have no live replica and are waiting, for at most WaitSeconds more, for members that may return with
 	// their disks.
 	Waiting     int           `json:"waiting,omitempty"`
 	WaitSeconds float64       `json:"wait_seconds,omitempty"`
-	Damage      *DamageStatus `json:"damage,omitempty"` // absent: none was found since the start
+	Damage      *DamageStatus `json:"damage,omitempty"` // Damage is nil if none was found since the start.
 	// OldKeyBytes is the size of the files that are still encrypted with an earlier key and remain to be rewritten.
 	OldKeyBytes uint64 `json:"old_key_bytes,omitempty"`
 
-	Archive *ArchiveStatus `json:"archive,omitempty"` // absent: the store is not archived
+	Archive *ArchiveStatus `json:"archive,omitempty"` // Archive is nil if the store is not archived.
 }
 
 // ArchiveStatus describes the store's copy in the archive that all nodes share; see package store/archive.
 type ArchiveStatus struct {
-	LagSeconds float64 `json:"lag_seconds"` // age of the oldest change that the archive lacks; 0: it has everything
-	LeftBytes  uint64  `json:"left_bytes"`  // still to be sent
+	LagSeconds float64 `json:"lag_seconds"` // LagSeconds is the age of the oldest change that the archive lacks, or 0.
+	LeftBytes  uint64  `json:"left_bytes"`  // LeftBytes is the amount still to be sent.
 	Problem    string  `json:"problem,omitempty"`
 
 	// These describe archived logs that no member is writing to.
-	MergingLogs  int    `json:"merging_logs,omitempty"`  // being merged into the cluster
-	UnusableLogs int    `json:"unusable_logs,omitempty"` // cannot be merged, and need an operator
-	WhyUnusable  string `json:"why_unusable,omitempty"`  // one line for each of the first few
+	MergingLogs  int    `json:"merging_logs,omitempty"`  // MergingLogs counts those that are being merged into the cluster.
+	UnusableLogs int    `json:"unusable_logs,omitempty"` // UnusableLogs counts those that cannot be merged, and need an operator.
+	WhyUnusable  string `json:"why_unusable,omitempty"`  // WhyUnusable has one line for each of the first few.
 }
 
 // archiveLagMax is the lag from which an operator is warned.

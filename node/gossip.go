@@ -17,23 +17,23 @@ type gossip struct {
 	node      *Node
 	list      *memberlist.Memberlist
 	transport *transport
-	changed   chan struct{} // capacity 1; signaled when a member joins, leaves or changes
-	ending    chan struct{} // capacity 1; full during a leave and after shutdown, because memberlist panics if a leave follows shutdown
+	changed   chan struct{} // changed signals that a member has joined, left or changed. Its capacity is 1.
+	ending    chan struct{} // ending is a semaphore that a leave holds and shutdown keeps, because memberlist panics if a leave follows shutdown.
 
-	mu      sync.Mutex      // guards members, a copy: memberlist changes its own list without a lock for readers
-	members map[string]meta // by memberlist's name
+	mu      sync.Mutex      // mu guards members.
+	members map[string]meta // members is a copy of memberlist's list, by its names, because the original changes without a lock.
 }
 
 const (
 	pushPullInterval = 15 * time.Second
-	gossipPacketMax  = 1150 // fits any path MTU, including memberlist's encryption and our marker
+	gossipPacketMax  = 1150 // gossipPacketMax fits any path MTU, including memberlist's encryption and our marker.
 )
 
 // gossipTimes sets how fast gossip declares a member dead.
 type gossipTimes struct {
-	probe  time.Duration // interval; a silent member is dead after four to seven
-	answer time.Duration // timeout of a direct probe, after which others probe indirectly
-	stream time.Duration // timeout of a full exchange of state
+	probe  time.Duration // probe is the interval between probes. A silent member is dead after four to seven.
+	answer time.Duration // answer is the timeout of a direct probe, after which others probe indirectly.
+	stream time.Duration // stream is the timeout of a full exchange of state.
 }
 
 // gossipTimesOf derives the gossip timing from the lease. A member must not be declared dead before lease × 5/3, when the core starts

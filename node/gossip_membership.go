@@ -18,26 +18,26 @@ type membership struct {
 	// differences has the differing settings that were logged for each live member.
 	differences map[replica.Boot]string
 
-	alive     []replica.Member       // as last given to the core, including this node; only followGossip changes it
-	known     map[string]knownMember // every member met, by name; knownMax at most
-	forgotten map[string]bool        // addresses of members that an operator has forgotten; not searched
-	answered  map[string]bool        // additional addresses of members that are known under another one; not searched
-	minAlive  int                    // members that must be alive to take commits; 0: any number
+	alive     []replica.Member       // alive is the list last given to the core, with this node. Only followGossip changes it.
+	known     map[string]knownMember // known holds up to knownMax members that this node has met, by name.
+	forgotten map[string]bool        // forgotten holds the addresses of members that an operator has forgotten. Searches skip them.
+	answered  map[string]bool        // answered holds further addresses of members that are known under another. Searches skip them.
+	minAlive  int                    // minAlive is how many members must be alive to take commits, or 0 for any number.
 
 	// These decide whether this node may bootstrap a cluster.
-	listed       int    // other nodes in Config.Join
-	lastCluster  uint64 // id from the state file; 0: none
-	stateDamaged bool   // the state file exists and cannot be read: the node was in a cluster, id unknown
-	searched     bool   // every address was tried at least once
-	searchErr    error  // of the last search
-	mustJoin     error  // why this node must never bootstrap; see Node.mustJoin
-	foundedMS    int64  // see store.Members
-	mayBootstrap bool   // a search has ended without a refusal
+	listed       int    // listed counts the other nodes in Config.Join.
+	lastCluster  uint64 // lastCluster is the id from the state file, or 0.
+	stateDamaged bool   // stateDamaged means that the state file is unreadable, so the node was in a cluster of unknown id.
+	searched     bool   // searched means that every address was tried at least once.
+	searchErr    error  // searchErr is the error of the last search.
+	mustJoin     error  // mustJoin is why this node must never bootstrap; see Node.mustJoin.
+	foundedMS    int64  // foundedMS is saved as store.Members.FoundedMS; see noteBootstrap.
+	mayBootstrap bool   // mayBootstrap means that a search has ended without a refusal.
 
 	// These decide which cluster this node joins.
-	joining        uint64 // id of the first member accepted; 0: none
-	joinDigest     uint64 // see Node.digestJoin
-	lastJoinDigest uint64 // from the state file; 0: unknown
+	joining        uint64 // joining is the cluster id of the first member accepted, or 0.
+	joinDigest     uint64 // joinDigest is the result of Node.digestJoin.
+	lastJoinDigest uint64 // lastJoinDigest is the digest from the state file, or 0 if it is unknown.
 }
 
 func newMembership() membership {

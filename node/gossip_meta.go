@@ -13,13 +13,13 @@ type meta struct {
 	cluster      uint64
 	startedMS    int64
 	slots        int
-	legacyDigest uint64 // see Node.legacyDigest
+	legacyDigest uint64 // legacyDigest is the result of Node.legacyDigest.
 	name         string
 	zone         string
 	addr         string
-	flags        uint64   // optional; unknown bits are ignored
-	version      string   // of the module; optional
-	settings     settings // optional
+	flags        uint64   // flags is optional; unknown bits are ignored.
+	version      string   // version is the module's version. It is optional.
+	settings     settings // settings is optional.
 }
 
 const metaVersion = 1

@@ -22,9 +22,9 @@ type transport struct {
 	packets chan *memberlist.Packet
 	streams chan net.Conn
 	stop    context.CancelFunc
-	done    chan struct{} // closed when the reader has returned
+	done    chan struct{} // done is closed when the reader has returned.
 
-	mu     sync.Mutex // guards the rest
+	mu     sync.Mutex // mu guards the rest.
 	dialed map[*wire.Conn]bool
 	closed bool
 }
@@ -46,7 +46,7 @@ func newTransport(n *Node, filter *probefilter.Filter) *transport {
 		done:    make(chan struct{}),
 		dialed:  map[*wire.Conn]bool{},
 	}
-	// The only sender on packets. stop ends it; transport.close joins it.
+	// This goroutine is the only sender on packets. stop ends it, and transport.close joins it.
 	go func() {
 		defer close(t.done)
 		t.read(ctx)

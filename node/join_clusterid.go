@@ -11,6 +11,9 @@ import (
 	"github.com/sessnode/sessnode/store"
 )
 
+// The cluster id keeps unrelated clusters from merging when an address is reused or mistyped. Nodes that belong together can still get
+// different ids, if they bootstrap while they cannot reach each other. Their join lists tell the two cases apart.
+
 // ownCluster returns the cluster id that other members must have: the current one, else the one being joined, else the saved one.
 // Node.mu is held.
 func (n *Node) ownCluster() uint64 {

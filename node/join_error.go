@@ -29,7 +29,7 @@ func permanentError(err error) error {
 // joinError restores an error of which memberlist kept only the text.
 type joinError struct {
 	cause error
-	text  string // includes the cause's text
+	text  string // text includes the cause's text.
 }
 
 // Error returns the text.

@@ -15,31 +15,31 @@ import (
 
 // settings holds the settings of a member that affect the others. Each member sends them in its gossip metadata and its Hello.
 type settings struct {
-	known bool // false for members of release 723fdfd, which send only legacyDigest
+	known bool // known is false for members of release 723fdfd, which send only legacyDigest.
 
-	// Must be equal on all members.
+	// These must be equal on all members.
 	backups     int
 	lease, skew time.Duration
 
-	// Should be equal; a running cluster may change them one member at a time.
-	guard      bool // Config.Split is SplitGuard
-	seeds      int  // elements in Config.Join
-	expect     int  // Config.Expect; 0: derived from Config.Join
-	minMembers int  // in effect; 0 without guard
+	// These should be equal, but a running cluster may change them one member at a time.
+	guard      bool // guard means that Config.Split is SplitGuard.
+	seeds      int  // seeds counts the elements in Config.Join.
+	expect     int  // expect is Config.Expect, or 0 if it is derived from Config.Join.
+	minMembers int  // minMembers is the value in effect, or 0 without guard.
 	quotas     uint64
 	// isMinDerived means that minMembers comes from Config.Join, so that members may differ in it.
 	isMinDerived bool
 	// rules is the digest of the session rules of the node's Redis API, or zero if it has none.
 	rules uint32
 
-	// May differ: the strictest applies.
+	// limits may differ between members. The strictest applies.
 	limits sessionLimits
 
 	// These show whether nodes with different cluster ids belong together. Release 063ccd0 sends 0 for both.
-	join        uint64 // see Node.digestJoin
-	lastCluster uint64 // the saved id
+	join        uint64 // join is the result of Node.digestJoin.
+	lastCluster uint64 // lastCluster is the saved cluster id.
 
-	features uint64 // what the release can do; 0 from members of 063ccd0
+	features uint64 // features says what the release can do. Members of 063ccd0 send 0.
 }
 
 // These are the bits of settings.features.

@@ -22,22 +22,22 @@ import (
 // savedState is the content of the state file. It records the cluster id and the members, so that a restarted node rejoins them
 // instead of bootstrapping a second cluster. It holds no sessions.
 type savedState struct {
-	Cluster string        `json:"cluster"`        // 16 hexadecimal digits
-	Join    string        `json:"join,omitempty"` // Node.digestJoin when the node was last in the cluster, in the same format
+	Cluster string        `json:"cluster"`        // Cluster has 16 hexadecimal digits.
+	Join    string        `json:"join,omitempty"` // Join is Node.digestJoin as of the node's last time in the cluster, in the same format.
 	Members []savedMember `json:"members"`
 }
 
 type savedMember struct {
 	Name        string `json:"name"`
 	Address     string `json:"address"`
-	AbsentSince int64  `json:"absent_since,omitempty"` // Unix time in milliseconds
+	AbsentSince int64  `json:"absent_since,omitempty"` // AbsentSince is a Unix time in milliseconds.
 }
 
 // knownMember is a member that this node has met.
 type knownMember struct {
 	addr       string
-	lastSeenMS int64        // Unix time; 0: alive or unknown
-	boot       replica.Boot // last incarnation seen; 0: alive, or not seen since this node started
+	lastSeenMS int64        // lastSeenMS is a Unix time, or 0 if the member is alive or the time is unknown.
+	boot       replica.Boot // boot is the last incarnation seen, or 0 if the member is alive or was not seen since this node started.
 }
 
 // cluster is the id as a number; zero without a valid one.

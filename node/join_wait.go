@@ -29,9 +29,9 @@ func (n *Node) logWaiting(ctx context.Context) {
 
 // waiting describes the members that a restarted node waits for before it bootstraps its cluster again.
 type waiting struct {
-	members string // names and addresses; empty: not waiting
-	until   string // local time at which it continues without them
-	command string // makes it continue at once
+	members string // members lists names and addresses. It is empty if the node is not waiting.
+	until   string // until is the local time at which the node continues without them.
+	command string // command makes the node continue at once.
 }
 
 // waitForever is waiting.until under SplitGuard, where a node never continues alone.

@@ -40,12 +40,13 @@ type Departure struct {
 
 // The values of [Departure.Outcome].
 const (
-	SessionsHandedOver = "handed_over" // the remaining members have taken over everything
-	SessionsReplicated = "replicated"  // some were not handed over, and the remaining members have copies of them
-	SessionsNone       = "none"        // no member remains, and the node held no session
-	SessionsOnDisk     = "on_disk"     // some are on the node's disk, and on no remaining member
-	SessionsLost       = "lost"        // some are neither on the node's disk nor on a remaining member
-	SessionsUnknown    = "unknown"     // some are lost unless an unreachable member or a failed disk has them, or the node has not left yet
+	SessionsHandedOver = "handed_over" // SessionsHandedOver means that the remaining members have taken over everything.
+	SessionsReplicated = "replicated"  // SessionsReplicated means that some were not handed over, but remaining members have copies.
+	SessionsNone       = "none"        // SessionsNone means that no member remains, and the node held no session.
+	SessionsOnDisk     = "on_disk"     // SessionsOnDisk means that some are on the node's disk, and on no remaining member.
+	SessionsLost       = "lost"        // SessionsLost means that some are neither on the node's disk nor on a remaining member.
+	// SessionsUnknown means that some are lost unless an unreachable member or a failed disk has them, or the node has not left yet.
+	SessionsUnknown = "unknown"
 )
 
 // Outcome returns the worst that happened to any of the node's sessions.

@@ -10,8 +10,8 @@ import (
 // Forgotten is the reply to the admin command "forget".
 type Forgotten struct {
 	Node string `json:"node"`
-	Name string `json:"name"` // of the forgotten member
-	Knew bool   `json:"knew"` // this node was searching for it
+	Name string `json:"name"` // Name is the name of the forgotten member.
+	Knew bool   `json:"knew"` // Knew means that this node was searching for the member.
 }
 
 // Forget tells this node that a member will never return. The node stops searching for it and stops waiting for the sessions on its

@@ -17,6 +17,9 @@ import (
 	"github.com/sessnode/sessnode/wire"
 )
 
+// To gossip, a firewall, a wrong advertised address and a stopped process all look like a dead member, but each has another remedy. A node
+// therefore measures its links, and exchanges checks where there is no working link, so that its status can name the fault.
+
 const (
 	// networkTick is the tick of package linkhealth.
 	networkTick = time.Second
@@ -32,10 +35,10 @@ const (
 // network is what a node knows of the network between the members. Node.mu guards it.
 type network struct {
 	meters   linkMeters
-	paths    map[string]*path // by advertised address
-	problems []NetworkProblem // as of the last tick; replaced, never changed
-	tooFar   string           // explains refused requests while the lease is too short; else empty
-	probing  bool             // probeSilent is running
+	paths    map[string]*path // paths is keyed by advertised address.
+	problems []NetworkProblem // problems is the list as of the last tick. It is replaced, never changed.
+	tooFar   string           // tooFar explains refused requests while the lease is too short, and is otherwise empty.
+	probing  bool             // probing means that probeSilent is running.
 }
 
 func newNetwork() network { return network{meters: linkMeters{}, paths: map[string]*path{}} }
@@ -43,12 +46,12 @@ func newNetwork() network { return network{meters: linkMeters{}, paths: map[stri
 // path is the network path to a member, to a seed while this node is in no cluster, or to a node that sends checks.
 type path struct {
 	linkhealth.Path
-	name     string         // empty for a seed that has sent no check
-	wanted   bool           // a member or a seed
-	ip       netip.AddrPort // the advertised address, resolved
-	source   netip.AddrPort // where its packets last came from
-	unlinked int            // ticks during which gossip reported it alive but there was no connection
-	timedOut bool           // the last search there got no answer
+	name     string         // name is empty for a seed that has sent no check.
+	wanted   bool           // wanted means that the path leads to a member or a seed.
+	ip       netip.AddrPort // ip is the advertised address, resolved.
+	source   netip.AddrPort // source is where the peer's packets last came from.
+	unlinked int            // unlinked counts the ticks during which gossip reported the peer alive but there was no connection.
+	timedOut bool           // timedOut means that the last search there got no answer.
 	port     portState
 	// certificateFailed means that a dial has failed for the validity of a certificate since the last connection was made.
 	certificateFailed bool
@@ -60,13 +63,13 @@ type portState int
 const (
 	portUnknown portState = iota
 	portSilent
-	portRefuses // the host is reachable, but no process listens
+	portRefuses // portRefuses means that the host is reachable, but no process listens.
 )
 
 // outgoingCheck is a check and where it goes.
 type outgoingCheck struct {
 	check  linkhealth.Check
-	source netip.AddrPort // of the receiver's packets; zero: unknown
+	source netip.AddrPort // source is where the receiver's packets come from, or zero if that is unknown.
 }
 
 // watchNetwork measures the links, checks the paths that have no working one, and logs the problems, until the node is closed. It sends
@@ -200,7 +203,7 @@ func (n *Node) sendChecks(checks []outgoingCheck) {
 
 func (n *Node) sendCheck(c linkhealth.Check, to netip.AddrPort) {
 	message := append([]byte{checkMark}, marshal(c)...)
-	_ = n.gossip.list.SendToAddress(memberlist.Address{Addr: to.String()}, message) // as if it were lost
+	_ = n.gossip.list.SendToAddress(memberlist.Address{Addr: to.String()}, message) // An error is treated like a lost packet.
 }
 
 // resolvePath returns the IP address of an advertised address, and notes it in the path. Of several it prefers source. The result

@@ -10,9 +10,9 @@ import (
 
 // LinkStatus describes the link from this node to another member, over all connections to a member of that name.
 type LinkStatus struct {
-	RoundTripMS float64 `json:"round_trip_ms"` // smoothed, as last measured
-	Loss        float64 `json:"loss"`          // fraction of this node's packets that were lost in the last 30 s, 0 to 1
-	Reconnects  uint64  `json:"reconnects"`    // connections that replaced a lost one, including after the member restarted
+	RoundTripMS float64 `json:"round_trip_ms"` // RoundTripMS is the latest smoothed round-trip time.
+	Loss        float64 `json:"loss"`          // Loss is the fraction, 0 to 1, of this node's packets that were lost in the last 30 s.
+	Reconnects  uint64  `json:"reconnects"`    // Reconnects counts the connections that replaced a lost one, also after a member's restart.
 	PacketsSent uint64  `json:"packets_sent"`
 	PacketsLost uint64  `json:"packets_lost"`
 }
@@ -23,9 +23,9 @@ type linkMeters map[string]*linkMeter
 // linkMeter measures the link to one member.
 type linkMeter struct {
 	linkhealth.Meter
-	conns      map[*wire.Conn]*connMeter // the open ones
+	conns      map[*wire.Conn]*connMeter // conns holds the open connections.
 	reconnects uint64
-	idleTicks  int // since a connection was last open
+	idleTicks  int // idleTicks counts the ticks since a connection was last open.
 }
 
 // connMeter holds the counters of one connection.
@@ -34,10 +34,10 @@ type linkMeter struct {
 // the node asks the peer how many packets have arrived, and uses quic-go's count only until the peer answers.
 type connMeter struct {
 	last     wire.ConnStats
-	askedAt  uint64 // PacketsSent at the last query
-	asking   bool   // that query has no answer yet
-	answered bool   // the peer has answered at least once
-	missing  uint64 // highest number of packets missing in any answer
+	askedAt  uint64 // askedAt is PacketsSent at the last query.
+	asking   bool   // asking means that the last query has no answer yet.
+	answered bool   // answered means that the peer has answered at least once.
+	missing  uint64 // missing is the highest number of packets missing in any answer.
 }
 
 // countEvery is the number of packets between two queries on a link without recent loss.

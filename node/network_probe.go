@@ -9,15 +9,16 @@ import (
 	"github.com/sessnode/sessnode/wire"
 )
 
-// Port probes detect members whose process was killed.
+// Port probes detect members whose process was killed. Their host answers "port unreachable" at once, so a failover need not wait as long as
+// it does for a member that is merely silent.
 const (
 	probeEvery          = 25 * time.Millisecond
-	probeResolveTimeout = time.Second // members whose names take longer are not probed
+	probeResolveTimeout = time.Second // probeResolveTimeout limits a name lookup; members whose names take longer are not probed.
 )
 
 // probes holds one socket per member, because a "port unreachable" error on the node's shared socket could close a connection to
 // another member. Only the goroutine of Node.probe uses it.
-type probes map[replica.Boot]*wire.Probe // nil: failed to open
+type probes map[replica.Boot]*wire.Probe // An entry is nil if its socket failed to open.
 
 // probe probes the ports of silent members to find out whether their process is gone, and reports closed ports to the core. It sleeps
 // until a member is silent or the members change, and runs until the node is closed; Close joins it. Simulated networks have no ports.

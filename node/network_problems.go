@@ -15,9 +15,9 @@ import (
 
 // NetworkProblem describes one kind of network fault between this node and others.
 type NetworkProblem struct {
-	Kind    string   `json:"kind"`    // one of NetworkProblemKinds
-	Peers   []string `json:"peers"`   // sorted names; the address of a seed whose name is unknown
-	Warning string   `json:"warning"` // as in Status.Warnings
+	Kind    string   `json:"kind"`    // Kind is one of NetworkProblemKinds.
+	Peers   []string `json:"peers"`   // Peers lists sorted names, or the address of a seed whose name is unknown.
+	Warning string   `json:"warning"` // Warning is the text in Status.Warnings.
 }
 
 // The values of NetworkProblem.Kind.

@@ -7,9 +7,9 @@ import (
 
 // UnsentStatus describes the packets that the node's operating system refused to send. They count as lost.
 type UnsentStatus struct {
-	Packets uint64 `json:"packets"`          // since the start
-	Error   string `json:"error"`            // the last error
-	Recent  bool   `json:"recent,omitempty"` // the last error is less than a minute old
+	Packets uint64 `json:"packets"`          // Packets counts them since the start.
+	Error   string `json:"error"`            // Error is the last error.
+	Recent  bool   `json:"recent,omitempty"` // Recent means that the last error is less than a minute old.
 }
 
 func (n *Node) unsentStatus() UnsentStatus {

@@ -37,29 +37,29 @@ var (
 
 // Node is one member of a cluster. It is safe for concurrent use.
 type Node struct {
-	// Set by New, read-only afterwards.
+	// New sets these fields, which are read-only afterwards.
 	cfg       Config
 	self      replica.Member
-	startedMS int64            // Unix time; of two incarnations with one name, the later one wins
-	bootedAt  time.Duration    // Instant.Mono at the start
-	seeds     *seeds.Directory // resolves Config.Join
+	startedMS int64            // startedMS is a Unix time. Of two incarnations with one name, the later one wins.
+	bootedAt  time.Duration    // bootedAt is Instant.Mono at the start.
+	seeds     *seeds.Directory // seeds resolves Config.Join.
 	endpoint  *wire.Endpoint
 	gossip    *gossip
 	log       *slog.Logger
 
-	redis func() RedisStatus // set by ShowRedis before Run; nil without a Redis API
+	redis func() RedisStatus // redis is set by ShowRedis before Run, and nil without a Redis API.
 
 	// Lifetime. Close joins every goroutine in tasks.
-	ctx          context.Context // done once the node is closed
+	ctx          context.Context // ctx is done once the node is closed.
 	stop         context.CancelFunc
 	tasks        sync.WaitGroup
 	closing      atomic.Bool
-	closed       chan struct{} // closed when Close has done its work
-	drainStarted chan struct{} // closed when draining begins
-	left         chan struct{} // closed after a graceful leave
+	closed       chan struct{} // closed is closed when Close has done its work.
+	drainStarted chan struct{} // drainStarted is closed when draining begins.
+	left         chan struct{} // left is closed after a graceful leave.
 
-	saveDue   chan struct{} // capacity 1; filled when the state file is out of date
-	probeDue  chan struct{} // capacity 1; filled when a member is silent, or the members changed
+	saveDue   chan struct{} // saveDue signals that the state file is out of date. Its capacity is 1.
+	probeDue  chan struct{} // probeDue signals that a member is silent or the members changed. Its capacity is 1.
 	local     localRequests
 	console   console
 	diskState diskState
@@ -74,9 +74,9 @@ type Node struct {
 	// so that heartbeats and acknowledgements from other nodes go first.
 	clientTurn sync.Mutex
 
-	mu        sync.Mutex // guards everything below, and the structs there
+	mu        sync.Mutex // mu guards everything below, and the structs there.
 	core      *failover.Core
-	effects   replica.Effects // of the current step; empty between steps
+	effects   replica.Effects // effects belongs to the current step, and is empty between steps.
 	ticker    coreTicker
 	members   membership
 	requests  requests
@@ -86,12 +86,12 @@ type Node struct {
 	telemetry telemetry
 	survey    survey
 	farewell  farewell
-	draining  bool        // never reset
-	gossiped  gossipState // last metadata given to gossip
-	admin     string      // address of the admin listener; empty without one
+	draining  bool        // draining is never reset.
+	gossiped  gossipState // gossiped is the last metadata given to gossip.
+	admin     string      // admin is the address of the admin listener, or empty without one.
 	// servesUntil is the Instant.Mono until which Serves reports no error; see noteServing.
 	servesUntil time.Duration
-	problem     error // why the node cannot be a member; see fail
+	problem     error // problem is why the node cannot be a member; see fail.
 }
 
 // New creates a node and binds its socket, so an address that is in use fails here. It also resolves the names in Config.Join, which

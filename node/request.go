@@ -11,14 +11,14 @@ import (
 
 // requests holds the client requests in flight on this node. Node.mu guards it.
 type requests struct {
-	pending       map[replica.Token]pendingRequest // Traffic.RequestsMax at most
+	pending       map[replica.Token]pendingRequest // pending has at most Traffic.RequestsMax entries.
 	lastToken     replica.Token
-	lastLockOwner uint64 // last id given to a connection that asked for a lock
+	lastLockOwner uint64 // lastLockOwner is the last id given to a connection that asked for a lock.
 	backlogs      backlogs
 	buffer        replica.Buffer // buffer holds the session of a reply until that is encoded.
 	overload      overload
-	turnWait      time.Duration // queueing delay of the current client batch; zero between batches
-	answeredIn    time.Duration // latency of the last commit whose direct reply by a backup could be timed
+	turnWait      time.Duration // turnWait is the queueing delay of the current client batch, and zero between batches.
+	answeredIn    time.Duration // answeredIn is the latency of the last commit whose direct reply by a backup could be timed.
 }
 
 // pendingRequest is a request in flight, from a connection or from this process, and where its answer goes.
@@ -30,20 +30,20 @@ type pendingRequest struct {
 	repeatable *replica.Request
 	resumed    bool // resumed means that the request comes from the backlog of conn.
 
-	local     *localCall      // set if conn is nil
-	localOnly bool            // not to be forwarded: refused unless this node is primary
+	local     *localCall      // local is set if conn is nil.
+	localOnly bool            // localOnly means that the request is served only if this node is primary, and never forwarded.
 	into      *replica.Buffer // into may receive the session of a load that is answered at once.
 
 	kind          kind
-	requestID     replica.RequestID // zero unless requests are traced
+	requestID     replica.RequestID // requestID is zero unless requests are traced.
 	slot          uint32
-	startedAt     time.Duration // Instant.Mono when the core took it
-	waited        time.Duration // queueing delay before startedAt
-	mayWait       bool          // for a lock or for memory: its latency says nothing about this node's load
-	listens       bool          // it waits for a notice: its latency is not recorded
-	forwardedTo   replica.Boot  // the primary; zero: this node's core has it
-	sentTo        replica.Boot  // forwardedTo, or the member that relays it
-	forwardExpiry time.Duration // Instant.Mono; forwarded requests fail then
+	startedAt     time.Duration // startedAt is Instant.Mono when the core took the request.
+	waited        time.Duration // waited is the queueing delay before startedAt.
+	mayWait       bool          // mayWait means that the request may wait for a lock or memory, so its latency does not show load.
+	listens       bool          // listens means that the request waits for a notice, so its latency is not recorded.
+	forwardedTo   replica.Boot  // forwardedTo is the primary, or zero if this node's core has the request.
+	sentTo        replica.Boot  // sentTo is forwardedTo, or the member that relays the request.
+	forwardExpiry time.Duration // forwardExpiry is the Instant.Mono at which a forwarded request fails.
 }
 
 const (

@@ -5,6 +5,9 @@ import (
 	"github.com/sessnode/sessnode/wire"
 )
 
+// A commit normally travels from the requester to the primary, on to the backup, and back the same way. If the backup is connected to the
+// requester, it can reply directly, which saves one of those four hops.
+
 // connToRequester returns the connection to a requester (a client or another node), or nil.
 func (n *Node) connToRequester(requester uint64) *wire.Conn {
 	if c := n.peers.conns.to(replica.Boot(requester)); c != nil {

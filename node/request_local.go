@@ -12,10 +12,10 @@ import (
 
 // localRequests serves the requests of this process. Each field is safe for concurrent use.
 type localRequests struct {
-	cache   *cache.Cache  // sessions fetched from other nodes
-	lastSeq atomic.Uint64 // of the request ids given out here
-	loads   sync.Pool     // of *ownLoad
-	calls   sync.Pool     // of *localCall to which no result is still to come
+	cache   *cache.Cache  // cache holds sessions fetched from other nodes.
+	lastSeq atomic.Uint64 // lastSeq is the sequence number of the last request id given out here.
+	loads   sync.Pool     // loads holds *ownLoad values.
+	calls   sync.Pool     // calls holds *localCall values to which no result is still to come.
 }
 
 // Load reads a session; it implements client.Store. If this node is the slot's primary, no network is involved. While the slot has no

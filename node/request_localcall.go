@@ -25,7 +25,7 @@ func setDeadline(now replica.Instant, m *replica.Request, ahead time.Duration) {
 	}
 }
 
-// deadlineOf points to a request's deadline. optional: the request may go without one.
+// deadlineOf points to a request's deadline. optional means that the request may go without one.
 func deadlineOf(m *replica.Request) (deadline *int64, optional bool) {
 	switch {
 	case m.Commit != nil:
@@ -52,23 +52,23 @@ const (
 type callPath int
 
 const (
-	answeredAtOnce    callPath = iota // the core has no reference to the request
-	answeredLater                     // the core may still refer to it
-	answeredElsewhere                 // likewise, and it was forwarded
-	notAsked                          // local-only, and another node is primary
+	answeredAtOnce    callPath = iota // answeredAtOnce means that the core has no reference to the request.
+	answeredLater                     // answeredLater means that the core may still refer to the request.
+	answeredElsewhere                 // answeredElsewhere is like answeredLater, for a request that was forwarded.
+	notAsked                          // notAsked means that the request is local-only and another node is primary.
 )
 
 // localCall is what a local request waits on. It is reused.
 type localCall struct {
-	answered chan struct{} // capacity 1: result is set
-	timer    *time.Timer   // stopped between uses
+	answered chan struct{} // answered signals that result is set. Its capacity is 1.
+	timer    *time.Timer   // timer is stopped between uses.
 
-	// Guarded by Node.mu until there is a result.
+	// Node.mu guards these fields until there is a result.
 	result    replica.Result
 	forwarded bool
-	trying    bool // try has not returned: a result needs no signal
+	trying    bool // trying means that try has not returned, so a result needs no signal.
 
-	hasDeadline bool // setDeadline was called
+	hasDeadline bool // hasDeadline means that setDeadline was called.
 }
 
 func newLocalCall() *localCall {
@@ -150,7 +150,7 @@ func (n *Node) try(w *localCall, m *replica.Request, localOnly bool, into *repli
 func (n *Node) await(ctx context.Context, w *localCall, m *replica.Request, r *replica.Result) (answered bool, err error) {
 	noWait := !replica.Waits(ctx)
 	limit, late, lateErr := localTimeout, replica.Result{}, context.DeadlineExceeded
-	if noWait && m.Lock == nil { // a lock request may wait its turn
+	if noWait && m.Lock == nil { // A lock request may wait in the lock's queue.
 		limit, late, lateErr = noWaitTimeout, replica.Result{Status: replica.StatusUnavailable, Unsure: true}, replica.ErrUnavailable
 	}
 	w.timer.Reset(limit)

@@ -7,27 +7,28 @@ import (
 	"github.com/sessnode/sessnode/wire"
 )
 
-// Load shedding.
+// A node that accepts more requests than it can serve makes all of them late, and their retries add to the load. So it sheds a share of the
+// requests, and adjusts that share once in each interval.
 const (
 	overloadInterval = 100 * time.Millisecond
-	slowTurn         = 20 * time.Millisecond  // queueing delay of a client's batch
-	slowIntervalsMin = 3                      // in a row before any request is refused
-	refusedShareUp   = 0.1                    // per interval that was mostly slow
-	refusedShareDown = 0.05                   // per other interval
-	refusedShareMax  = 0.95                   // the remaining requests show when the overload ends
-	retryAfterMin    = 100 * time.Millisecond // grows up to tenfold with the share that is shed
-	clientBatchMax   = 64                     // requests in one turn; other nodes' messages go between turns
+	slowTurn         = 20 * time.Millisecond  // slowTurn is the queueing delay above which a client's batch counts as slow.
+	slowIntervalsMin = 3                      // slowIntervalsMin is how many slow intervals in a row start the shedding.
+	refusedShareUp   = 0.1                    // refusedShareUp is added for each interval that was mostly slow.
+	refusedShareDown = 0.05                   // refusedShareDown is subtracted for any other interval.
+	refusedShareMax  = 0.95                   // refusedShareMax leaves some requests, which show when the overload ends.
+	retryAfterMin    = 100 * time.Millisecond // retryAfterMin grows up to tenfold with the share that is shed.
+	clientBatchMax   = 64                     // clientBatchMax limits the requests in a batch; nodes' messages go between batches.
 )
 
 // overload decides which requests to shed when the node or its backups cannot keep up. It starts when most requests were slow for
 // several consecutive intervals, which indicates a standing queue. A failover or a burst slows fewer.
 type overload struct {
-	turnWaits, commitTimes balance       // waits of client batches; times to replicate commits
-	updatedAt              time.Duration // Instant.Mono
-	slowIntervals          int           // in a row, in which most of either were slow
-	slowCommits            bool          // in the last of these, commits were slow and turns were not
-	refusedShare           float64       // Invariant: 0 <= refusedShare <= refusedShareMax
-	refusalDebt            float64       // refusals due; refuses a request at 1. Invariant: 0 <= refusalDebt < 1
+	turnWaits, commitTimes balance       // turnWaits and commitTimes rate the queueing of batches and the replication of commits.
+	updatedAt              time.Duration // updatedAt is an Instant.Mono.
+	slowIntervals          int           // slowIntervals counts the intervals in a row in which either balance was positive.
+	slowCommits            bool          // slowCommits means that only commits were slow in the last such interval.
+	refusedShare           float64       // refusedShare is between 0 and refusedShareMax.
+	refusalDebt            float64       // refusalDebt accumulates refusedShare. Each time it reaches 1, a request is refused.
 }
 
 // balance is the number of slow events minus the number of fast ones.
@@ -41,7 +42,7 @@ func (b *balance) add(slow bool) {
 	}
 }
 
-// observeTurn records how long a client's batch waited for its turn.
+// observeTurn records how long a client's batch waited in the queue.
 func (o *overload) observeTurn(d time.Duration) { o.turnWaits.add(d > slowTurn) }
 
 // observeCommit records how long a commit waited for its backups, excluding the round trip, which shedding cannot shorten. The

@@ -7,39 +7,39 @@ type Status struct {
 	Node    string `json:"node"`
 	Boot    string `json:"boot"`
 	Address string `json:"address"`
-	Cluster string `json:"cluster"` // cluster id; empty until the node is in a cluster
+	Cluster string `json:"cluster"` // Cluster is the cluster id, or empty until the node is in a cluster.
 	Ready   bool   `json:"ready"`
-	Reason  string `json:"reason,omitempty"` // why it is not ready
-	Admin   string `json:"admin,omitempty"`  // address of its admin listener; empty: none
-	Version string `json:"version"`          // sessnode version
+	Reason  string `json:"reason,omitempty"` // Reason says why the node is not ready.
+	Admin   string `json:"admin,omitempty"`  // Admin is the address of the admin listener, or empty without one.
+	Version string `json:"version"`          // Version is the sessnode version.
 
-	Clock time.Time `json:"clock"` // the node's wall clock
+	Clock time.Time `json:"clock"` // Clock is the node's wall clock.
 	// ClockAheadMS is how far Clock is ahead of the time that most members agree on or, without a majority, of the clock that differs
 	// most. It is negative if Clock is behind.
 	ClockAheadMS int64 `json:"clock_ahead_ms"`
 	// ClockState is ClockOff, ClocksDiffer, or empty if the clock is right.
 	ClockState string `json:"clock_state,omitempty"`
 
-	Members []MemberStatus  `json:"members"` // sorted by name, including this node
-	Missing []MissingStatus `json:"missing"` // sorted by name; never nil
+	Members []MemberStatus  `json:"members"` // Members is sorted by name, and includes this node.
+	Missing []MissingStatus `json:"missing"` // Missing is sorted by name, and never nil.
 	Slots   SlotStatus      `json:"slots"`
 	Held    HeldStatus      `json:"held"`
 
-	Applications ApplicationsStatus `json:"applications,omitzero"` // absent in release 063ccd0
-	Redis        RedisStatus        `json:"redis,omitzero"`        // absent without a Redis API
+	Applications ApplicationsStatus `json:"applications,omitzero"` // Applications is absent in release 063ccd0.
+	Redis        RedisStatus        `json:"redis,omitzero"`        // Redis is absent without a Redis API.
 
-	Network []NetworkProblem `json:"network_problems"` // at most one of each kind; never nil
+	Network []NetworkProblem `json:"network_problems"` // Network has at most one problem of each kind, and is never nil.
 
-	Draining bool           `json:"draining"` // it is handing over its slots, then leaves
+	Draining bool           `json:"draining"` // Draining means that the node is handing over its slots in order to leave.
 	Progress ProgressStatus `json:"progress"`
 
-	Backups    int          `json:"backups"`               // copies of each session besides the primary, as configured
-	Split      string       `json:"split"`                 // see Config.Split
-	MinMembers int          `json:"min_members,omitempty"` // live members required to accept commits
-	Guard      *GuardStatus `json:"guard,omitempty"`       // absent unless Split is SplitGuard
+	Backups    int          `json:"backups"`               // Backups is the configured number of copies besides the primary.
+	Split      string       `json:"split"`                 // Split is Config.Split.
+	MinMembers int          `json:"min_members,omitempty"` // MinMembers is how many live members are required to accept commits.
+	Guard      *GuardStatus `json:"guard,omitempty"`       // Guard is nil unless Split is SplitGuard.
 	Memory     MemoryStatus `json:"memory"`
-	Store      *StoreStatus `json:"store,omitempty"` // absent: sessions live in memory only
-	Conflicts  uint64       `json:"conflicts"`       // acknowledged writes dropped in merges since the node started
+	Store      *StoreStatus `json:"store,omitempty"` // Store is nil if sessions live in memory only.
+	Conflicts  uint64       `json:"conflicts"`       // Conflicts counts the acknowledged writes dropped in merges since the node started.
 
 	Unsent UnsentStatus `json:"unsent,omitzero"`
 
@@ -48,7 +48,7 @@ type Status struct {
 	// Certificates is empty unless the node uses the operator's own.
 	Certificates []CertificateStatus `json:"certificates,omitempty"`
 
-	Groups []GroupStatus `json:"groups,omitempty"` // consumer groups, sorted by application and name
+	Groups []GroupStatus `json:"groups,omitempty"` // Groups lists the consumer groups, sorted by application and name.
 
 	// Warnings lists problems that need an operator, each with its remedy. It is never nil.
 	Warnings []string `json:"warnings"`
@@ -59,7 +59,7 @@ type Status struct {
 // MemoryStatus is the memory used by sessions on this node, see Config.MemoryBytes.
 type MemoryStatus struct {
 	UsedBytes  int `json:"used_bytes"`
-	LimitBytes int `json:"limit_bytes,omitempty"` // 0: none
+	LimitBytes int `json:"limit_bytes,omitempty"` // LimitBytes is 0 if there is no limit.
 }
 
 // MemberStatus describes one member that this node considers alive.
@@ -68,42 +68,42 @@ type MemberStatus struct {
 	Boot      string `json:"boot"`
 	Address   string `json:"address"`
 	Zone      string `json:"zone,omitempty"`
-	Version   string `json:"version,omitempty"`   // sessnode version; empty if the member is too old to report it
-	Primary   int    `json:"primary"`             // slots for which it is the current primary
-	Backup    int    `json:"backup"`              // slots for which it is a current backup
-	Connected bool   `json:"connected"`           // to this node; true for itself
-	Draining  bool   `json:"draining"`            // it is handing over its slots, then leaves
-	ClockOff  bool   `json:"clock_off,omitempty"` // its clock is skewed, so it is primary for no slot
-	Differs   string `json:"differs,omitempty"`   // settings that differ from this node's, separated by commas
+	Version   string `json:"version,omitempty"`   // Version is the sessnode version, or empty if the member is too old to report it.
+	Primary   int    `json:"primary"`             // Primary counts the slots for which it is the current primary.
+	Backup    int    `json:"backup"`              // Backup counts the slots for which it is a current backup.
+	Connected bool   `json:"connected"`           // Connected means that the member is connected to this node, or is this node.
+	Draining  bool   `json:"draining"`            // Draining means that it is handing over its slots in order to leave.
+	ClockOff  bool   `json:"clock_off,omitempty"` // ClockOff means that its clock is skewed, so it is primary for no slot.
+	Differs   string `json:"differs,omitempty"`   // Differs lists the settings that differ from this node's, separated by commas.
 
-	Link *LinkStatus `json:"link,omitempty"` // absent for this node, and before the first connection
+	Link *LinkStatus `json:"link,omitempty"` // Link is nil for this node, and before the first connection.
 }
 
 // The non-empty values of Status.ClockState.
 const (
-	ClockOff     = "off"    // most members agree on another time; the node is primary for no slot until its clock is corrected
-	ClocksDiffer = "differ" // clocks differ, but with fewer than three or no majority it is unknown which is wrong
+	ClockOff     = "off"    // ClockOff means that most members agree on another time. The node is primary for no slot until that is fixed.
+	ClocksDiffer = "differ" // ClocksDiffer means that clocks differ, but without a majority among three or more nobody can tell which is wrong.
 )
 
 // MissingStatus describes a member that is unreachable and did not leave gracefully. This node keeps searching for it.
 type MissingStatus struct {
 	Name    string    `json:"name"`
 	Address string    `json:"address"`
-	Since   time.Time `json:"since,omitzero"` // last seen; zero: unknown
+	Since   time.Time `json:"since,omitzero"` // Since is when the member was last seen, or zero if that is unknown.
 }
 
 // ProgressStatus describes the node's remaining re-replication and rebalancing work; see failover.Progress.
 type ProgressStatus struct {
-	Restoring int `json:"restoring"` // slots being re-replicated
-	Moving    int `json:"moving"`    // slots being rebalanced
-	Left      int `json:"left"`      // slots still to re-replicate or rebalance, including those in flight
+	Restoring int `json:"restoring"` // Restoring counts the slots being re-replicated.
+	Moving    int `json:"moving"`    // Moving counts the slots being rebalanced.
+	Left      int `json:"left"`      // Left counts the slots still to re-replicate or rebalance, including those in flight.
 	LeftBytes int `json:"left_bytes"`
 	// LeastSeconds is the minimum time that the transfers in flight need at the bandwidth limit.
 	LeastSeconds float64 `json:"least_seconds"`
-	SentBytes    uint64  `json:"sent_bytes"`        // since the start
-	Waiting      string  `json:"waiting,omitempty"` // why no further slot moves now
-	Pauses       int     `json:"pauses"`            // hand-offs measured by the percentiles below
-	PauseP50MS   float64 `json:"pause_p50_ms"`      // time without a serving primary during a hand-off
+	SentBytes    uint64  `json:"sent_bytes"`        // SentBytes is the total since the start.
+	Waiting      string  `json:"waiting,omitempty"` // Waiting says why no further slot moves now.
+	Pauses       int     `json:"pauses"`            // Pauses counts the hand-offs measured by the percentiles below.
+	PauseP50MS   float64 `json:"pause_p50_ms"`      // PauseP50MS is the median time without a serving primary during a hand-off.
 	PauseP99MS   float64 `json:"pause_p99_ms"`
 }
 
@@ -113,18 +113,18 @@ type SlotStatus struct {
 	Unclaimed int `json:"unclaimed"`
 	// Short counts slots that lack a backup although there are enough members for one. Draining members do not count.
 	Short   int `json:"short"`
-	Dead    int `json:"dead"`    // whose primary is not alive
-	Sole    int `json:"sole"`    // with a single living copy
-	Reduced int `json:"reduced"` // with fewer backups than configured
-	Home    int `json:"home"`    // on their preferred replicas
+	Dead    int `json:"dead"`    // Dead counts the slots whose primary is not alive.
+	Sole    int `json:"sole"`    // Sole counts the slots with a single living copy.
+	Reduced int `json:"reduced"` // Reduced counts the slots with fewer backups than configured.
+	Home    int `json:"home"`    // Home counts the slots on their preferred replicas.
 }
 
 // HeldStatus counts the slots and sessions on this node.
 type HeldStatus struct {
-	Primary  int `json:"primary"` // slots, by role
+	Primary  int `json:"primary"` // Primary and the next three fields count slots by this node's role.
 	Backup   int `json:"backup"`
 	Learner  int `json:"learner"`
 	Holder   int `json:"holder"`
-	Sessions int `json:"sessions"` // live ones, in all slots held
-	Bytes    int `json:"bytes"`    // of their attributes
+	Sessions int `json:"sessions"` // Sessions counts the live sessions in all slots held.
+	Bytes    int `json:"bytes"`    // Bytes is the size of their attributes.
 }

@@ -12,10 +12,10 @@ import (
 
 // ApplicationsStatus counts the sessions in the slots of which one node is primary, so the sum over all members has each session once.
 type ApplicationsStatus struct {
-	SlotBits      []byte        `json:"slot_bits"`                // bit i%8 of byte i/8 is set if slot i was counted
-	Sessions      []AppSessions `json:"sessions"`                 // of at most 100 applications, largest first; never nil
-	OtherSessions int           `json:"other_sessions,omitempty"` // of the applications that are not listed
-	Quotas        []QuotaStatus `json:"quotas,omitempty"`         // sorted by application
+	SlotBits      []byte        `json:"slot_bits"`                // SlotBits has bit i%8 of byte i/8 set if slot i was counted.
+	Sessions      []AppSessions `json:"sessions"`                 // Sessions lists at most 100 applications, largest first. It is never nil.
+	OtherSessions int           `json:"other_sessions,omitempty"` // OtherSessions counts the sessions of unlisted applications.
+	Quotas        []QuotaStatus `json:"quotas,omitempty"`         // Quotas is sorted by application.
 }
 
 // AppSessions is the number of an application's live sessions. Every key of the Redis API counts as one.
@@ -26,8 +26,8 @@ type AppSessions struct {
 
 // QuotaStatus is the use of one node's share of a quota; see Config.Quotas.
 type QuotaStatus struct {
-	App  string  `json:"app"`  // as in Config.Quotas
-	Used float64 `json:"used"` // fraction of the sessions or the bytes, whichever is higher; at 1, growth is refused
+	App  string  `json:"app"`  // App is the name in Config.Quotas.
+	Used float64 `json:"used"` // Used is the fraction of the sessions or the bytes, whichever is higher; at 1, growth is refused.
 }
 
 const (
@@ -59,7 +59,7 @@ func (n *Node) applications() ApplicationsStatus {
 			}
 		}
 		n.mu.Unlock()
-		runtime.Gosched() // lets a request that was woken take the mutex before the next turn
+		runtime.Gosched() // Let a request that was woken take the mutex before this loop does again.
 		for _, c := range counts {
 			if _, known := tally[c.App]; known || len(tally) < appsTalliedMax {
 				tally[c.App] += c.Sessions

@@ -18,7 +18,7 @@ func (n *Node) Status() Status {
 	return n.status(parts)
 }
 
-// statusParts are the parts of a Status that are collected without Node.mu, or in several short turns with it.
+// statusParts are the parts of a Status that are collected without Node.mu, or by taking it briefly several times.
 type statusParts struct {
 	warnings     []string
 	backlogs     []replica.GroupBacklog

@@ -18,7 +18,7 @@ const conflictsMax = 1000
 type Conflicts struct {
 	Node  string           `json:"node"`
 	Total uint64           `json:"total"`
-	Kept  []ConflictStatus `json:"kept"` // oldest first, 1,000 at most; never nil
+	Kept  []ConflictStatus `json:"kept"` // Kept lists at most 1,000 conflicts, oldest first. It is never nil.
 }
 
 // ConflictStatus describes one acknowledged write that a merge dropped.
@@ -26,20 +26,20 @@ type ConflictStatus struct {
 	Found       time.Time `json:"found"`
 	Slot        uint32    `json:"slot"`
 	App         string    `json:"app"`
-	Session     string    `json:"session"`             // shortened session id
-	Name        string    `json:"name,omitempty"`      // of a Redis key: the part that tells it from others, which Session may lack
-	Attribute   string    `json:"attribute,omitempty"` // ids in it are shortened; empty: the whole session, or its settings
-	Lost        string    `json:"lost"`                // HLC timestamp of the dropped write
+	Session     string    `json:"session"`             // Session is the shortened session id.
+	Name        string    `json:"name,omitempty"`      // Name is the distinctive part of a Redis key, which Session may lack.
+	Attribute   string    `json:"attribute,omitempty"` // Attribute has its ids shortened. It is empty for a whole session or its settings.
+	Lost        string    `json:"lost"`                // Lost is the HLC timestamp of the dropped write.
 	LostWritten time.Time `json:"lost_written"`
-	Kept        string    `json:"kept"` // HLC timestamp of the winning write
+	Kept        string    `json:"kept"` // Kept is the HLC timestamp of the winning write.
 	KeptWritten time.Time `json:"kept_written"`
 	Why         string    `json:"why"`
 }
 
 // conflicts is the data behind Conflicts. Node.mu guards it.
 type conflicts struct {
-	kept  []replica.Conflict // oldest first. Invariant: no lost write twice.
-	lost  map[lostWrite]bool // the writes of kept
+	kept  []replica.Conflict // kept is ordered oldest first, and has no lost write twice.
+	lost  map[lostWrite]bool // lost indexes the writes of kept.
 	total uint64
 }
 

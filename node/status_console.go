@@ -14,18 +14,18 @@ const consoleAgeMax = 500 * time.Millisecond
 
 // console caches what Console returned last.
 type console struct {
-	mu    sync.Mutex // guards the rest; locked before Node.mu
+	mu    sync.Mutex // mu guards the rest. It is locked before Node.mu.
 	shown map[string]json.RawMessage
-	at    time.Duration // Instant.Mono of shown
+	at    time.Duration // at is the Instant.Mono at which shown was collected.
 }
 
 // Layout shows the current and the preferred replicas of each slot, for the console. Members are given as indexes into Names.
 type Layout struct {
 	Names   []string `json:"names"`
-	Primary []int    `json:"primary"` // by slot; -1: none
-	Backups [][]int  `json:"backups"` // by slot
-	Home    [][]int  `json:"home"`    // preferred replicas by slot, primary first
-	State   []int    `json:"state"`   // by slot; index into States
+	Primary []int    `json:"primary"` // Primary has each slot's primary, or -1 for none.
+	Backups [][]int  `json:"backups"` // Backups has each slot's backups.
+	Home    [][]int  `json:"home"`    // Home has each slot's preferred replicas, primary first.
+	State   []int    `json:"state"`   // State has each slot's index into States.
 	States  []string `json:"states"`
 }
 

@@ -40,13 +40,13 @@ const copiesMax = 3
 
 // counters counts requests and their outcomes. Node.mu guards it.
 type counters struct {
-	results        [kindCount][statusesMax]uint64 // of requests answered by this node's core, or refused
-	durations      [kindCount]durations           // of requests answered by the core
-	copies         [copiesMax + 1]uint64          // of successful commits and destroys
-	forwarded      uint64                         // requests that another node answered
-	primarySilence durations                      // of the former primary, at each promotion here
-	emptiedAtMS    int64                          // Unix time; see Metrics.Emptied
-	coldReads      durations                      // of sessions that were only on disk
+	results        [kindCount][statusesMax]uint64 // results counts the requests that this node's core answered, or that were refused.
+	durations      [kindCount]durations           // durations has the latencies of requests answered by the core.
+	copies         [copiesMax + 1]uint64          // copies counts successful commits and destroys by their number of copies.
+	forwarded      uint64                         // forwarded counts the requests that another node answered.
+	primarySilence durations                      // primarySilence records how long the former primary was silent before each promotion here.
+	emptiedAtMS    int64                          // emptiedAtMS is Metrics.Emptied as a Unix time.
+	coldReads      durations                      // coldReads has the read times of sessions that were only on disk.
 }
 
 // answered counts one request.

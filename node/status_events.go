@@ -12,13 +12,13 @@ import (
 
 // Happening is an entry in the console's event list: an event on this node, or one that it has learned of.
 type Happening struct {
-	ID     uint64    `json:"id"`     // stays the same when repeats are merged into the entry
-	Number uint64    `json:"number"` // ascending; updated with each repeat
-	At     time.Time `json:"at"`     // time of the last repeat
-	What   string    `json:"what"`   // the event's name in the log
-	Count  int       `json:"count"`  // slots, members or sessions affected
+	ID     uint64    `json:"id"`     // ID stays the same when repeats are merged into the entry.
+	Number uint64    `json:"number"` // Number ascends, and is updated with each repeat.
+	At     time.Time `json:"at"`     // At is the time of the last repeat.
+	What   string    `json:"what"`   // What is the event's name in the log.
+	Count  int       `json:"count"`  // Count is the number of slots, members or sessions affected.
 	Peer   string    `json:"peer,omitempty"`
-	Grave  bool      `json:"grave,omitempty"` // needs an operator's attention
+	Grave  bool      `json:"grave,omitempty"` // Grave means that the event needs an operator's attention.
 }
 
 // Events that do not come from the core.
@@ -26,7 +26,7 @@ const (
 	eventMemberUp   = "member up"
 	eventMemberDown = "member down"
 	eventMemberLeft = "member left"
-	eventTakeover   = "slot taken over" // by Peer, from another member
+	eventTakeover   = "slot taken over" // eventTakeover means that Peer took a slot from another member.
 	eventConflict   = "acknowledged write given up in a merge"
 )
 
@@ -50,7 +50,7 @@ var ErrWatchers = errors.New("too many event subscribers on this node: close ano
 
 // eventLog keeps the latest events for the console. Node.mu guards it.
 type eventLog struct {
-	kept   []Happening // ordered by Number
+	kept   []Happening // kept is ordered by Number.
 	number uint64
 	wakers map[chan struct{}]bool
 }

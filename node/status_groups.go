@@ -12,9 +12,9 @@ import (
 type GroupStatus struct {
 	App        string  `json:"app"`
 	Group      string  `json:"group"`
-	Events     int     `json:"events"`      // not acknowledged yet
-	Bytes      int     `json:"bytes"`       // that one copy of them takes in memory
-	AgeSeconds float64 `json:"age_seconds"` // of the oldest; 0 without events
+	Events     int     `json:"events"`      // Events counts the events that are not acknowledged yet.
+	Bytes      int     `json:"bytes"`       // Bytes is the memory that one copy of them takes.
+	AgeSeconds float64 `json:"age_seconds"` // AgeSeconds is the age of the oldest event, or 0 without events.
 	// Dropped counts the events for which the backlog had no room or time, and ContentsDropped those that were queued without their
 	// contents. Both begin at 0 when the node starts.
 	Dropped         uint64 `json:"dropped"`
@@ -40,7 +40,7 @@ type groupName struct{ app, group string }
 
 // dropWatch follows the counters of dropped events. Node.mu guards it.
 type dropWatch struct {
-	due     time.Duration // Instant.Mono of the next check
+	due     time.Duration // due is the Instant.Mono of the next check.
 	byGroup map[groupName]groupDrops
 }
 
@@ -50,7 +50,7 @@ type groupDrops struct{ events, contents dropCounter }
 type dropCounter struct {
 	seen, logged uint64
 	warnUntil    time.Duration
-	quietUntil   time.Duration // of the log
+	quietUntil   time.Duration // quietUntil is the time before which no further drops are logged.
 }
 
 // update takes the counter's value, and returns the number of drops that are due to be logged.

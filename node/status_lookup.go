@@ -13,17 +13,17 @@ const lookupShownMax = 100
 
 // userLookup is the answer of ConsoleLookup. Times are relative, because the browser's clock may be off.
 type userLookup struct {
-	Sessions []foundSession `json:"sessions"` // newest first
+	Sessions []foundSession `json:"sessions"` // Sessions is ordered newest first.
 	Total    int            `json:"total"`
-	Warning  string         `json:"warning,omitempty"` // why the user may have others
+	Warning  string         `json:"warning,omitempty"` // Warning says why the user may have other sessions.
 }
 
 type foundSession struct {
 	App           string  `json:"app"`
-	Session       string  `json:"session"` // see directory.Name
+	Session       string  `json:"session"` // Session is the result of directory.Name.
 	AgeSeconds    float64 `json:"age_seconds"`
 	UnusedSeconds float64 `json:"unused_seconds"`
-	LeftSeconds   float64 `json:"left_seconds"` // at most
+	LeftSeconds   float64 `json:"left_seconds"` // LeftSeconds is an upper bound.
 }
 
 // ConsoleLookup returns a user's sessions in all applications, as JSON for the web console. It has neither contents nor full IDs, and

@@ -12,27 +12,27 @@ import (
 type Metrics struct {
 	Status Status
 
-	Requests []RequestMetrics // one for each kind, always in the same order
+	Requests []RequestMetrics // Requests has one entry for each kind, always in the same order.
 	// Copies counts successful commits by how many nodes held them at the time of the reply: Copies[2] counts those on two nodes.
 	Copies   []uint64
-	PassedOn uint64 // requests forwarded to the slot's primary
-	InFlight int    // requests without an answer yet, forwarded ones included
-	Clients  int    // clients subscribed to the layout
+	PassedOn uint64 // PassedOn counts the requests forwarded to the slot's primary.
+	InFlight int    // InFlight counts the requests without an answer yet, forwarded ones included.
+	Clients  int    // Clients counts the clients subscribed to the layout.
 
-	Serving      int // slots of which this node is primary with a valid lease
+	Serving      int // Serving counts the slots of which this node is primary with a valid lease.
 	Backlog      replica.Backlog
 	LocksHeld    int
-	LocksWaiting int // requests waiting for a lock
+	LocksWaiting int // LocksWaiting counts the requests waiting for a lock.
 
 	// Promotions records, for each slot that this node took over, how long the old primary had been silent.
 	Promotions Histogram
 	// ColdReads records how long requests waited for sessions that were only on disk.
 	ColdReads Histogram
-	// Event counts for this node's slots.
+	// These fields count the events of this node's slots.
 	Evicted, Restored, HandedOver, Fenced, Lost, Revived uint64
-	Repaired                                             uint64 // divergent replicas repaired
-	Differed                                             uint64 // replicas on this node found to diverge
-	Expired                                              uint64 // sessions
+	Repaired                                             uint64 // Repaired counts the divergent replicas that were repaired.
+	Differed                                             uint64 // Differed counts the replicas on this node that were found to diverge.
+	Expired                                              uint64 // Expired counts the sessions that expired.
 
 	// Pauses counts the process stalls that were long enough to make the node drop its leases. Paused is a lower bound on their total
 	// duration.
@@ -46,9 +46,9 @@ type Metrics struct {
 
 // RequestMetrics counts the requests of one kind that this node answered as primary, or rejected.
 type RequestMetrics struct {
-	Kind    string            // load, commit, destroy, lock or list
-	Results map[string]uint64 // by name, see ResultNames; "ok" is always present
-	Took    Histogram         // from arrival to answer, without requests refused on arrival
+	Kind    string            // Kind is load, commit, destroy, lock or list.
+	Results map[string]uint64 // Results counts by the names in ResultNames; "ok" is always present.
+	Took    Histogram         // Took is the time from arrival to answer, without requests refused on arrival.
 }
 
 // Histogram counts durations.

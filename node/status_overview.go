@@ -13,16 +13,16 @@ import (
 type memberReport struct {
 	name   string
 	state  memberState
-	status *Status // nil unless the state is memberAnswered
+	status *Status // status is nil unless the state is memberAnswered.
 }
 
 type memberState string
 
 const (
 	memberAnswered memberState = "answered"
-	memberAwaited  memberState = "awaited" // asked only just now
-	memberSilent   memberState = "silent"  // alive for gossip, but not connected or without a recent answer
-	memberMissing  memberState = "missing" // see MissingStatus
+	memberAwaited  memberState = "awaited" // memberAwaited means that the member was asked only just now.
+	memberSilent   memberState = "silent"  // memberSilent means that the member is alive for gossip, but unconnected or not answering.
+	memberMissing  memberState = "missing" // memberMissing means that the member has a MissingStatus.
 )
 
 // problemsListedMax bounds the problems in an overview.
@@ -30,19 +30,19 @@ const problemsListedMax = 50
 
 // overview summarizes all members. Its JSON form is the part "cluster" of the console.
 type overview struct {
-	Members      []memberOverview `json:"members"` // sorted by name
+	Members      []memberOverview `json:"members"` // Members is sorted by name.
 	Problems     []problem        `json:"problems"`
-	MoreProblems int              `json:"more_problems,omitempty"` // warnings of members that are not listed
+	MoreProblems int              `json:"more_problems,omitempty"` // MoreProblems counts the warnings that are not listed.
 
 	// Sessions and Groups add up the primary slots of the members that have answered and are not Older. They are exact if
 	// CountedSlots equals Slots and none Overlaps, which a slot can while it changes its primary.
 	Sessions      int           `json:"sessions"`
-	Applications  []appOverview `json:"applications"`             // largest first
-	OtherSessions int           `json:"other_sessions,omitempty"` // of applications that are not listed
+	Applications  []appOverview `json:"applications"`             // Applications is ordered largest first.
+	OtherSessions int           `json:"other_sessions,omitempty"` // OtherSessions counts the sessions of unlisted applications.
 	Groups        []GroupStatus `json:"groups"`
 	CountedSlots  int           `json:"counted_slots"`
 	Slots         int           `json:"slots"`
-	Overlaps      bool          `json:"overlaps,omitempty"` // two members have counted the same slot
+	Overlaps      bool          `json:"overlaps,omitempty"` // Overlaps means that two members have counted the same slot.
 }
 
 // problem is a warning, and the members that report it or that it is about.
@@ -55,7 +55,7 @@ type appOverview struct {
 	AppSessions
 	// IsAtLeast means that a member may have more of its sessions among those that it does not list.
 	IsAtLeast bool     `json:"at_least,omitempty"`
-	QuotaUsed *float64 `json:"quota_used,omitempty"` // on the member whose share is fullest
+	QuotaUsed *float64 `json:"quota_used,omitempty"` // QuotaUsed is taken from the member whose share is fullest.
 }
 
 // memberOverview has only a name and a state unless the member has answered.
@@ -74,9 +74,9 @@ type memberOverview struct {
 
 // linksOverview summarizes a member's links to the others, because all links of all members would be too many.
 type linksOverview struct {
-	Faulty      []string `json:"faulty"`        // peers that are not connected or have a network problem
-	RoundTripMS float64  `json:"round_trip_ms"` // the longest
-	Loss        float64  `json:"loss"`          // the highest
+	Faulty      []string `json:"faulty"`        // Faulty lists the peers that are not connected or have a network problem.
+	RoundTripMS float64  `json:"round_trip_ms"` // RoundTripMS is the longest of all links.
+	Loss        float64  `json:"loss"`          // Loss is the highest of all links.
 }
 
 // overviewOf summarizes the reports of all members. The first is this node's.
@@ -151,7 +151,7 @@ func (o *overview) addGroup(part GroupStatus) {
 
 func (o *overview) addApplications(members []*ApplicationsStatus) {
 	tally, quotaUsed := map[string]int{}, map[string]float64{}
-	cutLists, inCutLists := 0, map[string]int{} // of the members that do not list all applications
+	cutLists, inCutLists := 0, map[string]int{} // These count the members that do not list all applications.
 	for _, m := range members {
 		o.OtherSessions += m.OtherSessions
 		cutLists += oneIf(m.OtherSessions > 0)

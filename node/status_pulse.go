@@ -8,11 +8,11 @@ import (
 
 // PulseStatus counts a node's requests since it started. Subtract two samples to get a rate.
 type PulseStatus struct {
-	Seconds float64 `json:"seconds"` // since the node's start
-	Reads   uint64  `json:"reads"`   // loads and lists
-	Writes  uint64  `json:"writes"`  // commits, logouts and locks
-	Retried uint64  `json:"retried"` // reads and writes that were answered with a retryable status
-	// Took is a histogram of latency, without lock requests, which may wait their turn. Each pair is a bucket's longest duration in
+	Seconds float64 `json:"seconds"` // Seconds is the time since the node's start.
+	Reads   uint64  `json:"reads"`   // Reads counts loads and lists.
+	Writes  uint64  `json:"writes"`  // Writes counts commits, logouts and locks.
+	Retried uint64  `json:"retried"` // Retried counts reads and writes that were answered with a retryable status.
+	// Took is a histogram of latency, without lock requests, which may wait for the lock. Each pair is a bucket's longest duration in
 	// microseconds and its count. Empty buckets are left out.
 	Took [][2]uint64 `json:"took"`
 }

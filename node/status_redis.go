@@ -12,7 +12,7 @@ import (
 
 // RedisStatus describes the Redis API in the node's process. It does not include the clients of proxies.
 type RedisStatus struct {
-	Clients      int `json:"clients"` // open connections
+	Clients      int `json:"clients"` // Clients counts the open connections.
 	ClientsLimit int `json:"clients_limit"`
 }
 

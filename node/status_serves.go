@@ -32,7 +32,7 @@ func (n *Node) Serves() error {
 
 // noteServing extends servesUntil if some slot can be served or forwarded now. It is called at least once per networkTick. Node.mu is held.
 func (n *Node) noteServing(now replica.Instant) {
-	const failoverLeases = 4 // longer than a failover, in which the survivor of two nodes serves no slot
+	const failoverLeases = 4 // failoverLeases is longer than a failover, in which the survivor of two nodes serves no slot.
 	for slot := range uint32(n.cfg.Slots) {
 		next := n.nextHop(now, &pendingRequest{slot: slot}, &replica.Request{})
 		if n.core.Serves(now, slot) || next != 0 && n.peers.conns.to(next) != nil && n.core.Silence(now, next) < n.cfg.Lease {

@@ -12,33 +12,33 @@ import (
 type SlotList struct {
 	Node  string     `json:"node"`
 	Boot  string     `json:"boot"`
-	Total int        `json:"total"` // slots of the cluster
-	Next  int        `json:"next"`  // first slot of the next page; Total: no more
-	Slots []SlotView `json:"slots"` // in order; never nil
+	Total int        `json:"total"` // Total counts the slots of the cluster.
+	Next  int        `json:"next"`  // Next is the first slot of the next page, or Total after the last page.
+	Slots []SlotView `json:"slots"` // Slots is in ascending order, and never nil.
 }
 
 // SlotView is one slot as one node sees it.
 type SlotView struct {
 	Slot     uint32   `json:"slot"`
-	Epoch    uint64   `json:"epoch"`   // 0: unassigned
-	Primary  string   `json:"primary"` // current primary; empty: unknown
-	Backups  []string `json:"backups"` // current backups; never nil
-	Home     []string `json:"home"`    // preferred replicas, primary first; never nil
-	State    string   `json:"state"`   // see SlotStates
-	Role     string   `json:"role"`    // of the answering node
+	Epoch    uint64   `json:"epoch"`   // Epoch is 0 if the slot is unassigned.
+	Primary  string   `json:"primary"` // Primary names the current primary, or is empty if that is unknown.
+	Backups  []string `json:"backups"` // Backups names the current backups. It is never nil.
+	Home     []string `json:"home"`    // Home names the preferred replicas, primary first. It is never nil.
+	State    string   `json:"state"`   // State is one of SlotStates.
+	Role     string   `json:"role"`    // Role is the role of the answering node.
 	Sessions int      `json:"sessions"`
-	Bytes    int      `json:"bytes"` // of their attributes
+	Bytes    int      `json:"bytes"` // Bytes is the size of the sessions' attributes.
 }
 
 // The states of a slot, worst first. A slot has the first state that applies.
 const (
-	SlotUnclaimed = "unclaimed" // no primary yet
-	SlotDead      = "dead"      // its primary is not alive
-	SlotSole      = "sole"      // one live node has the only copy, and more are configured
-	SlotShort     = "short"     // fewer backups than configured
-	SlotMoving    = "moving"    // being copied or handed off; only its primary reports this
-	SlotAway      = "away"      // fully replicated, but not on its preferred replicas
-	SlotHome      = "home"      // fully replicated on its preferred replicas
+	SlotUnclaimed = "unclaimed" // SlotUnclaimed means that the slot has no primary yet.
+	SlotDead      = "dead"      // SlotDead means that its primary is not alive.
+	SlotSole      = "sole"      // SlotSole means that one live node has the only copy, and more are configured.
+	SlotShort     = "short"     // SlotShort means that the slot has fewer backups than configured.
+	SlotMoving    = "moving"    // SlotMoving means that the slot is being copied or handed off; only its primary reports this.
+	SlotAway      = "away"      // SlotAway means that the slot is fully replicated, but not on its preferred replicas.
+	SlotHome      = "home"      // SlotHome means that the slot is fully replicated on its preferred replicas.
 )
 
 // SlotStates lists the states of a slot, worst first.

@@ -10,7 +10,7 @@ import (
 const (
 	// A member is asked once per surveyIntervalMin, or per surveyIntervalPerMember times the number of members if that is longer: an
 	// answer lists all members, so their total size grows with the square.
-	surveyIntervalMin       = 900 * time.Millisecond // just below the console's refresh
+	surveyIntervalMin       = 900 * time.Millisecond // surveyIntervalMin is just below the console's refresh interval.
 	surveyIntervalPerMember = 100 * time.Millisecond
 	// surveyPatience is how long a member may take to answer before the console calls it silent and drops its figures.
 	surveyPatience = 3 * time.Second
@@ -29,9 +29,9 @@ type survey struct {
 // answer does not pass for a fresh one.
 type surveyed struct {
 	firstAskedAt, lastAskedAt time.Duration
-	answer                    []byte        // JSON of its Status; nil before the first answer
-	answerAskedAt             time.Duration // when answer was requested
-	answered                  chan struct{} // closed at the first answer
+	answer                    []byte        // answer is the member's Status as JSON, or nil before the first answer.
+	answerAskedAt             time.Duration // answerAskedAt is when answer was requested.
+	answered                  chan struct{} // answered is closed at the first answer.
 }
 
 // surveyMembers asks the members that are due, and waits briefly for those that have not answered yet.

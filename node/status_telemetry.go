@@ -8,14 +8,14 @@ import (
 
 // telemetry is the data that a node collects for operators: for its status, metrics and console. Node.mu guards it.
 type telemetry struct {
-	events        map[replica.EventKind]uint64 // counts since the start
+	events        map[replica.EventKind]uint64 // events has the counts since the start.
 	counters      counters
 	top           top
 	pauses        ownPauses
 	conflicts     conflicts
 	drops         dropWatch
 	recentEvents  eventLog
-	slotPrimaries map[uint32]replica.Boot // by slot, as of the last publishLayout
+	slotPrimaries map[uint32]replica.Boot // slotPrimaries has each slot's primary as of the last publishLayout.
 }
 
 func newTelemetry(now time.Duration) telemetry {

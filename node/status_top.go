@@ -15,25 +15,25 @@ import (
 // is the reply to the admin command "top".
 type Top struct {
 	Node     string       `json:"node"`
-	Seconds  float64      `json:"seconds"`  // length of the period counted
-	Requests float64      `json:"requests"` // per second, of all sessions
-	Sessions []TopSession `json:"sessions"` // busiest first, 64 at most; never nil
-	Slots    []TopSlot    `json:"slots"`    // of which it is primary, busiest first, 64 at most; never nil
+	Seconds  float64      `json:"seconds"`  // Seconds is the length of the period counted.
+	Requests float64      `json:"requests"` // Requests is the rate per second over all sessions.
+	Sessions []TopSession `json:"sessions"` // Sessions lists at most 64 sessions, busiest first. It is never nil.
+	Slots    []TopSlot    `json:"slots"`    // Slots lists at most 64 of the node's primary slots, busiest first. It is never nil.
 }
 
 // TopSession is one busy session.
 type TopSession struct {
 	App     string  `json:"app"`
-	Session string  `json:"session"` // shortened session id
+	Session string  `json:"session"` // Session is the shortened session id.
 	Slot    uint32  `json:"slot"`
-	Rate    float64 `json:"rate"`  // requests per second
-	Least   float64 `json:"least"` // lower bound of Rate, which may include other sessions' requests
+	Rate    float64 `json:"rate"`  // Rate is in requests per second.
+	Least   float64 `json:"least"` // Least is a lower bound, because Rate may include other sessions' requests.
 }
 
 // TopSlot is one busy slot.
 type TopSlot struct {
 	Slot uint32  `json:"slot"`
-	Rate float64 `json:"rate"` // requests per second, averaged over about 15 seconds
+	Rate float64 `json:"rate"` // Rate is in requests per second, averaged over about 15 seconds.
 }
 
 const (
@@ -52,14 +52,14 @@ const (
 // one subtraction.
 type top struct {
 	seed        maphash.Seed
-	untilSample int // requests until the next counted one
-	weight      int // requests that it stands for
+	untilSample int // untilSample is the number of requests until the next counted one.
+	weight      int // weight is how many requests a counted one stands for.
 	windowStart time.Duration
 	current     ranking
-	previous    ranking // the last full window
+	previous    ranking // previous is the last full window.
 
-	rateSince time.Duration // start of the current measurement of the rate
-	rateCount int           // requests since then
+	rateSince time.Duration // rateSince is the start of the current measurement of the rate.
+	rateCount int           // rateCount counts the requests since rateSince.
 }
 
 // ranking is the counters of one window.
@@ -75,7 +75,7 @@ type ranking struct {
 type ranked struct {
 	key      replica.Key
 	count    int
-	errorMax int // part of count that may be other sessions'
+	errorMax int // errorMax is the part of count that may belong to other sessions.
 }
 
 func newTop(now time.Duration) top {

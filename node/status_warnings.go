@@ -35,7 +35,7 @@ type externalWarnings struct {
 	fromProxies proxywarn.List
 	proxyRules  proxywarn.Rules // Node.mu guards proxyRules.
 
-	mu      sync.Mutex // guards sources
+	mu      sync.Mutex // mu guards sources.
 	sources map[*func() []string]bool
 }
 

@@ -13,9 +13,9 @@ const pollInterval = 10 * time.Millisecond
 // coreTicker schedules Core.Tick. Node.mu guards it, except for the timer's channel. Times are Instant.Mono.
 type coreTicker struct {
 	timer     *time.Timer
-	last      time.Duration // time of the last tick
-	due       time.Duration // when timer fires; noTick while it is not set
-	notBefore time.Duration // see ended
+	last      time.Duration // last is the time of the last tick.
+	due       time.Duration // due is when timer fires, or noTick while it is not set.
+	notBefore time.Duration // notBefore is the earliest time for the next tick; see ended.
 }
 
 // ended records the end of a tick, and blocks further ticks for as long as that one took, up to pollInterval. While the core has a

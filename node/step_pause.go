@@ -12,9 +12,9 @@ const pauseLogEvery = 10 * time.Second
 // ownPauses counts the stalls of this process that were long enough to make it drop its leases.
 type ownPauses struct {
 	count    uint64
-	total    time.Duration // of their lower bounds
-	loggedAt time.Duration // Instant.Mono
-	logged   time.Duration // lower bound of the pause that was logged last
+	total    time.Duration // total is the sum of the stalls' lower bounds.
+	loggedAt time.Duration // loggedAt is an Instant.Mono.
+	logged   time.Duration // logged is the lower bound of the pause that was logged last.
 }
 
 // notePause counts and logs a pause that has just ended. Call it before Core.Tick. Node.mu is held.

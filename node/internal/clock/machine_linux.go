@@ -17,14 +17,14 @@ func Machine() func() replica.Instant { return new(machineClock).now }
 // happens when the machine is suspended, which stops the monotonic clock, and when the wall clock is set.
 type machineClock struct {
 	last atomic.Pointer[bootTime]
-	mu   sync.Mutex // serializes refresh
+	mu   sync.Mutex // mu serializes refresh.
 }
 
 // bootTime is a reading of CLOCK_BOOTTIME, with Go's clocks at that time or just before.
 type bootTime struct {
 	sinceBoot time.Duration
 	at        time.Time
-	wallNS    int64 // Unix time
+	wallNS    int64 // wallNS is a Unix time.
 }
 
 const (

@@ -22,9 +22,9 @@ import (
 type Filter struct {
 	aead    cipher.AEAD
 	records codec.MsgpackHandle
-	answers func(member string) bool // by memberlist's name
+	answers func(member string) bool // answers takes memberlist's name for the member.
 
-	neededUntil atomic.Pointer[time.Time] // no probe is skipped before this time
+	neededUntil atomic.Pointer[time.Time] // neededUntil is the time before which no probe is skipped.
 }
 
 // Constants of memberlist's packet format (security.go and net.go in its source).

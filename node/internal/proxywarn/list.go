@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	lifetime  = 30 * time.Second // proxies repeat their warnings
+	lifetime  = 30 * time.Second // lifetime can be short, because proxies repeat their warnings.
 	totalMax  = 24
-	perAppMax = 6 // per application key
+	perAppMax = 6 // perAppMax applies to each application key.
 	runesMax  = 400
 )
 
@@ -23,7 +23,7 @@ type entry struct{ app, text string }
 
 // List holds the current warnings of proxies. It is safe for concurrent use, and the zero value is empty.
 type List struct {
-	mu    sync.Mutex // guards until
+	mu    sync.Mutex // mu guards until.
 	until map[entry]time.Time
 }
 

@@ -37,10 +37,10 @@ type Directory struct {
 	resolver Resolver
 	join     []string
 
-	mu      sync.Mutex               // guards the rest
-	found   map[string][]string      // numeric addresses, by element of join
-	errs    map[string]error         // of the last lookup, by element of join
-	running map[string]chan struct{} // lookups in flight; closed at their end
+	mu      sync.Mutex               // mu guards the rest.
+	found   map[string][]string      // found holds the numeric addresses, by element of join.
+	errs    map[string]error         // errs holds the errors of the last lookup, by element of join.
+	running map[string]chan struct{} // running has a channel for each lookup in flight, which is closed at its end.
 }
 
 // NewDirectory returns a directory for a join list. No name is resolved before [Directory.Refresh].
