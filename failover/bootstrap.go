@@ -9,15 +9,15 @@ import (
 // bootstrap is the vote by which nodes without a cluster form one. Each node votes for one candidate at a time, so at most
 // one of two candidates gets a majority. Times are Instant.Mono.
 type bootstrap struct {
-	startedAt time.Duration // of New
-	isHeld    bool          // see HoldFounding
-	quorumMet bool          // enough members are present
+	startedAt time.Duration // startedAt is when New was called.
+	isHeld    bool          // isHeld is set by HoldFounding.
+	quorumMet bool          // quorumMet means that enough members are present.
 
 	// The node's own candidacy.
-	election          uint64 // zero: none
+	election          uint64 // election identifies the candidacy, or is zero if there is none.
 	candidateSince    time.Duration
-	votesRequestedAt  time.Duration                 // when members without a vote were last asked
-	votes             map[replica.Boot]replica.Vote // answers to this candidacy, the node's own included
+	votesRequestedAt  time.Duration                 // votesRequestedAt is when members without a vote were last asked.
+	votes             map[replica.Boot]replica.Vote // votes holds the answers to this candidacy, the node's own included.
 	campaignNotBefore time.Duration
 
 	// The vote that it gave.
@@ -29,7 +29,7 @@ type bootstrap struct {
 const (
 	candidacyFor      = time.Second
 	voteFor           = 2 * time.Second
-	requestVotesEvery = 100 * time.Millisecond // a member without a vote may not have been connected yet
+	requestVotesEvery = 100 * time.Millisecond // requestVotesEvery is short, because a member may not have been connected yet.
 	// lateVotesWait is how long a candidate with enough votes waits for the remaining answers: any member may be the only one that
 	// remembers the cluster's id.
 	lateVotesWait = 3 * requestVotesEvery

@@ -10,10 +10,10 @@ import (
 
 // claims summarizes the highest known claims of all slots.
 type claims struct {
-	digest  uint64                  // XOR of their fingerprints
-	led     map[replica.Boot]uint64 // the same digest per primary; no entry is zero
-	changed map[uint32]bool         // slots whose claim is new since TakeChanged
-	unsaved map[uint32]bool         // slots whose claim the node's store lacks; nil without a store
+	digest  uint64                  // digest is the XOR of their fingerprints.
+	led     map[replica.Boot]uint64 // led has the same digest for each primary. No entry is zero.
+	changed map[uint32]bool         // changed holds the slots whose claim is new since TakeChanged.
+	unsaved map[uint32]bool         // unsaved holds the slots whose claim the node's store lacks. It is nil without a store.
 }
 
 // Claim returns the highest known claim of a slot.
@@ -133,7 +133,7 @@ func (c *Core) canFollow(s *slot, before, claim replica.Claim, promised replica.
 		return s.data.Learnt() && same
 	case replica.Primary:
 		return s.data.Surrendered() && next && c.offeredTo(claim.Slot) == claim.Primary
-	case replica.Holder: // the claim names it because of the copy on its disk
+	case replica.Holder: // The claim names this node because of the copy on its disk.
 		return s.data.RestoredCopy() != nil && promised == claim.Primary
 	case replica.Absent:
 		isFirst := claim.Epoch == 1 || c.cfg.Guard && len(claim.Lineage) == 1 && claim.Lineage[0] == replica.Turn{Epoch: claim.Epoch, Primary: claim.Primary}

@@ -10,17 +10,17 @@ import (
 
 // Config configures a Core. Zero fields mean the documented default. It is read-only after New.
 type Config struct {
-	Self      replica.Member // required: this incarnation
-	Slots     int            // of the cluster; required
-	Backups   int            // backups wanted per slot
-	MinCopies int            // a commit on fewer copies is answered ErrNotEnoughCopies; default 1
+	Self      replica.Member // Self is this incarnation. It is required.
+	Slots     int            // Slots is the number of slots in the cluster. It is required.
+	Backups   int            // Backups is the number of backups wanted per slot.
+	MinCopies int            // MinCopies is how many copies a commit needs, or it gets ErrNotEnoughCopies. The default is 1.
 	Limits    replica.Limits
-	// MemoryBytes bounds the memory of all sessions on the node, as [replica.Memory] counts it; 0: no limit. Above nine
-	// tenths of it the node takes no new copies.
+	// MemoryBytes bounds the memory of all sessions on the node, as [replica.Memory] counts it. Zero means no limit. Above nine tenths of it
+	// the node takes no new copies.
 	MemoryBytes int
 	// Cooling says when the values of unused sessions are evicted to disk; by default from eight tenths of MemoryBytes on.
 	Cooling replica.Cooling
-	// Quotas are what applications may keep in the cluster, by name, see [replica.Quotas]; nil: no limits.
+	// Quotas are what applications may keep in the cluster, by name; see [replica.Quotas]. Nil means no limits.
 	Quotas map[string]replica.Quota
 
 	// Lease is how long a primary may serve after its backups last answered; default 300 ms. Other times derive from it:
@@ -40,8 +40,8 @@ type Config struct {
 	// CheckEvery is the interval of anti-entropy between each slot's primary and its backups; default one minute.
 	CheckEvery time.Duration
 
-	// MinMembers is how many members, this one included, the node must see alive to accept commits other than logouts, and to
-	// restart lost slots as empty; 0: any number.
+	// MinMembers is how many members, this one included, the node must see alive to accept commits other than logouts, and to restart lost
+	// slots as empty. Zero means any number.
 	MinMembers int
 	// MinMembersUntilRoster means that MinMembers is only an estimate of a majority. It ends once majorities are counted over the voters.
 	MinMembersUntilRoster bool
@@ -72,7 +72,7 @@ type Config struct {
 	// the members present. Default: forever.
 	AloneAfter time.Duration
 
-	// Stored describes what the node's disk holds from earlier runs; nil: the node has no store.
+	// Stored describes what the node's disk holds from earlier runs. It is nil if the node has no store.
 	Stored *Stored
 	// SaveEvery is the interval at which changes are saved; default 500 ms.
 	SaveEvery time.Duration

@@ -13,7 +13,7 @@ import (
 // which never goes back, and appends to the effects.
 type Core struct {
 	cfg        Config
-	shared     replica.Config // of all slots; points at the four fields below
+	shared     replica.Config // shared is the configuration of all slots. It points at the six fields below.
 	clock      replica.Clock
 	memory     replica.Memory
 	upkeep     replica.Upkeep
@@ -21,9 +21,9 @@ type Core struct {
 	groups     replica.Groups
 	feed       replica.Feed
 
-	groupWaitsUntil time.Duration // Instant.Mono; see GroupWaits
+	groupWaitsUntil time.Duration // groupWaitsUntil is the Instant.Mono until which GroupWaits is true.
 
-	cluster   uint64 // id; zero: the node belongs to none yet
+	cluster   uint64 // cluster is the cluster's id, or zero while the node belongs to none.
 	bootstrap bootstrap
 	lifecycle lifecycle
 	guard     guard
@@ -31,39 +31,39 @@ type Core struct {
 	slots     []slot
 	claims    claims
 	fencing   fencing
-	elections map[uint64]*election // by id
+	elections map[uint64]*election // elections is keyed by id.
 	clocks    clocks
 	time      timekeeper
 	doubts    doubts
 	deferred  deferred
 	prefetch  prefetch
 
-	onlyCopyDamaged *uint32 // see OnlyCopyDamaged
+	onlyCopyDamaged *uint32 // onlyCopyDamaged is the slot that OnlyCopyDamaged reports, or nil.
 
 	peers            map[replica.Boot]*peer
-	alive            []replica.Boot // peers that gossip calls alive, in ascending order
+	alive            []replica.Boot // alive lists the peers that gossip calls alive, in ascending order.
 	watch            watch
 	missing          missing
 	preferred        *ring.Table
-	placementVersion uint64 // rises when a cluster-wide input of the planner changes: the ring, members, drains, clocks
+	placementVersion uint64 // placementVersion rises when the ring, the members, their drains or their clocks change.
 
 	schedule      schedule
 	transfers     transfers
-	handOffs      []handOff // slots that this node hands over
+	handOffs      []handOff // handOffs lists the slots that this node hands over.
 	handOffPauses pauses
 	budget        budget
 	settling      settling
 	latency       latency
-	blocked       [causes]blocker // what blocked the first action of each cause in the last plan
+	blocked       [causes]blocker // blocked says what blocked the first action of each cause in the last plan.
 }
 
 // deferred is work that steps collect and do together at their end, or at the end of a batch of messages.
 type deferred struct {
-	ackSlots      []uint32 // owe an acknowledgement
+	ackSlots      []uint32 // ackSlots lists the slots that owe an acknowledgement.
 	lateAcks      lateAcks
-	retrySlots    []uint32        // their waiting requests are to be tried again
-	releasedSlots []uint32        // an election gave them up; not announced yet
-	yieldedClaims []replica.Claim // this node stepped down for them; not announced yet
+	retrySlots    []uint32        // retrySlots lists the slots whose waiting requests are to be tried again.
+	releasedSlots []uint32        // releasedSlots lists the slots that an election gave up, until that is announced.
+	yieldedClaims []replica.Claim // yieldedClaims lists the claims that this node stepped down for, until that is announced.
 }
 
 // New makes the core of a node that belongs to no cluster yet. The configuration must be valid.

@@ -8,11 +8,11 @@ import (
 
 // lifecycle is the node's own history: joining, stalling and leaving. Times are Instant.Mono.
 type lifecycle struct {
-	joinedAt    time.Duration // when the node joined the cluster
-	stalledAt   time.Duration // when it last resumed after a stall; zero: never
-	quiescing   bool          // refuses requests; about to leave
-	leaving     bool          // has stepped down from every slot
-	leaveSentAt time.Duration // when it last told members so
+	joinedAt    time.Duration // joinedAt is when the node joined the cluster.
+	stalledAt   time.Duration // stalledAt is when it last resumed after a stall, or zero.
+	quiescing   bool          // quiescing means that the node refuses requests, because it is about to leave.
+	leaving     bool          // leaving means that the node has stepped down from every slot.
+	leaveSentAt time.Duration // leaveSentAt is when it last told the members that it leaves.
 }
 
 // Belong makes the node a member of a cluster that it bootstrapped, or learned of from other members.

@@ -6,13 +6,15 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// Intervals of ticks and scans. The CPU time of an idle node is mostly that of its wake-ups.
+// The CPU time of an idle node is mostly that of its wake-ups. So the core asks for ticks only as often as its work requires, and its scans
+// skip the slots in which nothing is due.
 const (
-	busyEvery     = 10 * time.Millisecond // while work is in flight that may proceed without a message
-	scanEvery     = 50 * time.Millisecond // between two scans of all slots
-	idleScanEvery = 5 * time.Second       // the same while idle, at most
-	usedScanAfter = 2 * scanEvery         // from the use of an idle slot to its scan: no retransmission is due sooner, and saves and expiry can wait that long
-	tidyEvery     = 2 * time.Millisecond  // while upkeep is behind: it must keep up with any rate of requests
+	busyEvery     = 10 * time.Millisecond // busyEvery applies while work is in flight that may proceed without a message.
+	scanEvery     = 50 * time.Millisecond // scanEvery is the time between two scans of all slots.
+	idleScanEvery = 5 * time.Second       // idleScanEvery is the longest time between two scans while the node is idle.
+	// usedScanAfter is the time from the use of an idle slot to its scan. No retransmission is due sooner, and saves and expiry can wait.
+	usedScanAfter = 2 * scanEvery
+	tidyEvery     = 2 * time.Millisecond // tidyEvery applies while upkeep is behind, since it must keep up with any rate of requests.
 )
 
 // idleTurns is how many scans in a row may skip an idle slot.
@@ -20,32 +22,32 @@ const idleTurns = 100
 
 // schedule records when the core last did its periodic work, and where that continues.
 type schedule struct {
-	steppedAt        time.Duration // Instant.Mono of the last Tick or Receive
-	tickedAt         time.Duration // Instant.Mono of the last Tick
-	plannedAt        time.Duration // when the last Tick expected the next one
-	scannedAt        time.Duration // Instant.Mono of the last scan
+	steppedAt        time.Duration // steppedAt is the Instant.Mono of the last Tick or Receive.
+	tickedAt         time.Duration // tickedAt is the Instant.Mono of the last Tick.
+	plannedAt        time.Duration // plannedAt is when the last Tick expected the next one.
+	scannedAt        time.Duration // scannedAt is the Instant.Mono of the last scan.
 	scanCount        int
-	idle             bool          // the last scan found every slot when idle, and only heartbeats and comparisons came since
-	idleSlots        []slotIdle    // by slot
-	idleGeneration   int           // entries of idleSlots with another generation are void
-	heartbeatsAt     time.Duration // when this node next initiates a heartbeat
-	idleUntil        time.Duration // while idle, no slot needs a scan before then
-	repeatsAt        time.Duration // when the first heartbeat without an answer is due again
-	watchedSlots     []uint32      // slots that the last scan did not skip
-	upkeepIndex      int           // in watchedSlots; overdue upkeep continues after it
-	comparedSlot     int           // compared with its backups last
-	comparedAt       time.Duration // when it was due
-	gatheredSessions int           // since the last tick, see gatherAllowed
-	ampleMemory      bool          // replica.Memory.Ample at the last scan; idle slots rely on it
-	usedBytes        int           // replica.Memory.Used at the last scan
+	idle             bool          // idle means that the last scan found every slot idle, and only heartbeats and comparisons came since.
+	idleSlots        []slotIdle    // idleSlots is indexed by slot.
+	idleGeneration   int           // idleGeneration invalidates the entries of idleSlots that have another generation.
+	heartbeatsAt     time.Duration // heartbeatsAt is when this node next initiates a heartbeat.
+	idleUntil        time.Duration // idleUntil is when the first slot of an idle node needs a scan.
+	repeatsAt        time.Duration // repeatsAt is when the first heartbeat without an answer is due again.
+	watchedSlots     []uint32      // watchedSlots lists the slots that the last scan did not skip.
+	upkeepIndex      int           // upkeepIndex is the index in watchedSlots after which overdue upkeep continues.
+	comparedSlot     int           // comparedSlot is the slot that was compared with its backups last.
+	comparedAt       time.Duration // comparedAt is when that comparison was due.
+	gatheredSessions int           // gatheredSessions is the count since the last tick; see gatherAllowed.
+	ampleMemory      bool          // ampleMemory is replica.Memory.Ample at the last scan; idle slots rely on it.
+	usedBytes        int           // usedBytes is replica.Memory.Used at the last scan.
 }
 
 // slotIdle records that a scan found a slot idle. Later scans skip the slot until the given time, unless it is woken.
 type slotIdle struct {
-	until      time.Duration // Instant.Mono; zero: the slot is not when idle
-	generation int           // schedule.idleGeneration at the time
-	bytes      int           // the second result of replica.Slot.Memory at the last visit
-	used       bool          // since that visit, see schedule.use
+	until      time.Duration // until is an Instant.Mono, or zero if the slot is not idle.
+	generation int           // generation is schedule.idleGeneration at the time.
+	bytes      int           // bytes is the second result of replica.Slot.Memory at the last visit.
+	used       bool          // used means that the slot was used since that visit; see schedule.use.
 }
 
 // wake makes the next scan visit a slot.
@@ -123,7 +125,7 @@ func (c *Core) busy() bool {
 		len(c.elections)+len(c.transfers.active)+len(c.handOffs)+len(c.deferred.retrySlots)+len(c.claims.changed)+len(c.guard.unconfirmed) > 0
 }
 
-// staysIdle reports whether the last scan found every slot when idle, and a further one would too.
+// staysIdle reports whether the last scan found every slot idle, and a further one would too.
 func (c *Core) staysIdle(now replica.Instant) bool {
 	return c.schedule.idle && now.Mono < c.schedule.idleUntil && c.hearsAll(now, c.schedule.idle)
 }
@@ -149,7 +151,8 @@ func (c *Core) scan(now replica.Instant, fx *replica.Effects) {
 	maySkip := allHeard && !c.busy()
 	for i := range c.slots {
 		r, turn := &c.schedule.idleSlots[i], (i+c.schedule.scanCount)%idleTurns == 0
-		if maySkip && !turn && now.Mono < r.until && r.generation == c.schedule.idleGeneration { // the slot itself is not in the CPU cache
+		// Do not touch the slot itself, which is not in the CPU cache.
+		if maySkip && !turn && now.Mono < r.until && r.generation == c.schedule.idleGeneration {
 			c.schedule.idleUntil = min(c.schedule.idleUntil, r.until)
 			c.schedule.idle = c.schedule.idle && !r.used
 			rest += r.bytes
@@ -217,8 +220,8 @@ func (c *Core) isUninvolved(s *slot, gone func(replica.Boot) bool) bool {
 		len(s.waiting) == 0 && s.stored.state == storeEmpty && !gone(s.claim.Primary)
 }
 
-// idleUntil returns until when scans may skip a slot that this node holds, provided that all members are heard. The slot must
-// be on its preferred replicas or not yet allowed to move, have equal copies, and have nothing due. Zero: it is not idle.
+// idleUntil returns until when scans may skip a slot that this node holds, provided that all members are heard. The slot must be on its
+// preferred replicas or not yet allowed to move, have equal copies, and have nothing due. It returns zero if the slot is not idle.
 func (c *Core) idleUntil(now replica.Instant, s *slot) time.Duration {
 	settled := never
 	switch s.data.Role() {

@@ -9,9 +9,9 @@ import (
 // slot is what a node knows of one slot. Times are Instant.Mono.
 type slot struct {
 	data           *replica.Slot
-	claim          replica.Claim // highest known
+	claim          replica.Claim // claim is the highest known claim.
 	claimLearnedAt time.Duration
-	lostSince      time.Duration // since when every replica is gone; zero: some replica lives
+	lostSince      time.Duration // lostSince is when every replica was found gone, or zero while one lives.
 
 	agreement agreement
 	ballot    ballot
@@ -20,43 +20,43 @@ type slot struct {
 	incoming  incoming
 	stored    storedSlot
 
-	ackWaits bool          // listed in lateAcks
-	ackSince time.Duration // since when an acknowledgement waits; zero: none does
+	ackWaits bool          // ackWaits means that the slot is listed in lateAcks.
+	ackSince time.Duration // ackSince is when an acknowledgement began to wait, or zero if none does.
 
 	load    load
-	waiting []request // at most waitingMax
+	waiting []request // waiting holds at most waitingMax requests.
 }
 
 // agreement is the slot's state in elections, this node's and others'.
 type agreement struct {
 	promise        promise
-	promisedEpoch  uint64        // the highest promised to a candidate; this node's next claim must be above it
-	electionID     uint64        // of this node's own election for the slot; zero: none
-	electNotBefore time.Duration // no new election before
-	servedUntil    time.Duration // a former primary may hold a lease of this node, and serve under it
+	promisedEpoch  uint64        // promisedEpoch is the highest epoch promised to a candidate. This node's next claim must be above it.
+	electionID     uint64        // electionID identifies this node's own election for the slot, or is zero.
+	electNotBefore time.Duration // electNotBefore is the earliest time for a new election.
+	servedUntil    time.Duration // servedUntil is the time until which a former primary may serve under a lease from this node.
 }
 
 // dispute tracks claims that some replica does not follow, or not yet.
 type dispute struct {
-	deferredSince time.Duration  // since when a higher claim has been deferred; zero: none is
-	mustYield     bool           // this node was primary until the claim came, and has not announced that it stepped down
-	unfitBackups  []replica.Boot // refused to follow this node's claim
-	fencedSentAt  time.Duration  // last Fenced sent or answered, to limit their rate
+	deferredSince time.Duration  // deferredSince is when a higher claim was first deferred, or zero if none is.
+	mustYield     bool           // mustYield means that the claim deposed this node, which has not announced that yet.
+	unfitBackups  []replica.Boot // unfitBackups lists the backups that refused to follow this node's claim.
+	fencedSentAt  time.Duration  // fencedSentAt is when a Fenced was last sent or answered. It limits their rate.
 }
 
 // placement is what the planner remembers of a slot that this node leads.
 type placement struct {
-	underReplicatedSince time.Duration // since when it lacks a copy that some member could take; zero: it does not
-	moveNotBefore        time.Duration // no new learner or hand-off before
-	compares             int           // anti-entropy runs left, because the slot was recovered from disks that may differ
+	underReplicatedSince time.Duration // underReplicatedSince is when the slot began to lack a copy that a member could take, or zero.
+	moveNotBefore        time.Duration // moveNotBefore is the earliest time for a new learner or hand-off.
+	compares             int           // compares counts the anti-entropy runs left after a recovery from disks that may differ.
 	comparedAt           time.Duration
-	askedAt              time.Duration // see askOffering
-	placedVersion        uint64        // the Core.placementVersion at which the slot was found well placed; zero: not known to be
-	misplacedVersion     uint64        // the one at which it was found to need only rebalancing
+	askedAt              time.Duration // askedAt is when askOffering last polled.
+	placedVersion        uint64        // placedVersion is the Core.placementVersion at which the slot was found well placed, or zero.
+	misplacedVersion     uint64        // misplacedVersion is the version at which it was found to need only rebalancing.
 }
 
 // incoming is the snapshot transfer that this node receives as a learner.
 type incoming struct {
-	receivedAt  time.Duration // last chunk or update
-	rebalancing bool          // no copy is missing: the slot only moves
+	receivedAt  time.Duration // receivedAt is when the last chunk or update arrived.
+	rebalancing bool          // rebalancing means that no copy is missing, and the slot only moves.
 }

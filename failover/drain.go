@@ -9,6 +9,9 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
+// A node that simply stops leaves its slots with fewer copies until they are replicated again. A drain reverses the order: other members get
+// the copies and take over first, and only then does the node leave.
+
 // Drain makes the node hand over all its slots, and serve them until then. The caller announces the drain by gossip, so that
 // the ring is computed without this node. Only a restart ends a drain.
 func (c *Core) Drain() {

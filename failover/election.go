@@ -13,8 +13,8 @@ type election struct {
 	id          uint64
 	message     *replica.Ask
 	startedAt   time.Duration
-	resentAt    time.Duration  // when the unanswered were last asked
-	unanswered  []replica.Boot // asked members without an answer
+	resentAt    time.Duration  // resentAt is when the silent members were last asked.
+	unanswered  []replica.Boot // unanswered lists the members that were asked and have not answered.
 	answerCount int
 	perSlot     []*slotElection
 }
@@ -22,13 +22,13 @@ type election struct {
 // slotElection is the state of one slot in an election.
 type slotElection struct {
 	action
-	known       replica.Claim // the claim that the new one must outrank
+	known       replica.Claim // known is the claim that the new one must outrank.
 	copies      []reportedCopy
 	promisers   []replica.Boot
-	votes       []replica.Boot // the promisers that count as voters under the guard policy
-	isAwaited   bool           // some member expects a replica to return with its store
-	isHeard     bool           // some member still hears the primary
-	pullingFrom replica.Boot   // member whose entries are awaited; zero: none
+	votes       []replica.Boot // votes lists the promisers that count as voters under the guard policy.
+	isAwaited   bool           // isAwaited means that some member expects a replica to return with its store.
+	isHeard     bool           // isHeard means that some member still hears the primary.
+	pullingFrom replica.Boot   // pullingFrom is the member whose entries are awaited, or zero.
 	done        bool
 }
 
@@ -36,7 +36,7 @@ type slotElection struct {
 type reportedCopy struct {
 	boot     replica.Boot
 	position replica.Position
-	copy     *replica.StoredCopy // nil unless it comes from the member's store
+	copy     *replica.StoredCopy // copy is nil unless the copy comes from the member's store.
 }
 
 // startElection asks every live member to promise the slots of the actions. This node first makes the same promise itself.
@@ -126,7 +126,7 @@ func (c *Core) electionBackoff(now replica.Instant, q *slotElection, v replica.V
 func (c *Core) tickElections(now replica.Instant, fx *replica.Effects) {
 	for _, id := range c.electionIDs() {
 		r := c.elections[id]
-		if now.Mono-r.resentAt > c.cfg.Lease/4 { // four times before a silent member no longer counts
+		if now.Mono-r.resentAt > c.cfg.Lease/4 { // A silent member is asked four times before it no longer counts.
 			r.resentAt = now.Mono
 			for _, b := range r.unanswered {
 				send(fx, b, r.message)
@@ -145,7 +145,7 @@ func (c *Core) electionIDs() []uint64 {
 	return ids
 }
 
-// concludeElection issues the claim forevery slot of the election that has all the answers it needs.
+// concludeElection issues the claim for every slot of the election that has all the answers it needs.
 func (c *Core) concludeElection(now replica.Instant, r *election, fx *replica.Effects) {
 	var issued []replica.Claim
 	open := 0

@@ -10,7 +10,7 @@ import (
 // grants no other primary of the slot a lease.
 type promise struct {
 	candidate replica.Boot
-	expiresAt time.Duration // Instant.Mono
+	expiresAt time.Duration // expiresAt is an Instant.Mono.
 }
 
 func (p promise) holds(now replica.Instant) bool { return p.candidate != 0 && now.Mono < p.expiresAt }

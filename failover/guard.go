@@ -22,16 +22,16 @@ import (
 type guard struct {
 	roster roster
 
-	isMixed  bool // a live member does not follow the rules
+	isMixed  bool // isMixed means that a live member does not follow the rules.
 	wasMixed bool
 
-	leasedUntil time.Duration // a majority has granted leases until then
-	leaseReadAt time.Duration // when that was last computed
+	leasedUntil time.Duration // leasedUntil is when the leases from a majority end.
+	leaseReadAt time.Duration // leaseReadAt is when leasedUntil was last computed.
 
-	partialAt time.Duration // when a roster was last installed that may lack claims; zero: never
+	partialAt time.Duration // partialAt is when a roster that may lack claims was last installed, or zero.
 
-	ballotSeen  uint64   // the highest ballot because of which a voter has refused this node
-	unconfirmed []uint32 // slots that may have a confirmation in progress
+	ballotSeen  uint64   // ballotSeen is the highest ballot that has made a voter refuse this node.
+	unconfirmed []uint32 // unconfirmed lists the slots that may have a confirmation in progress.
 }
 
 // SetMixed says whether a live member has another policy, or runs a release whose guard only counts members. While that is
@@ -90,7 +90,7 @@ func (c *Core) mayHoldCopy(b replica.Boot) bool {
 
 // giveUpAfter is how long a slot waits for replicas that are out of reach.
 func (c *Core) giveUpAfter() time.Duration {
-	const forever = 100 * 365 * 24 * time.Hour // and far from an overflow
+	const forever = 100 * 365 * 24 * time.Hour // forever is still far from an overflow.
 	return max(cmp.Or(c.cfg.GiveUpAfter, forever), c.cfg.LostAfter)
 }
 
@@ -217,11 +217,11 @@ func (c *Core) whyNoVoter(now replica.Instant) string {
 
 // GuardState is the status of the guard policy on a node.
 type GuardState struct {
-	Linearizable bool             // all members follow the rules
-	Voters       []replica.Member // of the roster
-	CutOff       string           // why the node has no majority; empty if it has one, or only just lost it
-	WaitingSlots int              // have no replica within reach
-	Awaited      []string         // names of absent members that something is waiting for; Forget ends that
+	Linearizable bool             // Linearizable means that all members follow the rules.
+	Voters       []replica.Member // Voters lists the members of the roster.
+	CutOff       string           // CutOff says why the node has no majority. It is empty if it has one, or only just lost it.
+	WaitingSlots int              // WaitingSlots counts the slots that have no replica within reach.
+	Awaited      []string         // Awaited names the absent members that something waits for, until they return or are forgotten.
 }
 
 // GuardState returns zero without the guard policy. It visits every slot.

@@ -25,13 +25,13 @@ const (
 
 // ballot is a slot's Paxos state.
 type ballot struct {
-	promised  uint64 // no lower claim is confirmed
+	promised  uint64 // promised is the highest ballot promised. No lower claim is confirmed.
 	candidate replica.Boot
 
 	// The confirmation of this node's own claim, while the slot is withheld.
-	roster    uint64 // the roster version under which the confirmations were given
+	roster    uint64 // roster is the roster version under which the confirmations were given.
 	confirmed []replica.Boot
-	askedAt   time.Duration // Instant.Mono
+	askedAt   time.Duration // askedAt is an Instant.Mono.
 }
 
 // nextBallot returns a ballot above all that this node knows of the slots.

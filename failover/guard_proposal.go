@@ -6,17 +6,15 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// proposal is this node's attempt to choose the next roster.
-//
 // The voters of the current roster choose the next one by Paxos (Lamport, "Paxos Made Simple", 2001). Each acceptor passes on
 // its claims and ballots, and the new roster is installed only together with those of a quorum. So any roster may follow any
 // other, even without overlap.
 
 // proposal is this node's attempt to choose the next roster.
 type proposal struct {
-	replica.Roster                // the last request: Step is RosterPrepare or RosterAccept
-	prior          uint64         // the highest ballot under which an acceptor has accepted a value; that value is then proposed
-	agreed         []replica.Boot // have answered Step
+	replica.Roster                // Roster is the last request, whose Step is RosterPrepare or RosterAccept.
+	prior          uint64         // prior is the highest ballot under which an acceptor has accepted a value, which is then proposed.
+	agreed         []replica.Boot // agreed lists the members that have answered Step.
 }
 
 // propose starts a new attempt, and abandons the previous one.

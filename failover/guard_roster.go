@@ -11,22 +11,22 @@ import (
 // replaced by a later incarnation of its name, or been forgotten by an operator. A restarted node is a new voter, because it
 // has lost its promises.
 type roster struct {
-	version     uint64 // a counter in the upper half, random bits in the lower; zero: there is none yet
+	version     uint64 // version has a counter in its upper half and random bits in its lower. Zero means no roster yet.
 	voters      []replica.Member
-	installedAt time.Duration // Instant.Mono
+	installedAt time.Duration // installedAt is an Instant.Mono.
 	forgotten   []replica.Boot
-	isPartial   bool // see replica.Roster
+	isPartial   bool // isPartial is replica.Roster.Partial.
 
-	announcedAt, wantedAt time.Duration // Instant.Mono of the last RosterHave and RosterWant
+	announcedAt, wantedAt time.Duration // announcedAt and wantedAt are the Instant.Mono of the last RosterHave and RosterWant.
 
 	// The acceptor's state for the next version. A node that has accepted a version votes on no slot until that is installed, so
 	// that the claims and ballots which it has passed on stay complete.
 	promised uint64
 	accepted *replica.Roster
 
-	proposal    *proposal     // nil: none
-	changeSince time.Duration // since when a change is due; zero: none is
-	proposeAt   time.Duration // not before
+	proposal    *proposal     // proposal is nil unless this node is proposing.
+	changeSince time.Duration // changeSince is when a change became due, or zero if none is.
+	proposeAt   time.Duration // proposeAt is the earliest time for the next proposal.
 }
 
 func (c *Core) voterIndex(b replica.Boot) int {

@@ -15,7 +15,7 @@ type handOff struct {
 	to        replica.Boot
 	cause     cause
 	startedAt time.Duration
-	offeredAt time.Duration // last offer; zero: none yet
+	offeredAt time.Duration // offeredAt is the time of the last offer, or zero.
 }
 
 // offerHandOffAgain is the time without a claim after which a hand-off is offered again.

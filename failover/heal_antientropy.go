@@ -6,8 +6,11 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// restoredCompares is how many times anti-entropy runs right after a slot was recovered from disk. More than once, because a
-// message may be lost.
+// Replicas that follow one log should be equal, but copies recovered from different disks may not be, and the log does not reveal that. So a
+// primary compares each slot with its backups at intervals, and a backup that differs offers its sessions for a merge.
+
+// restoredCompares is how many times anti-entropy runs right after a slot was recovered from disk. It runs more than once because a message
+// may be lost.
 const restoredCompares = 3
 
 // compareRestored runs anti-entropy on a slot that was recovered from disk as soon as its backups follow. The last run waits
@@ -40,8 +43,7 @@ func (c *Core) askOffering(now replica.Instant, s *slot, fx *replica.Effects) {
 	}
 }
 
-// compareWithBackups starts anti-entropy for as many slots as are due, so that each slot has its turn once in
-// CheckEvery.
+// compareWithBackups starts anti-entropy for as many slots as are due, so that each slot is compared once in CheckEvery.
 func (c *Core) compareWithBackups(now replica.Instant, fx *replica.Effects) {
 	every := max(c.cfg.CheckEvery/time.Duration(len(c.slots)), time.Nanosecond)
 	c.schedule.comparedAt = max(c.schedule.comparedAt, now.Mono-c.cfg.CheckEvery)

@@ -2,6 +2,9 @@ package failover
 
 import "github.com/sessnode/sessnode/replica"
 
+// After a network partition or a restart, a node may hold acknowledged writes that the slot's current primary lacks. It therefore offers its
+// stale copy to that primary for a merge before it drops it. This file decides when offers are sent.
+
 // offersMax limits the slots whose sessions a node offers at a time. The first chunk, which only announces an offer, is sent
 // for all slots.
 const offersMax = 8

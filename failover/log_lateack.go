@@ -11,7 +11,7 @@ import (
 // lateAcks are the acknowledgements that no client waits for, because this node, the backup, has replied to the requesters
 // itself. They are piggybacked on the next message to the primary, or sent at the next tick.
 type lateAcks struct {
-	to    map[replica.Boot][]uint32 // slots by primary
+	to    map[replica.Boot][]uint32 // to lists the slots by primary.
 	count int
 }
 

@@ -9,18 +9,18 @@ import (
 
 // peer is what a node knows of another incarnation. Times are Instant.Mono.
 type peer struct {
-	member          replica.Member // zero while only a claim has named it
-	alive           bool           // by gossip: a member, and not replaced by a later incarnation of its name
-	left            bool           // it said that it serves nothing any more
-	knowsLeave      bool           // it has confirmed that this node leaves
-	fromStoredClaim bool           // known only from a claim on disk: it ended when the whole cluster stopped
-	portRefused     bool           // its port refused a packet: a hint that its process crashed, never a proof
+	member          replica.Member // member is zero while only a claim has named the peer.
+	alive           bool           // alive means that gossip lists the peer, and no later incarnation of its name.
+	left            bool           // left means that the peer has said that it serves nothing any more.
+	knowsLeave      bool           // knowsLeave means that the peer has confirmed that this node leaves.
+	fromStoredClaim bool           // fromStoredClaim means that only a claim on disk names the peer, so it ended when the cluster stopped.
+	portRefused     bool           // portRefused means that its port refused a packet, which hints at a crash but never proves one.
 
-	heardAt       time.Duration // its last message
-	droppedAt     time.Duration // when gossip last dropped it; zero: never
-	copyNotBefore time.Duration // no new learner there before: it refused one, or made no progress
+	heardAt       time.Duration // heardAt is the time of its last message.
+	droppedAt     time.Duration // droppedAt is when gossip last dropped the peer, or zero.
+	copyNotBefore time.Duration // copyNotBefore delays new transfers after the peer refused one or made no progress.
 
-	rosterVersion uint64 // the highest that it has reported
+	rosterVersion uint64 // rosterVersion is the highest version that the peer has reported.
 
 	watchMode  watchMode
 	heartbeats peerHeartbeats
@@ -31,33 +31,33 @@ type peer struct {
 
 // peerHeartbeats tracks the heartbeats that this node sends to a peer.
 type peerHeartbeats struct {
-	sentAt    time.Duration // without repeats; zero: one is due at once
-	repeats   int           // of the last one
-	lostAt    time.Duration // when one was found without an answer in time; zero: never
-	answered  time.Duration // send time of the latest answered heartbeat
-	repliedAt time.Duration // the peer's last answer
+	sentAt    time.Duration // sentAt is when the last heartbeat was first sent, or zero if one is due at once.
+	repeats   int           // repeats counts the repeats of the last heartbeat.
+	lostAt    time.Duration // lostAt is when a heartbeat was last found unanswered, or zero.
+	answered  time.Duration // answered is the send time of the latest answered heartbeat.
+	repliedAt time.Duration // repliedAt is the time of the peer's last answer.
 }
 
 // peerLease is both directions of the lease between this node and a peer.
 type peerLease struct {
-	heldFrom  time.Duration // start of the lease that the peer granted: the send time of the heartbeat; zero: none
-	grantedAt time.Duration // when this node last granted the peer one; zero: never
-	// hardToRenew: the peer runs the first release, and does not report which slots this node leads. Its lease must not expire.
+	heldFrom  time.Duration // heldFrom is when the peer's lease to this node began, which is when the heartbeat was sent, or zero.
+	grantedAt time.Duration // grantedAt is when this node last granted the peer a lease, or zero.
+	// hardToRenew means that the peer runs the first release, and does not report which slots this node leads. Its lease must not expire.
 	hardToRenew bool
 }
 
 // peerClaims compares a peer's claims with this node's.
 type peerClaims struct {
-	difference  uint64        // of both digests, when last compared
-	sameSince   time.Duration // since when the difference has been this one
-	differSince time.Duration // since when there has been any; zero: there is none
-	wantedAt    time.Duration // when they were last asked for, to renew a lease
+	difference  uint64        // difference is the XOR of both digests at the last comparison.
+	sameSince   time.Duration // sameSince is when difference got its current value.
+	differSince time.Duration // differSince is when the digests began to differ, or zero if they are equal.
+	wantedAt    time.Duration // wantedAt is when the peer's claims were last requested in order to renew a lease.
 }
 
 // peerClock is what is known of a peer's wall clock.
 type peerClock struct {
 	reading reading
-	off     bool // the peer says that its clock is off
+	off     bool // off means that the peer says that its clock is off.
 }
 
 // SetMembers sets gossip's view: every other member believed alive, each name at most once. Known members that are not listed

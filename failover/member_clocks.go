@@ -7,14 +7,17 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
+// A primary stamps commits and expires sessions by the wall clock, so a node with a wrong clock should lead no slot. Heartbeat replies carry
+// the members' clocks, and a node that finds itself outvoted hands its slots over until its clock is right again.
+
 // ClockState is the result of comparing a node's wall clock with those of the other members.
 type ClockState int
 
 // The states of a node's clock.
 const (
-	ClockRight    ClockState = iota // no sign of an error
-	ClockDisputed                   // it differs from another clock, and no majority of at least three tells which is wrong
-	ClockOff                        // most members agree on another time: the node leads no slot
+	ClockRight    ClockState = iota // ClockRight means that there is no sign of an error.
+	ClockDisputed                   // ClockDisputed means that clocks differ, and no majority among three or more tells which is wrong.
+	ClockOff                        // ClockOff means that most members agree on another time, so the node leads no slot.
 )
 
 // Events about a node's own clock. Count is the absolute difference in milliseconds.
@@ -32,17 +35,17 @@ const clockHold = 500 * time.Millisecond
 // clocks is the state of the clock check.
 type clocks struct {
 	state       ClockState
-	ahead       time.Duration // the last result of compareClocks
-	changeSince time.Duration // Instant.Mono since which another state is due; zero: none is
+	ahead       time.Duration // ahead is the last result of compareClocks.
+	changeSince time.Duration // changeSince is the Instant.Mono since which another state is due, or zero.
 	readings    []reading     // readings is the memory of recentReadings.
 }
 
 // reading is a sample of a peer's wall clock, from a heartbeat reply. It is relative to this node's monotonic clock, so it
 // stays valid when this node's wall clock is set.
 type reading struct {
-	offset    time.Duration // the peer's wall clock minus this node's Instant.Mono
-	roundTrip time.Duration // up to half of it may be error
-	readAt    time.Duration // Instant.Mono of the reply; zero: there was none
+	offset    time.Duration // offset is the peer's wall clock minus this node's Instant.Mono.
+	roundTrip time.Duration // roundTrip bounds the error of offset, which is at most half of it.
+	readAt    time.Duration // readAt is the Instant.Mono of the reply, or zero if there was none.
 
 	machineAhead time.Duration // machineAhead is how far that clock is ahead of the time that the peer uses.
 	isConfirmed  bool          // isConfirmed is the peer's timekeeper.isConfirmed.
@@ -151,8 +154,8 @@ func (c *Core) judgeClock(now replica.Instant, fx *replica.Effects) {
 	}
 }
 
-// ClockState returns the state of the node's clock, and how far the clock is ahead of the one that most members
-// agree on, or without a majority of the one that differs most; negative: behind.
+// ClockState returns the state of the node's clock, and how far that clock is ahead of the one that most members agree on. Without a majority
+// it is compared with the clock that differs most. ahead is negative if it is behind.
 func (c *Core) ClockState() (state ClockState, ahead time.Duration) {
 	return c.clocks.state, c.clocks.ahead
 }

@@ -6,10 +6,13 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
+// A primary answers reads without asking its backups, so it must know that none of them has replaced it. A lease gives that assurance for a
+// short time: the member that grants it supports no other candidate until it has expired. Heartbeats renew the leases.
+
 // fencing holds the expiry times of leases and promises that concern more than one slot. Times are Instant.Mono.
 type fencing struct {
-	unbackedUntil time.Duration // lease of slots without backups
-	promisesUntil time.Duration // every promise of this node has expired then
+	unbackedUntil time.Duration // unbackedUntil is when the lease for slots without backups ends.
+	promisesUntil time.Duration // promisesUntil is the time by which every promise of this node has expired.
 }
 
 // holdsLease reports whether this node may serve under its claim: every backup grants it a lease that still holds. A

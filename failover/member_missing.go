@@ -12,23 +12,23 @@ import (
 // offered them, the others keep tombstones that would otherwise expire. It may also be serving clients meanwhile, so answers
 // are marked as partial.
 const (
-	missingMax  = 24 * time.Hour  // how long tombstones wait for a member with a disk that left gracefully
-	offerWithin = 2 * time.Minute // how long they wait after a member's return, or after its last offer
+	missingMax  = 24 * time.Hour  // missingMax is how long tombstones wait for a member with a disk that left gracefully.
+	offerWithin = 2 * time.Minute // offerWithin is how long they wait after a member's return, or after its last offer.
 )
 
 // missing is what the core knows of members that it cannot reach.
 type missing struct {
-	unmet   []string  // of Config.Remembered, those that this run has not seen alive
-	dropped []*peer   // for each name without a live incarnation, the one that gossip dropped last
-	any     lingering // a member is missing that has not left gracefully
-	serving lingering // such a member may be running
-	ticked  bool      // a node that has just started may still have to merge its disk
+	unmet   []string  // unmet lists the members in Config.Remembered that this run has not seen alive.
+	dropped []*peer   // dropped has, for each name without a live incarnation, the one that gossip dropped last.
+	any     lingering // any holds while a member is missing that has not left gracefully.
+	serving lingering // serving holds while such a member may be running.
+	ticked  bool      // ticked is false before the first tick, when the node may still have to merge its disk.
 }
 
 // lingering is a condition that holds for a while after its cause has ended.
 type lingering struct {
 	caused bool
-	until  time.Duration // Instant.Mono
+	until  time.Duration // until is an Instant.Mono.
 }
 
 func (l *lingering) set(caused bool, until time.Duration) {

@@ -19,7 +19,7 @@ func (c *Core) Overdue(now replica.Instant, b replica.Boot) bool {
 	return p == nil || p.silence(now) > c.overdueAfter(p, c.schedule.idle)
 }
 
-// overdueAfter is the silence after which a peer has missed a heartbeat. One that this node only listens to may be when idle.
+// overdueAfter is the silence after which a peer has missed a heartbeat. One that this node only listens to may be idle.
 func (c *Core) overdueAfter(p *peer, idle bool) time.Duration {
 	if idle || p.watchMode == listened {
 		return c.cfg.Lease * 5 / 6

@@ -92,8 +92,8 @@ func (c *Core) keepTime(machine replica.Instant, fx *replica.Effects) {
 	}
 }
 
-// changeTime tells the slots of a correction. It is none if the node has only just joined, or if it catches up with the others at once,
-// because its monotonic clock has stood still.
+// changeTime tells the slots that the node's time was corrected. A step forward that the node follows at once does not count if the node has
+// only just joined, or is catching up with the others because its monotonic clock stood still.
 func (c *Core) changeTime(now replica.Instant, jump time.Duration) {
 	waited := time.Duration(0)
 	if k := &c.time; k.jump != 0 {
@@ -112,7 +112,7 @@ func (c *Core) changeTime(now replica.Instant, jump time.Duration) {
 
 // earliestClock returns the earliest machine clock that is not behind the timestamps on this node's disk, or else the latest one.
 func (c *Core) earliestClock(machine replica.Instant, readings []reading) time.Duration {
-	const margin = 10 * time.Second // Timestamps are a few seconds ahead after a restart.
+	const margin = 10 * time.Second // margin allows for timestamps that are a few seconds ahead after a restart.
 	saved, all := replica.Instant{Mono: machine.Mono}, []time.Duration{clockOffset(machine)}
 	if c.cfg.Stored != nil {
 		for _, held := range c.cfg.Stored.Copies {

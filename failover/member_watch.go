@@ -11,20 +11,20 @@ import (
 // with it, so the number of its slots bounds the cost. At any sign of a change the node goes on alert and watches all
 // members, because elections, lost slots and the lease for slots without backups depend on which members are heard.
 type watch struct {
-	alertUntil time.Duration        // Instant.Mono
-	asked      []replica.Boot       // members that get heartbeats, in ascending order
-	backups    map[replica.Boot]int // number of this node's slots that each incarnation is a backup of
-	primaries  map[replica.Boot]int // number of each incarnation's slots that this node is a backup of
-	unbacked   int                  // slots without a backup, on any primary
+	alertUntil time.Duration        // alertUntil is an Instant.Mono.
+	asked      []replica.Boot       // asked lists the members that get heartbeats, in ascending order.
+	backups    map[replica.Boot]int // backups counts, for each incarnation, the slots of this node that it backs up.
+	primaries  map[replica.Boot]int // primaries counts, for each incarnation, its slots that this node backs up.
+	unbacked   int                  // unbacked counts the slots without a backup, on any primary.
 }
 
 // watchMode is how a node knows that a member is alive.
 type watchMode int
 
 const (
-	asked     watchMode = iota // it answers this node's heartbeats
-	listened                   // it sends heartbeats, because it needs a lease of this node
-	unwatched                  // gossip says so, and none of the members that watch it has begun an election
+	asked     watchMode = iota // asked means that the member answers this node's heartbeats.
+	listened                   // listened means that the member sends heartbeats, because it needs a lease from this node.
+	unwatched                  // unwatched means that gossip lists the member, and none that watch it has begun an election.
 )
 
 // askedMin is the minimum number of members that get a node's heartbeats. Their replies reveal claims that it has missed, and

@@ -7,30 +7,33 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
+// No coordinator assigns slots. At each scan a node compares the claim of each slot with the live members and the ring, and chooses one next
+// action for it. A failed action needs no special handling, because a later scan plans again from what it finds.
+
 // purpose is what an action is to achieve for its slot.
 type purpose int
 
 const (
-	promote         purpose = iota + 1 // the primary is gone and this node is a backup
-	evict                              // this node is primary and a backup is gone or stuck
-	revive                             // every replica is gone and this node has a stale copy
-	claimLost                          // every replica is gone and this node is the preferred primary
-	claimNew                           // the slot was never claimed and this node is the preferred primary
-	rereplicate                        // this node is primary and a copy is missing
-	copyToPreferred                    // a preferred replica has no copy
-	handOver                           // the preferred primary is a backup: hand the slot over to it
-	dropSurplus                        // the slot has too many backups, and this one is not preferred
-	reclaim                            // the backup did not take up a hand-off, or the claim needs another ballot
-	findCopy                           // every replica is gone and this node's copy is damaged: look for another copy
+	promote         purpose = iota + 1 // promote applies if the primary is gone and this node is a backup.
+	evict                              // evict applies if this node is primary and a backup is gone or stuck.
+	revive                             // revive applies if every replica is gone and this node has a stale copy.
+	claimLost                          // claimLost applies if every replica is gone and this node is the preferred primary.
+	claimNew                           // claimNew applies if the slot was never claimed and this node is the preferred primary.
+	rereplicate                        // rereplicate applies if this node is primary and a copy is missing.
+	copyToPreferred                    // copyToPreferred applies if a preferred replica has no copy.
+	handOver                           // handOver gives the slot to its preferred primary, which is a backup.
+	dropSurplus                        // dropSurplus removes a backup that is not preferred from a slot that has too many.
+	reclaim                            // reclaim applies if the backup did not take up a hand-off, or the claim needs another ballot.
+	findCopy                           // findCopy looks for another copy if every replica is gone and this node's copy is damaged.
 )
 
 // action is one step for one slot, chosen by the planner.
 type action struct {
 	slot     uint32
 	purpose  purpose
-	cause    cause          // of a copy or a move
-	peer     replica.Boot   // the learner to fill, or the backup to hand over to
-	excluded []replica.Boot // backups that the new claim leaves out
+	cause    cause          // cause is the reason for a copy or a move.
+	peer     replica.Boot   // peer is the learner to fill, or the backup to hand over to.
+	excluded []replica.Boot // excluded lists the backups that the new claim leaves out.
 }
 
 // view is the planner's input about one slot.
@@ -38,11 +41,11 @@ type view struct {
 	slot        uint32
 	claim       replica.Claim
 	role        replica.Role
-	stuck       []replica.Boot // backups that acknowledge nothing
-	learners    []replica.Boot // receiving a snapshot
-	preferred   []replica.Boot // the live preferred replicas, the primary first
-	prefersSelf bool           // this node is the preferred primary
-	lostFor     time.Duration  // how long every replica has been gone
+	stuck       []replica.Boot // stuck lists the backups that acknowledge nothing.
+	learners    []replica.Boot // learners lists the members that are receiving a snapshot.
+	preferred   []replica.Boot // preferred lists the live preferred replicas, the primary first.
+	prefersSelf bool           // prefersSelf means that this node is the preferred primary.
+	lostFor     time.Duration  // lostFor is how long every replica has been gone.
 }
 
 // plan chooses the next action for each watched slot, most urgent first: promote, evict, and claim lost and new slots; then

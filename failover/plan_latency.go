@@ -10,23 +10,22 @@ import (
 // latency compares the current duration of requests with their usual duration. Requests are summed between two scans, so that
 // each costs only two additions.
 type latency struct {
-	pendingSum   time.Duration // of requests since the last sample
+	pendingSum   time.Duration // pendingSum is the total duration of the requests since the last sample.
 	pendingCount int
-	samples      float64       // taken; scans without requests give none
-	sampledAt    time.Duration // Instant.Mono of the last one
-	recentNanos  float64       // average over recentOver
-	usualNanos   float64       // average over usualOver
-	baseNanos    float64       // the lowest recentNanos; it follows an increase over usualOver
+	samples      float64       // samples counts the samples taken. Scans without requests give none.
+	sampledAt    time.Duration // sampledAt is the Instant.Mono of the last sample.
+	recentNanos  float64       // recentNanos is the average over recentOver.
+	usualNanos   float64       // usualNanos is the average over usualOver.
+	baseNanos    float64       // baseNanos is the lowest recentNanos; it follows an increase over usualOver.
 }
 
-// Constants of latency.
 const (
-	recentOver  = time.Second          // averaging time of recentNanos
-	usualOver   = 10 * time.Minute     // averaging time of usualNanos
-	usualAfter  = 20                   // samples before usualNanos means anything
-	unusual     = 2                    // times usualNanos: slower samples change it slowly
-	slowAtLeast = 5 * time.Millisecond // faster requests are never slow
-	queuedMin   = 4 * time.Millisecond // a smaller excess over baseNanos is no queue
+	recentOver  = time.Second          // recentOver is the averaging time of recentNanos.
+	usualOver   = 10 * time.Minute     // usualOver is the averaging time of usualNanos.
+	usualAfter  = 20                   // usualAfter is the number of samples before usualNanos means anything.
+	unusual     = 2                    // unusual is the multiple of usualNanos above which a sample changes it only slowly.
+	slowAtLeast = 5 * time.Millisecond // slowAtLeast is the duration below which a request is never slow.
+	queuedMin   = 4 * time.Millisecond // queuedMin is the least excess over baseNanos that counts as a queue.
 )
 
 // Observe records how long a request took that this node answered as primary. Rebalancing pauses while requests take

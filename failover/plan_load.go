@@ -8,8 +8,8 @@ import (
 // load counts a slot's requests and updates, with exponential decay. It only ranks slots, so the time of the last scan is
 // precise enough.
 type load struct {
-	sum       float64       // at countedAt
-	countedAt time.Duration // Instant.Mono
+	sum       float64       // sum is the load at countedAt.
+	countedAt time.Duration // countedAt is an Instant.Mono.
 }
 
 // loadHalvedIn is the half-life of a load.

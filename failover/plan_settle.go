@@ -10,8 +10,8 @@ import (
 // settling is how long slots stay where they are after a change of membership. Each flapping member doubles that time,
 // because slots moved to it would have to move again.
 type settling struct {
-	changedAt time.Duration // Instant.Mono of the last change
-	doublings int           // at most doublingsMax
+	changedAt time.Duration // changedAt is the Instant.Mono of the last change.
+	doublings int           // doublings is at most doublingsMax.
 }
 
 // doublingsMax bounds the time to settle to 8 times Config.Settle.

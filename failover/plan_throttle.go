@@ -7,13 +7,16 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
+// One membership change can make hundreds of slots want to move. Moving all at once could overload the remaining members and make them look
+// failed too, so only a few move at a time, and those that lack a copy go first.
+
 // cause is why a copy or a primary is to move. In every queue the lower cause goes first.
 type cause int
 
 const (
-	forCopy      cause = iota // a copy is missing
-	forDrain                  // a member drains, or its clock is off and it must not lead
-	forRebalance              // the slot's preferred replicas are other members
+	forCopy      cause = iota // forCopy means that a copy is missing.
+	forDrain                  // forDrain means that a member drains, or its clock is off and it must not lead.
+	forRebalance              // forRebalance means that the slot's preferred replicas are other members.
 	causes
 )
 

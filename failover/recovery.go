@@ -14,26 +14,26 @@ import (
 // Its claims are never followed as they are, because the incarnations that they name have ended. They say which epoch the
 // next claim must exceed, and whose disks may recover the slot.
 type Stored struct {
-	Claims []replica.Claim      // the highest that the node knew, one for each slot
-	Copies []replica.StoredCopy // of the slots whose sessions the store has
-	View   []string             // the last result of [Core.View]
+	Claims []replica.Claim      // Claims has the highest claim that the node knew for each slot.
+	Copies []replica.StoredCopy // Copies describes the slots whose sessions the store has.
+	View   []string             // View is the last result of [Core.View].
 }
 
 // storedSlot is the recovery state of one slot's copy on disk.
 type storedSlot struct {
 	state      storedState
-	damagedAt  time.Duration // when it became storeDamaged
-	unusedFrom time.Duration // since when the copy has been unused while the slot is fully replicated elsewhere; zero: it is not
+	damagedAt  time.Duration // damagedAt is when state became storeDamaged.
+	unusedFrom time.Duration // unusedFrom is when the copy became unused with the slot fully replicated elsewhere, or zero.
 }
 
 type storedState uint8
 
 const (
 	storeEmpty  storedState = iota
-	storeUnread             // may have something that no live member knows
+	storeUnread             // storeUnread means that the copy may have something that no live member knows.
 	storeReading
-	storeDamaged // cannot be read, and may have something that no other member has
-	storeKept    // the copy is in memory, or nothing of it is needed
+	storeDamaged // storeDamaged means that the copy cannot be read, and may have something that no other member has.
+	storeKept    // storeKept means that the copy is in memory, or nothing of it is needed.
 )
 
 // keepUnusedFor is how long the disk keeps a slot that the node no longer holds, once the slot is fully replicated elsewhere.
@@ -129,10 +129,10 @@ func (c *Core) Restore(now replica.Instant, slot uint32, sessions []*replica.Ses
 
 // StoreState is the progress of recovery from this node's disk and from those of other members.
 type StoreState struct {
-	Late     bool          // the store does not answer
-	Unread   int           // slots whose copies are still to be read, or to be found unnecessary
-	Waiting  int           // slots without a live copy that may come back from a store
-	WaitLeft time.Duration // until the last of them is given up
+	Late     bool          // Late means that the store does not answer.
+	Unread   int           // Unread counts the slots whose copies are still to be read, or to be found unnecessary.
+	Waiting  int           // Waiting counts the slots without a live copy that may come back from a store.
+	WaitLeft time.Duration // WaitLeft is the time until the last of them is given up.
 }
 
 // StoreState returns zero without a store.

@@ -6,13 +6,11 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// Damaged reports that the store cannot read a slot that Effects.Reads asked for.
-//
-// The copy keeps counting as unread, so this node promises the slot to no candidate: neither an empty nor an older copy may
-// take it over. The node asks the members what they hold. If one has a copy that is at least as new, the damaged copy is
-// discarded. Otherwise the node must stop.
+// A copy on disk that cannot be read may be the only one with a slot's last commits. It keeps counting as unread, so this node promises the
+// slot to no candidate: neither an empty nor an older copy may take it over. The node asks the members what they hold. If one has a copy that
+// is at least as new, the damaged copy is discarded. Otherwise the node must stop.
 
-// Damaged takes the store's answer to Effects.Reads for a slot that it cannot read.
+// Damaged reports that the store cannot read a slot that Effects.Reads asked for.
 func (c *Core) Damaged(now replica.Instant, slot uint32) {
 	if s := &c.slots[slot]; s.stored.state == storeReading {
 		s.stored.state, s.stored.damagedAt = storeDamaged, now.Mono
@@ -92,7 +90,7 @@ func (c *Core) Rejoin(now replica.Instant, view []string) {
 
 // SaveBytes estimates the size of a full save of a slot; -1 if SaveAgain would return false.
 func (c *Core) SaveBytes(slot uint32) int64 {
-	const sessionBytes = 160 // for the key, the timestamps and the settings
+	const sessionBytes = 160 // sessionBytes allows for the key, the timestamps and the settings.
 	s := c.slots[slot].data
 	if s.Role() == replica.Absent || s.Role() == replica.Learner {
 		return -1

@@ -5,7 +5,7 @@ import "github.com/sessnode/sessnode/replica"
 // prefetch is the reusable state of Core.Prefetch.
 type prefetch struct {
 	replica.Prefetcher
-	sum uint64 // keeps the compiler from dropping reads
+	sum uint64 // sum keeps the compiler from dropping reads.
 }
 
 // Prefetch brings what some messages will need into the CPU cache, see [replica.Prefetcher]. It changes nothing, and the

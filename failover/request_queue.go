@@ -8,12 +8,11 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// request is a client's request.
 type request struct {
 	*replica.Request
-	token     replica.Token // names the request on this node
-	head      uint64        // the slot's last entry when the request came
-	waitUntil time.Duration // Instant.Mono; zero: it has not waited yet
+	token     replica.Token // token names the request on this node.
+	head      uint64        // head is the slot's last entry when the request came.
+	waitUntil time.Duration // waitUntil is an Instant.Mono, or zero if the request has not waited yet.
 }
 
 // waitingMax bounds the requests that wait for one slot. Further ones are refused, for the client to retry.

@@ -8,14 +8,14 @@ import (
 
 // The kinds of events that a core reports besides those of its slots.
 const (
-	EventPromoted replica.EventKind = "slot promoted"      // Peer was primary; Count milliseconds since it was last heard
-	EventEvicted  replica.EventKind = "backup evicted"     // Peer acknowledged nothing for Count milliseconds
-	EventRestored replica.EventKind = "copy restored"      // on Peer
-	EventFenced   replica.EventKind = "primary fenced"     // by Peer, which knew a higher claim
-	EventClaimed  replica.EventKind = "slot claimed"       // for the first time
-	EventLost     replica.EventKind = "slot claimed empty" // every replica was lost
-	EventMoved    replica.EventKind = "slot handed over"   // to this node, by Peer
-	EventRevived  replica.EventKind = "slot revived"       // from a copy that was outside the claim
+	EventPromoted replica.EventKind = "slot promoted"      // EventPromoted means that this node replaced Peer, silent for Count milliseconds.
+	EventEvicted  replica.EventKind = "backup evicted"     // EventEvicted means that Peer was dropped, silent for Count milliseconds.
+	EventRestored replica.EventKind = "copy restored"      // EventRestored means that Peer has become a backup.
+	EventFenced   replica.EventKind = "primary fenced"     // EventFenced means that Peer knew a higher claim.
+	EventClaimed  replica.EventKind = "slot claimed"       // EventClaimed means that the slot got its first primary.
+	EventLost     replica.EventKind = "slot claimed empty" // EventLost means that every replica was lost.
+	EventMoved    replica.EventKind = "slot handed over"   // EventMoved means that Peer handed the slot to this node.
+	EventRevived  replica.EventKind = "slot revived"       // EventRevived means that a copy outside the claim reopened the slot.
 )
 
 // EventFounded reports that this node bootstrapped the cluster with Count members.

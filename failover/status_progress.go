@@ -8,13 +8,13 @@ import (
 
 // Progress is what a node still has to move after changes of membership, and what blocks the next step.
 type Progress struct {
-	Restoring int // snapshots that this node sends for re-replication
-	Moving    int // slots that this node moves, to rebalance or to drain a member: learners and hand-offs
+	Restoring int // Restoring counts the snapshots that this node sends for re-replication.
+	Moving    int // Moving counts this node's transfers and hand-offs that rebalance slots or drain a member.
 	// Left counts this node's slots that are under-replicated or not on their preferred replicas, including those that are
 	// moving now. On a draining node it counts the slots whose claim still names the node, or of which it has a stale copy to
 	// offer.
 	Left      int
-	LeftBytes int // estimate of what transfers in flight still have to send
+	LeftBytes int // LeftBytes estimates what the transfers in flight still have to send.
 
 	// Least is the shortest time in which the byte budget lets LeftBytes be sent.
 	Least time.Duration
@@ -22,7 +22,7 @@ type Progress struct {
 	// Waiting says, for operators, what blocks the next step, such as "settling 6 s" or "byte budget"; empty if nothing does.
 	Waiting string
 
-	SentBytes uint64 // of sessions in snapshots and offers, since the start
+	SentBytes uint64 // SentBytes is the size of the sessions sent in snapshots and offers since the start.
 	// Pauses are the durations for which this node's last 1,024 hand-offs interrupted their slots, oldest first. A pause lasts
 	// until the next claim, which is the node's own if the backup did not take the slot.
 	Pauses []time.Duration
@@ -59,7 +59,7 @@ func (c *Core) Progress(now replica.Instant) Progress {
 // pauses is a ring buffer of the last pausesMax pauses.
 type pauses struct {
 	kept   []time.Duration
-	oldest int // index in kept, once it is full
+	oldest int // oldest is an index in kept, once it is full.
 }
 
 const pausesMax = 1024

@@ -5,11 +5,11 @@ import "github.com/sessnode/sessnode/replica"
 // Standing is the state of one slot on this node, for metrics.
 type Standing struct {
 	Role            replica.Role
-	Serving         bool // requests are answered: the node is primary and its lease holds
-	Sessions, Bytes int  // live ones held, and their attributes
+	Serving         bool // Serving means that the node is primary and its lease holds, so it answers requests.
+	Sessions, Bytes int  // Sessions and Bytes are the number of live sessions and the size of their attributes.
 	Backlog         replica.Backlog
 	LocksHeld       int
-	LocksWaiting    int // requests that wait for a lock
+	LocksWaiting    int // LocksWaiting counts the requests that wait for a lock.
 }
 
 // Standing returns the state of a slot. It visits the slot's locks, and no session.

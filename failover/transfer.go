@@ -7,11 +7,14 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
+// A new backup needs all of a slot's sessions, and commits cannot wait while they are copied. So the member first receives a snapshot as a
+// learner, and a claim names it as a backup only when it has caught up.
+
 // transfers are the snapshot transfers that this node sends to learners.
 type transfers struct {
-	active  []transfer // most urgent first
-	lastID  uint64     // of transfers and offers
-	starved cause      // of the first transfer that waits for the byte budget; causes: none does
+	active  []transfer // active is ordered most urgent first.
+	lastID  uint64     // lastID is the counter behind the ids of transfers and offers.
+	starved cause      // starved is the cause of the first transfer that waits for the byte budget, or causes if none does.
 	// coldCost is the budget charged per byte of a slot with cold sessions. Reading, sending and saving them takes CPU time from
 	// requests, and they are less urgent because they are on a disk.
 	coldCost float64

@@ -11,8 +11,8 @@ import (
 // budget limits the rate at which a node sends sessions in snapshots and offers. Replication of clients' commits is not charged.
 type budget struct {
 	limiter    *rate.Limiter
-	chunkBytes int    // must be available before anything is sent
-	sentBytes  uint64 // since the start
+	chunkBytes int    // chunkBytes must be available before anything is sent.
+	sentBytes  uint64 // sentBytes is the total since the start.
 }
 
 // newBudget allows bursts of a tenth of a second's bytes, so that no second sees more than 1.1 times the limit.

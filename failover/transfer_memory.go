@@ -2,8 +2,6 @@ package failover
 
 import "github.com/sessnode/sessnode/replica"
 
-// learnersShare is the share of memory, as a divisor, for incomplete copies. A single copy may take more.
-//
 // A slot's sessions cannot be evicted to disk until its copy is complete. A node with more sessions than memory therefore
 // receives few snapshots at a time: many would fill its memory together, and none would complete.
 
