@@ -101,7 +101,7 @@ func BenchmarkBackupUpdate(b *testing.B) {
 		head++
 		u := &Update{Epoch: 1, Committed: head - 1, Entry: Entry{
 			Seq: head, Request: RequestID{1, uint64(i + 1)}, NotAfter: r.now.Wall + 5_000,
-			Parts: []Part{{Base: Stamp{1, 1}, Session: &Session{
+			Parts: []Part{{Base: Stamp{Clock: 1, Boot: 1}, Session: &Session{
 				Key: keys[i%len(keys)], Stamp: stamp, Touched: stamp, Accessed: r.now.Mono,
 				Attrs: []*Attr{{Name: "attribute-5", Value: make([]byte, 50), Stamp: stamp}},
 			}}},

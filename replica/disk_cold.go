@@ -1,13 +1,12 @@
 package replica
 
 import (
-	"bytes"
 	"cmp"
 	"maps"
 	"slices"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // When memory runs short, sessions that were unused for long become cold: their attribute values are evicted, and exist only
@@ -27,53 +26,6 @@ type Wanted struct {
 
 // wantAgainAfter is how long a read from disk may take before it is requested again.
 const wantAgainAfter = time.Second
-
-// IsCold reports whether the value is only on disk.
-func (a *Attr) IsCold() bool { return a.Cold > 0 }
-
-// size returns the length of the value, wherever it is.
-func (a *Attr) size() int {
-	if a.Cold > 0 {
-		return int(a.Cold)
-	}
-	return len(a.Value)
-}
-
-// IsCold reports whether any value is only on disk.
-func (s *Session) IsCold() bool { return s.counts().coldBytes > 0 }
-
-// mayCool reports whether the value is in memory and can be dropped. Lists need the principal, notices the Redis key, and queues
-// their events and groups.
-func (a *Attr) mayCool() bool {
-	return len(a.Value) > 0 && a.Name != AttrPrincipal && a.Name != AttrRedisKey && a.Name != event.AttrEvent && a.Name != event.AttrGroup
-}
-
-// cooled returns s without the values that need not be in memory.
-func (s *Session) cooled() *Session {
-	v := s.withAttrs(make([]*Attr, len(s.Attrs)))
-	for i, a := range s.Attrs {
-		if v.Attrs[i] = a; a.mayCool() {
-			v.Attrs[i] = &Attr{Name: a.Name, Stamp: a.Stamp, Cold: uint32(len(a.Value))}
-		}
-	}
-	return v
-}
-
-// Warmed returns s with its cold values filled in from a version read from disk. ok is false if that version lacks any of them.
-func (s *Session) Warmed(stored *Session) (v *Session, ok bool) {
-	v = s.withAttrs(make([]*Attr, len(s.Attrs)))
-	for i, a := range s.Attrs {
-		if v.Attrs[i] = a; !a.IsCold() {
-			continue
-		}
-		j, found := stored.find(a.Name)
-		if !found || stored.Attrs[j].Stamp != a.Stamp || stored.Attrs[j].IsCold() {
-			return nil, false
-		}
-		v.Attrs[i] = &Attr{Name: a.Name, Stamp: a.Stamp, Value: bytes.Clone(stored.Attrs[j].Value)}
-	}
-	return v, true
-}
 
 // Compare orders locations by file and offset.
 func (at StoredAt) Compare(other StoredAt) int {
@@ -147,7 +99,7 @@ func (s *Slot) isWarmFor(now Instant, r *record, purpose reader, fx *Effects) bo
 	if !r.isCold() {
 		return true
 	}
-	key, soon := r.key().clone(), purpose != forNode
+	key, soon := model.CloneKey(r.key()), purpose != forNode
 	w, asked := s.wanted[key]
 	if !asked {
 		w.since = now.Mono
@@ -160,7 +112,7 @@ func (s *Slot) isWarmFor(now Instant, r *record, purpose reader, fx *Effects) bo
 		s.wanted = map[Key]want{}
 	}
 	if purpose == forClient && w.reader != forClient {
-		s.cfg.Memory.countArriving(int(r.newest.counts().coldBytes))
+		s.cfg.Memory.countArriving(model.ColdBytes(r.newest))
 	}
 	w.reader = max(w.reader, purpose)
 	s.wanted[key] = w
@@ -314,13 +266,13 @@ func (s *Slot) fill(r *record, stored *Session) bool {
 			if !ok {
 				return false
 			}
-			next.summary = summarize(next.Attrs)
+			model.Summarize(next)
 			warm[*v] = next
 		}
 		*v = warm[*v]
 		return true
 	}
-	coldBytes := int(r.newest.counts().coldBytes)
+	coldBytes := model.ColdBytes(r.newest)
 	if !replace(&r.newest) || !replace(&r.durable) {
 		return false
 	}
@@ -358,10 +310,10 @@ func (s *Slot) used(key Key, purpose reader) {
 	}
 	once := purpose != forClient && purpose == r.readFor
 	r.readFor = noReader
-	if !once || !r.inStore || r.unsaved || r.durable != r.newest || !live(r.newest) {
+	if !once || !r.inStore || r.unsaved || r.durable != r.newest || !model.IsLive(r.newest) {
 		return
 	}
-	v, cachedDigest := r.newest.cooled(), s.cachedDigest // the versions are the same
+	v, cachedDigest := model.Cooled(r.newest), s.cachedDigest // the versions are the same
 	r.durable, r.newest = v, v
 	s.charge(r)
 	s.cachedDigest = cachedDigest
@@ -380,7 +332,7 @@ func (s *Slot) located(m *Save) {
 		return
 	}
 	for i := range m.Parts {
-		if m.Parts[i].Base.IsZero() && live(m.Parts[i].Session) {
+		if m.Parts[i].Base.IsZero() && model.IsLive(m.Parts[i].Session) {
 			s.locate(m.Parts[i].Session, m.At[i])
 		}
 	}
@@ -404,7 +356,7 @@ func (s *Slot) locate(stored *Session, at StoredAt) {
 	}
 	var space Session
 	v := r.viewIn(&space)
-	as := storedAs{at: at, all: live(v) && sameWrites(v, stored), cold: v.IsCold()}
+	as := storedAs{at: at, all: model.IsLive(v) && model.SameWrites(v, stored), cold: v.IsCold()}
 	switch {
 	case !as.all && !as.cold:
 		return
@@ -490,7 +442,7 @@ func (s *Slot) cool(now Instant, r *record) bool {
 		return false
 	}
 	s.hasCold = true
-	s.coolTo(r, v.cooled(), as.at)
+	s.coolTo(r, model.Cooled(v), as.at)
 	return true
 }
 
@@ -504,7 +456,7 @@ func (s *Slot) awaitsOffsets() bool {
 func (s *Slot) coolTo(r *record, v *Session, at StoredAt) {
 	cachedDigest := s.cachedDigest
 	live, _ := s.counted(r)
-	s.recharge(r, v.sizeBytes(), s.cfg.Memory.coolable(v), live)
+	s.recharge(r, sessionBytes(v), s.cfg.Memory.coolable(v), live)
 	s.records.table.moveOffHeap(r, v, storedAs{at: at, all: true, cold: true})
 	s.cachedDigest = cachedDigest
 }

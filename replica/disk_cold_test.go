@@ -3,6 +3,8 @@ package replica
 import (
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // savedSession returns a primary with a store, and the version of the session "s" that it has saved.
@@ -67,7 +69,7 @@ func TestPartlyColdSessionMayBecomeColder(t *testing.T) {
 	r.must(set("s", "new", "2"))
 	packAll(s)
 	record := s.records.find(key("s"))
-	v := record.view().cooled()
+	v := model.Cooled(record.view())
 	v.Attrs[0] = record.view().Attrs[0]
 	s.coolTo(record, v, StoredAt{File: 1, Size: 1})
 	if s.listColdCandidates(); len(s.coldCandidates) != 1 {
@@ -80,7 +82,7 @@ func TestSessionIsRecoveredAfterItWasPacked(t *testing.T) {
 	r, s, saved := savedSession(t)
 	packAll(s)
 	s.hasCold = true
-	s.coolTo(s.records.find(key("s")), saved.cooled(), StoredAt{File: 1, Size: 1})
+	s.coolTo(s.records.find(key("s")), model.Cooled(saved), StoredAt{File: 1, Size: 1})
 	load, fx := &Request{Load: &Load{Key: key("s")}}, &Effects{}
 	if s.AtHand(r.now, load, fx) || len(fx.Wanted) != 1 || s.Warm(r.now, fx.Wanted[0], nil, fx) {
 		t.Fatalf("the session is not missing; reads from the disk: %+v", fx.Wanted)

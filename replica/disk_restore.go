@@ -3,6 +3,8 @@ package replica
 import (
 	"slices"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // Restore loads sessions and requests from disk into a slot that holds nothing else. The sessions' Accessed must be on this
@@ -30,13 +32,13 @@ func (s *Slot) Restore(now Instant, sessions []*Session, at []StoredAt, requests
 // restore merges a session from disk. Most are not used soon, so its record moves off-heap at once. space holds its versions
 // until then.
 func (s *Slot) restore(now Instant, stored *Session, as storedAs, space *versions) {
-	if stored.ended() || s.findHead(stored.Key) != nil {
+	if model.Ended(stored) || s.findHead(stored.Key) != nil {
 		own := &record{packed: pack(stored)}
 		s.mergePart(now, &Part{Session: own.view()})
 		return
 	}
 	if as.all && s.cfg.Memory.cools() {
-		stored = stored.cooled()
+		stored = model.Cooled(stored)
 		as.cold = stored.IsCold()
 		s.hasCold = s.hasCold || as.cold
 	}

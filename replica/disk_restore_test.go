@@ -1,6 +1,10 @@
 package replica
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/sessnode/sessnode/internal/model"
+)
 
 // The store answers late to a save of one copy, when the node has gone back to an earlier copy. The places in that answer are not those of
 // the cold sessions that it holds now.
@@ -9,7 +13,7 @@ func TestLateAnswerAboutAnotherCopy(t *testing.T) {
 	s := r.primary()
 	r.must(create("s", "old", "1"))
 	earlier := s.records.find(key("s")).view()
-	earlier = &Session{Key: earlier.Key.clone(), Attrs: earlier.Attrs, Born: earlier.Born, Stamp: earlier.Stamp, Touched: earlier.Touched, Settings: earlier.Settings}
+	earlier = &Session{Key: model.CloneKey(earlier.Key), Attrs: earlier.Attrs, Born: earlier.Born, Stamp: earlier.Stamp, Touched: earlier.Touched, Settings: earlier.Settings}
 	copy := s.describeCopy()
 	r.must(set("s", "new", "2"))
 	late := s.Save(r.now.Mono)

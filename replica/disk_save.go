@@ -3,6 +3,8 @@ package replica
 import (
 	"slices"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // Store tracks the saves that all slots of a node have in flight to its log on disk, which this package calls the store. It
@@ -118,7 +120,7 @@ func (s *Slot) noteChange(now time.Duration, r *record, p *Part) {
 	}
 	if r.versions != nil {
 		// A merge may bring writes that are older than what the store has, and what was before an expiry must not come back.
-		if r.stored && p != nil && !p.Base.IsZero() && !r.newest.ended() {
+		if r.stored && p != nil && !p.Base.IsZero() && !model.Ended(r.newest) {
 			s.notePart(now, p)
 			return
 		}
@@ -213,7 +215,7 @@ func (s *Slot) Save(now time.Duration) *Save {
 			current = s.find(r.key())
 		}
 		if current == nil {
-			m.Gone = append(m.Gone, r.key().clone())
+			m.Gone = append(m.Gone, model.CloneKey(r.key()))
 			continue
 		}
 		if locates {

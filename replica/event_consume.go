@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // Consume is the request of a consumer group, as a part of a [List], whose App it belongs to. Package client has the interface for
@@ -281,7 +282,7 @@ func (s *Slot) report(now Instant, t Token, l *List, fx *Effects) {
 	s.endRecords(now, queue, ids, fx)
 	var last *record // the one that is durable last
 	for _, id := range ids {
-		r := s.findHead(Key{queue, id})
+		r := s.findHead(Key{App: queue, ID: id})
 		if r != nil && r.hasPending() && (last == nil || r.pending[len(r.pending)-1] > last.pending[len(last.pending)-1]) {
 			last = r
 		}
@@ -296,8 +297,8 @@ func (s *Slot) endRecords(now Instant, queue string, ids []string, fx *Effects) 
 	var parts []Part
 	stamp := s.cfg.Clock.Next(now.Wall)
 	for _, id := range slices.Compact(ids) {
-		key := Key{queue, id}
-		if r := s.findHead(key); r != nil && live(r.view()) {
+		key := Key{App: queue, ID: id}
+		if r := s.findHead(key); r != nil && model.IsLive(r.view()) {
 			ended := &Session{Key: key, Stamp: stamp, Touched: stamp, Ending: Expired, Until: s.tombstoneUntil(now, 0)}
 			if v := r.view(); v.Settings.Idle == 0 && !isGroupID(id) { // a Dropped event: a higher count from another side must win the merge
 				ended.Stamp, ended.Touched = v.Touched, v.Touched

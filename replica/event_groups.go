@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // Groups knows the consumer groups that are registered in any slot of a node. A slot produces events for all of them, so one that was
@@ -102,18 +103,18 @@ func (s *Slot) dropQueue(q *queue) {
 func (s *Slot) reindexQueue(key Key, next *Session) {
 	if d := s.primary.deliveries[key.App]; d != nil {
 		d.idleUntil = 0
-		if !live(next) {
+		if !model.IsLive(next) {
 			delete(d.leases, key.ID)
 		}
 	}
 	if !isGroupID(key.ID) {
-		if q := s.queues[key.App]; q != nil && (!live(next) || next.Born.Wall() < q.oldestMillis) {
+		if q := s.queues[key.App]; q != nil && (!model.IsLive(next) || next.Born.Wall() < q.oldestMillis) {
 			q.oldestMillis = 0
 		}
 		return
 	}
 	var options *event.Group
-	if live(next) {
+	if model.IsLive(next) {
 		value, _ := next.Get(event.AttrGroup)
 		if g, err := event.DecodeGroup(value); err == nil { // otherwise a consumer registers the group again
 			options = &g
@@ -177,7 +178,9 @@ func (g *Groups) Backlogs(slots []*Slot) (all []GroupBacklog) {
 			all = append(all, b)
 		}
 	}
-	slices.SortFunc(all, func(a, b GroupBacklog) int { return Key{a.App, a.Group}.compare(Key{b.App, b.Group}) })
+	slices.SortFunc(all, func(a, b GroupBacklog) int {
+		return model.CompareKeys(Key{App: a.App, ID: a.Group}, Key{App: b.App, ID: b.Group})
+	})
 	return all
 }
 

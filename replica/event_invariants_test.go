@@ -3,6 +3,8 @@ package replica
 import (
 	"fmt"
 	"maps"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // checkQueues compares the accounting of a slot's queues, and the node's, with the slot's records.
@@ -12,7 +14,7 @@ func checkQueues(s *Slot) error {
 	for r := range s.records.all() {
 		if v := r.view(); v.Key.InQueue() {
 			c := held[v.Key.App]
-			if c.sizeBytes += v.sizeBytes(); live(v) {
+			if c.sizeBytes += sessionBytes(v); model.IsLive(v) {
 				c.records++
 			}
 			held[v.Key.App] = c

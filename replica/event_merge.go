@@ -1,20 +1,22 @@
 package replica
 
+import "github.com/sessnode/sessnode/internal/model"
+
 // Most events cross a merge as records. Two ends have no record yet, because no primary had both the session and its end.
 
 // unreportedLogout returns the live one of two copies if the other is a logout by a node that did not hold the session; otherwise nil.
 // Only the time for which the tombstone is kept tells that; see unknownUntil. The session's own logout or renewal may give the same time, so
 // it does not count if both sides had the session.
 func (s *Slot) unreportedLogout(o *inboundOffer, a, b *Session) *Session {
-	if live(b) {
+	if model.IsLive(b) {
 		a, b = b, a
 	}
-	if !live(a) || b == nil || b.Ending != LoggedOut || o.fromBackup || a.isDeletion() || len(s.cfg.Groups.of(a.Key.App)) == 0 {
+	if !model.IsLive(a) || b == nil || b.Ending != LoggedOut || o.fromBackup || model.IsDeletion(a) || len(s.cfg.Groups.of(a.Key.App)) == 0 {
 		return nil
 	}
 	keptMillis := b.Until - b.Stamp.Wall()
-	fitsUnknown := b.isBrief() && keptMillis > briefMillis-2*minuteMillis || keptMillis >= s.cfg.Limits.LifetimeMax.Milliseconds()
-	fitsSession := a.span() <= keptMillis && keptMillis <= a.span()+s.graceMillis()+minuteMillis
+	fitsUnknown := isBrief(b) && keptMillis > briefMillis-2*minuteMillis || keptMillis >= s.cfg.Limits.LifetimeMax.Milliseconds()
+	fitsSession := model.Span(a) <= keptMillis && keptMillis <= model.Span(a)+s.graceMillis()+minuteMillis
 	if !fitsUnknown || fitsSession && a.Born.Clock <= o.commonClock {
 		return nil
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // The primary adds event records to the log entry that causes them, after its other parts. A replica has both or neither.
@@ -47,14 +48,14 @@ func (s *Slot) addCommitEvent(now Instant, item *logEntry, r *record, c *Commit)
 		next = item.versions[0]
 	}
 	switch {
-	case live(base) && (next.Ending == LoggedOut || live(next) && next.isDeletion()):
+	case model.IsLive(base) && (next.Ending == LoggedOut || model.IsLive(next) && model.IsDeletion(next)):
 		s.addEndEvent(now, item, event.Destroyed, base, r.accessed)
 	case c.Renew != "":
 		e := newEvent(now, event.Renewed, next, r.accessed)
 		e.PreviousID, e.CreatedMillis = c.Key.ID, base.Born.Wall()
 		e.ID = event.NewID(c.Key.App, c.Renew, e.Kind, c.Request.Client, c.Request.Seq)
 		s.addEvent(now, item, &e, next)
-	case c.Create && !next.isDeletion():
+	case c.Create && !model.IsDeletion(next):
 		e := newEvent(now, event.Created, next, now.Mono)
 		if from, moved := next.Get(event.AttrMovedFrom); moved && len(from) <= IDLenMax {
 			e.Kind, e.PreviousID = event.Renewed, string(from)
@@ -72,7 +73,7 @@ func (s *Slot) addExpiryEvent(now Instant, item *logEntry, r *record) {
 		if q := s.queues[v.Key.App]; q != nil && q.group.registered > 0 && !s.isDeleted(q.group) && !isGroupID(v.Key.ID) {
 			s.addDropped(now, item, q.group, max(1, decodeEvent(v).Count), v.Key.ID)
 		}
-	case len(s.cfg.Groups.of(v.Key.App)) == 0 || v.isDeletion(): // a deleted Redis key has had its event
+	case len(s.cfg.Groups.of(v.Key.App)) == 0 || model.IsDeletion(v): // a deleted Redis key has had its event
 	default:
 		if _, moved := v.Get(event.AttrMoved); !moved {
 			s.addEndEvent(now, item, event.Expired, v, r.accessed)
@@ -93,7 +94,7 @@ func (s *Slot) addEndEvent(now Instant, item *logEntry, kind event.Kind, v *Sess
 }
 
 func newEvent(now Instant, kind event.Kind, v *Session, accessed time.Duration) event.Event {
-	principal := v.principal()
+	principal := model.Principal(v)
 	return event.Event{
 		Kind: kind, SessionID: v.Key.ID, Principal: string(principal[:min(len(principal), PrincipalLenMax)]),
 		TimeMillis: now.Wall, CreatedMillis: v.Born.Wall(), AccessedMillis: max(0, now.wallAt(accessed)),
@@ -107,7 +108,7 @@ func (s *Slot) addEvent(now Instant, item *logEntry, e *event.Event, v *Session)
 		return
 	}
 	stamp := s.cfg.Clock.Next(now.Wall)
-	fits := item.entry.Parts[0].Session.sizeMax()+v.sizeMax() <= contentsEntryBytesMax
+	fits := sizeMax(item.entry.Parts[0].Session)+sizeMax(v) <= contentsEntryBytesMax
 	var contents []*Attr // shared by the records, so that the codec sends them once
 	for _, g := range groups {
 		if !g.Kinds.Has(e.Kind) || s.isDeleted(g) {
@@ -128,7 +129,7 @@ func (s *Slot) addEvent(now Instant, item *logEntry, e *event.Event, v *Session)
 			continue
 		}
 		wantsContents := g.Contents && e.Kind.Ends()
-		if wantsContents && !v.IsCold() && g.sizeBytes+v.sizeBytes() <= limit/2 && fits {
+		if wantsContents && !v.IsCold() && g.sizeBytes+sessionBytes(v) <= limit/2 && fits {
 			if contents == nil {
 				contents = withContents(e, v, stamp)
 			}
@@ -159,7 +160,7 @@ func (s *Slot) isDeleted(g *group) bool {
 
 func (s *Slot) isEnded(key Key) bool {
 	r := s.findHead(key)
-	return r != nil && r.view().ended()
+	return r != nil && model.Ended(r.view())
 }
 
 // backlogBytesMax returns the limit on what one group's records take on this node. There must be a group.
@@ -185,7 +186,7 @@ func withContents(e *event.Event, v *Session, stamp Stamp) []*Attr {
 			attrs = append(attrs, a)
 		}
 	}
-	at, _ := findAttr(attrs, event.AttrEvent)
+	at, _ := model.FindAttr(attrs, event.AttrEvent)
 	return slices.Insert(attrs, at, eventAttr(e, stamp))
 }
 
@@ -204,7 +205,7 @@ func decodeEvent(v *Session) event.Event {
 // the log, which counts it as dropped.
 func (s *Slot) addRecord(now Instant, item *logEntry, g *group, id string, stamp Stamp, attrs []*Attr) *Session {
 	v := &Session{
-		Key: Key{g.queue, id}, Attrs: attrs, Born: stamp, Stamp: stamp, Touched: stamp, Accessed: now.Mono,
+		Key: Key{App: g.queue, ID: id}, Attrs: attrs, Born: stamp, Stamp: stamp, Touched: stamp, Accessed: now.Mono,
 		Settings: Settings{Idle: g.Retention, Deadline: now.Wall + g.Lifetime().Milliseconds(), Stamp: stamp},
 	}
 	item.entry.Parts = append(item.entry.Parts, Part{Session: v})
@@ -217,7 +218,7 @@ func (s *Slot) addRecord(now Instant, item *logEntry, g *group, id string, stamp
 func (s *Slot) addDropped(now Instant, item *logEntry, g *group, count uint64, endingID string) {
 	g.dropped += count
 	d, stamp := s.deliveryOf(g.queue), s.cfg.Clock.Next(now.Wall)
-	if r := s.find(Key{g.queue, d.openDropped}); r != nil && live(r.view()) && d.openDropped != endingID {
+	if r := s.find(Key{App: g.queue, ID: d.openDropped}); r != nil && model.IsLive(r.view()) && d.openDropped != endingID {
 		count += decodeEvent(r.view()).Count
 	} else {
 		d.openDropped = s.recordID(stamp)
@@ -241,7 +242,7 @@ func (s *Slot) awaitsContents(now Instant, m *Request, fx *Effects) bool {
 		return false
 	}
 	v := r.view()
-	ends := live(v) && m.Commit != nil && m.Commit.Destroy || s.isVersionExpired(now, r, v)
+	ends := model.IsLive(v) && m.Commit != nil && m.Commit.Destroy || s.isVersionExpired(now, r, v)
 	return ends && s.readsContents(now, r, fx)
 }
 

@@ -1,10 +1,14 @@
 package replica
 
-import "time"
+import (
+	"time"
 
-// end returns the Instant.Mono at which a session with the given last use and deadline ends. Idle timeouts count on the monotonic clock,
+	"github.com/sessnode/sessnode/internal/model"
+)
+
+// endTime returns the Instant.Mono at which a session with the given last use and deadline ends. Idle timeouts count on the monotonic clock,
 // and the deadline on the wall clock.
-func (set *Settings) end(now Instant, used time.Duration, deadline int64) time.Duration {
+func endTime(set *Settings, now Instant, used time.Duration, deadline int64) time.Duration {
 	if set.Idle > 0 && set.Idle < forever {
 		return min(now.at(deadline), used+set.Idle)
 	}
@@ -13,7 +17,7 @@ func (set *Settings) end(now Instant, used time.Duration, deadline int64) time.D
 
 // endsAt returns the Instant.Mono at which a session ends, given its newest version and the last access that this node knows of.
 func (s *Slot) endsAt(now Instant, accessed time.Duration, v *Session) time.Duration {
-	return v.Settings.end(now, s.latestUse(accessed, v), s.deadline(v))
+	return endTime(&v.Settings, now, s.latestUse(accessed, v), s.deadline(v))
 }
 
 // isExpired reports whether a live session has reached its end.
@@ -21,7 +25,7 @@ func (s *Slot) isExpired(now Instant, r *record) bool { return s.isVersionExpire
 
 // isVersionExpired is isExpired for a record that may be packed; v is its newest version.
 func (s *Slot) isVersionExpired(now Instant, r *record, v *Session) bool {
-	return live(v) && now.Mono >= s.endsAt(now, r.accessed, v)
+	return model.IsLive(v) && now.Mono >= s.endsAt(now, r.accessed, v)
 }
 
 // expire ends a session that has reached its end, by an entry of the log.
@@ -30,8 +34,9 @@ func (s *Slot) expire(now Instant, r *record, fx *Effects) {
 		Key: r.key(), Stamp: r.newest.Touched, Touched: r.newest.Touched, Ending: Expired, // equal, so that a tombstone can hold it
 		Until: roundUpToMinute(max(r.newest.Settings.Deadline, now.Wall) + s.graceMillis()),
 	}
-	ended.endedBy(s.expiryOf(now, r))
-	if r.newest.isProvisional() || r.key().InQueue() { // an old copy that returns does no harm
+	reason, endedAt := s.expiryOf(now, r)
+	endedBy(ended, reason, endedAt)
+	if isProvisional(r.newest) || r.key().InQueue() { // an old copy that returns does no harm
 		ended.Until = s.tombstoneUntil(now, 0)
 	}
 	item := &logEntry{entry: Entry{Parts: []Part{{Session: ended}}}, backupsNeeded: s.backupCount(), expires: !ended.Key.InQueue()}
@@ -49,12 +54,12 @@ func (s *Slot) handleDue(now Instant, r *record, fx *Effects) {
 	switch {
 	case s.isRetained(v):
 		s.upkeep.expiry.schedule(r, now.Mono+time.Minute)
-	case v.ended():
-		if !r.hasPending() && now.Mono >= v.forgetAt(now)+s.forgetDelay() {
+	case model.Ended(v):
+		if !r.hasPending() && now.Mono >= forgetAt(v, now)+s.forgetDelay() {
 			s.forget(r)
 			return
 		}
-		s.upkeep.expiry.schedule(r, max(v.forgetAt(now), now.Mono+dueRetryAfter))
+		s.upkeep.expiry.schedule(r, max(forgetAt(v, now), now.Mono+dueRetryAfter))
 	case s.role == Primary && !s.primary.surrendered && (s.hasSurelyExpired(now, r, v) || s.isObsolete(now, v)) && !s.isLogFull():
 		if s.expiryAwaitsContents(now, r, fx) {
 			s.upkeep.expiry.schedule(r, now.Mono+upkeepEvery/2)
@@ -82,7 +87,7 @@ func (s *Slot) handleDue(now Instant, r *record, fx *Effects) {
 const dueRetryAfter = time.Second
 
 // forgetAt returns the Instant.Mono from which the record of an ended session may be forgotten.
-func (s *Session) forgetAt(now Instant) time.Duration { return now.at(s.Until) }
+func forgetAt(s *Session, now Instant) time.Duration { return now.at(s.Until) }
 
 // forgetDelay returns how much longer than its backups a primary keeps a tombstone. A client that creates the session again
 // must not run into the old tombstone on a backup whose clock is behind.

@@ -1,5 +1,7 @@
 package replica
 
+import "github.com/sessnode/sessnode/internal/model"
+
 // Doubt says why a node cannot be sure that an overdue session has ended. Each level has the effects of the lower ones too.
 type Doubt uint8
 
@@ -43,7 +45,7 @@ func (c *Config) Doubt() Doubt { return c.doubt }
 // created it during the doubt, because then nobody else can have extended it.
 func (s *Slot) doubtAbout(v *Session) Doubt {
 	switch c := s.cfg; {
-	case v.isDeletion():
+	case model.IsDeletion(v):
 		return NoDoubt
 	case c.doubt != NoDoubt && (v.Born.Boot != c.Clock.Boot || v.Born.Clock < c.doubtSince):
 		return c.doubt

@@ -1,5 +1,7 @@
 package replica
 
+import "github.com/sessnode/sessnode/internal/model"
+
 // The Redis API deletes an ordinary key by expiring its session at once. The tombstone is brief, so that short-lived keys
 // leave no memory behind. But an old copy of the session may live much longer, and would win a merge once the tombstone is
 // gone. So would a copy of a destroyed session that is still in use on the other side of a network partition. These
@@ -29,7 +31,7 @@ func (s *Slot) hasSpareRoom() bool {
 
 // isRetained reports whether an ended session is kept beyond its Until.
 func (s *Slot) isRetained(v *Session) bool {
-	return v.ended() && s.retains(v.Ending, v.isBrief(), v.Stamp)
+	return model.Ended(v) && s.retains(v.Ending, isBrief(v), v.Stamp)
 }
 
 // retains is isRetained for the fields of a compact tombstone.
@@ -46,13 +48,7 @@ func (s *Slot) retains(ending Ending, brief bool, stamp Stamp) bool {
 	}
 }
 
-func (s *Session) isBrief() bool { return s.ended() && s.Until-s.Stamp.Wall() <= briefMillis }
-
-// isDeletion reports whether a live version has deleted a key: its deadline had passed when it was set. A stale replica
-// expires nothing, so it offers such a version if its node stepped down before the expiry.
-func (s *Session) isDeletion() bool {
-	return s.Settings.Deadline < s.Settings.Stamp.Wall() && !s.hasContent()
-}
+func isBrief(s *Session) bool { return model.Ended(s) && s.Until-s.Stamp.Wall() <= briefMillis }
 
 // attrReborn marks a session that was created over a brief tombstone. It is a deleted attribute, so readers never see it. Its
 // timestamp says that all older attributes belong to an earlier life of the key.
@@ -60,36 +56,42 @@ const attrReborn = AttrRedisPrefix + "born"
 
 // reborn returns the part that creates a session over base, which is nil or has expired.
 func reborn(part, base *Session) *Session {
-	if base == nil || !base.isBrief() {
+	if base == nil || !isBrief(base) {
 		return part
 	}
-	return part.withDeleted([]Change{{Name: attrReborn, Delete: true}}, part.Stamp)
+	return withDeleted(part, []Change{{Name: attrReborn, Delete: true}}, part.Stamp)
+}
+
+// Reconcile returns the version to store when two whole copies of a session meet. Unlike [Merge] it drops the attributes of an ended
+// session, and those of an earlier life of a Redis key. a may be nil.
+func Reconcile(a, b *Session) *Session {
+	return model.Bare(Merge(maskEarlierLife(a, b), maskEarlierLife(b, a)))
 }
 
 // maskEarlierLife returns s, which may be nil, with deletions for those attributes of another copy that belong to an earlier
 // life of the key. Deletions merge the same on every node, also on those of earlier releases.
-func (s *Session) maskEarlierLife(other *Session) *Session {
-	if !live(s) || !live(other) {
+func maskEarlierLife(s, other *Session) *Session {
+	if !model.IsLive(s) || !model.IsLive(other) {
 		return s
 	}
-	at, ok := s.find(attrReborn)
+	at, ok := model.Find(s, attrReborn)
 	if !ok {
 		return s
 	}
 	born := s.Attrs[at].Stamp
 	var deletions []Change
 	for _, a := range other.Attrs {
-		if _, known := s.find(a.Name); !known && !a.Deleted && a.Stamp.Less(born) {
+		if _, known := model.Find(s, a.Name); !known && !a.Deleted && a.Stamp.Less(born) {
 			deletions = append(deletions, Change{Name: a.Name, Delete: true})
 		}
 	}
 	if len(deletions) == 0 {
 		return s
 	}
-	return s.withDeleted(deletions, born)
+	return withDeleted(s, deletions, born)
 }
 
-func (s *Session) withDeleted(deletions []Change, stamp Stamp) *Session {
+func withDeleted(s *Session, deletions []Change, stamp Stamp) *Session {
 	part := Written(s.Key, deletions, stamp)
 	part.Accessed = s.Accessed
 	return Merge(s, part)

@@ -3,6 +3,8 @@ package replica
 import (
 	"cmp"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // Most requests only read their session, and that restarts its idle timeout. Replicating each of these accesses would cost more than all
@@ -38,7 +40,7 @@ func (s *Slot) latestUse(accessed time.Duration, v *Session) time.Duration {
 // latestEnd returns the Instant.Mono by which a backup will hear of a session again, because the primary either expires it or uses up its
 // slack.
 func (s *Slot) latestEnd(now Instant, r *record, v *Session) time.Duration {
-	return v.Settings.end(now, r.accessed+slackOf(v.Settings.Idle, s.cfg.Limits.AccessSlack), v.Settings.Deadline)
+	return endTime(&v.Settings, now, r.accessed+slackOf(v.Settings.Idle, s.cfg.Limits.AccessSlack), v.Settings.Deadline)
 }
 
 // slideExpiry records an access and answers t with res.
@@ -51,7 +53,7 @@ func (s *Slot) slideExpiry(now Instant, t Token, r *record, res Result, fx *Effe
 		s.append(now, &logEntry{entry: Entry{Parts: []Part{{Base: v.Stamp, Session: touch}}}, backupsNeeded: s.backupCount()}, fx)
 	}
 	switch {
-	case slack == 0 || r.durable.usedSlack(now) < slack:
+	case slack == 0 || usedSlack(r.durable, now) < slack:
 		fx.done(t, res)
 	case len(r.pending) == 0:
 		fx.fail(t, s.overloaded())
@@ -63,12 +65,12 @@ func (s *Slot) slideExpiry(now Instant, t Token, r *record, res Result, fx *Effe
 // isAccessDue reports whether an access to a session, whose newest version is v, is to be replicated.
 func (s *Slot) isAccessDue(now Instant, v *Session) bool {
 	slack := s.cfg.usableSlack(v.Settings.Idle)
-	return slack > 0 && v.usedSlack(now) >= slack/2
+	return slack > 0 && usedSlack(v, now) >= slack/2
 }
 
 // usedSlack returns the time since the access that all replicas know of. This replica may have been given a later Accessed than the
 // others, as in versionForLearner, but Touched is the same on all.
-func (s *Session) usedSlack(now Instant) time.Duration {
+func usedSlack(s *Session, now Instant) time.Duration {
 	return now.Mono - min(s.Accessed, now.at(s.Touched.Wall()))
 }
 
@@ -101,7 +103,7 @@ func (s *Slot) versionForMerge(now Instant, r *record) *Session {
 	}
 	used, skew := *v, s.cfg.Limits.ClockSkewMax
 	used.Accessed = r.accessed
-	if live(v) && v.Settings.end(now, r.accessed, v.Settings.knownDeadline()) > now.Mono+skew {
+	if model.IsLive(v) && endTime(&v.Settings, now, r.accessed, model.KnownDeadline(&v.Settings)) > now.Mono+skew {
 		used.Touched.Clock = max(v.Touched.Clock+1, clockAt(now.wallAt(r.accessed-skew)))
 	}
 	return &used

@@ -168,7 +168,7 @@ func TestLoadsAndSurveysShowTheLastUse(t *testing.T) {
 		var surveyed Session
 		r.primary().Survey(r.now, 0, func(v *Session) bool { surveyed = *v; return true })
 		for _, v := range []*Session{&surveyed, r.load(&Load{Key: key("s"), Peek: true, Deleted: true}).Session} {
-			if end := v.Settings.end(r.now, v.Accessed, v.Settings.Deadline); v.Accessed != used.Mono || end != used.Mono+siteIdle {
+			if end := endTime(&v.Settings, r.now, v.Accessed, v.Settings.Deadline); v.Accessed != used.Mono || end != used.Mono+siteIdle {
 				t.Errorf("shown as used at %v and ending at %v, but it was used at %v", v.Accessed, end, used.Mono)
 			}
 		}

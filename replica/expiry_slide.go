@@ -3,6 +3,8 @@ package replica
 import (
 	"math"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // Session libraries for Redis restart a key's TTL in every request. That is not an idle timeout, because reads and most writes leave it
@@ -12,42 +14,23 @@ import (
 //
 // Whatever does not know of the difference, such as a node of an earlier release, sees a deadline that is late and never early.
 
-// Slide describes a deadline that [Load.SlideMillis] can move without a log entry. It is zero for a fixed deadline.
-type Slide struct {
-	// TTLMillis is the time from the last restart to the end of the session.
-	TTLMillis uint32
-	// SlackMillis is how much earlier than Settings.Deadline the session ends, as far as this replica knows. It is zero in the answer to
-	// a load, which has the true deadline.
-	SlackMillis uint32
-}
-
-// knownDeadline returns the deadline after the last restart that this replica knows of.
-func (set *Settings) knownDeadline() int64 { return set.Deadline - int64(set.Slide.SlackMillis) }
-
-// mergeSlide adds the restarts that another copy of the same settings knows of.
-func (set *Settings) mergeSlide(other *Settings) {
-	known := max(set.knownDeadline(), other.knownDeadline())
-	set.Deadline = max(set.Deadline, other.Deadline)
-	set.Slide = Slide{max(set.Slide.TTLMillis, other.Slide.TTLMillis), uint32(set.Deadline - known)}
-}
-
 // deadline returns the wall-clock time at which a version ends. A primary assumes that a TTL was restarted just before it took over.
 func (s *Slot) deadline(v *Session) int64 {
 	set := &v.Settings
-	return s.afterSkips(max(set.knownDeadline(), min(set.Deadline, s.primary.inheritedAt.Wall+int64(set.Slide.TTLMillis))), v)
+	return s.afterSkips(max(model.KnownDeadline(set), min(set.Deadline, s.primary.inheritedAt.Wall+int64(set.Slide.TTLMillis))), v)
 }
 
 // addSlack turns the fixed deadline that a commit has just set from a TTL into one that can slide.
 func (c *Config) addSlack(set *Settings, ttl time.Duration) {
 	slackMillis := min(c.usableSlack(ttl), c.Limits.LifetimeMax-ttl).Milliseconds()
 	if slackMillis > 0 && ttl.Milliseconds() <= math.MaxUint32 && !c.FixedDeadlines {
-		set.Deadline, set.Slide = set.Deadline+slackMillis, Slide{uint32(ttl.Milliseconds()), uint32(slackMillis)}
+		set.Deadline, set.Slide = set.Deadline+slackMillis, Slide{TTLMillis: uint32(ttl.Milliseconds()), SlackMillis: uint32(slackMillis)}
 	}
 }
 
 // slackLeftMillis returns the slack that would be left after restarting the TTL now. It is negative if that is not possible. The last
 // commit must be the one that set the TTL, because a later one may be a transaction's hold on the key.
-func (s *Session) slackLeftMillis(now Instant) int64 {
+func slackLeftMillis(s *Session, now Instant) int64 {
 	set := &s.Settings
 	if set.Slide.TTLMillis == 0 || set.Stamp != s.Stamp {
 		return -1
@@ -57,7 +40,7 @@ func (s *Session) slackLeftMillis(now Instant) int64 {
 
 // slide restarts the TTL in v, a copy of a live session's only version, if the load asks for that and the slack allows it.
 func (l *Load) slide(now Instant, v *Session) (slid bool) {
-	set, leftMillis := &v.Settings, v.slackLeftMillis(now)
+	set, leftMillis := &v.Settings, slackLeftMillis(v, now)
 	if !l.Peek || l.SlideMillis != set.Slide.TTLMillis || leftMillis < 0 {
 		return false
 	}

@@ -1,6 +1,10 @@
 package replica
 
-import "time"
+import (
+	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
+)
 
 // When a clock is corrected forwards, no real time passes. Each session that was alive before the correction therefore keeps the
 // time that it had left. The nodes that saw the correction allow for that at once. The primary then writes the later deadlines to the
@@ -77,8 +81,8 @@ func (s *Slot) reviewAfterSkip(now Instant) {
 
 // isSkipped reports whether a correction moves the deadline of a live session, whose newest version is v.
 func (s *Slot) isSkipped(v *Session) bool {
-	known := v.Settings.knownDeadline()
-	return s.afterSkips(known, v) != known && !v.Key.InQueue() && !v.isDeletion()
+	known := model.KnownDeadline(&v.Settings)
+	return s.afterSkips(known, v) != known && !v.Key.InQueue() && !model.IsDeletion(v)
 }
 
 // moveDeadline writes the later deadline of a skipped session to the log, or tries again soon.

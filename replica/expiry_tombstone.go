@@ -8,6 +8,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // tombstones is the compact form of ended sessions that are not in use: a fixed number of bytes each, without pointers, where
@@ -73,8 +75,8 @@ func (t *tombstones) sizeBytes() int { return (cap(t.old) + cap(t.recent)) * tom
 // tombID encodes an id for a tombstone; ok is false if the id is too long.
 func tombID(id string) (b [tombIDLen]byte, text, ok bool) {
 	if WellFormedID(id) {
-		var digits [tagLen + randomLen]byte
-		copy(digits[copy(digits[:], id[:tagLen]):], id[tagLen+1:])
+		var digits [model.TagLen + model.RandomLen]byte
+		copy(digits[copy(digits[:], id[:model.TagLen]):], id[model.TagLen+1:])
 		if n, err := base64.RawURLEncoding.Decode(b[:], digits[:]); err == nil && n == tombIDLen {
 			return b, false, true
 		}
@@ -93,13 +95,13 @@ func idOf(b *[tombIDLen]byte, text bool) string {
 		return string(b[:b[tombIDLen-1]])
 	}
 	digits := base64.RawURLEncoding.EncodeToString(b[:])
-	return digits[:tagLen] + "." + digits[tagLen:]
+	return digits[:model.TagLen] + "." + digits[model.TagLen:]
 }
 
 // add stores an ended session, which must not be there yet. It reports false for one that a tombstone cannot represent.
 func (t *tombstones) add(v *Session) bool {
 	id, text, ok := tombID(v.Key.ID)
-	if !ok || !v.ended() || v.Stamp != v.Touched || len(v.Attrs) > 0 || !v.Born.IsZero() || v.Settings != (Settings{}) || v.Span != 0 ||
+	if !ok || !model.Ended(v) || v.Stamp != v.Touched || len(v.Attrs) > 0 || !v.Born.IsZero() || v.Settings != (Settings{}) || v.Span != 0 ||
 		v.Until <= 0 || v.Until%minuteMillis != 0 || v.Until/minuteMillis > 1<<32-1 {
 		return false
 	}
@@ -112,7 +114,7 @@ func (t *tombstones) add(v *Session) bool {
 	binary.BigEndian.PutUint32(s.until[:], uint32(v.Until/minuteMillis))
 	binary.BigEndian.PutUint32(s.ended[:], v.EndedAt)
 	binary.BigEndian.PutUint16(s.origin[:], uint16(origin))
-	t.fingerprints ^= v.fingerprint()
+	t.fingerprints ^= model.Fingerprint(v)
 	if s.isBrief() {
 		t.brief++
 	}
@@ -187,7 +189,7 @@ func (t *tombstones) sweep(wall int64, drop func(*tombstone) bool) {
 		if s.expiresAt() > wall || !drop(s) {
 			return true
 		}
-		t.fingerprints ^= t.session(s).fingerprint()
+		t.fingerprints ^= model.Fingerprint(t.session(s))
 		return false
 	})
 	t.recent, t.sweptAt = nil, wall
@@ -230,7 +232,7 @@ func (t *tombstones) session(s *tombstone) *Session {
 	o := t.originOf(s)
 	stamp := Stamp{Clock: binary.BigEndian.Uint64(s.clock[:]), Boot: o.boot}
 	return &Session{
-		Key: Key{o.app, idOf(&s.id, o.text)}, Stamp: stamp, Touched: stamp, Ending: o.ending, Until: s.expiresAt(),
+		Key: Key{App: o.app, ID: idOf(&s.id, o.text)}, Stamp: stamp, Touched: stamp, Ending: o.ending, Until: s.expiresAt(),
 		Reason: o.reason, EndedAt: binary.BigEndian.Uint32(s.ended[:]),
 	}
 }
@@ -240,7 +242,7 @@ func (t *tombstones) remove(key Key) bool {
 	v, list, at := t.find(key)
 	if v != nil {
 		*list = slices.Delete(*list, at, at+1)
-		t.fingerprints ^= v.fingerprint()
+		t.fingerprints ^= model.Fingerprint(v)
 	}
 	return v != nil
 }
@@ -253,7 +255,7 @@ func (t *tombstones) digest(wall int64) cachedDigest {
 			if until := list[i].expiresAt(); until > wall {
 				d.till = min(d.till, until)
 			} else {
-				d.sum ^= t.session(&list[i]).fingerprint()
+				d.sum ^= model.Fingerprint(t.session(&list[i]))
 			}
 		}
 	}
@@ -281,7 +283,7 @@ type slotTombstones struct {
 
 // toTombstone replaces the record of an ended session by a tombstone, and reports whether that was possible.
 func (s *Slot) toTombstone(r *record) bool {
-	if forgotten := r.heapIndex < 0; forgotten || !r.newest.ended() || !s.tombstones.add(r.newest) {
+	if forgotten := r.heapIndex < 0; forgotten || !model.Ended(r.newest) || !s.tombstones.add(r.newest) {
 		return false
 	}
 	r.pack() // remembered requests may refer to the record

@@ -3,19 +3,19 @@ package replica
 import (
 	"fmt"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-	"github.com/google/go-cmp/cmp/cmpopts"
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // endedSession returns a session that was ended by a logout.
 func endedSession(app, id string, n uint64, until int64) *Session {
 	stamp := Stamp{Clock: n, Boot: Boot(1 + n%3)}
-	v := &Session{Key: Key{app, id}, Stamp: stamp, Touched: stamp, Ending: 1 + Ending(n%2), Until: until}
-	return v.endedBy(1+Reason(n%5), testWall+int64(n)*1000)
+	v := &Session{Key: Key{App: app, ID: id}, Stamp: stamp, Touched: stamp, Ending: 1 + Ending(n%2), Until: until}
+	return endedBy(v, 1+Reason(n%5), testWall+int64(n)*1000)
 }
 
 // randomID returns a generated id, or any text.
@@ -43,38 +43,38 @@ func TestTombstonesAreAMap(t *testing.T) {
 	for seed := range uint64(20) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		var tombs tombstones
-		model, wall := map[Key]*Session{}, int64(testWall)/minuteMillis*minuteMillis
+		plain, wall := map[Key]*Session{}, int64(testWall)/minuteMillis*minuteMillis
 		for n := range uint64(3000) {
 			wall += rng.Int64N(minuteMillis)
 			v := endedSession([]string{"shop", "blog"}[rng.IntN(2)], randomID(rng), n, roundUpToMinute(wall+rng.Int64N(100*minuteMillis)))
-			switch known := model[v.Key]; {
+			switch known := plain[v.Key]; {
 			case known == nil && tombs.add(v):
-				model[v.Key] = v
+				plain[v.Key] = v
 			case known == nil:
 				t.Fatalf("seed %d: %+v cannot be buried", seed, v)
 			case rng.IntN(3) == 0:
 				if !tombs.remove(v.Key) {
 					t.Fatalf("seed %d: %v is not there to be exhumed", seed, v.Key)
 				}
-				delete(model, v.Key)
+				delete(plain, v.Key)
 			default:
-				if got, _, _ := tombs.find(v.Key); !cmp.Equal(got, known, cmp.AllowUnexported(Session{}), cmpopts.EquateComparable(summary{})) {
+				if got, _, _ := tombs.find(v.Key); !reflect.DeepEqual(got, known) {
 					t.Fatalf("seed %d: found %+v, want %+v", seed, got, known)
 				}
 			}
 			if tombs.dueAt(wall) <= wall {
 				tombs.sweep(wall, func(*tombstone) bool { return true })
-				for k, v := range model {
+				for k, v := range plain {
 					if v.Until <= wall {
-						delete(model, k)
+						delete(plain, k)
 					}
 				}
 			}
 		}
 		cut, want := wall+10*minuteMillis, uint64(0)
-		for _, v := range model {
+		for _, v := range plain {
 			if v.Until > cut {
-				want ^= v.fingerprint()
+				want ^= model.Fingerprint(v)
 			}
 		}
 		if got := tombs.digest(cut).sum; got != want {
@@ -87,11 +87,11 @@ func TestTombstonesAreAMap(t *testing.T) {
 		for v := range tombs.all() {
 			got = append(got, v.Key)
 		}
-		if len(got) != len(model) || slices.ContainsFunc(got, func(k Key) bool { return model[k] == nil }) {
-			t.Errorf("seed %d: %d tombstones, want %d", seed, len(got), len(model))
+		if len(got) != len(plain) || slices.ContainsFunc(got, func(k Key) bool { return plain[k] == nil }) {
+			t.Errorf("seed %d: %d tombstones, want %d", seed, len(got), len(plain))
 		}
-		slices.SortFunc(got, Key.compare)
-		if len(slices.Compact(got)) != len(model) {
+		slices.SortFunc(got, model.CompareKeys)
+		if len(slices.Compact(got)) != len(plain) {
 			t.Errorf("seed %d: a session is buried twice", seed)
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // A logout of an id that the slot does not hold is recorded too, because the other side of a network partition may hold it. Such logouts
@@ -54,7 +56,7 @@ func (s *Slot) admitUnknown(now Instant, c *Commit) error {
 	if _, _, compact := tombID(c.Key.ID); compact && c.Destroy {
 		m.unknown.sizeBytes += tombBytes
 	} else {
-		m.unknown.sizeBytes += Written(c.Key, c.Changes, Stamp{}).sizeBytes()
+		m.unknown.sizeBytes += sessionBytes(Written(c.Key, c.Changes, Stamp{}))
 	}
 	return nil
 }
@@ -77,20 +79,20 @@ func (s *Slot) unknownUntil(now Instant) int64 {
 // extendTombstone returns m, the merge of a and b. If a logout has met a live copy, its tombstone is extended to the time
 // that another such copy could live.
 func (s *Slot) extendTombstone(now Instant, m, a, b *Session) *Session {
-	if !live(a) {
+	if !model.IsLive(a) {
 		a = b
 	}
-	if m.Ending != LoggedOut || !live(a) || !m.isBrief() && m.Until >= a.Settings.Deadline {
+	if m.Ending != LoggedOut || !model.IsLive(a) || !isBrief(m) && m.Until >= a.Settings.Deadline {
 		return m
 	}
 	v := *m
-	v.Until = max(m.Until, s.tombstoneUntil(now, a.span()))
+	v.Until = max(m.Until, s.tombstoneUntil(now, model.Span(a)))
 	return &v
 }
 
 // predates reports whether s is a logout that had run out when the live session v was created under the same id. Both may be nil.
-func (s *Session) predates(v *Session) bool {
-	return s != nil && s.Ending == LoggedOut && live(v) && v.Born.Wall() >= s.Until
+func predates(s, v *Session) bool {
+	return s != nil && s.Ending == LoggedOut && model.IsLive(v) && v.Born.Wall() >= s.Until
 }
 
 // attrProvisional marks a provisional session. Its value is the clock of Born in decimal, or empty in the commit that creates the session.
@@ -105,26 +107,26 @@ func Provisional(base *Session) (ch Change, ok bool) {
 	if base == nil {
 		return Change{Name: attrProvisional}, true
 	}
-	return Change{Name: attrProvisional, Value: strconv.AppendUint(nil, base.Born.Clock, 10)}, base.isProvisional()
+	return Change{Name: attrProvisional, Value: strconv.AppendUint(nil, base.Born.Clock, 10)}, isProvisional(base)
 }
 
-func (s *Session) isProvisional() bool {
+func isProvisional(s *Session) bool {
 	if s.Key.ID == "" || s.Key.ID[0] != 0 { // only the Redis API has them, and every commit comes here
 		return false
 	}
-	i, ok := s.find(attrProvisional)
+	i, ok := model.Find(s, attrProvisional)
 	return ok && s.Attrs[i].Stamp == s.Stamp && (s.Born == s.Stamp || string(s.Attrs[i].Value) == strconv.FormatUint(s.Born.Clock, 10))
 }
 
 // isObsolete reports whether v is a provisional session that no merge can need any more.
 func (s *Slot) isObsolete(now Instant, v *Session) bool {
-	return v.isProvisional() && now.Wall >= v.Stamp.Wall()+briefMillis && !s.awaitsOldCopies()
+	return isProvisional(v) && now.Wall >= v.Stamp.Wall()+briefMillis && !s.awaitsOldCopies()
 }
 
 // dueAt returns the Instant.Mono at which expiry must look at a live session, whose newest version is v.
 func (s *Slot) dueAt(now Instant, r *record, v *Session) time.Duration {
 	end := s.endsAt(now, r.accessed, v)
-	if v.isProvisional() {
+	if isProvisional(v) {
 		return min(end, now.Mono+time.Minute)
 	}
 	return end

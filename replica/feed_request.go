@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // Listen makes a [List] a request to the [Feed] of the slot's primary. With Publish or Check it is about the List's slot. Otherwise it asks
@@ -117,7 +119,7 @@ func (s *Slot) check(app string, ids []string) (notices []Notice) {
 	var space Session
 	for _, id := range ids {
 		var v *Session
-		if r := s.find(Key{app, id}); r != nil {
+		if r := s.find(Key{App: app, ID: id}); r != nil {
 			v = r.durableIn(&space)
 		}
 		if kind := endOf(v); kind != 0 {
@@ -134,7 +136,7 @@ func endOf(v *Session) NoticeKind {
 		return NoticeNotFound
 	case v.Ending == Expired:
 		return NoticeExpired
-	case v.Ending == LoggedOut || v.isDeletion():
+	case v.Ending == LoggedOut || model.IsDeletion(v):
 		return NoticeDestroyed
 	}
 	return 0

@@ -23,7 +23,7 @@ func (s *script) extreme() uint64 {
 	return []uint64{0, 1, 2, 3, 1 << 20, 1<<63 - 1, 1 << 63, 1<<64 - 1, testWall, testWall << 16}[s.next(10)]
 }
 
-func (s *script) stamp() Stamp { return Stamp{s.extreme(), Boot(s.next(3))} }
+func (s *script) stamp() Stamp { return Stamp{Clock: s.extreme(), Boot: Boot(s.next(3))} }
 
 func (s *script) key() Key { return key(fmt.Sprint(s.next(4))) }
 

@@ -1,10 +1,9 @@
 package replica
 
 import (
-	"encoding/binary"
 	"time"
 
-	"github.com/cespare/xxhash/v2"
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // checkMargin is the time before a tombstone expires, in milliseconds, during which anti-entropy ignores it, because nodes
@@ -61,10 +60,10 @@ func (s *Slot) digest(cut int64) uint64 {
 	d := s.tombstones.digest(cut)
 	add := func(v *Session) {
 		switch {
-		case !v.ended():
-			d.sum ^= v.fingerprint()
+		case !model.Ended(v):
+			d.sum ^= model.Fingerprint(v)
 		case v.Until > cut:
-			d.sum ^= v.fingerprint()
+			d.sum ^= model.Fingerprint(v)
 			d.till = min(d.till, v.Until)
 		}
 	}
@@ -87,37 +86,7 @@ func (s *Slot) fingerprintOf(key Key) (uint64, bool) {
 		return s.records.table.fingerprint(n), true
 	}
 	if r := s.findTombstone(key); r != nil {
-		return r.view().fingerprint(), true
+		return model.Fingerprint(r.view()), true
 	}
 	return 0, false
-}
-
-// fingerprint identifies a version by everything that merging looks at, except its Reason and EndedAt: nodes of 063ccd0 drop those.
-func (s *Session) fingerprint() uint64 {
-	var space [512]byte
-	b := append(space[:0], s.Key.App...)
-	b = append(append(b, 0), s.Key.ID...)
-	b = append(b, 0, byte(s.Ending))
-	for _, v := range []Stamp{s.Stamp, s.Touched, s.Settings.Stamp} {
-		b = v.append(b)
-	}
-	b = binary.LittleEndian.AppendUint64(b, uint64(s.Until))
-	h := xxhash.Sum64(b)
-	for _, a := range s.Attrs {
-		b = append(space[:0], a.Name...)
-		b = append(b, 0)
-		if a.Deleted {
-			b = append(b, 1)
-		}
-		b = a.Stamp.append(b)
-		b = binary.LittleEndian.AppendUint64(b, h)
-		h = xxhash.Sum64(b)
-	}
-	return h
-}
-
-// append adds the timestamp's bytes to b.
-func (s Stamp) append(b []byte) []byte {
-	b = binary.LittleEndian.AppendUint64(b, s.Clock)
-	return binary.LittleEndian.AppendUint64(b, uint64(s.Boot))
 }

@@ -1,6 +1,10 @@
 package replica
 
-import "math"
+import (
+	"math"
+
+	"github.com/sessnode/sessnode/internal/model"
+)
 
 // Conflict is an acknowledged write that was discarded when a network partition healed, because both sides had written the
 // same thing during the partition.
@@ -44,10 +48,10 @@ func conflicts(slot uint32, a, b *Session, at uint64) []Conflict {
 	if a == nil || b == nil || at == math.MaxUint64 {
 		return nil
 	}
-	if a.ended() != b.ended() {
+	if model.Ended(a) != model.Ended(b) {
 		return endedConflicts(slot, a, b, at)
 	}
-	if a.ended() {
+	if model.Ended(a) {
 		return nil
 	}
 	var lost []Conflict
@@ -60,7 +64,7 @@ func conflicts(slot uint32, a, b *Session, at uint64) []Conflict {
 		}
 	}
 	for _, attr := range a.Attrs {
-		if j, ok := b.find(attr.Name); ok {
+		if j, ok := model.Find(b, attr.Name); ok {
 			add(attr.Name, CauseOverwritten, attr.Stamp, b.Attrs[j].Stamp)
 		}
 	}
@@ -70,10 +74,10 @@ func conflicts(slot uint32, a, b *Session, at uint64) []Conflict {
 
 // endedConflicts lists the writes of one side to a session that the other side ended, if the end wins the merge.
 func endedConflicts(slot uint32, a, b *Session, at uint64) []Conflict {
-	if b.ended() {
+	if model.Ended(b) {
 		a, b = b, a
 	}
-	if !Merge(a, b).ended() {
+	if !model.Ended(Merge(a, b)) {
 		return nil
 	}
 	cause := CauseDestroyed

@@ -1,5 +1,7 @@
 package replica
 
+import "github.com/sessnode/sessnode/internal/model"
+
 // duplicates are requests that took effect on more than one side of a network partition: the client got no answer from one
 // side, and retried on the other. All effects of such a request count as one write with the earliest timestamp, which lies
 // between the client's request and its answer. So the request does not conflict with itself, and a later write on one side
@@ -32,7 +34,7 @@ func (t *duplicates) join(a, b Stamp, request RequestID) *duplicate {
 	if d == nil {
 		d = &duplicate{request, a}
 	}
-	d.first = earlierStamp(d.first, earlierStamp(a, b))
+	d.first = model.EarlierStamp(d.first, model.EarlierStamp(a, b))
 	(*t)[a], (*t)[b] = d, d
 	return d
 }
@@ -83,7 +85,7 @@ func (t duplicates) lastWrite(name string, a, b *Session) *Attr {
 		if v == nil {
 			continue
 		}
-		if i, ok := v.find(name); ok {
+		if i, ok := model.Find(v, name); ok {
 			x, y = y, v.Attrs[i]
 		}
 	}
@@ -143,8 +145,8 @@ func (s *Slot) isDuplicate(o *inboundOffer, c Conflict) bool {
 // that a repeated effect of an earlier request would hide are written again, under new timestamps. requests are those whose
 // writes now have other timestamps than are remembered.
 func (s *Slot) mergeDuplicates(now Instant, known, offer, a, b *Session) (m *Session, requests []RememberedRequest) {
-	m = Merge(known, offer).bare()
-	if m.ended() {
+	m = model.Bare(Merge(known, offer))
+	if model.Ended(m) {
 		return m, nil
 	}
 	if p := s.primary.duplicates.hiddenWrites(m, a, b); p != nil {
@@ -154,7 +156,7 @@ func (s *Slot) mergeDuplicates(now Instant, known, offer, a, b *Session) (m *Ses
 	if len(s.primary.duplicates) == 0 {
 		return m, nil
 	}
-	for _, stamp := range m.writes() {
+	for _, stamp := range writesOf(m) {
 		d := s.primary.duplicates[stamp]
 		if d == nil {
 			continue
@@ -175,7 +177,7 @@ func (s *Slot) restamp(now Instant, p *Session) (requests []RememberedRequest) {
 		wrote[q.Stamp] = q
 	}
 	renewed := make(map[Stamp]Stamp)
-	for _, old := range p.writes() {
+	for _, old := range writesOf(p) {
 		if _, done := renewed[old]; done {
 			continue
 		}
@@ -199,8 +201,8 @@ func (s *Slot) restamp(now Instant, p *Session) (requests []RememberedRequest) {
 	return requests
 }
 
-// writes returns the timestamps of everything in a version, with repetitions.
-func (s *Session) writes() []Stamp {
+// writesOf returns the timestamps of everything in a version, with repetitions.
+func writesOf(s *Session) []Stamp {
 	stamps := make([]Stamp, 0, len(s.Attrs)+1)
 	for _, a := range s.Attrs {
 		stamps = append(stamps, a.Stamp)

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // withRequestID gives a commit a request id, so that both sides can get it as one request.
@@ -108,7 +110,7 @@ func TestRequestSentToBothSides(t *testing.T) {
 					if got := s.value("a"); got != c.want {
 						t.Errorf("a is %q, want %q", got, c.want)
 					}
-					if i, ok := s.slot(3).lookup(key("0")).newest.find("a"); ok && c.want == "r" {
+					if i, ok := model.Find(s.slot(3).lookup(key("0")).newest, "a"); ok && c.want == "r" {
 						a := s.slot(3).lookup(key("0")).newest.Attrs[i]
 						q, _ := s.slot(3).requests.find(RequestID{7, 1})
 						if a.Stamp != q.Stamp {

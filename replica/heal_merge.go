@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // inboundOffer is the primary's side of an offer: how far it has merged the sessions of one other node.
@@ -136,7 +137,7 @@ func (s *Slot) Reuniting() bool {
 
 // awaitsOfferOf reports whether a stale replica's offer has not reached a key yet.
 func (s *Slot) awaitsOfferOf(key Key) bool {
-	return slices.ContainsFunc(s.primary.inboundOffers, func(o *inboundOffer) bool { return !o.fromBackup && key.compare(o.mergedTo) > 0 })
+	return slices.ContainsFunc(s.primary.inboundOffers, func(o *inboundOffer) bool { return !o.fromBackup && model.CompareKeys(key, o.mergedTo) > 0 })
 }
 
 // repairing reports whether a backup that differs is being repaired.
@@ -166,7 +167,7 @@ func (s *Slot) Merged(now Instant, key Key, fx *Effects) bool {
 	for _, o := range s.primary.inboundOffers {
 		f := o.fetches[key]
 		switch {
-		case o.fromBackup || key.compare(o.mergedTo) <= 0 || f.merged && f.seq <= s.tail.committed:
+		case o.fromBackup || model.CompareKeys(key, o.mergedTo) <= 0 || f.merged && f.seq <= s.tail.committed:
 			continue
 		case !f.merged && (f.askedAt == 0 || now.Mono-f.askedAt > fetchRetryAfter):
 			if len(o.fetches) >= fetchesMax {
@@ -221,7 +222,7 @@ func (s *Slot) mergeOffered(now Instant, o *inboundOffer, parts []Part, requests
 // differs. It reports whether it did.
 func (s *Slot) mergeSession(now Instant, o *inboundOffer, p *Part, fx *Effects) bool {
 	offer := p.Session
-	if offer.ended() && offer.Until <= now.Wall && !s.isRetained(offer) || !offer.ended() && offer.Settings.Deadline <= now.Wall && !offer.isDeletion() &&
+	if model.Ended(offer) && offer.Until <= now.Wall && !s.isRetained(offer) || !model.Ended(offer) && offer.Settings.Deadline <= now.Wall && !model.IsDeletion(offer) &&
 		s.knowsTime() && !s.owesExpiry(now, o, offer) {
 		return false
 	}
@@ -232,11 +233,11 @@ func (s *Slot) mergeSession(now Instant, o *inboundOffer, p *Part, fx *Effects) 
 	} else if rec != nil {
 		known = rec.view()
 	}
-	if offer.predates(known) {
+	if predates(offer, known) {
 		return false
 	}
 	hidHere, hidThere := o.overwritesHere[offer.Key], o.overwritesThere[offer.Key]
-	here, there := known.maskEarlierLife(offer), offer.maskEarlierLife(known)
+	here, there := maskEarlierLife(known, offer), maskEarlierLife(offer, known)
 	a, b := s.primary.duplicates.corrected(here, hidHere), s.primary.duplicates.corrected(there, hidThere)
 	m, requests := s.mergeDuplicates(now, here, there, a, b)
 	m = s.extendTombstone(now, m, known, offer)
@@ -247,11 +248,11 @@ func (s *Slot) mergeSession(now Instant, o *inboundOffer, p *Part, fx *Effects) 
 	}
 	unreported := s.unreportedLogout(o, known, offer)
 	if !o.fromBackup { // no client has seen the versions of a backup
-		if known != nil && sameVersion(known, m) && unreported == nil {
+		if known != nil && model.SameVersion(known, m) && unreported == nil {
 			return false
 		}
 		m = s.withOwnStamp(now, m, known, offer)
-		if live(m) && (known == nil || known.Touched.Less(offer.Touched)) { // The other side may have used the slack of its newer version.
+		if model.IsLive(m) && (known == nil || known.Touched.Less(offer.Touched)) { // The other side may have used the slack of its newer version.
 			s.inherit(now)
 		}
 	}
@@ -266,8 +267,8 @@ func (s *Slot) mergeSession(now Instant, o *inboundOffer, p *Part, fx *Effects) 
 // withOwnStamp returns m, a merge of a and b, with a new timestamp if either has the same timestamp but different contents.
 // Otherwise a commit that is conditional on that version ([Commit.If]) would overwrite what its client has not seen.
 func (s *Slot) withOwnStamp(now Instant, m, a, b *Session) *Session {
-	passesFor := func(v *Session) bool { return v != nil && v.Stamp == m.Stamp && !sameWrites(v, m) }
-	if m.ended() || !passesFor(a) && !passesFor(b) {
+	passesFor := func(v *Session) bool { return v != nil && v.Stamp == m.Stamp && !model.SameWrites(v, m) }
+	if model.Ended(m) || !passesFor(a) && !passesFor(b) {
 		return m
 	}
 	v := *m
@@ -302,7 +303,7 @@ func (s *Slot) unlisted(o *inboundOffer, m *Offer) (lacked []*record) {
 	}
 	for _, rec := range s.held() {
 		key := rec.key()
-		if key.compare(o.listedTo) > 0 && (m.Last || key.compare(to) <= 0) && !listed[key] {
+		if model.CompareKeys(key, o.listedTo) > 0 && (m.Last || model.CompareKeys(key, to) <= 0) && !listed[key] {
 			lacked = append(lacked, rec)
 		}
 	}

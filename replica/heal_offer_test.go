@@ -26,7 +26,7 @@ func TestOffersMergeAndDrop(t *testing.T) {
 	other.must(create("5"))
 	other.must(destroy("1"))
 	other.primary().recordOf(key("4")).setDurable(&Session{
-		Key: key("4"), Stamp: Stamp{1 << 60, 7}, Touched: Stamp{1 << 60, 7}, Settings: Settings{Deadline: testWall * 2},
+		Key: key("4"), Stamp: Stamp{Clock: 1 << 60, Boot: 7}, Touched: Stamp{Clock: 1 << 60, Boot: 7}, Settings: Settings{Deadline: testWall * 2},
 	})
 
 	r.nodes[7] = other.slot(7)
@@ -76,7 +76,7 @@ func TestOffersAreRefusedWithoutRoom(t *testing.T) {
 	offer := func(n int) *Offer {
 		m := &Offer{Transfer: 1, Last: true}
 		for i := range n {
-			st := Stamp{testWall << 16, 7}
+			st := Stamp{Clock: testWall << 16, Boot: 7}
 			m.Parts = append(m.Parts, Part{Session: &Session{
 				Key: key(fmt.Sprint(i)), Stamp: st, Touched: st, Settings: Settings{Deadline: testWall * 2},
 			}})
@@ -117,7 +117,7 @@ func TestOffersAreRefusedWithoutRoom(t *testing.T) {
 
 func TestOfferIsConfirmedWhenTheBackupsHaveIt(t *testing.T) {
 	r := newRig(t, 1, nil)
-	st := Stamp{testWall << 16, 7}
+	st := Stamp{Clock: testWall << 16, Boot: 7}
 	p := Part{Session: &Session{Key: key("s"), Stamp: st, Touched: st, Settings: Settings{Deadline: testWall * 2}}}
 	r.step(1, func(s *Slot, fx *Effects) { s.Offer(r.now, 7, &Offer{Transfer: 1, Parts: []Part{p}, Last: true}, fx) })
 	confirmed := func() bool {

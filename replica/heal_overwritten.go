@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"slices"
 	"strings"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // overwrittenBytesMax bounds the overwritten attributes that the remembered requests of one slot keep, in bytes.
@@ -24,7 +26,7 @@ func (s *Slot) overwritten(now Instant, e *Entry) (over []*Attr) {
 	}
 	since := s.exclusion.wall - 2*s.cfg.Limits.ClockSkewMax.Milliseconds()
 	for _, a := range next.Attrs {
-		if j, ok := r.newest.find(a.Name); ok {
+		if j, ok := model.Find(r.newest, a.Name); ok {
 			old := *r.newest.Attrs[j]
 			if old.Stamp.Less(a.Stamp) && old.Stamp.Wall() >= since && !old.IsCold() { // cold only on a backup, whose primary remembers it
 				old.Name, old.Value = strings.Clone(old.Name), bytes.Clone(old.Value) // the originals may keep the whole session in memory
@@ -71,7 +73,7 @@ func (h overwrites) add(key Key, by Stamp, over []*Attr) {
 // corrected returns the version that one side would have if duplicate requests had taken effect there at the time of
 // their first effect: of each attribute the last write. It returns v itself if that changes nothing.
 func (t duplicates) corrected(v *Session, hid []overwrite) *Session {
-	return v.replaced(hid, func(_ Stamp, stands, a *Attr) bool { return t.firstEffect(stands.Stamp).Less(t.firstEffect(a.Stamp)) })
+	return withReplaced(v, hid, func(_ Stamp, stands, a *Attr) bool { return t.firstEffect(stands.Stamp).Less(t.firstEffect(a.Stamp)) })
 }
 
 // ownWrites returns a corrected version without this side's repeated effects of duplicate requests, which overwrote writes
@@ -79,7 +81,7 @@ func (t duplicates) corrected(v *Session, hid []overwrite) *Session {
 func (t duplicates) ownWrites(v *Session, hid []overwrite) *Session {
 	for {
 		before := v
-		v = v.replaced(hid, func(by Stamp, stands, a *Attr) bool {
+		v = withReplaced(v, hid, func(by Stamp, stands, a *Attr) bool {
 			return stands.Stamp == by && t.firstEffect(by) != by && a.Stamp.Less(by) // the last condition ends the loop
 		})
 		if v == before {
@@ -88,21 +90,21 @@ func (t duplicates) ownWrites(v *Session, hid []overwrite) *Session {
 	}
 }
 
-// replaced returns s with overwritten attributes in place of the present ones where seen reports true, or s itself if
+// withReplaced returns s with overwritten attributes in place of the present ones where seen reports true, or s itself if
 // that is nowhere.
-func (s *Session) replaced(hid []overwrite, seen func(by Stamp, stands, a *Attr) bool) *Session {
-	if s == nil || s.ended() {
+func withReplaced(s *Session, hid []overwrite, seen func(by Stamp, stands, a *Attr) bool) *Session {
+	if s == nil || model.Ended(s) {
 		return s
 	}
 	v := s
 	for _, h := range hid {
 		for _, a := range h.attrs {
-			i, ok := v.find(a.Name)
+			i, ok := model.Find(v, a.Name)
 			if !ok || !seen(h.by, v.Attrs[i], a) {
 				continue
 			}
 			if v == s {
-				v = s.withAttrs(slices.Clone(s.Attrs))
+				v = model.WithAttrs(s, slices.Clone(s.Attrs))
 			}
 			v.Attrs[i] = a
 		}

@@ -1,6 +1,10 @@
 package replica
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/sessnode/sessnode/internal/model"
+)
 
 // A primary that steps down keeps the pending commits that its backup may have answered directly: if the backup fails, this
 // is their only copy. But if the slot continues from that backup, it already has every commit that was answered. The others
@@ -21,7 +25,7 @@ func (u *unconfirmed) add(item *logEntry) {
 	u.requests[item.entry.Request] = true
 	for _, r := range item.records {
 		if _, known := u.before[r.key()]; !known {
-			u.before[r.key().clone()] = r.durable
+			u.before[model.CloneKey(r.key())] = r.durable
 		}
 	}
 }

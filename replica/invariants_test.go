@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // dump describes everything that a replica knows of its sessions.
@@ -19,7 +21,7 @@ func dump(s *Slot) string {
 
 // sorted returns every record in the order of keys.
 func (s *records) sorted() []*record {
-	return slices.SortedFunc(s.all(), func(a, b *record) int { return a.key().compare(b.key()) })
+	return slices.SortedFunc(s.all(), func(a, b *record) int { return model.CompareKeys(a.key(), b.key()) })
 }
 
 func describe(v *Session) string {
@@ -88,7 +90,7 @@ func checkRecords(s *Slot) error {
 		case t.isOffHeap(n):
 			says = t.offHeap[n].heapIndex
 			sleepers++
-			if v := t.look(n).view(); t.offHeap[n].fingerprint != v.fingerprint() || t.offHeap[n].isLive() != live(v) {
+			if v := t.look(n).view(); t.offHeap[n].fingerprint != model.Fingerprint(v) || t.offHeap[n].isLive() != model.IsLive(v) {
 				return fmt.Errorf("sleeper %+v has the session %s", t.offHeap[n], describe(v))
 			}
 		case r != nil:
@@ -132,7 +134,7 @@ func checkPacked(want *Session) error {
 	got := (&record{packed: pack(want)}).view()
 	if same := *want; !slices.EqualFunc(got.Attrs, want.Attrs, sameAttr) {
 		return fmt.Errorf("packed %s, unpacked %s", describe(want), describe(got))
-	} else if same = *same.withAttrs(got.Attrs); !reflect.DeepEqual(*got, same) {
+	} else if same = *model.WithAttrs(&same, got.Attrs); !reflect.DeepEqual(*got, same) {
 		return fmt.Errorf("packed %+v, unpacked %+v", *want, *got)
 	}
 	return nil

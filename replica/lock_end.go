@@ -1,6 +1,10 @@
 package replica
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/sessnode/sessnode/internal/model"
+)
 
 func anyLock(*lock) bool { return true }
 
@@ -12,7 +16,7 @@ func (s *Slot) lockedKeys(such func(*lock) bool) []Key {
 			keys = append(keys, k)
 		}
 	}
-	slices.SortFunc(keys, Key.compare)
+	slices.SortFunc(keys, model.CompareKeys)
 	return keys
 }
 
@@ -20,7 +24,7 @@ func (s *Slot) lockedKeys(such func(*lock) bool) []Key {
 // Waiting requests are answered once the entry is durable.
 func (s *Slot) endLocks(item *logEntry, fx *Effects) {
 	for _, v := range item.versions {
-		if v.ended() && s.primary.locks[v.Key] != nil {
+		if model.Ended(v) && s.primary.locks[v.Key] != nil {
 			s.dropLock(v.Key, fx)
 		}
 	}
@@ -52,7 +56,7 @@ func (s *Slot) moveLock(c *Commit) {
 	}
 	held := *s.primary.locks[c.Key]
 	held.queue = nil
-	s.primary.locks[Key{c.Key.App, c.Renew}] = &held
+	s.primary.locks[Key{App: c.Key.App, ID: c.Renew}] = &held
 }
 
 // forgetLocks ends every lock, because the node steps down.

@@ -1,6 +1,10 @@
 package replica
 
-import "time"
+import (
+	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
+)
 
 // HeldLock is a lock that a hand-off passes on, with its queue.
 type HeldLock struct {
@@ -46,7 +50,7 @@ func (s *Slot) TakeLocks(now Instant, locks []HeldLock) {
 		return
 	}
 	for _, h := range locks {
-		if r := s.lookup(h.Key); r == nil || !live(r.newest) {
+		if r := s.lookup(h.Key); r == nil || !model.IsLive(r.newest) {
 			continue
 		}
 		l := &lock{

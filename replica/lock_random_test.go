@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // randomLocks sends random lock requests to a slot and checks the answers.
@@ -95,7 +97,7 @@ func (w *randomLocks) answered(t Token, res Result) {
 
 func (w *randomLocks) granted(id string, res Result) {
 	w.counted["granted"]++
-	if res.Session == nil || res.Session.ended() || res.Session.Settings.Deadline == 0 {
+	if res.Session == nil || model.Ended(res.Session) || res.Session.Settings.Deadline == 0 {
 		w.t.Errorf("lock of %s granted with %+v", id, res.Session)
 	}
 	if g := (grant{id, res.Stamp}); !slices.Contains(w.held, g) {
@@ -291,7 +293,7 @@ func (w *randomLocks) checkLocks() {
 	}
 	s := w.primary()
 	for k, l := range s.primary.locks {
-		if r := s.lookup(k); r == nil || !live(r.newest) {
+		if r := s.lookup(k); r == nil || !model.IsLive(r.newest) {
 			w.t.Errorf("a lock of %v, which is over", k)
 		}
 		if len(l.queue) > s.cfg.Limits.LockWaitersMax {

@@ -313,7 +313,7 @@ func TestTakenLocksAreOfLiveSessions(t *testing.T) {
 	for id, want := range map[string]Status{"gone": StatusDestroyed, "never": StatusNotFound} {
 		m := &Lock{Key: key(id), Lease: time.Second, Request: RequestID{9, 9}}
 		r.step(1, func(s *Slot, _ *Effects) {
-			s.TakeLocks(r.now, []HeldLock{{Key: m.Key, Token: Stamp{5, 5}, Request: m.Request, Left: 1 << 62}})
+			s.TakeLocks(r.now, []HeldLock{{Key: m.Key, Token: Stamp{Clock: 5, Boot: 5}, Request: m.Request, Left: 1 << 62}})
 		})
 		r.wantStatus(a.send(m), want)
 	}

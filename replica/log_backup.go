@@ -1,6 +1,10 @@
 package replica
 
-import "time"
+import (
+	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
+)
 
 // backupState is what only a backup or learner of a slot keeps.
 type backupState struct {
@@ -105,7 +109,7 @@ func (s *Slot) FlushLateAck(waited time.Duration, fx *Effects) {
 func (s *Slot) lacksBase(e *Entry) bool {
 	if e.renews() {
 		r := s.lookup(e.Parts[1].Session.Key)
-		return r == nil || !live(r.newest) || r.newest.Stamp != e.Parts[0].Base || r.newest.IsCold()
+		return r == nil || !model.IsLive(r.newest) || r.newest.Stamp != e.Parts[0].Base || r.newest.IsCold()
 	}
 	if s.role == Learner && !s.backup.inboundSnapshot.complete {
 		return false

@@ -78,7 +78,7 @@ func (c *chaos) randomCommit() *Commit {
 		m.Destroy = c.rng.IntN(4) == 0
 	}
 	for range c.rng.IntN(3) {
-		if name := fmt.Sprint(c.rng.IntN(5)); !m.Destroy && !slices.ContainsFunc(m.Changes, Change{Name: name}.sameName) {
+		if name := fmt.Sprint(c.rng.IntN(5)); !m.Destroy && !slices.ContainsFunc(m.Changes, named(name)) {
 			change := Change{Name: name, Delete: c.rng.IntN(4) == 0}
 			if !change.Delete {
 				change.Value = fmt.Append(nil, c.lastToken)

@@ -1,5 +1,7 @@
 package replica
 
+import "github.com/sessnode/sessnode/internal/model"
+
 // Asker identifies the requester of a commit, and its request. If a slot has exactly one backup, that backup replies to the
 // requester directly, because it is the last node that the commit must reach.
 type Asker struct {
@@ -61,7 +63,7 @@ func (l *List) changesWith(item *logEntry) bool {
 }
 
 func (l *List) lists(v *Session) bool {
-	return live(v) && v.Key.App == l.App && (l.Principal == "" || v.belongsTo([]byte(l.Principal))) && (!l.NonEmpty || v.IsRedisKey())
+	return model.IsLive(v) && v.Key.App == l.App && (l.Principal == "" || belongsTo(v, []byte(l.Principal))) && (!l.NonEmpty || v.IsRedisKey())
 }
 
 // Hurry makes the backup send its delayed acknowledgement now, by sending it the last entry again.

@@ -3,6 +3,8 @@ package replica
 import (
 	"slices"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // retransmitAfter is how long a follower may lack entries without progress before they are sent again.
@@ -178,7 +180,7 @@ func (s *Slot) makeWhole(now Instant, seq uint64, fx *Effects) {
 	}
 	versions := item.versions
 	if p := item.entry.access(); p != nil && len(versions) == 0 { // applyOffHeap kept none while this replica was a backup
-		if r := s.lookup(p.Session.Key); r != nil && live(r.durable) && r.durable.Stamp == p.Base {
+		if r := s.lookup(p.Session.Key); r != nil && model.IsLive(r.durable) && r.durable.Stamp == p.Base {
 			versions = []*Session{r.durable}
 		}
 	}

@@ -1,6 +1,10 @@
 package replica
 
-import "time"
+import (
+	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
+)
 
 // primaryState is what only the primary of a slot keeps. It is discarded when the node steps down.
 type primaryState struct {
@@ -49,7 +53,7 @@ func (s *Slot) append(now Instant, item *logEntry, fx *Effects) {
 		if i < len(made) {
 			r.newest = made[i]
 		} else {
-			r.newest = Merge(r.newest, p.Session).bare()
+			r.newest = model.Bare(Merge(r.newest, p.Session))
 		}
 		s.newest = Later(s.newest, p.Session.Touched)
 		r.accessed = max(r.accessed, r.newest.Accessed)
@@ -89,7 +93,7 @@ func (s *Slot) rememberRequests(e *Entry, records []*record, over []*Attr) {
 	}
 	first := e.Parts[0].Session
 	stamp := first.Stamp
-	if !first.ended() {
+	if !model.Ended(first) {
 		stamp = first.Touched // differs from Stamp only for the grant of a lock, whose token it is
 	}
 	named := records[e.sessionParts()-1] // the key that the commit named: a renewal has two parts, and the old id comes last

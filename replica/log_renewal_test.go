@@ -3,6 +3,8 @@ package replica
 import (
 	"maps"
 	"testing"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // TestRenewalSendsTheChange: a login gives the session a new id, and the backup has everything else. One that has lost it gets the whole
@@ -23,7 +25,7 @@ func TestRenewalSendsTheChange(t *testing.T) {
 		r.run()
 		r.wantStatus(token, StatusOK)
 		held, want := maps.Collect(r.slot(2).Versions()), maps.Collect(r.slot(1).Versions())
-		if len(want) < 2 || !maps.EqualFunc(held, want, sameVersion) {
+		if len(want) < 2 || !maps.EqualFunc(held, want, model.SameVersion) {
 			t.Errorf("lacks %v: the backup has %v, the primary %v", lacks, held, want)
 		}
 		if v, _ := held[key("new")].Get("cart"); string(v) != "3 apples" {

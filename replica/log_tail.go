@@ -3,6 +3,8 @@ package replica
 import (
 	"fmt"
 	"slices"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // logEntry is an entry of a slot's log that some replica may still lack, with the requests that wait for it.
@@ -127,7 +129,7 @@ func (e *Entry) size() int {
 func partSize(p *Part) int {
 	n := 96 + len(p.Session.Key.App) + len(p.Session.Key.ID)
 	for _, a := range p.Session.Attrs {
-		n += 24 + len(a.Name) + a.size()
+		n += 24 + len(a.Name) + model.ValueSize(a)
 	}
 	return n
 }

@@ -3,6 +3,8 @@ package replica
 import (
 	"cmp"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // Memory accounts for what all slots of a node hold, in bytes, and says when that is too much. It estimates the memory in
@@ -131,11 +133,11 @@ func (s *Slot) LiveBytes() int { return s.usage.live.bytes + s.usage.queuedBytes
 // still pending count with the tail.
 func (s *Slot) charge(r *record) {
 	now, coolable := usage{}, s.cfg.Memory.coolable(r.newest)
-	if live(r.newest) {
+	if model.IsLive(r.newest) {
 		_, attrsBytes := r.newest.Live()
 		now = usage{1, attrsBytes}
 	}
-	s.recharge(r, r.newest.sizeBytes(), coolable, now)
+	s.recharge(r, sessionBytes(r.newest), coolable, now)
 	r.attrsBytes, r.coolableBytes = uint32(now.bytes), uint32(coolable)
 }
 
@@ -183,11 +185,11 @@ func (s *Slot) counted(r *record) (live usage, coolableBytes int) {
 
 // coolable returns the bytes that making a version cold would free; zero if that is not worthwhile.
 func (m *Memory) coolable(v *Session) int {
-	if m == nil || !live(v) {
+	if m == nil || !model.IsLive(v) {
 		return 0
 	}
-	if n := v.counts(); int(n.warmBytes+n.coldBytes) >= cmp.Or(m.Least, 64) {
-		return int(n.warmBytes)
+	if warm, cold := model.ValueBytes(v); warm+cold >= cmp.Or(m.Least, 64) {
+		return warm
 	}
 	return 0
 }
@@ -217,16 +219,15 @@ func (s *Slot) releaseMemory() {
 	}
 }
 
-// sizeBytes returns what the record of a version takes in memory.
-func (s *Session) sizeBytes() int {
-	return recordBytes + len(s.Key.App) + len(s.Key.ID) + s.attrsSizeBytes()
+// sessionBytes returns what the record of a version takes in memory.
+func sessionBytes(s *Session) int {
+	return recordBytes + len(s.Key.App) + len(s.Key.ID) + attrsSizeBytes(s)
 }
 
 // attrsSizeBytes returns what the attributes of a version take in memory.
-func (s *Session) attrsSizeBytes() int {
+func attrsSizeBytes(s *Session) int {
 	if s == nil {
 		return 0
 	}
-	n := s.counts()
-	return attrBytes*len(s.Attrs) + int(n.liveBytes-n.coldBytes) + int(n.deadBytes)
+	return attrBytes*len(s.Attrs) + model.ResidentBytes(s)
 }

@@ -122,7 +122,7 @@ func (s *Slot) checkRoom(c *Commit, base, next *Session) error {
 	if !s.cfg.Memory.isFull() && s.cfg.Quotas == nil {
 		return nil // the usual case: neither version needs to be measured
 	}
-	more := usage{bytes: next.attrsSizeBytes() - base.attrsSizeBytes()}
+	more := usage{bytes: attrsSizeBytes(next) - attrsSizeBytes(base)}
 	switch {
 	case c.Create:
 		more.sessions = 1

@@ -35,7 +35,7 @@ func TestQuotaOfSessions(t *testing.T) {
 		share() // counting again changes nothing
 	}
 	r.must(set("a", "x", "growth is free"))
-	r.must(&Commit{Key: Key{"other", "g"}, Create: true}) // has no quota
+	r.must(&Commit{Key: Key{App: "other", ID: "g"}, Create: true}) // has no quota
 	r.must(destroy("a"))
 	r.must(create("g"))
 }
@@ -57,9 +57,9 @@ func TestQuotaOfBytes(t *testing.T) {
 
 func TestQuotaOfAllOthers(t *testing.T) {
 	r, _ := newQuotaRig(t, map[string]Quota{testApp: {}, OtherApps: {Sessions: 2}}) // 1.1 here, rounded up
-	r.must(&Commit{Key: Key{"one", "s"}, Create: true})
-	r.must(&Commit{Key: Key{"two", "s"}, Create: true})
-	if res := r.commit(&Commit{Key: Key{"three", "s"}, Create: true}); res.Status != StatusOverCapacity {
+	r.must(&Commit{Key: Key{App: "one", ID: "s"}, Create: true})
+	r.must(&Commit{Key: Key{App: "two", ID: "s"}, Create: true})
+	if res := r.commit(&Commit{Key: Key{App: "three", ID: "s"}, Create: true}); res.Status != StatusOverCapacity {
 		t.Errorf("a third of two: %v", res.Status)
 	}
 	for _, id := range []string{"a", "b", "c"} {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // checkMemory compares the accounting with what the slot holds.
@@ -13,9 +15,9 @@ func checkMemory(s *Slot) error {
 	want, coolable, living := s.tombstones.len()*tombBytes, 0, usage{}
 	for r := range s.records.all() {
 		key, v := r.key(), r.view()
-		want += recordBytes + len(key.App) + len(key.ID) + v.attrsSizeBytes()
-		coolable += s.cfg.Memory.coolable(v.withAttrs(v.Attrs))
-		if live(v) {
+		want += recordBytes + len(key.App) + len(key.ID) + attrsSizeBytes(v)
+		coolable += s.cfg.Memory.coolable(model.WithAttrs(v, v.Attrs))
+		if model.IsLive(v) {
 			_, attrsBytes := v.Live()
 			living.add(usage{1, attrsBytes})
 		}

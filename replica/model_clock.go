@@ -1,10 +1,6 @@
 package replica
 
-import (
-	"cmp"
-	"fmt"
-	"time"
-)
+import "time"
 
 // Instant is a reading of one node's monotonic and wall clocks.
 type Instant struct {
@@ -32,39 +28,6 @@ func (now Instant) wallAt(mono time.Duration) int64 {
 
 // clockAt returns the lowest Stamp.Clock of a wall-clock time.
 func clockAt(wall int64) uint64 { return uint64(max(wall, 0)) << 16 }
-
-// Stamp is a hybrid logical clock (HLC) timestamp, which orders commits. The issuing incarnation breaks ties. A timestamp is
-// issued once and never changed.
-//
-// Source: Kulkarni et al., "Logical Physical Clocks", OPODIS 2014.
-type Stamp struct {
-	Clock uint64 // milliseconds since 1970 << 16 | counter
-	Boot  Boot
-}
-
-// IsZero reports whether s is unset.
-func (s Stamp) IsZero() bool { return s == Stamp{} }
-
-// String returns the clock and the incarnation in hexadecimal.
-func (s Stamp) String() string { return fmt.Sprintf("%016x-%v", s.Clock, s.Boot) }
-
-// Less reports whether s orders before t.
-func (s Stamp) Less(t Stamp) bool { return s.compare(t) < 0 }
-
-func (s Stamp) compare(t Stamp) int {
-	return cmp.Or(cmp.Compare(s.Clock, t.Clock), cmp.Compare(s.Boot, t.Boot))
-}
-
-// Wall returns the physical part of the timestamp in milliseconds since 1970. It may be ahead of every real clock.
-func (s Stamp) Wall() int64 { return int64(s.Clock >> 16) }
-
-// Later returns the later of two timestamps.
-func Later(s, t Stamp) Stamp {
-	if s.Less(t) {
-		return t
-	}
-	return s
-}
 
 // Clock is the hybrid logical clock of one incarnation. The zero Clock with Boot set is ready to use.
 type Clock struct {

@@ -10,7 +10,7 @@ import (
 // After a partition a merge may have the same timestamp as the version that a client has cached, and more content. The client
 // must get the whole session.
 func TestKnownAcrossAPartition(t *testing.T) {
-	st := func(clock uint64, boot Boot) Stamp { return Stamp{clock, boot} }
+	st := func(clock uint64, boot Boot) Stamp { return Stamp{Clock: clock, Boot: boot} }
 	born := &Session{Key: key("s"), Born: st(1, 1), Stamp: st(3, 1), Touched: st(3, 1), Attrs: []*Attr{
 		{Name: "a", Stamp: st(2, 1), Value: []byte("1")}, {Name: "b", Stamp: st(3, 1), Value: []byte("1")},
 	}, Settings: Settings{Deadline: 1, Stamp: st(1, 1)}}
@@ -67,7 +67,7 @@ func TestDigestTellsAttributesApart(t *testing.T) {
 func BenchmarkDigest(b *testing.B) {
 	s := &Session{}
 	for i := range 16 {
-		s.Attrs = append(s.Attrs, &Attr{Name: string(rune('a' + i)), Stamp: Stamp{uint64(i), 1}})
+		s.Attrs = append(s.Attrs, &Attr{Name: string(rune('a' + i)), Stamp: Stamp{Clock: uint64(i), Boot: 1}})
 	}
 	b.ReportAllocs()
 	for b.Loop() {
@@ -112,8 +112,8 @@ func TestAnswerSince(t *testing.T) {
 			}
 		}
 	}
-	l := &Load{Known: Stamp{1, 1}, KnownDigest: 1}
-	if _, whole := l.answer(&Session{Stamp: Stamp{5, 1}, Attrs: []*Attr{{Name: "a", Stamp: Stamp{1, 1}, Value: make([]byte, 99)}}}); whole != 0 {
+	l := &Load{Known: Stamp{Clock: 1, Boot: 1}, KnownDigest: 1}
+	if _, whole := l.answer(&Session{Stamp: Stamp{Clock: 5, Boot: 1}, Attrs: []*Attr{{Name: "a", Stamp: Stamp{Clock: 1, Boot: 1}, Value: make([]byte, 99)}}}); whole != 0 {
 		t.Error("a client that did not ask for changes got only those")
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"crypto/rand"
 	"strings"
 	"testing"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 func TestNewIDs(t *testing.T) {
@@ -24,8 +26,8 @@ func TestNewIDs(t *testing.T) {
 			ones[i][id[i]]++
 		}
 	}
-	for i := range idLen {
-		if i == tagLen {
+	for i := range model.IDLen {
+		if i == model.TagLen {
 			continue
 		}
 		letters := 0
@@ -103,7 +105,7 @@ func TestSlotsAreBalanced(t *testing.T) {
 }
 
 func TestKeysAreLoggedShortened(t *testing.T) {
-	k := Key{"shop", "tagtag.0123456789abcdefABCD-_"}
+	k := Key{App: "shop", ID: "tagtag.0123456789abcdefABCD-_"}
 	if got, want := k.String(), "shop/tagtag.0…"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

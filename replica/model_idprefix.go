@@ -7,6 +7,8 @@ import (
 	"encoding/binary"
 	"io"
 	"strings"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // Place is a common prefix of ids that belong together, such as those of one tenant's visitors. They share a slot, and are
@@ -15,7 +17,7 @@ import (
 type Place string
 
 // placeLen is the length of a tag, the dot, and the characters that keep places with the same tag apart.
-const placeLen = tagLen + 1 + 4
+const placeLen = model.TagLen + 1 + 4
 
 // NewPlace returns the place for a name. Without the secret it is impossible to tell whether an id belongs to a name.
 func NewPlace(secret uint64, name string) Place {
@@ -27,7 +29,7 @@ func NewPlace(secret uint64, name string) Place {
 
 // NewID makes an id in the place from random, which must be crypto/rand's reader outside tests.
 func (p Place) NewID(random io.Reader) (string, error) {
-	id, err := NewTaggedID(random, string(p[:tagLen]))
+	id, err := NewTaggedID(random, string(p[:model.TagLen]))
 	if err != nil {
 		return "", err
 	}
@@ -38,4 +40,4 @@ func (p Place) NewID(random io.Reader) (string, error) {
 func (p Place) Has(id string) bool { return strings.HasPrefix(id, string(p)) && WellFormedID(id) }
 
 // Slot returns the slot of the prefix's sessions, in a cluster with the given number of slots.
-func (p Place) Slot(slots int) uint32 { return SlotOf(string(p[:tagLen]), slots) }
+func (p Place) Slot(slots int) uint32 { return SlotOf(string(p[:model.TagLen]), slots) }

@@ -3,6 +3,8 @@ package replica
 import (
 	"crypto/rand"
 	"testing"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 func TestPlace(t *testing.T) {
@@ -28,7 +30,7 @@ func TestPlace(t *testing.T) {
 
 // Ids do not reveal the name of their place: neither the tag nor what follows is derived from the name alone.
 func TestPlaceHidesTheName(t *testing.T) {
-	if p := NewPlace(7, "acme"); string(p[:tagLen]) == TagFrom("acme") {
+	if p := NewPlace(7, "acme"); string(p[:model.TagLen]) == TagFrom("acme") {
 		t.Errorf("%q has the tag of the name", p)
 	}
 }

@@ -6,10 +6,6 @@ import (
 	"io"
 )
 
-// Boot is an incarnation id: it identifies one run of a node. It is random, never zero, and new at each start. A node's
-// memory is lost when it stops, so no later incarnation may serve, or count as a replica, in its place.
-type Boot uint64
-
 // NewBoot reads an incarnation id from random, which must be unpredictable (crypto/rand) outside tests.
 func NewBoot(random io.Reader) (Boot, error) {
 	var b [8]byte
@@ -22,9 +18,6 @@ func NewBoot(random io.Reader) (Boot, error) {
 		}
 	}
 }
-
-// String returns the id as 16 hexadecimal digits.
-func (b Boot) String() string { return fmt.Sprintf("%016x", uint64(b)) }
 
 // Member is one incarnation as other nodes see it: where it listens and which copies it should hold.
 type Member struct {

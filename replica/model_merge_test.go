@@ -7,6 +7,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // history makes versions of one session as slots do: on several sides, with timestamps that each identify one write.
@@ -30,7 +32,7 @@ func newHistory(seed uint64) *history {
 // timestamp returns a timestamp later than the last one, or with the same clock and another incarnation.
 func (h *history) stamp() Stamp {
 	h.clock += uint64(1 + h.rng.IntN(2))
-	return Stamp{h.clock, Boot(1 + h.rng.IntN(3))}
+	return Stamp{Clock: h.clock, Boot: Boot(1 + h.rng.IntN(3))}
 }
 
 func (h *history) step() {
@@ -54,12 +56,12 @@ func (h *history) step() {
 		name, deleted := fmt.Sprint(h.rng.IntN(4)), h.rng.IntN(4) == 0
 		p.Attrs = []*Attr{{Name: name, Stamp: st, Deleted: deleted, Value: fmt.Append(nil, st)}}
 	}
-	if reason := Reason(h.rng.IntN(3)); p.ended() && reason != ReasonUnknown && !slices.Contains(h.sides, p) {
-		p.endedBy(reason, h.rng.Int64N(3000))
+	if reason := Reason(h.rng.IntN(3)); model.Ended(p) && reason != ReasonUnknown && !slices.Contains(h.sides, p) {
+		endedBy(p, reason, h.rng.Int64N(3000))
 	}
 	h.sides[i] = Merge(s, p)
 	if h.rng.IntN(3) == 0 {
-		h.sides[i] = h.sides[i].bare()
+		h.sides[i] = model.Bare(h.sides[i])
 	}
 }
 
@@ -114,10 +116,10 @@ func TestMergeKeepsEveryLatestWrite(t *testing.T) {
 		}
 		for _, from := range [][2]*Session{{a, b}, {b, a}} {
 			for _, w := range from[0].Attrs {
-				if i, ok := from[1].find(w.Name); ok && w.Stamp.Less(from[1].Attrs[i].Stamp) {
+				if i, ok := model.Find(from[1], w.Name); ok && w.Stamp.Less(from[1].Attrs[i].Stamp) {
 					continue
 				}
-				if i, ok := m.find(w.Name); !ok || m.Attrs[i].Stamp != w.Stamp {
+				if i, ok := model.Find(m, w.Name); !ok || m.Attrs[i].Stamp != w.Stamp {
 					t.Fatalf("seed %d: the merge of\n%s%slost %s", seed, describe(a), describe(b), w.Name)
 				}
 			}
@@ -127,7 +129,7 @@ func TestMergeKeepsEveryLatestWrite(t *testing.T) {
 
 func TestEndingsMerge(t *testing.T) {
 	version := func(e Ending, touched uint64, until int64) *Session {
-		return &Session{Ending: e, Touched: Stamp{touched, 1}, Until: until}
+		return &Session{Ending: e, Touched: Stamp{Clock: touched, Boot: 1}, Until: until}
 	}
 	for _, tc := range []struct {
 		name      string

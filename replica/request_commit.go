@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // Durability is how many copies a commit waits for. One that causes an event for a consumer group waits for all backups.
@@ -16,13 +18,6 @@ const (
 	DurableNone Durability = 2 // the primary alone
 	DurableDisc Durability = 3 // every backup, and the disks of all of them and of the primary
 )
-
-// Change sets or deletes one attribute.
-type Change struct {
-	Name   string
-	Value  []byte // owned by the commit; nil when Delete
-	Delete bool
-}
 
 // Commit is a client's change to one session, applied whole or not at all. Fields that are zero change nothing; a commit
 // without any change is a touch, which slides the idle timeout.
@@ -117,7 +112,7 @@ func (s *Slot) Commit(now Instant, t Token, c *Commit, fx *Effects) {
 		s.touch(now, t, r, fx)
 		return
 	}
-	if !c.Destroy && r != nil && live(r.newest) && !s.isWarmFor(now, r, forClient, fx) { // a renewal copies the values to the new id
+	if !c.Destroy && r != nil && model.IsLive(r.newest) && !s.isWarmFor(now, r, forClient, fx) { // a renewal copies the values to the new id
 		fx.refuse(t, StatusUnavailable, "the session is being read from the disk")
 		return
 	}
@@ -189,19 +184,19 @@ func (s *Slot) checkConditions(now Instant, r *record, c *Commit) error {
 		return nil
 	case v != nil && v.Ending == LoggedOut:
 		return ErrDestroyed
-	case c.DestroyIf == NoSession && !live(v):
+	case c.DestroyIf == NoSession && !model.IsLive(v):
 		return nil
-	case c.Create && live(v):
+	case c.Create && model.IsLive(v):
 		return ErrExists
-	case !c.Create && !live(v):
+	case !c.Create && !model.IsLive(v):
 		return whyAbsent(v)
 	case !c.Lock.IsZero() && !s.holdsLock(now, c.Key, c.Lock):
 		return ErrLockLost
 	case !c.If.IsZero() && v.Stamp != c.If, c.Destroy && v.Stamp != c.DestroyIf:
 		return ErrChanged
-	case c.IfDeadline != 0 && live(v) && s.deadline(v) != c.IfDeadline:
+	case c.IfDeadline != 0 && model.IsLive(v) && s.deadline(v) != c.IfDeadline:
 		return ErrChanged
-	case c.Renew != "" && s.findHead(Key{c.Key.App, c.Renew}) != nil:
+	case c.Renew != "" && s.findHead(Key{App: c.Key.App, ID: c.Renew}) != nil:
 		return ErrExists
 	}
 	return nil
@@ -229,7 +224,7 @@ func whyAbsent(v *Session) error {
 
 // touch answers a commit that changes nothing. Like a read, it sees the durable version.
 func (s *Slot) touch(now Instant, t Token, r *record, fx *Effects) {
-	if !live(r.durable) {
+	if !model.IsLive(r.durable) {
 		fx.fail(t, whyAbsent(r.durable))
 		return
 	}
@@ -276,7 +271,7 @@ func (s *Slot) makeParts(now Instant, item *logEntry, r *record, c *Commit) erro
 		p.Base = base.Stamp
 	}
 	next := Merge(base, p.Session)
-	if err := next.checkLimits(&s.cfg.Limits, base); err != nil {
+	if err := checkLimits(next, &s.cfg.Limits, base); err != nil {
 		return err
 	}
 	if err := s.checkRoom(c, base, next); err != nil {
@@ -287,7 +282,7 @@ func (s *Slot) makeParts(now Instant, item *logEntry, r *record, c *Commit) erro
 		renewed.Key.ID, renewed.Born = c.Renew, stamp
 		p.Session.Key, p.Session.Born = renewed.Key, stamp
 		item.renewal = p
-		item.entry.Parts = []Part{{Session: &renewed}, {Session: s.tombstone(now, next, c.Key, stamp).endedBy(ReasonNewID, now.Wall)}}
+		item.entry.Parts = []Part{{Session: &renewed}, {Session: endedBy(s.tombstone(now, next, c.Key, stamp), ReasonNewID, now.Wall)}}
 		return nil
 	}
 	item.entry.Parts = append(item.partRoom[:0], p)
@@ -321,15 +316,15 @@ func (s *Slot) destroyed(now Instant, base *Session, c *Commit, stamp Stamp) *Se
 	if base != nil && base.Ending == LoggedOut {
 		return base
 	}
-	return s.tombstone(now, base, c.Key, stamp).destroyedBy(c.Reason, now, base)
+	return destroyedBy(s.tombstone(now, base, c.Key, stamp), c.Reason, now, base)
 }
 
 // tombstone returns the tombstone for a logout of base, which is nil if unknown. It is kept for the longest lifetime that the
 // session ever had, because an unused copy on the other side of a partition could live that long.
 func (s *Slot) tombstone(now Instant, base *Session, key Key, stamp Stamp) *Session {
 	v := &Session{Key: key, Stamp: stamp, Touched: stamp, Ending: LoggedOut}
-	if live(base) {
-		v.Until = s.tombstoneUntil(now, max(base.span(), base.Settings.Deadline-now.Wall)) // A timestamp that is ahead shortens the span.
+	if model.IsLive(base) {
+		v.Until = s.tombstoneUntil(now, max(model.Span(base), base.Settings.Deadline-now.Wall)) // A timestamp that is ahead shortens the span.
 	} else {
 		v.Until = s.unknownUntil(now)
 	}

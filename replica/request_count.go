@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // Each replica counts sessions and the keys of the Redis API as it indexes them, so that INFO and metrics visit no session.
@@ -54,7 +55,7 @@ type keyKind struct{ isKey, expires bool }
 // kindOf treats a session as having no TTL if its idle timeout is as long as its lifetime, which is how the Redis API writes
 // such keys. A session of the Go client has that form only by chance, unless the timeout is the maximum.
 func (s *Slot) kindOf(v *Session) keyKind {
-	if !live(v) || !v.IsRedisKey() {
+	if !model.IsLive(v) || !v.IsRedisKey() {
 		return keyKind{}
 	}
 	set := &v.Settings

@@ -32,10 +32,10 @@ func TestCountIsOfTheKeysOfOneApplication(t *testing.T) {
 	}
 	r.must(create("bookkeeping", AttrRedisKey, "name"))
 	r.must(create("user", AttrPrincipal, "zoe"))
-	r.must(&Commit{Key: Key{"blog", "a"}, Create: true, Changes: []Change{{Name: "f", Value: []byte("v")}}})
+	r.must(&Commit{Key: Key{App: "blog", ID: "a"}, Create: true, Changes: []Change{{Name: "f", Value: []byte("v")}}})
 	r.must(destroy("gone"))
-	r.must(&Commit{Key: Key{testApp, "emptied"}, Changes: []Change{{Name: "f", Delete: true}}})
-	r.must(&Commit{Key: Key{testApp, "a"}, Configure: true, Idle: time.Hour, Lifetime: time.Hour})
+	r.must(&Commit{Key: Key{App: testApp, ID: "emptied"}, Changes: []Change{{Name: "f", Delete: true}}})
+	r.must(&Commit{Key: Key{App: testApp, ID: "a"}, Configure: true, Idle: time.Hour, Lifetime: time.Hour})
 	got := r.result(r.request(&Request{List: &List{App: testApp, Count: true}})).Counts
 	want := []SlotCount{{Slot: r.primary().num, Backups: 1, Keys: []KeyCount{{0, 3, 2}, {15, 1, 1}}}}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -54,11 +54,11 @@ func TestAppSessions(t *testing.T) {
 	}
 	r.must(create(onlyUser, AttrPrincipal, "zoe"))
 	for _, app := range []string{"blog", "wiki"} {
-		r.must(&Commit{Key: Key{app, "a"}, Create: true, Changes: []Change{{Name: "f", Value: []byte("v")}}})
+		r.must(&Commit{Key: Key{App: app, ID: "a"}, Create: true, Changes: []Change{{Name: "f", Value: []byte("v")}}})
 	}
-	r.must(&Commit{Key: Key{"wiki", "a"}, Destroy: true})
+	r.must(&Commit{Key: Key{App: "wiki", ID: "a"}, Destroy: true})
 	r.must(destroy("gone"))
-	r.must(&Commit{Key: Key{testApp, "emptied"}, Changes: []Change{{Name: "f", Delete: true}}})
+	r.must(&Commit{Key: Key{App: testApp, ID: "emptied"}, Changes: []Change{{Name: "f", Delete: true}}})
 	if diff := cmp.Diff(map[string]int{testApp: 3, "blog": 1}, maps.Collect(r.primary().AppSessions())); diff != "" {
 		t.Error(diff)
 	}

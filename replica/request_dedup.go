@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica/internal/hashindex"
 )
 
@@ -52,7 +53,7 @@ type requestEntry struct {
 
 // toMessage returns r as other nodes receive it, in memory of its own.
 func (r *remembered) toMessage() RememberedRequest {
-	return RememberedRequest{Request: r.Request, NotAfter: r.NotAfter, Key: r.of.key().clone(), Stamp: r.Stamp, Over: r.overwritten}
+	return RememberedRequest{Request: r.Request, NotAfter: r.NotAfter, Key: model.CloneKey(r.of.key()), Stamp: r.Stamp, Over: r.overwritten}
 }
 
 // batch is a list of requests that are due at the same time: handling them one by one would cost more than their commits.

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // An import is a commit that merges a session from another cluster, like one from the other side of a partition. Besides the
@@ -24,7 +26,7 @@ func (s *Slot) importPart(now Instant, item *logEntry, r *record, v *Session) er
 	item.entry.Request, item.entry.NotAfter = RequestID{}, 0
 	item.entry.Parts = append(item.partRoom[:0], Part{Session: m})
 	item.versions = append(item.versionRoom[:0], m)
-	item.destroys = m.ended()
+	item.destroys = model.Ended(m)
 	return nil
 }
 
@@ -56,20 +58,20 @@ func (s *Slot) imported(now Instant, r *record, v *Session) (*Session, error) {
 		}
 	}
 	m := Reconcile(known, v)
-	if live(known) && live(v) {
+	if model.IsLive(known) && model.IsLive(v) {
 		s.keepUses(now, m, r, v)
 	}
 	switch {
-	case known != nil && known.Ending == LoggedOut && !v.ended():
+	case known != nil && known.Ending == LoggedOut && !model.Ended(v):
 		return nil, ErrDestroyed
-	case known != nil && sameVersion(known, m):
+	case known != nil && model.SameVersion(known, m):
 		return nil, ErrExists
-	case m.ended() && m.Until <= now.Wall, s.isVersionExpired(now, &record{accessed: accessed}, m):
+	case model.Ended(m) && m.Until <= now.Wall, s.isVersionExpired(now, &record{accessed: accessed}, m):
 		return nil, ErrExpired
 	case !s.hasRoom([]Part{{Session: m}}):
 		return nil, fmt.Errorf("%w: slot %d holds %d sessions and tombstones"+raiseHint, ErrOverCapacity, s.num, s.Known(), "slot-sessions")
 	}
-	if err := cmp.Or(m.checkLimits(&s.cfg.Limits, known), s.checkImportRoom(known, m)); err != nil {
+	if err := cmp.Or(checkLimits(m, &s.cfg.Limits, known), s.checkImportRoom(known, m)); err != nil {
 		return nil, err
 	}
 	s.cfg.Clock.Observe(m.Touched)
@@ -82,23 +84,23 @@ func (s *Slot) keepUses(now Instant, m *Session, r *record, v *Session) {
 	if m.Touched == known.Touched && s.endsAt(now, v.Accessed, m) > s.endsAt(now, r.accessed, m)+s.cfg.Limits.ClockSkewMax {
 		m.Touched = s.cfg.Clock.Next(now.Wall)
 	}
-	ttlMillis, other := v.Settings.Slide.TTLMillis, v.Settings.knownDeadline()
+	ttlMillis, other := v.Settings.Slide.TTLMillis, model.KnownDeadline(&v.Settings)
 	if m.Settings.Stamp != known.Settings.Stamp {
 		other = s.deadline(known)
 	}
 	if ttlMillis != 0 && ttlMillis == known.Settings.Slide.TTLMillis {
-		m.Settings.mergeSlide(&Settings{Deadline: other})
+		model.MergeSlide(&m.Settings, &Settings{Deadline: other})
 	}
 }
 
 // checkImportRoom refuses an import if the node or the application has no room for what it adds. The import turns known,
 // which may be nil, into m.
 func (s *Slot) checkImportRoom(known, m *Session) error {
-	more := usage{bytes: m.attrsSizeBytes() - known.attrsSizeBytes()}
+	more := usage{bytes: attrsSizeBytes(m) - attrsSizeBytes(known)}
 	if known == nil {
 		more.bytes += recordBytes + len(m.Key.App) + len(m.Key.ID)
 	}
-	if live(m) && !live(known) {
+	if model.IsLive(m) && !model.IsLive(known) {
 		more.sessions = 1
 	}
 	return cmp.Or(s.checkMemory(more.bytes > 0), s.cfg.Quotas.check(m.Key.App, more))

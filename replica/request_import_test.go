@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // exported returns what a cluster of another key or number of slots gets of a slot: every session whole, last used that long ago.
@@ -17,7 +19,7 @@ func (r *rig) exported() (all []*Session) {
 			return all
 		}
 		for _, v := range page {
-			if !v.ended() {
+			if !model.Ended(v) {
 				res := r.load(&Load{Key: v.Key, Peek: true, Deleted: true})
 				if res.Session == nil {
 					r.t.Fatalf("load %v: %v", v.Key, res.Err())

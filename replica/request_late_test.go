@@ -34,7 +34,7 @@ func TestLateRequestsAreNotWorkedOn(t *testing.T) {
 			}
 		}
 	}
-	back := &Request{Lock: &Lock{Key: key("s"), Held: Stamp{1, 1}, Release: true, NotAfter: 1}}
+	back := &Request{Lock: &Lock{Key: key("s"), Held: Stamp{Clock: 1, Boot: 1}, Release: true, NotAfter: 1}}
 	if back.Late(r.now, &limits) {
 		t.Error("a lock that is given back is too late")
 	}

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"fmt"
 	"strings"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // AttrPrincipal is the attribute that names the principal of a session, for [List].
-const AttrPrincipal = attrReserved + "principal"
+const AttrPrincipal = model.AttrPrincipal
 
 // List asks for the ids of the live sessions of one slot, as of their last durable commits. It does not count as an
 // access.
@@ -116,7 +118,7 @@ func (s *Slot) Listed(now Instant, l *List, most int) (ids []string) {
 		switch {
 		case !strings.HasPrefix(v.Key.ID, l.Prefix):
 			return ids
-		case v.Key.ID == l.After || v.Key.App != l.App || l.Principal != "" && !v.belongsTo(principal):
+		case v.Key.ID == l.After || v.Key.App != l.App || l.Principal != "" && !belongsTo(v, principal):
 		case over < expiredSkippedMax && s.isVersionExpired(now, r, newest):
 			over++
 		default:
@@ -129,6 +131,6 @@ func (s *Slot) Listed(now Instant, l *List, most int) (ids []string) {
 }
 
 // belongsTo reports whether s is a session of a principal or, if that is empty, of none.
-func (s *Session) belongsTo(principal []byte) bool {
-	return bytes.Equal(s.principal(), principal)
+func belongsTo(s *Session, principal []byte) bool {
+	return bytes.Equal(model.Principal(s), principal)
 }

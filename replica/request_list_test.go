@@ -17,9 +17,9 @@ func TestListFindsThePrincipal(t *testing.T) {
 	}
 	login("other", "adam")
 	r.must(destroy("s00003"))
-	r.must(&Commit{Key: Key{testApp, "s00004"}, Changes: []Change{{Name: AttrPrincipal, Delete: true}}})
-	r.must(&Commit{Key: Key{"blog", "s00000"}, Create: true, Changes: []Change{{Name: AttrPrincipal, Value: []byte("zoe")}}})
-	r.send(&Commit{Key: Key{testApp, "late"}, Create: true, Changes: []Change{{Name: AttrPrincipal, Value: []byte("zoe")}}}) // pending
+	r.must(&Commit{Key: Key{App: testApp, ID: "s00004"}, Changes: []Change{{Name: AttrPrincipal, Delete: true}}})
+	r.must(&Commit{Key: Key{App: "blog", ID: "s00000"}, Create: true, Changes: []Change{{Name: AttrPrincipal, Value: []byte("zoe")}}})
+	r.send(&Commit{Key: Key{App: testApp, ID: "late"}, Create: true, Changes: []Change{{Name: AttrPrincipal, Value: []byte("zoe")}}}) // pending
 	list := func(after, who string) []string {
 		return r.result(r.request(&Request{List: &List{App: testApp, Principal: who, After: after}})).IDs
 	}

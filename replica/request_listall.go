@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // listAllMax bounds the sessions in one answer to a List with All, so that it fits a frame.
@@ -24,7 +26,7 @@ func (l *List) validateAll() error {
 // has expired too.
 func (s *Slot) listAll(now Instant, l *List) (next []*Session) {
 	var space Session
-	for after := (Key{l.AfterApp, l.After}); len(next) == 0; {
+	for after := (Key{App: l.AfterApp, ID: l.After}); len(next) == 0; {
 		positions := s.positionsAfter(after, l.App, listAllMax)
 		if len(positions) == 0 {
 			return nil
@@ -37,8 +39,8 @@ func (s *Slot) listAll(now Instant, l *List) (next []*Session) {
 			}
 			v := r.durableIn(&space)
 			switch {
-			case v == nil || v.Ending == Expired || v.ended() && v.Until <= now.Wall:
-			case v.ended():
+			case v == nil || v.Ending == Expired || model.Ended(v) && v.Until <= now.Wall:
+			case model.Ended(v):
 				whole := *v
 				next = append(next, &whole)
 			default:
@@ -69,7 +71,7 @@ func (p *listPosition) compare(q *listPosition) int {
 	case p.isLong != q.isLong:
 		return -1
 	}
-	return cmp.Or(bytes.Compare(p.id[:], q.id[:]), p.key.compare(q.key))
+	return cmp.Or(bytes.Compare(p.id[:], q.id[:]), model.CompareKeys(p.key, q.key))
 }
 
 // listPage collects the first positions after a given one.

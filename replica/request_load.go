@@ -1,5 +1,7 @@
 package replica
 
+import "github.com/sessnode/sessnode/internal/model"
+
 // Load asks for the last durable version of a session.
 type Load struct {
 	Key Key
@@ -46,7 +48,7 @@ func (s *Slot) Load(now Instant, t Token, l *Load, fx *Effects) {
 	case r == nil || r.durable == nil:
 		fx.refuse(t, StatusNotFound, "")
 		return
-	case r.durable.ended():
+	case model.Ended(r.durable):
 		fx.done(t, l.refusal(r.durable))
 		return
 	case s.isExpired(now, r) && s.isLogFull():
@@ -65,7 +67,7 @@ func (s *Slot) Load(now Instant, t Token, l *Load, fx *Effects) {
 	}
 	slid := l.slideRecord(now, r)
 	res := l.result(r.durable)
-	if res.Slid, res.HasSlack = slid, r.durable.slackLeftMillis(now) >= 0; res.Session != nil {
+	if res.Slid, res.HasSlack = slid, slackLeftMillis(r.durable, now) >= 0; res.Session != nil {
 		shown := *res.Session
 		s.showTimes(&shown, r.accessed)
 		res.Session = &shown
@@ -86,7 +88,7 @@ func (l *Load) result(v *Session) Result {
 	if l.Peek && l.Only != nil {
 		res.Session, res.Omitted = l.Only.of(v)
 	} else if l.Peek && l.NamesOnly {
-		res.Session, res.OmittedBytes = v.withoutValues()
+		res.Session, res.OmittedBytes = withoutValues(v)
 	} else {
 		res.Session, res.Whole = l.answer(v)
 	}
@@ -109,18 +111,18 @@ func (l *Load) answer(s *Session) (lacks *Session, whole uint64) {
 	case l.Known == s.Stamp && l.KnownDigest == digest:
 		return nil, 0
 	case !l.Since.IsZero():
-		if changed := s.since(l.Since); changed != nil {
+		if changed := writtenSince(s, l.Since); changed != nil {
 			return changed, digest
 		}
 	}
 	return s.Visible(), 0
 }
 
-// since returns what was written to s after a timestamp, or nil if that is not much less than all of it.
-func (s *Session) since(stamp Stamp) *Session {
+// writtenSince returns what was written to s after a timestamp, or nil if that is not much less than all of it.
+func writtenSince(s *Session, stamp Stamp) *Session {
 	count, changedBytes, allBytes := 0, 0, 0
 	for _, a := range s.Attrs {
-		n := len(a.Name) + a.size() + stampBytes
+		n := len(a.Name) + model.ValueSize(a) + stampBytes
 		allBytes += n
 		if stamp.Less(a.Stamp) {
 			changedBytes += n
@@ -136,5 +138,8 @@ func (s *Session) since(stamp Stamp) *Session {
 			changed = append(changed, a)
 		}
 	}
-	return s.withAttrs(changed)
+	return model.WithAttrs(s, changed)
 }
+
+// stampBytes is the approximate size of a timestamp on the wire.
+const stampBytes = 16

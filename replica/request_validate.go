@@ -34,7 +34,7 @@ func (c *Commit) validate(l *Limits, slot uint32, slots int) error {
 		return fmt.Errorf("%w: a session that is being created has no id to renew", ErrBadRequest)
 	}
 	if c.Renew != "" {
-		if err := (Key{c.Key.App, c.Renew}).Validate(); err != nil {
+		if err := (Key{App: c.Key.App, ID: c.Renew}).Validate(); err != nil {
 			return err
 		}
 		if c.Renew == c.Key.ID || SlotOf(c.Renew, slots) != slot {
@@ -57,7 +57,7 @@ func (c *Commit) validateChanges(l *Limits) error {
 		case ch.Delete && len(ch.Value) > 0:
 			return fmt.Errorf("%w: attribute %q deleted with a value", ErrBadRequest, ch.Name)
 		}
-		if len(c.Changes) <= fewChanges && slices.ContainsFunc(c.Changes[:i], ch.sameName) {
+		if len(c.Changes) <= fewChanges && slices.ContainsFunc(c.Changes[:i], named(ch.Name)) {
 			return duplicateName(ch.Name)
 		}
 	}
@@ -66,7 +66,7 @@ func (c *Commit) validateChanges(l *Limits) error {
 	}
 	names := slices.SortedFunc(slices.Values(c.Changes), func(a, b Change) int { return strings.Compare(a.Name, b.Name) })
 	for i := range names[1:] {
-		if names[i].sameName(names[i+1]) {
+		if names[i].Name == names[i+1].Name {
 			return duplicateName(names[i].Name)
 		}
 	}
@@ -76,7 +76,7 @@ func (c *Commit) validateChanges(l *Limits) error {
 // fewChanges is the number of changes up to which each name is compared with every other; more are sorted.
 const fewChanges = 16
 
-func (ch Change) sameName(other Change) bool { return ch.Name == other.Name }
+func named(name string) func(Change) bool { return func(ch Change) bool { return ch.Name == name } }
 
 func duplicateName(name string) error {
 	return fmt.Errorf("%w: attribute %q twice", ErrBadRequest, name)
@@ -105,22 +105,22 @@ const namesPerAttr = 4
 
 // checkLimits returns an error if a session exceeds a limit. It was derived from base, which may be nil. Names cannot be
 // removed, so a session that a merge has given too many may keep them.
-func (s *Session) checkLimits(l *Limits, base *Session) error {
+func checkLimits(s *Session, l *Limits, base *Session) error {
 	attrs, bytes := s.Live()
 	names := len(s.Attrs)
 	if names > l.AttrsMax {
-		attrs, names = s.counted()
+		attrs, names = countedAttrs(s)
 	}
 	switch {
 	case bytes > l.SessionBytesMax:
 		return fmt.Errorf("%w: session of %d bytes, limit %d"+raiseHint, ErrTooLarge, bytes, l.SessionBytesMax, "session")
-	case names < len(s.Attrs) && s.sizeMax() > l.SessionSizeMax(): // the other limits do not cover the attributes that are not counted
+	case names < len(s.Attrs) && sizeMax(s) > l.SessionSizeMax(): // the other limits do not cover the attributes that are not counted
 		return fmt.Errorf("%w: session of %d bytes with the names of its attributes, deleted ones included, limit %d"+raiseHint,
-			ErrTooLarge, s.sizeMax(), l.SessionSizeMax(), "session")
+			ErrTooLarge, sizeMax(s), l.SessionSizeMax(), "session")
 	case attrs > l.AttrsMax:
 		return fmt.Errorf("%w: %d attributes, limit %d"+raiseHint, ErrTooMany, attrs, l.AttrsMax, "attributes")
 	case names > namesPerAttr*l.AttrsMax:
-		if _, before := base.counted(); names <= before {
+		if _, before := countedAttrs(base); names <= before {
 			return nil
 		}
 		return fmt.Errorf("%w: %d attribute names, deleted ones included, limit %d"+raiseHint,
@@ -130,7 +130,7 @@ func (s *Session) checkLimits(l *Limits, base *Session) error {
 }
 
 // sizeMax bounds the size of a session in a message, in bytes.
-func (s *Session) sizeMax() int {
+func sizeMax(s *Session) int {
 	_, size := s.Live()
 	for _, a := range s.Attrs {
 		if size += attrSizeMax; a.Deleted {

@@ -244,7 +244,7 @@ func (r *rig) tick() {
 	}
 }
 
-func key(id string) Key { return Key{testApp, id} }
+func key(id string) Key { return Key{App: testApp, ID: id} }
 
 func set(id string, pairs ...string) *Commit {
 	c := &Commit{Key: key(id)}

@@ -1,5 +1,7 @@
 package replica
 
+import "github.com/sessnode/sessnode/internal/model"
+
 // Role says what a node does for a slot.
 type Role uint8
 
@@ -180,7 +182,7 @@ func (s *Slot) revertPending() {
 			r.newest, r.inStore = r.durable, false
 			s.charge(r)
 			s.noteChange(s.cfg.Clock.now.Mono, r, nil)
-			if live(r.newest) { // a pending expiry has scheduled it for the end of its tombstone
+			if model.IsLive(r.newest) { // a pending expiry has scheduled it for the end of its tombstone
 				s.upkeep.expiry.schedule(r, s.dueAt(s.cfg.Clock.now, r, r.newest))
 			}
 		}

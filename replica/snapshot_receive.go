@@ -1,5 +1,7 @@
 package replica
 
+import "github.com/sessnode/sessnode/internal/model"
+
 // inboundSnapshot is the learner's side of a snapshot transfer.
 type inboundSnapshot struct {
 	transfer   uint64
@@ -16,7 +18,7 @@ func (i *inboundSnapshot) noteWhole(key Key) {
 	if i.wholeByLog == nil {
 		i.wholeByLog = map[Key]bool{}
 	}
-	i.wholeByLog[key.clone()] = true
+	i.wholeByLog[model.CloneKey(key)] = true
 }
 
 // Snapshot merges one chunk from the primary; claim is the highest claim known, under which it came. Only a node that

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/offheap"
 )
 
@@ -26,7 +27,7 @@ func (s *Slot) loadOffHeap(now Instant, t Token, l *Load, n recordNumber, fx *Ef
 	if as.cold || now.Mono >= s.endsAt(now, z.accessed, v) || !l.Peek && s.isAccessDue(now, v) {
 		return false
 	}
-	slid, hasSlack, accessed := l.slide(now, v), v.slackLeftMillis(now) >= 0, z.accessed
+	slid, hasSlack, accessed := l.slide(now, v), slackLeftMillis(v, now) >= 0, z.accessed
 	if slid || !l.Peek {
 		z.accessed = now.Mono
 	}
@@ -67,7 +68,7 @@ func (e *Entry) access() *Part {
 		return nil
 	}
 	p := &e.Parts[0]
-	if v := p.Session; v.Stamp != p.Base || len(v.Attrs) > 0 || v.ended() || !v.Born.IsZero() || v.Settings != (Settings{}) || v.Span != 0 || v.Until != 0 {
+	if v := p.Session; v.Stamp != p.Base || len(v.Attrs) > 0 || model.Ended(v) || !v.Born.IsZero() || v.Settings != (Settings{}) || v.Span != 0 || v.Until != 0 {
 		return nil
 	}
 	return p
@@ -108,7 +109,7 @@ func (t *recordTable) touch(n recordNumber, base, touched Stamp, accessed time.D
 		return false
 	}
 	v.Touched, v.Accessed = Later(v.Touched, touched), max(v.Accessed, accessed)
-	z.accessed, z.fingerprint = max(z.accessed, accessed), v.fingerprint()
+	z.accessed, z.fingerprint = max(z.accessed, accessed), model.Fingerprint(v)
 	head := appendPackedHead(a.packing[:0], v, as)
 	if len(head) == int(z.headBytes) {
 		a.Overwrite(z.packed, head)
@@ -132,7 +133,7 @@ func (t *recordTable) liveHeads() iter.Seq2[recordNumber, *Session] {
 			} else if r := t.all[n]; r != nil {
 				v = r.view()
 			}
-			if live(v) && !yield(n, v) {
+			if model.IsLive(v) && !yield(n, v) {
 				return
 			}
 		}
@@ -150,7 +151,7 @@ func (t *recordTable) fingerprint(n recordNumber) uint64 {
 	if t.isOffHeap(n) {
 		return t.offHeap[n].fingerprint
 	}
-	return t.all[n].view().fingerprint()
+	return model.Fingerprint(t.all[n].view())
 }
 
 // noteUse merges an access that is not in the log into the record with a number, which must have nothing pending.

@@ -5,9 +5,9 @@ import (
 	"hash/maphash"
 	"iter"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica/internal/hashindex"
 )
 
@@ -29,15 +29,15 @@ func (s *records) look(key Key) *record { return s.table.look(s.number(key)) }
 func (s *records) lookHead(key Key) *record { return s.table.lookHead(s.number(key)) }
 
 func (s *records) number(key Key) recordNumber {
-	return s.index.Find(key.hash(), func(n recordNumber) bool { return s.table.hasKey(n, key) })
+	return s.index.Find(hashKey(key), func(n recordNumber) bool { return s.table.hasKey(n, key) })
 }
 
 // put adds a record. Its key must not be there yet.
-func (s *records) put(key Key, r *record) { s.index.Add(key.hash(), s.table.add(r)) }
+func (s *records) put(key Key, r *record) { s.index.Add(hashKey(key), s.table.add(r)) }
 
 // remove removes a record, which must be there and in no list.
 func (s *records) remove(r *record) {
-	s.index.Remove(r.key().hash(), s.table.number(r))
+	s.index.Remove(hashKey(r.key()), s.table.number(r))
 	s.table.remove(r)
 }
 
@@ -57,12 +57,10 @@ func (s *records) each(look func(recordNumber) *record) iter.Seq[*record] {
 	}
 }
 
-func (k Key) clone() Key { return Key{strings.Clone(k.App), strings.Clone(k.ID)} }
-
 // hashSeed is random, so that clients cannot choose keys with equal hashes.
 var hashSeed = maphash.MakeSeed()
 
-func (k Key) hash() uint64 {
+func hashKey(k Key) uint64 {
 	return maphash.String(hashSeed, k.ID) ^ 31*maphash.String(hashSeed, k.App)
 }
 
@@ -130,10 +128,10 @@ const neverAccessed time.Duration = -1 << 62
 func (s *Slot) mergePart(now Instant, p *Part) *record {
 	r := s.recordOf(p.Session.Key)
 	before, base := r.durable, r.newest
-	if base.predates(p.Session) { // this node has kept the tombstone longer than its primary
+	if predates(base, p.Session) { // this node has kept the tombstone longer than its primary
 		base = nil
 	}
-	r.setDurable(Merge(base, p.Session).bare())
+	r.setDurable(model.Bare(Merge(base, p.Session)))
 	s.reindex(r, before, r.durable)
 	s.cfg.Clock.Observe(r.newest.Touched)
 	s.newest = Later(s.newest, p.Session.Touched)
@@ -146,8 +144,8 @@ func (s *Slot) schedule(now Instant, r *record, p *Part) {
 	r.inStore = r.inStore && len(p.Session.Attrs) == 0
 	s.charge(r)
 	s.noteChange(now.Mono, r, p)
-	if r.newest.ended() {
-		s.upkeep.expiry.schedule(r, r.newest.forgetAt(now))
+	if model.Ended(r.newest) {
+		s.upkeep.expiry.schedule(r, forgetAt(r.newest, now))
 	} else {
 		s.upkeep.expiry.schedule(r, s.dueAt(now, r, r.newest))
 	}
@@ -173,7 +171,7 @@ func (s *Slot) held() []*record {
 	for v := range s.tombstones.all() {
 		all = append(all, &record{packed: pack(v), heapIndex: notNumbered})
 	}
-	slices.SortFunc(all, func(a, b *record) int { return a.key().compare(b.key()) })
+	slices.SortFunc(all, func(a, b *record) int { return model.CompareKeys(a.key(), b.key()) })
 	return all
 }
 
@@ -182,7 +180,7 @@ func (s *Slot) keys() []Key {
 	all := s.held()
 	keys := make([]Key, 0, len(all))
 	for _, r := range all {
-		keys = append(keys, r.key().clone())
+		keys = append(keys, model.CloneKey(r.key()))
 	}
 	return keys
 }
@@ -195,17 +193,17 @@ func (s *Slot) keysToSend() []Key {
 	}
 	all := make([]placed, 0, s.Known())
 	for r := range s.records.heads() {
-		p := placed{key: r.key().clone()}
+		p := placed{key: model.CloneKey(r.key())}
 		if s.hasCold {
 			p.at = r.storedAt()
 		}
 		all = append(all, p)
 	}
 	for v := range s.tombstones.all() {
-		all = append(all, placed{key: v.Key.clone()})
+		all = append(all, placed{key: model.CloneKey(v.Key)})
 	}
 	if s.hasCold {
-		slices.SortFunc(all, func(a, b placed) int { return cmp.Or(a.at.Compare(b.at), a.key.compare(b.key)) })
+		slices.SortFunc(all, func(a, b placed) int { return cmp.Or(a.at.Compare(b.at), model.CompareKeys(a.key, b.key)) })
 	}
 	keys := make([]Key, len(all))
 	for i, p := range all {

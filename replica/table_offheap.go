@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/offheap"
 )
 
@@ -47,7 +48,7 @@ type offHeapRecord struct {
 	fingerprint             uint64 // of the session, so that anti-entropy need not read it
 	packed                  offheap.Ref
 	headBytes               uint16 // of the packed session, before its attributes
-	mayCool                 bool   // see Attr.mayCool
+	mayCool                 bool   // see model.MayCool
 	isRedisKey              bool   // see Session.IsRedisKey
 }
 
@@ -187,8 +188,8 @@ func (t *recordTable) moveOffHeap(r *record, v *Session, as storedAs) {
 	}
 	head := appendPackedHead(t.arena.packing[:0], v, as)
 	t.all[n], t.offHeap[n] = nil, offHeapRecord{
-		accessed: r.accessed, dueAt: r.dueAt, heapIndex: r.heapIndex, chargedBytes: r.chargedBytes, fingerprint: v.fingerprint(),
-		packed: t.arena.Put(appendPackedAttrs(head, v)), headBytes: uint16(len(head)), mayCool: slices.ContainsFunc(v.Attrs, (*Attr).mayCool),
+		accessed: r.accessed, dueAt: r.dueAt, heapIndex: r.heapIndex, chargedBytes: r.chargedBytes, fingerprint: model.Fingerprint(v),
+		packed: t.arena.Put(appendPackedAttrs(head, v)), headBytes: uint16(len(head)), mayCool: slices.ContainsFunc(v.Attrs, model.MayCool),
 		isRedisKey: v.IsRedisKey(),
 	}
 	r.packed = packed(append(head, 0))

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // A cold session takes no object as long as only its metadata is read.
@@ -16,7 +18,7 @@ func TestColdSessionsAreOffHeap(t *testing.T) {
 	r.must(create("s", "a", "12345678"))
 	packAll(s)
 	before := s.records.find(key("s"))
-	s.coolTo(before, before.view().cooled(), StoredAt{File: 1, Size: 1})
+	s.coolTo(before, model.Cooled(before.view()), StoredAt{File: 1, Size: 1})
 	table, n := s.records.table, s.records.number(key("s"))
 	if !table.isOffHeap(n) {
 		t.Fatal("the record is awake")

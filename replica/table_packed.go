@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"time"
 	"unsafe"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // packed is a version of a session in one block without pointers, which the garbage collector does not scan: the form of
@@ -59,13 +61,13 @@ func appendPackedHead(b []byte, s *Session, as storedAs) []byte {
 	if s.Settings != (Settings{}) {
 		flags |= packedSettings
 	}
-	if s.ended() || s.Until != 0 {
+	if model.Ended(s) || s.Until != 0 {
 		flags |= packedEnding
 	}
 	if s.Span != 0 {
 		flags |= packedSpan
 	}
-	b = s.Stamp.append(append(b, flags))
+	b = model.AppendStamp(s.Stamp, append(b, flags))
 	b = appendBeside(appendBeside(b, s.Born, s.Stamp), s.Touched, s.Stamp)
 	b = binary.LittleEndian.AppendUint64(b, uint64(s.Accessed))
 	if flags&packedSettings != 0 {
@@ -159,7 +161,7 @@ func appendBeside(b []byte, s, session Stamp) []byte {
 	case stampNear:
 		return binary.AppendVarint(b, int64(s.Clock-session.Clock))
 	case stampOwn:
-		return s.append(b)
+		return model.AppendStamp(s, b)
 	}
 	return b
 }
@@ -233,7 +235,7 @@ func (p packed) head(s *Session) (r unpacker, as storedAs) {
 	if flags&packedSettings != 0 {
 		s.Settings = Settings{Idle: time.Duration(r.uvarint()), Deadline: int64(r.uvarint())}
 		if ttlMillis := uint32(r.uvarint()); ttlMillis != 0 {
-			s.Settings.Slide = Slide{ttlMillis, uint32(r.fixed64())}
+			s.Settings.Slide = Slide{TTLMillis: ttlMillis, SlackMillis: uint32(r.fixed64())}
 		}
 		s.Settings.Stamp = r.beside(r.byte(), s.Stamp)
 	}

@@ -3,6 +3,8 @@ package replica
 import (
 	"slices"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // A small session is only passing through the heap, unless it is read twice or changed twice within busyWithin. It is packed again as
@@ -35,7 +37,7 @@ func (s *Slot) packPassing() {
 		if r.hasPending() {
 			return false
 		}
-		if r.versions != nil && live(r.newest) && !r.unsaved && s.dequeue(r) {
+		if r.versions != nil && model.IsLive(r.newest) && !r.unsaved && s.dequeue(r) {
 			s.cfg.Memory.countUnpacked(-1)
 			s.compactRecord(r)
 		}

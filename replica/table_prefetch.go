@@ -1,6 +1,9 @@
 package replica
 
-import "github.com/sessnode/sessnode/internal/offheap"
+import (
+	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/offheap"
+)
 
 // Prefetcher brings what a batch of messages will need into the CPU cache. It changes nothing.
 //
@@ -43,12 +46,12 @@ func (p *Prefetcher) Add(s *Slot, m Message) {
 			return
 		}
 		v := m.Entry.Parts[0].Session
-		c.key, c.request = v.Key.hash(), m.Entry.Request.hash()
+		c.key, c.request = hashKey(v.Key), m.Entry.Request.hash()
 		if len(v.Attrs) > 0 {
 			c.name = v.Attrs[0].Name
 		}
 	case *Request:
-		c.key, c.compare = m.Key().hash(), m.Load != nil && !m.Load.Since.IsZero()
+		c.key, c.compare = hashKey(m.Key()), m.Load != nil && !m.Load.Since.IsZero()
 		if m.Commit != nil {
 			c.request = m.Commit.Request.hash()
 		}
@@ -174,11 +177,7 @@ func (c *chain) readSession() uint64 {
 	if v == nil {
 		return 0
 	}
-	sum := uint64(len(v.Key.ID)) + v.Stamp.Clock + uint64(v.Until) + v.summary.digestSum
-	if len(v.Attrs) > 0 && v.Attrs[len(v.Attrs)-1] != nil {
-		sum++
-	}
-	return sum
+	return model.Prefetch(v)
 }
 
 // compareMax bounds the attributes of a session that are read ahead.
@@ -193,9 +192,7 @@ func (c *chain) readAttrs() (sum uint64) {
 			sum += a.Stamp.Clock
 		}
 	case c.name != "":
-		if i := v.summary.guess(c.name); i < len(v.Attrs) && v.Attrs[i].Name != "" {
-			sum += uint64(v.Attrs[i].Name[0])
-		}
+		sum = model.PrefetchAttr(v, c.name)
 	}
 	return sum
 }

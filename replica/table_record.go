@@ -57,9 +57,6 @@ func (r *record) dropVersions() {
 	r.versions, r.versionsRoom.durable, r.versionsRoom.newest = nil, nil, nil
 }
 
-// live reports whether s is a session that commits may change.
-func live(s *Session) bool { return s != nil && s.Ending == Alive }
-
 // key returns the key of the session.
 func (r *record) key() Key {
 	if r.versions == nil {

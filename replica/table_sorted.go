@@ -7,6 +7,8 @@ import (
 	"iter"
 	"slices"
 	"strings"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // sortedIndex lists the live sessions of an application, and those of one principal, in the order of ids. Each replica
@@ -47,11 +49,11 @@ func groupOf(app string, principal []byte) uint32 {
 
 // groupsOf returns the groups of a session; zero: none.
 func groupsOf(v *Session) (groups [2]uint32) {
-	if !live(v) {
+	if !model.IsLive(v) {
 		return groups
 	}
 	groups[0] = groupOf(v.Key.App, nil)
-	if principal := v.principal(); len(principal) > 0 {
+	if principal := model.Principal(v); len(principal) > 0 {
 		groups[1] = groupOf(v.Key.App, principal)
 	}
 	return groups
@@ -64,7 +66,7 @@ func (s *Slot) reindex(r *record, before, next *Session) {
 	} else {
 		s.recount(before, next)
 	}
-	if live(before) && live(next) && next.belongsTo(before.principal()) { // the usual case
+	if model.IsLive(before) && model.IsLive(next) && belongsTo(next, model.Principal(before)) { // the usual case
 		return
 	}
 	from, to := groupsOf(before), groupsOf(next)

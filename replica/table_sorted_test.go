@@ -127,7 +127,7 @@ func TestSortedIndexWithEqualHashes(t *testing.T) {
 	x := sortedIndex{table: &recordTable{}}
 	var records []*record
 	for i := range 2 * sortedBlockMax {
-		r := &record{packed: pack(&Session{Key: Key{fmt.Sprint("app-", i), "same"}})}
+		r := &record{packed: pack(&Session{Key: Key{App: fmt.Sprint("app-", i), ID: "same"}})}
 		x.table.add(r)
 		x.add(1, r)
 		records = append(records, r)

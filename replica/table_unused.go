@@ -3,6 +3,8 @@ package replica
 import (
 	"math"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // An unpacked session takes about twice the memory of a packed one, and packing costs about as much as a commit. So a
@@ -65,8 +67,9 @@ func (s *Slot) unpack(r *record) {
 	s.setUnpacked(r, v)
 	r.unsaved, r.stored, r.at, r.inStore = unsaved, !unsaved, as.at, as.all
 	v.Key = r.ownKey.hold(v.Key)
-	v.summary = summarize(v.Attrs)
-	r.attrsBytes, r.coolableBytes = v.summary.liveBytes, uint32(s.cfg.Memory.coolable(v))
+	model.Summarize(v)
+	_, liveBytes := v.Live()
+	r.attrsBytes, r.coolableBytes = uint32(liveBytes), uint32(s.cfg.Memory.coolable(v))
 	if !as.cold {
 		s.notePassing(r)
 	}

@@ -51,7 +51,7 @@ type may struct {
 // diagram names all that each package may depend on. A new package needs a line here.
 var diagram = map[string]may{
 	".":        {},
-	"replica":  {ours: []string{"internal/event", "internal/offheap", "replica/internal/hashindex", "internal/redact"}, modules: []string{xxhashModule}, pure: true},
+	"replica":  {ours: []string{"internal/model", "internal/event", "internal/offheap", "replica/internal/hashindex", "internal/redact"}, modules: []string{xxhashModule}, pure: true},
 	"ring":     {modules: []string{xxhashModule}, pure: true},
 	"failover": {ours: []string{"ring", "replica"}, testOurs: []string{"internal/event"}, modules: []string{timeModule}, pure: true},                                   // time: the byte budget, told the time
 	"store":    {ours: []string{"replica", "internal/codec", "internal/pki", "internal/durable"}, modules: []string{sysModule}, testOurs: []string{"store/storetest"}}, // sys: locking and syncing files
@@ -118,6 +118,7 @@ var diagram = map[string]may{
 	"internal/event":             {pure: true},
 	"internal/cover":             {ours: []string{"internal/sleep"}},
 	"internal/feed":              {ours: []string{"replica", "internal/cover", "internal/sleep"}},
+	"internal/model":             {ours: []string{"internal/event", "internal/redact"}, modules: []string{xxhashModule}, pure: true},
 	"internal/offheap":           {},
 	"internal/testenv":           {},
 	"chaos/simnet":               {testModules: []string{quicModule}},

@@ -1,4 +1,4 @@
-package replica
+package model
 
 import (
 	"bytes"
@@ -68,6 +68,25 @@ type Settings struct {
 	Slide    Slide
 }
 
+// Slide describes a deadline that a load can move without a log entry. It is zero for a fixed deadline.
+type Slide struct {
+	// TTLMillis is the time from the last restart to the end of the session.
+	TTLMillis uint32
+	// SlackMillis is how much earlier than Settings.Deadline the session ends, as far as this replica knows. It is zero in the answer to
+	// a load, which has the true deadline.
+	SlackMillis uint32
+}
+
+// KnownDeadline returns the deadline after the last restart that this replica knows of.
+func KnownDeadline(set *Settings) int64 { return set.Deadline - int64(set.Slide.SlackMillis) }
+
+// Change sets or deletes one attribute.
+type Change struct {
+	Name   string
+	Value  []byte // owned by the commit; nil when Delete
+	Delete bool
+}
+
 // NewSession makes an empty session with room for at least that many attributes. Up to twelve share its block of
 // memory, so that a read finds them beside it.
 func NewSession(attrs int) *Session {
@@ -104,21 +123,22 @@ func (s *Session) MakeAttrs(count int) {
 
 // Get returns a live attribute's value, which must not be modified.
 func (s *Session) Get(name string) ([]byte, bool) {
-	if i, ok := s.find(name); ok && !s.Attrs[i].Deleted {
+	if i, ok := Find(s, name); ok && !s.Attrs[i].Deleted {
 		return s.Attrs[i].Value, true
 	}
 	return nil, false
 }
 
-// find returns where in Attrs the named attribute is, or would be inserted.
-func (s *Session) find(name string) (int, bool) {
+// Find returns where in Attrs the named attribute is, or would be inserted.
+func Find(s *Session, name string) (int, bool) {
 	if i := s.summary.guess(name); i < len(s.Attrs) && s.Attrs[i].Name == name {
 		return i, true
 	}
-	return findAttr(s.Attrs, name)
+	return FindAttr(s.Attrs, name)
 }
 
-func findAttr(attrs []*Attr, name string) (int, bool) {
+// FindAttr is Find for a sorted list of attributes.
+func FindAttr(attrs []*Attr, name string) (int, bool) {
 	return slices.BinarySearchFunc(attrs, name, func(a *Attr, n string) int { return strings.Compare(a.Name, n) })
 }
 
@@ -133,11 +153,11 @@ func (s *Session) Visible() *Session {
 	if s.counts().deleted == 0 {
 		return s
 	}
-	return s.withAttrs(slices.DeleteFunc(slices.Clone(s.Attrs), func(a *Attr) bool { return a.Deleted }))
+	return WithAttrs(s, slices.DeleteFunc(slices.Clone(s.Attrs), func(a *Attr) bool { return a.Deleted }))
 }
 
-// withAttrs returns a copy of s with other attributes.
-func (s *Session) withAttrs(attrs []*Attr) *Session {
+// WithAttrs returns a copy of s with other attributes.
+func WithAttrs(s *Session, attrs []*Attr) *Session {
 	v := *s
 	v.Attrs, v.summary = attrs, summary{}
 	return &v
@@ -173,20 +193,23 @@ func (s *Session) With(changes []Change, stamp Stamp) *Session {
 
 // ownName returns the name in memory of its own, or of the attribute of s that has it.
 func (s *Session) ownName(name string) string {
-	if i, ok := s.find(name); ok {
+	if i, ok := Find(s, name); ok {
 		return s.Attrs[i].Name
 	}
 	return strings.Clone(name)
 }
 
-// ended reports whether the session is over.
-func (s *Session) ended() bool { return s.Ending != Alive }
+// IsLive reports whether s is a session that commits may change.
+func IsLive(s *Session) bool { return s != nil && s.Ending == Alive }
 
-// span returns the longest lifetime that a commit is known to have given the session, in milliseconds.
-func (s *Session) span() int64 { return max(s.Span, s.Settings.Deadline-s.Settings.Stamp.Wall()) }
+// Ended reports whether the session is over.
+func Ended(s *Session) bool { return s.Ending != Alive }
 
-// bare returns s as a slot stores it: of an expired session only its end remains.
-func (s *Session) bare() *Session {
+// Span returns the longest lifetime that a commit is known to have given the session, in milliseconds.
+func Span(s *Session) int64 { return max(s.Span, s.Settings.Deadline-s.Settings.Stamp.Wall()) }
+
+// Bare returns s as a slot stores it: of an expired session only its end remains.
+func Bare(s *Session) *Session {
 	if s.Ending != Expired || len(s.Attrs) == 0 && s.Born.IsZero() && s.Settings == (Settings{}) && s.Span == 0 {
 		return s
 	}

@@ -1,4 +1,4 @@
-package replica
+package model
 
 import (
 	"fmt"
@@ -9,16 +9,24 @@ import (
 // A summary that was updated by merges equals a new one, and finds every attribute.
 func TestSummaryFollowsMerges(t *testing.T) {
 	for seed := range uint64(200) {
-		h := newHistory(seed)
-		for range 50 {
-			h.step()
-		}
-		for _, s := range h.sides {
+		random := rand.New(rand.NewPCG(seed, 0))
+		var sides [3]*Session
+		for step := range uint64(50) {
+			change := Change{Name: fmt.Sprint(random.IntN(5)), Delete: random.IntN(3) == 0}
+			if !change.Delete {
+				change.Value = make([]byte, random.IntN(9))
+			}
+			side := random.IntN(len(sides))
+			s := Merge(sides[side], Written(Key{App: "app", ID: "s"}, []Change{change}, Stamp{Clock: step + 1, Boot: 1}))
+			if random.IntN(4) == 0 {
+				s = Merge(s, sides[random.IntN(len(sides))])
+			}
+			sides[side] = s
 			checkSummary(t, s)
 			checkSummary(t, s.Visible())
-			movedOnHeap := *s
-			movedOnHeap.summary = summarize(s.Attrs)
-			checkSummary(t, &movedOnHeap)
+			fresh := *s
+			fresh.summary = summarize(s.Attrs)
+			checkSummary(t, &fresh)
 		}
 	}
 }
@@ -29,12 +37,12 @@ func checkSummary(t *testing.T, s *Session) {
 	if got.layout, got.digestSum = want.layout, 0; got != want {
 		t.Fatalf("summary %+v, want %+v", got, want)
 	}
-	if plain := s.withAttrs(s.Attrs); s.Digest() != plain.Digest() {
+	if plain := WithAttrs(s, s.Attrs); s.Digest() != plain.Digest() {
 		t.Fatalf("digest %#x, want %#x", s.Digest(), plain.Digest())
 	}
 	for _, name := range []string{"", "0", "1", "2", "3", "4", "none"} {
-		i, ok := s.find(name)
-		if j, there := findAttr(s.Attrs, name); i != j || ok != there {
+		i, ok := Find(s, name)
+		if j, there := FindAttr(s.Attrs, name); i != j || ok != there {
 			t.Fatalf("%q found at %d %v, lies at %d %v", name, i, ok, j, there)
 		}
 	}
@@ -46,12 +54,12 @@ func TestEveryAttributeIsFound(t *testing.T) {
 	for _, count := range []int{1, 2, 12, 13, 31, 255, 256, 300} {
 		var s *Session
 		for i := range count {
-			p := Written(key("s"), []Change{{Name: fmt.Sprint(random.Uint64()), Value: []byte{1}}}, Stamp{uint64(i + 1), 1})
+			p := Written(Key{App: "app", ID: "s"}, []Change{{Name: fmt.Sprint(random.Uint64()), Value: []byte{1}}}, Stamp{Clock: uint64(i + 1), Boot: 1})
 			s = Merge(s, p)
 		}
-		s = Merge(s, Written(s.Key, []Change{{Name: s.Attrs[count/2].Name, Value: []byte{2, 3}}}, Stamp{1000, 1}))
+		s = Merge(s, Written(s.Key, []Change{{Name: s.Attrs[count/2].Name, Value: []byte{2, 3}}}, Stamp{Clock: 1000, Boot: 1}))
 		for i, a := range s.Attrs {
-			if j, ok := s.find(a.Name); !ok || i != j {
+			if j, ok := Find(s, a.Name); !ok || i != j {
 				t.Errorf("of %d attributes, number %d is found at %d, %v", count, i, j, ok)
 			}
 		}
@@ -84,23 +92,9 @@ func TestPrincipalFollowsCommits(t *testing.T) {
 		{Change{Name: AttrPrincipal, Delete: true}, ""},
 		{Change{Name: AttrPrincipal, Value: []byte("bob")}, "bob"},
 	} {
-		s = Merge(s, Written(key("s"), []Change{step.change}, Stamp{uint64(i + 1), 1}))
-		if got := string(s.principal()); got != step.want {
+		s = Merge(s, Written(Key{App: "app", ID: "s"}, []Change{step.change}, Stamp{Clock: uint64(i + 1), Boot: 1}))
+		if got := string(Principal(s)); got != step.want {
 			t.Errorf("after commit %d the principal is %q, want %q", i+1, got, step.want)
-		}
-	}
-}
-
-// hold returns an equal key, however long it is.
-func TestKeyRoom(t *testing.T) {
-	text := func(n int) string { return string(make([]byte, n)) }
-	for _, k := range []Key{{"a", "b"}, {"", ""}, {"shop", text(42)}, {"shop", text(43)}, {text(46), ""}, {text(64), text(128)}} {
-		var room keyRoom
-		if got := room.hold(k); got != k {
-			t.Errorf("%q became %q", k, got)
-		}
-		if got, ok := room.key(); ok != (len(k.App)+len(k.ID) <= 46 && k != Key{}) || ok && got != k {
-			t.Errorf("%q is held as %q, %v", k, got, ok)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package replica
+package model
 
 import (
 	"cmp"
@@ -24,12 +24,6 @@ func Merge(a, b *Session) *Session {
 	return merged(a, b)
 }
 
-// Reconcile returns the version to store when two whole copies of a session meet. Unlike [Merge] it drops the attributes of an ended
-// session, and those of an earlier life of a Redis key. a may be nil.
-func Reconcile(a, b *Session) *Session {
-	return Merge(a.maskEarlierLife(b), b.maskEarlierLife(a)).bare()
-}
-
 func merged(a, b *Session) *Session {
 	m := roomFor(a, b)
 	m.Key = a.Key
@@ -40,7 +34,7 @@ func merged(a, b *Session) *Session {
 	if m.Ending, m.Until = mergedEnding(a, b); m.Ending == LoggedOut {
 		return m
 	}
-	m.Born = earlierStamp(a.Born, b.Born)
+	m.Born = EarlierStamp(a.Born, b.Born)
 	m.mergeSettings(a, b)
 	m.mergeAttrs(a, b)
 	return m
@@ -52,15 +46,15 @@ func (s *Session) mergeSettings(a, b *Session) {
 		a, b = b, a
 	}
 	if s.Settings = a.Settings; a.Settings.Stamp == b.Settings.Stamp {
-		s.Settings.mergeSlide(&b.Settings)
+		MergeSlide(&s.Settings, &b.Settings)
 	}
-	if span := max(a.span(), b.span()); span > s.span() {
+	if span := max(Span(a), Span(b)); span > Span(s) {
 		s.Span = span
 	}
 }
 
-// earlierStamp returns the earlier of two timestamps; a zero one is unknown.
-func earlierStamp(a, b Stamp) Stamp {
+// EarlierStamp returns the earlier of two timestamps; a zero one is unknown.
+func EarlierStamp(a, b Stamp) Stamp {
 	if a.IsZero() || !b.IsZero() && b.Less(a) {
 		return b
 	}
@@ -84,7 +78,7 @@ func compareEndings(a, b *Session) int {
 	if a.Ending == LoggedOut || b.Ending == LoggedOut {
 		return cmp.Compare(a.Ending, b.Ending)
 	}
-	return cmp.Or(a.Touched.compare(b.Touched), cmp.Compare(a.Ending, b.Ending))
+	return cmp.Or(CompareStamps(a.Touched, b.Touched), cmp.Compare(a.Ending, b.Ending))
 }
 
 // roomFor returns an empty session. If one side has a single attribute, as in most commits, it has room for the result.
@@ -121,7 +115,7 @@ func mergedAttrs(a, b []*Attr) []*Attr {
 	}
 	m = append(m, a...)
 	for i := range b {
-		if j, ok := findAttr(m, b[i].Name); ok {
+		if j, ok := FindAttr(m, b[i].Name); ok {
 			m[j] = newer(m[j], b[i])
 		} else {
 			m = slices.Insert(m, j, b[i])
@@ -140,7 +134,7 @@ func newer(a, b *Attr) *Attr {
 
 // mergeAttr gives s the attributes of a, merged with b.
 func (s *Session) mergeAttr(a *Session, b *Attr) {
-	i, ok := a.find(b.Name)
+	i, ok := Find(a, b.Name)
 	switch {
 	case !ok:
 		s.Attrs = append(append(append(make([]*Attr, 0, len(a.Attrs)+1), a.Attrs[:i]...), b), a.Attrs[i:]...)
@@ -160,7 +154,7 @@ const sparse = 4
 // missing counts the attributes of b whose names are not in a.
 func missing(a, b []*Attr) (n int) {
 	for i := range b {
-		if _, ok := findAttr(a, b[i].Name); !ok {
+		if _, ok := FindAttr(a, b[i].Name); !ok {
 			n++
 		}
 	}
@@ -181,14 +175,21 @@ func zipAttrs(m, a, b []*Attr) []*Attr {
 	return append(append(m, a...), b...)
 }
 
-// sameVersion reports whether b, a merge of a with something else, adds nothing to a.
-func sameVersion(a, b *Session) bool {
+// SameVersion reports whether b, a merge of a with something else, adds nothing to a.
+func SameVersion(a, b *Session) bool {
 	return a.Stamp == b.Stamp && a.Touched == b.Touched && a.Ending == b.Ending && a.Until == b.Until &&
-		a.Reason == b.Reason && a.EndedAt == b.EndedAt && sameWrites(a, b)
+		a.Reason == b.Reason && a.EndedAt == b.EndedAt && SameWrites(a, b)
 }
 
-// sameWrites reports whether two versions have the same attributes and settings.
-func sameWrites(a, b *Session) bool {
+// SameWrites reports whether two versions have the same attributes and settings.
+func SameWrites(a, b *Session) bool {
 	return a.Settings == b.Settings &&
 		slices.EqualFunc(a.Attrs, b.Attrs, func(x, y *Attr) bool { return x.Name == y.Name && x.Stamp == y.Stamp })
+}
+
+// MergeSlide adds the restarts that another copy of the same settings knows of.
+func MergeSlide(set, other *Settings) {
+	known := max(KnownDeadline(set), KnownDeadline(other))
+	set.Deadline = max(set.Deadline, other.Deadline)
+	set.Slide = Slide{max(set.Slide.TTLMillis, other.Slide.TTLMillis), uint32(set.Deadline - known)}
 }

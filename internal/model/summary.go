@@ -1,4 +1,4 @@
-package replica
+package model
 
 import (
 	"hash/maphash"
@@ -27,6 +27,8 @@ type layout struct {
 	// hasPrincipal: AttrPrincipal is among the names. Every commit asks for it, and to find that a name is missing takes a search.
 	hasPrincipal bool
 }
+
+var hashSeed = maphash.MakeSeed()
 
 func bucketOf(name string) uint64 {
 	return maphash.String(hashSeed, name) % uint64(len(layout{}.indexes))
@@ -63,8 +65,8 @@ func (m *summary) guess(name string) int {
 	return int(m.layout.Value().indexes[bucketOf(name)])
 }
 
-// principal returns the value of AttrPrincipal; nil: there is none.
-func (s *Session) principal() []byte {
+// Principal returns the value of AttrPrincipal; nil: there is none.
+func Principal(s *Session) []byte {
 	if s.summary.made() && !s.summary.layout.Value().hasPrincipal {
 		return nil
 	}
@@ -94,9 +96,9 @@ func (m *summary) add(a *Attr) {
 		m.deadBytes += uint32(len(a.Name))
 		return
 	}
-	m.liveBytes += uint32(len(a.Name) + a.size())
+	m.liveBytes += uint32(len(a.Name) + ValueSize(a))
 	m.coldBytes += a.Cold
-	if a.mayCool() {
+	if MayCool(a) {
 		m.warmBytes += uint32(len(a.Value))
 	}
 }
@@ -107,4 +109,39 @@ func (s *Session) counts() summary {
 		return s.summary
 	}
 	return count(s.Attrs)
+}
+
+// Summarize caches the totals of a session that nothing else refers to yet.
+func Summarize(s *Session) { s.summary = summarize(s.Attrs) }
+
+// ValueBytes returns the bytes of the values that are in memory but could move to disk, and of those that are only on disk.
+func ValueBytes(s *Session) (warm, cold int) {
+	n := s.counts()
+	return int(n.warmBytes), int(n.coldBytes)
+}
+
+// ColdBytes returns the bytes of the values that are only on disk.
+func ColdBytes(s *Session) int { return int(s.counts().coldBytes) }
+
+// ResidentBytes returns the bytes of the names and values that are in memory.
+func ResidentBytes(s *Session) int {
+	n := s.counts()
+	return int(n.liveBytes-n.coldBytes) + int(n.deadBytes)
+}
+
+// Prefetch brings a session into the CPU cache, without its attributes. The caller must use the result, or the compiler drops the reads.
+func Prefetch(s *Session) uint64 {
+	sum := uint64(len(s.Key.ID)) + s.Stamp.Clock + uint64(s.Until) + s.summary.digestSum
+	if len(s.Attrs) > 0 && s.Attrs[len(s.Attrs)-1] != nil {
+		sum++
+	}
+	return sum
+}
+
+// PrefetchAttr is Prefetch for the attribute that probably has the given name.
+func PrefetchAttr(s *Session, name string) uint64 {
+	if i := s.summary.guess(name); i < len(s.Attrs) && s.Attrs[i].Name != "" {
+		return uint64(s.Attrs[i].Name[0])
+	}
+	return 0
 }

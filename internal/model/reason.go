@@ -1,0 +1,40 @@
+package model
+
+import (
+	"cmp"
+	"strconv"
+)
+
+// Reason is why a session ended. It is finer than [Ending] and than the kinds of events.
+type Reason uint8
+
+// The reasons, with the event that reports each. Their values are stored.
+const (
+	ReasonUnknown  Reason = 0 // the session is alive, or its end was not recorded
+	ReasonLogout   Reason = 1 // destroyed: the application destroyed the session, or deleted the Redis key
+	ReasonOperator Reason = 2 // destroyed
+	ReasonNewID    Reason = 3 // renewed
+	ReasonIdle     Reason = 4 // expired
+	ReasonLifetime Reason = 5 // expired, at the absolute deadline; that is also the TTL of a Redis key
+)
+
+// String returns the reason in lower case, as in "idle timeout".
+func (r Reason) String() string {
+	if r <= ReasonLifetime {
+		return [...]string{"unknown", "logout", "operator", "new id", "idle timeout", "lifetime"}[r]
+	}
+	return "reason " + strconv.Itoa(int(r))
+}
+
+// mergedReason returns the reason and time of the ending that wins a merge. Of equal endings the first with a known reason counts.
+func mergedReason(a, b *Session) (Reason, uint32) {
+	if a.Reason == ReasonUnknown && b.Reason == ReasonUnknown {
+		return ReasonUnknown, 0
+	}
+	isKnown := func(v *Session) Reason { return min(v.Reason, 1) }
+	byTime := cmp.Or(cmp.Compare(b.EndedAt, a.EndedAt), cmp.Compare(a.Reason, b.Reason))
+	if cmp.Or(compareEndings(a, b), cmp.Compare(isKnown(a), isKnown(b)), byTime) < 0 {
+		a = b
+	}
+	return a.Reason, a.EndedAt
+}

@@ -1,0 +1,54 @@
+package model
+
+import (
+	"cmp"
+	"encoding/binary"
+	"fmt"
+)
+
+// Boot is an incarnation id: it identifies one run of a node. It is random, never zero, and new at each start. A node's
+// memory is lost when it stops, so no later incarnation may serve, or count as a replica, in its place.
+type Boot uint64
+
+// String returns the id as 16 hexadecimal digits.
+func (b Boot) String() string { return fmt.Sprintf("%016x", uint64(b)) }
+
+// Stamp is a hybrid logical clock (HLC) timestamp, which orders commits. The issuing incarnation breaks ties. A timestamp is
+// issued once and never changed.
+//
+// Source: Kulkarni et al., "Logical Physical Clocks", OPODIS 2014.
+type Stamp struct {
+	Clock uint64 // milliseconds since 1970 << 16 | counter
+	Boot  Boot
+}
+
+// IsZero reports whether s is unset.
+func (s Stamp) IsZero() bool { return s == Stamp{} }
+
+// String returns the clock and the incarnation in hexadecimal.
+func (s Stamp) String() string { return fmt.Sprintf("%016x-%v", s.Clock, s.Boot) }
+
+// Less reports whether s orders before t.
+func (s Stamp) Less(t Stamp) bool { return CompareStamps(s, t) < 0 }
+
+// CompareStamps orders timestamps by clock, then by incarnation.
+func CompareStamps(s, t Stamp) int {
+	return cmp.Or(cmp.Compare(s.Clock, t.Clock), cmp.Compare(s.Boot, t.Boot))
+}
+
+// Wall returns the physical part of the timestamp in milliseconds since 1970. It may be ahead of every real clock.
+func (s Stamp) Wall() int64 { return int64(s.Clock >> 16) }
+
+// Later returns the later of two timestamps.
+func Later(s, t Stamp) Stamp {
+	if s.Less(t) {
+		return t
+	}
+	return s
+}
+
+// AppendStamp adds the timestamp's bytes to b.
+func AppendStamp(s Stamp, b []byte) []byte {
+	b = binary.LittleEndian.AppendUint64(b, s.Clock)
+	return binary.LittleEndian.AppendUint64(b, uint64(s.Boot))
+}
