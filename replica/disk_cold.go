@@ -21,7 +21,7 @@ type Wanted struct {
 	Slot uint32
 	Key  Key
 	At   StoredAt
-	Soon bool // a client waits; otherwise it is for another node
+	Soon bool // Soon means that a client waits. Otherwise the read is for another node.
 }
 
 // wantAgainAfter is how long a read from disk may take before it is requested again.
@@ -37,9 +37,9 @@ type reader uint8
 
 const (
 	noReader  reader = iota
-	forScan          // a client that reads every session once
-	forNode          // another node
-	forClient        // a client that is likely to come again
+	forScan          // forScan is a client that reads every session once.
+	forNode          // forNode is another node.
+	forClient        // forClient is a client that is likely to come again.
 )
 
 // readerOf returns the purpose for which a request reads values; noReader if it needs none.
@@ -63,9 +63,9 @@ func (l *Load) reader() reader {
 
 // want records when a session was requested from disk, and for which purpose.
 type want struct {
-	since  time.Duration // Instant.Mono of the first request
-	at     time.Duration // Instant.Mono
-	soon   bool          // see Wanted.Soon
+	since  time.Duration // since is the Instant.Mono of the first request.
+	at     time.Duration // at is the Instant.Mono of the last request.
+	soon   bool          // soon is Wanted.Soon of the last request.
 	reader reader
 }
 
@@ -176,7 +176,7 @@ func (s *Slot) Warm(now Instant, w Wanted, stored *Session, fx *Effects) bool {
 type heldChunk struct {
 	from  Boot
 	m     *Offer
-	since time.Duration // Instant.Mono
+	since time.Duration // since is an Instant.Mono.
 }
 
 // hold keeps a chunk until the sessions that it needs are warm.
@@ -322,8 +322,8 @@ func (s *Slot) used(key Key, purpose reader) {
 // storedAs is a packed record's note on where, and how completely, its session is on disk.
 type storedAs struct {
 	at   StoredAt
-	all  bool // every value is on disk at that location
-	cold bool // some values are only there
+	all  bool // all means that every value is on disk at that location.
+	cold bool // cold means that some values are on disk only.
 }
 
 // located records the disk locations of the sessions in a completed save.
@@ -374,7 +374,7 @@ func (s *Slot) locates() bool {
 	return s.hasCold || s.hasOffsets || s.cfg.Memory != nil && s.cfg.Memory.coolsSoon()
 }
 
-// coolsPerTurn bounds the sessions that become cold in one turn of upkeep.
+// coolsPerTurn bounds the sessions that become cold in one time slice of upkeep.
 const coolsPerTurn = 256
 
 // coolUnused evicts the values of the least recently used sessions if memory runs short. Sessions that are not whole on disk

@@ -6,7 +6,7 @@ package replica
 // EarlierRequest is a client's latest request that took effect in a slot before a full cluster restart.
 type EarlierRequest struct {
 	Request  RequestID
-	NotAfter int64 // wall clock in milliseconds since 1970, after which none of the client's requests up to this one can be retried
+	NotAfter int64 // NotAfter is the Unix time in milliseconds after which none of the client's requests up to this one can be retried.
 }
 
 // earlierMax bounds the clients that one save names, and those that a slot remembers.

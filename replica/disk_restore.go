@@ -7,6 +7,9 @@ import (
 	"github.com/sessnode/sessnode/internal/model"
 )
 
+// When all replicas of a slot have stopped, its sessions exist only on their disks. Other nodes may have continued meanwhile, so a copy from
+// disk is never served as it is. The node loads it as a stale replica, which then wins an election or offers it to the primary.
+
 // Restore loads sessions and requests from disk into a slot that holds nothing else. The sessions' Accessed must be on this
 // incarnation's clock, and they are not retained after the call. Call Restored after the last batch.
 //
@@ -70,7 +73,7 @@ func (s *Slot) Restored(copy StoredCopy, known Claim) {
 			r.packed = r.packed.without(packedUnsaved)
 		}
 	}
-	before := s.saving // of another copy, which the store would add to
+	before := s.saving // This state may belong to another copy, which the store would add to.
 	begun := !before.partial && len(before.inFlight) == 0
 	s.saving = saving{number: before.number, from: before.from, begun: begun, outdated: !begun, inFlight: before.inFlight, copy: &copy}
 	s.claim, s.restored = known, &copy

@@ -7,6 +7,9 @@ import (
 	"github.com/sessnode/sessnode/internal/model"
 )
 
+// Most commits must not wait for a disk. A slot therefore only notes which sessions have changed, and hands them to the store in batches.
+// Logouts, and commits that ask for it, start a save at once and wait until the replicas' stores have it.
+
 // Store tracks the saves that all slots of a node have in flight to its log on disk, which this package calls the store. It
 // is guarded by the same lock as the slots.
 type Store struct {
@@ -16,8 +19,8 @@ type Store struct {
 	Late bool
 
 	inFlight      int
-	progressAt    time.Duration // Instant.Mono of its last answer or, if it had nothing to do then, of the next save
-	reclaimSaveAt time.Duration // Instant.Mono of the last save that was urgent for lack of memory
+	progressAt    time.Duration // progressAt is the Instant.Mono of the store's last answer, or of the save that ended its idleness.
+	reclaimSaveAt time.Duration // reclaimSaveAt is the Instant.Mono of the last save that was urgent for lack of memory.
 }
 
 // storeLateAfter is the longest time that an answer waits for a store.
@@ -45,8 +48,8 @@ func (t *Store) answered(now Instant, saves int) {
 
 // StoredCopy is the metadata of a slot's copy on disk.
 type StoredCopy struct {
-	Boot     Boot  // that held it
-	Claim    Claim // under which it did
+	Boot     Boot  // Boot is the incarnation that held the copy.
+	Claim    Claim // Claim is the claim under which it held the copy.
 	Position Position
 	Newest   Stamp
 }
@@ -54,12 +57,12 @@ type StoredCopy struct {
 // Save is one slot's write to the node's store. It must be written atomically.
 type Save struct {
 	Slot   uint32
-	Number uint64 // rises with each save of the slot; see [Slot.Saved]
-	Known  Claim  // the highest claim that the node knows
+	Number uint64 // Number rises with each save of the slot; see [Slot.Saved].
+	Known  Claim  // Known is the highest claim that the node knows.
 
 	// Copy describes the copy that the node holds; nil if it holds none, and then the rest is empty.
 	Copy *StoredCopy
-	// Begins: this is a full save, which starts a new copy on disk. The store keeps any older copy of the slot until this one is
+	// Begins means that this is a full save, which starts a new copy on disk. The store keeps any older copy of the slot until this one is
 	// Complete.
 	Begins, Complete bool
 	// Parts are the sessions that changed: whole or, with a Base, what changed since the version of that timestamp. The store
@@ -68,43 +71,43 @@ type Save struct {
 	// At is empty, or has a disk location for each of the Parts: where the values of a cold session are. The store overwrites
 	// them with the locations at which it has written the parts.
 	At   []StoredAt
-	Gone []Key // forgotten
+	Gone []Key // Gone lists the sessions that the slot has forgotten.
 	// Requests has, for each client, the latest request that took effect since the last save, and the latest time until which
 	// one of them may be retried.
 	Requests []EarlierRequest
 
-	// Remove: the slot has enough copies elsewhere, and the store need not keep an old one.
+	// Remove means that the slot has enough copies elsewhere, and the store need not keep an old one.
 	Remove bool
-	// Urgent: a commit, a transfer or memory reclamation is waiting for this save.
+	// Urgent means that a commit, a transfer or memory reclamation is waiting for this save.
 	Urgent bool
 }
 
 // saving tracks a slot's changes that are not on disk yet.
 type saving struct {
-	number    uint64    // of the last save
-	from      uint64    // the last one that Begins
-	lastWhole uint64    // the last one with whole sessions
-	begun     bool      // the store has, or is being sent, a part of this copy
-	partial   bool      // the store has a part of a copy, this one or another, that no save has completed
-	outdated  bool      // the store has another StoredCopy
-	urgent    bool      // a save is due at once
-	parts     []Part    // what changed in sessions that the store has
-	changed   []*record // sessions to save whole, or to delete from disk
+	number    uint64    // number is the number of the last save.
+	from      uint64    // from is the number of the last save with Begins.
+	lastWhole uint64    // lastWhole is the number of the last save with whole sessions.
+	begun     bool      // begun means that the store has, or is being sent, a part of this copy.
+	partial   bool      // partial means that the store has a part of some copy that no save has completed.
+	outdated  bool      // outdated means that the StoredCopy on disk is out of date.
+	urgent    bool      // urgent means that a save is due at once.
+	parts     []Part    // parts holds what changed in sessions that the store has.
+	changed   []*record // changed lists the sessions to save whole, or to delete from disk.
 	requests  []EarlierRequest
 	steppedAt,
-	savedAt time.Duration // Instant.Mono of the last change, and of the last save
-	inFlight   []savePoint   // oldest first
-	copy       *StoredCopy   // the complete copy that the store has, which may be an older one; nil: none
-	storedTo   uint64        // one more than the last entry that the store has; zero: the copy there is not complete
-	reportTo   uint64        // the primary waits until the store has all entries below this; zero: it does not
-	reportedAt time.Duration // Instant.Mono of the last report of a learner
+	savedAt time.Duration // steppedAt and savedAt are the Instant.Mono of the last change, and of the last save.
+	inFlight   []savePoint   // inFlight is ordered oldest first.
+	copy       *StoredCopy   // copy is the complete copy that the store has, perhaps an older one, or nil.
+	storedTo   uint64        // storedTo is one more than the store's last entry, or zero if its copy is incomplete.
+	reportTo   uint64        // reportTo is the value of storedTo that the primary waits for, or zero.
+	reportedAt time.Duration // reportedAt is the Instant.Mono of this node's last report as a learner.
 }
 
 // savePoint is a save that the store has not answered.
 type savePoint struct {
 	number   uint64
 	storedTo uint64
-	copy     *StoredCopy // the complete copy on disk after this save; nil if the save does not complete one
+	copy     *StoredCopy // copy is the complete copy on disk after this save, or nil if the save completes none.
 }
 
 // noteChange marks a record as unsaved, because it has changed or was removed. p is the change since the previous version, or
@@ -296,10 +299,11 @@ func (s *Slot) Saved(now Instant, m *Save, fx *Effects) {
 	}
 }
 
-// StoredCopy returns what the node's store has of the slot: the copy that the node holds, or an earlier one; nil: nothing complete.
+// StoredCopy returns what the node's store has of the slot: the copy that the node holds, or an earlier one. It returns nil if the store has
+// no complete copy.
 func (s *Slot) StoredCopy() *StoredCopy { return s.saving.copy }
 
-// SetStored records what the store has; nil: nothing.
+// SetStored records what the store has. Nil means that it has nothing.
 func (s *Slot) SetStored(copy *StoredCopy) { s.saving.copy = copy }
 
 // reportStored tells the primary which entries are on this node's disk.

@@ -17,7 +17,7 @@ type Envelope struct {
 type Done struct {
 	Token  Token
 	Result Result
-	// Answered: the backup has replied directly, and then delayed its acknowledgement by Held.
+	// Answered means that the backup has replied directly, and then delayed its acknowledgement by Held.
 	Answered bool
 	Held     time.Duration
 }
@@ -50,8 +50,8 @@ type Event struct {
 	Slot  uint32
 	Epoch uint64
 	Peer  Boot
-	Key   Key    // zero, or the session concerned
-	Count uint64 // its meaning depends on Kind
+	Key   Key    // Key is the session concerned, or zero.
+	Count uint64 // Count has a meaning that depends on Kind.
 }
 
 // EventKind names an event.
@@ -60,7 +60,7 @@ type EventKind string
 // The kinds that a slot reports by itself.
 const (
 	EventExpired EventKind = "session expired"
-	EventMerged  EventKind = "sessions merged" // Count of them, offered by Peer
+	EventMerged  EventKind = "sessions merged" // EventMerged reports Count sessions that Peer offered.
 )
 
 // Reset empties e and keeps its memory.

@@ -36,42 +36,43 @@ const (
 
 // The errors that callers test for.
 var (
-	// ErrOutcomeUnknown: it is unknown whether a commit took effect. This is no Status: the client returns it, and a
-	// node in the same process.
+	// ErrOutcomeUnknown means that the commit may or may not have taken effect. It is not a Status: only a client, or a node in the same
+	// process, returns it.
 	ErrOutcomeUnknown = errors.New("whether the commit took effect is unknown")
-	// ErrNotFound: no such session. An ErrExpired is one too.
+	// ErrNotFound means that the session does not exist. ErrExpired also matches it.
 	ErrNotFound error = StatusNotFound
-	// ErrExpired: the session has expired, and its end is still remembered. It is an ErrNotFound.
+	// ErrExpired means that the session has expired, and its end is still remembered. It also matches ErrNotFound.
 	ErrExpired error = StatusExpired
-	// ErrDestroyed: the session was destroyed and stays so; nothing of the commit took effect.
+	// ErrDestroyed means that the session was destroyed and stays so; nothing of the commit took effect.
 	ErrDestroyed error = StatusDestroyed
-	// ErrExists: a session with that id exists already.
+	// ErrExists means that a session with that id exists already.
 	ErrExists error = StatusExists
-	// ErrChanged: the session's timestamp is not the one the commit was made for; load again.
+	// ErrChanged means that the session's timestamp is not the one the commit was made for; load again.
 	ErrChanged error = StatusChanged
-	// ErrTooLarge: a limit on sessions, attributes or names was exceeded; the text names it. An ErrTooMany is one too.
+	// ErrTooLarge means that a limit on sessions, attributes or names was exceeded; the text names it. ErrTooMany also matches it.
 	ErrTooLarge error = StatusTooLarge
-	// ErrTooMany: the limit on the number of attributes was exceeded. It is an ErrTooLarge.
+	// ErrTooMany means that the limit on the number of attributes was exceeded. It also matches ErrTooLarge.
 	ErrTooMany error = StatusTooMany
-	// ErrBadRequest: a request that can never succeed.
+	// ErrBadRequest means that the request can never succeed.
 	ErrBadRequest error = StatusBadRequest
-	// ErrNotPrimary: the node asked is not the slot's primary; ask the one its claim names.
+	// ErrNotPrimary means that the node asked is not the slot's primary; ask the one its claim names.
 	ErrNotPrimary error = StatusNotPrimary
-	// ErrUnavailable: the slot has no serving primary at this moment, retry. Nothing took effect unless Result.Unsure says so.
+	// ErrUnavailable means that the slot has no serving primary now, so the caller should retry. Nothing took effect unless Result.Unsure is
+	// set.
 	ErrUnavailable error = StatusUnavailable
-	// ErrNotEnoughCopies: fewer copies than min-copies hold the commit; whether it lasts is unknown.
+	// ErrNotEnoughCopies means that fewer copies than min-copies hold the commit; whether it lasts is unknown.
 	ErrNotEnoughCopies error = StatusNotEnoughCopies
-	// ErrOverloaded: a queue is full; nothing took effect, retry later.
+	// ErrOverloaded means that a queue is full. Nothing took effect, and the caller should retry later.
 	ErrOverloaded error = StatusOverloaded
-	// ErrTooLate: the request arrived after its not-after time; nothing of this attempt took effect.
+	// ErrTooLate means that the request arrived after its not-after time; nothing of this attempt took effect.
 	ErrTooLate error = StatusTooLate
-	// ErrOverCapacity: the node holds as many sessions as it may.
+	// ErrOverCapacity means that the node holds as many sessions as it may.
 	ErrOverCapacity error = StatusOverCapacity
-	// ErrForbidden: the peer's key does not allow this request.
+	// ErrForbidden means that the peer's key does not allow this request.
 	ErrForbidden error = StatusForbidden
-	// ErrLocked: another request holds the session's lock; the text names the holder, if known.
+	// ErrLocked means that another request holds the session's lock; the text names the holder, if known.
 	ErrLocked error = StatusLocked
-	// ErrLockLost: the lock is not held any more, or never was; nothing of the commit took effect.
+	// ErrLockLost means that the lock is not held any more, or never was; nothing of the commit took effect.
 	ErrLockLost error = StatusLockLost
 )
 

@@ -2,7 +2,9 @@ package replica
 
 import "github.com/sessnode/sessnode/internal/model"
 
-// Most events cross a merge as records. Two ends have no record yet, because no primary had both the session and its end.
+// Most events are records, which a merge carries over like sessions. Two kinds of ends have no record yet, because no primary had both the
+// session and its end: a logout on a side that lacked the session, and a deadline that passed on a stale replica. The merge produces their
+// events.
 
 // unreportedLogout returns the live one of two copies if the other is a logout by a node that did not hold the session; otherwise nil.
 // Only the time for which the tombstone is kept tells that; see unknownUntil. The session's own logout or renewal may give the same time, so

@@ -7,24 +7,27 @@ import (
 	"time"
 )
 
+// Watches and Redis subscribers need to hear of an ended session or a message at once, but do not need the durable delivery of consumer
+// groups. So a node keeps such notices in memory for a few seconds, and listeners fetch them with long polls.
+
 // Feed holds a node's recent notices in memory, for the applications that somebody listens to; see [Listen]. The zero value is ready to use.
 // It is guarded by the same lock as the slots. The caller runs [Feed.Answer] when [Feed.Due] says so.
 type Feed struct {
-	rings    []*noticeRing // oldest first
+	rings    []*noticeRing // rings is ordered oldest first.
 	byApp    map[string][]*noticeRing
 	lastRing uint64
-	dueAt    time.Duration // Instant.Mono; only while there are rings
+	dueAt    time.Duration // dueAt is an Instant.Mono. It is valid only while there are rings.
 }
 
 // Limits of a feed. A listener that falls further behind is told of a gap; requests past the other limits are refused.
 const (
-	feedKeep         = 10 * time.Second // how long a notice is kept, and a ring after its last request
+	feedKeep         = 10 * time.Second // feedKeep is how long a notice is kept, and a ring after its last request.
 	feedRingsMax     = 256
-	feedBytesMax     = 32 << 20 // of all rings, in equal parts. A ring always keeps its newest notice.
+	feedBytesMax     = 32 << 20 // feedBytesMax is shared equally by all rings. A ring always keeps its newest notice.
 	ringBytesMax     = 8 << 20
 	ringListenersMax = 4096
-	noticeOverhead   = 128     // bytes, so that a limit on bytes also bounds the number of notices
-	heardBytesMax    = 1 << 20 // of one answer
+	noticeOverhead   = 128     // noticeOverhead is in bytes, so that a limit on bytes also bounds the number of notices.
+	heardBytesMax    = 1 << 20 // heardBytesMax limits one answer.
 )
 
 // noticeRing has the notices of one application for the listeners that want the same kinds.
@@ -32,16 +35,16 @@ type noticeRing struct {
 	app            string
 	ends, messages bool
 
-	head      Cursor // after the newest notice
+	head      Cursor // head is the position after the newest notice.
 	notices   []keptNotice
 	sizeBytes int
 	listeners []listener
-	askedAt   time.Duration // Instant.Mono of the last request
+	askedAt   time.Duration // askedAt is the Instant.Mono of the last request.
 }
 
 type keptNotice struct {
 	Notice
-	at time.Duration // Instant.Mono
+	at time.Duration // at is an Instant.Mono.
 }
 
 func (n *Notice) sizeBytes() int { return noticeOverhead + len(n.Name) + len(n.Data) }
@@ -49,9 +52,9 @@ func (n *Notice) sizeBytes() int { return noticeOverhead + len(n.Name) + len(n.D
 // listener is a request that waits for a notice.
 type listener struct {
 	token Token
-	next  uint64 // see Cursor
+	next  uint64 // next is the listener's Cursor.Next.
 	gap   bool
-	until time.Duration // Instant.Mono
+	until time.Duration // until is an Instant.Mono.
 }
 
 // Due returns the Instant.Mono at which Answer is due, which may have passed. ok is false if nobody has listened lately.

@@ -49,7 +49,7 @@ func (s *Slot) Checked(m *Check, fx *Effects) {
 // cachedDigest is the slot's digest, kept until the slot changes.
 type cachedDigest struct {
 	sum        uint64
-	from, till int64 // valid for from <= cut < till
+	from, till int64 // from and till bound the cuts for which sum is valid: from <= cut < till.
 }
 
 // digest returns a fingerprint of all sessions and tombstones that the slot will still have at the wall-clock time cut.

@@ -11,11 +11,11 @@ import (
 type Conflict struct {
 	Slot  uint32
 	Key   Key
-	Attr  string // empty for CauseSettings
+	Attr  string // Attr is empty for CauseSettings.
 	Cause Cause
-	Lost  Stamp // of the discarded write
-	Kept  Stamp // of what replaced it
-	Found int64 // wall-clock time, milliseconds since 1970, at which a node listed it; 0 before
+	Lost  Stamp // Lost is the timestamp of the discarded write.
+	Kept  Stamp // Kept is the timestamp of what replaced it.
+	Found int64 // Found is the Unix time in milliseconds at which a node listed the conflict, and 0 until then.
 }
 
 // Cause is why a write was discarded.
@@ -23,10 +23,10 @@ type Cause uint8
 
 // The causes.
 const (
-	CauseOverwritten Cause = 0 // the other side wrote the same attribute later
-	CauseDestroyed   Cause = 1 // the other side ended the session by a logout
-	CauseExpired     Cause = 2 // the session had expired on the other side, which saw the later access
-	CauseSettings    Cause = 3 // the other side set the session's timeouts later
+	CauseOverwritten Cause = 0 // CauseOverwritten means that the other side wrote the same attribute later.
+	CauseDestroyed   Cause = 1 // CauseDestroyed means that the other side ended the session by a logout.
+	CauseExpired     Cause = 2 // CauseExpired means that the session had expired on the other side, which saw the later access.
+	CauseSettings    Cause = 3 // CauseSettings means that the other side set the session's timeouts later.
 )
 
 // String describes the cause for operators.
@@ -42,8 +42,8 @@ func (c Cause) String() string {
 	return "the other side set the session's times later"
 }
 
-// conflicts lists the writes after the clock at, when the two sides diverged, that a merge of two versions discards: the
-// earlier of two writes to the same thing, and writes to a session that the other side ended.
+// conflicts lists the writes that a merge of two versions discards: the earlier of two writes to the same thing, and writes to a session that
+// the other side ended. Only writes after the clock value at, when the two sides diverged, count.
 func conflicts(slot uint32, a, b *Session, at uint64) []Conflict {
 	if a == nil || b == nil || at == math.MaxUint64 {
 		return nil

@@ -13,7 +13,7 @@ type duplicates map[Stamp]*duplicate
 // duplicate is one such request.
 type duplicate struct {
 	request RequestID
-	first   Stamp // of its first effect that clients may have seen
+	first   Stamp // first is the timestamp of its first effect that clients may have seen.
 }
 
 // effectStamps says when a request took effect on the primary, and on a node that offers its sessions.

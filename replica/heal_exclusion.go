@@ -3,8 +3,8 @@ package replica
 // exclusion records when a claim last dropped a replica. That replica may still be running on the other side of a network
 // partition, and requests may take effect on both sides.
 type exclusion struct {
-	undated bool  // a claim dropped a replica after wall. Claims carry no time, so the next step sets wall.
-	wall    int64 // wall-clock time in milliseconds since 1970; 0: never
+	undated bool  // undated means that a claim dropped a replica after wall. Claims carry no time, so the next step sets wall.
+	wall    int64 // wall is the Unix time of the last exclusion in milliseconds, or 0.
 }
 
 // note compares a claim with its predecessor.

@@ -14,29 +14,29 @@ type inboundOffer struct {
 	from            Boot
 	transfer        uint64
 	nextChunk       uint32
-	commonClock     uint64                      // of the latest timestamp before the two sides diverged
-	fromBackup      bool                        // from a backup that differs, which receives what it lacks
-	listedTo        Key                         // the last key that was listed and compared
-	mergedTo        Key                         // sessions up to this key are merged and on every backup. Invariant: mergedTo <= listedTo.
-	fetches         map[Key]fetch               // by session
-	duplicates      map[*duplicate]effectStamps // known to the other node
-	overwritesHere  overwrites                  // what the duplicates overwrote on the primary's side
+	commonClock     uint64                      // commonClock is the clock of the latest timestamp before the two sides diverged.
+	fromBackup      bool                        // fromBackup means that the sender is a backup that differs, which receives what it lacks.
+	listedTo        Key                         // listedTo is the last key that was listed and compared.
+	mergedTo        Key                         // mergedTo is the key up to which sessions are merged and on every backup. It never exceeds listedTo.
+	fetches         map[Key]fetch               // fetches holds the read repairs by session.
+	duplicates      map[*duplicate]effectStamps // duplicates holds those that the other node knows.
+	overwritesHere  overwrites                  // overwritesHere is what the duplicates overwrote on this side.
 	overwritesThere overwrites
 }
 
 // fetch is the read repair of one session, ahead of the list, because a client asked for it.
 type fetch struct {
-	askedAt time.Duration // Instant.Mono of the last attempt
+	askedAt time.Duration // askedAt is the Instant.Mono of the last attempt.
 	merged  bool
-	seq     uint64 // the last entry that it made
+	seq     uint64 // seq is the last entry that the merge made.
 }
 
 // mergedChunk is a merged chunk, which is answered once it is on every backup.
 type mergedChunk struct {
 	from     Boot
 	reply    *OfferReply
-	seq      uint64 // the last entry that the chunk made
-	mergedTo Key    // inboundOffer.mergedTo once the chunk is answered
+	seq      uint64 // seq is the last entry that the chunk made.
+	mergedTo Key    // mergedTo becomes inboundOffer.mergedTo once the chunk is answered.
 	last     bool
 }
 

@@ -12,21 +12,21 @@ import (
 
 // offering is the sender's side of an offer.
 type offering struct {
-	diverged bool // of a backup: anti-entropy found it to differ from its primary
+	diverged bool // diverged means that anti-entropy found this backup to differ from its primary.
 
 	id           uint64
 	to           Boot
-	listNext     bool  // the next chunk begins the list: keysLeft and requestsLeft are to be gathered
-	keysLeft     []Key // not listed yet
-	listed       []Key // by the last chunk
-	wanted       []Key // by the primary, and not sent yet
+	listNext     bool  // listNext means that the next chunk begins the list, and must gather keysLeft and requestsLeft.
+	keysLeft     []Key // keysLeft holds the keys that are not listed yet.
+	listed       []Key // listed holds the keys that the last chunk listed.
+	wanted       []Key // wanted holds the keys that the primary wants and was not sent yet.
 	requestsLeft []RememberedRequest
 	nextChunk    uint32
-	announced    bool // the primary has answered the first chunk
+	announced    bool // announced means that the primary has answered the first chunk.
 	unanswered   bool
-	sentLast     bool // the last chunk was sent
+	sentLast     bool // sentLast means that the last chunk was sent.
 	refused      bool
-	sentAt       time.Duration // Instant.Mono of the last chunk
+	sentAt       time.Duration // sentAt is the Instant.Mono of the last chunk.
 }
 
 // How long a chunk may go unanswered before the offer starts over. The shorter time holds after the first chunk, for

@@ -8,12 +8,13 @@ import (
 	"github.com/sessnode/sessnode/internal/model"
 )
 
+// A delayed duplicate of a request may arrive when a partition heals, long after the request took effect on the other side, and overwrite
+// newer writes. So while a partition is possible, a slot remembers what each request has overwritten, and a merge restores those writes.
+
 // overwrittenBytesMax bounds the overwritten attributes that the remembered requests of one slot keep, in bytes.
 const overwrittenBytesMax = 1 << 20
 
-// overwritten returns the attributes that an entry's request is about to overwrite, if they were written after a partition
-// may have begun. A delayed duplicate of a request may arrive when the partition heals, long after the request took effect on
-// the other side. A merge then restores the newer writes that the duplicate has overwritten.
+// overwritten returns the attributes that an entry's request is about to overwrite, if they were written after a partition may have begun.
 func (s *Slot) overwritten(now Instant, e *Entry) (over []*Attr) {
 	apart := s.exclusion.undated || s.exclusion.wall != 0 && now.Wall < s.exclusion.wall+partitionGraceMillis
 	if !apart || e.Request.IsZero() || e.sessionParts() != 1 {
@@ -70,8 +71,8 @@ func (h overwrites) add(key Key, by Stamp, over []*Attr) {
 	}
 }
 
-// corrected returns the version that one side would have if duplicate requests had taken effect there at the time of
-// their first effect: of each attribute the last write. It returns v itself if that changes nothing.
+// corrected returns the version that one side would have if duplicate requests had taken effect there at the time of their first effect,
+// which leaves the last write of each attribute. It returns v itself if that changes nothing.
 func (t duplicates) corrected(v *Session, hid []overwrite) *Session {
 	return withReplaced(v, hid, func(_ Stamp, stands, a *Attr) bool { return t.firstEffect(stands.Stamp).Less(t.firstEffect(a.Stamp)) })
 }

@@ -14,7 +14,7 @@ import (
 // unconfirmed is the pending commits that a former primary has kept. The zero value has none.
 type unconfirmed struct {
 	requests map[RequestID]bool
-	before   map[Key]*Session // the sessions without these commits; nil values did not exist
+	before   map[Key]*Session // before holds the sessions without these commits, or nil for those that did not exist.
 }
 
 // add records a pending entry that is about to become visible.

@@ -8,14 +8,14 @@ import (
 
 // Limits bounds what one node keeps. Zero fields mean the documented default.
 type Limits struct {
-	SessionBytesMax int // sum of attribute names and values of one session; default 1 MiB
-	AttrsMax        int // live attributes of one session; default 256
-	NameBytesMax    int // an attribute's name; default 256
+	SessionBytesMax int // SessionBytesMax limits the attribute names and values of one session together. The default is 1 MiB.
+	AttrsMax        int // AttrsMax limits the live attributes of one session. The default is 256.
+	NameBytesMax    int // NameBytesMax limits an attribute's name. The default is 256.
 
-	LifetimeMax     time.Duration // longest lifetime that a commit may give a session, from that commit on; default 90 days
-	LifetimeDefault time.Duration // of sessions whose commits name none; default 24 h, or LifetimeMax if that is set
-	ClockSkewMax    time.Duration // between members' clocks; default 500 ms
-	RequestAgeMax   time.Duration // how far in the future a request's not-after may lie; default 60 s
+	LifetimeMax     time.Duration // LifetimeMax limits the lifetime that a commit may set, counted from that commit. The default is 90 days.
+	LifetimeDefault time.Duration // LifetimeDefault applies if a commit names no lifetime. It defaults to 24 h, or to LifetimeMax if that is set.
+	ClockSkewMax    time.Duration // ClockSkewMax is how far the members' clocks may differ. The default is 500 ms.
+	RequestAgeMax   time.Duration // RequestAgeMax is how far in the future a request's not-after time may lie. The default is 60 s.
 
 	// AccessSlack is how far the backups' time of a session's last use may lag behind the primary's, and therefore how late the session may
 	// expire after a failover. A quarter of the session's timeout applies if that is less. The default and the maximum is five minutes.
@@ -24,13 +24,13 @@ type Limits struct {
 	// also the default of AccessSlack.
 	TouchInterval time.Duration
 
-	LockWaitersMax int // requests that wait for one session's lock; default 256
+	LockWaitersMax int // LockWaitersMax limits the requests that wait for one session's lock. The default is 256.
 
-	SessionsMax  int // sessions and tombstones of one slot, half of them of unknown ids at most; default 100,000
-	RequestsMax  int // remembered request ids of one slot; default 100,000
-	TailMax      int // entries of one slot not yet on all its backups; default 4,096
-	TailBytesMax int // bytes of the same; default 8 MiB
-	ChunkBytes   int // snapshot chunk; default 64 KiB
+	SessionsMax  int // SessionsMax limits a slot's sessions and tombstones; unknown ids may take half. The default is 100,000.
+	RequestsMax  int // RequestsMax limits the request ids that a slot remembers. The default is 100,000.
+	TailMax      int // TailMax limits a slot's entries that are not yet on all its backups. The default is 4,096.
+	TailBytesMax int // TailBytesMax limits the size of those entries. The default is 8 MiB.
+	ChunkBytes   int // ChunkBytes is the size of a snapshot chunk. The default is 64 KiB.
 }
 
 // AccessSlackMax is the default and the highest value of Limits.AccessSlack.

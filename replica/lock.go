@@ -20,14 +20,14 @@ type Lock struct {
 	// Release ends the lock Held or, if Held is zero, the place of Request in the queue.
 	Release bool
 
-	// Wait is how long the answer may wait for the lock, at most LockWaitMax; zero: ErrLocked at once. A request that
-	// is repeated within two seconds of ErrLocked keeps its place in the queue.
+	// Wait is how long the answer may wait for the lock, at most LockWaitMax. Zero returns ErrLocked at once. A request that is repeated
+	// within two seconds of ErrLocked keeps its place in the queue.
 	Wait   time.Duration
-	Lease  time.Duration // how long the lock holds without being renewed; from LockLeaseMin to LockLeaseMax
-	Holder string        // named to requests that do not get the lock; at most HolderLenMax bytes
+	Lease  time.Duration // Lease is how long the lock holds without being renewed, from LockLeaseMin to LockLeaseMax.
+	Holder string        // Holder is shown to requests that do not get the lock. It has at most HolderLenMax bytes.
 
-	Request  RequestID // identifies the request over all its retries; required to ask
-	NotAfter int64     // see Commit.NotAfter; required to ask
+	Request  RequestID // Request identifies the request over all its retries. It is required to ask for the lock.
+	NotAfter int64     // NotAfter is like Commit.NotAfter. It is required to ask for the lock.
 
 	// Owner is the connection that the lock ends with. The node that takes the request sets it; it is not sent to other
 	// nodes.
@@ -47,10 +47,10 @@ const queueKeptFor = 2 * time.Second
 
 // lock is the lock of one session, and its queue.
 type lock struct {
-	contender               // the holder
-	token     Stamp         // zero: the lock is free
-	leaseEnd  time.Duration // Instant.Mono at which the lease runs out
-	queue     []contender   // Invariant: at most Limits.LockWaitersMax.
+	contender               // contender is the holder.
+	token     Stamp         // token is zero while the lock is free.
+	leaseEnd  time.Duration // leaseEnd is the Instant.Mono at which the lease runs out.
+	queue     []contender   // queue holds at most Limits.LockWaitersMax requests.
 }
 
 // contender is a request for a lock.
@@ -61,10 +61,10 @@ type contender struct {
 	holder   string
 	owner    uint64
 
-	// Only in the queue.
+	// These fields are used only in the queue.
 	replyTo Token
-	waits   bool          // replyTo is waiting for the answer
-	waitEnd time.Duration // Instant.Mono by which replyTo is answered or, if it is not waiting, the place is lost
+	waits   bool          // waits means that replyTo is waiting for the answer.
+	waitEnd time.Duration // waitEnd is the Instant.Mono by which replyTo is answered or, if it is not waiting, the place is lost.
 }
 
 func (m *Lock) validate() error {

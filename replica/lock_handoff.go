@@ -9,11 +9,11 @@ import (
 // HeldLock is a lock that a hand-off passes on, with its queue.
 type HeldLock struct {
 	Key     Key
-	Token   Stamp // zero: the lock is free, and requests keep places
+	Token   Stamp // Token is zero if the lock is free and only its queue is passed on.
 	Request RequestID
 	Holder  string
-	Left    time.Duration // of the lease
-	Queue   []RequestID   // requests that keep a place
+	Left    time.Duration // Left is the remaining time of the lease.
+	Queue   []RequestID   // Queue lists the requests that keep a place.
 }
 
 // Limits on what a hand-off passes on, so that it fits a frame. Other locks are lost, as in a failover.

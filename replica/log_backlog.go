@@ -4,7 +4,7 @@ import "time"
 
 // Backlog is the part of a slot's log that not every follower has acknowledged.
 type Backlog struct {
-	Entries, Bytes int // of the log; some of them are on some followers
+	Entries, Bytes int // Entries and Bytes include what only some followers have.
 	// Behind is how long the slowest backup has lacked entries without progress.
 	Behind time.Duration
 }

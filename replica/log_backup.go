@@ -8,14 +8,14 @@ import (
 
 // backupState is what only a backup or learner of a slot keeps.
 type backupState struct {
-	ackDue    bool          // FlushAck has something to acknowledge
-	ackUrgent bool          // the primary may be waiting for it
-	answered  answered      // since the last acknowledgement
-	replies   []DirectReply // see Reply
+	ackDue    bool          // ackDue means that FlushAck has something to acknowledge.
+	ackUrgent bool          // ackUrgent means that the primary may be waiting for the acknowledgement.
+	answered  answered      // answered covers the direct replies since the last acknowledgement.
+	replies   []DirectReply // replies holds the direct replies until Reply sends them.
 
-	resendRequest    Ack // the last request to send entries again or whole; Head is the entry concerned
+	resendRequest    Ack // resendRequest is the last request to send entries again or whole. Its Head is the entry concerned.
 	resendRequestDue bool
-	resendRequestAt  time.Duration // Instant.Mono
+	resendRequestAt  time.Duration // resendRequestAt is an Instant.Mono.
 
 	inboundSnapshot inboundSnapshot
 	// lastPrimary is the primary that this node followed last, which has everything that this node has. It is zero if this node

@@ -2,6 +2,9 @@ package replica
 
 import "fmt"
 
+// A read must not see a commit that is less durable than it asked to be, because a failover could undo it. An entry therefore stays pending,
+// and invisible, until enough backups have it. Answers that depend on it wait as well, even refusals.
+
 // advanceCommitted completes the entries that are durable enough, and trims those that every follower has.
 func (s *Slot) advanceCommitted(fx *Effects) {
 	if s.primary.withheld {

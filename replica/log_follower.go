@@ -12,16 +12,16 @@ const retransmitAfter = 100 * time.Millisecond
 
 // follower is the primary's view of one backup or learner.
 type follower struct {
-	neededFrom uint64 // the first entry that was appended after CatchUp; zero: that was not called
+	neededFrom uint64 // neededFrom is the first entry appended after CatchUp, or zero if that was not called.
 
 	boot   Boot
-	acked  uint64 // the follower has every entry up to this one
-	stored uint64 // see Ack.Stored
-	sent   uint64 // entries up to this one were sent, and not reported missing. Invariant: acked <= sent <= tail.head.
+	acked  uint64 // acked is the entry up to which the follower has the log.
+	stored uint64 // stored is the follower's last Ack.Stored.
+	sent   uint64 // sent is the entry up to which the log was sent and not reported missing. acked <= sent <= tail.head.
 
-	progressAt time.Duration // Instant.Mono when acked last rose, or when the first entry that it lacks was sent
-	resentAt   time.Duration // Instant.Mono of the last retransmission because there was no progress
-	transfer   *transfer     // the snapshot that the follower receives; nil for a backup
+	progressAt time.Duration // progressAt is the Instant.Mono when acked last rose, or when the first entry that it lacks was sent.
+	resentAt   time.Duration // resentAt is the Instant.Mono of the last retransmission for lack of progress.
+	transfer   *transfer     // transfer is the snapshot that a learner receives, or nil for a backup.
 }
 
 func (s *Slot) newFollower(now Instant, boot Boot, acked uint64) *follower {
@@ -92,7 +92,7 @@ func (s *Slot) replicate(now Instant, fx *Effects) {
 // large sessions those entries would fill its memory, however many sessions are cold.
 const (
 	unannouncedBytesMax = 2 << 10
-	announceAfter       = time.Second // while memory is ample
+	announceAfter       = time.Second // announceAfter applies while memory is ample.
 )
 
 // owesCommitIndex reports whether a backup with a store should learn now that its last entries are committed.

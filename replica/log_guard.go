@@ -20,8 +20,8 @@ func (s *Slot) Release(fx *Effects) {
 // Withheld reports whether the node is a primary between Withhold and Release.
 func (s *Slot) Withheld() bool { return s.primary.withheld }
 
-// CatchUp makes commits wait for a learner as forevery backup, and reports whether the learner has all entries from before
-// the first call. From then on it has whatever is acknowledged, so it may take over as soon as a claim names it.
+// CatchUp makes commits wait for a learner as for every backup, and reports whether the learner has all entries from before the first call.
+// From then on it has whatever is acknowledged, so it may take over as soon as a claim names it.
 func (s *Slot) CatchUp(learner Boot) bool {
 	f := s.follower(learner)
 	if f == nil {

@@ -12,25 +12,25 @@ type logEntry struct {
 	entry     Entry
 	sizeBytes int
 
-	versions []*Session // made by each part
-	records  []*record  // of each part, while the entry is pending: a record with pending entries must not be forgotten
+	versions []*Session // versions has the version that each part made.
+	records  []*record  // records has each part's record while the entry is pending. Such a record must not be forgotten.
 
-	// Only on the primary that appended the entry.
-	waiters       []Token // requests that the entry answers; at most waitersMax
-	deferred      []Done  // other answers that must not be given before the entry is durable; at most waitersMax
-	backupsNeeded int     // how many must have the entry before it completes
-	pending       bool    // not visible to reads yet
+	// These fields are used only on the primary that appended the entry.
+	waiters       []Token // waiters lists at most waitersMax requests that the entry answers.
+	deferred      []Done  // deferred lists at most waitersMax other answers that must wait until the entry is durable.
+	backupsNeeded int     // backupsNeeded is how many backups must have the entry before it completes.
+	pending       bool    // pending means that the entry is not visible to reads yet.
 	destroys      bool
 
-	replyTo   Asker // the requester of waiters[0], until the entry was sent; zero: no direct reply
-	delegated bool  // the backup was asked to reply directly, and may have done so
-	renewal   Part  // of a renewal: the first part without what the session had before; see renewed
+	replyTo   Asker // replyTo is the requester of waiters[0] until the entry is sent, or zero for no direct reply.
+	delegated bool  // delegated means that the backup was asked to reply directly, and may have done so.
+	renewal   Part  // renewal is a renewal's first part without what the session had before; see renewed.
 
-	waitsForStores bool // the entry completes only when the stores of all replicas have it
+	waitsForStores bool // waitsForStores means that the entry completes only when the stores of all replicas have it.
 	expires        bool
-	expiringBytes  int // what it counts for in Upkeep.expiringBytes
+	expiringBytes  int // expiringBytes is what the entry counts for in Upkeep.expiringBytes.
 
-	// Room for the slices above in the usual case of one element: saves allocations.
+	// These arrays back the slices above in the usual case of one element, which saves allocations.
 	partRoom    [1]Part
 	versionRoom [1]*Session
 	recordRoom  [1]*record
@@ -40,11 +40,11 @@ type logEntry struct {
 // tail is the end of a slot's log: the entries that some backup may lack. Replicas of one claim hold prefixes of the
 // same log, so each can fill the gap of another from its tail.
 type tail struct {
-	head      uint64 // last entry applied here
-	committed uint64 // every backup has the entries up to this one. Invariant: committed <= head.
+	head      uint64 // head is the last entry applied here.
+	committed uint64 // committed is the entry up to which every backup has the log. It never exceeds head.
 	items     []*logEntry
-	sizeBytes int // of items
-	pending   int // items that are pending
+	sizeBytes int // sizeBytes is the size of items.
+	pending   int // pending counts the items that are pending.
 }
 
 // first returns the sequence number of the oldest entry kept, head+1 when there is none. Invariant: items hold the
@@ -78,7 +78,8 @@ func (t *tail) append(item *logEntry) {
 	}
 }
 
-// lastDelegated returns the last pending entry that the backup may have answered; zero: none. If it has, it has all entries before that too.
+// lastDelegated returns the last pending entry that the backup may have answered, or zero. A backup that has answered it also has all earlier
+// entries.
 func (t *tail) lastDelegated() uint64 {
 	for _, item := range slices.Backward(t.items) {
 		if item.pending && item.delegated {

@@ -11,35 +11,35 @@ import (
 // use, see [Slot.Memory]; the process takes more, because the garbage collector needs room. Memory is guarded by the same
 // lock as the slots.
 type Memory struct {
-	// From Soft on, the node takes in no more copies of slots; from Hard on, nothing may grow. Zero: no such limit.
+	// From Soft on, the node takes in no more copies of slots; from Hard on, nothing may grow. Zero means no such limit.
 	Soft, Hard int
 	Cooling
 	// KeepDeletedUntil is the Instant.Mono until which a missing member may return with old copies of ended sessions.
 	KeepDeletedUntil time.Duration
 
-	coolAfter  time.Duration // how long a session must be unused to become cold; see Age
-	agedAt     time.Duration // Instant.Mono
-	reclaiming bool          // sessions become cold however recently they were used; see memory_reclaim.go
+	coolAfter  time.Duration // coolAfter is how long a session must be unused to become cold; see Age.
+	agedAt     time.Duration // agedAt is an Instant.Mono.
+	reclaiming bool          // reclaiming means that even recently used sessions become cold; see memory_reclaim.go.
 
-	sessionBytes  int // sessions as if packed, and tombstones; always exact
-	coolableBytes int // of sessionBytes, what making every session cold would free
-	pinnedBytes   int // of coolableBytes, those that transfers keep in memory; see countPinned
-	arrivingBytes int // of cold values that the store reads for clients; Age forgets reads that never ended
-	unpacked      int // number of unpacked sessions
-	otherBytes    int // everything else, as of the last Count
+	sessionBytes  int // sessionBytes counts tombstones, and sessions as if they were packed. It is always up to date.
+	coolableBytes int // coolableBytes is the part of sessionBytes that making every session cold would free.
+	pinnedBytes   int // pinnedBytes is the part of coolableBytes that transfers keep in memory; see countPinned.
+	arrivingBytes int // arrivingBytes is the size of the cold values being read for clients. Age forgets reads that never ended.
+	unpacked      int // unpacked is the number of unpacked sessions.
+	otherBytes    int // otherBytes is everything else, as of the last Count.
 
 	unknown unknownQuota
 
-	arena *arena // has the unused sessions of all slots
+	arena *arena // arena holds the unused sessions of all slots.
 }
 
 // Estimated sizes in bytes, contents not included.
 const (
-	recordBytes   = 185 // a packed record, with its entries in the indexes and the heap
+	recordBytes   = 185 // recordBytes covers a packed record, with its entries in the indexes and the heap.
 	attrBytes     = 8
-	unpackedBytes = 450 // what an unpacked record takes more
-	requestBytes  = 144 // a remembered request, with its entries in the index and its batch
-	logEntryBytes = 512 // an entry of a tail, beside what Entry.size counts
+	unpackedBytes = 450 // unpackedBytes is the extra size of an unpacked record.
+	requestBytes  = 144 // requestBytes covers a remembered request, with its entries in the index and its batch.
+	logEntryBytes = 512 // logEntryBytes covers an entry of a tail, beside what Entry.size counts.
 )
 
 // sharedArena returns the arena for a new slot. Without accounting each slot has its own.
@@ -61,9 +61,9 @@ func (m *Memory) Count(rest int) { m.otherBytes = rest }
 
 // Cooling says when the values of sessions are evicted from memory, and kept only on disk.
 type Cooling struct {
-	From  int           // bytes in use; zero: never
-	After time.Duration // least time without use; default 1 s
-	Least int           // minimum bytes of values in a session; default 64
+	From  int           // From is the number of bytes in use at which eviction starts. Zero means never.
+	After time.Duration // After is the least time without use. The default is 1 s.
+	Least int           // Least is how many bytes of values a session needs to be evicted. The default is 64.
 }
 
 // The time after which sessions become cold halves while memory is short, and doubles once it is not.
@@ -107,12 +107,12 @@ func (m *Memory) isFull() bool { return m != nil && m.Hard > 0 && m.Used() >= m.
 
 // slotUsage is what the sessions of one slot take on this node.
 type slotUsage struct {
-	sizeBytes     int               // of records and tombstones, as Memory counts them
-	coolableBytes int               // of sizeBytes, what making every session cold would free
-	pinnedBytes   int               // as in Memory
-	live          usage             // live sessions and the bytes of their attributes
-	queuedBytes   int               // of the attributes of live event and group records
-	byApp         map[string]*usage // of applications with a quota
+	sizeBytes     int               // sizeBytes is the size of records and tombstones, as Memory counts them.
+	coolableBytes int               // coolableBytes is the part of sizeBytes that making every session cold would free.
+	pinnedBytes   int               // pinnedBytes is the slot's part of Memory.pinnedBytes.
+	live          usage             // live counts the live sessions and the bytes of their attributes.
+	queuedBytes   int               // queuedBytes is the size of the attributes of live event and group records.
+	byApp         map[string]*usage // byApp has the usage of applications with a quota.
 }
 
 // Memory returns the bytes that the slot takes on this node. records is for sessions, as if all were packed, and

@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// Quota limits what one application may keep in the cluster. Zero: no limit.
+// Quota limits what one application may keep in the cluster. Zero means no limit.
 type Quota struct {
-	Sessions int // live ones
-	Bytes    int // of live and ended sessions, as [Memory] counts them, one copy of each
+	Sessions int // Sessions limits the live sessions.
+	Bytes    int // Bytes limits one copy of all live and ended sessions, as [Memory] counts them.
 }
 
 // Quotas enforces the quotas of applications, based on their usage in the slots that this node leads. An application's share
@@ -21,7 +21,7 @@ type Quotas struct {
 // allowance is the quota of an application and its share on this node.
 type allowance struct {
 	quota Quota
-	share Quota // of quota, on this node
+	share Quota // share is this node's part of quota.
 	used  usage
 }
 
@@ -84,7 +84,7 @@ func (q *Quotas) Used() map[string]float64 {
 	return all
 }
 
-// of returns the allowance of an application and the name under which it is counted, or nil if it has no limit.
+// The method of returns the allowance of an application and the name under which it is counted, or nil if it has no limit.
 func (q *Quotas) of(app string) (string, *allowance) {
 	if q == nil {
 		return "", nil

@@ -16,28 +16,28 @@ type Part struct {
 
 // Entry is one step of a slot's log: everything that one commit changes, applied whole.
 type Entry struct {
-	Seq      uint64 // numbers the slot's entries without gaps, over all epochs
+	Seq      uint64 // Seq numbers the slot's entries without gaps, over all epochs.
 	Request  RequestID
-	NotAfter int64 // how long Request is remembered, see Commit.NotAfter
+	NotAfter int64 // NotAfter says how long Request is remembered; see Commit.NotAfter.
 	Parts    []Part
 	// Requests are requests that took effect on the other side of a partition. They are replicated with their changes.
 	Requests []RememberedRequest
-	Disc     bool // the answer waits until the stores of all replicas have the entry
+	Disc     bool // Disc means that the answer waits until the stores of all replicas have the entry.
 }
 
 // Position says how far a replica has got. Positions compare within a slot: epoch first, then sequence number.
 type Position struct {
-	Epoch uint64 // of the last claim under which the node applied an entry or became a replica
-	Seq   uint64 // last entry applied
+	Epoch uint64 // Epoch is that of the last claim under which the node applied an entry or became a replica.
+	Seq   uint64 // Seq is the last entry applied.
 }
 
 // Update carries one entry from the primary to a backup or learner.
 type Update struct {
 	Slot      uint32
-	Epoch     uint64 // of the claim under which it is sent; the sender is that claim's primary
-	Committed uint64 // every backup has the entries up to this one
+	Epoch     uint64 // Epoch is that of the claim under which the sender is primary.
+	Committed uint64 // Committed is the entry up to which every backup has the log.
 	Entry     Entry
-	Asker     Asker // the requester that the backup replies to directly; zero: the primary replies
+	Asker     Asker // Asker is the requester to which the backup replies directly. If it is zero, the primary replies.
 }
 
 // Ack acknowledges every entry up to Head.
@@ -45,11 +45,11 @@ type Ack struct {
 	Slot  uint32
 	Epoch uint64
 	Head  uint64
-	// Gap: an entry after Head+1 arrived, and the sender needs all from Head+1. Whole: the sender lacks the base of a
-	// session in entry Head+1, and needs the session whole.
+	// Gap means that an entry after Head+1 arrived, so the sender needs all from Head+1. Whole means that the sender lacks the base of a
+	// session in entry Head+1, and needs the whole session.
 	Gap, Whole bool
-	// Stored is the sender's last entry on disk, plus two. 1: its copy on disk is incomplete. Zero: it has no store, or the
-	// store is not responding.
+	// Stored is the sender's last entry on disk, plus two. It is 1 if the copy on disk is incomplete, and zero if the sender has no store or
+	// the store is not responding.
 	Stored uint64
 	// Answered is the number of entries up to Head for which the sender has replied directly. Held is how long it has delayed
 	// the acknowledgement since.
@@ -65,8 +65,8 @@ type Claims struct{ Claims []Claim }
 
 // PacketCount measures the loss on a connection between nodes. The receiver sends it back with Received set.
 type PacketCount struct {
-	Sent     uint64 // packets that the requester had sent on the connection
-	Received uint64 // packets that had arrived when the request did; zero in the request
+	Sent     uint64 // Sent counts the packets that the requester had sent on the connection.
+	Received uint64 // Received counts the packets that had arrived when the request did. It is zero in the request.
 }
 
 // ClaimsWanted asks for all claims.
@@ -74,10 +74,10 @@ type ClaimsWanted struct{}
 
 // Heartbeat asks for a lease and shows that the sender is alive.
 type Heartbeat struct {
-	Sent     time.Duration // the sender's Instant.Mono; echoed
-	Digest   uint64        // of all claims that the sender knows; a receiver with another digest asks for them
-	ClockOff bool          // the sender's clock is off: it leads no slot
-	Repeated bool          // the sender got no answer to the last one, in time for its lease
+	Sent     time.Duration // Sent is the sender's Instant.Mono, which the reply echoes.
+	Digest   uint64        // Digest covers all claims that the sender knows. A receiver with another digest asks for them.
+	ClockOff bool          // ClockOff means that the sender's clock is off, so it leads no slot.
+	Repeated bool          // Repeated means that the last heartbeat was not answered in time.
 }
 
 // HeartbeatReply grants the sender of a heartbeat a lease, which counts from Sent. With Granted false it only shows
@@ -86,8 +86,8 @@ type HeartbeatReply struct {
 	Sent    time.Duration
 	Digest  uint64
 	Granted bool
-	Wall    int64  // Instant.Wall of the replier; zero from earlier versions
-	Led     uint64 // digest of the claims by which the receiver is primary, as the replier knows them; zero from earlier versions
+	Wall    int64  // Wall is the replier's Instant.Wall. Earlier releases send zero.
+	Led     uint64 // Led is the replier's digest of the claims in which the receiver is primary. Earlier releases send zero.
 
 	// WallAheadMillis is how far Wall, which is the machine's clock, is ahead of the time that the replier uses.
 	WallAheadMillis int64
@@ -104,12 +104,12 @@ type AskedSlot struct {
 // Ask is an election request. A candidate sends it to every member before it issues a claim that deposes a replica. Each
 // member promises to fence lower claims of the slots, or objects.
 type Ask struct {
-	Round uint64 // the election's id; chosen by the candidate, echoed
+	Round uint64 // Round is the election's id, which the candidate chooses and the answer echoes.
 	Slots []AskedSlot
 
-	// Under the guard policy; otherwise zero.
-	Roster uint64 // version of the candidate's roster
-	Ballot uint64 // epoch of the claims that are to follow, or to be confirmed
+	// These fields are zero except under the guard policy.
+	Roster uint64 // Roster is the version of the candidate's roster.
+	Ballot uint64 // Ballot is the epoch of the claims that are to follow, or to be confirmed.
 }
 
 // Verdict is a member's answer about one slot.
@@ -117,21 +117,21 @@ type Verdict uint8
 
 // The verdicts.
 const (
-	Promised  Verdict = 0 // for 2.5 leases the member accepts updates from, and grants leases to, no other primary of the slot
-	Outranked Verdict = 1 // the member knows a higher claim, which it includes
-	Hears     Verdict = 2 // the member still hears the primary that the candidate wants to depose
-	Busy      Verdict = 3 // the member has promised the slot to another candidate
+	Promised  Verdict = 0 // Promised means that for 2.5 leases the member refuses updates and leases to any other primary of the slot.
+	Outranked Verdict = 1 // Outranked means that the member knows a higher claim, which it includes.
+	Hears     Verdict = 2 // Hears means that the member still hears the primary that the candidate wants to depose.
+	Busy      Verdict = 3 // Busy means that the member has promised the slot to another candidate.
 )
 
 // AnsweredSlot answers one AskedSlot.
 type AnsweredSlot struct {
 	Slot     uint32
 	Verdict  Verdict
-	Holds    bool // the member has a copy of the slot, as of Position
-	Waits    bool // the member expects a replica of the slot to return with its disk
+	Holds    bool // Holds means that the member has a copy of the slot, as of Position.
+	Waits    bool // Waits means that the member expects a replica of the slot to return with its disk.
 	Position Position
-	Claim    Claim // with Outranked, the highest known; with Newest, the claim under which the member held its copy
-	Newest   Stamp // not zero: the member recovered its copy from disk, and this is the newest timestamp in it
+	Claim    Claim // Claim is the highest known claim if Outranked. With Newest, it is the claim of the member's copy.
+	Newest   Stamp // Newest is the newest timestamp in a copy that the member recovered from disk, and otherwise zero.
 }
 
 // Answer answers an Ask.
@@ -139,9 +139,9 @@ type Answer struct {
 	Round uint64
 	Slots []AnsweredSlot
 
-	// Under the guard policy; otherwise zero.
-	Roster uint64 // version of the roster under which the promises count as votes; zero: they do not
-	Ballot uint64 // a conflicting ballot that was promised to another candidate, which voids the votes; in a confirmation, echoed
+	// These fields are zero except under the guard policy.
+	Roster uint64 // Roster is the roster version under which the promises count as votes, or zero if they do not.
+	Ballot uint64 // Ballot is a conflicting promise to another candidate, which voids the votes. A confirmation echoes Ask.Ballot.
 }
 
 // Pull asks a replica for the entries after After that it still has. The answer has as many as fit a message; the
@@ -156,7 +156,7 @@ type Pull struct {
 type Tail struct {
 	Round    uint64
 	Slot     uint32
-	Complete bool // the entries continue the log from After without a gap
+	Complete bool // Complete means that the entries continue the log from After without a gap.
 	Entries  []Entry
 }
 
@@ -165,13 +165,13 @@ type Tail struct {
 type Snapshot struct {
 	Slot     uint32
 	Epoch    uint64
-	Transfer uint64 // identifies the transfer; a receiver drops what it got under another
-	Chunk    uint32 // from 0
-	Seq      uint64 // with chunk 0: entries after this one come as updates
+	Transfer uint64 // Transfer identifies the transfer; a receiver drops what it got under another.
+	Chunk    uint32 // Chunk counts from 0.
+	Seq      uint64 // Seq is set in chunk 0. The entries after it come as updates.
 	Parts    []Part
 	Requests []RememberedRequest
 	Last     bool
-	Move     bool // for rebalancing: the slot is not short of a copy, and the receiver takes only so many of these at a time
+	Move     bool // Move marks a transfer for rebalancing, of which the receiver takes only a few at a time.
 }
 
 // RememberedRequest is a request that took effect and must not do so again.
@@ -180,7 +180,7 @@ type RememberedRequest struct {
 	NotAfter int64
 	Key      Key
 	Stamp    Stamp
-	Over     []*Attr // the attributes that it overwrote and that were written after a partition may have begun; sorted by name
+	Over     []*Attr // Over lists, by name, the overwritten attributes that were written after a partition may have begun.
 
 	// Unconfirmed means that the sender, a former primary, neither answered the request nor made its effect visible.
 	Unconfirmed bool
@@ -200,28 +200,27 @@ type SnapshotReply struct {
 type Offer struct {
 	Slot     uint32
 	Transfer uint64
-	Chunk    uint32 // from 0
-	Lineage  []Turn // with chunk 0: of the claim under which the sender held the slot
-	Parts    []Part // the sessions that were wanted
+	Chunk    uint32 // Chunk counts from 0.
+	Lineage  []Turn // Lineage is set in chunk 0. It is that of the claim under which the sender held the slot.
+	Parts    []Part // Parts holds the sessions that were wanted.
 	Requests []RememberedRequest
-	Items    []Item // in the order of keys, over all chunks; only when everything wanted has been sent
-	Last     bool   // nothing is left to bring or to list
+	Items    []Item // Items continues the list in the order of keys, once everything wanted has been sent.
+	Last     bool   // Last means that nothing is left to send or to list.
 }
 
 // Item lists one session of an offer.
 type Item struct {
 	Key     Key
-	Version uint64 // fingerprint of the version
+	Version uint64 // Version is the fingerprint of the version.
 }
 
-// OfferReply says that the sessions of a chunk are merged and on every backup, and which of those that it listed are
-// wanted. After the last one the sender may drop what it holds. Refused: the replier is not the primary, or has no room
-// now.
+// OfferReply says that the sessions of a chunk are merged and on every backup, and which of those that it listed are wanted. After the last
+// one the sender may drop what it holds. Refused means that the replier is not the primary, or has no room now.
 type OfferReply struct {
 	Slot     uint32
 	Transfer uint64
 	Chunk    uint32
-	Wanted   []uint32 // indexes into Items
+	Wanted   []uint32 // Wanted holds indexes into Offer.Items.
 	Refused  bool
 }
 
@@ -235,7 +234,7 @@ type Fetch struct {
 type Fetched struct {
 	Slot     uint32
 	Key      Key
-	Parts    []Part // the session, or nothing
+	Parts    []Part // Parts holds the session, or nothing.
 	Requests []RememberedRequest
 }
 
@@ -243,8 +242,8 @@ type Fetched struct {
 type Check struct {
 	Slot   uint32
 	Epoch  uint64
-	Seq    uint64 // the last entry that the primary has applied
-	Cut    int64  // tombstones that expire by this wall-clock time, in milliseconds since 1970, are left out
+	Seq    uint64 // Seq is the last entry that the primary has applied.
+	Cut    int64  // Cut is a Unix time in milliseconds. Tombstones that expire by then are left out.
 	Digest uint64
 }
 
@@ -252,9 +251,9 @@ type Check struct {
 // which ends at Head. The receiver becomes primary by issuing a claim.
 type HandOff struct {
 	Slot  uint32
-	Epoch uint64 // of the sender's claim
+	Epoch uint64 // Epoch is that of the sender's claim.
 	Head  uint64
-	Locks []HeldLock // in the order of keys, with their queues
+	Locks []HeldLock // Locks lists the locks in the order of keys, with their queues.
 	// Accesses is nil if the sender is of an earlier release, or has too many.
 	Accesses *Accesses
 }
@@ -264,8 +263,8 @@ type Released struct{ Slots []uint32 }
 
 // GivenUp passes a list of conflicts on to another member, because the sender is about to leave.
 type GivenUp struct {
-	Conflicts []Conflict // oldest first
-	Older     uint64     // number of earlier conflicts that are not listed
+	Conflicts []Conflict // Conflicts is ordered oldest first.
+	Older     uint64     // Older is the number of earlier conflicts that are not listed.
 }
 
 // Leaving says that the sender has stopped serving, and gives up all its leases.
@@ -289,18 +288,18 @@ type Founded struct{ Cluster uint64 }
 
 // Hello opens a connection between nodes, in both directions.
 type Hello struct {
-	Cluster  uint64 // zero: belongs to none yet
+	Cluster  uint64 // Cluster is zero if the sender belongs to none yet.
 	Member   Member
 	Slots    uint32
-	Limits   uint64 // digest of the limits that must agree
-	Settings string // settings of the sender that concern others, encoded by package node; empty from earlier versions
+	Limits   uint64 // Limits is a digest of the limits that must agree.
+	Settings string // Settings holds the sender's settings that concern others, as package node encodes them. Earlier releases send none.
 }
 
 // Request carries a client's request, sent by the client or forwarded by a node. Exactly one of Load, Commit, Lock and
 // List is set.
 type Request struct {
-	Token  uint64 // chosen by the sender, per connection; echoed
-	Hops   uint8  // how often it was forwarded
+	Token  uint64 // Token is chosen by the sender for each connection, and the reply echoes it.
+	Hops   uint8  // Hops counts how often the request was forwarded.
 	Load   *Load
 	Commit *Commit
 	Lock   *Lock
@@ -327,10 +326,10 @@ type Reply struct {
 	Claim Claim
 }
 
-// LayoutWanted asks a node for its layout now and forevery change from then on.
+// LayoutWanted asks a node for its layout now and for every change from then on.
 type LayoutWanted struct {
-	// Asker is the client's id for direct replies, see [Asker]: random, and equal on all its connections. Zero: it takes answers
-	// only from the node that it has asked.
+	// Asker is the client's id for direct replies, see [Asker]: random, and equal on all its connections. If it is zero, the client takes
+	// answers only from the node that it has asked.
 	Asker uint64
 }
 
@@ -338,7 +337,7 @@ type LayoutWanted struct {
 type Layout struct {
 	Cluster uint64
 	Slots   uint32
-	Members []Member // all that are believed alive
+	Members []Member // Members lists all that are believed alive.
 	Claims  []Claim
 	// LifetimeMax is the lowest Limits.LifetimeMax of all members. Zero from nodes of 063ccd0 and before.
 	LifetimeMax time.Duration
@@ -349,7 +348,7 @@ type Layout struct {
 type AdminRequest struct {
 	Token    uint64
 	Command  string
-	Argument string // of the command, which defines its meaning
+	Argument string // Argument has a meaning that depends on Command.
 }
 
 // AdminReply answers with a JSON document, or with a status other than ok and its detail.

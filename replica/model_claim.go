@@ -13,9 +13,9 @@ import (
 // each node keeps the highest that it has seen. A claim is immutable.
 type Claim struct {
 	Slot    uint32
-	Epoch   uint64 // rises by at least one with every claim of the slot; 0: never claimed
+	Epoch   uint64 // Epoch rises with every claim of the slot. It is 0 if the slot was never claimed.
 	Primary Boot
-	Backups []Boot // count as copies, and take over in this order
+	Backups []Boot // Backups count as copies, and take over in this order.
 	// Emptied has one epoch for each time that the slot restarted empty because every replica was lost: the highest epoch that
 	// the issuer had heard of. Invariant: ascending, all below Epoch; at most EmptiedMax.
 	Emptied []uint64
@@ -24,27 +24,27 @@ type Claim struct {
 	// Lineage lists the primaries of the slot, oldest first and Primary last. Only the last LineageMax are kept.
 	// Comparisons ignore it.
 	Lineage []Turn
-	// WholeSince is set under the guard policy: the replicas have every commit that was acknowledged from this epoch on. Zero: not known.
+	// WholeSince is set under the guard policy: the replicas have every commit that was acknowledged from this epoch on. Zero means unknown.
 	// Comparisons ignore it.
 	WholeSince uint64
-	// EmptyAt is when the slot last started empty, as a new slot or as Emptied says, in milliseconds since 1970. Zero: not known; nodes of
+	// EmptyAt is when the slot last started empty, as a new slot or as Emptied says, in milliseconds since 1970. Zero means unknown; nodes of
 	// 063ccd0 drop it. Comparisons ignore it.
 	EmptyAt int64
 }
 
 // Turn is one incarnation's term as primary, as recorded in later claims.
 type Turn struct {
-	Epoch   uint64 // of its first claim
+	Epoch   uint64 // Epoch is that of the term's first claim.
 	Primary Boot
-	// Clock is the clock of the slot's latest timestamp when the turn began; zero if the slot restarted empty.
+	// Clock is the clock of the slot's latest timestamp when the term began; zero if the slot restarted empty.
 	Clock uint64
 }
 
 // LineageMax bounds Lineage.
 const LineageMax = 8
 
-// Took returns the lineage for a new claim of the given primary, from the lineage of the previous claim. newest is the slot's
-// latest timestamp.
+// Took records that boot took over a slot: it returns the previous claim's lineage with a new term appended, unless boot was the last primary
+// already. newest is the slot's latest timestamp. The argument is not modified.
 func Took(lineage []Turn, epoch uint64, boot Boot, newest Stamp) []Turn {
 	if n := len(lineage); n > 0 && lineage[n-1].Primary == boot {
 		return lineage
@@ -53,8 +53,8 @@ func Took(lineage []Turn, epoch uint64, boot Boot, newest Stamp) []Turn {
 	return append(slices.Clone(kept), Turn{Epoch: epoch, Primary: boot, Clock: newest.Clock})
 }
 
-// commonClock returns the clock of the latest timestamp before two lineages diverged: what either side wrote later was
-// unknown to the other. It is zero if they have no turn in common, and the maximum if they end with the same turn.
+// commonClock returns the clock of the latest timestamp before two lineages diverged: what either side wrote later was unknown to the other.
+// It is zero if they have no term in common, and the maximum if they end with the same term.
 func commonClock(a, b []Turn) uint64 {
 	for i := len(a) - 1; i >= 0; i-- {
 		j := slices.IndexFunc(b, func(t Turn) bool { return t.Epoch == a[i].Epoch && t.Primary == a[i].Primary })
@@ -129,7 +129,7 @@ func (c Claim) Same(d Claim) bool { return c.Compare(d) == 0 && c.Epoch == d.Epo
 // IsZero reports whether the slot was never claimed.
 func (c Claim) IsZero() bool { return c.Epoch == 0 }
 
-// Holds reports whether the claim names incarnation as primary or backup.
+// Holds reports whether the claim names an incarnation as primary or backup.
 func (c Claim) Holds(boot Boot) bool { return c.Primary == boot || slices.Contains(c.Backups, boot) }
 
 // keepsAll reports whether c names every replica of an earlier claim.

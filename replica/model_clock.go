@@ -32,8 +32,8 @@ func clockAt(wall int64) uint64 { return uint64(max(wall, 0)) << 16 }
 // Clock is the hybrid logical clock of one incarnation. The zero Clock with Boot set is ready to use.
 type Clock struct {
 	Boot Boot
-	last uint64  // Invariant: every timestamp issued or observed has Clock <= last.
-	now  Instant // of the last step that any of the node's slots has made
+	last uint64  // last is at least the Clock of every timestamp issued or observed.
+	now  Instant // now is the time of the last step that any of the node's slots has made.
 
 	// These fields record the latest corrections of the wall clock; see Change.
 	changedAt time.Duration

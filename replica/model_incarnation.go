@@ -22,9 +22,9 @@ func NewBoot(random io.Reader) (Boot, error) {
 // Member is one incarnation as other nodes see it: where it listens and which copies it should hold.
 type Member struct {
 	Boot Boot
-	Name string // the operator's name for the node; the same over all its incarnations
-	Addr string // host:port of its QUIC endpoint
-	Zone string // failure domain; empty when none was given
+	Name string // Name is the operator's name for the node, which all its incarnations share.
+	Addr string // Addr is the host:port of its QUIC endpoint.
+	Zone string // Zone is the failure domain, or empty if none was given.
 	// Draining means that the node is handing over its slots, and the ring places none on it.
 	Draining bool
 	// Store means that the node has a disk, from which it may recover its slots after a restart.

@@ -13,29 +13,28 @@ type Durability uint8
 
 // The durabilities.
 const (
-	DurableAll  Durability = 0 // every backup of the slot
-	DurableOne  Durability = 1 // the first backup to answer
-	DurableNone Durability = 2 // the primary alone
-	DurableDisc Durability = 3 // every backup, and the disks of all of them and of the primary
+	DurableAll  Durability = 0 // DurableAll waits for every backup of the slot.
+	DurableOne  Durability = 1 // DurableOne waits for the first backup to answer.
+	DurableNone Durability = 2 // DurableNone waits for the primary alone.
+	DurableDisc Durability = 3 // DurableDisc waits for every backup, and for the disks of all replicas.
 )
 
 // Commit is a client's change to one session, applied whole or not at all. Fields that are zero change nothing; a commit
 // without any change is a touch, which slides the idle timeout.
 type Commit struct {
 	Key     Key
-	Create  bool     // the session must not exist; without it, it must
-	Destroy bool     // end the session permanently (a logout); allowed for an unknown id; excludes all other changes and If
-	Changes []Change // no name twice
-	// Reason, with Destroy, is why the session ends; zero: [ReasonLogout]. Nodes of 063ccd0 ignore it.
+	Create  bool     // Create requires that the session does not exist. Without it, the session must exist.
+	Destroy bool     // Destroy ends the session permanently (a logout), even an unknown one. It excludes If and all other changes.
+	Changes []Change // Changes must have no name twice.
+	// Reason, with Destroy, is why the session ends. Zero means [ReasonLogout]. Nodes of 063ccd0 ignore it.
 	Reason Reason
 	// Renew, when not empty, is the session's new id, in the same slot as Key.ID. The old id ends with the same commit.
 	Renew string
 
 	// Configure sets Idle and Lifetime. Creating a session always does.
 	Configure bool
-	Idle      time.Duration // see Settings.Idle
-	// Lifetime is the time from this commit to the absolute deadline, at most Limits.LifetimeMax; zero:
-	// Limits.LifetimeDefault.
+	Idle      time.Duration // Idle becomes Settings.Idle.
+	// Lifetime is the time from this commit to the absolute deadline, at most Limits.LifetimeMax. Zero means Limits.LifetimeDefault.
 	Lifetime time.Duration
 	// Deadline, when not zero, replaces Lifetime by a wall-clock time in milliseconds since 1970, which may have passed. Nodes
 	// of 063ccd0 ignore it, so set Lifetime too.
@@ -60,10 +59,10 @@ type Commit struct {
 	Lock Stamp
 
 	Request    RequestID
-	NotAfter   int64 // wall-clock time, milliseconds since 1970, after which the commit must not take effect; required
+	NotAfter   int64 // NotAfter is the Unix time in milliseconds after which the commit must not take effect. It is required.
 	Durability Durability
 
-	Asker Asker // set by the node that takes the commit from a connection
+	Asker Asker // Asker is set by the node that takes the commit from a connection.
 }
 
 // Touch reports whether c changes only the time of the last access.

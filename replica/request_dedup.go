@@ -16,18 +16,18 @@ import (
 // At a high request rate this is most of a node's memory. So requests lie in slices and are referred to by index, and only
 // records has pointers for the garbage collector to follow.
 type requestLog struct {
-	byID           hashindex.Index[uint32] // indexes into entries
-	entries        []requestEntry          // index 0 is never used
-	records        []*record               // by index: the record with the request's key, even if the slot has removed it
+	byID           hashindex.Index[uint32] // byID holds indexes into entries.
+	entries        []requestEntry          // entries never uses index 0.
+	records        []*record               // records has, for each entry, the record with the request's key, even if the slot has removed it.
 	freeIndexes    []uint32
-	batches        []batch // ascending by until
-	lastBatch      uint32  // number of the newest batch
-	mostRequests   int     // largest length of byID since the last shrink
-	expiredCount   int     // requests whose retries would be refused as too late
-	partitionCount int     // how many of these are kept because of a partition
+	batches        []batch // batches is sorted by until.
+	lastBatch      uint32  // lastBatch is the number of the newest batch.
+	mostRequests   int     // mostRequests is the largest length of byID since the last shrink.
+	expiredCount   int     // expiredCount counts the requests whose retries would be refused as too late.
+	partitionCount int     // partitionCount is how many of these are kept because of a partition.
 
-	overwritten      map[uint32][]*Attr // RememberedRequest.Over, by index
-	overwrittenBytes int                // size of all that overwritten holds. Invariant: at most overwrittenBytesMax.
+	overwritten      map[uint32][]*Attr // overwritten holds RememberedRequest.Over, by index.
+	overwrittenBytes int                // overwrittenBytes is the size of all that overwritten holds, at most overwrittenBytesMax.
 }
 
 // remembered is a RememberedRequest with the entry that it made; zero if it came with a snapshot.
@@ -36,7 +36,7 @@ type remembered struct {
 	NotAfter    int64
 	Stamp       Stamp
 	of          *record
-	overwritten []*Attr // RememberedRequest.Over
+	overwritten []*Attr // overwritten is RememberedRequest.Over.
 	seq         uint64
 }
 
@@ -46,9 +46,9 @@ type requestEntry struct {
 	notAfter int64
 	stamp    Stamp
 	seq      uint64
-	batch    uint32 // number of its batch; zero: the entry is free
-	prev     uint32 // the previous index in the batch; zero: none
-	next     uint32 // the next index in the batch; zero: none
+	batch    uint32 // batch is the number of the request's batch, or zero if the entry is free.
+	prev     uint32 // prev is the previous index in the batch, or zero.
+	next     uint32 // next is the next index in the batch, or zero.
 }
 
 // toMessage returns r as other nodes receive it, in memory of its own.
@@ -59,12 +59,12 @@ func (r *remembered) toMessage() RememberedRequest {
 // batch is a list of requests that are due at the same time: handling them one by one would cost more than their commits.
 // They are linked by indexes rather than pointers, which the garbage collector would have to follow.
 type batch struct {
-	until       int64  // wall-clock time, in milliseconds, at which the requests are due
-	number      uint32 // unique in the log
-	first       uint32 // index of the newest request; zero: none
+	until       int64  // until is the wall-clock time, in milliseconds, at which the requests are due.
+	number      uint32 // number is unique in the log.
+	first       uint32 // first is the index of the newest request, or zero.
 	count       int
-	expired     bool // retries of the requests would be refused as too late
-	partitioned bool // kept because a partition may have begun while the requests were in flight. Invariant: only if expired.
+	expired     bool // expired means that retries of the requests would be refused as too late.
+	partitioned bool // partitioned means that the expired requests are kept because a partition may have begun while they were in flight.
 }
 
 // batchMillis is the unit to which the time of a batch is rounded up.
@@ -290,7 +290,7 @@ func (l *requestLog) sweep(wall, excludedAt int64, limits *Limits, upkeep *Upkee
 
 func (l *requestLog) isDue(wall int64) bool { return l.dueAt() <= wall }
 
-// dueAt is the wall-clock time from which the first batch is due, in milliseconds; farFuture: there is none.
+// dueAt is the wall-clock time from which the first batch is due, in milliseconds, or farFuture if there is none.
 func (l *requestLog) dueAt() int64 {
 	if len(l.batches) == 0 {
 		return farFuture
@@ -382,7 +382,7 @@ func (l *requestLog) all() []RememberedRequest {
 	return inOrder(list)
 }
 
-// of returns the remembered requests of one session, in the order of ids.
+// The method of returns the remembered requests of one session, in the order of ids.
 func (l *requestLog) of(key Key) []RememberedRequest {
 	var list []RememberedRequest
 	for p := range l.byID.All() {

@@ -9,7 +9,7 @@ import (
 
 // RequestID identifies a client's request over all its retries.
 type RequestID struct {
-	Client uint64 // random per client
+	Client uint64 // Client is chosen at random by each client.
 	Seq    uint64
 }
 

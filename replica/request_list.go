@@ -18,17 +18,17 @@ type List struct {
 	App  string
 	// Principal, when not empty, limits the list to sessions with this AttrPrincipal.
 	Principal string
-	After     string // only ids after it, in the order of bytes; an answer of ListMax ids may be incomplete
-	Prefix    string // only ids that begin with it; nodes of earlier versions may list others too
+	After     string // After selects the ids after it in byte order. An answer of ListMax ids may be incomplete.
+	Prefix    string // Prefix selects the ids that begin with it. Nodes of earlier releases may list others too.
 	// NotAfter, when not zero, is the wall-clock time, in milliseconds since 1970, after which the requester no longer waits for
 	// the answer.
 	NotAfter int64
 	// MoreSlots is how many slots after Slot the answer may cover too, as far as the same node leads them; see
 	// Result.Slots. After applies to Slot alone.
 	MoreSlots uint32
-	// All asks forevery session of the slot in place of ids, those that were logged out included: see Result.Sessions. An empty
-	// App then stands for all applications. After and AfterApp name the last session of the answer before, whatever the order
-	// is. All excludes Principal, Prefix and MoreSlots.
+	// All asks for every session of the slot in place of ids, those that were logged out included: see Result.Sessions. An empty App then
+	// stands for all applications. After and AfterApp name the last session of the answer before, whatever the order is. All excludes
+	// Principal, Prefix and MoreSlots.
 	All      bool
 	AfterApp string
 	// NonEmpty leaves out the sessions for which [Session.IsRedisKey] is false. Nodes of 063ccd0 list them too, and nodes of c7ba9cac

@@ -54,7 +54,7 @@ func (s *Slot) listAll(now Instant, l *List) (next []*Session) {
 // listPosition is the sort key of a List with All. It follows the order in which tombstones are stored, because there may be
 // very many of them.
 type listPosition struct {
-	isLong bool // no tombstone can have the id; these come last
+	isLong bool // isLong means that the id is too long for a tombstone. Such ids come last.
 	id     [tombIDLen]byte
 	key    Key
 }
@@ -76,11 +76,11 @@ func (p *listPosition) compare(q *listPosition) int {
 
 // listPage collects the first positions after a given one.
 type listPage struct {
-	app       string // empty: all
+	app       string // app is empty for all applications.
 	after     listPosition
 	most      int
-	positions []listPosition // those found so far; once there are more than most, only some beyond them
-	isFull    bool           // nothing after positions[most-1] belongs to the page
+	positions []listPosition // positions holds the candidates found so far. cut reduces them to the first most.
+	isFull    bool           // isFull means that nothing after positions[most-1] belongs to the page.
 }
 
 // add adds a position if it may belong to the page, and reports whether it did.

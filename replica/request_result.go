@@ -8,7 +8,7 @@ import (
 // Result answers a Load, a Commit, a Lock or a List.
 type Result struct {
 	Status Status
-	Detail string // explains the status: the limit that was exceeded, or the lock's holder
+	Detail string // Detail explains the status: the limit that was exceeded, or the lock's holder.
 	// Unsure, with a status that is Retryable, means that the request may have taken effect, or still may. Without it,
 	// this attempt had no effect.
 	Unsure bool
@@ -17,10 +17,10 @@ type Result struct {
 	Partial bool
 	// Emptied, with Partial, means that the slot was claimed without its replicas, which may still be running.
 	Emptied bool
-	// RetryAfter, with StatusOverloaded, is how long to wait before the next attempt; zero: the requester chooses.
+	// RetryAfter, with StatusOverloaded, is how long to wait before the next attempt. If it is zero, the requester chooses.
 	RetryAfter time.Duration
-	Stamp      Stamp // of the session after the request; of a granted lock, its fencing token
-	Copies     int   // nodes known to hold the commit, the primary included; zero for a load
+	Stamp      Stamp // Stamp is the session's timestamp after the request, or the fencing token of a granted lock.
+	Copies     int   // Copies counts the nodes known to hold the commit, including the primary. It is zero for a load.
 	// Session answers a Load whose Known is not the newest, or comes with a lock; otherwise it is nil. It has no
 	// deleted attributes, and must not be modified.
 	Session *Session
@@ -36,7 +36,7 @@ type Result struct {
 	Slid bool
 	// HasSlack means that a load could restart the TTL now. Otherwise the requester can save that attempt, and commit.
 	HasSlack bool
-	IDs      []string // the answer to a List
+	IDs      []string // IDs is the answer to a List.
 	// Slots lists those of a List's MoreSlots whose ids are all in IDs, ascending. If there are any, IDs is complete
 	// for the List's own slot too.
 	Slots []uint32
@@ -44,9 +44,9 @@ type Result struct {
 	Sessions []*Session
 	// Counts is the answer to a List with Count: its own slot, and those of its MoreSlots that the node can answer for.
 	Counts []SlotCount
-	// Consumed is the answer to a List with Consume.
+	// Consumed holds the events for a consumer group. It is set if the request had List.Consume.
 	Consumed *Consumed
-	// Heard is the answer to a List with Listen.
+	// Heard holds notices from the node's feed, such as ended sessions and published messages. It is set if the request had List.Listen.
 	Heard *Heard
 }
 

@@ -7,9 +7,9 @@ type Role uint8
 
 // The roles.
 const (
-	Absent  Role = 0 // holds nothing
-	Holder  Role = 1 // a stale replica: not in the highest claim; offers its sessions to the primary, then drops them
-	Learner Role = 2 // receives a snapshot; does not count as a copy yet
+	Absent  Role = 0 // Absent holds nothing.
+	Holder  Role = 1 // Holder is a stale replica, outside the highest claim. It offers its sessions to the primary, then drops them.
+	Learner Role = 2 // Learner receives a snapshot, and does not count as a copy yet.
 	Backup  Role = 3
 	Primary Role = 4
 )
@@ -119,7 +119,7 @@ func (s *Slot) Drop() {
 	s.claim = claim
 	if s.cfg.Store != nil {
 		for i := range saves.inFlight {
-			saves.inFlight[i].storedTo = 0 // of another copy
+			saves.inFlight[i].storedTo = 0 // That save belongs to the dropped copy.
 		}
 		s.saving = saving{number: saves.number, from: saves.number + 1, partial: saves.partial, inFlight: saves.inFlight, copy: saves.copy}
 	}

@@ -7,24 +7,24 @@ import "time"
 // otherwise delay requests, and the node's leases, for seconds. Upkeep is guarded by the same lock as the slots; nil sets no
 // limit.
 type Upkeep struct {
-	budget int // what is left of upkeepMax
+	budget int // budget is what is left of upkeepMax.
 	behind bool
 
-	expiringBytes int // of pending entries that expire a session and have its events
+	expiringBytes int // expiringBytes is the size of the pending entries that expire a session and have its events.
 }
 
 // upkeepMax is the budget of one step. The others are costs; one unit takes about a microsecond.
 const (
 	upkeepMax   = 1500
-	packCost    = 1 // of a record, packed or found in use
+	packCost    = 1 // packCost is charged for a record that is packed or found in use.
 	requestCost = 1
-	saveCost    = 6 // of a session that the store gets whole
-	coolCost    = 4 // of a session that becomes cold
-	expiryCost  = 4 // of an expiry, which is an entry of the log
-	eventCost   = 8 // of an event record
+	saveCost    = 6 // saveCost is charged for a session that the store gets whole.
+	coolCost    = 4 // coolCost is charged for a session that becomes cold.
+	expiryCost  = 4 // expiryCost is charged for an expiry, which is an entry of the log.
+	eventCost   = 8 // eventCost is charged for an event record.
 
-	tombsPerCost = 100  // looked at for one unit
-	bytesPerCost = 1024 // of a session, copied to or from the arena for one unit
+	tombsPerCost = 100  // tombsPerCost is how many tombstones are visited for one unit.
+	bytesPerCost = 1024 // bytesPerCost is how many bytes are copied to or from the arena for one unit.
 )
 
 // spendCopy charges the cost of moving a record to or from the heap, even if the budget is used up.
@@ -72,14 +72,14 @@ func (s *Slot) countExpiring(sizeBytes int) {
 
 // upkeepState is a slot's schedule of upkeep.
 type upkeepState struct {
-	lastTurn  time.Duration  // number of the upkeepEvery interval in which doUpkeep last finished
-	unpacked  []queuedRecord // unpacked records, each once, ascending by queuedAt; some may be forgotten
-	peakUntil time.Duration  // Instant.Mono; see peakLasts
+	lastTurn  time.Duration  // lastTurn is the number of the upkeepEvery interval in which doUpkeep last finished.
+	unpacked  []queuedRecord // unpacked lists each unpacked record once, sorted by queuedAt. Some may be forgotten.
+	peakUntil time.Duration  // peakUntil is an Instant.Mono; see peakLasts.
 	expiry    expiryHeap
 }
 
-// Tidy runs the slot's upkeep if it is its turn: it packs unused sessions, drops old request ids and expires sessions. Tick
-// does the same; a node that is behind calls Tidy between ticks.
+// Tidy runs the slot's upkeep if its time slice has come: it packs unused sessions, drops old request ids and expires sessions. Tick does the
+// same; a node that is behind calls Tidy between ticks.
 func (s *Slot) Tidy(now Instant, fx *Effects) {
 	turn := (now.Mono + time.Duration(s.num%upkeepTurns)*upkeepEvery/upkeepTurns) / upkeepEvery
 	if s.reclaiming() {
@@ -90,17 +90,17 @@ func (s *Slot) Tidy(now Instant, fx *Effects) {
 	}
 }
 
-// A slot does its upkeep once every upkeepEvery, because that costs more than the rest of a tick. Slots take turns, unless
-// the node is reclaiming memory.
+// A slot does its upkeep once every upkeepEvery, because that costs more than the rest of a tick. The slots are spread over several time
+// slices, unless the node is reclaiming memory.
 const (
 	upkeepEvery = 200 * time.Millisecond
 	upkeepTurns = 4
 )
 
-// expiriesPerTurn bounds the records of a slot that expire in one turn.
+// expiriesPerTurn bounds the records of a slot that expire in one time slice.
 const expiriesPerTurn = 1024
 
-// doUpkeep reports whether it finished all that is due, or all that a slot may do in one turn.
+// doUpkeep reports whether it finished all that is due, or all that a slot may do in one time slice.
 func (s *Slot) doUpkeep(now Instant, fx *Effects) bool {
 	u := s.cfg.Upkeep
 	if s.SaveDue(now) && !s.saveInTurn(now, fx) {
@@ -148,8 +148,8 @@ const idleMax = 5 * time.Second
 // each different time costs the node a wake-up.
 const lazyEvery = time.Second
 
-// RestsUntil returns until when the slot is idle: Tick will find nothing to do unless a message comes. Zero: there is work
-// now. It ignores memory that a peak of requests has left behind, so a node still calls Tick now and then.
+// RestsUntil returns until when the slot is idle: Tick will find nothing to do unless a message comes. It returns zero if there is work now.
+// It ignores memory that a peak of requests has left behind, so a node still calls Tick now and then.
 func (s *Slot) RestsUntil(now Instant) time.Duration {
 	u, p := &s.upkeep, &s.primary
 	if s.tail.pending > 0 || s.Offers() || len(p.inboundOffers) > 0 || p.surrendered || p.uncompared || s.SaveDue(now) || s.saving.reportTo != 0 {

@@ -8,7 +8,7 @@ type inboundSnapshot struct {
 	nextChunk  uint32
 	started    bool
 	complete   bool
-	wholeByLog map[Key]bool // sessions that arrived whole through the log, so chunks have nothing to add
+	wholeByLog map[Key]bool // wholeByLog holds the sessions that arrived whole through the log, so chunks have nothing to add.
 }
 
 func (i *inboundSnapshot) noteWhole(key Key) {

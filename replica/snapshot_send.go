@@ -10,19 +10,19 @@ import (
 // learner merges both.
 type transfer struct {
 	id                      uint64
-	move                    bool  // for rebalancing: the slot is not short of a copy
-	started                 bool  // the first chunk was answered: updates are sent too
-	keysLeft                []Key // not sent yet
+	move                    bool  // move means that the transfer is for rebalancing, and no copy is missing.
+	started                 bool  // started means that the first chunk was answered, so updates are sent too.
+	keysLeft                []Key // keysLeft holds the keys that are not sent yet.
 	requestsLeft            []RememberedRequest
 	nextChunk               uint32
-	unanswered              *Snapshot     // the last chunk sent, until it is answered
-	sizeBytes               int           // of unanswered
-	coldSince               time.Duration // Instant.Mono since when the next chunk waits for cold sessions; 0: it does not
-	sentAt                  time.Duration // Instant.Mono when unanswered was last sent
+	unanswered              *Snapshot     // unanswered is the last chunk sent, until it is answered.
+	sizeBytes               int           // sizeBytes is the size of unanswered.
+	coldSince               time.Duration // coldSince is the Instant.Mono since which the next chunk waits for cold sessions, or 0.
+	sentAt                  time.Duration // sentAt is the Instant.Mono when unanswered was last sent.
 	sentLast                bool
-	complete                bool          // the last chunk was answered
-	progressAt              time.Duration // Instant.Mono of the last answer, or when unanswered was first sent
-	sentSessions, sentBytes int           // so far
+	complete                bool          // complete means that the last chunk was answered.
+	progressAt              time.Duration // progressAt is the Instant.Mono of the last answer, or when unanswered was first sent.
+	sentSessions, sentBytes int           // sentSessions and sentBytes are the totals so far.
 }
 
 // Teach starts a snapshot transfer to a learner, for re-replication. The id must be above all that the node has used before.
@@ -121,9 +121,9 @@ func (t *transfer) lastProgress(acked time.Duration) time.Duration {
 // LearnerState is a learner's progress.
 type LearnerState struct {
 	Boot     Boot
-	Ready    bool          // has everything but the entries on the way: may become a backup
-	Due      bool          // all chunks sent were answered and more are left: the learner waits for the primary
-	Progress time.Duration // Instant.Mono of the last progress, or when the unanswered chunk was first sent
+	Ready    bool          // Ready means that the learner lacks only entries that are on their way, and may become a backup.
+	Due      bool          // Due means that the learner has answered every chunk, and waits for the next.
+	Progress time.Duration // Progress is the Instant.Mono of the last progress, or when the unanswered chunk was first sent.
 }
 
 // chunkRetryAfter is how long a chunk may go unanswered before it is sent again.

@@ -10,12 +10,12 @@ type Reason uint8
 
 // The reasons, with the event that reports each. Their values are stored.
 const (
-	ReasonUnknown  Reason = 0 // the session is alive, or its end was not recorded
-	ReasonLogout   Reason = 1 // destroyed: the application destroyed the session, or deleted the Redis key
-	ReasonOperator Reason = 2 // destroyed
-	ReasonNewID    Reason = 3 // renewed
-	ReasonIdle     Reason = 4 // expired
-	ReasonLifetime Reason = 5 // expired, at the absolute deadline; that is also the TTL of a Redis key
+	ReasonUnknown  Reason = 0 // ReasonUnknown means that the session is alive, or its end was not recorded.
+	ReasonLogout   Reason = 1 // ReasonLogout (destroyed) means that the application destroyed the session or deleted the Redis key.
+	ReasonOperator Reason = 2 // ReasonOperator (destroyed) means that an operator ended the session.
+	ReasonNewID    Reason = 3 // ReasonNewID (renewed) means that the session got a new id.
+	ReasonIdle     Reason = 4 // ReasonIdle (expired) means that the idle timeout passed.
+	ReasonLifetime Reason = 5 // ReasonLifetime (expired) means that the absolute deadline, or the TTL of a Redis key, passed.
 )
 
 // String returns the reason in lower case, as in "idle timeout".

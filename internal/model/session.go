@@ -11,11 +11,11 @@ import (
 // timestamp, without a value, while the session lives, so that a merge does not bring it back.
 type Attr struct {
 	Name    string
-	Value   []byte // immutable once in a Session
+	Value   []byte // Value is immutable once it is in a Session.
 	Stamp   Stamp
 	Deleted bool
 
-	// Cold is the length of a value that is only on the node's disk; zero: Value has it. Clients never see a cold attribute.
+	// Cold is the length of a value that is only on the node's disk, or zero if Value has it. Clients never see a cold attribute.
 	Cold uint32
 }
 
@@ -25,8 +25,8 @@ type Ending uint8
 // The endings, in the order in which they win a merge.
 const (
 	Alive     Ending = 0
-	Expired   Ending = 1 // yields to an access that the primary did not know of
-	LoggedOut Ending = 2 // beats every other version
+	Expired   Ending = 1 // Expired yields to an access that the primary did not know of.
+	LoggedOut Ending = 2 // LoggedOut beats every other version.
 )
 
 // Session is one version of a session, alive or ended. Versions are immutable: a change makes a new one that shares the
@@ -36,9 +36,9 @@ const (
 // next version. Log entries, snapshots and offers after a partition all carry Sessions, whole or partial.
 type Session struct {
 	Key   Key
-	Attrs []*Attr // sorted by Name, no name twice; shared with other versions, never modified
-	Born  Stamp   // of the commit that created it; zero in a partial session of a later commit
-	Stamp Stamp   // newest commit. Invariant: no attribute has a later one.
+	Attrs []*Attr // Attrs is sorted by Name, with no name twice. Other versions share it, so it is never modified.
+	Born  Stamp   // Born is the timestamp of the creating commit. It is zero in the partial session of a later commit.
+	Stamp Stamp   // Stamp is the timestamp of the newest commit. No attribute has a later one.
 
 	// Touched is the newest timestamp at which an access or a commit was replicated. Invariant: Stamp <= Touched.
 	Touched Stamp
@@ -57,13 +57,13 @@ type Session struct {
 	// Until is when an ended session may be forgotten, as wall-clock time in milliseconds since 1970.
 	Until int64
 
-	summary summary // of Attrs; empty until the session is merged or unpacked
+	summary summary // summary describes Attrs. It is empty until the session is merged or unpacked.
 }
 
 // Settings are the parts of a session that say when it ends, with the timestamp of the commit that set them.
 type Settings struct {
-	Idle     time.Duration // ends after this long without access; zero: never
-	Deadline int64         // ends at this wall-clock time, milliseconds since 1970; never zero in a whole session
+	Idle     time.Duration // Idle ends the session after this long without access. Zero means never.
+	Deadline int64         // Deadline is the Unix time in milliseconds at which the session ends. A whole session always has one.
 	Stamp    Stamp
 	Slide    Slide
 }
@@ -83,7 +83,7 @@ func KnownDeadline(set *Settings) int64 { return set.Deadline - int64(set.Slide.
 // Change sets or deletes one attribute.
 type Change struct {
 	Name   string
-	Value  []byte // owned by the commit; nil when Delete
+	Value  []byte // Value is owned by the commit. It is nil if Delete is set.
 	Delete bool
 }
 

@@ -18,7 +18,7 @@ func (b Boot) String() string { return fmt.Sprintf("%016x", uint64(b)) }
 //
 // Source: Kulkarni et al., "Logical Physical Clocks", OPODIS 2014.
 type Stamp struct {
-	Clock uint64 // milliseconds since 1970 << 16 | counter
+	Clock uint64 // Clock has the milliseconds since 1970 in its upper 48 bits, and a counter in the lower 16.
 	Boot  Boot
 }
 

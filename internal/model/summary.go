@@ -9,13 +9,13 @@ import (
 // and reading ten takes longer than changing one. Most commits change one value, and the new version reuses nearly all of the
 // summary.
 type summary struct {
-	layout    unique.Handle[layout] // zero: there is no summary
-	deleted   uint32                // number of deleted attributes
-	liveBytes uint32                // names and values of live attributes
-	deadBytes uint32                // names of deleted attributes
-	coldBytes uint32                // of liveBytes, those of values that are only on disk
-	warmBytes uint32                // of liveBytes, those of values that are in memory and need not be
-	digestSum uint64                // sum of the digests of live attributes
+	layout    unique.Handle[layout] // layout is zero if there is no summary.
+	deleted   uint32                // deleted is the number of deleted attributes.
+	liveBytes uint32                // liveBytes is the size of the names and values of live attributes.
+	deadBytes uint32                // deadBytes is the size of the names of deleted attributes.
+	coldBytes uint32                // coldBytes is the part of liveBytes that is only on disk.
+	warmBytes uint32                // warmBytes is the part of liveBytes that is in memory but could move to disk.
+	digestSum uint64                // digestSum is the sum of the digests of live attributes.
 }
 
 // layout says where the attributes of a session lie. Most sessions have the same names as others, and share one layout, which
@@ -24,7 +24,7 @@ type layout struct {
 	// indexes has, at the hash of a name, the index of an attribute whose name has that hash. It is a guess: names may share a hash, and an
 	// index may be out of range.
 	indexes [63]uint8
-	// hasPrincipal: AttrPrincipal is among the names. Every commit asks for it, and to find that a name is missing takes a search.
+	// hasPrincipal means that AttrPrincipal is among the names. Every commit asks for it, and finding that a name is missing takes a search.
 	hasPrincipal bool
 }
 

@@ -8,20 +8,20 @@ import "iter"
 // It uses linear probing, and a deletion leaves no marker behind: Knuth, The Art of Computer Programming, volume 3,
 // section 6.4, algorithms L and R. The zero value is empty.
 type Index[V comparable] struct {
-	entries []indexEntry[V] // the length is a power of two, or zero
-	count   int             // Invariant: at most indexFull/indexParts of the entries.
+	entries []indexEntry[V] // entries has a length that is a power of two, or zero.
+	count   int             // count is at most indexFull/indexParts of len(entries).
 }
 
 // indexEntry is free when its value is zero.
 type indexEntry[V comparable] struct {
-	hash  uint32 // modulo len(entries): the place where the search for the entry begins
+	hash  uint32 // hash, modulo len(entries), is where the search for the entry begins.
 	value V
 }
 
 // An index is at most three quarters full, and shrinks when it is less than an eighth full.
 const (
 	indexMin         = 8
-	indexFull        = 3 // of indexParts
+	indexFull        = 3 // indexFull is the numerator of a fraction of indexParts.
 	indexParts       = 4
 	indexSparseParts = 8
 )
