@@ -41,7 +41,7 @@ type Consumed struct {
 
 // Delivery is an event that a consumer has taken.
 type Delivery struct {
-	Record  *Session // see event.AttrEvent
+	Record  *Session // see model.AttrEvent
 	Attempt int      // from 1; it begins again with each primary
 }
 
@@ -121,7 +121,7 @@ type Consumer struct {
 
 // NewConsumer begins to serve a valid list with a Consume. It fails if that would register one group too many.
 func (g *Groups) NewConsumer(l *List) (*Consumer, error) {
-	c := &Consumer{request: l.Consume, group: l.Consume.group(l.App), queue: queueName(l.App, l.Consume.Group), steps: consumeStepsMax}
+	c := &Consumer{request: l.Consume, group: l.Consume.group(l.App), queue: model.QueueName(l.App, l.Consume.Group), steps: consumeStepsMax}
 	c.Answer.NextSlot = l.Consume.FromSlot
 	if known := g.byQueue[c.queue]; known != nil && known.registered > 0 || l.Consume.Delete {
 		return c, nil
@@ -175,7 +175,7 @@ func (s *Slot) registerGroup(now Instant, c *Consumer, q *queue, fx *Effects) {
 	}
 	c.steps--
 	stamp := s.cfg.Clock.Next(now.Wall)
-	v := Written(key, []Change{{Name: event.AttrGroup, Value: g.Encode()}}, stamp)
+	v := Written(key, []Change{{Name: model.AttrGroup, Value: g.Encode()}}, stamp)
 	v.Born, v.Accessed, v.Settings = stamp, now.Mono, Settings{Deadline: now.Wall + g.Lifetime().Milliseconds(), Stamp: stamp}
 	s.append(now, &logEntry{entry: Entry{Parts: []Part{{Session: v}}}, backupsNeeded: s.backupCount()}, fx)
 }
@@ -203,7 +203,7 @@ func (s *Slot) deleteGroup(now Instant, c *Consumer, q *queue, fx *Effects) {
 func (s *Slot) queued(queue string) iter.Seq[*record] {
 	return func(yield func(*record) bool) {
 		for r := range s.sorted.from(groupOf(queue, nil), "", false) {
-			if key := r.key(); key.App == queue && !isGroupID(key.ID) && !yield(r) {
+			if key := r.key(); key.App == queue && !model.IsGroupID(key.ID) && !yield(r) {
 				return
 			}
 		}
@@ -269,7 +269,7 @@ func (s *Slot) report(now Instant, t Token, l *List, fx *Effects) {
 		fx.fail(t, s.overloaded())
 		return
 	}
-	queue, res := queueName(l.App, l.Consume.Group), Result{Consumed: &Consumed{}}
+	queue, res := model.QueueName(l.App, l.Consume.Group), Result{Consumed: &Consumed{}}
 	if d := s.primary.deliveries[queue]; d != nil {
 		for _, id := range l.Consume.Failed {
 			if held, ok := d.leases[id]; ok {
@@ -278,7 +278,7 @@ func (s *Slot) report(now Instant, t Token, l *List, fx *Effects) {
 			}
 		}
 	}
-	ids := slices.DeleteFunc(slices.Clone(l.Consume.Done), isGroupID)
+	ids := slices.DeleteFunc(slices.Clone(l.Consume.Done), model.IsGroupID)
 	s.endRecords(now, queue, ids, fx)
 	var last *record // the one that is durable last
 	for _, id := range ids {
@@ -300,7 +300,7 @@ func (s *Slot) endRecords(now Instant, queue string, ids []string, fx *Effects) 
 		key := Key{App: queue, ID: id}
 		if r := s.findHead(key); r != nil && model.IsLive(r.view()) {
 			ended := &Session{Key: key, Stamp: stamp, Touched: stamp, Ending: Expired, Until: s.tombstoneUntil(now, 0)}
-			if v := r.view(); v.Settings.Idle == 0 && !isGroupID(id) { // a Dropped event: a higher count from another side must win the merge
+			if v := r.view(); v.Settings.Idle == 0 && !model.IsGroupID(id) { // a Dropped event: a higher count from another side must win the merge
 				ended.Stamp, ended.Touched = v.Touched, v.Touched
 			}
 			parts = append(parts, Part{Session: ended})

@@ -18,14 +18,13 @@ type Groups struct {
 	byApp   map[string][]*group // those that are registered in a slot
 	count   int                 // of the groups in byApp
 
-	idPrefixes []string // by slot; see idPrefix
-	tagsTried  uint64
+	ids model.EventIDs
 }
 
 // group is what a node knows of one queue.
 type group struct {
 	event.Group        // as registered last; zero if no slot has had the group's record
-	queue       string // see queueName
+	queue       string // see model.QueueName
 	slots       int    // with records of the queue
 	registered  int    // slots with the group's record
 	sizeBytes   int    // of the queue's records in all slots, as Memory counts them
@@ -107,7 +106,7 @@ func (s *Slot) reindexQueue(key Key, next *Session) {
 			delete(d.leases, key.ID)
 		}
 	}
-	if !isGroupID(key.ID) {
+	if !model.IsGroupID(key.ID) {
 		if q := s.queues[key.App]; q != nil && (!model.IsLive(next) || next.Born.Wall() < q.oldestMillis) {
 			q.oldestMillis = 0
 		}
@@ -115,7 +114,7 @@ func (s *Slot) reindexQueue(key Key, next *Session) {
 	}
 	var options *event.Group
 	if model.IsLive(next) {
-		value, _ := next.Get(event.AttrGroup)
+		value, _ := next.Get(model.AttrGroup)
 		if g, err := event.DecodeGroup(value); err == nil { // otherwise a consumer registers the group again
 			options = &g
 		}

@@ -2,7 +2,6 @@ package replica
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/sessnode/sessnode/internal/event"
@@ -57,7 +56,7 @@ func (s *Slot) addCommitEvent(now Instant, item *logEntry, r *record, c *Commit)
 		s.addEvent(now, item, &e, next)
 	case c.Create && !model.IsDeletion(next):
 		e := newEvent(now, event.Created, next, now.Mono)
-		if from, moved := next.Get(event.AttrMovedFrom); moved && len(from) <= IDLenMax {
+		if from, moved := next.Get(model.AttrMovedFrom); moved && len(from) <= IDLenMax {
 			e.Kind, e.PreviousID = event.Renewed, string(from)
 		}
 		e.ID = event.NewID(c.Key.App, c.Key.ID, e.Kind, c.Request.Client, c.Request.Seq) // also if it takes effect on both sides of a partition
@@ -70,12 +69,12 @@ func (s *Slot) addExpiryEvent(now Instant, item *logEntry, r *record) {
 	v := r.newest
 	switch {
 	case v.Key.InQueue():
-		if q := s.queues[v.Key.App]; q != nil && q.group.registered > 0 && !s.isDeleted(q.group) && !isGroupID(v.Key.ID) {
+		if q := s.queues[v.Key.App]; q != nil && q.group.registered > 0 && !s.isDeleted(q.group) && !model.IsGroupID(v.Key.ID) {
 			s.addDropped(now, item, q.group, max(1, decodeEvent(v).Count), v.Key.ID)
 		}
 	case len(s.cfg.Groups.of(v.Key.App)) == 0 || model.IsDeletion(v): // a deleted Redis key has had its event
 	default:
-		if _, moved := v.Get(event.AttrMoved); !moved {
+		if _, moved := v.Get(model.AttrMoved); !moved {
 			s.addEndEvent(now, item, event.Expired, v, r.accessed)
 		}
 	}
@@ -144,14 +143,6 @@ func (s *Slot) addEvent(now Instant, item *logEntry, e *event.Event, v *Session)
 	}
 }
 
-// IsVisitorSession reports whether an id names a session or a Redis key. The other ids are bookkeeping of the Redis API, and the copies
-// that the client library leaves under a former id. They cause no events.
-func IsVisitorSession(id string) bool {
-	const formerLen = len(event.FormerPrefix) + 43 // a SHA-256 in base64url
-	_, isKey := RedisDatabase(id)
-	return isKey && !(len(id) == formerLen && strings.HasPrefix(id, event.FormerPrefix))
-}
-
 // isDeleted reports whether a group was deleted in this slot, although other slots still have it.
 func (s *Slot) isDeleted(g *group) bool {
 	q := s.queues[g.queue]
@@ -182,21 +173,21 @@ func (s *Slot) isQueueFull(g *group) bool {
 func withContents(e *event.Event, v *Session, stamp Stamp) []*Attr {
 	attrs := make([]*Attr, 0, len(v.Attrs)+1)
 	for _, a := range v.Attrs {
-		if !a.Deleted && a.Name != AttrPrincipal && a.Name != event.AttrEvent {
+		if !a.Deleted && a.Name != AttrPrincipal && a.Name != model.AttrEvent {
 			attrs = append(attrs, a)
 		}
 	}
-	at, _ := model.FindAttr(attrs, event.AttrEvent)
+	at, _ := model.FindAttr(attrs, model.AttrEvent)
 	return slices.Insert(attrs, at, eventAttr(e, stamp))
 }
 
 func eventAttr(e *event.Event, stamp Stamp) *Attr {
-	return &Attr{Name: event.AttrEvent, Value: e.Encode(), Stamp: stamp}
+	return &Attr{Name: model.AttrEvent, Value: e.Encode(), Stamp: stamp}
 }
 
 // decodeEvent returns the event of a record; the zero value if it has none.
 func decodeEvent(v *Session) event.Event {
-	value, _ := v.Get(event.AttrEvent)
+	value, _ := v.Get(model.AttrEvent)
 	e, _ := event.Decode(value) // the consumer reports such a record
 	return e
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // subscriber is a consumer of a group in a rig.
@@ -56,7 +57,7 @@ func (c *subscriber) want(want ...string) {
 		e := decodeEvent(d.Record)
 		words := strings.Fields(fmt.Sprint(e.Kind, " ", e.PreviousID, " ", e.SessionID, " ", e.Principal))
 		for _, a := range d.Record.Attrs {
-			if a.Name != event.AttrEvent {
+			if a.Name != model.AttrEvent {
 				words = append(words, a.Name+"="+string(a.Value))
 			}
 		}

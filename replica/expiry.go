@@ -36,7 +36,7 @@ func (s *Slot) expire(now Instant, r *record, fx *Effects) {
 	}
 	reason, endedAt := s.expiryOf(now, r)
 	endedBy(ended, reason, endedAt)
-	if isProvisional(r.newest) || r.key().InQueue() { // an old copy that returns does no harm
+	if model.IsProvisional(r.newest) || r.key().InQueue() { // an old copy that returns does no harm
 		ended.Until = s.tombstoneUntil(now, 0)
 	}
 	item := &logEntry{entry: Entry{Parts: []Part{{Session: ended}}}, backupsNeeded: s.backupCount(), expires: !ended.Key.InQueue()}

@@ -50,16 +50,12 @@ func (s *Slot) retains(ending Ending, brief bool, stamp Stamp) bool {
 
 func isBrief(s *Session) bool { return model.Ended(s) && s.Until-s.Stamp.Wall() <= briefMillis }
 
-// attrReborn marks a session that was created over a brief tombstone. It is a deleted attribute, so readers never see it. Its
-// timestamp says that all older attributes belong to an earlier life of the key.
-const attrReborn = AttrRedisPrefix + "born"
-
 // reborn returns the part that creates a session over base, which is nil or has expired.
 func reborn(part, base *Session) *Session {
 	if base == nil || !isBrief(base) {
 		return part
 	}
-	return withDeleted(part, []Change{{Name: attrReborn, Delete: true}}, part.Stamp)
+	return withDeleted(part, []Change{{Name: model.AttrReborn, Delete: true}}, part.Stamp)
 }
 
 // Reconcile returns the version to store when two whole copies of a session meet. Unlike [Merge] it drops the attributes of an ended
@@ -74,7 +70,7 @@ func maskEarlierLife(s, other *Session) *Session {
 	if !model.IsLive(s) || !model.IsLive(other) {
 		return s
 	}
-	at, ok := model.Find(s, attrReborn)
+	at, ok := model.Find(s, model.AttrReborn)
 	if !ok {
 		return s
 	}

@@ -44,7 +44,7 @@ func (l *Load) slide(now Instant, v *Session) (slid bool) {
 	if !l.Peek || l.SlideMillis != set.Slide.TTLMillis || leftMillis < 0 {
 		return false
 	}
-	if _, isString := v.Get(AttrRedisString); l.Only == nil && !isString {
+	if l.Only == nil && !model.IsSingleValue(v) {
 		return false
 	}
 	set.Slide.SlackMillis = uint32(min(leftMillis, int64(set.Slide.SlackMillis)))

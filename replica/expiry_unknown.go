@@ -33,7 +33,7 @@ type unknownQuota struct {
 
 // logsOutUnknown reports whether c records a logout for which the slot has no record yet; base is nil then.
 func (c *Commit) logsOutUnknown(base *Session) bool {
-	return base == nil && (c.Destroy || c.Create && slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Name == attrProvisional }))
+	return base == nil && (c.Destroy || c.Create && slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Name == model.AttrProvisional }))
 }
 
 // admitUnknown charges the logout of an unknown id to its quotas: half of the slot's room, and a share of the node's memory.
@@ -95,9 +95,6 @@ func predates(s, v *Session) bool {
 	return s != nil && s.Ending == LoggedOut && model.IsLive(v) && v.Born.Wall() >= s.Until
 }
 
-// attrProvisional marks a provisional session. Its value is the clock of Born in decimal, or empty in the commit that creates the session.
-const attrProvisional = AttrRedisPrefix + "provisional"
-
 // Provisional returns the change with which a commit creates a provisional session (base is nil), or keeps base provisional. ok is false if
 // base is not provisional.
 //
@@ -105,28 +102,20 @@ const attrProvisional = AttrRedisPrefix + "provisional"
 // missing, unless it has had a commit without this change or was merged with a session of the same id.
 func Provisional(base *Session) (ch Change, ok bool) {
 	if base == nil {
-		return Change{Name: attrProvisional}, true
+		return Change{Name: model.AttrProvisional}, true
 	}
-	return Change{Name: attrProvisional, Value: strconv.AppendUint(nil, base.Born.Clock, 10)}, isProvisional(base)
-}
-
-func isProvisional(s *Session) bool {
-	if s.Key.ID == "" || s.Key.ID[0] != 0 { // only the Redis API has them, and every commit comes here
-		return false
-	}
-	i, ok := model.Find(s, attrProvisional)
-	return ok && s.Attrs[i].Stamp == s.Stamp && (s.Born == s.Stamp || string(s.Attrs[i].Value) == strconv.FormatUint(s.Born.Clock, 10))
+	return Change{Name: model.AttrProvisional, Value: strconv.AppendUint(nil, base.Born.Clock, 10)}, model.IsProvisional(base)
 }
 
 // isObsolete reports whether v is a provisional session that no merge can need any more.
 func (s *Slot) isObsolete(now Instant, v *Session) bool {
-	return isProvisional(v) && now.Wall >= v.Stamp.Wall()+briefMillis && !s.awaitsOldCopies()
+	return model.IsProvisional(v) && now.Wall >= v.Stamp.Wall()+briefMillis && !s.awaitsOldCopies()
 }
 
 // dueAt returns the Instant.Mono at which expiry must look at a live session, whose newest version is v.
 func (s *Slot) dueAt(now Instant, r *record, v *Session) time.Duration {
 	end := s.endsAt(now, r.accessed, v)
-	if isProvisional(v) {
+	if model.IsProvisional(v) {
 		return min(end, now.Mono+time.Minute)
 	}
 	return end

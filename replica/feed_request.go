@@ -151,8 +151,6 @@ func (s *Slot) noticeEnd(item *logEntry, i int, before *Session) {
 	if i == 1 && item.entry.sessionParts() == 2 {
 		kind = NoticeRenewed
 	}
-	key, _ := before.Get(AttrRedisKey)
-	_, renaming := before.Get(AttrRedisRename)
-	empty := !before.IsRedisKey() || renaming && kind == NoticeDestroyed
-	s.cfg.Feed.push(s.cfg.Clock.now, before.Key.App, Notice{Kind: kind, Slot: s.num, Name: before.Key.ID, Data: key, Empty: empty})
+	empty := !model.Exists(before) || model.IsBeingRenamed(before) && kind == NoticeDestroyed
+	s.cfg.Feed.push(s.cfg.Clock.now, before.Key.App, Notice{Kind: kind, Slot: s.num, Name: before.Key.ID, Data: model.LongName(before), Empty: empty})
 }

@@ -63,7 +63,7 @@ func (l *List) changesWith(item *logEntry) bool {
 }
 
 func (l *List) lists(v *Session) bool {
-	return model.IsLive(v) && v.Key.App == l.App && (l.Principal == "" || belongsTo(v, []byte(l.Principal))) && (!l.NonEmpty || v.IsRedisKey())
+	return model.IsLive(v) && v.Key.App == l.App && (l.Principal == "" || belongsTo(v, []byte(l.Principal))) && (!l.NonEmpty || model.Exists(v))
 }
 
 // Hurry makes the backup send its delayed acknowledgement now, by sending it the last entry again.

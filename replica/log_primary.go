@@ -24,7 +24,7 @@ type primaryState struct {
 	locks      map[Key]*lock // Invariant: only of live sessions.
 	locksDueAt time.Duration // Instant.Mono before which no lease or wait runs out
 
-	deliveries    map[string]*delivery // of events, by queueName
+	deliveries    map[string]*delivery // of events, by model.QueueName
 	expiringBytes int                  // the slot's part of Upkeep.expiringBytes
 
 	inboundOffers []*inboundOffer // one for each node that is offering its sessions

@@ -3,7 +3,6 @@ package replica
 import (
 	"cmp"
 
-	"github.com/sessnode/sessnode/internal/event"
 	"github.com/sessnode/sessnode/internal/model"
 )
 
@@ -30,7 +29,7 @@ func (s *Slot) expiryOf(now Instant, r *record) (Reason, int64) {
 	v := r.newest
 	end := s.endsAt(now, r.accessed, v)
 	wall := now.wallAt(min(end, now.Mono))
-	switch _, moved := v.Get(event.AttrMoved); {
+	switch _, moved := v.Get(model.AttrMoved); {
 	case moved:
 		return ReasonNewID, wall
 	case model.IsDeletion(v):

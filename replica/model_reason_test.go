@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // wantEnd checks why a session has ended, and how long after the start of the test.
@@ -38,7 +38,7 @@ func TestReasonsSurviveAFailover(t *testing.T) {
 	r.must(&Commit{Key: key("renewed"), Renew: "new"})
 	r.must(&Commit{Key: key("deleted"), Changes: []Change{{Name: "a", Delete: true}},
 		Configure: true, Lifetime: time.Millisecond, Deadline: 1})
-	r.must(&Commit{Key: key("moved"), Changes: []Change{{Name: event.AttrMoved, Value: []byte{1}}},
+	r.must(&Commit{Key: key("moved"), Changes: []Change{{Name: model.AttrMoved, Value: []byte{1}}},
 		Configure: true, Lifetime: time.Millisecond})
 	r.advance(20 * time.Second)
 	r.pass(time.Second)

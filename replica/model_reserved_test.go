@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 func TestLoadSelectsAttributes(t *testing.T) {
@@ -52,7 +54,7 @@ func TestLoadBringsAnotherMemberOfASet(t *testing.T) {
 func TestRedisAttributesHaveRoomOfTheirOwn(t *testing.T) {
 	r := newRig(t, 1, func(c *Config) { c.Limits.AttrsMax = 2 })
 	r.must(create("a", "one", "1", "two", "2"))
-	for i := range redisAttrsMax - 1 {
+	for i := range model.UncountedMax - 1 {
 		r.must(set("a", fmt.Sprint(AttrRedisPrefix, i), "x"))
 	}
 	for _, name := range []string{"three", AttrRedisPrefix + "more"} {

@@ -2,17 +2,12 @@ package replica
 
 import (
 	"iter"
-	"strconv"
 	"strings"
 
-	"github.com/sessnode/sessnode/internal/event"
 	"github.com/sessnode/sessnode/internal/model"
 )
 
 // Each replica counts sessions and the keys of the Redis API as it indexes them, so that INFO and metrics visit no session.
-
-// RedisDatabases is the number of databases of an application in the Redis API.
-const RedisDatabases = 16
 
 // SlotCount is the answer about one slot to a List with Count.
 type SlotCount struct {
@@ -28,39 +23,23 @@ type KeyCount struct {
 	Expiring int // of Keys, those with a TTL
 }
 
-// RedisDatabase returns the database of the key whose session has an id. ok is false for the Redis API's own records. The form of
-// these ids is described in redis/key_name.go.
-func RedisDatabase(id string) (database int, ok bool) {
-	marked, isMarked := strings.CutPrefix(id, "\x00")
-	if !isMarked {
-		return 0, true
-	}
-	number, rest, _ := strings.Cut(marked, ":")
-	database, err := strconv.Atoi(number)
-	return database, err == nil && 0 <= database && database < RedisDatabases && strings.IndexByte(rest, ':') > 0
-}
-
 // keyCounts counts the keys of a slot by application. Invariant: no application has only zeros.
 type keyCounts map[string]*appKeys
 
 // appKeys counts the sessions of an application, and by database those that are keys.
 type appKeys struct {
 	sessions   int32
-	byDatabase [RedisDatabases]struct{ keys, expiring int32 }
+	byDatabase [model.Databases]struct{ keys, expiring int32 }
 }
 
 // keyKind is how a session counts.
 type keyKind struct{ isKey, expires bool }
 
-// kindOf treats a session as having no TTL if its idle timeout is as long as its lifetime, which is how the Redis API writes
-// such keys. A session of the Go client has that form only by chance, unless the timeout is the maximum.
 func (s *Slot) kindOf(v *Session) keyKind {
-	if !model.IsLive(v) || !v.IsRedisKey() {
+	if !model.IsLive(v) || !model.Exists(v) {
 		return keyKind{}
 	}
-	set := &v.Settings
-	lasts := set.Idle > 0 && set.Idle.Milliseconds() >= set.Deadline-set.Stamp.Wall() && (set.Idle >= s.cfg.Limits.LifetimeMax || !WellFormedID(v.Key.ID))
-	return keyKind{isKey: true, expires: !lasts}
+	return keyKind{isKey: true, expires: model.Expires(v, s.cfg.Limits.LifetimeMax)}
 }
 
 // recount updates the counts when the version that reads see changes from before to next; nil for none.
@@ -75,8 +54,8 @@ func (c *keyCounts) add(v *Session, kind keyKind, delta int32) {
 	if !kind.isKey {
 		return
 	}
-	database, ok := RedisDatabase(v.Key.ID)
-	if !ok {
+	id := model.ParseID(v.Key.ID)
+	if !id.IsVisible() {
 		return
 	}
 	app := (*c)[v.Key.App]
@@ -86,11 +65,11 @@ func (c *keyCounts) add(v *Session, kind keyKind, delta int32) {
 		}
 		(*c)[strings.Clone(v.Key.App)] = app // the name shares the session's memory
 	}
-	app.byDatabase[database].keys += delta
+	app.byDatabase[id.Database].keys += delta
 	if kind.expires {
-		app.byDatabase[database].expiring += delta
+		app.byDatabase[id.Database].expiring += delta
 	}
-	if !strings.HasPrefix(v.Key.ID, event.FormerPrefix) {
+	if !model.HasFormerPrefix(v.Key.ID) {
 		app.sessions += delta
 	}
 	if app.sessions == 0 && *app == (appKeys{}) {

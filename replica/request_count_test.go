@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-
-	"github.com/sessnode/sessnode/internal/event"
 )
 
 // checkKeyCounts compares the counts that a slot has kept with those of its sessions.
@@ -45,7 +43,7 @@ func TestCountIsOfTheKeysOfOneApplication(t *testing.T) {
 
 func TestAppSessions(t *testing.T) {
 	r := newRig(t, 1, nil)
-	for _, id := range []string{"a", "gone", "emptied", "\x0015:0:b", "\x000::pointer", event.FormerPrefix + "copy"} {
+	for _, id := range []string{"a", "gone", "emptied", "\x0015:0:b", "\x000::pointer", "former:copy"} {
 		r.must(create(id, "f", "v"))
 	}
 	onlyUser, err := NewID(rand.Reader)

@@ -86,9 +86,9 @@ func (s *Slot) Load(now Instant, t Token, l *Load, fx *Effects) {
 func (l *Load) result(v *Session) Result {
 	res := Result{Stamp: v.Stamp}
 	if l.Peek && l.Only != nil {
-		res.Session, res.Omitted = l.Only.of(v)
+		res.Session, res.Omitted = model.Select(v, l.Only.Names)
 	} else if l.Peek && l.NamesOnly {
-		res.Session, res.OmittedBytes = withoutValues(v)
+		res.Session, res.OmittedBytes = model.WithoutValues(v)
 	} else {
 		res.Session, res.Whole = l.answer(v)
 	}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // raiseHint ends the error about a limit that an operator may set. It takes the name of the limit.
@@ -45,7 +47,7 @@ func (c *Commit) validate(l *Limits, slot uint32, slots int) error {
 }
 
 func (c *Commit) validateChanges(l *Limits) error {
-	if len(c.Changes) > 2*l.AttrsMax+redisAttrsMax { // enough to replace every attribute by another
+	if len(c.Changes) > 2*l.AttrsMax+model.UncountedMax { // enough to replace every attribute by another
 		return fmt.Errorf("%w: %d attributes, limit %d"+raiseHint, ErrTooMany, len(c.Changes), l.AttrsMax, "attributes")
 	}
 	for i, ch := range c.Changes {
@@ -109,7 +111,7 @@ func checkLimits(s *Session, l *Limits, base *Session) error {
 	attrs, bytes := s.Live()
 	names := len(s.Attrs)
 	if names > l.AttrsMax {
-		attrs, names = countedAttrs(s)
+		attrs, names = model.CountedAttrs(s)
 	}
 	switch {
 	case bytes > l.SessionBytesMax:
@@ -120,7 +122,7 @@ func checkLimits(s *Session, l *Limits, base *Session) error {
 	case attrs > l.AttrsMax:
 		return fmt.Errorf("%w: %d attributes, limit %d"+raiseHint, ErrTooMany, attrs, l.AttrsMax, "attributes")
 	case names > namesPerAttr*l.AttrsMax:
-		if _, before := countedAttrs(base); names <= before {
+		if _, before := model.CountedAttrs(base); names <= before {
 			return nil
 		}
 		return fmt.Errorf("%w: %d attribute names, deleted ones included, limit %d"+raiseHint,

@@ -63,7 +63,7 @@ type Slot struct {
 	tombstones  slotTombstones // of ended sessions that are not in use. Invariant: no key is both here and in records.
 	sorted      sortedIndex
 	keyCounts   keyCounts
-	queues      map[string]*queue // of consumer groups, by queueName
+	queues      map[string]*queue // of consumer groups, by model.QueueName
 	offering    offering
 	unconfirmed unconfirmed
 	upkeep      upkeepState

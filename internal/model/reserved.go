@@ -1,68 +1,99 @@
 package model
 
-import (
-	"slices"
+import "strings"
 
-	"github.com/sessnode/sessnode/internal/event"
-)
-
-// Attributes whose names begin with "sessnode:" belong to the client library and the Redis API. A slot knows enough of them to
-// tell a session's content from its bookkeeping.
+// The libraries, the Redis API and the event queues keep their own state in attributes, so that it is replicated, saved and merged like
+// any other. The names are a stored format. The Java libraries add names of their own under "sessnode:tomcat:" and "sessnode:spring:".
 const (
-	AttrReserved = "sessnode:"
-	// AttrPrincipal names the principal of a session.
-	AttrPrincipal = AttrReserved + "principal"
-	// AttrRedisString holds the value of a Redis string.
-	AttrRedisString = AttrReserved + "string"
-	// AttrRedisKey holds the Redis key of a session whose id has only its hash.
-	AttrRedisKey = AttrReserved + "key"
-	// AttrRedisPrefix begins the attributes in which the Redis API keeps the fields of large hashes, and its holds on a key.
-	AttrRedisPrefix = AttrReserved + "redis:"
-	// AttrRedisIntent holds the change that an unfinished transaction of the Redis API wants to make.
-	AttrRedisIntent = AttrRedisPrefix + "intent"
-	// AttrRedisRename marks the source of a RENAME until that deletes it.
-	AttrRedisRename = AttrRedisPrefix + "rename"
-	// AttrRedisTurn asks other writers of a key to wait for one that keeps losing conflicts.
-	AttrRedisTurn = AttrRedisPrefix + "turn"
-	// AttrRedisSetPrefix begins the attributes of a Redis set.
-	AttrRedisSetPrefix = AttrRedisPrefix + "set:"
-	// AttrRedisSortedSetPrefix begins the attributes of a Redis sorted set.
-	AttrRedisSortedSetPrefix = AttrRedisPrefix + "zset:"
+	AttrReserved  = "sessnode:"                // AttrReserved begins the names that applications cannot use.
+	AttrPrincipal = AttrReserved + "principal" // AttrPrincipal names the session's user.
+
+	AttrSent       = AttrReserved + "sent"        // AttrSent holds the time of the last cookie refresh, in Unix milliseconds.
+	AttrKept       = AttrReserved + "kept"        // AttrKept marks a session whose cookie lasts as long as the session.
+	AttrFlash      = AttrReserved + "flash:"      // AttrFlash and a hexadecimal digit name a flash message.
+	AttrQuarantine = AttrReserved + "quarantine:" // AttrQuarantine is put before the name of a value that cannot be decoded.
+	AttrSuccessor  = AttrReserved + "successor:"  // AttrSuccessor and a new id link a former copy to that id, and hold its deadline.
+	AttrFormer     = AttrReserved + "former"      // AttrFormer holds the id of the former copy until a request carries the new id.
+	AttrUndo       = AttrReserved + "undo"        // AttrUndo holds what a login has replaced, so that the copy can be made later.
+	AttrMovedFrom  = AttrReserved + "moved-from"  // AttrMovedFrom holds the id of the session in another slot that this one renews.
+	AttrMoved      = AttrReserved + "moved"       // AttrMoved marks that other session, whose expiry causes no event.
+
+	AttrEvent = AttrReserved + "event" // AttrEvent holds an encoded event. The other attributes of its record are the session's contents.
+	AttrGroup = AttrReserved + "group" // AttrGroup holds an encoded consumer group.
+
+	AttrRedisString    = AttrReserved + "string"    // AttrRedisString holds the value of a Redis string.
+	AttrRedisKey       = AttrReserved + "key"       // AttrRedisKey holds the Redis key of a session whose id has only its hash.
+	AttrRedisFieldless = AttrReserved + "fieldless" // AttrRedisFieldless keeps a session without fields in existence after a RENAME.
+	AttrRedisPrefix    = AttrReserved + "redis:"    // AttrRedisPrefix begins the buckets of a hash, and the names below.
+
+	AttrRedisSetPrefix       = AttrRedisPrefix + "set:"   // AttrRedisSetPrefix begins the members and buckets of a set.
+	AttrRedisSortedSetPrefix = AttrRedisPrefix + "zset:"  // AttrRedisSortedSetPrefix begins those of a sorted set.
+	AttrRedisIntent          = AttrRedisPrefix + "intent" // AttrRedisIntent holds the change that an unfinished transaction wants to make.
+	AttrRedisRename          = AttrRedisPrefix + "rename" // AttrRedisRename is the hold on the source of a RENAME.
+	AttrRedisHold            = AttrRedisPrefix + "turn"   // AttrRedisHold is the hold of a writer that keeps losing conflicts.
+
+	// AttrReborn marks a session that was created over a brief tombstone. It is a deleted attribute, so readers never see it. Its
+	// timestamp says that all older attributes belong to an earlier life of the key.
+	AttrReborn = AttrRedisPrefix + "born"
+	// AttrProvisional marks a provisional session. It holds the clock of Born in decimal, or nothing in the commit that creates the session.
+	AttrProvisional = AttrRedisPrefix + "provisional"
 )
 
-// IsRedisKey reports whether a live session exists as a key of the Redis API. Lists, counts and commands all follow this rule.
-//
-// A session of the Go or Java libraries is a key even if it has no field: it may hold only a principal, or nothing at all. A session
-// that is no key is a leftover of the Redis API: of a key that was deleted, that a transaction has yet to create, or that lost its last
-// field in a merge.
-func (s *Session) IsRedisKey() bool {
-	if s.hasContent() {
-		return true
+// Pointers and transaction records have no attributes of an application, so their names need no prefix.
+const (
+	AttrGeneration = "login"   // AttrGeneration holds a key's current generation in decimal, unless the floor is higher.
+	AttrFloor      = "floor"   // AttrFloor holds the generation below which all are logged out, in decimal.
+	AttrOutcome    = "outcome" // AttrOutcome says whether a transaction has committed or aborted.
+)
+
+// Trait is a way in which a reserved attribute differs from those of an application.
+type Trait uint8
+
+// The traits.
+const (
+	Resident    Trait = 1 << iota // A Resident value never becomes cold, because lists, notices or queues read it.
+	Bookkeeping                   // Bookkeeping is no content: it does not keep a key in existence.
+	Uncounted                     // An Uncounted attribute fits into a session that has reached its limit; see UncountedMax.
+	Hold                          // A Hold makes other writers of a key wait.
+	Link                          // A Link ties the ids of a renewed session together, and is not copied with the content.
+	Carried                       // A Carried attribute is no part of a Redis value, but RENAME moves it with the value.
+)
+
+const (
+	// UncountedMax bounds the names of a session that do not count. It allows for holds, and for the buckets of all three types of
+	// collection, because deleted ones keep their names.
+	UncountedMax = 3*256 + 8
+	// uncountedNameBytesMax admits the names of buckets, but not those of single members.
+	uncountedNameBytesMax = 24
+)
+
+// Has reports whether the attribute with a name has a trait.
+func Has(name string, t Trait) bool { return IsReserved(name) && traitsOf(name)&t != 0 }
+
+// IsReserved reports whether applications cannot use a name.
+func IsReserved(name string) bool { return strings.HasPrefix(name, AttrReserved) }
+
+// traitsOf is the table of the reserved attributes. It is a switch because every commit consults it.
+func traitsOf(name string) Trait {
+	switch name {
+	case AttrPrincipal, AttrEvent, AttrGroup:
+		return Carried | Resident
+	case AttrFormer, AttrUndo, AttrMovedFrom, AttrMoved:
+		return Carried | Link
+	case AttrRedisString:
+		return 0
+	case AttrRedisKey:
+		return Bookkeeping | Resident
+	case AttrRedisIntent, AttrRedisRename, AttrRedisHold:
+		return Bookkeeping | Uncounted | Hold
 	}
-	i, hasIntent := Find(s, AttrRedisIntent)
-	isPlaceholder := hasIntent && !s.Attrs[i].Deleted && s.Attrs[i].Stamp == s.Born
-	return WellFormedID(s.Key.ID) && !isPlaceholder && !IsDeletion(s)
-}
-
-// hasContent reports whether the session has a live attribute other than the bookkeeping of the Redis API.
-func (s *Session) hasContent() bool {
-	return slices.ContainsFunc(s.Attrs, func(a *Attr) bool {
-		switch a.Name {
-		case AttrRedisKey, AttrRedisIntent, AttrRedisRename, AttrRedisTurn:
-			return false
-		}
-		return !a.Deleted
-	})
-}
-
-// IsDeletion reports whether a live version has deleted a key: its deadline had passed when it was set. A stale replica
-// expires nothing, so it offers such a version if its node stepped down before the expiry.
-func IsDeletion(s *Session) bool {
-	return s.Settings.Deadline < s.Settings.Stamp.Wall() && !s.hasContent()
-}
-
-// MayCool reports whether the value is in memory and can be dropped. Lists need the principal, notices the Redis key, and queues
-// their events and groups.
-func MayCool(a *Attr) bool {
-	return len(a.Value) > 0 && a.Name != AttrPrincipal && a.Name != AttrRedisKey && a.Name != event.AttrEvent && a.Name != event.AttrGroup
+	switch {
+	case strings.HasPrefix(name, AttrSuccessor):
+		return Carried | Link
+	case !strings.HasPrefix(name, AttrRedisPrefix):
+		return Carried
+	case len(name) <= uncountedNameBytesMax:
+		return Uncounted
+	}
+	return 0
 }

@@ -118,7 +118,7 @@ var diagram = map[string]may{
 	"internal/event":             {pure: true},
 	"internal/cover":             {ours: []string{"internal/sleep"}},
 	"internal/feed":              {ours: []string{"replica", "internal/cover", "internal/sleep"}},
-	"internal/model":             {ours: []string{"internal/event", "internal/redact"}, modules: []string{xxhashModule}, pure: true},
+	"internal/model":             {ours: []string{"internal/redact"}, modules: []string{xxhashModule}, pure: true},
 	"internal/offheap":           {},
 	"internal/testenv":           {},
 	"chaos/simnet":               {testModules: []string{quicModule}},
@@ -218,6 +218,9 @@ var diagram = map[string]may{
 // cmd is the directory of the packages that only the sessnode command uses.
 const cmd = "cmd/sessnode/internal/"
 
+// modelPackage may be imported by every package that may import replica, which re-exports its types.
+const modelPackage = "internal/model"
+
 // sleepPackage may be imported by every package that is not pure.
 const sleepPackage = "internal/sleep"
 
@@ -284,7 +287,8 @@ func (m may) refuses(pkg string, isTest bool, importPath string) string {
 }
 
 func (m may) refusesOurs(pkg string, isTest bool, target string) string {
-	if m.anyOfOurs || slices.Contains(m.ours, target) || target == sleepPackage && !m.pure {
+	if m.anyOfOurs || slices.Contains(m.ours, target) || target == modelPackage && slices.Contains(m.ours, "replica") ||
+		target == sleepPackage && !m.pure {
 		return ""
 	}
 	if isTest && (target == pkg || slices.Contains(testSupport, target) || slices.Contains(m.testOurs, target)) {
