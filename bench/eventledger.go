@@ -13,7 +13,7 @@ import (
 type eventLedger struct {
 	mu      sync.Mutex // guards the rest
 	awaited map[eventKey]awaitedEvent
-	delays  map[client.EventKind][]time.Duration // of ends, since takeDelays
+	delays  map[client.EventKind][]time.Duration // delays has the delays from each end to its event, since takeDelays.
 	lastAt  time.Time                            // when an awaited event last arrived
 
 	delivered       int
@@ -30,7 +30,7 @@ type eventKey struct {
 
 type awaitedEvent struct {
 	due       time.Time // the earliest moment at which it can happen
-	sizeBytes int       // of the session's fillName
+	sizeBytes int       // sizeBytes is the size of the session's fillName attribute.
 }
 
 const (

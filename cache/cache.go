@@ -15,7 +15,7 @@ type Cache struct {
 
 	mu        sync.Mutex // guards the fields below; the versions are immutable except for their element
 	byKey     map[replica.Key]*list.Element
-	order     list.List // of *version, most recently used first
+	order     list.List // order holds *version values, most recently used first.
 	sizeBytes int       // Invariant: the sum over order, <= bytesMax.
 	missed    *missed   // missed is nil until the cache has been full.
 	hits      uint64

@@ -9,10 +9,10 @@ import (
 // version is one version of a session.
 type version struct {
 	session   *replica.Session
-	confirmed replica.Stamp // of the last version that the primary returned; later changes are predicted and may be incomplete
+	confirmed replica.Stamp // confirmed is the timestamp of the last version from the primary. Later changes are predicted, and may be incomplete.
 	digest    uint64
 	sizeBytes int
-	element   *list.Element // of Cache.order, guarded by Cache.mu; nil if the version was never cached
+	element   *list.Element // element is the entry in Cache.order, or nil if the version was never cached. Cache.mu guards it.
 }
 
 // Estimated memory that a cached session takes in addition to its names, values and ids, in bytes.

@@ -38,7 +38,7 @@ type activeFault struct {
 	missed func(dropped uint64) bool
 
 	isPartition bool
-	sides       [][]string // of a partition; nil if it has no two separate sides
+	sides       [][]string // sides lists the sides of a partition. It is nil unless there are two separate ones.
 }
 
 // playSchedule injects the faults that are due within length, and returns after the last one. They end within length unless they started

@@ -59,7 +59,7 @@ const (
 type Options struct {
 	Dir       string        // for history, verdicts and report; created if missing
 	Binary    string        // the sessnode to test; default: the running executable
-	Version   string        // of Binary, for the report
+	Version   string        // Version is the version of Binary, for the report.
 	Nodes     int           // default 5
 	Slots     int           // default: the nodes' default
 	Lease     time.Duration // The nodes' lease, by default 300 ms. The limit for a failover and a random schedule follow it.
@@ -73,7 +73,7 @@ type Options struct {
 	Redis     bool          // the clients use the Redis API; on the switch, and without Guard only kills, pauses and restarts
 	Guard     bool          // nodes run with -split guard; a random schedule is mostly network partitions, which excuse nothing
 	Network   string        // default NetworkAuto
-	Transport string        // of the Go clients; default TransportMixed
+	Transport string        // Transport is what the Go clients use. The default is TransportMixed.
 	Limits    check.Limits
 	Say       func(format string, args ...any) // receives the log of the run, a line at a time; not called concurrently
 

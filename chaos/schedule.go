@@ -95,7 +95,7 @@ const (
 	jumpMax      = 100_000 * time.Hour
 	overlapMax   = time.Minute
 	skewMax      = time.Hour
-	clockRateMin = 0.9 // of the monotonic clock; leases tolerate 10 % drift
+	clockRateMin = 0.9 // clockRateMin is the slowest rate of the monotonic clock; leases tolerate 10 % drift.
 	clockRateMax = 1.1
 )
 

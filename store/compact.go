@@ -73,7 +73,7 @@ func (s *Store) Clean(now replica.Instant, again func(slot uint32) bool, moved f
 type rewritten struct {
 	change
 	bodies []body
-	bytes  int // of the bodies
+	bytes  int // bytes is the size of the bodies.
 }
 
 // isScattered reports whether a copy is stored in many small pieces.

@@ -16,14 +16,14 @@ import (
 type mark struct {
 	number   uint32
 	size     int64
-	id       string // of the file's header
+	id       string // id identifies the file's header.
 	node     string // digest of the node's name
 	isMoving bool   // the files are being set aside
 }
 
 const (
 	markName   = "sessnode.synced"
-	markFormat = "sessnode synced %10d %19d %16s %16s %5t" // of fixed length, so that a write replaces it within one sector
+	markFormat = "sessnode synced %10d %19d %16s %16s %5t" // markFormat has a fixed length, so that a write replaces the mark within one sector.
 )
 
 // covers reports whether a byte of a file is known to have been synced.

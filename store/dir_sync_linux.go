@@ -50,7 +50,7 @@ var syncs = sync.Pool{New: func() any {
 type syncQueue struct{ resources }
 
 type resources struct {
-	context uintptr  // of io_setup
+	context uintptr  // context is the result of io_setup.
 	done    *os.File // an eventfd
 }
 

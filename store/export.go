@@ -30,8 +30,8 @@ var (
 // exportHeader is the first line of an export.
 type exportHeader struct {
 	Format      int    `json:"sessnode_export"`
-	Fingerprint string `json:"cluster"` // of the cluster's key
-	Secret      []byte `json:"key"`     // of this export, encrypted with a key derived from the cluster's
+	Fingerprint string `json:"cluster"` // Fingerprint identifies the cluster's key.
+	Secret      []byte `json:"key"`     // Secret is the key of this export, encrypted with a key derived from the cluster's.
 }
 
 const (
@@ -51,7 +51,7 @@ type ExportWriter struct {
 	blocks    uint32
 	body      batch
 	parts     []replica.Part
-	sizeBytes int // of parts
+	sizeBytes int // sizeBytes is the size of parts.
 }
 
 // NewExportWriter starts an export. Reading it requires the same cluster key.

@@ -17,7 +17,7 @@ type change struct {
 
 	flags byte // zero: of no slot
 	slot  uint32
-	size  int                 // of the body
+	size  int                 // size is the length of the body.
 	about *replica.StoredCopy // if complete
 }
 

@@ -17,12 +17,12 @@ const Version = 1
 type header struct {
 	Format int    `json:"sessnode_store"`
 	Node   string `json:"node"`   // its name
-	Slots  int    `json:"slots"`  // of the cluster
-	Secret []byte `json:"key"`    // of this file, encrypted with a key derived from the cluster's
+	Slots  int    `json:"slots"`  // Slots is the number of slots in the cluster.
+	Secret []byte `json:"key"`    // Secret is the key of this file, encrypted with a key derived from the cluster's.
 	Before int64  `json:"before"` // valid bytes of the file before this one
 
 	// Release 063ccd0 ignores the fields below, and its files lack them.
-	Number   uint32   `json:"number,omitempty"`   // of this file
+	Number   uint32   `json:"number,omitempty"`   // Number is the number of this file.
 	First    uint32   `json:"first,omitempty"`    // the oldest file that is needed; a later change may raise it
 	Previous string   `json:"previous,omitempty"` // id of the file before this one
 	Earlier  [][]byte `json:"earlier,omitempty"`  // secrets of older files that are still to be rewritten, encrypted like Secret

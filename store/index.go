@@ -47,7 +47,7 @@ type file struct {
 	hasOldKey  bool        // a previous cluster key decrypts it
 
 	// Guarded by Store.mu.
-	size      int64 // of what was written and synced
+	size      int64 // size counts the bytes that were written and synced.
 	bodies    int   // that copies need
 	readers   int   // calls of Find that use it
 	isDamaged bool

@@ -69,7 +69,7 @@ type reader struct {
 	whole   []*replica.Session // stored in one piece in it
 
 	sessions []*replica.Session  // nil: dropped
-	at       []replica.StoredAt  // of sessions that are stored in one piece
+	at       []replica.StoredAt  // at has the locations of sessions that are stored in one piece.
 	index    map[replica.Key]int // in sessions
 	requests []replica.EarlierRequest
 }

@@ -20,7 +20,7 @@ type salvage struct {
 	isBroken []bool // by slot: the growing copy may lack something
 	progress func(bytes int64)
 	report   *Report
-	lastSlot uint32 // of the last body that was found without its list
+	lastSlot uint32 // lastSlot is the slot of the last body that was found without its list.
 }
 
 // salvage reads every byte of the files, and adds to the report what is wrong with them.

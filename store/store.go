@@ -13,10 +13,10 @@ import (
 
 // Config identifies the node and cluster of a store.
 type Config struct {
-	Key    pki.Key   // of the cluster; required
+	Key    pki.Key   // Key is the cluster key. It is required.
 	Accept []pki.Key // earlier keys of the cluster
 	Node   string    // name; empty: whichever node wrote the files
-	Slots  int       // of the cluster; zero: as in the files
+	Slots  int       // Slots is the number of slots in the cluster. Zero accepts the number in the files.
 	Owner  Owner     // default none
 
 	Log       *slog.Logger // default slog.Default()
@@ -41,11 +41,11 @@ type Store struct {
 	cfg     Config
 	backend Backend
 	dir     *dir   // what backend is or wraps; nil if that is no directory
-	secret  []byte // of new files
+	secret  []byte // secret is the key of new files.
 	closing chan struct{}
 	ended   sync.Once
 	tasks   sync.WaitGroup // what uses the disk
-	readers sync.Pool      // of *reader, for Read
+	readers sync.Pool      // readers holds *reader values for Read.
 
 	// Owned by the goroutine that writes.
 	sealer      *sealer

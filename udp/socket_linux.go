@@ -80,7 +80,7 @@ type socket struct {
 	family       int // AF_INET or AF_INET6
 	local        net.Addr
 	readable     *os.File        // the result of watch
-	readableConn syscall.RawConn // of readable; its Read waits for a packet
+	readableConn syscall.RawConn // readableConn belongs to readable. Its Read waits for a packet.
 
 	mu     sync.RWMutex // guards closed. Read-locked while fd is in use, except by the reader, which readable protects
 	closed bool

@@ -15,7 +15,7 @@ const silentAfter = 150 * time.Millisecond
 type progress struct {
 	mu      sync.Mutex // guards the fields below
 	last    quic.ConnectionStats
-	awaited time.Time // of the first write since the last acknowledgement; zero: there was none
+	awaited time.Time // awaited is the time of the first write since the last acknowledgement, or zero.
 }
 
 // acknowledgedBetween reports whether an acknowledgement arrived between two readings of a connection's statistics. On a path without

@@ -20,8 +20,8 @@ import (
 type lane struct {
 	number       int
 	stream       io.ReadWriter
-	frameSizeMax int           // of one frame's payload, in bytes
-	queueSizeMax int           // of queue and the batch being written, in bytes
+	frameSizeMax int           // frameSizeMax limits one frame's payload, in bytes.
+	queueSizeMax int           // queueSizeMax limits queue and the batch being written together, in bytes.
 	wake         chan struct{} // capacity 1; signals that queue is not empty or closed is set
 
 	mu           sync.Mutex // guards the fields below

@@ -17,7 +17,7 @@ const (
 // frameReader splits a stream into frames. Only one goroutine may use it.
 type frameReader struct {
 	src     io.Reader
-	sizeMax int    // of one frame's payload, in bytes
+	sizeMax int    // sizeMax limits one frame's payload, in bytes.
 	buf     []byte // buf[start:end] has been read but not returned
 	start   int    // Invariant: 0 <= start <= end <= len(buf)
 	end     int

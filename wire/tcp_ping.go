@@ -23,7 +23,7 @@ type pinger struct {
 	heard     time.Time  // when the last chunk arrived
 	unpinged  time.Time  // when the first data since the last ping was sent; zero: none
 	probeAt   time.Time  // when the next ping or padding is due; zero: never
-	pingedAt  time.Time  // of the unanswered ping; zero: none
+	pingedAt  time.Time  // pingedAt is the time of the unanswered ping, or zero.
 	pads      int        // sent since then
 	owesPong  bool
 	roundTrip time.Duration // smoothed as in RFC 6298; zero before the first answer

@@ -10,7 +10,7 @@ import (
 type Unsent struct {
 	Packets uint64    // since Listen; a batch in one system call counts once
 	Last    error     // names the destination and wraps a syscall.Errno; nil if Packets is 0
-	At      time.Time // of Last
+	At      time.Time // At is when Last occurred.
 }
 
 // Unsent returns the count and the last error of the packets that could not be sent from the socket at Addr.

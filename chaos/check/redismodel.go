@@ -11,11 +11,11 @@ import (
 
 // redisStep is a command, or one stage of a RENAME, that takes effect at one moment.
 type redisStep struct {
-	id    int // of the operation
+	id    int // id identifies the operation.
 	conn  string
 	words []string
 	reply string // empty if the outcome is unknown
-	stage int    // of a RENAME, from 0
+	stage int    // stage counts the stages of a RENAME from 0.
 	// partial means that a member may have been unreachable. A DEL then counts as a logout even if the key is missing.
 	partial bool
 }
@@ -44,7 +44,7 @@ const (
 	isLate                    // the key was deleted since these reads
 	hasRead                   // the connection has read the session, and has neither found it missing nor deleted it since
 	carried                   // the value that a RENAME has read
-	nextStage                 // of a RENAME
+	nextStage                 // nextStage records how far a RENAME has got.
 )
 
 // redisState is the state of a group of keys. A fact that does not hold is absent.

@@ -5,7 +5,7 @@ import "time"
 // Delivery is one call of a consumer's handler with a session event.
 type Delivery struct {
 	Consumer string `json:"consumer"`
-	ID       string `json:"id"`                // of the event
+	ID       string `json:"id"`                // ID identifies the event.
 	Kind     string `json:"kind"`              // created, renewed, destroyed, expired or dropped
 	Session  string `json:"session,omitempty"` // app/id; empty for dropped
 	// Contents has the names of the session's attributes, if the event ends it.

@@ -19,7 +19,7 @@ type Event struct {
 
 // Run describes the run as a whole.
 type Run struct {
-	Version string        `json:"version,omitempty"` // of the program under test
+	Version string        `json:"version,omitempty"` // Version is the version of the program under test.
 	Seed    uint64        `json:"seed,omitempty"`
 	Began   time.Time     `json:"began,omitzero"`   // all other times count from here
 	Length  time.Duration `json:"length"`           // no event is later; set by the recorder

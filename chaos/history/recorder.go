@@ -13,7 +13,7 @@ var ErrFull = errors.New("history is full: end the run, or give the recorder mor
 // Estimates of the memory that events take, in bytes.
 const (
 	limitDefault = 256 << 20
-	eventBytes   = 400 // of any event, without its strings
+	eventBytes   = 400 // eventBytes is the size of any event, without its strings.
 	answerBytes  = 600 // reserved for the answer of each operation in flight
 	errorLenMax  = 200
 )

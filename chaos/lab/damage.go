@@ -70,7 +70,7 @@ func (k Kind) isLocal() bool { return k == EgressDrop || k == NoRoute || k == Re
 type Damage struct {
 	Kind           Kind          `json:"kind"`
 	Links          []Link        `json:"links"`
-	Share          float64       `json:"share,omitempty"` // of packets, in (0, 1]
+	Share          float64       `json:"share,omitempty"` // Share is the fraction of packets affected, in (0, 1].
 	Delay          time.Duration `json:"delay,omitempty"`
 	Jitter         time.Duration `json:"jitter,omitempty"`
 	BytesPerSecond int           `json:"bytes_per_second,omitempty"` // payload bytes

@@ -13,7 +13,7 @@ import (
 const (
 	placesMax  = 200
 	faultsMax  = 64
-	nameLenMax = 24 // of a host's name
+	nameLenMax = 24 // nameLenMax limits a host's name.
 )
 
 // Lab is a network of hosts. Its methods may be called from any goroutine.

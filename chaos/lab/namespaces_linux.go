@@ -40,8 +40,8 @@ type namespaces struct {
 	run     string
 	journal *journal
 	hub     netns.NsHandle  // the namespace with the bridge
-	netlink *netlink.Handle // of the hub
-	filter  *filter         // of the hub
+	netlink *netlink.Handle // netlink belongs to the hub.
+	filter  *filter         // filter belongs to the hub.
 	bridge  *netlink.Bridge
 	net     netip.Prefix
 	created []string // names of namespaces, the hub's first

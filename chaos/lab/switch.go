@@ -21,7 +21,7 @@ const (
 	payloadMax    = 1472 // Ethernet's MTU minus the IPv4 and UDP headers; longer datagrams are dropped
 	strangersMax  = 256
 	strangersIdle = 30 * time.Second // idle time after which a stranger's port may be closed
-	socketsMax    = 1024             // of this process
+	socketsMax    = 1024             // socketsMax limits the sockets of this process.
 	bufferBytes   = 4 << 20          // per socket, so that bursts are not lost without a fault
 )
 
@@ -40,7 +40,7 @@ type udpSwitch struct {
 
 	mu          sync.Mutex               // guards what follows; never held across I/O, except to close a port
 	ports       map[netip.AddrPort]*port // by listen address
-	openSockets int                      // of this process, with ports of their own
+	openSockets int                      // openSockets counts this process's sockets that have ports of their own.
 	closed      bool
 
 	passed, tooLong, refused atomic.Uint64
@@ -51,7 +51,7 @@ type port struct {
 	place      string
 	listenAddr netip.AddrPort
 	socket     *net.UDPConn
-	lastSeen   time.Time // of a stranger; guarded by the switch's mutex
+	lastSeen   time.Time // lastSeen is when a stranger was last active. The switch's mutex guards it.
 	isNode     bool
 	rebound    atomic.Pointer[binding] // replaces socket for sending, during a Rebind
 }

@@ -11,7 +11,7 @@ import (
 // switchPlace is a host in a switch.
 type switchPlace struct {
 	network *udpSwitch
-	port    *port // of the node
+	port    *port // port stands for the node.
 }
 
 func (p *switchPlace) listen() string    { return p.port.listenAddr.String() }

@@ -19,7 +19,7 @@ const (
 // Network connects the sockets opened on it. Its methods may be called at any time and from any goroutine.
 type Network struct {
 	cfg     Config
-	wake    chan struct{} // of capacity 1: the next packet to arrive has changed
+	wake    chan struct{} // wake signals that the next packet to arrive has changed. Its capacity is 1.
 	stop    chan struct{} // closed by Close
 	stopped chan struct{} // closed by the goroutine that delivers
 

@@ -16,7 +16,7 @@ type reader struct {
 
 	isShared bool // sessions alias the payload
 
-	field, cause string // of the first error
+	field, cause string // field and cause describe the first error.
 }
 
 func (r *reader) failed() bool { return r.cause != "" }

@@ -18,7 +18,7 @@ type stampForm = byte
 const (
 	stampZero stampForm = 0 // no stamp; no bytes follow
 	stampSame stampForm = 1 // the session's stamp; no bytes follow
-	stampNear stampForm = 2 // of the session's incarnation; the difference of the clocks follows as a varint
+	stampNear stampForm = 2 // stampNear has the session's incarnation. The difference of the clocks follows as a varint.
 	stampFull stampForm = 3 // clock and incarnation follow
 
 	stampFormMask = 3

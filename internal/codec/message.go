@@ -14,14 +14,14 @@ var ErrMalformed = errors.New("wire: message is malformed")
 
 // Limits on the elements of one message. The default replica.Limits stay far below them.
 const (
-	attrsMax   = 1 << 16 // of one session, or changes of one commit
-	partsMax   = 1 << 16 // of one entry, snapshot or offer
-	entriesMax = 1 << 16 // of one tail
+	attrsMax   = 1 << 16 // attrsMax limits the attributes of one session, or the changes of one commit.
+	partsMax   = 1 << 16 // partsMax applies to one entry, snapshot or offer.
+	entriesMax = 1 << 16 // entriesMax applies to one tail.
 	requestMax = 1 << 17 // remembered requests of one snapshot
-	claimsMax  = 1 << 16 // of one message; also slots of an Ask or Answer
+	claimsMax  = 1 << 16 // claimsMax applies to one message, and also limits the slots of an Ask or Answer.
 	bootsMax   = 1 << 16 // in the table of incarnations (replica.Boot) of one message
 	membersMax = 1 << 12
-	backupsMax = 1 << 4 // of one claim
+	backupsMax = 1 << 4 // backupsMax applies to one claim.
 )
 
 // AppendMessage appends m to b as one frame and returns the extended slice; it allocates nothing else. now is the sender's current

@@ -115,7 +115,7 @@ func appendCounts(b []byte, counts []replica.SlotCount) []byte {
 }
 
 func readCounts(r *reader) (counts []replica.SlotCount) {
-	const sizeMin = 3 // of a slot's count, and of a database's
+	const sizeMin = 3 // sizeMin is the least size of a slot's or a database's count.
 	for range r.count("counts", replica.ListMax, sizeMin) {
 		c := replica.SlotCount{Slot: r.uint32("slot"), Backups: readSmallNumber(r, "backups")}
 		for range r.count("databases", replica.RedisDatabases, sizeMin) {

@@ -8,7 +8,7 @@ import (
 
 const (
 	itemSizeMin = 1 + 2 + 8
-	itemsMax    = 1 << 16 // of one Offer; also indexes in one OfferReply
+	itemsMax    = 1 << 16 // itemsMax applies to one Offer, and also limits the indexes in one OfferReply.
 )
 
 func appendOffer(b []byte, m *replica.Offer, now time.Duration) []byte {

@@ -159,7 +159,7 @@ func readTail(r *reader) *replica.Tail {
 
 const (
 	chunkLast = 1 << 0
-	chunkMove = 1 << 1 // of a Snapshot
+	chunkMove = 1 << 1 // chunkMove stands for Snapshot.Move.
 )
 
 func appendSnapshot(b []byte, m *replica.Snapshot, now time.Duration) []byte {

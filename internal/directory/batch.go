@@ -10,7 +10,7 @@ import (
 // the garbage collector, so it only copies into memory that it reuses.
 type batch struct {
 	heads []head
-	text  []byte // of each head in turn: application, id, user and Redis key
+	text  []byte // text holds the application, id, user and Redis key of one head after another.
 }
 
 // head is what a tally needs of a session. The lengths are those of its texts in the batch.

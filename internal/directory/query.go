@@ -62,8 +62,8 @@ func (q *Query) matches(id string, s *replica.Session) bool {
 }
 
 const (
-	bareTokenBytesMin  = 22 // of a key without a prefix
-	gluedTokenBytesMin = 40 // of a token that may follow any prefix without a separator
+	bareTokenBytesMin  = 22 // bareTokenBytesMin is the shortest token in a key without a prefix.
+	gluedTokenBytesMin = 40 // gluedTokenBytesMin is the shortest token that may follow any prefix without a separator.
 )
 
 // sessionPrefixes are those of libraries whose ids the application may choose, and so may be short.

@@ -21,7 +21,7 @@ type request struct {
 type position struct {
 	Slot   uint32 `json:"slot"`
 	Record int    `json:"record,omitempty"` // see replica.Slot.Survey; zero: the slot has not been begun
-	Epoch  uint64 `json:"epoch,omitempty"`  // of the assignment under which Record is valid
+	Epoch  uint64 `json:"epoch,omitempty"`  // Epoch identifies the assignment under which Record is valid.
 }
 
 // page answers a request.
@@ -47,7 +47,7 @@ type Scan struct {
 	steps int
 	page  page
 
-	batch     batch // of the last step
+	batch     batch // batch holds the results of the last step.
 	nowMillis int64 // its wall-clock time
 }
 

@@ -62,15 +62,15 @@ func NewID(app, sessionID string, kind Kind, cause ...uint64) ID {
 type Event struct {
 	ID         ID
 	Kind       Kind
-	SessionID  string // of Renewed, the new id; empty for Dropped
-	PreviousID string // of Renewed
+	SessionID  string // SessionID is the new id for Renewed, and empty for Dropped.
+	PreviousID string // PreviousID is set for Renewed.
 	Principal  string
 
 	TimeMillis     int64
 	CreatedMillis  int64 // when the session got its id; of Renewed, the previous one
 	AccessedMillis int64 // its last use before the event
 
-	Count           uint64 // of Dropped
+	Count           uint64 // Count is set for Dropped.
 	ContentsDropped bool   // the group asked for contents, and the record lacks them
 }
 

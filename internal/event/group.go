@@ -11,7 +11,7 @@ import (
 const (
 	NameLenMax      = 64
 	GroupsPerAppMax = 8
-	GroupsMax       = 64 // of a cluster
+	GroupsMax       = 64 // GroupsMax applies to the whole cluster.
 
 	RetentionDefault = 24 * time.Hour
 	RetentionMin     = time.Second

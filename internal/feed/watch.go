@@ -85,7 +85,7 @@ func causeOf(kind replica.NoticeKind) error {
 	return replica.ErrDestroyed
 }
 
-// of returns a copy of the watches of an id.
+// The method of returns a copy of the watches of an id.
 func (ws *Watches) of(id string) []*watch {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()

@@ -21,7 +21,7 @@ type Packets struct{ Sent, Lost uint64 }
 
 // Meter measures the link to one member. The zero value is ready to use.
 type Meter struct {
-	Total     Packets       // of all connections
+	Total     Packets       // Total is the sum over all connections.
 	RoundTrip time.Duration // smoothed; zero: not measured
 
 	roundTrips []time.Duration // the last distanceSamples, the newest last

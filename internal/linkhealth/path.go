@@ -11,7 +11,7 @@ const (
 // Check is a packet with which two nodes find out which directions between them work. It is sent to the receiver's advertised
 // address. If the receiver's packets come from another address, a copy goes there, which passes a NAT as a reply does.
 type Check struct {
-	Name    string `json:"name"`              // of the sender
+	Name    string `json:"name"`              // Name is the sender's name.
 	From    string `json:"from"`              // the sender's advertised address
 	To      string `json:"to"`                // the receiver's advertised address
 	Via     string `json:"via,omitempty"`     // set in the copy: where the receiver's packets come from

@@ -154,7 +154,7 @@ type jsonDecoder struct {
 
 	token   string // the name of the current token, or what is wrong with it
 	start   int
-	literal value // of a string, number, boolean or null; else nil
+	literal value // literal is the value of a string, number, boolean or null, and otherwise nil.
 }
 
 var jsonPunctuation = [256]string{

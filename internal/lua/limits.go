@@ -36,8 +36,8 @@ const (
 	framesMax    = 1000
 	protectedMax = 32
 	registersMax = 1 << 16
-	resultsMax   = 8000 // of one library function, as in Lua
-	nestingMax   = 1000 // of a reply, a JSON or MessagePack text, or a pattern
+	resultsMax   = 8000 // resultsMax limits the results of one library function, as in Lua.
+	nestingMax   = 1000 // nestingMax limits the depth of a reply, a JSON or MessagePack text, or a pattern.
 )
 
 // Estimates of what gopher-lua allocates, in bytes.

@@ -39,10 +39,10 @@ type machine struct {
 type runState struct {
 	meter
 	call      Call
-	resp      int // of the replies to redis.call
+	resp      int // resp is the RESP version of the replies to redis.call.
 	depth     int // threads in use
 	deepest   int // the greatest depth that the meter has counted
-	errorLine int // of the last error; 0 if unknown
+	errorLine int // errorLine is the line of the last error, or 0 if that is unknown.
 	commands  int
 	logLines  int
 	random    uint64 // state of math.random

@@ -18,7 +18,7 @@ type matcher struct {
 	subject, pattern string
 	isAnchored       bool
 
-	span     // of the last match
+	span     // span is the position of the last match.
 	captures []span
 }
 

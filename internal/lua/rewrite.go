@@ -16,7 +16,7 @@ import (
 type rewriter struct {
 	// sha starts the string constants that stand for operators until link. A script cannot contain its own hash.
 	sha       string
-	constants map[string]bool // of the current function
+	constants map[string]bool // constants holds the constants of the current function.
 	depth     int
 	functions int
 	work      int

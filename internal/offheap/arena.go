@@ -11,7 +11,7 @@ import (
 // Values of about the same size lie in an array of equal cells. When one is freed, the last of its array takes its place.
 type Arena struct {
 	*arrays
-	firstFree Ref // of a list through place.cell
+	firstFree Ref // firstFree begins the free list, which is linked through place.cell.
 	values    int
 }
 

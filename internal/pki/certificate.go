@@ -93,7 +93,7 @@ type leafSource struct {
 	app    string   // application that the certificate is limited to; empty: any
 	chain  [][]byte // intermediate certificates, sent after the leaf
 	issuer *x509.Certificate
-	signer ed25519.PrivateKey // of the issuer
+	signer ed25519.PrivateKey // signer is the issuer's key.
 	now    func() time.Time
 
 	mu     sync.Mutex // guards leaf and madeAt

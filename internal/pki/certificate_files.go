@@ -17,7 +17,7 @@ type CertificateFiles struct {
 
 	mu          sync.Mutex // guards the fields below
 	certificate *tls.Certificate
-	modTime     time.Time // of certFile when the certificate was read
+	modTime     time.Time // modTime is the modification time of certFile when the certificate was read.
 	unusable    error     // unusable says why the file's new content was not taken.
 }
 

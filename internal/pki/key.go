@@ -50,10 +50,10 @@ var (
 // Keys are comparable with ==. Formatting a Key prints its fingerprint; only Text returns the secret.
 type Key struct {
 	prefix        string           // clusterPrefix, clientPrefix or appPrefix; empty in the zero Key
-	secret        [secretSize]byte // of the cluster, the client authority or the application authority
+	secret        [secretSize]byte // secret belongs to the cluster, the client authority or the application authority.
 	nodeAuthority [ed25519.PublicKeySize]byte
-	app           string // of an application key
-	certificate   string // of an application key: the DER certificate of its authority, signed by the client authority
+	app           string // app is set in an application key.
+	certificate   string // certificate is the DER certificate of an application key's authority, signed by the client authority.
 }
 
 // GenerateKey returns a new cluster key made of 32 bytes from random, which in production is crypto/rand.Reader.

@@ -20,7 +20,7 @@ type quickSocket struct {
 type transfer struct {
 	step  func(fd uintptr) (done bool) // allocated once
 	rest  []byte
-	n     int // of the last system call
+	n     int // n is the result of the last system call.
 	errno syscall.Errno
 }
 

@@ -13,7 +13,7 @@ import (
 type Loss struct {
 	Count uint64    // a batch of packets in one system call counts once
 	Last  error     // with the destination; nil if Count is 0
-	At    time.Time // of Last
+	At    time.Time // At is when Last occurred.
 }
 
 // Loss returns what could not be sent since New.

@@ -14,7 +14,7 @@ func senderOf(c systemSocket) sender {
 	switch c := c.(type) {
 	case interface {
 		TryWrite(b, oob []byte, to *net.UDPAddr) error
-	}: // of package udp
+	}: // The sockets of package udp have this method.
 		return c.TryWrite
 	case *net.UDPConn:
 		batches := ipv4.NewPacketConn(c) // also sends IPv6

@@ -41,7 +41,7 @@ func peek(c net.Conn) (again net.Conn, forNode bool, err error) {
 type recorder struct {
 	net.Conn
 	read []byte
-	err  error // of the connection
+	err  error // err is the connection's error.
 }
 
 // Read implements net.Conn.

@@ -52,7 +52,7 @@ func (e *entry) lastWritten() time.Time {
 type catalog struct {
 	calls calls
 	times times
-	store *store.Config // of the node whose logs count; nil: all logs count, and no file of a store is read
+	store *store.Config // store selects the node whose logs count. If it is nil, all logs count, and no file of a store is read.
 
 	last       map[string]*entry
 	otherKeys  int       // logs that the last look left out

@@ -32,7 +32,7 @@ type manifest struct {
 	Took   []string `json:"took,omitempty"`   // versions of logs that its disk has, see version
 	Apart  []string `json:"apart,omitempty"`  // logs that another cluster with the same id has written
 
-	Files []summedFile `json:"files"` // of the store
+	Files []summedFile `json:"files"` // Files lists the files of the store.
 }
 
 // summedFile is a file with the CRC-32C of its committed bytes. The store alone could not tell a damaged last write from a torn one.

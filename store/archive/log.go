@@ -66,7 +66,7 @@ type Log struct {
 	calls calls
 	wake  chan struct{}        // capacity 1; filled when the manifest is out of date
 	final chan context.Context // capacity 1; for sendFinal
-	tasks sync.WaitGroup       // of the goroutines that send and merge
+	tasks sync.WaitGroup       // tasks tracks the goroutines that send and merge.
 
 	stopSending, stopMerging context.CancelFunc
 	attached                 chan struct{} // closed by Attach
@@ -86,7 +86,7 @@ type Log struct {
 	took          map[string]*entry // by name: logs that the disk has; removed when the node's own log has them
 	apart         []string          // see manifest
 	unusable      map[string]error  // by version: what reading a log has shown
-	logName       string            // of the node's own log; empty: none yet
+	logName       string            // logName names the node's own log. It is empty until there is one.
 
 	files    map[uint32]File
 	unread   []uint32         // unread has the files of earlier runs that could not be read yet.
@@ -95,7 +95,7 @@ type Log struct {
 	archived map[string]int64 // how much of each file the archive has
 	newSince time.Time        // the first change after the last round began; zero: none
 	dueSince time.Time        // the first change that the current round sends
-	problem  error            // of the last round
+	problem  error            // problem is the error of the last round.
 	others   othersHealth
 }
 

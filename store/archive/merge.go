@@ -214,7 +214,7 @@ func (m *merger) report(s survey) {
 	}
 	h.unusable, h.reasons = len(h.reasons), h.reasons[:min(len(h.reasons), reasonsMax)]
 	for i, reason := range h.reasons {
-		h.reasons[i] = strings.ReplaceAll(reason, "\n", "; ") // of joined errors
+		h.reasons[i] = strings.ReplaceAll(reason, "\n", "; ") // Joined errors have several lines.
 	}
 	m.mu.Lock()
 	before := m.others.reasons

@@ -26,7 +26,7 @@ type restore struct {
 	began   time.Time
 
 	cluster  string         // that the disk has logs of
-	logs     []*entry       // of the cluster at the last look, without the node's own
+	logs     []*entry       // logs holds the cluster's logs as of the last listing, without the node's own.
 	wanted   string         // the log that the node has announced to take
 	wantedAt time.Time      // when it became that
 	claimed  string         // the log that others could see this node take, before its last look

@@ -22,7 +22,7 @@ const chunkBytes = 256 << 10
 type sender struct {
 	*Log
 	run    string // begins the names of this run's manifests
-	buffer []byte // of chunkBytes
+	buffer []byte // buffer has room for chunkBytes.
 
 	own     ownLog
 	usedAt  time.Time // when the log was last marked as in use

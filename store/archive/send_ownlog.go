@@ -16,7 +16,7 @@ type ownLog struct {
 	stores  int // see Log.stores
 
 	// The last committed state.
-	files    []summedFile // of the store
+	files    []summedFile // files lists the files of the store.
 	manifest File
 	phase    phase // empty: not by this run
 

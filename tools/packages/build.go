@@ -19,7 +19,7 @@ type build struct {
 	out       string // directory of the results
 	version   string // as the binaries say it: v1.2.3, or v0.0.0-TIME-COMMIT before the first release
 	commit    string
-	time      time.Time // of the commit
+	time      time.Time // time is the time of the commit.
 	platforms []platform
 	printed   string // directory with the manual page and the completions
 }

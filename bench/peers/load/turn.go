@@ -23,7 +23,7 @@ type rotation struct {
 	turns    bool // to take turns with the other generators
 	random   bool
 	index    uint64
-	count    uint64 // of generators
+	count    uint64 // count is the number of generators.
 	cursor   atomic.Uint64
 }
 

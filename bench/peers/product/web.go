@@ -13,7 +13,7 @@ import (
 
 // Site is the HTTP interface of an application server. The query says what to do with the visitor's session.
 type Site struct {
-	Path        string // of every request
+	Path        string // Path is the URL path of every request.
 	Cookie      string // name of the session cookie
 	RouteCookie string // cookie with the number of the session's server; if empty, the number ends the session cookie
 }

@@ -12,7 +12,7 @@ import (
 type part struct {
 	name   string
 	run    func(Plan, context.Context, Keep) error
-	labels []report.Label // of its workloads
+	labels []report.Label // labels names the part's workloads.
 }
 
 // The parts that the command selects implicitly.

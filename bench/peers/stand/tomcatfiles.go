@@ -80,7 +80,7 @@ func (s *tomcats) lay(ctx context.Context) error {
 type serviceElement struct {
 	Name, Host, Port string
 	Route            string // jvmRoute, with sticky routing
-	Class            string // of the manager
+	Class            string // Class is the Java class of the manager.
 	Manager, Cluster string // attributes of these elements
 	Channel          string // port of Tomcat's replication
 	Members          []memberElement

@@ -144,7 +144,7 @@ func testRename(t *testing.T, ctx context.Context, p archive.Place, open func() 
 	}
 	rename(p, "a-n1", "a-n2", 0, false) // which has files
 
-	// Of several nodes that want a log one gets it.
+	// nodes is how many nodes want the log. Only one may get it.
 	const nodes = 8
 	got := make(chan bool)
 	for i := range nodes {

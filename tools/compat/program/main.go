@@ -95,7 +95,7 @@ func check(err error) {
 
 // visitor is a browser with cookies of its own.
 type visitor struct {
-	name   string // of what it visits, in results
+	name   string // name says in results what the visitor visits.
 	visits int
 	server *httptest.Server
 	http   *http.Client

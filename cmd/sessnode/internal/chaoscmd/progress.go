@@ -21,7 +21,7 @@ const plainEvery = 5 * time.Second
 type runProgress struct {
 	out   io.Writer
 	bar   *progressbar.ProgressBar // nil if the output is not a terminal
-	width func() int               // of the terminal
+	width func() int               // width returns the width of the terminal.
 
 	last   chaos.Progress
 	lastAt time.Time

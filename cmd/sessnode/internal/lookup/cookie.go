@@ -23,7 +23,7 @@ type clues struct {
 
 // cookie has the readings of one cookie, all of which stand for the same session.
 type cookie struct {
-	ids    []string // of the Go and Java clients
+	ids    []string // ids holds the session ids of the Go and Java clients.
 	hashed []string // the ids that the adapters for scs and fiber would make of the tokens
 	tokens []string // what a Redis key may end with
 

@@ -31,8 +31,8 @@ type eventView struct {
 	Attempt   int       `json:"attempt"`
 	Count     uint64    `json:"count,omitempty"`
 
-	Type            string      `json:"type,omitempty"`    // of a Redis key
-	Value           *anyText    `json:"value,omitempty"`   // of a Redis string
+	Type            string      `json:"type,omitempty"`    // Type is set for a Redis key.
+	Value           *anyText    `json:"value,omitempty"`   // Value is set for a Redis string.
 	Contents        []fieldView `json:"contents,omitzero"` // sorted by name
 	ContentsDropped bool        `json:"contents_dropped,omitempty"`
 }

@@ -40,9 +40,9 @@ type Session struct {
 	Attributes  []attributeView `json:"attributes"`           // sorted by name; never nil
 
 	User     string  `json:"user,omitempty"`
-	Database int     `json:"database,omitempty"` // of a Redis key
-	Key      anyText `json:"key,omitempty"`      // of a Redis key, if it differs from the id
-	name     string  // of a Redis key, fit for a screen
+	Database int     `json:"database,omitempty"` // Database is set for a Redis key.
+	Key      anyText `json:"key,omitempty"`      // Key is the Redis key, if that differs from the id.
+	name     string  // name is the Redis key in a form that is fit for a screen.
 
 	Set *setView `json:"redis_set,omitempty"` // what the attributes of a Redis set or sorted set hold
 }
@@ -57,7 +57,7 @@ type memberView struct {
 // attributeView is an attribute. Its value is text if printable, otherwise hexadecimal.
 type attributeView struct {
 	Name  string `json:"name"`
-	Bytes int    `json:"bytes"` // of the value
+	Bytes int    `json:"bytes"` // Bytes is the size of the value.
 	Text  string `json:"text,omitempty"`
 	Hex   string `json:"hex,omitempty"`
 	Cut   bool   `json:"cut,omitempty"` // text or hex is not the whole value

@@ -15,7 +15,7 @@ import (
 
 // Sessions is what `sessnode sessions -json` prints. Fields may be added; existing ones keep their meaning.
 type Sessions struct {
-	Total        int          `json:"total"`    // of the sessions that the flags select
+	Total        int          `json:"total"`    // Total counts the sessions that the flags select.
 	Complete     bool         `json:"complete"` // false: an unreachable member may hold others
 	Applications []countView  `json:"applications"`
 	Sessions     []listedView `json:"sessions,omitzero"`    // the newest; absent with -by

@@ -47,7 +47,7 @@ func (t *procs) next(busy float64) int {
 type procsTuner struct {
 	procs
 	used  time.Duration // CPU time at the last sample
-	spare time.Duration // of used, see idleMarkTime
+	spare time.Duration // spare is the part of used that idleMarkTime reports.
 	at    time.Time     // time of the last sample
 }
 

@@ -59,7 +59,7 @@ const directoryRemedy = "this user may not enter its directory: use sudo, or mov
 type file struct {
 	name        string
 	mode        fs.FileMode
-	owner, user int // of the file, and of this process
+	owner, user int // owner and user are the user ids of the file and of this process.
 	isReadable  bool
 	isMounted   bool
 }

@@ -77,7 +77,7 @@ type settingsReader struct {
 	at       int // offset in the parser's input up to which lines were counted
 	atLine   int // line breaks before that offset
 	known    *flag.FlagSet
-	names    []string       // of all known settings
+	names    []string       // names lists all known settings.
 	seen     map[string]int // line of each setting
 	entries  []Entry
 	mistakes []Mistake

@@ -15,7 +15,7 @@ type window struct {
 	mu            sync.Mutex // guards the fields below
 	freed         sync.Cond  // usedBytes has fallen
 	usedBytes     int
-	expectedBytes int // of the answer to a load: the largest of the recent ones
+	expectedBytes int // expectedBytes estimates the answer to a load as the largest recent one.
 }
 
 func newWindow() *window {
