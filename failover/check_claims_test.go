@@ -110,7 +110,7 @@ func (w *world) checkBudgets(n *simNode) {
 }
 
 // checkBytes fails if a node sends learners and current primaries more bytes of sessions, in a second of its clock, than its
-// configuration allows. It runs forevery message sent.
+// configuration allows. It runs for every message sent.
 func (w *world) checkBytes(n *simNode, m replica.Message) {
 	limit := n.core.BytesPerSecond()
 	size := 0

@@ -32,7 +32,7 @@ func (a *listCounter) List(ctx context.Context, l *replica.List) (replica.Result
 	return a.Client.List(ctx, &own)
 }
 
-// Listing a user's sessions takes one request to each node. A client of an earlier version asks forevery slot and finds the
+// Listing a user's sessions takes one request to each node. A client of an earlier version asks for every slot and finds the
 // same.
 func TestEachNodeIsAskedOnce(t *testing.T) {
 	runCluster(t, 3, nil, func(c *cluster) {

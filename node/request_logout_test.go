@@ -106,7 +106,7 @@ func destroy(t *testing.T, s client.Store, id string) {
 	}
 }
 
-// holdDestroyed fails unless the session is gone permanently forevery sort of request.
+// holdDestroyed fails unless the session is gone permanently for every sort of request.
 func holdDestroyed(t *testing.T, s client.Store, id string) {
 	t.Helper()
 	ctx := context.Background()

@@ -21,7 +21,7 @@ type rig struct {
 
 	lastToken Token
 	answers   map[Token]Result
-	onAnswer  func(Token, Result) // called forevery answer
+	onAnswer  func(Token, Result) // called for every answer
 
 	eventLog  []Event
 	conflicts []Conflict

@@ -28,9 +28,9 @@ type Change struct {
 	HeirsWithCopy float64 `json:"heirs_with_copy"`
 	// LoadMaxOverMean is the greatest number of primaries on one member of the second table, divided by the mean.
 	LoadMaxOverMean float64 `json:"load_max_over_mean"`
-	// Members has an entry forevery member of either table, ascending by name.
+	// Members has an entry for every member of either table, ascending by name.
 	Members []MemberLoad `json:"members"`
-	// Moves has an entry forevery slot with a copy to transfer, ascending by slot, never nil.
+	// Moves has an entry for every slot with a copy to transfer, ascending by slot, never nil.
 	Moves []Move `json:"moves"`
 }
 

@@ -67,7 +67,7 @@ type Fault struct {
 	Harm   []string `json:"harm,omitempty"`
 }
 
-// Bit reports whether the fault is known to have had an effect.
+// Bit reports whether the fault is known to have had an effect, that is, whether it has bitten.
 func (f *Fault) Bit() bool { return !f.Missed && (f.Dropped > 0 || f.InFlight > 0 || f.Begun > 0) }
 
 // Split is a network partition: an interval in which some nodes or clients could not reach each other. Partitions may overlap.

@@ -209,8 +209,8 @@ func (r *restore) next() *entry {
 	return free[max(slices.IndexFunc(free, func(e *entry) bool { return e.Name == r.wanted }), 0)]
 }
 
-// claimOrTake announces a log, and takes it once a look after that has found no other node that wants it too. If the announcement takes
-// long, it goes on: two nodes may read the same log.
+// claimOrTake first announces that this node wants a log. It takes the log in a later call, once a new listing of the archive has shown
+// that no other node wants it. If the announcement takes too long, it takes the log anyway, so two nodes may read the same one.
 func (r *restore) claimOrTake(ctx context.Context, e *entry) error {
 	if r.wanted != e.Name {
 		r.wanted, r.wantedAt = e.Name, time.Now()
