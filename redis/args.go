@@ -49,10 +49,10 @@ func (f timeForm) deadline(text []byte, least, now int64, command string) (int64
 
 // setOptions are the options of SET and GETEX.
 type setOptions struct {
-	condition string // "nx", "xx" or ""
+	condition string // condition is "nx", "xx" or empty.
 	get       bool
-	ttl       string // the option that decides the TTL, or ""
-	time      []byte // its argument
+	ttl       string // ttl is the option that decides the TTL, or empty.
+	time      []byte // time is the argument of that option.
 }
 
 // parseSetOptions parses the options of SET or, without isSet, of GETEX. An option may be repeated, and excludes its alternatives.

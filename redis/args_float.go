@@ -23,8 +23,8 @@ const (
 
 // cNumber is a number in C's strtod syntax.
 type cNumber struct {
-	text       string  // in Go syntax
-	double     float64 // infinite or zero if it is out of range
+	text       string  // text is the number in Go syntax.
+	double     float64 // double is infinite or zero if the number is out of range.
 	isZero     bool
 	isInfinite bool
 }

@@ -11,11 +11,11 @@ import (
 // It is an automaton whose state i means that i bytes of the pattern have matched. All states are followed at once, as bits, so a match
 // visits each byte of the text once whatever the pattern is (Baeza-Yates and Gonnet, "A New Approach to Text Searching", 1992).
 type glob struct {
-	size    int      // length of the shortest match
-	words   int      // of a set of states
-	loops   []uint64 // the states before a star
-	accepts []uint64 // for each byte value, the states that it leads to
-	empty   bool     // it matches the empty text; in Redis only "" and "*" do
+	size    int      // size is the length of the shortest match.
+	words   int      // words is the number of words that a set of states takes.
+	loops   []uint64 // loops has the states before a star.
+	accepts []uint64 // accepts has, for each byte value, the states that the byte leads to.
+	empty   bool     // empty means that the pattern matches the empty text. In Redis only "" and "*" do.
 }
 
 // patternBytesMax bounds a pattern, and so the time that a match takes for each byte of the text.

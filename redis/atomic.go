@@ -30,8 +30,8 @@ import (
 type attempt struct {
 	workspace
 	server *Server
-	token  []byte // identifies its intents and turns, and names its record
-	held   []name // keys in which it may have an intent or a turn
+	token  []byte // token identifies the attempt's intents and holds, and names its record.
+	held   []name // held lists the keys in which the attempt may have an intent or a hold.
 }
 
 // conflictsBeforeTurns is how many attempts may fail before the next one asks other writers to wait.

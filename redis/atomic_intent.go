@@ -51,7 +51,7 @@ type intent struct {
 	token []byte
 	// before is the former Idle and Deadline of a key whose lifetime was extended for the intent. Deadline is 1 if the key was missing.
 	before replica.Settings
-	change value // kind, text, edits, extra, cleared, deadline and expiry
+	change value // change uses only the fields kind, text, edits, extra, cleared, deadline and expiry.
 	// spareBytes is room for what the commit of the change adds to it. It is encoded as padding.
 	spareBytes int
 }

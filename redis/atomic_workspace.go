@@ -13,22 +13,22 @@ import (
 // stores nothing: see atomic.go.
 type workspace struct {
 	by  *request
-	now time.Time // the same for all keys, so that none expires halfway
+	now time.Time // now is the same for all keys, so that none expires halfway.
 	// closed means that the workspace has one key, supplied by a writer, and must not load another.
 	closed bool
 
-	keys      []*workingKey // in the order of their first use; at most atomicKeysMax
+	keys      []*workingKey // keys has at most atomicKeysMax keys, in the order of their first use.
 	byName    map[name]*workingKey
-	messages  []message // to publish after the commit; at most atomicMessagesMax
-	sizeBytes int       // of loaded keys, written arguments and kept replies
-	err       error     // why the attempt cannot go on
+	messages  []message // messages are published after the commit. There are at most atomicMessagesMax.
+	sizeBytes int       // sizeBytes counts the loaded keys, the written arguments and the kept replies.
+	err       error     // err says why the attempt cannot go on.
 }
 
 // workingKey is a key in a workspace.
 type workingKey struct {
 	found
 	value  *value
-	access access // of all commands on it
+	access access // access combines what all commands do to the key.
 }
 
 // atomicKeysMax bounds the keys of one script, and those that a transaction changes atomically.

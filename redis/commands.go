@@ -31,12 +31,12 @@ type command struct {
 	// isBrief lets earlier replies wait for this one, to share its write. run must not stream, and must send them before a long wait.
 	isBrief bool
 
-	atOnce          func(c *conn, r *request) // replaces run for a command that does not use the store
-	beforeAuth      bool                      // allowed before AUTH
-	notQueued       bool                      // never queued by MULTI
-	whileSubscribed bool                      // allowed while subscribed in RESP2
+	atOnce          func(c *conn, r *request) // atOnce replaces run for a command that does not use the store.
+	beforeAuth      bool                      // beforeAuth allows the command before AUTH.
+	notQueued       bool                      // notQueued means that MULTI never queues the command.
+	whileSubscribed bool                      // whileSubscribed allows the command while a RESP2 client is subscribed.
 
-	index int // in Server.tallies
+	index int // index is the command's position in Server.tallies.
 }
 
 // isRepeatable reports whether a command can run in a workspace: it affects only the workspace and the selected database.

@@ -8,10 +8,10 @@ import (
 
 // description is a command's metadata for COMMAND, apart from the arity, which is in the command table.
 type description struct {
-	group string // as in COMMAND DOCS
+	group string // group is the group that COMMAND DOCS shows.
 	flags string
 	keys  keyPositions
-	acl   string // categories other than those that follow from the flags
+	acl   string // acl has the categories that do not follow from the flags.
 }
 
 // keyPositions locates a command's keys among its words. A negative last counts from the end.

@@ -19,7 +19,7 @@ var subscriptionCommands = []command{
 // Bounds on the subscriptions of one connection, channels and patterns together.
 const (
 	channelsMax     = 1024
-	channelBytesMax = 64 << 10 // of all their names
+	channelBytesMax = 64 << 10 // channelBytesMax bounds the total length of their names.
 )
 
 // channel is a channel, or a pattern of channels.

@@ -107,8 +107,8 @@ type scriptCalls struct {
 	ctx      context.Context
 	by       *request
 	space    *workspace
-	database int    // SELECT lasts until the script ends
-	room     []byte // for replies
+	database int    // database is the selected database. A SELECT lasts until the script ends.
+	room     []byte // room is reused for replies.
 }
 
 // command is redis.call.

@@ -13,7 +13,7 @@ import (
 // combination is the result of a set operation so far.
 type combination struct {
 	members   map[string]bool
-	sizeBytes int // of all members that were ever added
+	sizeBytes int // sizeBytes counts all members that were ever added.
 }
 
 // setOperation combines the result so far with the members of the next key.

@@ -138,7 +138,7 @@ func setSeveralNew(ctx context.Context, r *request) error {
 func (r *request) setPairs(ctx context.Context) error {
 	var pairs [][][]byte
 	seen := map[string]bool{}
-	for i := len(r.args) - 2; i >= 0; i -= 2 { // of a key that comes twice, the last value counts
+	for i := len(r.args) - 2; i >= 0; i -= 2 { // If a key comes twice, its last value counts.
 		if key := string(r.args[i]); !seen[key] {
 			seen[key], pairs = true, append(pairs, r.args[i:i+2])
 		}

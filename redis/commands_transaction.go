@@ -21,9 +21,9 @@ var transactionCommands = []command{
 
 // transaction has the commands between MULTI and EXEC.
 type transaction struct {
-	list      []*request // at most queuedMax
-	sizeBytes int        // at most Config.CommandBytesMax
-	broken    bool       // a command was refused, so that none will run
+	list      []*request // list has at most queuedMax commands.
+	sizeBytes int        // sizeBytes is at most Config.CommandBytesMax.
+	broken    bool       // broken means that a command was refused, so that none will run.
 }
 
 // queuedMax bounds the commands of a transaction.

@@ -13,7 +13,7 @@ import (
 type version struct {
 	generation uint64
 	exists     bool
-	stamp      replica.Stamp // of the session, or of its tombstone; zero: there is none
+	stamp      replica.Stamp // stamp is that of the session or its tombstone, and zero if there is neither.
 	deadline   int64         // deadline is found.slidingDeadline.
 }
 

@@ -39,7 +39,7 @@ type rangeQuery struct {
 	by            rangeKind
 	order         direction
 	withScores    bool
-	offset, count int64 // of LIMIT; a negative count means all
+	offset, count int64 // offset and count are the arguments of LIMIT. A negative count means all.
 }
 
 // listRange returns ZRANGE, or one of the older commands whose name has some of its options.
@@ -154,7 +154,7 @@ func (q rangeQuery) limit(all []scored) []scored {
 
 // rangeEnd is the lower or upper end of a range of scores or names.
 type rangeEnd struct {
-	compare   func(s scored) int // a member with the end
+	compare   func(s scored) int // compare orders a member relative to the end.
 	exclusive bool
 }
 

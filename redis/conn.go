@@ -15,38 +15,38 @@ type conn struct {
 	server *Server
 	socket net.Conn
 	id     int64
-	host   string // address of the client
+	host   string // host is the address of the client.
 	in     *reader
 	out    *queue
 	client client
-	inbox  *inbox // nil until the first subscription
+	inbox  *inbox // inbox is nil until the first subscription.
 	reads  connReads
-	ctx    context.Context // for commands; outlives the server's stop, so that commands in flight can finish
-	runs   sync.WaitGroup  // the goroutines of run and sendMessages
+	ctx    context.Context // ctx outlives the server's stop, so that commands in flight can finish.
+	runs   sync.WaitGroup  // runs counts the goroutines of run and sendMessages.
 
 	// For Server.watch.
 	openedAt     time.Time
 	isAuthorized atomic.Bool
-	readingSince atomic.Int64 // when the server began to wait for the rest of a command, as an ageAt; 0 if it is not waiting
-	writingSince atomic.Int64 // likewise for the client to read a reply
+	readingSince atomic.Int64 // readingSince is the ageAt at which the server began to wait for the rest of a command, or 0.
+	writingSince atomic.Int64 // writingSince is the ageAt at which the server began to wait for the client to read a reply, or 0.
 }
 
 // client is the state of a connection. It belongs to the goroutine that reads commands, which lends it to that of the inbox.
 type client struct {
-	app        string // application whose sessions it sees
+	app        string // app is the application whose sessions the client sees.
 	authorized bool
 	database   int
-	resp       int // RESP version
+	resp       int // resp is the RESP version.
 	name       string
-	library    string           // from CLIENT SETINFO
-	batch      *transaction     // since MULTI; nil outside
-	channels   map[channel]bool // subscribed to; at most channelsMax
-	sharedFor  int              // commands; see conn.isShared
-	quit       bool             // no further command is read
+	library    string           // library is the name that CLIENT SETINFO has given.
+	batch      *transaction     // batch has the commands since MULTI, and is nil outside a transaction.
+	channels   map[channel]bool // channels has the client's subscriptions, at most channelsMax.
+	sharedFor  int              // sharedFor is the number of commands for which conn.isShared stays true.
+	quit       bool             // quit means that no further command is read.
 
-	watched      []watchedKey // at most atomicKeysMax
-	watchedBytes int          // of their names
-	watchFailed  bool         // so that EXEC fails
+	watched      []watchedKey // watched has at most atomicKeysMax keys.
+	watchedBytes int          // watchedBytes is the total length of their names.
+	watchFailed  bool         // watchFailed means that a WATCH has failed, so that EXEC must fail too.
 }
 
 // serve reads commands until the client disconnects, and waits for those in flight.

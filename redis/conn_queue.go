@@ -10,9 +10,9 @@ import (
 // Limits on what one connection has in flight. At a limit, no further command is read until replies have been sent.
 const (
 	inFlightMax      = 256
-	unfinishedMax    = 32       // commands still running, whose reply size is unknown
-	inFlightBytesMax = 16 << 20 // of commands, and of replies that wait for their turn
-	batchBytes       = 64 << 10 // replies are batched into writes of up to this size
+	unfinishedMax    = 32       // unfinishedMax bounds the running commands, whose replies have an unknown size.
+	inFlightBytesMax = 16 << 20 // inFlightBytesMax bounds the commands, and the replies that wait for earlier ones.
+	batchBytes       = 64 << 10 // batchBytes is the size up to which replies share one write.
 )
 
 // queue holds one connection's commands in flight. Commands on different keys run concurrently, those on the same key run in order, and
@@ -20,14 +20,14 @@ const (
 type queue struct {
 	to io.Writer
 
-	mu      sync.Mutex // guards the fields below
-	changed sync.Cond  // signalled when a command leaves the queue; only the goroutine that has conn.client waits
-	list    []*request // in arrival order; the first has not been answered
+	mu      sync.Mutex // mu guards the fields below.
+	changed sync.Cond  // changed is signalled when a command leaves the queue. Only the goroutine that has conn.client waits for it.
+	list    []*request // list has the commands in order of arrival. The first has not been answered.
 	last    map[string]*request
-	bytes   int // size of the commands and replies in list
-	running int // commands in list that are not done
+	bytes   int // bytes is the size of the commands and replies in list.
+	running int // running counts the commands in list that are not done.
 	sending bool
-	err     error // of to; nothing is written after it
+	err     error // err is the first write error. Nothing is written after it.
 }
 
 func newQueue(to io.Writer) *queue {

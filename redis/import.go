@@ -26,8 +26,8 @@ const importBackdate = 30 * 24 * time.Hour
 // Limits on an import's concurrency.
 const (
 	importWriters = 64
-	importValues  = 64   // keys whose values are read at once
-	importKeys    = 1000 // keys per SCAN or EXISTS batch
+	importValues  = 64   // importValues is the number of keys whose values are read at once.
+	importKeys    = 1000 // importKeys is the number of keys in one SCAN or one batch of EXISTS.
 )
 
 // Errors of TakenOver.
@@ -58,12 +58,12 @@ var errHeldLock = fmt.Errorf("%w but a lock: %w", ErrNoSession, replica.ErrLocke
 // replica.ErrDestroyed if it was logged out here; or replica.ErrOverCapacity or replica.ErrTooLarge if it was refused.
 type TakenOver struct {
 	Key   string
-	Ended bool // the session was imported earlier, and has since ended in Redis
+	Ended bool // Ended means that the session was imported earlier, and has since ended in Redis.
 	Err   error
 
-	Renewed   bool // the import has ended the session although its TTL was changed here
-	Shortened bool // its TTL in Redis exceeds the cluster's longest lifetime, and was cut to that
-	NoUser    bool // the session lives here and has no principal
+	Renewed   bool // Renewed means that the import has ended the session although its TTL was changed here.
+	Shortened bool // Shortened means that the TTL in Redis was cut to the cluster's longest lifetime.
+	NoUser    bool // NoUser means that the session lives here and has no principal.
 }
 
 // TakeOver imports the Redis keys that match a pattern, or all keys if match is "". Previously imported sessions end if they have ended in
@@ -85,10 +85,10 @@ type importer struct {
 	server *Server
 	from   *Source
 	match  string
-	stamp  replica.Stamp // of everything imported; its incarnation is the source server's mark
+	stamp  replica.Stamp // stamp dates everything that is imported. Its incarnation is the source server's mark.
 	done   func(TakenOver) error
 
-	mu    sync.Mutex // guards marks and what it points to while goroutines run
+	mu    sync.Mutex // mu guards marks and what it points to while goroutines run.
 	marks map[replica.Boot]*marked
 }
 
@@ -96,9 +96,9 @@ type importer struct {
 type entry struct {
 	key   string
 	value value
-	until int64 // when it ends, in Unix milliseconds; 0: it has no TTL
-	ended bool  // it is gone
-	used  bool  // it is gone, and its session was committed to here
+	until int64 // until is when the key expires, in Unix milliseconds, or 0 if it has no TTL.
+	ended bool  // ended means that the key is gone from Redis.
+	used  bool  // used means that the key is gone, and its session has had a commit here.
 	err   error
 }
 

@@ -16,7 +16,7 @@ import (
 
 // Source is a connection to a Redis server whose sessions are imported; see [Server.TakeOver]. Only one goroutine may use it.
 type Source struct {
-	*origin // a pointer keeps Source comparable, as it was released
+	*origin // origin is a pointer, so that Source is comparable.
 	conn    net.Conn
 	in      *reader
 	out     *bufio.Writer
@@ -25,16 +25,16 @@ type Source struct {
 // origin identifies the server behind a Source.
 type origin struct {
 	sourceURL
-	about sourceInfo // when the connection was made
+	about sourceInfo // about is what the server reported when the connection was made.
 }
 
 const (
 	sourceDialTimeout = 10 * time.Second
-	sourceTimeout     = 30 * time.Second // of one exchange
+	sourceTimeout     = 30 * time.Second // sourceTimeout bounds one exchange.
 	// sourceBytesMax and sourceListMax bound how much of a reply is kept, because no session is larger. The rest is skipped.
 	sourceBytesMax = 4 << 20
 	sourceListMax  = 1 << 17
-	sourceDepthMax = 4 // of nested arrays, as in the reply to HELLO
+	sourceDepthMax = 4 // sourceDepthMax bounds the nesting of arrays, as in the reply to HELLO.
 )
 
 // DialSource connects to redis://[USER[:PASSWORD]@]HOST[:PORT][/DATABASE], rediss:// for TLS, or unix://PATH. A non-empty password
@@ -112,7 +112,7 @@ func (s *Source) failedCommand(command []string, err error) error {
 type sourceReply struct {
 	text []byte
 	list []sourceReply
-	err  error // replyError; errTooLong: it is larger than any session
+	err  error // err is a replyError, or errTooLong if the reply is larger than any session.
 }
 
 // number returns an integer reply.

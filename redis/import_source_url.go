@@ -15,12 +15,12 @@ import (
 // sourceURL is the parsed URL of a [Source].
 type sourceURL struct {
 	scheme         string
-	address        string // HOST:PORT, or the path of a socket
+	address        string // address is HOST:PORT, or the path of a socket.
 	user, password string
 	database       int
-	clusterNode    bool     // the caller knows that the server has only a part of the keys
-	sameAs         []string // addresses of the same Redis in earlier imports
-	sameAsNone     bool     // all other earlier imports were from another Redis
+	clusterNode    bool     // clusterNode means that the caller knows that the server has only a part of the keys.
+	sameAs         []string // sameAs lists the addresses that the same Redis had in earlier imports.
+	sameAsNone     bool     // sameAsNone means that all other earlier imports were from another Redis.
 }
 
 // errNoURL quotes nothing, because part of a password may appear anywhere in a malformed URL.

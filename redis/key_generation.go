@@ -23,17 +23,17 @@ const (
 type found struct {
 	name         name
 	generation   uint64
-	session      *replica.Session // nil: there is none
+	session      *replica.Session // session is nil if the key has none.
 	stamp        replica.Stamp    // stamp is that of the session or of its tombstone after expiry, and zero if there is neither.
-	omitted      int              // attributes that were not loaded
+	omitted      int              // omitted counts the attributes that were not loaded.
 	omittedBytes int              // omittedBytes is replica.Result.OmittedBytes.
 	lacksValues  bool             // lacksValues means that the text of a string, or the values of fields, were not loaded.
 	slid         bool             // slid means that the load has restarted the TTL.
 	hasSlack     bool             // hasSlack is replica.Result.HasSlack.
 	borrowed     bool             // borrowed means that session may lie in a scratch, and must not be kept.
-	pointer      *replica.Session // nil: there is none
-	pointerAt    time.Time        // when the pointer was loaded
-	partial      bool             // see replica.Result.Partial
+	pointer      *replica.Session // pointer is nil if the key has none.
+	pointerAt    time.Time        // pointerAt is when the pointer was loaded.
+	partial      bool             // partial is replica.Result.Partial.
 }
 
 // find looks for the session of a key, and loads the selected attributes; nil selects all.

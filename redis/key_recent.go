@@ -11,9 +11,9 @@ import (
 // recent caches recent reads and creations, which saves loads because a write usually follows one of its key. Entries may be outdated,
 // so they never answer a client, and commits based on them are conditional.
 type recent [2048]struct {
-	mu sync.Mutex // guards the fields below
+	mu sync.Mutex // mu guards the fields below.
 	found
-	isWhole bool // a write can start from found, unless one already has
+	isWhole bool // isWhole means that a write can start from found, unless one already has.
 }
 
 // Larger keys and sessions are not remembered, so that the table takes 17 MiB at most.

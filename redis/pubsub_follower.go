@@ -44,10 +44,10 @@ const errNotListening replyError = "LOADING the subscription cannot reach the cl
 type following struct {
 	store Store
 	log   *slog.Logger
-	gaps  atomic.Uint64 // how often subscribers may have missed messages
+	gaps  atomic.Uint64 // gaps counts how often subscribers may have missed messages.
 
-	mu        sync.Mutex // guards the fields below
-	trouble   string     // why a follower does not hear all nodes
+	mu        sync.Mutex // mu guards the fields below.
+	trouble   string     // trouble says why a follower does not hear all nodes.
 	troubleAt time.Time
 }
 
@@ -56,13 +56,13 @@ type follower struct {
 	*following
 	app           string
 	source        source
-	subscriptions int // that need it; guarded by hub.mu
+	subscriptions int // subscriptions counts those that need the follower. hub.mu guards it.
 
-	stop           func() // returns when its goroutine has ended
+	stop           func() // stop returns when the follower's goroutine has ended.
 	hears, isReady atomic.Bool
 	once           sync.Once
-	decided        chan struct{} // closed when SUBSCRIBE need not wait any longer
-	refusal        error         // set before that: the store does not admit the application
+	decided        chan struct{} // decided is closed when SUBSCRIBE need not wait any longer.
+	refusal        error         // refusal is set before that if the store does not admit the application.
 }
 
 // start runs a follower, which calls deliver for each message.

@@ -10,7 +10,7 @@ import (
 // Bounds on the subscriptions of a server.
 const (
 	subscriptionsMax     = 100_000
-	subscriptionBytesMax = 16 << 20 // of the different names
+	subscriptionBytesMax = 16 << 20 // subscriptionBytesMax bounds the total length of the distinct names.
 	// patternCostMax bounds the memory of the different patterns, and the time to match a message. A pattern costs 1 for each 64 bytes.
 	patternCostMax = 4096
 )
@@ -19,7 +19,7 @@ const (
 type hub struct {
 	following following
 
-	mu   sync.RWMutex // guards the fields below, and all audiences
+	mu   sync.RWMutex // mu guards the fields below, and all audiences.
 	apps map[string]*audience
 	used hubUsage
 }
@@ -30,13 +30,13 @@ type hubUsage struct{ subscriptions, nameBytes, patternCost int }
 // audience has the subscriptions of one application; at least one.
 type audience struct {
 	channels, patterns map[string]*topic
-	followers          [sources]*follower // nil while no topic needs the source
+	followers          [sources]*follower // followers has nil for a source that no topic needs.
 }
 
 // topic is a channel or pattern with at least one subscriber.
 type topic struct {
 	channel
-	pattern *glob // nil for a channel
+	pattern *glob // pattern is nil for a channel.
 	inboxes map[*inbox]struct{}
 }
 

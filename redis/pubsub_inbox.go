@@ -22,12 +22,12 @@ var errSlowSubscriber = errors.New("redis: the client does not read its messages
 // them. The two take turns with conn.client and conn.out, so that a message never comes before its subscription's confirmation, after its
 // end, or in the middle of a reply.
 type inbox struct {
-	turn     chan struct{} // capacity 1; filled while neither goroutine has the turn
-	arrived  chan struct{} // capacity 1; filled when list may have entries
+	turn     chan struct{} // mutex guards conn.client and conn.out. It has one element while it is unlocked.
+	arrived  chan struct{} // arrived has one element when list may have entries.
 	closed   chan struct{}
-	overflow func() // disconnects the client; does not block
+	overflow func() // overflow disconnects the client without blocking.
 
-	mu         sync.Mutex // guards the fields below
+	mu         sync.Mutex // mu guards the fields below.
 	list       []delivery
 	sizeBytes  int
 	overflowed bool

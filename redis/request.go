@@ -10,23 +10,23 @@ import (
 type request struct {
 	conn     *conn
 	command  *command
-	args     [][]byte // without the name
+	args     [][]byte // args has the words after the command's name.
 	app      string
 	database int
 	reply    reply
-	size     int      // bytes that the arguments take
-	inside   *request // the EXEC that runs it, or nil
-	gotValue bool     // it is a write whose reply has the former value
-	streamed bool     // a part of the reply has been sent
+	size     int      // size is the number of bytes that the arguments take.
+	inside   *request // inside is the EXEC that runs the command, or nil.
+	gotValue bool     // gotValue means that the command is a write whose reply has the former value.
+	streamed bool     // streamed means that a part of the reply has been sent.
 	scratch  *scratch // scratch holds the reply of a command that ran directly.
 
-	space          *workspace // has its keys while it runs in a script or transaction
-	script         *script    // that it runs
-	needsOtherKeys bool       // the script used a key other than its only declared one
+	space          *workspace // space has the command's keys while it runs in a script or transaction.
+	script         *script    // script is the script that the command runs.
+	needsOtherKeys bool       // needsOtherKeys means that the script used a key other than its only declared one.
 
 	// For queue, which guards them.
 	busyKey string
-	next    *request // on the same key
+	next    *request // next is the following command on the same key.
 	done    bool
 }
 

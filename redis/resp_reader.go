@@ -48,9 +48,9 @@ var tlsHandshake = []byte{22, 3}
 type reader struct {
 	in       *bufio.Reader
 	argsMax  int
-	bytesMax int    // of all arguments of a command
-	inside   bool   // a command has begun
-	first    []byte // the first word of the last command, also if that was over a limit
+	bytesMax int    // bytesMax bounds the total size of a command's arguments.
+	inside   bool   // inside means that a command has begun.
+	first    []byte // first is the first word of the last command, even if that was over a limit.
 }
 
 func newReader(in io.Reader) *reader {
@@ -149,7 +149,7 @@ func (r *reader) multibulk(digits []byte) ([][]byte, error) {
 	r.inside = true
 	body := make([]byte, 0, shortBytes)
 	var room [8]int
-	ends := room[:0] // of the words in body
+	ends := room[:0] // ends has the offset in body at which each word ends.
 	refusal := r.overLimit(count, 0)
 	if refusal != nil && r.isBeforeAuth() {
 		return nil, refusal

@@ -8,7 +8,7 @@ import (
 // reply encodes the reply to one command, in the client's RESP version.
 type reply struct {
 	buf  []byte
-	resp int // version: 2 or 3
+	resp int // resp is the RESP version, 2 or 3.
 }
 
 func (r *reply) line(kind byte, text string) {

@@ -19,7 +19,7 @@ const userRulePrefix = "user:"
 
 // userRule says where the keys that match a pattern have their user. It is independent of their other rule.
 type userRule struct {
-	path    string // in a string; of a hash, the name of a field
+	path    string // path leads to the user in a string, or names a field of a hash.
 	pattern string
 	glob    *glob
 }

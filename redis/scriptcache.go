@@ -27,13 +27,13 @@ type scriptName struct{ app, hash string }
 
 // scriptCache has compiled scripts. When it is full it drops some at random: clients send a script again after NOSCRIPT.
 type scriptCache struct {
-	mu        sync.Mutex // guards the fields below
+	mu        sync.Mutex // mu guards the fields below.
 	byName    map[scriptName]*script
-	sizeBytes int // at most scriptCacheBytes
+	sizeBytes int // sizeBytes is at most scriptCacheBytes.
 }
 
 const (
-	scriptCacheBytes    = 8 << 20 // of sources, each with scriptOverheadBytes
+	scriptCacheBytes    = 8 << 20 // scriptCacheBytes bounds the sources, with scriptOverheadBytes added for each.
 	scriptOverheadBytes = 1 << 10
 )
 

@@ -20,7 +20,7 @@ import (
 
 // Config configures a Server. Zero fields mean the documented default.
 type Config struct {
-	Store Store // required
+	Store Store // Store keeps the sessions. It is required.
 	// App is the application of clients that do not select one; default "default".
 	App string
 	// Authenticate checks the credentials of AUTH, and returns the application whose sessions the client may use. user is empty if the client
@@ -42,7 +42,7 @@ type Config struct {
 	// and stay nil through a failover. Default: the Serves method of a node; with another Store, always nil.
 	Ready func() error
 
-	Log *slog.Logger // default slog.Default()
+	Log *slog.Logger // Log receives the server's messages. The default is slog.Default().
 }
 
 func (c Config) withDefaults() Config {
@@ -61,26 +61,26 @@ func (c Config) withDefaults() Config {
 type Server struct {
 	conf     Config
 	started  time.Time
-	lastID   atomic.Int64 // of connections
+	lastID   atomic.Int64 // lastID is the id of the newest connection.
 	scripts  scriptCache
-	attempts turns // of scripts and transactions on several keys
-	locks    turns // of requests that wait for a lock
+	attempts turns // attempts queues the scripts and transactions on several keys.
+	locks    turns // locks queues the requests that wait for a lock.
 	writers  writers
 	recent   recent
 	hub      hub
-	reads    atomic.Int64 // in the connReads of all connections
+	reads    atomic.Int64 // reads counts the entries in the connReads of all connections.
 
-	client      uint64        // in the ids of its commits
-	lastRequest atomic.Uint64 // likewise
+	client      uint64        // client identifies the server in the request ids of its commits.
+	lastRequest atomic.Uint64 // lastRequest is the sequence number of the newest request id.
 
 	creations creations
 	copies    copies
 	firstSeen firstSeen
 
-	scriptLoggedAt, slowLoggedAt atomic.Int64 // in Unix nanoseconds
+	scriptLoggedAt, slowLoggedAt atomic.Int64 // scriptLoggedAt and slowLoggedAt are in Unix nanoseconds.
 
 	// For Stats.
-	tallies                      []tally // by command.index
+	tallies                      []tally // tallies is indexed by command.index.
 	staleWrites, unknownCommands atomic.Uint64
 	refusals                     refusals
 
@@ -89,11 +89,11 @@ type Server struct {
 	errorReplies errorReplies
 	censuses     censuses
 
-	mu    sync.Mutex // guards the fields below
+	mu    sync.Mutex // mu guards the fields below.
 	conns map[*conn]struct{}
 
 	droppedLogs   map[*rule]droppedLog
-	wrongLoggedAt time.Time // when a wrong password was last logged
+	wrongLoggedAt time.Time // wrongLoggedAt is when a wrong password was last logged.
 }
 
 // New returns a server. Serve runs it.
@@ -233,8 +233,8 @@ func (s *Server) closeAll() {
 
 // Client timeouts.
 const (
-	authTimeout    = 10 * time.Second // to authenticate
-	stallTimeout   = 30 * time.Second // in the middle of a command or a reply
+	authTimeout    = 10 * time.Second // authTimeout is how long a client may take to authenticate.
+	stallTimeout   = 30 * time.Second // stallTimeout is how long it may pause in the middle of a command or a reply.
 	watchInterval  = time.Second
 	wrongLogPeriod = time.Minute
 )

@@ -24,8 +24,8 @@ const (
 // lastRead is what a connection knows of a session that it has read.
 type lastRead struct {
 	generation uint64
-	current    bool   // the connection has neither deleted the key since, nor found it missing
-	requests   uint32 // under ruleNewIDs, where requests share the connection: how many have read the session and not written since
+	current    bool   // current means that the connection has neither deleted the key since, nor found it missing.
+	requests   uint32 // requests counts those that have read the session and not written since. Under ruleNewIDs several share a connection.
 }
 
 // mayWrite reports whether a request that has read the session may still write it.
@@ -33,9 +33,9 @@ func (r *lastRead) mayWrite() bool { return r.current || r.requests > 0 }
 
 // connReads has the reads of one connection, by the hash of the key's name. They age by moving from young to old.
 type connReads struct {
-	total *atomic.Int64 // of the server
+	total *atomic.Int64 // total points to Server.reads.
 
-	mu         sync.Mutex // guards the fields below
+	mu         sync.Mutex // mu guards the fields below.
 	young, old map[uint64]lastRead
 	agedAt     time.Time
 }

@@ -12,32 +12,32 @@ type Stats struct {
 	Connections int
 	// ConnectionsMax is the limit of Connections; see Config.
 	ConnectionsMax int
-	Commands       []CommandStats // those that were sent at least once, sorted by name
+	Commands       []CommandStats // Commands lists those that were sent at least once, sorted by name.
 	// LateWrites counts the stale writes that were dropped because their session had been deleted.
 	LateWrites uint64
-	Unknown    uint64 // unsupported commands
+	Unknown    uint64 // Unknown counts the calls of unsupported commands.
 	// Refused lists the commands that were refused as unknown or at a limit, sorted by name. It excludes the harmless feature probes of
 	// clients.
 	Refused []Refusal
 
-	Subscriptions int // to channels and patterns, now
+	Subscriptions int // Subscriptions is the current number of subscriptions to channels and patterns.
 	// MessageGaps counts how often subscribers may have missed messages or keyspace notifications, as in a failover.
 	MessageGaps     uint64
-	SlowSubscribers uint64 // disconnected because too many messages waited for them
+	SlowSubscribers uint64 // SlowSubscribers counts the clients that were disconnected because too many messages waited for them.
 }
 
 // CommandStats counts one command. Those between MULTI and EXEC count for themselves.
 type CommandStats struct {
-	Name   string // in lower case
+	Name   string // Name is in lower case.
 	Calls  uint64
-	Failed uint64        // of Calls, those that were answered with an error
-	Took   time.Duration // all Calls together, without the time in which replies waited for earlier ones
+	Failed uint64        // Failed counts the Calls that were answered with an error.
+	Took   time.Duration // Took is the total time of all Calls, without the time in which replies waited for earlier ones.
 }
 
 // tally has the live counters behind CommandStats.
 type tally struct {
 	calls, failed, nanoseconds atomic.Uint64
-	rejected                   atomic.Uint64 // before they ran; not among calls
+	rejected                   atomic.Uint64 // rejected counts the commands that were refused before they ran, which calls leaves out.
 }
 
 func (t *tally) add(failed bool, took time.Duration) {

@@ -18,17 +18,17 @@ import (
 
 // Refusal counts the refusals of one command for one reason.
 type Refusal struct {
-	Command string // in lower case, as in "lpush" or "client|tracking"; "other" for names that are malformed or too many
-	Reason  string // RefusedUnknown or RefusedLimit
-	Remedy  string // for a limit, the last reply
+	Command string // Command is in lower case, as in "lpush" or "client|tracking". It is "other" for names that are malformed or too many.
+	Reason  string // Reason is RefusedUnknown or RefusedLimit.
+	Remedy  string // Remedy is advice for the operator. For a limit it is the last reply.
 	Count   uint64
 	Last    time.Time
 }
 
 // The values of Refusal.Reason.
 const (
-	RefusedUnknown = "unknown" // the command or subcommand is unsupported, or not allowed in scripts
-	RefusedLimit   = "limit"   // it would exceed a limit, such as a size or the node's memory
+	RefusedUnknown = "unknown" // RefusedUnknown means that the command or subcommand is unsupported, or not allowed in scripts.
+	RefusedLimit   = "limit"   // RefusedLimit means that it would exceed a limit, such as a size or the node's memory.
 )
 
 const (
@@ -50,7 +50,7 @@ var (
 
 // refusals has the refused commands of a server.
 type refusals struct {
-	mu  sync.Mutex // guards all
+	mu  sync.Mutex // mu guards the field all.
 	all []Refusal
 }
 

@@ -12,12 +12,12 @@ import (
 type traffic struct {
 	inputBytes, outputBytes atomic.Uint64
 	hits, misses            atomic.Uint64
-	slowSubscribers         atomic.Uint64 // disconnected at inboxBytesMax
+	slowSubscribers         atomic.Uint64 // slowSubscribers counts the clients that were disconnected at inboxBytesMax.
 	rejectedConns           atomic.Uint64
-	blocked                 atomic.Int64  // clients in WAIT
-	perSecond               atomic.Uint64 // commands between the last two samples
+	blocked                 atomic.Int64  // blocked is the number of clients in WAIT.
+	perSecond               atomic.Uint64 // perSecond is the rate of commands between the last two samples.
 
-	mu        sync.Mutex // guards the last sample
+	mu        sync.Mutex // mu guards the last sample.
 	sampled   uint64
 	sampledAt time.Time
 }
@@ -58,7 +58,7 @@ const errorPrefixesMax = 128
 
 // errorReplies counts error replies by their first word.
 type errorReplies struct {
-	mu     sync.Mutex // guards counts
+	mu     sync.Mutex // mu guards counts.
 	counts map[string]uint64
 }
 

@@ -8,8 +8,8 @@ import (
 
 // subcommand is selected by the second word of CLIENT, COMMAND, CONFIG, PUBSUB or SCRIPT.
 type subcommand struct {
-	arity int                       // as for a command, counting both names
-	run   func(c *conn, r *request) // r.args[0] is the name of the subcommand
+	arity int                       // arity is like command.arity, and counts both names.
+	run   func(c *conn, r *request) // run finds the name of the subcommand in r.args[0].
 }
 
 // subcommands maps lower-case command and subcommand names to subcommands.

@@ -30,28 +30,28 @@ const (
 // value is the working copy of a key. Commands read and change it without any I/O, and commit turns the result into one conditional
 // commit. A command that fails must not have changed it.
 type value struct {
-	stored       *replica.Session // nil: there is none
-	omitted      int              // attributes that stored lacks; the commands need none of them
+	stored       *replica.Session // stored is nil if the key has no session.
+	omitted      int              // omitted counts the attributes that stored lacks. The commands need none of them.
 	omittedBytes int              // omittedBytes is the length of a text that was not loaded; see namesOnly.
-	now          int64            // wall clock, in Unix milliseconds
+	now          int64            // now is the cluster's time, in Unix milliseconds.
 	setBack      time.Duration    // setBack is as in timedStore.
 	lifetimeMax  time.Duration
 
 	kind     string
-	text     []byte            // of a string; spare capacity belongs to this value, for APPEND
-	edits    map[string][]byte // fields that differ from stored; nil values are deleted ones
-	edited   []string          // the names in edits, in the order of their first edit
-	counted  *int              // fields that were loaded or set; nil until a command needs it
-	ranked   []scored          // see ranking; nil until a command needs it
-	deadline int64             // in Unix milliseconds; 0: no TTL
+	text     []byte            // text is the value of a string. APPEND may use its spare capacity.
+	edits    map[string][]byte // edits has the fields that differ from stored, with nil for deleted ones.
+	edited   []string          // edited lists the names in edits, in the order of their first edit.
+	counted  *int              // counted caches the result of fieldCount, and is nil until a command needs it.
+	ranked   []scored          // ranked caches the result of ranking, and is nil until a command needs it.
+	deadline int64             // deadline is in Unix milliseconds, and 0 if the key has no TTL.
 
-	existed bool             // before the commands
-	written bool             // text or edits were set
-	cleared bool             // nothing of stored is left
-	removed bool             // a command has deleted the key, or would have if it existed
-	expiry  expiry           // how deadline was set
-	extra   []replica.Change // reserved attributes to set
-	reason  replica.Reason   // of a logout, if it is no ordinary one
+	existed bool             // existed means that the key existed before the commands.
+	written bool             // written means that text or edits were set.
+	cleared bool             // cleared means that nothing of stored is left.
+	removed bool             // removed means that a command has deleted the key, or would have if it existed.
+	expiry  expiry           // expiry says how deadline was set.
+	extra   []replica.Change // extra has the reserved attributes to set.
+	reason  replica.Reason   // reason is set for a logout that is not an ordinary one.
 }
 
 // expiry says how a command has set the deadline.
@@ -59,7 +59,7 @@ type expiry uint8
 
 const (
 	expiryKept     expiry = iota
-	expiryRelative        // by the primary's clock, so this node's clock skew does not matter
+	expiryRelative        // expiryRelative counts by the primary's clock, so this node's clock skew does not matter.
 	expiryAbsolute
 )
 

@@ -17,17 +17,17 @@ type writer struct {
 	server *Server
 	name   name
 	rule   *rule
-	steps  []*step // apply may shorten it; the others are left to the next writer
+	steps  []*step // steps may be shortened by apply, which leaves the rest to the next writer.
 
-	token      []byte // in this writer's holds; nil until it needs one
-	failIfHeld bool   // it fails with errHeld where others wait for a RENAME
+	token      []byte // token is the value of this writer's holds, and nil until it needs one.
+	failIfHeld bool   // failIfHeld makes the writer fail with errHeld where others wait for a RENAME.
 
 	only      *replica.Selection
-	overflow  bool              // see value.commit
-	request   replica.RequestID // of all attempts, so that at most one takes effect
-	inDoubt   func()            // repeats the replies of a refused attempt that another node may have applied
+	overflow  bool              // overflow puts new fields into buckets; see value.commit.
+	request   replica.RequestID // request is the same in all attempts, so that at most one takes effect.
+	inDoubt   func()            // inDoubt repeats the replies of a refused attempt that another node may have applied.
 	conflicts int
-	waited    time.Duration // for holds
+	waited    time.Duration // waited is the time that the writer has spent waiting for holds.
 }
 
 // errAgain asks for another attempt.

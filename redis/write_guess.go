@@ -27,7 +27,7 @@ func (w *writer) guess(ctx context.Context) (f found, ok bool) {
 
 // creations tells whether the keys that clients set without reading them are new, as on a site where only logins do that.
 type creations struct {
-	inARow atomic.Int32 // such keys that were new; stops counting at about creationsLikelyFrom
+	inARow atomic.Int32 // inARow counts the consecutive keys that were new, up to about creationsLikelyFrom.
 }
 
 // creationsLikelyFrom keeps guesses rare if new and existing keys are mixed: a wrong one costs more than a right one saves.

@@ -39,10 +39,10 @@ func (st *step) needsValues() bool { return !st.namesOnly && (!st.partial || len
 type access uint8
 
 const (
-	writes       access = 1 << iota // it may change the key
-	looks                           // its reply tells whether the key exists
-	readsContent                    // its reply has the value, or a part of it
-	creates                         // it is often the first write of a key
+	writes       access = 1 << iota // writes means that the command may change the key.
+	looks                           // looks means that its reply tells whether the key exists.
+	readsContent                    // readsContent means that its reply has the value, or a part of it.
+	creates                         // creates means that it is often the first write of a key.
 
 	reads = looks | readsContent
 )
@@ -108,7 +108,7 @@ func (s *Server) write(ctx context.Context, n name, rule *rule, st *step) error 
 // writers has the steps that wait to write, by key and in the order of their arrival. The goroutine of the first runs the next batch.
 // Each connection has a bounded number of commands in flight, which bounds the lists.
 type writers struct {
-	mu     sync.Mutex // guards byName
+	mu     sync.Mutex // mu guards byName.
 	byName map[name][]*step
 }
 

@@ -8,7 +8,7 @@ import (
 
 // turns has a FIFO queue, for each key, of the requests on this node that wait for it.
 type turns struct {
-	mu     sync.Mutex // guards the fields below
+	mu     sync.Mutex // mu guards byName.
 	byName map[name][]chan struct{}
 }
 
