@@ -34,8 +34,8 @@ type attempt struct {
 	held   []name // held lists the keys in which the attempt may have an intent or a hold.
 }
 
-// conflictsBeforeTurns is how many attempts may fail before the next one asks other writers to wait.
-const conflictsBeforeTurns = 2
+// attemptsBeforeHolds is how many attempts may fail before the next one asks other writers to wait.
+const attemptsBeforeHolds = 2
 
 // atomically runs body, as often as necessary, and stores what its last run has changed. known has the keys that body is expected to use.
 // An error of body is returned, and nothing is changed.
@@ -53,7 +53,7 @@ func (r *request) atomically(ctx context.Context, known []name, body func(w *wor
 		if err != errAgain {
 			return err
 		}
-		if conflicts+1 >= conflictsBeforeTurns {
+		if conflicts+1 >= attemptsBeforeHolds {
 			for _, k := range a.keys {
 				contended = append(contended, k.name)
 			}
@@ -75,7 +75,7 @@ func sortedNames(names []name) []name {
 func (a *attempt) run(ctx context.Context, contended []name, giveUpAt time.Time, body func(w *workspace) error) error {
 	defer a.releaseAll(ctx)
 	for _, n := range contended {
-		if err := a.takeTurn(ctx, n, giveUpAt); err != nil {
+		if err := a.acquireHold(ctx, n, giveUpAt); err != nil {
 			return err
 		}
 	}
@@ -110,8 +110,8 @@ func (a *attempt) run(ctx context.Context, contended []name, giveUpAt time.Time,
 	return a.sendMessages(ctx, len(changed) > 0)
 }
 
-// takeTurn waits until no other writer holds a key, and then holds it. A missing key cannot be held.
-func (a *attempt) takeTurn(ctx context.Context, n name, giveUpAt time.Time) error {
+// acquireHold waits until no other writer holds a key, and then holds it. A missing key cannot be held.
+func (a *attempt) acquireHold(ctx context.Context, n name, giveUpAt time.Time) error {
 	var waited time.Duration
 	for time.Now().Before(giveUpAt) {
 		f, err := a.server.findSettled(ctx, n, selectionOf())
@@ -122,7 +122,7 @@ func (a *attempt) takeTurn(ctx context.Context, n name, giveUpAt time.Time) erro
 			waited += awaitHold(ctx, waited)
 		default:
 			a.held = append(a.held, n)
-			a.server.holdTurn(ctx, &f, a.token)
+			a.server.putHold(ctx, &f, a.token)
 			return nil
 		}
 	}
@@ -138,7 +138,7 @@ func (a *attempt) writerOf(k *workingKey) *writer {
 func (a *attempt) commit(ctx context.Context, changed, read []*workingKey) error {
 	switch {
 	case len(changed) == 0:
-		return a.validate(ctx, read[:max(len(read)-1, 0)]) // then all were current when the last one was loaded
+		return a.validate(ctx, read[:max(len(read)-1, 0)]) // If none has changed, all keys were current when the last one was loaded.
 	case len(a.keys) == 1:
 		return a.commitAlone(ctx, changed[0])
 	}
@@ -204,7 +204,7 @@ func (a *attempt) validateIntents(ctx context.Context, changed []*workingKey) er
 	})
 	return inParallel(expiring, func(k *workingKey) error {
 		f, err := a.server.find(ctx, k.name, selectionOf())
-		if in, _ := f.intent(); err == nil && (in == nil || !bytes.Equal(in.token, a.token)) { // one that cannot be read is not this attempt's
+		if in, _ := f.intent(); err == nil && (in == nil || !bytes.Equal(in.token, a.token)) { // An unreadable intent is not this attempt's.
 			return errAgain
 		}
 		return err

@@ -15,9 +15,9 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// An intent is an attribute that holds the change that an attempt wants to make to a key. Every command on the key waits for it. If it
-// stays too long because its node has failed, the waiting command settles it: the first to create the attempt's record decides between
-// commit and abort.
+// The keys of a transaction may have different primaries, so no single commit can change them all. An intent is an attribute that holds the
+// change that an attempt wants to make to a key. Every command on the key waits for it. If it stays too long because its node has failed,
+// the waiting command settles it: the first to create the attempt's record decides between commit and abort.
 
 const (
 	attrIntent = replica.AttrRedisIntent
@@ -179,7 +179,7 @@ func (a *attempt) storeIntent(ctx context.Context, k *workingKey) error {
 	if user, _ := s.conf.Rules.userRuleOf(k.name.key).userOf(v); len(user) > 0 {
 		in.spareBytes = len(replica.AttrPrincipal) + len(user) + attrPaddingBytes
 	}
-	if v.expiry == expiryRelative && v.deadline != 0 { // it counts from the commit, as on one key
+	if v.expiry == expiryRelative && v.deadline != 0 { // The TTL counts from the commit, as it does for a single key.
 		v.deadline += now - v.now
 	}
 	c := replica.Commit{Key: k.name.session(k.generation), Create: k.session == nil, IfDeadline: k.slidingDeadline()}
@@ -327,7 +327,7 @@ func (s *Server) applyIntent(ctx context.Context, n name, token []byte) error {
 	return errBusy
 }
 
-// release removes the intent and the turn of an attempt from a key, and changes nothing else.
+// release removes the intent and the hold of an attempt from a key, and changes nothing else.
 func (s *Server) release(ctx context.Context, n name, token []byte) error {
 	for giveUpAt := time.Now().Add(writeTimeout); time.Now().Before(giveUpAt); {
 		f, err := s.find(ctx, n, selectionOf())
@@ -338,7 +338,7 @@ func (s *Server) release(ctx context.Context, n name, token []byte) error {
 		if f.hasHold(attrTurn, token) {
 			c.Changes = append(c.Changes, replica.Change{Name: attrTurn, Delete: true})
 		}
-		if in, _ := f.intent(); in != nil && bytes.Equal(in.token, token) { // one that cannot be read is not this attempt's
+		if in, _ := f.intent(); in != nil && bytes.Equal(in.token, token) { // An unreadable intent is not this attempt's.
 			c.Changes = append(c.Changes, replica.Change{Name: attrIntent, Delete: true})
 			if c.Configure = in.before.Deadline != 0; c.Configure {
 				c.Idle, c.Deadline = in.before.Idle, in.before.Deadline

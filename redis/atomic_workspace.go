@@ -9,6 +9,9 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
+// A script or transaction may be repeated after a conflict, or stopped at a limit, and no client may see its partial result. So its
+// commands run on private copies of the keys.
+
 // workspace has the working copies of the keys that one attempt of a script or transaction has used. It loads a key at its first use, and
 // stores nothing: see atomic.go.
 type workspace struct {

@@ -45,7 +45,7 @@ func keyIfAlone(count int) func(args [][]byte) ([]byte, bool) {
 	return func(args [][]byte) ([]byte, bool) { return args[0], len(args) == count }
 }
 
-// countingKeys completes a command that visits any number of keys in turn, and replies with the number for which counts is true.
+// countingKeys completes a command that visits any number of keys in order, and replies with the number for which counts is true.
 func countingKeys(c command, counts func(v *value) bool) command {
 	c.arity = -2
 	c.key = keyIfAlone(1)

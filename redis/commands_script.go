@@ -62,7 +62,7 @@ func eval(ctx context.Context, r *request) error {
 		if err = r.runScript(ctx, r.space); r.space.err != nil || err == nil {
 			return err
 		}
-		r.space.err = err // a limit: the transaction has a part of the script's writes
+		r.space.err = err // A limit has stopped the script, and the transaction has only some of its writes.
 		return err
 	case len(keys) == 1 && !r.script.usesOtherKeys.Load():
 		if err := r.do(ctx, keys[0], stepOf(r)); err != nil || !r.needsOtherKeys {

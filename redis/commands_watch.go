@@ -9,6 +9,9 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
+// WATCH lets a client make EXEC depend on keys that it has read. Other nodes write those keys without telling this one, so the connection
+// remembers the version of each, and EXEC compares them as part of its commit.
+
 // version identifies one state of a key.
 type version struct {
 	generation uint64

@@ -24,7 +24,7 @@ type conn struct {
 	ctx    context.Context // ctx outlives the server's stop, so that commands in flight can finish.
 	runs   sync.WaitGroup  // runs counts the goroutines of run and sendMessages.
 
-	// For Server.watch.
+	// Server.watch uses the fields below to find stalled connections.
 	openedAt     time.Time
 	isAuthorized atomic.Bool
 	readingSince atomic.Int64 // readingSince is the ageAt at which the server began to wait for the rest of a command, or 0.
@@ -114,7 +114,7 @@ func (c *conn) take(args [][]byte) {
 		if c.out.add(r, string(rune(r.database))+string(key)) {
 			c.runs.Go(func() { c.run(r) })
 		}
-	default: // after everything before it, and before everything after it
+	default: // This command must not overlap with any other.
 		if isBrief := cmd.isBrief || onOneKey && !cmd.isScript; !isBrief || c.out.isRunning() {
 			c.out.wait()
 		}

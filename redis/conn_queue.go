@@ -7,6 +7,9 @@ import (
 	"sync"
 )
 
+// Some libraries send the commands of all their requests over one connection. A command may wait for another node, so running them one at a
+// time would limit the whole application to one command per round trip.
+
 // Limits on what one connection has in flight. At a limit, no further command is read until replies have been sent.
 const (
 	inFlightMax      = 256

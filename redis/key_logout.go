@@ -32,7 +32,7 @@ func (s *Server) Logout(ctx context.Context, app string, database int, key strin
 			waited += awaitHold(ctx, waited)
 			continue
 		}
-		// Without a condition on a live session, so that a busy writer cannot put the logout off.
+		// The logout of a live session has no condition, so that a busy writer cannot put the logout off.
 		c := replica.Commit{Key: n.session(f.generation), Destroy: true, Reason: replica.ReasonOperator}
 		if f.session == nil {
 			c.DestroyIf = replica.NoSession

@@ -47,7 +47,7 @@ func TestLocksAreTakenReleasedAndLeaveNothing(t *testing.T) {
 	}
 }
 
-func TestLockIsGrantedInTurnOnceItIsFree(t *testing.T) {
+func TestLockIsGrantedInOrderOnceItIsFree(t *testing.T) {
 	addr := serveTest(t, Config{})
 	holder, first, second := dial(t, addr), dial(t, addr), dial(t, addr)
 	holder.transcript("SET l:lock holder NX PX 30000 → OK")

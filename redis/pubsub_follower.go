@@ -13,6 +13,9 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
+// A message may be published through any node, and a key expires on its primary. So a server with subscribers follows the feeds of all
+// nodes.
+
 // source is a kind of notice. Each has its own follower, so that a subscriber of plain channels is not sent the end of every key, and a
 // mass expiry cannot push messages out of the nodes' rings.
 type source int

@@ -7,6 +7,9 @@ import (
 	"sync"
 )
 
+// Many clients of a server subscribe to the same channels. They share their followers, so that the traffic between nodes does not grow with
+// the number of subscribers.
+
 // Bounds on the subscriptions of a server.
 const (
 	subscriptionsMax     = 100_000

@@ -8,6 +8,9 @@ import (
 	"time"
 )
 
+// A subscriber that reads slowly must not delay the others. So a follower never writes to a connection, but leaves each message in a
+// bounded inbox.
+
 const (
 	// inboxBytesMax bounds the messages that wait for one client, like Redis's client-output-buffer-limit. Past it the client is disconnected.
 	inboxBytesMax = 32 << 20
@@ -19,10 +22,10 @@ const (
 var errSlowSubscriber = errors.New("redis: the client does not read its messages")
 
 // inbox has the messages that wait for a connection. From its first subscription on, the connection has a second goroutine, which sends
-// them. The two take turns with conn.client and conn.out, so that a message never comes before its subscription's confirmation, after its
-// end, or in the middle of a reply.
+// them. The two share conn.client and conn.out under a mutex, so that a message never comes before its subscription's confirmation, after
+// its end, or in the middle of a reply.
 type inbox struct {
-	turn     chan struct{} // mutex guards conn.client and conn.out. It has one element while it is unlocked.
+	mutex    chan struct{} // mutex guards conn.client and conn.out. It has one element while it is unlocked.
 	arrived  chan struct{} // arrived has one element when list may have entries.
 	closed   chan struct{}
 	overflow func() // overflow disconnects the client without blocking.
@@ -43,10 +46,10 @@ func (d delivery) sizeBytes() int {
 	return deliveryOverheadBytes + len(d.to.name) + len(d.channel) + len(d.payload)
 }
 
-// openInbox starts the second goroutine. The reading goroutine calls it, and has the turn.
+// openInbox starts the second goroutine. The reading goroutine calls it, and holds the mutex.
 func (c *conn) openInbox() {
 	c.client.channels = map[channel]bool{}
-	c.inbox = &inbox{turn: make(chan struct{}, 1), arrived: make(chan struct{}, 1), closed: make(chan struct{})}
+	c.inbox = &inbox{mutex: make(chan struct{}, 1), arrived: make(chan struct{}, 1), closed: make(chan struct{})}
 	c.inbox.overflow = func() {
 		c.server.traffic.slowSubscribers.Add(1)
 		c.out.drop(errSlowSubscriber)
@@ -55,7 +58,7 @@ func (c *conn) openInbox() {
 	c.runs.Go(c.sendMessages)
 }
 
-// closeInbox ends the subscriptions and the second goroutine. The reading goroutine calls it, and keeps the turn.
+// closeInbox ends the subscriptions and the second goroutine. The reading goroutine calls it, and keeps the mutex.
 func (c *conn) closeInbox() {
 	if c.inbox == nil {
 		return
@@ -72,8 +75,8 @@ func (c *conn) closeInbox() {
 // readCommand reads the next command. Messages are sent meanwhile.
 func (c *conn) readCommand() ([][]byte, error) {
 	if in := c.inbox; in != nil {
-		in.turn <- struct{}{}
-		defer func() { <-in.turn }()
+		in.mutex <- struct{}{}
+		defer func() { <-in.mutex }()
 	}
 	return c.in.read()
 }
@@ -81,7 +84,7 @@ func (c *conn) readCommand() ([][]byte, error) {
 // sendMessages sends the messages of the inbox until it is closed.
 func (c *conn) sendMessages() {
 	in := c.inbox
-	for in.await(in.arrived) && in.await(in.turn) {
+	for in.await(in.arrived) && in.await(in.mutex) {
 		r := &request{reply: reply{resp: c.client.resp}}
 		for _, d := range in.take() {
 			if c.client.channels[d.to] {
@@ -89,7 +92,7 @@ func (c *conn) sendMessages() {
 			}
 		}
 		c.out.answer(r)
-		in.turn <- struct{}{}
+		in.mutex <- struct{}{}
 		c.out.send()
 	}
 }

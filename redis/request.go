@@ -24,7 +24,7 @@ type request struct {
 	script         *script    // script is the script that the command runs.
 	needsOtherKeys bool       // needsOtherKeys means that the script used a key other than its only declared one.
 
-	// For queue, which guards them.
+	// The connection's queue owns and guards the fields below.
 	busyKey string
 	next    *request // next is the following command on the same key.
 	done    bool

@@ -8,6 +8,9 @@ import (
 	"unicode"
 )
 
+// In Redis, a request that is in flight during a logout can save the session again. Dropping such writes is right for sessions but wrong
+// for counters and caches, and the protocol does not say which a key is. Rules tell them apart by their names.
+
 // Rules says which keys are sessions, whose logouts are protected from stale writes, and which are locks. All other keys behave as in
 // Redis. The first matching rule applies. The zero value has the default rules, which cover the default key prefixes of common session
 // libraries; [ParseRules] puts others before them. All nodes of a cluster need the same rules.

@@ -11,8 +11,9 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// A user rule copies the user out of a key's value into the session's principal, in the commit that writes the value. Lists and events
-// then know the user as they do for a Go session.
+// Session libraries keep the user inside the value, where the cluster cannot find a user's sessions to log them out. A user rule copies the
+// user out of a key's value into the session's principal, in the commit that writes the value. Lists and events then know the user as they
+// do for a Go session.
 
 // userRulePrefix begins a user rule: user:PATH=PATTERN.
 const userRulePrefix = "user:"
@@ -59,7 +60,7 @@ func (r Rules) userRuleOf(key string) *userRule {
 	return nil
 }
 
-// userOf returns the user that a value names; empty: none. known is false if the commands have not changed the place of the user, which
+// userOf returns the user that a value names, which may be empty. known is false if the commands have not changed the place of the user, which
 // may not even be loaded.
 func (u *userRule) userOf(v *value) (user []byte, known bool) {
 	switch {

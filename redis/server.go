@@ -63,8 +63,8 @@ type Server struct {
 	started  time.Time
 	lastID   atomic.Int64 // lastID is the id of the newest connection.
 	scripts  scriptCache
-	attempts turns // attempts queues the scripts and transactions on several keys.
-	locks    turns // locks queues the requests that wait for a lock.
+	attempts keyQueues // attempts queues the scripts and transactions on several keys.
+	locks    keyQueues // locks queues the requests that wait for a lock.
 	writers  writers
 	recent   recent
 	hub      hub
@@ -79,12 +79,12 @@ type Server struct {
 
 	scriptLoggedAt, slowLoggedAt atomic.Int64 // scriptLoggedAt and slowLoggedAt are in Unix nanoseconds.
 
-	// For Stats.
+	// Stats reports the fields below.
 	tallies                      []tally // tallies is indexed by command.index.
 	staleWrites, unknownCommands atomic.Uint64
 	refusals                     refusals
 
-	// For INFO.
+	// INFO reports the fields below.
 	traffic      traffic
 	errorReplies errorReplies
 	censuses     censuses
@@ -115,7 +115,7 @@ const stopTimeout = 3 * time.Second
 // disconnected, or else the listener's error.
 func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	defer logqueue.Flush(s.conf.Log)
-	working, abandon := context.WithCancel(context.WithoutCancel(ctx)) // for commands, which may end after ctx
+	working, abandon := context.WithCancel(context.WithoutCancel(ctx)) // Commands in flight may finish after ctx is done.
 	defer abandon()
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup

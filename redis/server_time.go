@@ -7,6 +7,9 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
+// Deadlines are stored in the cluster's time, which differs from this machine's after its clock has jumped. The server converts between the
+// two, so that a jump neither shortens a TTL nor prolongs a hold.
+
 // timedStore is a Store that keeps the cluster's time when the machine's clock jumps, as a node does.
 type timedStore interface {
 	Time() (now time.Time, setBack time.Duration)

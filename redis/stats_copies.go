@@ -8,9 +8,11 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
+// Some libraries send WAIT after every write, and asking all primaries each time would cost more than the write itself.
+
 // copies has, for each number of backups, when a commit of this server was last answered with that many. Together with a recent census
 // that answers WAIT without a request. Higher numbers count as the last.
-type copies [8]atomic.Int64 // Server.uptime; 0: never
+type copies [8]atomic.Int64 // Each element is a Server.uptime, or 0 for never.
 
 // commit sends a commit to the store, and notes how many backups have it.
 func (s *Server) commit(ctx context.Context, c *replica.Commit) (replica.Result, error) {

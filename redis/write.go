@@ -9,8 +9,9 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// Every write loads the key, applies its commands to a working copy, and commits on the condition that the session is unchanged. After a
-// conflict it starts over. So the commands take effect at the commit, and their replies describe that moment.
+// Any node may write a key, and the primary knows no Redis commands. So every write loads the key, applies its commands to a working copy,
+// and commits on the condition that the session is unchanged. After a conflict it starts over. So the commands take effect at the commit,
+// and their replies describe that moment.
 
 // writer commits some steps on one key.
 type writer struct {
@@ -33,7 +34,7 @@ type writer struct {
 // errAgain asks for another attempt.
 var errAgain = errors.New("redis: try again")
 
-// errBusy is the reply to a write that has not had its turn within writeTimeout.
+// errBusy is the reply to a write that other writers have kept from its key for writeTimeout.
 const errBusy replyError = "TRYAGAIN the key was busy for 5 s; nothing was changed"
 
 func (w *writer) run(ctx context.Context) error {
@@ -117,11 +118,11 @@ func (w *writer) try(ctx context.Context, f *found, isCached bool) error {
 	case hold != "":
 		w.waited += awaitHold(ctx, w.waited)
 		return errAgain
-	case w.conflicts >= conflictsBeforeTurn && v.existed:
+	case w.conflicts >= conflictsBeforeHold && v.existed:
 		if w.conflicts = 0; w.token == nil {
 			w.token = newToken()
 		}
-		w.server.holdTurn(ctx, f, w.token)
+		w.server.putHold(ctx, f, w.token)
 		return errAgain
 	}
 	if err := w.commit(ctx, f, v, now); err != nil {
@@ -194,7 +195,7 @@ func (w *writer) finish(ctx context.Context, f *found, v *value) error {
 	if v.removed && w.rule.is(ruleLock) {
 		w.server.locks.freed(w.name)
 	}
-	st := w.steps[0] // the only one under a rule that protects
+	st := w.steps[0] // Under a rule that protects logouts, a batch has only one step.
 	err := w.server.noteRead(ctx, w.rule, st, f, v.existed)
 	st.by.noteWrite(w.rule, w.name, v)
 	return err

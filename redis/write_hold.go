@@ -12,7 +12,8 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// A hold is an attribute that asks other writers of a key to wait. Its value is the holder's token, and the next commit deletes it. It
+// Retrying after a conflict is not enough for a writer that always loses, or that needs a key to stay unchanged over several commits. A
+// hold is an attribute that asks other writers of a key to wait. Its value is the holder's token, and the next commit deletes it. It
 // expires, because the holder's node may fail. Commits stay conditional, so an expired hold never loses an acknowledged write.
 const (
 	// attrRename keeps the source of a RENAME as it is until the target has its value.
@@ -21,8 +22,8 @@ const (
 
 	// attrTurn is the hold of a writer that keeps losing conflicts. Without it, a node nearer to the primary could starve that writer.
 	attrTurn            = replica.AttrRedisTurn
-	turnLease           = time.Second
-	conflictsBeforeTurn = 3
+	holdLease           = time.Second
+	conflictsBeforeHold = 3
 )
 
 // errHeld means that a RENAME holds the key.
@@ -55,7 +56,7 @@ func (s *Server) foreignHold(f *found, token []byte, now time.Time) string {
 	for _, c := range []struct {
 		attr  string
 		lease time.Duration
-	}{{attrRename, renameLease}, {attrTurn, turnLease}} {
+	}{{attrRename, renameLease}, {attrTurn, holdLease}} {
 		switch a := f.hold(c.attr); {
 		case a == nil:
 		case bytes.Equal(a.Value, token):
@@ -79,8 +80,8 @@ func awaitHold(ctx context.Context, waited time.Duration) time.Duration {
 	return d
 }
 
-// holdTurn puts a turn on a key. The commit is unconditional, so it cannot lose to other writers.
-func (s *Server) holdTurn(ctx context.Context, f *found, token []byte) {
+// putHold puts a hold on a key. The commit is unconditional, so it cannot lose to other writers.
+func (s *Server) putHold(ctx context.Context, f *found, token []byte) {
 	// If this fails, the next attempt runs without a hold, and reports whatever is wrong with the store.
 	_, _ = s.commit(ctx, &replica.Commit{Key: f.session.Key, Changes: []replica.Change{{Name: attrTurn, Value: token}}})
 }

@@ -26,7 +26,7 @@ type step struct {
 
 	giveUpAt time.Time
 
-	// For writers. The goroutine that runs the step's batch sets done and err before it signals woken.
+	// The fields below belong to writers. The goroutine that runs the step's batch sets done and err before it signals woken.
 	woken chan struct{}
 	done  bool
 	err   error
@@ -47,7 +47,7 @@ const (
 	reads = looks | readsContent
 )
 
-// writeTimeout is how long a write may wait for its turn and retry. It exceeds the longest hold.
+// writeTimeout is how long a write may wait for other writers and retry. It exceeds the longest hold.
 const writeTimeout = 5 * time.Second
 
 // do runs a step on a key.
@@ -83,7 +83,7 @@ const batchMax = 64
 func (s *Server) write(ctx context.Context, n name, rule *rule, st *step) error {
 	st.giveUpAt = time.Now().Add(writeTimeout)
 	if !s.writers.enter(n, st) {
-		if <-st.woken; st.done { // the wait ends with the batches before, each of which has a time limit
+		if <-st.woken; st.done { // This wait is bounded, because each earlier batch has a time limit.
 			return st.err
 		}
 	}
