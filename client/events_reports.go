@@ -98,11 +98,11 @@ func (r *reporter) sendAll(ctx context.Context, slot uint32) {
 		case <-time.After(min(time.Duration(busySlots)*reportGather, reportGatherMax, r.group.conf.Timeout/20)):
 		case <-r.closing:
 		}
-		turn := batch[0].source.reporting
-		turn <- struct{}{} // This cannot block for ever, because the reports in flight end with ctx.
+		reporting := batch[0].source.reporting
+		reporting <- struct{}{} // This cannot block for ever, because the reports in flight end with ctx.
 		batch, _ = r.queued(slot)
 		err := r.report(ctx, slot, batch)
-		turn.give(1)
+		reporting.give(1)
 		if err != nil && ctx.Err() == nil {
 			r.group.warn("events cannot be acknowledged", err)
 			if mayPass(err) && sleep.For(ctx, pollIdle) {

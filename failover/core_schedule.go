@@ -17,8 +17,8 @@ const (
 	tidyEvery     = 2 * time.Millisecond // tidyEvery applies while upkeep is behind, since it must keep up with any rate of requests.
 )
 
-// idleTurns is how many scans in a row may skip an idle slot.
-const idleTurns = 100
+// idleScansMax is how many scans in a row may skip an idle slot.
+const idleScansMax = 100
 
 // schedule records when the core last did its periodic work, and where that continues.
 type schedule struct {
@@ -150,9 +150,9 @@ func (c *Core) scan(now replica.Instant, fx *replica.Effects) {
 	c.schedule.idle, c.schedule.idleUntil = allHeard, now.Mono+idleScanEvery
 	maySkip := allHeard && !c.busy()
 	for i := range c.slots {
-		r, turn := &c.schedule.idleSlots[i], (i+c.schedule.scanCount)%idleTurns == 0
+		r, mustVisit := &c.schedule.idleSlots[i], (i+c.schedule.scanCount)%idleScansMax == 0
 		// Do not touch the slot itself, which is not in the CPU cache.
-		if maySkip && !turn && now.Mono < r.until && r.generation == c.schedule.idleGeneration {
+		if maySkip && !mustVisit && now.Mono < r.until && r.generation == c.schedule.idleGeneration {
 			c.schedule.idleUntil = min(c.schedule.idleUntil, r.until)
 			c.schedule.idle = c.schedule.idle && !r.used
 			rest += r.bytes
@@ -172,7 +172,7 @@ func (c *Core) scan(now replica.Instant, fx *replica.Effects) {
 		if s.data.Unsaved() {
 			r.until = 0 // the store may take it at any moment
 		}
-		if uninvolved || isIdle && !turn {
+		if uninvolved || isIdle && !mustVisit {
 			rest += r.bytes
 			continue
 		}

@@ -217,8 +217,8 @@ func (c *Core) mayStartElection(now replica.Instant, a action) bool {
 		return true // claimAfterElection checks the lease, once it knows the backups that answered
 	}
 	rank := c.promotionRank(now, s.claim)
-	turn := c.peerSilence(now, s.claim.Primary) - c.cfg.graceLease()
-	return rank == 0 || turn >= time.Duration(rank)*c.cfg.Lease
+	sinceLeaseEnd := c.peerSilence(now, s.claim.Primary) - c.cfg.graceLease()
+	return rank == 0 || sinceLeaseEnd >= time.Duration(rank)*c.cfg.Lease
 }
 
 // promotionRank counts the live backups that a claim lists before this node. Each gets the time of a lease to take over first.

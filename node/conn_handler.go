@@ -80,9 +80,9 @@ func (s *connHandler) Frames(c *wire.Conn, lane int, frames []wire.Frame) {
 		now = n.cfg.Clock() // That wait is no reason to shed other requests.
 	}
 	for batch := range slices.Chunk(messages, clientBatchMax) {
-		n.clientTurn.Lock() // nodes skip this queue: their heartbeats and acknowledgements go first
+		n.clientMu.Lock() // nodes skip this queue: their heartbeats and acknowledgements go first
 		s.step(c, batch, now.Mono)
-		n.clientTurn.Unlock()
+		n.clientMu.Unlock()
 	}
 }
 
@@ -116,8 +116,8 @@ func (s *connHandler) step(c *wire.Conn, messages []replica.Message, came time.D
 		n.tickOnce(now)
 	}
 	if s.peer.Role != wire.RoleNode {
-		n.requests.turnWait = now.Mono - came
-		n.requests.overload.observeTurn(n.requests.turnWait)
+		n.requests.queueWait = now.Mono - came
+		n.requests.overload.observeQueueWait(n.requests.queueWait)
 	}
 	for group := range slices.Chunk(messages, replica.PrefetchMax) {
 		n.core.Prefetch(group...)
@@ -127,7 +127,7 @@ func (s *connHandler) step(c *wire.Conn, messages []replica.Message, came time.D
 			}
 		}
 	}
-	n.requests.turnWait = 0
+	n.requests.queueWait = 0
 	n.core.FlushAcks(&n.effects)
 	n.dispatch(n.cfg.Clock())
 }

@@ -70,9 +70,9 @@ type Node struct {
 	// agreedOffsetMillis is the machine's wall clock minus its monotonic clock, while the core uses that time; see readTime.
 	agreedOffsetMillis atomic.Int64
 
-	// clientTurn is held, before mu, by the next batch of client requests. It keeps all other client batches out of the queue for mu,
+	// clientMu is held, before mu, by the next batch of client requests. It keeps all other client batches out of the queue for mu,
 	// so that heartbeats and acknowledgements from other nodes go first.
-	clientTurn sync.Mutex
+	clientMu sync.Mutex
 
 	mu        sync.Mutex // mu guards everything below, and the structs there.
 	core      *failover.Core

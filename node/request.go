@@ -17,7 +17,7 @@ type requests struct {
 	backlogs      backlogs
 	buffer        replica.Buffer // buffer holds the session of a reply until that is encoded.
 	overload      overload
-	turnWait      time.Duration // turnWait is the queueing delay of the current client batch, and zero between batches.
+	queueWait     time.Duration // queueWait is the queueing delay of the current client batch, and zero between batches.
 	answeredIn    time.Duration // answeredIn is the latency of the last commit whose direct reply by a backup could be timed.
 }
 
@@ -107,7 +107,7 @@ func (n *Node) serve(now replica.Instant, w *pendingRequest, m *replica.Request)
 	if n.forward(now, t, w, m) {
 		return true
 	}
-	w.startedAt, w.waited = now.Mono, n.requests.turnWait
+	w.startedAt, w.waited = now.Mono, n.requests.queueWait
 	w.mayWait, w.listens = m.Lock != nil || n.waitsForDisk(), m.List.Waits()
 	if m.Commit != nil && w.handler != nil {
 		m.Commit.Asker = replica.Asker{ID: w.handler.requesterID(), Token: m.Token}

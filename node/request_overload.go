@@ -11,7 +11,7 @@ import (
 // requests, and adjusts that share once in each interval.
 const (
 	overloadInterval = 100 * time.Millisecond
-	slowTurn         = 20 * time.Millisecond  // slowTurn is the queueing delay above which a client's batch counts as slow.
+	slowQueueWait    = 20 * time.Millisecond  // slowQueueWait is the queueing delay above which a client's batch counts as slow.
 	slowIntervalsMin = 3                      // slowIntervalsMin is how many slow intervals in a row start the shedding.
 	refusedShareUp   = 0.1                    // refusedShareUp is added for each interval that was mostly slow.
 	refusedShareDown = 0.05                   // refusedShareDown is subtracted for any other interval.
@@ -23,12 +23,12 @@ const (
 // overload decides which requests to shed when the node or its backups cannot keep up. It starts when most requests were slow for
 // several consecutive intervals, which indicates a standing queue. A failover or a burst slows fewer.
 type overload struct {
-	turnWaits, commitTimes balance       // turnWaits and commitTimes rate the queueing of batches and the replication of commits.
-	updatedAt              time.Duration // updatedAt is an Instant.Mono.
-	slowIntervals          int           // slowIntervals counts the intervals in a row in which either balance was positive.
-	slowCommits            bool          // slowCommits means that only commits were slow in the last such interval.
-	refusedShare           float64       // refusedShare is between 0 and refusedShareMax.
-	refusalDebt            float64       // refusalDebt accumulates refusedShare. Each time it reaches 1, a request is refused.
+	queueWaits, commitTimes balance       // queueWaits and commitTimes rate the queueing of batches and the replication of commits.
+	updatedAt               time.Duration // updatedAt is an Instant.Mono.
+	slowIntervals           int           // slowIntervals counts the intervals in a row in which either balance was positive.
+	slowCommits             bool          // slowCommits means that only commits were slow in the last such interval.
+	refusedShare            float64       // refusedShare is between 0 and refusedShareMax.
+	refusalDebt             float64       // refusalDebt accumulates refusedShare. Each time it reaches 1, a request is refused.
 }
 
 // balance is the number of slow events minus the number of fast ones.
@@ -42,8 +42,8 @@ func (b *balance) add(slow bool) {
 	}
 }
 
-// observeTurn records how long a client's batch waited in the queue.
-func (o *overload) observeTurn(d time.Duration) { o.turnWaits.add(d > slowTurn) }
+// observeQueueWait records how long a client's batch waited in the queue.
+func (o *overload) observeQueueWait(d time.Duration) { o.queueWaits.add(d > slowQueueWait) }
 
 // observeCommit records how long a commit waited for its backups, excluding the round trip, which shedding cannot shorten. The
 // threshold is half a lease, because clusters on slow networks have long leases.
@@ -55,9 +55,9 @@ func (o *overload) update(now time.Duration) {
 		return
 	}
 	o.updatedAt = now
-	if o.turnWaits > 0 || o.commitTimes > 0 {
+	if o.queueWaits > 0 || o.commitTimes > 0 {
 		o.slowIntervals++
-		o.slowCommits = o.turnWaits <= 0
+		o.slowCommits = o.queueWaits <= 0
 	} else {
 		o.slowIntervals = 0
 		o.refusedShare = max(0, o.refusedShare-refusedShareDown)
@@ -65,7 +65,7 @@ func (o *overload) update(now time.Duration) {
 	if o.slowIntervals >= slowIntervalsMin {
 		o.refusedShare = min(refusedShareMax, o.refusedShare+refusedShareUp)
 	}
-	o.turnWaits, o.commitTimes = 0, 0
+	o.queueWaits, o.commitTimes = 0, 0
 }
 
 // shouldRefuse decides about one request. Refusals are spread evenly.

@@ -8,10 +8,10 @@ import (
 )
 
 // busy drives looks at a node in which two of three waits are as long as given.
-func busy(o *overload, looks int, turn, commit time.Duration) {
+func busy(o *overload, looks int, queue, commit time.Duration) {
 	for range looks {
 		for _, part := range []time.Duration{1, 1, 0} {
-			o.observeTurn(turn * part)
+			o.observeQueueWait(queue * part)
 			o.observeCommit(commit*part, LeaseDefault)
 		}
 		o.update(o.updatedAt + overloadInterval)
@@ -28,30 +28,30 @@ func refused(o *overload, of int) (count int) {
 }
 
 func TestRefusesWhenWorkStandsInAQueue(t *testing.T) {
-	for name, d := range map[string]struct{ turn, commit time.Duration }{
-		"turns": {slowTurn, 0}, "commits": {0, LeaseDefault / 2},
+	for name, d := range map[string]struct{ queue, commit time.Duration }{
+		"queue": {slowQueueWait, 0}, "commits": {0, LeaseDefault / 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := &overload{}
-			busy(o, 50, d.turn, d.commit)
+			busy(o, 50, d.queue, d.commit)
 			if n := refused(o, 1000); n != 0 {
 				t.Errorf("%d of 1000 refused at the limit", n)
 			}
-			if d.turn > 0 {
-				d.turn++
+			if d.queue > 0 {
+				d.queue++
 			} else {
 				d.commit++
 			}
-			busy(o, slowIntervalsMin-1, d.turn, d.commit)
+			busy(o, slowIntervalsMin-1, d.queue, d.commit)
 			if n := refused(o, 1000); n != 0 {
 				t.Errorf("%d of 1000 refused after %d looks past the limit", n, slowIntervalsMin-1)
 			}
-			busy(o, 1, d.turn, d.commit)
+			busy(o, 1, d.queue, d.commit)
 			if n := refused(o, 1000); n < 99 || n > 101 {
 				t.Errorf("%d of 1000 refused after %d looks past the limit, want a tenth", n, slowIntervalsMin)
 			}
 			first := o.refusal("").RetryAfter
-			busy(o, 50, d.turn, d.commit)
+			busy(o, 50, d.queue, d.commit)
 			if n := refused(o, 1000); n < 949 || n > 951 {
 				t.Errorf("%d of 1000 refused after a long time, want %v of them", n, refusedShareMax)
 			}
@@ -82,7 +82,7 @@ func TestImportsGiveWay(t *testing.T) {
 	if got := shed(imported); got != 0 {
 		t.Errorf("%d of 100 imports refused without load", got)
 	}
-	busy(&n.requests.overload, slowIntervalsMin, slowTurn+1, 0)
+	busy(&n.requests.overload, slowIntervalsMin, slowQueueWait+1, 0)
 	if imports, others := shed(imported), shed(replica.Commit{}); imports != 100 || others < 9 || others > 11 {
 		t.Errorf("of 100 each, %d imports and %d other commits were refused, want all and a tenth", imports, others)
 	}
