@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/redact"
+	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -34,7 +35,7 @@ func (s *Session) warnIfExtended(r *http.Request) {
 // viewDeferred is makeDeferred for a passive request: it returns the copy without storing it, because storing it would take a commit to the
 // successor. It returns nil if no successor has a deferred copy, since a parallel request may just have stored it.
 func (m *Manager) viewDeferred(ctx context.Context, id string) (*replica.Session, error) {
-	found, _, err := m.successorsByTag(ctx, id)
+	found, _, err := sessions.SuccessorsByTag(ctx, m.store, replica.Key{App: m.app, ID: id})
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -72,25 +73,20 @@ func (m *Manager) placesOf(ctx context.Context, name string) ([]replica.Place, e
 // them. It fails with [ErrBadRequest] if name is empty or PlaceBy is not set; other errors are as for [Sessions].
 func (m *Manager) ListByPlace(ctx context.Context, name string) ([]string, error) {
 	all, err := m.allOfPlace(ctx, name)
-	return all.ids, err
+	return all.IDs, err
 }
 
-func (m *Manager) allOfPlace(ctx context.Context, name string) (all listed, err error) {
+func (m *Manager) allOfPlace(ctx context.Context, name string) (sessions.Listing, error) {
 	places, err := m.placesOf(ctx, name)
 	if err != nil {
-		return listed{}, fmt.Errorf("list sessions: %w", err)
+		return sessions.Listing{}, fmt.Errorf("list sessions: %w", err)
 	}
-	for _, place := range places {
-		if err := all.addPlace(ctx, m.store, m.app, place); err != nil {
-			return listed{}, err
-		}
-	}
-	return all, nil
+	return sessions.OfPlaces(ctx, m.store, m.app, places)
 }
 
 // DestroyByPlace destroys the sessions that ListByPlace lists, except keep. See [Manager.DestroyByPrincipal].
 func (m *Manager) DestroyByPlace(ctx context.Context, name string, keep *Session) (int, error) {
-	return m.destroyListed(ctx, func() (listed, error) { return m.allOfPlace(ctx, name) }, keep)
+	return m.destroyListed(ctx, func() (sessions.Listing, error) { return m.allOfPlace(ctx, name) }, keep)
 }
 
 // findPlace calls ManagerConfig.PlaceBy if the next commit begins a session or renews its id.

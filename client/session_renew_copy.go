@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -45,16 +46,6 @@ func formerID(id string) string {
 // successor returns the change that links a copy to a successor. end is the session's deadline in Unix milliseconds.
 func successor(id string, end int64) replica.Change {
 	return replica.Change{Name: attrSuccessor + id, Value: strconv.AppendInt(nil, end, 10)}
-}
-
-// successors returns the ids that replaced the copy's.
-func successors(former *replica.Session) (ids []string) {
-	for _, a := range former.Attrs {
-		if id, ok := strings.CutPrefix(a.Name, attrSuccessor); ok && !a.Deleted {
-			ids = append(ids, id)
-		}
-	}
-	return ids
 }
 
 // deadlineOf returns the deadline of the session that was copied, in Unix milliseconds; 0 for none.
@@ -111,7 +102,7 @@ func (m *Manager) loadValid(ctx context.Context, id string, peek bool) (*replica
 		return nil, err
 	}
 	hasSuccessor := false
-	ids := successors(kept)
+	ids := sessions.SuccessorsIn(kept)
 	for _, id := range ids {
 		successor, err := m.load(ctx, &replica.Load{Key: replica.Key{App: m.app, ID: id}, Peek: true})
 		switch {
@@ -272,7 +263,7 @@ func (st *sessionState) continueFormer(commit *replica.Commit, now time.Time) {
 // endFormer destroys the copy and the successors of a destroyed session. id is that of the session or of the copy.
 func (m *Manager) endFormer(ctx context.Context, id string, end func(id string) error) error {
 	if m.findsByTag() && !isFormer(id) {
-		found, isCut, err := m.successorsByTag(ctx, id)
+		found, isCut, err := sessions.SuccessorsByTag(ctx, m.store, replica.Key{App: m.app, ID: id})
 		if err != nil || len(found) == 0 && !isCut { // without a successor no copy is valid
 			return err
 		}
@@ -292,7 +283,7 @@ func (m *Manager) endFormer(ctx context.Context, id string, end func(id string) 
 	case err != nil:
 		return err
 	}
-	for _, id := range append(successors(kept), formerID(id)) {
+	for _, id := range append(sessions.SuccessorsIn(kept), formerID(id)) {
 		if err := end(id); err != nil {
 			return err
 		}

@@ -4,11 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -18,7 +17,6 @@ import (
 const (
 	attrUndo     = AttrReserved + "undo" // attrUndo holds the undo record until a request has carried the successor's id.
 	undoBytesMax = 1024                  // undoBytesMax limits the values in an undo record. A login that replaces more makes the copy at once.
-	siblingsMax  = 4 * successorsMax     // siblingsMax limits how many sessions with a former id's tag are searched for its successors.
 )
 
 // undo records what a login's commit replaced. The attributes that it added are those with the commit's timestamp. Times are Unix
@@ -101,7 +99,7 @@ func deferredCopy(next *replica.Session, now time.Time) (c formerCopy, ok bool) 
 // makeDeferred creates the copy under a former id if its login has deferred it. The error is replica.ErrDestroyed if
 // no copy can be valid, or there is no room for one.
 func (m *Manager) makeDeferred(ctx context.Context, id string) error {
-	found, _, err := m.successorsByTag(ctx, id)
+	found, _, err := sessions.SuccessorsByTag(ctx, m.store, replica.Key{App: m.app, ID: id})
 	if err != nil {
 		return err
 	}
@@ -124,34 +122,4 @@ func (m *Manager) makeDeferred(ctx context.Context, id string) error {
 		_, _, _ = m.commit(ctx, &own)
 	}
 	return nil
-}
-
-// successorsByTag returns the live successors of an id that no request has carried yet. isCut means that there may be others,
-// because too many sessions have the tag. Those were placed by a manager with PlaceBy, which defers no copy.
-func (m *Manager) successorsByTag(ctx context.Context, id string) (found []*replica.Session, isCut bool, err error) {
-	lister, slots, err := listerOf(ctx, m.store)
-	if err != nil {
-		return nil, false, err
-	}
-	tag := replica.Tag(id) + "."
-	listed, err := answer(lister.List(ctx, &replica.List{Slot: replica.SlotOf(id, slots), App: m.app, Prefix: tag, After: tag}))
-	if err != nil {
-		return nil, false, fmt.Errorf("list sessions: %w", err)
-	}
-	for _, sibling := range listed.IDs[:min(len(listed.IDs), siblingsMax)] {
-		if !strings.HasPrefix(sibling, tag) { // older nodes ignore the prefix
-			break
-		}
-		next, err := m.load(ctx, &replica.Load{Key: replica.Key{App: m.app, ID: sibling}, Peek: true})
-		if replica.Gone(err) {
-			continue
-		}
-		if err != nil {
-			return nil, false, err
-		}
-		if link, linked := next.Get(attrFormer); linked && string(link) == formerID(id) {
-			found = append(found, next)
-		}
-	}
-	return found, len(listed.IDs) > siblingsMax, nil
 }

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 
+	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -56,4 +57,16 @@ func errorOf(res *replica.Result, err error) error {
 		return err
 	}
 	return res.Err()
+}
+
+// Sessions returns the sorted ids of an application's live sessions. If principal is not empty, it returns only that principal's
+// sessions; see [SetPrincipal].
+//
+// It queries the primary of every slot, so the result includes every session that existed throughout the call, even across a failover.
+// Sessions created or ended during the call may or may not be included. In a network partition it lists one side's sessions.
+//
+// It fails with [errors.ErrUnsupported] if the store is not a [Lister]. After any error it returns no ids.
+func Sessions(ctx context.Context, store Store, app, principal string) ([]string, error) {
+	all, err := sessions.OfApp(ctx, store, app, principal)
+	return all.IDs, err
 }

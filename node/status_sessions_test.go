@@ -10,6 +10,7 @@ import (
 
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/internal/directory"
+	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -21,10 +22,10 @@ func TestSearchesOfAMillionSessions(t *testing.T) {
 	if !*million {
 		t.Skip("make test-all runs it, with -million")
 	}
-	const sessions, users = 1_000_000, 250_000
+	const created, users = 1_000_000, 250_000
 	n, ctx, value := loneNode(t), t.Context(), bytes.Repeat([]byte{'v'}, 300)
 	idOf := func(i int) string { return fmt.Sprintf("PHPREDIS_SESSION:%032x", uint64(i)*0x9e3779b97f4a7c15) }
-	err := directory.Each(sessions, func(i int) error {
+	err := sessions.Each(created, func(i int) error {
 		key := replica.Key{App: fmt.Sprint("app", i%3), ID: idOf(i)}
 		_, err := n.Commit(ctx, &replica.Commit{Key: key, Create: true, Changes: []replica.Change{
 			{Name: replica.AttrPrincipal, Value: fmt.Append(nil, "user", i%users)}, {Name: replica.AttrRedisString, Value: value},
@@ -71,11 +72,11 @@ func TestSearchesOfAMillionSessions(t *testing.T) {
 		within time.Duration
 	}{
 		{"one user", ofUser, sessions / users, 100 * time.Millisecond},
-		{"the newest", func() int { return count(directory.Query{Newest: 20}) }, sessions, time.Minute},
+		{"the newest", func() int { return count(directory.Query{Newest: 20}) }, created, time.Minute},
 		{"a cookie", func() int {
 			return count(directory.Query{Tokens: []directory.Text{directory.Text(cookie)}, Newest: 20})
 		}, 1, time.Minute},
-		{"by user", func() int { return count(directory.Query{ByUser: true}) }, sessions, time.Minute},
+		{"by user", func() int { return count(directory.Query{ByUser: true}) }, created, time.Minute},
 	} {
 		took, waited := time.Hour, time.Hour
 		for attempt := 0; attempt < 3 && (waited > 5*time.Millisecond || took > tt.within); attempt++ {

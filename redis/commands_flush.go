@@ -7,7 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/sessnode/sessnode/internal/logout"
+	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -34,9 +34,9 @@ func flush(ctx context.Context, r *request, first, end int) error {
 	f := &flusher{by: r, listing: r.listing()}
 	// It lists all sessions, because nodes of c7ba9cac take fewer of them for keys, and a failed transaction may have yet to create a key.
 	f.listing.first, f.listing.end, f.listing.all = first, end, true
-	err := logout.Repeat(func() (bool, error) { return f.pass(ctx) })
+	err := sessions.Repeat(func() (bool, error) { return f.pass(ctx) })
 	switch {
-	case errors.Is(err, logout.ErrUnsettled):
+	case errors.Is(err, sessions.ErrUnsettled):
 		err = errFlushUnsettled
 	case err == nil && f.listing.partial:
 		err = errFlushPartial
@@ -56,7 +56,7 @@ type flusher struct {
 	escaped atomic.Bool  // in the current pass, a listed session got a new id before it was deleted
 }
 
-// pass lists the keys and deletes them; see [logout.Repeat]. It stops at the first error.
+// pass lists the keys and deletes them; see [sessions.Repeat]. It stops at the first error.
 func (f *flusher) pass(ctx context.Context) (settled bool, err error) {
 	going, stop := context.WithCancelCause(ctx) // deletions in flight run under ctx, so that their outcome is known
 	defer stop(nil)
@@ -99,8 +99,8 @@ func (f *flusher) deleteID(ctx context.Context, id string) error {
 		f.deleted.Add(1)
 		return nil
 	}
-	fate, err := logout.FateOf(ctx, f.listing.store, replica.Key{App: r.app, ID: id})
-	if fate == logout.Renewed {
+	fate, err := sessions.FateOf(ctx, f.listing.store, replica.Key{App: r.app, ID: id})
+	if fate == sessions.Renewed {
 		f.escaped.Store(true)
 	}
 	return err

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -210,52 +211,26 @@ func (l *keyList) matches(key string) bool { return l.glob == nil || l.glob.matc
 // page returns the listed ids by slot, starting at from, and the next slot, which is 0 after the last. It adds slots until it
 // has least ids.
 func (l *listing) page(ctx context.Context, from uint64, least int) (bySlot [][]string, next uint64, err error) {
-	slots, err := l.store.Slots(ctx)
+	pager, err := sessions.NewPager(ctx, l.store, replica.List{App: l.app, NonEmpty: !l.all})
+	slots := pager.Slots()
 	if err != nil || from >= uint64(slots) {
 		return nil, 0, err
 	}
 	bySlot = make([][]string, slots)
-	answered := make([]bool, slots)
-	for next = from; next < uint64(slots) && least > 0; next++ {
-		if !answered[next] {
-			if err := l.list(ctx, uint32(next), bySlot, answered); err != nil {
-				return nil, 0, err
-			}
-		}
-		least -= len(bySlot[next])
-	}
-	return bySlot[from:next], next % uint64(slots), nil
-}
-
-// list lists one slot, and the slots after it that the same node can answer for at once.
-func (l *listing) list(ctx context.Context, slot uint32, bySlot [][]string, answered []bool) error {
-	slots := len(bySlot)
-	page := replica.List{Slot: slot, App: l.app, MoreSlots: uint32(slots) - 1 - slot, NonEmpty: !l.all}
-	for !answered[slot] {
-		res, err := l.store.List(ctx, &page)
-		if err != nil {
-			return err
-		}
-		l.partial = l.partial || res.Partial
-		complete := map[uint32]bool{slot: true}
-		for _, other := range res.Slots {
-			if int(other) < slots && !answered[other] {
-				complete[other] = true
-			}
-		}
-		for _, id := range res.IDs {
-			database, _, _, ok := nameOf(id)
-			if at := replica.SlotOf(id, slots); ok && l.first <= database && database < l.end && complete[at] {
+	add := func(page sessions.Page) {
+		for _, id := range page.IDs {
+			if database, _, _, ok := nameOf(id); ok && l.first <= database && database < l.end {
+				at := replica.SlotOf(id, slots)
 				bySlot[at] = append(bySlot[at], id)
 			}
 		}
-		if len(res.Slots) > 0 || len(res.IDs) < replica.ListMax {
-			for at := range complete {
-				answered[at] = true
-			}
-		} else {
-			page.After = res.IDs[len(res.IDs)-1]
-		}
 	}
-	return nil
+	for next = from; next < uint64(slots) && least > 0; next++ {
+		if err := pager.Slot(ctx, int(next), add); err != nil {
+			return nil, 0, err
+		}
+		least -= len(bySlot[next])
+	}
+	l.partial = l.partial || pager.Partial()
+	return bySlot[from:next], next % uint64(slots), nil
 }

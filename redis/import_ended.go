@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -145,30 +146,19 @@ func (t *importer) endUsed(ctx context.Context, key string) error {
 
 // checkAll looks up in Redis every session of the application that an import has created.
 func (t *importer) checkAll(ctx context.Context) error {
-	slots, err := t.server.conf.Store.Slots(ctx)
-	if err != nil {
-		return err
-	}
-	for slot := range slots {
-		list := replica.List{Slot: uint32(slot), All: true, App: t.server.conf.App}
-		for {
-			res, err := t.server.conf.Store.List(ctx, &list)
-			if err != nil {
-				return err
-			}
-			if len(res.Sessions) == 0 {
-				break
-			}
-			last := res.Sessions[len(res.Sessions)-1].Key
-			list.AfterApp, list.After = last.App, last.ID
-			for some := range slices.Chunk(res.Sessions, importKeys) {
+	conf := &t.server.conf
+	slots, err := conf.Store.Slots(ctx)
+	for slot := 0; slot < slots && err == nil; slot++ {
+		_, err = sessions.Records(ctx, conf.Store, conf.App, slot, func(page []*replica.Session) (int, error) {
+			for some := range slices.Chunk(page, importKeys) {
 				if err := t.check(ctx, some); err != nil {
-					return err
+					return 0, err
 				}
 			}
-		}
+			return len(page), nil
+		})
 	}
-	return nil
+	return err
 }
 
 // check is checkAll for some sessions.

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -140,61 +141,32 @@ type censusTaker struct {
 	census
 	store     Store
 	app       string
-	counted   []bool // by slot
 	listedIDs int
 }
 
 func (t *censusTaker) take(ctx context.Context) error {
-	slots, err := t.store.Slots(ctx)
+	pager, err := sessions.NewPager(ctx, t.store, replica.List{App: t.app, NonEmpty: true, Count: true})
 	if err != nil {
 		return err
 	}
-	t.counted = make([]bool, slots)
-	for slot := range uint32(slots) {
-		page := replica.List{Slot: slot, App: t.app, MoreSlots: uint32(slots) - 1 - slot, NonEmpty: true, Count: true}
-		for !t.counted[slot] {
-			res, err := t.store.List(ctx, &page)
-			if err != nil {
-				return err
-			}
-			if len(res.Counts) == 0 {
-				page.After = t.addIDs(slot, &res)
-			}
-			for _, c := range res.Counts {
-				t.add(c)
-			}
+	return pager.All(ctx, t.add)
+}
+
+func (t *censusTaker) add(page sessions.Page) {
+	for _, c := range page.Counts {
+		t.backups = min(t.backups, c.Backups)
+		for _, k := range c.Keys {
+			t.databases[k.Database].keys += k.Keys
+			t.databases[k.Database].expiring += k.Expiring
 		}
 	}
-	return nil
-}
-
-func (t *censusTaker) add(c replica.SlotCount) {
-	if int(c.Slot) >= len(t.counted) || t.counted[c.Slot] {
-		return
+	if len(page.Counts) == 0 { // A node of 063ccd0 answers with ids, and reports neither TTLs nor backups.
+		t.backups, t.listedIDs = 0, t.listedIDs+len(page.IDs)
 	}
-	t.counted[c.Slot], t.backups = true, min(t.backups, c.Backups)
-	for _, k := range c.Keys {
-		t.databases[k.Database].keys += k.Keys
-		t.databases[k.Database].expiring += k.Expiring
-	}
-}
-
-// addIDs counts the reply of a 063ccd0 node, which reports neither TTLs nor backups. It returns the id after which the listing continues.
-func (t *censusTaker) addIDs(slot uint32, res *replica.Result) (after string) {
-	t.backups, t.listedIDs = 0, t.listedIDs+len(res.IDs)
-	for _, id := range res.IDs {
-		if database, ok := replica.RedisDatabase(id); ok && !t.counted[replica.SlotOf(id, len(t.counted))] {
+	for _, id := range page.IDs {
+		if database, ok := replica.RedisDatabase(id); ok {
 			t.databases[database].keys++
 			t.databases[database].expiring++
 		}
 	}
-	if len(res.Slots) == 0 && len(res.IDs) >= replica.ListMax {
-		return res.IDs[len(res.IDs)-1]
-	}
-	for _, done := range append(res.Slots, slot) {
-		if int(done) < len(t.counted) {
-			t.counted[done] = true
-		}
-	}
-	return ""
 }

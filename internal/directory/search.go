@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -129,14 +130,18 @@ func (s *search) ask(ctx context.Context, m replica.Member) error {
 
 // SearchIDs is Search for a client key or older nodes. It fetches the ids of the live sessions of q.App, and returns up to q.Newest
 // of those that q.Tokens or q.Name select, without details. It misses keys so long that their id is a hash.
-func SearchIDs(ctx context.Context, store Store, q Query) (r Result, err error) {
-	err = list(ctx, store, replica.List{App: string(q.App)}, func(ids []string, partial bool) {
-		for _, id := range ids {
+func SearchIDs(ctx context.Context, store sessions.Store, q Query) (r Result, err error) {
+	pager, err := sessions.NewPager(ctx, store, replica.List{App: string(q.App)})
+	if err != nil {
+		return r, err
+	}
+	err = pager.All(ctx, func(page sessions.Page) {
+		for _, id := range page.IDs {
 			if len(r.Sessions) < q.Newest && !IsCopy(id) && q.matches(id, nil) {
 				r.Sessions = append(r.Sessions, Entry{App: q.App, ID: Text(id), Name: Name(id, nil)})
 			}
 		}
-		r.Partial = r.Partial || partial
 	})
+	r.Partial = pager.Partial()
 	return r, err
 }

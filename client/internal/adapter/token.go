@@ -5,12 +5,10 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"fmt"
-	"sync/atomic"
 	"time"
 
 	"github.com/sessnode/sessnode/client"
-	"github.com/sessnode/sessnode/internal/logout"
+	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -75,15 +73,15 @@ func (t Target) Write(ctx context.Context, token string, value []byte, lifetime 
 // Errors: client.ErrPartial while a member is unreachable, because scs logs a user out everywhere by going through this list;
 // errors.ErrUnsupported for a store that cannot list; otherwise those of the store.
 func (t Target) All(ctx context.Context) (map[string][]byte, error) {
-	ids, partial, err := t.list(ctx)
-	if err == nil && partial {
+	found, err := sessions.OfApp(ctx, t.Store, t.App, "")
+	if err == nil && found.Partial {
 		err = client.ErrPartial
 	}
 	if err != nil {
 		return nil, err
 	}
-	all := make(map[string][]byte, len(ids))
-	for _, id := range ids {
+	all := make(map[string][]byte, len(found.IDs))
+	for _, id := range found.IDs {
 		f, err := t.load(ctx, &replica.Load{Key: replica.Key{App: t.App, ID: id}, Peek: true})
 		if err != nil {
 			return nil, err
@@ -104,21 +102,21 @@ func (t Target) All(ctx context.Context) (map[string][]byte, error) {
 // during the call may survive. Errors: replica.ErrChanged if sessions kept getting new ids, and as for All; then some may be left.
 func (t Target) Reset(ctx context.Context) error {
 	anyPartial := false
-	err := logout.Repeat(func() (settled bool, err error) {
-		ids, partial, err := t.list(ctx)
+	err := sessions.Repeat(func() (settled bool, err error) {
+		found, err := sessions.OfApp(ctx, t.Store, t.App, "")
 		if err != nil {
 			return false, err
 		}
-		anyPartial, settled = anyPartial || partial, true
-		for _, id := range ids {
+		anyPartial, settled = anyPartial || found.Partial, true
+		for _, id := range found.IDs {
 			if err := t.Destroy(ctx, id); err != nil {
 				return false, err
 			}
-			fate, err := logout.FateOf(ctx, t.Store, replica.Key{App: t.App, ID: id})
+			fate, err := sessions.FateOf(ctx, t.Store, replica.Key{App: t.App, ID: id})
 			if err != nil {
 				return false, err
 			}
-			settled = settled && fate != logout.Renewed
+			settled = settled && fate != sessions.Renewed
 		}
 		return settled, nil
 	})
@@ -126,33 +124,6 @@ func (t Target) Reset(ctx context.Context) error {
 		return client.ErrPartial
 	}
 	return err
-}
-
-// list returns the ids of the application's sessions. partial means that an unreachable member may hold others.
-func (t Target) list(ctx context.Context) (ids []string, partial bool, err error) {
-	lister, ok := t.Store.(client.Lister)
-	if !ok {
-		return nil, false, fmt.Errorf("list sessions: %w by %T", errors.ErrUnsupported, t.Store)
-	}
-	w := &watchedLister{Store: t.Store, Lister: lister}
-	ids, err = client.Sessions(ctx, w, t.App, "")
-	return ids, w.partial.Load(), err
-}
-
-// watchedLister notes whether any answer to a list was partial, which client.Sessions does not tell.
-type watchedLister struct {
-	client.Store
-	client.Lister
-	partial atomic.Bool
-}
-
-// List lists the sessions of one slot.
-func (w *watchedLister) List(ctx context.Context, l *replica.List) (replica.Result, error) {
-	res, err := w.Lister.List(ctx, l)
-	if res.Partial {
-		w.partial.Store(true)
-	}
-	return res, err
 }
 
 // CheckReach returns client.ErrPartial if a member is unreachable.

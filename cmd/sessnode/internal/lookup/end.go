@@ -1,18 +1,15 @@
 package lookup
 
 import (
+	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/base64"
 	"errors"
-	"slices"
 	"strings"
 	"sync"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/internal/directory"
-	"github.com/sessnode/sessnode/internal/event"
-	"github.com/sessnode/sessnode/internal/logout"
+	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -35,57 +32,17 @@ func Survivor(m Match) error {
 	return nil
 }
 
-// How the Go client links a former id to the sessions that replaced it; see client/session_renew_copy.go.
-const (
-	attrFormer    = "sessnode:former"
-	attrSuccessor = "sessnode:successor:"
-	siblingsMax   = 32
-)
-
 // Successors returns the sessions that a login has made of an ended one, and whose ids no browser has used yet. Until then the former id
 // leads to them.
 func (f *Finder) Successors(ctx context.Context, m Match) (next []Match, err error) {
 	if m.RedisKey != "" {
 		return nil, nil
 	}
-	sum := sha256.Sum256([]byte(m.Key.ID))
-	copyID := event.FormerPrefix + base64.RawURLEncoding.EncodeToString(sum[:])
-	peek := func(id string) (*replica.Session, error) {
-		res, err := f.client.Load(ctx, &replica.Load{Key: replica.Key{App: m.Key.App, ID: id}, Peek: true, Only: &replica.Selection{}})
-		if replica.Gone(err) {
-			return &replica.Session{}, nil
-		}
-		return res.Session, err
+	found, err := sessions.Successors(ctx, f.client, m.Key)
+	for _, s := range found {
+		next = append(next, Match{Key: s.Key, Session: s})
 	}
-	slots, err := f.client.Slots(ctx)
-	if err != nil {
-		return nil, err
-	}
-	tag := replica.Tag(m.Key.ID) + "."
-	siblings, err := f.client.List(ctx, &replica.List{Slot: replica.SlotOf(m.Key.ID, slots), App: m.Key.App, Prefix: tag, After: tag})
-	if err != nil {
-		return nil, err
-	}
-	kept, err := peek(copyID)
-	if err != nil {
-		return nil, err
-	}
-	ids := slices.Clone(siblings.IDs[:min(len(siblings.IDs), siblingsMax)])
-	for _, a := range kept.Attrs {
-		if id, ok := strings.CutPrefix(a.Name, attrSuccessor); ok {
-			add(&ids, id)
-		}
-	}
-	for _, id := range ids {
-		s, err := peek(id)
-		if err != nil {
-			return nil, err
-		}
-		if link, _ := s.Get(attrFormer); string(link) == copyID {
-			next = append(next, Match{Key: s.Key, Session: s})
-		}
-	}
-	return next, nil
+	return next, err
 }
 
 // Apps returns the application of the scope, or all. silent lists the members that did not answer.
@@ -120,35 +77,27 @@ func (f *Finder) EndUser(ctx context.Context, user string) (Logout, error) {
 	if done.Silent, done.Partial = silent, partial; err != nil {
 		return done, err
 	}
-	var mu sync.Mutex // guards done.Ended and survivor
+	var once sync.Once
 	var survivor error
-	err = logout.Repeat(func() (bool, error) {
-		keys, partial, err := directory.KeysOfUser(ctx, f.client, apps, user)
-		if done.Partial = done.Partial || partial; err != nil {
-			return false, err
-		} else if len(keys) == 0 {
-			return true, nil
+	end := func(ctx context.Context, key replica.Key) (bool, error) {
+		m, wasLive, err := f.endListed(ctx, key)
+		if why := Survivor(m); why != nil && wasLive {
+			once.Do(func() { survivor = why })
 		}
-		err = directory.Each(len(keys), func(i int) error {
-			m, wasLive, err := f.endListed(ctx, keys[i])
-			if err == nil && wasLive && !directory.IsCopy(keys[i].ID) {
-				mu.Lock()
-				defer mu.Unlock()
-				if done.Ended[m.Key.App]++; survivor == nil {
-					survivor = Survivor(m)
-				}
-			}
-			return err
-		})
-		return false, err
-	})
-	switch {
-	case errors.Is(err, logout.ErrUnsettled):
-		return done, errors.New("the user kept getting new sessions during the logout: block the account, then repeat the command")
-	case err != nil:
-		return done, err
+		return wasLive, err
 	}
-	return done, survivor
+	for _, app := range apps {
+		logout := sessions.Logout{Store: f.client, App: app, End: end}
+		outcome, failed := logout.Listed(ctx, func() (sessions.Listing, error) { return sessions.OfUser(ctx, f.client, app, user) })
+		if outcome.Ended > 0 {
+			done.Ended[app] = outcome.Ended
+		}
+		done.Partial, err = done.Partial || outcome.Partial, cmp.Or(err, failed)
+	}
+	if errors.Is(err, sessions.ErrUnsettled) {
+		return done, errors.New("the user kept getting new sessions during the logout: block the account, then repeat the command")
+	}
+	return done, cmp.Or(err, survivor)
 }
 
 // endListed ends a session from a list. wasLive is false if it has expired, got a new id or been ended by somebody else since.
@@ -161,15 +110,12 @@ func (f *Finder) endListed(ctx context.Context, key replica.Key) (m Match, wasLi
 		if err != nil {
 			return m, false, err
 		}
-		if current != key { // the key has a later session, which may be another user's
-			m.RedisKey = ""
+		if current == key { // Otherwise the key has a later session, which may be another user's.
+			s, unknown := sessions.Peek(ctx, f.client, key)
+			_, err = f.End(ctx, m)
+			return m, s != nil || unknown != nil, err
 		}
 	}
-	res, err := f.client.Load(ctx, &replica.Load{Key: key, Peek: true, Only: &replica.Selection{}})
-	if err == nil && m.RedisKey == "" { // With the condition, only one of several callers succeeds.
-		_, err = f.client.Commit(ctx, &replica.Commit{Key: key, Destroy: true, DestroyIf: res.Session.Stamp, Reason: replica.ReasonOperator})
-	}
-	wasLive = !replica.Gone(err) // after any other error, the logout without a condition decides
-	_, err = f.End(ctx, m)
+	wasLive, err = sessions.End(ctx, f.client, key, replica.ReasonOperator)
 	return m, wasLive, err
 }

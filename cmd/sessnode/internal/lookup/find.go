@@ -13,6 +13,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/internal/collection"
 	"github.com/sessnode/sessnode/internal/directory"
+	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/redis"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -233,10 +234,10 @@ func (f *Finder) matchOf(ctx context.Context, key replica.Key) (Match, error) {
 }
 
 // WholeKeys returns the id or Redis key of each session.
-func (f *Finder) WholeKeys(ctx context.Context, sessions []directory.Entry) ([]string, error) {
-	keys := make([]string, len(sessions))
-	return keys, directory.Each(len(keys), func(i int) error {
-		m, err := f.matchOf(ctx, sessions[i].Key())
+func (f *Finder) WholeKeys(ctx context.Context, entries []directory.Entry) ([]string, error) {
+	keys := make([]string, len(entries))
+	return keys, sessions.Each(len(keys), func(i int) error {
+		m, err := f.matchOf(ctx, entries[i].Key())
 		keys[i] = cmp.Or(m.RedisKey, m.Key.ID)
 		return err
 	})
@@ -249,7 +250,7 @@ func isCompanion(m Match) bool {
 
 // load adds those of the candidates that exist or have ended. For a Redis key that is its current session.
 func (f *Finder) load(ctx context.Context, found *Found, candidates []Match) error {
-	err := directory.Each(len(candidates), func(i int) (err error) {
+	err := sessions.Each(len(candidates), func(i int) (err error) {
 		m := &candidates[i]
 		if m.RedisKey != "" {
 			if m.Key, err = f.redis.SessionOf(ctx, m.Key.App, m.Database, m.RedisKey); err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/internal/directory"
+	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -219,12 +220,12 @@ func TestKeysInOtherDatabasesAndAfterLogouts(t *testing.T) {
 
 // A search that takes several pages and steps meets every session once, also after a member has fallen silent.
 func TestSearchCountsEachSessionOnce(t *testing.T) {
-	const sessions, users = 3000, 2000 // the long names of their users fill more than a page
+	const created, users = 3000, 2000 // the long names of their users fill more than a page
 	user := func(i int) string { return strings.Repeat("\xff", 240) + string(rune(1000+i%users)) }
 	inCluster(t, func(t *testing.T, c *cluster) {
 		c.create("blog", "old", "")
 		time.Sleep(5 * time.Minute)
-		c.must(directory.Each(sessions, func(i int) error {
+		c.must(sessions.Each(created, func(i int) error {
 			_, err := c.nodes[0].Commit(t.Context(), &replica.Commit{
 				Key: replica.Key{App: "shop", ID: "s" + string(rune(1000+i))}, Create: true,
 				Changes: []replica.Change{{Name: replica.AttrPrincipal, Value: []byte(user(i))}},
@@ -238,13 +239,13 @@ func TestSearchCountsEachSessionOnce(t *testing.T) {
 			if isolated {
 				c.network.Isolate("10.0.0.1")
 			}
-			r, _, err := directory.Search(t.Context(), f.client, directory.Query{ByUser: true, ByAge: true, Newest: 2 * sessions}, 30*time.Second)
+			r, _, err := directory.Search(t.Context(), f.client, directory.Query{ByUser: true, ByAge: true, Newest: 2 * created}, 30*time.Second)
 			c.must(err)
 			total := 0
 			for _, count := range r.Counts {
 				total += count.Sessions
 			}
-			if total != sessions+2 || len(r.Counts) != users+2 || len(r.Sessions) != total || r.Partial != isolated {
+			if total != created+2 || len(r.Counts) != users+2 || len(r.Sessions) != total || r.Partial != isolated {
 				t.Fatalf("%d sessions in %d groups, %d listed, partial %v", total, len(r.Counts), len(r.Sessions), r.Partial)
 			}
 			if first := r.Counts[0]; first.Group != (directory.Group{App: "blog", Age: 1}) || string(r.Counts[2].User) != user(0) {

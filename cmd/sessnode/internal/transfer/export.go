@@ -12,6 +12,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/remote"
+	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store"
 	"github.com/sessnode/sessnode/wire"
@@ -147,33 +148,28 @@ func (x *exporter) readSlots(ctx context.Context) error {
 
 // readSlot sends the sessions of a slot to x.found, in key order.
 func (x *exporter) readSlot(ctx context.Context, slot uint32) error {
-	list := replica.List{Slot: slot, All: true, App: x.app}
-nextPage:
-	for {
-		page, err := x.store.List(ctx, &list)
-		if page.Partial {
-			x.isPartial.Store(true)
-		}
-		if err != nil || len(page.Sessions) == 0 {
-			return err
-		}
-		for _, s := range page.Sessions {
+	partial, err := sessions.Records(ctx, x.store, x.app, int(slot), func(page []*replica.Session) (int, error) {
+		for i, s := range page {
 			whole, err := x.loadFull(ctx, s)
 			switch {
 			case err == nil:
 				select {
 				case x.found <- whole:
 				case <-ctx.Done():
-					return ctx.Err()
+					return i, ctx.Err()
 				}
 			case errors.Is(err, replica.ErrDestroyed):
-				continue nextPage // which has the logout
+				return i, nil // The next page has the logout.
 			case !replica.Gone(err):
-				return err
+				return i, err
 			}
-			list.AfterApp, list.After = s.Key.App, s.Key.ID
 		}
+		return len(page), nil
+	})
+	if partial {
+		x.isPartial.Store(true)
 	}
+	return err
 }
 
 // loadFull loads the full state of a listed session.

@@ -1,4 +1,4 @@
-package logout
+package sessions
 
 import (
 	"fmt"

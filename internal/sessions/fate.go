@@ -1,7 +1,6 @@
-package logout
+package sessions
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 
@@ -13,20 +12,15 @@ type Fate uint8
 
 // The fates.
 const (
-	Ended   Fate = iota // it was logged out, or the store does not record why it ended
-	Renewed             // it lives on under a new id
+	Ended   Fate = iota // Ended means that it was logged out, or that the store does not record why it ended.
+	Renewed             // Renewed means that it lives on under a new id.
 	Expired
 )
 
-// Loader is the part of a store that [FateOf] needs.
-type Loader interface {
-	Load(ctx context.Context, l *replica.Load) (replica.Result, error)
-}
-
 // FateOf reads the fate of an id that has ended from its tombstone.
-func FateOf(ctx context.Context, store Loader, key replica.Key) (Fate, error) {
-	res, err := store.Load(ctx, &replica.Load{Key: key, Peek: true, Deleted: true})
-	if err = cmp.Or(err, res.Err()); err != nil && !replica.Gone(err) { // older stores report a rejection only in the Result
+func FateOf(ctx context.Context, store Store, key replica.Key) (Fate, error) {
+	res, err := answer(store.Load(ctx, &replica.Load{Key: key, Peek: true, Deleted: true}))
+	if err != nil && !replica.Gone(err) {
 		return Ended, fmt.Errorf("find out how session %s ended: %w", replica.ShortID(key.ID), err)
 	}
 	if res.Session != nil {

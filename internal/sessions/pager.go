@@ -1,0 +1,139 @@
+package sessions
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// A Pager puts one query to every slot. A request for each slot would be too slow, so it asks about a range of slots, and the node answers
+// for all that it leads, as far as they fit one reply. Nodes of the first release answer only for the first slot. The Pager remembers which
+// slots are answered, so that it passes on each id once even if a primary changes meanwhile.
+type Pager struct {
+	store lister
+	query replica.List
+
+	mu       sync.Mutex // mu guards the fields below.
+	answered []bool
+	partial  bool
+}
+
+// Page is one reply. It has Counts if the query asks for them and the node keeps them, and IDs otherwise.
+type Page struct {
+	IDs    []string
+	Counts []replica.SlotCount
+}
+
+// NewPager returns a pager for a query, whose Slot, MoreSlots and After it sets. It fails with [errors.ErrUnsupported] if the store cannot
+// list its sessions.
+func NewPager(ctx context.Context, store Store, query replica.List) (*Pager, error) {
+	l, slots, err := listerOf(ctx, store)
+	return &Pager{store: l, query: query, answered: make([]bool, slots)}, err
+}
+
+// Slots returns the number of slots.
+func (p *Pager) Slots() int { return len(p.answered) }
+
+// Partial reports whether a reply has said that a member is unreachable, and may hold other sessions.
+func (p *Pager) Partial() bool { return p.partial }
+
+// All passes on the pages of all slots, with one request at a time.
+func (p *Pager) All(ctx context.Context, pass func(Page)) (err error) {
+	for slot := 0; slot < p.Slots() && err == nil; slot++ {
+		err = p.Slot(ctx, slot, pass)
+	}
+	return err
+}
+
+// Slot passes on the pages of a slot, unless they came with those of another. They may include later slots.
+func (p *Pager) Slot(ctx context.Context, slot int, pass func(Page)) error {
+	if p.answered[slot] {
+		return nil
+	}
+	return p.ask(ctx, slot, p.Slots()-1, pass)
+}
+
+// ask passes on the pages of a slot, and what the same node has of the slots up to last.
+func (p *Pager) ask(ctx context.Context, slot, last int, pass func(Page)) error {
+	query := p.query
+	query.Slot, query.MoreSlots = uint32(slot), uint32(last-slot)
+	for {
+		res, err := answer(p.store.List(ctx, &query))
+		if err != nil {
+			return err
+		}
+		isLast := len(res.Slots) > 0 || len(res.IDs) < replica.ListMax
+		if pass(p.accept(slot, &res, isLast)); isLast {
+			return nil
+		}
+		query.After = res.IDs[len(res.IDs)-1]
+	}
+}
+
+// accept notes which slots a reply completes, and returns what is new in it.
+func (p *Pager) accept(slot int, res *replica.Result, isLast bool) Page {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	// A cluster that was bootstrapped again may have more slots.
+	isDone := func(slot uint32) bool { return int(slot) >= p.Slots() || p.answered[slot] }
+	page := Page{IDs: res.IDs}
+	if slices.ContainsFunc(res.Slots, isDone) {
+		page.IDs = slices.DeleteFunc(slices.Clone(res.IDs), func(id string) bool { return isDone(replica.SlotOf(id, p.Slots())) })
+	}
+	for _, c := range res.Counts {
+		if !isDone(c.Slot) {
+			page.Counts, p.answered[c.Slot] = append(page.Counts, c), true
+		}
+	}
+	for _, other := range res.Slots {
+		if !isDone(other) {
+			p.answered[other] = true
+		}
+	}
+	p.answered[slot], p.partial = isLast, p.partial || res.Partial
+	return page
+}
+
+// collect returns the ids of all slots. It takes one request for each node while the replies are short, and asks in parallel once they
+// show that many more are to come.
+func (p *Pager) collect(ctx context.Context) (ids []string, err error) {
+	left := make([]int, p.Slots())
+	for slot := range left {
+		left[slot] = slot
+	}
+	for atOnce := 1; len(left) > 0 && err == nil; {
+		atOnce = min(atOnce, len(left))
+		asked, found := len(left), make([][]string, atOnce)
+		err = Each(atOnce, func(i int) error {
+			first, last := left[i*asked/atOnce], left[(i+1)*asked/atOnce-1]
+			return p.ask(ctx, first, last, func(page Page) { found[i] = append(found[i], page.IDs...) })
+		})
+		more := slices.Concat(found...)
+		ids, left = append(ids, more...), slices.DeleteFunc(left, func(slot int) bool { return p.answered[slot] })
+		if asked-len(left) == atOnce || len(more) > atOnce*replica.ListMax/2 {
+			atOnce = eachAtOnce
+		}
+	}
+	return ids, err
+}
+
+// Records passes on all sessions of a slot page by page, as [replica.List.All] describes them. pass returns how many of a page it has dealt
+// with, and the others are listed again. The result is as for [Pager.Partial].
+func Records(ctx context.Context, store Store, app string, slot int, pass func([]*replica.Session) (int, error)) (partial bool, err error) {
+	l, _, err := listerOf(ctx, store)
+	for query := (replica.List{Slot: uint32(slot), App: app, All: true}); err == nil; {
+		var res replica.Result
+		res, err = answer(l.List(ctx, &query))
+		if partial = partial || res.Partial; err != nil || len(res.Sessions) == 0 {
+			break
+		}
+		var done int
+		if done, err = pass(res.Sessions); done > 0 {
+			last := res.Sessions[done-1].Key
+			query.AfterApp, query.After = last.App, last.ID
+		}
+	}
+	return partial, err
+}

@@ -1,0 +1,68 @@
+package sessions
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// Store keeps sessions. A node and a client both implement it. Stores that were written for earlier releases report a refusal only in the
+// result, so this package looks at both the result and the error.
+type Store interface {
+	Load(ctx context.Context, l *replica.Load) (replica.Result, error)
+	Commit(ctx context.Context, c *replica.Commit) (replica.Result, error)
+}
+
+// lister is what a store must also implement for everything that lists sessions.
+type lister interface {
+	Slots(ctx context.Context) (int, error)
+	List(ctx context.Context, l *replica.List) (replica.Result, error)
+}
+
+// listerOf returns a store as a lister, with its number of slots.
+func listerOf(ctx context.Context, store Store) (lister, int, error) {
+	l, ok := store.(lister)
+	if !ok {
+		return nil, 0, fmt.Errorf("%w by %T", errors.ErrUnsupported, store)
+	}
+	slots, err := l.Slots(ctx)
+	return l, slots, err
+}
+
+func answer(res replica.Result, err error) (replica.Result, error) {
+	return res, cmp.Or(err, res.Err())
+}
+
+// Peek loads a session's reserved attributes without extending it. It returns nil if the session has ended or never existed.
+func Peek(ctx context.Context, store Store, key replica.Key) (*replica.Session, error) {
+	res, err := answer(store.Load(ctx, &replica.Load{Key: key, Peek: true, Only: &replica.Selection{}}))
+	if replica.Gone(err) {
+		return nil, nil
+	}
+	return res.Session, err
+}
+
+// eachAtOnce bounds the parallel calls of Each.
+const eachAtOnce = 64
+
+// Each calls do for 0 to count-1, some in parallel, and returns one of the errors. Each of its goroutines stops at its first error.
+func Each(count int, do func(i int) error) error {
+	if count == 1 {
+		return do(0)
+	}
+	failed := make([]error, min(count, eachAtOnce))
+	var workers sync.WaitGroup
+	for first := range failed {
+		workers.Go(func() {
+			for i := first; i < count && failed[first] == nil; i += eachAtOnce {
+				failed[first] = do(i)
+			}
+		})
+	}
+	workers.Wait()
+	return cmp.Or(failed...)
+}
