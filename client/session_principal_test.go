@@ -84,7 +84,8 @@ func TestDestroyByPrincipalFindsRenewed(t *testing.T) {
 	var thief browser
 	thief.visit(m.Wrap, func(_ http.ResponseWriter, s *client.Session) { must(t, client.SetPrincipal(s, "zoe")) })
 	store.fail = func(_ context.Context, _ *replica.Load, c *replica.Commit) error {
-		if c != nil && store.fail = nil; c.Destroy {
+		if c != nil && c.Destroy {
+			store.fail = nil
 			thief.visit(m.Wrap, func(_ http.ResponseWriter, s *client.Session) { must(t, s.RenewID()) })
 		}
 		return nil
