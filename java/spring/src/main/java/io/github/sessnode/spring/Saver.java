@@ -9,9 +9,9 @@ import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.SessnodeException;
 import io.github.sessnode.UnavailableException;
 import io.github.sessnode.internal.attributes.Attributes;
+import io.github.sessnode.internal.web.Expiry;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Map;
 import java.util.concurrent.TimeoutException;
 
@@ -21,8 +21,7 @@ final class Saver {
     private static final Duration TURN_WAIT = Duration.ofSeconds(30);
     private static final Duration IDLE_MIN = Duration.ofSeconds(1);
     private static final Duration IDLE_MAX = Duration.ofSeconds(Integer.MAX_VALUE); // as in the servlet API
-    /** A deadline lies this far beyond the idle timeout. It is no further because nodes remember a logout for as long. */
-    private static final Duration DEADLINE_MARGIN = Duration.ofHours(24);
+    private static final int MOVES_PER_LIFETIME = 8;
 
     private final SessnodeClient client;
 
@@ -117,24 +116,20 @@ final class Saver {
         if (state.stored() != null) {
             state.stored().attributes().forEach(attribute -> commit.set(attribute.name(), attribute.value()));
         }
-        return client.commit(withExpiry(edit.addTo(commit), idle(state.timeout())));
+        return client.commit(expiry(state.timeout()).addTo(edit.addTo(commit)));
     }
 
     /** Returns null if there was nothing to commit. */
     private Committed update(SessnodeSession.State state, Edit edit) {
         SessionVersion stored = state.stored();
-        Duration idle = idle(state.timeout());
-        if (!idle.equals(stored.idleTimeout())) {
-            return client.commit(withExpiry(changesOf(state, edit), idle));
+        Expiry expiry = expiry(state.timeout());
+        if (!expiry.idle().equals(stored.idleTimeout())) {
+            return client.commit(expiry.addTo(changesOf(state, edit)));
         }
-        Duration lifetime = lifetime(idle);
-        Duration step = min(lifetime.dividedBy(8), DEADLINE_MARGIN.dividedBy(2));
-        if (stored.deadline().isBefore(Instant.now().plus(lifetime).minus(step))) {
-            try {
-                // Moving the deadline also writes the idle timeout, which a parallel request may have changed.
-                return client.commit(withExpiry(changesOf(state, edit), idle).ifStamp(stored.stamp()));
-            } catch (ConflictException e) {
-                return client.commit(changesOf(state, edit)); // a later request moves it
+        if (expiry.isMoveDue(stored, MOVES_PER_LIFETIME)) {
+            Committed moved = expiry.tryMove(stored, client.peek(stored), changesOf(state, edit), client::commit);
+            if (moved != null) {
+                return moved;
             }
         }
         Commit commit = changesOf(state, edit);
@@ -146,21 +141,10 @@ final class Saver {
         return state.isStoredAs(state.id()) ? commit : commit.renew(state.id());
     }
 
-    private Commit withExpiry(Commit commit, Duration idle) {
-        return commit.expiry(idle, lifetime(idle));
-    }
-
-    /** Returns the idle timeout as the cluster has it: zero for none, or at least a second. */
-    private static Duration idle(Duration timeout) {
-        return timeout.isNegative() ? Duration.ZERO : timeout.compareTo(IDLE_MIN) < 0 ? IDLE_MIN : min(timeout, IDLE_MAX);
-    }
-
-    private Duration lifetime(Duration idle) {
-        return idle.isZero() ? client.lifetimeMax() : min(idle.plus(DEADLINE_MARGIN), client.lifetimeMax());
-    }
-
-    private static Duration min(Duration a, Duration b) {
-        return a.compareTo(b) <= 0 ? a : b;
+    /** Converts Spring's timeout to the cluster's, which is zero for none, or at least a second. */
+    private Expiry expiry(Duration timeout) {
+        Duration bounded = timeout.compareTo(IDLE_MIN) < 0 ? IDLE_MIN : timeout.compareTo(IDLE_MAX) > 0 ? IDLE_MAX : timeout;
+        return new Expiry(timeout.isNegative() ? Duration.ZERO : bounded, client.lifetimeMax());
     }
 
     /** The changed attributes, and with {@code indexes} the principal that follows from them, or null for none. */

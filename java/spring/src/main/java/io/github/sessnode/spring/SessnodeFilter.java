@@ -2,6 +2,7 @@ package io.github.sessnode.spring;
 
 import io.github.sessnode.KeyRefusedException;
 import io.github.sessnode.UnavailableException;
+import io.github.sessnode.internal.web.LogLimit;
 import jakarta.servlet.DispatcherType;
 import jakarta.servlet.Filter;
 import jakarta.servlet.FilterChain;
@@ -14,8 +15,6 @@ import jakarta.servlet.http.HttpServletResponse;
 import jakarta.servlet.http.HttpSession;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.session.web.http.HttpSessionIdResolver;
@@ -28,12 +27,11 @@ final class SessnodeFilter implements Filter {
     /** The request attribute in which Spring Session keeps the session. If a later version renames it, a dispatch costs one more load. */
     private static final String CURRENT_SESSION = SessionRepositoryFilter.SESSION_REPOSITORY_ATTR + ".CURRENT_SESSION";
     private static final byte[] BODY = "Sessions are unavailable. Please try again.\n".getBytes(StandardCharsets.US_ASCII);
-    private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final int CAUSES_MAX = 32;
 
     private final SessnodeSessionRepository repository;
     private final HttpSessionIdResolver ids;
-    private final AtomicLong nextLogNanos = new AtomicLong(System.nanoTime());
+    private final LogLimit logLimit = new LogLimit();
 
     SessnodeFilter(SessnodeSessionRepository repository, HttpSessionIdResolver ids) {
         this.repository = repository;
@@ -89,9 +87,7 @@ final class SessnodeFilter implements Filter {
 
     /** Writes the response itself, because the application's error page would ask for the session again. */
     private void refuse(HttpServletResponse response, Throwable outage) throws IOException {
-        long now = System.nanoTime();
-        long next = nextLogNanos.get();
-        if (now - next >= 0 && nextLogNanos.compareAndSet(next, now + LOG_INTERVAL_NANOS)) {
+        if (logLimit.allowsFailure()) {
             LOG.warn("Answering requests with 503: " + outage.getMessage());
         }
         response.reset(); // also drops the cookie of a login or logout that did not happen

@@ -3,8 +3,8 @@ package io.github.sessnode.spring;
 import io.github.sessnode.SessionVersion;
 import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.internal.attributes.Attributes;
+import io.github.sessnode.internal.web.Times;
 import java.io.Serializable;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -40,7 +40,7 @@ public final class SessnodeSession implements Session {
     private SessnodeSession(String id, Attributes attributes, Instant born, Instant accessed, Duration timeout, boolean accessCounted) {
         this.id = id;
         this.attributes = attributes;
-        this.created = creationTime(attributes, born);
+        this.created = Instant.ofEpochMilli(Times.decode(attributes.getReserved(CREATED), born.toEpochMilli()));
         this.accessed = accessed;
         this.timeout = timeout;
         this.accessCounted = accessCounted;
@@ -48,7 +48,7 @@ public final class SessnodeSession implements Session {
 
     static SessnodeSession create(Attributes empty, Duration timeout, Renewals renewals) {
         Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
-        empty.setReserved(CREATED, Long.toString(now.toEpochMilli()).getBytes(StandardCharsets.US_ASCII));
+        empty.setReserved(CREATED, Times.encode(now.toEpochMilli()));
         var session = new SessnodeSession(SessnodeClient.newId(), empty, now, now, timeout, false);
         session.renewals = renewals;
         return session;
@@ -177,15 +177,6 @@ public final class SessnodeSession implements Session {
         ended = true;
         if (stored != null) {
             id = stored.id();
-        }
-    }
-
-    private static Instant creationTime(Attributes attributes, Instant born) {
-        byte[] millis = attributes.getReserved(CREATED);
-        try {
-            return millis == null ? born : Instant.ofEpochMilli(Long.parseLong(new String(millis, StandardCharsets.US_ASCII)));
-        } catch (NumberFormatException e) {
-            return born; // another program wrote it
         }
     }
 

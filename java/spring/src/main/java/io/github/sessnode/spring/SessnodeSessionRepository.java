@@ -9,6 +9,7 @@ import io.github.sessnode.internal.attributes.Attributes;
 import io.github.sessnode.internal.attributes.Serializer;
 import io.github.sessnode.internal.attributes.Unreadable;
 import io.github.sessnode.internal.codec.Ids;
+import io.github.sessnode.internal.web.LogLimit;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -18,7 +19,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.session.FindByIndexNameSessionRepository;
@@ -29,7 +29,6 @@ import org.springframework.session.FindByIndexNameSessionRepository;
  */
 public final class SessnodeSessionRepository implements FindByIndexNameSessionRepository<SessnodeSession> {
     private static final Log LOG = LogFactory.getLog(SessnodeSessionRepository.class);
-    private static final int WARNINGS_MAX = 1000;
     private static final int LISTINGS_MAX = 8;
 
     private final SessnodeClient client;
@@ -38,8 +37,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
     private final Saver saver;
     private final Renewals renewals = new Renewals();
     private final ThreadLocal<RequestScope> scopes = new ThreadLocal<>();
-    /** The unreadable attributes that have had their warning. */
-    private final Set<String> warned = ConcurrentHashMap.newKeySet();
+    private final LogLimit logLimit = new LogLimit();
 
     SessnodeSessionRepository(SessnodeClient client, Serializer serializer, Duration timeout) {
         this.client = client;
@@ -178,7 +176,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
 
     private void reportUnreadable(String name, IOException cause) {
         String message = Ids.printable("Session attribute \"" + name + "\" cannot be deserialized, and reads as null: " + cause);
-        if (warned.size() < WARNINGS_MAX && warned.add(name)) {
+        if (logLimit.allowsWarning(name)) {
             LOG.warn(message);
         } else {
             LOG.debug(message);

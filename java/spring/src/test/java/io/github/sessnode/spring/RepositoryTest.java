@@ -150,6 +150,7 @@ class RepositoryTest {
         change(id, session -> session.setMaxInactiveInterval(Duration.ofDays(30)));
         slow.setAttribute("x", "y");
         repository.save(slow);
+        repository.save(slow); // Spring Session saves when the response is committed, and again when the request ends
 
         assertEquals(Duration.ofDays(30), repository.findById(id).getMaxInactiveInterval());
         assertEquals("y", repository.findById(id).getAttribute("x"));

@@ -5,6 +5,7 @@ import io.github.sessnode.SessionEvent;
 import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.SessnodeException;
 import io.github.sessnode.Subscription;
+import io.github.sessnode.internal.web.Times;
 import java.util.Map;
 
 /** Runs the listeners of sessions that expire or that an operator destroys. The servers of a context share a consumer group for that. */
@@ -58,7 +59,7 @@ final class EndEvents {
         if (!copies.isOwner(contents.get(StoredSession.CONTEXT)) || !SessnodeClient.isId(event.sessionId())) {
             return;
         }
-        long markAgeMillis = event.time().toEpochMilli() - StoredSession.decodeTime(contents.get(StoredSession.INVALIDATED));
+        long markAgeMillis = event.time().toEpochMilli() - Times.decode(contents.get(StoredSession.INVALIDATED), 0);
         if (event.kind() == SessionEvent.Kind.DESTROYED && markAgeMillis < MARK_AGE_MAX_MILLIS) {
             return; // invalidate() has run the listeners
         }

@@ -5,6 +5,7 @@ import io.github.sessnode.Commit;
 import io.github.sessnode.ConflictException;
 import io.github.sessnode.SessionEndedException;
 import io.github.sessnode.SessionVersion;
+import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.SessnodeException;
 import io.github.sessnode.internal.attributes.Attributes;
 import io.github.sessnode.internal.attributes.Serializer;
@@ -23,7 +24,6 @@ import org.apache.catalina.realm.GenericPrincipal;
 
 /** Stores what Tomcat's authenticators keep in a session. {@link Principals} and {@link SavedRequests} keep passwords out of it. */
 final class Login {
-    private static final String PRINCIPAL_NAME = "sessnode:principal";
     private static final String PRINCIPAL = "sessnode:tomcat:principal";
     private static final String AUTH_TYPE = "sessnode:tomcat:auth-type";
     private static final String SAVED_REQUEST = "sessnode:tomcat:saved-request";
@@ -71,7 +71,7 @@ final class Login {
 
     void setPrincipal(Principal value) {
         principal = new Decoded(encode(PRINCIPAL, value == null ? null : store.principals.storable(value)), value);
-        setText(PRINCIPAL_NAME, value == null ? null : value.getName());
+        setText(SessnodeClient.PRINCIPAL, value == null ? null : value.getName());
     }
 
     /**

@@ -8,6 +8,7 @@ import io.github.sessnode.Stamp;
 import io.github.sessnode.internal.attributes.Attributes;
 import io.github.sessnode.internal.attributes.Unreadable;
 import io.github.sessnode.internal.codec.Ids;
+import io.github.sessnode.internal.web.Times;
 import jakarta.servlet.http.HttpSessionActivationListener;
 import jakarta.servlet.http.HttpSessionEvent;
 import jakarta.servlet.http.HttpSessionListener;
@@ -64,7 +65,7 @@ final class SessnodeSession extends StandardSession {
         setCreationTime(System.currentTimeMillis());
         stored.setIdleSeconds(idleSeconds);
         stored.attributes.setReserved(StoredSession.CONTEXT, store.settings.contextName.getBytes(StandardCharsets.UTF_8));
-        stored.attributes.setReserved(StoredSession.CREATED, StoredSession.encodeTime(creationTime));
+        stored.attributes.setReserved(StoredSession.CREATED, Times.encode(creationTime));
     }
 
     void loaded(SessionVersion version) {
@@ -363,7 +364,7 @@ final class SessnodeSession extends StandardSession {
 
     private void setTimes(long accessedMillis) {
         if (creationTime == 0) {
-            creationTime = StoredSession.decodeTime(stored.attributes.getReserved(StoredSession.CREATED));
+            creationTime = Times.decode(stored.attributes.getReserved(StoredSession.CREATED), 0);
         }
         lastAccessedTime = Math.max(lastAccessedTime, Math.max(creationTime, accessedMillis));
         thisAccessedTime = Math.max(thisAccessedTime, lastAccessedTime);

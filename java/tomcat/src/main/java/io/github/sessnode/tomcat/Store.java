@@ -3,9 +3,7 @@ package io.github.sessnode.tomcat;
 import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.internal.attributes.Serializer;
 import io.github.sessnode.internal.codec.Ids;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
+import io.github.sessnode.internal.web.LogLimit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -13,9 +11,6 @@ import org.apache.juli.logging.Log;
 
 /** What the sessions of a context share from its start to its stop. */
 final class Store {
-    private static final int WARNINGS_MAX = 1_000;
-    private static final long FAILURE_LOG_INTERVAL_NANOS = 10_000_000_000L;
-
     final Log log;
     final LongAdder loads = new LongAdder();
     final LongAdder commits = new LongAdder();
@@ -29,8 +24,7 @@ final class Store {
     final SessnodeClient client;
 
     private final ClassLoader loader;
-    private final Set<String> warned = ConcurrentHashMap.newKeySet();
-    private final AtomicLong failureLoggedNanos = new AtomicLong(System.nanoTime() - FAILURE_LOG_INTERVAL_NANOS);
+    private final LogLimit logLimit = new LogLimit();
 
     /** Starts the client, which the caller must close. */
     Store(SessnodeManager manager, Settings settings) {
@@ -64,16 +58,14 @@ final class Store {
 
     /** Logs a problem with an attribute, once for each text. */
     void warnOnce(String problem, Throwable cause) {
-        if (warned.size() < WARNINGS_MAX && warned.add(problem)) {
+        if (logLimit.allowsWarning(problem)) {
             log.warn(describe(problem + (cause == null ? "" : ": " + cause)));
         }
     }
 
     /** Logs why a request failed, but not for each request of an outage. */
     void logFailure(RuntimeException cause) {
-        long now = System.nanoTime();
-        long last = failureLoggedNanos.get();
-        if (now - last >= FAILURE_LOG_INTERVAL_NANOS && failureLoggedNanos.compareAndSet(last, now)) {
+        if (logLimit.allowsFailure()) {
             log.error(describe("a request failed, because its session was not loaded or saved: " + cause.getMessage()));
         }
     }

@@ -12,10 +12,10 @@ import io.github.sessnode.Stamp;
 import io.github.sessnode.UnavailableException;
 import io.github.sessnode.internal.attributes.Attributes;
 import io.github.sessnode.internal.attributes.TooLargeException;
+import io.github.sessnode.internal.web.Expiry;
+import io.github.sessnode.internal.web.Times;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.concurrent.TimeoutException;
 
 /** The cluster's side of a session: the version that this server knows, the changes since, and the commits that store them. */
@@ -27,8 +27,7 @@ final class StoredSession {
     /** When a server began to destroy the session in order to run the listeners itself. */
     static final String INVALIDATED = "sessnode:tomcat:invalidated";
 
-    /** Added to the idle timeout to give the lifetime. Logouts are remembered for a lifetime, so it is not simply the longest. */
-    private static final Duration LIFETIME_MARGIN = Duration.ofHours(24);
+    private static final int MOVES_PER_LIFETIME = 2;
     private static final int DESTROY_ATTEMPTS = 8;
 
     /** Who runs the listeners of a session that this server has destroyed. */
@@ -58,19 +57,6 @@ final class StoredSession {
         this.store = store;
         this.attributes = attributes;
         this.id = id;
-    }
-
-    static byte[] encodeTime(long epochMillis) {
-        return Long.toString(epochMillis).getBytes(StandardCharsets.US_ASCII);
-    }
-
-    /** Returns the time in an attribute, or 0 if it has none. */
-    static long decodeTime(byte[] value) {
-        try {
-            return value == null ? 0 : Long.parseLong(new String(value, StandardCharsets.US_ASCII));
-        } catch (NumberFormatException e) {
-            return 0;
-        }
     }
 
     synchronized String id() {
@@ -135,9 +121,8 @@ final class StoredSession {
         try (Attributes.Changes changes = take()) {
             try {
                 changes.failures().forEach(this::notSerialized);
-                Commit commit = prepare(changes);
-                if (commit != null) {
-                    Committed committed = send(commit.lock(lock));
+                Committed committed = save(changes, lock);
+                if (committed != null) {
                     synchronized (this) {
                         version = committed.version();
                     }
@@ -204,26 +189,39 @@ final class StoredSession {
     }
 
     /** Returns null if there is nothing to commit. */
-    private Commit prepare(Attributes.Changes changes) {
+    private Committed save(Attributes.Changes changes, SessionLock lock) {
         Duration lifetimeMax = store.client.lifetimeMax();
+        SessionVersion known;
+        String newId;
+        Expiry expiry;
+        boolean setsTimeout;
         synchronized (this) {
             if (destroyed || abandoned) {
                 return null;
             }
-            Commit commit = changes.addTo(version == null ? Commit.create(id) : Commit.update(version));
-            if (version != null && !version.id().equals(id)) {
-                commit.renew(id);
-            }
-            // Servlets know no lifetime, so the deadline moves on whenever half of the margin is used up.
-            Duration idle = Duration.ofSeconds(Math.max(0, idleSeconds));
-            Duration lifetime = idle.isZero() ? lifetimeMax : min(idle.plus(LIFETIME_MARGIN), lifetimeMax);
-            Duration left = lifetime.minus(min(LIFETIME_MARGIN, lifetime).dividedBy(2));
-            if (version == null || idleChanged || version.deadline().isBefore(Instant.now().plus(left))) {
-                commit.expiry(idle, lifetime);
-                idleChanged = false;
-            }
-            return commit.isEmpty() ? null : commit;
+            known = version;
+            newId = id;
+            expiry = new Expiry(Duration.ofSeconds(Math.max(0, idleSeconds)), lifetimeMax);
+            setsTimeout = known == null || idleChanged;
+            idleChanged = false;
         }
+        if (setsTimeout) {
+            return send(expiry.addTo(commitOf(changes, known, newId).lock(lock)));
+        }
+        if (expiry.isMoveDue(known, MOVES_PER_LIFETIME)) {
+            store.loads.increment();
+            Committed moved = expiry.tryMove(known, store.client.peek(known), commitOf(changes, known, newId).lock(lock), this::send);
+            if (moved != null) {
+                return moved;
+            }
+        }
+        Commit commit = commitOf(changes, known, newId).lock(lock);
+        return commit.isEmpty() ? null : send(commit);
+    }
+
+    private static Commit commitOf(Attributes.Changes changes, SessionVersion known, String newId) {
+        Commit commit = changes.addTo(known == null ? Commit.create(newId) : Commit.update(known));
+        return known == null || known.id().equals(newId) ? commit : commit.renew(newId);
     }
 
     /**
@@ -234,7 +232,7 @@ final class StoredSession {
         Stamp stamp;
         try {
             refresh(known.id()); // the listeners get the last contents
-            stamp = send(Commit.update(known.id()).set(INVALIDATED, encodeTime(System.currentTimeMillis()))).stamp();
+            stamp = send(Commit.update(known.id()).set(INVALIDATED, Times.encode(System.currentTimeMillis()))).stamp();
         } catch (SessnodeException unmarked) {
             destroyUnderAnyId(known); // nodes accept a logout also if the session is full or seems to be gone
             return unmarked instanceof UnavailableException e && e.outcomeUnknown(); // the event may have the mark after all
@@ -272,9 +270,5 @@ final class StoredSession {
     private Committed send(Commit commit) {
         store.commits.increment();
         return store.client.commit(commit);
-    }
-
-    private static Duration min(Duration a, Duration b) {
-        return a.compareTo(b) <= 0 ? a : b;
     }
 }

@@ -288,6 +288,23 @@ final class AttributesTest {
     }
 
     @Test
+    void movingTheDeadlineKeepsAParallelChangeOfTheTimeout() {
+        Visitor visitor = SITE.visitor().set(A, "x", 1);
+        SITE.client().commit(Commit.update(visitor.storedId()).expiry(Duration.ofMinutes(30), Duration.ofHours(1)));
+        visitor.run(A, (request, response) -> {
+            HttpSession slow = request.getSession();
+            visitor.change(B, session -> session.setMaxInactiveInterval(7200));
+            slow.setAttribute("x", 2);
+            response.flushBuffer(); // the second commit starts from the version that this one returns
+            slow.setAttribute("y", 3);
+            return null;
+        });
+        assertEquals(Duration.ofHours(2), SITE.client().peek(visitor.storedId()).idleTimeout());
+        assertEquals("2", visitor.get(B, "x"));
+        assertEquals("3", visitor.get(B, "y"));
+    }
+
+    @Test
     void lifetimeMovesAlongAndTimeoutZeroMeansNone() {
         Visitor visitor = SITE.visitor().set(A, "x", 1);
         SITE.client().commit(Commit.update(visitor.storedId()).expiry(Duration.ofMinutes(30), Duration.ofHours(1)));

@@ -1,0 +1,59 @@
+package io.github.sessnode.internal.web;
+
+import io.github.sessnode.Commit;
+import io.github.sessnode.Committed;
+import io.github.sessnode.ConflictException;
+import io.github.sessnode.SessionVersion;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.function.Function;
+
+/**
+ * When a servlet session ends. Servlets know only an idle timeout, but every session in the cluster also has a deadline. So the deadline
+ * lies some time beyond the idle timeout, and requests move it while the session is in use.
+ *
+ * @param idle the idle timeout, or zero for none
+ * @param lifetimeMax the longest lifetime that the cluster allows
+ */
+public record Expiry(Duration idle, Duration lifetimeMax) {
+    /** A deadline lies this far beyond the idle timeout. It is no further because nodes remember a logout for as long. */
+    private static final Duration MARGIN = Duration.ofHours(24);
+
+    /** Makes a commit set the idle timeout and restart the lifetime, and returns that commit. */
+    public Commit addTo(Commit commit) {
+        return commit.expiry(idle, lifetime());
+    }
+
+    /** Reports whether the deadline should move. It moves the given number of times in a lifetime, but at least twice a day. */
+    public boolean isMoveDue(SessionVersion version, int movesPerLifetime) {
+        Duration step = min(lifetime().dividedBy(movesPerLifetime), MARGIN.dividedBy(2));
+        return version.deadline().isBefore(Instant.now().plus(lifetime()).minus(step));
+    }
+
+    /**
+     * Sends a commit that also moves the deadline. A move writes the idle timeout too, so it is conditional: it must not undo a parallel
+     * request's change of that timeout.
+     *
+     * @param known the caller's version; if a commit returned it, it may have the newest stamp and yet an outdated timeout
+     * @param newest a version that was just read
+     * @return null if nothing was committed; the caller then sends its changes in a new commit, and a later request moves the deadline
+     */
+    public Committed tryMove(SessionVersion known, SessionVersion newest, Commit commit, Function<Commit, Committed> send) {
+        if (!newest.idleTimeout().equals(known.idleTimeout())) {
+            return null;
+        }
+        try {
+            return send.apply(addTo(commit).ifStamp(newest.stamp()));
+        } catch (ConflictException e) {
+            return null;
+        }
+    }
+
+    private Duration lifetime() {
+        return idle.isZero() ? lifetimeMax : min(idle.plus(MARGIN), lifetimeMax);
+    }
+
+    private static Duration min(Duration a, Duration b) {
+        return a.compareTo(b) <= 0 ? a : b;
+    }
+}
