@@ -1,9 +1,10 @@
 package bench
 
 import (
-	"errors"
 	"fmt"
 	"sync"
+
+	"github.com/sessnode/sessnode/bench/internal/loadgen"
 )
 
 // account bounds what a read of a counter may return. The counter only grows, and no value is written twice.
@@ -12,9 +13,6 @@ type account struct {
 	readMin uint64     // the highest value acknowledged or read
 	readMax uint64     // the highest value sent. Invariant: readMin <= readMax
 }
-
-// errWrong marks an answer that no correct store gives.
-var errWrong = errors.New("wrong answer")
 
 // floor returns the lowest valid result of a read that begins now.
 func (a *account) floor() uint64 {
@@ -44,9 +42,9 @@ func (a *account) read(floor, v uint64) error {
 	defer a.mu.Unlock()
 	switch {
 	case v < floor:
-		return fmt.Errorf("%w: %d was read after %d had been acknowledged or read", errWrong, v, floor)
+		return fmt.Errorf("%w: %d was read after %d had been acknowledged or read", loadgen.ErrWrong, v, floor)
 	case v > a.readMax:
-		return fmt.Errorf("%w: %d was read, and no more than %d was written", errWrong, v, a.readMax)
+		return fmt.Errorf("%w: %d was read, and no more than %d was written", loadgen.ErrWrong, v, a.readMax)
 	}
 	a.readMin = max(a.readMin, v)
 	return nil

@@ -3,6 +3,8 @@ package bench
 import (
 	"errors"
 	"testing"
+
+	"github.com/sessnode/sessnode/bench/internal/loadgen"
 )
 
 // An account must pass what a correct store may answer, and nothing else.
@@ -30,7 +32,7 @@ func TestAccountJudgesReads(t *testing.T) {
 			for _, step := range tt.history {
 				step(a)
 			}
-			if err := a.read(a.floor(), tt.read); errors.Is(err, errWrong) != tt.wrong {
+			if err := a.read(a.floor(), tt.read); errors.Is(err, loadgen.ErrWrong) != tt.wrong {
 				t.Errorf("read of %d: %v, want an error: %v", tt.read, err, tt.wrong)
 			}
 		})

@@ -2,10 +2,10 @@ package bench
 
 import (
 	"context"
-	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/sessnode/sessnode/bench/internal/loadgen"
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -20,7 +20,7 @@ type eventSite struct {
 func (s *eventSite) login(fill []byte, deadline time.Time) *session {
 	one, err := newSession(s.slots)
 	if err != nil {
-		s.load.record(time.Now(), &session{}, err)
+		s.load.recordError(&session{}, err)
 		return nil
 	}
 	c := replica.Commit{Key: one.key(), Create: true, Changes: []replica.Change{
@@ -36,7 +36,7 @@ func (s *eventSite) login(fill []byte, deadline time.Time) *session {
 	if _, err := s.load.store.Commit(context.Background(), &c); err != nil {
 		s.ledger.withdraw(created)
 		s.ledger.withdraw(expired)
-		s.load.record(sent, one, err)
+		s.load.recordError(one, err)
 		return nil
 	}
 	return one
@@ -52,7 +52,7 @@ func (s *eventSite) logout(one *session, sizeBytes int) bool {
 	_, err := s.load.store.Commit(context.Background(), &replica.Commit{Key: one.key(), Destroy: true})
 	if err != nil {
 		s.ledger.withdraw(destroyed)
-		s.load.record(sent, one, err)
+		s.load.recordError(one, err)
 	}
 	return err == nil
 }
@@ -81,7 +81,7 @@ func siteMix(s *eventSite, caller int) func(int) bool {
 		defer one.turn.Unlock()
 		err := s.load.readAndCommit(one)
 		if err != nil {
-			s.load.record(time.Now(), one, err)
+			s.load.recordError(one, err)
 		}
 		return err == nil
 	}
@@ -94,23 +94,19 @@ func loginsOnly(s *eventSite, _ int) func(int) bool {
 
 // turn runs a workload at full speed. It returns the requests per second, and the nodes' CPU time for each. Both include the delivery of
 // the turn's events, so that a growing backlog does not pass for throughput.
-func (s *eventSite) turn(ctx context.Context, workload eventWorkload, span time.Duration) (rate, ticks float64, err error) {
+func (s *eventSite) turn(ctx context.Context, workload eventWorkload, span time.Duration) (rate, cpuSeconds float64, err error) {
 	calling, stop := context.WithTimeout(ctx, span)
 	defer stop()
 	began, before := time.Now(), s.nodesTime()
 	var answered atomic.Int64
-	var callers sync.WaitGroup
-	for caller := range workers {
-		callers.Go(func() {
-			request := workload(s, caller)
-			for i := 0; calling.Err() == nil; i++ {
-				if request(i) {
-					answered.Add(1)
-				}
+	loadgen.Closed(calling, workers, func(caller int) func(int) {
+		request := workload(s, caller)
+		return func(i int) {
+			if request(i) {
+				answered.Add(1)
 			}
-		})
-	}
-	callers.Wait()
+		}
+	})
 	if err := s.ledger.await(ctx); err != nil {
 		return 0, 0, err
 	}

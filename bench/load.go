@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sessnode/sessnode/bench/internal/loadgen"
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -19,7 +20,6 @@ const (
 	counterName = "n"   // the attribute that requests increment
 	fillName    = "pad" // the attribute that makes them larger
 	workers     = 64    // goroutines that create and verify sessions
-	errorsMax   = 10    // errors that are described; the rest are only counted
 )
 
 // load sends requests through one client and records the results.
@@ -28,42 +28,14 @@ type load struct {
 	sessions    []*session
 	commitBytes int // if not zero, a request reads nothing, and commits this many bytes besides the counter
 
-	mu      sync.Mutex // guards the rest
+	errors  loadgen.Errors
+	mu      sync.Mutex // guards samples
 	samples []sample
-	failed  int      // requests that were refused or timed out
-	wrong   int      // errWrong
-	errors  []string // descriptions of the first errorsMax of both
 }
 
 // run sends rate requests per second, round robin over all sessions, until ctx is done, and waits for the last answers.
 func (l *load) run(ctx context.Context, rate int) {
-	var under sync.WaitGroup
-	defer under.Wait()
-	began := time.Now()
-	timer := time.NewTimer(0)
-	defer timer.Stop()
-	for i := 0; ; i++ {
-		due := dueAt(began, i, rate)
-		if wait := time.Until(due); wait > 0 {
-			timer.Reset(wait)
-			select {
-			case <-timer.C:
-			case <-ctx.Done():
-				return
-			}
-		}
-		if ctx.Err() != nil {
-			return
-		}
-		s := l.sessions[i%len(l.sessions)]
-		under.Go(func() { l.request(due, s) })
-	}
-}
-
-// dueAt returns when the i-th request is to be sent. The load is open-loop: slow answers do not delay later requests.
-func dueAt(began time.Time, i, rate int) time.Time {
-	whole, rest := i/rate, i%rate
-	return began.Add(time.Duration(whole)*time.Second + time.Duration(rest)*time.Second/time.Duration(rate))
+	loadgen.Open(ctx, loadgen.Endless, rate, func(i int, due time.Time) { l.request(due, l.sessions[i%len(l.sessions)]) })
 }
 
 // request reads a session's counter and commits the next value. The client library sets the timeout.
@@ -82,17 +54,17 @@ func (l *load) readAndCommit(s *session) error {
 	if err := l.checkCounter(s); err != nil {
 		return err
 	}
-	return l.increment(s)
+	return l.commit(s, false, nil)
 }
 
 // record records the result of a request.
 func (l *load) record(due time.Time, s *session, err error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
 	if err != nil {
 		l.recordError(s, err)
 		return
 	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	l.samples = append(l.samples, sample{due, time.Since(due), s.slot})
 }
 
@@ -101,23 +73,19 @@ func (l *load) checkCounter(s *session) error {
 	floor := s.counter.floor()
 	res, err := l.store.Load(context.Background(), &replica.Load{Key: s.key()})
 	if errors.Is(err, replica.ErrNotFound) || errors.Is(err, replica.ErrDestroyed) {
-		return fmt.Errorf("%w: the session is gone: %w", errWrong, err)
+		return fmt.Errorf("%w: the session is gone: %w", loadgen.ErrWrong, err)
 	}
 	if err != nil {
 		return fmt.Errorf("load: %w", err)
 	}
 	value, ok := res.Session.Get(counterName)
 	if !ok || len(value) != 8 {
-		return fmt.Errorf("%w: the session has no counter", errWrong)
+		return fmt.Errorf("%w: the session has no counter", loadgen.ErrWrong)
 	}
 	return s.counter.read(floor, binary.BigEndian.Uint64(value))
 }
 
-// increment commits the counter's next value.
-func (l *load) increment(s *session) error {
-	return l.commit(s, false, nil)
-}
-
+// commit writes the counter's next value, and fill unless that is nil.
 func (l *load) commit(s *session, create bool, fill []byte) error {
 	n := s.counter.next()
 	changes := []replica.Change{{Name: counterName, Value: binary.BigEndian.AppendUint64(nil, n)}}
@@ -127,26 +95,22 @@ func (l *load) commit(s *session, create bool, fill []byte) error {
 	res, err := l.store.Commit(context.Background(), &replica.Commit{Key: s.key(), Create: create, Changes: changes})
 	switch {
 	case errors.Is(err, replica.ErrNotFound) || errors.Is(err, replica.ErrDestroyed):
-		return fmt.Errorf("%w: the session is gone: %w", errWrong, err)
+		return fmt.Errorf("%w: the session is gone: %w", loadgen.ErrWrong, err)
 	case err != nil:
 		return fmt.Errorf("commit: %w", err)
 	case res.Copies < 1:
-		return fmt.Errorf("%w: a commit was acknowledged with %d copies", errWrong, res.Copies)
+		return fmt.Errorf("%w: a commit was acknowledged with %d copies", loadgen.ErrWrong, res.Copies)
 	}
 	s.counter.acknowledged(n)
 	return nil
 }
 
-// recordError counts an error. The caller holds mu.
+// recordError counts an error.
 func (l *load) recordError(s *session, err error) {
-	if errors.Is(err, errWrong) {
-		l.wrong++
-	} else {
-		l.failed++
+	if len(l.errors.Counts().Faults) < loadgen.FaultsMax { // Describing every refusal would slow the load down during an overload.
+		err = fmt.Errorf("%s slot %d, session %s: %w", time.Now().Format("15:04:05.000"), s.slot, replica.ShortID(s.id), err)
 	}
-	if len(l.errors) < errorsMax {
-		l.errors = append(l.errors, fmt.Sprintf("%s slot %d, session %s: %v", time.Now().Format("15:04:05.000"), s.slot, replica.ShortID(s.id), err))
-	}
+	l.errors.Add(err)
 }
 
 // create creates all sessions, each with the given number of bytes besides its counter, until the first error. It reports progress at each
@@ -167,8 +131,6 @@ func (l *load) create(ctx context.Context, bytes int, say func(string, ...any)) 
 func (l *load) verify(ctx context.Context) error {
 	return l.forAll(ctx, func(s *session) error {
 		if err := l.checkCounter(s); err != nil {
-			l.mu.Lock()
-			defer l.mu.Unlock()
 			l.recordError(s, err)
 		}
 		return nil
@@ -177,28 +139,7 @@ func (l *load) verify(ctx context.Context) error {
 
 // forAll calls do for every session, from several goroutines, until the first error.
 func (l *load) forAll(ctx context.Context, do func(*session) error) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	todo := make(chan *session)
-	var working sync.WaitGroup
-	for range workers {
-		working.Go(func() {
-			for s := range todo {
-				if err := do(s); err != nil {
-					cancel(err)
-				}
-			}
-		})
-	}
-	for _, s := range l.sessions {
-		select {
-		case todo <- s:
-		case <-ctx.Done():
-		}
-	}
-	close(todo)
-	working.Wait()
-	return context.Cause(ctx)
+	return loadgen.Each(ctx, len(l.sessions), workers, func(_ context.Context, i int) error { return do(l.sessions[i]) })
 }
 
 // answered returns the samples so far. The slice is read-only.
@@ -210,10 +151,6 @@ func (l *load) answered() []sample {
 
 // report adds the counts of errors to a result.
 func (l *load) report(r *Result) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	r.show("requests answered", float64(len(l.samples)), "")
-	r.none("requests failed", l.failed)
-	r.none("answers lost, stale or wrong", l.wrong)
-	r.Faults = append(r.Faults, l.errors...)
+	r.show("requests answered", float64(len(l.answered())), "")
+	r.noErrors("requests failed", "answers lost, stale or wrong", l.errors.Counts())
 }

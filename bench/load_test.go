@@ -10,15 +10,6 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-func TestRequestsAreDueAtAFixedRate(t *testing.T) {
-	began := time.Unix(1000, 0)
-	for i, want := range map[int]time.Duration{0: 0, 1: time.Second / 3, 3: time.Second, 3 * 86400: 24 * time.Hour} {
-		if got := dueAt(began, i, 3).Sub(began); got != want {
-			t.Errorf("request %d of 3 per second is due after %v, want %v", i, got, want)
-		}
-	}
-}
-
 // fakeStore is a store of one counter that may forget, refuse or answer late.
 type fakeStore struct {
 	mu     sync.Mutex // guards value
@@ -64,9 +55,9 @@ func TestLoadSeparatesFailedFromWrong(t *testing.T) {
 			for range 10 {
 				l.request(time.Now(), l.sessions[0])
 			}
-			if len(l.samples) != tt.answered || l.failed != tt.failed || l.wrong != tt.wrong {
+			if got := l.errors.Counts(); len(l.samples) != tt.answered || got.Failed != tt.failed || got.Wrong != tt.wrong {
 				t.Errorf("%d answered, %d failed, %d wrong; want %d, %d, %d; %q",
-					len(l.samples), l.failed, l.wrong, tt.answered, tt.failed, tt.wrong, l.errors)
+					len(l.samples), got.Failed, got.Wrong, tt.answered, tt.failed, tt.wrong, got.Faults)
 			}
 		})
 	}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sessnode/sessnode/bench/internal/loadgen"
 	"github.com/sessnode/sessnode/client"
 )
 
@@ -36,18 +37,11 @@ func (c loadGroup) close() {
 func (c loadGroup) peak(ctx context.Context, callersEach int) (float64, error) {
 	calling, stop := context.WithTimeout(ctx, peakWarmUp+peakWindow)
 	defer stop()
-	var callers sync.WaitGroup
 	began := time.Now()
-	for _, l := range c {
-		for i := range callersEach {
-			callers.Go(func() {
-				for j := i; calling.Err() == nil; j += callersEach {
-					l.request(time.Now(), l.sessions[j%len(l.sessions)])
-				}
-			})
-		}
-	}
-	callers.Wait()
+	loadgen.Closed(calling, len(c)*callersEach, func(caller int) func(int) {
+		l, first := c[caller/callersEach], caller%callersEach
+		return func(i int) { l.request(time.Now(), l.sessions[(first+i*callersEach)%len(l.sessions)]) }
+	})
 	from := began.Add(peakWarmUp)
 	return c.goodput(from, from.Add(peakWindow)), ctx.Err()
 }
@@ -55,9 +49,7 @@ func (c loadGroup) peak(ctx context.Context, callersEach int) (float64, error) {
 // failed returns how many requests were refused or timed out.
 func (c loadGroup) failed() (count int) {
 	for _, l := range c {
-		l.mu.Lock()
-		count += l.failed
-		l.mu.Unlock()
+		count += l.errors.Counts().Failed
 	}
 	return count
 }
@@ -102,7 +94,7 @@ func (c loadGroup) openLoop(ctx context.Context, rate int) (good, made float64, 
 func (l *load) openLoop(ctx context.Context, began time.Time, rate, first int, under *sync.WaitGroup) (made int) {
 	at := first
 	for i := 0; ctx.Err() == nil; i++ {
-		due := dueAt(began, i, rate)
+		due := loadgen.DueAt(began, i, rate)
 		if wait := time.Until(due); wait > time.Millisecond {
 			time.Sleep(wait)
 		} else if i%64 == 0 {

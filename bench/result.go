@@ -9,6 +9,8 @@ import (
 	"strings"
 	"text/tabwriter"
 	"time"
+
+	"github.com/sessnode/sessnode/bench/internal/loadgen"
 )
 
 // Verdict says whether a figure meets its target.
@@ -127,6 +129,19 @@ func (r *Result) atLeast(name string, value float64, unit string, limit float64)
 // none adds a count that must be zero.
 func (r *Result) none(name string, count int) {
 	r.compare(name, float64(count), "", "=", 0, count == 0)
+}
+
+// noErrors adds the counts of failed requests and of wrong answers under the given names. Both must be zero.
+func (r *Result) noErrors(failed, wrong string, counts loadgen.ErrorCounts) {
+	r.none(failed, counts.Failed)
+	r.none(wrong, counts.Wrong)
+	r.Faults = append(r.Faults, counts.Faults...)
+}
+
+// showPercentiles adds the median and the 99th percentile of ascending durations.
+func (r *Result) showPercentiles(what string, ascending []time.Duration) {
+	r.show(what+", median", ms(percentile(ascending, 0.5)), "ms")
+	r.show(what+", p99", ms(percentile(ascending, 0.99)), "ms")
 }
 
 func (r *Result) compare(name string, value float64, unit, sign string, limit float64, ok bool) {

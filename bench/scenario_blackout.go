@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/sessnode/sessnode/bench/internal/loadgen"
 )
 
 // Parameters of the scenario.
@@ -77,7 +79,7 @@ func (s *stage) awaitEverySlot(ctx context.Context) error {
 	}
 	return s.Nodes.Await(ctx, blackoutTimeout, func() error {
 		for slot, one := range unanswered {
-			if err := s.load.checkCounter(one); err != nil && !errors.Is(err, errWrong) {
+			if err := s.load.checkCounter(one); err != nil && !errors.Is(err, loadgen.ErrWrong) {
 				return fmt.Errorf("%d slots do not answer yet: %w", len(unanswered), err)
 			}
 			delete(unanswered, slot)

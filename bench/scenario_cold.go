@@ -84,7 +84,7 @@ func runCold(ctx context.Context, s *stage) error {
 		if err != nil {
 			return err
 		}
-		largest, used = max(largest, residentMiB(m.PID())), max(used, status.Memory.UsedBytes)
+		largest, used = max(largest, residentMiB(m)), max(used, status.Memory.UsedBytes)
 	}
 	s.result.show("memory of sessions, for each that a node holds", float64(used*len(s.Nodes.Running())/2/count), "B")
 	s.result.atMost("largest resident memory of a process", largest, "MiB", float64(plannedProcess(s.coldMemory(), plannedHeadroom(s.coldMemory()))>>20))

@@ -4,9 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-
-	"github.com/sessnode/sessnode/child/localcluster"
-	"github.com/sessnode/sessnode/client"
 )
 
 // Parameters of the scenario.
@@ -27,20 +24,7 @@ of the ratios.`,
 	}
 }
 
-func runDisks(ctx context.Context, s *stage) error {
-	plain, err := localcluster.New(localcluster.Config{
-		Names: []string{"plain-1", "plain-2", "plain-3"}, Dir: s.Nodes[0].Dir, Binary: s.Binary, Flags: s.Serve,
-	})
-	if err != nil {
-		return err
-	}
-	defer plain.End()
-	if err := plain.Start(ctx, client.Config{}); err != nil {
-		return err
-	}
-	without := &stage{Cluster: plain, Options: s.Options, result: s.result}
-	return without.play(ctx, Scenario{run: func(ctx context.Context, without *stage) error { return s.compareWith(ctx, without) }})
-}
+func runDisks(ctx context.Context, s *stage) error { return s.withBaseline(ctx, s.compareWith) }
 
 // compareWith compares this cluster, which has disks, with one that has none.
 func (s *stage) compareWith(ctx context.Context, without *stage) error {
@@ -86,7 +70,7 @@ func (s *stage) rateAndTime(ctx context.Context, load loadGroup, callers int) (r
 		}
 		return count
 	}
-	ticks, count := s.nodesTime(), answered()
+	before, count := s.nodesTime(), answered()
 	rate, err = load.peak(ctx, callers/len(load))
-	return rate, (s.nodesTime() - ticks) / float64(answered()-count), err
+	return rate, (s.nodesTime() - before) / float64(answered()-count), err
 }

@@ -40,7 +40,7 @@ func runErode(ctx context.Context, s *stage) error {
 		}
 		s.result.show(fmt.Sprintf("copies restored with %d left", len(s.Nodes.Running())), seconds(time.Since(at)), "s")
 		for _, m := range s.Nodes.Running() {
-			memory = max(memory, residentMiB(m.PID()))
+			memory = max(memory, residentMiB(m))
 		}
 		if err := wait(ctx, time.Second); err != nil {
 			return err
@@ -50,7 +50,7 @@ func runErode(ctx context.Context, s *stage) error {
 	if memory > 0 {
 		s.result.under("largest resident memory of a survivor", memory, "MiB", erodeMemoryMax)
 	}
-	lost, err := s.lostSlots(ctx)
+	lost, err := s.countEvents(ctx, s.Nodes.Running(), eventLost)
 	if err != nil {
 		return err
 	}

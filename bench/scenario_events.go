@@ -6,11 +6,9 @@ import (
 	"errors"
 	"math"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
-	"github.com/sessnode/sessnode/child/localcluster"
+	"github.com/sessnode/sessnode/bench/internal/loadgen"
 	"github.com/sessnode/sessnode/client"
 )
 
@@ -98,17 +96,13 @@ func (s *eventSite) prepare(ctx context.Context, sizes eventsSizes) error {
 func (s *eventSite) measureDelays(ctx context.Context, span time.Duration) error {
 	const age = time.Second // of a session at its end
 	s.Say("%d logouts and %[1]d expiries per second for %v", eventsEndRate, span)
-	fill, began := make([]byte, eventsBytes), time.Now()
-	var visits sync.WaitGroup
-	for i := 0; i < int(span.Seconds()*eventsEndRate) && wait(ctx, time.Until(dueAt(began, i, eventsEndRate))) == nil; i++ {
-		visits.Go(func() {
-			s.login(fill, time.Now().Add(age))
-			if one := s.login(fill, time.Time{}); wait(ctx, age) == nil {
-				s.logout(one, len(fill))
-			}
-		})
-	}
-	visits.Wait()
+	fill := make([]byte, eventsBytes)
+	loadgen.Open(ctx, int(span.Seconds()*eventsEndRate), eventsEndRate, func(int, time.Time) {
+		s.login(fill, time.Now().Add(age))
+		if one := s.login(fill, time.Time{}); wait(ctx, age) == nil {
+			s.logout(one, len(fill))
+		}
+	})
 	if err := s.ledger.await(ctx); err != nil {
 		return err
 	}
@@ -117,8 +111,7 @@ func (s *eventSite) measureDelays(ctx context.Context, span time.Duration) error
 		kind client.EventKind
 	}{{"from a logout to its event", client.EventDestroyed}, {"from a deadline to its event", client.EventExpired}} {
 		delays := s.ledger.takeDelays(end.kind)
-		s.result.show(end.name+", median", ms(percentile(delays, 0.5)), "ms")
-		s.result.show(end.name+", p99", ms(percentile(delays, 0.99)), "ms")
+		s.result.showPercentiles(end.name, delays)
 		s.result.atMost(end.name+", longest", percentileMS(delays, 1), "ms", eventsDelayMax)
 	}
 	return ctx.Err()
@@ -126,18 +119,8 @@ func (s *eventSite) measureDelays(ctx context.Context, span time.Duration) error
 
 // measureThroughput compares this cluster with one that has no group. It returns the logins per second of this one.
 func (s *eventSite) measureThroughput(ctx context.Context, sizes eventsSizes) (loginRate float64, err error) {
-	plain, err := localcluster.New(localcluster.Config{
-		Names: []string{"plain-1", "plain-2", "plain-3"}, Dir: s.Nodes[0].Dir, Binary: s.Binary, Flags: s.Serve,
-	})
-	if err != nil {
-		return 0, err
-	}
-	defer plain.End()
-	if err := plain.Start(ctx, client.Config{}); err != nil {
-		return 0, err
-	}
-	without := &eventSite{stage: &stage{Cluster: plain, Options: s.Options, result: s.result}}
-	err = without.play(ctx, Scenario{run: func(ctx context.Context, _ *stage) (err error) {
+	err = s.withBaseline(ctx, func(ctx context.Context, baseline *stage) (err error) {
+		without := &eventSite{stage: baseline}
 		if err := without.prepare(ctx, sizes); err != nil {
 			return err
 		}
@@ -145,10 +128,11 @@ func (s *eventSite) measureThroughput(ctx context.Context, sizes eventsSizes) (l
 			return err
 		}
 		loginRate, err = s.alternate(ctx, without, "logins only", loginsOnly, sizes)
-		s.result.none("requests failed or answered wrongly without a group", without.load.failed+without.load.wrong)
-		s.result.Faults = append(s.result.Faults, without.load.errors...)
+		counts := without.load.errors.Counts()
+		s.result.none("requests failed or answered wrongly without a group", counts.Failed+counts.Wrong)
+		s.result.Faults = append(s.result.Faults, counts.Faults...)
 		return err
-	}})
+	})
 	return loginRate, err
 }
 
@@ -189,11 +173,18 @@ func (s *eventSite) measureWave(ctx context.Context, sizes eventsSizes, loginRat
 	lead := time.Duration((1.25*float64(sizes.wave)/loginRate + 2) * float64(time.Second))
 	first := time.Now().Add(lead)
 	s.Say("creating %d sessions that expire within %v, beginning in %v", sizes.wave, sizes.waveSpan, lead.Round(time.Second))
-	before, err := s.promotions(ctx)
+	before, err := s.countEvents(ctx, s.Nodes, eventPromoted)
 	if err != nil {
 		return err
 	}
-	s.createWave(ctx, sizes, first)
+	fill := make([]byte, eventsWaveBytes)
+	err = loadgen.Each(ctx, sizes.wave, workers, func(_ context.Context, i int) error {
+		s.login(fill, first.Add(time.Duration(float64(sizes.waveSpan)*float64(i+1)/float64(sizes.wave))))
+		return nil
+	})
+	if err != nil {
+		return err
+	}
 	last := first.Add(sizes.waveSpan)
 	if now := time.Now(); now.After(last) { // those that were created too late have expired at once
 		last = now
@@ -210,7 +201,7 @@ func (s *eventSite) measureWave(ctx context.Context, sizes eventsSizes, loginRat
 	}
 	drained := time.Now()
 	stop()
-	after, err := s.promotions(ctx)
+	after, err := s.countEvents(ctx, s.Nodes, eventPromoted)
 	if err != nil {
 		return err
 	}
@@ -218,37 +209,9 @@ func (s *eventSite) measureWave(ctx context.Context, sizes eventsSizes, loginRat
 	s.result.atMost("mass expiry: deadlines lie within", seconds(last.Sub(first)), "s", seconds(sizes.waveSpan))
 	s.result.atLeast("mass expiry: events delivered", float64(len(delays)), "", float64(sizes.wave))
 	s.result.none("mass expiry: slots promoted", after-before)
-	s.result.show("mass expiry: from a deadline to its event, median", ms(percentile(delays, 0.5)), "ms")
-	s.result.show("mass expiry: from a deadline to its event, p99", ms(percentile(delays, 0.99)), "ms")
+	s.result.showPercentiles("mass expiry: from a deadline to its event", delays)
 	s.result.show("mass expiry: from a deadline to its event, longest", ms(largest(delays)), "ms")
 	s.result.show("mass expiry: backlog drained after the last deadline in", seconds(drained.Sub(last)), "s")
 	s.showLatencies("of other requests meanwhile", first)
 	return nil
-}
-
-// createWave creates the sessions in the order of their deadlines.
-func (s *eventSite) createWave(ctx context.Context, sizes eventsSizes, first time.Time) {
-	fill := make([]byte, eventsWaveBytes)
-	var taken atomic.Int64
-	var callers sync.WaitGroup
-	for range workers {
-		callers.Go(func() {
-			for i := taken.Add(1); i <= int64(sizes.wave) && ctx.Err() == nil; i = taken.Add(1) {
-				s.login(fill, first.Add(time.Duration(float64(sizes.waveSpan)*float64(i)/float64(sizes.wave))))
-			}
-		})
-	}
-	callers.Wait()
-}
-
-// promotions returns how often the nodes have promoted a backup.
-func (s *eventSite) promotions(ctx context.Context) (count int, err error) {
-	for _, m := range s.Nodes {
-		status, err := s.Status(ctx, m)
-		if err != nil {
-			return 0, err
-		}
-		count += int(status.Events[eventPromoted])
-	}
-	return count, nil
 }

@@ -59,8 +59,7 @@ func runHandoff(ctx context.Context, s *stage) error {
 	changes, samples := s.watch.since(at), s.load.answered()
 	pauses, without := pausesAround(changes, samples, 0), pausesAround(changes, samples, handoffBefore)
 	s.result.show("hand-offs watched", float64(len(pauses)), "")
-	s.result.show("longest latency in such a time without a hand-off, median", ms(percentile(without, 0.5)), "ms")
-	s.result.show("longest latency in such a time without a hand-off, p99", ms(percentile(without, 0.99)), "ms")
+	s.result.showPercentiles("longest latency in such a time without a hand-off", without)
 	s.result.under("longest latency around a hand-off, median", percentileMS(pauses, 0.5), "ms", pauseMedianMax)
 	s.result.under("longest latency around a hand-off, p99", percentileMS(pauses, 0.99), "ms", pauseP99Max)
 	if err := s.reportPauses(ctx); err != nil {

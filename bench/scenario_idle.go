@@ -36,6 +36,6 @@ func runIdle(ctx context.Context, s *stage) error {
 		s.result.absent(name, "")
 		return nil
 	}
-	s.result.under(name, (s.nodesTime()-before)*1000/ticksPerSecond/idleSpan.Seconds(), "ms", idleCPUMax)
+	s.result.under(name, hundredths((s.nodesTime()-before)*1000/idleSpan.Seconds()), "ms", idleCPUMax)
 	return nil
 }

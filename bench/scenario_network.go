@@ -56,8 +56,9 @@ func conditions() (all []condition) {
 
 // committer is a client on one transport, with sessions of its own.
 type committer struct {
-	transport string // its name, which is also the name of the client's lab host
-	client    *client.Client
+	transport    string // its name, which is also the name of the client's lab host
+	client       *client.Client
+	failedBefore int // failedBefore counts the commits that failed in earlier rows.
 	load
 }
 
@@ -90,8 +91,8 @@ func runNetwork(ctx context.Context, s *stage) error {
 		if err := c.verify(ctx); err != nil {
 			return err
 		}
-		wrong += c.wrong
-		s.result.Faults = append(s.result.Faults, c.errors...)
+		wrong += c.errors.Counts().Wrong
+		s.result.Faults = append(s.result.Faults, c.errors.Counts().Faults...)
 	}
 	s.result.none("answers lost, stale or wrong", wrong)
 	return nil
@@ -133,7 +134,7 @@ func (s *stage) measureCell(ctx context.Context, cond condition, committers []*c
 	defer cancel()
 	var running sync.WaitGroup
 	for _, c := range committers {
-		c.failed = 0
+		c.failedBefore = c.errors.Counts().Failed
 		running.Go(func() { c.run(loading, s.Rate) })
 	}
 	running.Wait()
@@ -148,7 +149,7 @@ func (s *stage) measureCell(ctx context.Context, cond condition, committers []*c
 	for _, c := range committers {
 		took := latenciesBetween(c.answered(), from, until, anySlot)
 		p50, p99 := percentileMS(took, 0.5), percentileMS(took, 0.99)
-		row = append(row, fmt.Sprintf("%.1f ms", p50), fmt.Sprintf("%.1f ms", p99), fmt.Sprint(c.failed))
+		row = append(row, fmt.Sprintf("%.1f ms", p50), fmt.Sprintf("%.1f ms", p99), fmt.Sprint(c.errors.Counts().Failed-c.failedBefore))
 		if cond == networkTarget {
 			s.result.atMost(fmt.Sprintf("%s p99 at %v", c.transport, cond), p99, "ms", networkP99Max)
 		}

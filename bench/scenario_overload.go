@@ -87,13 +87,14 @@ func (s *stage) reportErrors(ctx context.Context, c loadGroup) error {
 	s.Say("reading every session once more")
 	wrong, unread := 0, 0
 	for _, l := range c {
-		before := l.failed
+		before := l.errors.Counts()
 		if err := l.verify(ctx); err != nil {
 			return err
 		}
-		unread += l.failed - before
-		wrong += l.wrong
-		s.result.Faults = append(s.result.Faults, l.errors[:min(len(l.errors), 2)]...)
+		after := l.errors.Counts()
+		unread += after.Failed - before.Failed
+		wrong += after.Wrong
+		s.result.Faults = append(s.result.Faults, after.Faults[:min(len(after.Faults), 2)]...)
 	}
 	s.result.none("sessions that could not be read at the end", unread)
 	s.result.none("answers lost, stale or wrong", wrong)

@@ -4,10 +4,13 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/sessnode/sessnode/bench/internal/loadgen"
 	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/replica"
@@ -43,8 +46,7 @@ type pinned struct {
 	reads              []*session // changed by another client
 	own                *load      // with sessions that no other client uses
 	answered, timedOut atomic.Int64
-	mu                 sync.Mutex // guards wrong
-	wrong              []string
+	wrong              loadgen.Errors
 }
 
 func runPause(ctx context.Context, s *stage) error {
@@ -129,19 +131,7 @@ func (s *stage) pauseThrough(ctx context.Context, victim *child.Process, p *pinn
 
 // run reads sessions that another client changes, until ctx is done, and waits for the answers.
 func (p *pinned) run(ctx context.Context) {
-	var under sync.WaitGroup
-	defer under.Wait()
-	tick := time.NewTicker(time.Second / pinnedRate)
-	defer tick.Stop()
-	for i := 0; ; i++ {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
-		x := p.reads[i%len(p.reads)]
-		under.Go(func() { p.read(x) })
-	}
+	loadgen.Open(ctx, loadgen.Endless, pinnedRate, func(i int, _ time.Time) { p.read(p.reads[i%len(p.reads)]) })
 }
 
 // read checks a read of a session that changes at the same time: it must show at least what was acknowledged before
@@ -151,21 +141,20 @@ func (p *pinned) read(x *session) {
 	res, err := p.store.Load(context.Background(), &replica.Load{Key: x.key(), Peek: true})
 	switch {
 	case errors.Is(err, replica.ErrNotFound):
+		err = fmt.Errorf("%w: %w", loadgen.ErrWrong, err)
 	case err != nil:
 		p.timedOut.Add(1)
 		return
 	default:
 		value, _ := res.Session.Get(counterName)
-		err = errWrong
+		err = loadgen.ErrWrong
 		if len(value) == 8 {
 			err = x.counter.read(floor, binary.BigEndian.Uint64(value))
 		}
 	}
 	p.answered.Add(1)
 	if err != nil {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.wrong = append(p.wrong, err.Error())
+		p.wrong.Add(err)
 	}
 }
 
@@ -173,14 +162,14 @@ func (p *pinned) read(x *session) {
 func (p *pinned) report(ctx context.Context, s *stage) {
 	check := &load{store: s.client, sessions: p.own.sessions}
 	if err := check.verify(ctx); err != nil {
-		check.failed++
+		check.errors.Add(err)
 	}
-	r := s.result
+	r, reads, commits, checks := s.result, p.wrong.Counts(), p.own.errors.Counts(), check.errors.Counts()
 	r.show("reads through the paused node, answered", float64(p.answered.Load()), "")
 	r.show("reads through the paused node, given up", float64(p.timedOut.Load()), "")
-	r.none("of them stale or wrong", len(p.wrong))
+	r.none("of them stale or wrong", reads.Wrong)
 	r.show("commits through the paused node, acknowledged", float64(len(p.own.samples)), "")
-	r.show("commits through the paused node, given up", float64(p.own.failed), "")
-	r.none("of them lost, or reads of them stale", p.own.wrong+check.wrong+check.failed)
-	r.Faults = append(append(r.Faults, p.wrong[:min(len(p.wrong), errorsMax)]...), check.errors...)
+	r.show("commits through the paused node, given up", float64(commits.Failed), "")
+	r.none("of them lost, or reads of them stale", commits.Wrong+checks.Wrong+checks.Failed)
+	r.Faults = slices.Concat(r.Faults, reads.Faults, checks.Faults)
 }

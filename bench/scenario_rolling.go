@@ -55,7 +55,7 @@ func runRolling(ctx context.Context, s *stage) error {
 		}
 	}
 	s.showLatencies("of all requests", began)
-	lost, err := s.lostSlots(ctx)
+	lost, err := s.countEvents(ctx, s.Nodes.Running(), eventLost)
 	if err != nil {
 		return err
 	}

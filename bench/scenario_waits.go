@@ -6,9 +6,9 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"sync"
 	"time"
 
+	"github.com/sessnode/sessnode/bench/internal/loadgen"
 	"github.com/sessnode/sessnode/chaos/disc"
 	"github.com/sessnode/sessnode/child/localcluster"
 	"github.com/sessnode/sessnode/replica"
@@ -131,25 +131,11 @@ func syncAlone(dir string) (took []time.Duration, err error) {
 
 // logOut ends sessions, and returns how long each took, ascending.
 func (s *stage) logOut(ctx context.Context) (took []time.Duration, err error) {
-	var (
-		callers sync.WaitGroup
-		mu      sync.Mutex // guards took and err
-	)
-	for range logoutCallers {
-		callers.Go(func() {
-			for range logoutsEach {
-				d, e := s.logOutOne(ctx)
-				e = errors.Join(e, wait(ctx, logoutPause))
-				mu.Lock()
-				took, err = append(took, d), errors.Join(err, e)
-				mu.Unlock()
-				if e != nil {
-					return
-				}
-			}
-		})
-	}
-	callers.Wait()
+	took = make([]time.Duration, logoutCallers*logoutsEach)
+	err = loadgen.Each(ctx, len(took), logoutCallers, func(ctx context.Context, i int) (err error) {
+		took[i], err = s.logOutOne(ctx)
+		return errors.Join(err, wait(ctx, logoutPause))
+	})
 	slices.Sort(took)
 	return took, err
 }

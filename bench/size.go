@@ -49,7 +49,7 @@ func (s *stage) reportSize(ctx context.Context, sessions, bytes int) error {
 		used += r.Memory.UsedBytes
 		fullest = max(fullest, r.Memory.UsedBytes)
 		process := plannedProcess(plan, plannedHeadroom(r.Memory.LimitBytes))
-		largest = max(largest, residentMiB(m.PID())*mib/float64(process))
+		largest = max(largest, residentMiB(m)*mib/float64(process))
 	}
 	s.result.show("heap planned for a survivor", math.Round(float64(plan)/mib), "MiB")
 	s.result.atMost("used by sessions over that, average", ratio(used/len(living), plan), "", sizeOverMax)

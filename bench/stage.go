@@ -2,8 +2,11 @@ package bench
 
 import (
 	"context"
+	"math"
 	"time"
 
+	"github.com/sessnode/sessnode/bench/internal/meter"
+	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/child/localcluster"
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/internal/sleep"
@@ -56,6 +59,21 @@ func (s *stage) play(ctx context.Context, sc Scenario) error {
 	}
 	defer s.client.Close()
 	return sc.run(ctx, s)
+}
+
+// withBaseline starts a second cluster of three nodes without disks, and ends it when run has returned.
+func (s *stage) withBaseline(ctx context.Context, run func(ctx context.Context, baseline *stage) error) error {
+	plain, err := localcluster.New(localcluster.Config{
+		Names: []string{"plain-1", "plain-2", "plain-3"}, Dir: s.Nodes[0].Dir, Binary: s.Binary, Flags: s.Serve,
+	})
+	if err != nil {
+		return err
+	}
+	defer plain.End()
+	if err := plain.Start(ctx, client.Config{}); err != nil {
+		return err
+	}
+	return (&stage{Cluster: plain, Options: s.Options, result: s.result}).play(ctx, Scenario{run: run})
 }
 
 // fillSlots creates count sessions in each wanted slot.
@@ -135,38 +153,33 @@ func wait(ctx context.Context, d time.Duration) error {
 // showLatencies adds percentiles of the requests due since a time.
 func (s *stage) showLatencies(what string, since time.Time) {
 	took := latenciesBetween(s.load.answered(), since, time.Now(), anySlot)
-	s.result.show("latency "+what+", median", ms(percentile(took, 0.5)), "ms")
-	s.result.show("latency "+what+", p99", ms(percentile(took, 0.99)), "ms")
+	s.result.showPercentiles("latency "+what, took)
 	s.result.show("latency "+what+", longest", ms(largest(took)), "ms")
 }
 
 // showBaseline adds percentiles of the requests due since a time and before the event.
 func (s *stage) showBaseline(since time.Time) {
 	took := latenciesBetween(s.load.answered(), since, time.Now(), anySlot)
-	s.result.show("latency before, median", ms(percentile(took, 0.5)), "ms")
-	s.result.show("latency before, p99", ms(percentile(took, 0.99)), "ms")
+	s.result.showPercentiles("latency before", took)
 }
 
-// nodesTime returns the CPU time that all nodes have used, see processCPUTime.
-func (s *stage) nodesTime() (ticks float64) {
-	for _, m := range s.Nodes {
-		ticks += processCPUTime(m.PID())
-	}
-	return ticks
-}
+// nodesTime returns the CPU time that all nodes have used, in seconds.
+func (s *stage) nodesTime() float64 { return meter.CPUSeconds(s.Nodes...) }
+
+// residentMiB returns the resident memory of a node, rounded to a tenth.
+func residentMiB(m *child.Process) float64 { return math.Round(meter.ResidentBytes(m)/(1<<20)*10) / 10 }
 
 // eventLost is the node's counter of slots whose copies were all lost.
 const eventLost = "slot claimed empty"
 
-// lostSlots returns how many slots the running nodes had to claim empty.
-func (s *stage) lostSlots(ctx context.Context) (int, error) {
-	lost := 0
-	for _, m := range s.Nodes.Running() {
+// countEvents adds up one event counter of some nodes.
+func (s *stage) countEvents(ctx context.Context, nodes child.Group, event string) (count int, err error) {
+	for _, m := range nodes {
 		status, err := s.Status(ctx, m)
 		if err != nil {
 			return 0, err
 		}
-		lost += int(status.Events[eventLost])
+		count += int(status.Events[event])
 	}
-	return lost, nil
+	return count, nil
 }

@@ -7,8 +7,10 @@ import (
 	"net/http"
 	"net/http/cookiejar"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/sessnode/sessnode/bench/internal/loadgen"
 	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/child/localcluster"
 )
@@ -25,11 +27,8 @@ const (
 type visitors struct {
 	shop   *child.Process
 	url    string
-	mu     sync.Mutex // guards the rest
-	visits int
-	failed int
-	wrong  int // answers whose count is not one more than the last
-	errors []string
+	visits atomic.Int64
+	errors loadgen.Errors // An answer is wrong if its count is not one more than the last.
 }
 
 // openShop starts the shop with that program on the cluster, and waits until it answers.
@@ -67,19 +66,15 @@ func (v *visitors) visit(ctx context.Context) {
 	last := 0
 	for wait(ctx, visitEvery) == nil {
 		count, err := v.postVisit(browser)
-		v.mu.Lock()
-		switch {
-		case err != nil:
-			v.failed++
-			v.recordError(err)
-		case count != last+1:
-			v.wrong++
-			v.recordError(fmt.Errorf("visit %d of a session was counted as %d", last+1, count))
-		}
-		v.visits++
-		v.mu.Unlock()
+		v.visits.Add(1)
 		if err == nil {
+			if count != last+1 {
+				err = fmt.Errorf("%w: visit %d of a session was counted as %d", loadgen.ErrWrong, last+1, count)
+			}
 			last = count
+		}
+		if err != nil {
+			v.errors.Add(fmt.Errorf("%s shop of the earlier version: %w", time.Now().Format("15:04:05.000"), err))
 		}
 	}
 }
@@ -100,17 +95,8 @@ func (v *visitors) postVisit(browser *http.Client) (int, error) {
 	return cart.Visits, json.NewDecoder(resp.Body).Decode(&cart)
 }
 
-// recordError keeps the first few errors. The caller holds mu.
-func (v *visitors) recordError(err error) {
-	if len(v.errors) < errorsMax {
-		v.errors = append(v.errors, fmt.Sprintf("%s shop of the earlier version: %v", time.Now().Format("15:04:05.000"), err))
-	}
-}
-
 // report adds the visitors' counts to a result, once they have stopped.
 func (v *visitors) report(r *Result) {
-	r.show("visits to a shop of the earlier version", float64(v.visits), "")
-	r.none("visits failed", v.failed)
-	r.none("visits counted wrongly", v.wrong)
-	r.Faults = append(r.Faults, v.errors...)
+	r.show("visits to a shop of the earlier version", float64(v.visits.Load()), "")
+	r.noErrors("visits failed", "visits counted wrongly", v.errors.Counts())
 }

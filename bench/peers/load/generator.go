@@ -8,9 +8,9 @@ import (
 	"runtime"
 	"runtime/pprof"
 	"sync"
-	"sync/atomic"
 	"time"
 
+	"github.com/sessnode/sessnode/bench/internal/loadgen"
 	"github.com/sessnode/sessnode/internal/offheap"
 	"github.com/sessnode/sessnode/internal/sleep"
 )
@@ -95,7 +95,7 @@ func (g *Generator) Create(span Span, ids *[]string) error {
 		}
 		callers = bulkCallers
 	}
-	return forAll(len(made), callers, func(ctx context.Context, i int) error {
+	return loadgen.Each(context.Background(), len(made), callers, func(ctx context.Context, i int) error {
 		version, _ := pool.Board.Version(span.From + i)
 		return retryCreate(ctx, func() (err error) {
 			made[i], err = g.product.Create(ctx, pool.Shape, version)
@@ -118,7 +118,7 @@ func retryCreate(ctx context.Context, create func() error) error {
 
 // createBatches fills ids with new sessions, the first of which has the index from.
 func createBatches(b Batcher, pool *Pool, from int, ids []string) error {
-	return forAll((len(ids)+bulkBatch-1)/bulkBatch, createCallers, func(ctx context.Context, batch int) error {
+	return loadgen.Each(context.Background(), (len(ids)+bulkBatch-1)/bulkBatch, createCallers, func(ctx context.Context, batch int) error {
 		first := batch * bulkBatch
 		versions := make([]uint64, min(bulkBatch, len(ids)-first))
 		for i := range versions {
@@ -130,25 +130,6 @@ func createBatches(b Batcher, pool *Pool, from int, ids []string) error {
 			return err
 		})
 	})
-}
-
-// forAll calls do for each index below count, from several goroutines, until the first error.
-func forAll(count, callers int, do func(ctx context.Context, i int) error) error {
-	ctx, cancel := context.WithCancelCause(context.Background())
-	defer cancel(nil)
-	var next atomic.Int64
-	var under sync.WaitGroup
-	for range callers {
-		under.Go(func() {
-			for i := int(next.Add(1)) - 1; i < count && ctx.Err() == nil; i = int(next.Add(1)) - 1 {
-				if err := do(ctx, i); err != nil {
-					cancel(err)
-				}
-			}
-		})
-	}
-	under.Wait()
-	return context.Cause(ctx)
 }
 
 // Known holds the ids of a pool's sessions, indexed by number.
@@ -209,7 +190,7 @@ func (g *Generator) Finish(_ Nothing, c *Counts) error {
 func (g *Generator) Verify(span Span, wrong *[]string) error {
 	var mu sync.Mutex
 	pool := g.pools[span.Pool]
-	return forAll(span.To-span.From, createCallers, func(ctx context.Context, i int) error {
+	return loadgen.Each(context.Background(), span.To-span.From, createCallers, func(ctx context.Context, i int) error {
 		session := span.From + i
 		want, certain := pool.Board.Version(session)
 		read, err := g.product.Caller(pool, Way{ToHome: true}).Browse(ctx, session)
@@ -232,7 +213,7 @@ type Reading struct {
 // some requests with 500 while all sessions move at once.
 func (g *Generator) Warm(r Reading, _ *Nothing) error {
 	pool := g.pools[r.Pool]
-	return forAll(len(pool.IDs), createCallers, func(ctx context.Context, i int) error {
+	return loadgen.Each(context.Background(), len(pool.IDs), createCallers, func(ctx context.Context, i int) error {
 		caller := g.product.Caller(pool, r.Way)
 		_, err := caller.Browse(ctx, i)
 		for n := 1; err != nil && n < warmTries; n++ {

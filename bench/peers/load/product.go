@@ -2,14 +2,15 @@ package load
 
 import (
 	"context"
-	"errors"
+
+	"github.com/sessnode/sessnode/bench/internal/loadgen"
 )
 
 // ErrWrong is wrapped by answers that no correct product gives: a lost value, a session that is gone, a missing copy.
-var ErrWrong = errors.New("wrong answer")
+var ErrWrong = loadgen.ErrWrong
 
 // ErrShort is wrapped by errors for changes acknowledged with too few copies. The change took effect, but the request does not count.
-var ErrShort = errors.New("too few copies")
+var ErrShort = loadgen.ErrShort
 
 // Product is a session store. A change counts only once two nodes hold it. All callers in a generator process share one Product.
 type Product interface {

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/sessnode/sessnode/bench/internal/loadgen"
 )
 
 // Kind is what a request does.
@@ -40,7 +42,7 @@ type Job struct {
 	Profile string  // file for the generator's CPU profile; empty for none
 }
 
-// faultsMax is how many errors are described; the rest are only counted.
+// faultsMax is how many errors each generator describes.
 const faultsMax = 5
 
 // run is a running job.
@@ -49,17 +51,12 @@ type run struct {
 	rotation *rotation
 	board    *Board
 	tallies  []*tally
-	pace     *pace // nil in a closed loop
-	stopped  atomic.Bool
+	pace     *loadgen.Pace // nil in a closed loop
+	stop     context.CancelFunc
 	epoch    atomic.Uint64
 	callers  sync.WaitGroup
 	began    mark
-
-	mu     sync.Mutex // guards the rest
-	failed uint64
-	wrong  uint64
-	short  uint64
-	faults []string
+	errors   loadgen.Errors
 }
 
 // mark is the time from which requests are counted.
@@ -85,14 +82,19 @@ func start(job Job, rotation *rotation, pool *Pool, product Product) (*run, erro
 	}
 	if job.Rate > 0 {
 		var err error
-		if r.pace, err = newPace(job.Rate); err != nil {
+		if r.pace, err = loadgen.NewPace(job.Rate); err != nil {
 			return nil, err
 		}
 	}
 	r.mark() // before the first request
-	for _, t := range r.tallies {
-		r.callers.Go(func() { r.call(product.Caller(pool, job.Way), t) })
-	}
+	running, stop := context.WithCancel(context.Background())
+	r.stop = stop
+	r.callers.Go(func() {
+		loadgen.Closed(running, job.Callers, func(caller int) func(int) {
+			c, t := product.Caller(pool, job.Way), r.tallies[caller]
+			return func(int) { r.call(c, t) }
+		})
+	})
 	return r, nil
 }
 
@@ -107,26 +109,28 @@ func (r *run) now() mark {
 	for _, t := range r.tallies {
 		m.requests += t.requests.Load()
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	m.failed, m.wrong, m.short = r.failed, r.wrong, r.short
+	counts := r.errors.Counts()
+	m.failed, m.wrong, m.short = uint64(counts.Failed), uint64(counts.Wrong), uint64(counts.Short)
 	return m
 }
 
 // finish ends the run and returns the counts since the mark. The latencies include requests that were in flight at the end.
 func (r *run) finish() Counts {
 	end := r.now()
-	r.stopped.Store(true)
+	r.stop()
 	if r.pace != nil {
-		r.pace.stop()
+		r.pace.Stop()
 	}
 	r.callers.Wait()
+	faults := r.errors.Counts().Faults
 	c := Counts{
 		Requests: end.requests - r.began.requests, Failed: end.failed - r.began.failed, Wrong: end.wrong - r.began.wrong,
-		Short: end.short - r.began.short, Seconds: end.at.Sub(r.began.at).Seconds(), Mallocs: end.mallocs - r.began.mallocs, Faults: r.faults,
+		Short: end.short - r.began.short, Seconds: end.at.Sub(r.began.at).Seconds(), Mallocs: end.mallocs - r.began.mallocs,
+		Faults: faults[:min(len(faults), faultsMax)],
 	}
 	h := newHistogram()
 	for _, t := range r.tallies {
+		t.visit.leave(r.board)
 		if t.epoch == r.epoch.Load() {
 			h.Merge(t.latency)
 		}
@@ -135,26 +139,21 @@ func (r *run) finish() Counts {
 	return c
 }
 
-// call makes requests, one after another.
+// call makes a caller's next request. The end of the run does not cancel it.
 func (r *run) call(c Caller, t *tally) {
-	ctx := context.Background()
-	var v visit
-	defer v.leave(r.board)
-	for {
-		began, ok := r.turn()
-		if !ok {
-			return
-		}
-		err := r.request(ctx, c, &v)
-		took := time.Since(began)
-		switch {
-		case errors.Is(err, errNoSession): // most sessions are other generators' turn
-			time.Sleep(time.Millisecond)
-		case err != nil:
-			r.fault(err)
-		default:
-			t.count(r.epoch.Load(), took)
-		}
+	began, ok := r.turn()
+	if !ok {
+		return
+	}
+	err := r.request(context.Background(), c, &t.visit)
+	took := time.Since(began)
+	switch {
+	case errors.Is(err, errNoSession): // most sessions are other generators' turn
+		time.Sleep(time.Millisecond)
+	case err != nil:
+		r.errors.Add(err)
+	default:
+		t.count(r.epoch.Load(), took)
 	}
 }
 
@@ -162,10 +161,9 @@ func (r *run) call(c Caller, t *tally) {
 // not count as answered, so the run shows a lower rate than intended.
 func (r *run) turn() (began time.Time, ok bool) {
 	if r.pace == nil {
-		return time.Now(), !r.stopped.Load()
+		return time.Now(), true
 	}
-	began, ok = r.pace.next()
-	return began, ok && !r.stopped.Load()
+	return r.pace.Next()
 }
 
 // errNoSession means that this generator may not change any session now.
@@ -224,22 +222,6 @@ func checked(session int, read, want uint64, certain bool, err error) error {
 		return fmt.Errorf("%w: session %d has version %d, %d was acknowledged", ErrWrong, session, read, want)
 	}
 	return nil
-}
-
-func (r *run) fault(err error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	switch {
-	case errors.Is(err, ErrWrong):
-		r.wrong++
-	case errors.Is(err, ErrShort):
-		r.short++
-	default:
-		r.failed++
-	}
-	if len(r.faults) < faultsMax {
-		r.faults = append(r.faults, err.Error())
-	}
 }
 
 func mallocs() uint64 {

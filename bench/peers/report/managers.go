@@ -58,11 +58,8 @@ func overBestManager(count int) Target {
 func trafficGrowth(routing string, sticky bool) Target {
 	few, many := TomcatCounts[0], TomcatCounts[len(TomcatCounts)-1]
 	name := fmt.Sprintf("bytes between servers, sessnode, %s, %d Tomcats / %d", routing, many, few)
-	return Target{Name: name, AtMost: true, Limit: 1.1, Unit: " ×", value: func(r *Results) (float64, bool) {
-		a, okMany := r.Get(OurManager, Tomcats(many, sticky), ServerBytes)
-		b, okFew := r.Get(OurManager, Tomcats(few, sticky), ServerBytes)
-		return a / b, okMany && okFew
-	}}
+	return Target{Name: name, AtMost: true, Limit: 1.1, Unit: " ×",
+		value: quotient(place{OurManager, Tomcats(many, sticky), ServerBytes}, place{OurManager, Tomcats(few, sticky), ServerBytes})}
 }
 
 func managerFaults() Target {

@@ -57,11 +57,8 @@ func siteTargets() (all []Target) {
 // rateKept returns the target for the throughput among more sessions.
 func rateKept(mode, large, small string) Target {
 	name := fmt.Sprintf("%s / %s, requests, %s", large, small, mode)
-	return Target{Name: name, Limit: 0.85, Unit: " ×", value: func(r *Results) (float64, bool) {
-		many, ok := r.Get(mode, large, Rate)
-		few, okFew := r.Get(mode, small, Rate)
-		return many / few, ok && okFew && few != 0
-	}}
+	return Target{Name: name, Limit: 0.85, Unit: " ×",
+		value: quotient(place{mode, large, Rate}, place{mode, small, Rate})}
 }
 
 // SiteBars returns the chart of the workload Site; ok is false if it was not measured.

@@ -129,17 +129,23 @@ func ratio(mode, other, workload, figure string) func(*Results) (float64, bool) 
 		if other == "redis" {
 			base = r.rival(workload)
 		}
-		a, ok := r.Get(mode, workload, figure)
-		b, okOther := r.Get(base, workload, figure)
-		return a / b, ok && okOther && b != 0
+		return quotient(place{mode, workload, figure}, place{base, workload, figure})(r)
 	}
 }
 
 // spread returns a target for the ratio of two figures of one workload.
 func spread(name, mode, workload, figure, base string, limit float64) Target {
-	return Target{Name: name, AtMost: true, Limit: limit, Unit: " ×", value: func(r *Results) (float64, bool) {
-		a, ok := r.Get(mode, workload, figure)
-		b, okBase := r.Get(mode, workload, base)
-		return a / b, ok && okBase && b != 0
-	}}
+	return Target{Name: name, AtMost: true, Limit: limit, Unit: " ×", value: quotient(place{mode, workload, figure}, place{mode, workload, base})}
+}
+
+// place names one figure of the results.
+type place struct{ mode, workload, figure string }
+
+// quotient divides one figure by another. It counts as not measured if either is missing, or the divisor is zero.
+func quotient(dividend, divisor place) func(*Results) (float64, bool) {
+	return func(r *Results) (float64, bool) {
+		a, okA := r.Get(dividend.mode, dividend.workload, dividend.figure)
+		b, okB := r.Get(divisor.mode, divisor.workload, divisor.figure)
+		return a / b, okA && okB && b != 0
+	}
 }

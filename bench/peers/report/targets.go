@@ -27,7 +27,8 @@ func targets() []Target {
 		most("one caller, p50, embedded, routed / Redis", "embedded-routed", "redis", "cart-1", P50, 1.3, 1),
 		bound("browse, embedded, slot local: p50", "embedded-routed", "browse-1", P50, 2, 0.5, 1, " µs"),
 		bound("browse, embedded, slot local: bytes on the network", "embedded-routed", "browse-1", Bytes, 1, 0, 1, ""),
-		browseAllocations(),
+		// The margin is for the node's background allocations, which do not belong to a request.
+		bound("browse, embedded, slot local: allocations", "embedded-routed", "browse-1", Allocs, 1.05, 0.05, 1, ""),
 		nodes(),
 		most("memory of a 1 KiB session and copy, live / Redis", "embedded", "redis", Memory, LiveBytes, 1, 0),
 		most("memory of a 1 KiB session and copy, resident, remote / Redis", "remote", "redis", Memory, ResidentBytes, 1.2, 1),
@@ -62,23 +63,11 @@ func overTomcat() Target {
 }
 
 func scriptOverIncr() Target {
-	return Target{Name: "counter, 64 callers, go-redis on sessnode, script / INCR", Limit: 0.5, Unit: " ×", value: func(r *Results) (float64, bool) {
-		script, ok := r.Get("front", "script-64", Rate)
-		incr, okIncr := r.Get("front", "incr-64", Rate)
-		return script / incr, ok && okIncr
-	}}
-}
-
-// browseAllocations leaves a margin for the node's background allocations, which do not belong to a request.
-func browseAllocations() Target {
-	t := bound("browse, embedded, slot local: allocations", "embedded-routed", "browse-1", Allocs, 1.05, 0.05, 1, "")
-	return t
+	return Target{Name: "counter, 64 callers, go-redis on sessnode, script / INCR", Limit: 0.5, Unit: " ×",
+		value: quotient(place{"front", "script-64", Rate}, place{"front", "incr-64", Rate})}
 }
 
 func nodes() Target {
-	return Target{Name: "CPU per request at a fixed rate, 15 nodes / 3", AtMost: true, Limit: 1.6, Moonshot: 1.2, Unit: " ×", value: func(r *Results) (float64, bool) {
-		many, ok := r.Get("remote", Nodes(15), CPU)
-		few, okFew := r.Get("remote", Nodes(3), CPU)
-		return many / few, ok && okFew && few != 0
-	}}
+	return Target{Name: "CPU per request at a fixed rate, 15 nodes / 3", AtMost: true, Limit: 1.6, Moonshot: 1.2, Unit: " ×",
+		value: quotient(place{"remote", Nodes(15), CPU}, place{"remote", Nodes(3), CPU})}
 }

@@ -79,7 +79,7 @@ func (s *site) dueAt(ctx context.Context, m Mode, rate int) (report.Figures, err
 		s.plan.Say("  ! %s at %d/s: %s", m.Name, rate, fault)
 	}
 	f := cpuShares(used, counts.Seconds)
-	all := figures(counts, used, len(s.generators.lines))
+	all := figures(counts, used)
 	for _, name := range []string{report.Rate, report.P50, report.P99, report.Failed, report.Wrong, report.Short, report.Others} {
 		f[name] = all[name]
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/rpc"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/sessnode/sessnode/bench/peers/load"
@@ -172,15 +173,11 @@ func (c *generators) share(span load.Span) func(i int) any {
 	}
 }
 
-// verify compares every session with what was acknowledged last, and returns the first few that differ.
-func (c *generators) verify(name string) (wrong []string, err error) {
-	return c.verifySpan(load.Span{Pool: name, To: c.pools[name].board.Len()})
-}
-
-func (c *generators) verifySpan(span load.Span) (wrong []string, err error) {
-	all, err := ask[[]string](c, "Verify", c.share(span))
-	for _, some := range all {
-		wrong = append(wrong, some...)
+// verify compares the first count sessions of a pool with what was acknowledged last.
+func (c *generators) verify(name string, count int) error {
+	all, err := ask[[]string](c, "Verify", c.share(load.Span{Pool: name, To: count}))
+	if wrong := slices.Concat(all...); err == nil && len(wrong) > 0 {
+		return fmt.Errorf("%w: %d of %d sessions of %s, such as %s", load.ErrWrong, len(wrong), count, name, wrong[0])
 	}
-	return wrong, err
+	return err
 }

@@ -1,6 +1,7 @@
 package rounds
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sessnode/sessnode/bench/internal/meter"
 	"github.com/sessnode/sessnode/bench/peers/load"
 	"github.com/sessnode/sessnode/bench/peers/report"
 	"github.com/sessnode/sessnode/bench/peers/stand"
@@ -157,8 +159,8 @@ func (p Plan) visitTime(d time.Duration) time.Duration {
 // turn runs visits for a moment, and prints its first request error.
 func (c cell) turn(ctx context.Context, callers int) (report.Figures, error) {
 	job := load.Job{Kind: load.KindVisit, Pool: visitPool, Turn: load.Sticky, Way: load.Way{ToHome: c.sticky, AtRandom: !c.sticky}}
-	servers := pids(c.stand.Processes())
-	compiled, total := compilerSeconds(servers), cpuSeconds(servers)
+	servers := c.stand.Processes()
+	compiled, total := meter.CompilerSeconds(servers...), meter.CPUSeconds(servers...)
 	counts, used, err := c.runAll(ctx, c.generators, callers, job, c.plan.visitTime(c.plan.Warm), c.plan.visitTime(c.plan.Span))
 	if err = errors.Join(err, c.stand.Processes().Died()); err != nil {
 		return nil, err
@@ -167,13 +169,13 @@ func (c cell) turn(ctx context.Context, callers int) (report.Figures, error) {
 		c.plan.Say("  ! %s: %s", c.workload, counts.Faults[0])
 	}
 	f := visitFigures(counts, used)
-	f[report.JIT] = 100 * max(0, compilerSeconds(servers)-compiled) / (cpuSeconds(servers) - total)
+	f[report.JIT] = 100 * max(0, meter.CompilerSeconds(servers...)-compiled) / (meter.CPUSeconds(servers...) - total)
 	return f, nil
 }
 
 // visitFigures divides by the number of correct answers.
 func visitFigures(counts load.Counts, used usage) report.Figures {
-	n, all := max(1, float64(counts.Requests)), figures(counts, used, 1)
+	n, all := max(1, float64(counts.Requests)), figures(counts, used)
 	f := report.Figures{report.ServerCPU: used.servers * 1e6 / n, report.ServerBytes: max(0, used.bytes-used.ipv6Bytes) / n}
 	for _, name := range []string{report.Rate, report.P50, report.P99, report.Failed, report.Wrong, report.Others} {
 		f[name] = all[name]
@@ -190,12 +192,5 @@ func (c cell) check(ctx context.Context, all int) error {
 	for copies != nil && wait(limited, countLimit/10) == nil {
 		copies = c.stand.Copies(ctx, pool.ids, pool.board, all)
 	}
-	wrong, err := c.generators.verify(visitPool)
-	if err == nil && len(wrong) > 0 {
-		err = fmt.Errorf("%w: %d of %d sessions, such as %s", load.ErrWrong, len(wrong), len(pool.ids), wrong[0])
-	}
-	if err != nil {
-		return err
-	}
-	return copies
+	return cmp.Or(c.generators.verify(visitPool, pool.board.Len()), copies)
 }

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"time"
 
+	"github.com/sessnode/sessnode/bench/internal/meter"
 	"github.com/sessnode/sessnode/bench/peers/load"
 	"github.com/sessnode/sessnode/bench/peers/report"
 	"github.com/sessnode/sessnode/bench/peers/stand"
@@ -22,16 +22,12 @@ type site struct {
 	generators *generators
 }
 
-// pids returns the ids of all processes.
-func (s *site) pids() []int {
-	return slices.Concat(pids(s.stand.Processes()), pids(s.generators.members))
-}
-
-func pids(group child.Group) (all []int) {
-	for _, p := range group {
-		all = append(all, p.PID())
+// holders returns the processes that hold the sessions: the servers, or else the generators with their embedded nodes.
+func (s *site) holders() child.Group {
+	if servers := s.stand.Processes(); len(servers) > 0 {
+		return servers
 	}
-	return all
+	return s.generators.members
 }
 
 // usage holds resource counter readings, or the difference between two readings.
@@ -43,8 +39,8 @@ type usage struct {
 }
 
 func (s *site) used() usage {
-	servers, clients := cpuSeconds(pids(s.stand.Processes())), cpuSeconds(pids(s.generators.members))
-	return usage{servers, clients, machineSeconds(), loopbackBytes(), ipv6Bytes()}
+	servers, clients := meter.CPUSeconds(s.stand.Processes()...), meter.CPUSeconds(s.generators.members...)
+	return usage{servers, clients, meter.MachineSeconds(), meter.LoopbackBytes(), meter.IPv6Bytes()}
 }
 
 func (u usage) own() float64 { return u.servers + u.clients }
@@ -59,23 +55,22 @@ func (u usage) minus(v usage) usage {
 
 // run measures one workload, and prints its request errors.
 func (s *site) run(ctx context.Context, m Mode, w Workload, rate float64) (report.Figures, error) {
-	f, faults, err := s.runJob(ctx, m, w, rate)
-	for _, fault := range faults {
+	counts, used, err := s.runJob(ctx, m, w, rate)
+	for _, fault := range counts.Faults {
 		s.plan.Say("  ! %s %s: %s", m.Name, w.Name, fault)
 	}
-	return f, err
+	return figures(counts, used), err
 }
 
 // runJob measures one workload. A single caller moves from generator to generator, so that sessions alternate between them too.
-func (s *site) runJob(ctx context.Context, m Mode, w Workload, rate float64) (report.Figures, []string, error) {
+func (s *site) runJob(ctx context.Context, m Mode, w Workload, rate float64) (load.Counts, usage, error) {
 	span := time.Duration(float64(s.plan.Span) * w.Share)
 	job := load.Job{Kind: w.Kind, Pool: w.Pool, Turn: m.Turn, Way: load.Way{ToHome: m.ToHome, Durability: m.Durability}, Rate: rate / float64(len(s.generators.lines))}
 	if s.plan.Profiles != "" {
 		job.Profile = filepath.Join(s.plan.Profiles, m.Name+"-"+w.Name)
 	}
 	if w.Callers >= len(s.generators.lines) {
-		counts, used, err := s.runProfiled(ctx, s.generators, w.Callers, job, s.plan.Warm, span)
-		return figures(counts, used, len(s.generators.lines)), counts.Faults, err
+		return s.runProfiled(ctx, s.generators, w.Callers, job, s.plan.Warm, span)
 	}
 	var parts []load.Counts
 	var sum usage
@@ -83,13 +78,12 @@ func (s *site) runJob(ctx context.Context, m Mode, w Workload, rate float64) (re
 	for i := range turns {
 		counts, used, err := s.runAll(ctx, s.generators.only(i%len(s.generators.lines)), 1, job, s.plan.Warm/time.Duration(turns), span/time.Duration(turns))
 		if err != nil {
-			return nil, counts.Faults, err
+			return counts, used, err
 		}
 		parts = append(parts, counts)
 		sum = sum.plus(used)
 	}
-	counts := load.Join(parts...)
-	return figures(counts, sum, 1), counts.Faults, nil
+	return load.Join(parts...), sum, nil
 }
 
 // runAll runs a job on some generators, with the callers divided among them.
@@ -119,7 +113,7 @@ func (s *site) runAll(ctx context.Context, c *generators, callers int, job load.
 }
 
 // figures divides counts and usage by the number of requests.
-func figures(c load.Counts, used usage, generators int) report.Figures {
+func figures(c load.Counts, used usage) report.Figures {
 	n := float64(c.Requests)
 	f := report.Figures{
 		report.Rate: n / c.Seconds,

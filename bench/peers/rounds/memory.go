@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/sessnode/sessnode/bench/internal/meter"
 	"github.com/sessnode/sessnode/bench/peers/load"
 	"github.com/sessnode/sessnode/bench/peers/report"
 	"github.com/sessnode/sessnode/bench/peers/stand"
@@ -65,16 +66,15 @@ type userOfBytes interface {
 
 // memory returns the memory of the processes that hold sessions; live is zero where the product does not report it.
 func (s *site) memory(ctx context.Context) (resident, live float64, err error) {
-	servers := pids(s.stand.Processes())
-	if len(servers) == 0 { // the nodes are in the generators
+	if len(s.stand.Processes()) == 0 { // the nodes are in the generators
 		all, err := ask[load.Memory](s.generators, "Memory", same(load.Nothing{}))
 		for _, m := range all {
 			live += float64(m.LiveBytes)
 		}
-		return residentBytes(s.pids()), live, err
+		return meter.ResidentBytes(s.holders()...), live, err
 	}
 	if u, ok := s.stand.(userOfBytes); ok {
 		live, err = u.UsedBytes(ctx)
 	}
-	return residentBytes(servers), live, err
+	return meter.ResidentBytes(s.holders()...), live, err
 }

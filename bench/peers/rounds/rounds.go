@@ -131,12 +131,8 @@ func (s *site) fillBoth() error {
 func (s *site) verify(ctx context.Context) error {
 	var ids []string
 	for name, pool := range s.generators.pools {
-		wrong, err := s.generators.verify(name)
-		if err != nil {
+		if err := s.generators.verify(name, pool.board.Len()); err != nil {
 			return err
-		}
-		if len(wrong) > 0 {
-			return fmt.Errorf("%w: %d sessions of %s: %s", load.ErrWrong, len(wrong), name, wrong[0])
 		}
 		ids = append(ids, pool.ids...)
 	}

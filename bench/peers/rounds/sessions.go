@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sessnode/sessnode/bench/internal/meter"
 	"github.com/sessnode/sessnode/bench/peers/load"
 	"github.com/sessnode/sessnode/bench/peers/report"
 	"github.com/sessnode/sessnode/bench/peers/stand"
@@ -59,11 +60,8 @@ func (p Plan) amongMany(ctx context.Context, m Mode, n int, keep Keep) error {
 		if err != nil {
 			return err
 		}
-		nodes := pids(s.stand.Processes())
-		if len(nodes) == 0 { // they are in the generators
-			nodes = s.pids()
-		}
-		f[report.ResidentBytes] = residentBytes(nodes) / float64(2*n)
+		nodes := s.holders()
+		f[report.ResidentBytes] = meter.ResidentBytes(nodes...) / float64(2*n)
 		open := fixed(openName(n)) // its latency shows how long a node's background work holds up requests
 		open.Pool, open.Share = chattyPool, 5
 		if err := s.measureAndKeep(ctx, m, open, fixedRate, keep); err != nil {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sessnode/sessnode/bench/internal/meter"
 	"github.com/sessnode/sessnode/bench/peers/load"
 	"github.com/sessnode/sessnode/bench/peers/report"
 	"github.com/sessnode/sessnode/bench/peers/stand"
@@ -89,7 +90,7 @@ func (p Plan) runsSite(w siteWorkload) bool {
 	if !slices.Contains(p.Workloads, w.Name) && (p.Workloads != nil || w.times > 1 && !p.SiteLarge) {
 		return false
 	}
-	if needed, free := float64(w.times*p.SiteSessions*siteBytes), availableBytes(); free > 0 && free < needed {
+	if needed, free := float64(w.times*p.SiteSessions*siteBytes), meter.AvailableBytes(); free > 0 && free < needed {
 		text := fmt.Sprintf("Skipped %s: it needs %.1f GB of memory, and %.1f GB are available; lower -site-sessions",
 			w.Name, needed/1e9, free/1e9)
 		p.Say("%s", text)
@@ -128,7 +129,7 @@ func (p Plan) siteOn(ctx context.Context, modes []siteMode, w siteWorkload, keep
 		if err != nil {
 			return fmt.Errorf("%s: %w", m.Name, err)
 		}
-		f[report.Sessions], f[report.ResidentBytes] = float64(sessions), residentBytes(pids(s.stand.Processes()))/float64(2*sessions)
+		f[report.Sessions], f[report.ResidentBytes] = float64(sessions), meter.ResidentBytes(s.stand.Processes()...)/float64(2*sessions)
 		p.saySiteTurn(m.Name, f)
 		keep(m.Name, w.Name, f)
 	}
@@ -178,7 +179,7 @@ func (s *site) siteTurn(ctx context.Context, span time.Duration, profile string)
 	for _, fault := range counts.Faults {
 		s.plan.Say("  ! %s", fault)
 	}
-	f := figures(counts, used, len(s.generators.lines))
+	f := figures(counts, used)
 	f[report.ServerCPU] = used.servers * 1e6 / max(1, float64(counts.Requests))
 	if delete(f, report.Allocs); f[report.Wrong] > 0 {
 		err = errors.Join(err, fmt.Errorf("%w to %.0f requests", load.ErrWrong, f[report.Wrong]))
@@ -190,12 +191,8 @@ func (s *site) siteTurn(ctx context.Context, span time.Duration, profile string)
 func (s *site) verifySample(ctx context.Context) error {
 	all := s.generators.pools[sitePool]
 	sample := &pool{board: all.board, ids: all.ids[:min(siteSample, len(all.ids))]}
-	wrong, err := s.generators.verifySpan(load.Span{Pool: sitePool, To: len(sample.ids)})
-	if err != nil {
+	if err := s.generators.verify(sitePool, len(sample.ids)); err != nil {
 		return err
-	}
-	if len(wrong) > 0 {
-		return fmt.Errorf("%w: %d of %d sessions, such as %s", load.ErrWrong, len(wrong), len(sample.ids), wrong[0])
 	}
 	return s.copies(ctx, sample, len(all.ids))
 }

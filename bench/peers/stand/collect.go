@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"regexp"
 	"slices"
 	"strconv"
@@ -52,19 +50,10 @@ var pauseLines = regexp.MustCompile(`# PauseNs = \[(\d[\d ]*)\]\n.*\n# NumGC = (
 
 // collect makes a process collect garbage once, and returns the length of the pause.
 func collect(ctx context.Context, addr string) (time.Duration, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+addr+"/debug/pprof/heap?gc=1&debug=1", nil)
-	if err != nil {
-		return 0, err
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return 0, err
-	}
-	defer response.Body.Close()
-	text, err := io.ReadAll(response.Body)
+	text, err := download(ctx, "http://"+addr+"/debug/pprof/heap?gc=1&debug=1")
 	found := pauseLines.FindStringSubmatch(string(text))
 	if found == nil {
-		return 0, errors.Join(fmt.Errorf("no pauses in the heap profile: %s", response.Status), err)
+		return 0, errors.Join(errors.New("no pauses in the heap profile"), err)
 	}
 	ring := strings.Fields(found[1])
 	count, err := strconv.Atoi(found[2])

@@ -7,8 +7,9 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"sync"
 	"time"
+
+	"github.com/sessnode/sessnode/bench/internal/loadgen"
 )
 
 // Profiler is a Stand whose servers profile themselves on request, if it was made with Options.Profiles.
@@ -19,29 +20,29 @@ type Profiler interface {
 
 // Profile implements Profiler.
 func (s *sessnode) Profile(ctx context.Context, prefix string, span time.Duration) error {
-	errs := make([]error, len(s.admins))
-	var all sync.WaitGroup
-	for i, addr := range s.admins {
-		url := fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%d", addr, max(1, span/time.Second))
-		all.Go(func() { errs[i] = download(ctx, url, prefix+"-"+s.Nodes[i].Name+".pprof") })
-	}
-	all.Wait()
-	return errors.Join(errs...)
+	return loadgen.Each(ctx, len(s.admins), len(s.admins), func(ctx context.Context, i int) error {
+		profile, err := download(ctx, fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%d", s.admins[i], max(1, span/time.Second)))
+		if err != nil {
+			return err
+		}
+		return os.WriteFile(prefix+"-"+s.Nodes[i].Name+".pprof", profile, 0o666)
+	})
 }
 
-func download(ctx context.Context, url, file string) error {
+// download returns the body of a successful GET request.
+func download(ctx context.Context, url string) ([]byte, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)
 	if err != nil || response.StatusCode != http.StatusOK {
-		return errors.Join(fmt.Errorf("%s: %s: %.200s", url, response.Status, body), err)
+		return nil, errors.Join(fmt.Errorf("%s: %s: %.200s", url, response.Status, body), err)
 	}
-	return os.WriteFile(file, body, 0o666)
+	return body, nil
 }

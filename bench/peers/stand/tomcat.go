@@ -3,9 +3,7 @@ package stand
 import (
 	"context"
 	"fmt"
-	"io"
 	"net"
-	"net/http"
 	"path/filepath"
 	"slices"
 	"time"
@@ -181,31 +179,14 @@ type managerState struct {
 }
 
 func askManager(ctx context.Context, addr string) (state managerState, err error) {
-	answer, err := get(ctx, "http://"+addr+"/session?op=cluster")
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	answer, err := download(ctx, "http://"+addr+"/session?op=cluster")
 	if err == nil {
-		_, err = fmt.Sscan(answer, &state.class, &state.others, &state.primary, &state.backup)
+		_, err = fmt.Sscan(string(answer), &state.class, &state.others, &state.primary, &state.backup)
 	}
 	if err != nil {
 		err = fmt.Errorf("%s: %w: %.300s", addr, err, answer)
 	}
 	return state, err
-}
-
-func get(ctx context.Context, url string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		return "", err
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return "", err
-	}
-	defer response.Body.Close()
-	body, err := io.ReadAll(response.Body)
-	if err == nil && response.StatusCode != http.StatusOK {
-		err = fmt.Errorf("%s", response.Status)
-	}
-	return string(body), err
 }

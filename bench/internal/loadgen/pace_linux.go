@@ -1,4 +1,4 @@
-package load
+package loadgen
 
 import (
 	"encoding/binary"
@@ -11,10 +11,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// pace schedules requests at a fixed rate. It uses a timerfd, which wakes its reader within microseconds; Go's timers can wake an idle
-// process a millisecond late, which would count as latency. The caller that reads the timerfd sends the request itself, to avoid a
-// hand-over between threads.
-type pace struct {
+// Pace holds the callers of [Closed] to a fixed rate, where [Open] is not precise enough. It uses a timerfd, which wakes its reader within
+// microseconds; Go's timers can wake an idle process a millisecond late, which would count as latency. The caller that reads the timerfd
+// sends the request itself, to avoid a hand-over between threads.
+type Pace struct {
 	timer    *os.File
 	interval time.Duration
 	began    time.Time
@@ -24,13 +24,13 @@ type pace struct {
 	made uint64     // how many of those the callers have taken
 }
 
-// newPace starts a pace immediately. Its owner must stop it.
-func newPace(rate float64) (*pace, error) {
+// NewPace starts a pace immediately. Its owner must stop it.
+func NewPace(rate float64) (*Pace, error) {
 	fd, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)
 	if err != nil {
 		return nil, fmt.Errorf("timerfd: %w", err)
 	}
-	p := &pace{timer: os.NewFile(uintptr(fd), "timerfd"), interval: time.Duration(float64(time.Second) / rate)}
+	p := &Pace{timer: os.NewFile(uintptr(fd), "timerfd"), interval: time.Duration(float64(time.Second) / rate)}
 	every := unix.NsecToTimespec(int64(p.interval))
 	p.began = time.Now()
 	if err := unix.TimerfdSettime(fd, 0, &unix.ItimerSpec{Interval: every, Value: every}, nil); err != nil {
@@ -39,8 +39,8 @@ func newPace(rate float64) (*pace, error) {
 	return p, nil
 }
 
-// next waits until a request is due and returns its scheduled time. ok is false once the pace is stopped.
-func (p *pace) next() (due time.Time, ok bool) {
+// Next waits until a request is due and returns its scheduled time. ok is false once the pace is stopped.
+func (p *Pace) Next() (due time.Time, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.made == p.due {
@@ -54,5 +54,5 @@ func (p *pace) next() (due time.Time, ok bool) {
 	return p.began.Add(time.Duration(p.made) * p.interval), true
 }
 
-// stop wakes all waiting callers.
-func (p *pace) stop() { _ = p.timer.Close() } // nothing was written
+// Stop wakes all waiting callers.
+func (p *Pace) Stop() { _ = p.timer.Close() } // nothing was written

@@ -1,0 +1,5 @@
+//go:build !linux
+
+package meter
+
+func processSeconds(int) float64 { return 0 }
