@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/exactjson"
+	"github.com/sessnode/sessnode/internal/sleep"
 )
 
 const (
@@ -69,7 +70,7 @@ func (s *eventStreams) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if _, err := w.Write(st.next()); err != nil || out.Flush() != nil {
 			return
 		}
-		if !wait(r, streamIntervalMin) {
+		if !sleep.For(r.Context(), streamIntervalMin) {
 			return
 		}
 		select {
@@ -78,16 +79,6 @@ func (s *eventStreams) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		case <-happened:
 		case <-tick.C:
 		}
-	}
-}
-
-// wait waits for d and returns false if the client disconnects first.
-func wait(r *http.Request, d time.Duration) bool {
-	select {
-	case <-r.Context().Done():
-		return false
-	case <-time.After(d):
-		return true
 	}
 }
 

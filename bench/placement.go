@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -50,8 +51,7 @@ type change struct {
 type watch struct {
 	client *client.Client
 	ids    []string // a session id for each slot
-	cancel context.CancelFunc
-	done   chan struct{}
+	stop   func()
 
 	mu      sync.Mutex // guards the rest
 	now     []placement
@@ -59,29 +59,15 @@ type watch struct {
 }
 
 func newWatch(c *client.Client, ids []string) *watch {
-	ctx, cancel := context.WithCancel(context.Background())
-	w := &watch{client: c, ids: ids, cancel: cancel, done: make(chan struct{}), now: make([]placement, len(ids))}
+	w := &watch{client: c, ids: ids, now: make([]placement, len(ids))}
 	w.poll(time.Now())
 	w.changes = nil
-	go func() {
-		defer close(w.done)
-		tick := time.NewTicker(watchEvery)
-		defer tick.Stop()
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case now := <-tick.C:
-				w.poll(now)
-			}
+	w.stop = background.Go(context.Background(), func(ctx context.Context) {
+		for now := range background.Every(ctx, watchEvery) {
+			w.poll(now)
 		}
-	}()
+	})
 	return w
-}
-
-func (w *watch) stop() {
-	w.cancel()
-	<-w.done
 }
 
 func (w *watch) poll(now time.Time) {

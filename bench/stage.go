@@ -9,6 +9,7 @@ import (
 	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/child/localcluster"
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/sleep"
 )
 
@@ -107,16 +108,7 @@ func (s *stage) fill(ctx context.Context, sessions []*session, bytes int) error 
 // startLoad starts the load; stop ends it and waits for the last answer.
 func (s *stage) startLoad(ctx context.Context, rate int) (stop func()) {
 	s.Say("%d requests per second, each a read and a commit", rate)
-	ctx, cancel := context.WithCancel(ctx)
-	done := make(chan struct{})
-	go func() { // stop joins it
-		defer close(done)
-		s.load.run(ctx, rate)
-	}()
-	return func() {
-		cancel()
-		<-done
-	}
+	return background.Go(ctx, func(ctx context.Context) { s.load.run(ctx, rate) })
 }
 
 // warmUp starts the load and measures latencies before the event.

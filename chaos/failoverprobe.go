@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -71,9 +72,8 @@ func (s *runState) probeFailover(ctx context.Context, layout map[string][]string
 			served[i] = s.now()
 		})
 	}
-	written := make(chan struct{})
-	watchers.Go(func() { machine.watch(written) })
-	watchers.Go(func() { writers.Wait(); close(written) })
+	stopWatching := background.Go(context.Background(), machine.watch)
+	watchers.Go(func() { writers.Wait(); stopWatching() })
 	return func(parted, healed time.Duration) (time.Duration, string) {
 		stop()
 		watchers.Wait()

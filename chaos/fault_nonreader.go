@@ -31,10 +31,10 @@ const unreadBurst = 160
 type nonReader struct {
 	endpoint    *wire.Endpoint
 	id          string
-	mostPerConn atomic.Int64  // requests on the busiest connection
-	total       atomic.Int64  // requests
-	closedConns atomic.Int64  // connections that nodes closed
-	done        chan struct{} // closed when the fault ends
+	mostPerConn atomic.Int64    // requests on the busiest connection
+	total       atomic.Int64    // requests
+	closedConns atomic.Int64    // connections that nodes closed
+	done        <-chan struct{} // closed when the fault ends
 	requesting  sync.WaitGroup
 }
 
@@ -72,9 +72,10 @@ func (s *runState) stopReading(ctx context.Context) (activeFault, error) {
 	if err != nil {
 		return activeFault{}, err
 	}
-	d := &nonReader{endpoint: endpoint, id: id, done: make(chan struct{})}
+	active, stop := context.WithCancel(context.Background())
+	d := &nonReader{endpoint: endpoint, id: id, done: active.Done()}
 	for _, m := range s.Founders {
-		d.requesting.Go(func() { d.requestFrom(m.Addr) }) // ends with the fault, which waits for it
+		d.requesting.Go(func() { d.requestFrom(active, m.Addr) }) // ends with the fault, which waits for it
 	}
 	return activeFault{kind: string(StopReading), targets: []string{place.Name()},
 		missed: func(uint64) bool { return d.mostPerConn.Load()*unreadBytes < unreadMin },
@@ -82,25 +83,14 @@ func (s *runState) stopReading(ctx context.Context) (activeFault, error) {
 			return fmt.Sprintf("requested %d MiB and read nothing; nodes closed %d connections", d.total.Load()*unreadBytes>>20, d.closedConns.Load())
 		},
 		end: func(context.Context) (uint64, error) {
-			close(d.done)
+			stop()
 			d.requesting.Wait()
 			return 0, d.endpoint.Close()
 		}}, nil
 }
 
 // requestFrom sends requests to one node until the fault ends, over a new connection whenever the node closes one.
-func (d *nonReader) requestFrom(addr string) {
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	watching := make(chan struct{})
-	go func() { // ends when requestFrom returns
-		defer close(watching)
-		select {
-		case <-d.done:
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
+func (d *nonReader) requestFrom(ctx context.Context, addr string) {
 	for ctx.Err() == nil {
 		if c, err := d.endpoint.Dial(ctx, addr); err == nil {
 			c.Start(d)
@@ -109,7 +99,6 @@ func (d *nonReader) requestFrom(addr string) {
 		}
 		sleep.For(ctx, redialAfter)
 	}
-	<-watching
 }
 
 // flood sends requests on every stream until the connection or the fault ends.

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/sleep"
 )
 
 // inFlightMax limits the actions in flight. Further actions are skipped and counted.
@@ -52,13 +54,8 @@ func (l *load) run(ctx context.Context, all []workload, rate float64) {
 // drive starts the actions of one workload on schedule.
 func (l *load) drive(ctx context.Context, w workload, rate float64, r *rand.Rand) {
 	began := time.Now()
-	timer := time.NewTimer(0)
-	defer timer.Stop()
 	for i := 0; ; i++ {
-		timer.Reset(time.Until(began.Add(time.Duration(float64(i) / rate * float64(time.Second)))))
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
+		if due := began.Add(time.Duration(float64(i) / rate * float64(time.Second))); !sleep.For(ctx, time.Until(due)) {
 			return
 		}
 		select {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sessnode/sessnode/chaos/control"
 	"github.com/sessnode/sessnode/chaos/lab"
+	"github.com/sessnode/sessnode/internal/background"
 )
 
 // watchEvery is the interval at which a lab polls its nodes.
@@ -116,10 +117,8 @@ func (o KeepOptions) makeDir(line *control.Line) (dir string, remove func() erro
 
 // watch reports changes of the nodes' states until ctx is done.
 func (k *manualLab) watch(ctx context.Context) {
-	ticker := time.NewTicker(watchEvery)
-	defer ticker.Stop()
 	sights, whole := make(map[string]string), true
-	for {
+	for range background.NowAndEvery(ctx, watchEvery) {
 		for _, n := range k.nodeStates(ctx) {
 			now := n.Sight(len(k.Founders))
 			if before, known := sights[n.Name]; ctx.Err() == nil && now != before && (known || n.Process != processUp) {
@@ -132,10 +131,5 @@ func (k *manualLab) watch(ctx context.Context) {
 			k.say("the nodes are one cluster with all copies")
 		}
 		whole = now
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return
-		}
 	}
 }

@@ -1,9 +1,12 @@
 package chaos
 
 import (
+	"context"
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/background"
 )
 
 // Phase is a part of a run.
@@ -37,8 +40,7 @@ type Progress struct {
 // joins.
 type progressMonitor struct {
 	watch func(Progress)
-	over  chan struct{}
-	ended sync.WaitGroup
+	stop  func() // stop ends the reports, and waits for the last one.
 
 	mu         sync.Mutex // guards the rest; not held while watch is called
 	current    Progress
@@ -54,25 +56,13 @@ const reportEvery = time.Second
 
 // newProgressMonitor starts the reports. Several goroutines may call watch at a time.
 func newProgressMonitor(watch func(Progress)) *progressMonitor {
-	p := &progressMonitor{watch: watch, over: make(chan struct{}), phaseBegan: time.Now(), current: Progress{Phase: PhaseStart}}
-	p.ended.Go(func() { // ends at stop
-		ticker := time.NewTicker(reportEvery)
-		defer ticker.Stop()
-		for {
-			select {
-			case <-ticker.C:
-				p.watch(p.snapshot())
-			case <-p.over:
-				return
-			}
+	p := &progressMonitor{watch: watch, phaseBegan: time.Now(), current: Progress{Phase: PhaseStart}}
+	p.stop = background.Go(context.Background(), func(ctx context.Context) {
+		for range background.Every(ctx, reportEvery) {
+			p.watch(p.snapshot())
 		}
 	})
 	return p
-}
-
-func (p *progressMonitor) stop() {
-	close(p.over)
-	p.ended.Wait()
 }
 
 // snapshot returns the current progress.

@@ -12,6 +12,7 @@ import (
 	"github.com/sessnode/sessnode/chaos/history"
 	"github.com/sessnode/sessnode/chaos/lab"
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/sleep"
 )
 
@@ -202,15 +203,9 @@ func (s *runState) runLoad(ctx context.Context, o Options, load func(context.Con
 		s.playSchedule(ctx, o.Schedule, o.Length)
 		sleep.For(ctx, o.Length-s.now())
 	})
-	over := make(chan struct{})
-	stallsWatched := make(chan struct{})
-	go func() { // joined below
-		defer close(stallsWatched)
-		s.stalls.watch(over)
-	}()
+	stopWatching := background.Go(context.Background(), s.stalls.watch)
 	parts.Wait()
-	close(over)
-	<-stallsWatched
+	stopWatching()
 }
 
 // finish heals everything, waits until the nodes are one cluster, and reads all sessions.

@@ -1,6 +1,11 @@
 package chaos
 
-import "time"
+import (
+	"context"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/background"
+)
 
 const (
 	stallCheckEvery = 20 * time.Millisecond
@@ -15,19 +20,13 @@ type stalls struct {
 	longest time.Duration
 }
 
-// watch counts stalls until over is closed.
-func (s *stalls) watch(over <-chan struct{}) {
-	ticker := time.NewTicker(stallCheckEvery)
-	defer ticker.Stop()
-	for last := time.Now(); ; {
-		select {
-		case <-ticker.C:
-			now := time.Now()
-			s.note(now.Sub(last) - stallCheckEvery)
-			last = now
-		case <-over:
-			return
-		}
+// watch counts stalls until ctx is done.
+func (s *stalls) watch(ctx context.Context) {
+	last := time.Now()
+	for range background.Every(ctx, stallCheckEvery) {
+		now := time.Now()
+		s.note(now.Sub(last) - stallCheckEvery)
+		last = now
 	}
 }
 

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -26,9 +27,9 @@ func TestStallsAreReported(t *testing.T) {
 func TestIdleMachineHasNoStalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s stalls
-		over := make(chan struct{})
-		time.AfterFunc(time.Minute, func() { close(over) })
-		s.watch(over)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		s.watch(ctx)
 		if s.count > 0 {
 			t.Errorf("%+v", s)
 		}

@@ -103,7 +103,7 @@ var diagram = map[string]may{
 	"child":               {},
 	"child/localcluster":  {ours: []string{"child", "client", "node", "failover"}},                                                                                                                                                                                                          // node, failover: what a status says
 	"internal/usertext":   {modules: []string{textModule}},                                                                                                                                                                                                                                  // text: byte order marks and UTF-16
-	"bench":               {ours: []string{"node", "client", "child", "child/localcluster", "internal/sleep", "chaos/disc", "chaos/lab", "ring", "replica", "wire"}, testOurs: []string{"client/clienttest"}},                                                                               // ring: what a change must move; replica: the messages
+	"bench":               {ours: []string{"bench/internal/loadgen", "bench/internal/meter", "node", "client", "child", "child/localcluster", "internal/sleep", "chaos/disc", "chaos/lab", "ring", "replica", "wire"}, testOurs: []string{"client/clienttest"}},                             // ring: what a change must move; replica: the messages
 	"chaos":               {ours: []string{"client", "replica", "wire", "child", "child/localcluster", "internal/sleep", "internal/usertext", "chaos/disc", "chaos/lab", "chaos/history", "chaos/check", "chaos/control", "internal/guard", "store/archive"}, modules: []string{sysModule}}, // wire: the cluster's key; archive: which bytes are committed
 	"chaos/lab": {
 		ours: []string{"child"}, modules: []string{netlinkModule, netnsModule, nftablesModule, sysModule}, // sys: constants of the kernel
@@ -213,6 +213,10 @@ var diagram = map[string]may{
 		},
 	},
 	cmd + "waitsafe": {ours: []string{cmd + "display", cmd + "exit", cmd + "remote", "client", "node"}},
+
+	"internal/background":    {},
+	"bench/internal/loadgen": {modules: []string{sysModule}},
+	"bench/internal/meter":   {ours: []string{"child"}, modules: []string{sysModule}},
 }
 
 // cmd is the directory of the packages that only the sessnode command uses.
@@ -221,8 +225,8 @@ const cmd = "cmd/sessnode/internal/"
 // modelPackage may be imported by every package that may import replica, which re-exports its types.
 const modelPackage = "internal/model"
 
-// sleepPackage may be imported by every package that is not pure.
-const sleepPackage = "internal/sleep"
+// waitingPackages may be imported by every package that is not pure.
+var waitingPackages = []string{"internal/sleep", "internal/background"}
 
 // examples are programs of their own, one directory each, and need no line: they import anything of ours and nothing else.
 const examples = "examples/"
@@ -288,7 +292,7 @@ func (m may) refuses(pkg string, isTest bool, importPath string) string {
 
 func (m may) refusesOurs(pkg string, isTest bool, target string) string {
 	if m.anyOfOurs || slices.Contains(m.ours, target) || target == modelPackage && slices.Contains(m.ours, "replica") ||
-		target == sleepPackage && !m.pure {
+		slices.Contains(waitingPackages, target) && !m.pure {
 		return ""
 	}
 	if isTest && (target == pkg || slices.Contains(testSupport, target) || slices.Contains(m.testOurs, target)) {

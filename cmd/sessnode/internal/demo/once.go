@@ -17,6 +17,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/report"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/shop"
+	"github.com/sessnode/sessnode/internal/sleep"
 )
 
 // Parameters of the unattended check.
@@ -47,9 +48,7 @@ func Once(ctx context.Context, std *display.Streams, d *Cluster) error {
 		}
 		progress.Step()
 	}
-	select {
-	case <-time.After(savedAfter):
-	case <-ctx.Done():
+	if !sleep.For(ctx, savedAfter) {
 		return context.Cause(ctx)
 	}
 	progress.Say("killing all nodes and application servers at once, and starting them again")

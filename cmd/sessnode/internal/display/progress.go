@@ -1,6 +1,7 @@
 package display
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"os"
@@ -8,6 +9,9 @@ import (
 
 	"github.com/schollz/progressbar/v3"
 	"golang.org/x/term"
+
+	"github.com/sessnode/sessnode/internal/background"
+	"github.com/sessnode/sessnode/internal/sleep"
 )
 
 // QuietMax is how long a command may wait without showing why. With its start and a poll, that stays under two seconds.
@@ -75,45 +79,31 @@ func (std *Streams) Waiting(what string) (done func()) {
 	if !IsTerminal(std.Err) {
 		return std.WaitingForInput(what)
 	}
-	return afterQuiet(func(stop <-chan struct{}) { std.spin(what, stop) })
+	return afterQuiet(func(ctx context.Context) { std.spin(ctx, what) })
 }
 
 // WaitingForInput is Waiting without a spinner, which would overwrite what the user types.
 func (std *Streams) WaitingForInput(what string) (done func()) {
-	return afterQuiet(func(<-chan struct{}) { fmt.Fprintf(std.Err, "still %s\n", Escape(what)) })
+	return afterQuiet(func(context.Context) { fmt.Fprintf(std.Err, "still %s\n", Escape(what)) })
 }
 
-// afterQuiet calls show unless the caller calls done within QuietMax. done closes stop, and waits for show.
-func afterQuiet(show func(stop <-chan struct{})) (done func()) {
-	stop, stopped := make(chan struct{}), make(chan struct{})
-	go func() { // owns the last line of the terminal; done joins it
-		defer close(stopped)
-		select {
-		case <-stop:
-		case <-time.After(QuietMax):
-			show(stop)
+// afterQuiet calls show unless the caller calls done within QuietMax. done cancels its context and waits for it, so show owns the last
+// line of the terminal until then.
+func afterQuiet(show func(context.Context)) (done func()) {
+	return background.Go(context.Background(), func(ctx context.Context) {
+		if sleep.For(ctx, QuietMax) {
+			show(ctx)
 		}
-	}()
-	return func() {
-		close(stop)
-		<-stopped
-	}
+	})
 }
 
-// spin shows a spinner until stop is closed.
-func (std *Streams) spin(what string, stop <-chan struct{}) {
+// spin shows a spinner until ctx is done.
+func (std *Streams) spin(ctx context.Context, what string) {
 	bar := progressbar.NewOptions(-1, progressbar.OptionSetWriter(std.Err), progressbar.OptionSetDescription(what),
 		progressbar.OptionSpinnerType(14), progressbar.OptionSetSpinnerChangeInterval(0), progressbar.OptionClearOnFinish())
 	defer bar.Finish()
-	tick := time.NewTicker(100 * time.Millisecond)
-	defer tick.Stop()
-	for {
+	for range background.NowAndEvery(ctx, 100*time.Millisecond) {
 		_ = bar.Add(1) // terminal errors do not matter
-		select {
-		case <-stop:
-			return
-		case <-tick.C:
-		}
 	}
 }
 
@@ -146,29 +136,14 @@ func (std *Streams) Track(what string, how func() string) (done func()) {
 	if IsTerminal(std.Err) {
 		every = 200 * time.Millisecond
 	}
-	stop, stopped := make(chan struct{}), make(chan struct{})
-	go func() { // owns the last line of the terminal; done joins it
-		defer close(stopped)
-		var shown *Notice
-		for wait := QuietMax; ; wait = every {
-			select {
-			case <-stop:
-				if shown != nil {
-					shown.End()
-				}
-				return
-			case <-time.After(wait):
-			}
-			if shown == nil {
-				shown = std.Notice(what)
-			}
-			shown.Show(how())
+	return afterQuiet(func(ctx context.Context) {
+		notice := std.Notice(what)
+		defer notice.End()
+		notice.Show(how())
+		for sleep.For(ctx, every) {
+			notice.Show(how())
 		}
-	}()
-	return func() {
-		close(stop)
-		<-stopped
-	}
+	})
 }
 
 // Width returns the number of columns of a terminal.

@@ -1,6 +1,12 @@
 package runtimetune
 
-import "time"
+import (
+	"context"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/background"
+	"github.com/sessnode/sessnode/internal/sleep"
+)
 
 // tuneEvery is the interval between adjustments of the Go runtime. Each one wakes the process, so idleTuneEvery applies while the
 // process uses less than idleShare of a CPU.
@@ -25,29 +31,18 @@ func Start(memoryBytes int) (stop func()) {
 			tuners = append(tuners, t)
 		}
 	}
-	end, done := make(chan struct{}), make(chan struct{})
-	go func() { // stop ends and joins it
-		defer close(done)
-		timer := time.NewTimer(tuneEvery)
-		defer timer.Stop()
-		for len(tuners) > 0 {
-			select {
-			case <-timer.C:
-			case <-end:
-				return
-			}
-			next := tuneEvery
+	stopTuning := background.Go(context.Background(), func(ctx context.Context) {
+		for next := tuneEvery; len(tuners) > 0 && sleep.For(ctx, next); {
+			next = tuneEvery
 			for _, t := range tuners {
 				if t.tune() {
 					next = idleTuneEvery
 				}
 			}
-			timer.Reset(next)
 		}
-	}()
+	})
 	return func() {
-		close(end)
-		<-done
+		stopTuning()
 		for _, t := range tuners {
 			t.restore()
 		}

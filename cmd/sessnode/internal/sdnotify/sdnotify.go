@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/background"
 )
 
 // Timing of messages to the service manager.
@@ -52,16 +54,10 @@ func Start(ctx context.Context, n State, stoppingText string, log *slog.Logger) 
 		return func() {}
 	}
 	m := &serviceManager{send: sender(conn), watchdog: watchdogTime(), stoppingText: stoppingText, log: log}
-	end, done := make(chan struct{}), make(chan struct{})
-	go func() { // owns m and conn; stop ends and joins it
-		defer close(done)
+	return background.Go(context.Background(), func(running context.Context) { // owns m and conn
 		defer conn.Close()
-		m.follow(ctx.Done(), end, n)
-	}()
-	return func() {
-		close(end)
-		<-done
-	}
+		m.follow(ctx.Done(), running.Done(), n)
+	})
 }
 
 // ExtendStart asks the service manager, if there is one, for more time to start, and reports the reason. It is for use while no node is

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/node"
 )
 
@@ -20,15 +21,8 @@ const (
 // awaitAddressChange returns true once the machine has lost the advertised address and reaches the other members from
 // another one, and false if ctx is done first. A node that is the only member keeps its address, and with it its sessions.
 func awaitAddressChange(ctx context.Context, n *node.Node, conf node.Config) bool {
-	tick := time.NewTicker(addressCheckEvery)
-	defer tick.Stop()
 	var since time.Time // start of the current outage of the address
-	for {
-		select {
-		case <-ctx.Done():
-			return false
-		case <-tick.C:
-		}
+	for range background.Every(ctx, addressCheckEvery) {
 		switch s := n.Status(); {
 		case hasAddress(s.Address) || len(s.Members)+len(s.Missing) == 1 || !hasNewAddress(ctx, conf, s.Address):
 			since = time.Time{}
@@ -38,6 +32,7 @@ func awaitAddressChange(ctx context.Context, n *node.Node, conf node.Config) boo
 			return true
 		}
 	}
+	return false
 }
 
 // hasNewAddress reports whether this machine reaches the other members from an address other than addr.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/sdnotify"
+	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/node"
 )
 
@@ -40,9 +41,7 @@ func awaitAddress(ctx context.Context, conf node.Config) (string, error) {
 			logged = true
 		}
 		sdnotify.ExtendStart("waiting for the network: " + err.Error())
-		select {
-		case <-time.After(addressRetryEvery):
-		case <-ctx.Done():
+		if !sleep.For(ctx, addressRetryEvery) {
 			return "", ctx.Err()
 		}
 	}

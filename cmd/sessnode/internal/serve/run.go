@@ -16,6 +16,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/runtimetune"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/sdnotify"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/service"
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/logqueue"
 	"github.com/sessnode/sessnode/metrics"
 	"github.com/sessnode/sessnode/node"
@@ -127,10 +128,8 @@ func serveAt(ctx context.Context, std *display.Streams, s Options, conf node.Con
 // awaitReady returns true when the node is ready, and false if ctx is done first. It periodically logs the reason, once
 // the node has a cluster; until then the node itself logs it.
 func awaitReady(ctx context.Context, n *node.Node, log *slog.Logger) bool {
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
 	logged, pause := time.Now(), display.QuietMax
-	for {
+	for range background.NowAndEvery(ctx, 20*time.Millisecond) {
 		ready, reason := n.Ready()
 		if ready {
 			return true
@@ -139,12 +138,8 @@ func awaitReady(ctx context.Context, n *node.Node, log *slog.Logger) bool {
 			log.Info("not ready yet", "reason", reason)
 			logged, pause = time.Now(), min(2*pause, 10*time.Minute)
 		}
-		select {
-		case <-ctx.Done():
-			return false
-		case <-tick.C:
-		}
 	}
+	return false
 }
 
 // announce logs that the node is ready, and prints commands to try next.

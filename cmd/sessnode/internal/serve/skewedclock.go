@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -10,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/usertext"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
@@ -77,21 +79,11 @@ func (c *skewedClock) set(text string) error {
 func followClockFile(file string, log *slog.Logger) (now func() replica.Instant, stop func()) {
 	c := newSkewedClock(node.MachineClock())
 	last := c.follow(file, "", log)
-	end, done := make(chan struct{}), make(chan struct{})
-	go func() { // stop ends and joins it
-		defer close(done)
-		tick := time.NewTicker(clockFileEvery)
-		defer tick.Stop()
-		for {
-			select {
-			case <-tick.C:
-				last = c.follow(file, last, log)
-			case <-end:
-				return
-			}
+	return c.now, background.Go(context.Background(), func(ctx context.Context) {
+		for range background.Every(ctx, clockFileEvery) {
+			last = c.follow(file, last, log)
 		}
-	}()
-	return c.now, func() { close(end); <-done }
+	})
 }
 
 // follow applies the file if its content is not last, and returns the content.

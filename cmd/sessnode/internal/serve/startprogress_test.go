@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/child"
-	"github.com/sessnode/sessnode/cmd/sessnode/internal/service"
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/node"
 )
 
@@ -22,7 +22,7 @@ func TestStartProgressIsServed(t *testing.T) {
 	}
 	p := startProgress{log: slog.New(slog.DiscardHandler)}
 	p.report("gets its sessions from the archive, 40 %")
-	stop := service.InBackground(func(ctx context.Context) { p.serve(ctx, &Options{}, node.Config{Listen: addrs[0]}) })
+	stop := background.Go(context.Background(), func(ctx context.Context) { p.serve(ctx, &Options{}, node.Config{Listen: addrs[0]}) })
 	defer stop()
 	for path, want := range map[string]string{
 		"/readyz": "not ready: gets its sessions from the archive, 40 %\n",

@@ -15,8 +15,9 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/hostport"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/sdnotify"
-	"github.com/sessnode/sessnode/cmd/sessnode/internal/service"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/storage"
+	"github.com/sessnode/sessnode/internal/background"
+	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/store"
 	"github.com/sessnode/sessnode/store/archive"
@@ -93,13 +94,8 @@ const lastSendStall = 10 * time.Second
 func finishLog(l *archive.Log, log *slog.Logger) error {
 	ctx, giveUp := context.WithCancel(context.Background())
 	defer giveUp()
-	defer service.InBackground(func(finished context.Context) {
-		for before := l.Archive().BytesLeft; ; {
-			select {
-			case <-finished.Done():
-				return
-			case <-time.After(lastSendStall):
-			}
+	defer background.Go(context.Background(), func(finished context.Context) {
+		for before := l.Archive().BytesLeft; sleep.For(finished, lastSendStall); {
 			left := l.Archive().BytesLeft
 			if left >= before {
 				giveUp()
@@ -123,7 +119,7 @@ func (s *Options) openLog(ctx context.Context, dir string, conf node.Config) (*a
 		return nil, err
 	}
 	progress := startProgress{log: conf.Log}
-	defer service.InBackground(func(ctx context.Context) { progress.serve(ctx, s, conf) })()
+	defer background.Go(context.Background(), func(ctx context.Context) { progress.serve(ctx, s, conf) })()
 	log, err := archive.Open(ctx, disk, place, archive.Config{
 		Store:   store.Config{Key: cmp.Or(conf.Key, wire.DevelopmentKey()), Accept: conf.Accept, Node: conf.Name, Slots: conf.Slots, Log: conf.Log},
 		Cluster: s.archiveCluster, Remembered: conf.Remembered(), Expect: cmp.Or(conf.Expect, len(conf.Join)/2+1),

@@ -15,6 +15,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/hostport"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/wire"
 )
 
@@ -134,7 +135,7 @@ func ServeAdmin(l net.Listener, source admin.Source, conf admin.Config, log *slo
 	if l == nil {
 		return func() {}
 	}
-	return InBackground(func(ctx context.Context) { // owns the listener
+	return background.Go(context.Background(), func(ctx context.Context) { // owns the listener
 		if err := admin.Serve(ctx, l, source, conf, log); err != nil {
 			log.Error("admin listener failed", "error", err)
 		}

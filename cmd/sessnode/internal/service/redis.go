@@ -20,6 +20,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/hostport"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/unixsock"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/redis"
@@ -184,7 +185,7 @@ func (r *RedisServer) Serve(log *slog.Logger) (stop func()) {
 	if r == nil {
 		return func() {}
 	}
-	return InBackground(func(ctx context.Context) { // owns the listener
+	return background.Go(context.Background(), func(ctx context.Context) { // owns the listener
 		if err := r.Server.Serve(ctx, r.listener); err != nil {
 			log.Error("Redis listener failed", "error", err)
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/sdnotify"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/service"
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/logqueue"
 	"github.com/sessnode/sessnode/internal/openfiles"
 	"github.com/sessnode/sessnode/internal/pki"
@@ -100,7 +101,7 @@ func Run(ctx context.Context, std *display.Streams, o Options) error {
 	}
 	// The cluster outlives the Redis server, which answers the commands in flight after ctx is done.
 	failed := make(chan error, 1)
-	defer service.InBackground(func(ctx context.Context) { failed <- cluster.Run(ctx) })()
+	defer background.Go(context.Background(), func(ctx context.Context) { failed <- cluster.Run(ctx) })()
 	stopRedis := redisServer.Serve(conf.Log)
 	defer stopRedis()
 	listener, err := service.OpenAdmin(o.admin, &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: AdminPort}, access, conf.Log)
@@ -110,7 +111,7 @@ func Run(ctx context.Context, std *display.Streams, o Options) error {
 	certificates := &pki.Watch{}
 	certificates.AddPKI(conf.PKI)
 	certificates.Add(redisServer.Certificate)
-	defer service.InBackground(func(ctx context.Context) { certificates.Run(ctx, conf.Log) })()
+	defer background.Go(context.Background(), func(ctx context.Context) { certificates.Run(ctx, conf.Log) })()
 	defer cluster.ShowWarnings(func() []string {
 		return slices.Concat(certificates.Warnings(), logqueue.Warnings(conf.Log), openfiles.Warnings())
 	})()

@@ -1,0 +1,2 @@
+// Package background runs work in a goroutine that its owner stops and joins, and repeats work until a context is done.
+package background
