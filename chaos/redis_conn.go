@@ -1,11 +1,7 @@
 package chaos
 
 import (
-	"bufio"
-	"errors"
 	"fmt"
-	"io"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/chaos/history"
+	"github.com/sessnode/sessnode/internal/resp"
 )
 
 // Limits of the connections to the Redis listeners.
@@ -35,8 +32,7 @@ type redisListener struct {
 type redisConn struct {
 	name     string // as recorded in the history; the session rules depend on which connection sent a command
 	listener *redisListener
-	socket   net.Conn
-	replies  *bufio.Reader
+	socket   *resp.Conn
 }
 
 // take returns an idle connection, or a new one.
@@ -46,11 +42,12 @@ func (l *redisListener) take() (*redisConn, error) {
 		return c, nil
 	default:
 	}
-	socket, err := net.DialTimeout("tcp", l.addr, redisDialTimeout)
+	socket, err := resp.Dial("tcp", l.addr, redisDialTimeout)
 	if err != nil {
 		return nil, err
 	}
-	return &redisConn{fmt.Sprintf("%s#%d", l.node, l.dialed.Add(1)), l, socket, bufio.NewReader(socket)}, nil
+	socket.Timeout = redisReplyTimeout
+	return &redisConn{fmt.Sprintf("%s#%d", l.node, l.dialed.Add(1)), l, socket}, nil
 }
 
 // closeIdle closes the idle connections. No connection may be in use.
@@ -143,44 +140,26 @@ func (c *redisConn) ask(words ...string) history.Answer {
 
 // exchange sends a command and returns the reply in the notation of history.Redis.
 func (c *redisConn) exchange(words []string) (string, error) {
-	request := fmt.Appendf(nil, "*%d\r\n", len(words))
-	for _, w := range words {
-		request = fmt.Appendf(request, "$%d\r\n%s\r\n", len(w), w)
-	}
-	if err := c.socket.SetDeadline(time.Now().Add(redisReplyTimeout)); err != nil {
-		return "", err
-	}
-	if _, err := c.socket.Write(request); err != nil {
-		return "", err
-	}
-	return c.readReply(redisItemsMax)
-}
-
-// readReply reads a scalar reply, or an array of at most itemsMax items.
-func (c *redisConn) readReply(itemsMax int) (string, error) {
-	raw, err := c.replies.ReadSlice('\n') // bounded by the buffer
+	reply, err := c.socket.Do(words...)
 	if err != nil {
 		return "", err
 	}
-	line := strings.TrimSuffix(string(raw), "\r\n")
-	isArray := strings.HasPrefix(line, "*")
-	if !isArray && !strings.HasPrefix(line, "$") {
-		return line, nil
-	}
-	size, err := strconv.Atoi(line[1:])
+	return redisNotation(reply, redisItemsMax)
+}
+
+// redisNotation formats a scalar reply, or an array of at most itemsMax items.
+func redisNotation(r resp.Reply, itemsMax int) (text string, err error) {
 	switch {
-	case err != nil || size < -1 || size > redisValueBytes || isArray && size > itemsMax:
-		return "", errors.New("unexpected reply " + strconv.Quote(line))
-	case size == -1:
+	case r.Kind == '$' && len(r.Text) > redisValueBytes || len(r.Items) > itemsMax:
+		return "", fmt.Errorf("unexpected reply %q", strings.Fields(r.Raw)[0])
+	case r.IsNull:
 		return "nil", nil
-	case isArray:
-		items := make([]string, size)
-		for i := 0; i < size && err == nil; i++ {
-			items[i], err = c.readReply(0)
-		}
-		return "*" + strings.Join(items, ","), err
+	case r.Kind != '*':
+		return r.String(), nil
 	}
-	value := make([]byte, size+len("\r\n"))
-	_, err = io.ReadFull(c.replies, value)
-	return "$" + string(value[:size]), err
+	items := make([]string, len(r.Items))
+	for i := 0; i < len(items) && err == nil; i++ {
+		items[i], err = redisNotation(r.Items[i], 0)
+	}
+	return "*" + strings.Join(items, ","), err
 }

@@ -38,9 +38,9 @@ func TestInfoCountsAsRedisDoes(t *testing.T) {
 		ask(strings.Fields(command)...)
 	}
 	got, want := ask("INFO", "ALL")
-	for tries := 0; !strings.Contains(got.text, "db9") && tries < 100; tries++ { // a busy machine may delay the census
+	for tries := 0; !strings.Contains(got.Text, "db9") && tries < 100; tries++ { // a busy machine may delay the census
 		later, _ := ask("INFO", "keyspace")
-		got.text += later.text
+		got.Text += later.Text
 	}
 	field := func(info, name string) string {
 		_, rest, _ := strings.Cut(info, "\n"+name+":")
@@ -51,7 +51,7 @@ func TestInfoCountsAsRedisDoes(t *testing.T) {
 	}
 	for name := range strings.FieldsSeq(`db0 db9 keyspace_hits keyspace_misses total_commands_processed total_error_replies errorstat_ERR
 		errorstat_WRONGTYPE cmdstat_get cmdstat_incr total_net_input_bytes total_net_output_bytes maxmemory_policy loading role cluster_enabled`) {
-		if got, want := field(got.text, name), field(want.text, name); got != want || want == "" {
+		if got, want := field(got.Text, name), field(want.Text, name); got != want || want == "" {
 			t.Errorf("%s: got %q, want %q", name, got, want)
 		}
 	}

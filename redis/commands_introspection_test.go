@@ -4,18 +4,20 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/sessnode/sessnode/internal/resp"
+	"github.com/sessnode/sessnode/internal/testcluster/servers"
 )
 
 // askBoth returns a function that sends a command to a server and to a real Redis.
-func askBoth(t *testing.T) func(words ...string) (got, want wireReply) {
-	socket := startRedis(t)
-	_ = dialSoon(t, socket)
+func askBoth(t *testing.T) func(words ...string) (got, want resp.Reply) {
+	socket := servers.StartRedis(t).Socket
 	ours, theirs := &peer{network: "tcp", address: serveTest(t, Config{})}, &peer{network: "unix", address: socket}
 	t.Cleanup(ours.close)
 	t.Cleanup(theirs.close)
-	return func(words ...string) (got, want wireReply) {
+	return func(words ...string) (got, want resp.Reply) {
 		t.Helper()
-		var replies [2]wireReply
+		var replies [2]resp.Reply
 		for i, p := range []*peer{ours, theirs} {
 			all, err := p.pipeline([]testStep{{words: words, replies: 1}})
 			if err != nil {
@@ -27,16 +29,16 @@ func askBoth(t *testing.T) func(words ...string) (got, want wireReply) {
 	}
 }
 
-func rawOf(items []wireReply) (raw string) {
+func rawOf(items []resp.Reply) (raw string) {
 	for _, item := range items {
-		raw += item.raw
+		raw += item.Raw
 	}
 	return raw
 }
 
-func groupIn(docs wireReply) string {
-	fields := docs.items[1].items
-	return fields[1+slices.IndexFunc(fields, func(f wireReply) bool { return f.text == "group" })].text
+func groupIn(docs resp.Reply) string {
+	fields := docs.Items[1].Items
+	return fields[1+slices.IndexFunc(fields, func(f resp.Reply) bool { return f.Text == "group" })].Text
 }
 
 // A command that fails here needs an entry in descriptions.go.
@@ -46,19 +48,19 @@ func TestCommandTableMatchesRedis(t *testing.T) {
 		ask("HELLO", version)
 		for _, name := range describedNames() {
 			got, want := ask("COMMAND", "INFO", name)
-			if want.items[0].items == nil && name == "client|setinfo" { // Redis 7.0 lacks it
+			if want.Items[0].Items == nil && name == "client|setinfo" { // Redis 7.0 lacks it
 				continue
 			}
-			if ours, theirs := got.items[0].items, want.items[0].items; len(ours) != len(theirs) || rawOf(ours[:7]) != rawOf(theirs[:7]) {
-				t.Errorf("%s:\ngot  %q\nwant %q", name, got.raw, want.raw)
+			if ours, theirs := got.Items[0].Items, want.Items[0].Items; len(ours) != len(theirs) || rawOf(ours[:7]) != rawOf(theirs[:7]) {
+				t.Errorf("%s:\ngot  %q\nwant %q", name, got.Raw, want.Raw)
 			}
 			if got, want := ask("COMMAND", "DOCS", name); groupIn(got) != groupIn(want) {
 				t.Errorf("%s: got the group %q, want %q", name, groupIn(got), groupIn(want))
 			}
 			for _, args := range []string{"a", "a b", "1 k x", "d 1 k x", "d 2 k l x y z", "d 0", "d 9 k"} {
 				words := slices.Concat([]string{"COMMAND", "GETKEYS"}, strings.Split(name, "|"), strings.Fields(args))
-				if got, want := ask(words...); got.raw != want.raw {
-					t.Errorf("%s: got %q, want %q", words, got.raw, want.raw)
+				if got, want := ask(words...); got.Raw != want.Raw {
+					t.Errorf("%s: got %q, want %q", words, got.Raw, want.Raw)
 				}
 			}
 		}
@@ -69,21 +71,21 @@ func TestCommandListsWhatIsThere(t *testing.T) {
 	ask := askBoth(t)
 	all, _ := ask("COMMAND")
 	var listed []string
-	for _, entry := range all.items {
-		listed = append(listed, entry.items[0].text)
-		for _, sub := range entry.items[9].items {
-			listed = append(listed, sub.items[0].text)
+	for _, entry := range all.Items {
+		listed = append(listed, entry.Items[0].Text)
+		for _, sub := range entry.Items[9].Items {
+			listed = append(listed, sub.Items[0].Text)
 		}
 	}
-	if slices.Sort(listed); !slices.Equal(listed, describedNames()) || len(all.items) != len(commands) {
+	if slices.Sort(listed); !slices.Equal(listed, describedNames()) || len(all.Items) != len(commands) {
 		t.Errorf("COMMAND lists %v", listed)
 	}
 	for _, filter := range []string{"", "FILTERBY ACLCAT Hash", "FILTERBY PATTERN C*", "FILTERBY MODULE x", "FILTERBY ACLCAT nothing"} {
 		got, want := ask(strings.Fields("COMMAND LIST " + filter)...)
-		want.items = slices.DeleteFunc(want.items, func(name wireReply) bool { return arityOf(name.text) == 0 })
-		got.items = slices.DeleteFunc(got.items, func(name wireReply) bool { return name.text == "client|setinfo" })
-		if got.kind != want.kind || !slices.Equal(slices.Compact(sortedGroups(got.items, 1)), slices.Compact(sortedGroups(want.items, 1))) {
-			t.Errorf("COMMAND LIST %s: got %q", filter, got.raw)
+		want.Items = slices.DeleteFunc(want.Items, func(name resp.Reply) bool { return arityOf(name.Text) == 0 })
+		got.Items = slices.DeleteFunc(got.Items, func(name resp.Reply) bool { return name.Text == "client|setinfo" })
+		if got.Kind != want.Kind || !slices.Equal(slices.Compact(sortedGroups(got.Items, 1)), slices.Compact(sortedGroups(want.Items, 1))) {
+			t.Errorf("COMMAND LIST %s: got %q", filter, got.Raw)
 		}
 	}
 	dial(t, serveTest(t, Config{})).transcript("COMMAND INFO lpush → [nil]\nCOMMAND DOCS lpush → []\nCOMMAND GETKEYS lpush k v → ERR Invalid command specified")

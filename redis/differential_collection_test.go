@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/resp"
 )
 
 // The templates for sets and sorted sets. Those that create keys stand several times.
@@ -126,25 +128,25 @@ func (g *generator) nameEnd() string {
 
 // sameCount compares random members. TestRandomMembers checks which they are.
 func sameCount(p replyPair) bool {
-	return len(p.got.items) == len(p.want.items) && (p.got.raw == "$-1\r\n") == (p.want.raw == "$-1\r\n")
+	return len(p.got.Items) == len(p.want.Items) && (p.got.Raw == "$-1\r\n") == (p.want.Raw == "$-1\r\n")
 }
 
 // sameFieldScan compares the first page of HSCAN, SSCAN or ZSCAN, which has all fields here, with any page from Redis.
 func sameFieldScan(size int) func(replyPair) bool {
 	return func(p replyPair) bool {
-		if len(p.got.items) != 2 || len(p.want.items) != 2 || p.got.items[0].text != "0" {
+		if len(p.got.Items) != 2 || len(p.want.Items) != 2 || p.got.Items[0].Text != "0" {
 			return false
 		}
-		groups := func(page wireReply) []string {
-			items := slices.Clone(page.items[1].items)
+		groups := func(page resp.Reply) []string {
+			items := slices.Clone(page.Items[1].Items)
 			for i := 1; i < len(items) && strings.EqualFold(p.words[0], "zscan"); i += 2 { // Redis prints large scores in two ways
-				score, err := strconv.ParseFloat(items[i].text, 64)
-				items[i].raw = fmt.Sprint(score, err)
+				score, err := strconv.ParseFloat(items[i].Text, 64)
+				items[i].Raw = fmt.Sprint(score, err)
 			}
 			return sortedGroups(items, size)
 		}
 		got, want := groups(p.got), groups(p.want)
-		if p.words[2] == "0" && p.want.items[0].text == "0" {
+		if p.words[2] == "0" && p.want.Items[0].Text == "0" {
 			return slices.Equal(got, want)
 		}
 		return !slices.ContainsFunc(want, func(group string) bool { return !slices.Contains(got, group) })
@@ -155,9 +157,9 @@ func sameFieldScan(size int) func(replyPair) bool {
 func sameExpiryTime(unit time.Duration) func(replyPair) bool {
 	return func(p replyPair) bool {
 		now := time.Now().UnixNano() / int64(unit)
-		for _, reply := range []*wireReply{&p.got, &p.want} {
-			at, _ := strconv.ParseInt(reply.text, 10, 64) // a non-number gives 0
-			reply.text = strconv.FormatInt(at-now, 10)
+		for _, reply := range []*resp.Reply{&p.got, &p.want} {
+			at, _ := strconv.ParseInt(reply.Text, 10, 64) // a non-number gives 0
+			reply.Text = strconv.FormatInt(at-now, 10)
 		}
 		return sameTTL(unit)(p)
 	}

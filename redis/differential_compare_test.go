@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/resp"
 )
 
 // tolerated lists the commands whose replies may differ from Redis's, and how. Each entry is a difference listed in
@@ -32,8 +34,8 @@ var tolerated = map[string]func(p replyPair) bool{
 	"hello":   sameHello,
 	"info":    func(replyPair) bool { return true },
 	"command": func(p replyPair) bool { return len(p.words) == 1 || !strings.EqualFold(p.words[1], "getkeys") }, // see commands_introspection_test.go
-	"time":    func(p replyPair) bool { return len(p.got.items) == len(p.want.items) },
-	"wait":    func(p replyPair) bool { return p.got.text == "1" }, // the Redis has no replica
+	"time":    func(p replyPair) bool { return len(p.got.Items) == len(p.want.Items) },
+	"wait":    func(p replyPair) bool { return p.got.Text == "1" }, // the Redis has no replica
 	"client": func(p replyPair) bool {
 		return strings.EqualFold(p.words[1], "id") || strings.EqualFold(p.words[1], "info")
 	},
@@ -42,7 +44,7 @@ var tolerated = map[string]func(p replyPair) bool{
 // replyPair is two replies of the same kind to one command.
 type replyPair struct {
 	words     []string
-	got, want wireReply
+	got, want resp.Reply
 	elapsed   time.Duration // since the sequence began
 }
 
@@ -52,22 +54,22 @@ type judge struct {
 }
 
 // agree reports whether a node's reply is equivalent to Redis's.
-func (j *judge) agree(words []string, got, want wireReply, elapsed time.Duration) bool {
+func (j *judge) agree(words []string, got, want resp.Reply, elapsed time.Duration) bool {
 	name := strings.ToLower(words[0])
 	switch {
-	case name == "multi" && want.raw == "+OK\r\n":
+	case name == "multi" && want.Raw == "+OK\r\n":
 		j.queued = nil
-	case want.raw == "+QUEUED\r\n":
+	case want.Raw == "+QUEUED\r\n":
 		j.queued = append(j.queued, words)
 	}
 	switch {
-	case got.raw == want.raw:
+	case got.Raw == want.Raw:
 		return true
-	case got.kind != want.kind || want.kind == '-':
+	case got.Kind != want.Kind || want.Kind == '-':
 		return false
-	case name == "exec" && len(got.items) == len(want.items):
+	case name == "exec" && len(got.Items) == len(want.Items):
 		for i, queued := range j.queued {
-			if !new(judge).agree(queued, got.items[i], want.items[i], elapsed) {
+			if !new(judge).agree(queued, got.Items[i], want.Items[i], elapsed) {
 				return false
 			}
 		}
@@ -82,15 +84,15 @@ func (j *judge) agree(words []string, got, want wireReply, elapsed time.Duration
 // inAnyOrder compares lists whose items belong together in groups of a size.
 func inAnyOrder(size int) func(replyPair) bool {
 	return func(p replyPair) bool {
-		return slices.Equal(sortedGroups(p.got.items, size), sortedGroups(p.want.items, size))
+		return slices.Equal(sortedGroups(p.got.Items, size), sortedGroups(p.want.Items, size))
 	}
 }
 
-func sortedGroups(items []wireReply, size int) (groups []string) {
+func sortedGroups(items []resp.Reply, size int) (groups []string) {
 	for group := range slices.Chunk(items, size) {
 		text := ""
 		for _, item := range group {
-			text += item.raw
+			text += item.Raw
 		}
 		groups = append(groups, text)
 	}
@@ -100,12 +102,12 @@ func sortedGroups(items []wireReply, size int) (groups []string) {
 
 // sameChannels compares the replies to leaving all channels: the names in any order, the rest in the same.
 func sameChannels(p replyPair) bool {
-	split := func(all wireReply) (names []wireReply, rest string) {
-		for _, reply := range all.items {
-			if len(reply.items) != 3 {
-				return nil, all.raw
+	split := func(all resp.Reply) (names []resp.Reply, rest string) {
+		for _, reply := range all.Items {
+			if len(reply.Items) != 3 {
+				return nil, all.Raw
 			}
-			names, rest = append(names, reply.items[1]), rest+string(reply.kind)+reply.items[0].raw+reply.items[2].raw
+			names, rest = append(names, reply.Items[1]), rest+string(reply.Kind)+reply.Items[0].Raw+reply.Items[2].Raw
 		}
 		return names, rest
 	}
@@ -116,35 +118,35 @@ func sameChannels(p replyPair) bool {
 
 // sameScan compares the keys of two complete scans. Of a part of one it compares the form.
 func sameScan(p replyPair) bool {
-	got, want := p.got.items, p.want.items
-	if len(got) != 2 || len(want) != 2 || got[0].kind != want[0].kind || got[1].kind != want[1].kind {
+	got, want := p.got.Items, p.want.Items
+	if len(got) != 2 || len(want) != 2 || got[0].Kind != want[0].Kind || got[1].Kind != want[1].Kind {
 		return false
 	}
-	if p.words[1] != "0" || got[0].text != "0" || want[0].text != "0" {
+	if p.words[1] != "0" || got[0].Text != "0" || want[0].Text != "0" {
 		return true
 	}
-	return slices.Equal(sortedGroups(got[1].items, 1), slices.Compact(sortedGroups(want[1].items, 1))) // Redis may repeat a key
+	return slices.Equal(sortedGroups(got[1].Items, 1), slices.Compact(sortedGroups(want[1].Items, 1))) // Redis may repeat a key
 }
 
 // sameTTL compares times to live. Both servers set and read them during the sequence, so they differ by its duration at most.
 func sameTTL(unit time.Duration) func(replyPair) bool {
 	lifetime := int64(Config{}.withDefaults().LifetimeMax / unit)
 	return func(p replyPair) bool {
-		got, _ := strconv.ParseInt(p.got.text, 10, 64) // a non-number gives 0
-		want, _ := strconv.ParseInt(p.want.text, 10, 64)
+		got, _ := strconv.ParseInt(p.got.Text, 10, 64) // a non-number gives 0
+		want, _ := strconv.ParseInt(p.want.Text, 10, 64)
 		slack := int64(p.elapsed/unit) + 1
 		return got > 1 && want > 1 && got-slack <= want && got+slack >= min(want, lifetime)
 	}
 }
 
 func sameHello(p replyPair) bool {
-	got, want := p.got.items, p.want.items
+	got, want := p.got.Items, p.want.Items
 	if len(got) != len(want) {
 		return false
 	}
 	for i := range want {
-		isIdentity := i%2 == 1 && (want[i-1].text == "version" || want[i-1].text == "id")
-		if got[i].kind != want[i].kind || !isIdentity && got[i].raw != want[i].raw {
+		isIdentity := i%2 == 1 && (want[i-1].Text == "version" || want[i-1].Text == "id")
+		if got[i].Kind != want[i].Kind || !isIdentity && got[i].Raw != want[i].Raw {
 			return false
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/resp"
 )
 
 // messageEpisodes are commands separated by ";", with words separated by ",". LONG is a key whose id has only its hash.
@@ -101,7 +103,7 @@ func exchangeAll(t *testing.T, p *peer, commands ...string) (raw string) {
 		if err != nil {
 			t.Fatalf("%q: %v", command, err)
 		}
-		raw += replies[0].raw
+		raw += replies[0].Raw
 	}
 	return raw
 }
@@ -115,17 +117,17 @@ func messagesSoFar(t *testing.T, p *peer, arePublished bool) (all []string) {
 	}
 	_ = p.conn.SetDeadline(time.Now().Add(replyTimeout))
 	for {
-		m, err := readReply(p.in)
+		m, err := resp.Read(p.in)
 		switch {
 		case err != nil:
 			t.Fatal(err)
-		case len(m.items) < 3:
+		case len(m.Items) < 3:
 			slices.Sort(all)
 			return all
-		case strings.HasSuffix(m.raw, "\nexpire\r\n") || strings.HasSuffix(m.items[2].text, ":expire"):
-		case strings.Contains(m.raw, "rename_"):
-		case arePublished || m.items[1].text != "*" || !strings.HasPrefix(m.items[2].text, "__key"):
-			all = append(all, m.raw)
+		case strings.HasSuffix(m.Raw, "\nexpire\r\n") || strings.HasSuffix(m.Items[2].Text, ":expire"):
+		case strings.Contains(m.Raw, "rename_"):
+		case arePublished || m.Items[1].Text != "*" || !strings.HasPrefix(m.Items[2].Text, "__key"):
+			all = append(all, m.Raw)
 		}
 	}
 }
@@ -135,11 +137,11 @@ func nextMessages(t *testing.T, p *peer, count int) (all []string) {
 	t.Helper()
 	_ = p.conn.SetDeadline(time.Now().Add(replyTimeout))
 	for range count {
-		m, err := readReply(p.in)
+		m, err := resp.Read(p.in)
 		if err != nil {
 			t.Fatalf("after %q: %v", all, err)
 		}
-		all = append(all, m.raw)
+		all = append(all, m.Raw)
 	}
 	slices.Sort(all)
 	return all

@@ -8,12 +8,12 @@ import (
 	"log/slog"
 	"net"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/resp"
+	"github.com/sessnode/sessnode/internal/testcluster/servers"
 	"github.com/sessnode/sessnode/node"
 )
 
@@ -32,8 +32,7 @@ type comparison struct {
 }
 
 func newComparison(t *testing.T) *comparison {
-	c := &comparison{t: t, redisSocket: startRedis(t)}
-	_ = dialSoon(t, c.redisSocket)
+	c := &comparison{t: t, redisSocket: servers.StartRedis(t).Socket}
 	var running sync.WaitGroup
 	t.Cleanup(running.Wait)
 	var join []string
@@ -107,10 +106,10 @@ func (c *comparison) run(steps []testStep) *difference {
 		got, err := ours[to].exchange(batch)
 		for i, s := range batch {
 			if i == len(got) {
-				return &difference{at + i, s, err.Error(), want[i].raw}
+				return &difference{at + i, s, err.Error(), want[i].Raw}
 			}
 			if !judges[to].agree(s.words, got[i], want[i], time.Since(started)) {
-				return &difference{at + i, s, got[i].raw, want[i].raw}
+				return &difference{at + i, s, got[i].Raw, want[i].Raw}
 			}
 		}
 		time.Sleep(steps[end-1].pause)
@@ -134,7 +133,7 @@ func (p *peer) close() {
 }
 
 // exchange is pipeline, but follows a SCAN that is sent alone to its last page, and checks that QUIT ends the connection.
-func (p *peer) exchange(batch []testStep) ([]wireReply, error) {
+func (p *peer) exchange(batch []testStep) ([]resp.Reply, error) {
 	replies, err := p.pipeline(batch)
 	if err != nil {
 		return replies, err
@@ -142,26 +141,26 @@ func (p *peer) exchange(batch []testStep) ([]wireReply, error) {
 	switch last := batch[len(batch)-1]; {
 	case last.name() == "quit":
 		defer p.close()
-		if extra, err := readReply(p.in); err != io.EOF {
-			return replies[:len(batch)-1], fmt.Errorf("after QUIT: %q, %v", extra.raw, err)
+		if extra, err := resp.Read(p.in); err != io.EOF {
+			return replies[:len(batch)-1], fmt.Errorf("after QUIT: %q, %v", extra.Raw, err)
 		}
 	case last.name() == "scan" && len(batch) == 1:
 		last.words = slices.Clone(last.words)
-		for all := &replies[0]; len(all.items) == 2 && all.items[0].text != "0"; {
-			last.words[1] = all.items[0].text
+		for all := &replies[0]; len(all.Items) == 2 && all.Items[0].Text != "0"; {
+			last.words[1] = all.Items[0].Text
 			page, err := p.pipeline([]testStep{last})
-			if err != nil || len(page[0].items) != 2 {
+			if err != nil || len(page[0].Items) != 2 {
 				return page, err
 			}
-			all.items[0], all.raw = page[0].items[0], all.raw+page[0].raw
-			all.items[1].items = append(all.items[1].items, page[0].items[1].items...)
+			all.Items[0], all.Raw = page[0].Items[0], all.Raw+page[0].Raw
+			all.Items[1].Items = append(all.Items[1].Items, page[0].Items[1].Items...)
 		}
 	}
 	return replies, nil
 }
 
 // pipeline sends steps at once and returns one reply for each. Several replies to one command become the items of one without a kind.
-func (p *peer) pipeline(batch []testStep) (replies []wireReply, err error) {
+func (p *peer) pipeline(batch []testStep) (replies []resp.Reply, err error) {
 	if p.conn == nil {
 		if p.conn, err = net.Dial(p.network, p.address); err != nil {
 			return nil, err
@@ -176,18 +175,18 @@ func (p *peer) pipeline(batch []testStep) (replies []wireReply, err error) {
 	_ = conn.SetDeadline(time.Now().Add(replyTimeout))
 	go func() { _, _ = conn.Write(text) }() // the server may reply before it has read all; a failure shows in the replies
 	for _, s := range batch {
-		var all wireReply
+		var all resp.Reply
 		for range s.replies {
-			v, err := readReply(p.in)
+			v, err := resp.Read(p.in)
 			if err != nil {
 				return replies, err
 			}
-			if all.items, all.raw = append(all.items, v), all.raw+v.raw; v.kind == '-' {
+			if all.Items, all.Raw = append(all.Items, v), all.Raw+v.Raw; v.Kind == '-' {
 				break
 			}
 		}
-		if len(all.items) == 1 {
-			all = all.items[0]
+		if len(all.Items) == 1 {
+			all = all.Items[0]
 		}
 		replies = append(replies, all)
 	}
@@ -202,51 +201,5 @@ func (s testStep) appendTo(text []byte) []byte {
 		}
 		return append(text, "\r\n"...)
 	}
-	text = fmt.Appendf(text, "*%d\r\n", len(s.words))
-	for _, w := range s.words {
-		text = fmt.Appendf(text, "$%d\r\n%s\r\n", len(w), w)
-	}
-	return text
-}
-
-// wireReply is a reply, or an element of one.
-type wireReply struct {
-	raw   string // as it was sent
-	kind  byte
-	text  string      // of a string, an error or a number
-	items []wireReply // of an array, a set or a push; of a map, keys and values in turn
-}
-
-func readReply(in *bufio.Reader) (wireReply, error) {
-	line, err := in.ReadString('\n')
-	if err != nil {
-		return wireReply{}, err
-	}
-	v := wireReply{raw: line, kind: line[0], text: strings.TrimSuffix(line[1:], "\r\n")}
-	if !strings.ContainsRune("$=*%~>", rune(v.kind)) {
-		return v, nil
-	}
-	n, err := strconv.Atoi(v.text)
-	if err != nil || n < 0 {
-		return v, err
-	}
-	if v.kind == '$' || v.kind == '=' {
-		body := make([]byte, n+2)
-		_, err := io.ReadFull(in, body)
-		v.raw, v.text = line+string(body), string(body[:n])
-		return v, err
-	}
-	if v.kind == '%' {
-		n *= 2
-	}
-	raw := []byte(line)
-	for range n {
-		item, err := readReply(in)
-		if err != nil {
-			return v, err
-		}
-		v.items, raw = append(v.items, item), append(raw, item.raw...)
-	}
-	v.raw = string(raw)
-	return v, nil
+	return resp.AppendCommand(text, s.words...)
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/sessnode/sessnode/internal/testcluster/servers"
 )
 
 // onBoth runs a test against a server of this package and against a real Redis. password is "" or one that authenticate knows.
@@ -19,8 +21,8 @@ func onBoth(t *testing.T, password string, test func(t *testing.T, connect func(
 		test(t, func() *testClient { return dial(t, addr) })
 	})
 	t.Run("Redis", func(t *testing.T) {
-		socket := startRedis(t, "--requirepass", password)
-		test(t, func() *testClient { return newTestClient(t, dialSoon(t, socket)) })
+		addr := servers.StartRedis(t, "--requirepass", password).Addr
+		test(t, func() *testClient { return dial(t, addr) })
 	})
 }
 

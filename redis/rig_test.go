@@ -7,7 +7,6 @@ import (
 	"io"
 	"log/slog"
 	"net"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/resp"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -82,11 +82,7 @@ func (c *testClient) renewDeadline() { _ = c.conn.SetDeadline(time.Now().Add(c.p
 // send sends a command without waiting for its reply.
 func (c *testClient) send(words ...string) {
 	c.t.Helper()
-	text := fmt.Sprintf("*%d\r\n", len(words))
-	for _, w := range words {
-		text += fmt.Sprintf("$%d\r\n%s\r\n", len(w), w)
-	}
-	c.write(text)
+	c.write(string(resp.AppendCommand(nil, words...)))
 }
 
 func (c *testClient) write(text string) {
@@ -120,41 +116,25 @@ func (c *testClient) receive() string {
 }
 
 func (c *testClient) parse() (string, error) {
-	line, err := c.in.ReadString('\n')
-	if err != nil {
-		return "", err
-	}
-	kind, rest := line[0], strings.TrimSuffix(line[1:], "\r\n")
-	switch kind {
-	case '+', '-', ':':
-		return rest, nil
-	case '_':
-		return "nil", nil
-	}
-	n, err := strconv.Atoi(rest)
+	r, err := resp.Read(c.in)
+	return plainReply(r), err
+}
+
+func plainReply(r resp.Reply) string {
 	switch {
-	case err != nil:
-		return "", err
-	case n < 0:
-		return "nil", nil
-	case kind == '$' || kind == '=':
-		body := make([]byte, n+2)
-		_, err := io.ReadFull(c.in, body)
-		return string(body[:n]), err
-	case kind == '%':
-		n *= 2
+	case r.IsNull || r.Kind == '_':
+		return "nil"
+	case !r.IsAggregate():
+		return r.Text
 	}
-	all := make([]string, n)
-	for i := range all {
-		if all[i], err = c.parse(); err != nil {
-			return "", err
-		}
+	var items []string
+	for _, item := range r.Items {
+		items = append(items, plainReply(item))
 	}
-	text := "[" + strings.Join(all, " ") + "]"
-	if kind == '>' {
-		text = ">" + text
+	if r.Kind == '>' {
+		return fmt.Sprint(">", items)
 	}
-	return text, nil
+	return fmt.Sprint(items)
 }
 
 // transcript runs commands, one a line, each with its reply behind an arrow. Words are separated by blanks; "" is an

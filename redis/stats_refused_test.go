@@ -31,7 +31,7 @@ CLUSTER SLOTS → ERR This instance has cluster support disabled (` + remedies["
 func TestRemediesAreForMissingRedisCommands(t *testing.T) {
 	ask := askBoth(t)
 	for name := range remedies {
-		if _, want := ask("COMMAND", "INFO", name); arityOf(name) != 0 || want.items[0].items == nil && name != "sentinel" {
+		if _, want := ask("COMMAND", "INFO", name); arityOf(name) != 0 || want.Items[0].Items == nil && name != "sentinel" {
 			t.Errorf("%s is there, or is no command of Redis", name)
 		}
 	}

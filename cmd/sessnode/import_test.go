@@ -15,6 +15,7 @@ import (
 
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/internal/testcluster/servers"
 	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -30,16 +31,7 @@ type realRedis struct {
 func startRealRedis(t *testing.T, dir, socketName string, options ...string) *realRedis {
 	t.Helper()
 	r := &realRedis{t: t, socket: filepath.Join(dir, socketName)}
-	server := exec.Command(testenv.Program(t, "redis-server", "redis-server"),
-		append([]string{"--port", "0", "--unixsocket", r.socket, "--dir", dir, "--save", ""}, options...)...)
-	if err := server.Start(); err != nil {
-		t.Fatal(err)
-	}
-	r.stop = func() {
-		_ = server.Process.Kill() // it may have been stopped before
-		_ = server.Wait()
-	}
-	t.Cleanup(r.stop)
+	r.stop = servers.StartRedisAt(t, "redis-server", r.socket, append([]string{"--port", "0"}, options...)...).Retire
 	r.await("PING", "PONG")
 	return r
 }

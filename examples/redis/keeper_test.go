@@ -1,10 +1,9 @@
 package redis_test
 
 import (
-	"net"
 	"testing"
 
-	"github.com/sessnode/sessnode/child"
+	"github.com/sessnode/sessnode/internal/testcluster/servers"
 )
 
 // keeper is what keeps the sessions of the sites.
@@ -18,36 +17,9 @@ type keeper interface {
 }
 
 // redis is a single server, which survives nothing.
-type redis struct{ process *child.Process }
+type redis struct{ *servers.Redis }
 
-func startRedis(t *testing.T, binary string) redis {
-	t.Helper()
-	free, err := child.FreeAddrs(1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, port, err := net.SplitHostPort(free[0])
-	if err != nil {
-		t.Fatal(err)
-	}
-	p := &child.Process{Name: "redis", Binary: binary, Dir: t.TempDir(), Addr: free[0], Args: []string{"--port", port, "--bind", "127.0.0.1", "--save", ""}}
-	t.Cleanup(p.Retire)
-	if err := p.Start(); err != nil {
-		t.Fatal(err)
-	}
-	if err := (child.Group{p}).Await(t.Context(), startLimit, func() error {
-		conn, err := net.Dial("tcp", p.Addr)
-		if err != nil {
-			return err
-		}
-		return conn.Close()
-	}); err != nil {
-		t.Fatal(err)
-	}
-	return redis{p}
-}
-
-func (r redis) addr() string { return r.process.Addr }
+func (r redis) addr() string { return r.Addr }
 
 // faults has one: a request that was in flight at the logout saves the session again.
 func (r redis) faults() []string { return []string{back} }

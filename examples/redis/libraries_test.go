@@ -5,7 +5,10 @@ package redis_test
 import (
 	"context"
 	"flag"
+	"path/filepath"
 	"testing"
+
+	"github.com/sessnode/sessnode/internal/testcluster/servers"
 )
 
 var (
@@ -40,7 +43,7 @@ func TestLibraries(t *testing.T) {
 	var keeper keeper
 	switch {
 	case *redisServer != "":
-		keeper = startRedis(t, *redisServer)
+		keeper = redis{servers.StartRedisAt(t, *redisServer, filepath.Join(t.TempDir(), "r"))}
 	case *sessnode != "":
 		keeper = startNodes(t, *sessnode)
 	default:

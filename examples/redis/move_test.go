@@ -4,7 +4,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/testcluster/servers"
 )
 
 // TestMove moves each site from Redis to sessnode while its visitors go on, as docs/operations/migrating-from-redis.md says. Nobody is logged out, and nobody who has
@@ -13,12 +13,11 @@ func TestMove(t *testing.T) {
 	if *sessnode == "" {
 		t.Skip("make redis-test installs what this test needs, and runs it")
 	}
-	server := testenv.Program(t, "redis-server", "redis-server")
 	nodes := startNodes(t, *sessnode)
 	for _, l := range libraries {
 		t.Run(l.name, func(t *testing.T) {
-			redis := startRedis(t, server)
-			from := "redis://" + redis.addr() + "?same-as=none" // the other sites came from other servers
+			redis := servers.StartRedis(t)
+			from := "redis://" + redis.Addr + "?same-as=none" // the other sites came from other servers
 			take := func() {
 				t.Helper()
 				out, err := exec.Command(*sessnode, "import", "-node", nodes.cluster.Founders.Addrs()[0], "-from", from).CombinedOutput()
@@ -27,7 +26,7 @@ func TestMove(t *testing.T) {
 				}
 				t.Logf("%s", out)
 			}
-			before := newVisitors(l, startSite(t, l, redis.addr()))
+			before := newVisitors(l, startSite(t, l, redis.Addr))
 			stays, leaves, changes, comes := newBrowser(before, "stays"), newBrowser(before, "leaves"), newBrowser(before, "changes"), newBrowser(before, "comes")
 			visit := func(b *browser, page string, count, more int) {
 				t.Helper()

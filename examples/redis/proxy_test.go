@@ -1,18 +1,16 @@
 package redis_test
 
 import (
-	"bufio"
 	"context"
 	"flag"
 	"fmt"
-	"net"
 	"os"
-	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/sessnode/sessnode/child"
+	"github.com/sessnode/sessnode/internal/resp"
 )
 
 var alone = flag.Bool("alone", false, "run the tests that need an idle machine: their nodes have the default lease")
@@ -122,18 +120,18 @@ func awaitAll(t *testing.T, sites []*visitors) {
 
 // countOn increments a key over one connection until ctx is done. The connection must not break, and each command take effect once.
 func countOn(ctx context.Context, t *testing.T, addr, key string) {
-	conn, err := net.Dial("tcp", addr)
+	conn, err := resp.Dial("tcp", addr, answerLimit)
 	if err != nil {
 		t.Error(err)
 		return
 	}
 	defer conn.Close()
-	replies, tick := bufio.NewReader(conn), time.NewTicker(20*time.Millisecond)
+	tick := time.NewTicker(20*time.Millisecond)
 	defer tick.Stop()
 	var slowest time.Duration
 	for want := 1; ctx.Err() == nil; want++ {
 		began := time.Now()
-		if got, err := command(conn, replies, "INCR "+key); got != fmt.Sprint(":", want) {
+		if got, err := conn.Do("INCR", key); got.String() != fmt.Sprint(":", want) {
 			t.Errorf("INCR %s: got %q, %v, want %d", key, got, err, want)
 			return
 		}
@@ -145,23 +143,13 @@ func countOn(ctx context.Context, t *testing.T, addr, key string) {
 	}
 }
 
-// command sends an inline command whose reply is one line.
-func command(conn net.Conn, replies *bufio.Reader, line string) (string, error) {
-	_ = conn.SetDeadline(time.Now().Add(answerLimit)) // a closed connection fails below
-	if _, err := fmt.Fprintf(conn, "%s\r\n", line); err != nil {
-		return "", err
-	}
-	reply, err := replies.ReadString('\n')
-	return strings.TrimSpace(reply), err
-}
-
 func ping(addr string) error {
-	conn, err := net.Dial("tcp", addr)
+	conn, err := resp.Dial("tcp", addr, answerLimit)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	if got, err := command(conn, bufio.NewReader(conn), "PING"); got != "+PONG" {
+	if got, err := conn.Do("PING"); got.String() != "+PONG" {
 		return fmt.Errorf("PING: got %q, %v", got, err)
 	}
 	return nil

@@ -1,9 +1,7 @@
 package redis_test
 
 import (
-	"bufio"
 	"fmt"
-	"net"
 	"strings"
 	"sync"
 	"testing"
@@ -11,6 +9,7 @@ import (
 	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/child/localcluster"
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/resp"
 	"github.com/sessnode/sessnode/internal/testenv"
 )
 
@@ -40,14 +39,14 @@ func TestRunawayScripts(t *testing.T) {
 	var clients sync.WaitGroup
 	for i := range 200 {
 		clients.Go(func() {
-			conn, err := net.Dial("tcp", addrs[0])
+			conn, err := resp.Dial("tcp", addrs[0], answerLimit)
 			if err != nil {
 				t.Error(err)
 				return
 			}
 			defer conn.Close()
 			script := scripts[i%len(scripts)]
-			if got, err := command(conn, bufio.NewReader(conn), fmt.Sprintf("EVAL %q 1 key:%d", script, i)); !strings.HasPrefix(got, "-ERR script exceeded") {
+			if got, err := conn.Do("EVAL", script, "1", fmt.Sprint("key:", i)); !strings.HasPrefix(got.Raw, "-ERR script exceeded") {
 				t.Errorf("%s: got %q, %v", script, got, err)
 			}
 		})

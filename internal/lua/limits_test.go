@@ -9,6 +9,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/resp"
 )
 
 func mustCompile(t testing.TB, source string) *Script {
@@ -271,7 +273,7 @@ func FuzzScript(f *testing.F) {
 	f.Add("return ARGV[1]:format(1, 2, 3)", "%5.2f %-3s %q")
 	f.Fuzz(func(t *testing.T, source, arg string) {
 		got := eval(source, Call{Keys: words("k"), Args: words(arg), RESP: 2 + len(arg)%2, Command: replyOne})
-		if reply, err := readReply(bufio.NewReader(strings.NewReader(got))); err != nil || reply != got {
+		if reply, err := resp.Read(bufio.NewReader(strings.NewReader(got))); err != nil || reply.Raw != got {
 			t.Errorf("%q is not one reply: %v", got, err)
 		}
 		if strings.HasPrefix(got, "-ERR the Lua interpreter failed") || strings.Contains(got, "user_script: runtime error") {

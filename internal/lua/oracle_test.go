@@ -1,23 +1,20 @@
 package lua
 
 import (
-	"bufio"
 	"fmt"
-	"io"
-	"net"
 	"os"
-	"os/exec"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/resp"
+	"github.com/sessnode/sessnode/internal/testcluster/servers"
 )
 
 func TestScriptsReplyAsInRedis(t *testing.T) {
 	allowTime(t, time.Minute)
-	socket := startRedis(t)
+	socket := servers.StartRedis(t).Socket
 	peers := map[int]*peer{2: dial(t, socket, 2), 3: dial(t, socket, 3)}
 	for _, line := range sampleScripts(t) {
 		source, isLoose := strings.CutPrefix(line, "~ ")
@@ -86,75 +83,28 @@ func words(list ...string) (all [][]byte) {
 	return all
 }
 
-func startRedis(t *testing.T) (socket string) {
-	program, dir := testenv.Program(t, "redis-server", "redis-server"), t.TempDir()
-	socket = dir + "/redis"
-	redis := exec.CommandContext(t.Context(), program, "--port", "0", "--unixsocket", socket, "--dir", dir, "--save", "")
-	if err := redis.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = redis.Wait() }) // the error says that the context of the test killed it
-	return socket
-}
-
 // peer is a connection to Redis.
 type peer struct {
 	t    *testing.T
-	conn net.Conn
-	in   *bufio.Reader
+	conn *resp.Conn
 }
 
-func dial(t *testing.T, socket string, resp int) *peer {
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
-		conn, err := net.Dial("unix", socket)
-		if err == nil {
-			t.Cleanup(func() { _ = conn.Close() })
-			p := &peer{t, conn, bufio.NewReader(conn)}
-			p.do("HELLO", strconv.Itoa(resp))
-			return p
-		}
-		if time.Now().After(deadline) {
-			t.Fatal(err)
-		}
+func dial(t *testing.T, socket string, version int) *peer {
+	conn, err := resp.Dial("unix", socket, time.Minute)
+	if err != nil {
+		t.Fatal(err)
 	}
+	t.Cleanup(func() { _ = conn.Close() })
+	p := &peer{t, conn}
+	p.do("HELLO", strconv.Itoa(version))
+	return p
 }
 
-func (p *peer) do(command ...string) (reply string) {
-	request := fmt.Appendf(nil, "*%d\r\n", len(command))
-	for _, w := range command {
-		request = fmt.Appendf(request, "$%d\r\n%s\r\n", len(w), w)
-	}
-	_, err := p.conn.Write(request)
-	if err == nil {
-		reply, err = readReply(p.in)
-	}
+// do returns the bytes of the reply to a command.
+func (p *peer) do(command ...string) string {
+	reply, err := p.conn.Do(command...)
 	if err != nil {
 		p.t.Fatalf("%q: %v", command, err)
 	}
-	return reply
-}
-
-// readReply returns the bytes of one reply.
-func readReply(in *bufio.Reader) (string, error) {
-	var reply strings.Builder
-	for left := 1; left > 0; left-- {
-		line, err := in.ReadString('\n')
-		if err != nil {
-			return "", err
-		}
-		reply.WriteString(line)
-		n, _ := strconv.Atoi(strings.TrimSpace(line[1:])) // used only where the line is a length
-		switch kind := line[0]; {
-		case n < 0:
-		case kind == '*' || kind == '~':
-			left += n
-		case kind == '%':
-			left += 2 * n
-		case kind == '$' || kind == '=':
-			if _, err := io.CopyN(&reply, in, int64(n+2)); err != nil {
-				return "", err
-			}
-		}
-	}
-	return reply.String(), nil
+	return reply.Raw
 }

@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/sessnode/sessnode/child"
 )
 
 // codeFacts runs command lines for each exit code. addr is a node that uses cluster.key, id a session on it.
@@ -21,10 +23,11 @@ func (b *binary) codeFacts(all facts, addr, id string) error {
 		return err
 	}
 	asks := " -node ADDR -key-file cluster.key "
-	nobody, err := freeAddr()
+	free, err := child.FreeAddrs(1)
 	if err != nil {
 		return err
 	}
+	nobody := free[0]
 	err = b.exitCodes(all, strings.NewReplacer("ADDR", addr, "ID", id, "NOBODY", nobody),
 		"", "help", "help exit-codes", "version", "nonsense",
 		"serve -nonsense", "serve -lease nonsense", "serve nonsense", "serve -slots 0", "serve -log nonsense",

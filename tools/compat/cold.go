@@ -26,7 +26,7 @@ func makeCold(n *node) ([]*entry, error) {
 	}
 	err := eachEntry(n.redisAddr, ballast, func(e *entry, c *redisConn) error {
 		return n.await(func() error { // a full node refuses writes until it has made room
-			r, err := c.do("SET", e.key, e.value)
+			r, err := c.Do("SET", e.key, e.value)
 			switch {
 			case err != nil:
 				return errors.Join(errFinal, err)

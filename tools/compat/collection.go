@@ -62,14 +62,14 @@ func (kind *collection) write(c *redisConn, key string, fields map[string]string
 
 // verify checks that a key has this type and exactly these fields.
 func (kind *collection) verify(c *redisConn, key string, want map[string]string) error {
-	r, err := c.do(slices.Insert(slices.Clone(kind.read), 1, key)...)
+	r, err := c.Do(slices.Insert(slices.Clone(kind.read), 1, key)...)
 	if err != nil {
 		return err
 	}
 	got := map[string]string{}
-	for field := range slices.Chunk(r.list, len(kind.words("", ""))) {
-		if got[field[0].text] = ""; len(field) > 1 {
-			got[field[0].text] = field[1].text
+	for field := range slices.Chunk(r.Items, len(kind.words("", ""))) {
+		if got[field[0].Text] = ""; len(field) > 1 {
+			got[field[0].Text] = field[1].Text
 		}
 	}
 	if !maps.Equal(got, want) {

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/resp"
 )
 
 var (
@@ -67,11 +69,11 @@ func (c *redisConn) view(view string, words []string) (string, error) {
 		slices.Sort(keys)
 		return fmt.Sprint(slices.Compact(keys)), err
 	}
-	r, err := c.do(words...)
+	r, err := c.Do(words...)
 	if err != nil {
 		return "", err
 	}
-	if r.kind == '-' { // clients tell errors apart by their first word
+	if r.Kind == '-' { // clients tell errors apart by their first word
 		code, _, _ := strings.Cut(r.String(), " ")
 		return code, nil
 	}
@@ -79,31 +81,31 @@ func (c *redisConn) view(view string, words []string) (string, error) {
 	case "":
 		return r.String(), nil
 	case "type":
-		return string(r.kind), nil
+		return string(r.Kind), nil
 	case "sorted":
-		return string(r.kind) + sortedGroups(r.list, 1), nil
+		return string(r.Kind) + sortedGroups(r.Items, 1), nil
 	case "pairs":
-		return string(r.kind) + sortedGroups(r.list, 2), nil
+		return string(r.Kind) + sortedGroups(r.Items, 2), nil
 	case "seconds":
 		return roundedHours(r, time.Second), nil
 	case "milliseconds":
 		return roundedHours(r, time.Millisecond), nil
 	case "fields":
-		var picked []reply
-		for pair := range slices.Chunk(r.list, 2) {
-			if slices.Contains(strings.Fields(fields), pair[0].text) {
+		var picked []resp.Reply
+		for pair := range slices.Chunk(r.Items, 2) {
+			if slices.Contains(strings.Fields(fields), pair[0].Text) {
 				picked = append(picked, pair...)
 			}
 		}
-		return string(r.kind) + sortedGroups(picked, 2), nil
+		return string(r.Kind) + sortedGroups(picked, 2), nil
 	case "has":
-		return fmt.Sprint(slices.DeleteFunc(strings.Fields(fields), func(f string) bool { return !strings.Contains(r.text, f) })), nil
+		return fmt.Sprint(slices.DeleteFunc(strings.Fields(fields), func(f string) bool { return !strings.Contains(r.Text, f) })), nil
 	}
 	return "", fmt.Errorf("conversations have no view %q", name)
 }
 
 // sortedGroups prints a list in groups of so many elements, whose order does not count.
-func sortedGroups(list []reply, size int) string {
+func sortedGroups(list []resp.Reply, size int) string {
 	var groups []string
 	for group := range slices.Chunk(list, size) {
 		groups = append(groups, fmt.Sprint(group))
@@ -113,10 +115,10 @@ func sortedGroups(list []reply, size int) string {
 }
 
 // roundedHours prints a time to live to a quarter of an hour, which is longer than the conversation takes.
-func roundedHours(r reply, unit time.Duration) string {
-	n, err := strconv.ParseInt(r.text, 10, 64)
+func roundedHours(r resp.Reply, unit time.Duration) string {
+	n, err := strconv.ParseInt(r.Text, 10, 64)
 	if err != nil || n < 0 {
 		return r.String()
 	}
-	return fmt.Sprintf("%c%g h", r.kind, math.Round(4*(time.Duration(n)*unit).Hours())/4)
+	return fmt.Sprintf("%c%g h", r.Kind, math.Round(4*(time.Duration(n)*unit).Hours())/4)
 }

@@ -139,12 +139,12 @@ func (e *entry) verifyTTL(c *redisConn) error {
 		return c.expect(":-1", "PTTL", e.key)
 	}
 	most := time.Until(e.latest) + expirySlack
-	r, err := c.do("PTTL", e.key)
+	r, err := c.Do("PTTL", e.key)
 	if err != nil {
 		return err
 	}
 	least := time.Until(e.earliest) - expirySlack
-	if ms, err := strconv.ParseInt(r.text, 10, 64); err != nil || ms < least.Milliseconds() || ms > most.Milliseconds() {
+	if ms, err := strconv.ParseInt(r.Text, 10, 64); err != nil || ms < least.Milliseconds() || ms > most.Milliseconds() {
 		return fmt.Errorf("PTTL %.160q: got %s, want %d to %d", e.key, r, least.Milliseconds(), most.Milliseconds())
 	}
 	return nil

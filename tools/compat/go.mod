@@ -3,7 +3,8 @@ module github.com/sessnode/sessnode/tools/compat
 go 1.26.0
 
 require (
-	github.com/google/go-cmp v0.6.0
+	github.com/google/go-cmp v0.7.0
+	github.com/sessnode/sessnode v0.0.0
 	golang.org/x/exp v0.0.0-20261121134650-e1094eeca1b5
 	golang.org/x/tools v0.53.0
 	sigs.k8s.io/yaml v1.6.0
@@ -14,3 +15,5 @@ require (
 	golang.org/x/mod v0.43.0 // indirect
 	golang.org/x/sync v0.25.0 // indirect
 )
+
+replace github.com/sessnode/sessnode => ../..

@@ -6,6 +6,8 @@ import (
 	"io"
 	"net/http"
 	"slices"
+
+	"github.com/sessnode/sessnode/child"
 )
 
 // lease is long enough that a busy machine does not make a living node look dead.
@@ -23,15 +25,11 @@ type node struct {
 func newNodes(count int) ([]*node, error) {
 	var nodes []*node
 	for i := range count {
-		addr, err := freeAddr()
+		free, err := child.FreeAddrs(2)
 		if err != nil {
 			return nil, err
 		}
-		redisAddr, err := freeAddr()
-		if err != nil {
-			return nil, err
-		}
-		nodes = append(nodes, &node{name: fmt.Sprint("node-", i+1), addr: addr, redisAddr: redisAddr})
+		nodes = append(nodes, &node{name: fmt.Sprint("node-", i+1), addr: free[0], redisAddr: free[1]})
 	}
 	return nodes, nil
 }

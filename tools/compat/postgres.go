@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strconv"
 	"syscall"
+
+	"github.com/sessnode/sessnode/child"
 )
 
 const postgresPassword = "only for this test"
@@ -54,10 +56,11 @@ func (p *postgres) start() (err error) {
 	if out, err := initdb.CombinedOutput(); err != nil {
 		return fmt.Errorf("initdb: %w\n%s", err, out)
 	}
-	addr, err := freeAddr()
+	free, err := child.FreeAddrs(1)
 	if err != nil {
 		return err
 	}
+	addr := free[0]
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {
 		return err

@@ -67,7 +67,7 @@ func (d *storedData) rollBack(flags func(*node) []string, replace func() error) 
 	}
 	defer c.Close()
 	return run("verify-use", func(key string) error {
-		got, err := c.do("PEXPIRETIME", key)
+		got, err := c.Do("PEXPIRETIME", key)
 		if err != nil {
 			return err
 		}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/sessnode/sessnode/child"
 )
 
 // keyChange is what a transaction does to one key.
@@ -47,10 +49,11 @@ func leaveUnfinished(interrupted *binary, n *node, isCommitted bool) ([]*entry, 
 	if err := eachEntry(n.redisAddr, before, (*entry).write); err != nil {
 		return nil, err
 	}
-	addr, err := freeAddr()
+	free, err := child.FreeAddrs(1)
 	if err != nil {
 		return nil, err
 	}
+	addr := free[0]
 	server, err := interrupted.start(mode, n.addr, "client.key", addr)
 	if err != nil {
 		return nil, err
@@ -85,7 +88,7 @@ func execUnanswered(addr string, commands [][]string) error {
 	if err != nil {
 		return err
 	}
-	if r, err := c.do("EXEC"); err == nil {
+	if r, err := c.Do("EXEC"); err == nil {
 		return fmt.Errorf("EXEC was answered with %s", r)
 	}
 	return nil

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/sessnode/sessnode/internal/testcluster/servers"
 )
 
 var sessnode = flag.String("sessnode", "", "`file` of the command whose nodes keep the data; without it the test is skipped")
@@ -40,7 +42,7 @@ func TestApplications(t *testing.T) {
 		t.Skip("make redis-test installs what this test needs, and runs it")
 	}
 	t.Run("Redis", func(t *testing.T) {
-		got := visitDuring(t, startSites(t, startRedis(t)), func() {})
+		got := visitDuring(t, startSites(t, servers.StartRedis(t).Addr), func() {})
 		if got.back != got.lateWrites {
 			t.Errorf("%d of %d late writes brought their session back, want all: the others were not late", got.back, got.lateWrites)
 		}

@@ -1,9 +1,6 @@
 package applications_test
 
 import (
-	"bufio"
-	"fmt"
-	"net"
 	"regexp"
 	"strconv"
 	"strings"
@@ -12,26 +9,9 @@ import (
 	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/child/localcluster"
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/resp"
 	"github.com/sessnode/sessnode/internal/testenv"
 )
-
-// startRedis starts real Redis, and returns its address.
-func startRedis(t *testing.T) string {
-	t.Helper()
-	addr := freeAddrs(t, 1)[0]
-	p := &child.Process{
-		Name: "redis", Binary: testenv.Program(t, "redis-server", "redis-server"), Dir: t.TempDir(),
-		Args: []string{"--port", port(t, addr), "--bind", "127.0.0.1", "--save", ""},
-	}
-	start(t, p, func() error {
-		conn, err := net.Dial("tcp", addr)
-		if err != nil {
-			return err
-		}
-		return conn.Close()
-	})
-	return addr
-}
 
 func start(t *testing.T, p *child.Process, ready func() error) {
 	t.Helper()
@@ -110,16 +90,15 @@ func (c *cluster) killAndRestart(t *testing.T, victim *child.Process) {
 	}
 }
 
-// send sends an inline command, and waits for the first line of the reply.
+// send sends a command whose words are separated by spaces, and waits for the reply.
 func send(t *testing.T, redis, command string) {
 	t.Helper()
-	conn, err := net.Dial("tcp", redis)
+	conn, err := resp.Dial("tcp", redis, startLimit)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	fmt.Fprintf(conn, "%s\r\n", command)
-	if _, err := bufio.NewReader(conn).ReadString('\n'); err != nil {
+	if _, err := conn.Do(strings.Fields(command)...); err != nil {
 		t.Fatal(err)
 	}
 }
