@@ -11,10 +11,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
-	"syscall"
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/testcluster/servers"
 )
 
 // keygen returns a Secret with a new cluster key or, for a Secret with one, with the key of the application shop.
@@ -85,44 +85,19 @@ func (a *authority) issue(name, role string) map[string]string {
 func startPostgres(n *network, secret map[string]string) {
 	t := n.t
 	t.Helper()
-	initdb, err := exec.LookPath("initdb")
-	if found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb"); len(found) > 0 { // the pattern is valid
-		initdb, err = found[len(found)-1], nil
-	}
-	must(t, err)
-	const nobody = 65534 // PostgreSQL refuses root
 	dir, err := os.MkdirTemp("", "postgres")
 	must(t, err)
 	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })
-	must(t, os.Chown(dir, nobody, nobody))
 	for name, text := range secret {
 		must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
-		must(t, os.Chown(filepath.Join(dir, name), nobody, nobody))
 	}
-	var log strings.Builder
-	command := func(program string, args ...string) *exec.Cmd {
-		c := exec.Command("ip", append([]string{
-			"netns", "exec", n.hub.space, "setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "--pdeathsig=QUIT",
-			filepath.Join(filepath.Dir(initdb), program), "-D", dir + "/data",
-		}, args...)...)
-		c.Dir, c.Stdout, c.Stderr = dir, &log, &log
-		return c
-	}
-	create := command("initdb", "--username=sessnode", "--pwfile=password", "--auth=scram-sha-256", "--no-sync", "--no-locale")
-	if err := create.Run(); err != nil {
-		t.Fatalf("initdb: %v: %s", err, &log)
-	}
-	must(t, os.WriteFile(dir+"/data/pg_hba.conf", []byte("hostssl all all all scram-sha-256\n"), 0o600))
-	server := command("postgres", "--listen_addresses="+n.hub.addr, "--unix_socket_directories=", "--fsync=off",
-		"--ssl=on", "--ssl_cert_file="+dir+"/tls.crt", "--ssl_key_file="+dir+"/tls.key")
-	must(t, server.Start())
+	must(t, os.WriteFile(dir+"/hba.conf", []byte("hostssl all all all scram-sha-256\n"), 0o600))
+	server := &servers.Postgres{Dir: dir, Password: secret["password"], Addr: n.hub.addr + ":5432", Within: []string{"ip", "netns", "exec", n.hub.space}}
+	t.Cleanup(server.Stop)
+	must(t, server.Start("--hba_file="+dir+"/hba.conf", "--ssl=on", "--ssl_cert_file="+dir+"/tls.crt", "--ssl_key_file="+dir+"/tls.key"))
 	t.Cleanup(func() {
-		_ = server.Process.Signal(syscall.SIGQUIT) // it may have failed
-		if err := server.Wait(); t.Failed() {
-			t.Logf("PostgreSQL: %v\n%s", err, &log)
+		if t.Failed() {
+			t.Logf("PostgreSQL:\n%s", server.Process.LogTail())
 		}
-	})
-	eventually(t, "PostgreSQL", func() error {
-		return exec.Command("ip", "netns", "exec", n.hub.space, filepath.Join(filepath.Dir(initdb), "pg_isready"), "--host="+n.hub.addr).Run()
 	})
 }

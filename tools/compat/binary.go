@@ -41,13 +41,6 @@ func (b *binary) with(env ...string) *binary {
 // replacedBy returns another executable with the same directory and environment.
 func (b *binary) replacedBy(path string) *binary { return &binary{path: path, dir: b.dir, env: b.env} }
 
-// start starts a command line that runs until it is stopped.
-func (b *binary) start(args ...string) (*process, error) {
-	cmd := exec.Command(b.path, args...)
-	cmd.Dir, cmd.Env = b.dir, b.env
-	return start(cmd)
-}
-
 // answer is the output and exit code of a command.
 type answer struct {
 	out, complaint string

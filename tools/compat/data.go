@@ -10,14 +10,16 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/testcluster/servers"
 )
+
+const postgresPassword = "only for this test"
 
 // checkData lets each release store data in every form that it has, and opens it with today's build.
 func checkData(v *versions) error {
-	var postgresBin string
 	if slices.ContainsFunc(v.releases, func(r *version) bool { return r.hasStorage }) {
-		var err error
-		if postgresBin, err = findPostgres(); err != nil {
+		if _, err := servers.PostgresProgram("initdb"); err != nil {
 			return err
 		}
 	}
@@ -56,7 +58,7 @@ func checkData(v *versions) error {
 		}
 		add("disks", 2, (*storedData).openDisks)
 		add("directory archive", 1, (*storedData).openDirectoryArchive)
-		add("PostgreSQL archive", 1, func(d *storedData) error { return d.openPostgresArchive(postgresBin) })
+		add("PostgreSQL archive", 1, (*storedData).openPostgresArchive)
 		add("export", 1, (*storedData).openExport)
 	}
 	return runTasks(tasks)
@@ -157,13 +159,18 @@ func (d *storedData) openDirectoryArchive() error {
 	return d.openArchive("dir:" + dir)
 }
 
-func (d *storedData) openPostgresArchive(bin string) error {
-	server := &postgres{bin: bin}
-	defer server.remove()
-	if err := server.start(); err != nil {
+func (d *storedData) openPostgresArchive() error {
+	dir, err := os.MkdirTemp("", "compat-postgres")
+	if err != nil {
 		return err
 	}
-	return d.openArchive(server.url)
+	defer os.RemoveAll(dir)
+	server := &servers.Postgres{Dir: dir, Password: postgresPassword}
+	defer server.Stop()
+	if err := server.Start(); err != nil {
+		return err
+	}
+	return d.openArchive(server.URL("postgres"))
 }
 
 // openArchive gives today's node an empty disk and no members' file, so that everything must come from the archive.

@@ -8,15 +8,18 @@ import (
 	"time"
 )
 
-// process is a running command. Its owner calls stop or kill.
+// process is a running command. Its owner calls stop or kill. Unlike a child.Process, it has a working directory, SESSNODE_ variables
+// and an exit code, all of which the checks compare between versions.
 type process struct {
 	cmd    *exec.Cmd
 	log    string        // file with its output
 	exited chan struct{} // closed when it has exited
 }
 
-// start starts a command, with its output in a new file in its working directory.
-func start(cmd *exec.Cmd) (*process, error) {
+// start starts a command line that runs until it is stopped. Its output goes to a new file in the binary's directory.
+func (b *binary) start(args ...string) (*process, error) {
+	cmd := exec.Command(b.path, args...)
+	cmd.Dir, cmd.Env = b.dir, b.env
 	log, err := os.CreateTemp(cmd.Dir, "*.log")
 	if err != nil {
 		return nil, err

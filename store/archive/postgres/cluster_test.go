@@ -42,7 +42,7 @@ func startCluster(t testing.TB, s *server, names []string, flags ...string) *clu
 	}
 	local, err := localcluster.New(localcluster.Config{
 		Names: names, Founders: 3, Dir: dir, Binary: *sessnode,
-		Flags: append(flags, "-archive", s.url("postgres"), "-admin", "none", "-lease", testenv.Lease.String()),
+		Flags: append(flags, "-archive", s.URL("postgres"), "-admin", "none", "-lease", testenv.Lease.String()),
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/internal/archivemodel"
+	"github.com/sessnode/sessnode/internal/testcluster/servers"
 	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/store/archive"
 	"github.com/sessnode/sessnode/store/archive/archivetest"
@@ -40,17 +41,15 @@ func (s *server) createUnusual(database string) {
 
 // startPgBouncer starts a pooler that gives each transaction any of its sessions, and returns the server as seen through it.
 func (s *server) startPgBouncer(t *testing.T) *server {
-	if program("pgbouncer") == "" {
-		testenv.Missing(t, "there is no PgBouncer: apt-get install pgbouncer")
-	}
+	program := testenv.Program(t, "pgbouncer", "pgbouncer")
 	addrs, err := child.FreeAddrs(1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	pooled := &server{t: t}
-	_, pooled.port, _ = net.SplitHostPort(addrs[0])
-	writeFile(t, filepath.Join(s.dir, "..", "users"), fmt.Sprintf("%q %q\n", "sessnode", password))
-	writeFile(t, filepath.Join(s.dir, "..", "pgbouncer.ini"), fmt.Sprintf(`[databases]
+	pooled := &server{s.Postgres, t}
+	pooled.Addr = addrs[0]
+	writeFile(t, filepath.Join(s.Dir, "users"), fmt.Sprintf("%q %q\n", "sessnode", password))
+	writeFile(t, filepath.Join(s.Dir, "pgbouncer.ini"), fmt.Sprintf(`[databases]
 * = host=127.0.0.1 port=%s
 [pgbouncer]
 listen_addr = 127.0.0.1
@@ -60,8 +59,8 @@ auth_type = scram-sha-256
 auth_file = users
 pool_mode = transaction
 server_reset_query_always = 1
-`, s.port, pooled.port))
-	cmd := s.command("pgbouncer", "pgbouncer.ini")
+`, s.port(), pooled.port()))
+	cmd := s.Command(program, "pgbouncer.ini")
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +68,9 @@ server_reset_query_always = 1
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 	})
-	pooled.awaitReady()
+	if err := pooled.AwaitReady(); err != nil {
+		t.Fatal(err)
+	}
 	return pooled
 }
 
@@ -87,23 +88,23 @@ func TestUnusualServers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			at := through(t)
 			s.createUnusual(name)
-			archivetest.Run(t, func() archive.Place { return open(t, at.url(name)) })
+			archivetest.Run(t, func() archive.Place { return open(t, at.URL(name)) })
 			s.createUnusual(name + "_model")
-			archivemodel.Run(t, 100, 2, func() archive.Place { return open(t, at.url(name+"_model")) })
-			if _, err := postgres.Open(at.url(name) + "&ssl_mode=require"); err == nil || !strings.Contains(err.Error(), "ssl_mode") {
+			archivemodel.Run(t, 100, 2, func() archive.Place { return open(t, at.URL(name+"_model")) })
+			if _, err := postgres.Open(at.URL(name) + "&ssl_mode=require"); err == nil || !strings.Contains(err.Error(), "ssl_mode") {
 				t.Errorf("a misspelled option: %v", err)
 			}
 		})
 	}
 }
 
-// cutBeforeCommit returns the port of a firewall that passes one connection on, until that is about to commit a log. It closes nothing.
-func cutBeforeCommit(t *testing.T, s *server) (port string, cut context.Context) {
+// cutBeforeCommit returns the address of a firewall that passes one connection on, until that is about to commit a log. It closes nothing.
+func cutBeforeCommit(t *testing.T, s *server) (addr string, cut context.Context) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	to, err := net.Dial("tcp", "127.0.0.1:"+s.port)
+	to, err := net.Dial("tcp", s.Addr)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -122,8 +123,7 @@ func cutBeforeCommit(t *testing.T, s *server) (port string, cut context.Context)
 			to.Write(data[:n])
 		}
 	}()
-	_, port, _ = net.SplitHostPort(l.Addr().String())
-	return port, cut
+	return l.Addr().String(), cut
 }
 
 func TestOrphanedTransactions(t *testing.T) {
@@ -132,15 +132,15 @@ func TestOrphanedTransactions(t *testing.T) {
 		t.Skip("make archive-test runs it")
 	}
 	s := startServer(t)
-	p := openClosed(t, s.url("postgres"))
+	p := openClosed(t, s.URL("postgres"))
 	mustSend(t, p, "earlier")
-	earlier, err := pgx.Connect(t.Context(), s.url("postgres")+"&application_name=sessnode") // An earlier release sets no timeout.
+	earlier, err := pgx.Connect(t.Context(), s.URL("postgres")+"&application_name=sessnode") // An earlier release sets no timeout.
 	if err == nil {
 		defer earlier.Close(t.Context())
 		_, err = earlier.Exec(t.Context(), "BEGIN; UPDATE sessnode.log SET used = now()")
 	}
-	port, cut := cutBeforeCommit(t, s)
-	if err != nil || send(cut, openClosed(t, (&server{port: port}).url("postgres")), "cut") == nil {
+	addr, cut := cutBeforeCommit(t, s)
+	if err != nil || send(cut, openClosed(t, (&servers.Postgres{Addr: addr}).URL("postgres")), "cut") == nil {
 		t.Fatalf("the transactions were not orphaned: %v", err)
 	}
 	for _, log := range []string{"cut", "earlier"} {
@@ -157,8 +157,8 @@ func TestOrphanedTransactions(t *testing.T) {
 // testOptions tries connection settings with which psql connects.
 func testOptions(t *testing.T, s *server) {
 	passwords := filepath.Join(t.TempDir(), "passwords")
-	writeFile(t, passwords, "\ufeff127.0.0.1:"+s.port+":*:sessnode:"+password+"\r\n*:*:*:*:another\r\n")
-	url := s.url("postgres")
+	writeFile(t, passwords, "\ufeff"+s.Addr+":*:sessnode:"+password+"\r\n*:*:*:*:another\r\n")
+	url := s.URL("postgres")
 	for _, c := range []struct{ url, environment, want string }{
 		{url + "&keepalives=1&keepalives_idle=30&keepalives_interval=5&keepalives_count=3&tcp_user_timeout=9000", "", ""},
 		{url + "&gssencmode=disable&sslcompression=0&fallback_application_name=a&client_encoding=auto&ssl_min_protocol_version=TLSv1.2", "", ""},

@@ -60,7 +60,7 @@ func openClosed(t *testing.T, url string) archive.Place {
 func testReadOnly(t *testing.T, s *server) {
 	const readOnly = "&default_transaction_read_only=on"
 	s.run(t.Context(), "postgres", "DROP SCHEMA IF EXISTS sessnode CASCADE")
-	reader, writer := openClosed(t, s.url("postgres")+readOnly), openClosed(t, s.url("postgres"))
+	reader, writer := openClosed(t, s.URL("postgres")+readOnly), openClosed(t, s.URL("postgres"))
 	for _, p := range []archive.Place{reader, writer} {
 		if logs, err := p.Logs(t.Context()); len(logs) > 0 || err != nil {
 			t.Errorf("Logs without tables: %v, %v", logs, err)
@@ -71,14 +71,14 @@ func testReadOnly(t *testing.T, s *server) {
 	}
 	mustSend(t, writer, "a")
 	mustHave(t, reader, "a")
-	if _, err := openClosed(t, s.url("postgres")+readOnly+"&target_session_attrs=read-write").Logs(t.Context()); err == nil {
+	if _, err := openClosed(t, s.URL("postgres")+readOnly+"&target_session_attrs=read-write").Logs(t.Context()); err == nil {
 		t.Error("target_session_attrs=read-write accepts a read-only server")
 	}
 }
 
 // The open connection becomes read-only and new ones are writable, as after a switchover.
 func testSwitchover(t *testing.T, s *server) {
-	p := openClosed(t, s.url("postgres"))
+	p := openClosed(t, s.URL("postgres"))
 	mustSend(t, p, "a")
 	s.setReadOnly("on")
 	defer s.setReadOnly("off")
@@ -95,10 +95,10 @@ func testDropped(t *testing.T, s *server) {
 	for _, what := range []string{"SCHEMA sessnode", "TABLE sessnode.version", "TABLE sessnode.log", "TABLE sessnode.file", "TABLE sessnode.chunk"} {
 		t.Run(what, func(t *testing.T) {
 			s.run(t.Context(), "postgres", "DROP SCHEMA IF EXISTS sessnode CASCADE")
-			p := openClosed(t, s.url("postgres"))
+			p := openClosed(t, s.URL("postgres"))
 			mustSend(t, p, "a")
 			s.run(t.Context(), "postgres", "DROP "+what+" CASCADE")
-			logs, err := openClosed(t, s.url("postgres")).Logs(t.Context())
+			logs, err := openClosed(t, s.URL("postgres")).Logs(t.Context())
 			if err != nil || what == "TABLE sessnode.file" && (len(logs) != 1 || logs[0].Problem == nil) {
 				t.Errorf("Logs: %v, %v", logs, err)
 			}
@@ -112,7 +112,7 @@ func testDropped(t *testing.T, s *server) {
 }
 
 func testMissingChunk(t *testing.T, s *server) {
-	p := openClosed(t, s.url("postgres"))
+	p := openClosed(t, s.URL("postgres"))
 	mustSend(t, p, "gap")
 	s.run(t.Context(), "postgres", "DELETE FROM sessnode.chunk WHERE start = 3")
 	if got, err := p.Read(t.Context(), "gap", "1", 0); string(got) != "one" || err != nil {

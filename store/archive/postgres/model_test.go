@@ -19,7 +19,7 @@ func TestModel(t *testing.T) {
 		s.run(t.Context(), "postgres", "CREATE DATABASE "+database)
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			archivemodel.Run(t, seed, 8, func() archive.Place {
-				p, err := postgres.Open(s.url(database))
+				p, err := postgres.Open(s.URL(database))
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -34,14 +34,14 @@ func open(t testing.TB, url string) archive.Place {
 
 func TestPlace(t *testing.T) {
 	s := startServer(t)
-	archivetest.Run(t, func() archive.Place { return open(t, s.url("postgres")) })
+	archivetest.Run(t, func() archive.Place { return open(t, s.URL("postgres")) })
 
 	t.Run("several make the tables at once", func(t *testing.T) {
 		s.run(t.Context(), "postgres", "CREATE DATABASE other")
 		var nodes sync.WaitGroup
 		for _, name := range []string{"n1", "n2", "n3", "n4"} {
 			nodes.Go(func() {
-				p := open(t, s.url("other"))
+				p := open(t, s.URL("other"))
 				defer p.Close()
 				if _, err := p.Use(t.Context(), name); err != nil {
 					t.Error(err)
@@ -57,7 +57,7 @@ func TestPlace(t *testing.T) {
 	t.Run("a missing chunk", func(t *testing.T) { testMissingChunk(t, s) })
 	t.Run("tables of a later release", func(t *testing.T) {
 		s.run(t.Context(), "other", "UPDATE sessnode.version SET version = 2")
-		p := open(t, s.url("other"))
+		p := open(t, s.URL("other"))
 		defer p.Close()
 		if _, err := p.Logs(t.Context()); err == nil || !strings.Contains(err.Error(), "a later release") {
 			t.Errorf("got %v", err)
@@ -65,7 +65,7 @@ func TestPlace(t *testing.T) {
 	})
 	t.Run("a wrong password", func(t *testing.T) {
 		t.Setenv("PGPASSWORD", "wrong secret")
-		p := open(t, s.url("postgres"))
+		p := open(t, s.URL("postgres"))
 		defer p.Close()
 		if _, err := p.Logs(t.Context()); err == nil || strings.Contains(err.Error(), "wrong secret") {
 			t.Errorf("got %v, want an error without the password", err)
