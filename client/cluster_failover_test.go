@@ -23,10 +23,10 @@ func whileANodeDies(t *testing.T, id string, visits func(t *testing.T, store cli
 				defer func() { must(t, cl.Close()) }()
 				location, err := cl.Locate(t.Context(), id)
 				must(t, err)
-				primary := slices.Index(c.seeds, location.Primary.Addr)
+				primary := slices.Index(c.Addrs, location.Primary.Addr)
 				var store client.Store = cl
 				if over == "node" {
-					store = c.nodes[(primary+1)%len(c.nodes)]
+					store = c.Nodes[(primary+1)%len(c.Nodes)]
 				}
 				visit, end := visits(t, store)
 				var all sync.WaitGroup
@@ -34,7 +34,7 @@ func whileANodeDies(t *testing.T, id string, visits func(t *testing.T, store cli
 					all.Go(func() { visit(i) })
 				}
 				time.Sleep(10 * time.Millisecond)
-				c.kill(primary)
+				c.Nodes[primary].Kill()
 				all.Wait()
 				end()
 			})

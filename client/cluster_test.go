@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/http"
 	"slices"
 	"sync"
@@ -12,96 +11,32 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/sessnode/sessnode/chaos/simnet"
 	"github.com/sessnode/sessnode/client"
-	"github.com/sessnode/sessnode/node"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/replica"
 )
 
 // cluster is three nodes on a simulated network in a synctest bubble.
 type cluster struct {
-	t     *testing.T
-	net   *simnet.Network
-	seeds []string
-	conns []net.PacketConn
-	nodes []*node.Node
-	runs  sync.WaitGroup
+	*testcluster.Cluster
+	t *testing.T
 }
 
 // inCluster runs test after the cluster has made all copies.
 func inCluster(t *testing.T, test func(t *testing.T, c *cluster)) {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{
-			t: t, net: simnet.New(simnet.Config{Seed: 1, Latency: 200 * time.Microsecond}),
-			seeds: []string{"10.0.0.1:7946", "10.0.0.2:7946", "10.0.0.3:7946"},
-		}
-		for i := range c.seeds {
-			c.start(i)
-		}
-		for !c.settled() {
-			time.Sleep(20 * time.Millisecond)
-		}
-		test(t, c)
-		for i := range c.nodes {
-			c.kill(i)
-		}
-		c.runs.Wait()
-		must(t, c.net.Close())
-		time.Sleep(time.Minute) // memberlist does not join its probes
-	})
-}
-
-func (c *cluster) start(i int) {
-	conn, err := c.net.Listen(c.seeds[i])
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	n, err := node.New(node.Config{
-		Name: fmt.Sprint("n", i+1), PacketConn: conn, Join: c.seeds, Expect: len(c.seeds), Resolve: numeric,
-		Clock: node.SteadyClock(), Log: slog.New(slog.DiscardHandler), Slots: 64,
-	})
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	c.conns, c.nodes = append(c.conns, conn), append(c.nodes, n)
-	c.runs.Go(func() { _ = n.Run(context.Background()) })
-}
-
-// kill ends a node like SIGKILL. It may be called twice.
-func (c *cluster) kill(i int) {
-	_ = c.conns[i].Close() // first, so that the node cannot say that it leaves
-	_ = c.nodes[i].Close()
-}
-
-func (c *cluster) settled() bool {
-	for _, n := range c.nodes {
-		if s := n.Status(); !s.Ready || s.Slots.Short+s.Slots.Dead+s.Slots.Unclaimed > 0 || len(s.Members) != len(c.nodes) {
-			return false
-		}
-	}
-	return true
+	synctest.Test(t, func(t *testing.T) { test(t, &cluster{testcluster.Simulate(t, nil), t}) })
 }
 
 // server returns the manager of an application server with its own client.
 func (c *cluster) server(host string) (*client.Manager, *client.Client) {
-	conn, err := c.net.Listen(host + ":0")
-	if err != nil {
-		c.t.Fatal(err)
-	}
 	cl, err := client.Dial(context.Background(), client.Config{
-		Nodes: c.seeds, PacketConn: conn, Resolve: numeric, Log: slog.New(slog.DiscardHandler),
+		Nodes: c.Addrs, PacketConn: c.Socket(host + ":0"), Resolve: testcluster.Resolve, Log: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
 		c.t.Fatal(err)
 	}
 	return manager(c.t, client.ManagerConfig{Store: cl}), cl
-}
-
-// numeric resolves numeric addresses only.
-func numeric(_ context.Context, addr string) ([]net.Addr, error) {
-	a, err := net.ResolveUDPAddr("udp", addr)
-	return []net.Addr{a}, err
 }
 
 // Two application servers handle 100 parallel requests on one session while its primary fails: every increment counts
@@ -129,7 +64,7 @@ func TestParallelRequestsWhileThePrimaryDies(t *testing.T) {
 			all.Go(func() {
 				time.Sleep(time.Duration(i) * 2 * time.Millisecond)
 				if i == 50 {
-					c.kill(slices.Index(c.seeds, location.Primary.Addr))
+					c.Nodes[slices.Index(c.Addrs, location.Primary.Addr)].Kill()
 				}
 				visitor := b
 				resp := visitor.visit([]*client.Manager{m1, m2}[i%2].Wrap, func(_ http.ResponseWriter, s *client.Session) {
@@ -174,7 +109,7 @@ func TestLoginsWhileANodeDies(t *testing.T) {
 			lost := visitors[i]
 			lost.visit(m1.Wrap, signIn(t, "ann"))
 		}
-		c.kill(0)
+		c.Nodes[0].Kill()
 		var all sync.WaitGroup
 		for i := range visitors {
 			all.Go(func() {

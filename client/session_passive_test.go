@@ -43,7 +43,7 @@ func TestPassiveRoute(t *testing.T) {
 		inCluster(t, func(t *testing.T, c *cluster) {
 			_, remote := c.server("10.0.1.1")
 			defer remote.Close()
-			testPassiveRoute(t, remote, c.nodes[0], c.nodes[1], c.nodes[2]) // one node is the primary, the others forward and cache
+			testPassiveRoute(t, remote, c.Nodes[0], c.Nodes[1], c.Nodes[2]) // one node is the primary, the others forward and cache
 		})
 	})
 }
@@ -232,9 +232,9 @@ func TestTouchAfterTheHandlerHasReturned(t *testing.T) {
 		must(t, err)
 		for second := 1; second < 10; second++ {
 			time.Sleep(time.Until(began.Add(time.Duration(second) * time.Second)))
-			for i, seed := range c.seeds {
+			for i, seed := range c.Addrs {
 				if second == 3 && seed == location.Primary.Addr {
-					c.kill(i)
+					c.Nodes[i].Kill()
 				}
 			}
 			for i, s := range sessions {

@@ -1,7 +1,6 @@
 package metrics_test
 
 import (
-	"context"
 	"crypto/rand"
 	"log/slog"
 	"net/http/httptest"
@@ -12,10 +11,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
-	"github.com/sessnode/sessnode/internal/testenv"
 	"go.uber.org/goleak"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testcluster"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/metrics"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
@@ -26,22 +26,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction(
 // startNode runs a cluster of one node on loopback until the end of the test.
 func startNode(t *testing.T) *node.Node {
 	t.Helper()
-	n, err := node.New(node.Config{
-		Listen: "127.0.0.1:0", Slots: 16, DrainDeadline: node.LeaveAtOnce, Log: slog.New(slog.DiscardHandler),
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, stop := context.WithCancel(context.Background())
-	done := make(chan error, 1)
-	go func() { done <- n.Run(ctx) }()
-	t.Cleanup(func() {
-		stop()
-		if err := <-done; err != nil {
-			t.Error(err)
-		}
-	})
-	return n
+	return testcluster.Run(t, node.Config{Listen: "127.0.0.1:0", Slots: 16, DrainDeadline: node.LeaveAtOnce}).Node
 }
 
 // scrape returns the response to a scrape of the node.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -33,7 +34,7 @@ func (in *inbox) subscribe(s client.Store, conf client.GroupConfig) *client.Subs
 	in.t.Helper()
 	ctx, cancel := context.WithTimeout(in.t.Context(), 10*time.Second)
 	defer cancel()
-	conf.Log = logger(in.t)
+	conf.Log = testcluster.Logger(in.t)
 	sub, err := client.Subscribe(ctx, s, conf, func(_ context.Context, e *client.Event) error {
 		in.mu.Lock()
 		defer in.mu.Unlock()

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
@@ -100,7 +101,7 @@ func (c *cluster) tryDial(host string, conf client.Config) (*client.Client, erro
 	for _, m := range c.nodes {
 		conf.Nodes = append(conf.Nodes, m.addr)
 	}
-	conf.PacketConn, conf.Resolve, conf.Log = conn, resolve, logger(c.t)
+	conf.PacketConn, conf.Resolve, conf.Log = conn, testcluster.Resolve, testcluster.Logger(c.t)
 	return client.Dial(context.Background(), conf)
 }
 

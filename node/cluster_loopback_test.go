@@ -7,10 +7,12 @@ import (
 	"testing"
 	"time"
 
+	"go.uber.org/goleak"
+
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
-	"go.uber.org/goleak"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction(testenv.GossipProbe)) }
@@ -49,23 +51,17 @@ func loopbackNodes(t testing.TB, host string, n int) (nodes []*node.Node, seeds 
 		conns = append(conns, conn)
 		seeds = append(seeds, conn.LocalAddr().String())
 	}
-	ctx, stop := context.WithCancel(context.Background())
-	done := make(chan error, n)
+	var running []*testcluster.Node
 	for i, conn := range conns {
-		nd, err := node.New(node.Config{
-			Name: string(rune('a' + i)), PacketConn: conn, Join: seeds, Expect: n, Slots: 64, Lease: testenv.FailoverLease,
-			Log: slog.New(slog.DiscardHandler),
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		nodes = append(nodes, nd)
-		go func() { done <- nd.Run(ctx) }()
+		nd := testcluster.Run(t, node.Config{Name: string(rune('a' + i)), PacketConn: conn, Join: seeds, Expect: n, Slots: 64, Lease: testenv.FailoverLease})
+		running, nodes = append(running, nd), append(nodes, nd.Node)
 	}
 	t.Cleanup(func() {
-		stop()
-		for range nodes {
-			<-done
+		for _, nd := range running {
+			nd.Leave()
+		}
+		for _, nd := range running {
+			<-nd.Done
 		}
 	})
 	awaitReady(t, nodes)
@@ -95,7 +91,7 @@ func awaitReady(t testing.TB, nodes []*node.Node) {
 // Programs that were written before nodes had a TCP listener may use that port themselves.
 func TestEmbeddedNodeTakesTheTCPPortOnlyIfAsked(t *testing.T) {
 	for _, asked := range []bool{false, true} {
-		n, err := node.New(node.Config{Listen: "127.0.0.1:0", TCP: true, Log: logger(t)})
+		n, err := node.New(node.Config{Listen: "127.0.0.1:0", TCP: true, Log: testcluster.Logger(t)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -103,7 +99,7 @@ func TestEmbeddedNodeTakesTheTCPPortOnlyIfAsked(t *testing.T) {
 		if err := n.Close(); err != nil {
 			t.Fatal(err)
 		}
-		if n, err = node.New(node.Config{Listen: addr, TCP: asked, Log: logger(t)}); err != nil {
+		if n, err = node.New(node.Config{Listen: addr, TCP: asked, Log: testcluster.Logger(t)}); err != nil {
 			t.Fatal(err)
 		}
 		own, err := net.Listen("tcp", addr)

@@ -4,15 +4,12 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
-	"log/slog"
-	"net"
-	"os"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/sessnode/sessnode/chaos/simnet"
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
@@ -21,15 +18,15 @@ import (
 // cluster is complete nodes, with the real memberlist and quic-go, on an in-memory network in a synctest bubble.
 type cluster struct {
 	t     *testing.T
-	net   *simnet.Network
+	net   *testcluster.Network
 	nodes []*member
 }
 
 // member is one place in the cluster, run after run.
 type member struct {
 	addr string
-	conn net.PacketConn
 	node *node.Node
+	kill func()
 	stop context.CancelFunc // leaves gracefully
 	done chan error         // what Run returned
 }
@@ -43,8 +40,7 @@ func runCluster(t *testing.T, n int, change func(*node.Config), test func(*clust
 // startCluster starts nodes in the bubble of t, whose end kills them.
 func startCluster(t *testing.T, n int, change func(*node.Config)) *cluster {
 	t.Helper()
-	c := &cluster{t: t, net: simnet.New(simnet.Config{Seed: 1, Latency: 200 * time.Microsecond})}
-	t.Cleanup(c.end)
+	c := &cluster{t: t, net: testcluster.NewNetwork(t)}
 	for i := range n {
 		c.nodes = append(c.nodes, &member{addr: fmt.Sprintf("10.0.0.%d:7946", i+1)})
 	}
@@ -54,46 +50,12 @@ func startCluster(t *testing.T, n int, change func(*node.Config)) *cluster {
 	return c
 }
 
-func (c *cluster) end() {
-	for i := range c.nodes {
-		c.kill(i)
-	}
-	if err := c.net.Close(); err != nil {
-		c.t.Error(err)
-	}
-	time.Sleep(time.Minute) // memberlist does not join its probes
-}
-
 func (c *cluster) config(i int) node.Config {
-	conn, err := c.net.Listen(c.nodes[i].addr)
-	if err != nil {
-		c.t.Fatal(err)
-	}
 	var seeds []string
 	for _, m := range c.nodes {
 		seeds = append(seeds, m.addr)
 	}
-	return node.Config{
-		Name: fmt.Sprintf("n%d", i+1), PacketConn: conn, Join: seeds, Expect: len(c.nodes), Resolve: resolve,
-		Clock: node.SteadyClock(), Log: logger(c.t), Slots: 64,
-	}
-}
-
-// resolve reads numeric addresses only.
-func resolve(_ context.Context, addr string) ([]net.Addr, error) {
-	a, err := net.ResolveUDPAddr("udp", addr)
-	return []net.Addr{a}, err
-}
-
-func logger(t *testing.T) *slog.Logger {
-	if os.Getenv("NODE_LOG") == "" {
-		return slog.New(slog.DiscardHandler)
-	}
-	level := slog.LevelInfo
-	if os.Getenv("NODE_LOG") == "debug" {
-		level = slog.LevelDebug
-	}
-	return slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: level}))
+	return c.net.NodeConfig(fmt.Sprint("n", i+1), c.nodes[i].addr, seeds...)
 }
 
 // start starts the node at an index.
@@ -103,14 +65,8 @@ func (c *cluster) start(i int, change func(*node.Config)) {
 	if change != nil {
 		change(&cfg)
 	}
-	n, err := node.New(cfg)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	ctx, stop := context.WithCancel(context.Background())
-	m := c.nodes[i]
-	m.conn, m.node, m.stop, m.done = cfg.PacketConn, n, stop, make(chan error, 1)
-	go func() { m.done <- n.Run(ctx) }()
+	n, m := testcluster.Run(c.t, cfg), c.nodes[i]
+	m.node, m.kill, m.stop, m.done = n.Node, n.Kill, n.Leave, n.Done
 }
 
 // kill ends a node as SIGKILL would: its socket vanishes without a message.
@@ -119,10 +75,7 @@ func (c *cluster) kill(i int) {
 	if m.node == nil {
 		return
 	}
-	_ = m.conn.Close() // first, so that no last word gets out
-	_ = m.node.Close()
-	<-m.done
-	m.stop()
+	m.kill()
 	m.node = nil
 }
 
@@ -179,7 +132,7 @@ func (c *cluster) dialWith(host string, key wire.Key) *client.Client {
 		seeds = append(seeds, m.addr)
 	}
 	cl, err := client.Dial(context.Background(), client.Config{
-		Nodes: seeds, App: "test", Key: key, PacketConn: conn, Resolve: resolve, Log: logger(c.t),
+		Nodes: seeds, App: "test", Key: key, PacketConn: conn, Resolve: testcluster.Resolve, Log: testcluster.Logger(c.t),
 	})
 	if err != nil {
 		c.t.Fatal(err)

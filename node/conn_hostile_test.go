@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
@@ -60,7 +61,7 @@ func (c *cluster) attack(a *attacker) *wire.Conn {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	e, err := wire.Listen(wire.EndpointConfig{Key: wire.DevelopmentKey(), Role: wire.RoleClient, PacketConn: socket, Resolve: resolve})
+	e, err := wire.Listen(wire.EndpointConfig{Key: wire.DevelopmentKey(), Role: wire.RoleClient, PacketConn: socket, Resolve: testcluster.Resolve})
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
@@ -111,7 +112,7 @@ func TestClientForgesClaims(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		endpoint, err := wire.Listen(wire.EndpointConfig{Key: clientKeyOf(t, key), Role: wire.RoleClient, PacketConn: conn, Resolve: resolve})
+		endpoint, err := wire.Listen(wire.EndpointConfig{Key: clientKeyOf(t, key), Role: wire.RoleClient, PacketConn: conn, Resolve: testcluster.Resolve})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -285,7 +286,7 @@ func TestClientGossips(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		endpoint, err := wire.Listen(wire.EndpointConfig{Key: clientKeyOf(t, key), Role: wire.RoleClient, PacketConn: conn, Resolve: resolve})
+		endpoint, err := wire.Listen(wire.EndpointConfig{Key: clientKeyOf(t, key), Role: wire.RoleClient, PacketConn: conn, Resolve: testcluster.Resolve})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -311,8 +312,8 @@ func TestClientGossips(t *testing.T) {
 			t.Fatal(err)
 		}
 		other, err := node.New(node.Config{
-			Name: "n9", Key: testKey(t, 2), PacketConn: guessed, Join: []string{c.nodes[0].addr}, Resolve: resolve, Slots: 64,
-			Clock: node.SteadyClock(), Log: logger(c.t), JoinTimeout: 3 * time.Second,
+			Name: "n9", Key: testKey(t, 2), PacketConn: guessed, Join: []string{c.nodes[0].addr}, Resolve: testcluster.Resolve, Slots: 64,
+			Clock: node.SteadyClock(), Log: testcluster.Logger(c.t), JoinTimeout: 3 * time.Second,
 		})
 		if err != nil {
 			t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -19,7 +20,7 @@ func TestSecondConnectionEnds(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		e, err := wire.Listen(wire.EndpointConfig{Key: wire.DevelopmentKey(), Role: wire.RoleNode, PacketConn: socket, Resolve: resolve})
+		e, err := wire.Listen(wire.EndpointConfig{Key: wire.DevelopmentKey(), Role: wire.RoleNode, PacketConn: socket, Resolve: testcluster.Resolve})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store"
@@ -90,7 +91,6 @@ func TestOrderlyStopOfEverything(t *testing.T) {
 		}
 		for i := range c.nodes {
 			<-c.nodes[i].done
-			c.nodes[i].done <- nil // for kill
 			c.kill(i)
 		}
 		for name, disk := range d {
@@ -204,7 +204,7 @@ func TestStoreOfAnotherNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, want := range map[string]error{"a": nil, "b": store.ErrOtherNode} {
-		n, err := node.New(node.Config{Name: name, Key: key, Listen: "127.0.0.1:0", Store: disk, Log: logger(t)})
+		n, err := node.New(node.Config{Name: name, Key: key, Listen: "127.0.0.1:0", Store: disk, Log: testcluster.Logger(t)})
 		if !errors.Is(err, want) {
 			t.Errorf("node %s opened the store of node a: %v, want %v", name, err, want)
 		}

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/node"
 )
 
@@ -264,7 +265,7 @@ func TestTwoAddressesAreOneNode(t *testing.T) {
 	var nodes []*node.Node
 	for i, conn := range conns {
 		n, err := node.New(node.Config{
-			Name: fmt.Sprintf("n%d", i+1), PacketConn: conn, Join: join, Names: dns, Slots: 64, Log: logger(t), Key: testKey(t, 1),
+			Name: fmt.Sprintf("n%d", i+1), PacketConn: conn, Join: join, Names: dns, Slots: 64, Log: testcluster.Logger(t), Key: testKey(t, 1),
 			Advertise: fmt.Sprintf("127.0.0.1:%d", conn.LocalAddr().(*net.UDPAddr).Port),
 		})
 		if err != nil {

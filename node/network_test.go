@@ -306,7 +306,7 @@ func TestBlockedUDP(t *testing.T) {
 			log := &networkLog{}
 			runCluster(t, 3, log.use, func(c *cluster) {
 				c.wait(20 * time.Second)
-				test.block(c.net)
+				test.block(c.net.Network)
 				c.wantProblems(20*time.Second, test.want...)
 				c.wantWarning(0, "UDP.*firewalls")
 				c.net.Heal()

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -111,7 +112,7 @@ func (c *cluster) dialCounted(host string, cacheBytes int) (*client.Client, *cou
 	}
 	counted := &countedConn{PacketConn: conn}
 	cl, err := client.Dial(context.Background(), client.Config{
-		Nodes: []string{c.nodes[0].addr}, App: "test", CacheBytes: cacheBytes, PacketConn: counted, Resolve: resolve, Log: logger(c.t),
+		Nodes: []string{c.nodes[0].addr}, App: "test", CacheBytes: cacheBytes, PacketConn: counted, Resolve: testcluster.Resolve, Log: testcluster.Logger(c.t),
 	})
 	if err != nil {
 		c.t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -23,7 +24,7 @@ func TestFullNodeSaysSo(t *testing.T) {
 		}
 		began := time.Now()
 		_, err = client.Dial(context.Background(), client.Config{
-			Nodes: []string{c.nodes[0].addr}, PacketConn: conn, Resolve: resolve, Log: slog.New(slog.DiscardHandler),
+			Nodes: []string{c.nodes[0].addr}, PacketConn: conn, Resolve: testcluster.Resolve, Log: slog.New(slog.DiscardHandler),
 		})
 		if took := time.Since(began); !errors.Is(err, wire.ErrFull) || took > 100*time.Millisecond {
 			t.Errorf("after %v: %v, want %v", took, err, wire.ErrFull)

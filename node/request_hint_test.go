@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testcluster"
 )
 
 // TestRouteHintFollowsAFailover: over a client and over a node in the process, the first response after the failure of a
@@ -24,7 +25,7 @@ func TestRouteHintFollowsAFailover(t *testing.T) {
 			if embedded {
 				store = c.nodes[(victim+1)%3].node
 			}
-			m, err := client.ManagerConfig{Store: store, App: "test", RouteCookie: "route", Log: logger(t)}.Build()
+			m, err := client.ManagerConfig{Store: store, App: "test", RouteCookie: "route", Log: testcluster.Logger(t)}.Build()
 			if err != nil {
 				t.Fatal(err)
 			}

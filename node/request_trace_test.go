@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
@@ -69,7 +70,7 @@ func TestOneRequestCanBeFollowed(t *testing.T) {
 			t.Fatal(err)
 		}
 		cl, err := client.Dial(context.Background(), client.Config{
-			Nodes: []string{c.nodes[0].addr}, App: "test", Key: wire.DevelopmentKey(), PacketConn: conn, Resolve: resolve, Log: log.logger("client"),
+			Nodes: []string{c.nodes[0].addr}, App: "test", Key: wire.DevelopmentKey(), PacketConn: conn, Resolve: testcluster.Resolve, Log: log.logger("client"),
 		})
 		if err != nil {
 			t.Fatal(err)

@@ -24,7 +24,7 @@ func TestGuardIsLinearizableOnceAllHaveIt(t *testing.T) {
 		ids := write(t, visitor, 30)
 		for i, m := range c.nodes {
 			m.stop()
-			m.done <- <-m.done // for kill
+			<-m.done
 			c.kill(i)
 			c.start(i, func(cfg *node.Config) { remember(cfg); guarded(cfg) })
 			c.wait(20 * time.Second)

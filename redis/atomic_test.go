@@ -116,7 +116,7 @@ func TestTransfersKeepTheSum(t *testing.T) {
 						t.Errorf("transfer: %s %v", reply, err)
 					}
 					if done.Add(1) == 30 {
-						c.kill(2)
+						c.Nodes[2].Kill()
 					}
 					if i%3 != 2 {
 						if got := own.do("EVAL", sumScript, "3", "a", "b", "c"); got != "0" {

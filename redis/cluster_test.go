@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
-	"net"
 	"slices"
 	"strconv"
 	"sync"
@@ -14,134 +12,66 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/sessnode/sessnode/chaos/simnet"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 )
 
-// pipes is a listener for connections in memory, which work in a synctest bubble.
-type pipes struct {
-	conns  chan net.Conn
-	closed chan struct{}
-	once   sync.Once
-}
+// pipes is a listener in memory to which test clients connect.
+type pipes struct{ *testcluster.Pipes }
 
-func newPipes() *pipes { return &pipes{conns: make(chan net.Conn), closed: make(chan struct{})} }
+func newPipes() *pipes { return &pipes{testcluster.NewPipes()} }
 
-func (p *pipes) Accept() (net.Conn, error) {
-	select {
-	case c := <-p.conns:
-		return c, nil
-	case <-p.closed:
-		return nil, net.ErrClosed
-	}
-}
+func (p *pipes) dial(t *testing.T) *testClient { return newTestClient(t, p.Dial()) }
 
-func (p *pipes) Close() error {
-	p.once.Do(func() { close(p.closed) })
-	return nil
-}
-
-func (p *pipes) Addr() net.Addr { return &net.TCPAddr{} }
-
-func (p *pipes) dial(t *testing.T) *testClient {
-	here, there := net.Pipe()
-	p.conns <- there
-	return newTestClient(t, here)
-}
-
-// cluster is three nodes on a simulated network, each with a server.
+// cluster is three nodes on a simulated network, each with a server. A server outlives its node.
 type cluster struct {
-	network *simnet.Network
-	seeds   []string
-	packets []net.PacketConn
-	nodes   []*node.Node
-	doors   []*pipes
-	runs    sync.WaitGroup
-	stop    context.CancelFunc
-	start   func(i int) // runs a node and its server, in place of one that was killed
+	*testcluster.Cluster
+	t     *testing.T
+	doors []*pipes
+	runs  sync.WaitGroup
 }
 
 // inCluster runs a test in a synctest bubble with a cluster that has made all copies.
 func inCluster(t *testing.T, test func(t *testing.T, c *cluster)) {
 	t.Helper()
-	inClusterWith(t, func(*node.Config) {}, test)
+	inClusterWith(t, nil, test)
 }
 
 // inClusterWith is inCluster with other settings.
 func inClusterWith(t *testing.T, change func(*node.Config), test func(t *testing.T, c *cluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		network := simnet.New(simnet.Config{Seed: 1, Latency: 200 * time.Microsecond})
-		ctx, stop := context.WithCancel(context.Background())
-		c := &cluster{network: network, seeds: []string{"10.0.0.1:7946", "10.0.0.2:7946", "10.0.0.3:7946"}, stop: stop}
-		c.packets, c.nodes, c.doors = make([]net.PacketConn, 3), make([]*node.Node, 3), make([]*pipes, 3)
-		c.start = func(i int) {
-			packets, err := network.Listen(c.seeds[i])
-			if err != nil {
-				t.Fatal(err)
-			}
-			conf := node.Config{
-				Name: fmt.Sprint("n", i+1), PacketConn: packets, Join: c.seeds, Expect: len(c.seeds), Resolve: numeric,
-				Clock: node.SteadyClock(), Log: slog.New(slog.DiscardHandler), Slots: 64,
-			}
-			change(&conf)
-			n, err := node.New(conf)
-			if err != nil {
-				t.Fatal(err)
-			}
-			door := newPipes()
-			c.packets[i], c.nodes[i], c.doors[i] = packets, n, door
-			c.runs.Go(func() { _ = n.Run(context.Background()) })
-			c.runs.Go(func() { _ = New(Config{Store: n, Log: slog.New(slog.DiscardHandler)}).Serve(ctx, door) })
-		}
-		for i := range c.seeds {
-			c.start(i)
-		}
-		for !c.settled() {
-			time.Sleep(20 * time.Millisecond)
+		c := &cluster{Cluster: testcluster.Simulate(t, change), t: t, doors: make([]*pipes, 3)}
+		t.Cleanup(c.runs.Wait)
+		for i := range c.Nodes {
+			c.serve(i)
 		}
 		test(t, c)
-		stop()
-		for i := range c.nodes {
-			c.kill(i)
-		}
-		c.runs.Wait()
-		if err := network.Close(); err != nil {
-			t.Error(err)
-		}
-		time.Sleep(time.Minute) // memberlist does not join its probes
 	})
 }
 
-// numeric resolves numeric addresses only.
-func numeric(_ context.Context, addr string) ([]net.Addr, error) {
-	a, err := net.ResolveUDPAddr("udp", addr)
-	return []net.Addr{a}, err
+// start runs a node and its server, in place of one that was killed.
+func (c *cluster) start(i int) {
+	c.Start(i)
+	c.serve(i)
 }
 
-// kill ends a node like SIGKILL, but for its server. It may be called twice.
-func (c *cluster) kill(i int) {
-	_ = c.packets[i].Close() // first, so that the node cannot say that it leaves
-	_ = c.nodes[i].Close()
-}
-
-func (c *cluster) settled() bool {
-	return !slices.ContainsFunc(c.nodes, func(n *node.Node) bool {
-		s := n.Status()
-		return !s.Ready || s.Slots.Short+s.Slots.Dead+s.Slots.Unclaimed > 0 || len(s.Members) != len(c.nodes)
-	})
+func (c *cluster) serve(i int) {
+	server, door := New(Config{Store: c.Nodes[i].Node, Log: testcluster.Logger(c.t)}), newPipes()
+	c.doors[i] = door
+	c.runs.Go(func() { _ = server.Serve(c.t.Context(), door) }) // A server that fails shows in the replies.
 }
 
 // While a session's primary fails, no command fails, each increment counts once, and a logout and the next login hold on every node.
 func TestCommandsWhileThePrimaryFails(t *testing.T) {
 	const clients, rounds = 8, 25
 	inCluster(t, func(t *testing.T, c *cluster) {
-		location, err := c.nodes[0].Locate(t.Context(), "s")
+		location, err := c.Nodes[0].Locate(t.Context(), "s")
 		if err != nil {
 			t.Fatal(err)
 		}
-		primary := slices.Index(c.seeds, location.Primary.Addr)
+		primary := slices.Index(c.Addrs, location.Primary.Addr)
 		first, second := c.doors[(primary+1)%3], c.doors[(primary+2)%3]
 		first.dial(t).transcript("SET out user EX 1000 → OK\nGET out → user\nDEL out → 1")
 
@@ -167,7 +97,7 @@ func TestCommandsWhileThePrimaryFails(t *testing.T) {
 			})
 		}
 		time.Sleep(30 * time.Millisecond)
-		c.kill(primary)
+		c.Nodes[primary].Kill()
 		all.Wait()
 		for _, door := range []*pipes{first, second} {
 			reader := door.dial(t)

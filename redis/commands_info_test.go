@@ -114,9 +114,9 @@ func TestInfoAndPingWhileNodesFail(t *testing.T) {
 		for i := range 200 {
 			client.do("SETEX", fmt.Sprint(i), "100", "v")
 		}
-		client.infoHas("", "db0:keys=200,expires=200,", "maxmemory:67108864\r", "maxmemory_human:64.00M", fmt.Sprint("used_memory:", c.nodes[0].Status().Memory.UsedBytes))
+		client.infoHas("", "db0:keys=200,expires=200,", "maxmemory:67108864\r", "maxmemory_human:64.00M", fmt.Sprint("used_memory:", c.Nodes[0].Status().Memory.UsedBytes))
 		for _, dies := range []int{2, 1} {
-			c.kill(dies)
+			c.Nodes[dies].Kill()
 			for range 50 {
 				started := time.Now()
 				client.infoHas("", "db0:keys=200,expires=200,", "loading:0")
@@ -133,8 +133,8 @@ func TestInfoAndPingWhileNodesFail(t *testing.T) {
 
 func TestNodeWithoutClusterIsLoading(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
-		for i := range c.nodes {
-			c.kill(i)
+		for i := range c.Nodes {
+			c.Nodes[i].Kill()
 		}
 		c.start(0)
 		client := c.doors[0].dial(t)
@@ -155,8 +155,8 @@ func TestNodeWithoutMajorityIsDown(t *testing.T) {
 		client := c.doors[0].dial(t)
 		client.transcript("SET a 1 → OK\nPING → PONG")
 		client.infoHas("", "db0:keys=1,")
-		c.kill(1)
-		c.kill(2)
+		c.Nodes[1].Kill()
+		c.Nodes[2].Kill()
 		time.Sleep(3 * time.Second)
 		if got, want := client.do("PING"), client.do("GET", "a"); got != want || !strings.HasPrefix(got, "CLUSTERDOWN guard: ") {
 			t.Errorf("PING: %q, GET: %q", got, want)
@@ -178,12 +178,12 @@ func TestWaitCountsTheBackupsThatThereAre(t *testing.T) {
 		takes(0, waitPoll, "SET a 1 → OK\nWAIT 1 0 → 1\nWAIT 0 0 → 1\nMULTI → OK\nWAIT 2 0 → QUEUED\nEXEC → [1]")
 		takes(250*time.Millisecond, 251*time.Millisecond, "WAIT 2 250 → 1")
 		time.Sleep(censusTrust)
-		c.kill(2)
+		c.Nodes[2].Kill()
 		takes(waitPoll, 10*time.Second, "WAIT 1 0 → 1") // once the copies are restored
-		if short := c.nodes[0].Status().Slots.Sole; short > 0 {
+		if short := c.Nodes[0].Status().Slots.Sole; short > 0 {
 			t.Errorf("%d slots have no backup", short)
 		}
-		c.kill(1)
+		c.Nodes[1].Kill()
 		client.patience = 2 * waitMax
 		client.transcript("SET a 2 → OK")
 		takes(waitMax, waitMax+time.Millisecond, "WAIT 1 0 → 0")

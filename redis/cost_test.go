@@ -123,7 +123,7 @@ func TestGuessedCreationFindsALaterGeneration(t *testing.T) {
 		there.transcript("SET sess:k 1 EX 1 → OK\nDEL sess:k → 1\nGET sess:k → nil\nSET sess:k 2 EX 3600 → OK")
 		time.Sleep(4 * time.Minute)
 		first := &replica.Load{Key: name{app: "default", key: "sess:k"}.session(0), Peek: true}
-		if res, err := c.nodes[0].Load(t.Context(), first); res.Status != replica.StatusNotFound {
+		if res, err := c.Nodes[0].Load(t.Context(), first); res.Status != replica.StatusNotFound {
 			t.Fatalf("the tombstone is left: %v", err)
 		}
 		c.doors[0].dial(t).transcript("SETNX sess:k 3 → 0")
@@ -144,7 +144,7 @@ func TestSlidDeadlineSurvivesAFailover(t *testing.T) {
 		each("SET k# v EX 10 → OK")
 		slidAt := time.Now()
 		each("GET k# → v\nEXPIRE k# 30 → 1")
-		c.kill(1)
+		c.Nodes[1].Kill()
 		time.Sleep(time.Until(slidAt.Add(29 * time.Second)))
 		each("TTL k# → 1")
 		time.Sleep(2 * time.Second)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/resp"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/internal/testcluster/servers"
 	"github.com/sessnode/sessnode/node"
 )
@@ -27,14 +28,12 @@ const (
 type comparison struct {
 	t           *testing.T
 	redisSocket string
-	nodes       []*node.Node
+	nodes       []*testcluster.Node
 	runs        int
 }
 
 func newComparison(t *testing.T) *comparison {
 	c := &comparison{t: t, redisSocket: servers.StartRedis(t).Socket}
-	var running sync.WaitGroup
-	t.Cleanup(running.Wait)
 	var join []string
 	var sockets []net.PacketConn
 	for range nodeCount {
@@ -45,15 +44,10 @@ func newComparison(t *testing.T) *comparison {
 		sockets, join = append(sockets, socket), append(join, socket.LocalAddr().String())
 	}
 	for i, socket := range sockets {
-		n, err := node.New(node.Config{
-			Name: fmt.Sprint("n", i+1), PacketConn: socket, Join: join, Expect: nodeCount, Slots: 64, Log: slog.New(slog.DiscardHandler),
+		n := testcluster.Run(t, node.Config{
+			Name: fmt.Sprint("n", i+1), PacketConn: socket, Join: join, Expect: nodeCount, Slots: 64,
 			Lease: 5 * time.Second, // a busy machine must not cause a failover
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		running.Go(func() { _ = n.Run(context.Background()) }) // a node that fails shows in the replies
-		t.Cleanup(func() { _ = n.Close() })
 		c.nodes = append(c.nodes, n)
 	}
 	for deadline := time.Now().Add(replyTimeout); !c.isBalanced(); time.Sleep(20 * time.Millisecond) {
@@ -66,7 +60,7 @@ func newComparison(t *testing.T) *comparison {
 
 // isBalanced reports whether all copies are made and every node is the primary of some slots.
 func (c *comparison) isBalanced() bool {
-	return (&cluster{nodes: c.nodes}).settled() && !slices.ContainsFunc(c.nodes, func(n *node.Node) bool { return n.Status().Held.Primary == 0 })
+	return testcluster.Settled(c.nodes) && !slices.ContainsFunc(c.nodes, func(n *testcluster.Node) bool { return n.Status().Held.Primary == 0 })
 }
 
 // run sends steps to an empty Redis and to an empty application of the cluster, and returns the first difference, or nil.

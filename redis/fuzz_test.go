@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
 	"net"
@@ -14,6 +13,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/resp"
 )
 
 // FuzzReader reads commands from any text: none exceeds the limits, and each, written again, is read as the same.
@@ -52,11 +52,11 @@ func FuzzReader(f *testing.F) {
 
 // written returns a command as clients send it.
 func written(args [][]byte) string {
-	text := fmt.Sprintf("*%d\r\n", len(args))
+	var words []string
 	for _, a := range args {
-		text += fmt.Sprintf("$%d\r\n%s\r\n", len(a), a)
+		words = append(words, string(a))
 	}
-	return text
+	return string(resp.AppendCommand(nil, words...))
 }
 
 // textConn is a client that sends a text, takes all replies, and leaves.

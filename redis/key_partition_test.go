@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store/storetest"
@@ -67,14 +68,14 @@ func (c *cluster) play(t *testing.T, cases []partitionCase, phase func(partition
 }
 
 func (c *cluster) isolateFirst() {
-	c.network.Isolate("10.0.0.1")
+	c.Isolate("10.0.0.1")
 	time.Sleep(10 * time.Second)
 }
 
 func (c *cluster) heal(t *testing.T) {
 	t.Helper()
-	c.network.Heal()
-	if time.Sleep(30 * time.Second); !c.settled() {
+	c.Heal()
+	if time.Sleep(30 * time.Second); !testcluster.Settled(c.Nodes) {
 		t.Fatal("the member has not returned")
 	}
 }
@@ -108,7 +109,7 @@ func TestLogoutSurvivesARestartInThePartition(t *testing.T) {
 		c.play(t, []partitionCase{{prefix: "sess:x"}, {prefix: "sess:y"}}, func(partitionCase) string { return "1 DEL #0\n1 DEL #1\n1 DEL #2\n1 DEL #3\n1 DEL #4" })
 		c.play(t, cases, func(tt partitionCase) string { return tt.during })
 		disks["n1"] = disks["n1"].PowerCut()
-		c.kill(0)
+		c.Nodes[0].Kill()
 		c.start(0)
 		time.Sleep(8 * time.Minute)
 		c.heal(t)
@@ -150,7 +151,7 @@ func TestLogoutsOfUnknownKeysLeaveNothingAfterTheHeal(t *testing.T) {
 			for i := range count {
 				n := name{app: "default", key: fmt.Sprint("sess:", i)}
 				for _, key := range []replica.Key{n.session(0), n.pointer()} {
-					if res, _ := c.nodes[0].Load(t.Context(), &replica.Load{Key: key, Peek: true}); res.Status != replica.StatusNotFound {
+					if res, _ := c.Nodes[0].Load(t.Context(), &replica.Load{Key: key, Peek: true}); res.Status != replica.StatusNotFound {
 						sessions++
 					}
 				}

@@ -102,7 +102,7 @@ func TestMessagesAcrossTheCluster(t *testing.T) {
 
 		_ = subscribers[2].conn.Close()
 		subscribers = subscribers[:2]
-		c.kill(2)
+		c.Nodes[2].Kill()
 		time.Sleep(4 * time.Second)
 		round("after")
 		if info := c.doors[0].dial(t).infoHas("stats", "sessnode_message_gaps:"); strings.Contains(info, "sessnode_message_gaps:0\r") {

@@ -36,7 +36,7 @@ func TestClocksAreSetBack(t *testing.T) {
 			t.Errorf("a key whose deadline is an hour away on the new clock is %s, want %s", got, want)
 		}
 		hold := &replica.Commit{Key: name{"default", 0, "held"}.session(0), Changes: []replica.Change{{Name: attrRename, Value: newToken()}}}
-		if res, err := c.nodes[0].Commit(t.Context(), hold); err != nil || time.Until(time.UnixMilli(res.Stamp.Wall())) < time.Hour {
+		if res, err := c.Nodes[0].Commit(t.Context(), hold); err != nil || time.Until(time.UnixMilli(res.Stamp.Wall())) < time.Hour {
 			t.Fatalf("the hold has the timestamp %v, want one in the future: %v", res.Stamp, err)
 		}
 		if got := client.do("SET", "held", "w"); got != ok {

@@ -47,7 +47,7 @@ func TestSlidingTTLIsExactAndSurvivesAFailover(t *testing.T) {
 		}
 		end := time.Now().Add(40 * time.Second)
 		time.Sleep(15 * time.Second)
-		c.kill(1)
+		c.Nodes[1].Kill()
 		time.Sleep(time.Until(end) - time.Second)
 		each("GET # → v")
 		time.Sleep(11 * time.Second)

@@ -45,7 +45,7 @@ func TestRefusalsAreWarningsForAWhile(t *testing.T) {
 		} {
 			client.do(strings.Fields(harmless)...)
 		}
-		if got := c.nodes[0].Status().Warnings; len(got) > 0 {
+		if got := c.Nodes[0].Status().Warnings; len(got) > 0 {
 			t.Errorf("after probes and mistakes: %q", got)
 		}
 		client.do("LPUSH", "jobs", "secret")
@@ -53,7 +53,7 @@ func TestRefusalsAreWarningsForAWhile(t *testing.T) {
 		client.do("HSET", "secret", "secret", strings.Repeat("v", 2<<20))
 		client.do("SETEX", "secret", "9", strings.Repeat("v", 5<<20))
 		client.do("KEYS", strings.Repeat("secret", 200))
-		got := c.nodes[0].Status().Warnings
+		got := c.Nodes[0].Status().Warnings
 		for _, want := range [][2]string{
 			{"LPUSH was refused,", "no lists"}, {"OTHER was refused,", defaultRemedy}, {"HSET was refused at a limit", "-limits session="},
 			{"SETEX was refused at a limit", "-limits session="}, {"KEYS was refused at a limit", "pattern is too long"},
@@ -62,7 +62,7 @@ func TestRefusalsAreWarningsForAWhile(t *testing.T) {
 				t.Errorf("no warning has %q: %q", want, got)
 			}
 		}
-		if strings.Contains(fmt.Sprint(got), "secret") || !strings.Contains(string(c.nodes[0].Console()["status"]), "LPUSH") {
+		if strings.Contains(fmt.Sprint(got), "secret") || !strings.Contains(string(c.Nodes[0].Console()["status"]), "LPUSH") {
 			t.Errorf("the warnings have a client's data, or the console lacks them: %q", got)
 		}
 		time.Sleep(refusalWarnPeriod)
@@ -70,7 +70,7 @@ func TestRefusalsAreWarningsForAWhile(t *testing.T) {
 		for _, script := range []string{"redis.pcall('xadd', 's')", "redis.pcall('flushdb')", "redis.pcall('multi')", "local function f() return 1 + f() end f()"} {
 			client.do("EVAL", script, "0")
 		}
-		got = c.nodes[0].Status().Warnings
+		got = c.Nodes[0].Status().Warnings
 		if len(got) != 3 || !strings.Contains(got[0], "EVAL was refused at a limit") || !strings.Contains(got[1], "FLUSHDB") || !strings.Contains(got[2], "XADD") {
 			t.Errorf("later, after scripts: %q", got)
 		}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -228,7 +229,7 @@ func TestDeletedOrdinaryKeysLeaveNoMemory(t *testing.T) {
 			client.transcript(fmt.Sprintf("INCR "+key+" → 1\nDEL "+key+" → 1", i, i))
 		}
 		time.Sleep(4 * time.Minute)
-		for _, n := range c.nodes {
+		for _, n := range c.Nodes {
 			if used := n.Status().Memory.UsedBytes; used > 64<<10 { // a backup keeps the last entries of each slot
 				t.Errorf("%d bytes are in use", used)
 			}
@@ -258,11 +259,11 @@ func TestKeysSetAgainKeepNothingOfTheirEarlierLife(t *testing.T) {
 			}
 		}
 		each("HSET h# old 1 both 1 → 2\nSET s# old → OK\nHSET sess:# old 1 → 1")
-		c.network.Isolate("10.0.0.3")
+		c.Isolate("10.0.0.3")
 		each("DEL h# s# → 2\nPEXPIRE sess:# 1 → 1")
 		time.Sleep(time.Second)
 		each("HSET h# both 2 → 1\nHSET s# new 1 → 1\nHSET sess:# new 1 → 1")
-		c.network.Heal()
+		c.Heal()
 		time.Sleep(time.Minute)
 		each("HGETALL h# → [both 2]\nHGETALL s# → [new 1]\nHGETALL sess:# → [new 1]")
 	})
@@ -288,21 +289,21 @@ func TestDeletedKeysStayDeletedWhenAMemberReturns(t *testing.T) {
 		for i := range count {
 			client.transcript("SET " + keyOf(i) + " 1 EX 3600 → OK")
 		}
-		c.network.Isolate("10.0.0.3")
+		c.Isolate("10.0.0.3")
 		for i := range count {
 			client.transcript("GETDEL " + keyOf(i) + " → 1")
 		}
 		time.Sleep(6 * time.Minute)
-		c.network.Heal()
+		c.Heal()
 		time.Sleep(time.Minute)
-		if !c.settled() {
+		if !testcluster.Settled(c.Nodes) {
 			t.Fatal("the member has not returned")
 		}
 		for _, door := range c.doors {
 			door.dial(t).transcript("KEYS * → []")
 		}
 		time.Sleep(4 * time.Minute)
-		res, err := c.nodes[0].Load(t.Context(), &replica.Load{Key: replica.Key{App: "default", ID: keyOf(1)}})
+		res, err := c.Nodes[0].Load(t.Context(), &replica.Load{Key: replica.Key{App: "default", ID: keyOf(1)}})
 		if res.Status != replica.StatusNotFound {
 			t.Errorf("a tombstone is left: %v", err)
 		}

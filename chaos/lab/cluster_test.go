@@ -11,6 +11,7 @@ import (
 
 	"github.com/sessnode/sessnode/child/localcluster"
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
@@ -90,10 +91,9 @@ func newCluster(t *testing.T, l *Lab, names ...string) *cluster {
 	dir := testenv.LogDir(t)
 	keyFile := filepath.Join(dir, "key")
 	must(t, os.WriteFile(keyFile, []byte(key.Text()), 0o600))
-	nodes, err := localcluster.New(localcluster.Config{
+	nodes := testcluster.NewProcesses(t, localcluster.Config{
 		Names: names, Dir: dir, Flags: []string{"-key-file", keyFile, "-lease", testenv.FailoverLease.String()}, Place: l.House,
 	})
-	must(t, err)
 	clients, err := l.Add("clients")
 	must(t, err)
 	c := &cluster{Cluster: nodes, clients: clients, key: key}
@@ -106,7 +106,6 @@ func newCluster(t *testing.T, l *Lab, names ...string) *cluster {
 // start starts the nodes, and a client.
 func (c *cluster) start(t *testing.T, binary string) {
 	t.Helper()
-	t.Cleanup(c.End)
 	for _, p := range c.Nodes {
 		p.Binary = binary
 	}

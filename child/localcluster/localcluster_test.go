@@ -1,9 +1,6 @@
-package localcluster
+package localcluster_test
 
 import (
-	"context"
-	"log/slog"
-	"net"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -12,15 +9,16 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/sessnode/sessnode/chaos/simnet"
 	"github.com/sessnode/sessnode/child"
+	"github.com/sessnode/sessnode/child/localcluster"
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/node"
 )
 
 func TestArgsOfNodes(t *testing.T) {
-	c, err := New(Config{
-		Names: Names(3), Founders: 2, Dir: "state", Flags: []string{"-split", "stop"}, Discs: true,
+	c, err := localcluster.New(localcluster.Config{
+		Names: localcluster.Names(3), Founders: 2, Dir: "state", Flags: []string{"-split", "stop"}, Discs: true,
 		Place: func(p *child.Process) (string, error) {
 			p.Addr = p.Name + ".example:1"
 			return "127.0.0.1:1", nil
@@ -55,7 +53,7 @@ func TestLacks(t *testing.T) {
 	} {
 		tt.status.Node = "a"
 		got := ""
-		if err := Lacks(&tt.status, 2, 3); err != nil {
+		if err := localcluster.Lacks(&tt.status, 2, 3); err != nil {
 			got = err.Error()
 		}
 		if got != tt.want {
@@ -67,33 +65,15 @@ func TestLacks(t *testing.T) {
 // The node runs in the test process, on an in-memory network.
 func TestHealthy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		network := simnet.New(simnet.Config{Seed: 1, Latency: time.Millisecond})
-		listen := func(addr string) net.PacketConn {
-			conn, err := network.Listen(addr)
-			if err != nil {
-				t.Fatal(err)
-			}
-			return conn
-		}
-		numeric := func(_ context.Context, addr string) ([]net.Addr, error) {
-			a, err := net.ResolveUDPAddr("udp", addr)
-			return []net.Addr{a}, err
-		}
-		n, err := node.New(node.Config{Name: "a", PacketConn: listen("10.0.0.1:1"), Expect: 1, Resolve: numeric, Clock: node.SteadyClock(),
-			Log: slog.New(slog.DiscardHandler), Slots: 64})
-		if err != nil {
-			t.Fatal(err)
-		}
-		ended := make(chan error)
-		go func() { ended <- n.Run(context.Background()) }()
-
+		network := testcluster.NewNetwork(t)
+		testcluster.Run(t, network.NodeConfig("a", "10.0.0.1:1"))
 		nodes := child.Group{{Name: "a", Addr: "10.0.0.1:1"}, {Name: "b", Addr: "10.0.0.2:1"}}
-		c := &Cluster{Nodes: nodes, Founders: nodes}
-		if err := c.Connect(t.Context(), client.Config{PacketConn: listen("10.0.0.3:0"), Resolve: numeric}); err != nil {
+		c := &localcluster.Cluster{Nodes: nodes, Founders: nodes}
+		if err := c.Connect(t.Context(), client.Config{PacketConn: network.Socket("10.0.0.3:0"), Resolve: testcluster.Resolve}); err != nil {
 			t.Fatal(err)
 		}
 		var statuses []node.Status
-		err = c.Nodes.Await(t.Context(), time.Minute, func() (err error) {
+		err := c.Nodes.Await(t.Context(), time.Minute, func() (err error) {
 			statuses, err = c.Healthy(t.Context(), nodes[:1], 1, 1)
 			return err
 		})
@@ -104,11 +84,5 @@ func TestHealthy(t *testing.T) {
 			t.Errorf("got %v, want that b does not answer", err)
 		}
 		c.End()
-		_ = n.Close()
-		<-ended
-		if err := network.Close(); err != nil {
-			t.Error(err)
-		}
-		time.Sleep(time.Minute) // memberlist does not wait for its probes
 	})
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -101,17 +102,11 @@ func startCluster(t *testing.T, nodes int, flags ...string) *localcluster.Cluste
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := localcluster.New(localcluster.Config{
-		Names: localcluster.Names(nodes), Dir: testenv.LogDir(t), Binary: binary,
+	c := testcluster.NewProcesses(t, localcluster.Config{
+		Names: localcluster.Names(nodes), Binary: binary,
 		Flags: append(flags, "-admin", "none", "-lease", testenv.FailoverLease.String()),
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(c.End)
-	if err := errors.Join(c.Start(t.Context(), client.Config{}), c.AwaitCopies(t.Context(), time.Minute)); err != nil {
-		t.Fatal(err, c.Nodes.LogTails())
-	}
+	testcluster.StartProcesses(t, c, client.Config{})
 	return c
 }
 

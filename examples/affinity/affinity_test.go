@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
 	"net/http/cookiejar"
@@ -17,11 +16,13 @@ import (
 	"testing"
 	"time"
 
+	"go.uber.org/goleak"
+
 	"github.com/sessnode/sessnode/child"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
-	"go.uber.org/goleak"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction(testenv.GossipProbe)) }
@@ -31,11 +32,9 @@ var names = []string{"a", "b", "c"}
 
 // appServer is an application server with an embedded node.
 type appServer struct {
-	node   *node.Node
-	socket net.PacketConn
-	http   *http.Server
-	addr   string        // address of http
-	done   chan struct{} // closed when the node's Run has returned
+	node *testcluster.Node
+	http *http.Server
+	addr string // address of http
 }
 
 // startServers starts three application servers whose nodes form a cluster.
@@ -55,7 +54,6 @@ func startServers(t testing.TB) map[string]*appServer {
 	for i, name := range names {
 		servers[name] = startServer(t, node.Config{
 			Name: name, PacketConn: sockets[i], Join: seeds, Expect: len(names), Slots: 64, Lease: testenv.FailoverLease,
-			Log: slog.New(slog.DiscardHandler),
 		})
 	}
 	await(t, "the cluster", func() bool {
@@ -71,11 +69,8 @@ func startServers(t testing.TB) map[string]*appServer {
 
 func startServer(t testing.TB, conf node.Config) *appServer {
 	t.Helper()
-	n, err := node.New(conf)
-	if err != nil {
-		t.Fatal(err)
-	}
-	app, err := newApp(n)
+	n := testcluster.Run(t, conf)
+	app, err := newApp(n.Node)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,23 +79,17 @@ func startServer(t testing.TB, conf node.Config) *appServer {
 		t.Fatal(err)
 	}
 	s := &appServer{
-		node: n, socket: conf.PacketConn, http: &http.Server{Handler: app}, addr: listener.Addr().String(), done: make(chan struct{}),
+		node: n, http: &http.Server{Handler: app}, addr: listener.Addr().String(),
 	}
 	go func() { _ = s.http.Serve(listener) }() // ends when kill closes the server
-	go func() {
-		defer close(s.done)
-		_ = n.Run(context.Background()) // ends when kill closes the node
-	}()
 	t.Cleanup(s.kill)
 	return s
 }
 
 // kill stops a server as SIGKILL would: its sockets close without a message to other nodes.
 func (s *appServer) kill() {
-	_ = s.socket.Close()
 	_ = s.http.Close()
-	_ = s.node.Close()
-	<-s.done
+	s.node.Kill()
 }
 
 // await polls done every 10 ms of real time.

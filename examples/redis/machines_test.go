@@ -11,6 +11,7 @@ import (
 	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/child/localcluster"
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -40,19 +41,16 @@ func newMachines(t *testing.T, flags ...string) *machines {
 	m.clientKey, err = key.ClientKey()
 	must(t, err)
 	m.key = key
-	m.cluster, err = localcluster.New(localcluster.Config{
-		Names: localcluster.Names(3), Dir: m.dir, Binary: *sessnode, Place: l.House,
+	m.cluster = testcluster.NewProcesses(t, localcluster.Config{
+		Dir: m.dir, Binary: *sessnode, Place: l.House,
 		Flags: append(flags, "-key-file", m.write(t, "cluster.key", key.Text()), "-settle", "1s"),
 	})
-	must(t, err)
-	t.Cleanup(m.cluster.End)
 	return m
 }
 
 func (m *machines) start(t *testing.T) {
 	t.Helper()
-	must(t, m.cluster.Start(t.Context(), client.Config{Key: m.key}))
-	must(t, m.cluster.AwaitCopies(t.Context(), startLimit))
+	testcluster.StartProcesses(t, m.cluster, client.Config{Key: m.key})
 }
 
 // write makes a file that lasts as long as the test, and returns its path.

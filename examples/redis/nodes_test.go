@@ -11,6 +11,7 @@ import (
 	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/child/localcluster"
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -27,19 +28,14 @@ const startLimit = time.Minute
 func startNodes(t *testing.T, binary string) *nodes {
 	t.Helper()
 	n := &nodes{}
-	var err error
-	n.cluster, err = localcluster.New(localcluster.Config{
-		Names: localcluster.Names(3), Dir: testenv.LogDir(t), Binary: binary,
+	n.cluster = testcluster.NewProcesses(t, localcluster.Config{
+		Binary: binary,
 		Flags: []string{
 			"-lease", testenv.FailoverLease.String(),
 			"-redis-rules", "user:user=sess:*,user:user=PHPREDIS_SESSION:*",
 			"-settle", "1s", // so that a restarted node is soon a primary again, and can be killed
 		},
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(n.cluster.End)
 	addrs, err := child.FreeAddrs(len(n.cluster.Nodes))
 	if err != nil {
 		t.Fatal(err)
@@ -48,12 +44,7 @@ func startNodes(t *testing.T, binary string) *nodes {
 		p.Args = append(p.Args, "-redis", addrs[i])
 	}
 	n.balancer = startBalancer(t, addrs, 2)
-	if err := n.cluster.Start(t.Context(), client.Config{}); err != nil {
-		t.Fatal(err)
-	}
-	if err := n.cluster.AwaitCopies(t.Context(), startLimit); err != nil {
-		t.Fatal(err)
-	}
+	testcluster.StartProcesses(t, n.cluster, client.Config{})
 	return n
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/sessnode/sessnode/child/localcluster"
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/internal/resp"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/testcluster"
 )
 
 // Hundreds of scripts pass the limits on time, memory and recursion at one node. Each ends with an error, and the node keeps its leases.
@@ -18,14 +18,11 @@ func TestRunawayScripts(t *testing.T) {
 	if !*alone {
 		t.Skip("make proxy-test runs this with the default lease, which needs an idle machine")
 	}
-	cluster, err := localcluster.New(localcluster.Config{Names: localcluster.Names(3), Dir: testenv.LogDir(t), Binary: *sessnode})
-	must(t, err)
-	t.Cleanup(cluster.End)
+	cluster := testcluster.NewProcesses(t, localcluster.Config{Binary: *sessnode})
 	addrs, err := child.FreeAddrs(1)
 	must(t, err)
 	cluster.Nodes[0].Args = append(cluster.Nodes[0].Args, "-redis", addrs[0])
-	must(t, cluster.Start(t.Context(), client.Config{}))
-	must(t, cluster.AwaitCopies(t.Context(), startLimit))
+	testcluster.StartProcesses(t, cluster, client.Config{})
 	before, err := cluster.Failovers(t.Context())
 	must(t, err)
 

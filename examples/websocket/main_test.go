@@ -4,21 +4,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/coder/websocket"
 
-	"github.com/sessnode/sessnode/chaos/simnet"
 	"github.com/sessnode/sessnode/client"
-	"github.com/sessnode/sessnode/node"
+	"github.com/sessnode/sessnode/internal/testcluster"
 )
 
 const (
@@ -68,37 +65,24 @@ func TestHandshakeIsRefused(t *testing.T) {
 }
 
 // site holds the listeners of two web servers by address.
-type site map[string]*pipes
+type site map[string]*testcluster.Pipes
 
 // onSite runs a test in virtual time, with a node and two web servers that have a client each.
 func onSite(t *testing.T, test func(*testing.T, site)) {
 	synctest.Test(t, func(t *testing.T) {
 		const seed = "10.0.0.1:7946"
-		network, quiet := simnet.New(simnet.Config{Seed: 1, Latency: time.Millisecond}), slog.New(slog.DiscardHandler)
-		listen := func(addr string) net.PacketConn {
-			conn, err := network.Listen(addr)
-			must(t, err)
-			return conn
-		}
-		resolve := func(_ context.Context, addr string) ([]net.Addr, error) {
-			a, err := net.ResolveUDPAddr("udp", addr)
-			return []net.Addr{a}, err
-		}
-		n, err := node.New(node.Config{Name: "n1", PacketConn: listen(seed), Resolve: resolve, Clock: node.SteadyClock(), Log: quiet, Slots: 16})
-		must(t, err)
-		go n.Run(context.Background())
-		t.Cleanup(func() {
-			must(t, errors.Join(n.Close(), network.Close()))
-			time.Sleep(time.Minute) // memberlist does not join its probes
-		})
+		network := testcluster.NewNetwork(t)
+		nodeConf := network.NodeConfig("n1", seed)
+		nodeConf.Slots = 16
+		testcluster.Run(t, nodeConf)
 		s := site{}
 		for i, origin := range []string{first, second} {
-			conf := client.Config{Nodes: []string{seed}, PacketConn: listen(fmt.Sprintf("10.0.1.%d:0", i+1)), Resolve: resolve, Log: quiet}
+			conf := client.Config{Nodes: []string{seed}, PacketConn: network.Socket(fmt.Sprintf("10.0.1.%d:0", i+1)), Resolve: testcluster.Resolve, Log: testcluster.Logger(t)}
 			c, err := client.Dial(t.Context(), conf)
 			must(t, err)
 			sessions, err := client.ManagerConfig{Store: c, Idle: idle}.Build()
 			must(t, err)
-			server, listener := &http.Server{Handler: routes(sessions)}, &pipes{conns: make(chan net.Conn), closed: make(chan struct{})}
+			server, listener := &http.Server{Handler: routes(sessions)}, testcluster.NewPipes()
 			go server.Serve(listener)
 			t.Cleanup(func() {
 				synctest.Wait() // for the handlers of closed sockets
@@ -110,31 +94,10 @@ func onSite(t *testing.T, test func(*testing.T, site)) {
 	})
 }
 
-// pipes is a listener for connections in memory.
-type pipes struct {
-	conns  chan net.Conn
-	closed chan struct{}
-	once   sync.Once
-}
-
-func (p *pipes) Accept() (net.Conn, error) {
-	select {
-	case conn := <-p.conns:
-		return conn, nil
-	case <-p.closed:
-		return nil, net.ErrClosed
-	}
-}
-
-func (p *pipes) Close() error   { p.once.Do(func() { close(p.closed) }); return nil }
-func (p *pipes) Addr() net.Addr { return &net.TCPAddr{} }
-
 func (s site) browser() *http.Client {
 	jar, _ := cookiejar.New(nil) // without options it cannot fail
 	return &http.Client{Jar: jar, Transport: &http.Transport{DialContext: func(_ context.Context, _, addr string) (net.Conn, error) {
-		ours, theirs := net.Pipe()
-		s[addr].conns <- theirs
-		return ours, nil
+		return s[addr].Dial(), nil
 	}}}
 }
 

@@ -4,15 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
-	"net"
-	"os"
 	"slices"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/chaos/simnet"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/store"
 	"github.com/sessnode/sessnode/store/archive"
@@ -33,7 +30,7 @@ type World struct {
 
 	t        *testing.T
 	archive  *Shared
-	net      *simnet.Network
+	net      *testcluster.Network
 	hosts    int
 	sessions []*session
 }
@@ -57,14 +54,8 @@ func NewMachine(name string) *Machine { return &Machine{Name: name, Disk: storet
 
 // NewWorld returns a world without nodes. The end of the test kills those that are running.
 func NewWorld(t *testing.T, a *Shared, key wire.Key) *World {
-	w := &World{t: t, archive: a, Key: key, Slots: 16, Backups: 1, net: simnet.New(simnet.Config{Seed: 1, Latency: 200 * time.Microsecond})}
-	t.Cleanup(func() {
-		w.Kill(w.Running...)
-		if err := w.net.Close(); err != nil {
-			t.Error(err)
-		}
-		time.Sleep(time.Minute) // memberlist does not join its probes
-	})
+	w := &World{t: t, archive: a, Key: key, Slots: 16, Backups: 1, net: testcluster.NewNetwork(t)}
+	t.Cleanup(func() { w.Kill(w.Running...) })
 	return w
 }
 
@@ -79,13 +70,9 @@ func (w *World) Start(pause time.Duration, machines ...*Machine) {
 		join = append(join, m.addr)
 	}
 	for _, m := range machines {
-		conn, err := w.net.Listen(m.addr)
-		if err != nil {
-			w.t.Fatal(err)
-		}
 		m.start(w.archive, archive.Config{Cluster: w.Cluster, Expect: len(join)/2 + 1, Wait: aloneAfter}, node.Config{
 			Name: m.Name, Key: w.Key, Accept: w.Accept, Slots: w.Slots, Backups: w.Backups, Join: join, AloneAfter: aloneAfter, Lease: lease,
-			PacketConn: conn, Resolve: resolve, Clock: node.SteadyClock(), Log: w.logger().With("machine", m.Name),
+			PacketConn: w.net.Socket(m.addr), Resolve: testcluster.Resolve, Clock: node.SteadyClock(), Log: testcluster.Logger(w.t).With("machine", m.Name),
 		})
 		w.Running = append(w.Running, m)
 		time.Sleep(pause)
@@ -97,19 +84,6 @@ const (
 	aloneAfter = 40 * time.Second
 	lease      = time.Second
 )
-
-func resolve(_ context.Context, addr string) ([]net.Addr, error) {
-	a, err := net.ResolveUDPAddr("udp", addr)
-	return []net.Addr{a}, err
-}
-
-// logger prints the nodes' logs if NODE_LOG is set.
-func (w *World) logger() *slog.Logger {
-	if os.Getenv("NODE_LOG") == "" {
-		return slog.New(slog.DiscardHandler)
-	}
-	return slog.New(slog.NewTextHandler(w.t.Output(), nil))
-}
 
 func (m *Machine) start(a *Shared, archived archive.Config, cfg node.Config) {
 	process, kill := context.WithCancel(context.Background())

@@ -5,15 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/sessnode/sessnode/chaos/simnet"
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/internal/proxy"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -30,14 +29,14 @@ func addr(i int) string { return host(i) + ":7946" }
 type world struct {
 	*proxy.Cluster
 	t       *testing.T
-	network *simnet.Network
+	network *testcluster.Network
 	nodes   []*node.Node
 	runs    sync.WaitGroup
 }
 
 func inWorld(t *testing.T, test func(t *testing.T, w *world)) {
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t, network: simnet.New(simnet.Config{Seed: 1, Latency: 200 * time.Microsecond})}
+		w := &world{t: t, network: testcluster.NewNetwork(t)}
 		w.Cluster = proxy.New(proxy.Config{Dial: w.dial, IsFinal: func(error) bool { return false }, Timeout: 5 * time.Second, Log: discard})
 		ctx, stop := context.WithCancel(t.Context())
 		w.runs.Go(func() {
@@ -45,15 +44,8 @@ func inWorld(t *testing.T, test func(t *testing.T, w *world)) {
 				t.Error(err)
 			}
 		})
-		defer func() {
-			stop()
-			for _, n := range w.nodes {
-				_ = n.Close()
-			}
-			w.runs.Wait()
-			_ = w.network.Close()
-			time.Sleep(time.Minute) // memberlist does not join its probes
-		}()
+		defer w.runs.Wait()
+		defer stop()
 		test(t, w)
 	})
 }
@@ -63,41 +55,23 @@ func (w *world) dial(ctx context.Context) (*client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return client.Dial(ctx, client.Config{Nodes: []string{addr(1), addr(2), addr(3)}, PacketConn: socket, Resolve: numeric, Log: discard})
-}
-
-func numeric(_ context.Context, addr string) ([]net.Addr, error) {
-	a, err := net.ResolveUDPAddr("udp", addr)
-	return []net.Addr{a}, err
+	return client.Dial(ctx, client.Config{Nodes: []string{addr(1), addr(2), addr(3)}, PacketConn: socket, Resolve: testcluster.Resolve, Log: discard})
 }
 
 // start runs a node; by default as one of three founders. leave drains it.
 func (w *world) start(i int, conf node.Config) (leave func()) {
-	socket, err := w.network.Listen(addr(i))
-	if err != nil {
-		w.t.Fatal(err)
-	}
 	if conf.Join == nil {
 		conf.Join, conf.Expect = []string{addr(1), addr(2), addr(3)}, 3
 	}
-	conf.Name, conf.PacketConn, conf.Resolve, conf.Log, conf.Slots = fmt.Sprint("n", i), socket, numeric, discard, 16
+	conf.Name, conf.PacketConn, conf.Resolve, conf.Log, conf.Slots = fmt.Sprint("n", i), w.network.Socket(addr(i)), testcluster.Resolve, discard, 16
 	if conf.Clock == nil {
 		conf.Clock = node.SteadyClock()
 	}
-	n, err := node.New(conf)
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	w.nodes = append(w.nodes, n)
-	ctx, stop := context.WithCancel(context.Background())
-	left := make(chan struct{})
-	w.runs.Go(func() {
-		defer close(left)
-		_ = n.Run(ctx) // the test closes it
-	})
+	n := testcluster.Run(w.t, conf)
+	w.nodes = append(w.nodes, n.Node)
 	return func() {
-		stop()
-		<-left
+		n.Leave()
+		<-n.Done
 	}
 }
 

@@ -4,12 +4,12 @@ import (
 	"bufio"
 	"context"
 	"fmt"
-	"net"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/redis"
 )
@@ -26,14 +26,13 @@ func TestSilentMachine(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
-		listener := &pipes{conns: make(chan net.Conn), done: ctx.Done()}
+		listener := testcluster.NewPipes()
 		w.runs.Go(func() { _ = redis.New(redis.Config{Store: w, Ready: w.Ready, Log: discard}).Serve(ctx, listener) })
 
 		var visits sync.WaitGroup
 		end := time.Now().Add(4 * time.Second)
 		for i := range visitors {
-			conn, served := net.Pipe()
-			listener.conns <- served
+			conn := listener.Dial()
 			visits.Go(func() {
 				defer conn.Close()
 				replies := bufio.NewReader(conn)
@@ -65,21 +64,3 @@ func TestSilentMachine(t *testing.T) {
 		}
 	})
 }
-
-// pipes is a listener for connections in memory, which work in a synctest bubble.
-type pipes struct {
-	conns chan net.Conn
-	done  <-chan struct{}
-}
-
-func (p *pipes) Accept() (net.Conn, error) {
-	select {
-	case c := <-p.conns:
-		return c, nil
-	case <-p.done:
-		return nil, net.ErrClosed
-	}
-}
-
-func (p *pipes) Close() error   { return nil }
-func (p *pipes) Addr() net.Addr { return &net.TCPAddr{} }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/redis"
 )
@@ -22,11 +23,10 @@ func TestSubscriptionOutlivesANode(t *testing.T) {
 		time.Sleep(3 * time.Second)
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
-		listener := &pipes{conns: make(chan net.Conn), done: ctx.Done()}
+		listener := testcluster.NewPipes()
 		w.runs.Go(func() { _ = redis.New(redis.Config{Store: w, Ready: w.Ready, Log: discard}).Serve(ctx, listener) })
 		dial := func() net.Conn {
-			conn, served := net.Pipe()
-			listener.conns <- served
+			conn := listener.Dial()
 			_ = conn.SetDeadline(time.Now().Add(time.Minute))
 			return conn
 		}

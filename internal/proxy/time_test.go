@@ -3,11 +3,11 @@ package proxy_test
 import (
 	"context"
 	"io"
-	"net"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/redis"
 	"github.com/sessnode/sessnode/replica"
@@ -29,12 +29,11 @@ func TestTTLsFollowTheNodesTime(t *testing.T) {
 			}
 			ctx, stop := context.WithCancel(t.Context())
 			defer stop()
-			listener := &pipes{conns: make(chan net.Conn), done: ctx.Done()}
+			listener := testcluster.NewPipes()
 			w.runs.Go(func() { _ = redis.New(redis.Config{Store: w, Log: discard}).Serve(ctx, listener) })
 			for range 2 {
 				time.Sleep(40 * time.Second)
-				conn, served := net.Pipe()
-				listener.conns <- served
+				conn := listener.Dial()
 				go io.WriteString(conn, "SET a v EX 600\r\nRENAME a b\r\nTTL b\r\nQUIT\r\n")
 				if got, _ := io.ReadAll(conn); !strings.Contains(string(got), ":600\r\n") {
 					t.Errorf("%v ahead, %v after the correction: %q", ahead, time.Since(correctAt), got)

@@ -3,11 +3,11 @@ package proxy_test
 import (
 	"context"
 	"errors"
-	"net"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/redis"
 	"github.com/sessnode/sessnode/replica"
@@ -26,7 +26,7 @@ func TestDifferingRulesAreReported(t *testing.T) {
 			}
 			ctx, stop := context.WithCancel(t.Context())
 			server := redis.New(redis.Config{Store: store, App: app, Rules: rules, Log: discard})
-			w.runs.Go(func() { _ = server.Serve(ctx, &pipes{conns: make(chan net.Conn), done: ctx.Done()}) })
+			w.runs.Go(func() { _ = server.Serve(ctx, testcluster.NewPipes()) })
 			return stop
 		}
 		want := func(text string) {

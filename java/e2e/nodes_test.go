@@ -14,6 +14,7 @@ import (
 	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/child/localcluster"
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -52,14 +53,11 @@ func startCluster(t *testing.T, conf localcluster.Config) *nodes {
 	must(t, err)
 	clientKey, err := key.ClientKey()
 	must(t, err)
-	conf.Names, conf.Dir, conf.Binary = localcluster.Names(3), testenv.LogDir(t), cmp.Or(conf.Binary, filepath.Join(*bin, "sessnode"))
+	conf.Dir, conf.Binary = testenv.LogDir(t), cmp.Or(conf.Binary, filepath.Join(*bin, "sessnode"))
 	n := &nodes{keyFile: write(t, filepath.Join(conf.Dir, "client.key"), clientKey.Text())}
 	conf.Flags = append(conf.Flags, "-key-file", write(t, filepath.Join(conf.Dir, "cluster.key"), key.Text()), "-settle", "1s")
-	n.Cluster, err = localcluster.New(conf)
-	must(t, err)
-	t.Cleanup(n.End)
-	must(t, n.Start(t.Context(), client.Config{Key: key}))
-	must(t, n.AwaitCopies(t.Context(), waitLimit))
+	n.Cluster = testcluster.NewProcesses(t, conf)
+	testcluster.StartProcesses(t, n.Cluster, client.Config{Key: key})
 	return n
 }
 

@@ -357,7 +357,7 @@ func stopConsumer(ctx context.Context, st *stage) error {
 		}
 		return nil
 	}
-	sub, err := client.Subscribe(ctx, st.control, client.GroupConfig{Name: "audit", Contents: true}, func(context.Context, *client.Event) error { return nil })
+	sub, err := client.Subscribe(ctx, st.cluster.Control, client.GroupConfig{Name: "audit", Contents: true}, func(context.Context, *client.Event) error { return nil })
 	if err != nil {
 		return err
 	}

@@ -5,14 +5,13 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -21,8 +20,8 @@ import (
 
 	"github.com/sessnode/sessnode/chaos/lab"
 	"github.com/sessnode/sessnode/child"
+	"github.com/sessnode/sessnode/child/localcluster"
 	"github.com/sessnode/sessnode/client"
-	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -32,7 +31,7 @@ type stage struct {
 	dir     string
 	lab     *lab.Lab
 	nodes   []*member
-	control *client.Client
+	cluster *localcluster.Cluster
 	keys    []replica.Key
 	grow    atomic.Bool // the load creates sessions as fast as possible
 }
@@ -40,7 +39,6 @@ type stage struct {
 // member is one node of the cluster.
 type member struct {
 	*child.Process
-	place *lab.Place
 	admin string
 	redis string // address of -redis
 	clock string // file of -clock
@@ -65,15 +63,22 @@ func (s scene) record(ctx context.Context, dir string, rules []selector) (*tape,
 		return nil, err
 	}
 	st := &stage{tape: &tape{rules: rules, series: map[string][]string{}}, dir: own, lab: network}
-	defer st.end()
-	if err := st.begin(ctx, s, filepath.Join(dir, "sessnode")); err != nil {
+	conf := localcluster.Config{Dir: own, Binary: filepath.Join(dir, "sessnode"), Place: network.House}
+	for i := range s.nodes {
+		conf.Names = append(conf.Names, fmt.Sprint("node-", i+1))
+	}
+	if st.cluster, err = localcluster.New(conf); err != nil {
+		return nil, err
+	}
+	defer st.cluster.End()
+	if err := st.begin(ctx, s); err != nil {
 		return nil, err
 	}
 	ctx, stop := context.WithCancel(ctx)
 	var load sync.WaitGroup
 	defer load.Wait()
 	defer stop()
-	load.Go(func() { st.load(ctx, st.control) })
+	load.Go(func() { st.load(ctx, st.cluster.Control) })
 	if err := st.scrape(ctx, 10); err != nil {
 		return nil, err
 	}
@@ -83,27 +88,15 @@ func (s scene) record(ctx context.Context, dir string, rules []selector) (*tape,
 }
 
 // begin starts the nodes and creates sessions.
-func (st *stage) begin(ctx context.Context, s scene, binary string) error {
+func (st *stage) begin(ctx context.Context, s scene) error {
 	free, err := child.FreeAddrs(2 * s.nodes)
 	if err != nil {
 		return err
 	}
-	var addrs []string
-	for i := range s.nodes {
-		name := fmt.Sprintf("node-%d", i+1)
-		place, err := st.lab.Add(name)
-		if err != nil {
-			return err
-		}
-		m := &member{&child.Process{Name: name, Dir: st.dir, Binary: binary}, place, free[2*i], free[2*i+1], filepath.Join(st.dir, name+".clock")}
-		place.House(m.Process)
-		st.nodes, addrs = append(st.nodes, m), append(addrs, place.Addr())
-	}
-	for _, m := range st.nodes {
-		m.Args = append([]string{
-			"serve", "-name", m.Name, "-bind", m.place.Listen(), "-advertise", m.place.Addr(), "-join", strings.Join(addrs, ","),
-			"-expect", strconv.Itoa(s.nodes), "-admin", m.admin, "-redis", m.redis, "-state-dir", st.dir, "-clock", m.clock,
-		}, s.flags...)
+	for i, p := range st.cluster.Nodes {
+		m := &member{p, free[2*i], free[2*i+1], filepath.Join(st.dir, p.Name+".clock")}
+		st.nodes = append(st.nodes, m)
+		m.Args = slices.Concat(m.Args, []string{"-admin", m.admin, "-redis", m.redis, "-clock", m.clock}, s.flags)
 		if s.disks {
 			m.Args = append(m.Args, "-disk", filepath.Join(st.dir, m.Name+".disk"))
 		}
@@ -117,10 +110,10 @@ func (st *stage) begin(ctx context.Context, s scene, binary string) error {
 			return err
 		}
 	}
-	if st.control, err = st.dial(ctx, "control", addrs); err != nil {
+	if st.cluster.Control, err = st.dial(ctx, "control"); err != nil {
 		return err
 	}
-	if err := st.awaitCopies(ctx); err != nil {
+	if err := st.cluster.AwaitCopies(ctx, startTimeout); err != nil {
 		return err
 	}
 	for range sessions {
@@ -129,7 +122,7 @@ func (st *stage) begin(ctx context.Context, s scene, binary string) error {
 			return err
 		}
 		key := replica.Key{App: app, ID: id}
-		if _, err := st.control.Commit(ctx, &replica.Commit{Key: key, Create: true, Idle: time.Hour, Changes: counted(0)}); err != nil {
+		if _, err := st.cluster.Control.Commit(ctx, &replica.Commit{Key: key, Create: true, Idle: time.Hour, Changes: counted(0)}); err != nil {
 			return err
 		}
 		st.keys = append(st.keys, key)
@@ -144,8 +137,8 @@ func counted(n int) []replica.Change {
 	return []replica.Change{{Name: "clicks", Value: strconv.AppendInt(nil, int64(n), 10)}}
 }
 
-// dial connects a client that has its own place in the lab.
-func (st *stage) dial(ctx context.Context, name string, addrs []string) (*client.Client, error) {
+// dial connects a client that has its own place in the lab. Without addrs it knows all nodes.
+func (st *stage) dial(ctx context.Context, name string, addrs ...string) (*client.Client, error) {
 	place, err := st.lab.Add(name)
 	if err != nil {
 		return nil, err
@@ -154,30 +147,7 @@ func (st *stage) dial(ctx context.Context, name string, addrs []string) (*client
 	if err != nil {
 		return nil, err
 	}
-	return client.Dial(ctx, client.Config{Nodes: addrs, App: app, PacketConn: socket, Log: slog.New(slog.DiscardHandler)})
-}
-
-// awaitCopies waits until every node is ready and no slot lacks a copy.
-func (st *stage) awaitCopies(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, startTimeout)
-	defer cancel()
-	for {
-		ready := 0
-		for _, m := range st.nodes {
-			var s node.Status
-			document, err := st.control.Status(ctx, m.place.Addr())
-			if err == nil && json.Unmarshal(document, &s) == nil && s.Ready && len(s.Members) == len(st.nodes) && s.Slots.Reduced == 0 {
-				ready++
-			}
-		}
-		if ready == len(st.nodes) {
-			return nil
-		}
-		if err := pause(ctx, 200*time.Millisecond); err != nil {
-			return errors.Join(fmt.Errorf("%d of %d nodes are ready and have all copies; the log of the first ends with\n%s",
-				ready, len(st.nodes), st.nodes[0].LogTail()), err)
-		}
-	}
+	return st.cluster.Dial(ctx, client.Config{Nodes: addrs, App: app, PacketConn: socket})
 }
 
 // load changes sessions a hundred times a second until ctx is done. Errors are expected: scenes cause them.
@@ -231,15 +201,12 @@ func (st *stage) kill(nodes ...int) {
 
 // replace shuts a node down and starts another binary in its place.
 func (st *stage) replace(ctx context.Context, i int, binary string) error {
-	old := st.nodes[i]
-	if err := old.Terminate(ctx); err != nil {
+	m := st.nodes[i]
+	if err := m.Terminate(ctx); err != nil {
 		return err
 	}
-	next := *old
-	next.Process = &child.Process{Name: old.Name, Dir: old.Dir, Binary: binary, Args: old.Args}
-	next.place.House(next.Process)
-	st.nodes[i] = &next
-	return cmp.Or(next.Start(), st.awaitCopies(ctx))
+	m.SetBinary(binary)
+	return cmp.Or(m.Start(), st.cluster.AwaitCopies(ctx, startTimeout))
 }
 
 // delay delays packets to and from a node.
@@ -252,7 +219,7 @@ func (st *stage) delay(i int, by time.Duration) error {
 func (st *stage) partition() (heal func() error, err error) {
 	ctx, stop := context.WithCancel(context.Background())
 	first := st.nodes[0]
-	alone, err := st.dial(ctx, "alone", []string{first.place.Addr()})
+	alone, err := st.dial(ctx, "alone", first.Addr)
 	if err != nil {
 		stop()
 		return nil, err
@@ -279,7 +246,7 @@ func (st *stage) partition() (heal func() error, err error) {
 // createEmpty creates sessions without attributes.
 func (st *stage) createEmpty(ctx context.Context) error {
 	for range sessions {
-		if _, err := st.control.Commit(ctx, &replica.Commit{Key: replica.Key{App: app, ID: rand.Text()}, Create: true, Idle: time.Hour}); err != nil {
+		if _, err := st.cluster.Control.Commit(ctx, &replica.Commit{Key: replica.Key{App: app, ID: rand.Text()}, Create: true, Idle: time.Hour}); err != nil {
 			return err
 		}
 	}
@@ -290,24 +257,14 @@ func (st *stage) createEmpty(ctx context.Context) error {
 func (st *stage) createAndDestroy(ctx context.Context, count int) error {
 	for range count {
 		key := replica.Key{App: app, ID: rand.Text()}
-		if _, err := st.control.Commit(ctx, &replica.Commit{Key: key, Create: true, Changes: []replica.Change{{Name: "cart", Value: make([]byte, 4096)}}}); err != nil {
+		if _, err := st.cluster.Control.Commit(ctx, &replica.Commit{Key: key, Create: true, Changes: []replica.Change{{Name: "cart", Value: make([]byte, 4096)}}}); err != nil {
 			return err
 		}
-		if _, err := st.control.Commit(ctx, &replica.Commit{Key: key, Destroy: true}); err != nil {
+		if _, err := st.cluster.Control.Commit(ctx, &replica.Commit{Key: key, Destroy: true}); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// end kills all processes.
-func (st *stage) end() {
-	for _, m := range st.nodes {
-		m.Retire()
-	}
-	if st.control != nil {
-		_ = st.control.Close() // its nodes have been killed
-	}
 }
 
 // pause waits for d, or returns the cause if ctx is done first.

@@ -10,6 +10,7 @@ import (
 	"github.com/sessnode/sessnode/child/localcluster"
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/internal/resp"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/internal/testenv"
 )
 
@@ -30,27 +31,18 @@ type cluster struct {
 
 func startCluster(t *testing.T) *cluster {
 	t.Helper()
-	nodes, err := localcluster.New(localcluster.Config{
-		Names: localcluster.Names(3), Dir: testenv.LogDir(t), Binary: *sessnode,
+	nodes := testcluster.NewProcesses(t, localcluster.Config{
+		Binary: *sessnode,
 		Flags: []string{
 			"-lease", testenv.FailoverLease.String(), "-redis-rules", rules(),
 			"-settle", "1s", // so that a restarted node is soon a primary again
 		},
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(nodes.End)
 	c := &cluster{nodes, freeAddrs(t, len(nodes.Nodes)), freeAddrs(t, len(nodes.Nodes))}
 	for i, p := range c.Nodes {
 		p.Args = append(p.Args, "-redis", c.redis[i], "-admin", c.admins[i])
 	}
-	if err := c.Start(t.Context(), client.Config{}); err != nil {
-		t.Fatal(err)
-	}
-	if err := c.AwaitCopies(t.Context(), startLimit); err != nil {
-		t.Fatal(err)
-	}
+	testcluster.StartProcesses(t, c.Cluster, client.Config{})
 	return c
 }
 

@@ -17,6 +17,7 @@ import (
 
 	"github.com/sessnode/sessnode/child/localcluster"
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
@@ -40,13 +41,10 @@ func startCluster(t testing.TB, s *server, names []string, flags ...string) *clu
 	if err != nil {
 		t.Fatal(err)
 	}
-	local, err := localcluster.New(localcluster.Config{
+	local := testcluster.NewProcesses(t, localcluster.Config{
 		Names: names, Founders: 3, Dir: dir, Binary: *sessnode,
 		Flags: append(flags, "-archive", s.URL("postgres"), "-admin", "none", "-lease", testenv.Lease.String()),
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 	c := &cluster{local, t, dir, nil}
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -54,12 +52,7 @@ func startCluster(t testing.TB, s *server, names []string, flags ...string) *clu
 		}
 		c.destroy()
 	})
-	if err := c.Start(t.Context(), client.Config{}); err != nil {
-		t.Fatal(err)
-	}
-	if err := c.AwaitCopies(t.Context(), 90*time.Second); err != nil {
-		t.Fatal(err)
-	}
+	testcluster.StartProcesses(t, c.Cluster, client.Config{})
 	if c.client, err = c.Dial(t.Context(), client.Config{App: "shop"}); err != nil {
 		t.Fatal(err)
 	}

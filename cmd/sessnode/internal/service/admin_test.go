@@ -15,20 +15,14 @@ import (
 
 	"github.com/sessnode/sessnode/admin"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/hostport"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 )
 
 // The admin listener, profiles included, reveals neither the contents of sessions nor their ids.
 func TestAdminListenerShowsNoSession(t *testing.T) {
-	n, err := node.New(node.Config{Listen: "127.0.0.1:0", TCP: true, Name: "one", Slots: 8, Log: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, stop := context.WithCancel(t.Context())
-	done := make(chan error, 1)
-	go func() { done <- n.Run(ctx) }()
-	defer func() { stop(); <-done }()
+	n := testcluster.Run(t, node.Config{Listen: "127.0.0.1:0", TCP: true, Name: "one", Slots: 8}).Node
 	id, err := replica.NewID(rand.Reader)
 	if err != nil {
 		t.Fatal(err)
