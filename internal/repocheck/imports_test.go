@@ -80,7 +80,7 @@ var diagram = map[string]may{
 	},
 	"internal/durable":          {},
 	"internal/archivelink":      {ours: []string{"replica"}},
-	"internal/archivemodel":     {ours: []string{"chaos/simnet", "node", "replica", "store", "store/archive", "store/storetest", "wire"}},
+	"internal/archivemodel":     {ours: []string{"internal/testcluster", "node", "replica", "store", "store/archive", "store/storetest", "wire"}},
 	"store/archive/archivetest": {ours: []string{"store/archive"}},
 	"store/archive/postgres": {
 		ours: []string{"store/archive", "internal/usertext"}, modules: []string{pgxModule, pgpassModule, sysModule},
@@ -101,10 +101,10 @@ var diagram = map[string]may{
 	"metrics":             {ours: []string{"node", "client", "redis", "internal/logqueue"}, modules: []string{prometheusModule}, testOurs: []string{"replica"}},
 	"store/storetest":     {ours: []string{"store"}},
 	"child":               {},
-	"child/localcluster":  {ours: []string{"child", "client", "node", "failover"}},                                                                                                                                                                                                          // node, failover: what a status says
-	"internal/usertext":   {modules: []string{textModule}},                                                                                                                                                                                                                                  // text: byte order marks and UTF-16
-	"bench":               {ours: []string{"bench/internal/loadgen", "bench/internal/meter", "node", "client", "child", "child/localcluster", "internal/sleep", "chaos/disc", "chaos/lab", "ring", "replica", "wire"}, testOurs: []string{"client/clienttest"}},                             // ring: what a change must move; replica: the messages
-	"chaos":               {ours: []string{"client", "replica", "wire", "child", "child/localcluster", "internal/sleep", "internal/usertext", "chaos/disc", "chaos/lab", "chaos/history", "chaos/check", "chaos/control", "internal/guard", "store/archive"}, modules: []string{sysModule}}, // wire: the cluster's key; archive: which bytes are committed
+	"child/localcluster":  {ours: []string{"child", "client", "node", "failover"}},                                                                                                                                                                                                                           // node, failover: what a status says
+	"internal/usertext":   {modules: []string{textModule}},                                                                                                                                                                                                                                                   // text: byte order marks and UTF-16
+	"bench":               {ours: []string{"bench/internal/loadgen", "bench/internal/meter", "node", "client", "child", "child/localcluster", "internal/sleep", "chaos/disc", "chaos/lab", "ring", "replica", "wire"}, testOurs: []string{"client/clienttest"}},                                              // ring: what a change must move; replica: the messages
+	"chaos":               {ours: []string{"client", "replica", "wire", "child", "child/localcluster", "internal/sleep", "internal/usertext", "chaos/disc", "chaos/lab", "chaos/history", "chaos/check", "chaos/control", "internal/guard", "internal/resp", "store/archive"}, modules: []string{sysModule}}, // wire: the cluster's key; archive: which bytes are committed
 	"chaos/lab": {
 		ours: []string{"child"}, modules: []string{netlinkModule, netnsModule, nftablesModule, sysModule}, // sys: constants of the kernel
 		testOurs: []string{"child/localcluster", "client", "replica", "wire"},
@@ -133,6 +133,10 @@ var diagram = map[string]may{
 	"internal/exactjson": {},
 	"internal/redact":    {pure: true},
 	"internal/directory": {ours: []string{"replica", "internal/collection", "internal/event", "internal/redact"}},
+
+	"internal/resp":                {},
+	"internal/testcluster":         {ours: []string{"chaos/simnet", "child/localcluster", "client", "internal/testenv", "node"}},
+	"internal/testcluster/servers": {ours: []string{"child", "internal/testenv"}},
 
 	"java/e2e":           {testOurs: []string{"chaos/lab", "child", "child/localcluster", "client", "wire"}},
 	"internal/repocheck": {},
@@ -234,7 +238,7 @@ const examples = "examples/"
 // The tests of every package may import these modules of others and these packages of ours.
 var (
 	testTools   = []string{cmpModule, consistentModule, goleakModule, testscriptModule}
-	testSupport = []string{"chaos/simnet", "internal/testenv"}
+	testSupport = []string{"chaos/simnet", "internal/resp", "internal/testcluster", "internal/testcluster/servers", "internal/testenv"}
 )
 
 // sole names the one package that may touch a module, whatever the diagram says: the rest of us must not know it.
