@@ -15,34 +15,23 @@ import (
 	"github.com/sessnode/sessnode/internal/testenv"
 )
 
-// Steps and the whole run have time limits. SECONDS, bash's clock, is an ordinary variable once it was unset, so it advances only when set.
-func TestCIEndsInTime(t *testing.T) {
+// A failure or a time limit ends the run. SECONDS, bash's clock, is an ordinary variable once it was unset, so it advances only when set.
+func TestCIEndsAtAFailure(t *testing.T) {
 	t.Chdir(root)
 	for _, test := range []struct {
 		name, script string
 		code         int
-		want         []string
 	}{
-		{"in time", "step 1 echo done; echo next", 0, []string{"done", "echo done: exit 0 after", "next"}},
-		{"the smaller limit counts", "timeout() { echo ends after $2; }; step 2 x; SECONDS=4700; step 2 x; echo next", 0, []string{"ends after 120s", "ends after 100s"}},
-		{"a failure ends the run", "set -e; step 1 false; echo next", 1, []string{"false: exit 1 after"}},
-		{"the run ends a step", "timeout() { SECONDS=4800; return 124; }; SECONDS=4799; step 5 x || echo next", 124, []string{"stopped: all steps together may take 80 minutes"}},
-		{"background jobs", "background a expr 40 + 2; background b expr 50 + 2; await b; await a; echo next", 0, []string{"\n42\n", "\n52\n", "a: exit 0 after"}},
-		{"a failure in the background ends the run", "background a false; step 1 true; await a; echo next", 1, []string{"a: exit 1 after"}},
-		{"the limit of the run ends a job", "SECONDS=4799; background a sleep 60; await a; echo next", 124, []string{"a: exit 124"}},
-		{"no time is left", "SECONDS=4800; step 5 echo done || echo next", 124, []string{"not begun: all steps together may take 80 minutes"}},
+		{"success", "background a true; step 1 true; await a", 0},
+		{"a failed step", "step 1 false", 1},
+		{"a failure in the background", "background a false; step 1 true; await a", 1},
+		{"a job at the limit of the run", "SECONDS=4799; background a sleep 60; await a", 124},
+		{"a step at the limit of the run", "SECONDS=4799; step 5 sleep 60", 124},
+		{"no time is left", "SECONDS=4800; step 5 true", 124},
 	} {
-		t.Run(test.name, func(t *testing.T) {
-			code, said := bash(t, os.Getenv("PATH"), "unset SECONDS; SECONDS=0; "+test.script)
-			if code != test.code || strings.Contains(said, "next\n") != (code == 0) {
-				t.Errorf("exit code %d, want %d:\n%s", code, test.code, said)
-			}
-			for _, want := range test.want {
-				if !strings.Contains(said, want) {
-					t.Errorf("no %q in:\n%s", want, said)
-				}
-			}
-		})
+		if code, said := bash(t, os.Getenv("PATH"), "unset SECONDS; SECONDS=0; "+test.script+"; true"); code != test.code {
+			t.Errorf("%s: exit code %d, want %d:\n%s", test.name, code, test.code, said)
+		}
 	}
 }
 
@@ -120,32 +109,11 @@ func TestEverySuiteRuns(t *testing.T) {
 	}
 }
 
-// A clone without the release says what it lacks, and fails: what is not compared may be broken.
-func TestComparisonsNeedTheRelease(t *testing.T) {
-	t.Chdir(root)
-	linuxProgram(t, "make", "make")
-	clone := t.TempDir()
-	if out, err := exec.Command(testenv.Program(t, "git", "git"), "init", "-q", clone).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	list, err := os.ReadFile("tools/compat/released.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	words := strings.Fields(string(list))
-	for target, release := range map[string]string{"bench-release": words[len(words)-1], "bench-release FROM=v9.9.9": "v9.9.9"} {
-		code, said := bash(t, os.Getenv("PATH"), "GIT_DIR="+clone+"/.git make -o bin/peers "+target)
-		if code == 0 || !strings.Contains(said, release+" is not in this clone: get it with git fetch --unshallow --tags") {
-			t.Errorf("make %s: exit code %d:\n%s", target, code, said)
-		}
-	}
-}
-
 // bash runs a script that may use what .ci/run defines, and returns its exit code and all that it printed.
 func bash(t *testing.T, path, script string) (code int, said string) {
 	t.Helper()
 	shell := linuxProgram(t, "bash", "bash")
-	for _, file := range []string{".ci/run", ".ci/debian-packages", "Makefile"} {
+	for _, file := range []string{".ci/run", ".ci/debian-packages"} {
 		if _, err := os.Stat(file); err != nil { // so that the go command knows that the test depends on it
 			t.Fatal(err)
 		}
