@@ -18,7 +18,7 @@ import (
 // visit sends a request with a session id through the Go client's manager. It returns the user and the id that the browser has afterwards.
 func (c *cluster) visit(id string, do func(*client.Session) error) (user, next string) {
 	c.t.Helper()
-	m, err := client.ManagerConfig{Store: c.nodes[0], App: "shop", Cookie: client.Cookie{Name: "sid"}, Log: quiet}.Build()
+	m, err := client.ManagerConfig{Store: c.Nodes[0], App: "shop", Cookie: client.Cookie{Name: "sid"}, Log: quiet}.Build()
 	c.must(err)
 	w, r := httptest.NewRecorder(), httptest.NewRequest("POST", "https://example.com/", nil)
 	r.AddCookie(&http.Cookie{Name: "sid", Value: id})
@@ -133,7 +133,7 @@ func TestLogoutInAPartition(t *testing.T) {
 			c.create("shop", key, "ann")
 		}
 		f, inShop := c.finder(""), c.finder("shop")
-		c.network.Isolate("10.0.0.1")
+		c.Isolate("10.0.0.1")
 		time.Sleep(10 * time.Second)
 		for i := range keys { // the other side uses each key again
 			key := fmt.Sprint("PHPREDIS_SESSION:", i)
@@ -149,7 +149,7 @@ func TestLogoutInAPartition(t *testing.T) {
 		if err := found.NotFound(); !errors.Is(err, replica.ErrUnavailable) {
 			t.Errorf("a session that this side lacks: %v, want ErrUnavailable", err)
 		}
-		c.network.Heal()
+		c.Heal()
 		time.Sleep(30 * time.Second)
 		if got := c.redis(0, "shop", "KEYS *"); got != "*0" {
 			t.Errorf("after the heal the keys are %s, want none", got)

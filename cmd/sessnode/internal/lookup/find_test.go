@@ -226,7 +226,7 @@ func TestSearchCountsEachSessionOnce(t *testing.T) {
 		c.create("blog", "old", "")
 		time.Sleep(5 * time.Minute)
 		c.must(sessions.Each(created, func(i int) error {
-			_, err := c.nodes[0].Commit(t.Context(), &replica.Commit{
+			_, err := c.Nodes[0].Commit(t.Context(), &replica.Commit{
 				Key: replica.Key{App: "shop", ID: "s" + string(rune(1000+i))}, Create: true,
 				Changes: []replica.Change{{Name: replica.AttrPrincipal, Value: []byte(user(i))}},
 			})
@@ -237,7 +237,7 @@ func TestSearchCountsEachSessionOnce(t *testing.T) {
 		f := c.finder("")
 		for _, isolated := range []bool{false, true} {
 			if isolated {
-				c.network.Isolate("10.0.0.1")
+				c.Isolate("10.0.0.1")
 			}
 			r, _, err := directory.Search(t.Context(), f.client, directory.Query{ByUser: true, ByAge: true, Newest: 2 * created}, 30*time.Second)
 			c.must(err)

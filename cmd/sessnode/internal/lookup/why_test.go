@@ -31,7 +31,7 @@ func TestWhyASessionEnded(t *testing.T) {
 		f := c.finder("shop")
 		commit := func(last string, m replica.Commit) {
 			m.Key = replica.Key{App: "shop", ID: id(last)}
-			_, err := c.nodes[0].Commit(t.Context(), &m)
+			_, err := c.Nodes[0].Commit(t.Context(), &m)
 			c.must(err)
 		}
 		time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second))) // all that follows happens within one second
@@ -80,8 +80,8 @@ func TestWhyASessionEnded(t *testing.T) {
 			}
 		}
 		c.create("shop", doomed, "ann")
-		c.network.Isolate("10.0.0.1")
-		c.network.Isolate("10.0.0.3")
+		c.Isolate("10.0.0.1")
+		c.Isolate("10.0.0.3")
 		failedAt := time.Now()
 		time.Sleep(time.Minute)
 		where, err := f.client.Locate(t.Context(), doomed)
