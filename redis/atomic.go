@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -116,7 +117,7 @@ func (a *attempt) acquireHold(ctx context.Context, n name, giveUpAt time.Time) e
 	for time.Now().Before(giveUpAt) {
 		f, err := a.server.findSettled(ctx, n, selectionOf())
 		switch {
-		case err != nil || f.session == nil || f.hasHold(attrTurn, a.token):
+		case err != nil || f.session == nil || f.hasHold(model.AttrRedisHold, a.token):
 			return err
 		case a.server.foreignHold(&f, a.token, time.Now()) != "":
 			waited += awaitHold(ctx, waited)

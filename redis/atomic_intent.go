@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/collection"
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -20,7 +21,6 @@ import (
 // the waiting command settles it: the first to create the attempt's record decides between commit and abort.
 
 const (
-	attrIntent = replica.AttrRedisIntent
 	// intentLease is how long other commands leave an intent to its attempt. It affects only speed.
 	intentLease = time.Second
 
@@ -32,21 +32,17 @@ const (
 	clockMargin = 5 * time.Second
 )
 
-// The attribute of a record, and its values.
+// The values of model.AttrOutcome.
 const (
-	attrOutcome = "outcome"
-	committed   = "committed"
-	aborted     = "aborted"
+	committed = "committed"
+	aborted   = "aborted"
 )
 
-// internalDatabase holds scripts and transaction records. Clients cannot select it.
-const internalDatabase = databases
-
 func recordOf(app string, token []byte) replica.Key {
-	return name{app, internalDatabase, "transaction:" + string(token)}.session(0)
+	return replica.Key{App: app, ID: model.OutcomeID(token)}
 }
 
-// intent is the content of attrIntent.
+// intent is the content of model.AttrRedisIntent.
 type intent struct {
 	token []byte
 	// before is the former Idle and Deadline of a key whose lifetime was extended for the intent. Deadline is 1 if the key was missing.
@@ -135,7 +131,7 @@ func decodeIntent(b []byte) (*intent, error) {
 
 // intent returns the intent in a key, or nil.
 func (f *found) intent() (*intent, error) {
-	if a := f.hold(attrIntent); a != nil {
+	if a := f.hold(model.AttrRedisIntent); a != nil {
 		return decodeIntent(a.Value)
 	}
 	return nil, nil
@@ -196,7 +192,7 @@ func (a *attempt) storeIntent(ctx context.Context, k *workingKey) error {
 	} else {
 		c.If = k.session.Stamp
 	}
-	c.Changes = append(c.Changes, replica.Change{Name: attrIntent, Value: in.encode()})
+	c.Changes = append(c.Changes, replica.Change{Name: model.AttrRedisIntent, Value: in.encode()})
 	var err error
 	if c.Configure {
 		err = s.point(ctx, &k.found, c.Lifetime)
@@ -228,7 +224,7 @@ func (s *Server) findSettled(ctx context.Context, n name, only *replica.Selectio
 		case !bytes.Equal(in.token, token):
 			token, forThis = in.token, 0
 		}
-		d, age := holdPause(forThis), s.ageOf(f.hold(attrIntent).Stamp, time.Now())
+		d, age := holdPause(forThis), s.ageOf(f.hold(model.AttrRedisIntent).Stamp, time.Now())
 		if forThis >= intentLease || age >= intentLease {
 			err = s.settle(ctx, n, token, age)
 		} else {
@@ -262,7 +258,7 @@ func (s *Server) settle(ctx context.Context, n name, token []byte, age time.Dura
 
 // decide creates a record unless it exists, and returns the outcome that won. Its commit takes effect soon after now, or never.
 func (s *Server) decide(ctx context.Context, record replica.Key, outcome string, now time.Time) (string, error) {
-	c := replica.Commit{Key: record, Create: true, Changes: []replica.Change{{Name: attrOutcome, Value: []byte(outcome)}}, Configure: true}
+	c := replica.Commit{Key: record, Create: true, Changes: []replica.Change{{Name: model.AttrOutcome, Value: []byte(outcome)}}, Configure: true}
 	if c.Lifetime = s.lifetimeMax(); outcome == aborted { // a commit is remembered for as long as an intent can live
 		c.Lifetime = min(abortedLife, c.Lifetime)
 	}
@@ -289,13 +285,13 @@ func (s *Server) outcome(ctx context.Context, record replica.Key) (string, error
 	if err != nil {
 		return "", err
 	}
-	outcome, _ := res.Session.Get(attrOutcome)
+	outcome, _ := res.Session.Get(model.AttrOutcome)
 	return string(outcome), nil
 }
 
 // deleteRecord deletes the record of an attempt that has no intents left. If that fails, the record expires.
 func (s *Server) deleteRecord(ctx context.Context, record replica.Key) {
-	deletion := []replica.Change{{Name: attrOutcome, Delete: true}}
+	deletion := []replica.Change{{Name: model.AttrOutcome, Delete: true}}
 	_, _ = s.commit(ctx, &replica.Commit{Key: record, Changes: deletion, Configure: true, Lifetime: time.Millisecond, Deadline: 1})
 }
 
@@ -335,11 +331,11 @@ func (s *Server) release(ctx context.Context, n name, token []byte) error {
 			return err
 		}
 		c := replica.Commit{Key: f.session.Key, If: f.session.Stamp}
-		if f.hasHold(attrTurn, token) {
-			c.Changes = append(c.Changes, replica.Change{Name: attrTurn, Delete: true})
+		if f.hasHold(model.AttrRedisHold, token) {
+			c.Changes = append(c.Changes, replica.Change{Name: model.AttrRedisHold, Delete: true})
 		}
 		if in, _ := f.intent(); in != nil && bytes.Equal(in.token, token) { // An unreadable intent is not this attempt's.
-			c.Changes = append(c.Changes, replica.Change{Name: attrIntent, Delete: true})
+			c.Changes = append(c.Changes, replica.Change{Name: model.AttrRedisIntent, Delete: true})
 			if c.Configure = in.before.Deadline != 0; c.Configure {
 				c.Idle, c.Deadline = in.before.Idle, in.before.Deadline
 				c.Lifetime = min(max(s.until(c.Deadline), time.Millisecond), s.lifetimeMax())

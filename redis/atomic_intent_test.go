@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -28,7 +29,7 @@ func (s gatedStore) Commit(ctx context.Context, c *replica.Commit) (replica.Resu
 
 // intentIn returns the intent that a commit stores, or nil.
 func intentIn(c *replica.Commit) []byte {
-	if i := slices.IndexFunc(c.Changes, func(ch replica.Change) bool { return ch.Name == attrIntent }); i >= 0 {
+	if i := slices.IndexFunc(c.Changes, func(ch replica.Change) bool { return ch.Name == model.AttrRedisIntent }); i >= 0 {
 		return c.Changes[i].Value
 	}
 	return nil

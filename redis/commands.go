@@ -16,7 +16,7 @@ type command struct {
 	onKey  keyCommand
 	key    func(args [][]byte) (key []byte, isOnly bool)
 	access access
-	// fields returns the attributes that onKey needs: those of fields, or attrString. If it is nil, the whole key is loaded.
+	// fields returns the attributes that onKey needs: those of fields, or model.AttrRedisString. If it is nil, the whole key is loaded.
 	fields func(args [][]byte) [][]byte
 	// namesOnly means that onKey needs the names of all fields or the length of the string, but no value.
 	namesOnly bool

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -83,7 +84,7 @@ func (f *flusher) pass(ctx context.Context) (settled bool, err error) {
 
 // deleteID deletes the key whose session has an id. If the id has ended meanwhile, it notes whether the session has a new one.
 func (f *flusher) deleteID(ctx context.Context, id string) error {
-	database, _, _, _ := nameOf(id) // the listing has checked the id
+	database := model.ParseID(id).Database // the listing has checked the id
 	r := &request{conn: f.by.conn, command: f.by.command, app: f.by.app, database: database}
 	var l keyList
 	err := l.add(ctx, r, []string{id})

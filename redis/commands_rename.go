@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -80,7 +81,7 @@ func (r *request) move(ctx context.Context, from, to name) error {
 	var source *value
 	err := write(from, func(v *value) {
 		if source = v; v.exists() {
-			v.extra = []replica.Change{{Name: attrRename, Value: token}}
+			v.extra = []replica.Change{{Name: model.AttrRedisRename, Value: token}}
 		}
 	})
 	if unknown, ok := errors.AsType[unknownOutcome](err); ok {
@@ -98,7 +99,7 @@ func (r *request) move(ctx context.Context, from, to name) error {
 	}
 	held := false
 	err = write(from, func(v *value) {
-		hold, _ := v.attr(attrRename)
+		hold, _ := v.attr(model.AttrRedisRename)
 		if held = bytes.Equal(hold, token); held {
 			v.remove()
 			v.reason = replica.ReasonNewID

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -174,7 +175,8 @@ func (l *listing) slots(ctx context.Context, do func(ids []string) error) error 
 func (l *keyList) add(ctx context.Context, r *request, ids []string) error {
 	s := r.conn.server
 	for _, id := range ids {
-		_, key, hashed, _ := nameOf(id)
+		parsed := model.ParseID(id)
+		key, hashed := parsed.Name, parsed.Hashed
 		if !hashed && !l.matches(key) {
 			continue
 		}
@@ -187,7 +189,7 @@ func (l *keyList) add(ctx context.Context, r *request, ids []string) error {
 				return err
 			}
 			if hashed {
-				own, _ := res.Session.Get(attrKey)
+				own, _ := res.Session.Get(model.AttrRedisKey)
 				key = string(own)
 			}
 			if !l.matches(key) || l.kind != nil && *l.kind != s.valueOf(&found{session: res.Session, omitted: res.Omitted}, time.Now()).kind {
@@ -219,7 +221,7 @@ func (l *listing) page(ctx context.Context, from uint64, least int) (bySlot [][]
 	bySlot = make([][]string, slots)
 	add := func(page sessions.Page) {
 		for _, id := range page.IDs {
-			if database, _, _, ok := nameOf(id); ok && l.first <= database && database < l.end {
+			if parsed := model.ParseID(id); parsed.IsKey() && l.first <= parsed.Database && parsed.Database < l.end {
 				at := replica.SlotOf(id, slots)
 				bySlot[at] = append(bySlot[at], id)
 			}

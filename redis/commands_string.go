@@ -7,6 +7,8 @@ import (
 	"math"
 	"slices"
 	"strconv"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 var stringCommands = []command{
@@ -72,7 +74,7 @@ func set(r *request, v *value) error {
 // textForGetOption is command.fields for SET.
 func textForGetOption(args [][]byte) [][]byte {
 	if slices.ContainsFunc(args[2:], func(option []byte) bool { return bytes.EqualFold(option, []byte("get")) }) {
-		return [][]byte{[]byte(attrString)}
+		return [][]byte{[]byte(model.AttrRedisString)}
 	}
 	return nil
 }

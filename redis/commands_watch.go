@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -96,7 +97,7 @@ func (f *found) hasSameContent(other *found) bool {
 		return f.generation == other.generation && a == b
 	}
 	content := func(s *replica.Session) []*replica.Attr {
-		return slices.DeleteFunc(slices.Clone(s.Attrs), func(a *replica.Attr) bool { return isHold(a.Name) })
+		return slices.DeleteFunc(slices.Clone(s.Attrs), func(a *replica.Attr) bool { return model.Has(a.Name, model.Hold) })
 	}
 	return a.Settings.Deadline == b.Settings.Deadline &&
 		slices.EqualFunc(content(a), content(b), func(x, y *replica.Attr) bool { return x.Name == y.Name && x.Stamp == y.Stamp })

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -45,7 +46,7 @@ func (r *request) runOnKey(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return err
-	case f.hold(attrIntent) != nil:
+	case f.hold(model.AttrRedisIntent) != nil:
 		return s.do(ctx, n, stepOf(r))
 	case isWrite && !f.slid:
 		write := stepOf(r)

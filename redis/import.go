@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/collection"
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -318,7 +319,7 @@ func (t *importer) userOf(f *found, e *entry) []byte {
 		return user
 	}
 	user, has := f.session.Get(replica.AttrPrincipal)
-	changesValue := func(c replica.Change) bool { return !isPrincipal(c) && c.Name != attrKey }
+	changesValue := func(c replica.Change) bool { return !isPrincipal(c) && c.Name != model.AttrRedisKey }
 	if !has || slices.ContainsFunc(differing(e.value.changes(false), f.session), changesValue) {
 		return nil
 	}
@@ -340,15 +341,12 @@ func (t *importer) version(f *found, e entry, user []byte, overflow bool) *repli
 	if e.ended { // it ends as if expired, so that writes made here since win
 		return &replica.Session{Key: key, Stamp: t.stamp, Touched: t.stamp, Ending: replica.Expired, Until: until - until%60_000}
 	}
-	changes := e.value.changes(overflow)
-	if f.name.isHashed() && strings.HasPrefix(key.ID, internalMark) {
-		changes = append(changes, replica.Change{Name: attrKey, Value: []byte(e.key)})
-	}
+	changes := append(e.value.changes(overflow), f.name.keyChanges(key)...)
 	if len(user) > 0 {
 		changes = withUser(changes, nil, user)
 	}
 	settings := replica.Settings{Deadline: until, Stamp: t.stamp}
-	if e.until == 0 { // see isUnlimited
+	if e.until == 0 { // see model.IsUnlimited
 		settings.Idle = time.Duration(until-t.stamp.Wall()) * time.Millisecond
 	} else {
 		settings.Deadline = min(e.until, until)
@@ -382,7 +380,7 @@ func differing(all []replica.Change, s *replica.Session) (changes []replica.Chan
 // sameExpiry reports whether sessions with these settings end within a second of each other, or both have no TTL.
 func sameExpiry(a, b replica.Settings) bool {
 	if a.Idle > 0 || b.Idle > 0 {
-		return isUnlimited(a) && isUnlimited(b)
+		return model.IsUnlimited(a) && model.IsUnlimited(b)
 	}
 	return max(a.Deadline-b.Deadline, b.Deadline-a.Deadline) < 1000
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -124,7 +125,7 @@ func (t *importer) findEnded(ctx context.Context, pass func(entry)) error {
 // could not end it, because the change of its TTL is later than the import.
 func (t *importer) endUsed(ctx context.Context, key string) error {
 	id := name{t.server.conf.App, t.from.database, key}.session(0)
-	isWrite := func(a *replica.Attr) bool { return !isHold(a.Name) && !mayBeImported(a.Stamp, t.stamp) }
+	isWrite := func(a *replica.Attr) bool { return !model.Has(a.Name, model.Hold) && !mayBeImported(a.Stamp, t.stamp) }
 	for range endAttempts {
 		res, err := t.server.conf.Store.Load(ctx, &replica.Load{Key: id, Peek: true, Deleted: true})
 		if replica.Gone(err) && !errors.Is(err, replica.ErrDestroyed) {
@@ -204,8 +205,9 @@ func (t *importer) importedOf(ctx context.Context, sessions []*replica.Session) 
 	var loaders sync.WaitGroup
 	room := make(chan struct{}, importWriters)
 	for _, v := range sessions {
-		database, key, hashed, ok := nameOf(v.Key.ID)
-		if !ok || database != t.from.database || v.Ending != replica.Alive {
+		id := model.ParseID(v.Key.ID)
+		key, hashed := id.Name, id.Hashed
+		if !id.IsKey() || id.Database != t.from.database || v.Ending != replica.Alive {
 			continue
 		}
 		room <- struct{}{}
@@ -228,7 +230,7 @@ func (t *importer) importedOf(ctx context.Context, sessions []*replica.Session) 
 				return
 			}
 			if hashed {
-				own, _ := res.Session.Get(attrKey)
+				own, _ := res.Session.Get(model.AttrRedisKey)
 				key = string(own)
 			}
 			if last := lastImport(res.Session, t.stamp); !last.IsZero() {

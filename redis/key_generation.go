@@ -7,17 +7,12 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
 // A logout destroys a session permanently. Reusing its key starts a new generation, which is a session with another id. Tombstones of
 // earlier generations expire, so a metadata session, the pointer, stores the current generation's number.
-
-// The attributes of a pointer, in decimal.
-const (
-	attrGeneration = "login" // the current generation, unless the floor is higher
-	attrFloor      = "floor" // all generations below it are logged out; see key_partition.go
-)
 
 // found is the result of looking up a key: its session, or the generation in which one can be created.
 type found struct {
@@ -100,7 +95,7 @@ func (s *Server) load(ctx context.Context, f *found, q query) (err error) {
 	}
 	f.session, f.stamp, f.partial, f.slid, f.hasSlack = res.Session, res.Stamp, f.partial || res.Partial, res.Slid, res.HasSlack
 	if f.omitted, f.omittedBytes, f.lacksValues = res.Omitted, res.OmittedBytes, false; q.only != nil && f.session != nil {
-		text, isString := f.session.Get(attrString)
+		text, isString := f.session.Get(model.AttrRedisString)
 		f.lacksValues = l.NamesOnly || isString && len(text) == 0
 	}
 	return err
@@ -111,8 +106,8 @@ func (f *found) isNew() bool { return f.session == nil && f.generation == 0 }
 
 // pointed returns the generation that the pointer names, or 0.
 func (f *found) pointed() uint64 {
-	generation, _ := f.pointerAttr(attrGeneration)
-	floor, _ := f.pointerAttr(attrFloor)
+	generation, _ := f.pointerAttr(model.AttrGeneration)
+	floor, _ := f.pointerAttr(model.AttrFloor)
 	return max(generation, floor)
 }
 
@@ -131,8 +126,8 @@ func (f *found) pointerAttr(name string) (number uint64, stamp replica.Stamp) {
 
 // hasMovedOn reports whether the pointer was advanced to the generation of f after the last logout.
 func (f *found) hasMovedOn() bool {
-	generation, setAt := f.pointerAttr(attrGeneration)
-	floor, raisedAt := f.pointerAttr(attrFloor)
+	generation, setAt := f.pointerAttr(model.AttrGeneration)
+	floor, raisedAt := f.pointerAttr(model.AttrFloor)
 	return generation == f.generation && (floor != generation || floor == 0 || raisedAt.Less(setAt))
 }
 
@@ -158,7 +153,7 @@ func (s *Server) point(ctx context.Context, f *found, life time.Duration) error 
 		return nil
 	}
 	c := f.pointerCommit(min(max(2*life+pointerMargin, left), longest))
-	c.Changes = []replica.Change{{Name: attrGeneration, Value: strconv.AppendUint(nil, f.generation, 10)}}
+	c.Changes = []replica.Change{{Name: model.AttrGeneration, Value: strconv.AppendUint(nil, f.generation, 10)}}
 	if provisional && life == 0 { // no session depends on it yet
 		c.Changes = append(c.Changes, mark)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -28,7 +29,7 @@ func (s *Server) Logout(ctx context.Context, app string, database int, key strin
 		if err != nil {
 			return 0, err
 		}
-		if s.foreignHold(&f, nil, time.Now()) == attrRename {
+		if s.foreignHold(&f, nil, time.Now()) == model.AttrRedisRename {
 			waited += awaitHold(ctx, waited)
 			continue
 		}

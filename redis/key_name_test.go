@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -24,7 +25,7 @@ func TestSessionsOfGoPrograms(t *testing.T) {
 	c.transcript("HGETALL " + id + " → [cart 3]\nKEYS * → [" + id + "]\nHSET " + id + " cart 4 → 0\nSET greeting hello → OK")
 	for key, want := range map[string]map[string]string{
 		id:         {"cart": "4", replica.AttrPrincipal: "anna"},
-		"greeting": {attrString: "hello"},
+		"greeting": {model.AttrRedisString: "hello"},
 	} {
 		res, err := store.Load(t.Context(), &replica.Load{Key: replica.Key{App: "shop", ID: key}})
 		if err != nil {
@@ -58,9 +59,8 @@ func TestNamesAreSeparate(t *testing.T) {
 					t.Errorf("%.20q in %d has the session of %s", key, database, other)
 				}
 				seen[k.ID] = key
-				gotDatabase, gotKey, hashed, ok := nameOf(k.ID)
-				if ok != (i < 3) || ok && (gotDatabase != database || !hashed && gotKey != key) {
-					t.Errorf("%.20q in %d is read as %.20q in %d, %v", key, database, gotKey, gotDatabase, ok)
+				if got := model.ParseID(k.ID); got.IsKey() != (i < 3) || got.Database != database || !got.Hashed && got.Name != key {
+					t.Errorf("%.20q in %d is read as %+v", key, database, got)
 				}
 			}
 		}

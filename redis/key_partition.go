@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -61,7 +62,7 @@ func (s *Server) destroyVacant(ctx context.Context, key replica.Key) error {
 func (s *Server) raiseFloor(ctx context.Context, f *found) error {
 	floor := strconv.AppendUint(nil, max(uint64(s.now().UnixMicro()), f.generation+1), 10)
 	c := f.pointerCommit(s.lifetimeMax()) // the other side's session may live so long
-	c.Changes = []replica.Change{{Name: attrGeneration, Value: floor}, {Name: attrFloor, Value: floor}}
+	c.Changes = []replica.Change{{Name: model.AttrGeneration, Value: floor}, {Name: model.AttrFloor, Value: floor}}
 	if mark, ok := replica.Provisional(f.pointer); ok {
 		c.Changes = append(c.Changes, mark)
 	}

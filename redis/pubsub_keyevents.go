@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -23,14 +24,15 @@ func (ch channel) wantsKeyEvents() bool { return strings.HasPrefix(ch.name, "__k
 // keyEvents returns the notifications for the end of a session, in Redis's order. There are none if clients saw no key in it, or
 // RENAME has moved the key.
 func keyEvents(n *replica.Notice) (messages []*message) {
-	database, key, hashed, ok := nameOf(n.Name)
-	if hashed {
+	id := model.ParseID(n.Name)
+	key := id.Name
+	if id.Hashed {
 		key = string(n.Data)
 	}
-	if !ok || database >= databases || n.Empty || hashed && key == "" {
+	if !id.IsVisible() || n.Empty || id.Hashed && key == "" {
 		return nil
 	}
-	event, at := "del", "@"+strconv.Itoa(database)+"__:"
+	event, at := "del", "@"+strconv.Itoa(id.Database)+"__:"
 	if n.Kind == replica.NoticeExpired {
 		event = "expired"
 	}

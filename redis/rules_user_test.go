@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -51,7 +52,7 @@ func (r userRig) after(commands, want string) {
 			continue // a deleted key
 		}
 		if user, ok := res.Session.Get(replica.AttrPrincipal); ok {
-			_, key, _, _ := nameOf(id)
+			key := model.ParseID(id).Name
 			got = append(got, key+"="+string(user))
 		}
 	}
@@ -124,7 +125,7 @@ func TestUserNeverFailsAWrite(t *testing.T) {
 	limits := replica.Limits{}.WithDefaults()
 	r := newUserRig(t)
 	bob := loggedIn(`"bob"`)
-	full := bob + strings.Repeat("\n", limits.SessionBytesMax-len(attrString)-len(bob))
+	full := bob + strings.Repeat("\n", limits.SessionBytesMax-len(model.AttrRedisString)-len(bob))
 	r.after("SET sess:1 "+expressLoggedIn, "sess:1=ann")
 	r.after("SET sess:1 "+full, "")
 	r.transcript("STRLEN sess:1 → " + fmt.Sprint(len(full)))

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/sessnode/sessnode/internal/lua"
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -131,7 +132,7 @@ func (r *request) scriptByHash(ctx context.Context, hash string) (*script, error
 // onScripts runs a step on the application's stored scripts. hash names the one that the step needs.
 func (r *request) onScripts(ctx context.Context, how access, hash string, apply func(v *value)) error {
 	st := &step{by: r, access: how, partial: true, fields: [][]byte{[]byte(hash)}, apply: apply}
-	return r.conn.server.do(ctx, name{r.app, internalDatabase, "scripts"}, st)
+	return r.conn.server.do(ctx, name{r.app, model.RecordDatabase, model.ScriptsKey}, st)
 }
 
 // scriptCommand is SCRIPT. It does not run at once, because it waits for the cluster.

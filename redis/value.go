@@ -6,16 +6,8 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/collection"
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
-)
-
-// Attributes that are not hash fields. The prefix is the one that the Go client reserves.
-const (
-	attrReserved = "sessnode:"
-	attrString   = replica.AttrRedisString
-	attrKey      = collection.AttrKey
-	// attrFieldless keeps a hash without fields in existence under a name that is no session id; see [replica.Session.IsRedisKey].
-	attrFieldless = attrReserved + "fieldless"
 )
 
 // The replies to TYPE.
@@ -73,7 +65,7 @@ func (s *Server) fillValue(v *value, f *found, now time.Time) *value {
 		return v
 	}
 	if layout := collection.Of(v.stored); layout == nil {
-		text, _ := v.stored.Get(attrString)
+		text, _ := v.stored.Get(model.AttrRedisString)
 		v.kind, v.text = typeString, slices.Clip(text)
 	} else if v.kind = layout.Type; !v.hasOmittedFields() && !v.stored.IsRedisKey() {
 		v.kind, v.cleared = typeNone, true
@@ -81,7 +73,7 @@ func (s *Server) fillValue(v *value, f *found, now time.Time) *value {
 	}
 	v.existed = true
 	set := v.stored.Settings
-	if isUnlimited(set) && !(replica.WellFormedID(v.stored.Key.ID) && set.Idle < v.lifetimeMax) {
+	if !model.Expires(v.stored, v.lifetimeMax) {
 		return v
 	}
 	v.deadline = max(set.Deadline, v.now+1) // the primary has not expired it
@@ -89,11 +81,6 @@ func (s *Server) fillValue(v *value, f *found, now time.Time) *value {
 		v.deadline = min(v.deadline, v.now+set.Idle.Milliseconds())
 	}
 	return v
-}
-
-// isUnlimited reports whether a session has no TTL. That is encoded as an idle timeout as long as the lifetime, which never takes effect.
-func isUnlimited(set replica.Settings) bool {
-	return set.Idle > 0 && set.Idle.Milliseconds() >= set.Deadline-set.Stamp.Wall()
 }
 
 func (v *value) exists() bool { return v.kind != typeNone }
@@ -157,14 +144,15 @@ func (v *value) replace(source *value) {
 	if source.stored != nil && !source.cleared {
 		attrs = source.stored.Attrs
 	}
-	v.extra = slices.DeleteFunc(slices.Clone(source.extra), func(c replica.Change) bool { return isHold(c.Name) })
+	v.extra = slices.DeleteFunc(slices.Clone(source.extra), func(c replica.Change) bool { return model.Has(c.Name, model.Hold) })
 	for _, a := range attrs { // what the client library keeps in a session of a Go program
-		if strings.HasPrefix(a.Name, attrReserved) && !strings.HasPrefix(a.Name, replica.AttrRedisPrefix) && a.Name != attrString && a.Name != attrKey {
+		if model.Has(a.Name, model.Carried) {
 			v.extra = append(v.extra, replica.Change{Name: a.Name, Value: a.Value})
 		}
 	}
-	if v.kind == typeHash && !v.hasFields() && !slices.ContainsFunc(v.extra, func(c replica.Change) bool { return c.Name == attrFieldless }) {
-		v.extra = append(v.extra, replica.Change{Name: attrFieldless, Value: []byte{1}})
+	isMark := func(c replica.Change) bool { return c.Name == model.AttrRedisFieldless }
+	if v.kind == typeHash && !v.hasFields() && !slices.ContainsFunc(v.extra, isMark) {
+		v.extra = append(v.extra, replica.Change{Name: model.AttrRedisFieldless, Value: []byte{1}})
 	}
 	if v.persist(); source.deadline != 0 {
 		v.expire(source.deadline, expiryAbsolute)
@@ -206,7 +194,7 @@ func (v *value) changes(overflow bool) []replica.Change {
 	changes := slices.Clip(v.extra)
 	switch {
 	case v.kind == typeString && v.written:
-		changes = append(changes, replica.Change{Name: attrString, Value: v.text})
+		changes = append(changes, replica.Change{Name: model.AttrRedisString, Value: v.text})
 	case len(v.edits) > 0:
 		changes = v.appendFieldChanges(changes, overflow)
 	}
@@ -216,7 +204,7 @@ func (v *value) changes(overflow bool) []replica.Change {
 	slices.SortFunc(changes, func(a, b replica.Change) int { return strings.Compare(a.Name, b.Name) })
 	set := changes
 	for _, a := range v.stored.Attrs {
-		if v.cleared && a.Name != attrKey || isHold(a.Name) {
+		if v.cleared && a.Name != model.AttrRedisKey || model.Has(a.Name, model.Hold) {
 			if _, isSet := slices.BinarySearchFunc(set, a.Name, func(c replica.Change, name string) int { return strings.Compare(c.Name, name) }); !isSet {
 				changes = append(changes, replica.Change{Name: a.Name, Delete: true})
 			}
@@ -232,5 +220,5 @@ func (v *value) isGoSession(key string) bool {
 	}
 	id, set := v.stored.Key.ID, v.stored.Settings
 	isFormerCopy := !replica.IsVisitorSession(id)
-	return collection.Of(v.stored) == collection.Hash && (replica.WellFormedID(id) || isFormerCopy || set.Idle > 0 && !isUnlimited(set))
+	return collection.Of(v.stored) == collection.Hash && (replica.WellFormedID(id) || isFormerCopy || set.Idle > 0 && !model.IsUnlimited(set))
 }

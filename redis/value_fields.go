@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/sessnode/sessnode/internal/collection"
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -203,7 +204,7 @@ func appendAttrsOf(attrs [][]byte, kind string, field []byte) [][]byte {
 const selectionBytesMax = 16 << 10
 
 // holdsOnly selects a key's type, TTL and holds, and none of its content.
-var holdsOnly = &replica.Selection{Names: []string{attrRename, attrTurn, attrIntent}}
+var holdsOnly = &replica.Selection{Names: []string{model.AttrRedisRename, model.AttrRedisHold, model.AttrRedisIntent}}
 
 // namesOnly stands for [replica.Load.NamesOnly] in place of a selection.
 var namesOnly = &replica.Selection{}

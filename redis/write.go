@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -98,7 +99,7 @@ func (w *writer) apply(f *found, now time.Time) *value {
 func (w *writer) try(ctx context.Context, f *found, isCached bool) error {
 	now := time.Now()
 	v := w.apply(f, now)
-	changed := v.isChanged() || f.deletesUnseen(v) || f.hasHold(attrRename, w.token) || f.hasHold(attrTurn, w.token)
+	changed := v.isChanged() || f.deletesUnseen(v) || f.hasHold(model.AttrRedisRename, w.token) || f.hasHold(model.AttrRedisHold, w.token)
 	stale := changed && w.steps[0].by.isStaleWrite(w.rule, f, v)
 	hold := w.server.foreignHold(f, w.token, now)
 	switch {
@@ -113,7 +114,7 @@ func (w *writer) try(ctx context.Context, f *found, isCached bool) error {
 	case stale:
 		w.server.dropped(w.rule, w.steps[0].by)
 		return w.finish(ctx, f, v)
-	case hold == attrRename && w.failIfHeld:
+	case hold == model.AttrRedisRename && w.failIfHeld:
 		return errHeld
 	case hold != "":
 		w.waited += awaitHold(ctx, w.waited)

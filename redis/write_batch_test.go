@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -19,7 +20,7 @@ func TestDeletionsOfABusyKeyHaveTheirEvents(t *testing.T) {
 			<-queued
 			value := "deleted"
 			for _, change := range c.Changes {
-				if change.Name == attrString && !change.Delete {
+				if change.Name == model.AttrRedisString && !change.Delete {
 					value = string(change.Value)
 				}
 			}

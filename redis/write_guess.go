@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -52,7 +53,7 @@ func (s *Server) rememberCommit(f found, c *replica.Commit, stamp replica.Stamp)
 	case c.Create && (c.Idle > 0 || c.Deadline > 1): // only the primary knows when a relative TTL ends
 		f.session = (&replica.Session{Key: c.Key}).With(c.Changes, stamp).Visible()
 		f.session.Settings = replica.Settings{Idle: c.Idle, Deadline: c.Deadline, Stamp: stamp}
-		if c.Deadline == 0 { // see isUnlimited
+		if c.Deadline == 0 { // see model.IsUnlimited
 			f.session.Settings.Deadline = time.UnixMilli(stamp.Wall()).Add(c.Lifetime).UnixMilli()
 		}
 	case isRenameHold(c):
@@ -66,5 +67,5 @@ func (s *Server) rememberCommit(f found, c *replica.Commit, stamp replica.Stamp)
 
 // isRenameHold reports whether a commit does nothing but hold the source of a RENAME.
 func isRenameHold(c *replica.Commit) bool {
-	return !c.Configure && len(c.Changes) == 1 && c.Changes[0].Name == attrRename && !c.Changes[0].Delete
+	return !c.Configure && len(c.Changes) == 1 && c.Changes[0].Name == model.AttrRedisRename && !c.Changes[0].Delete
 }

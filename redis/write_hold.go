@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -16,12 +17,10 @@ import (
 // hold is an attribute that asks other writers of a key to wait. Its value is the holder's token, and the next commit deletes it. It
 // expires, because the holder's node may fail. Commits stay conditional, so an expired hold never loses an acknowledged write.
 const (
-	// attrRename keeps the source of a RENAME as it is until the target has its value.
-	attrRename  = replica.AttrRedisRename
+	// renameLease bounds the hold that keeps the source of a RENAME as it is until the target has its value.
 	renameLease = 3 * time.Second
 
-	// attrTurn is the hold of a writer that keeps losing conflicts. Without it, a node nearer to the primary could starve that writer.
-	attrTurn            = replica.AttrRedisTurn
+	// holdLease bounds the hold of a writer that keeps losing conflicts, which a node nearer to the primary could otherwise starve.
 	holdLease           = time.Second
 	conflictsBeforeHold = 3
 )
@@ -30,9 +29,6 @@ const (
 const errHeld replyError = "TRYAGAIN another RENAME holds the key; nothing was changed"
 
 func newToken() []byte { return []byte(rand.Text()[:13]) }
-
-// isHold reports whether an attribute is a hold or an intent, and so not part of the key's value.
-func isHold(attr string) bool { return attr == attrRename || attr == attrTurn || attr == attrIntent }
 
 // hold returns a hold or the intent, or nil.
 func (f *found) hold(attr string) *replica.Attr {
@@ -56,7 +52,7 @@ func (s *Server) foreignHold(f *found, token []byte, now time.Time) string {
 	for _, c := range []struct {
 		attr  string
 		lease time.Duration
-	}{{attrRename, renameLease}, {attrTurn, holdLease}} {
+	}{{model.AttrRedisRename, renameLease}, {model.AttrRedisHold, holdLease}} {
 		switch a := f.hold(c.attr); {
 		case a == nil:
 		case bytes.Equal(a.Value, token):
@@ -83,5 +79,5 @@ func awaitHold(ctx context.Context, waited time.Duration) time.Duration {
 // putHold puts a hold on a key. The commit is unconditional, so it cannot lose to other writers.
 func (s *Server) putHold(ctx context.Context, f *found, token []byte) {
 	// If this fails, the next attempt runs without a hold, and reports whatever is wrong with the store.
-	_, _ = s.commit(ctx, &replica.Commit{Key: f.session.Key, Changes: []replica.Change{{Name: attrTurn, Value: token}}})
+	_, _ = s.commit(ctx, &replica.Commit{Key: f.session.Key, Changes: []replica.Change{{Name: model.AttrRedisHold, Value: token}}})
 }

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sessnode/sessnode/replica"
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // Buckets is the number of buckets of a collection.
@@ -23,15 +23,12 @@ type Layout struct {
 }
 
 // The layouts. The fields of a hash have their own names, so that Go programs see them. The prefixes of members are longer than the
-// names that replica exempts from the limit on attributes, so members leave that room to the buckets.
+// names that package model exempts from the limit on attributes, so members leave that room to the buckets.
 var (
-	Hash      = newLayout("hash", replica.AttrRedisPrefix, "")
-	Set       = newLayout("set", replica.AttrRedisSetPrefix, replica.AttrRedisSetPrefix+"member:")
-	SortedSet = newLayout("zset", replica.AttrRedisSortedSetPrefix, replica.AttrRedisSortedSetPrefix+"member:")
+	Hash      = newLayout("hash", model.AttrRedisPrefix, "")
+	Set       = newLayout("set", model.AttrRedisSetPrefix, model.AttrRedisSetPrefix+"member:")
+	SortedSet = newLayout("zset", model.AttrRedisSortedSetPrefix, model.AttrRedisSortedSetPrefix+"member:")
 )
-
-// attrReserved begins the attributes of the client library and the Redis API.
-const attrReserved = "sessnode:"
 
 func newLayout(name, bucketPrefix, fieldPrefix string) *Layout {
 	l := &Layout{Type: name, bucketPrefix: bucketPrefix, fieldPrefix: fieldPrefix}
@@ -43,12 +40,12 @@ func newLayout(name, bucketPrefix, fieldPrefix string) *Layout {
 
 // Of returns the layout of a session as a load returns it; nil for a string. Hash may have no fields. After a network partition a
 // session may have attributes of several types: a string hides a sorted set, that a set, and that a hash.
-func Of(s *replica.Session) *Layout {
-	if _, isString := s.Get(replica.AttrRedisString); isString {
+func Of(s *model.Session) *Layout {
+	if model.IsSingleValue(s) {
 		return nil
 	}
 	for _, l := range []*Layout{SortedSet, Set} {
-		i, _ := slices.BinarySearchFunc(s.Attrs, l.bucketPrefix, func(a *replica.Attr, name string) int { return strings.Compare(a.Name, name) })
+		i, _ := slices.BinarySearchFunc(s.Attrs, l.bucketPrefix, func(a *model.Attr, name string) int { return strings.Compare(a.Name, name) })
 		if i < len(s.Attrs) && strings.HasPrefix(s.Attrs[i].Name, l.bucketPrefix) {
 			return l
 		}
@@ -58,7 +55,7 @@ func Of(s *replica.Session) *Layout {
 
 // Attr returns the attribute that holds a field by itself, if there can be one.
 func (l *Layout) Attr(field string) (attr string, ok bool) {
-	return l.fieldPrefix + field, l != Hash || field != "" && !strings.HasPrefix(field, attrReserved)
+	return l.fieldPrefix + field, l != Hash || field != "" && !model.IsReserved(field)
 }
 
 // Bucket returns the attribute of a field's bucket.
@@ -66,15 +63,9 @@ func (l *Layout) Bucket(field string) string {
 	return l.buckets[byte(crc32.ChecksumIEEE([]byte(field)))]
 }
 
-// Owns reports whether an attribute is a field or a bucket of this type.
-func (l *Layout) Owns(attr string) bool {
-	_, isField := l.field(attr)
-	return isField || l.isBucket(attr)
-}
-
 // Fields yields the fields of a session as a load returns it. After a network partition a field may be both an attribute and in its
 // bucket; the attribute counts.
-func (l *Layout) Fields(s *replica.Session) iter.Seq2[string, []byte] {
+func (l *Layout) Fields(s *model.Session) iter.Seq2[string, []byte] {
 	return func(yield func(string, []byte) bool) {
 		var alone map[string]bool // made at the first bucket
 		for _, a := range s.Attrs {
@@ -96,7 +87,7 @@ func (l *Layout) Fields(s *replica.Session) iter.Seq2[string, []byte] {
 	}
 }
 
-func (l *Layout) fieldsOutsideBuckets(s *replica.Session) map[string]bool {
+func (l *Layout) fieldsOutsideBuckets(s *model.Session) map[string]bool {
 	names := map[string]bool{}
 	for _, a := range s.Attrs {
 		if name, ok := l.field(a.Name); ok {
