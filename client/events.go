@@ -10,6 +10,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/collection"
 	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -107,7 +108,7 @@ type RedisKey struct {
 // RedisKey returns the key that the event is about. A session of this library is a hash in database 0, named by its id. ok is false if
 // the name is not known: a node stores a long name in the key's contents, which the event may lack.
 func (e *Event) RedisKey() (key RedisKey, ok bool) {
-	key.Database, key.Name, ok = collection.KeyOf(e.SessionID, e.contents)
+	key.Database, key.Name, ok = model.KeyOf(e.SessionID, e.contents)
 	if e.contents != nil {
 		if layout := collection.Of(e.contents); layout != nil {
 			key.Type = layout.Type
@@ -121,7 +122,7 @@ func (e *Event) RedisKey() (key RedisKey, ok bool) {
 
 // eventOf decodes a delivery for a group.
 func eventOf(d replica.Delivery, conf *GroupConfig) (*Event, error) {
-	value, _ := d.Record.Get(event.AttrEvent)
+	value, _ := d.Record.Get(model.AttrEvent)
 	stored, err := event.Decode(value)
 	if err != nil {
 		return nil, err

@@ -19,6 +19,7 @@ import (
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/collection"
 	stored "github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -352,7 +353,7 @@ func TestEventValue(t *testing.T) {
 		if cart, err := client.EventValue[[]string](e, "cart"); !slices.Equal(cart, []string{"book"}) || err != nil || len(e.Contents()) != 2 {
 			t.Errorf("cart %q, %v, of %q", cart, err, e.Contents())
 		}
-		for name, want := range map[string]error{"cart": client.ErrUndecodable, "absent": nil, stored.AttrEvent: client.ErrBadRequest} {
+		for name, want := range map[string]error{"cart": client.ErrUndecodable, "absent": nil, model.AttrEvent: client.ErrBadRequest} {
 			if n, err := client.EventValue[int](e, name); n != 0 || !errors.Is(err, want) {
 				t.Errorf("%s: got %d, %v, want %v", name, n, err, want)
 			}
@@ -365,7 +366,7 @@ func TestEventValue(t *testing.T) {
 
 func TestEventOfRedisKey(t *testing.T) {
 	member, _ := collection.SortedSet.Attr("ann")
-	long := replica.Change{Name: collection.AttrKey, Value: []byte("long")}
+	long := replica.Change{Name: model.AttrRedisKey, Value: []byte("long")}
 	for _, test := range []struct {
 		id       string
 		changes  []replica.Change

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -51,7 +52,7 @@ func (st *sessionState) isPersistent(m *Manager) bool {
 }
 
 func (st *sessionState) kept() bool {
-	_, kept := st.value(attrKept)
+	_, kept := st.value(model.AttrKept)
 	return kept
 }
 
@@ -71,9 +72,6 @@ func (st *sessionState) cookieAge(m *Manager, now time.Time) time.Duration {
 	return left
 }
 
-// attrSent holds the time of the last cookie refresh, in Unix milliseconds.
-const attrSent = AttrReserved + "sent"
-
 // refreshesPerMaxAge is how often a cookie is refreshed during its Max-Age, so that the visitor may be idle for nearly all of it.
 const refreshesPerMaxAge = 10
 
@@ -84,7 +82,7 @@ func (st *sessionState) needsRefresh(m *Manager, now time.Time) bool {
 		return false
 	}
 	sent := max(st.base.Born.Wall(), st.base.Settings.Stamp.Wall())
-	if again, ok := st.base.Get(attrSent); ok {
+	if again, ok := st.base.Get(model.AttrSent); ok {
 		ms, _ := strconv.ParseInt(string(again), 10, 64) // written by Session.maintain
 		sent = max(sent, ms)
 	}

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -116,11 +117,11 @@ func (st *sessionState) idsToDestroy(carried []string) []string {
 		return carried
 	}
 	ids := []string{cmp.Or(st.former, st.id)}
-	if former, ok := st.base.Get(attrFormer); ok {
+	if former, ok := st.base.Get(model.AttrFormer); ok {
 		ids = append(ids, string(former))
 	}
 	for _, id := range carried {
-		if !slices.Contains(ids, id) && !slices.Contains(ids, formerID(id)) {
+		if !slices.Contains(ids, id) && !slices.Contains(ids, model.FormerID(id)) {
 			ids = append(ids, id)
 		}
 	}

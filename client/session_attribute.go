@@ -5,11 +5,12 @@ import (
 	"reflect"
 	"strings"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
-// AttrReserved is the prefix of the attributes that this library uses itself. Handlers cannot read or write them by name.
-const AttrReserved = "sessnode:"
+// AttrReserved, "sessnode:", begins the attributes that this library uses itself. Handlers cannot read or write them by name.
+const AttrReserved = model.AttrReserved
 
 // Get returns the named attribute. If the attribute or the session does not exist, it returns the zero value of T; use [Has] to tell
 // that from a stored zero value. The caller owns the result: changes to it are stored only by [Set], unless ManagerConfig.Tracking

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -179,7 +180,7 @@ func (s *Session) destroyEnded(ctx context.Context) (copies int, err error) {
 		return nil
 	}
 	for _, id := range ids {
-		if !isFormer(id) {
+		if !model.HasFormerPrefix(id) {
 			if err := end(id); err != nil {
 				return 0, err
 			}

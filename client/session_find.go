@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -14,7 +15,7 @@ const idsMax = 8
 // found is the result of looking up the ids of a request.
 type found struct {
 	id      string // id identifies the session.
-	former  string // former is the browser's id if id names the copy that was left under it; see formerID.
+	former  string // former is the browser's id if id names the copy that was left under it; see model.FormerID.
 	session *replica.Session
 	err     error    // err says why there is no session.
 	unseen  []string // unseen lists the ids that may exist across a network partition, if there is no session.
@@ -44,7 +45,7 @@ func (m *Manager) find(ctx context.Context, ids []string, peek bool) (first foun
 	for _, id := range renewed {
 		session, unstored, err := m.loadFormer(ctx, id, peek)
 		if !replica.Gone(err) {
-			return found{id: formerID(id), former: id, session: session, unstored: unstored, err: err}
+			return found{id: model.FormerID(id), former: id, session: session, unstored: unstored, err: err}
 		}
 	}
 	return first

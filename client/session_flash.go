@@ -10,13 +10,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
 // Each flash message has its own attribute, so that messages from both sides of a network partition survive the merge. The few names
 // are reused, because a session remembers every name that was ever deleted.
 const (
-	attrFlash    = AttrReserved + "flash:" // attrFlash is followed by one of flashDigits.
 	flashDigits  = "0123456789abcdef"
 	flashesMax   = len(flashDigits)
 	flashTimeLen = 8 // flashTimeLen is the length of the prefix that sorts messages by age: their time in Unix nanoseconds, big-endian.
@@ -166,7 +166,7 @@ func storedFlashes(base *replica.Session) map[string][]byte {
 		return byName
 	}
 	for _, a := range base.Attrs {
-		if !a.Deleted && strings.HasPrefix(a.Name, attrFlash) {
+		if !a.Deleted && strings.HasPrefix(a.Name, model.AttrFlash) {
 			byName[a.Name] = a.Value
 		}
 	}
@@ -178,7 +178,7 @@ func storedFlashes(base *replica.Session) map[string][]byte {
 func freeFlashName(byName map[string][]byte) string {
 	oldest := ""
 	for _, i := range rand.Perm(flashesMax) {
-		name := attrFlash + flashDigits[i:i+1]
+		name := model.AttrFlash + flashDigits[i:i+1]
 		value, used := byName[name]
 		if !used {
 			return name

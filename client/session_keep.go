@@ -5,11 +5,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
-
-// attrKept marks a session whose cookie lasts as long as the session.
-const attrKept = AttrReserved + "kept"
 
 // timeouts are the arguments of [Session.Keep].
 type timeouts struct{ idle, lifetime time.Duration }
@@ -58,7 +56,7 @@ func (m *Manager) configure(c *replica.Commit, keep *timeouts) {
 // mark returns the change that tells later requests which kind of cookie the session has.
 func (k *timeouts) mark() replica.Change {
 	if k.lifetime > 0 {
-		return replica.Change{Name: attrKept, Value: []byte{1}}
+		return replica.Change{Name: model.AttrKept, Value: []byte{1}}
 	}
-	return replica.Change{Name: attrKept, Delete: true}
+	return replica.Change{Name: model.AttrKept, Delete: true}
 }

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -22,23 +22,23 @@ func (s *Session) maintain(ctx context.Context) {
 		return
 	}
 	now := time.Now()
-	former, _ := st.base.Get(attrFormer)
-	_, deferred := st.base.Get(attrUndo)
-	_, moved := st.base.Get(event.AttrMovedFrom)
+	former, _ := st.base.Get(model.AttrFormer)
+	_, deferred := st.base.Get(model.AttrUndo)
+	_, moved := st.base.Get(model.AttrMovedFrom)
 	commit := st.commit(s.manager, st.id)
 	s.mu.Unlock()
 
 	if seen {
-		commit.Changes = append(commit.Changes, replica.Change{Name: attrFormer, Delete: true})
+		commit.Changes = append(commit.Changes, replica.Change{Name: model.AttrFormer, Delete: true})
 	}
 	if deferred {
-		commit.Changes = append(commit.Changes, replica.Change{Name: attrUndo, Delete: true})
+		commit.Changes = append(commit.Changes, replica.Change{Name: model.AttrUndo, Delete: true})
 	}
 	if moved { // only the commit that created the session needed it
-		commit.Changes = append(commit.Changes, replica.Change{Name: event.AttrMovedFrom, Delete: true})
+		commit.Changes = append(commit.Changes, replica.Change{Name: model.AttrMovedFrom, Delete: true})
 	}
 	if sends {
-		commit.Changes = append(commit.Changes, replica.Change{Name: attrSent, Value: strconv.AppendInt(nil, now.UnixMilli(), 10)})
+		commit.Changes = append(commit.Changes, replica.Change{Name: model.AttrSent, Value: strconv.AppendInt(nil, now.UnixMilli(), 10)})
 	}
 	ctx = replica.WithoutWaiting(ctx) // do not delay the response for this
 	stamp, _, err := s.manager.commit(ctx, commit)
@@ -58,7 +58,7 @@ func (s *Session) maintenanceDue() (seen, sends bool) {
 	if st.base == nil || st.discarded || st.passive || !slices.Contains(s.carried, st.id) {
 		return false, false
 	}
-	_, seen = st.base.Get(attrFormer)
+	_, seen = st.base.Get(model.AttrFormer)
 	return seen, st.needsRefresh(s.manager, time.Now())
 }
 

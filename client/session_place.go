@@ -9,7 +9,7 @@ import (
 	mathrand "math/rand/v2"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -187,7 +187,7 @@ func (s *Session) moveTo(ctx context.Context, place replica.Place, commit *repli
 		return err
 	}
 	settings := session.Settings
-	if former, ok := session.Get(attrFormer); ok {
+	if former, ok := session.Get(model.AttrFormer); ok {
 		c := replica.Commit{Key: replica.Key{App: s.manager.app, ID: string(former)}, NotAfter: commit.NotAfter,
 			Changes: []replica.Change{successor(commit.Key.ID, settings.Deadline)}}
 		if _, _, err := s.manager.commit(ctx, &c); err != nil && !replica.Gone(err) {
@@ -210,7 +210,7 @@ func (s *Session) moveTo(ctx context.Context, place replica.Place, commit *repli
 	// the new one. After any other failure it expires later, and no browser knows its id.
 	expires.Configure, expires.Lifetime = true, time.Millisecond
 	expires.Changes = []replica.Change{{Name: AttrPrincipal, Delete: true}}
-	if _, err := s.manager.commitMarked(ctx, &expires, replica.Change{Name: event.AttrMoved, Value: []byte{1}}); errors.Is(err, replica.ErrDestroyed) {
+	if _, err := s.manager.commitMarked(ctx, &expires, replica.Change{Name: model.AttrMoved, Value: []byte{1}}); errors.Is(err, replica.ErrDestroyed) {
 		s.manager.abandon(ctx, commit.Key.ID)
 		return err
 	}
@@ -220,11 +220,11 @@ func (s *Session) moveTo(ctx context.Context, place replica.Place, commit *repli
 
 // movedFrom returns the change by which the creation of a session is reported as the renewal of another.
 func movedFrom(id string) replica.Change {
-	return replica.Change{Name: event.AttrMovedFrom, Value: []byte(id)}
+	return replica.Change{Name: model.AttrMovedFrom, Value: []byte(id)}
 }
 
 // isMoveMark reports whether an attribute decides the events of one session id, and so must not be copied to another.
-func isMoveMark(name string) bool { return name == event.AttrMovedFrom || name == event.AttrMoved }
+func isMoveMark(name string) bool { return name == model.AttrMovedFrom || name == model.AttrMoved }
 
 // commitMarked sends a commit with such an attribute, or without if the session has no room for it: a login must not fail for that.
 func (m *Manager) commitMarked(ctx context.Context, c *replica.Commit, mark replica.Change) (replica.Stamp, error) {

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -36,7 +36,7 @@ func Principal(s *Session) (string, error) {
 // display it. It fails with [ErrBadRequest] if principal is empty; other errors are as for [Sessions].
 func (m *Manager) ListByPrincipal(ctx context.Context, principal string) ([]string, error) {
 	all, err := m.allOfPrincipal(ctx, principal)
-	return slices.DeleteFunc(all.IDs, isFormer), err
+	return slices.DeleteFunc(all.IDs, model.HasFormerPrefix), err
 }
 
 // allOfPrincipal is like ListByPrincipal, with the copies that RenewID has left.
@@ -46,9 +46,6 @@ func (m *Manager) allOfPrincipal(ctx context.Context, principal string) (session
 	}
 	return sessions.OfApp(ctx, m.store, m.app, principal)
 }
-
-// isFormer reports whether an id is that of a copy that RenewID has left.
-func isFormer(id string) bool { return strings.HasPrefix(id, formerMark) }
 
 // DestroyByPrincipal logs a principal out everywhere and returns the number of sessions that ended. It spares keep, which is nil or
 // this request's session. It lists again until none is left, so it also catches a session that got a new id meanwhile (see

@@ -2,15 +2,13 @@ package client
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/base64"
 	"errors"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -26,32 +24,18 @@ import (
 const (
 	renewGraceDefault = time.Minute
 
-	formerMark = event.FormerPrefix // formerMark begins the id of every copy.
-	// attrSuccessor is followed by a successor's id. A copy has one such attribute per successor, whose value is the session's deadline.
-	attrSuccessor = AttrReserved + "successor:"
-	// attrFormer links a successor to its copy: the value is the copy's id. It is removed once a request has carried the successor's id.
-	attrFormer    = AttrReserved + "former"
 	successorsMax = 8 // successorsMax is how many logins end the former id of a browser that ignores cookies.
 )
 
-// formerID returns the id of the copy that is left under a former id.
-func formerID(id string) string {
-	if strings.HasPrefix(id, formerMark) {
-		return id
-	}
-	sum := sha256.Sum256([]byte(id))
-	return formerMark + base64.RawURLEncoding.EncodeToString(sum[:])
-}
-
 // successor returns the change that links a copy to a successor. end is the session's deadline in Unix milliseconds.
 func successor(id string, end int64) replica.Change {
-	return replica.Change{Name: attrSuccessor + id, Value: strconv.AppendInt(nil, end, 10)}
+	return replica.Change{Name: model.AttrSuccessor + id, Value: strconv.AppendInt(nil, end, 10)}
 }
 
 // deadlineOf returns the deadline of the session that was copied, in Unix milliseconds; 0 for none.
 func deadlineOf(former *replica.Session) (end int64) {
 	for _, a := range former.Attrs {
-		if strings.HasPrefix(a.Name, attrSuccessor) && !a.Deleted {
+		if strings.HasPrefix(a.Name, model.AttrSuccessor) && !a.Deleted {
 			end, _ = strconv.ParseInt(string(a.Value), 10, 64) // written by successor
 		}
 	}
@@ -61,16 +45,11 @@ func deadlineOf(former *replica.Session) (end int64) {
 // contentOf returns the attributes of a session without the links between copies and successors.
 func contentOf(s *replica.Session) (list []replica.Change) {
 	for _, a := range s.Attrs {
-		if !a.Deleted && !isLink(a.Name) {
+		if !a.Deleted && !model.Has(a.Name, model.Link) {
 			list = append(list, replica.Change{Name: a.Name, Value: a.Value})
 		}
 	}
 	return list
-}
-
-// isLink reports whether an attribute ties copies and successors together.
-func isLink(name string) bool {
-	return name == attrFormer || name == attrUndo || strings.HasPrefix(name, attrSuccessor) || isMoveMark(name)
 }
 
 // loadFormer loads the copy under a former id. The error is replica.ErrDestroyed if there is none or it is not valid
@@ -97,7 +76,7 @@ func (m *Manager) loadFormer(ctx context.Context, id string, peek bool) (kept *r
 // loadValid loads a copy and checks its successors. It returns replica.ErrNotFound if there is no copy, or only one from a login whose
 // commit is in flight or has failed.
 func (m *Manager) loadValid(ctx context.Context, id string, peek bool) (*replica.Session, error) {
-	kept, err := m.load(ctx, &replica.Load{Key: replica.Key{App: m.app, ID: formerID(id)}, Peek: peek})
+	kept, err := m.load(ctx, &replica.Load{Key: replica.Key{App: m.app, ID: model.FormerID(id)}, Peek: peek})
 	if err != nil {
 		return nil, err
 	}
@@ -113,7 +92,7 @@ func (m *Manager) loadValid(ctx context.Context, id string, peek bool) (*replica
 		case err != nil:
 			return nil, err
 		}
-		if _, unseen := successor.Get(attrFormer); !unseen {
+		if _, unseen := successor.Get(model.AttrFormer); !unseen {
 			return nil, replica.ErrDestroyed
 		}
 		hasSuccessor = true
@@ -143,7 +122,7 @@ func (s *Session) keepFormer(ctx context.Context, commit *replica.Commit) error 
 	var links []replica.Change
 	switch {
 	case former != "" && commit.Create:
-		c := replica.Commit{Key: replica.Key{App: m.app, ID: formerID(former)}, NotAfter: commit.NotAfter, Durability: commit.Durability,
+		c := replica.Commit{Key: replica.Key{App: m.app, ID: model.FormerID(former)}, NotAfter: commit.NotAfter, Durability: commit.Durability,
 			Changes: []replica.Change{successor(commit.Key.ID, deadlineOf(base))}}
 		if _, _, err := m.commit(ctx, &c); err != nil {
 			return err
@@ -152,17 +131,17 @@ func (s *Session) keepFormer(ctx context.Context, commit *replica.Commit) error 
 	case defers:
 		links = append(links, linkTo(commit.Key.ID), undoOf(base, commit.Changes, time.Now(), m.renewGrace))
 	case leaves:
-		c := formerCopy{id: formerID(commit.Key.ID), content: contentOf(base), successor: successor(commit.Renew, base.Settings.Deadline),
+		c := formerCopy{id: model.FormerID(commit.Key.ID), content: contentOf(base), successor: successor(commit.Renew, base.Settings.Deadline),
 			idle: base.Settings.Idle, lifetime: m.renewGrace}
 		if m.writeFormer(replica.WithoutWaiting(ctx), *commit, c) == nil { // The copy's slot is another one, and must not delay the login.
 			links = append(links, linkTo(commit.Key.ID))
 		}
 	}
-	if _, hasUndo := base.Get(attrUndo); hasUndo && !defers { // obsolete after this commit
+	if _, hasUndo := base.Get(model.AttrUndo); hasUndo && !defers { // obsolete after this commit
 		if c, deferred := deferredCopy(base, time.Now()); deferred && !carried { // this request made the login
 			_ = m.writeFormer(replica.WithoutWaiting(ctx), *commit, c)
 		}
-		links = append(links, replica.Change{Name: attrUndo, Delete: true})
+		links = append(links, replica.Change{Name: model.AttrUndo, Delete: true})
 	}
 	if links != nil {
 		commit.Changes = slices.Concat(commit.Changes, links)
@@ -180,7 +159,7 @@ func (s *Session) confirmFormer(ctx context.Context, id string) error {
 		return nil
 	}
 	m := s.manager
-	_, err := m.load(ctx, &replica.Load{Key: replica.Key{App: m.app, ID: formerID(former)}, Peek: true})
+	_, err := m.load(ctx, &replica.Load{Key: replica.Key{App: m.app, ID: model.FormerID(former)}, Peek: true})
 	switch {
 	case errors.Is(err, replica.ErrDestroyed):
 		m.abandon(ctx, id)
@@ -197,7 +176,7 @@ func (m *Manager) abandon(ctx context.Context, id string) {
 
 // linkTo returns the change that names the copy under a former id in a successor.
 func linkTo(id string) replica.Change {
-	return replica.Change{Name: attrFormer, Value: []byte(formerID(id))}
+	return replica.Change{Name: model.AttrFormer, Value: []byte(model.FormerID(id))}
 }
 
 // exemptFromLogout returns this session's id, or "", so that it is skipped when the principal's other sessions are logged out. If the
@@ -262,7 +241,7 @@ func (st *sessionState) continueFormer(commit *replica.Commit, now time.Time) {
 
 // endFormer destroys the copy and the successors of a destroyed session. id is that of the session or of the copy.
 func (m *Manager) endFormer(ctx context.Context, id string, end func(id string) error) error {
-	if m.findsByTag() && !isFormer(id) {
+	if m.findsByTag() && !model.HasFormerPrefix(id) {
 		found, isCut, err := sessions.SuccessorsByTag(ctx, m.store, replica.Key{App: m.app, ID: id})
 		if err != nil || len(found) == 0 && !isCut { // without a successor no copy is valid
 			return err
@@ -276,14 +255,14 @@ func (m *Manager) endFormer(ctx context.Context, id string, end func(id string) 
 			}
 		}
 	}
-	kept, err := m.load(ctx, &replica.Load{Key: replica.Key{App: m.app, ID: formerID(id)}, Peek: true})
+	kept, err := m.load(ctx, &replica.Load{Key: replica.Key{App: m.app, ID: model.FormerID(id)}, Peek: true})
 	switch {
 	case replica.Gone(err):
 		return nil
 	case err != nil:
 		return err
 	}
-	for _, id := range append(sessions.SuccessorsIn(kept), formerID(id)) {
+	for _, id := range append(sessions.SuccessorsIn(kept), model.FormerID(id)) {
 		if err := end(id); err != nil {
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -14,10 +15,9 @@ import (
 // Nearly every browser receives its new id, so the copy under the former id is rarely read. A login therefore defers the copy if it
 // can: the successor holds an undo record, from which the copy is built when a request arrives with the former id. That request finds
 // the successor by listing the ids with the same tag.
-const (
-	attrUndo     = AttrReserved + "undo" // attrUndo holds the undo record until a request has carried the successor's id.
-	undoBytesMax = 1024                  // undoBytesMax limits the values in an undo record. A login that replaces more makes the copy at once.
-)
+
+// undoBytesMax limits the values in an undo record. A login that replaces more makes the copy at once.
+const undoBytesMax = 1024
 
 // undo records what a login's commit replaced. The attributes that it added are those with the commit's timestamp. Times are Unix
 // milliseconds.
@@ -72,14 +72,14 @@ func undoOf(base *replica.Session, changes []replica.Change, now time.Time, grac
 		At: now.UnixMilli(), Until: now.Add(grace).UnixMilli(), Deadline: base.Settings.Deadline, Idle: base.Settings.Idle,
 		Replaced: replacedBy(base, changes),
 	})
-	return replica.Change{Name: attrUndo, Value: value}
+	return replica.Change{Name: model.AttrUndo, Value: value}
 }
 
 // deferredCopy returns the copy that a successor's login deferred. There is none if it would have expired by now, or after another
 // commit to the successor, because the undo record does not cover that commit.
 func deferredCopy(next *replica.Session, now time.Time) (c formerCopy, ok bool) {
-	i := slices.IndexFunc(next.Attrs, func(a *replica.Attr) bool { return a.Name == attrUndo && !a.Deleted })
-	id, linked := next.Get(attrFormer)
+	i := slices.IndexFunc(next.Attrs, func(a *replica.Attr) bool { return a.Name == model.AttrUndo && !a.Deleted })
+	id, linked := next.Get(model.AttrFormer)
 	var u undo
 	if i < 0 || !linked || next.Attrs[i].Stamp != next.Stamp || json.Unmarshal(next.Attrs[i].Value, &u) != nil {
 		return c, false
@@ -118,7 +118,7 @@ func (m *Manager) makeDeferred(ctx context.Context, id string) error {
 			return err
 		}
 		// Otherwise the undo record could recreate the copy during the grace period, after another successor has ended it.
-		own.Changes = []replica.Change{{Name: attrUndo, Delete: true}}
+		own.Changes = []replica.Change{{Name: model.AttrUndo, Delete: true}}
 		_, _, _ = m.commit(ctx, &own)
 	}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"reflect"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/redact"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -28,7 +29,7 @@ const (
 )
 
 // AttrQuarantine is the prefix that is added to the name of a quarantined attribute. The result is truncated to 256 bytes.
-const AttrQuarantine = AttrReserved + "quarantine:"
+const AttrQuarantine = model.AttrQuarantine
 
 const quarantineNameMax = 256 // quarantineNameMax is the nodes' default limit.
 

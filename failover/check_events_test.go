@@ -7,6 +7,7 @@ import (
 
 	"github.com/sessnode/sessnode/failover"
 	sessionevent "github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -72,7 +73,7 @@ func (s *shop) checkBacklogs(n *simNode) {
 			continue
 		}
 		for key, v := range n.core.Versions(slot) {
-			if _, isEvent := v.Get(sessionevent.AttrEvent); isEvent && key.InQueue() {
+			if _, isEvent := v.Get(model.AttrEvent); isEvent && key.InQueue() {
 				held++
 			}
 		}
@@ -121,7 +122,7 @@ func (s *shop) leftover() string {
 	for _, name := range s.w.up() {
 		for slot := range uint32(s.w.cfg.slots) {
 			for _, v := range s.w.nodes[name].core.Versions(slot) {
-				if _, isGroup := v.Get(sessionevent.AttrGroup); v.Ending == replica.Alive && !isGroup {
+				if _, isGroup := v.Get(model.AttrGroup); v.Ending == replica.Alive && !isGroup {
 					return fmt.Sprintf("%s still has %q: %+v\n%s", name, v.Key, v.Settings, s.w.describe(slot))
 				}
 			}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	sessionevent "github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -97,7 +98,7 @@ func (g *simGroup) poll(fromSlot uint32) {
 
 func (g *simGroup) receive(record *replica.Session, askedAt time.Duration) *receipt {
 	w := g.shop.w
-	value, _ := record.Get(sessionevent.AttrEvent)
+	value, _ := record.Get(model.AttrEvent)
 	e, err := sessionevent.Decode(value)
 	p := g.shop.byID[e.SessionID]
 	if err != nil || record.IsCold() || p == nil && e.Kind != sessionevent.Dropped {

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"strings"
 
+	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -23,11 +24,8 @@ func attrName(key any) string {
 	return fmt.Sprintf("%T:%#v", key, key)
 }
 
-// reserved is the prefix of attributes that belong to the cluster.
-const reserved = "sessnode:"
-
 func isValue(attr string) bool {
-	return strings.Contains(attr, ":") && !strings.HasPrefix(attr, reserved)
+	return strings.Contains(attr, ":") && !strings.HasPrefix(attr, client.AttrReserved)
 }
 
 func encode(key, value any) ([]byte, error) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -49,7 +50,7 @@ func sampleUpdate() *replica.Update {
 func sampleEventEntry() replica.Entry {
 	logout := &replica.Session{Key: sampleKey, Stamp: sampleStamp, Touched: sampleStamp, Accessed: sampleNow, Ending: replica.LoggedOut, Until: sampleWall + 60_000}
 	e := event.Event{Kind: event.Destroyed, SessionID: sampleKey.ID, TimeMillis: sampleWall}
-	attrs := []*replica.Attr{{Name: "cart", Value: []byte("3 apples"), Stamp: sampleBase}, {Name: event.AttrEvent, Value: e.Encode(), Stamp: sampleStamp}}
+	attrs := []*replica.Attr{{Name: "cart", Value: []byte("3 apples"), Stamp: sampleBase}, {Name: model.AttrEvent, Value: e.Encode(), Stamp: sampleStamp}}
 	record := func(queue string, attrs []*replica.Attr) replica.Part {
 		return replica.Part{Session: &replica.Session{
 			Key: replica.Key{App: "\x00q:" + queue, ID: "1000a3.-OnXvl3u--3F7XC3KKOrX-"}, Attrs: attrs, Stamp: sampleStamp, Touched: sampleStamp, Accessed: sampleNow,

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/event"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -48,9 +47,6 @@ func EntryOf(s *replica.Session) Entry {
 		Ends: time.UnixMilli(s.Settings.Deadline).UTC(), Ended: s.Ending != replica.Alive,
 	}
 }
-
-// IsCopy reports whether an id is that of the copy that a login leaves under the former session id for a minute.
-func IsCopy(id string) bool { return strings.HasPrefix(id, event.FormerPrefix) }
 
 // newestFirst orders entries, with the ended ones last.
 func newestFirst(a, b Entry) int {

@@ -6,7 +6,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/sessnode/sessnode/internal/collection"
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/redact"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -23,10 +23,8 @@ func Name(id string, s *replica.Session) string {
 	if replica.WellFormedID(id) { // the ids of one place differ only after the start
 		return replica.ShortID(id) + id[len(id)-tailLen:]
 	}
-	if database, rest, ok := strings.Cut(id, ":"); ok && strings.HasPrefix(id, "\x00") && strings.HasPrefix(rest, ":") {
-		id = database + ":0" + rest // the record of a reused key's generation has the name of the key
-	}
-	database, key, ok := collection.KeyOf(id, s)
+	id = model.WithoutPointer(id) // A pointer has the name of its key.
+	database, key, ok := model.KeyOf(id, s)
 	if !ok { // a hash, or a record of the Redis API
 		return printable("#" + redact.Key(strings.ReplaceAll(id, "\x00", "")))
 	}

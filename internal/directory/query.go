@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/collection"
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/redact"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -44,7 +44,7 @@ func (q *Query) searches() bool { return len(q.Tokens) > 0 || q.Name != "" }
 
 // matches reports whether Tokens or Name select an id. s is its session, or nil.
 func (q *Query) matches(id string, s *replica.Session) bool {
-	_, key, ok := collection.KeyOf(id, s)
+	_, key, ok := model.KeyOf(id, s)
 	switch {
 	case !ok:
 		return false

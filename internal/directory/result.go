@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -63,7 +64,7 @@ func NewTally(q Query) *Tally {
 // addSession adds a session if the query selects it. It keeps no reference to it.
 func (t *Tally) addSession(nowMillis int64, s *replica.Session) {
 	q, isLive := t.query, s.Ending == replica.Alive
-	if _, isKey := replica.RedisDatabase(s.Key.ID); !isKey || q.App != "" && s.Key.App != string(q.App) || IsCopy(s.Key.ID) {
+	if !model.ParseID(s.Key.ID).IsVisible() || q.App != "" && s.Key.App != string(q.App) || model.HasFormerPrefix(s.Key.ID) {
 		return
 	}
 	if q.searches() && !q.matches(s.Key.ID, s) || !q.searches() && !isLive {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
@@ -137,7 +138,7 @@ func SearchIDs(ctx context.Context, store sessions.Store, q Query) (r Result, er
 	}
 	err = pager.All(ctx, func(page sessions.Page) {
 		for _, id := range page.IDs {
-			if len(r.Sessions) < q.Newest && !IsCopy(id) && q.matches(id, nil) {
+			if len(r.Sessions) < q.Newest && !model.HasFormerPrefix(id) && q.matches(id, nil) {
 				r.Sessions = append(r.Sessions, Entry{App: q.App, ID: Text(id), Name: Name(id, nil)})
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -26,7 +27,7 @@ func OfUser(ctx context.Context, store sessions.Store, apps []string, user strin
 		if err != nil {
 			return UserSessions{}, err
 		}
-		for _, id := range slices.DeleteFunc(listed.IDs, IsCopy) {
+		for _, id := range slices.DeleteFunc(listed.IDs, model.HasFormerPrefix) {
 			keys = append(keys, replica.Key{App: app, ID: id})
 		}
 		partial = partial || listed.Partial

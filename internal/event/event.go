@@ -30,21 +30,6 @@ func (k Kind) String() string {
 // Ends reports whether the session is over after an event of this kind.
 func (k Kind) Ends() bool { return k == Destroyed || k == Expired }
 
-// Attributes of sessions and of the records that hold events.
-const (
-	// AttrEvent holds an encoded [Event] in its record. The record's other attributes are the session's last contents.
-	AttrEvent = "sessnode:event"
-	// AttrGroup holds an encoded [Group] in its record.
-	AttrGroup = "sessnode:group"
-	// AttrMovedFrom is set by the commit that creates a session in place of one in another slot, whose id it holds. That is a renewal.
-	AttrMovedFrom = "sessnode:moved-from"
-	// AttrMoved marks the session that was replaced in this way. Its expiry causes no event.
-	AttrMoved = "sessnode:moved"
-)
-
-// FormerPrefix begins the id of a copy that the client library leaves under a former session id. Such copies cause no events.
-const FormerPrefix = "former:"
-
 // ID identifies an event. It is the same in every delivery and every group, and does not reveal the session's id.
 type ID [16]byte
 
@@ -77,7 +62,7 @@ type Event struct {
 // ErrMalformed means that an attribute holds no event or group.
 var ErrMalformed = errors.New("malformed event record")
 
-// Encode returns the value of [AttrEvent]. Later versions may append fields.
+// Encode returns the value of model.AttrEvent. Later versions may append fields.
 func (e *Event) Encode() []byte {
 	b := make([]byte, 0, 48+len(e.SessionID)+len(e.PreviousID)+len(e.Principal))
 	b = append(append(b, e.ID[:]...), byte(e.Kind), byteOf(e.ContentsDropped))

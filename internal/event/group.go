@@ -64,7 +64,7 @@ func (g *Group) Validate() error {
 	return nil
 }
 
-// Encode returns the value of [AttrGroup]. Later versions may append fields.
+// Encode returns the value of model.AttrGroup. Later versions may append fields.
 func (g *Group) Encode() []byte {
 	b := appendText(appendText(nil, g.App), g.Name)
 	for _, n := range []uint64{uint64(g.Kinds), uint64(byteOf(g.Contents)), uint64(g.Retention), uint64(g.SinceMillis)} {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sync/atomic"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -46,7 +47,7 @@ func (l Logout) Listed(ctx context.Context, list func() (Listing, error)) (done 
 			if err != nil {
 				return fmt.Errorf("destroy session %s: %w", replica.ShortID(keys[i].ID), err)
 			}
-			if wasLive && !isCopy(keys[i].ID) {
+			if wasLive && !model.HasFormerPrefix(keys[i].ID) {
 				ended.Add(1)
 			}
 			return nil

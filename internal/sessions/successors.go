@@ -2,40 +2,29 @@ package sessions
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/base64"
 	"slices"
 	"strings"
 
-	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
 // A login in the Go client replaces a session's id. Until a browser uses the new id, the former one still leads to this successor, so a
 // logout under the former id must find it. client/session_renew_copy.go describes the links between them.
 
-const (
-	attrFormer    = "sessnode:former"
-	attrSuccessor = "sessnode:successor:"
-)
-
-func isCopy(id string) bool { return strings.HasPrefix(id, event.FormerPrefix) }
-
-func formerID(id string) string {
-	sum := sha256.Sum256([]byte(id))
-	return event.FormerPrefix + base64.RawURLEncoding.EncodeToString(sum[:])
-}
-
 // siblingsMax is how many sessions with the tag of a former id are searched for its successors.
 const siblingsMax = 32
 
 // Successors returns the live successors of an id that no request has carried yet.
 func Successors(ctx context.Context, store Store, key replica.Key) ([]*replica.Session, error) {
+	if model.HasFormerPrefix(key.ID) { // No login has replaced the id of a copy.
+		return nil, nil
+	}
 	siblings, err := withPrefix(ctx, store, key.App, replica.Tag(key.ID)+".", siblingsMax)
 	if err != nil {
 		return nil, err
 	}
-	kept, err := Peek(ctx, store, replica.Key{App: key.App, ID: formerID(key.ID)})
+	kept, err := Peek(ctx, store, replica.Key{App: key.App, ID: model.FormerID(key.ID)})
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +48,7 @@ func SuccessorsByTag(ctx context.Context, store Store, key replica.Key) (found [
 // SuccessorsIn returns the ids that the copy under a former id names as its successors.
 func SuccessorsIn(kept *replica.Session) (ids []string) {
 	for _, a := range kept.Attrs {
-		if id, ok := strings.CutPrefix(a.Name, attrSuccessor); ok && !a.Deleted {
+		if id, ok := strings.CutPrefix(a.Name, model.AttrSuccessor); ok && !a.Deleted {
 			ids = append(ids, id)
 		}
 	}
@@ -75,7 +64,7 @@ func linkedTo(ctx context.Context, store Store, former replica.Key, ids []string
 		} else if err != nil {
 			return nil, err
 		}
-		if link, _ := res.Session.Get(attrFormer); string(link) == formerID(former.ID) {
+		if link, _ := res.Session.Get(model.AttrFormer); string(link) == model.FormerID(former.ID) {
 			found = append(found, res.Session)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/redact"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -119,13 +120,10 @@ func (c *cookie) addValue(value string) {
 	}
 }
 
-// The lengths of a session id of the Go and Java clients, and of its part before the dot.
-const idLen, tagLen = 29, 6
-
 // addID adds the readings of a library's session id, which may be followed by a dot and a jvmRoute or a signature.
 func (c *cookie) addID(id string) {
-	if len(id) >= idLen && replica.WellFormedID(id[:idLen]) && (len(id) == idLen || id[idLen] == '.') {
-		add(&c.ids, id[:idLen])
+	if len(id) >= model.IDLen && replica.WellFormedID(id[:model.IDLen]) && (len(id) == model.IDLen || id[model.IDLen] == '.') {
+		add(&c.ids, id[:model.IDLen])
 		return
 	}
 	m := token.FindStringSubmatch(id)
@@ -133,7 +131,7 @@ func (c *cookie) addID(id string) {
 		return
 	}
 	plain := m[1]
-	if dotted := plain[:tagLen] + "." + plain[tagLen:]; replica.WellFormedID(dotted) { // our Tomcat manager leaves the dot out
+	if dotted := plain[:model.TagLen] + "." + plain[model.TagLen:]; replica.WellFormedID(dotted) { // our Tomcat manager leaves the dot out
 		add(&c.ids, dotted)
 	}
 	add(&c.tokens, id) // Redisson's keys have the route

@@ -11,8 +11,8 @@ import (
 
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
-	"github.com/sessnode/sessnode/internal/collection"
 	"github.com/sessnode/sessnode/internal/directory"
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/redis"
 	"github.com/sessnode/sessnode/replica"
@@ -218,16 +218,16 @@ func (f *Finder) search(ctx context.Context, name string, cookies []*cookie, fou
 
 // matchOf returns the Redis key or the id that a session has.
 func (f *Finder) matchOf(ctx context.Context, key replica.Key) (Match, error) {
-	database, name, ok := collection.KeyOf(key.ID, nil)
+	database, name, ok := model.KeyOf(key.ID, nil)
 	if !ok { // the session has the name
 		res, err := f.client.Load(ctx, &replica.Load{Key: key, Peek: true, Only: &replica.Selection{}})
 		if err != nil && !replica.Gone(err) {
 			return Match{}, err
 		} else if err == nil {
-			database, name, _ = collection.KeyOf(key.ID, res.Session)
+			database, name, _ = model.KeyOf(key.ID, res.Session)
 		}
 	}
-	if replica.WellFormedID(key.ID) || directory.IsCopy(key.ID) {
+	if replica.WellFormedID(key.ID) || model.HasFormerPrefix(key.ID) {
 		name = ""
 	}
 	return Match{Key: key, Database: database, RedisKey: name}, nil

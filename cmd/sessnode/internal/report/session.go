@@ -13,8 +13,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
-	"github.com/sessnode/sessnode/internal/collection"
 	"github.com/sessnode/sessnode/internal/directory"
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/redact"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -80,7 +80,7 @@ func SessionOf(s *replica.Session, where replica.Location, now time.Time, mono t
 	}
 	user, _ := s.Get(replica.AttrPrincipal)
 	v.User = string(user)
-	if database, key, ok := collection.KeyOf(s.Key.ID, s); ok && key != s.Key.ID {
+	if database, key, ok := model.KeyOf(s.Key.ID, s); ok && key != s.Key.ID {
 		v.Database, v.Key, v.name = database, anyText(key), directory.KeyName(database, key)
 	}
 	for _, m := range where.Backups {
