@@ -152,7 +152,7 @@ func TestNoWriteSkew(t *testing.T) {
 	})
 }
 
-// A transaction that is far from a key gets its turn, although a nearer client changes the key all the time.
+// A transaction that is far from a key commits, although a nearer client changes the key all the time.
 func TestTransactionIsNotStarved(t *testing.T) {
 	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
 		store := clienttest.NewStore()

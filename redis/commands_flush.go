@@ -53,8 +53,8 @@ func flush(ctx context.Context, r *request, first, end int) error {
 type flusher struct {
 	by      *request
 	listing *listing
-	deleted atomic.Int64 // keys
-	escaped atomic.Bool  // in the current pass, a listed session got a new id before it was deleted
+	deleted atomic.Int64 // deleted counts the deleted keys.
+	escaped atomic.Bool  // escaped means that a session of the current pass got a new id before it was deleted.
 }
 
 // pass lists the keys and deletes them; see [sessions.Repeat]. It stops at the first error.

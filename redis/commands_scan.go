@@ -30,8 +30,8 @@ var errTooManyKeys = replyError(fmt.Sprintf("ERR the reply is too large: the lim
 
 // keyList gathers the keys that match a pattern and are of a kind.
 type keyList struct {
-	glob      *glob   // nil: any
-	kind      *string // nil: any
+	glob      *glob   // glob is nil if any name matches.
+	kind      *string // kind is nil if any type matches.
 	keys      []string
 	sizeBytes int
 }
@@ -40,9 +40,9 @@ type keyList struct {
 type listing struct {
 	store      Store
 	app        string
-	first, end int  // the databases are [first, end)
-	all        bool // sessions that are no keys are listed too
-	partial    bool // an answer was partial; see replica.Result.Partial
+	first, end int  // first and end select the databases [first, end).
+	all        bool // all includes the sessions that are no keys.
+	partial    bool // partial means that an answer had replica.Result.Partial.
 }
 
 // listing returns a listing of the keys in the request's database.

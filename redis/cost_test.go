@@ -165,7 +165,7 @@ func TestWaitSharesACensusAndSeesLaterCommits(t *testing.T) {
 		store.slotBackups.Store(1)
 		store.commitBackups.Store(1)
 		c.transcript("SET k v → OK\nWAIT 1 10 → 1\nWAIT 2 10 → 1")
-		store.slotBackups.Store(0) // of a slot that this server has not written to since
+		store.slotBackups.Store(0) // This server has not written to the slot since.
 		time.Sleep(censusTrust)
 		c.transcript("WAIT 1 10 → 0")
 	})

@@ -14,6 +14,9 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
+// A user may log out in Redis between two imports, and Redis keeps no trace of a deleted key. So each import looks up the sessions of
+// earlier ones, and ends those that are gone. It must not mistake a flushed or a different Redis for a logout of every user.
+
 // emptiedMin is how many sessions must be gone from Redis, and none be left, for it to count as emptied.
 const emptiedMin = 10
 
@@ -22,16 +25,16 @@ const endAttempts = 10
 
 // marked tracks the sessions that have one mark: they were imported from one server.
 type marked struct {
-	gone   []goneKey // keys that this Redis lacks
-	oldest uint64    // the clock of the earliest import of a key that it still has; 0: it has none
-	native bool      // the incarnation is a node's, not a mark
+	gone   []goneKey // gone lists the keys that this Redis lacks.
+	oldest uint64    // oldest is the clock of the earliest import of a key that Redis still has, or 0.
+	native bool      // native means that the incarnation is a node's, and not a mark.
 }
 
 // goneKey is an imported key that Redis lacks.
 type goneKey struct {
 	key      string
-	imported uint64 // the clock of the last import that wrote it
-	used     bool   // its session was committed to here since
+	imported uint64 // imported is the clock of the last import that wrote the key.
+	used     bool   // used means that its session has had a commit here since then.
 }
 
 // addLeft records that Redis still has a key that was imported at a clock, which may be 0 for none.

@@ -24,16 +24,16 @@ const (
 
 // census is the counts that the primaries reported for an application.
 type census struct {
-	at        time.Time // when it began; zero: there is none
+	at        time.Time // at is when the census began, and zero if there is none.
 	databases [databases]struct{ keys, expiring int }
-	backups   int // the fewest of any slot
+	backups   int // backups is the lowest number of backups that any slot has.
 }
 
 // censuses has the last census of each application.
 type censuses struct {
-	due chan *appCensus // to takeCensuses
+	due chan *appCensus // due passes requests to takeCensuses.
 
-	mu   sync.Mutex // guards apps and what they point to
+	mu   sync.Mutex // mu guards apps and what they point to.
 	apps map[string]*appCensus
 }
 
@@ -41,10 +41,10 @@ type censuses struct {
 type appCensus struct {
 	app       string
 	last      census
-	number    uint64 // of last, among those that have begun
+	number    uint64 // number is the position of last among the censuses that have begun.
 	begun     uint64
 	begunAt   time.Time
-	running   chan struct{} // closed when the census ends; nil: none runs
+	running   chan struct{} // running is closed when the census ends, and nil while none runs.
 	restUntil time.Time
 }
 
@@ -91,7 +91,7 @@ func (all *censuses) lastBackups(app string) (at time.Time, backups int) {
 	return last.at, last.backups
 }
 
-// of is called with mu held.
+// of returns an application's state, which it creates if necessary. The caller holds mu.
 func (all *censuses) of(app string) *appCensus {
 	if all.apps[app] == nil {
 		for other := range all.apps {

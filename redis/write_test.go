@@ -80,7 +80,7 @@ func TestManyCountAtOnce(t *testing.T) {
 	})
 }
 
-// However busy the node next to the primary keeps a key, a distant node gets its turn.
+// However busy the node next to the primary keeps a key, a distant node can write it.
 func TestDistantWriterIsNotStarved(t *testing.T) {
 	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
 		store := clienttest.NewStore()
