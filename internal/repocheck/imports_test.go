@@ -96,7 +96,7 @@ var diagram = map[string]may{
 	"internal/quicsock":   {modules: []string{netModule, sysModule}, testOurs: []string{"udp"}},
 	"internal/quicktcp":   {modules: []string{sysModule}}, // sys: a socket option
 	"internal/userpath":   {},
-	"internal/collection": {ours: []string{"replica"}},
+	"internal/collection": {ours: []string{"internal/model"}},
 	"redis":               {ours: []string{"internal/collection", "internal/feed", "internal/quicktcp", "replica", "internal/offheap", "internal/guard", "internal/lua", "internal/userpath", "internal/usertext", "internal/redact", "internal/logout", "internal/logqueue", "internal/openfiles"}, modules: []string{syncModule}, testOurs: []string{"client/clienttest", "node", "store/storetest"}},
 	"metrics":             {ours: []string{"node", "client", "redis", "internal/logqueue"}, modules: []string{prometheusModule}, testOurs: []string{"replica"}},
 	"store/storetest":     {ours: []string{"store"}},
@@ -132,7 +132,7 @@ var diagram = map[string]may{
 
 	"internal/exactjson": {},
 	"internal/redact":    {pure: true},
-	"internal/directory": {ours: []string{"replica", "internal/collection", "internal/event", "internal/redact"}},
+	"internal/directory": {ours: []string{"replica", "internal/redact"}},
 
 	"internal/resp":                {},
 	"internal/testcluster":         {ours: []string{"chaos/simnet", "child/localcluster", "client", "internal/testenv", "node"}},
@@ -168,7 +168,7 @@ var diagram = map[string]may{
 	cmd + "flagvalue": {ours: []string{cmd + "hostport", "internal/unixsock", "internal/usertext", "node", "redis", "replica", "wire"}},
 	cmd + "hostport":  {ours: []string{cmd + "exit", "node", "wire"}},
 	cmd + "lookup": {
-		ours:     []string{cmd + "exit", "client", "internal/collection", "internal/directory", "internal/event", "internal/usertext", "redis", "replica", "internal/redact", "internal/logout"},
+		ours:     []string{cmd + "exit", "client", "internal/directory", "internal/usertext", "redis", "replica", "internal/redact", "internal/logout"},
 		testOurs: []string{"node", "wire"},
 	},
 	cmd + "remote": {
