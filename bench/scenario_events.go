@@ -94,7 +94,7 @@ func (s *eventSite) prepare(ctx context.Context, sizes eventsSizes) error {
 
 // measureDelays measures the time from the end of a session to its event.
 func (s *eventSite) measureDelays(ctx context.Context, span time.Duration) error {
-	const age = time.Second // of a session at its end
+	const age = time.Second // age is how old a session is at its end.
 	s.Say("%d logouts and %[1]d expiries per second for %v", eventsEndRate, span)
 	fill := make([]byte, eventsBytes)
 	loadgen.Open(ctx, int(span.Seconds()*eventsEndRate), eventsEndRate, func(int, time.Time) {

@@ -17,8 +17,8 @@ const (
 	overloadWindow   = 10 * time.Second
 	overloadPause    = 2 * time.Second // after each rate
 	callerTimeout    = time.Second     // later answers do not count for the goodput
-	goodputMin       = 0.8             // of the peak, at any rate above it
-	recoveredMin     = 0.95            // of the offered rate, after the overload
+	goodputMin       = 0.8             // goodputMin is the share of the peak that must succeed at any higher rate.
+	recoveredMin     = 0.95            // recoveredMin is the share of the offered rate that must succeed after the overload.
 )
 
 func overload() Scenario {

@@ -29,15 +29,12 @@ type Client struct {
 	cache    *cache.Cache
 	budget   budget // budget limits retries.
 
-	// Statistics.
 	counters counters
 	started  time.Time // started is the origin of Client.now.
 
-	// Request ids.
 	id      uint64 // id is random, and is the client's part of every request id.
 	lastSeq atomic.Uint64
 
-	// Life cycle.
 	connChanged chan struct{} // connChanged tells Dial that a connection was made, lost or refused. Its capacity is 1.
 	done        chan struct{} // done is closed when Close begins.
 	stop        context.CancelFunc

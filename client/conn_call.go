@@ -28,7 +28,7 @@ const (
 type call struct {
 	wake chan struct{} // wake signals that there are events or that the timer fired. Its capacity is 1.
 
-	// Used only by the caller.
+	// Only the caller uses these fields.
 	timer        *time.Timer     // timer signals wake. It is stopped while the call is free.
 	request      replica.Request // request backs message, except for admin commands.
 	load         replica.Load    // load backs request, so that the caller's Load need not escape to the heap.

@@ -48,14 +48,14 @@ type request struct {
 	wouldWait      bool // wouldWait means that a noWait request would have to pause here.
 	closed         bool // closed means that the client was closed.
 
-	// Where to send.
+	// These fields decide where to send.
 	avoidPrimary bool  // avoidPrimary sends the next attempt to another member.
 	lastPeer     *peer // lastPeer received the last attempt.
 	lastConn     *wire.Conn
 	lastSent     time.Duration // lastSent is client.now at the last attempt.
 	lastSentAt   time.Time
 
-	// Flow control.
+	// These fields are for flow control.
 	freeRetry bool    // freeRetry means that the next retry is not charged to the budget.
 	window    *window // window belongs to the node that is tried first.
 	ticket    *ticket // ticket is the request's entry in window, or nil.
@@ -105,7 +105,7 @@ func (c *Client) do(ctx context.Context, call *call, s span) (a peerReply, t att
 
 // act sends the request to the best node, or decides to wait.
 func (r *request) act(now time.Time) error {
-	if !r.holding && r.lastConn != nil && r.call.asked(r.lastConn) { // timed out
+	if !r.holding && r.lastConn != nil && r.call.asked(r.lastConn) { // The last attempt has timed out.
 		isQueued := r.isQueued()
 		if !isQueued && r.lastPeer.silentSince(r.lastSent) {
 			r.lastPeer.markSuspect() // other requests avoid it at once

@@ -29,11 +29,11 @@ type window struct {
 	max int
 
 	mu      sync.Mutex // mu guards the fields below.
-	size    float64    // Invariant: windowMin <= size, or size == max.
+	size    float64    // size is at least windowMin, unless it equals max.
 	used    int
 	waiting []*ticket // waiting is in order of arrival. At most size of its tickets have not given up.
 
-	// Since the last adjustment.
+	// These fields cover the time since the last adjustment.
 	most    int           // most is the highest value of used.
 	fastest time.Duration // fastest is the lowest latency, or zero if no reply came.
 	refused bool          // refused means that the node was overloaded.

@@ -18,20 +18,20 @@ type Manager struct {
 	codec Codec
 	log   *slog.Logger
 
-	// The session id in requests and responses.
+	// These fields say how requests and responses carry the session id.
 	cookie         Cookie
 	cookieWarnings cookieWarnings
 	token          token
 	routeCookie    string // routeCookie is "" if route hints are off.
 
-	// Settings of sessions.
+	// These settings apply to sessions.
 	idle, lifetime time.Duration
 	durability     replica.Durability
 	renewGrace     time.Duration
 	placeBy        func(*http.Request) string // placeBy is nil if sessions are placed anywhere.
 	placeSlots     int                        // placeSlots is the number of slots per group; 0 means one.
 
-	// Settings of requests.
+	// These settings apply to requests.
 	timeout     time.Duration
 	tracking    Tracking
 	undecodable Undecodable

@@ -17,7 +17,7 @@ type recorder struct {
 	r       *http.Request
 	session *Session
 
-	// The buffered response.
+	// These fields hold the buffered response.
 	headerBefore      http.Header // headerBefore is the header as it was before the handler ran.
 	headerAtFirstByte http.Header // headerAtFirstByte is nil if the header is unchanged since the status was set.
 	status            int         // status is zero until it is set.

@@ -32,7 +32,7 @@ type Session struct {
 
 // sessionState is what a request knows of its session and what it has changed.
 type sessionState struct {
-	// The session as it is stored.
+	// These fields describe the session as it is stored.
 	id         string           // id is "" without a session. The session is known to exist once base is set.
 	former     string           // former is the browser's id if base is the copy that was left under it, and otherwise "".
 	unstored   bool             // unstored means that base is a deferred copy, which the store does not have; see viewDeferred.
@@ -45,7 +45,7 @@ type sessionState struct {
 	err        error            // err is the error of the load; the request's commit fails with it.
 	generation int              // generation counts how often this request has called Destroy.
 
-	// Changes of this request.
+	// These fields hold the changes of this request.
 	pending   intent        // pending is not committed yet.
 	sending   intent        // sending is in the current commit, and still visible to this request.
 	toDestroy []string      // toDestroy lists the ids of ended sessions, for the next commit.
@@ -59,7 +59,7 @@ type sessionState struct {
 	tracked map[string]*trackedValue // tracked holds the values that Get returned, by attribute name.
 	flashed int64                    // flashed is the time of the last flash message in Unix nanoseconds. It always increases.
 
-	// Settings of the route.
+	// These settings come from the route.
 	timeout    time.Duration // timeout limits each load or commit.
 	onError    func(http.ResponseWriter, *http.Request, error)
 	durability replica.Durability

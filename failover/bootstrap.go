@@ -13,14 +13,14 @@ type bootstrap struct {
 	isHeld    bool          // isHeld is set by HoldFounding.
 	quorumMet bool          // quorumMet means that enough members are present.
 
-	// The node's own candidacy.
+	// These fields describe the node's own candidacy.
 	election          uint64 // election identifies the candidacy, or is zero if there is none.
 	candidateSince    time.Duration
 	votesRequestedAt  time.Duration                 // votesRequestedAt is when members without a vote were last asked.
 	votes             map[replica.Boot]replica.Vote // votes holds the answers to this candidacy, the node's own included.
 	campaignNotBefore time.Duration
 
-	// The vote that it gave.
+	// These fields describe the vote that the node gave.
 	votedFor      replica.Boot
 	voteExpiresAt time.Duration
 }

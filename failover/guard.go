@@ -65,7 +65,7 @@ func (c *Core) hasMajority(now replica.Instant) bool {
 
 // majorityUntil returns when this node's leases stop covering a quorum; zero if they do not cover one now.
 func (c *Core) majorityUntil(now replica.Instant) time.Duration {
-	ends := []time.Duration{now.Mono + c.cfg.Lease} // the node's own
+	ends := []time.Duration{now.Mono + c.cfg.Lease} // The node grants itself a lease.
 	for _, v := range c.guard.roster.voters {
 		if c.holdsLeaseFrom(now, v.Boot) {
 			ends = append(ends, c.peers[v.Boot].lease.heldFrom+c.cfg.Lease)

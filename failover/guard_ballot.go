@@ -28,7 +28,7 @@ type ballot struct {
 	promised  uint64 // promised is the highest ballot promised. No lower claim is confirmed.
 	candidate replica.Boot
 
-	// The confirmation of this node's own claim, while the slot is withheld.
+	// These fields track the confirmation of this node's own claim, while the slot is withheld.
 	roster    uint64 // roster is the roster version under which the confirmations were given.
 	confirmed []replica.Boot
 	askedAt   time.Duration // askedAt is an Instant.Mono.

@@ -19,8 +19,8 @@ type roster struct {
 
 	announcedAt, wantedAt time.Duration // announcedAt and wantedAt are the Instant.Mono of the last RosterHave and RosterWant.
 
-	// The acceptor's state for the next version. A node that has accepted a version votes on no slot until that is installed, so
-	// that the claims and ballots which it has passed on stay complete.
+	// promised and accepted are the acceptor's state for the next version. A node that has accepted a version votes on no slot until that is
+	// installed, so that the claims and ballots which it has passed on stay complete.
 	promised uint64
 	accepted *replica.Roster
 

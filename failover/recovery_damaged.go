@@ -52,7 +52,7 @@ func (c *Core) judgeDamaged(s *slot, q *slotElection) {
 	}
 	held := s.data.StoredCopy()
 	isAsNew := func(h reportedCopy) bool {
-		if h.copy == nil { // in memory
+		if h.copy == nil { // The member's copy is in memory.
 			return h.position.Epoch > held.Position.Epoch || h.position.Epoch == held.Position.Epoch && h.position.Seq >= held.Position.Seq
 		}
 		return h.copy.Claim.Above(held.Claim) || !held.Claim.Above(h.copy.Claim) && len(held.Claim.Backups) > 0

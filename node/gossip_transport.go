@@ -59,7 +59,7 @@ func (t *transport) read(ctx context.Context) {
 	for {
 		n, from, err := t.node.endpoint.ReadGossip(ctx, buf)
 		if err != nil {
-			return // closed
+			return // The transport is closed.
 		}
 		if t.node.diskState.isHidden.Load() {
 			continue
@@ -91,7 +91,7 @@ func (t *transport) FinalAdvertiseAddr(ip string, port int) (net.IP, int, error)
 // *net.OpError: memberlist marks a member as suspect by that type and does not unwrap (failedRemote in its state.go). With any other
 // error the member would stay alive forever.
 func (t *transport) WriteTo(b []byte, addr string) (time.Time, error) {
-	to, err := net.ResolveUDPAddr("udp", addr) // numeric: no lookup
+	to, err := net.ResolveUDPAddr("udp", addr) // The address is numeric, so there is no lookup.
 	if err != nil {
 		return time.Time{}, err
 	}

@@ -49,7 +49,7 @@ type Node struct {
 
 	redis func() RedisStatus // redis is set by ShowRedis before Run, and nil without a Redis API.
 
-	// Lifetime. Close joins every goroutine in tasks.
+	// These fields govern the node's lifetime. Close joins every goroutine in tasks.
 	ctx          context.Context // ctx is done once the node is closed.
 	stop         context.CancelFunc
 	tasks        sync.WaitGroup
@@ -184,7 +184,7 @@ func assemble(cfg Config, boot replica.Boot, endpoint *wire.Endpoint) (*Node, er
 // abortNew releases the resources of a node that New could not finish.
 func (n *Node) abortNew() {
 	n.stop()
-	n.tasks.Wait() // for lookups
+	n.tasks.Wait() // Name lookups may be running.
 	n.closeStore()
 }
 

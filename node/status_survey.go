@@ -62,7 +62,7 @@ func (n *Node) sendSurvey() (first []<-chan struct{}, wait time.Duration) {
 	}
 	for _, member := range members {
 		c := n.peers.conns.to(member.Boot)
-		if c == nil { // also this node
+		if c == nil { // This also skips the node itself.
 			continue
 		}
 		m := before[member.Boot]

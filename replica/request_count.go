@@ -12,15 +12,15 @@ import (
 // SlotCount is the answer about one slot to a List with Count.
 type SlotCount struct {
 	Slot    uint32
-	Backups int        // each holds every commit of the slot that was answered with DurableAll
-	Keys    []KeyCount // of the databases that have keys, ascending
+	Backups int        // Backups counts the backups, each of which holds every commit that was answered with DurableAll.
+	Keys    []KeyCount // Keys covers the databases that have keys, in ascending order.
 }
 
 // KeyCount counts the keys of one database. Those that have reached their end count until they expire.
 type KeyCount struct {
-	Database int // below RedisDatabases
+	Database int // Database is below RedisDatabases.
 	Keys     int
-	Expiring int // of Keys, those with a TTL
+	Expiring int // Expiring counts those of Keys that have a TTL.
 }
 
 // keyCounts counts the keys of a slot by application. Invariant: no application has only zeros.

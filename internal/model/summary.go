@@ -65,7 +65,7 @@ func (m *summary) guess(name string) int {
 	return int(m.layout.Value().indexes[bucketOf(name)])
 }
 
-// Principal returns the value of AttrPrincipal; nil: there is none.
+// Principal returns the value of AttrPrincipal, or nil if there is none.
 func Principal(s *Session) []byte {
 	if s.summary.made() && !s.summary.layout.Value().hasPrincipal {
 		return nil

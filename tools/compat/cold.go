@@ -11,7 +11,7 @@ import (
 // The ballast is larger than the node's memory, so the node can accept it only by making sessions cold.
 const (
 	coldMemoryBytes = 16 << 20
-	ballastBytes    = 64 << 10 // of one value
+	ballastBytes    = 64 << 10 // ballastBytes is the size of one value.
 	ballastCount    = coldMemoryBytes / ballastBytes * 5 / 4
 )
 

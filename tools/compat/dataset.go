@@ -16,7 +16,7 @@ type entry struct {
 	database int
 	key      string
 	kind     *collection       // nil for a string
-	value    string            // of a string
+	value    string            // value is set for a string.
 	fields   map[string]string // It holds a hash's fields, a set's members without values, or a sorted set's members with scores.
 	ttl      time.Duration     // zero: none
 	reuses   int               // how often the key was set, deleted and read before

@@ -18,7 +18,7 @@ type node struct {
 	*process
 	name, addr string
 	redisAddr  string // for the flag -redis
-	token      string // of the admin listener; may be empty
+	token      string // token opens the admin listener. It may be empty.
 }
 
 // newNodes reserves addresses for node-1, node-2 and so on.

@@ -21,7 +21,7 @@ import (
 // Scope says where a Finder looks.
 type Scope struct {
 	App        string        // empty: all that the client's key can list
-	Database   int           // of Redis; AnyDatabase for all
+	Database   int           // Database is a Redis database, or AnyDatabase for all.
 	LaravelEnv string        // the file with the key of Laravel's cookies
 	Patience   time.Duration // with slots that have no primary
 }
@@ -48,7 +48,7 @@ type Match struct {
 	RedisKey string // empty for a session of the Go or Java client
 
 	Session *replica.Session // nil unless it is live
-	Err     error            // of loading it
+	Err     error            // Err is the error from loading the session.
 	partial bool
 }
 
