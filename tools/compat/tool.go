@@ -17,7 +17,7 @@ const quickLink = "-ldflags=-s -w"
 
 // toolEnv returns the environment of tools. The settings are the Makefile's, so that both share Go's build cache.
 func toolEnv() []string {
-	return append(os.Environ(), "GOWORK=off", "GOFLAGS=-trimpath", "CGO_ENABLED=0")
+	return append(os.Environ(), "GOWORK=off", "GOFLAGS="+os.Getenv("GOFLAGS")+" -trimpath -buildvcs=auto -pgo=off", "CGO_ENABLED=0")
 }
 
 // output runs a command and returns its standard output. An error includes all output.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -132,9 +133,9 @@ func (v *versions) all() []*version { return append(slices.Clone(v.releases), v.
 // executable returns the path of a program that was built from the version.
 func (v *version) executable(name string) string { return filepath.Join(v.work, "bin", name) }
 
-// build builds sessnode.
+// build builds sessnode, with the profile that PGO names as in the Makefile.
 func (v *version) build() error {
-	_, err := output(v.tree, "go", "build", quickLink, "-o", v.executable("sessnode"), "./cmd/sessnode")
+	_, err := output(v.tree, "go", "build", "-pgo="+cmp.Or(os.Getenv("PGO"), "auto"), quickLink, "-o", v.executable("sessnode"), "./cmd/sessnode")
 	return err
 }
 
