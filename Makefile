@@ -59,9 +59,10 @@ APPS           := examples/redis/applications
 APPS_PACKAGES  := $(APPS)/better-auth/node_modules $(APPS)/express-rate-limit/node_modules bin/examples/flask/installed
 
 # All targets compile as a release does, apart from its profile, so that they share Go's build cache: each other setting
-# compiles everything once more.
+# compiles everything once more. With GOGC=400, the compiler takes more memory and less CPU time for the same output.
+BUILD_FLAGS        := -trimpath -pgo=off '-toolexec=env GOGC=400'
 export CGO_ENABLED := 0
-export GOFLAGS     := -trimpath -pgo=off $(filter-out -trimpath -pgo=off,$(shell $(GO) env GOFLAGS))
+export GOFLAGS     := $(BUILD_FLAGS) $(filter-out $(BUILD_FLAGS),$(shell $(GO) env GOFLAGS))
 
 # Maven runs for seconds, which is too short for the optimizing compiler to pay off.
 export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
@@ -70,8 +71,10 @@ MAVEN_JAVA = $(MAVEN) --file java/pom.xml -Drevision=$(JAR_VERSION) -Dproject.bu
 
 # The adapters are modules of their own, so that only their users depend on the libraries that they adapt.
 NESTED := $(dir $(wildcard client/*/go.mod redis/*/go.mod bench/*/go.mod deploy/*/go.mod tools/compat/go.mod tools/compat/*/go.mod examples/*/go.mod examples/redis/*/go.mod))
+# Without this tag, gin brings a MessagePack codec of over 100,000 lines, which nothing here uses.
+GIN_TAGS := -tags=nomsgpack
 # $(call nested,COMMAND) runs a command in each of them, and ends at the first failure.
-nested = @for dir in $(NESTED); do echo "$$dir: $(1)"; (cd $$dir && $(1)) || exit 1; done
+nested = @GOFLAGS="$$GOFLAGS $(GIN_TAGS)"; for dir in $(NESTED); do echo "$$dir: $(1)"; (cd $$dir && $(1)) || exit 1; done
 # $(call released,COMMAND) runs a command with the release checked out in $$dir/tree, where $$dir goes afterwards.
 released = @if ! git cat-file -e '$(RELEASE)^{commit}' 2>/dev/null; then \
 		echo "$(RELEASE) is not in this clone: get it with git fetch --unshallow --tags"; exit 1; \
@@ -83,7 +86,7 @@ peers_beside_release = $(call released,(cd "$$dir/tree" && $(GO) build -pgo=auto
 	bin/peers -from "$$dir" $(1))
 
 .DEFAULT_GOAL := help
-.PHONY: help check static format vet modules vuln lint imports cross race race-in-process race-processes test test-all ci-packages splits hundred replay fuzz bench-micro bench bench-java bench-java-if-possible bench-site pgo bench-tomcat bench-network bench-release bin/peers figures page chaos chaos-ci chaos-network chaos-host chaos-guard blackouts chaos-mutants compat compat-jars compat-charts upgrade-test stored-data-test stored-java-sessions install-test cover build packages image release package-test container-test deploy-test release-test console-packages console-test applications-packages redis-applications redis-packages redis-test proxy-test direct-test java java-test java-build java-run java-tools tomcats archive-packages archive-test alerts-test alerts-record demo clean
+.PHONY: help check static format vet modules vuln lint imports cross race race-in-process race-processes test process-test test-all ci-packages splits hundred replay fuzz bench-micro bench bench-java bench-java-if-possible bench-site pgo bench-tomcat bench-network bench-release bin/peers figures page chaos chaos-ci chaos-network chaos-host chaos-guard blackouts chaos-mutants compat compat-jars compat-charts upgrade-test stored-data-test stored-java-sessions install-test cover build packages image release package-test container-test deploy-test deploy-build release-test console-packages console-test applications-packages redis-applications redis-packages redis-test proxy-test direct-test java java-test java-build java-run java-tools tomcats archive-packages archive-test alerts-test alerts-record demo clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -130,7 +133,7 @@ PROCESSES := /(chaos|chaos/lab|chaos/disc|child.*|cmd/sessnode.*|examples/.*)$$
 # Packages that start no goroutine.
 SEQUENTIAL := /(failover|replica|ring|chaos/check|repocheck)$$
 # What QUICK=1 leaves out: tests that move much data, which the race detector slows down most, and long runs of nodes built without it.
-# `make test` runs them all without the detector, `make test-all` with it.
+# `make test process-test archive-test` runs them all without the detector, `make test-all` with it.
 RACE_SLOW := TestJoinerTakesItsShare TestMoreSessionsThanMemory TestLostDisk TestFind TestDamageIsNeverSilent TestEveryBitIsChecked TestDamagedDiskIsRefilled TestColdSessionsAreDamaged TestArchiveIsAlwaysWhole \
 	TestZeroInAnyFieldSurvivesARoundTrip TestCodecRandom TestNoPatternTakesLong TestDeleted.*Keys.* TestLongTransactionOnALarge.* \
 	TestScriptsReplyAsInRedis TestLogoutsOfUnknownKeys.* TestLogoutSurvivesARestartInThePartition TestDrainOfASilentNode TestNodeFollowsAddressChange \
@@ -156,9 +159,17 @@ race-in-process:
 race-processes:
 	$(RACE) -p 1 $$($(GO) list ./... | grep -E '$(PROCESSES)')
 
-test: ## the tests of all modules; needs only Go, and ten to twenty minutes on two cores
-	$(GO) test -timeout 15m ./...
-	$(call nested,$(GO) test -timeout 5m ./...)
+# All tests of the two modules that are left out need the programs which deploy-test and redis-test install.
+test: NESTED := $(filter-out deploy/e2e/ examples/redis/go/,$(NESTED))
+test: ## the tests of all modules, except those that mostly wait for real processes; needs only Go
+	$(GO) test -short -timeout 15m ./...
+	$(call nested,$(GO) test -short -timeout 5m ./...)
+
+# This finds every package in which -short skips a test. It leaves the one for PostgreSQL to archive-test.
+process-test: NESTED = $(filter-out ./store/archive/postgres/,$(sort $(dir $(shell \
+	grep -rlE 'testenv\.Slow|testing\.Short' --include='*_test.go' --exclude-dir=bin --exclude-dir=node_modules .))))
+process-test: ## the tests that `make test` skips: the command's scripts, chaos runs and benchmark rounds; needs only Go
+	$(call nested,$(GO) test -timeout 15m .)
 
 test-all: ## the long suites that .ci/run leaves out, such as all of race, fuzz, vuln, mutants, upgrades and packages; needs Debian, root and an idle machine
 	.ci/debian-packages $(DEBIAN_TEST) $(DEBIAN_ARCHIVE) $(DEBIAN_IMAGE)
@@ -343,6 +354,9 @@ deploy-test: build archive-packages $(HELM) ## lint and render the Helm charts, 
 	.ci/debian-packages iproute2
 	$(GO) -C deploy/e2e test -count 1 -parallel 4 -timeout 10m -v -sessnode $(CURDIR)/bin/sessnode -helm $(abspath $(HELM)) $(ARGS)
 
+deploy-build: # the part of deploy-test that has no deadlines: download and compile
+	$(GO) -C deploy/e2e test -c -o /dev/null
+
 release-test: java-tools ## release the last commit in a clone, and get the adapters, the command and the jars by their version
 	.ci/release-test
 
@@ -366,7 +380,7 @@ redis-applications: build applications-packages ## Laravel, Roundcube, better-au
 redis-packages: # what the sites in examples/redis need from Debian, npm and Go modules
 	.ci/debian-packages $(DEBIAN_REDIS)
 	$(MAKE) $(NPM_REDIS)
-	cd examples/redis/go && $(GO) test -c -o ../../../bin/examples/ ./...
+	cd examples/redis/go && $(GO) test $(GIN_TAGS) -c -o ../../../bin/examples/ ./...
 
 redis-test: build redis-packages redis-applications ## redis-applications, and sites with session libraries for Redis, in four languages, while nodes are killed; installs them (apt-get, root; npm)
 	$(GO) test ./examples/redis -count 1 -timeout 10m -v -sessnode $(CURDIR)/bin/sessnode $(ARGS)

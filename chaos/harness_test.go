@@ -65,9 +65,7 @@ func run(t *testing.T, length time.Duration, schedule string, o Options) (*Resul
 // forTest completes the options of a run with real nodes. If the test fails, the history and the nodes' logs are kept.
 func forTest(t *testing.T, o Options) Options {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("it builds the command and runs processes")
-	}
+	testenv.Slow(t)
 	binary, err := built()
 	if err != nil {
 		t.Fatal(err)

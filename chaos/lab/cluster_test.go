@@ -58,6 +58,7 @@ func TestClusterSurvivesSplit(t *testing.T) {
 // built builds the sessnode command.
 func built(t *testing.T) string {
 	t.Helper()
+	testenv.Slow(t)
 	path := filepath.Join(t.TempDir(), "sessnode")
 	build := exec.Command("go", "build", "-o", path, "github.com/sessnode/sessnode/cmd/sessnode")
 	build.Env = append(build.Environ(), "CGO_ENABLED=0") // as a release is built, also when the race detector needs cgo

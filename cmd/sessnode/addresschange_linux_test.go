@@ -16,6 +16,7 @@ import (
 
 // When the address of a node's machine changes, the node rejoins at the new address by itself.
 func TestNodeFollowsAddressChange(t *testing.T) {
+	testenv.Slow(t)
 	needNamespaces(t)
 	t.Parallel()
 	p := newPods(t)

@@ -42,6 +42,7 @@ func TestCompletionIsComplete(t *testing.T) {
 
 // The shells themselves complete correctly.
 func TestCompletionInShells(t *testing.T) {
+	testenv.Slow(t)
 	t.Setenv("GORACE", "atexit_sleep_ms=0") // under the race detector every completion would wait a second to exit
 	for _, shell := range []struct{ name, ask string }{
 		{"bash", `source %s; COMP_WORDS=(sessnode %s); COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); _sessnode sessnode "${COMP_WORDS[COMP_CWORD]}"; printf '%%s\n' "${COMPREPLY[@]}"`},

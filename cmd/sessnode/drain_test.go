@@ -14,6 +14,7 @@ import (
 	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/remote"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 )
 
@@ -49,9 +50,7 @@ draining n2: 0 slots left, 0 bytes on the way
 // crashes too.
 func TestDrainOfASilentNode(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("it starts three nodes")
-	}
+	testenv.Slow(t)
 	c := startCluster(t, 3)
 	begin := func(p *child.Process) *drain {
 		d, err := beginDrain(t.Context(), &display.Streams{Err: io.Discard}, remote.Flags{Nodes: p.Addr, Timeout: remote.PollTimeout})

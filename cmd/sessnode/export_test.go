@@ -31,9 +31,7 @@ import (
 // during whose import a node is killed, and an export of the rest.
 func TestMoveUnderLoad(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("it starts six nodes")
-	}
+	testenv.Slow(t)
 	old, next := startCluster(t, 3), startCluster(t, 3, "-slots", "64")
 	load := newMoveLoad(t, old, 4000)
 

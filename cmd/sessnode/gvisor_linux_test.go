@@ -26,6 +26,7 @@ echo the client works
 
 // gVisor has its own network stack and its own epoll.
 func TestClusterRunsInGVisor(t *testing.T) {
+	testenv.Slow(t)
 	needNamespaces(t)
 	runsc := testenv.Program(t, "runsc", "runsc")
 	testenv.Program(t, "curl", "curl")

@@ -109,9 +109,7 @@ func (to importTarget) has(want string) {
 // TestImportFromRedis gives each case an application, and a Redis with the string a and the hash b.
 func TestImportFromRedis(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("it starts a node and many Redis servers")
-	}
+	testenv.Slow(t)
 	cluster := startCluster(t, 1, "-slots", "8")
 	c, err := client.Dial(t.Context(), client.Config{Nodes: cluster.Founders.Addrs()})
 	if err != nil {

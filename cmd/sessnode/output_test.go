@@ -45,6 +45,7 @@ const (
 // TestOutputShowsNoCredentialsAndKeepsBytes plants credentials and odd names in a node and a proxy. It then searches the output of every
 // command, the admin pages, the metrics and the debug logs.
 func TestOutputShowsNoCredentialsAndKeepsBytes(t *testing.T) {
+	testenv.Slow(t)
 	if runtime.GOOS == "windows" {
 		t.Skip("the test interrupts processes")
 	}

@@ -158,6 +158,7 @@ func (p *pods) command(ctx context.Context, pod int, addr string, args []string)
 
 // The manifest's commands form a cluster of pods whose addresses are all of one family, report their health, and drain them.
 func TestKubernetesManifestRuns(t *testing.T) {
+	testenv.Slow(t)
 	needNamespaces(t)
 	t.Parallel()
 	m := readManifest(t)

@@ -43,6 +43,7 @@ func TestMain(m *testing.M) {
 
 // TestScripts runs the binary as a user does. $ADDR1 to $ADDR3 are free addresses.
 func TestScripts(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script",

@@ -10,11 +10,13 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
 // A silent member may be serving the other side of a partition, so no command may report a complete result.
 func TestUnreachableMemberIsNoSuccess(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	const id = "xN4qEw.0ZbD1Xb6aLhYwYBv0xXQhQ"
 	c := startCluster(t, 3, "-slots", "16")

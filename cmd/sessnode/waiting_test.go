@@ -10,6 +10,7 @@ import (
 
 	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // interruptingWriter keeps the first text that it gets, and then interrupts the command.
@@ -27,6 +28,7 @@ func (w *interruptingWriter) Write(text []byte) (int, error) {
 
 // The commands are pointed at a port that never answers. Package display tests how soon the message comes.
 func TestWaitingCommandsSayWhatFor(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	free, err := child.FreeAddrs(1) // so that no other test has this port for UDP
 	if err != nil {

@@ -32,3 +32,11 @@ func Missing(t testing.TB, format string, args ...any) {
 		t.Skip(reason)
 	}
 }
+
+// Slow marks a test that mostly waits for real processes. `make test` skips it, and `make process-test` runs it.
+func Slow(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("it waits for real processes, so -short skips it")
+	}
+}

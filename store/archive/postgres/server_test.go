@@ -28,6 +28,9 @@ type server struct {
 // startServer makes and starts a server.
 func startServer(t testing.TB) *server {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("make archive-test runs it")
+	}
 	if _, err := servers.PostgresProgram("initdb"); err != nil {
 		if *sessnode != "" {
 			t.Fatal(err)

@@ -4,6 +4,8 @@ import (
 	"runtime"
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 func TestGOMAXPROCSFollowsLoad(t *testing.T) {
@@ -41,6 +43,7 @@ func TestGOMAXPROCSFollowsLoad(t *testing.T) {
 
 // An idle process keeps one CPU. The original value is restored at the end.
 func TestGOMAXPROCSOfIdleProcess(t *testing.T) {
+	testenv.Slow(t)
 	if _, known := cpuTime(); !known {
 		t.Skip("the time used is not known here")
 	}
