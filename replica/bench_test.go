@@ -185,3 +185,29 @@ func receivedCopy(u *Update) *Update {
 	own.Entry.Parts = []Part{{Base: u.Entry.Parts[0].Base, Session: &part}}
 	return &own
 }
+
+// BenchmarkList measures one page of a principal's sessions, and one of an application's, from the middle of a slot of
+// so many sessions: the node does nothing else meanwhile.
+func BenchmarkList(b *testing.B) {
+	for _, sessions := range []int{2_000, 100_000} {
+		r := newRig(b, 0, func(c *Config) { c.Limits.RequestsMax = 2 * sessions })
+		s, fx := r.primary(), &Effects{}
+		for i := range sessions {
+			c := create(fmt.Sprintf("%016x", uint64(i)*0x9e3779b97f4a7c15), AttrPrincipal, "zoe")
+			c.NotAfter, c.Request = r.now.Wall+1000, RequestID{1, uint64(i + 1)}
+			s.Commit(r.now, 1, c, fx)
+			fx.Reset()
+		}
+		packAll(s)
+		runtime.GC()
+		for _, who := range []string{"zoe", ""} {
+			b.Run(fmt.Sprintf("sessions=%d/principal=%s", sessions, who), func(b *testing.B) {
+				for b.Loop() {
+					if ids := s.Listed(r.now, &List{App: testApp, Principal: who, After: "7"}, ListMax); len(ids) != min(ListMax, sessions/2) {
+						b.Fatalf("%d ids", len(ids))
+					}
+				}
+			})
+		}
+	}
+}

@@ -7,14 +7,12 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
 // When memory runs short, sessions that were unused for long become cold: their attribute values are evicted, and exist only
 // on disk. Names and timestamps stay in memory, so merging, comparing and expiring need no disk reads. An operation that
 // needs the values requests them with Effects.Wanted, and continues when they arrive.
-
-// StoredAt is the location of a session on disk; zero: none.
-type StoredAt struct{ File, Offset, Size uint32 }
 
 // Wanted is a request to read a cold session's values from disk. [Slot.Warm] delivers them.
 type Wanted struct {
@@ -27,38 +25,23 @@ type Wanted struct {
 // wantAgainAfter is how long a read from disk may take before it is requested again.
 const wantAgainAfter = time.Second
 
-// Compare orders locations by file and offset.
-func (at StoredAt) Compare(other StoredAt) int {
-	return cmp.Or(cmp.Compare(at.File, other.File), cmp.Compare(at.Offset, other.Offset))
-}
-
-// reader is the purpose for which a cold session is read. If there are several, the highest counts.
-type reader uint8
-
-const (
-	noReader  reader = iota
-	forScan          // forScan is a client that reads every session once.
-	forNode          // forNode is another node.
-	forClient        // forClient is a client that is likely to come again.
-)
-
-// readerOf returns the purpose for which a request reads values; noReader if it needs none.
-func readerOf(m *Request) reader {
+// readerOf returns the purpose for which a request reads values; table.NoReader if it needs none.
+func readerOf(m *Request) table.Reader {
 	switch l := m.Load; {
 	case l != nil:
 		return l.reader()
 	case m.Lock != nil && !m.Lock.Release, m.Commit != nil && !m.Commit.Destroy && !m.Commit.Touch():
-		return forClient
+		return table.ForClient
 	}
-	return noReader
+	return table.NoReader
 }
 
 // reader tells the loads of an export, and of SCAN and KEYS, from the others.
-func (l *Load) reader() reader {
+func (l *Load) reader() table.Reader {
 	if l.Peek && (l.Deleted || l.Only != nil && len(l.Only.Names) == 0) {
-		return forScan
+		return table.ForScan
 	}
-	return forClient
+	return table.ForClient
 }
 
 // want records when a session was requested from disk, and for which purpose.
@@ -66,7 +49,7 @@ type want struct {
 	since  time.Duration // since is the Instant.Mono of the first request.
 	at     time.Duration // at is the Instant.Mono of the last request.
 	soon   bool          // soon is Wanted.Soon of the last request.
-	reader reader
+	reader table.Reader
 }
 
 // AtHand reports whether a request can run now: its session's values are in memory, and there is room for what it adds. It
@@ -75,44 +58,37 @@ func (s *Slot) AtHand(now Instant, m *Request, fx *Effects) bool {
 	if s.waitsForRoom(m) || s.awaitsContents(now, m, fx) {
 		return false
 	}
-	if !s.hasCold || readerOf(m) == noReader {
+	if !s.hasCold || readerOf(m) == table.NoReader {
 		return true
 	}
-	r := s.records.find(m.Key())
+	r := s.table.Pin(m.Key())
 	return r == nil || s.isWarmFor(now, r, readerOf(m), fx)
 }
 
 // isWarm reports whether a record has all values in memory. If not, it asks for them on behalf of another node.
 func (s *Slot) isWarm(now Instant, r *record, fx *Effects) bool {
-	return s.isWarmFor(now, r, forNode, fx)
+	return s.isWarmFor(now, r, table.ForNode, fx)
 }
 
 // isWarmFor is isWarm for any reader.
-func (s *Slot) isWarmFor(now Instant, r *record, purpose reader, fx *Effects) bool {
-	if r.versions == nil && !r.isCold() {
+func (s *Slot) isWarmFor(now Instant, r *record, purpose table.Reader, fx *Effects) bool {
+	if r = s.table.EditCold(r); r == nil {
 		return true
 	}
-	if r.heapIndex == notNumbered { // a copy of an off-heap record
-		r = cmp.Or(s.records.find(r.key()), r)
-	}
-	s.unpack(r)
-	if !r.isCold() {
-		return true
-	}
-	key, soon := model.CloneKey(r.key()), purpose != forNode
+	key, soon := model.CloneKey(r.Key()), purpose != table.ForNode
 	w, asked := s.wanted[key]
 	if !asked {
 		w.since = now.Mono
 	}
 	if !asked || now.Mono-w.at > wantAgainAfter || soon && !w.soon {
 		w.at, w.soon = now.Mono, soon
-		fx.Wanted = append(fx.Wanted, Wanted{s.num, key, r.at, soon})
+		fx.Wanted = append(fx.Wanted, Wanted{s.num, key, r.StoredAt(), soon})
 	}
 	if s.wanted == nil {
 		s.wanted = map[Key]want{}
 	}
-	if purpose == forClient && w.reader != forClient {
-		s.cfg.Memory.countArriving(model.ColdBytes(r.newest))
+	if purpose == table.ForClient && w.reader != table.ForClient {
+		s.cfg.Memory.countArriving(model.ColdBytes(r.Newest))
 	}
 	w.reader = max(w.reader, purpose)
 	s.wanted[key] = w
@@ -124,7 +100,7 @@ func (s *Slot) areWarm(now Instant, parts []Part, fx *Effects) bool {
 	all := true
 	for i := range parts {
 		if v := parts[i].Session; v != nil {
-			r := s.records.find(v.Key)
+			r := s.table.Pin(v.Key)
 			all = (r == nil || s.isWarm(now, r, fx)) && all
 		}
 	}
@@ -136,26 +112,23 @@ func (s *Slot) HasCold() bool { return s.hasCold }
 
 // ColdAt returns the disk location of a cold session; false if its values are in memory, or it is gone.
 func (s *Slot) ColdAt(key Key) (StoredAt, bool) {
-	r := s.records.lookHead(key)
-	if r == nil || !r.isCold() {
+	r := s.table.PeekHead(key)
+	if r == nil || !r.IsCold() {
 		return StoredAt{}, false
 	}
-	return r.storedAt(), true
+	return r.StoredAt(), true
 }
 
 // Warm delivers the version that was read from disk for w; nil if it cannot be read. It returns false if the values are lost
 // on this node, and then asks the other replicas for them.
 func (s *Slot) Warm(now Instant, w Wanted, stored *Session, fx *Effects) bool {
-	r := s.records.find(w.Key)
-	if r != nil {
-		s.unpack(r)
-	}
-	if r == nil || !r.isCold() {
+	r := s.table.Edit(w.Key)
+	if r == nil || !r.IsCold() {
 		delete(s.wanted, w.Key)
 		return true
 	}
-	if r.at != w.At { // log compaction has moved it since
-		purpose := cmp.Or(s.wanted[w.Key].reader, forNode)
+	if r.StoredAt() != w.At { // log compaction has moved it since
+		purpose := cmp.Or(s.wanted[w.Key].reader, table.ForNode)
 		delete(s.wanted, w.Key)
 		s.isWarmFor(now, r, purpose, fx)
 		return true
@@ -193,8 +166,8 @@ func (s *Slot) retryHeldChunks(now Instant, fx *Effects) {
 		return
 	}
 	maps.DeleteFunc(s.wanted, func(key Key, _ want) bool {
-		r := s.records.find(key)
-		return r == nil || !r.isCold()
+		r := s.table.Pin(key)
+		return r == nil || !r.IsCold()
 	})
 	s.takeHeldChunks(now, fx)
 }
@@ -230,13 +203,13 @@ func (s *Slot) Recovered(now Instant, m *Fetched, fx *Effects) {
 	if _, wanted := s.wanted[m.Key]; !wanted || len(m.Parts) != 1 || !m.Parts[0].isValid() {
 		return
 	}
-	r := s.records.find(m.Key)
-	if r == nil || !r.isCold() {
+	r := s.table.Pin(m.Key)
+	if r == nil || !r.IsCold() {
 		return
 	}
-	s.unpack(r) // it may have been packed since it was wanted
+	s.table.Open(r) // it may have been packed since it was wanted
 	if s.fill(r, m.Parts[0].Session) {
-		r.inStore = false
+		r.InStore = false
 		s.noteChange(now.Mono, r, nil) // save it again
 		s.resumeWaiting(now, m.Key, fx)
 	}
@@ -272,12 +245,13 @@ func (s *Slot) fill(r *record, stored *Session) bool {
 		*v = warm[*v]
 		return true
 	}
-	coldBytes := model.ColdBytes(r.newest)
-	if !replace(&r.newest) || !replace(&r.durable) {
+	coldBytes := model.ColdBytes(r.Newest)
+	if !replace(&r.Newest) || !replace(&r.Durable) {
 		return false
 	}
-	key := r.key()
-	if r.readFor = s.wanted[key].reader; r.readFor == forClient {
+	key := r.Key()
+	purpose := s.wanted[key].reader
+	if purpose == table.ForClient {
 		s.cfg.Memory.countArriving(-coldBytes)
 	}
 	delete(s.wanted, key)
@@ -288,42 +262,15 @@ func (s *Slot) fill(r *record, stored *Session) bool {
 			}
 		}
 	}
-	cachedDigest := s.cachedDigest // the versions are the same
-	s.charge(r)
-	s.cachedDigest = cachedDigest
+	s.table.Warmed(r, purpose)
 	return true
 }
 
 // served records that a request has used the values that were read for it.
 func (s *Slot) served(m *Request) {
-	if s.hasCold && readerOf(m) != noReader {
-		s.used(m.Key(), readerOf(m))
+	if s.hasCold && readerOf(m) != table.NoReader {
+		s.table.Used(m.Key(), readerOf(m))
 	}
-}
-
-// used records that a reader is done with a session's values. Values that were read for a scan or for another node are
-// evicted again at once: such readers visit every session, and would push active ones out of memory.
-func (s *Slot) used(key Key, purpose reader) {
-	r := s.records.table.onHeap(s.records.number(key))
-	if r == nil || r.versions == nil || purpose < r.readFor {
-		return
-	}
-	once := purpose != forClient && purpose == r.readFor
-	r.readFor = noReader
-	if !once || !r.inStore || r.unsaved || r.durable != r.newest || !model.IsLive(r.newest) {
-		return
-	}
-	v, cachedDigest := model.Cooled(r.newest), s.cachedDigest // the versions are the same
-	r.durable, r.newest = v, v
-	s.charge(r)
-	s.cachedDigest = cachedDigest
-}
-
-// storedAs is a packed record's note on where, and how completely, its session is on disk.
-type storedAs struct {
-	at   StoredAt
-	all  bool // all means that every value is on disk at that location.
-	cold bool // cold means that some values are on disk only.
 }
 
 // located records the disk locations of the sessions in a completed save.
@@ -333,7 +280,7 @@ func (s *Slot) located(m *Save) {
 	}
 	for i := range m.Parts {
 		if m.Parts[i].Base.IsZero() && model.IsLive(m.Parts[i].Session) {
-			s.locate(m.Parts[i].Session, m.At[i])
+			s.table.Locate(m.Parts[i].Session, m.At[i])
 		}
 	}
 }
@@ -344,28 +291,7 @@ func (s *Slot) Moved(sessions []*Session, at []StoredAt) {
 		return
 	}
 	for i, v := range sessions {
-		s.locate(v, at[i])
-	}
-}
-
-// locate records the disk location of a version of a session. Values that became cold earlier are at that location too.
-func (s *Slot) locate(stored *Session, at StoredAt) {
-	r := s.records.find(stored.Key)
-	if r == nil {
-		return
-	}
-	var space Session
-	v := r.viewIn(&space)
-	as := storedAs{at: at, all: model.IsLive(v) && model.SameWrites(v, stored), cold: v.IsCold()}
-	switch {
-	case !as.all && !as.cold:
-		return
-	case r.versions != nil:
-		r.at, r.inStore = as.at, as.all
-	case r.packed.has(packedUnsaved):
-		r.packed = packAs(v, as).with(packedUnsaved)
-	default:
-		s.records.table.moveOffHeap(r, v, as)
+		s.table.Locate(v, at[i])
 	}
 }
 
@@ -374,107 +300,32 @@ func (s *Slot) locates() bool {
 	return s.hasCold || s.hasOffsets || s.cfg.Memory != nil && s.cfg.Memory.coolsSoon()
 }
 
-// coolsPerTurn bounds the sessions that become cold in one time slice of upkeep.
-const coolsPerTurn = 256
-
 // coolUnused evicts the values of the least recently used sessions if memory runs short. Sessions that are not whole on disk
 // are saved first.
 func (s *Slot) coolUnused(now Instant) {
-	m, t := s.cfg.Memory, s.records.table
+	m := s.cfg.Memory
 	switch {
 	case m == nil || !m.coolsSoon():
-		s.coldCandidates, s.coldCandidatesListed = nil, false
+		s.table.StopCooling()
 		return
 	case !m.cools() || s.cfg.Store == nil || s.role == Absent || s.role == Learner || s.saving.copy == nil:
 		return
-	case !s.coldCandidatesListed || len(s.coldCandidates) > 2*s.records.len()+coolsPerTurn:
-		if !s.cfg.Upkeep.spend(s.records.len()) {
-			return
-		}
-		s.listColdCandidates()
 	}
-	for range min(len(s.coldCandidates), coolsPerTurn) {
-		next := s.coldCandidates[0]
-		if accessed, unused := t.unusedSince(next); unused { // one in use is listed again when it is packed
-			if !m.cools() || now.Mono-accessed < m.coolAfter && !m.reclaiming || !s.cfg.Upkeep.spend(coolCost) {
-				return
-			}
-			r := t.at(next)
-			s.cfg.Upkeep.spendCopy(r)
-			if !s.cool(now, r) {
-				s.coldCandidates = append(s.coldCandidates, next)
-			}
-		}
-		s.coldCandidates = s.coldCandidates[1:]
+	isDue := func(accessed time.Duration) bool {
+		return m.cools() && (now.Mono-accessed >= m.coolAfter || m.reclaiming)
 	}
-}
-
-// listColdCandidates lists the packed sessions that may become cold, least recently used first. From then on each session is
-// appended when it is packed.
-func (s *Slot) listColdCandidates() {
-	s.coldCandidates, s.coldCandidatesListed = nil, true
-	t := s.records.table
-	for n := range recordNumber(len(t.all)) {
-		if _, unused := t.unusedSince(n); unused && (!t.isOffHeap(n) || t.offHeap[n].mayCool) {
-			s.coldCandidates = append(s.coldCandidates, n)
+	save := func(r *record) {
+		if !s.awaitsOffsets() { // Saving it again would slow down a store that is behind already.
+			s.noteChange(now.Mono, r, nil)
 		}
 	}
-	slices.SortFunc(s.coldCandidates, func(a, b recordNumber) int {
-		sinceA, _ := t.unusedSince(a)
-		sinceB, _ := t.unusedSince(b)
-		return cmp.Or(cmp.Compare(sinceA, sinceB), cmp.Compare(a, b))
-	})
-}
-
-// cool evicts the values of a packed session, and moves its record off-heap. It returns false if the session must be saved
-// whole first.
-func (s *Slot) cool(now Instant, r *record) bool {
-	as, v := r.packed.stored(), r.view()
-	switch {
-	case r.packed.has(packedUnsaved):
-		return false
-	case s.cfg.Memory.coolable(v) == 0:
-		return true
-	case !as.all && s.awaitsOffsets(): // saving it again would slow down a store that is behind already
-		return false
-	case !as.all:
-		s.noteChange(now.Mono, r, nil)
-		return false
-	}
-	s.hasCold = true
-	s.coolTo(r, model.Cooled(v), as.at)
-	return true
+	s.hasCold = s.table.Cool(s.cfg.Upkeep.spend, isDue, save) || s.hasCold
 }
 
 // awaitsOffsets reports whether a save with whole sessions is in flight.
 func (s *Slot) awaitsOffsets() bool {
 	v := &s.saving
 	return len(v.inFlight) > 0 && v.inFlight[0].number <= v.lastWhole
-}
-
-// coolTo gives a packed record a version that lacks values.
-func (s *Slot) coolTo(r *record, v *Session, at StoredAt) {
-	cachedDigest := s.cachedDigest
-	live, _ := s.counted(r)
-	s.recharge(r, sessionBytes(v), s.cfg.Memory.coolable(v), live)
-	s.records.table.moveOffHeap(r, v, storedAs{at: at, all: true, cold: true})
-	s.cachedDigest = cachedDigest
-}
-
-// isCold reports whether any version of the session is cold: reads see the durable one while a logout is pending.
-func (r *record) isCold() bool {
-	if r.versions == nil {
-		return r.packed.stored().cold
-	}
-	return r.newest != nil && r.newest.IsCold() || r.durable != nil && r.durable.IsCold()
-}
-
-// storedAt returns the disk location of a version of the session.
-func (r *record) storedAt() StoredAt {
-	if r.versions == nil {
-		return r.packed.stored().at
-	}
-	return r.at
 }
 
 // warmNext asks for the values of the sessions that fit the next chunk of a transfer.
@@ -484,9 +335,9 @@ func (s *Slot) warmNext(now Instant, keys []Key, fx *Effects) {
 	}
 	var space Session
 	for size := 0; len(keys) > 0 && size < s.cfg.Limits.ChunkBytes; keys = keys[1:] {
-		if r := s.find(keys[0]); r != nil {
+		if r := s.table.Peek(keys[0]); r != nil {
 			s.isWarm(now, r, fx)
-			size += partSize(&Part{Session: r.viewIn(&space)})
+			size += partSize(&Part{Session: r.ViewIn(&space)})
 		}
 	}
 }

@@ -3,8 +3,6 @@ package replica
 import (
 	"testing"
 	"time"
-
-	"github.com/sessnode/sessnode/internal/model"
 )
 
 // savedSession returns a primary with a store, and the version of the session "s" that it has saved.
@@ -20,11 +18,8 @@ func TestEarlierVersionInTheStoreKeepsASessionWarm(t *testing.T) {
 	r.must(set("s", "new", "2"))
 	s.Save(r.now.Mono)
 	s.Moved([]*Session{saved}, []StoredAt{{File: 3, Size: 1}})
-	record := s.records.find(key("s"))
-	if record.versions != nil {
-		record.pack()
-	}
-	s.cool(r.now, record)
+	packAll(s)
+	coolAll(s)
 	if at, cold := s.ColdAt(key("s")); cold {
 		t.Errorf("the session is only at %+v, which lacks a value", at)
 	}
@@ -34,7 +29,7 @@ func TestEarlierVersionInTheStoreKeepsASessionWarm(t *testing.T) {
 func TestOffHeapSessionIsSavedWhole(t *testing.T) {
 	r, s, _ := savedSession(t)
 	r.cfg.Memory.From = 0
-	if tick(r, s, time.Minute); !s.records.table.isOffHeap(s.records.number(key("s"))) {
+	if tick(r, s, time.Minute); !isOffHeap(s, "s") {
 		t.Fatal("the record is awake")
 	}
 	s.StoreAgain()
@@ -50,8 +45,8 @@ func TestHangingStoreListsASessionOnce(t *testing.T) {
 	s.Saved(r.now, &Save{Number: s.saving.number}, &Effects{}) // without a place
 	r.cfg.Store.Late = true
 	packAll(s)
-	if tick(r, s, 10*time.Second); len(s.saving.changed) != 1 {
-		t.Errorf("the session waits %d times to be saved", len(s.saving.changed))
+	if tick(r, s, 10*time.Second); s.table.Unsaved() != 1 {
+		t.Errorf("the session waits %d times to be saved", s.table.Unsaved())
 	}
 }
 
@@ -59,21 +54,9 @@ func TestHangingStoreListsASessionOnce(t *testing.T) {
 func TestSessionIsNotSavedAgainWhileItsSaveIsInFlight(t *testing.T) {
 	r, s, _ := savedSession(t)
 	packAll(s)
-	if s.cool(r.now, s.records.find(key("s"))); len(s.saving.changed) > 0 {
+	s.SetStored(s.describeCopy())
+	if s.coolUnused(r.now); s.table.Unsaved() > 0 {
 		t.Error("the session is saved again")
-	}
-}
-
-func TestPartlyColdSessionMayBecomeColder(t *testing.T) {
-	r, s, _ := savedSession(t)
-	r.must(set("s", "new", "2"))
-	packAll(s)
-	record := s.records.find(key("s"))
-	v := model.Cooled(record.view())
-	v.Attrs[0] = record.view().Attrs[0]
-	s.coolTo(record, v, StoredAt{File: 1, Size: 1})
-	if s.listColdCandidates(); len(s.coldCandidates) != 1 {
-		t.Error("the session is not listed, though a value is in memory")
 	}
 }
 
@@ -81,8 +64,8 @@ func TestPartlyColdSessionMayBecomeColder(t *testing.T) {
 func TestSessionIsRecoveredAfterItWasPacked(t *testing.T) {
 	r, s, saved := savedSession(t)
 	packAll(s)
-	s.hasCold = true
-	s.coolTo(s.records.find(key("s")), model.Cooled(saved), StoredAt{File: 1, Size: 1})
+	s.Moved([]*Session{saved}, []StoredAt{{File: 1, Size: 1}})
+	coolAll(s)
 	load, fx := &Request{Load: &Load{Key: key("s")}}, &Effects{}
 	if s.AtHand(r.now, load, fx) || len(fx.Wanted) != 1 || s.Warm(r.now, fx.Wanted[0], nil, fx) {
 		t.Fatalf("the session is not missing; reads from the disk: %+v", fx.Wanted)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
 // When all replicas of a slot have stopped, its sessions exist only on their disks. Other nodes may have continued meanwhile, so a copy from
@@ -15,14 +16,13 @@ import (
 //
 // at has the disk locations of the sessions, or is empty. Sessions with a location become cold at once if memory is short.
 func (s *Slot) Restore(now Instant, sessions []*Session, at []StoredAt, requests []EarlierRequest) {
-	space := &versions{}
 	for i, v := range sessions {
 		if p := (Part{Session: v}); p.isValid() {
-			as := storedAs{}
+			var location StoredAt
 			if i < len(at) && at[i] != (StoredAt{}) && s.cfg.Memory != nil && s.cfg.Memory.MakesRoom() {
-				as, s.hasOffsets = storedAs{at: at[i], all: true}, true // slots that are restored later may need the memory
+				location, s.hasOffsets = at[i], true // slots that are restored later may need the memory
 			}
-			s.restore(now, v, as, space)
+			s.restore(now, v, location)
 		}
 	}
 	for _, q := range requests {
@@ -32,28 +32,19 @@ func (s *Slot) Restore(now Instant, sessions []*Session, at []StoredAt, requests
 	}
 }
 
-// restore merges a session from disk. Most are not used soon, so its record moves off-heap at once. space holds its versions
-// until then.
-func (s *Slot) restore(now Instant, stored *Session, as storedAs, space *versions) {
-	if model.Ended(stored) || s.findHead(stored.Key) != nil {
-		own := &record{packed: pack(stored)}
-		s.mergePart(now, &Part{Session: own.view()})
+// restore merges a session from disk. at is zero unless the slot tracks disk locations.
+func (s *Slot) restore(now Instant, stored *Session, at StoredAt) {
+	if model.Ended(stored) || s.table.PeekHead(stored.Key) != nil {
+		s.mergePart(now, &Part{Session: table.Detached(stored).View()})
 		return
 	}
-	if as.all && s.cfg.Memory.cools() {
+	if at != (StoredAt{}) && s.cfg.Memory.cools() {
 		stored = model.Cooled(stored)
-		as.cold = stored.IsCold()
-		s.hasCold = s.hasCold || as.cold
+		s.hasCold = s.hasCold || stored.IsCold()
 	}
-	*space = versions{durable: stored, newest: stored}
-	r := &record{versions: space, accessed: stored.Accessed, heapIndex: notNumbered}
-	s.records.put(stored.Key, r)
-	s.reindex(r, nil, stored)
 	s.cfg.Clock.Observe(stored.Touched)
 	s.newest = Later(s.newest, stored.Touched)
-	s.charge(r)
-	s.upkeep.expiry.schedule(r, s.dueAt(now, r, stored))
-	s.records.table.moveOffHeap(r, stored, as)
+	s.table.Restore(stored, at, s.dueAt(now, stored.Accessed, stored))
 }
 
 // lostStamps is how far the clock is advanced beyond the newest timestamp on disk. The disk may lack the last seconds, and no
@@ -66,13 +57,7 @@ func (s *Slot) Restored(copy StoredCopy, known Claim) {
 	s.tail.reset(copy.Position.Seq)
 	s.newest = Later(s.newest, copy.Newest)
 	s.cfg.Clock.Observe(Stamp{Clock: s.newest.Clock + uint64(lostStamps.Milliseconds())<<16})
-	for _, r := range s.saving.changed {
-		if r.versions != nil {
-			r.unsaved = false
-		} else {
-			r.packed = r.packed.without(packedUnsaved)
-		}
-	}
+	s.table.ResetUnsaved(false)
 	before := s.saving // This state may belong to another copy, which the store would add to.
 	begun := !before.partial && len(before.inFlight) == 0
 	s.saving = saving{number: before.number, from: before.from, begun: begun, outdated: !begun, inFlight: before.inFlight, copy: &copy}

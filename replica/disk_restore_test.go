@@ -2,6 +2,7 @@ package replica
 
 import (
 	"testing"
+	"unsafe"
 
 	"github.com/sessnode/sessnode/internal/model"
 )
@@ -12,7 +13,7 @@ func TestLateAnswerAboutAnotherCopy(t *testing.T) {
 	r := newRig(t, 0, func(c *Config) { c.Store, c.Memory = &Store{}, &Memory{Cooling: Cooling{From: 1, Least: 1}} })
 	s := r.primary()
 	r.must(create("s", "old", "1"))
-	earlier := s.records.find(key("s")).view()
+	earlier := s.table.Pin(key("s")).View()
 	earlier = &Session{Key: model.CloneKey(earlier.Key), Attrs: earlier.Attrs, Born: earlier.Born, Stamp: earlier.Stamp, Touched: earlier.Touched, Settings: earlier.Settings}
 	copy := s.describeCopy()
 	r.must(set("s", "new", "2"))
@@ -38,9 +39,13 @@ func TestLateAnswerAboutAnotherCopy(t *testing.T) {
 func TestRestoreKeepsNothingOfItsInput(t *testing.T) {
 	r, _ := newQuotaRig(t, map[string]Quota{testApp: {Sessions: 10}})
 	r.must(create("s", "a", "1"))
-	buffer := []byte(pack(r.primary().Version(key("s"))))
+	buffer := []byte(testApp + "sa1")
+	text, n := unsafe.String(&buffer[0], len(buffer)), len(testApp)
+	v := r.primary().Version(key("s"))
+	v = model.WithAttrs(v, []*Attr{{Name: text[n+1 : n+2], Value: buffer[n+2:], Stamp: v.Stamp}})
+	v.Key = Key{App: text[:n], ID: text[n : n+1]}
 	s := r.slot(2)
-	s.Restore(r.now, []*Session{(&record{packed: sharing(buffer)}).view()}, nil, nil)
+	s.Restore(r.now, []*Session{v}, nil, nil)
 	clear(buffer)
 	if got, want := dump(s), dump(r.primary()); got != want {
 		t.Errorf("the slot has %s, want %s", got, want)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
 // Most commits must not wait for a disk. A slot therefore only notes which sessions have changed, and hands them to the store in batches.
@@ -84,15 +85,14 @@ type Save struct {
 
 // saving tracks a slot's changes that are not on disk yet.
 type saving struct {
-	number    uint64    // number is the number of the last save.
-	from      uint64    // from is the number of the last save with Begins.
-	lastWhole uint64    // lastWhole is the number of the last save with whole sessions.
-	begun     bool      // begun means that the store has, or is being sent, a part of this copy.
-	partial   bool      // partial means that the store has a part of some copy that no save has completed.
-	outdated  bool      // outdated means that the StoredCopy on disk is out of date.
-	urgent    bool      // urgent means that a save is due at once.
-	parts     []Part    // parts holds what changed in sessions that the store has.
-	changed   []*record // changed lists the sessions to save whole, or to delete from disk.
+	number    uint64 // number is the number of the last save.
+	from      uint64 // from is the number of the last save with Begins.
+	lastWhole uint64 // lastWhole is the number of the last save with whole sessions.
+	begun     bool   // begun means that the store has, or is being sent, a part of this copy.
+	partial   bool   // partial means that the store has a part of some copy that no save has completed.
+	outdated  bool   // outdated means that the StoredCopy on disk is out of date.
+	urgent    bool   // urgent means that a save is due at once.
+	parts     []Part // parts holds what changed in sessions that the store has.
 	requests  []EarlierRequest
 	steppedAt,
 	savedAt time.Duration // steppedAt and savedAt are the Instant.Mono of the last change, and of the last save.
@@ -118,48 +118,31 @@ func (s *Slot) noteChange(now time.Duration, r *record, p *Part) {
 		return
 	}
 	v.steppedAt = now
-	if isListed := r.versions != nil && r.unsaved || r.versions == nil && r.packed.has(packedUnsaved); isListed {
+	// A merge may bring writes that are older than what the store has, and what was before an expiry must not come back.
+	if r.IsSaved() && p != nil && !p.Base.IsZero() && !model.Ended(r.Newest) {
+		s.notePart(now, p)
 		return
 	}
-	if r.versions != nil {
-		// A merge may bring writes that are older than what the store has, and what was before an expiry must not come back.
-		if r.stored && p != nil && !p.Base.IsZero() && !model.Ended(r.newest) {
-			s.notePart(now, p)
-			return
-		}
-		r.unsaved = true
-	} else if r.heapIndex >= 0 {
-		r.packed = r.packed.with(packedUnsaved)
-	}
-	if len(v.changed) >= 2*s.Known()+partsMin { // the store hangs; after a restart these would be forgotten again
-		v.changed = slices.DeleteFunc(v.changed, func(r *record) bool { return r.heapIndex < 0 && s.findHead(r.key()) == nil })
-	}
-	v.changed = append(v.changed, r)
+	s.table.MarkUnsaved(r)
 }
 
 // notePart lists a change to a session that the store has.
 func (s *Slot) notePart(now time.Duration, p *Part) {
 	v := &s.saving
 	v.steppedAt = now
-	if v.parts = append(v.parts, *p); len(v.parts) > 2*s.Known()+partsMin {
+	if v.parts = append(v.parts, *p); len(v.parts) > s.table.UnsavedMax() {
 		s.listParts()
 	}
 }
-
-// partsMin is the number of unsaved changes from which their lists are compacted, so that they stay bounded while the store hangs.
-const partsMin = 1024
 
 // listParts replaces the list of changes by the shorter list of changed sessions.
 func (s *Slot) listParts() {
 	parts := s.saving.parts
 	s.saving.parts = nil
 	for _, p := range parts {
-		r := s.records.find(p.Session.Key)
-		switch {
-		case r == nil:
+		r := s.table.Pin(p.Session.Key)
+		if r == nil {
 			r = s.recordForKey(p.Session.Key) // a tombstone by now, or forgotten
-		case r.versions != nil:
-			r.stored = false
 		}
 		s.noteChange(s.saving.steppedAt, r, nil)
 	}
@@ -182,15 +165,16 @@ func (s *Slot) SaveDue(now Instant) bool {
 // Unsaved reports whether the store lacks something of the slot.
 func (s *Slot) Unsaved() bool {
 	v := &s.saving
-	return s.cfg.Store != nil && s.role != Absent && (v.outdated || v.urgent || len(v.parts)+len(v.changed)+len(v.requests) > 0)
+	return s.cfg.Store != nil && s.role != Absent && (v.outdated || v.urgent || len(v.parts)+s.table.Unsaved()+len(v.requests) > 0)
 }
 
 // nextSaveCost returns what Save takes of the budget of Upkeep.
 func (s *Slot) nextSaveCost() int {
 	if !s.saving.begun {
-		return saveCost*s.Known() + s.usage.sizeBytes/bytesPerCost
+		sizeBytes, _, _ := s.table.Bytes()
+		return saveCost*s.Known() + sizeBytes/table.BytesPerCost
 	}
-	return saveCost*len(s.saving.changed) + requestCost*len(s.saving.requests)
+	return saveCost*s.table.Unsaved() + requestCost*len(s.saving.requests)
 }
 
 // Save returns what the store lacks of the slot.
@@ -202,39 +186,28 @@ func (s *Slot) Save(now time.Duration) *Save {
 		Copy: s.describeCopy(),
 	}
 	if m.Begins {
-		v.parts, v.changed, v.requests = nil, s.held(), s.requestsSoFar()
+		s.table.ResetUnsaved(true)
+		v.parts, v.requests = nil, s.requestsSoFar()
 	}
-	if len(v.changed) > 0 {
+	if s.table.Unsaved() > 0 {
 		v.lastWhole = v.number
 	}
 	m.Parts, v.parts = v.parts, nil
 	locates := s.locates()
 	if locates {
-		m.At = make([]StoredAt, len(m.Parts), len(m.Parts)+len(v.changed))
+		m.At = make([]StoredAt, len(m.Parts), len(m.Parts)+s.table.Unsaved())
 	}
-	for _, r := range v.changed {
-		current := r
-		if r.heapIndex < 0 { // off-heap, removed, or a tombstone by now
-			current = s.find(r.key())
-		}
-		if current == nil {
-			m.Gone = append(m.Gone, model.CloneKey(r.key()))
-			continue
+	s.table.Save(func(key Key, r *record) {
+		if r == nil {
+			m.Gone = append(m.Gone, model.CloneKey(key))
+			return
 		}
 		if locates {
-			m.At = append(m.At, current.storedAt())
+			m.At = append(m.At, r.StoredAt())
 		}
-		m.Parts = append(m.Parts, Part{Session: current.toStore()})
-		if t := s.records.table; current.versions == nil && current.heapIndex >= 0 { // it may move off-heap now
-			t.movedOnHeap = append(t.movedOnHeap, t.number(current))
-		}
-	}
-	m.Requests = v.requests
-	clear(v.changed)
-	v.changed, v.requests = v.changed[:0], nil
-	if cap(v.changed) > tailRoomMax {
-		v.changed = nil
-	}
+		m.Parts = append(m.Parts, Part{Session: r.View()})
+	})
+	m.Requests, v.requests = v.requests, nil
 	point := savePoint{number: v.number}
 	if m.Complete {
 		point.storedTo, point.copy = s.tail.head+1, m.Copy
@@ -260,16 +233,6 @@ func (s *Slot) describeCopy() *StoredCopy {
 		c.Claim.Backups = nil
 	}
 	return c
-}
-
-// toStore returns the version to save, and marks the record as saved.
-func (r *record) toStore() *Session {
-	if r.versions == nil {
-		r.packed = r.packed.without(packedUnsaved)
-	} else {
-		r.unsaved, r.stored = false, true
-	}
-	return r.view()
 }
 
 // StoreAgain makes the next save a full one.

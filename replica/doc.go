@@ -28,7 +28,9 @@
 //
 // # Files
 //
-//	model_*     ids, timestamps, sessions, merging, claims
+// Package replica/internal/table keeps the sessions in memory. The files of this package are:
+//
+//	model*      claims and clocks, and aliases for the sessions of internal/model
 //	message*    the messages between nodes and clients
 //	slot*       the Slot, its roles and its background work; effects has its output
 //	request*    loads, commits, lists and imports: validation, deduplication, results
@@ -38,7 +40,6 @@
 //	lock*       session locks
 //	feed*       notices of ends and messages, for listeners
 //	expiry*     timeouts, the slack for accesses, and tombstones
-//	table_*     the in-memory table of sessions and its indexes
 //	memory*     accounting, quotas, and reclaiming memory
 //	disk_*      saving, recovery, and cold sessions
 //	errors*, limits  statuses and limits

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/event"
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
 // Consume is the request of a consumer group, as a part of a [List], whose App it belongs to. Package client has the interface for
@@ -170,7 +171,7 @@ func (s *Slot) registerGroup(now Instant, c *Consumer, q *queue, fx *Effects) {
 		return
 	}
 	key := s.groupKey(c.queue)
-	if r := s.findHead(key); r != nil && r.hasPending() || s.isLogFull() || c.steps <= 0 {
+	if r := s.table.PeekHead(key); r != nil && r.HasPending() || s.isLogFull() || c.steps <= 0 {
 		return
 	}
 	c.steps--
@@ -191,7 +192,7 @@ func (s *Slot) deleteGroup(now Instant, c *Consumer, q *queue, fx *Effects) {
 		if len(ids) >= min(c.steps, ConsumeMax) {
 			break
 		}
-		ids = append(ids, strings.Clone(r.key().ID))
+		ids = append(ids, strings.Clone(r.Key().ID))
 	}
 	if c.steps > 0 && !s.isLogFull() {
 		c.steps -= len(ids)
@@ -202,8 +203,8 @@ func (s *Slot) deleteGroup(now Instant, c *Consumer, q *queue, fx *Effects) {
 // queued yields the durable event records of a queue in order, to be read only. They may lack their attributes.
 func (s *Slot) queued(queue string) iter.Seq[*record] {
 	return func(yield func(*record) bool) {
-		for r := range s.sorted.from(groupOf(queue, nil), "", false) {
-			if key := r.key(); key.App == queue && !model.IsGroupID(key.ID) && !yield(r) {
+		for r := range s.table.List(queue, nil, "", false) {
+			if key := r.Key(); key.App == queue && !model.IsGroupID(key.ID) && !yield(r) {
 				return
 			}
 		}
@@ -226,14 +227,14 @@ func (s *Slot) take(now Instant, c *Consumer, fx *Effects) {
 			return
 		}
 		c.steps--
-		key := head.key()
+		key := head.Key()
 		l, isLeased := d.leases[key.ID]
 		if isLeased && now.Mono < l.until {
 			blocked, idleUntil = append(blocked, l.sessions[:]...), min(idleUntil, l.until)
 			continue
 		}
-		r := s.find(key)
-		v := r.durableIn(&Session{})
+		r := s.table.Peek(key)
+		v := r.DurableIn(&Session{})
 		e := decodeEvent(v)
 		l.sessions = [2]string{e.SessionID, e.PreviousID}
 		isBlocked := slices.ContainsFunc(l.sessions[:], func(id string) bool { return id != "" && slices.Contains(blocked, id) })
@@ -243,9 +244,9 @@ func (s *Slot) take(now Instant, c *Consumer, fx *Effects) {
 		}
 		size := partSize(&Part{Session: v})
 		switch {
-		case isBlocked || r.hasPending(): // the queue changes when either is over
+		case isBlocked || r.HasPending(): // the queue changes when either is over
 		case v.IsCold():
-			s.isWarmFor(now, r, forScan, fx)
+			s.isWarmFor(now, r, table.ForScan, fx)
 			idleUntil, reads = now.Mono, reads+1
 		case c.sizeBytes > 0 && c.sizeBytes+size > consumeBytesMax:
 			c.sizeBytes = consumeBytesMax
@@ -255,7 +256,7 @@ func (s *Slot) take(now Instant, c *Consumer, fx *Effects) {
 			d.leases[strings.Clone(key.ID)], idleUntil = l, min(idleUntil, l.until)
 			c.Answer.Events, c.sizeBytes = append(c.Answer.Events, Delivery{v, l.attempts}), c.sizeBytes+size
 			if s.hasCold {
-				s.used(key, forScan)
+				s.table.Used(key, table.ForScan)
 			}
 		}
 	}
@@ -282,8 +283,8 @@ func (s *Slot) report(now Instant, t Token, l *List, fx *Effects) {
 	s.endRecords(now, queue, ids, fx)
 	var last *record // the one that is durable last
 	for _, id := range ids {
-		r := s.findHead(Key{App: queue, ID: id})
-		if r != nil && r.hasPending() && (last == nil || r.pending[len(r.pending)-1] > last.pending[len(last.pending)-1]) {
+		r := s.table.PeekHead(Key{App: queue, ID: id})
+		if r != nil && r.HasPending() && (last == nil || r.Pending[len(r.Pending)-1] > last.Pending[len(last.Pending)-1]) {
 			last = r
 		}
 	}
@@ -298,9 +299,9 @@ func (s *Slot) endRecords(now Instant, queue string, ids []string, fx *Effects) 
 	stamp := s.cfg.Clock.Next(now.Wall)
 	for _, id := range slices.Compact(ids) {
 		key := Key{App: queue, ID: id}
-		if r := s.findHead(key); r != nil && model.IsLive(r.view()) {
+		if r := s.table.PeekHead(key); r != nil && model.IsLive(r.View()) {
 			ended := &Session{Key: key, Stamp: stamp, Touched: stamp, Ending: Expired, Until: s.tombstoneUntil(now, 0)}
-			if v := r.view(); v.Settings.Idle == 0 && !model.IsGroupID(id) { // a Dropped event: a higher count from another side must win the merge
+			if v := r.View(); v.Settings.Idle == 0 && !model.IsGroupID(id) { // a Dropped event: a higher count from another side must win the merge
 				ended.Stamp, ended.Touched = v.Touched, v.Touched
 			}
 			parts = append(parts, Part{Session: ended})

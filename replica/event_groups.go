@@ -190,7 +190,7 @@ func (s *Slot) addBacklog(b *GroupBacklog, q *queue) {
 	b.Events, b.SizeBytes = b.Events+q.events(), b.SizeBytes+q.sizeBytes
 	if q.oldestMillis == 0 {
 		for r := range s.queued(q.group.queue) {
-			q.oldestMillis = r.view().Born.Wall()
+			q.oldestMillis = r.View().Born.Wall()
 			break
 		}
 	}

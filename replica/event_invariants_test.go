@@ -5,16 +5,17 @@ import (
 	"maps"
 
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
 // checkQueues compares the accounting of a slot's queues, and the node's, with the slot's records.
 func checkQueues(s *Slot) error {
 	type count struct{ records, sizeBytes int }
 	held, counted := map[string]count{}, map[string]count{}
-	for r := range s.records.all() {
-		if v := r.view(); v.Key.InQueue() {
+	for _, r := range recordsOf(s) {
+		if v := r.View(); v.Key.InQueue() {
 			c := held[v.Key.App]
-			if c.sizeBytes += sessionBytes(v); model.IsLive(v) {
+			if c.sizeBytes += table.SizeBytes(v); model.IsLive(v) {
 				c.records++
 			}
 			held[v.Key.App] = c

@@ -1,6 +1,9 @@
 package replica
 
-import "github.com/sessnode/sessnode/internal/model"
+import (
+	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/replica/internal/table"
+)
 
 // Most events are records, which a merge carries over like sessions. Two kinds of ends have no record yet, because no primary had both the
 // session and its end: a logout on a side that lacked the session, and a deadline that passed on a stale replica. The merge produces their
@@ -17,7 +20,7 @@ func (s *Slot) unreportedLogout(o *inboundOffer, a, b *Session) *Session {
 		return nil
 	}
 	keptMillis := b.Until - b.Stamp.Wall()
-	fitsUnknown := isBrief(b) && keptMillis > briefMillis-2*minuteMillis || keptMillis >= s.cfg.Limits.LifetimeMax.Milliseconds()
+	fitsUnknown := isBrief(b) && keptMillis > table.BriefMillis-2*minuteMillis || keptMillis >= s.cfg.Limits.LifetimeMax.Milliseconds()
 	fitsSession := model.Span(a) <= keptMillis && keptMillis <= model.Span(a)+s.graceMillis()+minuteMillis
 	if !fitsUnknown || fitsSession && a.Born.Clock <= o.commonClock {
 		return nil
@@ -31,7 +34,7 @@ func (s *Slot) unreportedLogout(o *inboundOffer, a, b *Session) *Session {
 func (s *Slot) owesExpiry(now Instant, o *inboundOffer, v *Session) bool {
 	lateMillis := now.Wall - v.Settings.Deadline
 	return o.fromBackup ||
-		lateMillis < s.reportableMillis(v.Key) && s.findHead(v.Key) == nil && (lateMillis < s.graceMillis() || v.Born.Clock > o.commonClock)
+		lateMillis < s.reportableMillis(v.Key) && s.table.PeekHead(v.Key) == nil && (lateMillis < s.graceMillis() || v.Born.Clock > o.commonClock)
 }
 
 // reportableMillis returns for how long after its deadline the expiry of a session is still reported: as long as a group waits for a

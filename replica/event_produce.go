@@ -6,6 +6,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/event"
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
 // The primary adds event records to the log entry that causes them, after its other parts. A replica has both or neither.
@@ -40,7 +41,7 @@ func (s *Slot) addCommitEvent(now Instant, item *logEntry, r *record, c *Commit)
 	}
 	var base *Session
 	if r != nil {
-		base = r.newest
+		base = r.Newest
 	}
 	next := item.entry.Parts[0].Session
 	if len(item.versions) > 0 {
@@ -48,9 +49,9 @@ func (s *Slot) addCommitEvent(now Instant, item *logEntry, r *record, c *Commit)
 	}
 	switch {
 	case model.IsLive(base) && (next.Ending == LoggedOut || model.IsLive(next) && model.IsDeletion(next)):
-		s.addEndEvent(now, item, event.Destroyed, base, r.accessed)
+		s.addEndEvent(now, item, event.Destroyed, base, r.Accessed)
 	case c.Renew != "":
-		e := newEvent(now, event.Renewed, next, r.accessed)
+		e := newEvent(now, event.Renewed, next, r.Accessed)
 		e.PreviousID, e.CreatedMillis = c.Key.ID, base.Born.Wall()
 		e.ID = event.NewID(c.Key.App, c.Renew, e.Kind, c.Request.Client, c.Request.Seq)
 		s.addEvent(now, item, &e, next)
@@ -66,7 +67,7 @@ func (s *Slot) addCommitEvent(now Instant, item *logEntry, r *record, c *Commit)
 
 // addExpiryEvent adds the event that the expiry of a record causes, if any, to its entry.
 func (s *Slot) addExpiryEvent(now Instant, item *logEntry, r *record) {
-	v := r.newest
+	v := r.Newest
 	switch {
 	case v.Key.InQueue():
 		if q := s.queues[v.Key.App]; q != nil && q.group.registered > 0 && !s.isDeleted(q.group) && !model.IsGroupID(v.Key.ID) {
@@ -75,7 +76,7 @@ func (s *Slot) addExpiryEvent(now Instant, item *logEntry, r *record) {
 	case len(s.cfg.Groups.of(v.Key.App)) == 0 || model.IsDeletion(v): // a deleted Redis key has had its event
 	default:
 		if _, moved := v.Get(model.AttrMoved); !moved {
-			s.addEndEvent(now, item, event.Expired, v, r.accessed)
+			s.addEndEvent(now, item, event.Expired, v, r.Accessed)
 		}
 	}
 }
@@ -128,7 +129,7 @@ func (s *Slot) addEvent(now Instant, item *logEntry, e *event.Event, v *Session)
 			continue
 		}
 		wantsContents := g.Contents && e.Kind.Ends()
-		if wantsContents && !v.IsCold() && g.sizeBytes+sessionBytes(v) <= limit/2 && fits {
+		if wantsContents && !v.IsCold() && g.sizeBytes+table.SizeBytes(v) <= limit/2 && fits {
 			if contents == nil {
 				contents = withContents(e, v, stamp)
 			}
@@ -150,8 +151,8 @@ func (s *Slot) isDeleted(g *group) bool {
 }
 
 func (s *Slot) isEnded(key Key) bool {
-	r := s.findHead(key)
-	return r != nil && model.Ended(r.view())
+	r := s.table.PeekHead(key)
+	return r != nil && model.Ended(r.View())
 }
 
 // backlogBytesMax returns the limit on what one group's records take on this node. There must be a group.
@@ -209,8 +210,8 @@ func (s *Slot) addRecord(now Instant, item *logEntry, g *group, id string, stamp
 func (s *Slot) addDropped(now Instant, item *logEntry, g *group, count uint64, endingID string) {
 	g.dropped += count
 	d, stamp := s.deliveryOf(g.queue), s.cfg.Clock.Next(now.Wall)
-	if r := s.find(Key{App: g.queue, ID: d.openDropped}); r != nil && model.IsLive(r.view()) && d.openDropped != endingID {
-		count += decodeEvent(r.view()).Count
+	if r := s.table.Peek(Key{App: g.queue, ID: d.openDropped}); r != nil && model.IsLive(r.View()) && d.openDropped != endingID {
+		count += decodeEvent(r.View()).Count
 	} else {
 		d.openDropped = s.recordID(stamp)
 	}
@@ -228,21 +229,21 @@ func (s *Slot) awaitsContents(now Instant, m *Request, fx *Effects) bool {
 	if !s.hasCold || m.List != nil || !s.wantsContents(m.Key()) {
 		return false
 	}
-	r := s.records.find(m.Key())
-	if r == nil || !r.isCold() {
+	r := s.table.Pin(m.Key())
+	if r == nil || !r.IsCold() {
 		return false
 	}
-	v := r.view()
+	v := r.View()
 	ends := model.IsLive(v) && m.Commit != nil && m.Commit.Destroy || s.isVersionExpired(now, r, v)
 	return ends && s.readsContents(now, r, fx)
 }
 
 // expiryAwaitsContents is awaitsContents for a record that upkeep is about to expire.
 func (s *Slot) expiryAwaitsContents(now Instant, r *record, fx *Effects) bool {
-	if !s.hasCold || !r.isCold() || !s.wantsContents(r.key()) {
+	if !s.hasCold || !r.IsCold() || !s.wantsContents(r.Key()) {
 		return false
 	}
-	if _, asked := s.wanted[r.key()]; !asked && s.recentReads(now) >= expiryReadsMax {
+	if _, asked := s.wanted[r.Key()]; !asked && s.recentReads(now) >= expiryReadsMax {
 		return true
 	}
 	return s.readsContents(now, r, fx)
@@ -262,8 +263,8 @@ func (s *Slot) recentReads(now Instant) (n int) {
 
 // readsContents asks for the values of a cold session, and reports whether they are worth waiting for.
 func (s *Slot) readsContents(now Instant, r *record, fx *Effects) bool {
-	if s.isWarmFor(now, r, forScan, fx) {
+	if s.isWarmFor(now, r, table.ForScan, fx) {
 		return false
 	}
-	return now.Mono-s.wanted[r.key()].since < contentsWait
+	return now.Mono-s.wanted[r.Key()].since < contentsWait
 }

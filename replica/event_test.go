@@ -314,7 +314,7 @@ func TestEndOfAColdSessionWaitsForItsContents(t *testing.T) {
 			at := StoredAt{File: 1, Size: 1}
 			packAll(s)
 			s.Moved([]*Session{saved}, []StoredAt{at})
-			s.cool(r.now, s.records.find(key("s")))
+			coolAll(s)
 			r.cfg.Memory.From, r.cfg.Store.SaveEvery = 0, time.Second
 			if request == nil {
 				r.advance(r.cfg.Limits.LifetimeDefault - time.Hour)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
 // endTime returns the Instant.Mono at which a session with the given last use and deadline ends. Idle timeouts count on the monotonic clock,
@@ -21,22 +22,22 @@ func (s *Slot) endsAt(now Instant, accessed time.Duration, v *Session) time.Dura
 }
 
 // isExpired reports whether a live session has reached its end.
-func (s *Slot) isExpired(now Instant, r *record) bool { return s.isVersionExpired(now, r, r.newest) }
+func (s *Slot) isExpired(now Instant, r *record) bool { return s.isVersionExpired(now, r, r.Newest) }
 
 // isVersionExpired is isExpired for a record that may be packed; v is its newest version.
 func (s *Slot) isVersionExpired(now Instant, r *record, v *Session) bool {
-	return model.IsLive(v) && now.Mono >= s.endsAt(now, r.accessed, v)
+	return model.IsLive(v) && now.Mono >= s.endsAt(now, r.Accessed, v)
 }
 
 // expire ends a session that has reached its end, by an entry of the log.
 func (s *Slot) expire(now Instant, r *record, fx *Effects) {
 	ended := &Session{
-		Key: r.key(), Stamp: r.newest.Touched, Touched: r.newest.Touched, Ending: Expired, // equal, so that a tombstone can hold it
-		Until: roundUpToMinute(max(r.newest.Settings.Deadline, now.Wall) + s.graceMillis()),
+		Key: r.Key(), Stamp: r.Newest.Touched, Touched: r.Newest.Touched, Ending: Expired, // equal, so that a tombstone can hold it
+		Until: table.RoundUpToMinute(max(r.Newest.Settings.Deadline, now.Wall) + s.graceMillis()),
 	}
 	reason, endedAt := s.expiryOf(now, r)
 	endedBy(ended, reason, endedAt)
-	if model.IsProvisional(r.newest) || r.key().InQueue() { // an old copy that returns does no harm
+	if model.IsProvisional(r.Newest) || r.Key().InQueue() { // an old copy that returns does no harm
 		ended.Until = s.tombstoneUntil(now, 0)
 	}
 	item := &logEntry{entry: Entry{Parts: []Part{{Session: ended}}}, backupsNeeded: s.backupCount(), expires: !ended.Key.InQueue()}
@@ -50,36 +51,36 @@ func (s *Slot) expire(now Instant, r *record, fx *Effects) {
 
 // handleDue expires or forgets a record that the expiry heap returned, or schedules it again.
 func (s *Slot) handleDue(now Instant, r *record, fx *Effects) {
-	v := r.view()
+	v := r.View()
 	switch {
 	case s.isRetained(v):
-		s.upkeep.expiry.schedule(r, now.Mono+time.Minute)
+		s.table.Schedule(r, now.Mono+time.Minute)
 	case model.Ended(v):
-		if !r.hasPending() && now.Mono >= forgetAt(v, now)+s.forgetDelay() {
+		if !r.HasPending() && now.Mono >= forgetAt(v, now)+s.forgetDelay() {
 			s.forget(r)
 			return
 		}
-		s.upkeep.expiry.schedule(r, max(forgetAt(v, now), now.Mono+dueRetryAfter))
+		s.table.Schedule(r, max(forgetAt(v, now), now.Mono+dueRetryAfter))
 	case s.role == Primary && !s.primary.surrendered && (s.hasSurelyExpired(now, r, v) || s.isObsolete(now, v)) && !s.isLogFull():
 		if s.expiryAwaitsContents(now, r, fx) {
-			s.upkeep.expiry.schedule(r, now.Mono+upkeepEvery/2)
+			s.table.Schedule(r, now.Mono+upkeepEvery/2)
 			return
 		}
-		s.unpack(r)
+		s.table.Open(r)
 		s.expire(now, r, fx) // schedules the ended version
 	case s.Serving() && s.isSkipped(v):
 		s.moveDeadline(now, r, fx)
 	case s.role == Holder && s.knowsTime() && now.Mono >= now.at(v.Settings.Deadline+max(s.graceMillis(), s.reportableMillis(v.Key))):
 		s.forget(r) // no primary would merge it any more
 	default:
-		due := s.dueAt(now, r, v)
+		due := s.dueAt(now, r.Accessed, v)
 		if due <= now.Mono && s.role != Primary {
 			due = s.latestEnd(now, r, v)
 		}
 		if due <= now.Mono {
 			due = now.Mono + dueRetryAfter
 		}
-		s.upkeep.expiry.schedule(r, due)
+		s.table.Schedule(r, due)
 	}
 }
 

@@ -65,11 +65,11 @@ func (s *Slot) refusesOverdue(now Instant, m *Request) bool {
 	if s.cfg.doubt < DoubtsCopy || m.List != nil || m.Commit != nil && m.Commit.isLogout() || m.Lock != nil && m.Lock.Release {
 		return false
 	}
-	r := s.find(m.Key())
+	r := s.table.Peek(m.Key())
 	if r == nil {
 		return false
 	}
-	v := r.view()
+	v := r.View()
 	return s.isVersionExpired(now, r, v) && s.doubtAbout(v) >= DoubtsCopy
 }
 

@@ -31,10 +31,9 @@ const AccessesMax = 1 << 16
 // failover.
 func (s *Slot) Accesses(now Instant) *Accesses {
 	all := &Accesses{InheritedAgo: now.Mono - s.primary.inheritedAt.Mono, InheritedWall: s.primary.inheritedAt.Wall}
-	table := s.records.table
-	for n, v := range table.liveHeads() {
-		if accessed := table.accessed(n); accessed > v.Accessed || v.Settings.Slide.TTLMillis != 0 {
-			all.Sessions = append(all.Sessions, Access{table.fingerprint(n), max(now.Mono-accessed, 0), v.Settings.Slide.SlackMillis})
+	for h, v := range s.table.LiveHeads() {
+		if accessed := h.Accessed(); accessed > v.Accessed || v.Settings.Slide.TTLMillis != 0 {
+			all.Sessions = append(all.Sessions, Access{h.Fingerprint(), max(now.Mono-accessed, 0), v.Settings.Slide.SlackMillis})
 		}
 	}
 	if len(all.Sessions) > AccessesMax {
@@ -53,13 +52,13 @@ func (s *Slot) TakeAccesses(now Instant, all *Accesses) {
 		byVersion[all.Sessions[i].Version] = &all.Sessions[i]
 	}
 	s.inherit(Instant{Mono: now.Mono - min(all.InheritedAgo, forever), Wall: all.InheritedWall})
-	table, found := s.records.table, 0
-	for n, v := range table.liveHeads() {
-		if a := byVersion[table.fingerprint(n)]; a != nil {
-			table.noteUse(n, now.Mono-min(a.Ago, forever), a.SlackMillis)
+	found := 0
+	for h, v := range s.table.LiveHeads() {
+		if a := byVersion[h.Fingerprint()]; a != nil {
+			h.NoteUse(now.Mono-min(a.Ago, forever), a.SlackMillis)
 			found++
 		}
-		s.upkeep.expiry.advance(n, s.endsAt(now, table.accessed(n), v)) // As a backup, this node may have postponed it.
+		h.Schedule(s.endsAt(now, h.Accessed(), v)) // As a backup, this node may have postponed it.
 	}
 	if found < len(all.Sessions) { // This copy differs from the sender's, so an access may be missing.
 		s.inherit(now)

@@ -1,6 +1,11 @@
 package replica
 
-import "github.com/sessnode/sessnode/internal/model"
+import (
+	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/replica/internal/table"
+)
 
 // The Redis API deletes an ordinary key by expiring its session at once. The tombstone is brief, so that short-lived keys
 // leave no memory behind. But an old copy of the session may live much longer, and would win a merge once the tombstone is
@@ -12,8 +17,7 @@ import "github.com/sessnode/sessnode/internal/model"
 // with and without one.
 
 const (
-	// briefMillis is the longest time from the last commit of a session to the end of a brief tombstone.
-	briefMillis = 5 * minuteMillis
+	minuteMillis = int64(time.Minute / time.Millisecond)
 	// deletedMaxMillis is the longest time for which a deleted key is remembered.
 	deletedMaxMillis = 24 * 60 * minuteMillis
 )
@@ -26,7 +30,7 @@ func (s *Slot) awaitsOldCopies() bool {
 
 // hasSpareRoom reports whether tombstones take no room that sessions need.
 func (s *Slot) hasSpareRoom() bool {
-	return s.cfg.Memory.Ample() && s.roomTaken() < s.cfg.Limits.SessionsMax/2
+	return s.cfg.Memory.Ample() && s.table.Weight() < s.cfg.Limits.SessionsMax/2
 }
 
 // isRetained reports whether an ended session is kept beyond its Until.
@@ -48,7 +52,7 @@ func (s *Slot) retains(ending Ending, brief bool, stamp Stamp) bool {
 	}
 }
 
-func isBrief(s *Session) bool { return model.Ended(s) && s.Until-s.Stamp.Wall() <= briefMillis }
+func isBrief(s *Session) bool { return model.Ended(s) && s.Until-s.Stamp.Wall() <= table.BriefMillis }
 
 // reborn returns the part that creates a session over base, which is nil or has expired.
 func reborn(part, base *Session) *Session {
@@ -91,4 +95,19 @@ func withDeleted(s *Session, deletions []Change, stamp Stamp) *Session {
 	part := Written(s.Key, deletions, stamp)
 	part.Accessed = s.Accessed
 	return Merge(s, part)
+}
+
+// sweepDueAt returns the wall-clock time of the next sweep of tombstones, in milliseconds.
+func (s *Slot) sweepDueAt(now Instant) int64 {
+	delay := s.forgetDelay().Milliseconds()
+	return s.table.SweepDueAt(now.Wall-delay, s.awaitsOldCopies() && s.hasSpareRoom()) + delay
+}
+
+// sweepTombstones removes expired tombstones if that is due, and reports whether the budget sufficed.
+func (s *Slot) sweepTombstones(now Instant) bool {
+	var gone func(*record)
+	if s.cfg.Store != nil {
+		gone = func(r *record) { s.noteChange(now.Mono, r, nil) }
+	}
+	return now.Wall < s.sweepDueAt(now) || s.table.Sweep(now.Wall-s.forgetDelay().Milliseconds(), s.cfg.Upkeep.spend, s.retains, gone)
 }

@@ -40,22 +40,22 @@ func (s *Slot) latestUse(accessed time.Duration, v *Session) time.Duration {
 // latestEnd returns the Instant.Mono by which a backup will hear of a session again, because the primary either expires it or uses up its
 // slack.
 func (s *Slot) latestEnd(now Instant, r *record, v *Session) time.Duration {
-	return endTime(&v.Settings, now, r.accessed+slackOf(v.Settings.Idle, s.cfg.Limits.AccessSlack), v.Settings.Deadline)
+	return endTime(&v.Settings, now, r.Accessed+slackOf(v.Settings.Idle, s.cfg.Limits.AccessSlack), v.Settings.Deadline)
 }
 
 // slideExpiry records an access and answers t with res.
 func (s *Slot) slideExpiry(now Instant, t Token, r *record, res Result, fx *Effects) {
-	r.accessed = now.Mono
-	v := r.newest
+	r.Accessed = now.Mono
+	v := r.Newest
 	slack := s.cfg.usableSlack(v.Settings.Idle)
 	if s.isAccessDue(now, v) && !s.isLogFull() {
-		touch := &Session{Key: r.key(), Stamp: v.Stamp, Touched: s.cfg.Clock.Next(now.Wall), Accessed: now.Mono}
+		touch := &Session{Key: r.Key(), Stamp: v.Stamp, Touched: s.cfg.Clock.Next(now.Wall), Accessed: now.Mono}
 		s.append(now, &logEntry{entry: Entry{Parts: []Part{{Base: v.Stamp, Session: touch}}}, backupsNeeded: s.backupCount()}, fx)
 	}
 	switch {
-	case slack == 0 || usedSlack(r.durable, now) < slack:
+	case slack == 0 || usedSlack(r.Durable, now) < slack:
 		fx.done(t, res)
-	case len(r.pending) == 0:
+	case len(r.Pending) == 0:
 		fx.fail(t, s.overloaded())
 	default:
 		s.answerWhenDurable(t, r, res, fx)
@@ -85,26 +85,26 @@ func (s *Slot) showTimes(v *Session, accessed time.Duration) {
 // slack must count from the same time on all of them. If some member allows for less slack than this node may have used, the learner gets
 // the latest possible access instead.
 func (s *Slot) versionForLearner(r *record) *Session {
-	v := r.view()
+	v := r.View()
 	if idle := v.Settings.Idle; s.cfg.usableSlack(idle) == slackOf(idle, s.cfg.Limits.AccessSlack) {
 		return v
 	}
 	later := *v
-	later.Accessed = s.latestUse(r.accessed, v)
+	later.Accessed = s.latestUse(r.Accessed, v)
 	return &later
 }
 
 // versionForMerge returns the newest version of a record, with any access that this node has served and not replicated. If the session
 // is alive, that access gets a timestamp, so that it overrules an expiry by a primary on the other side of a partition.
 func (s *Slot) versionForMerge(now Instant, r *record) *Session {
-	v := r.view()
-	if v.Accessed >= r.accessed {
+	v := r.View()
+	if v.Accessed >= r.Accessed {
 		return v
 	}
 	used, skew := *v, s.cfg.Limits.ClockSkewMax
-	used.Accessed = r.accessed
-	if model.IsLive(v) && endTime(&v.Settings, now, r.accessed, model.KnownDeadline(&v.Settings)) > now.Mono+skew {
-		used.Touched.Clock = max(v.Touched.Clock+1, clockAt(now.wallAt(r.accessed-skew)))
+	used.Accessed = r.Accessed
+	if model.IsLive(v) && endTime(&v.Settings, now, r.Accessed, model.KnownDeadline(&v.Settings)) > now.Mono+skew {
+		used.Touched.Clock = max(v.Touched.Clock+1, clockAt(now.wallAt(r.Accessed-skew)))
 	}
 	return &used
 }

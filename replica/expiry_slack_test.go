@@ -74,7 +74,7 @@ func TestSlack(t *testing.T) {
 		"a use after a failover is exact": {func(r *rig, k timeout) { failOver(r); k.useSilently(r) }, siteIdle},
 		"hand-offs": {func(r *rig, _ timeout) {
 			r.advance(time.Minute)
-			r.slot(2).lookup(key("s"))
+			r.slot(2).table.Edit(key("s"))
 			r.handOff(2, 1, 3)
 			r.advance(time.Minute)
 			packAll(r.slot(3))
@@ -96,7 +96,7 @@ func TestSlack(t *testing.T) {
 				for _, offHeap := range []bool{false, true} {
 					r := newRig(t, 2, nil)
 					r.must(k.create())
-					if r.primary().lookup(key("s")); offHeap {
+					if r.primary().table.Edit(key("s")); offHeap {
 						packAll(r.primary())
 					}
 					k.useSilently(r)

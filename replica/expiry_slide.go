@@ -53,13 +53,13 @@ func (l *Load) slide(now Instant, v *Session) (slid bool) {
 
 // slideRecord is slide for an unpacked record.
 func (l *Load) slideRecord(now Instant, r *record) (slid bool) {
-	if l.SlideMillis == 0 || r.hasPending() {
+	if l.SlideMillis == 0 || r.HasPending() {
 		return false
 	}
-	v := *r.newest
+	v := *r.Newest
 	if slid = l.slide(now, &v); slid {
-		r.accessed = now.Mono
-		r.setDurable(&v)
+		r.Accessed = now.Mono
+		r.SetDurable(&v)
 	}
 	return slid
 }

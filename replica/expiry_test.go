@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
 func expirations(r *rig) int {
@@ -148,7 +150,7 @@ func TestMergedSessionTellsOfItsNextUse(t *testing.T) {
 	c.Idle = 10 * time.Minute
 	r.must(c)
 	r.pass(9 * time.Minute)
-	other := *r.primary().lookup(key("s")).newest
+	other := *r.primary().table.Edit(key("s")).Newest
 	other.Attrs = []*Attr{{Name: "x", Stamp: Stamp{Clock: other.Stamp.Clock, Boot: 99}}}
 	other.Stamp, other.Touched = Stamp{Clock: other.Stamp.Clock, Boot: 99}, Stamp{Clock: other.Stamp.Clock, Boot: 99}
 	r.step(1, func(s *Slot, fx *Effects) {
@@ -225,13 +227,13 @@ func TestTombstonesGoInTheirTime(t *testing.T) {
 	r := newRig(t, 1, func(c *Config) { c.Limits.LifetimeMax = time.Minute })
 	r.must(create("s"))
 	r.must(destroy("s"))
-	until := r.primary().lookup(key("s")).newest.Until
+	until := r.primary().table.Edit(key("s")).Newest.Until
 	r.pass(time.Duration(until-r.now.Wall) * time.Millisecond)
 	r.wantStatus(r.send(create("s")), StatusDestroyed)
 	r.pass(3 * time.Second)
 	for b, s := range r.nodes {
-		if s.records.len() != 0 || s.upkeep.expiry.Len() != 0 {
-			t.Errorf("boot %v still holds %d records", b, s.records.len())
+		if len(recordsOf(s)) != 0 || s.table.DueAt() != math.MaxInt64 {
+			t.Errorf("boot %v still holds %d records", b, len(recordsOf(s)))
 		}
 	}
 	r.must(create("s"))
@@ -240,7 +242,7 @@ func TestTombstonesGoInTheirTime(t *testing.T) {
 func TestPrimaryForgetsLast(t *testing.T) {
 	r := newRig(t, 1, func(c *Config) { c.Limits.LifetimeMax = time.Minute })
 	r.must(destroy("s"))
-	until := r.primary().lookup(key("s")).newest.Until
+	until := r.primary().table.Edit(key("s")).Newest.Until
 	r.advance(time.Duration(until-r.now.Wall+100) * time.Millisecond)
 	r.step(1, func(s *Slot, fx *Effects) { s.Tick(r.now, fx) }) // the backup's clock is behind
 	r.wantStatus(r.send(create("s")), StatusDestroyed)
@@ -266,7 +268,7 @@ func TestClockJumps(t *testing.T) {
 	}
 }
 
-var noName = &record{packed: pack(&Session{})}
+var noName = table.Detached(&Session{})
 
 // TestSurrenderedPrimaryExpiresNothing: a primary that has offered its slot to a backup appends nothing. Otherwise two
 // entries could have the same number: its own, and the first of the next primary (seed 206481 of the replay).
@@ -303,11 +305,11 @@ func TestLateLoadIsNoAccess(t *testing.T) {
 		notAfter int64
 		want     Status
 	}{{late, StatusTooLate}, {inTime, StatusOK}, {0, StatusOK}} {
-		before := r.slot(1).lookup(key("a")).accessed
+		before := r.slot(1).table.Edit(key("a")).Accessed
 		if got := r.load(&Load{Key: key("a"), NotAfter: c.notAfter}); got.Status != c.want {
 			t.Errorf("not after %d: %v, want %v", c.notAfter, got.Status, c.want)
 		}
-		if slid := r.slot(1).lookup(key("a")).accessed != before; slid != (c.want == StatusOK) && c.notAfter != 0 {
+		if slid := r.slot(1).table.Edit(key("a")).Accessed != before; slid != (c.want == StatusOK) && c.notAfter != 0 {
 			t.Errorf("not after %d: counted as an access: %v", c.notAfter, slid)
 		}
 	}

@@ -73,9 +73,8 @@ func (s *Slot) owesReview(now Instant) bool {
 
 // reviewAfterSkip makes all records of the slot due, if it owes that.
 func (s *Slot) reviewAfterSkip(now Instant) {
-	if s.owesReview(now) && s.cfg.Upkeep.spend(1+s.upkeep.expiry.Len()/tombsPerCost) {
+	if s.owesReview(now) && s.table.ScheduleAll(now.Mono, s.cfg.Upkeep.spend) {
 		s.primary.reviewedChange = s.cfg.Clock.changedAt
-		s.upkeep.expiry.advanceAll(now.Mono)
 	}
 }
 
@@ -87,13 +86,13 @@ func (s *Slot) isSkipped(v *Session) bool {
 
 // moveDeadline writes the later deadline of a skipped session to the log, or tries again soon.
 func (s *Slot) moveDeadline(now Instant, r *record, fx *Effects) {
-	s.upkeep.expiry.schedule(r, now.Mono+dueRetryAfter)
-	if s.isLogHalfFull() || s.doubtAbout(r.view()) != NoDoubt || r.isCold() && s.recentReads(now) >= expiryReadsMax || !s.isWarm(now, r, fx) {
+	s.table.Schedule(r, now.Mono+dueRetryAfter)
+	if s.isLogHalfFull() || s.doubtAbout(r.View()) != NoDoubt || r.IsCold() && s.recentReads(now) >= expiryReadsMax || !s.isWarm(now, r, fx) {
 		return
 	}
-	s.unpack(r)
-	v, moved := r.newest, Written(r.key(), nil, s.cfg.Clock.Next(now.Wall))
-	moved.Accessed, moved.Settings = s.latestUse(r.accessed, v), Settings{Idle: v.Settings.Idle, Deadline: s.deadline(v), Stamp: moved.Stamp}
+	s.table.Open(r)
+	v, moved := r.Newest, Written(r.Key(), nil, s.cfg.Clock.Next(now.Wall))
+	moved.Accessed, moved.Settings = s.latestUse(r.Accessed, v), Settings{Idle: v.Settings.Idle, Deadline: s.deadline(v), Stamp: moved.Stamp}
 	s.append(now, &logEntry{entry: Entry{Parts: []Part{{Base: v.Stamp, Session: moved}}}, backupsNeeded: s.backupCount()}, fx)
 }
 

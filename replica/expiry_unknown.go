@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
 // A logout of an id that the slot does not hold is recorded too, because the other side of a network partition may hold it. Such logouts
@@ -40,7 +41,7 @@ func (c *Commit) logsOutUnknown(base *Session) bool {
 func (s *Slot) admitUnknown(now Instant, c *Commit) error {
 	const refusal = "%w: the logout was not recorded: %s has no room for more logouts of unknown sessions. They are kept for five minutes, " +
 		"and while a member is missing: try again later, start or forget the member, or raise %s"
-	if s.roomTaken() >= s.cfg.Limits.SessionsMax-s.cfg.Limits.SessionsMax/2 {
+	if s.table.Weight() >= s.cfg.Limits.SessionsMax-s.cfg.Limits.SessionsMax/2 {
 		return fmt.Errorf(refusal, ErrOverCapacity, fmt.Sprint("slot ", s.num), "-limits slot-sessions=…")
 	}
 	m := s.cfg.Memory
@@ -48,15 +49,15 @@ func (s *Slot) admitUnknown(now Instant, c *Commit) error {
 		return nil
 	}
 	if now.Mono >= max(m.unknown.resetAt, m.KeepDeletedUntil) {
-		m.unknown = unknownQuota{resetAt: now.Mono + time.Duration(briefMillis)*time.Millisecond}
+		m.unknown = unknownQuota{resetAt: now.Mono + time.Duration(table.BriefMillis)*time.Millisecond}
 	}
 	if m.unknown.sizeBytes >= m.Hard/unknownShare {
 		return fmt.Errorf(refusal, ErrOverCapacity, "the node", "-memory")
 	}
-	if _, _, compact := tombID(c.Key.ID); compact && c.Destroy {
-		m.unknown.sizeBytes += tombBytes
+	if table.FitsTombstone(c.Key.ID) && c.Destroy {
+		m.unknown.sizeBytes += table.TombstoneBytes
 	} else {
-		m.unknown.sizeBytes += sessionBytes(Written(c.Key, c.Changes, Stamp{}))
+		m.unknown.sizeBytes += table.SizeBytes(Written(c.Key, c.Changes, Stamp{}))
 	}
 	return nil
 }
@@ -69,7 +70,7 @@ func (s *Slot) unknownUntil(now Instant) int64 {
 		p.longTombsAt += longTombEveryMillis
 		return long
 	}
-	brief := (now.Wall + briefMillis) / minuteMillis * minuteMillis
+	brief := (now.Wall + table.BriefMillis) / minuteMillis * minuteMillis
 	if brief < now.Wall+s.graceMillis() { // a commit that creates the session may come later
 		return long
 	}
@@ -109,12 +110,12 @@ func Provisional(base *Session) (ch Change, ok bool) {
 
 // isObsolete reports whether v is a provisional session that no merge can need any more.
 func (s *Slot) isObsolete(now Instant, v *Session) bool {
-	return model.IsProvisional(v) && now.Wall >= v.Stamp.Wall()+briefMillis && !s.awaitsOldCopies()
+	return model.IsProvisional(v) && now.Wall >= v.Stamp.Wall()+table.BriefMillis && !s.awaitsOldCopies()
 }
 
 // dueAt returns the Instant.Mono at which expiry must look at a live session, whose newest version is v.
-func (s *Slot) dueAt(now Instant, r *record, v *Session) time.Duration {
-	end := s.endsAt(now, r.accessed, v)
+func (s *Slot) dueAt(now Instant, accessed time.Duration, v *Session) time.Duration {
+	end := s.endsAt(now, accessed, v)
 	if model.IsProvisional(v) {
 		return min(end, now.Mono+time.Minute)
 	}

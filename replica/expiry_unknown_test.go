@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
 // floodedRig returns a slot that has used up its long tombstones.
@@ -52,7 +54,7 @@ func TestLogoutsOfUnknownIDsHaveAQuota(t *testing.T) {
 	m := &Memory{Hard: 100_000, KeepDeletedUntil: 2 * time.Hour}
 	r := floodedRig(t, 0, m)
 	r.must(create("known", "user", "ann"))
-	for i := range m.Hard / unknownShare / tombBytes {
+	for i := range m.Hard / unknownShare / table.TombstoneBytes {
 		r.commit(destroy(fmt.Sprint("flood", i)))
 	}
 	r.skip(30 * time.Minute)

@@ -119,8 +119,8 @@ func (s *Slot) check(app string, ids []string) (notices []Notice) {
 	var space Session
 	for _, id := range ids {
 		var v *Session
-		if r := s.find(Key{App: app, ID: id}); r != nil {
-			v = r.durableIn(&space)
+		if r := s.table.Peek(Key{App: app, ID: id}); r != nil {
+			v = r.DurableIn(&space)
 		}
 		if kind := endOf(v); kind != 0 {
 			notices = append(notices, Notice{Kind: kind, Slot: s.num, Name: id})

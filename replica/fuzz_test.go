@@ -144,7 +144,7 @@ func FuzzCommit(f *testing.F) {
 			r.result(token + 1)
 		}
 		for b := range r.nodes {
-			if got, want := dump(r.slot(b)), dump(r.slot(1)); got != want && r.slot(b).records.len() == r.slot(1).records.len() {
+			if got, want := dump(r.slot(b)), dump(r.slot(1)); got != want && len(recordsOf(r.slot(b))) == len(recordsOf(r.slot(1))) {
 				t.Errorf("boot %v has\n%swant\n%s", b, got, want)
 			}
 		}

@@ -47,7 +47,7 @@ func TestForgettingIsNoDifference(t *testing.T) {
 	r.must(create("0"))
 	r.must(destroy("0"))
 	r.advance(2 * time.Minute)
-	r.slot(2).forget(r.slot(2).lookup(key("0")))
+	r.slot(2).forget(r.slot(2).table.Edit(key("0")))
 	r.compare()
 	if got := r.events(EventDiffers); got != 0 {
 		t.Errorf("%d copies differ", got)
@@ -56,25 +56,25 @@ func TestForgettingIsNoDifference(t *testing.T) {
 
 func TestDifferencesAreRepaired(t *testing.T) {
 	damage := map[string]func(primary, backup *Slot){
-		"session missing on the backup":  func(_, b *Slot) { b.forget(b.lookup(key("5"))) },
-		"last session missing on it":     func(_, b *Slot) { b.forget(b.lookup(key("9"))) },
-		"session missing on the primary": func(p, _ *Slot) { p.forget(p.lookup(key("5"))) },
+		"session missing on the backup":  func(_, b *Slot) { b.forget(b.table.Edit(key("5"))) },
+		"last session missing on it":     func(_, b *Slot) { b.forget(b.table.Edit(key("9"))) },
+		"session missing on the primary": func(p, _ *Slot) { p.forget(p.table.Edit(key("5"))) },
 		"backup empty": func(_, b *Slot) {
-			for _, r := range b.records.sorted() {
-				b.forget(b.lookup(r.key()))
+			for _, r := range recordsOf(b) {
+				b.forget(b.table.Edit(r.Key()))
 			}
 		},
 		"attribute older on the backup": func(_, b *Slot) {
-			r := b.lookup(key("5"))
-			v := *r.newest
+			r := b.table.Edit(key("5"))
+			v := *r.Newest
 			v.Attrs = []*Attr{{Name: "a", Value: []byte("old"), Stamp: Stamp{Clock: 1, Boot: 1}}}
-			r.setDurable(&v)
+			r.SetDurable(&v)
 		},
 		"attribute older on the primary": func(p, _ *Slot) {
-			r := p.lookup(key("5"))
-			v := *r.newest
+			r := p.table.Edit(key("5"))
+			v := *r.Newest
 			v.Attrs = []*Attr{{Name: "a", Value: []byte("old"), Stamp: Stamp{Clock: 1, Boot: 1}}}
-			r.setDurable(&v)
+			r.SetDurable(&v)
 		},
 	}
 	for name, harm := range damage {
@@ -125,7 +125,7 @@ func TestNewClaimKeepsADifference(t *testing.T) {
 	r := newRig(t, 1, nil)
 	r.must(create("0"))
 	backup := r.slot(2)
-	backup.forget(backup.lookup(key("0")))
+	backup.forget(backup.table.Edit(key("0")))
 	r.step(r.claim.Primary, func(s *Slot, fx *Effects) { s.Check(r.now, fx) })
 	r.run()
 	next := r.claim

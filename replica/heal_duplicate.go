@@ -1,6 +1,9 @@
 package replica
 
-import "github.com/sessnode/sessnode/internal/model"
+import (
+	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/replica/internal/table"
+)
 
 // duplicates are requests that took effect on more than one side of a network partition: the client got no answer from one
 // side, and retried on the other. All effects of such a request count as one write with the earliest timestamp, which lies
@@ -58,7 +61,7 @@ func (t duplicates) hiddenWrites(m, a, b *Session) *Session {
 	if len(t) == 0 {
 		return nil
 	}
-	p := &Session{Key: m.Key, Accessed: neverAccessed}
+	p := &Session{Key: m.Key, Accessed: table.NeverAccessed}
 	for _, attr := range m.Attrs {
 		if last := t.lastWrite(attr.Name, a, b); last.Stamp != attr.Stamp {
 			p.Attrs = append(p.Attrs, last)

@@ -110,8 +110,8 @@ func TestRequestSentToBothSides(t *testing.T) {
 					if got := s.value("a"); got != c.want {
 						t.Errorf("a is %q, want %q", got, c.want)
 					}
-					if i, ok := model.Find(s.slot(3).lookup(key("0")).newest, "a"); ok && c.want == "r" {
-						a := s.slot(3).lookup(key("0")).newest.Attrs[i]
+					if i, ok := model.Find(s.slot(3).table.Edit(key("0")).Newest, "a"); ok && c.want == "r" {
+						a := s.slot(3).table.Edit(key("0")).Newest.Attrs[i]
 						q, _ := s.slot(3).requests.find(RequestID{7, 1})
 						if a.Stamp != q.Stamp {
 							t.Errorf("the write has the stamp %v, and the backup remembers %v", a.Stamp, q.Stamp)

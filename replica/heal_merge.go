@@ -228,10 +228,10 @@ func (s *Slot) mergeSession(now Instant, o *inboundOffer, p *Part, fx *Effects) 
 	}
 	s.cfg.Clock.Observe(offer.Touched)
 	var known *Session
-	if rec := s.find(offer.Key); rec != nil && offer.Ending == Expired {
+	if rec := s.table.Peek(offer.Key); rec != nil && offer.Ending == Expired {
 		known = s.versionForMerge(now, rec)
 	} else if rec != nil {
-		known = rec.view()
+		known = rec.View()
 	}
 	if predates(offer, known) {
 		return false
@@ -281,7 +281,7 @@ func (s *Slot) withOwnStamp(now Instant, m, a, b *Session) *Session {
 // its list lacks.
 func (s *Slot) compareListed(now Instant, o *inboundOffer, m *Offer, fx *Effects) (wanted []uint32) {
 	for i, item := range m.Items {
-		if version, held := s.fingerprintOf(item.Key); !held || version != item.Version {
+		if version, held := s.table.Fingerprint(item.Key); !held || version != item.Version {
 			wanted = append(wanted, uint32(i))
 		}
 	}
@@ -301,8 +301,8 @@ func (s *Slot) unlisted(o *inboundOffer, m *Offer) (lacked []*record) {
 	for _, item := range m.Items {
 		listed[item.Key], to = true, item.Key
 	}
-	for _, rec := range s.held() {
-		key := rec.key()
+	for _, rec := range s.table.Sorted() {
+		key := rec.Key()
 		if model.CompareKeys(key, o.listedTo) > 0 && (m.Last || model.CompareKeys(key, to) <= 0) && !listed[key] {
 			lacked = append(lacked, rec)
 		}
@@ -328,7 +328,7 @@ func (s *Slot) sendUnlisted(now Instant, o *inboundOffer, m *Offer, fx *Effects)
 		if s.isLogFull() {
 			break
 		}
-		rec = cmp.Or(s.records.look(rec.key()), rec) // with its attributes
+		rec = cmp.Or(s.table.Peek(rec.Key()), rec) // with its attributes
 		s.append(now, &logEntry{entry: Entry{Parts: []Part{{Session: s.versionForLearner(rec)}}}, backupsNeeded: s.backupCount()}, fx)
 		given++
 	}
@@ -339,9 +339,9 @@ func (s *Slot) sendUnlisted(now Instant, o *inboundOffer, m *Offer, fx *Effects)
 
 // hasRoom reports whether the slot has room for the sessions that are new to it.
 func (s *Slot) hasRoom(parts []Part) bool {
-	n := s.roomTaken()
+	n := s.table.Weight()
 	for i := range parts {
-		if v := parts[i].Session; v != nil && s.findHead(v.Key) == nil {
+		if v := parts[i].Session; v != nil && s.table.PeekHead(v.Key) == nil {
 			n++
 		}
 	}

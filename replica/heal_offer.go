@@ -3,6 +3,8 @@ package replica
 import (
 	"slices"
 	"time"
+
+	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
 // An offer reconciles two copies that differ. A stale replica, for example from the other side of a partition, lists its
@@ -76,7 +78,7 @@ func (s *Slot) OfferNext(now Instant, to Boot, id uint64, fx *Effects) (sizeByte
 		o.listNext = (to != s.backup.lastPrimary || s.role == Backup) && s.Known()+s.requests.byID.Len() > 0 && !s.isSuperseded()
 	} else {
 		if o.listNext {
-			o.listNext, o.keysLeft, o.requestsLeft = false, s.keys(), s.offeredRequests(s.requests.all())
+			o.listNext, o.keysLeft, o.requestsLeft = false, s.table.Keys(), s.offeredRequests(s.requests.all())
 		}
 		sizeBytes = s.fillOffer(now, m, o, fx)
 	}
@@ -92,7 +94,7 @@ func (s *Slot) OfferNext(now Instant, to Boot, id uint64, fx *Effects) (sizeByte
 // sent, with the next part of the list.
 func (s *Slot) fillOffer(now Instant, m *Offer, o *offering, fx *Effects) (sizeBytes int) {
 	for len(o.wanted) > 0 && sizeBytes < s.cfg.Limits.ChunkBytes {
-		if r := s.find(o.wanted[0]); r != nil { // else forgotten since it was listed
+		if r := s.table.Peek(o.wanted[0]); r != nil { // else forgotten since it was listed
 			if !s.isWarm(now, r, fx) {
 				s.warmNext(now, o.wanted, fx)
 				return sizeBytes
@@ -101,7 +103,7 @@ func (s *Slot) fillOffer(now Instant, m *Offer, o *offering, fx *Effects) (sizeB
 				sizeBytes += partSize(&p)
 				m.Parts = append(m.Parts, p)
 			}
-			s.used(o.wanted[0], forNode)
+			s.table.Used(o.wanted[0], table.ForNode)
 		}
 		o.wanted = o.wanted[1:]
 	}
@@ -111,7 +113,7 @@ func (s *Slot) fillOffer(now Instant, m *Offer, o *offering, fx *Effects) (sizeB
 		return sizeBytes
 	}
 	for len(o.keysLeft) > 0 && len(m.Items) < itemsPerChunk {
-		if version, held := s.fingerprintOf(o.keysLeft[0]); held {
+		if version, held := s.table.Fingerprint(o.keysLeft[0]); held {
 			m.Items = append(m.Items, Item{Key: o.keysLeft[0], Version: version})
 			o.listed = append(o.listed, o.keysLeft[0])
 		}
@@ -124,7 +126,7 @@ func (s *Slot) fillOffer(now Instant, m *Offer, o *offering, fx *Effects) (sizeB
 func (s *Slot) ListsNext() bool { return s.offering.listNext && !s.offering.unanswered }
 
 // Known returns the number of sessions in the slot, ended ones included.
-func (s *Slot) Known() int { return s.records.len() + s.tombstones.len() }
+func (s *Slot) Known() int { return s.table.Len() }
 
 // OfferReply handles the primary's answer to a chunk. A stale replica drops everything once its offer is complete.
 func (s *Slot) OfferReply(from Boot, m *OfferReply) {
@@ -156,7 +158,7 @@ func (s *Slot) OfferReply(from Boot, m *OfferReply) {
 // the primary may be waiting: another primary has merged the node's sessions, and was then outranked by this one.
 func (s *Slot) FetchAt(now Instant, from Boot, m *Fetch, fx *Effects) {
 	reply := &Fetched{Slot: s.num, Key: m.Key}
-	if r := s.find(m.Key); r != nil && (s.role == Holder || s.claim.Holds(from)) && !s.isSuperseded() { // another replica asks if its store has lost the values
+	if r := s.table.Peek(m.Key); r != nil && (s.role == Holder || s.claim.Holds(from)) && !s.isSuperseded() { // another replica asks if its store has lost the values
 		if !s.isWarm(now, r, fx) {
 			s.pendingFetches = append(s.pendingFetches[:min(len(s.pendingFetches), pendingFetchesMax)], pendingFetch{from, m.Key})
 			return

@@ -17,15 +17,15 @@ func TestOffersMergeAndDrop(t *testing.T) {
 	r.must(destroy("4"))
 	other := newRig(t, 0, smallChunks) // the other side of a network partition
 	other.claim.Primary = 7
-	for _, p := range r.slot(1).held() {
-		other.slot(7).mergePart(r.now, &Part{Session: r.slot(1).Version(p.key())})
+	for _, p := range r.slot(1).table.Sorted() {
+		other.slot(7).mergePart(r.now, &Part{Session: r.slot(1).Version(p.Key())})
 	}
 	other.lead(7, nil)
 	other.advance(time.Second)
 	other.must(set("0", "both", "new"))
 	other.must(create("5"))
 	other.must(destroy("1"))
-	other.primary().recordOf(key("4")).setDurable(&Session{
+	other.primary().table.Put(key("4")).SetDurable(&Session{
 		Key: key("4"), Stamp: Stamp{Clock: 1 << 60, Boot: 7}, Touched: Stamp{Clock: 1 << 60, Boot: 7}, Settings: Settings{Deadline: testWall * 2},
 	})
 
@@ -35,8 +35,8 @@ func TestOffersMergeAndDrop(t *testing.T) {
 		r.step(7, func(s *Slot, fx *Effects) { s.OfferNext(r.now, 1, uint64(r.now.Mono), fx) })
 		r.run()
 	}
-	if got := r.slot(7); got.role != Absent || got.records.len() > 0 {
-		t.Errorf("the holder is %v with %d sessions", got.role, got.records.len())
+	if got := r.slot(7); got.role != Absent || len(recordsOf(got)) > 0 {
+		t.Errorf("the holder is %v with %d sessions", got.role, len(recordsOf(got)))
 	}
 	for id, want := range map[string]Status{"0": StatusOK, "1": StatusDestroyed, "2": StatusOK, "4": StatusDestroyed, "5": StatusOK} {
 		r.wantStatus(r.read(&Load{Key: key(id)}), want)
@@ -67,7 +67,7 @@ func TestHolderForgetsWhileItOffers(t *testing.T) {
 	if m := r.inFlight[0].msg.(*Offer); len(m.Parts) != 0 || !m.Last {
 		t.Errorf("offered %+v", m)
 	}
-	if got := r.slot(1).records.len(); got != 0 {
+	if got := len(recordsOf(r.slot(1))); got != 0 {
 		t.Errorf("the holder keeps %d expired records", got)
 	}
 }

@@ -21,14 +21,14 @@ func (s *Slot) overwritten(now Instant, e *Entry) (over []*Attr) {
 		return nil
 	}
 	next := e.Parts[0].Session
-	r := s.lookup(next.Key)
+	r := s.table.Edit(next.Key)
 	if r == nil {
 		return nil
 	}
 	since := s.exclusion.wall - 2*s.cfg.Limits.ClockSkewMax.Milliseconds()
 	for _, a := range next.Attrs {
-		if j, ok := model.Find(r.newest, a.Name); ok {
-			old := *r.newest.Attrs[j]
+		if j, ok := model.Find(r.Newest, a.Name); ok {
+			old := *r.Newest.Attrs[j]
 			if old.Stamp.Less(a.Stamp) && old.Stamp.Wall() >= since && !old.IsCold() { // cold only on a backup, whose primary remembers it
 				old.Name, old.Value = strings.Clone(old.Name), bytes.Clone(old.Value) // the originals may keep the whole session in memory
 				over = append(over, &old)

@@ -60,7 +60,7 @@ func (s *split) healAndMerge() {
 	s.heal()
 	s.run()
 	if got := s.slot(1); got.role != Absent {
-		s.t.Errorf("the holder is %d with %d sessions", got.role, got.records.len())
+		s.t.Errorf("the holder is %d with %d sessions", got.role, len(recordsOf(got)))
 	}
 	if got, want := dump(s.slot(3)), dump(s.slot(2)); got != want {
 		s.t.Errorf("backup has\n%swant\n%s", got, want)

@@ -24,8 +24,8 @@ func (u *unconfirmed) add(item *logEntry) {
 	}
 	u.requests[item.entry.Request] = true
 	for _, r := range item.records {
-		if _, known := u.before[r.key()]; !known {
-			u.before[model.CloneKey(r.key())] = r.durable
+		if _, known := u.before[r.Key()]; !known {
+			u.before[model.CloneKey(r.Key())] = r.Durable
 		}
 	}
 }
@@ -42,7 +42,7 @@ func (s *Slot) continuesFromBackup() bool {
 
 // offeredParts returns the session of a warm record in the form to offer to the primary, or nothing.
 func (s *Slot) offeredParts(now Instant, r *record) []Part {
-	before, changed := s.unconfirmed.before[r.key()]
+	before, changed := s.unconfirmed.before[r.Key()]
 	switch {
 	case !changed || !s.continuesFromBackup() || before != nil && before.IsCold(): // only a logout is committed to a cold session
 		return []Part{{Session: s.versionForMerge(now, r)}}

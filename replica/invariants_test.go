@@ -1,27 +1,66 @@
 package replica
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
 
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
 // dump describes everything that a replica knows of its sessions.
 func dump(s *Slot) string {
 	out := ""
-	for _, r := range s.held() {
-		out += describe(cmp.Or(s.records.look(r.key()), r).view())
+	for _, r := range s.table.Sorted() {
+		out += describe(cmp.Or(s.table.Peek(r.Key()), r).View())
 	}
 	return out
 }
 
-// sorted returns every record in the order of keys.
-func (s *records) sorted() []*record {
-	return slices.SortedFunc(s.all(), func(a, b *record) int { return model.CompareKeys(a.key(), b.key()) })
+// recordsOf returns every record in the order of keys, without compact tombstones.
+func recordsOf(s *Slot) (all []*record) {
+	for _, r := range s.table.Sorted() {
+		if r.SizeBytes() > 0 {
+			all = append(all, s.table.Peek(r.Key()))
+		}
+	}
+	return all
+}
+
+func tombstoneCount(s *Slot) int { return s.Known() - len(recordsOf(s)) }
+
+// isOffHeap reports whether a session has no record on the heap, so that each Peek makes a copy.
+func isOffHeap(s *Slot, id string) bool {
+	first := s.table.Peek(key(id))
+	return first != s.table.Peek(key(id))
+}
+
+func offHeapCount(s *Slot) int {
+	return len(slices.DeleteFunc(recordsOf(s), func(r *record) bool { return !isOffHeap(s, r.Key().ID) }))
+}
+
+// checkSorted compares the lists of applications and principals with a search through all sessions.
+func checkSorted(s *Slot) error {
+	want := map[[2]string][]Key{{testApp}: nil}
+	for _, r := range recordsOf(s) {
+		if v := r.DurableIn(&Session{}); model.IsLive(v) {
+			for _, group := range slices.Compact([][2]string{{v.Key.App}, {v.Key.App, string(model.Principal(v))}}) {
+				want[group] = append(want[group], v.Key)
+			}
+		}
+	}
+	for group, keys := range want {
+		got := slices.Collect(s.table.List(group[0], []byte(group[1]), "", false))
+		if !slices.EqualFunc(got, keys, func(r *record, k Key) bool { return r.Key() == k }) {
+			return fmt.Errorf("%q has %d sessions in the index, want %v", group, len(got), keys)
+		}
+		if p := s.cfg.Principals; p != nil && group[1] != "" && !slices.Equal(p.Slots(group[0], group[1]), []uint32{s.num}) {
+			return fmt.Errorf("%q is not known to have sessions in slot %d alone", group, s.num)
+		}
+	}
+	return nil
 }
 
 func describe(v *Session) string {
@@ -52,8 +91,6 @@ func check(s *Slot) error {
 		return fmt.Errorf("committed %d past head %d", s.tail.committed, s.tail.head)
 	case s.requests.check() != nil:
 		return s.requests.check()
-	case s.upkeep.expiry.Len() != s.records.len():
-		return fmt.Errorf("%d records, %d of them scheduled", s.records.len(), s.upkeep.expiry.Len())
 	}
 	for key, l := range s.primary.locks {
 		if l.dueAt() < s.primary.locksDueAt {
@@ -83,63 +120,33 @@ func check(s *Slot) error {
 }
 
 func checkRecords(s *Slot) error {
-	t, sleepers := s.records.table, 0
-	for i, n := range t.due {
-		says, key := int32(-1), t.key(n)
-		switch r := t.all[n]; {
-		case t.isOffHeap(n):
-			says = t.offHeap[n].heapIndex
-			sleepers++
-			if v := t.look(n).view(); t.offHeap[n].fingerprint != model.Fingerprint(v) || t.offHeap[n].isLive() != model.IsLive(v) {
-				return fmt.Errorf("sleeper %+v has the session %s", t.offHeap[n], describe(v))
-			}
-		case r != nil:
-			says = r.heapIndex
-		}
-		if int(says) != i || s.records.number(key) != n {
-			return fmt.Errorf("record %v stands at %d and says %d", key, i, says)
-		}
+	records := recordsOf(s)
+	// The slot must schedule every record. No operation of the table shows that without changing it.
+	if scheduled := reflect.ValueOf(&s.table).Elem().FieldByName("due").Len(); scheduled != len(records) {
+		return fmt.Errorf("%d records, %d of them scheduled", len(records), scheduled)
 	}
-	if s.cfg.Memory == nil && t.arena.Len() != sleepers {
-		return fmt.Errorf("%d records sleep, the arena has %d", sleepers, t.arena.Len())
-	}
-	for _, r := range s.records.sorted() {
-		v := r.view()
+	for _, r := range records {
+		v := r.View()
 		if v == nil {
-			return fmt.Errorf("a record that stands at %d is empty", r.heapIndex)
+			return fmt.Errorf("record %v is empty", r.Key())
 		}
-		if err := checkPacked(v); err != nil {
-			return err
+		if got, _ := s.table.Fingerprint(v.Key); got != model.Fingerprint(v) || describe(table.Detached(v).View()) != describe(v) {
+			return fmt.Errorf("the fingerprint or the packed form of %s differs", describe(v))
 		}
-		if r.accessed < v.Accessed {
-			return fmt.Errorf("record %v: accessed %v, newest %v", v.Key, r.accessed, v.Accessed)
+		if r.Accessed < v.Accessed {
+			return fmt.Errorf("record %v: accessed %v, newest %v", v.Key, r.Accessed, v.Accessed)
 		}
-		if r.versions == nil {
+		if s.table.Opened(v.Key) == nil {
 			continue
 		}
-		if len(r.pending) == 0 && r.newest != r.durable {
-			return fmt.Errorf("record %v has nothing pending and a version that reads do not see", r.key())
+		if len(r.Pending) == 0 && r.Newest != r.Durable {
+			return fmt.Errorf("record %v has nothing pending and a version that reads do not see", r.Key())
 		}
-		for _, seq := range r.pending {
+		for _, seq := range r.Pending {
 			if item := s.tail.at(seq); item == nil || !item.pending {
-				return fmt.Errorf("record %v waits for entry %d, which is not open", r.key(), seq)
+				return fmt.Errorf("record %v waits for entry %d, which is not open", r.Key(), seq)
 			}
 		}
 	}
 	return nil
-}
-
-// checkPacked packs and unpacks a session.
-func checkPacked(want *Session) error {
-	got := (&record{packed: pack(want)}).view()
-	if same := *want; !slices.EqualFunc(got.Attrs, want.Attrs, sameAttr) {
-		return fmt.Errorf("packed %s, unpacked %s", describe(want), describe(got))
-	} else if same = *model.WithAttrs(&same, got.Attrs); !reflect.DeepEqual(*got, same) {
-		return fmt.Errorf("packed %+v, unpacked %+v", *want, *got)
-	}
-	return nil
-}
-
-func sameAttr(a, b *Attr) bool {
-	return a.Name == b.Name && bytes.Equal(a.Value, b.Value) && a.Stamp == b.Stamp && a.Deleted == b.Deleted
 }

@@ -144,7 +144,7 @@ func (s *Slot) leaveQueue(now Instant, t Token, m *Lock, fx *Effects) {
 
 // acquireLock grants the lock or queues the request.
 func (s *Slot) acquireLock(now Instant, t Token, m *Lock, fx *Effects) {
-	r, l := s.lookup(m.Key), s.primary.locks[m.Key]
+	r, l := s.table.Edit(m.Key), s.primary.locks[m.Key]
 	if l != nil && l.request == m.Request && s.holdsLock(now, m.Key, l.token) {
 		l.owner = m.Owner
 		s.answerWhenDurable(t, r, s.granted(r, l.token), fx)

@@ -35,14 +35,14 @@ func (s *Slot) dropLock(key Key, fx *Effects) {
 	l := s.primary.locks[key]
 	delete(s.primary.locks, key)
 	res := Result{Status: StatusNotFound}
-	if r := s.lookup(key); r != nil && r.newest.Ending == LoggedOut {
+	if r := s.table.Edit(key); r != nil && r.Newest.Ending == LoggedOut {
 		res.Status = StatusDestroyed
-	} else if r != nil && r.newest.Ending == Expired {
+	} else if r != nil && r.Newest.Ending == Expired {
 		res.Status = StatusExpired
 	}
 	for _, c := range l.queue {
 		if c.waits {
-			s.answerWhenDurable(c.replyTo, s.lookup(key), res, fx)
+			s.answerWhenDurable(c.replyTo, s.table.Edit(key), res, fx)
 		}
 	}
 }

@@ -3,6 +3,8 @@ package replica
 import (
 	"slices"
 	"time"
+
+	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
 // updateLock grants a free lock to the first request that waits, and forgets a lock that is neither held nor wanted. It
@@ -21,8 +23,8 @@ func (s *Slot) grantNext(now Instant, key Key, l *lock, fx *Effects) {
 	switch {
 	case len(l.queue) == 0:
 		delete(s.primary.locks, key)
-	case i >= 0 && !s.isExpired(now, s.lookup(key)) && !s.isLogFull() && s.requests.liveCount() < s.cfg.Limits.RequestsMax &&
-		s.isWarmFor(now, s.records.find(key), forClient, fx): // the holder gets the session with the lock
+	case i >= 0 && !s.isExpired(now, s.table.Edit(key)) && !s.isLogFull() && s.requests.liveCount() < s.cfg.Limits.RequestsMax &&
+		s.isWarmFor(now, s.table.Pin(key), table.ForClient, fx): // the holder gets the session with the lock
 		c := l.queue[i]
 		l.queue = slices.Delete(l.queue, i, i+1)
 		s.grant(now, key, l, c, fx)
@@ -31,8 +33,8 @@ func (s *Slot) grantNext(now Instant, key Key, l *lock, fx *Effects) {
 
 // grant gives a lock to c by an entry of the log.
 func (s *Slot) grant(now Instant, key Key, l *lock, c contender, fx *Effects) {
-	r := s.lookup(key)
-	touch := &Session{Key: key, Stamp: r.newest.Stamp, Touched: s.cfg.Clock.Next(now.Wall), Accessed: now.Mono}
+	r := s.table.Edit(key)
+	touch := &Session{Key: key, Stamp: r.Newest.Stamp, Touched: s.cfg.Clock.Next(now.Wall), Accessed: now.Mono}
 	l.contender, l.token, l.leaseEnd = c, touch.Touched, now.Mono+c.lease
 	s.append(now, &logEntry{
 		entry:         Entry{Request: c.request, NotAfter: c.notAfter, Parts: []Part{{Base: touch.Stamp, Session: touch}}},
@@ -43,7 +45,7 @@ func (s *Slot) grant(now Instant, key Key, l *lock, c contender, fx *Effects) {
 
 // granted returns the answer to a grant, with the session as of all earlier commits.
 func (s *Slot) granted(r *record, token Stamp) Result {
-	return Result{Stamp: token, Session: r.newest.Visible()}
+	return Result{Stamp: token, Session: r.Newest.Visible()}
 }
 
 // dueAt returns the Instant.Mono at which time alone changes the lock. It returns zero, for at once, while a request

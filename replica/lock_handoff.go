@@ -50,7 +50,7 @@ func (s *Slot) TakeLocks(now Instant, locks []HeldLock) {
 		return
 	}
 	for _, h := range locks {
-		if r := s.lookup(h.Key); r == nil || !model.IsLive(r.newest) {
+		if r := s.table.Edit(h.Key); r == nil || !model.IsLive(r.Newest) {
 			continue
 		}
 		l := &lock{

@@ -273,8 +273,8 @@ func (w *randomLocks) succeed(to Boot) {
 // fill copies one replica to an empty one, as a snapshot transfer does.
 func (w *randomLocks) fill(b Boot, from *Slot) {
 	s := w.slot(b)
-	for _, r := range from.records.sorted() {
-		s.mergePart(w.now, &Part{Session: r.view()})
+	for _, r := range recordsOf(from) {
+		s.mergePart(w.now, &Part{Session: r.View()})
 	}
 	for _, q := range from.requests.all() {
 		s.requests.remember(q.withRecord(s.recordForKey(q.Key), 0), &s.cfg.Limits)
@@ -293,7 +293,7 @@ func (w *randomLocks) checkLocks() {
 	}
 	s := w.primary()
 	for k, l := range s.primary.locks {
-		if r := s.lookup(k); r == nil || !model.IsLive(r.newest) {
+		if r := s.table.Edit(k); r == nil || !model.IsLive(r.Newest) {
 			w.t.Errorf("a lock of %v, which is over", k)
 		}
 		if len(l.queue) > s.cfg.Limits.LockWaitersMax {

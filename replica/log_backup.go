@@ -56,12 +56,12 @@ func (s *Slot) Update(now Instant, u *Update) {
 	s.epoch = u.Epoch
 	s.tail.committed = max(s.tail.committed, min(u.Committed, s.tail.head))
 	s.tail.trim(s.tail.committed)
-	s.packPassing()
+	s.table.Release()
 }
 
 // applyUpdate applies the next entry. It reports false if this replica lacks a version that the entry changes.
 func (s *Slot) applyUpdate(now Instant, u *Update) bool {
-	if s.applyOffHeap(now, u) {
+	if s.applyAccess(now, u) {
 		return true
 	}
 	if s.lacksBase(&u.Entry) {
@@ -69,6 +69,34 @@ func (s *Slot) applyUpdate(now Instant, u *Update) bool {
 	}
 	s.apply(now, s.renewed(u.Entry))
 	return true
+}
+
+// applyAccess is apply for an entry that has only an access, if the table can record that without opening the session. Otherwise it
+// reports false and does nothing.
+func (s *Slot) applyAccess(now Instant, u *Update) bool {
+	p := u.Entry.access()
+	if p == nil || u.Asker.ID != 0 || !s.table.Touch(p.Session.Key, p.Base, p.Session.Touched, p.Session.Accessed) {
+		return false
+	}
+	s.cfg.Clock.Observe(p.Session.Touched)
+	s.newest = Later(s.newest, p.Session.Touched)
+	if s.cfg.Store != nil {
+		s.notePart(now.Mono, p)
+	}
+	s.tail.append(&logEntry{entry: u.Entry, sizeBytes: u.Entry.size()})
+	return true
+}
+
+// access returns the part of an entry that replicates nothing but an access, or nil.
+func (e *Entry) access() *Part {
+	if len(e.Parts) != 1 || len(e.Requests) > 0 || !e.Request.IsZero() || e.Disc {
+		return nil
+	}
+	p := &e.Parts[0]
+	if v := p.Session; v.Stamp != p.Base || len(v.Attrs) > 0 || model.Ended(v) || !v.Born.IsZero() || v.Settings != (Settings{}) || v.Span != 0 || v.Until != 0 {
+		return nil
+	}
+	return p
 }
 
 // requestResend asks the primary to send entries again, once until they come or some time has passed.
@@ -108,8 +136,8 @@ func (s *Slot) FlushLateAck(waited time.Duration, fx *Effects) {
 // versions with the rest of its snapshot.
 func (s *Slot) lacksBase(e *Entry) bool {
 	if e.renews() {
-		r := s.lookup(e.Parts[1].Session.Key)
-		return r == nil || !model.IsLive(r.newest) || r.newest.Stamp != e.Parts[0].Base || r.newest.IsCold()
+		r := s.table.Edit(e.Parts[1].Session.Key)
+		return r == nil || !model.IsLive(r.Newest) || r.Newest.Stamp != e.Parts[0].Base || r.Newest.IsCold()
 	}
 	if s.role == Learner && !s.backup.inboundSnapshot.complete {
 		return false
@@ -119,8 +147,8 @@ func (s *Slot) lacksBase(e *Entry) bool {
 		if p.Base.IsZero() {
 			continue
 		}
-		r := s.lookup(p.Session.Key)
-		if r == nil || r.newest.Ending == Alive && r.newest.Stamp.Less(p.Base) {
+		r := s.table.Edit(p.Session.Key)
+		if r == nil || r.Newest.Ending == Alive && r.Newest.Stamp.Less(p.Base) {
 			return true
 		}
 	}
@@ -138,7 +166,7 @@ func (s *Slot) renewed(e Entry) Entry {
 		return e
 	}
 	change := e.Parts[0].Session
-	whole := Merge(s.lookup(e.Parts[1].Session.Key).newest, change)
+	whole := Merge(s.table.Edit(e.Parts[1].Session.Key).Newest, change)
 	whole.Key, whole.Born = change.Key, change.Born
 	e.Parts = append([]Part{{Session: whole}}, e.Parts[1:]...)
 	return e
@@ -156,7 +184,7 @@ func (s *Slot) apply(now Instant, e Entry) {
 		if s.role == Learner && p.Base.IsZero() {
 			s.backup.inboundSnapshot.noteWhole(p.Session.Key)
 		}
-		item.versions, records = append(item.versions, r.newest), append(records, r)
+		item.versions, records = append(item.versions, r.Newest), append(records, r)
 	}
 	if s.role == Learner && !s.backup.inboundSnapshot.complete {
 		item.versions = nil // incomplete until the rest of the snapshot has come

@@ -49,7 +49,7 @@ func (s *Slot) completeEntries(fx *Effects) {
 // isFirstPending reports whether no earlier entry is pending on any session of this one.
 func (l *logEntry) isFirstPending() bool {
 	for _, r := range l.records {
-		if r.pending[0] != l.entry.Seq {
+		if r.Pending[0] != l.entry.Seq {
 			return false
 		}
 	}
@@ -60,13 +60,13 @@ func (l *logEntry) isFirstPending() bool {
 func (s *Slot) makeVisible(item *logEntry, copies int, fx *Effects) {
 	for i, r := range item.records {
 		if s.cfg.Feed.isActive() {
-			s.noticeEnd(item, i, r.durable)
+			s.noticeEnd(item, i, r.Durable)
 		}
-		s.reindex(r, r.durable, item.versions[i])
-		r.durable = item.versions[i]
-		r.pending = r.pending[1:]
-		if len(r.pending) == 0 {
-			r.pending = nil
+		s.table.Reindex(r, r.Durable, item.versions[i])
+		r.Durable = item.versions[i]
+		r.Pending = r.Pending[1:]
+		if len(r.Pending) == 0 {
+			r.Pending = nil
 		}
 	}
 	item.pending = false
@@ -113,11 +113,11 @@ func (s *Slot) commitResult(stamp Stamp, copies int, destroys bool) Result {
 
 // answerWhenDurable sends an answer once no entry that it depends on is pending, because a new primary might lack such an entry.
 func (s *Slot) answerWhenDurable(t Token, r *record, res Result, fx *Effects) {
-	if r == nil || len(r.pending) == 0 {
+	if r == nil || len(r.Pending) == 0 {
 		fx.done(t, res)
 		return
 	}
-	item := s.tail.at(r.pending[len(r.pending)-1])
+	item := s.tail.at(r.Pending[len(r.Pending)-1])
 	if len(item.deferred) == waitersMax {
 		fx.refuse(t, StatusOverloaded, "too many requests wait for the same commit")
 		return

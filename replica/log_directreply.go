@@ -41,8 +41,8 @@ func (s *Slot) MayBeAnswered(m *Request, last uint64, fx *Effects) bool {
 		for _, item := range s.tail.items {
 			waits = waits || item.entry.Seq <= last && item.pending && item.delegated && m.List.changesWith(item)
 		}
-	} else if r := s.records.table.onHeap(s.records.number(m.Key())); r != nil && r.hasPending() {
-		for _, seq := range r.pending {
+	} else if r := s.table.Opened(m.Key()); r != nil && r.HasPending() {
+		for _, seq := range r.Pending {
 			waits = waits || seq <= last && s.tail.at(seq).delegated
 		}
 	}
@@ -55,7 +55,7 @@ func (s *Slot) MayBeAnswered(m *Request, last uint64, fx *Effects) bool {
 // changesWith reports whether the answer to a list changes once a pending entry is durable.
 func (l *List) changesWith(item *logEntry) bool {
 	for _, r := range item.records {
-		if l.All || l.lists(r.durable) != l.lists(r.newest) {
+		if l.All || l.lists(r.Durable) != l.lists(r.Newest) {
 			return true
 		}
 	}
@@ -63,7 +63,7 @@ func (l *List) changesWith(item *logEntry) bool {
 }
 
 func (l *List) lists(v *Session) bool {
-	return model.IsLive(v) && v.Key.App == l.App && (l.Principal == "" || belongsTo(v, []byte(l.Principal))) && (!l.NonEmpty || model.Exists(v))
+	return model.IsLive(v) && v.Key.App == l.App && (l.Principal == "" || string(model.Principal(v)) == l.Principal) && (!l.NonEmpty || model.Exists(v))
 }
 
 // Hurry makes the backup send its delayed acknowledgement now, by sending it the last entry again.

@@ -33,7 +33,7 @@ func TestRetiringPrimaryKeepsAllThatWasAnswered(t *testing.T) {
 	r.lose(0)
 	r.claim = Claim{Epoch: 2, Primary: 2}
 	r.step(1, func(s *Slot, fx *Effects) { s.Retire(r.claim, fx) })
-	if v, _ := r.slot(1).find(key("a")).view().Get("v"); string(v) != "new" {
+	if v, _ := r.slot(1).table.Peek(key("a")).View().Get("v"); string(v) != "new" {
 		t.Errorf("the former primary has %q of a commit that was answered", v)
 	}
 }

@@ -140,7 +140,7 @@ func (s *Slot) Ack(now Instant, from Boot, a *Ack, fx *Effects) {
 	if a.Gap || a.Whole {
 		s.resend(now, f, fx)
 	}
-	s.packPassing()
+	s.table.Release()
 }
 
 // Resend sends a follower all that it has not acknowledged: the connection was lost, or it refused an update under a
@@ -180,8 +180,8 @@ func (s *Slot) makeWhole(now Instant, seq uint64, fx *Effects) {
 	}
 	versions := item.versions
 	if p := item.entry.access(); p != nil && len(versions) == 0 { // applyOffHeap kept none while this replica was a backup
-		if r := s.lookup(p.Session.Key); r != nil && model.IsLive(r.durable) && r.durable.Stamp == p.Base {
-			versions = []*Session{r.durable}
+		if r := s.table.Edit(p.Session.Key); r != nil && model.IsLive(r.Durable) && r.Durable.Stamp == p.Base {
+			versions = []*Session{r.Durable}
 		}
 	}
 	if len(versions) != len(item.entry.Parts) {
@@ -189,7 +189,7 @@ func (s *Slot) makeWhole(now Instant, seq uint64, fx *Effects) {
 	}
 	parts := make([]Part, len(versions))
 	for i, v := range versions {
-		if r := s.records.find(v.Key); v.IsCold() && r != nil {
+		if r := s.table.Pin(v.Key); v.IsCold() && r != nil {
 			s.isWarm(now, r, fx)
 			return // the backup asks again
 		}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
 // primaryState is what only the primary of a slot keeps. It is discarded when the node steps down.
@@ -49,16 +50,16 @@ func (s *Slot) append(now Instant, item *logEntry, fx *Effects) {
 	over := s.overwritten(now, &item.entry)
 	for i := range item.entry.Parts {
 		p := &item.entry.Parts[i]
-		r := s.recordOf(p.Session.Key)
+		r := s.table.Put(p.Session.Key)
 		if i < len(made) {
-			r.newest = made[i]
+			r.Newest = made[i]
 		} else {
-			r.newest = model.Bare(Merge(r.newest, p.Session))
+			r.Newest = model.Bare(Merge(r.Newest, p.Session))
 		}
 		s.newest = Later(s.newest, p.Session.Touched)
-		r.accessed = max(r.accessed, r.newest.Accessed)
-		r.addPending(item.entry.Seq)
-		item.versions, item.records = append(item.versions, r.newest), append(item.records, r)
+		r.Accessed = max(r.Accessed, r.Newest.Accessed)
+		r.AddPending(item.entry.Seq)
+		item.versions, item.records = append(item.versions, r.Newest), append(item.records, r)
 		s.schedule(now, r, p)
 	}
 	s.rememberRequests(&item.entry, item.records, over)
@@ -105,8 +106,8 @@ func (s *Slot) rememberRequests(e *Entry, records []*record, over []*Attr) {
 
 // recordForKey returns the slot's record of a key or, if there is none, one that holds nothing but the key.
 func (s *Slot) recordForKey(key Key) *record {
-	if r := s.findHead(key); r != nil {
+	if r := s.table.PeekHead(key); r != nil {
 		return r
 	}
-	return &record{packed: pack(&Session{Key: key}), heapIndex: notNumbered}
+	return table.Detached(&Session{Key: key})
 }

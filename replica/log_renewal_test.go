@@ -15,7 +15,7 @@ func TestRenewalSendsTheChange(t *testing.T) {
 		r.must(create("old", "cart", "3 apples", "language", "de"))
 		if lacks {
 			s := r.slot(2)
-			s.removeRecord(s.lookup(key("old")))
+			s.table.Delete(s.table.Edit(key("old")))
 		}
 		token := r.send(&Commit{Key: key("old"), Renew: "new", Changes: []Change{{Name: "user", Value: []byte("ann")}}})
 		u, _ := r.inFlight[len(r.inFlight)-1].msg.(*Update)

@@ -17,7 +17,7 @@ func TestTailGivesBackItsMemory(t *testing.T) {
 			t.Errorf("boot %v keeps room for %d entries", b, n)
 		}
 	}
-	if got := cap(r.primary().lookup(key("s")).pending); got > 0 {
+	if got := cap(r.primary().table.Edit(key("s")).Pending); got > 0 {
 		t.Errorf("the record keeps room for %d numbers", got)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
 // Memory accounts for what all slots of a node hold, in bytes, and says when that is too much. It estimates the memory in
@@ -21,40 +21,30 @@ type Memory struct {
 	agedAt     time.Duration // agedAt is an Instant.Mono.
 	reclaiming bool          // reclaiming means that even recently used sessions become cold; see memory_reclaim.go.
 
-	sessionBytes  int // sessionBytes counts tombstones, and sessions as if they were packed. It is always up to date.
-	coolableBytes int // coolableBytes is the part of sessionBytes that making every session cold would free.
-	pinnedBytes   int // pinnedBytes is the part of coolableBytes that transfers keep in memory; see countPinned.
-	arrivingBytes int // arrivingBytes is the size of the cold values being read for clients. Age forgets reads that never ended.
-	unpacked      int // unpacked is the number of unpacked sessions.
-	otherBytes    int // otherBytes is everything else, as of the last Count.
+	pool          table.Pool // pool holds and counts the sessions of all slots. It is always up to date.
+	pinnedBytes   int        // pinnedBytes is the part of pool.CoolableBytes that transfers keep in memory; see countPinned.
+	arrivingBytes int        // arrivingBytes is the size of the cold values being read for clients. Age forgets reads that never ended.
+	otherBytes    int        // otherBytes is everything else, as of the last Count.
 
 	unknown unknownQuota
-
-	arena *arena // arena holds the unused sessions of all slots.
 }
 
 // Estimated sizes in bytes, contents not included.
 const (
-	recordBytes   = 185 // recordBytes covers a packed record, with its entries in the indexes and the heap.
-	attrBytes     = 8
-	unpackedBytes = 450 // unpackedBytes is the extra size of an unpacked record.
 	requestBytes  = 144 // requestBytes covers a remembered request, with its entries in the index and its batch.
 	logEntryBytes = 512 // logEntryBytes covers an entry of a tail, beside what Entry.size counts.
 )
 
-// sharedArena returns the arena for a new slot. Without accounting each slot has its own.
-func (m *Memory) sharedArena() *arena {
+// sharedPool returns the pool for a new slot. Without accounting each slot has its own.
+func (m *Memory) sharedPool() *table.Pool {
 	if m == nil {
-		return newArena()
+		return &table.Pool{}
 	}
-	if m.arena == nil {
-		m.arena = newArena()
-	}
-	return m.arena
+	return &m.pool
 }
 
 // Used returns the bytes in use.
-func (m *Memory) Used() int { return m.sessionBytes + m.otherBytes }
+func (m *Memory) Used() int { return m.pool.SizeBytes + m.otherBytes }
 
 // Count sets the part of the usage that is only updated periodically: the sum of the second results of [Slot.Memory].
 func (m *Memory) Count(rest int) { m.otherBytes = rest }
@@ -107,18 +97,17 @@ func (m *Memory) isFull() bool { return m != nil && m.Hard > 0 && m.Used() >= m.
 
 // slotUsage is what the sessions of one slot take on this node.
 type slotUsage struct {
-	sizeBytes     int               // sizeBytes is the size of records and tombstones, as Memory counts them.
-	coolableBytes int               // coolableBytes is the part of sizeBytes that making every session cold would free.
-	pinnedBytes   int               // pinnedBytes is the slot's part of Memory.pinnedBytes.
-	live          usage             // live counts the live sessions and the bytes of their attributes.
-	queuedBytes   int               // queuedBytes is the size of the attributes of live event and group records.
-	byApp         map[string]*usage // byApp has the usage of applications with a quota.
+	pinnedBytes int               // pinnedBytes is the slot's part of Memory.pinnedBytes.
+	live        usage             // live counts the live sessions and the bytes of their attributes.
+	queuedBytes int               // queuedBytes is the size of the attributes of live event and group records.
+	byApp       map[string]*usage // byApp has the usage of applications with a quota.
 }
 
 // Memory returns the bytes that the slot takes on this node. records is for sessions, as if all were packed, and
 // tombstones; rest is for what unpacked sessions take more, remembered requests and the tail of the log.
 func (s *Slot) Memory() (records, rest int) {
-	return s.usage.sizeBytes, len(s.upkeep.unpacked)*unpackedBytes + s.requests.byID.Len()*requestBytes + s.requests.overwrittenBytes +
+	records, _, openBytes := s.table.Bytes()
+	return records, openBytes + s.requests.byID.Len()*requestBytes + s.requests.overwrittenBytes +
 		s.tail.sizeBytes + len(s.tail.items)*logEntryBytes
 }
 
@@ -129,105 +118,9 @@ func (s *Slot) Sessions() (sessions, bytes int) { return s.usage.live.sessions, 
 // LiveBytes returns the bytes of the attributes that a copy of the slot has: those of live sessions and of waiting events, cold or not.
 func (s *Slot) LiveBytes() int { return s.usage.live.bytes + s.usage.queuedBytes }
 
-// charge updates the usage to the newest version of a record, and must follow every change of that. Versions that are
-// still pending count with the tail.
-func (s *Slot) charge(r *record) {
-	now, coolable := usage{}, s.cfg.Memory.coolable(r.newest)
-	if model.IsLive(r.newest) {
-		_, attrsBytes := r.newest.Live()
-		now = usage{1, attrsBytes}
-	}
-	s.recharge(r, sessionBytes(r.newest), coolable, now)
-	r.attrsBytes, r.coolableBytes = uint32(now.bytes), uint32(coolable)
-}
-
-// recharge replaces what is accounted for a record: its size, the part that may become cold and, if it is live, the session
-// with its attributes. Every change of a record goes through here.
-func (s *Slot) recharge(r *record, sizeBytes, coolableBytes int, now usage) {
-	s.cachedDigest = cachedDigest{}
-	before, coolableBefore := s.counted(r)
-	grown := sizeBytes - r.sizeBytes()
-	if r.chargedBytes = int32(sizeBytes); now.sessions > 0 {
-		r.chargedBytes = -r.chargedBytes
-	}
-	s.usage.sizeBytes += grown
-	s.usage.coolableBytes += coolableBytes - coolableBefore
-	if key := r.key(); key.InQueue() {
-		s.usage.queuedBytes += now.bytes - before.bytes
-		s.chargeQueue(key.App, now.sessions-before.sessions, grown)
-	} else {
-		s.usage.live.add(usage{now.sessions - before.sessions, now.bytes - before.bytes})
-		if s.cfg.Quotas != nil {
-			s.chargeApp(key.App, usage{now.sessions - before.sessions, grown})
-		}
-	}
-	if s.cfg.Memory != nil {
-		s.cfg.Memory.sessionBytes += grown
-		s.cfg.Memory.coolableBytes += coolableBytes - coolableBefore
-	}
-}
-
-// sizeBytes returns what a record counts for in slotUsage.sizeBytes.
-func (r *record) sizeBytes() int { return int(max(r.chargedBytes, -r.chargedBytes)) }
-
-// counted returns what a record counts for in slotUsage.live and slotUsage.coolableBytes.
-func (s *Slot) counted(r *record) (live usage, coolableBytes int) {
-	switch {
-	case r.chargedBytes >= 0:
-		return usage{}, 0
-	case r.versions != nil:
-		return usage{1, int(r.attrsBytes)}, int(r.coolableBytes)
-	}
-	v := r.view()
-	_, attrsBytes := v.Live()
-	return usage{1, attrsBytes}, s.cfg.Memory.coolable(v)
-}
-
-// coolable returns the bytes that making a version cold would free; zero if that is not worthwhile.
-func (m *Memory) coolable(v *Session) int {
-	if m == nil || !model.IsLive(v) {
-		return 0
-	}
-	if warm, cold := model.ValueBytes(v); warm+cold >= cmp.Or(m.Least, 64) {
-		return warm
-	}
-	return 0
-}
-
 // countArriving adds to the bytes that the store reads for clients.
 func (m *Memory) countArriving(more int) {
 	if m != nil {
 		m.arrivingBytes = max(0, m.arrivingBytes+more)
 	}
-}
-
-// countUnpacked adds to the number of unpacked sessions.
-func (m *Memory) countUnpacked(more int) {
-	if m != nil {
-		m.unpacked += more
-	}
-}
-
-// releaseMemory frees the sessions of a slot that is dropped, and removes it from the accounting.
-func (s *Slot) releaseMemory() {
-	s.records.table.release()
-	if s.cfg.Memory != nil {
-		s.cfg.Memory.sessionBytes -= s.usage.sizeBytes
-		s.cfg.Memory.coolableBytes -= s.usage.coolableBytes
-		s.cfg.Memory.pinnedBytes -= s.usage.pinnedBytes
-		s.cfg.Memory.unpacked -= len(s.upkeep.unpacked)
-	}
-}
-
-// sessionBytes returns what the record of a version takes in memory.
-func sessionBytes(s *Session) int {
-	return recordBytes + len(s.Key.App) + len(s.Key.ID) + attrsSizeBytes(s)
-}
-
-// attrsSizeBytes returns what the attributes of a version take in memory.
-func attrsSizeBytes(s *Session) int {
-	if s == nil {
-		return 0
-	}
-	return attrBytes*len(s.Attrs) + model.ResidentBytes(s)
 }

@@ -3,6 +3,8 @@ package replica
 import (
 	"fmt"
 	"strings"
+
+	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
 // Quota limits what one application may keep in the cluster. Zero means no limit.
@@ -122,13 +124,13 @@ func (s *Slot) checkRoom(c *Commit, base, next *Session) error {
 	if !s.cfg.Memory.isFull() && s.cfg.Quotas == nil {
 		return nil // the usual case: neither version needs to be measured
 	}
-	more := usage{bytes: attrsSizeBytes(next) - attrsSizeBytes(base)}
+	more := usage{bytes: table.AttrsSizeBytes(next) - table.AttrsSizeBytes(base)}
 	switch {
 	case c.Create:
 		more.sessions = 1
 		fallthrough
 	case c.Renew != "":
-		more.bytes += recordBytes + len(c.Key.App) + len(c.Key.ID)
+		more.bytes += table.RecordBytes + len(c.Key.App) + len(c.Key.ID)
 	}
 	if err := s.checkMemory(more.bytes > 0); err != nil {
 		return err

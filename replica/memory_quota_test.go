@@ -43,7 +43,7 @@ func TestQuotaOfSessions(t *testing.T) {
 func TestQuotaOfBytes(t *testing.T) {
 	r, share := newQuotaRig(t, map[string]Quota{testApp: {Bytes: 10_000}}) // 5500 here
 	r.must(create("a", "x", strings.Repeat("v", 3000)))
-	most := 5500 - r.primary().usage.sizeBytes
+	most := 5500 - recordBytesOf(r.primary())
 	r.must(set("a", "x", strings.Repeat("v", 3000+most)))
 	for _, c := range []*Commit{set("a", "x", strings.Repeat("v", 3001+most)), create("b")} {
 		if res := r.commit(c); res.Status != StatusOverCapacity {

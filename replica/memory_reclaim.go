@@ -3,6 +3,8 @@ package replica
 import (
 	"fmt"
 	"time"
+
+	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
 // A node with a store reclaims memory when sessions arrive faster than they age out to disk. From Memory.Soft on it saves,
@@ -20,7 +22,7 @@ const (
 
 // canReclaim reports whether packing and evicting sessions would free enough memory, not counting exceptBytes, to be worthwhile.
 func (m *Memory) canReclaim(exceptBytes int) bool {
-	return m.MakesRoom() && m.coolableBytes+m.unpacked*unpackedBytes-exceptBytes > m.Hard/reclaimableShare
+	return m.MakesRoom() && m.pool.ReclaimableBytes()-exceptBytes > m.Hard/reclaimableShare
 }
 
 func (m *Memory) updateReclaiming() {
@@ -34,13 +36,9 @@ func (s *Slot) countPinned() {
 	switch {
 	case !s.reclaiming():
 	case s.role == Learner:
-		pinned = s.usage.coolableBytes
+		_, pinned, _ = s.table.Bytes()
 	case s.hasCold:
-		for _, q := range s.upkeep.unpacked {
-			if q.record.readFor == forNode {
-				pinned += int(q.record.coolableBytes)
-			}
-		}
+		pinned = s.table.BytesForNodes()
 	}
 	if pinned != s.usage.pinnedBytes {
 		s.cfg.Memory.pinnedBytes += pinned - s.usage.pinnedBytes
@@ -53,11 +51,15 @@ func (s *Slot) reclaiming() bool {
 	return s.cfg.Store != nil && s.cfg.Memory != nil && s.cfg.Memory.reclaiming
 }
 
+func (s *Slot) pressure() table.Pressure {
+	return table.Pressure{Ample: s.cfg.Memory.Ample(), Reclaiming: s.reclaiming()}
+}
+
 // savesForRoom reports whether sessions are saved ahead of time, so that they can become cold. One batch of such saves is in flight at a
 // time, which leaves the store pauses for compaction.
 func (s *Slot) savesForRoom(now Instant) bool {
 	t := s.cfg.Store
-	return s.reclaiming() && s.role != Absent && len(s.saving.changed) > 0 && !t.Late && (t.Idle() || t.reclaimSaveAt == now.Mono)
+	return s.reclaiming() && s.role != Absent && s.table.Unsaved() > 0 && !t.Late && (t.Idle() || t.reclaimSaveAt == now.Mono)
 }
 
 // storeFailed reports whether the store takes no writes.
@@ -69,7 +71,7 @@ func (s *Slot) storeFailed() bool {
 // canMakeRoom reports whether the store works, and sessions would fit below Memory.Soft if all were cold.
 func (s *Slot) canMakeRoom() bool {
 	m := s.cfg.Memory
-	return s.cfg.Store != nil && m.MakesRoom() && m.sessionBytes-m.coolableBytes < m.Soft && !s.storeFailed()
+	return s.cfg.Store != nil && m.MakesRoom() && m.pool.SizeBytes-m.pool.CoolableBytes < m.Soft && !s.storeFailed()
 }
 
 // waitsForRoom reports whether a request needs memory that is about to be freed, or that sessions on their way from the store
@@ -79,7 +81,7 @@ func (s *Slot) waitsForRoom(q *Request) bool {
 	if m == nil || !m.MakesRoom() || m.Hard == 0 {
 		return false
 	}
-	if m.arrivingBytes > max(m.Hard-m.Used(), m.Hard/reclaimableShare) && readerOf(q) == forClient && s.needsMemory(q) {
+	if m.arrivingBytes > max(m.Hard-m.Used(), m.Hard/reclaimableShare) && readerOf(q) == table.ForClient && s.needsMemory(q) {
 		if _, cold := s.ColdAt(q.Key()); cold {
 			return true
 		}
@@ -94,7 +96,7 @@ func (s *Slot) waitsForRoom(q *Request) bool {
 // needsMemory reports whether a request would add to its session, or bring it from the store.
 func (s *Slot) needsMemory(q *Request) bool {
 	c := q.Commit
-	if readerOf(q) == noReader || q.Lock != nil && !q.Lock.Held.IsZero() {
+	if readerOf(q) == table.NoReader || q.Lock != nil && !q.Lock.Held.IsZero() {
 		return false
 	}
 	if c != nil {
@@ -103,20 +105,20 @@ func (s *Slot) needsMemory(q *Request) bool {
 		}
 	}
 	adds := c != nil && (c.Create || c.Renew != "" || c.Import != nil)
-	r := s.records.look(q.Key())
+	r := s.table.Peek(q.Key())
 	switch {
-	case r == nil:
+	case r == nil || r.SizeBytes() == 0: // A compact tombstone counts as no session.
 		return adds
-	case r.isCold():
+	case r.IsCold():
 		return true
-	case c == nil || r.versions != nil && r.readFor == forClient: // it has waited for its values, which would become cold again meanwhile
+	case c == nil || r.IsReadFor(table.ForClient): // it has waited for its values, which would become cold again meanwhile
 		return false
 	}
-	v, grown := r.view(), 0
+	v, grown := r.View(), 0
 	for _, change := range c.Changes {
 		old, had := v.Get(change.Name)
 		if grown += len(change.Value) - len(old); !had && !change.Delete {
-			grown += attrBytes + len(change.Name)
+			grown += table.AttrBytes + len(change.Name)
 		}
 	}
 	return adds || grown > 0

@@ -8,15 +8,18 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
 // checkMemory compares the accounting with what the slot holds.
 func checkMemory(s *Slot) error {
-	want, coolable, living := s.tombstones.len()*tombBytes, 0, usage{}
-	for r := range s.records.all() {
-		key, v := r.key(), r.view()
-		want += recordBytes + len(key.App) + len(key.ID) + attrsSizeBytes(v)
-		coolable += s.cfg.Memory.coolable(model.WithAttrs(v, v.Attrs))
+	want, coolable, living := tombstoneCount(s)*table.TombstoneBytes, 0, usage{}
+	for _, r := range recordsOf(s) {
+		key, v := r.Key(), r.View()
+		want += table.RecordBytes + len(key.App) + len(key.ID) + table.AttrsSizeBytes(v)
+		if warm, cold := model.ValueBytes(model.WithAttrs(v, v.Attrs)); warm+cold >= (tableOwner{s}).ColdBytesMin() {
+			coolable += warm
+		}
 		if model.IsLive(v) {
 			_, attrsBytes := v.Live()
 			living.add(usage{1, attrsBytes})
@@ -25,14 +28,15 @@ func checkMemory(s *Slot) error {
 	if s.usage.live != living {
 		return fmt.Errorf("the slot counts %+v of live sessions, has %+v", s.usage.live, living)
 	}
-	if s.usage.sizeBytes != want {
-		return fmt.Errorf("the slot counts %d bytes of records, has %d", s.usage.sizeBytes, want)
+	sizeBytes, coolableBytes, _ := s.table.Bytes()
+	if sizeBytes != want {
+		return fmt.Errorf("the slot counts %d bytes of records, has %d", sizeBytes, want)
 	}
-	if m := s.cfg.Memory; m != nil && (m.coolableBytes != coolable || s.usage.coolableBytes != coolable) {
-		return fmt.Errorf("the node counts %d bytes that may become cold, the slot %d; it has %d", m.coolableBytes, s.usage.coolableBytes, coolable)
+	if m := s.cfg.Memory; m != nil && (m.pool.CoolableBytes != coolable || coolableBytes != coolable) {
+		return fmt.Errorf("the node counts %d bytes that may become cold, the slot %d; it has %d", m.pool.CoolableBytes, coolableBytes, coolable)
 	}
-	if m := s.cfg.Memory; m != nil && m.sessionBytes != want {
-		return fmt.Errorf("the node counts %d bytes of records, has %d", m.sessionBytes, want)
+	if m := s.cfg.Memory; m != nil && m.pool.SizeBytes != want {
+		return fmt.Errorf("the node counts %d bytes of records, has %d", m.pool.SizeBytes, want)
 	}
 	return nil
 }
@@ -92,22 +96,22 @@ func TestMemoryIsCountedExactly(t *testing.T) {
 			t.Fatalf("session %d: %v", i, err)
 		}
 	}
-	before := s.usage.sizeBytes
+	before := recordBytesOf(s)
 	r.pass(3 * time.Minute)
 	if err := checkMemory(s); err != nil {
 		t.Fatal(err)
 	}
-	if s.usage.sizeBytes >= before {
-		t.Errorf("%d bytes when all have expired, %d before", s.usage.sizeBytes, before)
+	if recordBytesOf(s) >= before {
+		t.Errorf("%d bytes when all have expired, %d before", recordBytesOf(s), before)
 	}
 	r.must(create("last"))
-	s.forget(s.records.find(key("last")))
+	s.forget(s.table.Pin(key("last")))
 	if err := checkMemory(s); err != nil {
 		t.Fatalf("after a record was forgotten: %v", err)
 	}
 	s.Drop()
-	if s.usage.sizeBytes != 0 || r.cfg.Memory.sessionBytes != 0 {
-		t.Errorf("%d bytes of nothing, %d of the node", s.usage.sizeBytes, r.cfg.Memory.sessionBytes)
+	if recordBytesOf(s) != 0 || r.cfg.Memory.pool.SizeBytes != 0 {
+		t.Errorf("%d bytes of nothing, %d of the node", recordBytesOf(s), r.cfg.Memory.pool.SizeBytes)
 	}
 }
 
@@ -136,7 +140,7 @@ func TestMemoryCountedIsTheHeapInUse(t *testing.T) {
 			}
 			_, rest := s.Memory()
 			memory.Count(rest)
-			used, sessions := heapInUse()-before, s.records.len()
+			used, sessions := heapInUse()-before, len(recordsOf(s))
 			t.Logf("%d sessions: %d KiB counted, %d KiB of heap", sessions, memory.Used()>>10, used>>10)
 			if ratio := float64(memory.Used()) / float64(used); ratio < 0.5 || ratio > 2 {
 				t.Errorf("counted is %.2f times the heap in use", ratio)
@@ -152,4 +156,30 @@ func heapInUse() int {
 	runtime.GC()
 	runtime.ReadMemStats(&m)
 	return int(m.HeapAlloc)
+}
+
+// A logged-out session that is not in use takes no more than its tombstone, and still cannot be brought back.
+func TestLogoutsAreCheap(t *testing.T) {
+	const count = 20_000
+	r := newRig(t, 1, func(c *Config) { c.Limits.RequestsMax = 10 * count })
+	for i := range count {
+		id := fmt.Sprint(i)
+		r.must(&Commit{Key: key(id), Create: true, Lifetime: 30 * 24 * time.Hour})
+		r.must(destroy(id))
+	}
+	r.pass(5 * time.Second)
+	for b, s := range r.nodes {
+		if records, _ := s.Memory(); records > count*table.TombstoneBytes*11/10 {
+			t.Errorf("boot %v: %d bytes for each of %d logouts, want %d", b, records/count, count, table.TombstoneBytes)
+		}
+	}
+	for _, id := range []string{"0", "777", fmt.Sprint(count - 1)} {
+		r.wantStatus(r.send(create(id)), StatusDestroyed)
+		r.wantStatus(r.read(&Load{Key: key(id)}), StatusDestroyed)
+	}
+}
+
+func recordBytesOf(s *Slot) int {
+	records, _ := s.Memory()
+	return records
 }

@@ -26,8 +26,8 @@ func destroyedBy(s *Session, reason Reason, now Instant, base *Session) *Session
 
 // expiryOf returns why a record that is due has expired, and when, in milliseconds since 1970. That may be well before a primary notices.
 func (s *Slot) expiryOf(now Instant, r *record) (Reason, int64) {
-	v := r.newest
-	end := s.endsAt(now, r.accessed, v)
+	v := r.Newest
+	end := s.endsAt(now, r.Accessed, v)
 	wall := now.wallAt(min(end, now.Mono))
 	switch _, moved := v.Get(model.AttrMoved); {
 	case moved:

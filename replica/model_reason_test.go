@@ -46,7 +46,7 @@ func TestReasonsSurviveAFailover(t *testing.T) {
 	r.must(destroyAsOperator("logout"))
 	r.must(destroy("idle, destroyed"))
 	r.pass(5 * time.Second)
-	if got := r.slot(2).tombstones.len(); got != 8 {
+	if got := tombstoneCount(r.slot(2)); got != 8 {
 		t.Errorf("the backup has %d compact tombstones, want 8", got)
 	}
 	r.reclaim(2, 3)

@@ -45,7 +45,7 @@ func (s *Slot) Request(now Instant, t Token, m *Request, fx *Effects) {
 		s.List(now, t, m.List, fx)
 	}
 	s.served(m)
-	s.packPassing()
+	s.table.Release()
 }
 
 // Validate refuses a request that must not be forwarded: it names a session or slot that cannot exist, or cannot be

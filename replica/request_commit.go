@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
 // Durability is how many copies a commit waits for. One that causes an event for a consumer group waits for all backups.
@@ -99,7 +100,7 @@ func (s *Slot) Commit(now Instant, t Token, c *Commit, fx *Effects) {
 	if c.Import != nil && c.Slack {
 		s.inherit(now)
 	}
-	r := s.lookup(c.Key)
+	r := s.table.Edit(c.Key)
 	if r != nil && !c.isLogout() && s.isExpired(now, r) {
 		s.expire(now, r, fx)
 	}
@@ -111,7 +112,7 @@ func (s *Slot) Commit(now Instant, t Token, c *Commit, fx *Effects) {
 		s.touch(now, t, r, fx)
 		return
 	}
-	if !c.Destroy && r != nil && model.IsLive(r.newest) && !s.isWarmFor(now, r, forClient, fx) { // a renewal copies the values to the new id
+	if !c.Destroy && r != nil && model.IsLive(r.Newest) && !s.isWarmFor(now, r, table.ForClient, fx) { // a renewal copies the values to the new id
 		fx.refuse(t, StatusUnavailable, "the session is being read from the disk")
 		return
 	}
@@ -133,7 +134,7 @@ func (s *Slot) Commit(now Instant, t Token, c *Commit, fx *Effects) {
 
 // answerRetry answers the retry of a request that already took effect, with the current number of copies.
 func (s *Slot) answerRetry(t Token, c *Commit, old remembered, fx *Effects) {
-	if !old.of.hasKey(c.Key) {
+	if old.of.Key() != c.Key {
 		fx.refuse(t, StatusBadRequest, "the request id was used for another session")
 		return
 	}
@@ -174,7 +175,7 @@ func (s *Slot) admit(now Instant, c *Commit) error {
 func (s *Slot) checkConditions(now Instant, r *record, c *Commit) error {
 	var v *Session
 	if r != nil {
-		v = r.newest
+		v = r.Newest
 	}
 	switch {
 	case !s.hasRoomFor(v, c):
@@ -195,7 +196,7 @@ func (s *Slot) checkConditions(now Instant, r *record, c *Commit) error {
 		return ErrChanged
 	case c.IfDeadline != 0 && model.IsLive(v) && s.deadline(v) != c.IfDeadline:
 		return ErrChanged
-	case c.Renew != "" && s.findHead(Key{App: c.Key.App, ID: c.Renew}) != nil:
+	case c.Renew != "" && s.table.PeekHead(Key{App: c.Key.App, ID: c.Renew}) != nil:
 		return ErrExists
 	}
 	return nil
@@ -203,7 +204,7 @@ func (s *Slot) checkConditions(now Instant, r *record, c *Commit) error {
 
 // hasRoomFor reports whether the slot has room for what c adds. Logouts of unknown sessions have their own limit.
 func (s *Slot) hasRoomFor(v *Session, c *Commit) bool {
-	room := s.cfg.Limits.SessionsMax - s.roomTaken()
+	room := s.cfg.Limits.SessionsMax - s.table.Weight()
 	switch {
 	case c.Renew != "":
 		return room > 0
@@ -223,11 +224,11 @@ func whyAbsent(v *Session) error {
 
 // touch answers a commit that changes nothing. Like a read, it sees the durable version.
 func (s *Slot) touch(now Instant, t Token, r *record, fx *Effects) {
-	if !model.IsLive(r.durable) {
-		fx.fail(t, whyAbsent(r.durable))
+	if !model.IsLive(r.Durable) {
+		fx.fail(t, whyAbsent(r.Durable))
 		return
 	}
-	s.slideExpiry(now, t, r, Result{Stamp: r.durable.Stamp, Copies: s.copyCount(s.tail.head)}, fx)
+	s.slideExpiry(now, t, r, Result{Stamp: r.Durable.Stamp, Copies: s.copyCount(s.tail.head)}, fx)
 }
 
 // backupsNeeded returns how many backups must have a commit before it is answered: as many as it asks for, and no fewer
@@ -252,7 +253,7 @@ func (s *Slot) makeParts(now Instant, item *logEntry, r *record, c *Commit) erro
 	stamp := s.cfg.Clock.Next(now.Wall)
 	var base *Session
 	if r != nil {
-		base = r.newest
+		base = r.Newest
 	}
 	if c.logsOutUnknown(base) {
 		if err := s.admitUnknown(now, c); err != nil {
@@ -332,5 +333,5 @@ func (s *Slot) tombstone(now Instant, base *Session, key Key, stamp Stamp) *Sess
 
 // tombstoneUntil returns the Until of a logout for a session that may live for so many milliseconds.
 func (s *Slot) tombstoneUntil(now Instant, life int64) int64 {
-	return roundUpToMinute(now.Wall + life + s.graceMillis())
+	return table.RoundUpToMinute(now.Wall + life + s.graceMillis())
 }

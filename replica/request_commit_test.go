@@ -229,11 +229,11 @@ func TestFewerCopiesThanTheLeast(t *testing.T) {
 	r.wantStatus(ending, StatusOK)
 	r.wantStatus(r.send(c), StatusNotEnoughCopies) // the retry of a commit that one node has
 	r.wantStatus(r.send(set("s", "a", "2")), StatusNotEnoughCopies)
-	if got, _ := r.slot(1).lookup(key("s")).newest.Get("a"); string(got) != "1" {
+	if got, _ := r.slot(1).table.Edit(key("s")).Newest.Get("a"); string(got) != "1" {
 		t.Errorf("a commit that was refused beforehand wrote %q", got)
 	}
 	r.wantStatus(r.send(destroy("s")), StatusOK)
-	if got, _ := r.slot(1).lookup(key("other")).durable.Get("a"); got != nil {
+	if got, _ := r.slot(1).table.Edit(key("other")).Durable.Get("a"); got != nil {
 		t.Error("the destroyed session lives")
 	}
 }
@@ -251,7 +251,7 @@ func TestSlotIsFull(t *testing.T) {
 		return 0
 	}
 	fill(func(id string) *Commit { return destroy("stray" + id) })
-	if got := r.primary().roomTaken(); got > 6 {
+	if got := r.primary().table.Weight(); got > 6 {
 		t.Errorf("ends of unknown sessions take %d of 12 places, want half at most", got)
 	}
 	if got := fill(func(id string) *Commit { return create(id) }); got < 6 {
@@ -260,7 +260,7 @@ func TestSlotIsFull(t *testing.T) {
 	r.wantStatus(r.send(&Commit{Key: key("0"), Renew: "new"}), StatusOverCapacity)
 	r.wantStatus(r.send(set("0", "a", "1")), StatusOK)
 	r.wantStatus(r.send(destroy("0")), StatusOK)
-	if got := r.primary().roomTaken(); got > 12 {
+	if got := r.primary().table.Weight(); got > 12 {
 		t.Errorf("%d places taken, limit 12", got)
 	}
 }
@@ -330,9 +330,9 @@ func TestUseProlongsASessionAndNoTombstone(t *testing.T) {
 	r.must(create("s"))
 	r.must(create("d"))
 	r.must(destroy("d"))
-	until := r.primary().lookup(key("d")).newest.Until
+	until := r.primary().table.Edit(key("d")).Newest.Until
 	deadline := func() time.Duration {
-		return time.Duration(r.primary().lookup(key("s")).newest.Settings.Deadline-r.now.Wall) * time.Millisecond
+		return time.Duration(r.primary().table.Edit(key("s")).Newest.Settings.Deadline-r.now.Wall) * time.Millisecond
 	}
 	if got := deadline(); got != time.Hour {
 		t.Errorf("a session lives for %v, want the default", got)
@@ -350,7 +350,7 @@ func TestUseProlongsASessionAndNoTombstone(t *testing.T) {
 	}
 	r.wantStatus(r.send(&Commit{Key: key("s"), Configure: true, Lifetime: 3 * time.Hour}), StatusTooLarge)
 	r.must(destroy("d"))
-	if got := r.primary().lookup(key("d")).newest.Until; got != until {
+	if got := r.primary().table.Edit(key("d")).Newest.Until; got != until {
 		t.Errorf("tombstone until %d, was %d", got, until)
 	}
 }
@@ -365,7 +365,7 @@ func TestTombstoneOutlivesEveryCopy(t *testing.T) {
 	for id, want := range map[string]time.Duration{"short": 24 * time.Hour, "long": 30 * 24 * time.Hour, "unknown": 90 * 24 * time.Hour} {
 		r.must(destroy(id))
 		for b, s := range r.nodes {
-			got := time.Duration(s.lookup(key(id)).newest.Until-r.now.Wall) * time.Millisecond
+			got := time.Duration(s.table.Edit(key(id)).Newest.Until-r.now.Wall) * time.Millisecond
 			if got < want || got > want+3*time.Minute {
 				t.Errorf("boot %v remembers the end of %q for %v, want %v and a little", b, id, got, want)
 			}

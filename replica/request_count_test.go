@@ -13,8 +13,8 @@ import (
 // checkKeyCounts compares the counts that a slot has kept with those of its sessions.
 func checkKeyCounts(s *Slot) error {
 	var want keyCounts
-	for _, r := range s.records.sorted() {
-		v := r.durableIn(&Session{})
+	for _, r := range recordsOf(s) {
+		v := r.DurableIn(&Session{})
 		want.add(v, s.kindOf(v), 1)
 	}
 	if !maps.EqualFunc(s.keyCounts, want, func(a, b *appKeys) bool { return *a == *b }) {

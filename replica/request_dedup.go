@@ -53,7 +53,7 @@ type requestEntry struct {
 
 // toMessage returns r as other nodes receive it, in memory of its own.
 func (r *remembered) toMessage() RememberedRequest {
-	return RememberedRequest{Request: r.Request, NotAfter: r.NotAfter, Key: model.CloneKey(r.of.key()), Stamp: r.Stamp, Over: r.overwritten}
+	return RememberedRequest{Request: r.Request, NotAfter: r.NotAfter, Key: model.CloneKey(r.of.Key()), Stamp: r.Stamp, Over: r.overwritten}
 }
 
 // batch is a list of requests that are due at the same time: handling them one by one would cost more than their commits.
@@ -386,7 +386,7 @@ func (l *requestLog) all() []RememberedRequest {
 func (l *requestLog) of(key Key) []RememberedRequest {
 	var list []RememberedRequest
 	for p := range l.byID.All() {
-		if l.records[p].hasKey(key) {
+		if l.records[p].Key() == key {
 			r := l.at(p)
 			list = append(list, r.toMessage())
 		}

@@ -30,3 +30,6 @@ func (r RequestID) IsZero() bool { return r == RequestID{} }
 func (r RequestID) String() string { return fmt.Sprintf("%016x-%d", r.Client, r.Seq) }
 
 func (r RequestID) hash() uint64 { return maphash.Comparable(hashSeed, r) }
+
+// hashSeed is random, so that clients cannot choose request ids with equal hashes.
+var hashSeed = maphash.MakeSeed()

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
 // An import is a commit that merges a session from another cluster, like one from the other side of a partition. Besides the
@@ -52,7 +53,7 @@ func (s *Slot) imported(now Instant, r *record, v *Session) (*Session, error) {
 	var known *Session
 	accessed := v.Accessed
 	if r != nil {
-		known, accessed = r.newest, max(accessed, r.accessed)
+		known, accessed = r.Newest, max(accessed, r.Accessed)
 		if v.Ending == Expired {
 			known = s.versionForMerge(now, r)
 		}
@@ -66,7 +67,7 @@ func (s *Slot) imported(now Instant, r *record, v *Session) (*Session, error) {
 		return nil, ErrDestroyed
 	case known != nil && model.SameVersion(known, m):
 		return nil, ErrExists
-	case model.Ended(m) && m.Until <= now.Wall, s.isVersionExpired(now, &record{accessed: accessed}, m):
+	case model.Ended(m) && m.Until <= now.Wall, s.isVersionExpired(now, &record{Accessed: accessed}, m):
 		return nil, ErrExpired
 	case !s.hasRoom([]Part{{Session: m}}):
 		return nil, fmt.Errorf("%w: slot %d holds %d sessions and tombstones"+raiseHint, ErrOverCapacity, s.num, s.Known(), "slot-sessions")
@@ -80,8 +81,8 @@ func (s *Slot) imported(now Instant, r *record, v *Session) (*Session, error) {
 
 // keepUses completes m, the merge of a record with an imported version v, by the uses that have no timestamp in either cluster.
 func (s *Slot) keepUses(now Instant, m *Session, r *record, v *Session) {
-	known := r.newest
-	if m.Touched == known.Touched && s.endsAt(now, v.Accessed, m) > s.endsAt(now, r.accessed, m)+s.cfg.Limits.ClockSkewMax {
+	known := r.Newest
+	if m.Touched == known.Touched && s.endsAt(now, v.Accessed, m) > s.endsAt(now, r.Accessed, m)+s.cfg.Limits.ClockSkewMax {
 		m.Touched = s.cfg.Clock.Next(now.Wall)
 	}
 	ttlMillis, other := v.Settings.Slide.TTLMillis, model.KnownDeadline(&v.Settings)
@@ -96,9 +97,9 @@ func (s *Slot) keepUses(now Instant, m *Session, r *record, v *Session) {
 // checkImportRoom refuses an import if the node or the application has no room for what it adds. The import turns known,
 // which may be nil, into m.
 func (s *Slot) checkImportRoom(known, m *Session) error {
-	more := usage{bytes: attrsSizeBytes(m) - attrsSizeBytes(known)}
+	more := usage{bytes: table.AttrsSizeBytes(m) - table.AttrsSizeBytes(known)}
 	if known == nil {
-		more.bytes += recordBytes + len(m.Key.App) + len(m.Key.ID)
+		more.bytes += table.RecordBytes + len(m.Key.App) + len(m.Key.ID)
 	}
 	if model.IsLive(m) && !model.IsLive(known) {
 		more.sessions = 1

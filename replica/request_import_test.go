@@ -117,7 +117,7 @@ func TestImportsMergeInAnyOrder(t *testing.T) {
 func (r *rig) checkCopies() {
 	r.t.Helper()
 	for _, b := range r.claim.Backups {
-		if got, want := r.slot(b).digest(r.now.Wall), r.primary().digest(r.now.Wall); got != want {
+		if got, want := r.slot(b).table.Digest(r.now.Wall), r.primary().table.Digest(r.now.Wall); got != want {
 			r.t.Errorf("the copy of boot %d differs", b)
 		}
 	}

@@ -109,16 +109,12 @@ const expiredSkippedMax = 2 * ListMax
 func (s *Slot) Listed(now Instant, l *List, most int) (ids []string) {
 	var space Session
 	principal, over := []byte(l.Principal), 0
-	for r := range s.sorted.from(groupOf(l.App, principal), max(l.After, l.Prefix), l.NonEmpty) {
-		v := r.durableIn(&space)
-		newest := v
-		if r.versions != nil {
-			newest = r.newest
-		}
+	for r := range s.table.List(l.App, principal, max(l.After, l.Prefix), l.NonEmpty) {
+		v, newest := r.BothIn(&space)
 		switch {
 		case !strings.HasPrefix(v.Key.ID, l.Prefix):
 			return ids
-		case v.Key.ID == l.After || v.Key.App != l.App || l.Principal != "" && !belongsTo(v, principal):
+		case v.Key.ID == l.After || v.Key.App != l.App || l.Principal != "" && !bytes.Equal(model.Principal(v), principal):
 		case over < expiredSkippedMax && s.isVersionExpired(now, r, newest):
 			over++
 		default:
@@ -128,9 +124,4 @@ func (s *Slot) Listed(now Instant, l *List, most int) (ids []string) {
 		}
 	}
 	return ids
-}
-
-// belongsTo reports whether s is a session of a principal or, if that is empty, of none.
-func belongsTo(s *Session, principal []byte) bool {
-	return bytes.Equal(model.Principal(s), principal)
 }

@@ -1,6 +1,9 @@
 package replica
 
-import "github.com/sessnode/sessnode/internal/model"
+import (
+	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/replica/internal/table"
+)
 
 // Load asks for the last durable version of a session.
 type Load struct {
@@ -39,17 +42,17 @@ func (s *Slot) Load(now Instant, t Token, l *Load, fx *Effects) {
 		fx.refuse(t, StatusTooLate, "")
 		return
 	}
-	n := s.records.number(l.Key)
-	if s.loadOffHeap(now, t, l, n, fx) {
+	h := s.table.Find(l.Key)
+	if s.loadCopy(now, t, l, &h, fx) {
 		return
 	}
-	r := s.lookupAt(n, l.Key)
+	r := h.Edit(l.Key)
 	switch {
-	case r == nil || r.durable == nil:
+	case r == nil || r.Durable == nil:
 		fx.refuse(t, StatusNotFound, "")
 		return
-	case model.Ended(r.durable):
-		fx.done(t, l.refusal(r.durable))
+	case model.Ended(r.Durable):
+		fx.done(t, l.refusal(r.Durable))
 		return
 	case s.isExpired(now, r) && s.isLogFull():
 		fx.fail(t, s.overloaded())
@@ -57,8 +60,8 @@ func (s *Slot) Load(now Instant, t Token, l *Load, fx *Effects) {
 	case s.isExpired(now, r):
 		s.expire(now, r, fx)
 	}
-	if r.newest.Ending == Expired {
-		s.answerWhenDurable(t, r, l.refusal(r.newest), fx)
+	if r.Newest.Ending == Expired {
+		s.answerWhenDurable(t, r, l.refusal(r.Newest), fx)
 		return
 	}
 	if !s.isWarmFor(now, r, l.reader(), fx) {
@@ -66,20 +69,36 @@ func (s *Slot) Load(now Instant, t Token, l *Load, fx *Effects) {
 		return
 	}
 	slid := l.slideRecord(now, r)
-	res := l.result(r.durable)
-	if res.Slid, res.HasSlack = slid, slackLeftMillis(r.durable, now) >= 0; res.Session != nil {
+	res := l.result(r.Durable)
+	if res.Slid, res.HasSlack = slid, slackLeftMillis(r.Durable, now) >= 0; res.Session != nil {
 		shown := *res.Session
-		s.showTimes(&shown, r.accessed)
+		s.showTimes(&shown, r.Accessed)
 		res.Session = &shown
 	}
 	if l.Peek {
 		fx.done(t, res)
 		return
 	}
-	if now.Mono-r.accessed < busyWithin {
-		s.keepUnpacked(r)
-	}
+	s.table.NoteRead(r, now.Mono)
 	s.slideExpiry(now, t, r, res, fx)
+}
+
+// loadCopy answers a load without opening the session. It reports false, and does nothing, unless the table offers a copy, the session has
+// not reached its end, and the backups know of a recent access.
+func (s *Slot) loadCopy(now Instant, t Token, l *Load, h *table.Handle, fx *Effects) bool {
+	v, accessed := h.Copy(fx.Buffer, now.Mono, !l.Peek)
+	if v == nil || now.Mono >= s.endsAt(now, accessed, v) || !l.Peek && s.isAccessDue(now, v) {
+		return false
+	}
+	slid, hasSlack := l.slide(now, v), slackLeftMillis(v, now) >= 0
+	if slid || !l.Peek {
+		h.UseCopy(v, now.Mono, slid)
+	}
+	s.showTimes(v, accessed)
+	res := l.result(v)
+	res.Slid, res.HasSlack = slid, hasSlack
+	fx.done(t, res)
+	return true
 }
 
 // result returns the answer to the load of a live session.

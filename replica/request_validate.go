@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
 // raiseHint ends the error about a limit that an operator may set. It takes the name of the limit.
@@ -99,7 +100,7 @@ func (e *Entry) isValid() bool {
 func (p *Part) isValid() bool {
 	s := p.Session
 	return s != nil && s.Ending <= LoggedOut && s.Touched.Clock < 1<<63 && !s.Touched.Less(s.Stamp) &&
-		s.Accessed > neverAccessed && s.Accessed < forever
+		s.Accessed > table.NeverAccessed && s.Accessed < forever
 }
 
 // namesPerAttr bounds the names that a session remembers, deleted ones included, as a multiple of AttrsMax.

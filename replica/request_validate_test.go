@@ -2,6 +2,8 @@ package replica
 
 import (
 	"testing"
+
+	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
 // TestUnsoundMessages: messages that no correct member sends are ignored by every role.
@@ -17,7 +19,7 @@ func TestUnsoundMessages(t *testing.T) {
 		"no such ending":       with(func(v *Session) { v.Ending = 7 }),
 		"clock at its end":     with(func(v *Session) { v.Touched.Clock = 1 << 63 }),
 		"stamped after touch":  with(func(v *Session) { v.Stamp.Clock = 5 }),
-		"used in the far past": with(func(v *Session) { v.Accessed = neverAccessed }),
+		"used in the far past": with(func(v *Session) { v.Accessed = table.NeverAccessed }),
 		"used in the future":   with(func(v *Session) { v.Accessed = forever }),
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -28,7 +30,7 @@ func TestUnsoundMessages(t *testing.T) {
 			r.step(1, func(s *Slot, fx *Effects) { s.Offer(r.now, 7, &Offer{Parts: parts}, fx) })
 			r.step(3, func(s *Slot, fx *Effects) { s.Snapshot(r.now, 1, r.claim, &Snapshot{Transfer: 1, Parts: parts}, fx) })
 			for b, s := range r.nodes {
-				if s.records.len() > 0 || s.tail.head > 0 {
+				if len(recordsOf(s)) > 0 || s.tail.head > 0 {
 					t.Errorf("boot %v took it", b)
 				}
 			}

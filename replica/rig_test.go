@@ -2,9 +2,10 @@ package replica
 
 import (
 	"math/rand/v2"
-	"slices"
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
 // rig runs the replicas of one slot and carries their messages. The test decides which arrive, and when.
@@ -288,11 +289,14 @@ func (r *rig) pending(t Token) {
 
 // packAll packs every session that may be packed, as may happen between any two steps.
 func packAll(s *Slot) {
-	s.upkeep.unpacked = slices.DeleteFunc(s.upkeep.unpacked, func(q queuedRecord) bool {
-		r := q.record
-		if !r.hasPending() {
-			s.compactRecord(r)
-		}
-		return !r.hasPending()
-	})
+	for range 1 + s.Known()/packsPerTurn {
+		s.table.Compact(s.cfg.Clock.now.Mono, table.Pressure{Reclaiming: true}, unlimited)
+	}
+}
+
+func unlimited(int) bool { return true }
+
+// coolAll evicts the values of every packed session that is whole on disk.
+func coolAll(s *Slot) {
+	s.hasCold = s.table.Cool(unlimited, func(time.Duration) bool { return true }, func(*record) {}) || s.hasCold
 }

@@ -1,6 +1,10 @@
 package replica
 
-import "time"
+import (
+	"time"
+
+	"github.com/sessnode/sessnode/replica/internal/table"
+)
 
 // Config is shared by all slots of a node. It is read-only after NewSlot.
 type Config struct {
@@ -37,44 +41,37 @@ type Members interface {
 // A Slot is not safe for concurrent use.
 type Slot struct {
 	// What every request needs comes first, then what commits need: see Prefetcher.
-	num       uint32
-	hasCold   bool // some sessions may be cold
-	role      Role
-	cfg       *Config
-	claim     Claim     // under which the node plays its role; for Absent and Holder the last one known
-	passing   []*record // to be packed as soon as they have nothing pending, see packPassing; at most passingMax
-	records   records
-	tableRoom recordTable // backs the table of records, sorted and upkeep
-	tail      tail
-	primary   primaryState
+	num     uint32
+	hasCold bool // some sessions may be cold
+	role    Role
+	cfg     *Config
+	claim   Claim // under which the node plays its role; for Absent and Holder the last one known
+	table   table.Table
+	tail    tail
+	primary primaryState
 
-	epoch        uint64 // see Position
-	newest       Stamp  // latest timestamp applied here
-	cachedDigest cachedDigest
-	usage        slotUsage
-	exclusion    exclusion
-	earlier      []EarlierRequest
-	requests     requestLog
-	backup       backupState
-	saving       saving
+	epoch     uint64 // see Position
+	newest    Stamp  // latest timestamp applied here
+	usage     slotUsage
+	exclusion exclusion
+	earlier   []EarlierRequest
+	requests  requestLog
+	backup    backupState
+	saving    saving
 
 	// lineage is that of the claim under which the node got its copy. A merge uses it to find when two sides of a partition diverged.
 	lineage     []Turn
-	tombstones  slotTombstones // of ended sessions that are not in use. Invariant: no key is both here and in records.
-	sorted      sortedIndex
 	keyCounts   keyCounts
 	queues      map[string]*queue // of consumer groups, by model.QueueName
 	offering    offering
 	unconfirmed unconfirmed
-	upkeep      upkeepState
-	heldUnder   Claim       // under which the node got or followed its copy
-	restored    *StoredCopy // see RestoredCopy
+	lastUpkeep  time.Duration // lastUpkeep is the number of the upkeepEvery interval in which doUpkeep last finished.
+	heldUnder   Claim         // under which the node got or followed its copy
+	restored    *StoredCopy   // see RestoredCopy
 
-	coldCandidates       []recordNumber // packed sessions in about the order of their last use, and some that are not packed any more
-	hasOffsets           bool           // sessions were restored with their disk locations, which are kept up to date
-	coldCandidatesListed bool           // coldCandidates is complete
-	wanted               map[Key]want   // cold sessions that the store was asked for
-	pendingFetches       []pendingFetch // other nodes that wait for these
+	hasOffsets     bool           // sessions were restored with their disk locations, which are kept up to date
+	wanted         map[Key]want   // cold sessions that the store was asked for
+	pendingFetches []pendingFetch // other nodes that wait for these
 }
 
 // NewSlot makes a slot of which the node holds nothing.
@@ -86,11 +83,8 @@ func NewSlot(num uint32, cfg *Config) *Slot {
 
 // reset leaves nothing of a slot but its number and configuration.
 func (s *Slot) reset() {
-	t := &s.tableRoom
-	*s = Slot{
-		num: s.num, cfg: s.cfg, requests: newRequestLog(), primary: newPrimaryState(), tableRoom: recordTable{arena: s.cfg.Memory.sharedArena()},
-		records: records{table: t}, sorted: sortedIndex{table: t}, upkeep: upkeepState{expiry: expiryHeap{t}},
-	}
+	*s = Slot{num: s.num, cfg: s.cfg, requests: newRequestLog(), primary: newPrimaryState()}
+	s.table.Init(s.num, tableOwner{s}, s.cfg.Memory.sharedPool(), s.cfg.Principals)
 }
 
 // Position returns how far this replica has applied the log.

@@ -109,8 +109,10 @@ func (s *Slot) Retire(claim Claim, fx *Effects) {
 // Drop forgets everything that the node holds of the slot.
 func (s *Slot) Drop() {
 	claim, saves := s.claim, s.saving
-	s.releaseMemory()
-	s.cfg.Principals.leave(s)
+	s.table.Drop()
+	if s.cfg.Memory != nil {
+		s.cfg.Memory.pinnedBytes -= s.usage.pinnedBytes
+	}
 	s.countExpiring(-s.primary.expiringBytes)
 	for _, q := range s.queues {
 		s.dropQueue(q)
@@ -171,21 +173,17 @@ func (s *Slot) failPending(keepAnswered bool, fx *Effects) {
 
 // revertPending returns every session to its durable version.
 func (s *Slot) revertPending() {
-	for _, q := range s.upkeep.unpacked { // no packed record has anything pending
-		r := q.record
-		switch {
-		case len(r.pending) == 0:
-			continue
-		case r.durable == nil:
+	for r := range s.table.Pending {
+		if r.Durable == nil {
 			s.forget(r)
-		default:
-			r.newest, r.inStore = r.durable, false
-			s.charge(r)
+		} else {
+			r.Newest, r.InStore = r.Durable, false
+			s.table.Charge(r)
 			s.noteChange(s.cfg.Clock.now.Mono, r, nil)
-			if model.IsLive(r.newest) { // a pending expiry has scheduled it for the end of its tombstone
-				s.upkeep.expiry.schedule(r, s.dueAt(s.cfg.Clock.now, r, r.newest))
+			if model.IsLive(r.Newest) { // a pending expiry has scheduled it for the end of its tombstone
+				s.table.Schedule(r, s.dueAt(s.cfg.Clock.now, r.Accessed, r.Newest))
 			}
 		}
-		r.pending = nil
+		r.Pending = nil
 	}
 }

@@ -33,13 +33,13 @@ func TestSteppingDownDiscardsWhatIsPending(t *testing.T) {
 		t.Fatalf("role %d, %d open of %d entries", got, s.Open(), len(s.tail.items))
 	}
 	var ids []string
-	for _, rec := range s.records.sorted() {
-		ids = append(ids, rec.key().ID)
+	for _, rec := range recordsOf(s) {
+		ids = append(ids, rec.Key().ID)
 	}
 	if want := []string{"kept", "none"}; !slices.Equal(ids, want) {
 		t.Errorf("holds %v, want %v", ids, want)
 	}
-	if got, _ := s.lookup(key("kept")).newest.Get("a"); string(got) != "old" {
+	if got, _ := s.table.Edit(key("kept")).Newest.Get("a"); string(got) != "old" {
 		t.Errorf("holds %q", got)
 	}
 	var seqs []uint64
@@ -122,7 +122,7 @@ func TestWholeSessionForAMissingBase(t *testing.T) {
 	r := newRig(t, 1, nil)
 	r.must(create("s", "a", "1"))
 	backup := r.slot(2)
-	backup.forget(backup.lookup(key("s")))
+	backup.forget(backup.table.Edit(key("s")))
 	first := r.send(set("s", "b", "2"))
 	end := r.send(destroy("s"))
 	destroying := r.inFlight[1]
@@ -137,8 +137,8 @@ func TestWholeSessionForAMissingBase(t *testing.T) {
 	}
 	r.wantStatus(first, StatusOK)
 	r.pending(end)
-	want := describe(r.slot(1).lookup(key("s")).durable)
-	if got := describe(backup.lookup(key("s")).newest); got != want {
+	want := describe(r.slot(1).table.Edit(key("s")).Durable)
+	if got := describe(backup.table.Edit(key("s")).Newest); got != want {
 		t.Errorf("backup has\n%swant\n%s", got, want)
 	}
 	if got, want := r.slot(2).requests.all(), r.slot(1).requests.all(); !reflect.DeepEqual(got, want) {

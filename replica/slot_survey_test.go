@@ -10,7 +10,7 @@ import (
 func TestSurveyBoundsEachStepAndLeavesSessionsOffHeap(t *testing.T) {
 	for _, tt := range []struct{ sessions, sizeBytes, perStepMax int }{{3000, 10, surveyCostMax}, {50, 100 << 10, 11}} {
 		r, s := unusedSessions(t, tt.sessions, tt.sizeBytes)
-		offHeap, seen := r.cfg.Memory.arena.Len(), map[string]int{}
+		offHeap, seen := offHeapCount(r.primary()), map[string]int{}
 		for from, more := 0, true; more; more = from != 0 {
 			visits := 0
 			from = s.Survey(r.now, from, func(v *Session) bool {
@@ -29,7 +29,7 @@ func TestSurveyBoundsEachStepAndLeavesSessionsOffHeap(t *testing.T) {
 				t.Fatalf("session %d was visited %d times", i, got)
 			}
 		}
-		if got := r.cfg.Memory.arena.Len(); got != offHeap || got == 0 {
+		if got := offHeapCount(r.primary()); got != offHeap || got == 0 {
 			t.Errorf("%d sessions are off-heap, and %d were before", got, offHeap)
 		}
 	}

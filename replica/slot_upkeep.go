@@ -16,19 +16,12 @@ type Upkeep struct {
 // upkeepMax is the budget of one step. The others are costs; one unit takes about a microsecond.
 const (
 	upkeepMax   = 1500
-	packCost    = 1 // packCost is charged for a record that is packed or found in use.
 	requestCost = 1
 	saveCost    = 6 // saveCost is charged for a session that the store gets whole.
-	coolCost    = 4 // coolCost is charged for a session that becomes cold.
 	expiryCost  = 4 // expiryCost is charged for an expiry, which is an entry of the log.
 	eventCost   = 8 // eventCost is charged for an event record.
 
-	tombsPerCost = 100  // tombsPerCost is how many tombstones are visited for one unit.
-	bytesPerCost = 1024 // bytesPerCost is how many bytes are copied to or from the arena for one unit.
 )
-
-// spendCopy charges the cost of moving a record to or from the heap, even if the budget is used up.
-func (u *Upkeep) spendCopy(r *record) { u.spend(r.sizeBytes() / bytesPerCost) }
 
 // Begin renews the budget.
 func (u *Upkeep) Begin() { u.budget, u.behind = upkeepMax, false }
@@ -70,14 +63,6 @@ func (s *Slot) countExpiring(sizeBytes int) {
 	}
 }
 
-// upkeepState is a slot's schedule of upkeep.
-type upkeepState struct {
-	lastTurn  time.Duration  // lastTurn is the number of the upkeepEvery interval in which doUpkeep last finished.
-	unpacked  []queuedRecord // unpacked lists each unpacked record once, sorted by queuedAt. Some may be forgotten.
-	peakUntil time.Duration  // peakUntil is an Instant.Mono; see peakLasts.
-	expiry    expiryHeap
-}
-
 // Tidy runs the slot's upkeep if its time slice has come: it packs unused sessions, drops old request ids and expires sessions. Tick does the
 // same; a node that is behind calls Tidy between ticks.
 func (s *Slot) Tidy(now Instant, fx *Effects) {
@@ -85,8 +70,8 @@ func (s *Slot) Tidy(now Instant, fx *Effects) {
 	if s.reclaiming() {
 		turn = now.Mono / (upkeepEvery / upkeepTurns)
 	}
-	if turn != s.upkeep.lastTurn && s.doUpkeep(now, fx) {
-		s.upkeep.lastTurn = turn
+	if turn != s.lastUpkeep && s.doUpkeep(now, fx) {
+		s.lastUpkeep = turn
 	}
 }
 
@@ -106,7 +91,8 @@ func (s *Slot) doUpkeep(now Instant, fx *Effects) bool {
 	if s.SaveDue(now) && !s.saveInTurn(now, fx) {
 		return false
 	}
-	if !s.packUnused(now.Mono) || s.mayForgetRequests(now) && !s.requests.sweep(now.Wall, s.exclusion.last(now), &s.cfg.Limits, u) {
+	if !s.table.Compact(now.Mono, s.pressure(), u.spend) ||
+		s.mayForgetRequests(now) && !s.requests.sweep(now.Wall, s.exclusion.last(now), &s.cfg.Limits, u) {
 		return false
 	}
 	s.coolUnused(now)
@@ -116,17 +102,17 @@ func (s *Slot) doUpkeep(now Instant, fx *Effects) bool {
 	}
 	s.reviewAfterSkip(now)
 	for range expiriesPerTurn {
-		if !s.upkeep.expiry.isDue(now.Mono) {
+		if s.table.DueAt() > now.Mono {
 			break
 		}
 		if s.role == Primary && u.awaitsBackups() || !u.spend(expiryCost) {
 			return false
 		}
-		r := s.upkeep.expiry.next(now.Mono)
-		u.spendCopy(r)
+		r := s.table.PopDue()
+		u.spend(r.CopyCost())
 		s.handleDue(now, r, fx)
 	}
-	return s.moveBackOffHeap() && s.sweepTombstones(now)
+	return s.table.Unpin(u.spend) && s.sweepTombstones(now)
 }
 
 // saveInTurn saves the slot, and reports whether the budget sufficed.
@@ -151,14 +137,15 @@ const lazyEvery = time.Second
 // RestsUntil returns until when the slot is idle: Tick will find nothing to do unless a message comes. It returns zero if there is work now.
 // It ignores memory that a peak of requests has left behind, so a node still calls Tick now and then.
 func (s *Slot) RestsUntil(now Instant) time.Duration {
-	u, p := &s.upkeep, &s.primary
+	p := &s.primary
 	if s.tail.pending > 0 || s.Offers() || len(p.inboundOffers) > 0 || p.surrendered || p.uncompared || s.SaveDue(now) || s.saving.reportTo != 0 {
 		return 0
 	}
-	if s.reclaiming() && s.usage.coolableBytes+len(u.unpacked) > 0 || s.usage.pinnedBytes > 0 || s.owesCommitIndex(now) || s.owesReview(now) {
+	_, coolableBytes, openBytes := s.table.Bytes()
+	if s.reclaiming() && coolableBytes+openBytes > 0 || s.usage.pinnedBytes > 0 || s.owesCommitIndex(now) || s.owesReview(now) {
 		return 0
 	}
-	if len(s.records.table.movedOnHeap) > 0 && len(u.unpacked) == 0 { // otherwise they move off-heap when the others are packed
+	if s.table.OwesUnpin() {
 		return 0
 	}
 	for _, f := range p.followers {
@@ -167,11 +154,8 @@ func (s *Slot) RestsUntil(now Instant) time.Duration {
 		}
 	}
 	wall := min(s.requests.dueAt(), s.sweepDueAt(now))
-	lazy := min(s.packDueAt(), now.Mono+time.Duration(min(wall-now.Wall, idleMax.Milliseconds()))*time.Millisecond)
-	until := (lazy + lazyEvery - 1) / lazyEvery * lazyEvery
-	if len(u.expiry.due) > 0 {
-		until = min(until, u.expiry.dueAt(0))
-	}
+	lazy := min(s.table.CompactDueAt(s.pressure()), now.Mono+time.Duration(min(wall-now.Wall, idleMax.Milliseconds()))*time.Millisecond)
+	until := min((lazy+lazyEvery-1)/lazyEvery*lazyEvery, s.table.DueAt())
 	if len(p.locks) > 0 {
 		until = min(until, p.locksDueAt)
 	}

@@ -48,7 +48,7 @@ func (s *Slot) takeChunk(now Instant, m *Snapshot) {
 		if !p.isValid() {
 			continue
 		}
-		if key := p.Session.Key; !s.backup.inboundSnapshot.wholeByLog[key] || s.findHead(key) == nil {
+		if key := p.Session.Key; !s.backup.inboundSnapshot.wholeByLog[key] || s.table.PeekHead(key) == nil {
 			s.mergePart(now, p)
 		}
 	}

@@ -3,6 +3,8 @@ package replica
 import (
 	"slices"
 	"time"
+
+	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
 // transfer is the primary's side of a snapshot transfer. It sends a learner, chunk by chunk, the sessions that the slot held
@@ -40,7 +42,7 @@ func (s *Slot) startTransfer(now Instant, learner Boot, id uint64, move bool) {
 		return
 	}
 	f := s.newFollower(now, learner, s.tail.head)
-	f.transfer = &transfer{id: id, move: move, keysLeft: s.keysToSend(), requestsLeft: s.requests.all(), progressAt: now.Mono}
+	f.transfer = &transfer{id: id, move: move, keysLeft: s.table.KeysToSend(s.hasCold), requestsLeft: s.requests.all(), progressAt: now.Mono}
 	s.primary.followers = append(s.primary.followers, f)
 }
 
@@ -94,8 +96,8 @@ func (s *Slot) RemainingBytes(learner Boot) int {
 	n, size := t.sentSessions, t.sentBytes
 	var space Session
 	for _, k := range t.keysLeft[:min(len(t.keysLeft), samplesMax)] {
-		if r := s.find(k); n < samplesMax && r != nil {
-			size += partSize(&Part{Session: r.viewIn(&space)})
+		if r := s.table.Peek(k); n < samplesMax && r != nil {
+			size += partSize(&Part{Session: r.ViewIn(&space)})
 			n++
 		}
 	}
@@ -209,7 +211,7 @@ func (s *Slot) fillChunk(now Instant, m *Snapshot, t *transfer, fx *Effects) (si
 		limit = min(limit, firstChunkBytes)
 	}
 	for ; len(t.keysLeft) > 0; t.keysLeft = t.keysLeft[1:] {
-		r := s.find(t.keysLeft[0])
+		r := s.table.Peek(t.keysLeft[0])
 		if r == nil {
 			continue // forgotten since the transfer began
 		}
@@ -228,7 +230,7 @@ func (s *Slot) fillChunk(now Instant, m *Snapshot, t *transfer, fx *Effects) (si
 		t.sentSessions++
 		t.sentBytes += n
 		m.Parts = append(m.Parts, p)
-		s.used(t.keysLeft[0], forNode)
+		s.table.Used(t.keysLeft[0], table.ForNode)
 	}
 	n := max(0, limit-sizeBytes) / rememberedBytes
 	if sizeBytes == 0 {

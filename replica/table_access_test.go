@@ -134,7 +134,7 @@ func TestReplicasAgreeAfterAccessesOffHeap(t *testing.T) {
 			packAll(w.primary())
 			packAll(w.backup)
 		}
-		if w.primary().digest(w.now.Wall) != w.backup.digest(w.now.Wall) {
+		if w.primary().table.Digest(w.now.Wall) != w.backup.table.Digest(w.now.Wall) {
 			t.Fatalf("request %d: the primary has\n%sand the backup\n%s", i, dump(w.primary()), dump(w.backup))
 		}
 	}
@@ -200,7 +200,7 @@ func TestPromotedBackupSendsTheSessionOfAnAccess(t *testing.T) {
 	c.Idle = siteIdle
 	r.must(c)
 	packAll(r.slot(2))
-	r.slot(3).forget(r.slot(3).lookup(key("s")))
+	r.slot(3).forget(r.slot(3).table.Edit(key("s")))
 	r.advance(AccessSlackMax)
 	r.read(&Load{Key: key("s")})
 	r.lose(3)

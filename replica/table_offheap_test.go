@@ -2,41 +2,36 @@ package replica
 
 import (
 	"fmt"
-	"math"
 	"runtime"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/sessnode/sessnode/internal/model"
 )
 
 // A cold session takes no object as long as only its metadata is read.
 func TestColdSessionsAreOffHeap(t *testing.T) {
 	r := newRig(t, 0, withMemory(1<<30))
 	s := r.primary()
-	r.must(create("s", "a", "12345678"))
+	r.must(create("s", "a", strings.Repeat("v", 100)))
 	packAll(s)
-	before := s.records.find(key("s"))
-	s.coolTo(before, model.Cooled(before.view()), StoredAt{File: 1, Size: 1})
-	table, n := s.records.table, s.records.number(key("s"))
-	if !table.isOffHeap(n) {
+	s.table.Locate(s.Version(key("s")), StoredAt{File: 1, Size: 1})
+	coolAll(s)
+	if !isOffHeap(s, "s") {
 		t.Fatal("the record is awake")
 	}
-	v := s.find(key("s")).view()
-	if !table.isOffHeap(n) || v.Key != key("s") || !v.IsCold() {
+	v := s.table.Peek(key("s")).View()
+	if !isOffHeap(s, "s") || v.Key != key("s") || !v.IsCold() {
 		t.Errorf("looking at it found %+v", v)
 	}
-	movedOnHeap := s.records.find(key("s"))
-	if table.isOffHeap(n) || table.number(movedOnHeap) != n || movedOnHeap == before || before.heapIndex != notNumbered {
-		t.Errorf("%+v woke as %+v", before, movedOnHeap)
+	if s.table.Pin(key("s")); isOffHeap(s, "s") {
+		t.Error("a pinned record is off-heap")
 	}
 	if err := check(s); err != nil {
 		t.Error(err)
 	}
-	s.forget(s.lookup(key("s")))
-	if err := check(s); err != nil || s.records.len() != 0 {
-		t.Errorf("%d records are left: %v", s.records.len(), err)
+	s.forget(s.table.Edit(key("s")))
+	if err := check(s); err != nil || len(recordsOf(s)) != 0 {
+		t.Errorf("%d records are left: %v", len(recordsOf(s)), err)
 	}
 }
 
@@ -55,15 +50,12 @@ func unusedSessions(t *testing.T, count, sizeBytes int) (*rig, *Slot) {
 func TestUnusedSessionsTakeNoObjects(t *testing.T) {
 	const sessions = 10_000
 	before := liveHeap()
-	r, s := unusedSessions(t, sessions, 1000)
+	_, s := unusedSessions(t, sessions, 1000)
 	if got := int(liveHeap().objects) - int(before.objects); got > sessions/10 {
 		t.Errorf("%d objects for %d sessions", got, sessions)
 	}
-	if got := r.cfg.Memory.arena.Len(); got != sessions {
+	if got := offHeapCount(s); got != sessions {
 		t.Errorf("%d sessions sleep, want %d", got, sessions)
-	}
-	if s.Drop(); r.cfg.Memory.arena.Len() != 0 {
-		t.Errorf("%d sessions outlast their slot", r.cfg.Memory.arena.Len())
 	}
 }
 
@@ -77,27 +69,14 @@ func TestVersionOfAnOffHeapRecordIsACopy(t *testing.T) {
 	}
 }
 
-func TestFindingAnOffHeapRecordAllocatesNothing(t *testing.T) {
-	_, s := unusedSessions(t, 1, 3)
-	var n recordNumber
-	if got := testing.AllocsPerRun(10, func() { n = s.records.number(key("s0")) }); got > 0 || !s.records.table.isOffHeap(n) {
-		t.Fatalf("%v allocations to find record %d", got, n)
-	}
-	for _, other := range []string{"s", "s1", "s00", strings.Repeat("s0", 200)} {
-		if s.records.table.hasKey(n, key(other)) {
-			t.Errorf("s0 passes for %s", other)
-		}
-	}
-}
-
 // Expiry wakes a session when it is first due, and finds that it was used since.
 func TestRecordMovesBackOffHeap(t *testing.T) {
 	r, s := unusedSessions(t, 1, 3)
-	s.handleDue(r.now, s.upkeep.expiry.next(math.MaxInt64), &Effects{})
+	s.handleDue(r.now, s.table.PopDue(), &Effects{})
 	if s.RestsUntil(r.now) != 0 {
 		t.Error("the slot rests, and would get no tick")
 	}
-	if tick(r, s, time.Second); !s.records.table.isOffHeap(s.records.number(key("s0"))) {
+	if tick(r, s, time.Second); !isOffHeap(s, "s0") {
 		t.Error("the record is awake")
 	}
 }
@@ -106,12 +85,11 @@ func TestSessionMovesOffHeapOnceItIsSaved(t *testing.T) {
 	r, s, _ := savedSession(t)
 	r.cfg.Memory.From, r.cfg.Store.Late = 0, true
 	r.must(create("late", "a", "1"))
-	n := s.records.number(key("late"))
-	if tick(r, s, time.Minute); s.records.table.isOffHeap(n) {
+	if tick(r, s, time.Minute); isOffHeap(s, "late") {
 		t.Fatal("the record sleeps, and would wake as one that the store has")
 	}
 	s.Save(r.now.Mono)
-	if tick(r, s, time.Second); !s.records.table.isOffHeap(n) {
+	if tick(r, s, time.Second); !isOffHeap(s, "late") {
 		t.Error("the record is awake")
 	}
 }
@@ -121,9 +99,9 @@ func TestWalksLeaveValuesAlone(t *testing.T) {
 	const sessions, sizeBytes = 100, 50_000
 	r, s := unusedSessions(t, sessions, sizeBytes)
 	for name, walk := range map[string]func(){
-		"digest":   func() { s.digest(r.now.Wall) },
-		"offer":    func() { s.keys() },
-		"transfer": func() { s.keysToSend() },
+		"digest":   func() { s.table.Digest(r.now.Wall) },
+		"offer":    func() { s.table.Keys() },
+		"transfer": func() { s.table.KeysToSend(s.hasCold) },
 		"list":     func() { s.Listed(r.now, &List{App: testApp}, ListMax) },
 		"list all": func() { s.listAll(r.now, &List{All: true}) },
 	} {
@@ -140,13 +118,13 @@ func TestWalksLeaveValuesAlone(t *testing.T) {
 func TestUpkeepCountsTheBytesThatItCopies(t *testing.T) {
 	const sessions, sizeBytes = 100, 100_000
 	r, s := unusedSessions(t, sessions, sizeBytes)
-	for _, key := range s.keys() {
-		s.lookup(key)
+	for _, key := range s.table.Keys() {
+		s.table.Edit(key)
 	}
 	s.cfg.Upkeep = &Upkeep{}
 	s.cfg.Upkeep.Begin()
 	tick(r, s, 10*time.Second)
-	if got := r.cfg.Memory.arena.Len(); got == 0 || got*sizeBytes > 2<<20 {
+	if got := offHeapCount(s); got == 0 || got*sizeBytes > 2<<20 {
 		t.Errorf("the budget of one step has packed %d sessions of %d bytes", got, sizeBytes)
 	}
 }

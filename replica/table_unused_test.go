@@ -2,18 +2,27 @@ package replica
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 	"time"
-	"unsafe"
+)
 
-	"github.com/sessnode/sessnode/internal/model"
+// These are the times and limits that the tests expect of the table.
+const (
+	packSoonAfter    = time.Second
+	packLateAfter    = 30 * time.Second
+	peakLasts        = 6 * time.Second
+	unpackedFew      = 32
+	unpackedFewEvery = 5 * time.Second
+	packsPerTurn     = 1024
+	smallBytesMax    = 8 << 10
+	tombsPerRecord   = 8
+	surveyCostMax    = 1024
 )
 
 // unpackedCount returns the number of unpacked records.
 func unpackedCount(s *Slot) (n int) {
-	for r := range s.records.all() {
-		if r.versions != nil {
+	for _, r := range recordsOf(s) {
+		if s.table.Opened(r.Key()) != nil {
 			n++
 		}
 	}
@@ -153,43 +162,6 @@ func TestOneTickPacksSome(t *testing.T) {
 		}
 		wait = upkeepEvery
 	}
-}
-
-// TestPackedSessionIsSmall limits the memory that a packed session of 1 KiB takes.
-func TestPackedSessionIsSmall(t *testing.T) {
-	s := &Session{Key: Key{App: testApp, ID: strings.Repeat("i", model.IDLen)}, Stamp: Stamp{Clock: testWall << 16, Boot: 1}}
-	s.Born, s.Touched, s.Settings = s.Stamp, s.Stamp, Settings{30 * time.Minute, testWall * 2, s.Stamp, Slide{}}
-	for i := range measuredAttrs {
-		earlier := Stamp{Clock: s.Stamp.Clock - uint64(time.Hour/time.Millisecond)<<16, Boot: 1}
-		s.Attrs = append(s.Attrs, &Attr{Name: fmt.Sprint("a", i), Value: make([]byte, measuredSize(i)), Stamp: earlier})
-	}
-	if got := int(unsafe.Sizeof(offHeapRecord{})) + 36 + len(pack(s)); got > 1345 {
-		t.Errorf("%d bytes", got)
-	}
-	if err := checkPacked(s); err != nil {
-		t.Error(err)
-	}
-}
-
-// FuzzPacked packs and unpacks sessions of any content.
-func FuzzPacked(f *testing.F) {
-	f.Add("app", "id", "name", []byte("value"), uint64(1), uint64(2), uint64(3), int64(4), int64(-5), byte(6))
-	f.Add("app", "id", "name", []byte("value"), uint64(1<<40), uint64(2), uint64(3), int64(4), int64(5), byte(15))
-	f.Fuzz(func(t *testing.T, app, id, name string, value []byte, clock, boot, other uint64, a, b int64, bits byte) {
-		s := &Session{
-			Key: Key{App: app, ID: id}, Stamp: Stamp{Clock: clock, Boot: Boot(boot)}, Touched: Stamp{Clock: other, Boot: Boot(boot)}, Accessed: time.Duration(a),
-			Ending: Ending(bits % 3), Until: b,
-		}
-		if bits&4 != 0 {
-			s.Born, s.Settings = Stamp{Clock: clock, Boot: Boot(other)}, Settings{time.Duration(b), a, Stamp{Clock: other, Boot: Boot(other)}, Slide{TTLMillis: uint32(a) | 1, SlackMillis: uint32(b)}}
-		}
-		if bits&8 != 0 {
-			s.Attrs = []*Attr{{Name: name, Value: value, Stamp: s.Touched}, {Name: name, Stamp: s.Born, Deleted: true}, {Name: name, Stamp: s.Born, Cold: uint32(len(value))}, {Name: app, Value: value, Stamp: s.Stamp}}
-		}
-		if err := checkPacked(s); err != nil {
-			t.Error(err)
-		}
-	})
 }
 
 // TestSlotInUseRests: a node visits a slot between requests only now and then, or the visits delay the requests of others.

@@ -51,7 +51,7 @@ type may struct {
 // diagram names all that each package may depend on. A new package needs a line here.
 var diagram = map[string]may{
 	".":        {},
-	"replica":  {ours: []string{"internal/model", "internal/event", "internal/offheap", "replica/internal/hashindex", "internal/redact"}, modules: []string{xxhashModule}, pure: true},
+	"replica":  {ours: []string{"internal/model", "internal/event", "replica/internal/table", "replica/internal/hashindex", "internal/redact"}, testOurs: []string{"internal/offheap"}, modules: []string{xxhashModule}, pure: true},
 	"ring":     {modules: []string{xxhashModule}, pure: true},
 	"failover": {ours: []string{"ring", "replica"}, testOurs: []string{"internal/event"}, modules: []string{timeModule}, pure: true},                                   // time: the byte budget, told the time
 	"store":    {ours: []string{"replica", "internal/codec", "internal/pki", "internal/durable"}, modules: []string{sysModule}, testOurs: []string{"store/storetest"}}, // sys: locking and syncing files
@@ -124,6 +124,7 @@ var diagram = map[string]may{
 	"chaos/simnet":               {testModules: []string{quicModule}},
 	"chaos/history":              {},
 	"chaos/check":                {ours: []string{"chaos/history"}, modules: []string{porcupineModule}, pure: true}, // it knows nothing of what it judges
+	"replica/internal/table":     {ours: []string{"internal/model", "internal/offheap", "replica/internal/hashindex"}, pure: true},
 	"replica/internal/hashindex": {pure: true},
 	"internal/histogram":         {pure: true},
 	"internal/linkhealth":        {pure: true},

@@ -1,10 +1,10 @@
-package replica
+package table
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"hash/maphash"
-	"iter"
 	"slices"
 	"strings"
 
@@ -48,7 +48,7 @@ func groupOf(app string, principal []byte) uint32 {
 }
 
 // groupsOf returns the groups of a session; zero: none.
-func groupsOf(v *Session) (groups [2]uint32) {
+func groupsOf(v *model.Session) (groups [2]uint32) {
 	if !model.IsLive(v) {
 		return groups
 	}
@@ -59,14 +59,10 @@ func groupsOf(v *Session) (groups [2]uint32) {
 	return groups
 }
 
-// reindex updates the index and the counts of keys when the version of a record that reads see changes from before to next; nil for none.
-func (s *Slot) reindex(r *record, before, next *Session) {
-	if v := cmp.Or(next, before); v != nil && v.Key.InQueue() {
-		s.reindexQueue(v.Key, next)
-	} else {
-		s.recount(before, next)
-	}
-	if model.IsLive(before) && model.IsLive(next) && belongsTo(next, model.Principal(before)) { // the usual case
+// Reindex updates the indexes when the version of a record that reads see changes from before to next; nil for none.
+func (t *Table) Reindex(r *Record, before, next *model.Session) {
+	t.owner.Reindexed(before, next)
+	if model.IsLive(before) && model.IsLive(next) && bytes.Equal(model.Principal(next), model.Principal(before)) { // the usual case
 		return
 	}
 	from, to := groupsOf(before), groupsOf(next)
@@ -75,18 +71,18 @@ func (s *Slot) reindex(r *record, before, next *Session) {
 			continue
 		}
 		if from[i] != 0 {
-			s.sorted.remove(from[i], r)
-			s.cfg.Principals.note(from[i], s)
+			t.sorted.remove(from[i], r)
+			t.principals.note(from[i], t)
 		}
 		if to[i] != 0 {
-			s.sorted.add(to[i], r)
-			s.cfg.Principals.note(to[i], s)
+			t.sorted.add(to[i], r)
+			t.principals.note(to[i], t)
 		}
 	}
 }
 
-func (x *sortedIndex) add(group uint32, r *record) {
-	id := r.key().ID
+func (x *sortedIndex) add(group uint32, r *Record) {
+	id := r.Key().ID
 	i, j := x.seek(group, id)
 	if i == len(x.blocks) { // after all entries
 		if i == 0 {
@@ -115,9 +111,9 @@ func (x *sortedIndex) split(i, pos int) int {
 }
 
 // remove removes a record from a group, which must have it.
-func (x *sortedIndex) remove(group uint32, r *record) {
+func (x *sortedIndex) remove(group uint32, r *Record) {
 	n := x.table.number(r)
-	i, j := x.seek(group, r.key().ID)
+	i, j := x.seek(group, r.Key().ID)
 	for x.blocks[i][j].record != n { // an entry of another application, with the same id and hash
 		if j++; j == len(x.blocks[i]) {
 			i, j = i+1, 0
@@ -170,20 +166,18 @@ func (x *sortedIndex) has(group uint32) bool {
 	return i < len(x.blocks) && x.blocks[i][j].group == group
 }
 
-// from yields the records of a group from an id on, in order. Records of another group with the same hash may be among
+// each yields the records of a group from an id on, in order. Records of another group with the same hash may be among
 // them. Those of an application's group may lack their attributes. nonEmpty leaves out sessions without content.
-func (x *sortedIndex) from(group uint32, id string, nonEmpty bool) iter.Seq[*record] {
+func (x *sortedIndex) each(group uint32, id string, nonEmpty bool, yield func(*Record) bool) {
 	look := x.table.lookHead
 	if group&ofPrincipal != 0 {
 		look = x.table.look
 	}
-	return func(yield func(*record) bool) {
-		i, j := x.seek(group, id)
-		for ; i < len(x.blocks); i, j = i+1, 0 {
-			for _, e := range x.blocks[i][j:] {
-				if e.group != group || (!nonEmpty || x.table.isRedisKey(e.record)) && !yield(look(e.record)) {
-					return
-				}
+	i, j := x.seek(group, id)
+	for ; i < len(x.blocks); i, j = i+1, 0 {
+		for _, e := range x.blocks[i][j:] {
+			if e.group != group || (!nonEmpty || x.table.isRedisKey(e.record)) && !yield(look(e.record)) {
+				return
 			}
 		}
 	}

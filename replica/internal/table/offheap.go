@@ -1,4 +1,4 @@
-package replica
+package table
 
 import (
 	"bytes"
@@ -14,20 +14,21 @@ import (
 //
 // The records of unused sessions are off-heap: they need no Go object, and their packed sessions lie in an arena outside Go's heap.
 type recordTable struct {
-	all         []*record       // by number; nil: free, or off-heap
+	all         []*Record       // by number; nil: free, or off-heap
 	offHeap     []offHeapRecord // by number, up to the last off-heap record; zero: not off-heap
 	free        []recordNumber  // unused numbers, except 0
 	due         []recordNumber  // see expiryHeap
-	movedOnHeap []recordNumber  // moved to the heap, and perhaps unused; see moveBackOffHeap
+	movedOnHeap []recordNumber  // moved to the heap, and perhaps unused; see Unpin
 	arena       *arena          // holds the off-heap sessions
 }
 
 // arena holds off-heap sessions, and has room to work on one without allocating.
 type arena struct {
 	*offheap.Arena
-	borrowed []byte  // see borrow
-	session  Session // unpacked from borrowed
-	packing  []byte  // empty, with room for a small session
+	borrowed []byte        // see borrow
+	session  model.Session // unpacked from borrowed
+	packing  []byte        // empty, with room for a small session
+	surveyed Buffer        // surveyed holds the session that Survey visits.
 }
 
 func newArena() *arena { return &arena{Arena: offheap.New(), packing: make([]byte, 0, packedSpace)} }
@@ -55,7 +56,7 @@ type offHeapRecord struct {
 func (z *offHeapRecord) isLive() bool { return z.chargedBytes < 0 }
 
 // add numbers a record that has no number.
-func (t *recordTable) add(r *record) recordNumber {
+func (t *recordTable) add(r *Record) recordNumber {
 	if len(t.all) == 0 {
 		t.all = append(t.all, nil) // no record has the number 0
 	}
@@ -71,7 +72,7 @@ func (t *recordTable) add(r *record) recordNumber {
 }
 
 // remove frees the number of a record, which must not be in the expiry heap.
-func (t *recordTable) remove(r *record) {
+func (t *recordTable) remove(r *Record) {
 	n := t.number(r)
 	t.all[n], r.heapIndex = nil, notNumbered
 	if t.free = append(t.free, n); len(t.free)+1 == len(t.all) {
@@ -80,7 +81,7 @@ func (t *recordTable) remove(r *record) {
 }
 
 // number returns the number of a record, which must have one.
-func (t *recordTable) number(r *record) recordNumber {
+func (t *recordTable) number(r *Record) recordNumber {
 	if r.heapIndex >= 0 {
 		return t.due[r.heapIndex]
 	}
@@ -93,12 +94,12 @@ func (t *recordTable) isOffHeap(n recordNumber) bool {
 }
 
 // at returns the record with a number, and moves it to the heap; nil if the number is free.
-func (t *recordTable) at(n recordNumber) *record {
+func (t *recordTable) at(n recordNumber) *Record {
 	if t.isOffHeap(n) {
 		z := &t.offHeap[n]
 		own := sharing(t.arena.Get(z.packed))
 		t.arena.Free(z.packed)
-		t.all[n] = &record{packed: own, accessed: z.accessed, dueAt: z.dueAt, heapIndex: z.heapIndex, chargedBytes: z.chargedBytes}
+		t.all[n] = &Record{packed: own, Accessed: z.accessed, dueAt: z.dueAt, heapIndex: z.heapIndex, chargedBytes: z.chargedBytes}
 		*z = offHeapRecord{}
 		t.movedOnHeap = append(t.movedOnHeap, n)
 	}
@@ -106,7 +107,7 @@ func (t *recordTable) at(n recordNumber) *record {
 }
 
 // onHeap returns the record with a number; nil if the number is free or the record is off-heap.
-func (t *recordTable) onHeap(n recordNumber) *record {
+func (t *recordTable) onHeap(n recordNumber) *Record {
 	if int(n) >= len(t.all) {
 		return nil
 	}
@@ -114,7 +115,7 @@ func (t *recordTable) onHeap(n recordNumber) *record {
 }
 
 // look returns the record with a number, for reading only. For an off-heap record it returns a copy without a number.
-func (t *recordTable) look(n recordNumber) *record {
+func (t *recordTable) look(n recordNumber) *Record {
 	if t.isOffHeap(n) {
 		z := &t.offHeap[n]
 		return z.recordWith(sharing(t.arena.Get(z.packed)))
@@ -123,15 +124,15 @@ func (t *recordTable) look(n recordNumber) *record {
 }
 
 // lookHead is look for a caller that needs no attributes: the copy has none, and its cost does not grow with the session.
-func (t *recordTable) lookHead(n recordNumber) *record {
+func (t *recordTable) lookHead(n recordNumber) *Record {
 	if t.isOffHeap(n) {
 		return t.offHeap[n].recordWith(t.head(n))
 	}
 	return t.onHeap(n)
 }
 
-func (z *offHeapRecord) recordWith(p packed) *record {
-	return &record{packed: p, accessed: z.accessed, heapIndex: notNumbered, chargedBytes: z.chargedBytes}
+func (z *offHeapRecord) recordWith(p packed) *Record {
+	return &Record{packed: p, Accessed: z.accessed, heapIndex: notNumbered, chargedBytes: z.chargedBytes}
 }
 
 // head returns the session of an off-heap record without its attributes.
@@ -143,17 +144,17 @@ func (t *recordTable) head(n recordNumber) packed {
 }
 
 // key returns the key of the record with a number, which must exist.
-func (t *recordTable) key(n recordNumber) Key {
+func (t *recordTable) key(n recordNumber) model.Key {
 	if r := t.all[n]; r != nil {
-		return r.key()
+		return r.Key()
 	}
-	return t.head(n).key()
+	return t.head(n).Key()
 }
 
 // hasKey reports whether the record of a number has a key. For keys of the usual length it does not allocate.
-func (t *recordTable) hasKey(n recordNumber, key Key) bool {
+func (t *recordTable) hasKey(n recordNumber, key model.Key) bool {
 	if r := t.all[n]; r != nil {
-		return r.key() == key
+		return r.Key() == key
 	}
 	var wantSpace, gotSpace [128]byte
 	want := appendPackedKey(wantSpace[:0], key)
@@ -163,7 +164,7 @@ func (t *recordTable) hasKey(n recordNumber, key Key) bool {
 // unusedSince returns the last access to the session of a number; false: there is none, or it is unpacked.
 func (t *recordTable) unusedSince(n recordNumber) (time.Duration, bool) {
 	if r := t.onHeap(n); r != nil {
-		return r.accessed, r.versions == nil
+		return r.Accessed, r.versions == nil
 	}
 	if t.isOffHeap(n) {
 		return t.offHeap[n].accessed, true
@@ -176,19 +177,19 @@ func (t *recordTable) isRedisKey(n recordNumber) bool {
 	if t.isOffHeap(n) {
 		return t.offHeap[n].isRedisKey
 	}
-	return t.all[n].durableIn(&Session{}).IsRedisKey()
+	return t.all[n].DurableIn(&model.Session{}).IsRedisKey()
 }
 
 // moveOffHeap moves a record off-heap, with v as its session. It must have nothing pending. The record returns to the heap as
 // a new object: r loses its attributes and its number.
-func (t *recordTable) moveOffHeap(r *record, v *Session, as storedAs) {
+func (t *recordTable) moveOffHeap(r *Record, v *model.Session, as storedAs) {
 	n := t.number(r)
 	if grown := int(n) + 1 - len(t.offHeap); grown > 0 {
 		t.offHeap = append(t.offHeap, make([]offHeapRecord, grown)...)
 	}
 	head := appendPackedHead(t.arena.packing[:0], v, as)
 	t.all[n], t.offHeap[n] = nil, offHeapRecord{
-		accessed: r.accessed, dueAt: r.dueAt, heapIndex: r.heapIndex, chargedBytes: r.chargedBytes, fingerprint: model.Fingerprint(v),
+		accessed: r.Accessed, dueAt: r.dueAt, heapIndex: r.heapIndex, chargedBytes: r.chargedBytes, fingerprint: model.Fingerprint(v),
 		packed: t.arena.Put(appendPackedAttrs(head, v)), headBytes: uint16(len(head)), mayCool: slices.ContainsFunc(v.Attrs, model.MayCool),
 		isRedisKey: v.IsRedisKey(),
 	}
@@ -197,8 +198,8 @@ func (t *recordTable) moveOffHeap(r *record, v *Session, as storedAs) {
 	r.heapIndex = notNumbered
 }
 
-// release frees the sessions of a table that is dropped.
-func (t *recordTable) release() {
+// freeOffHeap frees the sessions of a table that is dropped.
+func (t *recordTable) freeOffHeap() {
 	for n := range t.offHeap {
 		if ref := t.offHeap[n].packed; ref != 0 {
 			t.arena.Free(ref)

@@ -1,4 +1,4 @@
-package replica
+package table
 
 import (
 	"slices"
@@ -24,11 +24,11 @@ func (p *Principals) part(group uint32) *hashindex.Index[slotRef] {
 }
 
 // note updates whether a slot has sessions of a group, after one has come or gone.
-func (p *Principals) note(group uint32, s *Slot) {
+func (p *Principals) note(group uint32, t *Table) {
 	if p == nil || group&ofPrincipal == 0 {
 		return
 	}
-	part, ref, has := p.part(group), slotRef(s.num+1), s.sorted.has(group)
+	part, ref, has := p.part(group), slotRef(t.slot+1), t.sorted.has(group)
 	known := part.Find(uint64(group), func(other slotRef) bool { return other == ref }) != 0
 	switch {
 	case has && !known:
@@ -39,15 +39,15 @@ func (p *Principals) note(group uint32, s *Slot) {
 }
 
 // leave removes a slot that is about to be dropped.
-func (p *Principals) leave(s *Slot) {
+func (p *Principals) leave(t *Table) {
 	if p == nil {
 		return
 	}
 	last := uint32(0)
-	for _, b := range s.sorted.blocks {
+	for _, b := range t.sorted.blocks {
 		for i := range b {
 			if group := b[i].group; group != last && group&ofPrincipal != 0 {
-				p.part(group).Remove(uint64(group), slotRef(s.num+1))
+				p.part(group).Remove(uint64(group), slotRef(t.slot+1))
 				last = group
 			}
 		}

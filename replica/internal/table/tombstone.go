@@ -1,4 +1,4 @@
-package replica
+package table
 
 import (
 	"bytes"
@@ -38,17 +38,17 @@ type tombstone struct {
 // tombOrigin is what many tombstones have in common.
 type tombOrigin struct {
 	app    string
-	boot   Boot // of the timestamp
-	ending Ending
-	reason Reason
+	boot   model.Boot // of the timestamp
+	ending model.Ending
+	reason model.Reason
 	text   bool // the id is stored as text, padded with zeros, and its length in the last byte; otherwise it is one made by NewID, decoded
 }
 
 const (
 	// tombIDLen is the size of a decoded id: the 168 bits of its tag and random part.
 	tombIDLen = 21
-	// tombBytes is the size of a tombstone.
-	tombBytes = tombIDLen + 8 + 4 + 4 + 2
+	// TombstoneBytes is the size of a tombstone.
+	TombstoneBytes = tombIDLen + 8 + 4 + 4 + 2
 	// recent is merged into old when it exceeds tombRecentMin and this share of old: each insertion moves half of it.
 	tombRecentMin   = 64
 	tombRecentShare = 32
@@ -62,19 +62,56 @@ const (
 // minuteMillis is the unit in which tombstones store Session.Until.
 const minuteMillis = int64(time.Minute / time.Millisecond)
 
-// roundUpToMinute rounds up a wall-clock time in milliseconds.
-func roundUpToMinute(wall int64) int64 {
+// RoundUpToMinute rounds up a wall-clock time in milliseconds.
+func RoundUpToMinute(wall int64) int64 {
 	return (wall + minuteMillis - 1) / minuteMillis * minuteMillis
+}
+
+// BriefMillis is the longest time from the last commit of a session to the end of a brief tombstone.
+const BriefMillis = 5 * minuteMillis
+
+// farFuture is a wall-clock time that never comes, and to which delays can be added without an overflow.
+const farFuture = 1 << 48
+
+// FitsTombstone reports whether the end of a session with this id can be kept in TombstoneBytes.
+func FitsTombstone(id string) bool {
+	_, _, ok := tombID(id)
+	return ok
+}
+
+// SweepDueAt returns the wall-clock time of the next Sweep. Sweeps are rarer while most tombstones are retained.
+func (t *Table) SweepDueAt(wall int64, retaining bool) int64 {
+	if retaining {
+		return max(t.tombstones.dueAt(wall), t.tombstones.sweptAt+tombSweepEvery)
+	}
+	return t.tombstones.dueAt(wall)
+}
+
+// Sweep removes the compact tombstones that have expired and are not retained, and passes each to gone, unless that is nil. It reports
+// whether the budget sufficed.
+func (t *Table) Sweep(wall int64, spend Budget, retains func(ending model.Ending, brief bool, stamp model.Stamp) bool, gone func(*Record)) bool {
+	before := t.tombstones.len()
+	if !spend(1 + before/visitsPerCost) {
+		return false
+	}
+	t.tombstones.sweep(wall, func(s *tombstone) bool {
+		if retains(t.tombstones.originOf(s).ending, s.isBrief(), s.stamp()) {
+			return false
+		}
+		if gone != nil {
+			gone(Detached(t.tombstones.session(s)))
+		}
+		return true
+	})
+	t.grow((t.tombstones.len()-before)*TombstoneBytes, 0)
+	return true
 }
 
 func (t *tombstones) len() int { return len(t.old) + len(t.recent) }
 
-// sizeBytes returns the memory that the lists take.
-func (t *tombstones) sizeBytes() int { return (cap(t.old) + cap(t.recent)) * tombBytes }
-
 // tombID encodes an id for a tombstone; ok is false if the id is too long.
 func tombID(id string) (b [tombIDLen]byte, text, ok bool) {
-	if WellFormedID(id) {
+	if model.WellFormedID(id) {
 		var digits [model.TagLen + model.RandomLen]byte
 		copy(digits[copy(digits[:], id[:model.TagLen]):], id[model.TagLen+1:])
 		if n, err := base64.RawURLEncoding.Decode(b[:], digits[:]); err == nil && n == tombIDLen {
@@ -99,9 +136,9 @@ func idOf(b *[tombIDLen]byte, text bool) string {
 }
 
 // add stores an ended session, which must not be there yet. It reports false for one that a tombstone cannot represent.
-func (t *tombstones) add(v *Session) bool {
+func (t *tombstones) add(v *model.Session) bool {
 	id, text, ok := tombID(v.Key.ID)
-	if !ok || !model.Ended(v) || v.Stamp != v.Touched || len(v.Attrs) > 0 || !v.Born.IsZero() || v.Settings != (Settings{}) || v.Span != 0 ||
+	if !ok || !model.Ended(v) || v.Stamp != v.Touched || len(v.Attrs) > 0 || !v.Born.IsZero() || v.Settings != (model.Settings{}) || v.Span != 0 ||
 		v.Until <= 0 || v.Until%minuteMillis != 0 || v.Until/minuteMillis > 1<<32-1 {
 		return false
 	}
@@ -144,9 +181,11 @@ func (s *tombstone) expiresAt() int64 {
 }
 
 // timestamp returns the timestamp without its incarnation.
-func (s *tombstone) stamp() Stamp { return Stamp{Clock: binary.BigEndian.Uint64(s.clock[:])} }
+func (s *tombstone) stamp() model.Stamp {
+	return model.Stamp{Clock: binary.BigEndian.Uint64(s.clock[:])}
+}
 
-func (s *tombstone) isBrief() bool { return s.expiresAt()-s.stamp().Wall() <= briefMillis }
+func (s *tombstone) isBrief() bool { return s.expiresAt()-s.stamp().Wall() <= BriefMillis }
 
 // merged returns the tombstones of both lists that stay, in order and without spare capacity.
 func (t *tombstones) merged(stays func(*tombstone) bool) []tombstone {
@@ -205,7 +244,7 @@ func (t *tombstones) sweep(wall int64, drop func(*tombstone) bool) {
 }
 
 // find returns the session of a key and where its tombstone lies, or nil.
-func (t *tombstones) find(key Key) (v *Session, list *[]tombstone, at int) {
+func (t *tombstones) find(key model.Key) (v *model.Session, list *[]tombstone, at int) {
 	if t.len() == 0 {
 		return nil, nil, 0
 	}
@@ -228,17 +267,17 @@ func (t *tombstones) originOf(s *tombstone) *tombOrigin {
 	return &t.origins[binary.BigEndian.Uint16(s.origin[:])]
 }
 
-func (t *tombstones) session(s *tombstone) *Session {
+func (t *tombstones) session(s *tombstone) *model.Session {
 	o := t.originOf(s)
-	stamp := Stamp{Clock: binary.BigEndian.Uint64(s.clock[:]), Boot: o.boot}
-	return &Session{
-		Key: Key{App: o.app, ID: idOf(&s.id, o.text)}, Stamp: stamp, Touched: stamp, Ending: o.ending, Until: s.expiresAt(),
+	stamp := model.Stamp{Clock: binary.BigEndian.Uint64(s.clock[:]), Boot: o.boot}
+	return &model.Session{
+		Key: model.Key{App: o.app, ID: idOf(&s.id, o.text)}, Stamp: stamp, Touched: stamp, Ending: o.ending, Until: s.expiresAt(),
 		Reason: o.reason, EndedAt: binary.BigEndian.Uint32(s.ended[:]),
 	}
 }
 
 // remove removes the tombstone of a key, and reports whether there was one.
-func (t *tombstones) remove(key Key) bool {
+func (t *tombstones) remove(key model.Key) bool {
 	v, list, at := t.find(key)
 	if v != nil {
 		*list = slices.Delete(*list, at, at+1)
@@ -263,8 +302,8 @@ func (t *tombstones) digest(wall int64) cachedDigest {
 }
 
 // all yields every ended session, in no order. The tombstones must not change meanwhile.
-func (t *tombstones) all() iter.Seq[*Session] {
-	return func(yield func(*Session) bool) {
+func (t *tombstones) all() iter.Seq[*model.Session] {
+	return func(yield func(*model.Session) bool) {
 		for _, list := range [][]tombstone{t.old, t.recent} {
 			for i := range list {
 				if !yield(t.session(&list[i])) {
@@ -272,76 +311,5 @@ func (t *tombstones) all() iter.Seq[*Session] {
 				}
 			}
 		}
-	}
-}
-
-// slotTombstones are the tombstones of a slot.
-type slotTombstones struct {
-	tombstones
-	chargedBytes int // what they count for in slotUsage.sizeBytes
-}
-
-// toTombstone replaces the record of an ended session by a tombstone, and reports whether that was possible.
-func (s *Slot) toTombstone(r *record) bool {
-	if forgotten := r.heapIndex < 0; forgotten || !model.Ended(r.newest) || !s.tombstones.add(r.newest) {
-		return false
-	}
-	r.pack() // remembered requests may refer to the record
-	s.removeRecord(r)
-	s.chargeTombstones()
-	return true
-}
-
-// sweepDueAt returns the wall clock time of the next sweep, in milliseconds.
-func (s *Slot) sweepDueAt(now Instant) int64 {
-	delay := s.forgetDelay().Milliseconds()
-	due := s.tombstones.dueAt(now.Wall - delay)
-	if s.awaitsOldCopies() && s.hasSpareRoom() { // few would go
-		due = max(due, s.tombstones.sweptAt+tombSweepEvery)
-	}
-	return due + delay
-}
-
-// sweepTombstones removes expired tombstones if that is due, and reports whether the budget sufficed.
-func (s *Slot) sweepTombstones(now Instant) bool {
-	if now.Wall < s.sweepDueAt(now) {
-		return true
-	}
-	wall := now.Wall - s.forgetDelay().Milliseconds()
-	if !s.cfg.Upkeep.spend(1 + s.tombstones.len()/tombsPerCost) {
-		return false
-	}
-	s.tombstones.sweep(wall, func(t *tombstone) bool {
-		if s.retains(s.tombstones.originOf(t).ending, t.isBrief(), t.stamp()) {
-			return false
-		}
-		if s.cfg.Store != nil {
-			s.noteChange(now.Mono, &record{packed: pack(s.tombstones.session(t)), heapIndex: notNumbered}, nil)
-		}
-		return true
-	})
-	s.chargeTombstones()
-	return true
-}
-
-// tombstoneOf returns the ended session of a key from its tombstone, or nil if there is none or it has expired.
-func (s *Slot) tombstoneOf(key Key) *Session {
-	v, _, _ := s.tombstones.find(key)
-	if v == nil || s.cfg.Clock.now.Wall >= v.Until+s.forgetDelay().Milliseconds() && !s.isRetained(v) {
-		return nil
-	}
-	return v
-}
-
-// tombsPerRecord is how many tombstones count as one record against Limits.SessionsMax.
-const tombsPerRecord = 8
-
-// chargeTombstones updates the usage to what the tombstones take now.
-func (s *Slot) chargeTombstones() {
-	grown := s.tombstones.len()*tombBytes - s.tombstones.chargedBytes
-	s.tombstones.chargedBytes += grown
-	s.usage.sizeBytes += grown
-	if s.cfg.Memory != nil {
-		s.cfg.Memory.sessionBytes += grown
 	}
 }

@@ -1,4 +1,4 @@
-package replica
+package table
 
 import (
 	"encoding/binary"
@@ -39,9 +39,9 @@ const (
 const packedSpace = 8 << 10
 
 // pack returns s in one block without spare capacity.
-func pack(s *Session) packed { return packAs(s, storedAs{}) }
+func pack(s *model.Session) packed { return packAs(s, storedAs{}) }
 
-func packAs(s *Session, as storedAs) packed {
+func packAs(s *model.Session, as storedAs) packed {
 	var space [packedSpace]byte
 	return packed(appendPackedAttrs(appendPackedHead(space[:0], s, as), s))
 }
@@ -50,15 +50,15 @@ func packAs(s *Session, as storedAs) packed {
 func sharing(b []byte) packed { return packed(unsafe.String(unsafe.SliceData(b), len(b))) }
 
 // appendPackedKey appends what a packed session begins with.
-func appendPackedKey(b []byte, key Key) []byte {
+func appendPackedKey(b []byte, key model.Key) []byte {
 	return appendPackedText(appendPackedText(b, key.App), key.ID)
 }
 
 // appendPackedHead appends all but the attributes.
-func appendPackedHead(b []byte, s *Session, as storedAs) []byte {
+func appendPackedHead(b []byte, s *model.Session, as storedAs) []byte {
 	b = appendPackedKey(b, s.Key)
 	flags := formOf(s.Born, s.Stamp)<<packedBornShift | formOf(s.Touched, s.Stamp)<<packedTouchedShift
-	if s.Settings != (Settings{}) {
+	if s.Settings != (model.Settings{}) {
 		flags |= packedSettings
 	}
 	if model.Ended(s) || s.Until != 0 {
@@ -89,7 +89,7 @@ func appendPackedHead(b []byte, s *Session, as storedAs) []byte {
 	return appendStoredAs(b, as)
 }
 
-func appendPackedAttrs(b []byte, s *Session) []byte {
+func appendPackedAttrs(b []byte, s *model.Session) []byte {
 	b = binary.AppendUvarint(b, uint64(len(s.Attrs)))
 	for _, a := range s.Attrs {
 		b = appendPackedAttr(b, a, s.Stamp)
@@ -123,7 +123,7 @@ func appendStoredAs(b []byte, as storedAs) []byte {
 const packedCold = 1 << 2
 
 // appendPackedAttr writes the length of a value plus one; zero marks a deleted attribute.
-func appendPackedAttr(b []byte, a *Attr, session Stamp) []byte {
+func appendPackedAttr(b []byte, a *model.Attr, session model.Stamp) []byte {
 	b = appendPackedText(b, a.Name)
 	form := formOf(a.Stamp, session)
 	if a.IsCold() {
@@ -143,7 +143,7 @@ func appendPackedText(b []byte, s string) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(s))), s...)
 }
 
-func formOf(s, session Stamp) byte {
+func formOf(s, session model.Stamp) byte {
 	switch {
 	case s == session:
 		return stampSame
@@ -156,7 +156,7 @@ func formOf(s, session Stamp) byte {
 }
 
 // appendBeside appends what follows the form of s.
-func appendBeside(b []byte, s, session Stamp) []byte {
+func appendBeside(b []byte, s, session model.Stamp) []byte {
 	switch formOf(s, session) {
 	case stampNear:
 		return binary.AppendVarint(b, int64(s.Clock-session.Clock))
@@ -167,9 +167,9 @@ func appendBeside(b []byte, s, session Stamp) []byte {
 }
 
 // key is the key of the session.
-func (p packed) key() Key {
+func (p packed) Key() model.Key {
 	r := unpacker(p)
-	return Key{App: r.text(), ID: r.text()}
+	return model.Key{App: r.text(), ID: r.text()}
 }
 
 // flagsAt returns where the flags lie.
@@ -199,7 +199,7 @@ func (p packed) without(flag byte) packed {
 
 // unpack decodes the session into s, which then shares the memory of p. It uses attrs if they are enough: attributes of
 // an earlier unpack that are not needed any more. It returns where the store has the session.
-func (p packed) unpack(s *Session, attrs []*Attr) storedAs {
+func (p packed) unpack(s *model.Session, attrs []*model.Attr) storedAs {
 	r, as := p.head(s)
 	n := int(r.uvarint())
 	if n == 0 {
@@ -218,30 +218,30 @@ func (p packed) unpack(s *Session, attrs []*Attr) storedAs {
 
 // stored returns where the store has the session.
 func (p packed) stored() storedAs {
-	var space Session
+	var space model.Session
 	_, as := p.head(&space)
 	return as
 }
 
 // head decodes all but the attributes into s, and returns the rest.
-func (p packed) head(s *Session) (r unpacker, as storedAs) {
+func (p packed) head(s *model.Session) (r unpacker, as storedAs) {
 	r = unpacker(p)
-	*s = Session{Key: Key{App: r.text(), ID: r.text()}}
+	*s = model.Session{Key: model.Key{App: r.text(), ID: r.text()}}
 	flags := r.byte()
 	s.Stamp = r.stamp()
 	s.Born = r.beside(flags>>packedBornShift, s.Stamp)
 	s.Touched = r.beside(flags>>packedTouchedShift, s.Stamp)
 	s.Accessed = time.Duration(r.fixed64())
 	if flags&packedSettings != 0 {
-		s.Settings = Settings{Idle: time.Duration(r.uvarint()), Deadline: int64(r.uvarint())}
+		s.Settings = model.Settings{Idle: time.Duration(r.uvarint()), Deadline: int64(r.uvarint())}
 		if ttlMillis := uint32(r.uvarint()); ttlMillis != 0 {
-			s.Settings.Slide = Slide{TTLMillis: ttlMillis, SlackMillis: uint32(r.fixed64())}
+			s.Settings.Slide = model.Slide{TTLMillis: ttlMillis, SlackMillis: uint32(r.fixed64())}
 		}
 		s.Settings.Stamp = r.beside(r.byte(), s.Stamp)
 	}
 	if flags&packedEnding != 0 {
-		s.Ending, s.Until = Ending(r.byte()), int64(r.uvarint())
-		s.Reason, s.EndedAt = Reason(r.byte()), uint32(r.uvarint())
+		s.Ending, s.Until = model.Ending(r.byte()), int64(r.uvarint())
+		s.Reason, s.EndedAt = model.Reason(r.byte()), uint32(r.uvarint())
 	}
 	if flags&packedSpan != 0 {
 		s.Span = int64(r.uvarint())
@@ -290,22 +290,24 @@ func (r *unpacker) fixed64() uint64 {
 	return binary.LittleEndian.Uint64(unsafe.Slice(unsafe.StringData(s), len(s)))
 }
 
-func (r *unpacker) stamp() Stamp { return Stamp{Clock: r.fixed64(), Boot: Boot(r.fixed64())} }
+func (r *unpacker) stamp() model.Stamp {
+	return model.Stamp{Clock: r.fixed64(), Boot: model.Boot(r.fixed64())}
+}
 
-func (r *unpacker) beside(form byte, session Stamp) Stamp {
+func (r *unpacker) beside(form byte, session model.Stamp) model.Stamp {
 	switch form & stampForms {
 	case stampSame:
 		return session
 	case stampNear:
-		return Stamp{Clock: session.Clock + uint64(r.varint()), Boot: session.Boot}
+		return model.Stamp{Clock: session.Clock + uint64(r.varint()), Boot: session.Boot}
 	case stampOwn:
 		return r.stamp()
 	}
-	return Stamp{}
+	return model.Stamp{}
 }
 
-func (r *unpacker) attr(a *Attr, session Stamp) {
-	*a = Attr{Name: r.text()}
+func (r *unpacker) attr(a *model.Attr, session model.Stamp) {
+	*a = model.Attr{Name: r.text()}
 	form := r.byte()
 	a.Stamp = r.beside(form, session)
 	switch n := r.uvarint(); {
@@ -326,7 +328,7 @@ type keyRoom struct {
 }
 
 // hold copies a key into k, which must be empty, and returns the copy. A key that does not fit is returned as it is.
-func (k *keyRoom) hold(key Key) Key {
+func (k *keyRoom) hold(key model.Key) model.Key {
 	if len(key.App)+len(key.ID) > len(k.bytes) {
 		return key
 	}
@@ -337,7 +339,7 @@ func (k *keyRoom) hold(key Key) Key {
 }
 
 // key returns the key in k, if there is one.
-func (k *keyRoom) key() (key Key, ok bool) {
+func (k *keyRoom) key() (key model.Key, ok bool) {
 	all := unsafe.String(&k.bytes[0], int(k.app)+int(k.id))
-	return Key{App: all[:k.app], ID: all[k.app:]}, len(all) > 0
+	return model.Key{App: all[:k.app], ID: all[k.app:]}, len(all) > 0
 }

@@ -1,0 +1,156 @@
+package table
+
+import (
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/offheap"
+)
+
+// On a site with many sessions, most requests read one that was not used for a while, and its backups only learn of the access. Neither
+// needs a record on the heap: a read decodes a copy of the off-heap session, and an access rewrites its head.
+
+// Handle refers to a session in whatever form it has, so that several operations need one lookup. It is valid until the table changes.
+type Handle struct {
+	t  *Table
+	n  recordNumber
+	as storedAs // as is what Copy has decoded beside the session.
+}
+
+// Find returns the handle of a key. If the key may be unknown, only Copy and Edit may be called first.
+func (t *Table) Find(key model.Key) Handle { return Handle{t: t, n: t.numberOf(key)} }
+
+// Edit is [Table.Edit] for the key that Find was given.
+func (h *Handle) Edit(key model.Key) *Record { return h.t.edit(h.n, key) }
+
+// Copy decodes a live session with all its values into b, if that is cheaper than Edit, and returns its last access too. Otherwise v is
+// nil. isAccess says whether the read counts as use.
+func (h *Handle) Copy(b *Buffer, now time.Duration, isAccess bool) (v *model.Session, accessed time.Duration) {
+	if !h.t.isSmallOffHeap(h.n) {
+		return nil, 0
+	}
+	z := &h.t.offHeap[h.n]
+	if isAccess && now-z.accessed < busyWithin {
+		return nil, 0
+	}
+	if v, h.as = b.decode(h.t.arena, z.packed); h.as.cold {
+		return nil, 0
+	}
+	return v, z.accessed
+}
+
+// UseCopy records an access to v, the result of Copy. If slid is set, it also stores the slack that is left in v.
+func (h *Handle) UseCopy(v *model.Session, now time.Duration, slid bool) {
+	z, a := &h.t.offHeap[h.n], h.t.arena
+	z.accessed = now
+	if slid {
+		a.Overwrite(z.packed, appendPackedHead(a.packing[:0], v, h.as))
+	}
+}
+
+// Accessed returns the last access that this node knows of.
+func (h *Handle) Accessed() time.Duration {
+	accessed, _ := h.t.unusedSince(h.n)
+	return accessed
+}
+
+// Fingerprint returns the fingerprint of the newest version.
+func (h *Handle) Fingerprint() uint64 { return h.t.fingerprint(h.n) }
+
+// NoteUse merges an access that is not in the log into the session, which must have nothing pending.
+func (h *Handle) NoteUse(accessed time.Duration, slackMillis uint32) {
+	t, n := h.t, h.n
+	var v model.Session
+	slide := &v.Settings.Slide
+	switch r := t.all[n]; {
+	case r == nil:
+		z := &t.offHeap[n]
+		_, as := t.arena.borrow(z.packed, int(z.headBytes)).head(&v)
+		z.accessed, slide.SlackMillis = max(z.accessed, accessed), min(slide.SlackMillis, slackMillis)
+		t.arena.Overwrite(z.packed, appendPackedHead(t.arena.packing[:0], &v, as))
+	case r.versions == nil:
+		unsaved, as := r.packed.has(packedUnsaved), r.packed.unpack(&v, nil)
+		r.Accessed, slide.SlackMillis = max(r.Accessed, accessed), min(slide.SlackMillis, slackMillis)
+		if r.packed = packAs(&v, as); unsaved {
+			r.packed = r.packed.with(packedUnsaved)
+		}
+	default:
+		v = *r.Newest
+		r.Accessed, slide.SlackMillis = max(r.Accessed, accessed), min(slide.SlackMillis, slackMillis)
+		r.SetDurable(new(v))
+	}
+}
+
+// Touch merges a replicated access into a session without opening it. It reports false, and does nothing, if the session lacks the
+// timestamp base or is better opened.
+func (t *Table) Touch(key model.Key, base, touched model.Stamp, accessed time.Duration) bool {
+	n := t.numberOf(key)
+	if !t.isSmallOffHeap(n) {
+		return false
+	}
+	z, a := &t.offHeap[n], t.arena
+	p, v := a.borrow(z.packed, a.Size(z.packed)), &a.session
+	as := p.unpack(v, v.Attrs[:0])
+	if v.Stamp != base {
+		return false
+	}
+	t.cachedDigest = cachedDigest{}
+	v.Touched, v.Accessed = model.Later(v.Touched, touched), max(v.Accessed, accessed)
+	z.accessed, z.fingerprint = max(z.accessed, accessed), model.Fingerprint(v)
+	head := appendPackedHead(a.packing[:0], v, as)
+	if len(head) == int(z.headBytes) {
+		a.Overwrite(z.packed, head)
+		return true
+	}
+	a.Free(z.packed)
+	z.packed, z.headBytes = a.Put(append(head, p[z.headBytes:]...)), uint16(len(head))
+	return true
+}
+
+// LiveHeads yields the handle and the newest version of each live session, and moves none to the heap. A version may lack its attributes,
+// and is valid only until the next one.
+func (t *Table) LiveHeads() iter.Seq2[Handle, *model.Session] {
+	return func(yield func(Handle, *model.Session) bool) {
+		var head model.Session
+		for n := range recordNumber(len(t.all)) {
+			var v *model.Session
+			if t.isOffHeap(n) {
+				v = &head
+				t.arena.borrow(t.offHeap[n].packed, int(t.offHeap[n].headBytes)).head(v)
+			} else if r := t.all[n]; r != nil {
+				v = r.View()
+			}
+			if model.IsLive(v) && !yield(Handle{t: t, n: n}, v) {
+				return
+			}
+		}
+	}
+}
+
+// Buffer is reusable memory for the session that answers a load. The zero value is ready to use.
+type Buffer struct {
+	packed  []byte
+	session model.Session
+	attrs   []*model.Attr
+}
+
+// decode returns a copy of an off-heap session, which is valid until the next call. If b is nil, the copy has memory of its own.
+func (b *Buffer) decode(a *arena, ref offheap.Ref) (*model.Session, storedAs) {
+	if b == nil {
+		v := &model.Session{}
+		return v, sharing(a.Get(ref)).unpack(v, nil)
+	}
+	b.packed = slices.Grow(b.packed[:0], a.Size(ref))
+	as := sharing(a.Read(ref, b.packed[:cap(b.packed)])).unpack(&b.session, b.attrs)
+	if len(b.session.Attrs) > len(b.attrs) {
+		b.attrs = b.session.Attrs
+	}
+	return &b.session, as
+}
+
+// isSmallOffHeap reports whether a number is that of a live off-heap session that is cheap to copy.
+func (t *recordTable) isSmallOffHeap(n recordNumber) bool {
+	return t.isOffHeap(n) && t.offHeap[n].isLive() && -t.offHeap[n].chargedBytes <= smallBytesMax
+}

@@ -1,0 +1,83 @@
+package table
+
+import (
+	"bytes"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+	"unsafe"
+
+	"github.com/sessnode/sessnode/internal/model"
+)
+
+// TestPackedSessionIsSmall limits the memory that a packed session of 1 KiB takes.
+func TestPackedSessionIsSmall(t *testing.T) {
+	s := &model.Session{Key: model.Key{App: testApp, ID: strings.Repeat("i", model.IDLen)}, Stamp: model.Stamp{Clock: testWall << 16, Boot: 1}}
+	s.Born, s.Touched, s.Settings = s.Stamp, s.Stamp, model.Settings{Idle: 30 * time.Minute, Deadline: testWall * 2, Stamp: s.Stamp}
+	for i := range 10 {
+		earlier := model.Stamp{Clock: s.Stamp.Clock - uint64(time.Hour/time.Millisecond)<<16, Boot: 1}
+		s.Attrs = append(s.Attrs, &model.Attr{Name: fmt.Sprint("a", i), Value: make([]byte, min(8+i*112, 112)), Stamp: earlier})
+	}
+	if got := int(unsafe.Sizeof(offHeapRecord{})) + 36 + len(pack(s)); got > 1345 {
+		t.Errorf("%d bytes", got)
+	}
+	if err := checkPacked(s); err != nil {
+		t.Error(err)
+	}
+}
+
+// FuzzPacked packs and unpacks sessions of any content.
+func FuzzPacked(f *testing.F) {
+	f.Add("app", "id", "name", []byte("value"), uint64(1), uint64(2), uint64(3), int64(4), int64(-5), byte(6))
+	f.Add("app", "id", "name", []byte("value"), uint64(1<<40), uint64(2), uint64(3), int64(4), int64(5), byte(15))
+	f.Fuzz(func(t *testing.T, app, id, name string, value []byte, clock, boot, other uint64, a, b int64, bits byte) {
+		s := &model.Session{
+			Key: model.Key{App: app, ID: id}, Stamp: model.Stamp{Clock: clock, Boot: model.Boot(boot)}, Touched: model.Stamp{Clock: other, Boot: model.Boot(boot)}, Accessed: time.Duration(a),
+			Ending: model.Ending(bits % 3), Until: b,
+		}
+		if bits&4 != 0 {
+			s.Born, s.Settings = model.Stamp{Clock: clock, Boot: model.Boot(other)}, model.Settings{
+				Idle: time.Duration(b), Deadline: a, Stamp: model.Stamp{Clock: other, Boot: model.Boot(other)},
+				Slide: model.Slide{TTLMillis: uint32(a) | 1, SlackMillis: uint32(b)},
+			}
+		}
+		if bits&8 != 0 {
+			s.Attrs = []*model.Attr{{Name: name, Value: value, Stamp: s.Touched}, {Name: name, Stamp: s.Born, Deleted: true}, {Name: name, Stamp: s.Born, Cold: uint32(len(value))}, {Name: app, Value: value, Stamp: s.Stamp}}
+		}
+		if err := checkPacked(s); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// hold returns an equal key, however long it is.
+func TestKeyRoom(t *testing.T) {
+	text := func(n int) string { return string(make([]byte, n)) }
+	for _, k := range []model.Key{{App: "a", ID: "b"}, {App: "", ID: ""}, {App: "shop", ID: text(42)}, {App: "shop", ID: text(43)}, {App: text(46), ID: ""}, {App: text(64), ID: text(128)}} {
+		var room keyRoom
+		if got := room.hold(k); got != k {
+			t.Errorf("%q became %q", k, got)
+		}
+		if got, ok := room.key(); ok != (len(k.App)+len(k.ID) <= 46 && k != model.Key{}) || ok && got != k {
+			t.Errorf("%q is kept as %q, %v", k, got, ok)
+		}
+	}
+}
+
+// checkPacked packs and unpacks a session.
+func checkPacked(want *model.Session) error {
+	got := (&Record{packed: pack(want)}).View()
+	if same := *want; !slices.EqualFunc(got.Attrs, want.Attrs, sameAttr) {
+		return fmt.Errorf("packed %+v, unpacked %+v", want.Attrs, got.Attrs)
+	} else if same = *model.WithAttrs(&same, got.Attrs); !reflect.DeepEqual(*got, same) {
+		return fmt.Errorf("packed %+v, unpacked %+v", *want, *got)
+	}
+	return nil
+}
+
+func sameAttr(a, b *model.Attr) bool {
+	return a.Name == b.Name && bytes.Equal(a.Value, b.Value) && a.Stamp == b.Stamp && a.Deleted == b.Deleted
+}

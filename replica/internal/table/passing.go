@@ -1,0 +1,60 @@
+package table
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
+)
+
+// A small session is only passing through the heap, unless it is read twice or changed twice within busyWithin. It is packed again as
+// soon as it has nothing pending. It is still in the CPU cache then, and the garbage collector has not seen it, so that costs a fraction
+// of what it would a second later.
+const (
+	smallBytesMax = 8 << 10
+	busyWithin    = 250 * time.Millisecond
+)
+
+// passingMax bounds Table.passing. Further sessions are left to Compact.
+const passingMax = 8
+
+// notePassing lists a record that was just unpacked, if it is small and was not changed recently.
+func (t *Table) notePassing(r *Record) {
+	_, wall := t.owner.Now()
+	changedAgoMillis := wall - r.Newest.Stamp.Wall()
+	if len(t.passing) < passingMax && r.SizeBytes() <= smallBytesMax && changedAgoMillis >= busyWithin.Milliseconds() {
+		t.passing = append(t.passing, r)
+	}
+}
+
+// NoteRead keeps a record open beyond Release if it is read in quick succession. Call it before updating Record.Accessed.
+func (t *Table) NoteRead(r *Record, now time.Duration) {
+	if now-r.Accessed < busyWithin {
+		t.passing = slices.DeleteFunc(t.passing, func(other *Record) bool { return other == r })
+	}
+}
+
+// Release ends a step: it packs the passing sessions that have nothing pending.
+func (t *Table) Release() {
+	t.passing = slices.DeleteFunc(t.passing, func(r *Record) bool {
+		if r.HasPending() {
+			return false
+		}
+		if r.versions != nil && model.IsLive(r.Newest) && !r.unsaved && t.dequeue(r) {
+			t.pool.unpacked--
+			t.compactRecord(r)
+		}
+		return true
+	})
+}
+
+// dequeue removes a record from Table.unpacked, and reports whether it was among the last ones there.
+func (t *Table) dequeue(r *Record) bool {
+	for i := len(t.unpacked) - 1; i >= max(0, len(t.unpacked)-2*passingMax); i-- {
+		if t.unpacked[i].record == r {
+			t.unpacked = slices.Delete(t.unpacked, i, i+1)
+			return true
+		}
+	}
+	return false
+}
