@@ -207,7 +207,7 @@ func (s *Slot) Recovered(now Instant, m *Fetched, fx *Effects) {
 	if r == nil || !r.IsCold() {
 		return
 	}
-	s.table.Open(r) // it may have been packed since it was wanted
+	s.table.Open(r) // It may have been compacted since it was wanted.
 	if s.fill(r, m.Parts[0].Session) {
 		r.InStore = false
 		s.noteChange(now.Mono, r, nil) // save it again

@@ -24,7 +24,7 @@ func (s *Slot) endsAt(now Instant, accessed time.Duration, v *Session) time.Dura
 // isExpired reports whether a live session has reached its end.
 func (s *Slot) isExpired(now Instant, r *record) bool { return s.isVersionExpired(now, r, r.Newest) }
 
-// isVersionExpired is isExpired for a record that may be packed; v is its newest version.
+// isVersionExpired is isExpired for a record that need not be open; v is its newest version.
 func (s *Slot) isVersionExpired(now Instant, r *record, v *Session) bool {
 	return model.IsLive(v) && now.Mono >= s.endsAt(now, r.Accessed, v)
 }

@@ -51,7 +51,7 @@ func (l *Load) slide(now Instant, v *Session) (slid bool) {
 	return true
 }
 
-// slideRecord is slide for an unpacked record.
+// slideRecord is slide for an open record.
 func (l *Load) slideRecord(now Instant, r *record) (slid bool) {
 	if l.SlideMillis == 0 || r.HasPending() {
 		return false

@@ -31,7 +31,7 @@ type List struct {
 	// Principal, Prefix and MoreSlots.
 	All      bool
 	AfterApp string
-	// NonEmpty leaves out the sessions for which [Session.IsRedisKey] is false. Nodes of 063ccd0 list them too, and nodes of c7ba9cac
+	// NonEmpty leaves out the sessions for which Session.IsRedisKey is false. Nodes of 063ccd0 list them too, and nodes of c7ba9cac
 	// leave out all sessions without a field.
 	NonEmpty bool
 	// Count asks for Result.Counts in place of ids, and excludes All, Principal and Prefix. Nodes of 063ccd0 answer with ids.

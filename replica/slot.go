@@ -8,19 +8,19 @@ import (
 
 // Config is shared by all slots of a node. It is read-only after NewSlot.
 type Config struct {
-	Slots     int // of the whole cluster
+	Slots     int // Slots is the number of slots in the whole cluster.
 	Limits    Limits
-	MinCopies int     // a commit with fewer copies is answered ErrNotEnoughCopies; default 1
-	Memory    *Memory // accounts for what all slots hold; nil: no accounting
-	Upkeep    *Upkeep // limits the background work of one step; nil: no limit
-	Quotas    *Quotas // of applications; nil: none
-	// Principals finds the slots in which a principal has sessions; nil: no such index.
+	MinCopies int     // MinCopies is the number of copies below which a commit gets ErrNotEnoughCopies. The default is 1.
+	Memory    *Memory // Memory accounts for what all slots hold. Nil means no accounting.
+	Upkeep    *Upkeep // Upkeep limits the background work of one step. Nil means no limit.
+	Quotas    *Quotas // Quotas limits what each application may keep. It may be nil.
+	// Principals finds the slots in which a principal has sessions. It may be nil.
 	Principals *Principals
-	Groups     *Groups // consumer groups; nil: no events
-	Feed       *Feed   // notices for listeners; nil: none
-	Members    Members // nil: no other incarnation has a store
-	Store      *Store  // accounts for saves; nil: the node has no store
-	Clock      *Clock  // issues this incarnation's timestamps; guarded by the same lock as the slots
+	Groups     *Groups // Groups has the consumer groups. If it is nil, there are no events.
+	Feed       *Feed   // Feed collects notices for listeners. It may be nil.
+	Members    Members // Members may be nil if no other incarnation has a store.
+	Store      *Store  // Store tracks the saves in flight. It is nil if the node has no store.
+	Clock      *Clock  // Clock issues this incarnation's timestamps. It is guarded by the same lock as the slots.
 
 	// SharedSlack is the lowest Limits.AccessSlack of all members, this one included. Zero stands for this node's own.
 	SharedSlack time.Duration
@@ -34,7 +34,7 @@ type Config struct {
 
 // Members answers questions about the cluster's incarnations.
 type Members interface {
-	HasStore(Boot) bool // a store that outlives the incarnation
+	HasStore(Boot) bool // HasStore reports whether an incarnation has a store that outlives it.
 }
 
 // Slot is one node's replica of one slot: its sessions, the tail of its log, and the state of the role that the node plays.
@@ -42,16 +42,16 @@ type Members interface {
 type Slot struct {
 	// What every request needs comes first, then what commits need: see Prefetcher.
 	num     uint32
-	hasCold bool // some sessions may be cold
+	hasCold bool // hasCold means that some sessions may be cold.
 	role    Role
 	cfg     *Config
-	claim   Claim // under which the node plays its role; for Absent and Holder the last one known
+	claim   Claim // claim gives the node its role. For Absent and Holder it is the last one known.
 	table   table.Table
 	tail    tail
 	primary primaryState
 
-	epoch     uint64 // see Position
-	newest    Stamp  // latest timestamp applied here
+	epoch     uint64 // epoch is that of Position.
+	newest    Stamp  // newest is the latest timestamp that was applied here.
 	usage     slotUsage
 	exclusion exclusion
 	earlier   []EarlierRequest
@@ -62,16 +62,16 @@ type Slot struct {
 	// lineage is that of the claim under which the node got its copy. A merge uses it to find when two sides of a partition diverged.
 	lineage     []Turn
 	keyCounts   keyCounts
-	queues      map[string]*queue // of consumer groups, by model.QueueName
+	queues      map[string]*queue // queues has the queues of consumer groups, by model.QueueName.
 	offering    offering
 	unconfirmed unconfirmed
 	lastUpkeep  time.Duration // lastUpkeep is the number of the upkeepEvery interval in which doUpkeep last finished.
-	heldUnder   Claim         // under which the node got or followed its copy
-	restored    *StoredCopy   // see RestoredCopy
+	heldUnder   Claim         // heldUnder is the claim under which the node got or followed its copy.
+	restored    *StoredCopy   // restored is the result of RestoredCopy.
 
-	hasOffsets     bool           // sessions were restored with their disk locations, which are kept up to date
-	wanted         map[Key]want   // cold sessions that the store was asked for
-	pendingFetches []pendingFetch // other nodes that wait for these
+	hasOffsets     bool           // hasOffsets means that sessions were restored with disk locations, which are kept up to date.
+	wanted         map[Key]want   // wanted has the cold sessions that the store was asked for.
+	pendingFetches []pendingFetch // pendingFetches lists the other nodes that wait for those sessions.
 }
 
 // NewSlot makes a slot of which the node holds nothing.

@@ -11,7 +11,7 @@ import "github.com/sessnode/sessnode/replica/internal/table"
 // Go has no prefetch instruction, so each step reads a word and adds it to a sum. The zero value is ready.
 type Prefetcher struct {
 	chains []chain
-	sum    uint64 // keeps the compiler from dropping the reads
+	sum    uint64 // sum keeps the compiler from dropping the reads.
 }
 
 // PrefetchMax is the number of messages whose memory fits the cache together, some 3 KiB for each.

@@ -30,7 +30,7 @@ const peakLasts = packAfter + packSoonAfter
 // queuedRecord is an entry of Table.unpacked. It has the time itself, so that a scan need not read the record.
 type queuedRecord struct {
 	record   *Record
-	queuedAt time.Duration // Instant.Mono
+	queuedAt time.Duration // queuedAt is when the record was unpacked, or last found in use.
 }
 
 // Pressure says how much the node needs memory.
@@ -75,7 +75,7 @@ func (t *Table) CompactDueAt(p Pressure) time.Duration {
 	return t.unpacked[0].queuedAt + packSoonAfter
 }
 
-// packsPerCall bounds the records that are packed, or found in use, in one turn.
+// packsPerCall bounds the records that are packed, or found in use, in one call of Compact.
 const packsPerCall = 1024
 
 // Open makes the versions of a pinned record accessible, and counts as use.
@@ -115,7 +115,7 @@ func (t *Table) setUnpacked(r *Record, v *model.Session) {
 // pack packs the session of a record, which must have nothing pending.
 func (r *Record) pack() {
 	r.packed = packAs(r.Newest, storedAs{r.at, r.InStore, r.Newest.IsCold()})
-	if r.unsaved { // the store hangs
+	if r.unsaved { // The disk is behind.
 		r.packed = r.packed.with(packedUnsaved)
 	}
 	r.dropVersions()
@@ -181,7 +181,7 @@ func (t *Table) compactRecord(r *Record) {
 func (t *Table) Unpin(spend Budget) (all bool) {
 	for ; len(t.movedOnHeap) > 0; t.movedOnHeap = t.movedOnHeap[1:] {
 		r := t.onHeap(t.movedOnHeap[0])
-		if r == nil || r.versions != nil || r.packed.has(packedUnsaved) { // Save lists an unsaved one again
+		if r == nil || r.versions != nil || r.packed.has(packedUnsaved) { // Save lists an unsaved one again.
 			continue
 		}
 		if !spend(packCost) {

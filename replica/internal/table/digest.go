@@ -2,6 +2,9 @@ package table
 
 import "github.com/sessnode/sessnode/internal/model"
 
+// Anti-entropy compares two replicas by one number, the XOR of the fingerprints of their sessions. The compact forms store their
+// fingerprints, so that computing it decodes few sessions.
+
 // cachedDigest is the slot's digest, kept until the slot changes.
 type cachedDigest struct {
 	sum        uint64

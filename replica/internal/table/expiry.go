@@ -6,6 +6,9 @@ import (
 	"time"
 )
 
+// A slot must find the sessions that have ended without visiting the others. Every record therefore has an entry in a heap, in whatever
+// form its session lies. Only compact tombstones have none; see Sweep.
+
 // Schedule makes a pinned or open record due at the given time, unless it is due earlier already.
 func (t *Table) Schedule(r *Record, due time.Duration) {
 	if r.heapIndex < 0 {
@@ -56,7 +59,7 @@ func (t *Table) PopDue() *Record { return heap.Pop(t.expiry()).(*Record) }
 func (t *Table) expiry() expiryHeap { return expiryHeap{&t.recordTable} }
 
 // expiryHeap orders records by dueAt, which may be earlier than the end of the session, never later: an access moves
-// only the end, and the record is scheduled again when its turn comes.
+// only the end, and the record is scheduled again when it is due.
 type expiryHeap struct{ *recordTable }
 
 // Len implements heap.Interface.

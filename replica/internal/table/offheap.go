@@ -14,20 +14,20 @@ import (
 //
 // The records of unused sessions are off-heap: they need no Go object, and their packed sessions lie in an arena outside Go's heap.
 type recordTable struct {
-	all         []*Record       // by number; nil: free, or off-heap
-	offHeap     []offHeapRecord // by number, up to the last off-heap record; zero: not off-heap
-	free        []recordNumber  // unused numbers, except 0
-	due         []recordNumber  // see expiryHeap
-	movedOnHeap []recordNumber  // moved to the heap, and perhaps unused; see Unpin
-	arena       *arena          // holds the off-heap sessions
+	all         []*Record       // all has the records by number. An element is nil if the number is free or the record is off-heap.
+	offHeap     []offHeapRecord // offHeap has the off-heap records by number, and zero values in between.
+	free        []recordNumber  // free lists the unused numbers, except 0.
+	due         []recordNumber  // due is the array of expiryHeap.
+	movedOnHeap []recordNumber  // movedOnHeap lists the records that Unpin may move off-heap again.
+	arena       *arena          // arena holds the off-heap sessions of all tables of a pool.
 }
 
 // arena holds off-heap sessions, and has room to work on one without allocating.
 type arena struct {
 	*offheap.Arena
-	borrowed []byte        // see borrow
-	session  model.Session // unpacked from borrowed
-	packing  []byte        // empty, with room for a small session
+	borrowed []byte        // borrowed backs the result of borrow.
+	session  model.Session // session is room for a session that is unpacked for a moment.
+	packing  []byte        // packing is empty, and has the capacity for a small session.
 	surveyed Buffer        // surveyed holds the session that Survey visits.
 }
 
@@ -39,18 +39,18 @@ func (a *arena) borrow(ref offheap.Ref, sizeBytes int) packed {
 	return sharing(a.Read(ref, a.borrowed))
 }
 
-// recordNumber is the index of a record in its slot's table; 0: none.
+// recordNumber is the index of a record in its slot's table. Zero stands for no record.
 type recordNumber uint32
 
 // offHeapRecord is the pointer-free form of a record whose session is in the arena.
 type offHeapRecord struct {
 	accessed, dueAt         time.Duration
 	heapIndex, chargedBytes int32
-	fingerprint             uint64 // of the session, so that anti-entropy need not read it
+	fingerprint             uint64 // fingerprint is kept here so that anti-entropy need not read the session.
 	packed                  offheap.Ref
-	headBytes               uint16 // of the packed session, before its attributes
-	mayCool                 bool   // see model.MayCool
-	isRedisKey              bool   // see Session.IsRedisKey
+	headBytes               uint16 // headBytes is the length of the packed session without its attributes.
+	mayCool                 bool   // mayCool means that some value could move to disk.
+	isRedisKey              bool   // isRedisKey is the result of Session.IsRedisKey.
 }
 
 func (z *offHeapRecord) isLive() bool { return z.chargedBytes < 0 }
@@ -58,7 +58,7 @@ func (z *offHeapRecord) isLive() bool { return z.chargedBytes < 0 }
 // add numbers a record that has no number.
 func (t *recordTable) add(r *Record) recordNumber {
 	if len(t.all) == 0 {
-		t.all = append(t.all, nil) // no record has the number 0
+		t.all = append(t.all, nil) // No record has the number 0.
 	}
 	n := recordNumber(len(t.all))
 	if last := len(t.free) - 1; last >= 0 {
@@ -139,7 +139,7 @@ func (z *offHeapRecord) recordWith(p packed) *Record {
 func (t *recordTable) head(n recordNumber) packed {
 	z := &t.offHeap[n]
 	b := t.arena.Read(z.packed, make([]byte, int(z.headBytes)+1))
-	b[z.headBytes] = 0 // the number of attributes
+	b[z.headBytes] = 0 // This is the number of attributes.
 	return sharing(b)
 }
 
@@ -161,7 +161,7 @@ func (t *recordTable) hasKey(n recordNumber, key model.Key) bool {
 	return bytes.Equal(t.arena.Read(t.offHeap[n].packed, append(gotSpace[:0], want...)), want)
 }
 
-// unusedSince returns the last access to the session of a number; false: there is none, or it is unpacked.
+// unusedSince returns the last access to the session of a number. It reports false if there is none, or if it is unpacked.
 func (t *recordTable) unusedSince(n recordNumber) (time.Duration, bool) {
 	if r := t.onHeap(n); r != nil {
 		return r.Accessed, r.versions == nil

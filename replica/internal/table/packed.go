@@ -23,15 +23,15 @@ const (
 	packedSettings     = 1 << 4
 	packedEnding       = 1 << 5
 	packedSpan         = 1 << 6
-	packedUnsaved      = 1 << 7 // the record is listed in saving.changed
+	packedUnsaved      = 1 << 7 // packedUnsaved means that Table.unsaved lists the record.
 )
 
 // The forms of a timestamp, relative to the timestamp of the session.
 const (
-	stampNone  byte = 0 // zero
-	stampSame  byte = 1 // equal
-	stampNear  byte = 2 // of the same incarnation: the difference of the clocks follows
-	stampOwn   byte = 3 // clock and incarnation follow
+	stampNone  byte = 0 // stampNone stands for the zero timestamp.
+	stampSame  byte = 1 // stampSame stands for the session's own timestamp.
+	stampNear  byte = 2 // stampNear has the same incarnation, and is followed by the difference of the clocks.
+	stampOwn   byte = 3 // stampOwn is followed by a clock and an incarnation.
 	stampForms      = 3
 )
 
@@ -323,7 +323,7 @@ func (r *unpacker) attr(a *model.Attr, session model.Stamp) {
 
 // keyRoom is room for a key beside the other fields of versions. Longer keys stay where they are.
 type keyRoom struct {
-	app, id uint8 // lengths; both zero: empty
+	app, id uint8 // app and id are lengths, which are both zero if the room is empty.
 	bytes   [46]byte
 }
 

@@ -8,6 +8,9 @@ import (
 	"github.com/sessnode/sessnode/internal/model"
 )
 
+// An export reads all keys of a slot, ended ones included, in pages. No index has them all, so each page is selected anew from the records
+// and the tombstones.
+
 // Position is the sort key of a List with All. It follows the order in which tombstones are stored, because there may be
 // very many of them.
 type Position struct {

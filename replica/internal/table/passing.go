@@ -7,9 +7,9 @@ import (
 	"github.com/sessnode/sessnode/internal/model"
 )
 
-// A small session is only passing through the heap, unless it is read twice or changed twice within busyWithin. It is packed again as
-// soon as it has nothing pending. It is still in the CPU cache then, and the garbage collector has not seen it, so that costs a fraction
-// of what it would a second later.
+// Packing a session right after a request costs a fraction of what it would a second later, because the session is still in the CPU cache
+// and the garbage collector has not seen it. So a small session is packed again as soon as it has nothing pending, and is called passing
+// until then. The exception is a session that is read twice, or changed twice, within busyWithin.
 const (
 	smallBytesMax = 8 << 10
 	busyWithin    = 250 * time.Millisecond

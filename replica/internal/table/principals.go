@@ -11,7 +11,7 @@ import (
 //
 // It is a hash table in parts, which grow one at a time: to move a million entries at once would delay all requests.
 type Principals struct {
-	parts [principalParts]hashindex.Index[slotRef] // by group, see sortedIndex
+	parts [principalParts]hashindex.Index[slotRef] // parts finds slots by the groups of sortedIndex.
 }
 
 const principalParts = 256

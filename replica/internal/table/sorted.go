@@ -18,13 +18,13 @@ import (
 // lie in sorted blocks, and a full block is split: a B-tree of two levels.
 type sortedIndex struct {
 	table  *recordTable
-	blocks [][]sortedEntry // Invariant: none is empty
+	blocks [][]sortedEntry // blocks has no empty element.
 }
 
 // sortedEntry is a session in one group. Most comparisons need only these fields.
 type sortedEntry struct {
-	group  uint32 // hash of the application, or of the application and the principal; not unique
-	prefix uint32 // the first bytes of the id
+	group  uint32 // group is a hash of the application, with or without the principal. It is not unique.
+	prefix uint32 // prefix has the first bytes of the id.
 	record recordNumber
 }
 
@@ -33,7 +33,7 @@ const sortedBlockMax = 128
 
 // The kinds of groups, as bits: no group is of both, and none is zero.
 const (
-	ofApp       uint32 = 1 << 30 // all sessions of an application
+	ofApp       uint32 = 1 << 30 // ofApp marks the group of all sessions of an application.
 	ofPrincipal uint32 = 2 << 30
 	groupHash          = ofApp - 1
 )
@@ -47,7 +47,7 @@ func groupOf(app string, principal []byte) uint32 {
 	return (hash^uint32(maphash.Bytes(hashSeed, principal)))&groupHash | ofPrincipal
 }
 
-// groupsOf returns the groups of a session; zero: none.
+// groupsOf returns the groups of a session, with zero in place of a missing one.
 func groupsOf(v *model.Session) (groups [2]uint32) {
 	if !model.IsLive(v) {
 		return groups
@@ -62,7 +62,7 @@ func groupsOf(v *model.Session) (groups [2]uint32) {
 // Reindex updates the indexes when the version of a record that reads see changes from before to next; nil for none.
 func (t *Table) Reindex(r *Record, before, next *model.Session) {
 	t.owner.Reindexed(before, next)
-	if model.IsLive(before) && model.IsLive(next) && bytes.Equal(model.Principal(next), model.Principal(before)) { // the usual case
+	if model.IsLive(before) && model.IsLive(next) && bytes.Equal(model.Principal(next), model.Principal(before)) { // This is the usual case.
 		return
 	}
 	from, to := groupsOf(before), groupsOf(next)
@@ -84,7 +84,7 @@ func (t *Table) Reindex(r *Record, before, next *model.Session) {
 func (x *sortedIndex) add(group uint32, r *Record) {
 	id := r.Key().ID
 	i, j := x.seek(group, id)
-	if i == len(x.blocks) { // after all entries
+	if i == len(x.blocks) { // The id comes after all entries.
 		if i == 0 {
 			x.blocks = append(x.blocks, nil)
 		}
@@ -103,7 +103,7 @@ func (x *sortedIndex) add(group uint32, r *Record) {
 func (x *sortedIndex) split(i, pos int) int {
 	b, half := x.blocks[i], sortedBlockMax/2
 	if pos == len(b) {
-		half = len(b) - 1 // the sessions of a snapshot come in order: leave full blocks behind
+		half = len(b) - 1 // Sessions that arrive in order should leave full blocks behind.
 	}
 	x.blocks = slices.Insert(x.blocks, i+1, slices.Clone(b[half:]))
 	x.blocks[i] = b[:half]
@@ -114,7 +114,7 @@ func (x *sortedIndex) split(i, pos int) int {
 func (x *sortedIndex) remove(group uint32, r *Record) {
 	n := x.table.number(r)
 	i, j := x.seek(group, r.Key().ID)
-	for x.blocks[i][j].record != n { // an entry of another application, with the same id and hash
+	for x.blocks[i][j].record != n { // Another application may have the same id and hash.
 		if j++; j == len(x.blocks[i]) {
 			i, j = i+1, 0
 		}

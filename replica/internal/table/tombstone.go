@@ -21,27 +21,27 @@ import (
 type tombstones struct {
 	old, recent  []tombstone
 	origins      []tombOrigin
-	sweptAt      int64  // wall-clock time, in milliseconds, of the last sweep
-	brief        int    // about how many are brief, see expiry_retention.go
-	fingerprints uint64 // of all, combined by XOR, so that anti-entropy need not decode them
+	sweptAt      int64  // sweptAt is the wall-clock time of the last sweep.
+	brief        int    // brief estimates how many tombstones last no longer than BriefMillis.
+	fingerprints uint64 // fingerprints is the XOR of all fingerprints, so that anti-entropy need not decode the tombstones.
 }
 
 // tombstone is an ended session whose last commit and last access have the same timestamp.
 type tombstone struct {
 	id     [tombIDLen]byte
-	clock  [8]byte // of the timestamp
-	until  [4]byte // minutes since 1970
-	ended  [4]byte // Session.EndedAt
-	origin [2]byte // index into tombstones.origins
+	clock  [8]byte // clock is the Clock of the session's timestamp.
+	until  [4]byte // until is Session.Until in minutes since 1970.
+	ended  [4]byte // ended is Session.EndedAt.
+	origin [2]byte // origin is an index into tombstones.origins.
 }
 
 // tombOrigin is what many tombstones have in common.
 type tombOrigin struct {
 	app    string
-	boot   model.Boot // of the timestamp
+	boot   model.Boot // boot is the Boot of the session's timestamp.
 	ending model.Ending
 	reason model.Reason
-	text   bool // the id is stored as text, padded with zeros, and its length in the last byte; otherwise it is one made by NewID, decoded
+	text   bool // text means that the id is padded text with its length in the last byte, not a decoded result of NewID.
 }
 
 const (
@@ -180,7 +180,7 @@ func (s *tombstone) expiresAt() int64 {
 	return int64(binary.BigEndian.Uint32(s.until[:])) * minuteMillis
 }
 
-// timestamp returns the timestamp without its incarnation.
+// stamp returns the timestamp without its incarnation.
 func (s *tombstone) stamp() model.Stamp {
 	return model.Stamp{Clock: binary.BigEndian.Uint64(s.clock[:])}
 }
@@ -209,7 +209,7 @@ func (t *tombstones) merged(stays func(*tombstone) bool) []tombstone {
 	return slices.Clip(all)
 }
 
-// dueAt is the wall-clock time of the next sweep, as of wall, in milliseconds; farFuture: there is nothing to sweep.
+// dueAt is the wall-clock time of the next sweep, as of wall, or farFuture if there is nothing to sweep.
 func (t *tombstones) dueAt(wall int64) int64 {
 	switch {
 	case t.len() == 0:
