@@ -20,20 +20,20 @@ import (
 type Consume struct {
 	Group       string
 	Options     event.Options
-	SinceMillis int64 // see event.Group
+	SinceMillis int64 // SinceMillis is as in event.Group.
 
-	Max      int           // events to take, at most ConsumeMax
-	Lease    time.Duration // for which no other consumer gets them, or a later event of their sessions
-	FromSlot uint32        // where to begin, so that all slots get their turn
+	Max      int           // Max is the number of events to take, at most ConsumeMax.
+	Lease    time.Duration // Lease is how long no other consumer gets these events, or later ones of their sessions.
+	FromSlot uint32        // FromSlot is where to begin, so that no slot starves.
 
-	Done, Failed []string // ids of records, together at most ConsumeMax
+	Done, Failed []string // Done and Failed list the ids of records, together at most ConsumeMax.
 	Delete       bool
 }
 
 // Consumed answers a Consume.
 type Consumed struct {
 	Events   []Delivery
-	NextSlot uint32 // the FromSlot for the next request
+	NextSlot uint32 // NextSlot is the FromSlot for the next request.
 	// Unfinished counts the slots in which the registration or deletion of the group is not durable yet.
 	Unfinished int
 	// Unsupported means that a member's release has no events, so the group was not registered.
@@ -43,7 +43,7 @@ type Consumed struct {
 // Delivery is an event that a consumer has taken.
 type Delivery struct {
 	Record  *Session // see model.AttrEvent
-	Attempt int      // from 1; it begins again with each primary
+	Attempt int      // Attempt counts from 1, and begins again with each primary.
 }
 
 // Limits of a Consume.
@@ -51,7 +51,7 @@ const (
 	ConsumeMax      = 1024
 	ConsumeLeaseMax = time.Hour
 
-	consumeBytesMax = 256 << 10 // of the events in an answer, unless it has only one
+	consumeBytesMax = 256 << 10 // consumeBytesMax limits the events in an answer, unless it has only one.
 	// consumeStepsMax bounds the records that one request visits or writes.
 	consumeStepsMax = 2048
 	// windowMax bounds the events of a queue that are leased, or wait for an earlier one of their session. Those behind them wait too.
@@ -86,16 +86,16 @@ func (c *Consume) validate(app string) error {
 
 // delivery is what only the primary knows of a queue. Its successor delivers all unacknowledged events again.
 type delivery struct {
-	leases      map[string]lease // by the id of the record, until its end is durable
-	idleUntil   time.Duration    // Instant.Mono before which nothing can be delivered, unless the queue changes
-	openDropped string           // id of the record that counts dropped events, as long as no consumer has seen it
+	leases      map[string]lease // leases has each lease by the id of its record, until the record's end is durable.
+	idleUntil   time.Duration    // idleUntil is the Instant.Mono before which nothing can be delivered, unless the queue changes.
+	openDropped string           // openDropped is the id of the record that counts dropped events, until a consumer has seen it.
 }
 
 // lease keeps an event from being delivered again.
 type lease struct {
-	until    time.Duration // Instant.Mono
+	until    time.Duration // until is an Instant.Mono.
 	attempts int
-	sessions [2]string // the ids that the event names
+	sessions [2]string // sessions holds the ids that the event names.
 }
 
 func (s *Slot) deliveryOf(queue string) *delivery {
@@ -116,8 +116,8 @@ type Consumer struct {
 	request   *Consume
 	group     event.Group
 	queue     string
-	steps     int // left of consumeStepsMax
-	sizeBytes int // of Answer.Events
+	steps     int // steps is what is left of consumeStepsMax.
+	sizeBytes int // sizeBytes is the size of Answer.Events.
 }
 
 // NewConsumer begins to serve a valid list with a Consume. It fails if that would register one group too many.

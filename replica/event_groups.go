@@ -14,37 +14,37 @@ type Groups struct {
 	// Unsupported is set while a member's release has no events. No group can be registered then, and new events are dropped.
 	Unsupported bool
 
-	byQueue map[string]*group   // every queue of which a slot has records
-	byApp   map[string][]*group // those that are registered in a slot
-	count   int                 // of the groups in byApp
+	byQueue map[string]*group   // byQueue has every queue of which a slot has records.
+	byApp   map[string][]*group // byApp has the groups that are registered in a slot.
+	count   int                 // count is the number of groups in byApp.
 
 	ids model.EventIDs
 }
 
 // group is what a node knows of one queue.
 type group struct {
-	event.Group        // as registered last; zero if no slot has had the group's record
+	event.Group        // Group is the latest registration, or zero if no slot has had the group's record.
 	queue       string // see model.QueueName
-	slots       int    // with records of the queue
-	registered  int    // slots with the group's record
-	sizeBytes   int    // of the queue's records in all slots, as Memory counts them
+	slots       int    // slots counts the slots with records of the queue.
+	registered  int    // registered counts the slots with the group's record.
+	sizeBytes   int    // sizeBytes is the size of the queue's records in all slots, as Memory counts them.
 
-	dropped, contentsDropped uint64 // by this node as primary
-	untold                   uint64 // of dropped, those while Groups.Unsupported; the group is told with its next event
+	dropped, contentsDropped uint64 // dropped and contentsDropped count what this node has dropped as primary.
+	untold                   uint64 // untold counts the drops during Groups.Unsupported, which are reported with the next event.
 }
 
 // queue is what one slot has of a group.
 type queue struct {
 	group      *group
-	registered *event.Group // as of the last durable version of the group's record; nil if that is not alive
-	deadline   int64        // of that version
-	records    int          // live ones, the group's record included
+	registered *event.Group // registered is the last durable version of the group's record, or nil if that is not alive.
+	deadline   int64        // deadline is the deadline of that version.
+	records    int          // records counts the live records, including the group's own.
 	sizeBytes  int
 
-	oldestMillis int64 // caches the time of the first event, because an index lookup takes microseconds; zero: unknown
+	oldestMillis int64 // oldestMillis caches the time of the first event, which is slow to look up. Zero means unknown.
 }
 
-// of returns the groups of an application.
+// The method of returns the groups of an application.
 func (g *Groups) of(app string) []*group {
 	if g == nil || g.count == 0 {
 		return nil
@@ -156,8 +156,8 @@ func (g *Groups) register(q *queue, options *event.Group) {
 type GroupBacklog struct {
 	App, Group   string
 	Events       int
-	SizeBytes    int   // in memory, of one copy
-	OldestMillis int64 // time of the oldest event, in milliseconds since 1970; zero without events
+	SizeBytes    int   // SizeBytes is the memory that one copy of the events takes.
+	OldestMillis int64 // OldestMillis is the Unix time of the oldest event, or zero without events.
 	// Dropped and ContentsDropped count the events that this node has dropped, and those that it has queued without their contents,
 	// since it first held the group.
 	Dropped, ContentsDropped uint64

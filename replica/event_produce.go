@@ -9,7 +9,8 @@ import (
 	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
-// The primary adds event records to the log entry that causes them, after its other parts. A replica has both or neither.
+// A failover must neither lose an event nor report a change that it undoes. So the primary adds event records to the log entry that causes
+// them, after its other parts, and a replica has both or neither.
 
 const (
 	// The backlogs of all groups take at most Memory.Hard divided by backlogShare, in equal parts, or backlogBytesDefault on a node without

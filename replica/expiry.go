@@ -7,6 +7,9 @@ import (
 	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
+// Only the primary knows of every access, so only it can tell that a session has reached its end. It expires the session by a log entry, like
+// any other change, and the backups never do so themselves.
+
 // endTime returns the Instant.Mono at which a session with the given last use and deadline ends. Idle timeouts count on the monotonic clock,
 // and the deadline on the wall clock.
 func endTime(set *Settings, now Instant, used time.Duration, deadline int64) time.Duration {

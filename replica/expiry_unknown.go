@@ -29,7 +29,7 @@ const (
 // unknownQuota counts the logouts of unknown ids that a node has accepted since their tombstones could last be dropped.
 type unknownQuota struct {
 	sizeBytes int
-	resetAt   time.Duration // Instant.Mono
+	resetAt   time.Duration // resetAt is an Instant.Mono.
 }
 
 // logsOutUnknown reports whether c records a logout for which the slot has no record yet; base is nil then.

@@ -11,9 +11,9 @@ import (
 // Listen makes a [List] a request to the [Feed] of the slot's primary. With Publish or Check it is about the List's slot. Otherwise it asks
 // for the notices of all slots, and waits up to [ListenWaitMax] for one. The answer is Result.Heard; nodes of 063ccd0 answer with ids.
 type Listen struct {
-	Ends     bool   // ends of sessions are wanted, and NoticeLeading
-	Messages bool   // published messages are wanted
-	Cursor   Cursor // from the last answer to the same Ends and Messages; zero: start now
+	Ends     bool   // Ends asks for the ends of sessions, and for NoticeLeading.
+	Messages bool   // Messages asks for published messages.
+	Cursor   Cursor // Cursor comes from the last answer to the same Ends and Messages. Zero starts now.
 
 	// Publish is a NoticeMessage to add. The List's slot must be the one of its channel, see [SlotOf].
 	Publish *Notice
@@ -25,22 +25,23 @@ type Listen struct {
 // Limits of a Listen.
 const (
 	ListenWaitMax   = 200 * time.Millisecond
-	ChannelLenMax   = 1024      // in bytes
-	MessageBytesMax = 512 << 10 // of a message's payload
+	ChannelLenMax   = 1024      // ChannelLenMax limits a channel's name, in bytes.
+	MessageBytesMax = 512 << 10 // MessageBytesMax limits a message's payload.
 )
 
 // Cursor is a position in one ring of notices.
 type Cursor struct {
-	Boot Boot   // the node's incarnation
-	Ring uint64 // a later ring of the same incarnation has a higher number
-	Next uint64 // the number of notices before this position
+	Boot Boot   // Boot is the node's incarnation.
+	Ring uint64 // Ring is higher for a later ring of the same incarnation.
+	Next uint64 // Next is the number of notices before this position.
 }
 
-// Heard answers a Listen. If that waited for notices, Result.Slots has all slots that the node serves.
+// Heard holds the notices with which a node answers a [Listen]. If the request waited for notices, Result.Slots lists all slots that the node
+// serves.
 type Heard struct {
-	Notices []Notice // oldest first, at most ListMax; must not be modified
-	Cursor  Cursor   // the position after the last of them
-	Gap     bool     // they do not continue the request's cursor
+	Notices []Notice // Notices has at most ListMax notices, oldest first. It must not be modified.
+	Cursor  Cursor   // Cursor is the position after the last notice.
+	Gap     bool     // Gap means that the notices do not continue from the request's cursor.
 }
 
 // NoticeKind is what a notice reports.
@@ -48,20 +49,20 @@ type NoticeKind uint8
 
 // The kinds. Listeners ignore those that they do not know.
 const (
-	NoticeDestroyed NoticeKind = 1 // a session was logged out, or a Redis key deleted
+	NoticeDestroyed NoticeKind = 1 // NoticeDestroyed means that a session was logged out, or a Redis key deleted.
 	NoticeExpired   NoticeKind = 2
-	NoticeRenewed   NoticeKind = 3 // the id was replaced. A Check reports this as NoticeDestroyed.
-	NoticeNotFound  NoticeKind = 4 // only from a Check
+	NoticeRenewed   NoticeKind = 3 // NoticeRenewed means that the id was replaced. A Check reports this as NoticeDestroyed.
+	NoticeNotFound  NoticeKind = 4 // NoticeNotFound comes only from a Check.
 	NoticeMessage   NoticeKind = 5
-	NoticeLeading   NoticeKind = 6 // the node became the slot's primary, and has no notices of what happened there before
+	NoticeLeading   NoticeKind = 6 // NoticeLeading means that the node became the slot's primary, and has no earlier notices of it.
 )
 
 // Notice is one item of a feed.
 type Notice struct {
 	Kind NoticeKind
 	Slot uint32
-	Name string // the session's id, or the message's channel
-	// Data is the message's payload or, of a session that ended, its AttrRedisKey if it had one.
+	Name string // Name is the session's id, or the message's channel.
+	// Data is the payload of a message. For a session that ended it is the value of AttrRedisKey, if there was one.
 	Data []byte
 	// Empty means that the session that ended was no key of the Redis API, or that RENAME has moved its content. Either
 	// way the Redis API reports no end of a key.

@@ -5,8 +5,8 @@ import "github.com/sessnode/sessnode/internal/model"
 // Asker identifies the requester of a commit, and its request. If a slot has exactly one backup, that backup replies to the
 // requester directly, because it is the last node that the commit must reach.
 type Asker struct {
-	ID    uint64 // a node's incarnation, or a client's self-chosen id; zero: the primary must reply
-	Token uint64 // of the request
+	ID    uint64 // ID is a node's incarnation or a client's self-chosen id. If it is zero, the primary replies.
+	Token uint64 // Token is the requester's Request.Token.
 }
 
 // DirectReply is a backup's reply to a requester. The primary learns of it with the next acknowledgement.
@@ -16,7 +16,7 @@ type DirectReply struct {
 	Result  Result
 }
 
-// answered is a range of entries for which the backup has sent direct replies; zero: none.
+// answered is a range of entries for which the backup has sent direct replies. The zero value is empty.
 type answered struct{ first, last uint64 }
 
 func (a answered) has(seq uint64) bool { return a.first != 0 && a.first <= seq && seq <= a.last }

@@ -9,29 +9,29 @@ import (
 
 // primaryState is what only the primary of a slot keeps. It is discarded when the node steps down.
 type primaryState struct {
-	followers        []*follower   // the claim's backups in its order, then learners
+	followers        []*follower   // followers lists the claim's backups in its order, then learners.
 	inheritedAt      Instant       // This node knows of every access after inheritedAt; see expiry_slack.go.
-	readBarrier      uint64        // reads wait until every backup has the log up to this entry
-	uncompared       bool          // the backups follow with copies from their disks, which may lack older commits
-	answered         answered      // by the last acknowledgement
-	ackHeld          time.Duration // Ack.Held of that
-	hurriedFor       uint64        // the last entry when Hurry last did something
-	unannouncedBytes int           // of committed entries that backups still keep, because they have not heard the commit index
-	longTombsAt      int64         // wall clock in milliseconds up to which long tombstones for unknown ids are used up
-	surrendered      bool          // about to hand the slot over: serves nothing until its next claim
-	withheld         bool          // see Withhold
-	needsAll         bool          // see CatchUp
+	readBarrier      uint64        // readBarrier is the entry that every backup must have before reads are served.
+	uncompared       bool          // uncompared means that the backups' copies come from their disks, and may lack older commits.
+	answered         answered      // answered is the range of direct replies in the last acknowledgement.
+	ackHeld          time.Duration // ackHeld is Ack.Held of that acknowledgement.
+	hurriedFor       uint64        // hurriedFor was the last entry when Hurry last did something.
+	unannouncedBytes int           // unannouncedBytes is the size of the committed entries that backups keep until they hear the commit index.
+	longTombsAt      int64         // longTombsAt is the Unix time in milliseconds up to which long tombstones for unknown ids are used up.
+	surrendered      bool          // surrendered means that the node is handing the slot over, and does not serve it.
+	withheld         bool          // withheld is set between Withhold and Release.
+	needsAll         bool          // needsAll is set by CatchUp.
 
-	locks      map[Key]*lock // Invariant: only of live sessions.
-	locksDueAt time.Duration // Instant.Mono before which no lease or wait runs out
+	locks      map[Key]*lock // locks holds only locks of live sessions.
+	locksDueAt time.Duration // locksDueAt is the Instant.Mono before which no lease or wait runs out.
 
 	deliveries    map[string]*delivery // of events, by model.QueueName
-	expiringBytes int                  // the slot's part of Upkeep.expiringBytes
+	expiringBytes int                  // expiringBytes is the slot's part of Upkeep.expiringBytes.
 
-	inboundOffers []*inboundOffer // one for each node that is offering its sessions
-	mergedChunks  []mergedChunk   // of inbound offers, oldest first; at most mergedChunksMax
-	heldChunks    []heldChunk     // that wait for cold sessions, one for each node
-	duplicates    duplicates      // found in merging inbound offers
+	inboundOffers []*inboundOffer // inboundOffers has one for each node that is offering its sessions.
+	mergedChunks  []mergedChunk   // mergedChunks holds at most mergedChunksMax chunks of those offers, oldest first.
+	heldChunks    []heldChunk     // heldChunks holds the chunks that wait for cold sessions, one for each node.
+	duplicates    duplicates      // duplicates holds those found in merging inbound offers.
 
 	// reviewedChange is the Clock.changedAt for which reviewAfterSkip has run.
 	reviewedChange time.Duration
