@@ -42,6 +42,7 @@ func ManagerLabels() (labels []report.Label) {
 // cell is one kind of routing to running Tomcats, with sessions of its own.
 type cell struct {
 	*site
+	product  string
 	workload string
 	sticky   bool
 }
@@ -56,13 +57,7 @@ func (p Plan) managers(ctx context.Context, keep Keep) error {
 		for j, product := range products {
 			p.Say("session managers, %d of %d, after %v: %d × %s", i*len(products)+j+1, len(counts)*len(products),
 				time.Since(began).Round(time.Second), count, product.Title)
-			err := p.manager(ctx, product, count, keep)
-			if err == nil && p.From != "" && product.Name == report.OurManager {
-				p.Say("  the same with the nodes of the release")
-				product.Name = report.OfRelease(product.Name)
-				err = p.ofRelease().manager(ctx, product, count, keep)
-			}
-			if err != nil {
+			if err := p.manager(ctx, product, count, keep); err != nil {
 				p.Say("  ! %v", err)
 				errs = append(errs, fmt.Errorf("%d × %s: %w", count, product.Name, err))
 			}
@@ -81,32 +76,39 @@ func (p Plan) routings(count int) []bool {
 	})
 }
 
-// manager measures one manager on a number of Tomcats. The cells share the servers, and take turns.
+// manager measures one manager on a number of Tomcats, and ours also on the nodes of the last release. The cells take turns, so that a
+// change in the machine's speed affects all alike.
 func (p Plan) manager(ctx context.Context, product stand.Product, count int, keep Keep) error {
-	warmAt := time.Now().Add(time.Duration(count) * p.TomcatWarm)
-	product.Generators = 0 // each cell has its own
-	all, end, err := p.begin(ctx, product, stand.Options{Tomcats: count})
-	defer end()
-	if err != nil {
-		return err
+	plans, names := []Plan{p}, []string{product.Name}
+	if p.From != "" && product.Name == report.OurManager {
+		plans, names = append(plans, p.ofRelease()), append(names, report.OfRelease(product.Name))
 	}
+	warmAt := time.Now().Add(time.Duration(len(plans)*count) * p.TomcatWarm)
+	product.Generators = 0 // Each cell has its own.
 	var cells []cell
 	sessions := max(visitCallers, int(float64(p.Sessions)*visitSessionsShare))
-	for _, sticky := range p.routings(count) {
-		c := cell{&site{plan: p, stand: all.stand.(stand.Tomcats).Service(sticky)}, report.Tomcats(count, sticky), sticky}
-		dir, err := os.MkdirTemp(all.generators.dir, "")
+	for i, p := range plans {
+		all, end, err := p.begin(ctx, product, stand.Options{Tomcats: count})
+		defer end()
 		if err != nil {
 			return err
 		}
-		c.generators, err = assemble(ctx, p.Peers, dir, 1, c.stand)
-		defer c.generators.end()
-		if err != nil {
-			return err
+		for _, sticky := range p.routings(count) {
+			c := cell{&site{plan: p, stand: all.stand.(stand.Tomcats).Service(sticky)}, names[i], report.Tomcats(count, sticky), sticky}
+			dir, err := os.MkdirTemp(all.generators.dir, "")
+			if err != nil {
+				return err
+			}
+			c.generators, err = assemble(ctx, p.Peers, dir, 1, c.stand)
+			defer c.generators.end()
+			if err != nil {
+				return err
+			}
+			if err := c.generators.fill(visitPool, load.Visit, sessions); err != nil {
+				return err
+			}
+			cells = append(cells, c)
 		}
-		if err := c.generators.fill(visitPool, load.Visit, sessions); err != nil {
-			return err
-		}
-		cells = append(cells, c)
 	}
 	if err := p.warmCells(ctx, cells, time.Until(warmAt)); err != nil {
 		return err
@@ -117,13 +119,13 @@ func (p Plan) manager(ctx context.Context, product stand.Product, count int, kee
 			if err != nil {
 				return err
 			}
-			keep(product.Name, c.workload, f)
-			p.Say("  %-16s %6.0f/s  p99 %6.0f us  servers %5.0f us  %5.0f bytes  JIT %2.0f %%  %.0f wrong  %.0f failed", c.workload,
+			keep(c.product, c.workload, f)
+			p.Say("  %-23s %-16s %6.0f/s  p99 %6.0f us  servers %5.0f us  %5.0f bytes  JIT %2.0f %%  %.0f wrong  %.0f failed", c.product, c.workload,
 				f[report.Rate], f[report.P99], f[report.ServerCPU], f[report.ServerBytes], f[report.JIT], f[report.Wrong], f[report.Failed])
 		}
 	}
 	for _, c := range cells {
-		switch err := c.check(ctx, sessions*len(cells)); {
+		switch err := c.check(ctx, sessions*len(p.routings(count))); {
 		case errors.Is(err, load.ErrWrong) && product.Unreliable:
 			p.Note(fmt.Sprintf("%s, %s, after the last request: %v", product.Name, c.workload, err))
 		case err != nil:
