@@ -18,7 +18,7 @@ import (
 func (c *cluster) prepareHosts(faults Schedule) {
 	has := func(kind Kind) bool { return slices.ContainsFunc(faults, func(s Step) bool { return s.Kind == kind }) }
 	for _, m := range c.Founders {
-		if m.PipedLog = has(BlockedLog) || has(ClosedLog); has(FewFiles) {
+		if m.PipedLog = has(BlockedLog) || has(ClosedLog); has(FewFiles) || has(ClockJump) {
 			m.Args = append(m.Args, "-redis", "unix:"+redisSocket(m))
 		}
 	}
@@ -69,6 +69,7 @@ func (s *runState) jumpClock(ctx context.Context, m *child.Process, step Step) (
 		w.finish(ctx)
 		return fault, err
 	}
+	w.readByRedis(s.Founders)
 	w.read(ctx)
 	w.plant(ctx, time.Hour+step.For)
 	fault.harm, fault.missed = w.finish, w.missed

@@ -8,16 +8,17 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/resp"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )
 
-// witnesses are sessions that a fault plants in an application of their own, with deadlines that a node in trouble would misjudge. They
+// witnesses are sessions that a fault plants apart from the workload's application, with deadlines that a node in trouble would misjudge. They
 // must outlive the fault, and neither an answer nor an event may call them expired.
 type witnesses struct {
 	run    *runState
-	app    string
 	events *client.Subscription
 	keys   []replica.Key
 
@@ -29,9 +30,9 @@ const witnessCount = 32
 
 // newWitnesses returns an empty set. The caller must call finish.
 func (s *runState) newWitnesses(ctx context.Context) (w *witnesses, err error) {
-	w = &witnesses{run: s, app: "witness-" + rand.Text(), reported: map[string]string{}}
+	w = &witnesses{run: s, reported: map[string]string{}}
 	group := groupConfig()
-	group.App = w.app
+	group.App, group.Name = client.AppDefault, "witness-"+rand.Text()
 	ctx, cancel := context.WithTimeout(ctx, healthyLimit)
 	defer cancel()
 	w.events, err = client.Subscribe(ctx, s.Control, group, func(_ context.Context, e *client.Event) error {
@@ -52,7 +53,7 @@ func (w *witnesses) report(id, how string) {
 // plant adds sessions with a lifetime.
 func (w *witnesses) plant(ctx context.Context, lifetime time.Duration) {
 	for range witnessCount {
-		key := replica.Key{App: w.app, ID: rand.Text()}
+		key := replica.Key{App: client.AppDefault, ID: rand.Text()}
 		c := &replica.Commit{Key: key, Create: true, Lifetime: lifetime, Changes: []replica.Change{{Name: "user", Value: []byte("a")}}}
 		if _, err := w.run.Control.Commit(ctx, c); err == nil {
 			w.keys = append(w.keys, key)
@@ -89,6 +90,21 @@ func (w *witnesses) read(ctx context.Context) (failed int) {
 		}
 	}
 	return failed
+}
+
+// readByRedis asks the nodes' Redis API for the sessions. A node with a wrong clock may refuse the Go client's requests as late, but
+// these have no such time, so the node must judge the sessions' deadlines.
+func (w *witnesses) readByRedis(nodes child.Group) {
+	var asking sync.WaitGroup
+	for i, key := range w.keys {
+		asking.Go(func() {
+			if conn, err := resp.Dial("unix", redisSocket(nodes[i%len(nodes)]), time.Second); err == nil {
+				defer conn.Close()
+				_, _ = conn.Do("EXISTS", key.ID) // The node may refuse. What counts is whether finish finds the session.
+			}
+		})
+	}
+	asking.Wait()
 }
 
 // missed reports whether there is no session that the fault could harm.
