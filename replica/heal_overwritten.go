@@ -73,17 +73,17 @@ func (h overwrites) add(key Key, by Stamp, over []*Attr) {
 
 // corrected returns the version that one side would have if duplicate requests had taken effect there at the time of their first effect,
 // which leaves the last write of each attribute. It returns v itself if that changes nothing.
-func (t duplicates) corrected(v *Session, hid []overwrite) *Session {
-	return withReplaced(v, hid, func(_ Stamp, stands, a *Attr) bool { return t.firstEffect(stands.Stamp).Less(t.firstEffect(a.Stamp)) })
+func (t duplicates) corrected(v *Session, overwritten []overwrite) *Session {
+	return withReplaced(v, overwritten, func(_ Stamp, current, a *Attr) bool { return t.firstEffect(current.Stamp).Less(t.firstEffect(a.Stamp)) })
 }
 
 // ownWrites returns a corrected version without this side's repeated effects of duplicate requests, which overwrote writes
 // that the other side did not know of. Two such versions show what each side wrote independently.
-func (t duplicates) ownWrites(v *Session, hid []overwrite) *Session {
+func (t duplicates) ownWrites(v *Session, overwritten []overwrite) *Session {
 	for {
 		before := v
-		v = withReplaced(v, hid, func(by Stamp, stands, a *Attr) bool {
-			return stands.Stamp == by && t.firstEffect(by) != by && a.Stamp.Less(by) // the last condition ends the loop
+		v = withReplaced(v, overwritten, func(by Stamp, current, a *Attr) bool {
+			return current.Stamp == by && t.firstEffect(by) != by && a.Stamp.Less(by) // the last condition ends the loop
 		})
 		if v == before {
 			return v
@@ -91,17 +91,17 @@ func (t duplicates) ownWrites(v *Session, hid []overwrite) *Session {
 	}
 }
 
-// withReplaced returns s with overwritten attributes in place of the present ones where seen reports true, or s itself if
-// that is nowhere.
-func withReplaced(s *Session, hid []overwrite, seen func(by Stamp, stands, a *Attr) bool) *Session {
+// withReplaced returns s with some overwritten attributes put back, or s itself if none is. restores decides for each one. It gets the
+// timestamp of the write that overwrote the attribute, the attribute as it is now, and the attribute as it was.
+func withReplaced(s *Session, overwritten []overwrite, restores func(by Stamp, current, old *Attr) bool) *Session {
 	if s == nil || model.Ended(s) {
 		return s
 	}
 	v := s
-	for _, h := range hid {
+	for _, h := range overwritten {
 		for _, a := range h.attrs {
 			i, ok := model.Find(v, a.Name)
-			if !ok || !seen(h.by, v.Attrs[i], a) {
+			if !ok || !restores(h.by, v.Attrs[i], a) {
 				continue
 			}
 			if v == s {

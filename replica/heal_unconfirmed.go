@@ -32,12 +32,12 @@ func (u *unconfirmed) add(item *logEntry) {
 
 // continuesFromBackup reports whether the highest claim continues the log of the backup that this node had as primary.
 func (s *Slot) continuesFromBackup() bool {
-	held, turns := &s.heldUnder, s.claim.Lineage
+	held, terms := &s.heldUnder, s.claim.Lineage
 	if len(held.Backups) != 1 || len(held.Lineage) == 0 || len(held.Emptied) != len(s.claim.Emptied) {
 		return false
 	}
-	i := slices.Index(turns, held.Lineage[len(held.Lineage)-1])
-	return i >= 0 && i+1 < len(turns) && turns[i+1].Primary == held.Backups[0] && turns[i+1].Epoch > held.Epoch
+	i := slices.Index(terms, held.Lineage[len(held.Lineage)-1])
+	return i >= 0 && i+1 < len(terms) && terms[i+1].Primary == held.Backups[0] && terms[i+1].Epoch > held.Epoch
 }
 
 // offeredParts returns the session of a warm record in the form to offer to the primary, or nothing.

@@ -6,7 +6,7 @@ import (
 )
 
 func TestParted(t *testing.T) {
-	turns := func(primaries ...Boot) []Turn {
+	terms := func(primaries ...Boot) []Turn {
 		var l []Turn
 		for i, p := range primaries {
 			l = append(l, Turn{Epoch: uint64(i + 1), Primary: p, Clock: uint64(10*i) + uint64(p)})
@@ -18,12 +18,12 @@ func TestParted(t *testing.T) {
 		a, b []Turn
 		want uint64
 	}{
-		{"the same", turns(1, 2), turns(1, 2), 1<<64 - 1},
-		{"one went on", turns(1, 2), turns(1, 2, 3), 23},
-		{"both went on", turns(1, 2, 4), turns(1, 2, 3), 23},
-		{"at the root", turns(1, 2, 3), turns(1, 4, 5), 12},
-		{"nothing in common", turns(1, 2), turns(3, 4), 0},
-		{"forgotten", turns(1, 2, 3)[1:], turns(1, 4)[1:], 0},
+		{"the same", terms(1, 2), terms(1, 2), 1<<64 - 1},
+		{"one went on", terms(1, 2), terms(1, 2, 3), 23},
+		{"both went on", terms(1, 2, 4), terms(1, 2, 3), 23},
+		{"at the root", terms(1, 2, 3), terms(1, 4, 5), 12},
+		{"nothing in common", terms(1, 2), terms(3, 4), 0},
+		{"forgotten", terms(1, 2, 3)[1:], terms(1, 4)[1:], 0},
 	} {
 		if got := commonClock(c.a, c.b); got != c.want {
 			t.Errorf("%s: got %d, want %d", c.name, got, c.want)
@@ -38,7 +38,7 @@ func TestLineageIsBounded(t *testing.T) {
 	var c Claim
 	for i := range Boot(20) {
 		c.Lineage = Took(c.Lineage, uint64(i+1), i+1, Stamp{Clock: uint64(i)})
-		c.Lineage = Took(c.Lineage, uint64(i+1), i+1, Stamp{Clock: 99}) // goes on: no turn
+		c.Lineage = Took(c.Lineage, uint64(i+1), i+1, Stamp{Clock: 99}) // goes on: no new term
 	}
 	if got, want := len(c.Lineage), LineageMax; got != want || c.Lineage[want-1] != (Turn{20, 20, 19}) || c.Lineage[0].Epoch != 13 {
 		t.Errorf("got %v", c.Lineage)

@@ -289,7 +289,7 @@ func (r *rig) pending(t Token) {
 
 // packAll packs every session that may be packed, as may happen between any two steps.
 func packAll(s *Slot) {
-	for range 1 + s.Known()/packsPerTurn {
+	for range 1 + s.Known()/packsPerTimeSlice {
 		s.table.Compact(s.cfg.Clock.now.Mono, table.Pressure{Reclaiming: true}, unlimited)
 	}
 }

@@ -66,29 +66,29 @@ func (s *Slot) countExpiring(sizeBytes int) {
 // Tidy runs the slot's upkeep if its time slice has come: it packs unused sessions, drops old request ids and expires sessions. Tick does the
 // same; a node that is behind calls Tidy between ticks.
 func (s *Slot) Tidy(now Instant, fx *Effects) {
-	turn := (now.Mono + time.Duration(s.num%upkeepTurns)*upkeepEvery/upkeepTurns) / upkeepEvery
+	timeSlice := (now.Mono + time.Duration(s.num%upkeepPhases)*upkeepEvery/upkeepPhases) / upkeepEvery
 	if s.reclaiming() {
-		turn = now.Mono / (upkeepEvery / upkeepTurns)
+		timeSlice = now.Mono / (upkeepEvery / upkeepPhases)
 	}
-	if turn != s.lastUpkeep && s.doUpkeep(now, fx) {
-		s.lastUpkeep = turn
+	if timeSlice != s.lastUpkeep && s.doUpkeep(now, fx) {
+		s.lastUpkeep = timeSlice
 	}
 }
 
 // A slot does its upkeep once every upkeepEvery, because that costs more than the rest of a tick. The slots are spread over several time
 // slices, unless the node is reclaiming memory.
 const (
-	upkeepEvery = 200 * time.Millisecond
-	upkeepTurns = 4
+	upkeepEvery  = 200 * time.Millisecond
+	upkeepPhases = 4
 )
 
-// expiriesPerTurn bounds the records of a slot that expire in one time slice.
-const expiriesPerTurn = 1024
+// expiriesPerTimeSlice bounds the records of a slot that expire in one time slice.
+const expiriesPerTimeSlice = 1024
 
 // doUpkeep reports whether it finished all that is due, or all that a slot may do in one time slice.
 func (s *Slot) doUpkeep(now Instant, fx *Effects) bool {
 	u := s.cfg.Upkeep
-	if s.SaveDue(now) && !s.saveInTurn(now, fx) {
+	if s.SaveDue(now) && !s.saveWithinBudget(now, fx) {
 		return false
 	}
 	if !s.table.Compact(now.Mono, s.pressure(), u.spend) ||
@@ -97,11 +97,11 @@ func (s *Slot) doUpkeep(now Instant, fx *Effects) bool {
 	}
 	s.coolUnused(now)
 	s.countPinned()
-	if s.savesForRoom(now) && !s.saveInTurn(now, fx) {
+	if s.savesForRoom(now) && !s.saveWithinBudget(now, fx) {
 		return false
 	}
 	s.reviewAfterSkip(now)
-	for range expiriesPerTurn {
+	for range expiriesPerTimeSlice {
 		if s.table.DueAt() > now.Mono {
 			break
 		}
@@ -115,8 +115,8 @@ func (s *Slot) doUpkeep(now Instant, fx *Effects) bool {
 	return s.table.Unpin(u.spend) && s.sweepTombstones(now)
 }
 
-// saveInTurn saves the slot, and reports whether the budget sufficed.
-func (s *Slot) saveInTurn(now Instant, fx *Effects) bool {
+// saveWithinBudget saves the slot, and reports whether the budget sufficed.
+func (s *Slot) saveWithinBudget(now Instant, fx *Effects) bool {
 	if !s.cfg.Upkeep.spend(s.nextSaveCost()) {
 		return false
 	}

@@ -8,15 +8,15 @@ import (
 
 // These are the times and limits that the tests expect of the table.
 const (
-	packSoonAfter    = time.Second
-	packLateAfter    = 30 * time.Second
-	peakLasts        = 6 * time.Second
-	unpackedFew      = 32
-	unpackedFewEvery = 5 * time.Second
-	packsPerTurn     = 1024
-	smallBytesMax    = 8 << 10
-	tombsPerRecord   = 8
-	surveyCostMax    = 1024
+	packSoonAfter     = time.Second
+	packLateAfter     = 30 * time.Second
+	peakLasts         = 6 * time.Second
+	unpackedFew       = 32
+	unpackedFewEvery  = 5 * time.Second
+	packsPerTimeSlice = 1024
+	smallBytesMax     = 8 << 10
+	tombsPerRecord    = 8
+	surveyCostMax     = 1024
 )
 
 // unpackedCount returns the number of unpacked records.
@@ -151,11 +151,11 @@ func TestPendingSessionStaysUnpacked(t *testing.T) {
 func TestOneTickPacksSome(t *testing.T) {
 	r := newRig(t, 0, nil)
 	tick(r, r.primary(), time.Second)
-	for i := range 3 * packsPerTurn {
+	for i := range 3 * packsPerTimeSlice {
 		begin(r, r.primary(), fmt.Sprint(i))
 	}
 	wait := packSoonAfter
-	for _, want := range []int{2 * packsPerTurn, packsPerTurn, 0} {
+	for _, want := range []int{2 * packsPerTimeSlice, packsPerTimeSlice, 0} {
 		tick(r, r.primary(), wait)
 		if got := unpackedCount(r.primary()); got != want {
 			t.Errorf("%d awake, want %d", got, want)
