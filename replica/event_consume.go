@@ -42,7 +42,7 @@ type Consumed struct {
 
 // Delivery is an event that a consumer has taken.
 type Delivery struct {
-	Record  *Session // see model.AttrEvent
+	Record  *Session // Record holds the event in its attribute model.AttrEvent.
 	Attempt int      // Attempt counts from 1, and begins again with each primary.
 }
 

@@ -24,7 +24,7 @@ type Groups struct {
 // group is what a node knows of one queue.
 type group struct {
 	event.Group        // Group is the latest registration, or zero if no slot has had the group's record.
-	queue       string // see model.QueueName
+	queue       string // queue is the result of model.QueueName.
 	slots       int    // slots counts the slots with records of the queue.
 	registered  int    // registered counts the slots with the group's record.
 	sizeBytes   int    // sizeBytes is the size of the queue's records in all slots, as Memory counts them.

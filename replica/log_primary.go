@@ -25,7 +25,7 @@ type primaryState struct {
 	locks      map[Key]*lock // locks holds only locks of live sessions.
 	locksDueAt time.Duration // locksDueAt is the Instant.Mono before which no lease or wait runs out.
 
-	deliveries    map[string]*delivery // of events, by model.QueueName
+	deliveries    map[string]*delivery // deliveries tracks the delivery of events, by model.QueueName.
 	expiringBytes int                  // expiringBytes is the slot's part of Upkeep.expiringBytes.
 
 	inboundOffers []*inboundOffer // inboundOffers has one for each node that is offering its sessions.

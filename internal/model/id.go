@@ -28,9 +28,9 @@ import (
 // place, and [AttrRedisKey] holds the key.
 const (
 	formerPrefix = "former:"
-	formerLen    = len(formerPrefix) + 43 // A SHA-256 takes 43 characters of base64url.
+	formerLen    = len(formerPrefix) + 43 // formerLen allows for a SHA-256 in base64url.
 	mark         = "\x00"
-	markedKeyMax = 90 // The other parts of a marked id take up to 30 bytes.
+	markedKeyMax = 90 // markedKeyMax leaves room for the other parts of a marked id, up to 30 bytes.
 	queuePrefix  = mark + "q:"
 
 	// Databases is the number of databases that an application has. Only Redis clients can select another than 0.
@@ -297,7 +297,7 @@ func (e *EventIDs) At(slot uint32, slots int, stamp Stamp) string {
 		e.prefixes = make([]string, slots)
 	}
 	for ; e.prefixes[slot] == ""; e.tagsTried++ {
-		const first = 36 * 36 * 36 * 36 * 36 // This is the lowest number that has TagLen digits.
+		const first = 36 * 36 * 36 * 36 * 36 // first is the lowest number that has TagLen digits.
 		tag := strconv.FormatUint(first+e.tagsTried, 36)
 		if p := &e.prefixes[SlotOf(tag, slots)]; *p == "" {
 			*p = tag + "."
