@@ -3,6 +3,8 @@ package replica
 import (
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // timeout is a way to keep the session "s" alive for siteIdle: an idle timeout, or a TTL that slides.
@@ -182,7 +184,7 @@ func TestDeadlineStaysUnlessItMaySlide(t *testing.T) {
 	for name, prepare := range map[string]func(r *rig, l *Load){
 		"another TTL":        func(r *rig, l *Load) { r.must(createSliding()); l.SlideMillis-- },
 		"no slack is left":   func(r *rig, _ *Load) { r.must(createSliding()); r.advance(AccessSlackMax) },
-		"a hold":             func(r *rig, _ *Load) { r.must(createSliding()); r.must(set("s", AttrRedisTurn, "x")) },
+		"a hold":             func(r *rig, _ *Load) { r.must(createSliding()); r.must(set("s", model.AttrRedisHold, "x")) },
 		"a pending commit":   func(r *rig, _ *Load) { r.must(createSliding()); r.send(set("s", "a", "x")) },
 		"no string":          func(r *rig, _ *Load) { c := createSliding(); c.Changes[0].Name = "field"; r.must(c) },
 		"an earlier release": func(r *rig, _ *Load) { r.primary().cfg.FixedDeadlines = true; r.must(createSliding()) },

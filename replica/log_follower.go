@@ -179,7 +179,7 @@ func (s *Slot) makeWhole(now Instant, seq uint64, fx *Effects) {
 		return
 	}
 	versions := item.versions
-	if p := item.entry.access(); p != nil && len(versions) == 0 { // applyOffHeap kept none while this replica was a backup
+	if p := item.entry.access(); p != nil && len(versions) == 0 { // applyAccess kept none while this replica was a backup
 		if r := s.table.Edit(p.Session.Key); r != nil && model.IsLive(r.Durable) && r.Durable.Stamp == p.Base {
 			versions = []*Session{r.Durable}
 		}

@@ -14,8 +14,6 @@ const (
 	AttrRedisIntent = model.AttrRedisIntent
 	// AttrRedisRename marks the source of a RENAME until that deletes it.
 	AttrRedisRename = model.AttrRedisRename
-	// AttrRedisTurn is a hold: it asks other writers of a key to wait for one that keeps losing conflicts.
-	AttrRedisTurn = model.AttrRedisHold
 	// AttrRedisSetPrefix begins the attributes of a Redis set.
 	AttrRedisSetPrefix = model.AttrRedisSetPrefix
 	// AttrRedisSortedSetPrefix begins the attributes of a Redis sorted set.

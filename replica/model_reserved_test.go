@@ -87,7 +87,7 @@ func TestListLeavesOutSessionsThatAreNoKeys(t *testing.T) {
 	r.must(create(inTransaction))
 	r.must(set(inTransaction, AttrRedisIntent, "1"))
 	r.must(create(placeholder, AttrRedisIntent, "1"))
-	r.must(create("held", AttrRedisTurn, "1"))
+	r.must(create("held", model.AttrRedisHold, "1"))
 	r.must(create("emptied", "f", "1"))
 	r.must(&Commit{Key: key("emptied"), Changes: []Change{{Name: "f", Delete: true}}})
 	got := r.result(r.request(&Request{List: &List{App: testApp, NonEmpty: true}})).IDs
