@@ -207,7 +207,7 @@ func (a *attempt) storeIntent(ctx context.Context, k *workingKey) error {
 }
 
 // findSettled is find for commands: it waits for or settles an intent, so that the result has none.
-func (s *Server) findSettled(ctx context.Context, n name, only *replica.Selection) (found, error) {
+func (s *Server) findSettled(ctx context.Context, n name, only *selection) (found, error) {
 	var waited, forThis time.Duration
 	var token []byte
 	for {

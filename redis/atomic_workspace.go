@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"time"
-
-	"github.com/sessnode/sessnode/replica"
 )
 
 // A script or transaction may be repeated after a conflict, or stopped at a limit, and no client may see its partial result. So its
@@ -74,7 +72,7 @@ func (w *workspace) do(ctx context.Context, n name, st *step) error {
 }
 
 // key returns the working copy of a key. only is namesOnly, or nil if the values are needed.
-func (w *workspace) key(ctx context.Context, n name, only *replica.Selection) (*workingKey, error) {
+func (w *workspace) key(ctx context.Context, n name, only *selection) (*workingKey, error) {
 	switch k := w.byName[n]; {
 	case w.err != nil:
 		return nil, w.err
@@ -94,7 +92,7 @@ func (w *workspace) key(ctx context.Context, n name, only *replica.Selection) (*
 	return w.byName[n], w.err
 }
 
-func (w *workspace) load(ctx context.Context, n name, only *replica.Selection) {
+func (w *workspace) load(ctx context.Context, n name, only *selection) {
 	s := w.by.conn.server
 	f, err := s.findSettled(ctx, n, only)
 	if w.err = err; err != nil {

@@ -18,7 +18,7 @@ type command struct {
 	access access
 	// fields returns the attributes that onKey needs: those of fields, or model.AttrRedisString. If it is nil, the whole key is loaded.
 	fields func(args [][]byte) [][]byte
-	// namesOnly means that onKey needs the names of all fields or the length of the string, but no value.
+	// namesOnly means that onKey needs the names of fields or the length of the string, but no value.
 	namesOnly bool
 	// slides returns the TTL that the command sets, if it changes nothing else and has no condition. Otherwise it returns 0.
 	slides func(args [][]byte) (ttlMillis uint32)

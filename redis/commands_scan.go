@@ -197,7 +197,7 @@ func (l *keyList) add(ctx context.Context, r *request, ids []string) error {
 			}
 		}
 		if n := r.name([]byte(key)); id != n.session(0).ID { // a logout in a network partition may have ended this generation
-			if f, err := s.find(ctx, n, &replica.Selection{}); err != nil {
+			if f, err := s.find(ctx, n, &selection{}); err != nil {
 				return err
 			} else if f.session == nil || n.session(f.generation).ID != id {
 				continue

@@ -32,13 +32,13 @@ type found struct {
 }
 
 // find looks for the session of a key, and loads the selected attributes; nil selects all.
-func (s *Server) find(ctx context.Context, n name, only *replica.Selection) (found, error) {
+func (s *Server) find(ctx context.Context, n name, only *selection) (found, error) {
 	return s.lookUp(ctx, n, query{only: only})
 }
 
 // query says how to load a key.
 type query struct {
-	only *replica.Selection
+	only *selection
 	// slideMillis is [replica.Load.SlideMillis].
 	slideMillis uint32
 	// scratch may be nil. Otherwise the result may borrow its memory.
@@ -81,9 +81,9 @@ func (s *Server) lookUp(ctx context.Context, n name, q query) (found, error) {
 
 // load loads the generation of f without resetting its idle timeout, because a Redis key expires at a fixed time.
 func (s *Server) load(ctx context.Context, f *found, q query) (err error) {
-	l := replica.Load{Key: f.name.session(f.generation), Peek: true, Only: q.only, SlideMillis: q.slideMillis}
-	if q.only == namesOnly {
-		l.Only, l.NamesOnly = nil, true
+	l := replica.Load{Key: f.name.session(f.generation), Peek: true, NamesOnly: q.only != nil && q.only.noValues, SlideMillis: q.slideMillis}
+	if q.only != nil && q.only != namesOnly {
+		l.Only = &q.only.Selection
 	}
 	var res replica.Result
 	if store, ok := s.conf.Store.(directStore); ok && q.scratch != nil {

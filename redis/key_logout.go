@@ -13,7 +13,7 @@ import (
 // SessionOf returns the session that holds a Redis key. For a missing key it returns the session that ended last, or one that does not
 // exist. It changes nothing, and the server need not be serving.
 func (s *Server) SessionOf(ctx context.Context, app string, database int, key string) (replica.Key, error) {
-	f, err := s.find(ctx, name{app, database, key}, &replica.Selection{})
+	f, err := s.find(ctx, name{app, database, key}, &selection{})
 	if err == nil && f.session == nil && f.stamp.IsZero() && f.generation > 0 {
 		f.generation--
 	}
@@ -25,7 +25,7 @@ func (s *Server) SessionOf(ctx context.Context, app string, database int, key st
 func (s *Server) Logout(ctx context.Context, app string, database int, key string) (copies int, err error) {
 	n := name{app, database, key}
 	for giveUpAt, waited := time.Now().Add(writeTimeout), time.Duration(0); time.Now().Before(giveUpAt); {
-		f, err := s.findSettled(ctx, n, &replica.Selection{})
+		f, err := s.findSettled(ctx, n, &selection{})
 		if err != nil {
 			return 0, err
 		}

@@ -40,7 +40,7 @@ func (s *Server) endOtherGenerations(ctx context.Context, f found, giveUpAt time
 		if time.Now().After(giveUpAt) {
 			return errors.New("other commands kept the key busy")
 		}
-		if f, err = s.find(ctx, f.name, &replica.Selection{}); err != nil || f.session != nil {
+		if f, err = s.find(ctx, f.name, &selection{}); err != nil || f.session != nil {
 			return err
 		}
 		if err = s.destroyVacant(ctx, f.name.session(f.generation)); err == nil {

@@ -69,3 +69,18 @@ func TestTransactionLoadsOnlyTheValuesThatItUses(t *testing.T) {
 		c.transcript("GET b → " + text + "\nEXISTS a h → 0")
 	})
 }
+
+func TestHashCommandsLoadNoValueThatTheyReplace(t *testing.T) {
+	const sizeBytes = 100_000
+	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+		store := &costStore{Store: clienttest.NewStore()}
+		c, text := serve(Config{Store: store}).dial(t), strings.Repeat("v", sizeBytes)
+		c.transcript(fmt.Sprintf("HSET h a %[1]s b %[1]s c %[1]s → 3", text))
+		store.reset()
+		c.transcript("HEXISTS h a → 1\nHSETNX h a x → 0\nHSET h b x d y → 1\nHDEL h c e → 1")
+		if got := store.reset().LoadedBytes; got >= sizeBytes {
+			t.Errorf("loaded %d bytes, want no value of %d", got, sizeBytes)
+		}
+		c.transcript("HMGET h a b c d → [" + text + " x nil y]")
+	})
+}

@@ -203,14 +203,20 @@ func appendAttrsOf(attrs [][]byte, kind string, field []byte) [][]byte {
 // selectionBytesMax bounds the names that a load asks for; beyond it the session is loaded whole.
 const selectionBytesMax = 16 << 10
 
-// holdsOnly selects a key's type, TTL and holds, and none of its content.
-var holdsOnly = &replica.Selection{Names: []string{model.AttrRedisRename, model.AttrRedisHold, model.AttrRedisIntent}}
+// selection says which attributes of a key to load. A nil selection loads all.
+type selection struct {
+	replica.Selection
+	noValues bool // noValues is [replica.Load.NamesOnly].
+}
 
-// namesOnly stands for [replica.Load.NamesOnly] in place of a selection.
-var namesOnly = &replica.Selection{}
+// holdsOnly selects a key's type, TTL and holds, and none of its content.
+var holdsOnly = &selection{Selection: replica.Selection{Names: []string{model.AttrRedisRename, model.AttrRedisHold, model.AttrRedisIntent}}}
+
+// namesOnly selects all attributes without their values.
+var namesOnly = &selection{noValues: true}
 
 // allAttrsFor selects all attributes, with their values only if a step needs some.
-func allAttrsFor(steps ...*step) *replica.Selection {
+func allAttrsFor(steps ...*step) *selection {
 	if slices.ContainsFunc(steps, (*step).needsValues) {
 		return nil
 	}
@@ -218,7 +224,7 @@ func allAttrsFor(steps ...*step) *replica.Selection {
 }
 
 // selectionOf returns the attributes that the steps need, or nil for all.
-func selectionOf(steps ...*step) *replica.Selection {
+func selectionOf(steps ...*step) *selection {
 	if slices.ContainsFunc(steps, func(st *step) bool { return !st.partial }) {
 		return allAttrsFor(steps...)
 	}
@@ -234,5 +240,5 @@ func selectionOf(steps ...*step) *replica.Selection {
 	if len(names) == len(holdsOnly.Names) {
 		return holdsOnly
 	}
-	return &replica.Selection{Names: names}
+	return &selection{replica.Selection{Names: names}, allAttrsFor(steps...) == namesOnly}
 }

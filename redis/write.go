@@ -24,7 +24,7 @@ type writer struct {
 	token      []byte // token is the value of this writer's holds, and nil until it needs one.
 	failIfHeld bool   // failIfHeld makes the writer fail with errHeld where others wait for a RENAME.
 
-	only      *replica.Selection
+	only      *selection
 	overflow  bool              // overflow puts new fields into buckets; see value.commit.
 	request   replica.RequestID // request is the same in all attempts, so that at most one takes effect.
 	inDoubt   func()            // inDoubt repeats the replies of a refused attempt that another node may have applied.

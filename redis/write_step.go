@@ -19,7 +19,7 @@ type step struct {
 	// partial means that the commands need no fields but those in these attributes.
 	partial bool
 	fields  [][]byte
-	// namesOnly means that the commands need the names of all fields, but no value.
+	// namesOnly means that the commands need the names of fields, but no value.
 	namesOnly bool
 	// loaded is the key as a failed attempt to slide has just found it, or nil.
 	loaded *found

@@ -24,7 +24,7 @@ type Load struct {
 	Deleted bool
 	// Only, with Peek, asks for some attributes alone, and overrides Known and Deleted; see Result.Omitted. Nodes of 063ccd0 send all.
 	Only *Selection
-	// NamesOnly, with Peek and without Only, leaves the values of the application's attributes and of a Redis string empty. Earlier
+	// NamesOnly, with Peek, leaves the values of the application's attributes and of a Redis string empty. Earlier
 	// releases send them.
 	NamesOnly bool
 	// SlideMillis, with Peek, restarts the session's TTL if that is possible without a log entry: the last commit has set the same TTL
@@ -106,6 +106,9 @@ func (l *Load) result(v *Session) Result {
 	res := Result{Stamp: v.Stamp}
 	if l.Peek && l.Only != nil {
 		res.Session, res.Omitted = model.Select(v, l.Only.Names)
+		if l.NamesOnly {
+			res.Session, _ = model.WithoutValues(res.Session)
+		}
 	} else if l.Peek && l.NamesOnly {
 		res.Session, res.OmittedBytes = model.WithoutValues(v)
 	} else {
