@@ -87,7 +87,7 @@ var diagram = map[string]may{
 		testOurs: []string{"store", "store/archive/archivetest", "internal/archivemodel", "child", "child/localcluster", "client", "node", "replica", "wire"},
 	},
 	"cache":               {ours: []string{"replica"}},
-	"client":              {ours: []string{"internal/histogram", "internal/feed", "replica", "wire", "cache", "internal/collection", "internal/cover", "internal/event", "internal/guard", "internal/sleep", "client/internal/lossless", "internal/redact", "internal/logout"}, testOurs: []string{"node", "client/clienttest", "client/internal/adapter"}},
+	"client":              {ours: []string{"internal/histogram", "internal/feed", "replica", "wire", "cache", "internal/collection", "internal/cover", "internal/event", "internal/guard", "internal/sleep", "client/internal/lossless", "internal/redact", "internal/sessions"}, testOurs: []string{"node", "client/clienttest", "client/internal/adapter"}},
 	"client/clienttest":   {ours: []string{"client", "replica"}},
 	"admin":               {ours: []string{"internal/tcpport", "internal/unixsock", "internal/exactjson"}},
 	"internal/tcpport":    {ours: []string{"internal/openfiles"}},
@@ -97,7 +97,7 @@ var diagram = map[string]may{
 	"internal/quicktcp":   {modules: []string{sysModule}}, // sys: a socket option
 	"internal/userpath":   {},
 	"internal/collection": {ours: []string{"internal/model"}},
-	"redis":               {ours: []string{"internal/collection", "internal/feed", "internal/quicktcp", "replica", "internal/offheap", "internal/guard", "internal/lua", "internal/userpath", "internal/usertext", "internal/redact", "internal/logout", "internal/logqueue", "internal/openfiles"}, modules: []string{syncModule}, testOurs: []string{"client/clienttest", "node", "store/storetest"}},
+	"redis":               {ours: []string{"internal/collection", "internal/feed", "internal/quicktcp", "replica", "internal/offheap", "internal/guard", "internal/lua", "internal/userpath", "internal/usertext", "internal/redact", "internal/sessions", "internal/logqueue", "internal/openfiles"}, modules: []string{syncModule}, testOurs: []string{"client/clienttest", "node", "store/storetest"}},
 	"metrics":             {ours: []string{"node", "client", "redis", "internal/logqueue"}, modules: []string{prometheusModule}, testOurs: []string{"replica"}},
 	"store/storetest":     {ours: []string{"store"}},
 	"child":               {},
@@ -113,7 +113,7 @@ var diagram = map[string]may{
 	"chaos/mutants":              {},                             // it builds and runs the others
 	"chaos/control":              {},
 	"internal/guard":             {ours: []string{"replica"}},
-	"internal/logout":            {ours: []string{"replica"}},
+	"internal/sessions":          {ours: []string{"replica"}},
 	"internal/lua":               {modules: []string{luaModule}},
 	"internal/event":             {pure: true},
 	"internal/cover":             {ours: []string{"internal/sleep"}},
@@ -133,7 +133,7 @@ var diagram = map[string]may{
 
 	"internal/exactjson": {},
 	"internal/redact":    {pure: true},
-	"internal/directory": {ours: []string{"replica", "internal/redact"}},
+	"internal/directory": {ours: []string{"internal/sessions", "replica", "internal/redact"}},
 
 	"internal/resp":                {},
 	"internal/testcluster":         {ours: []string{"chaos/simnet", "child/localcluster", "client", "internal/testenv", "node"}},
@@ -144,7 +144,7 @@ var diagram = map[string]may{
 	"tools/alerts":       {anyOfOurs: true},
 	"tools/packages":     {}, // it runs the go command
 	"client/internal/adapter": { // of the adapters, which are modules of their own
-		ours: []string{"client", "replica", "internal/logout"}, testOurs: []string{"client/clienttest"},
+		ours: []string{"client", "replica", "internal/sessions"}, testOurs: []string{"client/clienttest"},
 	},
 
 	"cmd/sessnode": {anyOfOurs: true, modules: []string{ffModule, progressbarModule}},
@@ -169,7 +169,7 @@ var diagram = map[string]may{
 	cmd + "flagvalue": {ours: []string{cmd + "hostport", "internal/unixsock", "internal/usertext", "node", "redis", "replica", "wire"}},
 	cmd + "hostport":  {ours: []string{cmd + "exit", "node", "wire"}},
 	cmd + "lookup": {
-		ours:     []string{cmd + "exit", "client", "internal/directory", "internal/usertext", "redis", "replica", "internal/redact", "internal/logout"},
+		ours:     []string{cmd + "exit", "client", "internal/directory", "internal/usertext", "redis", "replica", "internal/redact", "internal/sessions"},
 		testOurs: []string{"node", "wire"},
 	},
 	cmd + "remote": {

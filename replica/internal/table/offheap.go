@@ -50,7 +50,7 @@ type offHeapRecord struct {
 	packed                  offheap.Ref
 	headBytes               uint16 // headBytes is the length of the packed session without its attributes.
 	mayCool                 bool   // mayCool means that some value could move to disk.
-	isRedisKey              bool   // isRedisKey is the result of Session.IsRedisKey.
+	exists                  bool   // exists is the result of model.Exists.
 }
 
 func (z *offHeapRecord) isLive() bool { return z.chargedBytes < 0 }
@@ -172,12 +172,12 @@ func (t *recordTable) unusedSince(n recordNumber) (time.Duration, bool) {
 	return 0, false
 }
 
-// isRedisKey reports whether the durable version of a number's session is a key of the Redis API. An off-heap record stays there.
-func (t *recordTable) isRedisKey(n recordNumber) bool {
+// exists reports whether the durable version of a number's session exists for clients. An off-heap record stays there.
+func (t *recordTable) exists(n recordNumber) bool {
 	if t.isOffHeap(n) {
-		return t.offHeap[n].isRedisKey
+		return t.offHeap[n].exists
 	}
-	return t.all[n].DurableIn(&model.Session{}).IsRedisKey()
+	return model.Exists(t.all[n].DurableIn(&model.Session{}))
 }
 
 // moveOffHeap moves a record off-heap, with v as its session. It must have nothing pending. The record returns to the heap as
@@ -191,7 +191,7 @@ func (t *recordTable) moveOffHeap(r *Record, v *model.Session, as storedAs) {
 	t.all[n], t.offHeap[n] = nil, offHeapRecord{
 		accessed: r.Accessed, dueAt: r.dueAt, heapIndex: r.heapIndex, chargedBytes: r.chargedBytes, fingerprint: model.Fingerprint(v),
 		packed: t.arena.Put(appendPackedAttrs(head, v)), headBytes: uint16(len(head)), mayCool: slices.ContainsFunc(v.Attrs, model.MayCool),
-		isRedisKey: v.IsRedisKey(),
+		exists: model.Exists(v),
 	}
 	r.packed = packed(append(head, 0))
 	r.dropVersions()

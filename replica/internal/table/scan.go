@@ -12,9 +12,9 @@ import (
 
 // List yields the live sessions of an application, or of one of its principals, in order from an id on. The records are for reading, and
 // may lack their attributes unless a principal is given. Hashes can collide, so the caller must check the application and the principal.
-func (t *Table) List(app string, principal []byte, from string, onlyRedisKeys bool) iter.Seq[*Record] {
+func (t *Table) List(app string, principal []byte, from string, onlyExisting bool) iter.Seq[*Record] {
 	// This function must be small enough to be inlined, or the caller's loop allocates.
-	return func(yield func(*Record) bool) { t.sorted.each(groupOf(app, principal), from, onlyRedisKeys, yield) }
+	return func(yield func(*Record) bool) { t.sorted.each(groupOf(app, principal), from, onlyExisting, yield) }
 }
 
 // Pending yields the records that have pending entries. The caller may change or delete them.
