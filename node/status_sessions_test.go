@@ -71,7 +71,7 @@ func TestSearchesOfAMillionSessions(t *testing.T) {
 		want   int
 		within time.Duration
 	}{
-		{"one user", ofUser, sessions / users, 100 * time.Millisecond},
+		{"one user", ofUser, created / users, 100 * time.Millisecond},
 		{"the newest", func() int { return count(directory.Query{Newest: 20}) }, created, time.Minute},
 		{"a cookie", func() int {
 			return count(directory.Query{Tokens: []directory.Text{directory.Text(cookie)}, Newest: 20})

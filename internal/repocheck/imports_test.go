@@ -62,7 +62,7 @@ var diagram = map[string]may{
 			"internal/directory", "node/internal/clock", "node/internal/probefilter", "node/internal/proxywarn", "node/internal/seeds", "node/internal/sysmem", "internal/redact", "internal/exactjson",
 			"internal/logqueue", "internal/openfiles", "internal/pki"},
 		modules: []string{memberlistModule}, testModules: []string{sysModule},
-		testOurs: []string{"client", "client/clienttest", "internal/feed", "store/storetest", "internal/pki/pkitest"}, // a node is a store too
+		testOurs: []string{"client", "client/clienttest", "internal/feed", "internal/sessions", "store/storetest", "internal/pki/pkitest"}, // a node is a store too
 	},
 	"internal/codec":            {ours: []string{"internal/event", "replica"}},
 	"internal/pki":              {ours: []string{"replica", "internal/usertext"}, testOurs: []string{"internal/pki/pkitest"}},
@@ -214,7 +214,7 @@ var diagram = map[string]may{
 	cmd + "transfer": {
 		ours: []string{
 			cmd + "cli", cmd + "display", cmd + "exit", cmd + "flagvalue", cmd + "remote", cmd + "secret",
-			"client", "internal/directory", "internal/durable", "redis", "replica", "store", "wire",
+			"client", "internal/directory", "internal/durable", "internal/sessions", "redis", "replica", "store", "wire",
 		},
 	},
 	cmd + "waitsafe": {ours: []string{cmd + "display", cmd + "exit", cmd + "remote", "client", "node"}},
