@@ -42,7 +42,7 @@ func (s *script) parts() []Part {
 		if s.next(8) > 0 {
 			p.Session = &Session{
 				Key: s.key(), Stamp: s.stamp(), Touched: s.stamp(), Born: s.stamp(), Accessed: time.Duration(s.extreme()),
-				Settings: Settings{time.Duration(s.extreme()), int64(s.extreme()), s.stamp(), Slide{}},
+				Settings: Settings{Idle: time.Duration(s.extreme()), Deadline: int64(s.extreme()), Stamp: s.stamp(), Slide: Slide{}},
 				Ending:   Ending(s.next(4)), Until: int64(s.extreme()), Attrs: s.attrs(),
 			}
 		}

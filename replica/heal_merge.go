@@ -222,8 +222,9 @@ func (s *Slot) mergeOffered(now Instant, o *inboundOffer, parts []Part, requests
 // differs. It reports whether it did.
 func (s *Slot) mergeSession(now Instant, o *inboundOffer, p *Part, fx *Effects) bool {
 	offer := p.Session
-	if model.Ended(offer) && offer.Until <= now.Wall && !s.isRetained(offer) || !model.Ended(offer) && offer.Settings.Deadline <= now.Wall && !model.IsDeletion(offer) &&
-		s.knowsTime() && !s.owesExpiry(now, o, offer) {
+	if model.Ended(offer) && offer.Until <= now.Wall && !s.isRetained(offer) ||
+		!model.Ended(offer) && offer.Settings.Deadline <= now.Wall && !model.IsDeletion(offer) &&
+			s.knowsTime() && !s.owesExpiry(now, o, offer) {
 		return false
 	}
 	s.cfg.Clock.Observe(offer.Touched)

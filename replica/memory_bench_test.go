@@ -89,7 +89,7 @@ func ownedCommit(id string, from, to int) *Commit {
 	}
 	block = bytes.Clone(block)
 	text := unsafe.String(unsafe.SliceData(block), len(block))
-	c := &Commit{Key: Key{text[:len(testApp)], text[len(testApp):][:len(id)]}, Idle: 30 * time.Minute}
+	c := &Commit{Key: Key{App: text[:len(testApp)], ID: text[len(testApp):][:len(id)]}, Idle: 30 * time.Minute}
 	at := len(testApp) + len(id)
 	for i := from; i < to; i++ {
 		end := at + 2 + measuredSize(i)

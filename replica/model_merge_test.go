@@ -94,7 +94,7 @@ func TestWithMergesWhatIsWritten(t *testing.T) {
 		var changes, before []Change
 		for name := range h.rng.IntN(4) {
 			ch := Change{Name: fmt.Sprint(name + h.rng.IntN(2)*7), Value: []byte("new"), Delete: h.rng.IntN(4) == 0}
-			changes, before = append(changes, ch), append(before, Change{ch.Name, bytes.Clone(ch.Value), ch.Delete})
+			changes, before = append(changes, ch), append(before, Change{Name: ch.Name, Value: bytes.Clone(ch.Value), Delete: ch.Delete})
 		}
 		got, want := s.With(changes, st), Merge(s, Written(s.Key, before, st))
 		for _, ch := range changes {

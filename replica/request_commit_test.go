@@ -63,7 +63,7 @@ func TestStatusOfEveryCommit(t *testing.T) {
 		{"longer name", set("live", "123456", ""), StatusTooLarge},
 		{"no name", set("live", "", "x"), StatusBadRequest},
 		{"name twice", set("live", "a", "1", "a", "2"), StatusBadRequest},
-		{"delete with a value", &Commit{Key: key("live"), Changes: []Change{{"a", []byte("x"), true}}}, StatusBadRequest},
+		{"delete with a value", &Commit{Key: key("live"), Changes: []Change{{Name: "a", Value: []byte("x"), Delete: true}}}, StatusBadRequest},
 		{"delete", &Commit{Key: key("live"), Changes: []Change{{Name: "a", Delete: true}}}, StatusOK},
 		{"most bytes", set("live", "a", strings.Repeat("x", 19)), StatusOK},
 		{"more bytes", set("live", "a", strings.Repeat("x", 20)), StatusTooLarge},

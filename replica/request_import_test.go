@@ -222,7 +222,7 @@ func TestListOfAllSessions(t *testing.T) {
 	for i := range listAllMax + 50 {
 		r.must(destroy(fmt.Sprintf("%05d", i)))
 	}
-	for _, key := range []Key{{"blog", "x"}, {"blog", "00007"}, {"blog", "a name that is too long for a tombstone"}, {testApp, "a name that is too long for a tombstone"}} {
+	for _, key := range []Key{{App: "blog", ID: "x"}, {App: "blog", ID: "00007"}, {App: "blog", ID: "a name that is too long for a tombstone"}, {App: testApp, ID: "a name that is too long for a tombstone"}} {
 		r.must(&Commit{Key: key, Create: true})
 		r.must(&Commit{Key: key, Destroy: true})
 		want = append(want, key.App+"/"+key.ID)
