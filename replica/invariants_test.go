@@ -130,7 +130,7 @@ func checkRecords(s *Slot) error {
 		if v == nil {
 			return fmt.Errorf("record %v is empty", r.Key())
 		}
-		if got, _ := s.table.Fingerprint(v.Key); got != model.Fingerprint(v) || describe(table.Detached(v).View()) != describe(v) {
+		if got, _ := s.table.Fingerprint(v.Key); got != model.Fingerprint(v) || !survivesPacking(v) {
 			return fmt.Errorf("the fingerprint or the packed form of %s differs", describe(v))
 		}
 		if r.Accessed < v.Accessed {
@@ -149,4 +149,11 @@ func checkRecords(s *Slot) error {
 		}
 	}
 	return nil
+}
+
+func survivesPacking(v *Session) bool {
+	got := table.Detached(v).View()
+	sameValue := func(a, b *Attr) bool { return string(a.Value) == string(b.Value) && a.Deleted == b.Deleted }
+	return model.SameVersion(got, v) && slices.EqualFunc(got.Attrs, v.Attrs, sameValue) &&
+		got.Key == v.Key && got.Born == v.Born && got.Accessed == v.Accessed && got.Span == v.Span
 }
