@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"sync/atomic"
 	"time"
 
@@ -83,32 +84,26 @@ EXAMPLE
 		if done(); err != nil {
 			return err
 		}
-		if *asJSON {
-			return display.PrintJSON(std.Out, logs)
-		}
-		return printLogs(std, logs)
+		return display.Print(std.Out, logs, *asJSON, printLogs)
 	})
 }
 
-func printLogs(std *display.Streams, logs []archive.Summary) error {
+func printLogs(w io.Writer, logs []archive.Summary) error {
 	if len(logs) == 0 {
-		fmt.Fprintln(std.Out, "the archive has no logs")
+		fmt.Fprintln(w, "the archive has no logs")
 		return nil
 	}
-	t := display.NewTable(std.Out)
+	t := display.NewTable(w)
 	t.Row("CLUSTER", "NODE", "AGE", "SIZE", "STATE", "LOG")
 	for _, l := range logs {
 		t.Row(display.OrDash(l.Cluster), display.OrDash(l.Node), time.Duration(l.AgeSeconds)*time.Second, display.Size(int(l.Bytes)), l.State, l.Name)
 	}
-	if err := t.Flush(); err != nil {
-		return err
-	}
 	for _, l := range logs {
 		if l.Problem != "" {
-			fmt.Fprintf(std.Out, "\nWARNING: %s: %s\n", display.Quote(l.Name), display.Escape(l.Problem))
+			t.Note("WARNING: %s: %s", display.Quote(l.Name), display.Escape(l.Problem))
 		}
 	}
-	return nil
+	return t.Flush()
 }
 
 func archiveFetchCommand(std *display.Streams) *ffcli.Command {

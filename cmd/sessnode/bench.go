@@ -10,7 +10,6 @@ import (
 	"os/signal"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/peterbourgon/ff/v3/ffcli"
 
@@ -24,18 +23,11 @@ import (
 
 // benchOptions has the values of a scenario's flags.
 type benchOptions struct {
-	asJSON   bool
-	check    bool
-	out      string
-	dir      string
-	binary   string
-	from     string
-	serve    string
-	sessions int
-	cell     time.Duration
-	rate     int
-	within   time.Duration
-	quick    bool
+	bench.Options
+	asJSON bool
+	check  bool
+	out    string
+	serve  string
 }
 
 // errTarget means that -check was given and a target was missed.
@@ -75,20 +67,20 @@ func scenarioCommand(std *display.Streams, name, title, text string, scenarios .
 	var b benchOptions
 	b.define(flags)
 	if name == "rolling" {
-		flags.StringVar(&b.from, "from", "", "`FILE` with an earlier sessnode binary; its nodes are replaced by nodes of -binary (default -binary)")
+		flags.StringVar(&b.From, "from", "", "`FILE` with an earlier sessnode binary; its nodes are replaced by nodes of -binary (default -binary)")
 	}
 	if name == "cold" {
-		flags.IntVar(&b.sessions, "sessions", 0, "`number` of sessions (default 500000)")
+		flags.IntVar(&b.Sessions, "sessions", 0, "`number` of sessions (default 500000)")
 	}
 	if name == "events" {
-		flags.IntVar(&b.sessions, "sessions", 0, "`number` of sessions that expire together (default 1000000)")
-		flagvalue.DefineDuration(flags, &b.within, "within", 0, "time in which they expire (default 1m)")
-		flagvalue.DefineDuration(flags, &b.cell, "turn", 0, "time for each turn of a cluster (default 4s)")
-		flags.BoolVar(&b.quick, "quick", false, "one round and small defaults, for a first look")
+		flags.IntVar(&b.Sessions, "sessions", 0, "`number` of sessions that expire together (default 1000000)")
+		flagvalue.DefineDuration(flags, &b.Within, "within", 0, "time in which they expire (default 1m)")
+		flagvalue.DefineDuration(flags, &b.Cell, "turn", 0, "time for each turn of a cluster (default 4s)")
+		flags.BoolVar(&b.Quick, "quick", false, "one round and small defaults, for a first look")
 	}
 	if name == "network" {
-		flagvalue.DefineDuration(flags, &b.cell, "cell", 0, "time for each row of the table (default 8s)")
-		flags.IntVar(&b.rate, "rate", 0, "`number` of commits per second and client (default 250)")
+		flagvalue.DefineDuration(flags, &b.Cell, "cell", 0, "time for each row of the table (default 8s)")
+		flags.IntVar(&b.Rate, "rate", 0, "`number` of commits per second and client (default 250)")
 	}
 	return &ffcli.Command{
 		Name:       name,
@@ -96,18 +88,15 @@ func scenarioCommand(std *display.Streams, name, title, text string, scenarios .
 		ShortHelp:  title,
 		LongHelp:   text,
 		FlagSet:    flags,
-		Exec: func(ctx context.Context, args []string) error {
-			if err := cli.NoArguments(args); err != nil {
-				return err
-			}
-			if name == "events" && (b.sessions < 0 || b.within < 0 || b.cell < 0) {
+		Exec: cli.WithoutArguments(func(ctx context.Context) error {
+			if name == "events" && (b.Sessions < 0 || b.Within < 0 || b.Cell < 0) {
 				return exit.Usagef("-sessions, -within and -turn must not be negative")
 			}
-			if b.cell < 0 || b.rate < 0 {
+			if b.Cell < 0 || b.Rate < 0 {
 				return exit.Usagef("-cell and -rate must not be negative")
 			}
 			return runBench(ctx, std, b, scenarios)
-		},
+		}),
 	}
 }
 
@@ -115,8 +104,8 @@ func (b *benchOptions) define(flags *flag.FlagSet) {
 	flags.BoolVar(&b.asJSON, "json", false, "print JSON")
 	flags.BoolVar(&b.check, "check", false, "fail when a target is missed")
 	flags.StringVar(&b.out, "out", "", "`FILE` for the results as JSON; results of other scenarios in it are kept")
-	flags.StringVar(&b.dir, "dir", "", "`DIR` for the nodes' logs, which are kept (default a temporary one)")
-	flags.StringVar(&b.binary, "binary", "", "`FILE` with the sessnode binary to measure (default this one)")
+	flags.StringVar(&b.Dir, "dir", "", "`DIR` for the nodes' logs, which are kept (default a temporary one)")
+	flags.StringVar(&b.Binary, "binary", "", "`FILE` with the sessnode binary to measure (default this one)")
 	flags.StringVar(&b.serve, "serve", "", "additional `flags` of every node, separated by spaces")
 }
 
@@ -124,14 +113,14 @@ func (b *benchOptions) define(flags *flag.FlagSet) {
 func runBench(ctx context.Context, std *display.Streams, b benchOptions, scenarios []bench.Scenario) error {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP) // stop the nodes also when the terminal is closed
 	defer stop()
-	opt := bench.Options{Binary: b.binary, From: b.from, Dir: b.dir, Sessions: b.sessions, Cell: b.cell, Rate: b.rate,
-		Within: b.within, Quick: b.quick, Serve: strings.Fields(b.serve), Say: func(format string, args ...any) {
-			fmt.Fprintf(std.Err, format+"\n", args...)
-		}}
+	b.Serve = strings.Fields(b.serve)
+	b.Say = func(format string, args ...any) {
+		fmt.Fprintf(std.Err, format+"\n", args...)
+	}
 	var results []bench.Result
 	missed := 0
 	for _, s := range scenarios {
-		r, err := bench.Run(ctx, s, opt)
+		r, err := bench.Run(ctx, s, b.Options)
 		if err != nil {
 			return fmt.Errorf("%s: %w", s.Name, err)
 		}

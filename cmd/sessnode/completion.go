@@ -1,8 +1,8 @@
 package main
 
 import (
+	"bufio"
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -182,14 +182,12 @@ func (o *completions) arguments(root, c *ffcli.Command, name string, before []st
 
 // printCompletions prints completions in the form that the shell functions read.
 func printCompletions(w io.Writer, o completions) error {
-	var errs []error
+	out := bufio.NewWriter(w)
 	for _, word := range o.words {
-		_, err := fmt.Fprintf(w, "%s\t%s\n", word, o.helps[word])
-		errs = append(errs, err)
+		fmt.Fprintf(out, "%s\t%s\n", word, o.helps[word])
 	}
 	if o.files {
-		_, err := fmt.Fprintln(w, ":files")
-		errs = append(errs, err)
+		fmt.Fprintln(out, ":files")
 	}
-	return errors.Join(errs...)
+	return out.Flush()
 }

@@ -109,16 +109,13 @@ would reject the settings or the files that they name.
 EXAMPLE
   sessnode config show -config sessnode.toml -json`,
 		FlagSet: flags,
-		Exec: func(_ context.Context, args []string) error {
-			if err := cli.NoArguments(args); err != nil {
-				return err
-			}
+		Exec: cli.WithoutArguments(func(context.Context) error {
 			from, err := settings.Resolve(flags)
 			if err != nil {
 				return err
 			}
-			return errors.Join(settings.Print(std, settings.List(flags, from), *asJSON), s.Check())
-		},
+			return errors.Join(display.Print(std.Out, settings.List(flags, from), *asJSON, settings.Print), s.Check())
+		}),
 	}
 }
 
@@ -130,14 +127,11 @@ func configExampleCommand(std *display.Streams) *ffcli.Command {
 		LongHelp: `EXAMPLE
   sessnode config example > sessnode.toml`,
 		FlagSet: cli.NewFlags("example"),
-		Exec: func(_ context.Context, args []string) error {
-			if err := cli.NoArguments(args); err != nil {
-				return err
-			}
+		Exec: cli.WithoutArguments(func(context.Context) error {
 			flags := cli.NewFlags("serve")
 			new(serve.Options).Define(flags)
 			_, err := io.WriteString(std.Out, settings.Example(flags))
 			return err
-		},
+		}),
 	}
 }

@@ -88,15 +88,12 @@ func printConflicts(w io.Writer, r conflictReport) error {
 		t.Row(c.Found.Local().Format(time.DateTime), c.Node, c.Slot, c.App+"/"+cmp.Or(c.Name, c.Session), attribute,
 			precise(c.LostWritten), precise(c.KeptWritten), c.Why)
 	}
-	if err := t.Flush(); err != nil {
-		return err
-	}
 	more := ""
 	if kept := uint64(len(r.Conflicts)); kept < r.Total {
 		more = fmt.Sprintf("; the oldest %d are not kept", r.Total-kept)
 	}
-	_, err := fmt.Fprintf(w, "\n%d in all%s\n", r.Total, more)
-	return err
+	t.Note("%d in all%s", r.Total, more)
+	return t.Flush()
 }
 
 // precise formats a time with milliseconds, because writes on both sides of a network partition may be close together.

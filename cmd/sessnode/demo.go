@@ -26,15 +26,12 @@ EXAMPLE
   sessnode demo
   sessnode demo -once`,
 		FlagSet: flags,
-		Exec: func(ctx context.Context, args []string) error {
-			if err := cli.NoArguments(args); err != nil {
-				return err
-			}
+		Exec: cli.WithoutArguments(func(ctx context.Context) error {
 			run := demo.ServePage
 			if *once {
 				run = demo.Once
 			}
 			return demo.Run(ctx, std, *dir, run)
-		},
+		}),
 	}
 }

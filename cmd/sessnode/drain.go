@@ -3,14 +3,11 @@ package main
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
-	"io"
 	"time"
 
 	"github.com/peterbourgon/ff/v3"
 	"github.com/peterbourgon/ff/v3/ffcli"
-	"github.com/schollz/progressbar/v3"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
@@ -27,7 +24,8 @@ const drainTimeout = 5 * time.Minute
 func drainCommand(std *display.Streams) *ffcli.Command {
 	flags := cli.NewFlags("drain")
 	var conn remote.Flags
-	defineDrain(flags, &conn)
+	conn.Define(flags)
+	flags.Lookup("node").Usage = "`ADDRESS` of the node to drain"
 	var deadline time.Duration
 	flagvalue.DefineDuration(flags, &deadline, "deadline", drainTimeout, "how long to wait until the node has left; the node continues to drain after that")
 	asJSON := flags.Bool("json", false, "print JSON")
@@ -51,21 +49,13 @@ EXAMPLE
   sessnode drain -node 10.0.0.2:7946 -key-file cluster.key`,
 		FlagSet: flags,
 		Options: []ff.Option{cli.FromEnvironment()},
-		Exec: func(ctx context.Context, args []string) error {
-			if err := cli.NoArguments(args); err != nil {
-				return err
-			}
-			if nodes := flagvalue.SplitList(conn.Nodes); len(nodes) != 1 {
+		Exec: cli.WithoutArguments(func(ctx context.Context) error {
+			if conn.OnlyNode() == "" {
 				return exit.Usagef("-node %q: name the one node to drain", conn.Nodes)
 			}
 			return runDrain(ctx, std, conn, deadline, *asJSON)
-		},
+		}),
 	}
-}
-
-func defineDrain(flags *flag.FlagSet, c *remote.Flags) {
-	c.Define(flags)
-	flags.Lookup("node").Usage = "`ADDRESS` of the node to drain"
 }
 
 // drained is what `sessnode drain -json` prints.
@@ -144,20 +134,14 @@ func slotsLeft(s node.Status) int { return max(s.Held.Primary+s.Held.Backup, s.P
 // drainView shows the progress of draining: a bar on a terminal, otherwise at most one line per second, when something
 // changed.
 type drainView struct {
-	out     io.Writer
-	bar     *progressbar.ProgressBar // nil if the output is not a terminal
-	total   int                      // slots when draining began
+	display.Line
+	total   int // slots when draining began
 	last    string
 	printed time.Duration
 }
 
 func drainProgress(std *display.Streams, s node.Status) *drainView {
-	v := &drainView{out: std.Err, total: slotsLeft(s)}
-	if display.IsTerminal(std.Err) {
-		v.bar = progressbar.NewOptions(max(v.total, 1), progressbar.OptionSetWriter(std.Err),
-			progressbar.OptionShowCount(), progressbar.OptionSetWidth(30), progressbar.OptionClearOnFinish())
-	}
-	return v
+	return &drainView{Line: std.Counter("", max(slotsLeft(s), 1)), total: slotsLeft(s)}
 }
 
 // show updates the view; after is the time since draining began.
@@ -165,21 +149,15 @@ func (v *drainView) show(s node.Status, after time.Duration) {
 	left := slotsLeft(s)
 	v.total = max(v.total, left)
 	text := fmt.Sprintf("draining %s: %d slots left, %s on the way%s", s.Node, left, display.Size(s.Progress.LeftBytes), report.WaitingFor(s.Progress.Waiting))
-	if v.bar != nil {
-		v.bar.ChangeMax(max(v.total, 1))
-		v.bar.Describe(text)
-		_ = v.bar.Set(v.total - left) // terminal errors do not matter
+	if v.Bar != nil {
+		v.Bar.ChangeMax(max(v.total, 1))
+		v.Bar.Describe(text)
+		_ = v.Bar.Set(v.total - left) // terminal errors do not matter
 		return
 	}
 	if text == v.last || v.last != "" && after-v.printed < time.Second {
 		return
 	}
 	v.last, v.printed = text, after
-	fmt.Fprintln(v.out, text+report.Estimate(v.total, left, after))
-}
-
-func (v *drainView) end() {
-	if v.bar != nil {
-		_ = v.bar.Finish() // terminal errors do not matter
-	}
+	fmt.Fprintln(v.Out, text+report.Estimate(v.total, left, after))
 }

@@ -35,7 +35,7 @@ func TestDrainProgressOffTerminal(t *testing.T) {
 	v.show(status(40, 20, 1_234_567, ""), 4*time.Second) // unchanged
 	v.show(status(40, 20, 0, "byte budget"), 6*time.Second)
 	v.show(status(0, 0, 0, ""), 8*time.Second)
-	v.end()
+	v.End()
 	const want = `draining n2: 100 slots left, 0 bytes on the way
 draining n2: 60 slots left, 1234 kB on the way; about 3s to go
 draining n2: 60 slots left, 0 bytes on the way; waiting: byte budget; about 9s to go

@@ -80,7 +80,7 @@ func (d *drain) isDraining() bool {
 
 // wait returns nil when the node has left and d.departure is known. It returns an error if that cannot be found out, or ctx is done.
 func (d *drain) wait(ctx context.Context, view *drainView) error {
-	defer view.end()
+	defer view.End()
 	for {
 		if left, err := d.poll(ctx); left || err != nil {
 			return err

@@ -58,10 +58,7 @@ EXAMPLES
   sessnode events -app shop -group audit -delete`,
 		FlagSet: flags,
 		Options: []ff.Option{cli.FromEnvironment()},
-		Exec: func(ctx context.Context, args []string) error {
-			if err := cli.NoArguments(args); err != nil {
-				return err
-			}
+		Exec: cli.WithoutArguments(func(ctx context.Context) error {
 			isTemporary := group.Name == ""
 			if isTemporary && *deletes {
 				return exit.Usagef("name the group to delete with -group")
@@ -90,7 +87,7 @@ EXAMPLES
 				}
 			}
 			return err
-		},
+		}),
 	}
 }
 

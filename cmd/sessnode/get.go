@@ -46,10 +46,7 @@ EXAMPLES
 			if err != nil {
 				return err
 			}
-			if *asJSON {
-				return display.PrintJSON(std.Out, view)
-			}
-			return report.PrintSession(std.Out, view)
+			return display.Print(std.Out, view, *asJSON, report.PrintSession)
 		},
 	}
 }

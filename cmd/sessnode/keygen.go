@@ -38,10 +38,7 @@ EXAMPLE
   sessnode keygen -client -from cluster.key -o client.key
   sessnode keygen -client -app shop -from cluster.key -o shop.key`,
 		FlagSet: flags,
-		Exec: func(_ context.Context, args []string) error {
-			if err := cli.NoArguments(args); err != nil {
-				return err
-			}
+		Exec: cli.WithoutArguments(func(context.Context) error {
 			if *ifMissing && *output == "" {
 				return exit.Usagef("-if-missing requires -o: name the key's file")
 			}
@@ -53,7 +50,7 @@ EXAMPLE
 				return keepKey(std, key, *output)
 			}
 			return putKey(std, key, *output)
-		},
+		}),
 	}
 }
 

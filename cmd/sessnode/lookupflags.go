@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"flag"
 
@@ -47,9 +46,6 @@ func (l *lookupFlags) dial(ctx context.Context, std *display.Streams) (*client.C
 		return nil, nil, err
 	}
 	scope := l.scope
-	scope.App, scope.Patience = cmp.Or(conf.App, conf.Key.App()), conf.Timeout
-	if conf.PKI != nil {
-		scope.App = cmp.Or(conf.App, conf.PKI.App())
-	}
+	scope.App, scope.Patience = remote.AppOf(conf), conf.Timeout
 	return c, lookup.New(c, scope), nil
 }

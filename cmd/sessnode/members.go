@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"io"
 	"slices"
 	"strconv"
@@ -37,12 +36,7 @@ EXAMPLE
 			return err
 		}
 		r := memberReportOf(all)
-		if asJSON {
-			err = display.PrintJSON(std.Out, r)
-		} else {
-			err = printMembers(std.Out, r, time.Now())
-		}
-		return cmp.Or(err, remote.SilentError(r.Silent))
+		return cmp.Or(display.Print(std.Out, r, asJSON, printMembers), remote.SilentError(r.Silent))
 	})
 }
 
@@ -90,28 +84,20 @@ func memberReportOf(all []remote.Reply[node.Status]) memberReport {
 		r.Warnings = append(r.Warnings, strings.Join(names, ", ")+": "+w)
 	}
 	slices.Sort(r.Warnings)
-	return compared(r)
-}
-
-// compared adds the warnings that follow from comparing all members.
-func compared(r memberReport) memberReport {
-	views := map[int]bool{}
-	for _, m := range r.Members {
-		views[m.Sees] = true
-	}
-	if len(views) > 1 {
+	// This warning follows from comparing all members.
+	if slices.ContainsFunc(r.Members, func(m memberLine) bool { return m.Sees != r.Members[0].Sees }) {
 		r.Warnings = append(r.Warnings, "members see different numbers of members: if this lasts, the network between some is cut")
 	}
 	return r
 }
 
 // printMembers prints a report as a table.
-func printMembers(w io.Writer, r memberReport, now time.Time) error {
+func printMembers(w io.Writer, r memberReport) error {
 	t := display.NewTable(w)
 	t.Row("MEMBER", "ADDRESS", "ZONE", "VERSION", "HEALTH", "SEES", "PRIMARY", "BACKUP", "SESSIONS", "BYTES", "MOVES LEFT")
 	for _, m := range r.Members {
 		t.Row(m.Name, m.Address, display.OrDash(m.Zone), display.OrDash(m.Version), m.Health,
-			m.Sees, m.Held.Primary, m.Held.Backup, m.Held.Sessions, m.Held.Bytes, strconv.Itoa(m.Progress.Left)+new(report.ETA).Text(m.Progress, now)+report.WaitingFor(m.Progress.Waiting))
+			m.Sees, m.Held.Primary, m.Held.Backup, m.Held.Sessions, m.Held.Bytes, strconv.Itoa(m.Progress.Left)+new(report.ETA).Text(m.Progress, time.Now())+report.WaitingFor(m.Progress.Waiting))
 	}
 	for _, m := range r.Missing {
 		t.Row(m.Name, m.Address, "-", "-", "missing"+report.Since(m.Since), "-", "-", "-", "-", "-", "-")
@@ -119,11 +105,8 @@ func printMembers(w io.Writer, r memberReport, now time.Time) error {
 	for _, name := range r.Silent {
 		t.Row(name, "-", "-", "-", "no answer", "-", "-", "-", "-", "-", "-")
 	}
-	if err := t.Flush(); err != nil {
-		return err
-	}
 	for _, warning := range r.Warnings {
-		fmt.Fprintf(w, "\nWARNING: %s\n", display.Escape(warning))
+		t.Note("WARNING: %s", display.Escape(warning))
 	}
-	return nil
+	return t.Flush()
 }

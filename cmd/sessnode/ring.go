@@ -33,10 +33,7 @@ func ringCommand(std *display.Streams) *ffcli.Command {
   sessnode ring -members 30 -leave node-07
   sessnode ring -members 12 -join node-13 -backups 2 -zones 3 -json`,
 		FlagSet: flags,
-		Exec: func(_ context.Context, args []string) error {
-			if err := cli.NoArguments(args); err != nil {
-				return err
-			}
+		Exec: cli.WithoutArguments(func(context.Context) error {
 			change, err := ring.Preview(conf, scenario)
 			if err != nil {
 				return exit.WithRemedy(err, ring.ErrNoChange, "name one with -leave or -join")
@@ -45,7 +42,7 @@ func ringCommand(std *display.Streams) *ffcli.Command {
 				return display.PrintJSON(std.Out, change)
 			}
 			return printChange(std.Out, change, 1+conf.Backups)
-		},
+		}),
 	}
 }
 
@@ -58,11 +55,7 @@ func printChange(w io.Writer, c ring.Change, copies int) error {
 	t.Row("primaries moved", c.PrimariesMoved)
 	t.Row("heirs with a copy", fmt.Sprintf("%.1f %%", 100*c.HeirsWithCopy))
 	t.Row("busiest over mean", fmt.Sprintf("%.2f", c.LoadMaxOverMean))
-	if err := t.Flush(); err != nil {
-		return err
-	}
-	fmt.Fprintln(w)
-	t.Row("MEMBER", "ZONE", "PRIMARY", "", "COPIES", "", "RECEIVES")
+	t.Section("MEMBER", "ZONE", "PRIMARY", "", "COPIES", "", "RECEIVES")
 	for _, m := range c.Members {
 		t.Row(m.Name, display.OrDash(m.Zone), fmt.Sprint(m.PrimariesBefore, " →"), m.PrimariesAfter, fmt.Sprint(m.CopiesBefore, " →"), m.CopiesAfter, m.CopiesReceived)
 	}

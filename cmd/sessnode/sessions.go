@@ -87,11 +87,7 @@ func (f *sessionsFlags) run(ctx context.Context, std *display.Streams) error {
 		return err
 	}
 	r := report.SessionsOf(result, q, wholeKeys, cmp.Or(f.most, math.MaxInt), time.Now())
-	if f.asJSON {
-		err = display.PrintJSON(std.Out, r)
-	} else {
-		err = report.PrintSessions(std.Out, r)
-	}
+	err = display.Print(std.Out, r, f.asJSON, report.PrintSessions)
 	if err == nil && result.Partial {
 		return exit.Explain(replica.ErrUnavailable, "a member is unreachable, and may hold other sessions: see 'sessnode status'")
 	}

@@ -35,12 +35,9 @@ EXAMPLE
   sessnode shop -node 127.0.0.1:7946 -bind 127.0.0.1:8080`,
 		FlagSet: flags,
 		Options: []ff.Option{cli.FromEnvironment()},
-		Exec: func(ctx context.Context, args []string) error {
-			if err := cli.NoArguments(args); err != nil {
-				return err
-			}
+		Exec: cli.WithoutArguments(func(ctx context.Context) error {
 			return serveShop(ctx, std, conn, *bind, *name)
-		},
+		}),
 	}
 }
 

@@ -3,8 +3,8 @@ package main
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -58,12 +58,7 @@ EXAMPLE
 		}
 		r := slotReportOf(remote.Values(all), append([]string{}, remote.Silent(all)...))
 		r.Slots = slices.DeleteFunc(r.Slots, func(s node.SlotView) bool { return !wanted(s) })
-		if asJSON {
-			err = display.PrintJSON(std.Out, r)
-		} else {
-			err = printSlots(std.Out, r)
-		}
-		return cmp.Or(err, remote.SilentError(r.Silent))
+		return cmp.Or(display.Print(std.Out, r, asJSON, printSlots), remote.SilentError(r.Silent))
 	})
 }
 
@@ -117,9 +112,7 @@ func slotReportOf(lists []node.SlotList, silent []string) slotReport {
 			}
 		}
 	}
-	for _, s := range best {
-		r.Slots = append(r.Slots, s)
-	}
+	r.Slots = slices.AppendSeq(r.Slots, maps.Values(best))
 	slices.SortFunc(r.Slots, func(a, b node.SlotView) int { return cmp.Compare(a.Slot, b.Slot) })
 	return r
 }
@@ -143,9 +136,6 @@ func printSlots(w io.Writer, r slotReport) error {
 		t.Row(s.Slot, display.OrDash(s.Primary), display.OrDash(strings.Join(s.Backups, ",")),
 			display.OrDash(strings.Join(s.Home, ",")), s.Epoch, s.Sessions, s.Bytes, s.State)
 	}
-	if err := t.Flush(); err != nil {
-		return err
-	}
-	_, err := fmt.Fprintf(w, "\n%d of %d slots\n", len(r.Slots), r.Total)
-	return err
+	t.Note("%d of %d slots", len(r.Slots), r.Total)
+	return t.Flush()
 }

@@ -54,32 +54,28 @@ EXAMPLE
 			}
 			return waitsafe.Wait(ctx, std, conn, asJSON)
 		}
-		switch {
-		case *watch && asJSON:
+		if *watch && asJSON {
 			return errWatchJSON
-		case *watch:
-			return watchStatus(ctx, std, conn)
 		}
-		document, err := askStatus(ctx, std, conn)
+		c, err := remote.Dial(ctx, std, conn)
 		if err != nil {
+			return err
+		}
+		defer c.Close()
+		if *watch {
+			return watchStatus(ctx, std, c, conn.OnlyNode())
+		}
+		asked := std.Waiting("asking " + conn.Nodes)
+		document, err := statusWithGroups(ctx, c, conn.OnlyNode())
+		if asked(); err != nil {
 			return err
 		}
 		return report.PrintStatus(std.Out, document, asJSON)
 	})
 }
 
-// askStatus returns the status of the given node, or of the first that answers if several are given.
-func askStatus(ctx context.Context, std *display.Streams, conn remote.Flags) ([]byte, error) {
-	c, err := remote.Dial(ctx, std, conn)
-	if err != nil {
-		return nil, err
-	}
-	defer c.Close()
-	defer std.Waiting("asking " + conn.Nodes)()
-	return statusWithGroups(ctx, c, conn.OnlyNode())
-}
-
-// statusWithGroups returns a node's status, with the backlogs of consumer groups added up over all members.
+// statusWithGroups returns a node's status, with the backlogs of consumer groups added up over all members. Without an
+// address it is the status of the first node that answers.
 func statusWithGroups(ctx context.Context, c *client.Client, addr string) ([]byte, error) {
 	document, err := c.Status(ctx, addr)
 	if err != nil {
@@ -93,15 +89,10 @@ func statusWithGroups(ctx context.Context, c *client.Client, addr string) ([]byt
 }
 
 // watchStatus shows a node's status until ctx is done, over one connection.
-func watchStatus(ctx context.Context, std *display.Streams, conn remote.Flags) error {
-	c, err := remote.Dial(ctx, std, conn)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
+func watchStatus(ctx context.Context, std *display.Streams, c *client.Client, addr string) error {
 	var seen report.ETA
 	return std.Watch(ctx, func(ctx context.Context, w io.Writer) error {
-		document, err := statusWithGroups(ctx, c, conn.OnlyNode())
+		document, err := statusWithGroups(ctx, c, addr)
 		if err != nil {
 			return err
 		}

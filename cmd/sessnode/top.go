@@ -56,15 +56,10 @@ EXAMPLE
 		}
 		asked := std.Waiting("asking all members")
 		r, err := askTop(ctx, c, *most)
-		switch asked(); {
-		case err != nil:
+		if asked(); err != nil {
 			return err
-		case asJSON:
-			err = display.PrintJSON(std.Out, r)
-		default:
-			err = printTop(std.Out, r)
 		}
-		return cmp.Or(err, remote.SilentError(r.Silent))
+		return cmp.Or(display.Print(std.Out, r, asJSON, printTop), remote.SilentError(r.Silent))
 	})
 }
 
@@ -116,11 +111,7 @@ func printTop(w io.Writer, r topReport) error {
 	for _, s := range r.Sessions {
 		t.Row(s.Session, s.App, s.Slot, s.Node, oneDecimal(s.Rate), oneDecimal(s.Least))
 	}
-	if err := t.Flush(); err != nil {
-		return err
-	}
-	fmt.Fprintln(w)
-	t.Row("SLOT", "NODE", "REQUESTS/S")
+	t.Section("SLOT", "NODE", "REQUESTS/S")
 	for _, s := range r.Slots {
 		t.Row(s.Slot, s.Node, oneDecimal(s.Rate))
 	}

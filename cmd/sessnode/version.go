@@ -19,12 +19,9 @@ func versionCommand(std *display.Streams) *ffcli.Command {
 		ShortHelp:  "print the version of this binary",
 		LongHelp:   "EXAMPLE\n  sessnode version",
 		FlagSet:    cli.NewFlags("version"),
-		Exec: func(_ context.Context, args []string) error {
-			if err := cli.NoArguments(args); err != nil {
-				return err
-			}
+		Exec: cli.WithoutArguments(func(context.Context) error {
 			_, err := fmt.Fprintf(std.Out, "sessnode %s %s %s/%s\n", node.Version(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 			return err
-		},
+		}),
 	}
 }

@@ -26,10 +26,7 @@ network namespaces and links of killed runs and labs. Running labs are not affec
 EXAMPLE
   sessnode chaos clean`,
 		FlagSet: cli.NewFlags("clean"),
-		Exec: func(_ context.Context, args []string) error {
-			if err := cli.NoArguments(args); err != nil {
-				return err
-			}
+		Exec: cli.WithoutArguments(func(context.Context) error {
 			removed, err := cleanUp()
 			for _, name := range removed {
 				fmt.Fprintf(std.Out, "removed %s\n", name)
@@ -38,7 +35,7 @@ EXAMPLE
 				fmt.Fprintln(std.Out, "nothing was left that this user may remove")
 			}
 			return err
-		},
+		}),
 	}
 }
 

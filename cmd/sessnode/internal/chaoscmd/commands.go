@@ -4,6 +4,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"slices"
 
 	"github.com/peterbourgon/ff/v3/ffcli"
@@ -27,12 +28,10 @@ func explainChaos(err error) error {
 	switch {
 	case errors.Is(err, chaos.ErrOptions), errors.Is(err, chaos.ErrOrder), errors.Is(err, control.ErrName):
 		return exit.AsUsage(err)
-	case errors.Is(err, control.ErrDir), errors.Is(err, control.ErrUnsupported):
+	case errors.Is(err, control.ErrDir), errors.Is(err, control.ErrUnsupported), errors.Is(err, chaos.ErrSchedule):
 		return exit.AsConfig(err)
 	case errors.Is(err, control.ErrTaken):
 		return exit.Configf("%w: stop it with Ctrl-C, or start a second lab with -lab NAME", err)
-	case errors.Is(err, chaos.ErrSchedule):
-		return exit.AsConfig(err)
 	case errors.Is(err, lab.ErrUnsupported):
 		return exit.Configf("%w: use -network switch", err)
 	}
@@ -41,12 +40,7 @@ func explainChaos(err error) error {
 
 // chaosReport prints a result. It returns ErrViolation if the result has violations.
 func chaosReport(std *display.Streams, r *chaos.Result, asJSON bool, dir string) error {
-	var err error
-	if asJSON {
-		err = display.PrintJSON(std.Out, r)
-	} else {
-		err = r.Print(std.Out)
-	}
+	err := display.Print(std.Out, r, asJSON, func(w io.Writer, r *chaos.Result) error { return r.Print(w) })
 	if dir != "" {
 		fmt.Fprintf(std.Err, "results: %s\n", display.Escape(dir))
 	}

@@ -29,27 +29,27 @@ func faultCommands(std *display.Streams) []*ffcli.Command {
 	status.Name, status.ShortUsage, status.ShortHelp = "status", "sessnode chaos status [-json|-env] [-lab NAME]", "the same as show"
 	return []*ffcli.Command{
 		cutCommand(std),
-		nodeCommand(std, chaos.Pull, "disconnect a node from the network", "c"),
+		nodeCommand(std, chaos.Pull, "disconnect a node from the network"),
 		shareCommand(std, chaos.Loss, "drop a percentage of the packets to and from a node"), delayCommand(std),
 		shareCommand(std, chaos.Reorder, "reorder a percentage of the packets to and from a node"), mtuCommand(std),
 		shareCommand(std, chaos.EgressDrop, "make a node's own firewall drop a percentage of its outgoing packets"),
-		nodeCommand(std, chaos.NoRoute, "remove a node's route, so that it cannot send", "c"),
-		nodeCommand(std, chaos.Rebind, "change a node's source ports, as NAT rebinding does", "c"),
-		nodeCommand(std, chaos.Pause, "pause a node (SIGSTOP)", "c"),
-		nodeCommand(std, chaos.Resume, "resume a paused node", "c"),
-		nodeCommand(std, chaos.Kill, "kill a node (SIGKILL)", "c"),
-		nodeCommand(std, chaos.Start, "restart a killed node", "c"),
+		nodeCommand(std, chaos.NoRoute, "remove a node's route, so that it cannot send"),
+		nodeCommand(std, chaos.Rebind, "change a node's source ports, as NAT rebinding does"),
+		nodeCommand(std, chaos.Pause, "pause a node (SIGSTOP)"),
+		nodeCommand(std, chaos.Resume, "resume a paused node"),
+		nodeCommand(std, chaos.Kill, "kill a node (SIGKILL)"),
+		nodeCommand(std, chaos.Start, "restart a killed node"),
 		allCommand(std, chaos.Blackout, "kill all nodes at once", restartHelp),
 		allCommand(std, chaos.PowerCut, "kill all nodes, and lose their unsynced disk writes", restartHelp),
 		allCommand(std, chaos.Disaster, "kill all nodes, and erase their disks", "'sessnode chaos heal' restarts the nodes. They restore their sessions from the archive (-archive)."),
-		nodeCommand(std, chaos.FullDisc, "fill a node's disk", "c"),
-		nodeCommand(std, chaos.ReadOnlyDisc, "make a node's disk read-only", "c"),
-		nodeCommand(std, chaos.HungDisc, "make a node's disk hang", "c"),
-		nodeCommand(std, chaos.SlowDisc, "slow down every write to a node's disk", "c"),
-		nodeCommand(std, chaos.TornDisc, "cut a node's power in the middle of a write to its disk", "c"),
-		nodeCommand(std, chaos.OldDisc, "kill a node, and roll its disk back by 5 s", "c"),
-		nodeCommand(std, chaos.GoneDisc, "kill a node, and erase its disk", "c"),
-		nodeCommand(std, chaos.DamagedDisk, "kill a node, and flip one bit on its disk", "c"),
+		nodeCommand(std, chaos.FullDisc, "fill a node's disk"),
+		nodeCommand(std, chaos.ReadOnlyDisc, "make a node's disk read-only"),
+		nodeCommand(std, chaos.HungDisc, "make a node's disk hang"),
+		nodeCommand(std, chaos.SlowDisc, "slow down every write to a node's disk"),
+		nodeCommand(std, chaos.TornDisc, "cut a node's power in the middle of a write to its disk"),
+		nodeCommand(std, chaos.OldDisc, "kill a node, and roll its disk back by 5 s"),
+		nodeCommand(std, chaos.GoneDisc, "kill a node, and erase its disk"),
+		nodeCommand(std, chaos.DamagedDisk, "kill a node, and flip one bit on its disk"),
 		allCommand(std, chaos.AwayArchive, "make the archive unavailable", "'sessnode chaos heal' brings it back. Nodes retry every ten seconds, and 'sessnode status' shows the lag."),
 		healCommand(std), chaosShowCommand(std), status,
 	}
@@ -118,12 +118,12 @@ EXAMPLE
 }
 
 // nodeCommand returns a command whose only argument is a node.
-func nodeCommand(std *display.Streams, do chaos.Kind, help, example string) *ffcli.Command {
+func nodeCommand(std *display.Streams, do chaos.Kind, help string) *ffcli.Command {
 	c := newLabCommand(string(do), fmt.Sprintf("sessnode chaos %s NODE [-lab NAME]", do), help)
-	return c.command(fmt.Sprintf("The fault lasts until 'sessnode chaos heal' or the opposite command ends it.%s\n\nEXAMPLE\n  sessnode chaos %s %s", nodeNamesHelp, do, example),
+	return c.command(fmt.Sprintf("The fault lasts until 'sessnode chaos heal' or the opposite command ends it.%s\n\nEXAMPLE\n  sessnode chaos %s c", nodeNamesHelp, do),
 		func(ctx context.Context, args []string) error {
 			if len(args) != 1 {
-				return exit.Usagef("name one node, as in: sessnode chaos %s %s", do, example)
+				return exit.Usagef("name one node, as in: sessnode chaos %s c", do)
 			}
 			return sendOrder(ctx, std, c.lab, chaos.Order{Do: do, Whom: args})
 		})
@@ -136,12 +136,9 @@ const restartHelp = "'sessnode chaos heal' restarts the nodes. They recover thei
 func allCommand(std *display.Streams, do chaos.Kind, help, long string) *ffcli.Command {
 	c := newLabCommand(string(do), fmt.Sprintf("sessnode chaos %s [-lab NAME]", do), help)
 	return c.command(fmt.Sprintf("%s\n\nEXAMPLE\n  sessnode chaos %s\n  sessnode chaos heal -wait", long, do),
-		func(ctx context.Context, args []string) error {
-			if err := cli.NoArguments(args); err != nil {
-				return err
-			}
+		cli.WithoutArguments(func(ctx context.Context) error {
 			return sendOrder(ctx, std, c.lab, chaos.Order{Do: do, Whom: []string{chaos.Everybody}})
-		})
+		}))
 }
 
 // shareCommand returns a command whose arguments are a node and a share of packets.
@@ -214,10 +211,7 @@ EXAMPLE
   sessnode chaos heal -wait
   sessnode chaos heal c`,
 		func(ctx context.Context, args []string) error {
-			var names []string
-			for _, arg := range args {
-				names = append(names, flagvalue.SplitList(arg)...)
-			}
+			names := flagvalue.SplitList(strings.Join(args, ","))
 			return sendOrder(ctx, std, c.lab, chaos.Order{Do: chaos.Heal, Whom: names, Wait: *wait})
 		})
 }

@@ -43,12 +43,9 @@ and in another terminal, as the same user:
   eval "$(sessnode chaos show -env)" && sessnode status -node $NODE_A
   sessnode chaos heal`,
 		FlagSet: flags,
-		Exec: func(ctx context.Context, args []string) error {
-			if err := cli.NoArguments(args); err != nil {
-				return err
-			}
+		Exec: cli.WithoutArguments(func(ctx context.Context) error {
 			return chaosLab(ctx, std, o)
-		},
+		}),
 	}
 }
 

@@ -19,30 +19,19 @@ const plainEvery = 5 * time.Second
 // runProgress shows the progress of a chaos run: in the last line of a terminal, otherwise as a line every plainEvery. It is
 // not safe for concurrent use.
 type runProgress struct {
-	out   io.Writer
-	bar   *progressbar.ProgressBar // nil if the output is not a terminal
-	width func() int               // width returns the width of the terminal.
+	display.Line
+	width func() int // width returns the width of the terminal.
 
 	last   chaos.Progress
 	lastAt time.Time
 }
 
 func newRunProgress(std *display.Streams) *runProgress {
-	r := &runProgress{out: std.Err, lastAt: time.Now()}
-	if display.IsTerminal(std.Err) {
-		r.bar = progressbar.NewOptions(-1, progressbar.OptionSetWriter(std.Err), progressbar.OptionSpinnerType(14),
-			progressbar.OptionSetSpinnerChangeInterval(0), progressbar.OptionSetElapsedTime(false), progressbar.OptionClearOnFinish())
-		r.width = func() int { return display.Width(std.Err.(*os.File)) }
+	return &runProgress{
+		Line:   std.Spinner("", progressbar.OptionSetSpinnerChangeInterval(0), progressbar.OptionSetElapsedTime(false)),
+		width:  func() int { return display.Width(std.Err.(*os.File)) },
+		lastAt: time.Now(),
 	}
-	return r
-}
-
-// say prints a line above the progress line.
-func (r *runProgress) say(format string, args ...any) {
-	if r.bar != nil {
-		_ = r.bar.Clear() // terminal errors do not stop the run
-	}
-	fmt.Fprintf(r.out, format+"\n", args...)
 }
 
 // show updates the progress line.
@@ -51,24 +40,17 @@ func (r *runProgress) show(now chaos.Progress) {
 		r.last.Phase, r.lastAt = now.Phase, time.Now() // the start of a phase has its own line
 	}
 	since := time.Since(r.lastAt)
-	if r.bar == nil && since < plainEvery {
+	if r.Bar == nil && since < plainEvery {
 		return
 	}
 	text := progressText(now, float64(now.Asked-r.last.Asked)/max(since.Seconds(), 0.1))
 	r.last, r.lastAt = now, time.Now()
-	if r.bar == nil {
-		fmt.Fprintln(r.out, "         "+text)
+	if r.Bar == nil {
+		fmt.Fprintln(r.Out, "         "+text)
 		return
 	}
-	r.bar.Describe(display.Truncate(text, r.width()-10)) // leave room for the spinner
-	_ = r.bar.Add(1)                                     // as in say
-}
-
-// end clears the progress line.
-func (r *runProgress) end() {
-	if r.bar != nil {
-		_ = r.bar.Finish() // as in say
-	}
+	r.Bar.Describe(display.Truncate(text, r.width()-10)) // leave room for the spinner
+	_ = r.Bar.Add(1)                                     // terminal errors do not stop the run
 }
 
 // progressText describes the progress of a run; rate is in operations per second.

@@ -42,7 +42,7 @@ func TestProgressOffTerminal(t *testing.T) {
 	r.lastAt = r.lastAt.Add(-plainEvery)
 	r.show(chaos.Progress{Phase: chaos.PhaseLoad, Left: time.Minute, Asked: 50, Answered: 50})
 	r.show(chaos.Progress{Phase: chaos.PhaseLoad, Left: time.Minute, Asked: 51, Answered: 50})
-	r.end()
+	r.End()
 	if got, want := out.String(), "         1m0s left, 10 operations per second, 100.00 % answered, 0 in flight\n"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}

@@ -2,10 +2,9 @@ package chaoscmd
 
 import (
 	"context"
-	"crypto/rand"
-	"encoding/binary"
 	"errors"
 	"flag"
+	"math/rand/v2"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -91,12 +90,9 @@ EXAMPLE
   sessnode chaos run -split guard -lease 1s -duration 2m
   sessnode chaos run -schedule faults.txt -out /tmp/chaos`,
 		FlagSet: flags,
-		Exec: func(ctx context.Context, args []string) error {
-			if err := cli.NoArguments(args); err != nil {
-				return err
-			}
+		Exec: cli.WithoutArguments(func(ctx context.Context) error {
 			return chaosRun(ctx, std, b)
-		},
+		}),
 	}
 }
 
@@ -116,10 +112,10 @@ func chaosRun(ctx context.Context, std *display.Streams, b runOptions) error {
 		return err
 	}
 	shown := newRunProgress(std)
-	shown.out = stopOnError{shown.out, stop}
-	o.Say, o.Watch = shown.say, shown.show
+	shown.Out = stopOnError{shown.Out, stop}
+	o.Say, o.Watch = shown.Say, shown.show
 	r, err := chaos.Run(ctx, o)
-	shown.end()
+	shown.End()
 	if r == nil {
 		return explainChaos(err)
 	}
@@ -133,11 +129,7 @@ func (b *runOptions) complete() error {
 		return exit.Usagef("-split %s: choose available or guard", b.split)
 	}
 	if o.Seed == 0 {
-		var random [4]byte // short enough to type
-		if _, err := rand.Read(random[:]); err != nil {
-			return err
-		}
-		o.Seed = uint64(binary.LittleEndian.Uint32(random[:]))
+		o.Seed = uint64(rand.Uint32()) // short enough to type
 	}
 	if o.Dir == "" {
 		o.Dir = filepath.Join(os.TempDir(), "sessnode-chaos-"+time.Now().Format("20060102-150405"))

@@ -24,33 +24,20 @@ chaos status" is the same command.
 EXAMPLE
   sessnode chaos show
   eval "$(sessnode chaos show -env)" && sessnode status -node $NODE_A`,
-		func(ctx context.Context, args []string) error {
-			if err := cli.NoArguments(args); err != nil {
-				return err
-			}
-			s, err := describeLab(ctx, std, c.lab)
+		cli.WithoutArguments(func(ctx context.Context) error {
+			a, err := callLab(ctx, std, c.lab, chaos.Order{Do: chaos.Show})
 			switch {
 			case err != nil:
 				return err
+			case a.Lab == nil:
+				return fmt.Errorf("the lab's response is empty: it may run another version of sessnode")
 			case *asJSON:
-				return display.PrintJSON(std.Out, s)
+				return display.PrintJSON(std.Out, a.Lab)
 			case *asEnv:
-				return printEnv(std.Out, s)
+				return printEnv(std.Out, a.Lab)
 			}
-			return printLab(std.Out, s)
-		})
-}
-
-// describeLab asks a lab for its nodes and faults.
-func describeLab(ctx context.Context, std *display.Streams, name string) (*chaos.Shown, error) {
-	a, err := callLab(ctx, std, name, chaos.Order{Do: chaos.Show})
-	if err != nil {
-		return nil, err
-	}
-	if a.Lab == nil {
-		return nil, fmt.Errorf("the lab's response is empty: it may run another version of sessnode")
-	}
-	return a.Lab, nil
+			return printLab(std.Out, a.Lab)
+		}))
 }
 
 // printLab prints the nodes and faults of a lab as text.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"flag"
 	"fmt"
@@ -149,12 +150,14 @@ func TakesValue(flags *flag.FlagSet, arg string) bool {
 	return f != nil && !flagvalue.IsToggle(f)
 }
 
-// NoArguments returns an error if there are arguments besides the flags.
-func NoArguments(args []string) error {
-	if len(args) > 0 {
-		return exit.Usagef("unexpected argument %q: remove it, or write the flag that it belongs to before it", redact.Tokens(args[0]))
+// WithoutArguments returns the Exec function of a command that takes only flags. It refuses any other argument.
+func WithoutArguments(run func(context.Context) error) func(context.Context, []string) error {
+	return func(ctx context.Context, args []string) error {
+		if len(args) > 0 {
+			return exit.Usagef("unexpected argument %q: remove it, or write the flag that it belongs to before it", redact.Tokens(args[0]))
+		}
+		return run(ctx)
 	}
-	return nil
 }
 
 // IsGiven reports whether a flag was set on the command line or by the environment.

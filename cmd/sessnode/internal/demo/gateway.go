@@ -24,10 +24,7 @@ func ServePage(ctx context.Context, std *display.Streams, d *Cluster) error {
 	if err != nil {
 		return err
 	}
-	g, err := newGateway(d, listener.Addr().String())
-	if err != nil {
-		return err
-	}
+	g := newGateway(d, listener.Addr().String())
 	server := &http.Server{Handler: g.handler(), ReadHeaderTimeout: 5 * time.Second, IdleTimeout: time.Minute}
 	stopped := context.AfterFunc(ctx, func() { server.Close() })
 	defer stopped()
@@ -58,13 +55,10 @@ type gateway struct {
 	shops []http.Handler
 }
 
-func newGateway(d *Cluster, host string) (*gateway, error) {
+func newGateway(d *Cluster, host string) *gateway {
 	g := &gateway{demo: d, host: host, token: rand.Text()}
 	for _, shop := range d.shops {
-		target, err := url.Parse(urlOf(shop))
-		if err != nil {
-			return nil, err
-		}
+		target := &url.URL{Scheme: "http", Host: shop.Addr}
 		g.shops = append(g.shops, &httputil.ReverseProxy{
 			Rewrite: func(r *httputil.ProxyRequest) {
 				r.SetURL(target)
@@ -75,7 +69,7 @@ func newGateway(d *Cluster, host string) (*gateway, error) {
 			},
 		})
 	}
-	return g, nil
+	return g
 }
 
 func (g *gateway) handler() http.Handler {
@@ -83,8 +77,8 @@ func (g *gateway) handler() http.Handler {
 	mux.HandleFunc("/", g.forward)
 	mux.HandleFunc("/control/", http.NotFound)
 	mux.HandleFunc("GET /control/nodes", g.list)
-	mux.HandleFunc("POST /control/kill/{node}", g.guarded(g.onNode(g.kill)))
-	mux.HandleFunc("POST /control/start/{node}", g.guarded(g.onNode(g.start)))
+	mux.HandleFunc("POST /control/kill/{node}", g.guarded(g.onNode(kill)))
+	mux.HandleFunc("POST /control/start/{node}", g.guarded(g.onNode((*child.Process).Start)))
 	mux.HandleFunc("POST /control/restart", g.guarded(g.restart))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Host != g.host {
@@ -115,23 +109,20 @@ func (g *gateway) list(w http.ResponseWriter, _ *http.Request) {
 	shop.WriteJSON(w, list)
 }
 
-func (g *gateway) kill(w http.ResponseWriter, _ *http.Request, n *child.Process) {
+// kill kills a node, which cannot fail.
+func kill(n *child.Process) error {
 	n.Kill()
-	w.WriteHeader(http.StatusNoContent)
-}
-
-func (g *gateway) start(w http.ResponseWriter, _ *http.Request, n *child.Process) {
-	if err := n.Start(); err != nil {
-		http.Error(w, err.Error(), http.StatusInternalServerError)
-		return
-	}
-	w.WriteHeader(http.StatusNoContent)
+	return nil
 }
 
 // restart kills all nodes at once and starts them again.
 func (g *gateway) restart(w http.ResponseWriter, _ *http.Request) {
 	g.demo.Nodes.Kill()
-	if err := g.demo.Nodes.Start(); err != nil {
+	writeOutcome(w, g.demo.Nodes.Start())
+}
+
+func writeOutcome(w http.ResponseWriter, err error) {
+	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
@@ -139,14 +130,14 @@ func (g *gateway) restart(w http.ResponseWriter, _ *http.Request) {
 }
 
 // onNode returns a handler for the node that the path names.
-func (g *gateway) onNode(do func(http.ResponseWriter, *http.Request, *child.Process)) http.HandlerFunc {
+func (g *gateway) onNode(do func(*child.Process) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		n := g.demo.Nodes.Named(r.PathValue("node"))
 		if n == nil {
 			http.NotFound(w, r)
 			return
 		}
-		do(w, r, n)
+		writeOutcome(w, do(n))
 	}
 }
 

@@ -11,10 +11,7 @@ import (
 
 func TestGatewayRejectsOtherOrigins(t *testing.T) {
 	d := &Cluster{Cluster: &localcluster.Cluster{Nodes: child.Group{{Name: "node-1"}}}, shops: child.Group{{Name: "app-1", Addr: "127.0.0.1:1"}}}
-	g, err := newGateway(d, "127.0.0.1:8080")
-	if err != nil {
-		t.Fatal(err)
-	}
+	g := newGateway(d, "127.0.0.1:8080")
 	const own = "http://127.0.0.1:8080"
 	for _, tt := range []struct {
 		name, method, host, path, origin, token string

@@ -35,7 +35,7 @@ func Once(ctx context.Context, std *display.Streams, d *Cluster) error {
 	progress := std.Steps("items added to the cart", onceCount)
 	for i := range onceCount {
 		if i == onceCount/2 {
-			if err := killPrimary(ctx, std, d, v.session, progress); err != nil {
+			if err := killPrimary(ctx, d, v.session, progress); err != nil {
 				return err
 			}
 		}
@@ -77,7 +77,7 @@ func checkCount(ctx context.Context, std *display.Streams, d *Cluster, v *visito
 }
 
 // killPrimary kills the node that `sessnode get` names as the session's primary.
-func killPrimary(ctx context.Context, std *display.Streams, d *Cluster, session string, progress *display.Steps) error {
+func killPrimary(ctx context.Context, d *Cluster, session string, progress *display.Steps) error {
 	view, err := getByCommand(ctx, d, session)
 	if err != nil {
 		return err

@@ -17,10 +17,49 @@ import (
 // QuietMax is how long a command may wait without showing why. With its start and a poll, that stays under two seconds.
 const QuietMax = 1500 * time.Millisecond
 
+// Line is the last line of a terminal, in which a command shows its progress. Errors of the terminal do not matter, so its methods
+// ignore them.
+type Line struct {
+	Out io.Writer
+	Bar *progressbar.ProgressBar // Bar is nil if the output is not a terminal.
+}
+
+// Spinner returns a line for a task of unknown length.
+func (std *Streams) Spinner(what string, options ...progressbar.Option) Line {
+	return std.line(what, -1, append(options, progressbar.OptionSpinnerType(14))...)
+}
+
+// Counter returns a line with a bar that counts to total.
+func (std *Streams) Counter(what string, total int) Line {
+	return std.line(what, total, progressbar.OptionShowCount(), progressbar.OptionSetWidth(30))
+}
+
+func (std *Streams) line(what string, total int, options ...progressbar.Option) Line {
+	if !IsTerminal(std.Err) {
+		return Line{Out: std.Err}
+	}
+	options = append(options, progressbar.OptionSetWriter(std.Err), progressbar.OptionSetDescription(what), progressbar.OptionClearOnFinish())
+	return Line{Out: std.Err, Bar: progressbar.NewOptions(total, options...)}
+}
+
+// Say prints a message above the line.
+func (l Line) Say(format string, args ...any) {
+	if l.Bar != nil {
+		_ = l.Bar.Clear()
+	}
+	fmt.Fprintf(l.Out, format+"\n", args...)
+}
+
+// End clears the line. It may be called more than once.
+func (l Line) End() {
+	if l.Bar != nil {
+		_ = l.Bar.Finish()
+	}
+}
+
 // Notice shows why a command waits: in the last line of a terminal, otherwise as a line for each change.
 type Notice struct {
-	out  io.Writer
-	bar  *progressbar.ProgressBar // nil if the output is not a terminal
+	Line
 	what string
 	last string
 }
@@ -28,26 +67,18 @@ type Notice struct {
 // Show updates the reason.
 func (n *Notice) Show(why string) {
 	switch {
-	case n.bar != nil:
-		n.bar.Describe(n.what + ": " + why)
-		_ = n.bar.Add(1) // as in spin
+	case n.Bar != nil:
+		n.Bar.Describe(n.what + ": " + why)
+		_ = n.Bar.Add(1) // as in spin
 	case why != n.last:
-		fmt.Fprintf(n.out, "%s: %s\n", n.what, why)
+		fmt.Fprintf(n.Out, "%s: %s\n", n.what, why)
 	}
 	n.last = why
 }
 
-// End clears the last line of the terminal. It may be called more than once.
-func (n *Notice) End() {
-	if n.bar != nil {
-		_ = n.bar.Finish() // as in spin
-	}
-}
-
 // Steps shows the progress of a task with a known number of steps: a bar on a terminal, otherwise a line for each quarter.
 type Steps struct {
-	out   io.Writer
-	bar   *progressbar.ProgressBar // nil if the output is not a terminal
+	Line
 	what  string
 	done  int
 	total int
@@ -56,21 +87,13 @@ type Steps struct {
 // Step counts one step.
 func (s *Steps) Step() {
 	s.done++
-	if s.bar != nil {
-		_ = s.bar.Set(s.done) // as in spin
+	if s.Bar != nil {
+		_ = s.Bar.Set(s.done) // as in spin
 		return
 	}
 	if s.done%max(s.total/4, 1) == 0 {
-		fmt.Fprintf(s.out, "%s: %d of %d\n", s.what, s.done, s.total)
+		fmt.Fprintf(s.Out, "%s: %d of %d\n", s.what, s.done, s.total)
 	}
-}
-
-// Say prints a line above the bar.
-func (s *Steps) Say(format string, args ...any) {
-	if s.bar != nil {
-		_ = s.bar.Clear() // as in spin
-	}
-	fmt.Fprintf(s.out, format+"\n", args...)
 }
 
 // Waiting says what the command is doing if the caller does not call done within QuietMax: with a spinner on a terminal, otherwise in a
@@ -99,32 +122,21 @@ func afterQuiet(show func(context.Context)) (done func()) {
 
 // spin shows a spinner until ctx is done.
 func (std *Streams) spin(ctx context.Context, what string) {
-	bar := progressbar.NewOptions(-1, progressbar.OptionSetWriter(std.Err), progressbar.OptionSetDescription(what),
-		progressbar.OptionSpinnerType(14), progressbar.OptionSetSpinnerChangeInterval(0), progressbar.OptionClearOnFinish())
-	defer bar.Finish()
+	line := std.Spinner(what, progressbar.OptionSetSpinnerChangeInterval(0))
+	defer line.End()
 	for range background.NowAndEvery(ctx, 100*time.Millisecond) {
-		_ = bar.Add(1) // terminal errors do not matter
+		_ = line.Bar.Add(1) // terminal errors do not matter
 	}
 }
 
 // Notice returns a notice that begins with the given text.
 func (std *Streams) Notice(what string) *Notice {
-	n := &Notice{out: std.Err, what: what}
-	if IsTerminal(std.Err) {
-		n.bar = progressbar.NewOptions(-1, progressbar.OptionSetWriter(std.Err), progressbar.OptionSetDescription(what),
-			progressbar.OptionSpinnerType(14), progressbar.OptionClearOnFinish())
-	}
-	return n
+	return &Notice{Line: std.Spinner(what), what: what}
 }
 
 // Steps returns the progress of a task with total steps.
 func (std *Streams) Steps(what string, total int) *Steps {
-	s := &Steps{out: std.Err, what: what, total: total}
-	if IsTerminal(std.Err) {
-		s.bar = progressbar.NewOptions(total, progressbar.OptionSetWriter(std.Err), progressbar.OptionSetDescription(what),
-			progressbar.OptionShowCount(), progressbar.OptionSetWidth(30), progressbar.OptionClearOnFinish())
-	}
-	return s
+	return &Steps{Line: std.Counter(what, total), what: what, total: total}
 }
 
 // trackEvery is how often a long task is reported when the output is not a terminal.

@@ -11,6 +11,14 @@ import (
 	"github.com/sessnode/sessnode/internal/exactjson"
 )
 
+// Print prints the result of a command as JSON, or else with printText.
+func Print[T any](w io.Writer, result T, asJSON bool, printText func(io.Writer, T) error) error {
+	if asJSON {
+		return PrintJSON(w, result)
+	}
+	return printText(w, result)
+}
+
 // PrintJSON prints a value as indented JSON, in which all strings keep their bytes; see package exactjson.
 func PrintJSON(w io.Writer, v any) error {
 	document, err := exactjson.Marshal(v)
@@ -39,6 +47,15 @@ func (t Table) Row(cells ...any) {
 	}
 	fmt.Fprintln(t.w, strings.Join(texts, "\t"))
 }
+
+// Section adds an empty line and a row of titles. The columns below it are aligned independently of those above.
+func (t Table) Section(titles ...any) {
+	t.Row()
+	t.Row(titles...)
+}
+
+// Note adds an empty line and a line of text, which the caller has escaped.
+func (t Table) Note(format string, args ...any) { fmt.Fprintf(t.w, "\n"+format+"\n", args...) }
 
 // Flush prints the rows.
 func (t Table) Flush() error { return t.w.Flush() }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/background"
 )
 
 // Terminal escape sequences.
@@ -18,9 +20,8 @@ const (
 // Watch calls show every second until ctx is done, and prints the output: in place on a terminal, otherwise one block after
 // another. An error at the first call ends it, since waiting is unlikely to fix that. Later errors are printed and retried.
 func (std *Streams) Watch(ctx context.Context, show func(context.Context, io.Writer) error) error {
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
-	for first := true; ; first = false {
+	first := true
+	for range background.NowAndEvery(ctx, time.Second) {
 		var text bytes.Buffer
 		done := std.Waiting("waiting for an answer")
 		err := show(ctx, &text)
@@ -37,12 +38,9 @@ func (std *Streams) Watch(ctx context.Context, show func(context.Context, io.Wri
 		if err := std.block(text.Bytes(), first); err != nil {
 			return err
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
+		first = false
 	}
+	return ctx.Err()
 }
 
 // block prints one output of show, with the time.

@@ -22,10 +22,7 @@ func WithPort(addr, port string) string {
 
 // Port returns the port of an address, or "" if it has none.
 func Port(addr string) string {
-	_, port, err := net.SplitHostPort(addr)
-	if err != nil {
-		return ""
-	}
+	_, port, _ := net.SplitHostPort(addr) // The port is empty after an error.
 	return port
 }
 

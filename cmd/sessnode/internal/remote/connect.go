@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -108,6 +109,14 @@ func (c Flags) Config() (client.Config, error) {
 	return conf, nil
 }
 
+// AppOf returns the application that a configuration names, or else the one to which its certificate or key is limited, or "".
+func AppOf(conf client.Config) string {
+	if conf.PKI != nil {
+		return cmp.Or(conf.App, conf.PKI.App())
+	}
+	return cmp.Or(conf.App, conf.Key.App())
+}
+
 // DialConfig is client.Dial with the remedy in its error.
 func DialConfig(ctx context.Context, conf client.Config) (*client.Client, error) {
 	dialed, err := client.Dial(ctx, conf)
@@ -127,12 +136,9 @@ func Command(c *ffcli.Command, run func(ctx context.Context, conn Flags, asJSON 
 	secret.DefineAcceptKeys(c.FlagSet, &conn.accept)
 	asJSON := c.FlagSet.Bool("json", false, "print JSON")
 	c.Options = []ff.Option{cli.FromEnvironment()}
-	c.Exec = func(ctx context.Context, args []string) error {
-		if err := cli.NoArguments(args); err != nil {
-			return err
-		}
+	c.Exec = cli.WithoutArguments(func(ctx context.Context) error {
 		return run(ctx, conn, *asJSON)
-	}
+	})
 	return c
 }
 

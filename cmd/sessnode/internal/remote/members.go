@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -126,12 +127,7 @@ func Missing(statuses []node.Status) []node.MissingStatus {
 			byName[m.Name] = m
 		}
 	}
-	var all []node.MissingStatus
-	for _, m := range byName {
-		all = append(all, m)
-	}
-	slices.SortFunc(all, func(a, b node.MissingStatus) int { return strings.Compare(a.Name, b.Name) })
-	return all
+	return slices.SortedFunc(maps.Values(byName), func(a, b node.MissingStatus) int { return strings.Compare(a.Name, b.Name) })
 }
 
 // SilentError returns an error if some members did not answer.

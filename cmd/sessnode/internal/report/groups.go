@@ -83,9 +83,8 @@ func printGroups(w io.Writer, groups []node.GroupStatus) error {
 	if len(groups) == 0 {
 		return nil
 	}
-	fmt.Fprintln(w)
 	t := display.NewTable(w)
-	t.Row("GROUP", "APPLICATION", "WAITING", "BYTES", "OLDEST", "DROPPED", "WITHOUT CONTENTS")
+	t.Section("GROUP", "APPLICATION", "WAITING", "BYTES", "OLDEST", "DROPPED", "WITHOUT CONTENTS")
 	for _, g := range groups {
 		age := "-"
 		if g.Events > 0 {

@@ -169,13 +169,11 @@ func PrintSession(w io.Writer, v Session) error {
 	t.Row("idle", seconds(v.IdleSeconds).String()+" of "+orNever(v.IdleMax))
 	t.Row("ends", v.Ends.Local().Format(time.DateTime)+" at the latest")
 	if v.Set != nil {
-		return v.Set.print(w, t)
+		return v.Set.print(t)
 	}
-	if err := t.Flush(); err != nil || len(v.Attributes) == 0 {
-		return err
+	if len(v.Attributes) > 0 {
+		t.Section("ATTRIBUTE", "BYTES", "VALUE")
 	}
-	fmt.Fprintln(w)
-	t.Row("ATTRIBUTE", "BYTES", "VALUE")
 	for _, a := range v.Attributes {
 		t.Row(strconv.Quote(a.Name), a.Bytes, a)
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
@@ -114,44 +113,35 @@ func PrintSessions(w io.Writer, v Sessions) error {
 		_, err := fmt.Fprintln(w, "no sessions")
 		return err
 	}
-	var text strings.Builder
-	t := display.NewTable(&text)
-	section := func(titles ...any) {
-		_ = t.Flush() // writing to memory cannot fail
-		text.WriteString("\n")
-		t.Row(titles...)
-	}
+	t := display.NewTable(w)
 	t.Row("APPLICATION", "SESSIONS", "WITH A USER")
 	for _, c := range v.Applications {
 		t.Row(c.App, c.Sessions, c.WithUser)
 	}
-	cut := ""
 	switch {
 	case len(v.Users) > 0:
-		section("USER", "APPLICATION", "SESSIONS")
+		t.Section("USER", "APPLICATION", "SESSIONS")
 		for _, c := range v.Users {
 			t.Row(display.QuoteUser(string(c.User)), c.App, c.Sessions)
 		}
 		if len(v.Users) < v.UsersTotal {
-			cut = fmt.Sprintf("\n%d of %d users, those with the most sessions; -n 0 lists all\n", len(v.Users), v.UsersTotal)
+			t.Note("%d of %d users, those with the most sessions; -n 0 lists all", len(v.Users), v.UsersTotal)
 		}
 	case len(v.Ages) > 0:
-		section("AGE", "APPLICATION", "SESSIONS", "WITH A USER")
+		t.Section("AGE", "APPLICATION", "SESSIONS", "WITH A USER")
 		for _, c := range v.Ages {
 			t.Row(c.Age, c.App, c.Sessions, c.WithUser)
 		}
 	case len(v.Sessions) > 0:
-		section("SESSION", "APPLICATION", "USER", "AGE", "LAST USED", "ENDS BY")
+		t.Section("SESSION", "APPLICATION", "USER", "AGE", "LAST USED", "ENDS BY")
 		for _, s := range v.Sessions {
 			user := display.OrDash(display.QuoteUser(string(s.User)))
 			t.Row(cmp.Or(string(s.ID), s.Name), s.App, user, roughly(time.Duration(s.AgeSeconds)*time.Second),
 				s.Used.Local().Format(time.DateTime), s.Ends.Local().Format(time.DateTime))
 		}
 		if len(v.Sessions) < v.Total {
-			cut = fmt.Sprintf("\nthe newest %d of %d sessions; -n 0 lists all\n", len(v.Sessions), v.Total)
+			t.Note("the newest %d of %d sessions; -n 0 lists all", len(v.Sessions), v.Total)
 		}
 	}
-	_ = t.Flush() // likewise
-	_, err := io.WriteString(w, text.String()+cut)
-	return err
+	return t.Flush()
 }

@@ -3,7 +3,6 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 
@@ -64,22 +63,18 @@ func viewOfSet(s *replica.Session, valueLen int) *setView {
 }
 
 // print ends the table about the session, and lists the members in place of its attributes.
-func (v *setView) print(w io.Writer, t display.Table) error {
+func (v *setView) print(t display.Table) error {
 	count := fmt.Sprint(v.Count)
 	if len(v.Members) < v.Count {
 		count += fmt.Sprintf(", the first %d shown; -whole shows all", len(v.Members))
 	}
 	t.Row("type", "Redis "+v.Type)
 	t.Row("members", count)
-	if err := t.Flush(); err != nil {
-		return err
-	}
-	fmt.Fprintln(w)
 	columns := 1
 	if v.Type == collection.SortedSet.Type {
 		columns = 2
 	}
-	t.Row([]any{"MEMBER", "SCORE"}[:columns]...)
+	t.Section([]any{"MEMBER", "SCORE"}[:columns]...)
 	for _, m := range v.Members {
 		t.Row([]any{attributeView{Text: m.Text, Hex: m.Hex, Cut: m.Cut}, m.Score}[:columns]...)
 	}

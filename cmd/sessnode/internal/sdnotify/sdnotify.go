@@ -100,21 +100,18 @@ func (m *serviceManager) follow(asked, end <-chan struct{}, n State) {
 	for {
 		ready, reason := n.Ready() // blocks if the node hangs, so that the watchdog fires
 		m.notify(ready, stopping, reason)
-		timer := time.NewTimer(m.pause())
 		select {
-		case <-timer.C:
+		case <-time.After(m.pause()):
 		case <-asked:
 			asked, stopping = nil, true
 		case <-draining:
 			draining, stopping = nil, true
 		case <-end:
-			timer.Stop()
 			if !stopping { // the node has left before asked or draining was received
 				m.notify(false, true, "")
 			}
 			return
 		}
-		timer.Stop()
 	}
 }
 

@@ -53,6 +53,9 @@ func CheckFile(what, name string) error {
 	return nil
 }
 
+// IsOwnedByUser reports whether a file belongs to this process's user. On Windows both ids are -1, so it is true for any file.
+func IsOwnedByUser(info fs.FileInfo) bool { return ownerOf(info) == os.Geteuid() }
+
 const directoryRemedy = "this user may not enter its directory: use sudo, or move the file to a directory that this user may enter"
 
 // file is what decides whether a secret file is accepted.

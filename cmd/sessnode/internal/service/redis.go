@@ -222,10 +222,7 @@ func redisPassword(conf node.Config, appDefault string) func(user, password stri
 			return "", errors.New("this is the key of another cluster")
 		}
 		if user == "" || user == "default" { // Redis's name for a client that gives only a password
-			user = key.App()
-		}
-		if user == "" {
-			user = appDefault
+			user = cmp.Or(key.App(), appDefault)
 		}
 		if len(user) > replica.AppLenMax {
 			return "", fmt.Errorf("%w: user name of %d bytes; it is the application, of at most %d", replica.ErrTooLarge, len(user), replica.AppLenMax)

@@ -29,15 +29,12 @@ const originFlag = "flag"
 // Exec returns the Exec function of a command that takes no arguments, and whose flags are settings. It calls run once they are
 // resolved.
 func Exec(flags *flag.FlagSet, run func(context.Context) error) func(context.Context, []string) error {
-	return func(ctx context.Context, args []string) error {
-		if err := cli.NoArguments(args); err != nil {
-			return err
-		}
+	return cli.WithoutArguments(func(ctx context.Context) error {
 		if _, err := Resolve(flags); err != nil {
 			return err
 		}
 		return run(ctx)
-	}
+	})
 }
 
 // Resolve completes the parsed flags from the environment, then from the file that -config names. The first source

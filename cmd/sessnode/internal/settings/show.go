@@ -3,6 +3,7 @@ package settings
 import (
 	"cmp"
 	"flag"
+	"io"
 	"os"
 	"slices"
 	"strconv"
@@ -66,12 +67,9 @@ func computedDefault(f *flag.Flag) string {
 	return text
 }
 
-// Print prints settings as a table or as JSON.
-func Print(std *display.Streams, all []Setting, asJSON bool) error {
-	if asJSON {
-		return display.PrintJSON(std.Out, all)
-	}
-	t := display.NewTable(std.Out)
+// Print prints settings as a table.
+func Print(w io.Writer, all []Setting) error {
+	t := display.NewTable(w)
 	t.Row("SETTING", "VALUE", "FROM")
 	for _, s := range all {
 		if s.isFormer {

@@ -1,6 +1,7 @@
 package sidecar
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -145,17 +146,7 @@ func logProxy(conf client.Config, listener net.Listener, log *slog.Logger) {
 }
 
 // appOf returns the application of a valid configuration.
-func appOf(conf client.Config) string {
-	switch {
-	case conf.App != "":
-		return conf.App
-	case conf.PKI != nil && conf.PKI.App() != "":
-		return conf.PKI.App()
-	case conf.PKI == nil && conf.Key.App() != "":
-		return conf.Key.App()
-	}
-	return client.AppDefault
-}
+func appOf(conf client.Config) string { return cmp.Or(remote.AppOf(conf), client.AppDefault) }
 
 // proxyState is the state of a proxy for the admin listener and the service manager.
 type proxyState struct {

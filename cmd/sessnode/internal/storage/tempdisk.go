@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
 	"github.com/sessnode/sessnode/store"
 )
 
@@ -27,7 +28,8 @@ func TemporaryDisk(name string, scope ...string) (string, error) {
 			continue
 		}
 		dir := filepath.Join(os.TempDir(), e.Name())
-		if info, err := e.Info(); err == nil && isOwnedByUser(info) && info.ModTime().After(newestAt) && isUnusedDisk(dir) {
+		// Windows tells no owner, but there each user has a temporary directory of their own.
+		if info, err := e.Info(); err == nil && secret.IsOwnedByUser(info) && info.ModTime().After(newestAt) && isUnusedDisk(dir) {
 			newest, newestAt = dir, info.ModTime()
 		}
 	}

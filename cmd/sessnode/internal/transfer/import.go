@@ -74,10 +74,7 @@ func decryptionKey(ctx context.Context, std *display.Streams, conn remote.Flags,
 		return secret.ReadKeyFile(from)
 	}
 	key, err := remote.Key(ctx, std, conn)
-	if err == nil && key.IsZero() {
-		key = wire.DevelopmentKey()
-	}
-	return key, err
+	return cmp.Or(key, wire.DevelopmentKey()), err
 }
 
 // countedReader counts the bytes of a file that are read.

@@ -16,7 +16,7 @@ import (
 )
 
 // importOutcomes are the reasons why a session is not imported; the first match counts.
-var importOutcomes = []struct {
+var importOutcomes = [...]struct {
 	errors []error
 	key    string // in JSON
 	what   string
@@ -44,8 +44,8 @@ type importTally struct {
 	mu         sync.Mutex // guards the fields below
 	all        int
 	filled     []filled // sorted by application and database
-	counts     []int    // as importOutcomes
-	named      [][]string
+	counts     [len(importOutcomes)]int
+	named      [len(importOutcomes)][]string
 	refused    bool
 	otherTypes bool // a Redis key was skipped because of its type
 	caveats    caveats
@@ -126,9 +126,6 @@ func (t *importTally) count(s *replica.Session, database int, err error) error {
 	for i, o := range importOutcomes {
 		if !slices.ContainsFunc(o.errors, isErr) {
 			continue
-		}
-		if t.counts == nil {
-			t.counts, t.named = make([]int, len(importOutcomes)), make([][]string, len(importOutcomes))
 		}
 		t.all++
 		t.counts[i]++

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"sync"
@@ -60,7 +61,7 @@ func Wait(ctx context.Context, std *display.Streams, conn remote.Flags, asJSON b
 			return err
 		case err == nil && result.Safe:
 			progress.End()
-			return printSafety(std, result, asJSON)
+			return display.Print(std.Out, result, asJSON, printSafety)
 		case err == nil:
 			cluster.last = result
 			progress.Show(result.Waiting)
@@ -220,14 +221,11 @@ func whyNodeUnsafe(s node.Status) string {
 	return ""
 }
 
-func printSafety(std *display.Streams, s safety, asJSON bool) error {
-	if asJSON {
-		return display.PrintJSON(std.Out, s)
-	}
+func printSafety(w io.Writer, s safety) error {
 	missing := ""
 	if len(s.Missing) > 0 {
 		missing = "; missing: " + strings.Join(s.Missing, ", ")
 	}
-	_, err := fmt.Fprintf(std.Out, "safe: any one of %s may be stopped%s\n", strings.Join(s.Members, ", "), missing)
+	_, err := fmt.Fprintf(w, "safe: any one of %s may be stopped%s\n", strings.Join(s.Members, ", "), missing)
 	return err
 }
