@@ -27,29 +27,19 @@ type Teller interface {
 //go:embed page
 var embedded embed.FS
 
-// pageFiles returns the files of the console by URL path. The document is at "/".
-func pageFiles() map[string]string {
-	all := map[string]string{"/{$}": "page/index.html"}
-	entries, err := fs.ReadDir(embedded, "page")
-	if err != nil {
-		panic("admin: BUG: the page is not embedded: " + err.Error())
-	}
-	for _, e := range entries {
-		if e.Name() != "index.html" {
-			all["/"+e.Name()] = "page/" + e.Name()
-		}
-	}
-	return all
-}
-
 // contentTypes replaces the content types of the operating system, which can differ between machines.
 var contentTypes = map[string]string{
 	".html": "text/html; charset=utf-8", ".css": "text/css; charset=utf-8", ".js": "text/javascript; charset=utf-8", ".svg": "image/svg+xml",
 }
 
-// addPage adds the console's files and /status.json to mux.
+// addPage adds the console's files and /status.json to mux. The document is at "/".
 func addPage(mux *http.ServeMux, node Teller, conf Config) {
-	for at, file := range pageFiles() {
+	files, _ := fs.Glob(embedded, "page/*") // Only a malformed pattern is an error.
+	for _, file := range files {
+		at := "/" + path.Base(file)
+		if at == "/index.html" {
+			at = "/{$}"
+		}
 		text, err := embedded.ReadFile(file)
 		if err != nil {
 			panic("admin: BUG: the page is not embedded: " + err.Error())

@@ -41,11 +41,7 @@ func (c proxyCollector) Describe(to chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (c proxyCollector) Collect(to chan<- prometheus.Metric) {
-	ready := 0.0
-	if c.proxy.Ready() == nil {
-		ready = 1
-	}
-	to <- prometheus.MustNewConstMetric(proxyReadyDesc, prometheus.GaugeValue, ready)
+	to <- prometheus.MustNewConstMetric(proxyReadyDesc, prometheus.GaugeValue, one(c.proxy.Ready() == nil))
 	var certificates []node.CertificateStatus
 	if p, ok := c.proxy.(interface {
 		Expiries() []node.CertificateStatus

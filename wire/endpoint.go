@@ -1,12 +1,15 @@
 package wire
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
+	"slices"
 	"sync"
 	"syscall"
 
@@ -93,9 +96,7 @@ func newEndpoint(conf EndpointConfig, simulated bool) (*Endpoint, error) {
 			return nil, err
 		}
 	}
-	if conf.Name == "" {
-		conf.Name = address.String()
-	}
+	conf.Name = cmp.Or(conf.Name, address.String())
 	if conf.Resolve == nil {
 		conf.Resolve = resolver(address)
 	}
@@ -209,10 +210,7 @@ func (e *Endpoint) beginClose() (conns []carrier, first bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	first, e.closed = !e.closed, true
-	for qc := range e.live {
-		conns = append(conns, qc)
-	}
-	return conns, first
+	return slices.Collect(maps.Keys(e.live)), first
 }
 
 // hold makes Close wait until the caller calls tasks.Done. It returns false if Close has begun.

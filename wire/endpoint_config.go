@@ -141,9 +141,7 @@ func (c *EndpointConfig) withDefaults() EndpointConfig {
 	if c.Now == nil {
 		d.Now = time.Now
 	}
-	if c.Logger == nil {
-		d.Logger = slog.New(slog.DiscardHandler)
-	}
+	d.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	return d
 }
 

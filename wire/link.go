@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/sleep"
 )
 
@@ -48,8 +49,7 @@ type LinkConfig struct {
 type Link struct {
 	conf    LinkConfig
 	current atomic.Pointer[Conn] // nil unless OnUp has succeeded and the connection is open
-	stop    context.CancelFunc
-	done    chan struct{} // closed when the link's goroutine has returned
+	stop    func()               // stop ends the link's goroutine and waits for it.
 
 	successor *Conn // dialed to replace the last connection, and not started; owned by the link's goroutine
 }
@@ -61,13 +61,9 @@ func NewLink(config LinkConfig) *Link {
 	if config.Random == nil {
 		config.Random = rand.Float64
 	}
-	ctx, stop := context.WithCancel(context.Background())
-	l := &Link{conf: config, stop: stop, done: make(chan struct{})}
-	// This goroutine owns the connection. stop ends it, and Close joins it.
-	go func() {
-		defer close(l.done)
-		l.run(ctx)
-	}()
+	l := &Link{conf: config}
+	// This goroutine owns the connection. Close ends and joins it.
+	l.stop = background.Go(context.Background(), l.run)
 	return l
 }
 
@@ -86,10 +82,7 @@ func (l *Link) Send(lane int, m Appender) error {
 
 // Close ends the connection, waits for its Done, and joins the link's goroutine. It must not be called from the Handler, OnUp or
 // OnDown.
-func (l *Link) Close() {
-	l.stop()
-	<-l.done
-}
+func (l *Link) Close() { l.stop() }
 
 // run reconnects until ctx is done.
 func (l *Link) run(ctx context.Context) {

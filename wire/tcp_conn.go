@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/quic-go/quic-go"
+
+	"github.com/sessnode/sessnode/internal/sleep"
 )
 
 // closeTimeout is how long a closed connection waits for the peer to take the reason and close too. Closing a socket that has unread
@@ -129,23 +131,16 @@ func (t *tcpConn) run() {
 
 // watchSilence sends keep-alive pings and applies the idle timeout, until the connection has ended.
 func (t *tcpConn) watchSilence() {
-	timer := time.NewTimer(t.keepAlive)
-	defer timer.Stop()
-	for {
-		select {
-		case <-t.ctx.Done():
-			return
-		case <-timer.C:
-		}
+	for pause := t.keepAlive; sleep.For(t.ctx, pause); {
 		switch silence := t.pings.silence(time.Now()); {
 		case silence >= t.idleTimeout:
 			t.end(fmt.Errorf("%w (nothing over TCP for %v)", ErrPeerSilent, t.idleTimeout))
 		case silence >= t.keepAlive:
 			t.pings.want()
 			t.wakeControl()
-			timer.Reset(min(t.keepAlive, t.idleTimeout-silence))
+			pause = min(t.keepAlive, t.idleTimeout-silence)
 		default:
-			timer.Reset(t.keepAlive - silence)
+			pause = t.keepAlive - silence
 		}
 	}
 }

@@ -16,7 +16,7 @@ const (
 	clientOpaque = "client/" // the escaped name of the application follows
 )
 
-// pkiRoles maps the URIs without an application, after the scheme, to roles.
+// pkiRoles maps the names of the roles, which are also the URIs without an application after the scheme, to roles.
 var pkiRoles = map[string]Role{"node": RoleNode, "client": RoleClient, "admin": RoleAdmin}
 
 // peerByURI returns the identity that the URI of a certificate from the operator's own CA states. The error is ErrCertificate.
@@ -26,11 +26,8 @@ func peerByURI(leaf *x509.Certificate) (Peer, error) {
 		return Peer{}, err
 	}
 	peer := Peer{Name: leaf.Subject.CommonName, Role: pkiRoles[opaque]}
-	if name, ok := strings.CutPrefix(opaque, clientOpaque); ok {
-		peer.Role = RoleClient
-		if peer.App, err = url.PathUnescape(name); err != nil || peer.App == "" || len(peer.App) > replica.AppLenMax {
-			peer.Role = 0
-		}
+	if app, err := appOf(leaf); err == nil && app != "" {
+		peer.Role, peer.App = RoleClient, app
 	}
 	if peer.Role == 0 {
 		return Peer{}, fmt.Errorf("%w: no role in it: give it the URI sessnode:node, sessnode:client, sessnode:client/APP or sessnode:admin "+

@@ -175,11 +175,8 @@ func (c *Credentials) signsClients(root *x509.Certificate) bool {
 // roleOf returns the role that a certificate made from a key states.
 func roleOf(leaf *x509.Certificate) (Role, bool) {
 	if units := leaf.Subject.OrganizationalUnit; len(units) == 1 {
-		for role, name := range roleNames {
-			if name == units[0] {
-				return role, true
-			}
-		}
+		role, ok := pkiRoles[units[0]]
+		return role, ok
 	}
 	return 0, false
 }

@@ -151,21 +151,17 @@ func (k Key) ClientKey() (Key, error) {
 
 // GossipKey returns the AES-256 key that encrypts gossip, 32 bytes in a new slice. The error is ErrClientKey unless k is a cluster
 // key.
-func (k Key) GossipKey() ([]byte, error) {
-	if k.prefix != clusterPrefix {
-		return nil, ErrClientKey
-	}
-	secret := k.derive("gossip")
-	return secret[:], nil
-}
+func (k Key) GossipKey() ([]byte, error) { return k.clusterSecret("gossip") }
 
 // StoreKey returns the secret that protects the data on a node's disk, 32 bytes in a new slice. The error is ErrClientKey unless k is a
 // cluster key.
-func (k Key) StoreKey() ([]byte, error) {
+func (k Key) StoreKey() ([]byte, error) { return k.clusterSecret("store") }
+
+func (k Key) clusterSecret(label string) ([]byte, error) {
 	if k.prefix != clusterPrefix {
 		return nil, ErrClientKey
 	}
-	secret := k.derive("store")
+	secret := k.derive(label)
 	return secret[:], nil
 }
 
@@ -182,14 +178,13 @@ func clusterKey(secret [secretSize]byte) Key {
 }
 
 // nodeSigner returns the private key of the node authority. k must be a cluster key.
-func (k Key) nodeSigner() ed25519.PrivateKey {
-	seed := k.derive("node authority")
-	return ed25519.NewKeyFromSeed(seed[:])
-}
+func (k Key) nodeSigner() ed25519.PrivateKey { return k.signer("node authority") }
 
 // clientSigner returns the private key of the client authority. k must be a client key.
-func (k Key) clientSigner() ed25519.PrivateKey {
-	seed := k.derive("client authority")
+func (k Key) clientSigner() ed25519.PrivateKey { return k.signer("client authority") }
+
+func (k Key) signer(label string) ed25519.PrivateKey {
+	seed := k.derive(label)
 	return ed25519.NewKeyFromSeed(seed[:])
 }
 

@@ -55,10 +55,7 @@ func (k Key) Opens(client Key) bool {
 }
 
 // appSigner returns the private key of the application authority. k must be an application key.
-func (k Key) appSigner() ed25519.PrivateKey {
-	seed := k.derive("application authority")
-	return ed25519.NewKeyFromSeed(seed[:])
-}
+func (k Key) appSigner() ed25519.PrivateKey { return k.signer("application authority") }
 
 // signApp returns the DER certificate of an application authority with the given public key. k must be a client key.
 func (k Key) signApp(app string, public ed25519.PublicKey) ([]byte, error) {

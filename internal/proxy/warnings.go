@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/sleep"
 )
 
@@ -41,9 +41,7 @@ func (c *Cluster) ShowRules(app string, digest uint32) (stop func()) {
 
 // keepTelling sends an admin command to all members while its argument is not empty, until stop is called.
 func (c *Cluster) keepTelling(command string, argument func() string, answered func([][]byte)) (stop func()) {
-	ctx, cancel := context.WithCancel(context.Background())
-	var sender sync.WaitGroup
-	sender.Go(func() {
+	return background.Go(context.Background(), func(ctx context.Context) {
 		var sent string
 		var sentAt time.Time
 		for ; ctx.Err() == nil; sleep.For(ctx, warnCheckEvery) {
@@ -54,10 +52,6 @@ func (c *Cluster) keepTelling(command string, argument func() string, answered f
 			}
 		}
 	})
-	return func() {
-		cancel()
-		sender.Wait()
-	}
 }
 
 func (c *Cluster) tell(ctx context.Context, command, argument string) (answers [][]byte) {

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/sleep"
 )
 
 // Watch counts checks instead of measuring time, so that a pause of the process is not taken for silence.
@@ -30,16 +32,9 @@ func (s *Socket) Deaf() error { return *s.deaf.Load() }
 // Watch checks that the socket delivers packets until ctx is done. Someone must read from Conn. Any packet counts, so load and loss cause
 // no alarm. Only when none arrives does Watch send one to the socket's own address, which never leaves the machine.
 func (s *Socket) Watch(ctx context.Context) {
-	timer := time.NewTimer(0)
-	defer timer.Stop()
 	heard, misses, wait := 0, 0, probeSoon
 	var refused error // the last probe
-	for {
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			return
-		}
+	for pause := time.Duration(0); sleep.For(ctx, pause); {
 		if s.received.Swap(false) {
 			heard, misses, wait = min(heard+1, heardMin), 0, probeSoon
 		} else {
@@ -47,7 +42,7 @@ func (s *Socket) Watch(ctx context.Context) {
 		}
 		if heard == heardMin && misses == 0 {
 			s.setDeaf(nil)
-			timer.Reset(checkEvery)
+			pause = checkEvery
 			continue
 		}
 		if misses == missesMax {
@@ -55,7 +50,7 @@ func (s *Socket) Watch(ctx context.Context) {
 			s.setDeaf(deafness(s.raw.LocalAddr(), refused))
 		}
 		_, refused = s.raw.WriteTo(selfProbe, ownAddress(s.raw.LocalAddr(), misses))
-		timer.Reset(wait)
+		pause = wait
 		wait = min(2*wait, probeEvery)
 	}
 }

@@ -36,20 +36,19 @@ func (c calls) do(ctx context.Context, f func(ctx context.Context) error) error 
 	return err
 }
 
-func (c calls) logs(ctx context.Context) (logs []Stored, err error) {
+// ask is calls.do for a call with a result.
+func ask[T any](ctx context.Context, c calls, f func(context.Context) (T, error)) (result T, err error) {
 	err = c.do(ctx, func(ctx context.Context) error {
-		logs, err = c.backend.Logs(ctx)
+		result, err = f(ctx)
 		return err
 	})
-	return logs, err
+	return result, err
 }
 
-func (c calls) use(ctx context.Context, log string) (files []File, err error) {
-	err = c.do(ctx, func(ctx context.Context) error {
-		files, err = c.backend.Use(ctx, log)
-		return err
-	})
-	return files, err
+func (c calls) logs(ctx context.Context) ([]Stored, error) { return ask(ctx, c, c.backend.Logs) }
+
+func (c calls) use(ctx context.Context, log string) ([]File, error) {
+	return ask(ctx, c, func(ctx context.Context) ([]File, error) { return c.backend.Use(ctx, log) })
 }
 
 func (c calls) append(ctx context.Context, log, file string, size int64, data []byte) error {
@@ -62,10 +61,7 @@ func (c calls) commit(ctx context.Context, log string, files []File) error {
 
 // read returns some bytes of a file, none of them beyond its committed size.
 func (c calls) read(ctx context.Context, log string, f File, offset int64) (data []byte, err error) {
-	err = c.do(ctx, func(ctx context.Context) error {
-		data, err = c.backend.Read(ctx, log, f.Name, offset)
-		return err
-	})
+	data, err = ask(ctx, c, func(ctx context.Context) ([]byte, error) { return c.backend.Read(ctx, log, f.Name, offset) })
 	if err == nil && len(data) == 0 {
 		err = ErrChanged
 	}
@@ -84,11 +80,7 @@ type remover interface {
 // empty one stays.
 func (c calls) remove(ctx context.Context, s Stored, unused time.Duration) (removed bool, err error) {
 	if r, ok := c.backend.(remover); ok {
-		err = c.do(ctx, func(ctx context.Context) error {
-			removed, err = r.Remove(ctx, s.Name, s.Files, unused)
-			return err
-		})
-		return removed, err
+		return ask(ctx, c, func(ctx context.Context) (bool, error) { return r.Remove(ctx, s.Name, s.Files, unused) })
 	}
 	logs, err := c.logs(ctx)
 	isSame := func(l Stored) bool { return l.Name == s.Name && l.Unused >= unused && slices.Equal(l.Files, s.Files) }

@@ -1,10 +1,10 @@
 package archive
 
 import (
-	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"math/rand/v2"
 	"regexp"
 	"strconv"
 	"strings"
@@ -48,11 +48,7 @@ func newName(key, cluster, node string) string {
 }
 
 // randomText returns eight random hexadecimal digits.
-func randomText() string {
-	var b [4]byte
-	_, _ = rand.Read(b[:]) // it never fails
-	return hex.EncodeToString(b[:])
-}
+func randomText() string { return fmt.Sprintf("%08x", rand.Uint32()) }
 
 // keyName returns a public identifier of a cluster key.
 func keyName(key pki.Key) string {

@@ -280,10 +280,7 @@ func (s *sender) commit(ctx context.Context, m manifest, files []summedFile) err
 
 // removeTaken removes the logs whose sessions the node's own log has now. One that was used meanwhile stays.
 func (s *sender) removeTaken(ctx context.Context) {
-	s.mu.Lock()
-	took := slices.Collect(maps.Values(s.took))
-	s.mu.Unlock()
-	for _, e := range took {
+	for _, e := range s.taken() {
 		removed, err := s.calls.remove(ctx, e.Stored, time.Since(e.seenAt)/2)
 		if err != nil {
 			s.log.Warn("cannot remove an obsolete archived log", "log", e.Name, "error", err)

@@ -26,31 +26,24 @@ type CA struct {
 func NewCA(t *testing.T) *CA {
 	t.Helper()
 	public, signer, err := ed25519.GenerateKey(rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "own authority"},
 		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
 		KeyUsage: x509.KeyUsageCertSign, BasicConstraintsValid: true, IsCA: true,
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, public, signer)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	a := &CA{t: t, dir: t.TempDir(), signer: signer}
-	if a.certificate, err = x509.ParseCertificate(der); err != nil {
-		t.Fatal(err)
-	}
+	a.certificate, err = x509.ParseCertificate(der)
+	must(t, err)
 	a.write("ca.pem", "CERTIFICATE", der)
 	return a
 }
 
 func (a *CA) write(name, kind string, der []byte) {
 	a.t.Helper()
-	if err := os.WriteFile(filepath.Join(a.dir, name), pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600); err != nil {
-		a.t.Fatal(err)
-	}
+	must(a.t, os.WriteFile(filepath.Join(a.dir, name), pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600))
 }
 
 // InNewDirectory returns the same CA with files of its own, so that its certificates do not replace those that a has issued.
@@ -66,9 +59,7 @@ func (a *CA) InNewDirectory() *CA {
 func (a *CA) Issue(change func(*x509.Certificate), uris ...string) (certFile, keyFile, caFile string) {
 	a.t.Helper()
 	public, private, err := ed25519.GenerateKey(rand.Reader)
-	if err != nil {
-		a.t.Fatal(err)
-	}
+	must(a.t, err)
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(2), Subject: pkix.Name{CommonName: "holder"}, DNSNames: []string{"node.sessnode"},
 		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour), KeyUsage: x509.KeyUsageDigitalSignature,
@@ -76,24 +67,26 @@ func (a *CA) Issue(change func(*x509.Certificate), uris ...string) (certFile, ke
 	}
 	for _, text := range uris {
 		u, err := url.Parse(text)
-		if err != nil {
-			a.t.Fatal(err)
-		}
+		must(a.t, err)
 		template.URIs = append(template.URIs, u)
 	}
 	if change != nil {
 		change(template)
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, a.certificate, public, a.signer)
-	if err != nil {
-		a.t.Fatal(err)
-	}
+	must(a.t, err)
 	key, err := x509.MarshalPKCS8PrivateKey(private)
-	if err != nil {
-		a.t.Fatal(err)
-	}
+	must(a.t, err)
 	a.write("cert.pem", "CERTIFICATE", der)
 	a.write("key.pem", "PRIVATE KEY", key)
 	in := func(name string) string { return filepath.Join(a.dir, name) }
 	return in("cert.pem"), in("key.pem"), in("ca.pem")
+}
+
+// must ends the test after an error.
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
 }

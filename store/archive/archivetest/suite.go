@@ -16,12 +16,6 @@ import (
 // It also tests the optional method Remove; see [Memory.Remove].
 func Run(t *testing.T, open func() archive.Place) {
 	ctx := t.Context()
-	ok := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	equal := func(what string, got, want any) {
 		t.Helper()
 		if !reflect.DeepEqual(got, want) {
@@ -31,7 +25,7 @@ func Run(t *testing.T, open func() archive.Place) {
 	stored := func(p archive.Place) map[string][]archive.File {
 		t.Helper()
 		logs, err := p.Logs(ctx)
-		ok(err)
+		must(t, err)
 		all := map[string][]archive.File{}
 		for _, s := range logs {
 			if s.Unused < 0 || s.Unused > time.Minute {
@@ -47,7 +41,7 @@ func Run(t *testing.T, open func() archive.Place) {
 	use := func(p archive.Place, log string) []archive.File {
 		t.Helper()
 		files, err := p.Use(ctx, log)
-		ok(err)
+		must(t, err)
 		return files
 	}
 	p := open()
@@ -58,32 +52,28 @@ func Run(t *testing.T, open func() archive.Place) {
 
 	equal("a new log", use(p, "a-n1"), []archive.File(nil))
 	large := bytes.Repeat([]byte("0123456789abcdef"), 16<<10)
-	ok(p.Append(ctx, "a-n1", "1", 0, large))
+	must(t, p.Append(ctx, "a-n1", "1", 0, large))
 	for range 20 { // more than one answer of Read
-		ok(p.Append(ctx, "a-n1", "1", use(p, "a-n1")[0].Size, large))
+		must(t, p.Append(ctx, "a-n1", "1", use(p, "a-n1")[0].Size, large))
 	}
-	ok(p.Append(ctx, "a-n1", "2", 0, []byte("two")))
-	if err := p.Append(ctx, "a-n1", "2", 9, []byte("behind its end")); !errors.Is(err, archive.ErrChanged) {
-		t.Errorf("a gap: %v, want %v", err, archive.ErrChanged)
-	}
+	must(t, p.Append(ctx, "a-n1", "2", 0, []byte("two")))
+	wantChanged(t, "a gap", p.Append(ctx, "a-n1", "2", 9, []byte("behind its end")))
 	all := []archive.File{{Name: "1", Size: 21 * int64(len(large))}, {Name: "2", Size: 3}}
 	equal("before the commit", stored(p), map[string][]archive.File{"a-n1": nil})
 	equal("what can go on", use(p, "a-n1"), all)
-	ok(p.Commit(ctx, "a-n1", all))
-	ok(p.Append(ctx, "a-n1", "2", 3, []byte(" and more")))
-	ok(p.Append(ctx, "a-n1", "3", 0, []byte("three")))
+	must(t, p.Commit(ctx, "a-n1", all))
+	must(t, p.Append(ctx, "a-n1", "2", 3, []byte(" and more")))
+	must(t, p.Append(ctx, "a-n1", "3", 0, []byte("three")))
 	equal("committed", stored(p), map[string][]archive.File{"a-n1": all})
-	if err := p.Commit(ctx, "a-n1", []archive.File{{Name: "3", Size: 6}}); !errors.Is(err, archive.ErrChanged) {
-		t.Errorf("a commit of what is not there: %v, want %v", err, archive.ErrChanged)
-	}
+	wantChanged(t, "a commit of what is not there", p.Commit(ctx, "a-n1", []archive.File{{Name: "3", Size: 6}}))
 	equal("after a commit that failed", stored(p), map[string][]archive.File{"a-n1": all})
-	ok(p.Close())
+	must(t, p.Close())
 
 	p = open()
 	var got []byte
 	for int64(len(got)) < all[0].Size {
 		data, err := p.Read(ctx, "a-n1", "1", int64(len(got)))
-		ok(err)
+		must(t, err)
 		if len(data) > 8<<20 {
 			t.Fatalf("%d bytes at a time", len(data))
 		}
@@ -92,25 +82,24 @@ func Run(t *testing.T, open func() archive.Place) {
 	if !bytes.Equal(got, bytes.Repeat(large, 21)) {
 		t.Errorf("%d bytes were written, and %d others read", all[0].Size, len(got))
 	}
-	if _, err := p.Read(ctx, "a-n1", "1", all[0].Size); !errors.Is(err, archive.ErrChanged) {
-		t.Errorf("behind the end: %v, want %v", err, archive.ErrChanged)
-	}
+	_, err := p.Read(ctx, "a-n1", "1", all[0].Size)
+	wantChanged(t, "behind the end", err)
 	last := use(p, "a-n1")[1]
-	ok(p.Append(ctx, "a-n1", "2", last.Size, []byte("!")))
+	must(t, p.Append(ctx, "a-n1", "2", last.Size, []byte("!")))
 	data, err := p.Read(ctx, "a-n1", "2", 0)
-	ok(err)
+	must(t, err)
 	if want := "two and more!"; string(data) != want && string(data) != "two!" {
 		t.Errorf("another process goes on with %q, want %q, or without what was not committed", data, want)
 	}
 	left := []archive.File{{Name: "2", Size: last.Size + 1}}
-	ok(p.Commit(ctx, "a-n1", left))
+	must(t, p.Commit(ctx, "a-n1", left))
 	equal("files that are not listed go", use(p, "a-n1"), left)
 
 	testRename(t, ctx, p, open, left, stored, use)
 	if r, can := p.(remover); can {
 		testRemove(t, ctx, r, stored, use)
 	}
-	ok(p.Close())
+	must(t, p.Close())
 }
 
 func testRename(t *testing.T, ctx context.Context, p archive.Place, open func() archive.Place, files []archive.File,
@@ -124,18 +113,14 @@ func testRename(t *testing.T, ctx context.Context, p archive.Place, open func() 
 	rename(p, "a-n1", "a-n2", time.Hour, false) // it is in use
 	rename(p, "a-n9", "a-n2", 0, false)         // there is none
 	use(p, "a-n2")                              // and has nothing committed
-	if err := p.Append(ctx, "a-n2", "1", 0, []byte("begun")); err != nil {
-		t.Fatal(err)
-	}
+	must(t, p.Append(ctx, "a-n2", "1", 0, []byte("begun")))
 	rename(p, "a-n9", "a-n2", 0, false)
 	if got := use(p, "a-n2"); len(got) != 1 {
 		t.Errorf("a log that is not replaced has lost what was begun: %v", got)
 	}
 	rename(p, "a-n1", "a-n2", 0, true)
 	rename(p, "a-n1", "a-n3", 0, false)
-	if err := p.Append(ctx, "a-n1", "2", files[0].Size, []byte("late")); !errors.Is(err, archive.ErrChanged) {
-		t.Errorf("a log that another node took: %v, want %v", err, archive.ErrChanged)
-	}
+	wantChanged(t, "a log that another node took", p.Append(ctx, "a-n1", "2", files[0].Size, []byte("late")))
 	if got := stored(p); len(got) != 1 || !slices.Equal(got["a-n2"], files) {
 		t.Errorf("the renamed log is %v, want %v", got, files)
 	}
@@ -185,16 +170,10 @@ func testRemove(t *testing.T, ctx context.Context, p remover,
 	before := stored(p)
 	files := []archive.File{{Name: "1", Size: 3}, {Name: "2", Size: 3}}
 	use(p, "r-n1")
-	for _, err := range []error{
-		p.Append(ctx, "r-n1", "1", 0, []byte("one")),
-		p.Append(ctx, "r-n1", "2", 0, []byte("two")),
-		p.Commit(ctx, "r-n1", files),
-		p.Append(ctx, "r-n1", "3", 0, []byte("not committed")),
-	} {
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
+	must(t, p.Append(ctx, "r-n1", "1", 0, []byte("one")))
+	must(t, p.Append(ctx, "r-n1", "2", 0, []byte("two")))
+	must(t, p.Commit(ctx, "r-n1", files))
+	must(t, p.Append(ctx, "r-n1", "3", 0, []byte("not committed")))
 	remove("a log that does not exist", "r-n9", nil, 0, false)
 	remove("a log in use", "r-n1", files, time.Hour, false)
 	remove("a log that is not empty", "r-n1", nil, 0, false)
@@ -205,17 +184,29 @@ func testRemove(t *testing.T, ctx context.Context, p remover,
 	}
 	remove("an unchanged log", "r-n1", files, 0, true)
 	remove("a removed log", "r-n1", files, 0, false)
-	if _, err := p.Read(ctx, "r-n1", "1", 0); !errors.Is(err, archive.ErrChanged) {
-		t.Errorf("Read of a removed log: %v, want %v", err, archive.ErrChanged)
-	}
-	if err := p.Commit(ctx, "r-n1", files); !errors.Is(err, archive.ErrChanged) {
-		t.Errorf("Commit of a removed log: %v, want %v", err, archive.ErrChanged)
-	}
+	_, err := p.Read(ctx, "r-n1", "1", 0)
+	wantChanged(t, "Read of a removed log", err)
+	wantChanged(t, "Commit of a removed log", p.Commit(ctx, "r-n1", files))
 	if got := use(p, "r-n1"); len(got) > 0 {
 		t.Errorf("a removed log begins again with %v", got)
 	}
 	remove("an empty log", "r-n1", nil, 0, true)
 	if got := stored(p); !reflect.DeepEqual(got, before) {
 		t.Errorf("the other logs are %v, want %v", got, before)
+	}
+}
+
+// must ends the test after an error.
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func wantChanged(t *testing.T, what string, err error) {
+	t.Helper()
+	if !errors.Is(err, archive.ErrChanged) {
+		t.Errorf("%s: %v, want %v", what, err, archive.ErrChanged)
 	}
 }
