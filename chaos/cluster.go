@@ -59,11 +59,10 @@ func startCluster(ctx context.Context, p *progressMonitor, l *lab.Lab, dir, bina
 	if err == nil && redis {
 		err = c.addRedis()
 	}
-	if err != nil {
-		c.End()
-		return nil, err
+	if err == nil {
+		err = c.startInitialNodes(ctx)
 	}
-	if err := c.startInitialNodes(ctx); err != nil {
+	if err != nil {
 		c.End()
 		return nil, err
 	}
@@ -105,22 +104,17 @@ func (c *cluster) startInitialNodes(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
-	var err error
-	if c.Control, err = c.dial(ctx, controlName, client.Config{}); err != nil {
+	place, err := c.lab.Add(controlName)
+	if err != nil {
+		return err
+	}
+	if c.Control, err = c.dialIn(ctx, place, client.Config{}); err != nil {
 		return fmt.Errorf("%w\n%s", err, c.Founders.LogTails())
 	}
 	return c.awaitHealthy(ctx, startLimit)
 }
 
-// dial connects a client from a new lab host; conf is as in localcluster's Dial.
-func (c *cluster) dial(ctx context.Context, place string, conf client.Config) (*client.Client, error) {
-	p, err := c.lab.Add(place)
-	if err != nil {
-		return nil, err
-	}
-	return c.dialIn(ctx, p, conf)
-}
-
+// dialIn connects a client from a lab host; conf is as in localcluster's Dial.
 func (c *cluster) dialIn(ctx context.Context, p *lab.Place, conf client.Config) (*client.Client, error) {
 	socket, err := p.Open("")
 	if err != nil {

@@ -21,10 +21,7 @@ func (s *runState) damageDisk(m *child.Process) (activeFault, error) {
 	if _, err := os.Stat(dir); err != nil {
 		return activeFault{}, errors.New("the nodes have no disks: start the lab with -disks")
 	}
-	since := time.Duration(0)
-	if s.now != nil { // see blackout
-		since = s.now()
-	}
+	since := s.now()
 	fault, err := s.kill(m)
 	if err != nil {
 		return fault, err

@@ -95,9 +95,7 @@ func (s *runState) blackout(kind Kind) (activeFault, error) {
 		return fault, errNoArchive
 	}
 	s.Founders.Pause() // stop all replies now, because a killed process may take seconds to exit
-	if s.now != nil {  // nil in a manual lab, which records nothing
-		fault.since = s.now()
-	}
+	fault.since = s.now()
 	s.Founders.Kill()
 	var err error
 	switch kind {
@@ -192,10 +190,7 @@ func (s *runState) crash(ctx context.Context, step Step) (activeFault, error) {
 	if err != nil {
 		return activeFault{}, err
 	}
-	since := time.Duration(0)
-	if s.now != nil { // see blackout
-		since = s.now()
-	}
+	since := s.now()
 	fault, err := s.kill(m)
 	if err != nil {
 		return fault, err

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/sessnode/sessnode/chaos/history"
 	"github.com/sessnode/sessnode/child"
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/sleep"
 )
 
@@ -89,9 +89,7 @@ func (s *runState) overlapPauses(ctx context.Context, m *child.Process, half tim
 		return activeFault{}, err
 	}
 	others := slices.DeleteFunc(slices.Clone(s.Nodes), func(other *child.Process) bool { return other == m || other.PID() == 0 })
-	ctx, cancel := context.WithCancel(ctx)
-	var swapping sync.WaitGroup
-	swapping.Go(func() { // end joins it.
+	stopSwapping := background.Go(ctx, func(ctx context.Context) { // end joins it.
 		firstHalf, cancel := context.WithTimeout(ctx, half)
 		defer cancel()
 		w.extend(firstHalf)
@@ -105,8 +103,7 @@ func (s *runState) overlapPauses(ctx context.Context, m *child.Process, half tim
 		missed:    w.missed,
 		finalNote: func() string { return fmt.Sprintf("%d sessions were extended meanwhile", len(w.keys)) },
 		end: func(context.Context) (uint64, error) {
-			cancel()
-			swapping.Wait()
+			stopSwapping()
 			for _, other := range others {
 				err = errors.Join(err, other.Resume())
 			}

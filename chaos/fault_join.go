@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sessnode/sessnode/chaos/history"
@@ -15,41 +15,18 @@ import (
 type spare struct {
 	*child.Process
 
-	mu    sync.Mutex // guards state
-	state membership
+	state atomic.Int32 // state is outside, changing or joined.
 }
 
-// membership is whether a spare is a member of the cluster.
-type membership int
-
+// These states say whether a spare is a member of the cluster.
 const (
-	outside  membership = iota
-	changing            // joining or leaving: other members may or may not see it
+	outside  = iota
+	changing // joining or leaving: other members may or may not see it
 	joined
 )
 
-func (sp *spare) is(p membership) bool {
-	sp.mu.Lock()
-	defer sp.mu.Unlock()
-	return sp.state == p
-}
-
-func (sp *spare) setState(p membership) {
-	sp.mu.Lock()
-	defer sp.mu.Unlock()
-	sp.state = p
-}
-
 // beginJoin changes the state from outside to changing. It returns false if the spare is not outside.
-func (sp *spare) beginJoin() bool {
-	sp.mu.Lock()
-	defer sp.mu.Unlock()
-	if sp.state != outside {
-		return false
-	}
-	sp.state = changing
-	return true
-}
+func (sp *spare) beginJoin() bool { return sp.state.CompareAndSwap(outside, changing) }
 
 // spare returns the spare of that name, which was validated.
 func (c *cluster) spare(name string) *spare {
@@ -65,10 +42,10 @@ func (c *cluster) spare(name string) *spare {
 func (c *cluster) memberRange() (least, most int) {
 	least, most = len(c.Founders), len(c.Founders)
 	for _, sp := range c.spares {
-		if !sp.is(outside) {
+		if sp.state.Load() != outside {
 			most++
 		}
-		if sp.is(joined) {
+		if sp.state.Load() == joined {
 			least++
 		}
 	}
@@ -78,7 +55,7 @@ func (c *cluster) memberRange() (least, most int) {
 // primariesOnSpares returns how many slots have a spare as their primary. A spare that does not answer counts as none.
 func (c *cluster) primariesOnSpares(ctx context.Context) (slots int) {
 	for _, sp := range c.spares {
-		if sp.is(outside) {
+		if sp.state.Load() == outside {
 			continue
 		}
 		if s, err := c.Status(ctx, sp.Process); err == nil {
@@ -99,11 +76,11 @@ func (s *runState) join(ctx context.Context, sp *spare) (activeFault, error) {
 	began := time.Now()
 	if err := s.revive(ctx, sp.Process); err != nil {
 		sp.Kill() // it may be primary of slots already
-		sp.setState(outside)
+		sp.state.Store(outside)
 		s.recordCrash(sp, err.Error())
 		return activeFault{}, err
 	}
-	sp.setState(joined)
+	sp.state.Store(joined)
 	note := fmt.Sprintf("ready after %.1f s", time.Since(began).Seconds())
 	left := ""
 	return activeFault{kind: string(Join), targets: []string{sp.Name}, note: note, missed: neverMissed,
@@ -116,8 +93,8 @@ func (s *runState) join(ctx context.Context, sp *spare) (activeFault, error) {
 
 // leave drains a spare, and returns a note on how that went.
 func (s *runState) leave(ctx context.Context, sp *spare) string {
-	sp.setState(changing)
-	defer sp.setState(outside)
+	sp.state.Store(changing)
+	defer sp.state.Store(outside)
 	held := "it did not answer"
 	if st, err := s.Status(ctx, sp.Process); err == nil {
 		held = fmt.Sprintf("primary of %d slots", st.Held.Primary)

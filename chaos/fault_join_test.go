@@ -21,12 +21,12 @@ func TestMemberRange(t *testing.T) {
 		t.Error("a spare must be able to join once")
 	}
 	want(3, 4)
-	sp.setState(joined)
+	sp.state.Store(joined)
 	want(4, 4)
 	c.spares[1].beginJoin()
 	want(4, 5)
-	sp.setState(changing)
+	sp.state.Store(changing)
 	want(3, 5)
-	sp.setState(outside)
+	sp.state.Store(outside)
 	want(3, 4)
 }

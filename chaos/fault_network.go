@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/sessnode/sessnode/chaos/history"
 	"github.com/sessnode/sessnode/chaos/lab"
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/sleep"
 )
 
@@ -53,7 +53,12 @@ func (s *runState) cut(fault activeFault, a, b []string) (activeFault, error) {
 
 // cutLinks cuts links.
 func (s *runState) cutLinks(fault activeFault, links []lab.Link) (activeFault, error) {
-	f, err := s.lab.Begin(lab.Damage{Kind: lab.Cut, Links: links})
+	return s.damage(fault, lab.Damage{Kind: lab.Cut, Links: links})
+}
+
+// damage damages the network until the fault ends.
+func (s *runState) damage(fault activeFault, d lab.Damage) (activeFault, error) {
+	f, err := s.lab.Begin(d)
 	if err != nil {
 		return fault, err
 	}
@@ -64,12 +69,7 @@ func (s *runState) cutLinks(fault activeFault, links []lab.Link) (activeFault, e
 // pull unplugs a node's network cable.
 func (s *runState) pull(fault activeFault, node string) (activeFault, error) {
 	fault.sides = [][]string{{node}, s.allExcept([]string{node})}
-	f, err := s.lab.Pull(node)
-	if err != nil {
-		return fault, err
-	}
-	fault.end = ending(f)
-	return fault, nil
+	return s.damage(fault, lab.Damage{Kind: lab.Pull, Links: lab.All(node)})
 }
 
 // ending returns a function that ends a fault and returns the number of packets that it affected.
@@ -135,11 +135,9 @@ func (s *runState) flap(fault activeFault, links []lab.Link) (activeFault, error
 	if err != nil {
 		return fault, err
 	}
-	ctx, stop := context.WithCancel(context.Background())
-	var flapping sync.WaitGroup
 	var dropped uint64
 	var failed error
-	flapping.Go(func() { // ends when the fault does, which joins it
+	stop := background.Go(context.Background(), func(ctx context.Context) { // ends when the fault does, which joins it
 		for failed == nil {
 			if f != nil {
 				n, err := ending(f)(ctx)
@@ -158,7 +156,6 @@ func (s *runState) flap(fault activeFault, links []lab.Link) (activeFault, error
 	})
 	fault.end = func(context.Context) (uint64, error) {
 		stop()
-		flapping.Wait()
 		return dropped, failed
 	}
 	return fault, nil
@@ -182,12 +179,7 @@ func (s *runState) degrade(fault activeFault, step Step) (activeFault, error) {
 		fault.note = fmt.Sprintf("%.0f %% %s", step.Share*100,
 			map[Kind]string{Loss: "lost", Duplicate: "doubled", Reorder: "overtaken", EgressDrop: "not sent"}[step.Kind])
 	}
-	f, err := s.lab.Begin(d)
-	if err != nil {
-		return fault, err
-	}
-	fault.end = ending(f)
-	return fault, nil
+	return s.damage(fault, d)
 }
 
 // degradedLinks returns the links that such a fault affects.

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
@@ -103,15 +104,9 @@ func (d *nonReader) requestFrom(ctx context.Context, addr string) {
 
 // flood sends requests on every stream until the connection or the fault ends.
 func (d *nonReader) flood(ctx context.Context, c *wire.Conn) {
-	ticker := time.NewTicker(unreadEvery)
-	defer ticker.Stop()
-	n := int64(0)
-	for tick := 0; ; tick++ {
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return
-		}
+	n, tick := int64(0), -1
+	for range background.Every(ctx, unreadEvery) {
+		tick++
 		if c.Err() != nil {
 			d.closedConns.Add(1)
 			return

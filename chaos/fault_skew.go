@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,10 +19,7 @@ const (
 
 // skew offsets a node's clock, and verifies that by reading the node's time.
 func (s *runState) skew(ctx context.Context, m *child.Process, step Step) (activeFault, error) {
-	rate := step.Rate
-	if rate == 0 {
-		rate = 1
-	}
+	rate := cmp.Or(step.Rate, 1)
 	if err := setClock(m, step.Off, rate); err != nil {
 		return activeFault{}, err
 	}

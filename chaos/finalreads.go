@@ -40,7 +40,8 @@ func (s *runState) finalReads(ctx context.Context) error {
 					return
 				}
 				defer c.Close()
-				s.readAll(ctx, c, m.Name, names, func(f history.Final) {
+				readEach(names, func(name string) {
+					f := s.finalRead(ctx, c, m.Name, name)
 					s.keepErr(s.recorder.Final(f))
 					mu.Lock()
 					defer mu.Unlock()
@@ -73,21 +74,17 @@ func (s *runState) finalReads(ctx context.Context) error {
 	return ask(differ)
 }
 
-// readAll reads sessions through one node, finalReaders at a time.
-func (s *runState) readAll(ctx context.Context, c *client.Client, node string, names []string, record func(history.Final)) {
-	todo := make(chan string)
+// readEach calls read for every item, finalReaders at a time.
+func readEach[T any](items []T, read func(T)) {
+	places := make(chan struct{}, finalReaders)
 	var readers sync.WaitGroup
-	for range finalReaders {
+	for _, item := range items {
+		places <- struct{}{}
 		readers.Go(func() {
-			for name := range todo {
-				record(s.finalRead(ctx, c, node, name))
-			}
+			read(item)
+			<-places
 		})
 	}
-	for _, name := range names {
-		todo <- name
-	}
-	close(todo)
 	readers.Wait()
 }
 

@@ -80,7 +80,8 @@ func Keep(ctx context.Context, o KeepOptions) (err error) {
 		return fmt.Errorf("start the cluster: %w", err)
 	}
 	defer c.End()
-	k.runState = &runState{cluster: c, clients: []string{lab.Strangers}, say: common.Say}
+	began := time.Now()
+	k.runState = &runState{cluster: c, clients: []string{lab.Strangers}, say: common.Say, now: func() time.Duration { return time.Since(began) }}
 	if o.Ready != nil {
 		o.Ready(k.show(ctx))
 	}
@@ -92,27 +93,26 @@ func Keep(ctx context.Context, o KeepOptions) (err error) {
 
 // makeDir creates the lab's directory. A temporary one is deleted by remove, or after a crash by the next lab with the same name.
 func (o KeepOptions) makeDir(line *control.Line) (dir string, remove func() error, err error) {
-	stays := func() error { return nil }
 	if o.Dir == "" {
 		if dir, err = os.MkdirTemp("", control.LeavingsPrefix); err != nil {
-			return "", stays, err
+			return "", nil, err
 		}
 		if err = line.Leaves(dir); err != nil {
-			return "", stays, errors.Join(err, os.RemoveAll(dir))
+			return "", nil, errors.Join(err, os.RemoveAll(dir))
 		}
 		return dir, func() error { return os.RemoveAll(dir) }, nil
 	}
 	if dir, err = filepath.Abs(o.Dir); err != nil {
-		return "", stays, err
+		return "", nil, err
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return "", stays, err
+		return "", nil, err
 	}
 	entries, err := os.ReadDir(dir)
 	if err == nil && len(entries) > 0 {
 		err = fmt.Errorf("%w: %s is not empty: name a new directory", ErrOptions, dir)
 	}
-	return dir, stays, err
+	return dir, func() error { return nil }, err
 }
 
 // watch reports changes of the nodes' states until ctx is done.

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -86,29 +87,13 @@ type Options struct {
 }
 
 func (o Options) withDefaults() Options {
-	for _, d := range []struct {
-		value  *int
-		preset int
-	}{{&o.Nodes, nodesDefault}, {&o.Clients, clientsDefault}} {
-		if *d.value == 0 {
-			*d.value = d.preset
-		}
-	}
-	if o.Length == 0 {
-		o.Length = lengthDefault
-	}
-	if o.Lease == 0 {
-		o.Lease = leaseDefault
-	}
-	if o.Rate == 0 {
-		o.Rate = rateDefault
-	}
-	if o.Network == "" {
-		o.Network = NetworkAuto
-	}
-	if o.Transport == "" {
-		o.Transport = TransportMixed
-	}
+	o.Nodes = cmp.Or(o.Nodes, nodesDefault)
+	o.Clients = cmp.Or(o.Clients, clientsDefault)
+	o.Length = cmp.Or(o.Length, lengthDefault)
+	o.Lease = cmp.Or(o.Lease, leaseDefault)
+	o.Rate = cmp.Or(o.Rate, rateDefault)
+	o.Network = cmp.Or(o.Network, NetworkAuto)
+	o.Transport = cmp.Or(o.Transport, TransportMixed)
 	say := o.Say
 	if say == nil {
 		say = func(string, ...any) {}

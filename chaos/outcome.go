@@ -3,6 +3,7 @@ package chaos
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/sessnode/sessnode/chaos/history"
 	"github.com/sessnode/sessnode/client"
@@ -50,21 +51,13 @@ func goneOf(err error) history.Gone {
 }
 
 func isAny(err error, targets []error) bool {
-	for _, target := range targets {
-		if errors.Is(err, target) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(targets, func(target error) bool { return errors.Is(err, target) })
 }
 
 // answerOf returns the recorded answer for an error. Only a refusal tells that a session is missing: an error with an
 // unknown outcome may wrap the refusal of an earlier attempt.
 func answerOf(err error) history.Answer {
-	a := history.Answer{Outcome: outcomeOf(err)}
-	if err != nil {
-		a.Error = err.Error()
-	}
+	a := history.Answer{Outcome: outcomeOf(err), Error: textOf(err)}
 	if a.Outcome == history.Refused {
 		a.Gone = goneOf(err)
 	}

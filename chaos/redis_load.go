@@ -117,18 +117,15 @@ func (rl *redisLoad) finalReads(ctx context.Context) error {
 	rl.closeIdle() // their nodes may have been killed since
 	defer rl.closeIdle()
 	rl.progress.beginReads(len(rl.rounds) * len(rl.redis))
-	var readers sync.WaitGroup
-	for first := range finalReaders {
-		readers.Go(func() {
-			for i := first; i < len(rl.rounds) && ctx.Err() == nil; i += finalReaders {
-				for _, l := range rl.redis {
-					rl.keepErr(rl.recorder.Final(rl.finalRead(l, rl.rounds[i])))
-					rl.tally.read.Add(1)
-				}
-			}
-		})
-	}
-	readers.Wait()
+	readEach(rl.rounds, func(keys []string) {
+		if ctx.Err() != nil {
+			return
+		}
+		for _, l := range rl.redis {
+			rl.keepErr(rl.recorder.Final(rl.finalRead(l, keys)))
+			rl.tally.read.Add(1)
+		}
+	})
 	return ctx.Err()
 }
 

@@ -3,6 +3,7 @@ package chaos
 import (
 	"fmt"
 	"io"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -65,17 +66,10 @@ func gapText(g check.Gap) string {
 // shortList joins names, and abbreviates a long list.
 func shortList(names []string) string {
 	const shown = 3
-	text := ""
-	for i, name := range names {
-		if i == shown {
-			return fmt.Sprintf("%s and %d more", text, len(names)-shown)
-		}
-		if i > 0 {
-			text += ", "
-		}
-		text += name
+	if len(names) > shown {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
 	}
-	return text
+	return strings.Join(names, ", ")
 }
 
 // printDetails writes a check's first violations and first undecided cases.
@@ -87,18 +81,14 @@ func printDetails(w io.Writer, v *check.Verdict) {
 	if v.Result == check.Violated {
 		fmt.Fprintf(w, "\nVIOLATED %s (%s), %d times:\n", v.Guarantee, v.Check, v.Found)
 	}
-	for i, broken := range v.Violations {
-		if i < shown {
-			fmt.Fprintf(w, "  %s\n", broken.Text)
-		}
+	for _, broken := range v.Violations[:min(shown, len(v.Violations))] {
+		fmt.Fprintf(w, "  %s\n", broken.Text)
 	}
 	if len(v.Open) > 0 {
 		fmt.Fprintf(w, "\nUNDECIDED %s (%s):\n", v.Guarantee, v.Check)
 	}
-	for i, why := range v.Open {
-		if i < shown {
-			fmt.Fprintf(w, "  %s\n", why)
-		}
+	for _, why := range v.Open[:min(shown, len(v.Open))] {
+		fmt.Fprintf(w, "  %s\n", why)
 	}
 }
 

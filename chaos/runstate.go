@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -41,7 +42,5 @@ type tally struct{ asked, answered, read atomic.Int64 }
 func (s *runState) keepErr(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.recordErr == nil && err != nil {
-		s.recordErr = err
-	}
+	s.recordErr = cmp.Or(s.recordErr, err)
 }

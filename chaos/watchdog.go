@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
+	"io"
 	"path/filepath"
 	"runtime/pprof"
 	"slices"
@@ -73,10 +73,7 @@ func (p *progressMonitor) giveUp(dir string, after time.Duration) error {
 	file := filepath.Join(dir, GoroutinesFile)
 	err := fmt.Errorf("%w after %v: it was at %s; the goroutine stacks are in %s; 'sessnode chaos clean' removes what may be left",
 		ErrHung, after.Round(time.Second), where, file)
-	f, createErr := os.Create(file)
-	if createErr == nil {
-		createErr = errors.Join(pprof.Lookup("goroutine").WriteTo(f, 2), f.Close())
-	}
+	createErr := write(file, func(w io.Writer) error { return pprof.Lookup("goroutine").WriteTo(w, 2) })
 	p.mu.Lock()
 	cleanups := p.cleanups
 	p.mu.Unlock()

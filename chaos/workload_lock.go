@@ -42,7 +42,7 @@ func lockWork() func(context.Context, *load, *rand.Rand) {
 		if !ok {
 			return
 		}
-		lock, _ := a.acquire(context.WithoutCancel(ctx), name, id, 3*time.Second) // a cancelled wait would look like a failure
+		lock := a.acquire(context.WithoutCancel(ctx), name, id, 3*time.Second) // a cancelled wait would look like a failure
 		if lock == nil {
 			return
 		}
@@ -70,9 +70,8 @@ func lockWork() func(context.Context, *load, *rand.Rand) {
 func tokenOf(lock replica.Stamp) string { return fmt.Sprintf("%020d", lock.Clock) }
 
 // acquire locks a session. The lock is nil unless it was granted.
-func (a *actor) acquire(ctx context.Context, workload, id string, wait time.Duration) (*client.Lock, history.Answer) {
-	var lock *client.Lock
-	answer := a.do(history.Call{Workload: workload, Kind: history.Lock}, id, func() history.Answer {
+func (a *actor) acquire(ctx context.Context, workload, id string, wait time.Duration) (lock *client.Lock) {
+	a.do(history.Call{Workload: workload, Kind: history.Lock}, id, func() history.Answer {
 		var err error
 		lock, err = client.Acquire(ctx, a.store, keyOf(id), client.LockOptions{Wait: wait, Holder: a.name})
 		answer := answerOf(err)
@@ -81,7 +80,7 @@ func (a *actor) acquire(ctx context.Context, workload, id string, wait time.Dura
 		}
 		return answer
 	})
-	return lock, answer
+	return lock
 }
 
 func (a *actor) release(workload, id string, lock *client.Lock) history.Answer {

@@ -46,11 +46,7 @@ func firstWithout(last []*history.Final, o *history.Operation, all []*history.Op
 		if o.Kind == history.Increment || o.Attr == "" {
 			continue // a counter's value is a sum, and a creation has no value
 		}
-		written := false
-		for _, w := range all {
-			written = written || w.Input == value || w.Kind == history.Increment
-		}
-		if !written {
+		if !slices.ContainsFunc(all, func(w *history.Operation) bool { return w.Input == value || w.Kind == history.Increment }) {
 			return f
 		}
 	}

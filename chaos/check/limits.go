@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 )
@@ -49,17 +50,13 @@ func (l Limits) Validate() error {
 func FailoverLimit(lease time.Duration) time.Duration { return max(time.Second, lease*10/3) }
 
 func (l Limits) withDefaults(lease time.Duration) Limits {
-	for _, d := range []struct {
-		limit *time.Duration
-		value time.Duration
-	}{
-		{&l.Rejoin, 30 * time.Second}, {&l.Restore, 30 * time.Second}, {&l.Unsaved, time.Second}, {&l.Unarchived, 15 * time.Second},
-		{&l.ExpiryLate, 2 * time.Second}, {&l.Converge, 30 * time.Second}, {&l.Search, 30 * time.Second},
-		{&l.Failover, FailoverLimit(lease)},
-	} {
-		if *d.limit == 0 {
-			*d.limit = d.value
-		}
-	}
+	l.Rejoin = cmp.Or(l.Rejoin, 30*time.Second)
+	l.Restore = cmp.Or(l.Restore, 30*time.Second)
+	l.Unsaved = cmp.Or(l.Unsaved, time.Second)
+	l.Unarchived = cmp.Or(l.Unarchived, 15*time.Second)
+	l.ExpiryLate = cmp.Or(l.ExpiryLate, 2*time.Second)
+	l.Converge = cmp.Or(l.Converge, 30*time.Second)
+	l.Search = cmp.Or(l.Search, 30*time.Second)
+	l.Failover = cmp.Or(l.Failover, FailoverLimit(lease))
 	return l
 }

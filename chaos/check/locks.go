@@ -26,12 +26,7 @@ func (j *Judge) Locks() Verdict {
 
 // grants returns the granted locks of a session, in the order of their answers.
 func (s *session) grants() []*history.Operation {
-	var found []*history.Operation
-	for _, o := range s.ops {
-		if o.Kind == history.Lock && o.Outcome == history.OK {
-			found = append(found, o)
-		}
-	}
+	found := s.where(func(o *history.Operation) bool { return o.Kind == history.Lock && o.Outcome == history.OK })
 	slices.SortStableFunc(found, func(a, b *history.Operation) int { return int(a.Returned - b.Returned) })
 	return found
 }
@@ -54,12 +49,7 @@ func (j *Judge) checkGrants(v *Verdict, s *session) {
 
 // checkUses checks the order in which the protected resource accepted tokens. There is one resource, even in a partition.
 func checkUses(v *Verdict, s *session) {
-	var accepted []*history.Operation
-	for _, o := range s.ops {
-		if o.Kind == history.Use && o.Outcome == history.OK {
-			accepted = append(accepted, o)
-		}
-	}
+	accepted := s.where(func(o *history.Operation) bool { return o.Kind == history.Use && o.Outcome == history.OK })
 	v.Looked += len(accepted)
 	byReturn := slices.Clone(accepted)
 	slices.SortStableFunc(byReturn, func(a, b *history.Operation) int { return int(a.Returned - b.Returned) })
@@ -103,7 +93,7 @@ type hold struct {
 }
 
 // holds returns the holds of a session, in the order of the grants' answers.
-func (s *session) holds() []hold {
+func (s *session) holds() []*hold {
 	byToken := make(map[string]*hold)
 	var all []*hold
 	for _, o := range s.grants() {
@@ -121,11 +111,7 @@ func (s *session) holds() []hold {
 			h.proven = o.Invoked // the store accepted the token at this moment or later
 		}
 	}
-	holds := make([]hold, len(all))
-	for i, h := range all {
-		holds[i] = *h
-	}
-	return holds
+	return all
 }
 
 // checkOverlaps checks that no two clients held the lock at the same time.
@@ -144,7 +130,7 @@ func (j *Judge) checkOverlaps(v *Verdict, s *session) {
 }
 
 // checkOverlap checks that hold a had ended when the later hold b was granted.
-func (j *Judge) checkOverlap(v *Verdict, s *session, a, b hold) {
+func (j *Judge) checkOverlap(v *Verdict, s *session, a, b *hold) {
 	if a.end == nil || a.believed <= b.grant.Returned || j.unsaved(b.grant, a.end.Returned) {
 		return
 	}

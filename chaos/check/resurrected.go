@@ -54,12 +54,9 @@ func (j *Judge) listings() map[string][]*history.Operation {
 
 // destroyProofs returns the operations that prove that a session was destroyed, in the order of their answers.
 func (s *session) destroyProofs() []*history.Operation {
-	var found []*history.Operation
-	for _, o := range s.ops {
-		if o.Kind == history.Destroy && o.Outcome == history.OK || o.Gone == history.Destroyed && o.Answered() {
-			found = append(found, o)
-		}
-	}
+	found := s.where(func(o *history.Operation) bool {
+		return o.Kind == history.Destroy && o.Outcome == history.OK || o.Gone == history.Destroyed && o.Answered()
+	})
 	slices.SortStableFunc(found, func(a, b *history.Operation) int { return int(a.Returned - b.Returned) })
 	return found
 }

@@ -16,9 +16,13 @@ type session struct {
 
 // mayCount returns the operations of some kinds that took effect or may have.
 func (s *session) mayCount(kinds ...history.Kind) []*history.Operation {
-	var found []*history.Operation
+	return s.where(func(o *history.Operation) bool { return slices.Contains(kinds, o.Kind) && o.MayCount() })
+}
+
+// where returns the operations that match, in the order of their calls.
+func (s *session) where(matches func(*history.Operation) bool) (found []*history.Operation) {
 	for _, o := range s.ops {
-		if slices.Contains(kinds, o.Kind) && o.MayCount() {
+		if matches(o) {
 			found = append(found, o)
 		}
 	}

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -36,10 +37,7 @@ func (w *window) contains(o *history.Operation) bool {
 
 // side returns the index of the side that an operation was on; -1 if that is not certain.
 func (w *window) side(o *history.Operation) int {
-	name := o.Node
-	if name == "" {
-		name = o.Client
-	}
+	name := cmp.Or(o.Node, o.Client)
 	found := -1
 	for i, side := range w.split.Sides {
 		if slices.Contains(side, name) {

@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,6 +12,8 @@ import (
 
 	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
+
+	"github.com/sessnode/sessnode/internal/sleep"
 )
 
 // killLimit bounds the time that the kernel takes to end a killed process.
@@ -106,15 +109,11 @@ func kill(processes []process) error {
 	for _, p := range processes {
 		errs = append(errs, p.kill())
 	}
-	deadline := time.NewTimer(killLimit)
-	defer deadline.Stop()
-	ticker := time.NewTicker(2 * time.Millisecond)
-	defer ticker.Stop()
+	ctx, cancel := context.WithTimeout(context.Background(), killLimit)
+	defer cancel()
 	for _, p := range processes {
 		for p.lives() {
-			select {
-			case <-ticker.C:
-			case <-deadline.C:
+			if !sleep.For(ctx, 2*time.Millisecond) {
 				return errors.Join(append(errs, fmt.Errorf("process %d has not ended %v after SIGKILL", p.PID, killLimit))...)
 			}
 		}

@@ -2,8 +2,11 @@ package lab
 
 import (
 	"container/heap"
+	"context"
 	"sync"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/background"
 )
 
 // timerSlack is how late a timer of the Go runtime may fire on an idle Linux machine, where it waits in whole milliseconds. That
@@ -12,9 +15,8 @@ const timerSlack = time.Millisecond
 
 // delayQueue calls functions when they are due. linkQueueMax bounds the calls per link. It owns one goroutine, which close joins.
 type delayQueue struct {
-	wake    chan struct{} // capacity 1: the earliest call has changed
-	stop    chan struct{}
-	stopped chan struct{}
+	wake  chan struct{} // capacity 1: the earliest call has changed
+	close func()        // close drops the calls that are waiting, and returns when none runs any more.
 
 	mu    sync.Mutex // guards what follows
 	calls delayHeap
@@ -22,8 +24,8 @@ type delayQueue struct {
 }
 
 func newDelayQueue() *delayQueue {
-	q := &delayQueue{wake: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{})}
-	go q.run()
+	q := &delayQueue{wake: make(chan struct{}, 1)}
+	q.close = background.Go(context.Background(), q.run)
 	return q
 }
 
@@ -44,11 +46,10 @@ func (q *delayQueue) add(due time.Time, do func()) {
 }
 
 // run makes the calls that are due, until close.
-func (q *delayQueue) run() {
-	defer close(q.stopped)
+func (q *delayQueue) run(ctx context.Context) {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
-	for {
+	for ctx.Err() == nil {
 		do, wait := q.next()
 		if do != nil {
 			do()
@@ -62,8 +63,7 @@ func (q *delayQueue) run() {
 		select {
 		case <-timer.C:
 		case <-q.wake:
-		case <-q.stop:
-			return
+		case <-ctx.Done():
 		}
 	}
 }
@@ -72,11 +72,6 @@ func (q *delayQueue) run() {
 func (q *delayQueue) next() (do func(), wait time.Duration) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	select {
-	case <-q.stop:
-		return nil, time.Hour
-	default:
-	}
 	if len(q.calls) == 0 {
 		return nil, time.Hour
 	}
@@ -84,12 +79,6 @@ func (q *delayQueue) next() (do func(), wait time.Duration) {
 		return nil, wait
 	}
 	return heap.Pop(&q.calls).(delayedCall).do, 0
-}
-
-// close drops the pending calls. It must be called once.
-func (q *delayQueue) close() {
-	close(q.stop)
-	<-q.stopped
 }
 
 type delayedCall struct {

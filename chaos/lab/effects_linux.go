@@ -3,6 +3,7 @@ package lab
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/google/nftables"
 	"github.com/google/nftables/expr"
@@ -119,7 +120,7 @@ func (n *namespaces) relayPackets(d Damage, e *effectBase) (effect, error) {
 		return nil, err
 	}
 	drop := []expr.Any{&expr.Verdict{Kind: expr.VerdictDrop}}
-	spec := bridgeRules(n.rules(d.Links, func(match []expr.Any) [][]expr.Any { return [][]expr.Any{joinExprs(match, drop)} }))
+	spec := bridgeRules(n.rules(d.Links, func(match []expr.Any) [][]expr.Any { return [][]expr.Any{slices.Concat(match, drop)} }))
 	spec.priority = beforeOthers
 	var err error
 	if e.table, err = n.filter.add(spec); err != nil {

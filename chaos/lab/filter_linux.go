@@ -140,13 +140,13 @@ func dropRules(d Damage, match []expr.Any) [][]expr.Any {
 	drop := []expr.Any{&expr.Counter{}, &expr.Verdict{Kind: expr.VerdictDrop}}
 	switch d.Kind {
 	case Cut:
-		return [][]expr.Any{joinExprs(match, drop)}
+		return [][]expr.Any{slices.Concat(match, drop)}
 	case MTU:
-		return [][]expr.Any{joinExprs(match, longerThan(d.MTUBytes), drop)}
+		return [][]expr.Any{slices.Concat(match, longerThan(d.MTUBytes), drop)}
 	}
 	return [][]expr.Any{
-		joinExprs(match, matchShare(d.Share), drop),
-		joinExprs(match, []expr.Any{&expr.Verdict{Kind: expr.VerdictAccept}}),
+		slices.Concat(match, matchShare(d.Share), drop),
+		slices.Concat(match, []expr.Any{&expr.Verdict{Kind: expr.VerdictAccept}}),
 	}
 }
 
@@ -191,13 +191,4 @@ func equals(load expr.Any, data []byte) []expr.Any {
 // linkName returns a name as the kernel compares it, padded with zeros.
 func linkName(name string) []byte {
 	return append([]byte(name), make([]byte, unix.IFNAMSIZ-len(name))...)
-}
-
-// joinExprs concatenates the parts of a rule into a new slice.
-func joinExprs(parts ...[]expr.Any) []expr.Any {
-	var all []expr.Any
-	for _, p := range parts {
-		all = append(all, p...)
-	}
-	return all
 }

@@ -46,10 +46,12 @@ func (ln *linkState) setRules(rules []*rule) {
 
 // schedule decides what happens to a packet that is sent now, and counts it for the rules that apply. random returns numbers in [0, 1).
 func (ln *linkState) schedule(now time.Time, sizeBytes int, random func() float64) delivery {
-	if ln.dropIfCut() || ln.dropIfLost(random) {
+	isLost := func(d *Damage) bool { return d.Kind == Loss && random() < d.Share }
+	isTooLarge := func(d *Damage) bool { return d.Kind == MTU && sizeBytes+headerBytes > d.MTUBytes }
+	if ln.dropIfCut() || ln.dropIf(isLost) != nil {
 		return delivery{}
 	}
-	if d := ln.dropIfTooLarge(sizeBytes); d != nil {
+	if d := ln.dropIf(isTooLarge); d != nil {
 		if d.ICMP {
 			return delivery{mtu: d.MTUBytes}
 		}
@@ -75,30 +77,13 @@ func (ln *linkState) countDelayed(r *rule) {
 
 // dropIfCut reports whether the link is cut, and counts the packet if so.
 func (ln *linkState) dropIfCut() bool {
-	for _, r := range ln.rules {
-		if r.damage.Kind == Cut || r.damage.Kind == Pull {
-			r.bite.Packets++
-			return true
-		}
-	}
-	return false
+	return ln.dropIf(func(d *Damage) bool { return d.Kind == Cut || d.Kind == Pull }) != nil
 }
 
-// dropIfLost decides at random whether the packet is lost, and counts it if so.
-func (ln *linkState) dropIfLost(random func() float64) bool {
+// dropIf returns the first fault that drops a packet, and counts the packet for it. It returns nil if the packet passes.
+func (ln *linkState) dropIf(drops func(*Damage) bool) *Damage {
 	for _, r := range ln.rules {
-		if r.damage.Kind == Loss && random() < r.damage.Share {
-			r.bite.Packets++
-			return true
-		}
-	}
-	return false
-}
-
-// dropIfTooLarge returns the fault whose MTU the packet exceeds, if there is one, and counts the packet.
-func (ln *linkState) dropIfTooLarge(sizeBytes int) *Damage {
-	for _, r := range ln.rules {
-		if r.damage.Kind == MTU && sizeBytes+headerBytes > r.damage.MTUBytes {
+		if drops(r.damage) {
 			r.bite.Packets++
 			return r.damage
 		}

@@ -130,7 +130,7 @@ func (p *namespace) rebind() (localChange, error) {
 		&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2},
 		&expr.Cmp{Op: expr.CmpOpNeq, Register: 1, Data: port},
 	}
-	isAcceptedTCP := joinExprs(equals(&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: 1}, []byte{unix.IPPROTO_TCP}),
+	isAcceptedTCP := slices.Concat(equals(&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: 1}, []byte{unix.IPPROTO_TCP}),
 		equals(&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseTransportHeader, Offset: 0, Len: 2}, port))
 	var tables []*table
 	undo := func() error { return errors.Join(p.filter.remove(tables...), p.forgetFlows()) }
@@ -139,11 +139,11 @@ func (p *namespace) rebind() (localChange, error) {
 			rules: countRules(flowHas(expr.CtKeySTATUS, sourceTranslated))},
 		{hook: nftables.ChainHookPostrouting, priority: nftables.ChainPriorityNATSource, isNAT: true,
 			rules: [][]expr.Any{
-				joinExprs(isAcceptedTCP, []expr.Any{&expr.Verdict{Kind: expr.VerdictAccept}}),
-				joinExprs(leavesBy(p.ifaceName), []expr.Any{&expr.Masq{FullyRandom: true}}),
+				slices.Concat(isAcceptedTCP, []expr.Any{&expr.Verdict{Kind: expr.VerdictAccept}}),
+				slices.Concat(leavesBy(p.ifaceName), []expr.Any{&expr.Masq{FullyRandom: true}}),
 			}},
 		{hook: nftables.ChainHookInput, priority: nftables.ChainPriorityFilter, rules: dropRules(Damage{Kind: Cut},
-			joinExprs(arrivesBy(p.ifaceName), flowHas(expr.CtKeySTATE, expr.CtStateBitNEW|expr.CtStateBitINVALID), toOtherPort))},
+			slices.Concat(arrivesBy(p.ifaceName), flowHas(expr.CtKeySTATE, expr.CtStateBitNEW|expr.CtStateBitINVALID), toOtherPort))},
 	} {
 		spec.family = nftables.TableFamilyIPv4
 		t, err := p.filter.add(spec)

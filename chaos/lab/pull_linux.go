@@ -2,6 +2,7 @@ package lab
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/google/nftables"
 	"github.com/google/nftables/expr"
@@ -56,7 +57,7 @@ func (e *pullEffect) reconnect() error {
 
 // countRules returns a rule that counts the packets that match.
 func countRules(match []expr.Any) [][]expr.Any {
-	return [][]expr.Any{joinExprs(match, []expr.Any{&expr.Counter{}})}
+	return [][]expr.Any{slices.Concat(match, []expr.Any{&expr.Counter{}})}
 }
 
 func (e *pullEffect) linkCounts() ([]Bite, error) {

@@ -164,8 +164,7 @@ func (s *udpSwitch) openPort(place string, listenAddr netip.AddrPort, isNode boo
 		return nil, errors.Join(fmt.Errorf("%w: %s already uses %s", ErrPlace, old.place, listenAddr), socket.Close())
 	}
 	s.ports[listenAddr] = p
-	s.readers.Add(1)
-	go s.forward(p, socket) // ends when closePort or close closes the socket
+	s.readers.Go(func() { s.forward(p, socket) }) // ends when closePort or close closes the socket
 	return p, err
 }
 
@@ -182,7 +181,6 @@ func (s *udpSwitch) closePort(p *port) error {
 
 // forward reads the datagrams that a socket of a port receives, and sends them on to the port's listen address.
 func (s *udpSwitch) forward(to *port, socket *net.UDPConn) {
-	defer s.readers.Done()
 	buf := make([]byte, payloadMax+1)
 	for {
 		n, from, err := socket.ReadFromUDPAddrPort(buf)

@@ -36,8 +36,7 @@ func (s *udpSwitch) rebind(d Damage) (effect, error) {
 		if err == nil {
 			b := &binding{p, socket, &e.sent[i]}
 			e.bindings = append(e.bindings, b)
-			s.readers.Add(1)
-			go s.forward(p, socket) // ends when the port or the fault closes the socket
+			s.readers.Go(func() { s.forward(p, socket) }) // ends when the port or the fault closes the socket
 			err = p.rebind(b)
 		}
 		if err != nil {
