@@ -8,8 +8,6 @@ import (
 	"crypto/x509/pkix"
 	"encoding/pem"
 	"net/url"
-	"os"
-	"path/filepath"
 	"time"
 )
 
@@ -44,12 +42,10 @@ func writeCertificates(dir string) error {
 	if err != nil {
 		return err
 	}
-	for name, block := range map[string]*pem.Block{
-		"ca.pem": {Type: "CERTIFICATE", Bytes: caDER}, "node.pem": {Type: "CERTIFICATE", Bytes: nodeDER}, "node-key.pem": {Type: "PRIVATE KEY", Bytes: keyDER},
-	} {
-		if err := os.WriteFile(filepath.Join(dir, name), pem.EncodeToMemory(block), 0o600); err != nil {
-			return err
-		}
+	encode := func(kind string, der []byte) string {
+		return string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}))
 	}
-	return nil
+	return createFiles(dir, map[string]string{
+		"ca.pem": encode("CERTIFICATE", caDER), "node.pem": encode("CERTIFICATE", nodeDER), "node-key.pem": encode("PRIVATE KEY", keyDER),
+	})
 }

@@ -10,16 +10,12 @@ import (
 
 // codeFacts runs command lines for each exit code. addr is a node that uses cluster.key, id a session on it.
 func (b *binary) codeFacts(all facts, addr, id string) error {
-	for name, text := range map[string]string{"bad.toml": "nonsense = 1\n", "damaged.key": "sessnode-cluster-x\n"} {
-		if err := os.WriteFile(filepath.Join(b.dir, name), []byte(text), 0o600); err != nil {
-			return err
-		}
-	}
 	key, err := os.ReadFile(filepath.Join(b.dir, "cluster.key"))
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(b.dir, "sessnode-key"), key, 0o600); err != nil {
+	files := map[string]string{"bad.toml": "nonsense = 1\n", "damaged.key": "sessnode-cluster-x\n", "sessnode-key": string(key)}
+	if err := createFiles(b.dir, files); err != nil {
 		return err
 	}
 	asks := " -node ADDR -key-file cluster.key "

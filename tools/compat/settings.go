@@ -123,8 +123,13 @@ func (b *binary) makeFiles() error {
 	if err := writeCertificates(b.dir); err != nil {
 		return err
 	}
-	for name, text := range map[string]string{"token": "0123456789abcdef0123456789abcdef\n", "clock": "0s 1\n"} {
-		if err := os.WriteFile(filepath.Join(b.dir, name), []byte(text), 0o600); err != nil {
+	return createFiles(b.dir, map[string]string{"token": "0123456789abcdef0123456789abcdef\n", "clock": "0s 1\n"})
+}
+
+// createFiles creates files in a directory. files has their contents by name.
+func createFiles(dir string, files map[string]string) error {
+	for name, text := range files {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			return err
 		}
 	}
@@ -133,13 +138,10 @@ func (b *binary) makeFiles() error {
 
 // show returns the settings that a node would start with.
 func (b *binary) show(env []string, args ...string) ([]setting, error) {
-	a, err := b.with(env...).run(append([]string{"config", "show", "-json"}, args...)...)
+	out, err := b.with(env...).must(append([]string{"config", "show", "-json"}, args...)...)
 	if err != nil {
-		return nil, err
-	}
-	if a.code != 0 {
-		return nil, fmt.Errorf("config show %q with %q ended with %d: %s", args, env, a.code, a.complaint)
+		return nil, fmt.Errorf("with the environment %q: %w", env, err)
 	}
 	var all []setting
-	return all, json.Unmarshal([]byte(a.out), &all)
+	return all, json.Unmarshal([]byte(out), &all)
 }

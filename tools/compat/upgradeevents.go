@@ -3,58 +3,32 @@ package main
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 )
 
 // upgradeEvents adds upgradeWithGroups to the upgrades. It restarts nodes up to nine times.
 var upgradeEvents bool
 
-// groupUpgrade is a cluster with disks whose nodes are replaced while Redis clients use them.
-type groupUpgrade struct {
-	nodes        []*node
-	old, current *binary
-	load         redisLoad
-}
-
 // upgradeWithGroups upgrades a release while it has consumers, and rolls back without deleting the groups.
-func upgradeWithGroups(release, today *version) (err error) {
-	u := &groupUpgrade{}
-	if u.old, err = release.newBinary("groups"); err != nil {
-		return err
-	}
-	u.current = u.old.replacedBy(today.executable("sessnode"))
-	if u.nodes, err = newNodes(3); err != nil {
-		return err
-	}
-	defer killAll(u.nodes, &err)
-	if err := each(u.nodes, func(n *node) error { return u.serve(n, u.old) }); err != nil {
-		return err
-	}
-	if err := u.awaitCopies(); err != nil {
-		return err
-	}
-	upgrade, rollBack := u.upgradeToEvents, u.rollBackFromEvents
-	if release.hasEvents {
-		upgrade, rollBack = func() error { return u.carryGroups(u.old, u.current) }, func() error { return u.carryGroups(u.current, u.old) }
-	}
-	if err := upgrade(); err != nil {
-		return fmt.Errorf("upgrade: %w", err)
-	}
-	if err := rollBack(); err != nil {
-		return fmt.Errorf("rollback: %w", err)
-	}
-	for round := range u.load.rounds {
-		if err := u.load.verify(u.nodes[round%len(u.nodes)], round); err != nil {
-			return err
+func upgradeWithGroups(release, today *version) error {
+	return runRedisUpgrade(release, today, "groups", nil, func(u *redisUpgrade) error {
+		upgrade, rollBack := u.upgradeToEvents, u.rollBackFromEvents
+		if release.hasEvents {
+			upgrade, rollBack = func() error { return u.carryGroups(u.old, u.current) }, func() error { return u.carryGroups(u.current, u.old) }
 		}
-	}
-	return nil
+		if err := upgrade(); err != nil {
+			return fmt.Errorf("upgrade: %w", err)
+		}
+		if err := rollBack(); err != nil {
+			return fmt.Errorf("rollback: %w", err)
+		}
+		return nil
+	})
 }
 
 // carryGroups replaces all nodes of one version with events by those of another. A consumer of the first version must miss nothing
 // meanwhile, and one of the second must get the whole backlog of a group that had no consumer.
-func (u *groupUpgrade) carryGroups(from, to *binary) (err error) {
+func (u *redisUpgrade) carryGroups(from, to *binary) (err error) {
 	if err := from.register(u.nodes[0], "second"); err != nil {
 		return err
 	}
@@ -81,7 +55,7 @@ func (u *groupUpgrade) carryGroups(from, to *binary) (err error) {
 
 // upgradeToEvents upgrades a release without events. It checks that a consumer says why it waits, starts after the last old node, and
 // misses nothing from then on.
-func (u *groupUpgrade) upgradeToEvents() (err error) {
+func (u *redisUpgrade) upgradeToEvents() (err error) {
 	consumer, err := u.current.consume(u.nodes[0], "audit")
 	if err != nil {
 		return err
@@ -117,7 +91,7 @@ func (u *groupUpgrade) upgradeToEvents() (err error) {
 
 // rollBackFromEvents checks that two groups with a backlog harm neither a release without events nor its export, and that the backlog
 // is there after another upgrade.
-func (u *groupUpgrade) rollBackFromEvents() error {
+func (u *redisUpgrade) rollBackFromEvents() error {
 	// With two groups, an entry would have the contents once for both, which an old node cannot read.
 	if err := u.current.register(u.nodes[0], "second"); err != nil {
 		return err
@@ -152,39 +126,4 @@ func (u *groupUpgrade) rollBackFromEvents() error {
 		}
 	}
 	return nil
-}
-
-func (u *groupUpgrade) serve(n *node, b *binary) error {
-	return n.serve(b, append(joinFlags(u.nodes), "-slots", "64", "-state-dir", "members", "-disc", n.name+".disk", "-redis", n.redisAddr)...)
-}
-
-func (u *groupUpgrade) awaitCopies() error {
-	return each(u.nodes, func(n *node) error { return n.awaitCopies(u.current, len(u.nodes)) })
-}
-
-// replace restarts nodes with a binary, one at a time and under load.
-func (u *groupUpgrade) replace(b *binary, nodes ...*node) error {
-	for _, n := range nodes {
-		others := slices.DeleteFunc(slices.Clone(u.nodes), func(other *node) bool { return other == n })
-		err := u.load.during(others, func() error {
-			if err := n.stopGracefully(); err != nil {
-				return err
-			}
-			if err := u.serve(n, b); err != nil {
-				return err
-			}
-			return u.awaitCopies()
-		})
-		if err != nil {
-			return fmt.Errorf("while %s restarts: %w", n, err)
-		}
-	}
-	return nil
-}
-
-func (u *groupUpgrade) rounds(count int) (err error) {
-	for i := 0; i < count && err == nil; i++ {
-		err = u.load.roundOnEach(u.nodes)
-	}
-	return err
 }

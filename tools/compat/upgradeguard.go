@@ -3,17 +3,13 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 )
 
 // checkLinearizable requires that nodes say in their status whether guard is linearizable. From eventsRelease on it is so on every
 // node throughout an upgrade. With an earlier release, today's nodes must say so once all members are of today, and never before.
-func checkLinearizable(release *version, nodes []*node, running map[*node]*binary, current *binary) error {
-	var upgraded []*node
-	for _, n := range nodes {
-		if running[n] == current {
-			upgraded = append(upgraded, n)
-		}
-	}
+func checkLinearizable(release *version, nodes []*node, current *binary) error {
+	upgraded := slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool { return n.cmd.Path != current.path })
 	asked := upgraded
 	if release.hasEvents {
 		asked = nodes

@@ -10,65 +10,100 @@ import (
 
 // upgradeWithRedis replaces three nodes of a release by today's, and the first one back, while Redis clients use every node that
 // is in service. Like a load balancer, it takes a node out of service before it stops it. policy is the value of -split.
-func upgradeWithRedis(release, today *version, policy string) (err error) {
-	old, err := release.newBinary("upgrade-" + policy)
-	if err != nil {
-		return err
-	}
-	current := old.replacedBy(today.executable("sessnode"))
-	nodes, err := newNodes(3)
-	if err != nil {
-		return err
-	}
-	defer killAll(nodes, &err)
-	serve := func(n *node, b *binary) error {
-		return n.serve(b, append(joinFlags(nodes), "-slots", "64", "-state-dir", "members", "-disc", n.name+".disk", "-redis", n.redisAddr,
-			"-split", policy)...)
-	}
-	awaitCopies := func() error { return each(nodes, func(n *node) error { return n.awaitCopies(current, len(nodes)) }) }
-	if err := each(nodes, func(n *node) error { return serve(n, old) }); err != nil {
-		return err
-	}
-	if err := awaitCopies(); err != nil {
-		return err
-	}
-	var load redisLoad
-	running := make(map[*node]*binary) // nodes that were restarted
-	for _, step := range []struct {
-		node *node
-		to   *binary
-	}{{nodes[0], current}, {nodes[1], current}, {nodes[2], current}, {nodes[0], old}} {
-		if err := load.roundOnEach(nodes); err != nil {
-			return err
+func upgradeWithRedis(release, today *version, policy string) error {
+	rounds := 0
+	err := runRedisUpgrade(release, today, "upgrade-"+policy, []string{"-split", policy}, func(u *redisUpgrade) error {
+		if policy == "guard" {
+			u.afterRestart = func() error { return checkLinearizable(release, u.nodes, u.current) }
 		}
-		others := slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool { return n == step.node })
-		err := load.during(others, func() error {
-			if err := step.node.stopGracefully(); err != nil {
+		for i, to := range []*binary{u.current, u.current, u.current, u.old} {
+			if err := u.rounds(1); err != nil {
 				return err
 			}
-			if err := serve(step.node, step.to); err != nil {
+			if err := u.replace(to, u.nodes[i%len(u.nodes)]); err != nil {
 				return err
 			}
-			if err := awaitCopies(); err != nil || policy != "guard" {
-				return err
-			}
-			running[step.node] = step.to
-			return checkLinearizable(release, nodes, running, current)
-		})
-		if err != nil {
-			return fmt.Errorf("while %s restarts: %w", step.node, err)
 		}
+		err := u.rounds(1)
+		rounds = u.load.rounds
+		return err
+	})
+	if err == nil {
+		fmt.Printf("from %s, -split %s: %d rounds of Redis commands, each checked on the next node and after the upgrade\n", release, policy, rounds)
 	}
-	if err := load.roundOnEach(nodes); err != nil {
+	return err
+}
+
+// redisUpgrade is a cluster with disks whose nodes are replaced while Redis clients use them.
+type redisUpgrade struct {
+	nodes        []*node
+	old, current *binary
+	flags        []string     // flags are further flags of every node.
+	afterRestart func() error // afterRestart is an optional check, which runs under load.
+	load         redisLoad
+}
+
+// runRedisUpgrade starts three nodes of a release, calls steps, and verifies all that the load has written.
+func runRedisUpgrade(release, today *version, purpose string, flags []string, steps func(*redisUpgrade) error) (err error) {
+	u := &redisUpgrade{flags: flags}
+	if u.old, err = release.newBinary(purpose); err != nil {
 		return err
 	}
-	for round := range load.rounds {
-		if err := load.verify(nodes[round%len(nodes)], round); err != nil {
+	u.current = u.old.replacedBy(today.executable("sessnode"))
+	if u.nodes, err = newNodes(3); err != nil {
+		return err
+	}
+	defer killAll(u.nodes, &err)
+	if err := u.start(u.old, u.nodes...); err != nil {
+		return err
+	}
+	if err := steps(u); err != nil {
+		return err
+	}
+	for round := range u.load.rounds {
+		if err := u.load.verify(u.nodes[round%len(u.nodes)], round); err != nil {
 			return fmt.Errorf("after the upgrade: %w", err)
 		}
 	}
-	fmt.Printf("from %s, -split %s: %d rounds of Redis commands, each checked on the next node and after the upgrade\n", release, policy, load.rounds)
 	return nil
+}
+
+// start starts some nodes with a binary, and waits until the whole cluster has its copies.
+func (u *redisUpgrade) start(b *binary, nodes ...*node) error {
+	for _, n := range nodes {
+		own := []string{"-slots", "64", "-state-dir", "members", "-disc", n.name + ".disk", "-redis", n.redisAddr}
+		if err := n.serve(b, slices.Concat(joinFlags(u.nodes), own, u.flags)...); err != nil {
+			return err
+		}
+	}
+	return each(u.nodes, func(n *node) error { return n.awaitCopies(u.current, len(u.nodes)) })
+}
+
+// replace restarts nodes with a binary, one at a time and under load.
+func (u *redisUpgrade) replace(b *binary, nodes ...*node) error {
+	for _, n := range nodes {
+		others := slices.DeleteFunc(slices.Clone(u.nodes), func(other *node) bool { return other == n })
+		err := u.load.during(others, func() error {
+			if err := n.stopGracefully(); err != nil {
+				return err
+			}
+			if err := u.start(b, n); err != nil || u.afterRestart == nil {
+				return err
+			}
+			return u.afterRestart()
+		})
+		if err != nil {
+			return fmt.Errorf("while %s restarts: %w", n, err)
+		}
+	}
+	return nil
+}
+
+func (u *redisUpgrade) rounds(count int) (err error) {
+	for i := 0; i < count && err == nil; i++ {
+		err = u.load.roundOnEach(u.nodes)
+	}
+	return err
 }
 
 // redisLoad writes on one node and checks the result on the next, so that each version reads what the other has written.
