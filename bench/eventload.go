@@ -18,11 +18,7 @@ type eventSite struct {
 
 // login creates a session with a principal. It expires at the deadline, unless that is zero. After an error the result is nil.
 func (s *eventSite) login(fill []byte, deadline time.Time) *session {
-	one, err := newSession(s.slots)
-	if err != nil {
-		s.load.recordError(&session{}, err)
-		return nil
-	}
+	one := newSession(s.slots)
 	c := replica.Commit{Key: one.key(), Create: true, Changes: []replica.Change{
 		{Name: fillName, Value: fill}, {Name: client.AttrPrincipal, Value: []byte(one.id[len(one.id)-12:])},
 	}}

@@ -101,9 +101,7 @@ func runNetwork(ctx context.Context, s *stage) error {
 // newCommitter connects a client, which the caller must close, and creates its sessions.
 func (s *stage) newCommitter(ctx context.Context, transport wire.Transport) (c *committer, err error) {
 	c = &committer{transport: transport.String()}
-	if c.sessions, err = perSlot(s.slots, 1, anySlot); err != nil {
-		return nil, err
-	}
+	c.sessions = perSlot(s.slots, 1, anySlot)
 	conf, err := s.clientConfig(c.transport)
 	if err != nil {
 		return nil, err

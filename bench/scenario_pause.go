@@ -87,17 +87,14 @@ func runPause(ctx context.Context, s *stage) error {
 }
 
 // pin creates a client that is connected to only one node, with its own sessions in slots of which that node is primary.
-func (s *stage) pin(ctx context.Context, m *child.Process) (*pinned, error) {
+func (s *stage) pin(ctx context.Context, m *child.Process) (p *pinned, err error) {
 	held := s.watch.placements()
 	holds := func(slot uint32) bool { return held[slot].primary.Name == m.Name }
-	own, err := perSlot(s.slots, 1, holds)
-	if err != nil {
-		return nil, err
-	}
+	own := perSlot(s.slots, 1, holds)
 	if err := (&load{store: s.client, sessions: own}).create(ctx, 100, s.Say); err != nil {
 		return nil, err
 	}
-	p := &pinned{}
+	p = &pinned{}
 	for _, x := range s.load.sessions {
 		if holds(x.slot) {
 			p.reads = append(p.reads, x)

@@ -63,32 +63,26 @@ func runRolling(ctx context.Context, s *stage) error {
 	return s.finish(ctx, stop)
 }
 
-// roll restarts a node with a program and adds the duration to the result.
+// roll drains a node and starts it again with a program. It adds to the result the time until the process has exited, plus the time
+// from then until every slot has its copies.
 func (s *stage) roll(ctx context.Context, m *child.Process, binary, as string) error {
-	left, back, err := s.restart(ctx, m, binary)
-	if err != nil {
-		return err
-	}
-	s.Say("  %s left in %v, and was back%s with all copies %v later", m.Name, left.Round(time.Millisecond), as, back.Round(time.Millisecond))
-	s.result.show(fmt.Sprintf("%s: leaves, and is back%s with all copies", m.Name, as), seconds(left+back), "s")
-	return nil
-}
-
-// restart drains a node and starts it again with a program. left is the time until its process has exited, back the
-// time from then until every slot has its copies.
-func (s *stage) restart(ctx context.Context, m *child.Process, binary string) (left, back time.Duration, err error) {
 	s.Say("%s restarts", m.Name)
 	began := time.Now()
 	leaving, cancel := context.WithTimeout(ctx, drainTimeout)
 	defer cancel()
 	if err := m.Terminate(leaving); err != nil {
-		return 0, 0, err
+		return err
 	}
-	left = time.Since(began)
+	left := time.Since(began)
 	m.SetBinary(binary)
 	if err := m.Start(); err != nil {
-		return left, 0, err
+		return err
 	}
-	err = s.AwaitCopies(ctx, copiesTimeout)
-	return left, time.Since(began) - left, err
+	if err := s.AwaitCopies(ctx, copiesTimeout); err != nil {
+		return err
+	}
+	back := time.Since(began) - left
+	s.Say("  %s left in %v, and was back%s with all copies %v later", m.Name, left.Round(time.Millisecond), as, back.Round(time.Millisecond))
+	s.result.show(fmt.Sprintf("%s: leaves, and is back%s with all copies", m.Name, as), seconds(left+back), "s")
+	return nil
 }

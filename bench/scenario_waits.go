@@ -141,14 +141,11 @@ func (s *stage) logOut(ctx context.Context) (took []time.Duration, err error) {
 }
 
 func (s *stage) logOutOne(ctx context.Context) (time.Duration, error) {
-	one, err := newSession(s.slots)
-	if err != nil {
-		return 0, err
-	}
+	one := newSession(s.slots)
 	if err := s.load.commit(one, true, nil); err != nil {
 		return 0, err
 	}
 	began := time.Now()
-	_, err = s.client.Commit(ctx, &replica.Commit{Key: one.key(), Destroy: true})
+	_, err := s.client.Commit(ctx, &replica.Commit{Key: one.key(), Destroy: true})
 	return time.Since(began), err
 }

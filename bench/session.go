@@ -18,7 +18,7 @@ type session struct {
 func (s *session) key() replica.Key { return replica.Key{App: app, ID: s.id} }
 
 // perSlot returns count new ids for each wanted slot. The sessions are not created yet.
-func perSlot(slots, count int, wanted func(slot uint32) bool) ([]*session, error) {
+func perSlot(slots, count int, wanted func(slot uint32) bool) []*session {
 	bySlot, missing := make([][]*session, slots), 0
 	for slot := range slots {
 		if wanted(uint32(slot)) {
@@ -26,10 +26,7 @@ func perSlot(slots, count int, wanted func(slot uint32) bool) ([]*session, error
 		}
 	}
 	for missing > 0 {
-		s, err := newSession(slots)
-		if err != nil {
-			return nil, err
-		}
+		s := newSession(slots)
 		if wanted(s.slot) && len(bySlot[s.slot]) < count {
 			bySlot[s.slot] = append(bySlot[s.slot], s)
 			missing--
@@ -43,13 +40,10 @@ func perSlot(slots, count int, wanted func(slot uint32) bool) ([]*session, error
 			}
 		}
 	}
-	return all, nil
+	return all
 }
 
-func newSession(slots int) (*session, error) {
-	id, err := replica.NewID(rand.Reader)
-	if err != nil {
-		return nil, err
-	}
-	return &session{id: id, slot: replica.SlotOf(id, slots)}, nil
+func newSession(slots int) *session {
+	id, _ := replica.NewID(rand.Reader) // Reading from crypto/rand never fails.
+	return &session{id: id, slot: replica.SlotOf(id, slots)}
 }

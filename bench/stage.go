@@ -41,12 +41,8 @@ func (s *stage) play(ctx context.Context, sc Scenario) error {
 		return err
 	}
 	s.slots = first.Slots.Total
-	one, err := perSlot(s.slots, 1, anySlot)
-	if err != nil {
-		return err
-	}
 	ids := make([]string, s.slots)
-	for _, o := range one {
+	for _, o := range perSlot(s.slots, 1, anySlot) {
 		ids[o.slot] = o.id
 	}
 	s.watch = newWatch(s.Control, ids)
@@ -79,21 +75,14 @@ func (s *stage) withBaseline(ctx context.Context, run func(ctx context.Context, 
 
 // fillSlots creates count sessions in each wanted slot.
 func (s *stage) fillSlots(ctx context.Context, wanted func(slot uint32) bool, count, bytes int) error {
-	sessions, err := perSlot(s.slots, count, wanted)
-	if err != nil {
-		return err
-	}
-	return s.fill(ctx, sessions, bytes)
+	return s.fill(ctx, perSlot(s.slots, count, wanted), bytes)
 }
 
 // fillAnywhere creates count sessions in random slots.
 func (s *stage) fillAnywhere(ctx context.Context, count, bytes int) error {
 	sessions := make([]*session, count)
 	for i := range sessions {
-		var err error
-		if sessions[i], err = newSession(s.slots); err != nil {
-			return err
-		}
+		sessions[i] = newSession(s.slots)
 	}
 	return s.fill(ctx, sessions, bytes)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/sessnode/sessnode/bench/internal/loadgen"
 	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/child/localcluster"
+	"github.com/sessnode/sessnode/internal/background"
 )
 
 // Parameters of the visitors.
@@ -47,16 +48,14 @@ func (s *stage) openShop(ctx context.Context, binary string) (*visitors, error) 
 
 // start starts the visitors, whose sessions count their visits; stop ends them and the shop.
 func (v *visitors) start(ctx context.Context) (stop func()) {
-	ctx, cancel := context.WithCancel(ctx)
-	var all sync.WaitGroup
-	for range visitorCount {
-		all.Go(func() { v.visit(ctx) })
-	}
-	return func() {
-		cancel()
+	return background.Go(ctx, func(ctx context.Context) {
+		var all sync.WaitGroup
+		for range visitorCount {
+			all.Go(func() { v.visit(ctx) })
+		}
 		all.Wait()
 		v.shop.Retire()
-	}
+	})
 }
 
 // visit runs one visitor with its own cookie jar until ctx is done, and finishes the last request.

@@ -8,7 +8,8 @@ import (
 	"os/exec"
 	"os/signal"
 	"syscall"
-	"unsafe"
+
+	"golang.org/x/sys/unix"
 )
 
 // isolated is set in the environment of a process that has its own network namespace.
@@ -59,14 +60,10 @@ func raiseLoopback() error {
 		return err
 	}
 	defer syscall.Close(fd)
-	request := struct { // ifreq of netdevice(7)
-		name  [16]byte
-		flags uint16
-		_     [22]byte
-	}{flags: syscall.IFF_UP | syscall.IFF_RUNNING}
-	copy(request.name[:], "lo")
-	if _, _, errno := syscall.Syscall(syscall.SYS_IOCTL, uintptr(fd), syscall.SIOCSIFFLAGS, uintptr(unsafe.Pointer(&request))); errno != 0 {
-		return errno
+	request, err := unix.NewIfreq("lo")
+	if err != nil {
+		return err
 	}
-	return nil
+	request.SetUint16(unix.IFF_UP | unix.IFF_RUNNING)
+	return unix.IoctlIfreq(fd, unix.SIOCSIFFLAGS, request)
 }

@@ -2,12 +2,11 @@ package localcluster
 
 import (
 	"context"
-	"fmt"
-	"net/http"
 	"strings"
 	"time"
 
 	"github.com/sessnode/sessnode/child"
+	"github.com/sessnode/sessnode/internal/fetch"
 )
 
 const (
@@ -30,29 +29,10 @@ func OpenShops(ctx context.Context, shops child.Group) error {
 	}
 	return shops.Await(ctx, shopStartTimeout, func() error {
 		for _, p := range shops {
-			if err := answers(ctx, "http://"+p.Addr+"/api/where"); err != nil {
+			if _, err := fetch.Page(ctx, "http://"+p.Addr+"/api/where", shopAnswerTimeout); err != nil {
 				return err
 			}
 		}
 		return nil
 	})
-}
-
-// answers returns an error unless a GET request returns 200.
-func answers(ctx context.Context, url string) error {
-	ctx, cancel := context.WithTimeout(ctx, shopAnswerTimeout)
-	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		return err
-	}
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	if resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s answers %s", url, resp.Status)
-	}
-	return nil
 }

@@ -101,7 +101,7 @@ var diagram = map[string]may{
 	"metrics":             {ours: []string{"node", "client", "redis", "internal/logqueue"}, modules: []string{prometheusModule}, testOurs: []string{"replica"}},
 	"store/storetest":     {ours: []string{"store"}},
 	"child":               {},
-	"child/localcluster":  {ours: []string{"child", "client", "node", "failover"}},                                                                                                                                                                                                                           // node, failover: what a status says
+	"child/localcluster":  {ours: []string{"child", "client", "node", "failover", "internal/fetch"}},                                                                                                                                                                                                         // node, failover: what a status says
 	"internal/usertext":   {modules: []string{textModule}},                                                                                                                                                                                                                                                   // text: byte order marks and UTF-16
 	"bench":               {ours: []string{"bench/internal/loadgen", "bench/internal/meter", "node", "client", "child", "child/localcluster", "internal/sleep", "chaos/disc", "chaos/lab", "ring", "replica", "wire"}, testOurs: []string{"client/clienttest"}},                                              // ring: what a change must move; replica: the messages
 	"chaos":               {ours: []string{"client", "replica", "wire", "child", "child/localcluster", "internal/sleep", "internal/usertext", "chaos/disc", "chaos/lab", "chaos/history", "chaos/check", "chaos/control", "internal/guard", "internal/resp", "store/archive"}, modules: []string{sysModule}}, // wire: the cluster's key; archive: which bytes are committed
@@ -135,6 +135,7 @@ var diagram = map[string]may{
 	"internal/redact":    {pure: true},
 	"internal/directory": {ours: []string{"internal/sessions", "replica", "internal/redact"}},
 
+	"internal/fetch":               {},
 	"internal/resp":                {},
 	"internal/testcluster":         {ours: []string{"chaos/simnet", "child/localcluster", "client", "internal/testenv", "node"}},
 	"internal/testcluster/servers": {ours: []string{"child", "internal/testenv"}},

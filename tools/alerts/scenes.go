@@ -13,6 +13,7 @@ import (
 
 	"github.com/sessnode/sessnode/chaos/lab"
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/pki/pkitest"
 )
 
 // scene is one failure, or the normal state, that is recorded.
@@ -84,9 +85,7 @@ var scenes = []scene{
 				}
 				defer conn.Close()
 			}
-			err := st.scrape(ctx, 5)
-			st.extend(lasts)
-			return err
+			return st.hold(ctx, 5, lasts)
 		},
 	},
 	{
@@ -98,17 +97,15 @@ var scenes = []scene{
 					return err
 				}
 			}
-			err := st.scrape(ctx, 3)
-			st.extend(lasts)
-			return err
+			return st.hold(ctx, 3, lasts)
 		},
 	},
 	{
 		name: "disc-full", what: "The disk of one of three nodes is full.", alerts: []string{"SessnodeDiscFailing", "SessnodeDiscFull"},
 		nodes: 3, disks: true,
 		play: func(ctx context.Context, st *stage) error {
-			full, isFull := filepath.Join(st.dir, "full"), filepath.Join(st.dir, "is-full")
-			err := build(ctx, full, []edit{
+			isFull := filepath.Join(st.dir, "is-full")
+			err := st.patch(ctx, st.nodes[2:], []edit{
 				{"store/dir.go", "func (f *dirFile) Sync() error {", fmt.Sprintf(`func (f *dirFile) Sync() error {
 		if _, err := os.Stat(%q); err == nil {
 			return errors.New("no space left on device")
@@ -118,15 +115,10 @@ var scenes = []scene{
 			if err != nil {
 				return err
 			}
-			if err := st.replace(ctx, 2, full); err != nil {
-				return err
-			}
 			if err := os.WriteFile(isFull, nil, 0o644); err != nil {
 				return err
 			}
-			st.scrape(ctx, 15)
-			st.extend(lasts)
-			return nil
+			return st.hold(ctx, 15, lasts)
 		},
 	},
 	{
@@ -147,15 +139,10 @@ var scenes = []scene{
 	{
 		name: "archive-away", what: "The archive of three nodes goes away.", alerts: []string{"SessnodeArchiveLag"}, nodes: 3, disks: true, shares: true,
 		play: func(ctx context.Context, st *stage) error {
-			fast := filepath.Join(st.dir, "fast") // the lag grows as fast as the time between the scrapes
-			err := build(ctx, fast, []edit{{"store/archive/log.go", "h.Behind = time.Since(since)", "h.Behind = 15 * time.Since(since)"}})
+			// The lag grows as fast as the time between the scrapes.
+			err := st.patch(ctx, st.nodes, []edit{{"store/archive/log.go", "h.Behind = time.Since(since)", "h.Behind = 15 * time.Since(since)"}})
 			if err != nil {
 				return err
-			}
-			for i := range st.nodes {
-				if err := st.replace(ctx, i, fast); err != nil {
-					return err
-				}
 			}
 			if err := os.Rename(st.archive(), st.archive()+"-away"); err != nil {
 				return err
@@ -192,18 +179,14 @@ var scenes = []scene{
 		nodes: 3, flags: []string{"-split", "guard"},
 		play: func(ctx context.Context, st *stage) error {
 			st.kill(1, 2)
-			st.scrape(ctx, 10)
-			st.extend(lasts)
-			return nil
+			return st.hold(ctx, 10, lasts)
 		},
 	},
 	{
 		name: "single-copies", what: "One of two nodes is killed.", alerts: []string{"SessnodeSingleCopies", "SessnodeNodeNotReady"}, nodes: 2,
 		play: func(ctx context.Context, st *stage) error {
 			st.kill(1)
-			st.scrape(ctx, 10)
-			st.extend(lasts)
-			return nil
+			return st.hold(ctx, 10, lasts)
 		},
 	},
 	{
@@ -217,17 +200,11 @@ var scenes = []scene{
 	{
 		name: "versions", what: "One of three nodes runs another version for long.", alerts: []string{"SessnodeVersions"}, nodes: 3,
 		play: func(ctx context.Context, st *stage) error {
-			other := filepath.Join(st.dir, "other")
-			err := build(ctx, other, []edit{{"node/version.go", "return found.Version", `return "v0.0.1"`}})
+			err := st.patch(ctx, st.nodes[2:], []edit{{"node/version.go", "return found.Version", `return "v0.0.1"`}})
 			if err != nil {
 				return err
 			}
-			if err := st.replace(ctx, 2, other); err != nil {
-				return err
-			}
-			st.scrape(ctx, 10)
-			st.extend(2 * time.Hour)
-			return nil
+			return st.hold(ctx, 10, 2*time.Hour)
 		},
 	},
 	{
@@ -283,7 +260,7 @@ var scenes = []scene{
 	{
 		name: "split", what: "Both sides of a network partition write the same attributes.", alerts: []string{"SessnodeConflicts"}, nodes: 3,
 		play: func(ctx context.Context, st *stage) error {
-			heal, err := st.partition()
+			heal, err := st.partition(ctx)
 			if err != nil {
 				return err
 			}
@@ -302,8 +279,7 @@ var scenes = []scene{
 	{
 		name: "copies-differ", what: "A backup forgets sessions by a fault that was put into it.", alerts: []string{"SessnodeCopiesDiffer"}, nodes: 3,
 		play: func(ctx context.Context, st *stage) error {
-			faulty := filepath.Join(st.dir, "faulty")
-			err := build(ctx, faulty, []edit{
+			err := st.patch(ctx, st.nodes, []edit{
 				{"failover/config.go", "c.CheckEvery = time.Minute", "c.CheckEvery = 5 * time.Second"},
 				{"replica/log_backup.go", "item.versions, records = append(item.versions, r.newest), append(records, r)", `item.versions, records = append(item.versions, r.newest), append(records, r)
 		if s.role == Backup && len(r.newest.Attrs) == 0 {
@@ -312,11 +288,6 @@ var scenes = []scene{
 			})
 			if err != nil {
 				return err
-			}
-			for i := range st.nodes {
-				if err := st.replace(ctx, i, faulty); err != nil {
-					return err
-				}
 			}
 			if err := st.createEmpty(ctx); err != nil {
 				return fmt.Errorf("make sessions without attributes: %w", err)
@@ -330,24 +301,17 @@ var scenes = []scene{
 func restartAll(ctx context.Context, st *stage) error {
 	st.kill(0, 1, 2)
 	st.scrape(ctx, 2)
-	for _, n := range st.nodes {
-		if err := n.Start(); err != nil {
-			return err
-		}
+	if err := st.cluster.Nodes.Start(); err != nil {
+		return err
 	}
 	return st.scrape(ctx, 15)
 }
 
 // stopConsumer records a consumer group at work, and then without its consumer.
 func stopConsumer(ctx context.Context, st *stage) error {
-	fast := filepath.Join(st.dir, "fast") // the age grows as fast as the time between the scrapes
-	if err := build(ctx, fast, []edit{{"metrics/groups.go", "g.AgeSeconds", "15 * g.AgeSeconds"}}); err != nil {
+	// The age grows as fast as the time between the scrapes.
+	if err := st.patch(ctx, st.nodes, []edit{{"metrics/groups.go", "g.AgeSeconds", "15 * g.AgeSeconds"}}); err != nil {
 		return err
-	}
-	for i := range st.nodes {
-		if err := st.replace(ctx, i, fast); err != nil {
-			return err
-		}
 	}
 	logOut := func(scrapes, sessionsEach int) error {
 		for range scrapes {
@@ -380,4 +344,14 @@ func damageLog(pattern string) error {
 	}
 	data[len(data)/2] ^= 1
 	return os.WriteFile(files[0], data, 0o600)
+}
+
+// useExpiringCertificate restarts a node with a certificate that has one of its 90 days left.
+func useExpiringCertificate(ctx context.Context, st *stage) error {
+	file, n := filepath.Join(st.dir, "redis.pem"), st.nodes[0]
+	if err := pkitest.WriteSelfSigned(file, time.Now().AddDate(0, 0, -89), time.Now().AddDate(0, 0, 1)); err != nil {
+		return err
+	}
+	n.Args = append(n.Args, "-redis-tls-cert", file, "-redis-tls-key", file)
+	return cmp.Or(st.replace(ctx, n, n.Binary), st.scrape(ctx, 20))
 }

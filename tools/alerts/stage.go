@@ -14,7 +14,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -22,6 +21,8 @@ import (
 	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/child/localcluster"
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/background"
+	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -74,15 +75,11 @@ func (s scene) record(ctx context.Context, dir string, rules []selector) (*tape,
 	if err := st.begin(ctx, s); err != nil {
 		return nil, err
 	}
-	ctx, stop := context.WithCancel(ctx)
-	var load sync.WaitGroup
-	defer load.Wait()
+	stop := background.Go(ctx, func(ctx context.Context) { st.load(ctx, st.cluster.Control) })
 	defer stop()
-	load.Go(func() { st.load(ctx, st.cluster.Control) })
-	if err := st.scrape(ctx, 10); err != nil {
+	if err := st.hold(ctx, 10, lasts); err != nil {
 		return nil, err
 	}
-	st.extend(lasts)
 	st.trouble = len(st.scrapes)
 	return st.tape, s.play(ctx, st)
 }
@@ -152,7 +149,7 @@ func (st *stage) dial(ctx context.Context, name string, addrs ...string) (*clien
 
 // load changes sessions a hundred times a second until ctx is done. Errors are expected: scenes cause them.
 func (st *stage) load(ctx context.Context, c *client.Client) {
-	for i := 0; pause(ctx, 10*time.Millisecond) == nil; i++ {
+	for i := 0; sleep.For(ctx, 10*time.Millisecond); i++ {
 		_, _ = c.Commit(ctx, &replica.Commit{Key: st.keys[i%len(st.keys)], Changes: counted(i)})
 		for range 50 {
 			if st.grow.Load() {
@@ -166,16 +163,21 @@ func (st *stage) load(ctx context.Context, c *client.Client) {
 
 // scrape records count scrapes.
 func (st *stage) scrape(ctx context.Context, count int) error {
-	admins := map[string]string{}
-	for _, m := range st.nodes {
-		admins[m.Name] = m.admin
-	}
 	for range count {
-		if err := pause(ctx, scrapeEvery); err != nil {
-			return err
+		if !sleep.For(ctx, scrapeEvery) {
+			return context.Cause(ctx)
 		}
-		st.tape.scrape(admins)
+		st.tape.scrape(ctx, st.nodes)
 	}
+	return ctx.Err()
+}
+
+// hold records count scrapes, and lets the state that they end with last for a duration.
+func (st *stage) hold(ctx context.Context, count int, d time.Duration) error {
+	if err := st.scrape(ctx, count); err != nil {
+		return err
+	}
+	st.extend(d)
 	return nil
 }
 
@@ -200,13 +202,26 @@ func (st *stage) kill(nodes ...int) {
 }
 
 // replace shuts a node down and starts another binary in its place.
-func (st *stage) replace(ctx context.Context, i int, binary string) error {
-	m := st.nodes[i]
+func (st *stage) replace(ctx context.Context, m *member, binary string) error {
 	if err := m.Terminate(ctx); err != nil {
 		return err
 	}
 	m.SetBinary(binary)
 	return cmp.Or(m.Start(), st.cluster.AwaitCopies(ctx, startTimeout))
+}
+
+// patch builds sessnode with edits applied, and restarts the given nodes with it, one at a time.
+func (st *stage) patch(ctx context.Context, nodes []*member, edits []edit) error {
+	binary := filepath.Join(st.dir, "patched")
+	if err := build(ctx, binary, edits); err != nil {
+		return err
+	}
+	for _, m := range nodes {
+		if err := st.replace(ctx, m, binary); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // delay delays packets to and from a node.
@@ -216,12 +231,10 @@ func (st *stage) delay(i int, by time.Duration) error {
 }
 
 // partition isolates the first node, together with a client that changes the same sessions as the load on the other side.
-func (st *stage) partition() (heal func() error, err error) {
-	ctx, stop := context.WithCancel(context.Background())
+func (st *stage) partition(ctx context.Context) (heal func() error, err error) {
 	first := st.nodes[0]
 	alone, err := st.dial(ctx, "alone", first.Addr)
 	if err != nil {
-		stop()
 		return nil, err
 	}
 	others := []string{"control", lab.Strangers}
@@ -230,14 +243,11 @@ func (st *stage) partition() (heal func() error, err error) {
 	}
 	cut, err := st.lab.Cut([]string{first.Name, "alone"}, others, false)
 	if err != nil {
-		stop()
 		return nil, err
 	}
-	var load sync.WaitGroup
-	load.Go(func() { st.load(ctx, alone) })
+	stop := background.Go(ctx, func(ctx context.Context) { st.load(ctx, alone) })
 	return func() error {
 		stop()
-		load.Wait()
 		_ = alone.Close() // nothing is in flight
 		return cut.End()
 	}, nil
@@ -265,16 +275,6 @@ func (st *stage) createAndDestroy(ctx context.Context, count int) error {
 		}
 	}
 	return nil
-}
-
-// pause waits for d, or returns the cause if ctx is done first.
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 }
 
 // edit replaces text in a source file by means of go build -overlay.

@@ -3,14 +3,15 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"fmt"
-	"io"
 	"maps"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/fetch"
 )
 
 const (
@@ -32,12 +33,12 @@ const (
 	missing = "_"
 )
 
-// scrape scrapes each node at its admin address, by name. A node that does not answer has up = 0.
-func (t *tape) scrape(nodes map[string]string) {
+// scrape scrapes each node at its admin address. A node that does not answer has up = 0.
+func (t *tape) scrape(ctx context.Context, nodes []*member) {
 	got := map[string]string{}
-	for name, addr := range nodes {
-		labels := fmt.Sprintf("instance=%q,job=%q", name, "sessnode")
-		page, err := get("http://" + addr + "/metrics")
+	for _, n := range nodes {
+		labels := fmt.Sprintf("instance=%q,job=%q", n.Name, "sessnode")
+		page, err := fetch.Page(ctx, "http://"+n.admin+"/metrics", scrapeEvery/2)
 		up := "1"
 		if err != nil {
 			up = "0"
@@ -61,20 +62,6 @@ func (t *tape) scrape(nodes map[string]string) {
 		}
 		t.series[s] = append(values, value)
 	}
-}
-
-// get returns a page, within half an interval.
-func get(url string) ([]byte, error) {
-	client := http.Client{Timeout: scrapeEvery / 2}
-	r, err := client.Get(url)
-	if err != nil {
-		return nil, err
-	}
-	defer r.Body.Close()
-	if r.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("%s", r.Status)
-	}
-	return io.ReadAll(r.Body)
 }
 
 // read adds the series in a page of metrics that match the rules, with the labels that Prometheus would add.

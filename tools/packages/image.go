@@ -3,6 +3,7 @@ package main
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"context"
 	"crypto/sha256"
@@ -147,9 +148,7 @@ func marshal(v any) []byte {
 // platform adds the image for one platform.
 func (w *imageWriter) platform(b *build, p platform) (descriptor, manifest) {
 	layer, err := imageLayer(p.binary, b.time)
-	if w.err == nil {
-		w.err = err
-	}
+	w.err = cmp.Or(w.err, err)
 	config := configOf(b, p, layer)
 	m := manifest{2, typeManifest, w.json(typeConfig, config), []descriptor{w.blob(typeLayer, compressed(layer))}}
 	d := w.json(typeManifest, m)

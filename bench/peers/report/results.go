@@ -83,12 +83,9 @@ func union(list, more []string) []string {
 
 // JSON writes the results as JSON.
 func (r *Results) JSON(w io.Writer) error {
-	document, err := json.MarshalIndent(r, "", "  ")
-	if err != nil {
-		return err
-	}
-	_, err = w.Write(append(document, '\n'))
-	return err
+	e := json.NewEncoder(w)
+	e.SetIndent("", "  ")
+	return e.Encode(r)
 }
 
 // Read parses the output of JSON.
@@ -108,10 +105,7 @@ func (r *Results) Print(w io.Writer, modes, workloads []Label) error {
 	for _, table := range r.tables(modes, workloads) {
 		fmt.Fprintf(t, "\n%s: %s\n", table.Name, table.Text)
 		for _, row := range append([][]string{table.heads}, table.lines...) {
-			for _, cell := range row {
-				fmt.Fprintf(t, "%s\t", cell)
-			}
-			fmt.Fprintln(t)
+			fmt.Fprintln(t, strings.Join(row, "\t")+"\t")
 		}
 	}
 	fmt.Fprintln(t)
@@ -145,8 +139,6 @@ type table struct {
 	heads []string
 	lines [][]string
 }
-
-func newTable(l Label, rows []row) table { return table{l, heads(rows), cells(rows)} }
 
 // tables returns all tables that have figures: first the fixed rates, then each workload, then the comparison with the release.
 func (r *Results) tables(modes, workloads []Label) (all []table) {

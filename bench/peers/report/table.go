@@ -54,32 +54,6 @@ func shown(rows []row) []column {
 	})
 }
 
-func heads(rows []row) []string {
-	list := []string{""}
-	for _, c := range shown(rows) {
-		list = append(list, c.head)
-	}
-	return list
-}
-
-// cells returns a line for each row.
-func cells(rows []row) [][]string {
-	var lines [][]string
-	columns := shown(rows)
-	for _, r := range rows {
-		line := []string{r.mode.Name}
-		for _, c := range columns {
-			text := "–"
-			if value, ok := r.figures[c.figure]; ok {
-				text = c.format(value)
-			}
-			line = append(line, text)
-		}
-		lines = append(lines, line)
-	}
-	return lines
-}
-
 // whole formats a number with thousands separators.
 func whole(v float64) string {
 	text := strconv.FormatFloat(math.Abs(v), 'f', 0, 64)
@@ -105,4 +79,24 @@ func duration(micros float64) string {
 		return strconv.FormatFloat(micros/1000, 'f', 2, 64) + " ms"
 	}
 	return strconv.FormatFloat(micros/1e6, 'f', 2, 64) + " s"
+}
+
+// newTable formats rows, each under the name of its mode. A figure that a row lacks is a dash.
+func newTable(l Label, rows []row) table {
+	t, columns := table{Label: l, heads: []string{""}}, shown(rows)
+	for _, c := range columns {
+		t.heads = append(t.heads, c.head)
+	}
+	for _, r := range rows {
+		line := []string{r.mode.Name}
+		for _, c := range columns {
+			text := "–"
+			if value, ok := r.figures[c.figure]; ok {
+				text = c.format(value)
+			}
+			line = append(line, text)
+		}
+		t.lines = append(t.lines, line)
+	}
+	return t
 }

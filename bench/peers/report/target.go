@@ -49,13 +49,8 @@ func (r *Results) judge(targets []Target) []Judgement {
 }
 
 // MissedTargets returns the targets that were measured and missed.
-func (r *Results) MissedTargets() (missed []Judgement) {
-	for _, j := range r.Judge() {
-		if j.Verdict == Missed {
-			missed = append(missed, j)
-		}
-	}
-	return missed
+func (r *Results) MissedTargets() []Judgement {
+	return slices.DeleteFunc(r.Judge(), func(j Judgement) bool { return j.Verdict != Missed })
 }
 
 func (t Target) verdict(value float64, measured bool) Verdict {

@@ -1,6 +1,7 @@
 package rounds
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -32,9 +33,7 @@ func (p Plan) failover(ctx context.Context, keep Keep) error {
 		}
 		took, err := s.killAll(ctx)
 		counts, errFinish := ask[load.Counts](s.generators, "Finish", same(load.Nothing{}))
-		if err == nil {
-			err = errFinish
-		}
+		err = cmp.Or(err, errFinish)
 		if len(took) > 0 {
 			slices.Sort(took)
 			sum := load.Merge(counts...)

@@ -42,7 +42,11 @@ func assemble(ctx context.Context, binary, dir string, count int, st stand.Stand
 		if err := p.Start(); err != nil {
 			return c, err
 		}
-		line, err := dial(ctx, p, socket)
+		var line *rpc.Client
+		err := child.Group{p}.Await(ctx, 10*time.Second, func() (err error) { // The generator may not listen yet.
+			line, err = rpc.Dial("unix", socket)
+			return err
+		})
 		if err != nil {
 			return c, err
 		}
@@ -53,15 +57,6 @@ func assemble(ctx context.Context, binary, dir string, count int, st stand.Stand
 		setup.Index, setup.Count = i, count
 		return setup
 	})
-}
-
-// dial connects to a generator that has just been started.
-func dial(ctx context.Context, p *child.Process, socket string) (line *rpc.Client, err error) {
-	err = child.Group{p}.Await(ctx, 10*time.Second, func() error {
-		line, err = rpc.Dial("unix", socket)
-		return err
-	})
-	return line, err
 }
 
 // end kills the generators.
@@ -146,9 +141,7 @@ func (c *generators) extend(span load.Span) error {
 	if err != nil {
 		return err
 	}
-	for _, ids := range made {
-		p.ids = append(p.ids, ids...)
-	}
+	p.ids = append(p.ids, slices.Concat(made...)...)
 	return nil
 }
 

@@ -71,9 +71,7 @@ func (p Plan) managers(ctx context.Context, keep Keep) error {
 
 // routings returns the values of sticky that the plan selects for a number of Tomcats.
 func (p Plan) routings(count int) []bool {
-	return slices.DeleteFunc([]bool{true, false}, func(sticky bool) bool {
-		return p.Workloads != nil && !slices.Contains(p.Workloads, report.Tomcats(count, sticky))
-	})
+	return slices.DeleteFunc([]bool{true, false}, func(sticky bool) bool { return !p.wants(report.Tomcats(count, sticky)) })
 }
 
 // manager measures one manager on a number of Tomcats, and ours also on the nodes of the last release. The cells take turns, so that a

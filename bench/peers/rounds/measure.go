@@ -1,6 +1,7 @@
 package rounds
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -106,10 +107,7 @@ func (s *site) runAll(ctx context.Context, c *generators, callers int, job load.
 	}
 	after := s.used()
 	all, err := ask[load.Counts](c, "Finish", same(load.Nothing{}))
-	if err == nil {
-		err = waited
-	}
-	return load.Merge(all...), after.minus(before), err
+	return load.Merge(all...), after.minus(before), cmp.Or(err, waited)
 }
 
 // figures divides counts and usage by the number of requests.

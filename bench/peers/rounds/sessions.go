@@ -40,7 +40,7 @@ func (p Plan) sessions(ctx context.Context, keep Keep) error {
 		{Name: "remote", Product: "remote", Turn: load.Alternate},
 	} {
 		for _, n := range sessionCounts {
-			asked := p.Workloads == nil || slices.Contains(p.Workloads, sessionsName(n)) || slices.Contains(p.Workloads, openName(n))
+			asked := p.wants(sessionsName(n)) || p.wants(openName(n))
 			if !asked || !slices.Contains(p.Products, m.Product) {
 				continue
 			}

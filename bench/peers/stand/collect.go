@@ -12,6 +12,7 @@ import (
 
 	"github.com/sessnode/sessnode/bench/peers/load"
 	"github.com/sessnode/sessnode/child"
+	"github.com/sessnode/sessnode/internal/fetch"
 )
 
 // Collector is a Stand whose servers collect garbage on request, if it was made with Options.Profiles.
@@ -50,7 +51,7 @@ var pauseLines = regexp.MustCompile(`# PauseNs = \[(\d[\d ]*)\]\n.*\n# NumGC = (
 
 // collect makes a process collect garbage once, and returns the length of the pause.
 func collect(ctx context.Context, addr string) (time.Duration, error) {
-	text, err := download(ctx, "http://"+addr+"/debug/pprof/heap?gc=1&debug=1")
+	text, err := fetch.Page(ctx, "http://"+addr+"/debug/pprof/heap?gc=1&debug=1", 0)
 	found := pauseLines.FindStringSubmatch(string(text))
 	if found == nil {
 		return 0, errors.Join(errors.New("no pauses in the heap profile"), err)

@@ -7,12 +7,14 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
 	"github.com/sessnode/sessnode/bench/peers/load"
 	"github.com/sessnode/sessnode/bench/peers/product"
 	"github.com/sessnode/sessnode/child"
+	"github.com/sessnode/sessnode/internal/pki/pkitest"
 )
 
 // redisPair is a primary and its replica.
@@ -33,7 +35,7 @@ func newPair(opt Options, kind string) (Stand, error) {
 	s := &redisPair{setup: load.Setup{Product: "redis", Addrs: addrs[:1], GetEx: opt.GetEx}}
 	if opt.TLS { // The plain ports remain, for the checks.
 		s.setup.Addrs, s.setup.Certificate = addrs[2:], filepath.Join(opt.Dir, "redis.pem")
-		if err := writeCertificate(s.setup.Certificate); err != nil {
+		if err := pkitest.WriteSelfSigned(s.setup.Certificate, time.Now().Add(-time.Hour), time.Now().Add(24*time.Hour)); err != nil {
 			return nil, err
 		}
 	}

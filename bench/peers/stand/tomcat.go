@@ -10,6 +10,7 @@ import (
 
 	"github.com/sessnode/sessnode/bench/peers/load"
 	"github.com/sessnode/sessnode/child"
+	"github.com/sessnode/sessnode/internal/fetch"
 )
 
 // Tomcats is a Stand of Tomcat servers with one session manager. A server runs the application once for sticky routing and once for any
@@ -179,9 +180,7 @@ type managerState struct {
 }
 
 func askManager(ctx context.Context, addr string) (state managerState, err error) {
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-	defer cancel()
-	answer, err := download(ctx, "http://"+addr+"/session?op=cluster")
+	answer, err := fetch.Page(ctx, "http://"+addr+"/session?op=cluster", 10*time.Second)
 	if err == nil {
 		_, err = fmt.Sscan(string(answer), &state.class, &state.others, &state.primary, &state.backup)
 	}

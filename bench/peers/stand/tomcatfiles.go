@@ -4,6 +4,7 @@ import (
 	"context"
 	_ "embed" // the application and its configuration
 	"fmt"
+	"maps"
 	"net"
 	"os"
 	"os/exec"
@@ -119,9 +120,7 @@ func (s *tomcats) files(i int) (map[string]string, error) {
 			e.Members = append(e.Members, member)
 		}
 		elements = append(elements, e)
-		for path, text := range conf.files {
-			files[path] = text
-		}
+		maps.Copy(files, conf.files)
 	}
 	var server strings.Builder
 	err := template.Must(template.New("server.xml").Parse(tomcatServer)).Execute(&server, elements)

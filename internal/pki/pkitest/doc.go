@@ -1,2 +1,2 @@
-// Package pkitest issues certificates for tests, as an operator's own CA would.
+// Package pkitest issues certificates for tests and tools: self-signed ones, and others as an operator's own CA would.
 package pkitest

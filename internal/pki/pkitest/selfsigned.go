@@ -1,4 +1,4 @@
-package stand
+package pkitest
 
 import (
 	"crypto/ecdsa"
@@ -12,15 +12,15 @@ import (
 	"time"
 )
 
-// writeCertificate writes a self-signed certificate for the loopback address, followed by its key.
-func writeCertificate(path string) error {
+// WriteSelfSigned writes a self-signed certificate for the loopback address, followed by its key.
+func WriteSelfSigned(path string, notBefore, notAfter time.Time) error {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return err
 	}
 	template := &x509.Certificate{
-		Subject: pkix.Name{CommonName: "benchmark"}, IPAddresses: []net.IP{{127, 0, 0, 1}},
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour),
+		Subject: pkix.Name{CommonName: "loopback"}, IPAddresses: []net.IP{{127, 0, 0, 1}},
+		NotBefore: notBefore, NotAfter: notAfter,
 	}
 	certificate, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
