@@ -1,16 +1,19 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/sessnode/sessnode/cache"
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -37,8 +40,7 @@ type Client struct {
 
 	connChanged chan struct{} // connChanged tells Dial that a connection was made, lost or refused. Its capacity is 1.
 	done        chan struct{} // done is closed when Close begins.
-	stop        context.CancelFunc
-	tasks       sync.WaitGroup // tasks tracks the goroutine of peers.maintainConns.
+	stop        func()        // stop ends and joins the goroutine of peers.maintainConns.
 	closeOnce   sync.Once
 	closeErr    error
 }
@@ -67,9 +69,7 @@ func newClient(conf Config) (*Client, error) {
 		connChanged: make(chan struct{}, 1), done: make(chan struct{}),
 	}
 	c.peers = newPeers(c, conf.Nodes, conf.ConnsMax)
-	ctx, stop := context.WithCancel(context.Background())
-	c.stop = stop
-	c.tasks.Go(func() { c.peers.maintainConns(ctx) }) // Close joins it
+	c.stop = background.Go(context.Background(), c.peers.maintainConns) // Close joins it
 	return c, nil
 }
 
@@ -106,9 +106,7 @@ func (c *Client) Load(ctx context.Context, l *replica.Load) (replica.Result, err
 			s.began = time.Now()
 		}
 		again = true
-		if latest := s.deadline.UnixMilli(); l.NotAfter == 0 || l.NotAfter > latest {
-			l.NotAfter = latest // a delayed copy of the request must not count as an access later
-		}
+		l.NotAfter = s.limit(l.NotAfter) // a delayed copy of the request must not count as an access later
 		return c.ask(ctx, s, c.layout.slotOf(l.Key), func(to *call) {
 			to.load = l
 			to.request.Load = &to.load
@@ -138,7 +136,7 @@ func (c *Client) Lock(ctx context.Context, l *replica.Lock) (replica.Result, err
 	}
 	sent := *l
 	s := c.begin(ctx)
-	c.identify(&sent.Request, &sent.NotAfter, s.deadline)
+	c.identify(&sent.Request, &sent.NotAfter, s)
 	return c.ask(ctx, s, c.layout.slotOf(sent.Key), func(to *call) { to.request.Lock = &sent })
 }
 
@@ -153,9 +151,7 @@ func (c *Client) List(ctx context.Context, l *replica.List) (replica.Result, err
 	}
 	s := c.begin(ctx)
 	sent := *l
-	if latest := s.deadline.UnixMilli(); sent.NotAfter == 0 || sent.NotAfter > latest {
-		sent.NotAfter = latest
-	}
+	sent.NotAfter = s.limit(sent.NotAfter)
 	return c.ask(ctx, s, sent.Slot, func(to *call) { to.request.List = &sent })
 }
 
@@ -167,14 +163,12 @@ func (c *Client) Slots(context.Context) (int, error) {
 	return 0, fmt.Errorf("%w: no node was reached yet", replica.ErrUnavailable)
 }
 
-// identify assigns a request id if there is none, and caps notAfter at deadline.
-func (c *Client) identify(id *replica.RequestID, notAfter *int64, deadline time.Time) {
+// identify assigns a request id if there is none, and caps notAfter at the span's deadline.
+func (c *Client) identify(id *replica.RequestID, notAfter *int64, s span) {
 	if id.IsZero() {
 		*id = replica.RequestID{Client: c.id, Seq: c.lastSeq.Add(1)}
 	}
-	if latest := deadline.UnixMilli(); *notAfter == 0 || *notAfter > latest {
-		*notAfter = latest
-	}
+	*notAfter = s.limit(*notAfter)
 }
 
 // Commit applies a change to a session. It assigns a request id if there is none, and caps NotAfter at the client's own deadline, so
@@ -194,7 +188,7 @@ func (c *Client) Commit(ctx context.Context, commit *replica.Commit) (replica.Re
 	}
 	s := c.begin(ctx)
 	sent := *commit
-	c.identify(&sent.Request, &sent.NotAfter, s.deadline)
+	c.identify(&sent.Request, &sent.NotAfter, s)
 	res, attemptLog, err := c.roundTrip(ctx, s, c.layout.slotOf(sent.Key), func(to *call) {
 		to.commit = sent
 		to.request.Commit = &to.commit
@@ -237,6 +231,11 @@ func (c *Client) roundTrip(ctx context.Context, s span, slot uint32, put func(*c
 // span is the start time and deadline of a request.
 type span struct{ began, deadline time.Time }
 
+// limit returns a request's NotAfter, cut to the deadline. Zero stands for none.
+func (s span) limit(notAfter int64) int64 {
+	return min(cmp.Or(notAfter, math.MaxInt64), s.deadline.UnixMilli())
+}
+
 // begin returns the span of a request that begins now.
 func (c *Client) begin(ctx context.Context) span {
 	now := time.Now()
@@ -273,7 +272,6 @@ func (c *Client) Close() error {
 		c.calls.close()
 		close(c.done)
 		c.stop()
-		c.tasks.Wait()
 		c.peers.close()
 		c.closeErr = c.endpoint.Close()
 	})
@@ -294,8 +292,5 @@ func (c *Client) learn(from *peer, claim replica.Claim) {
 func (c *Client) changed(lost *wire.Conn) {
 	c.calls.changed(lost)
 	c.peers.wake()
-	select {
-	case c.connChanged <- struct{}{}:
-	default:
-	}
+	background.Signal(c.connChanged)
 }

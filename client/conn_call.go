@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -108,12 +109,7 @@ func (c *call) send(conn *wire.Conn) error {
 func (c *call) asked(conn *wire.Conn) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, a := range c.attempts {
-		if a.open && (conn == nil || a.conn == conn) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(c.attempts, func(a attempt) bool { return a.open && (conn == nil || a.conn == conn) })
 }
 
 // mayBeAnswered reports whether an attempt is outstanding on a connection that still acknowledges packets.
@@ -166,10 +162,7 @@ func (c *call) notify(event func(c *call) (concerned bool)) {
 }
 
 func (c *call) signal() {
-	select {
-	case c.wake <- struct{}{}:
-	default:
-	}
+	background.Signal(c.wake)
 }
 
 // takeEvents returns the events since the last call. The result is valid until the next one.

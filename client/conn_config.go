@@ -77,9 +77,7 @@ func (c Config) withDefaults() Config {
 	if c.Key.IsZero() {
 		c.Key = wire.DevelopmentKey()
 	}
-	if c.Log == nil {
-		c.Log = slog.Default()
-	}
+	c.Log = cmp.Or(c.Log, slog.Default())
 	return c
 }
 

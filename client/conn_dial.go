@@ -132,10 +132,5 @@ func (e *DialError) Unwrap() []error {
 
 // isPermanent reports whether every node has failed in a way that retrying cannot fix.
 func (e *DialError) isPermanent() bool {
-	for _, n := range e.Nodes {
-		if permanentOf(n.Err) == nil {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(e.Nodes, func(n NodeError) bool { return permanentOf(n.Err) == nil })
 }

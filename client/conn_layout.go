@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -221,10 +222,7 @@ func (l *layout) locate(id string) replica.Location {
 func (l *layout) list() []replica.Member {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
-	list := make([]replica.Member, 0, len(l.members))
-	for _, m := range l.members {
-		list = append(list, m)
-	}
+	list := slices.AppendSeq(make([]replica.Member, 0, len(l.members)), maps.Values(l.members))
 	slices.SortFunc(list, func(a, b replica.Member) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Boot, b.Boot))
 	})

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/wire"
 )
 
@@ -69,9 +70,7 @@ func (ps *peers) get(addr string) *peer {
 // whyUnconnected names a node that refuses connections for a certificate or a key, which waiting will not mend, or returns "".
 func (ps *peers) whyUnconnected() string {
 	for _, p := range ps.all() {
-		p.mu.Lock()
-		err := p.err
-		p.mu.Unlock()
+		err := p.failure()
 		if errors.Is(err, wire.ErrClock) || errors.Is(err, wire.ErrKeyRefused) || errors.Is(err, wire.ErrKeyMismatch) {
 			return fmt.Sprintf(" (%s: %v)", p.addr, err)
 		}
@@ -81,14 +80,13 @@ func (ps *peers) whyUnconnected() string {
 
 // another returns a connected peer that skip does not reject. Suspect ones come last.
 func (ps *peers) another(skip func(*wire.Conn) bool) (*peer, *wire.Conn) {
-	var suspects []*peer
-	for _, p := range ps.all() {
+	all := ps.all()
+	for _, p := range all {
 		if conn := p.usable(); conn != nil && !skip(conn) {
 			return p, conn
 		}
-		suspects = append(suspects, p)
 	}
-	for _, p := range suspects {
+	for _, p := range all { // Only suspect nodes are left.
 		if conn := p.conn.Load(); conn != nil && !skip(conn) {
 			return p, conn
 		}
@@ -110,21 +108,13 @@ func (ps *peers) all() []*peer {
 
 // wake makes maintainConns look at the layout again.
 func (ps *peers) wake() {
-	select {
-	case ps.work <- struct{}{}:
-	default:
-	}
+	background.Signal(ps.work)
 }
 
 // maintainConns connects to members and removes peers until ctx is done. Client.Close joins its goroutine.
 func (ps *peers) maintainConns(ctx context.Context) {
-	for {
-		select {
-		case <-ps.work:
-			ps.adjust()
-		case <-ctx.Done():
-			return
-		}
+	for range background.Received(ctx, ps.work) {
+		ps.adjust()
 	}
 }
 

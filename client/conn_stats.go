@@ -1,6 +1,7 @@
 package client
 
 import (
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -71,10 +72,7 @@ func (t *counters) ended(took time.Duration, sends int, err error) {
 	if err != nil {
 		t.unanswered.Add(1)
 	}
-	i := 0
-	for i < len(latencyBounds) && took > latencyBounds[i] {
-		i++
-	}
+	i, _ := slices.BinarySearch(latencyBounds[:], took)
 	t.counts[i].Add(1)
 	t.sum.Add(int64(took))
 }

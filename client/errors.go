@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
@@ -58,12 +59,7 @@ var transient = []error{
 // Unreachable reports whether err is a temporary failure of the store, as opposed to a rejection of the request itself. The default
 // ManagerConfig.OnError answers such errors with 503.
 func Unreachable(err error) bool {
-	for _, p := range transient {
-		if errors.Is(err, p) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(transient, func(kind error) bool { return errors.Is(err, kind) })
 }
 
 // permanent are connection errors that retrying cannot fix.

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -145,10 +146,7 @@ func (r *reporter) report(ctx context.Context, slot uint32, batch []outcome) err
 		return err
 	}
 	for _, o := range batch {
-		select {
-		case o.source.acknowledged <- struct{}{}:
-		default:
-		}
+		background.Signal(o.source.acknowledged)
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -44,12 +45,8 @@ type Cookie struct {
 }
 
 func (c Cookie) withDefaults() Cookie {
-	if c.Name == "" {
-		c.Name = "sid"
-	}
-	if c.Path == "" {
-		c.Path = "/"
-	}
+	c.Name = cmp.Or(c.Name, "sid")
+	c.Path = cmp.Or(c.Path, "/")
 	if c.SameSite == 0 || c.SameSite == http.SameSiteDefaultMode {
 		c.SameSite = http.SameSiteLaxMode
 	}
@@ -59,10 +56,7 @@ func (c Cookie) withDefaults() Cookie {
 // Validate returns an error if browsers would drop the cookie or ignore one of its settings. The zero Cookie is valid.
 func (c Cookie) Validate() error {
 	c = c.withDefaults()
-	if err := c.checkAccepted(); err != nil {
-		return err
-	}
-	return c.checkIgnored()
+	return cmp.Or(c.checkAccepted(), c.checkIgnored())
 }
 
 // checkAccepted reports a cookie that browsers do not store or never send back.

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -46,8 +47,7 @@ type Lock struct {
 	lease   time.Duration
 
 	lost chan struct{} // lost is closed by renew.
-	stop context.CancelFunc
-	kept sync.WaitGroup // kept tracks the goroutine of renew; Release joins it.
+	stop func()        // stop ends and joins the goroutine of renew. Release calls it.
 	once sync.Once
 	err  error // err is the result of Release. It is guarded by once.
 
@@ -133,9 +133,7 @@ func newLock(locker Locker, ask *replica.Lock, res replica.Result, sent time.Tim
 	l := &Lock{
 		store: locker, key: ask.Key, token: res.Stamp, session: res.Session, lease: ask.Lease, lost: make(chan struct{}),
 	}
-	ctx, stop := context.WithCancel(context.Background())
-	l.stop = stop
-	l.kept.Go(func() { l.renew(ctx, sent) })
+	l.stop = background.Go(context.Background(), func(ctx context.Context) { l.renew(ctx, sent) })
 	return l
 }
 
@@ -143,10 +141,7 @@ func newLock(locker Locker, ask *replica.Lock, res replica.Result, sent time.Tim
 // long as the lease.
 func (l *Lock) renew(ctx context.Context, sent time.Time) {
 	next, until := sent.Add(l.lease/3), sent.Add(l.lease)
-	for {
-		if !sleep.For(ctx, time.Until(next)) {
-			return
-		}
+	for sleep.For(ctx, time.Until(next)) {
 		now, key := time.Now(), l.where()
 		trying, cancel := context.WithDeadline(ctx, until)
 		_, err := answer(l.store.Lock(trying, &replica.Lock{Key: key, Held: l.token, Lease: l.lease}))
@@ -227,7 +222,6 @@ func (l *Lock) Release(ctx context.Context) error {
 		key := l.key
 		l.mu.Unlock()
 		l.stop()
-		l.kept.Wait()
 		select {
 		case <-l.lost:
 			l.err = fmt.Errorf("release session %s: %w", replica.ShortID(key.ID), replica.ErrLockLost)

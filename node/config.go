@@ -143,39 +143,19 @@ type Config struct {
 var ErrConfig = errors.New("bad configuration")
 
 func (c Config) withDefaults() Config {
-	if c.Listen == "" {
-		c.Listen = ListenDefault
-	}
-	if c.JoinTimeout == 0 {
-		c.JoinTimeout = JoinTimeoutDefault
-	}
-	if c.AloneAfter == 0 {
-		c.AloneAfter = AloneAfterDefault
-	}
-	if c.CacheBytes == 0 {
-		c.CacheBytes = cacheBytesDefault
-	}
+	c.Listen = cmp.Or(c.Listen, ListenDefault)
+	c.JoinTimeout = cmp.Or(c.JoinTimeout, JoinTimeoutDefault)
+	c.AloneAfter = cmp.Or(c.AloneAfter, AloneAfterDefault)
+	c.CacheBytes = cmp.Or(c.CacheBytes, cacheBytesDefault)
 	if c.MemoryBytes == 0 {
 		c.MemoryBytes = memoryShare(sysmem.Available())
 	}
-	if c.Slots == 0 {
-		c.Slots = SlotsDefault
-	}
-	if c.Backups == 0 {
-		c.Backups = backupsDefault
-	}
-	if c.Split == "" {
-		c.Split = SplitAvailable
-	}
-	if c.MinCopies == 0 {
-		c.MinCopies = minCopiesDefault
-	}
-	if c.Lease == 0 {
-		c.Lease = LeaseDefault
-	}
-	if c.DrainDeadline == 0 {
-		c.DrainDeadline = DrainDeadlineDefault
-	}
+	c.Slots = cmp.Or(c.Slots, SlotsDefault)
+	c.Backups = cmp.Or(c.Backups, backupsDefault)
+	c.Split = cmp.Or(c.Split, SplitAvailable)
+	c.MinCopies = cmp.Or(c.MinCopies, minCopiesDefault)
+	c.Lease = cmp.Or(c.Lease, LeaseDefault)
+	c.DrainDeadline = cmp.Or(c.DrainDeadline, DrainDeadlineDefault)
 	c.Moves = c.Moves.withDefaults()
 	if c.Key.IsZero() {
 		c.Key = wire.DevelopmentKey()
@@ -191,9 +171,7 @@ func (c Config) withDefaults() Config {
 	if c.Clock == nil {
 		c.Clock = MachineClock()
 	}
-	if c.Log == nil {
-		c.Log = slog.Default()
-	}
+	c.Log = cmp.Or(c.Log, slog.Default())
 	c.Limits, c.Traffic = c.Limits.WithDefaults(), c.Traffic.withDefaults()
 	return c
 }

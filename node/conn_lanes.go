@@ -1,6 +1,7 @@
 package node
 
 import (
+	"maps"
 	"time"
 
 	"github.com/sessnode/sessnode/replica"
@@ -43,11 +44,7 @@ func (l largeLogs) noteAcked(log largeLog, head uint64) {
 
 // forget drops the logs of a closed connection.
 func (l largeLogs) forget(c *wire.Conn) {
-	for log := range l {
-		if log.conn == c {
-			delete(l, log)
-		}
-	}
+	maps.DeleteFunc(l, func(log largeLog, _ uint64) bool { return log.conn == c })
 }
 
 // outgoing encodes a message into a lane's queue. The node reuses one: connections do not keep it.

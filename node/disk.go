@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/failover"
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store"
 	"github.com/sessnode/sessnode/wire"
@@ -128,28 +129,20 @@ func (n *Node) queueDiskWork(fx *replica.Effects) {
 	q := &n.diskState
 	if len(fx.Saves) > 0 {
 		q.saves = append(q.saves, fx.Saves...)
-		signal(q.due)
+		background.Signal(q.due)
 		if slices.ContainsFunc(fx.Saves, func(s *replica.Save) bool { return s.Urgent }) {
-			signal(q.soon)
+			background.Signal(q.soon)
 		}
 	}
 	if len(fx.Reads) > 0 {
 		q.reads = append(q.reads, fx.Reads...)
 		for range readersMax {
-			signal(q.read)
+			background.Signal(q.read)
 		}
 	}
 	q.want(fx.Wanted)
 	if slot, ok := n.core.OnlyCopyDamaged(); ok {
 		n.stopDamaged(slot, q.unreadable[slot])
-	}
-}
-
-// signal sends on c without blocking.
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
 	}
 }
 
@@ -322,24 +315,23 @@ func (n *Node) storedMembers() store.Members {
 
 // readStore reads the slots that the core asks for, until the node is closed; Close joins it.
 func (n *Node) readStore() {
-	for {
-		select {
-		case <-n.diskState.read:
-		case <-n.ctx.Done():
-			return
-		}
-		for {
-			n.mu.Lock()
-			if len(n.diskState.reads) == 0 {
-				n.mu.Unlock()
-				break
-			}
-			slot := n.diskState.reads[0]
-			n.diskState.reads = n.diskState.reads[1:]
-			n.mu.Unlock()
-			n.restoreSlot(slot)
-		}
+	for range background.Received(n.ctx, n.diskState.read) {
+		workOff(&n.mu, &n.diskState.reads, n.restoreSlot)
 	}
+}
+
+// workOff takes items from a queue until it is empty. It calls do without mu, which guards the queue.
+func workOff[T any](mu *sync.Mutex, queue *[]T, do func(T)) {
+	mu.Lock()
+	for len(*queue) > 0 {
+		item := (*queue)[0]
+		*queue = (*queue)[1:]
+		mu.Unlock()
+		do(item)
+		mu.Lock()
+	}
+	*queue = nil
+	mu.Unlock()
 }
 
 // restoreSlot reads a slot from the store and passes it to the core.

@@ -80,8 +80,6 @@ func (a archiveView) View() archivelink.View {
 	disk := a.diskState.store.Health()
 	v.Ready = ready && a.ctx.Err() == nil
 	v.Saving = disk.Problem == nil && !disk.Repairing && !a.core.StoreState(a.cfg.Clock()).Late
-	for _, m := range a.missingMembers() {
-		v.Missing = append(v.Missing, m.Name)
-	}
+	v.Missing = missingNames(a.missingMembers())
 	return v
 }

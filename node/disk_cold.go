@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -15,46 +16,25 @@ func (q *diskState) want(all []replica.Wanted) {
 	for _, w := range all {
 		if w.Soon {
 			q.wanted = append(q.wanted, w)
-			signal(q.cold)
+			background.Signal(q.cold)
 		} else {
 			q.later = append(q.later, w)
-			signal(q.bulk)
+			background.Signal(q.bulk)
 		}
 	}
 }
 
 // readCold reads the cold sessions that requests wait for, until the node is closed; Close joins it.
 func (n *Node) readCold() {
-	for {
-		select {
-		case <-n.diskState.cold:
-		case <-n.ctx.Done():
-			return
-		}
-		for {
-			n.mu.Lock()
-			if len(n.diskState.wanted) == 0 {
-				n.diskState.wanted = nil
-				n.mu.Unlock()
-				break
-			}
-			w := n.diskState.wanted[0]
-			n.diskState.wanted = n.diskState.wanted[1:]
-			n.mu.Unlock()
-			n.loadCold(w)
-		}
+	for range background.Received(n.ctx, n.diskState.cold) {
+		workOff(&n.mu, &n.diskState.wanted, n.loadCold)
 	}
 }
 
 // readColdBulk reads the cold sessions that are being sent to other nodes, until the node is closed; Close joins it. There are many
 // after a node failure, so a single goroutine reads them in batches, in disk order.
 func (n *Node) readColdBulk() {
-	for {
-		select {
-		case <-n.diskState.bulk:
-		case <-n.ctx.Done():
-			return
-		}
+	for range background.Received(n.ctx, n.diskState.bulk) {
 		n.mu.Lock()
 		all := n.diskState.later
 		n.diskState.later = nil

@@ -78,10 +78,7 @@ func storeWarnings(s *Status) (all []string) {
 		return nil
 	}
 	all = damageWarnings(d)
-	why := "it does not answer"
-	if d.Problem != "" {
-		why = d.Problem
-	}
+	why := cmp.Or(d.Problem, "it does not answer")
 	if d.Late || d.Problem != "" {
 		all = append(all, fmt.Sprintf("cannot write to the disk: %s: new changes are only in memory: free disk space, or repair the disk", why))
 	}
@@ -93,14 +90,7 @@ func storeWarnings(s *Status) (all []string) {
 		all = append(all, strings.Split(a.WhyUnusable, "\n")...)
 	}
 	if d.Waiting > 0 {
-		var names []string
-		for _, m := range s.Missing {
-			names = append(names, m.Name)
-		}
-		who := "a member that has them on its disk"
-		if len(names) > 0 {
-			who = strings.Join(names, " or ")
-		}
+		who := cmp.Or(strings.Join(missingNames(s.Missing), " or "), "a member that has them on its disk")
 		all = append(all, fmt.Sprintf("%s no living copy: waiting %v more for %s: start it, or run 'sessnode forget' to continue without those sessions",
 			slotsHave(d.Waiting), time.Duration(d.WaitSeconds)*time.Second, who))
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -28,13 +29,13 @@ func (n *Node) saveAll() {
 	n.mu.Lock()
 	q.isFinalSave = true
 	n.mu.Unlock()
-	signal(q.soon)
+	background.Signal(q.soon)
 	isDone := false
 	isSaved := func() bool {
 		now := n.cfg.Clock()
 		n.core.SaveAll(now, &n.effects) // again each time: the store may have asked for slots
 		n.dispatch(now)
-		signal(q.soon)
+		background.Signal(q.soon)
 		isDone = q.wasInspected && len(q.saves)+len(q.writing) == 0 && (q.fatal != nil || !q.store.Health().Repairing)
 		return isDone
 	}
@@ -57,11 +58,9 @@ func (n *Node) closeStore() {
 		return
 	}
 	if n.diskState.started.Load() {
-		timeout := time.NewTimer(storeCloseWait)
-		defer timeout.Stop()
 		select {
 		case <-n.diskState.written:
-		case <-timeout.C:
+		case <-time.After(storeCloseWait):
 			n.log.Error("cannot write to the disk: the last changes are not saved")
 		}
 	}

@@ -1,12 +1,16 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/memberlist"
 
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/node/internal/probefilter"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -144,10 +148,7 @@ func (g *gossip) NotifyLeave(p *memberlist.Node) {
 }
 
 func (g *gossip) wake() {
-	select {
-	case g.changed <- struct{}{}:
-	default: // already due
-	}
+	background.Signal(g.changed)
 }
 
 // NotifyMerge implements memberlist.MergeDelegate. It refuses an incompatible cluster before any of its state is merged.
@@ -212,10 +213,7 @@ func (g *gossip) check(p *memberlist.Node) error {
 	n := g.node
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if err := n.checkCluster(m); err != nil {
-		return fmt.Errorf("%s: %w", p.Name, err)
-	}
-	if err := n.meta().checkNewMember(m); err != nil {
+	if err := cmp.Or(n.checkCluster(m), n.meta().checkNewMember(m)); err != nil {
 		return fmt.Errorf("%s: %w", p.Name, err)
 	}
 	if err := n.checkName(m); err != nil {
@@ -245,11 +243,7 @@ func (g *gossip) alive() []meta {
 		}
 	}
 	g.mu.Unlock()
-	all := make([]meta, 0, len(latest))
-	for _, m := range latest {
-		all = append(all, m)
-	}
-	return all
+	return slices.Collect(maps.Values(latest))
 }
 
 // metadata returns the gossip metadata of each live incarnation.

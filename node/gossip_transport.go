@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/node/internal/probefilter"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -21,8 +22,7 @@ type transport struct {
 	filter  *probefilter.Filter
 	packets chan *memberlist.Packet
 	streams chan net.Conn
-	stop    context.CancelFunc
-	done    chan struct{} // done is closed when the reader has returned.
+	stop    func() // stop ends the reader and waits for it.
 
 	mu     sync.Mutex // mu guards the rest.
 	dialed map[*wire.Conn]bool
@@ -36,21 +36,15 @@ const (
 )
 
 func newTransport(n *Node, filter *probefilter.Filter) *transport {
-	ctx, stop := context.WithCancel(context.Background())
 	t := &transport{
 		node:    n,
 		filter:  filter,
 		packets: make(chan *memberlist.Packet, packetsMax),
 		streams: make(chan net.Conn, streamsMax),
-		stop:    stop,
-		done:    make(chan struct{}),
 		dialed:  map[*wire.Conn]bool{},
 	}
 	// This goroutine is the only sender on packets. stop ends it, and transport.close joins it.
-	go func() {
-		defer close(t.done)
-		t.read(ctx)
-	}()
+	t.stop = background.Go(context.Background(), t.read)
 	return t
 }
 
@@ -175,7 +169,6 @@ func (t *transport) close() {
 		c.Close("closing")
 	}
 	t.stop()
-	<-t.done
 }
 
 // dialedStream is a gossip stream with a connection of its own.

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net"
 	"net/netip"
 	"slices"
@@ -72,11 +73,8 @@ func (n *Node) searchAddresses() []string {
 	for _, a := range n.members.known {
 		all = append(all, a.addr)
 	}
-	for _, some := range []map[string]bool{n.members.forgotten, n.members.answered} {
-		for addr := range some {
-			found[addr] = true
-		}
-	}
+	maps.Copy(found, n.members.forgotten)
+	maps.Copy(found, n.members.answered)
 	n.mu.Unlock()
 	slices.Sort(all)
 	return slices.DeleteFunc(slices.Compact(all), func(a string) bool { return a == "" || found[a] || n.isOwn(a) })

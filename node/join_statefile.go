@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/durable"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
@@ -121,27 +122,14 @@ func (n *Node) rememberMembers() {
 
 // requestStateSave makes saveStateWhenDue write the state file soon.
 func (n *Node) requestStateSave() {
-	select {
-	case n.saveDue <- struct{}{}:
-	default: // already due
-	}
+	background.Signal(n.saveDue)
 }
 
 // saveStateWhenDue writes the state file when the members have changed, until the node is closed; Close joins it. It has its own
 // goroutine because a disk may take seconds. Failed writes are retried.
 func (n *Node) saveStateWhenDue() {
 	var failed error
-	for {
-		select {
-		case <-n.saveDue:
-		case <-n.ctx.Done():
-			select {
-			case <-n.saveDue:
-				_ = n.saveState() // failures have been logged
-			default:
-			}
-			return
-		}
+	for range background.Received(n.ctx, n.saveDue) {
 		err := n.saveState()
 		if err != nil && failed == nil {
 			n.log.Error("cannot write the state file", "error", err)
@@ -149,6 +137,9 @@ func (n *Node) saveStateWhenDue() {
 		if failed = err; err != nil && sleep.For(n.ctx, saveRetryPause) {
 			n.requestStateSave()
 		}
+	}
+	if len(n.saveDue) > 0 {
+		_ = n.saveState() // failures have been logged
 	}
 }
 

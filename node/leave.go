@@ -1,6 +1,11 @@
 package node
 
-import "time"
+import (
+	"context"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/background"
+)
 
 // leaveWait bounds each wait of a leave: for open commits, for gossip, for queued messages.
 const leaveWait = time.Second
@@ -57,22 +62,13 @@ func (n *Node) queuesEmpty() bool {
 
 // waitUntil polls done, with Node.mu held, until it is true, the limit has passed or the node is closed.
 func (n *Node) waitUntil(limit time.Duration, done func() bool) {
-	ticker := time.NewTicker(pollInterval)
-	defer ticker.Stop()
-	timeout := time.NewTimer(limit)
-	defer timeout.Stop()
-	for {
+	ctx, cancel := context.WithTimeout(n.ctx, limit)
+	defer cancel()
+	for range background.NowAndEvery(ctx, pollInterval) {
 		n.mu.Lock()
 		ok := done()
 		n.mu.Unlock()
 		if ok {
-			return
-		}
-		select {
-		case <-ticker.C:
-		case <-timeout.C:
-			return
-		case <-n.ctx.Done():
 			return
 		}
 	}

@@ -15,9 +15,7 @@ const drainLogEvery = time.Second
 //
 // Drain returns [ErrClosed] if the node was closed first. If ctx is done first, Drain returns its error and the node keeps draining.
 func (n *Node) Drain(ctx context.Context) error {
-	n.mu.Lock()
 	n.startDraining()
-	n.mu.Unlock()
 	select {
 	case <-n.left:
 	case <-n.ctx.Done():
@@ -42,15 +40,15 @@ type drainAnswer struct {
 // drainCommand starts to drain, unless boot names another incarnation: a command that is repeated must not drain a restarted node.
 func (n *Node) drainCommand(boot string) drainAnswer {
 	if boot == "" || boot == n.self.Boot.String() {
-		n.mu.Lock()
 		n.startDraining()
-		n.mu.Unlock()
 	}
 	return drainAnswer{n.Status(), n.Departure()}
 }
 
-// startDraining begins to drain, once, and wakes Run, which waits for the end. Node.mu is held.
+// startDraining begins to drain, once, and wakes Run, which waits for the end.
 func (n *Node) startDraining() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
 	if n.draining {
 		return
 	}
@@ -105,9 +103,7 @@ func (n *Node) logDraining(p failover.Progress) {
 // was closed before it had left.
 func (n *Node) drainAndLeave() (left bool) {
 	if n.cfg.DrainDeadline > 0 {
-		n.mu.Lock()
 		n.startDraining()
-		n.mu.Unlock()
 		ctx, cancel := context.WithTimeout(context.Background(), n.cfg.DrainDeadline)
 		defer cancel()
 		if !n.handOver(ctx) && n.ctx.Err() == nil {

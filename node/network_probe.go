@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
@@ -28,12 +29,7 @@ func (n *Node) probe() {
 	}
 	sockets := probes{}
 	defer func() { sockets.update(n.ctx, nil) }()
-	for {
-		select {
-		case <-n.probeDue:
-		case <-n.ctx.Done():
-			return
-		}
+	for range background.Received(n.ctx, n.probeDue) {
 		for {
 			members, silent := n.silentMembers()
 			sockets.update(n.ctx, members)
@@ -81,12 +77,8 @@ func (n *Node) wakeProbe(now replica.Instant, changed bool) {
 	for _, m := range n.members.alive {
 		changed = changed || m.Boot != n.self.Boot && n.core.Overdue(now, m.Boot)
 	}
-	if !changed {
-		return
-	}
-	select {
-	case n.probeDue <- struct{}{}:
-	default: // already due
+	if changed {
+		background.Signal(n.probeDue)
 	}
 }
 

@@ -131,9 +131,7 @@ func New(cfg Config) (_ *Node, err error) {
 // assemble fills in what depends on the bound address, and connects the parts of a node.
 func assemble(cfg Config, boot replica.Boot, endpoint *wire.Endpoint) (*Node, error) {
 	bound := endpoint.Addr().String()
-	if cfg.Advertise == "" {
-		cfg.Advertise = bound
-	}
+	cfg.Advertise = cmp.Or(cfg.Advertise, bound)
 	if cfg.Name == "" {
 		_, port, err := net.SplitHostPort(bound)
 		if err != nil {

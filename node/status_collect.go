@@ -70,10 +70,11 @@ func (n *Node) status(parts statusParts) Status {
 	s := Status{
 		Node: n.self.Name, Boot: n.self.Boot.String(), Address: n.self.Addr, Admin: n.admin, Version: Version(), Events: map[string]uint64{},
 		Draining: n.draining, Backups: n.cfg.backups(), Split: n.cfg.Split, Conflicts: n.telemetry.conflicts.total,
-		Memory: n.memory(), Store: n.storeStatus(), Guard: n.guardStatus(),
+		Store: n.storeStatus(), Guard: n.guardStatus(),
 		MinMembers: n.core.MinMembers(), Missing: n.missingMembers(), Network: n.networkProblems(),
 		Clock: timeOf(n.cfg.Clock().Wall), Applications: parts.applications, Redis: parts.redis,
 	}
+	s.Memory.UsedBytes, s.Memory.LimitBytes = n.core.Memory()
 	clock, ahead := n.core.ClockState()
 	s.ClockState, s.ClockAheadMS = clockStates[clock], ahead.Milliseconds()
 	for kind, count := range n.telemetry.events {
@@ -116,7 +117,7 @@ var clockStates = [...]string{failover.ClockRight: "", failover.ClockDisputed: C
 
 func (n *Node) slotStatus(index map[replica.Boot]int, members []MemberStatus) SlotStatus {
 	s := SlotStatus{Total: n.cfg.Slots}
-	want := n.backupsNeeded()
+	want := backupsWanted(n.cfg.backups(), staying(members))
 	for slot := range uint32(n.cfg.Slots) {
 		claim := n.core.Claim(slot)
 		if claim.IsZero() {
@@ -153,15 +154,6 @@ func oneIf(yes bool) int {
 // drains reports whether a member is handing off its slots.
 func (n *Node) drains(m replica.Member) bool {
 	return m.Draining || m.Boot == n.self.Boot && n.draining
-}
-
-// backupsNeeded returns how many backups each slot should have now.
-func (n *Node) backupsNeeded() int {
-	stay := 0
-	for _, m := range n.core.Members() {
-		stay += oneIf(!n.drains(m))
-	}
-	return backupsWanted(n.cfg.backups(), stay)
 }
 
 // backupsWanted is the configured number of backups, or fewer if too few members stay.
@@ -213,9 +205,4 @@ func (n *Node) heldStatus() HeldStatus {
 		s.Bytes += bytes
 	}
 	return s
-}
-
-func (n *Node) memory() MemoryStatus {
-	used, most := n.core.Memory()
-	return MemoryStatus{UsedBytes: used, LimitBytes: most}
 }

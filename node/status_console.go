@@ -3,6 +3,7 @@ package node
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -70,10 +71,6 @@ func (n *Node) layout() Layout {
 	for _, m := range members {
 		indexOf(m.Name)
 	}
-	states := map[string]int{}
-	for i, s := range l.States {
-		states[s] = i
-	}
 	n.eachSlot(0, n.cfg.Slots, func(slot uint32) {
 		claim := n.core.Claim(slot)
 		home, backups := []int{}, []int{}
@@ -85,7 +82,7 @@ func (n *Node) layout() Layout {
 		}
 		l.Primary = append(l.Primary, indexOf(n.memberName(claim.Primary)))
 		l.Backups, l.Home = append(l.Backups, backups), append(l.Home, home)
-		l.State = append(l.State, states[n.slotState(slot, claim)])
+		l.State = append(l.State, slices.Index(l.States, n.slotState(slot, claim)))
 	})
 	return l
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/failover"
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -71,10 +72,7 @@ func (h *eventLog) add(now time.Time, what, peer string, count int) {
 	}
 	h.kept = append(h.kept, entry)
 	for w := range h.wakers {
-		select {
-		case w <- struct{}{}:
-		default: // already woken
-		}
+		background.Signal(w)
 	}
 }
 
@@ -115,12 +113,8 @@ func (n *Node) Wake() (happened <-chan struct{}, stop func(), err error) {
 
 // recordConsoleEvent keeps an event for the console. Node.mu is held.
 func (n *Node) recordConsoleEvent(what string, peer replica.Boot, count int) {
-	name := ""
-	if peer != 0 {
-		m, _ := n.core.Member(peer)
-		name = m.Name
-	}
-	n.telemetry.recentEvents.add(timeOf(n.cfg.Clock().Wall), what, name, count)
+	m, _ := n.core.Member(peer)
+	n.telemetry.recentEvents.add(timeOf(n.cfg.Clock().Wall), what, m.Name, count)
 }
 
 // recordMemberChanges records which members joined, left or failed. Call it before updating alive. Node.mu is held.

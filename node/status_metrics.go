@@ -1,6 +1,7 @@
 package node
 
 import (
+	"slices"
 	"time"
 
 	"github.com/sessnode/sessnode/failover"
@@ -71,12 +72,7 @@ var resultNames = [statusesMax]string{
 
 // ResultNames lists the possible results of requests, "ok" first.
 func ResultNames() []string {
-	var all []string
-	for _, name := range resultNames {
-		if name != "" {
-			all = append(all, name)
-		}
-	}
+	all := slices.DeleteFunc(slices.Clone(resultNames[:]), func(name string) bool { return name == "" })
 	return append(all, "other")
 }
 

@@ -37,15 +37,11 @@ type surveyed struct {
 // surveyMembers asks the members that are due, and waits briefly for those that have not answered yet.
 func (n *Node) surveyMembers() {
 	first, wait := n.sendSurvey()
-	if len(first) == 0 {
-		return
-	}
-	timeout := time.NewTimer(wait)
-	defer timeout.Stop()
+	timeout := time.After(wait)
 	for _, answered := range first {
 		select {
 		case <-answered:
-		case <-timeout.C:
+		case <-timeout:
 			return
 		}
 	}

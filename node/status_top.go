@@ -93,7 +93,7 @@ func (t *top) request(now time.Duration, m *replica.Request) {
 func (t *top) count(now time.Duration, m *replica.Request) {
 	t.roll(now)
 	t.current.total += t.weight
-	if key, ok := keyOf(m); ok {
+	if key := m.Key(); m.List == nil { // A List concerns no session.
 		t.current.add(maphash.Comparable(t.seed, key), key, t.weight)
 	}
 	t.rateCount += t.weight
@@ -120,19 +120,6 @@ func (t *top) roll(now time.Duration) {
 	}
 	t.current = ranking{}
 	t.windowStart = now
-}
-
-// keyOf is the session that a request concerns; false for a List.
-func keyOf(m *replica.Request) (replica.Key, bool) {
-	switch {
-	case m.Load != nil:
-		return m.Load.Key, true
-	case m.Commit != nil:
-		return m.Commit.Key, true
-	case m.Lock != nil:
-		return m.Lock.Key, true
-	}
-	return replica.Key{}, false
 }
 
 func (r *ranking) add(hash uint64, key replica.Key, weight int) {

@@ -73,15 +73,13 @@ func warnings(s *Status) []string {
 	warn(s.Slots.Reduced > s.Slots.Short, "%s", reducedWarning(s))
 	warn(len(s.Members) < s.MinMembers && !isCutOff, "commits are refused: %d of at least %d members %s alive: start the others again, or "+
 		"lower -min-members", len(s.Members), s.MinMembers, isAre(len(s.Members)))
-	warn(len(stopped) > 0, "%s missing: start again, or run 'sessnode forget %s' for one that will never return",
-		missingNames(stopped), forgetArgument(stopped))
+	warn(len(stopped) > 0, "%s %s missing: start again, or run 'sessnode forget %s' for one that will never return",
+		strings.Join(missingNames(stopped), ", "), isAre(len(stopped)), forgetArgument(stopped))
 	warn(len(versionsOf(s)) > 1, "members run different versions: finish the upgrade: %s", strings.Join(versionsOf(s), ", "))
 	for _, m := range s.Members {
 		warn(m.Differs != "", "%s and this node differ in %s: restart the members one at a time with the same values", m.Name, m.Differs)
 	}
-	for _, w := range slices.Concat(guardWarnings(s), storeWarnings(s), clockWarnings(s), quotaWarnings(s), redisWarnings(s)) {
-		warn(true, "%s", w)
-	}
+	all = append(all, slices.Concat(guardWarnings(s), storeWarnings(s), clockWarnings(s), quotaWarnings(s), redisWarnings(s))...)
 	warn(memoryShort(s.Memory), "sessions use %d MiB of %d MiB: the node accepts no more slots, and at the limit no session can be created or grow: add a node, "+
 		"or raise -memory", s.Memory.UsedBytes>>20, s.Memory.LimitBytes>>20)
 	warn(s.Unsent.Recent, "%s", s.Unsent.warning())
@@ -148,12 +146,11 @@ func reducedWarning(s *Status) string {
 	return fmt.Sprintf("%s %s fewer than they should: %s: %s", slotsHave(s.Slots.Reduced), fewer, members, remedy)
 }
 
-func missingNames(missing []MissingStatus) string {
-	var all []string
+func missingNames(missing []MissingStatus) (all []string) {
 	for _, m := range missing {
 		all = append(all, m.Name)
 	}
-	return strings.Join(all, ", ") + " " + isAre(len(all))
+	return all
 }
 
 // forgetArgument returns the argument to suggest for 'sessnode forget': the member's name if only one is missing.

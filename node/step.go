@@ -3,6 +3,7 @@ package node
 import (
 	"time"
 
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -26,12 +27,7 @@ func (t *coreTicker) ended(now time.Duration) { t.notBefore = now + min(now-t.la
 // tick runs the core's timers, at the times that Core.Next asks for, until the node is closed. Close joins it.
 func (n *Node) tick() {
 	defer n.ticker.timer.Stop()
-	for {
-		select {
-		case <-n.ticker.timer.C:
-		case <-n.ctx.Done():
-			return
-		}
+	for range background.Received(n.ctx, n.ticker.timer.C) {
 		n.mu.Lock()
 		if now := n.cfg.Clock(); now.Mono >= n.ticker.notBefore {
 			n.tickOnce(now)

@@ -118,7 +118,7 @@ func quit(c *conn, r *request) {
 func ping(c *conn, r *request) {
 	switch err := c.server.conf.Ready(); {
 	case len(r.args) > 1:
-		r.reply.fail("ERR wrong number of arguments for 'ping' command")
+		r.reply.fail(string(wrongArity("ping")))
 	case err != nil:
 		r.reply.fail(notReadyText(err))
 	case len(c.client.channels) > 0 && r.reply.resp == 2:

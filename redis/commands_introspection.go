@@ -20,10 +20,8 @@ type keyPositions struct{ first, last, step int }
 // describedNames returns the names of all commands and subcommands, as in "client|id", sorted.
 func describedNames() []string {
 	all := slices.Collect(maps.Keys(commands))
-	for name, table := range subcommands {
-		for sub := range table {
-			all = append(all, name+"|"+sub)
-		}
+	for name := range subcommands {
+		all = append(all, subcommandNames(name)...)
 	}
 	slices.Sort(all)
 	return all
@@ -136,11 +134,7 @@ func subcommandNames(name string) (all []string) {
 
 // statuses writes a set of simple strings.
 func (r *reply) statuses(all []string) {
-	if r.resp == 3 {
-		r.number('~', int64(len(all)))
-	} else {
-		r.array(len(all))
-	}
+	r.set(len(all))
 	for _, text := range all {
 		r.simple(text)
 	}

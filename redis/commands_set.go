@@ -67,10 +67,7 @@ func listMembers(r *request, v *value) error {
 
 func popMembers(r *request, v *value) error {
 	count, err := parsePopCount(r.args)
-	if err != nil {
-		return err
-	}
-	if err := v.must(typeSet); err != nil {
+	if err := cmp.Or(err, v.must(typeSet)); err != nil {
 		return err
 	}
 	popped := v.deleteRanks(0, int(min(count, int64(v.fieldCount()))))

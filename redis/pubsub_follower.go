@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/feed"
 	"github.com/sessnode/sessnode/internal/usertext"
 	"github.com/sessnode/sessnode/replica"
@@ -70,9 +71,7 @@ type follower struct {
 
 // start runs a follower, which calls deliver for each message.
 func (s *following) start(app string, from source, deliver func(*follower, *message)) *follower {
-	ctx, cancel := context.WithCancel(context.Background())
-	var running sync.WaitGroup
-	f := &follower{following: s, app: app, source: from, decided: make(chan struct{}), stop: func() { cancel(); running.Wait() }}
+	f := &follower{following: s, app: app, source: from, decided: make(chan struct{})}
 	conf := feed.Config{App: app, Messages: from == sourceMessages, Ends: from == sourceKeyEvents, Missed: f.missed, Failed: f.failed}
 	conf.Ready = func() {
 		f.isReady.Store(true)
@@ -87,20 +86,18 @@ func (s *following) start(app string, from source, deliver func(*follower, *mess
 			deliver(f, m)
 		}
 	}
-	running.Go(func() { feed.Follow(ctx, s.store, conf) })
+	f.stop = background.Go(context.Background(), func(ctx context.Context) { feed.Follow(ctx, s.store, conf) })
 	return f
 }
 
 // await returns nil once the follower listens on all slots. It also does if some slots cannot be heard for a while, because many programs
 // subscribe when they start and work without the messages; that counts as a gap, and raises a warning.
 func (f *follower) await(ctx context.Context) error {
-	timeout := time.NewTimer(listenTimeout)
-	defer timeout.Stop()
 	select {
 	case <-f.decided:
 	case <-ctx.Done():
 		return errNotListening
-	case <-timeout.C:
+	case <-time.After(listenTimeout):
 		if !f.hears.Load() {
 			return errNotListening
 		}

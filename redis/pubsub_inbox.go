@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/background"
 )
 
 // A subscriber that reads slowly must not delay the others. So a follower never writes to a connection, but leaves each message in a
@@ -133,7 +135,7 @@ func (in *inbox) put(d delivery) {
 	if overflows {
 		in.overflow()
 	}
-	in.signal()
+	background.Signal(in.arrived)
 }
 
 // take removes the oldest messages, about as many as fit one write.
@@ -152,16 +154,9 @@ func (in *inbox) take() (batch []delivery) {
 	}
 	in.mu.Unlock()
 	if hasMore {
-		in.signal()
+		background.Signal(in.arrived)
 	}
 	return batch
-}
-
-func (in *inbox) signal() {
-	select {
-	case in.arrived <- struct{}{}:
-	default:
-	}
 }
 
 func (in *inbox) hasOverflowed() bool {

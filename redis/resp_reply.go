@@ -3,6 +3,7 @@ package redis
 import (
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // reply encodes the reply to one command, in the client's RESP version.
@@ -26,7 +27,7 @@ func (r *reply) ok() { r.buf = append(r.buf, "+OK\r\n"...) }
 func (r *reply) simple(text string) { r.line('+', text) }
 
 // fail writes an error. Its first word is the error code that clients act on.
-func (r *reply) fail(text string) { r.line('-', oneLine(text)) }
+func (r *reply) fail(text string) { r.line('-', oneLine.Replace(text)) }
 
 func (r *reply) isError() bool { return len(r.buf) > 0 && r.buf[0] == '-' }
 
@@ -122,13 +123,5 @@ func (r *reply) push(n int) {
 	}
 }
 
-// oneLine replaces line breaks, which would end an error early.
-func oneLine(text string) string {
-	b := []byte(text)
-	for i, c := range b {
-		if c == '\r' || c == '\n' {
-			b[i] = ' '
-		}
-	}
-	return string(b)
-}
+// oneLine replaces the line breaks in the text of an error, which would end the reply.
+var oneLine = strings.NewReplacer("\r", " ", "\n", " ")

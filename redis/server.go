@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/logqueue"
 	"github.com/sessnode/sessnode/internal/openfiles"
 	"github.com/sessnode/sessnode/internal/quicktcp"
@@ -241,16 +242,9 @@ const (
 
 // watch closes stalled connections and samples the command rate, until ctx is done.
 func (s *Server) watch(ctx context.Context) {
-	tick := time.NewTicker(watchInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			s.closeStalled(time.Now())
-			s.sampleRate(time.Now())
-		}
+	for range background.Every(ctx, watchInterval) {
+		s.closeStalled(time.Now())
+		s.sampleRate(time.Now())
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -120,19 +121,14 @@ func (all *censuses) end(a *appCensus, taken census, listedIDs int) {
 func (s *Server) takeCensuses(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case a := <-s.censuses.due:
-			running.Go(func() {
-				t := censusTaker{store: s.conf.Store, app: a.app, census: census{at: time.Now(), backups: math.MaxInt}}
-				if s.conf.Ready() != nil || t.take(ctx) != nil { // INFO shows the age of the last census, and key commands report the cause
-					t.census = census{}
-				}
-				s.censuses.end(a, t.census, t.listedIDs)
-			})
-		}
+	for a := range background.Received(ctx, s.censuses.due) {
+		running.Go(func() {
+			t := censusTaker{store: s.conf.Store, app: a.app, census: census{at: time.Now(), backups: math.MaxInt}}
+			if s.conf.Ready() != nil || t.take(ctx) != nil { // INFO shows the age of the last census, and key commands report the cause
+				t.census = census{}
+			}
+			s.censuses.end(a, t.census, t.listedIDs)
+		})
 	}
 }
 

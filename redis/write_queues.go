@@ -4,6 +4,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/background"
 )
 
 // Requests that compete for a key by retrying waste commits, and an unlucky one may never win. So those on one node wait in order of
@@ -75,11 +77,7 @@ func (q *keyQueues) freed(n name) {
 
 // wake is freed with mu held.
 func (q *keyQueues) wake(n name) {
-	if len(q.byName[n]) == 0 {
-		return
-	}
-	select {
-	case q.byName[n][0] <- struct{}{}:
-	default:
+	if waiting := q.byName[n]; len(waiting) > 0 {
+		background.Signal(waiting[0])
 	}
 }

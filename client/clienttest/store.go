@@ -1,6 +1,7 @@
 package clienttest
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"sync"
@@ -59,9 +60,7 @@ func (s *Store) Commit(ctx context.Context, c *replica.Commit) (replica.Result, 
 		return replica.ResultOf(err), err
 	}
 	own := *c
-	if own.NotAfter == 0 {
-		own.NotAfter = s.now().Wall + requestTimeout.Milliseconds()
-	}
+	own.NotAfter = cmp.Or(own.NotAfter, s.now().Wall+requestTimeout.Milliseconds())
 	return s.do(ctx, &replica.Request{Commit: &own})
 }
 
@@ -78,9 +77,7 @@ func (s *Store) Lock(ctx context.Context, l *replica.Lock) (replica.Result, erro
 		}
 		own.Request = id
 	}
-	if own.NotAfter == 0 {
-		own.NotAfter = s.now().Wall + requestTimeout.Milliseconds()
-	}
+	own.NotAfter = cmp.Or(own.NotAfter, s.now().Wall+requestTimeout.Milliseconds())
 	return s.do(ctx, &replica.Request{Lock: &own})
 }
 

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/sleep"
 )
 
@@ -112,7 +113,7 @@ func (s *set) update(p *poller, served []uint32) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !slices.Equal(p.served, served) {
-		s.signal()
+		background.Signal(s.changed)
 	}
 	p.served = served
 	isOlder := true // the other one
@@ -133,12 +134,5 @@ func (s *set) remove(p *poller) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.pollers = slices.DeleteFunc(s.pollers, func(other *poller) bool { return other == p })
-	s.signal()
-}
-
-func (s *set) signal() {
-	select {
-	case s.changed <- struct{}{}:
-	default:
-	}
+	background.Signal(s.changed)
 }

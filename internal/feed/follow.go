@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/cover"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
@@ -86,11 +86,8 @@ type answer struct {
 
 // run follows until ctx ends or the number of slots changes, as it may when a cluster is bootstrapped again.
 func (f *follower) run(ctx context.Context, slots int) {
-	var polling sync.WaitGroup
-	defer polling.Wait()
-	ctx, stop := context.WithCancel(ctx)
+	stop := background.Go(ctx, func(ctx context.Context) { cover.Run(ctx, slots, f.poller) })
 	defer stop()
-	polling.Go(func() { cover.Run(ctx, slots, f.poller) })
 	ticker, slow := time.NewTicker(retryAfter), time.NewTicker(unheardEvery)
 	defer ticker.Stop()
 	defer slow.Stop()

@@ -20,7 +20,7 @@ func following(t *testing.T, r *rig, cfg Config) (take func() []replica.Notice) 
 	ready := make(chan struct{})
 	cfg.App, cfg.Ready = app, func() { close(ready) }
 	cfg.Notice = func(n replica.Notice) { r.do(func() { notices = append(notices, n) }) }
-	background(t, func(ctx context.Context) { Follow(ctx, r, cfg) })
+	inBackground(t, func(ctx context.Context) { Follow(ctx, r, cfg) })
 	<-ready
 	return func() (taken []replica.Notice) {
 		time.Sleep(2 * time.Second)

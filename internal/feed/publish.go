@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,9 +38,7 @@ const NoPrefix = "\x00\xff\xff\xff"
 // ask sends a Listen. Without an error the result has Heard.
 func ask(ctx context.Context, store Lister, app string, slot uint32, l *replica.Listen) (replica.Result, error) {
 	res, err := store.List(ctx, &replica.List{Slot: slot, App: app, Prefix: NoPrefix, After: NoPrefix, Listen: l})
-	if err == nil {
-		err = res.Err()
-	}
+	err = cmp.Or(err, res.Err())
 	if err == nil && res.Heard == nil {
 		err = ErrOldNode
 	}

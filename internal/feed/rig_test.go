@@ -191,8 +191,8 @@ func (r *rig) List(ctx context.Context, l *replica.List) (res replica.Result, er
 	}
 }
 
-// background runs f until the end of the test.
-func background(t *testing.T, f func(context.Context)) {
+// inBackground runs f until the end of the test.
+func inBackground(t *testing.T, f func(context.Context)) {
 	var running sync.WaitGroup
 	running.Go(func() { f(t.Context()) })
 	t.Cleanup(running.Wait)
@@ -203,7 +203,7 @@ var errFinal = errors.New("the store was closed")
 // watchesOn returns watches that listen on all slots and have nothing left to check.
 func watchesOn(t *testing.T, store Store) *Watches {
 	ws := NewWatches(store, app, func(err error) bool { return errors.Is(err, errFinal) })
-	background(t, ws.Run)
+	inBackground(t, ws.Run)
 	time.Sleep(time.Second)
 	return ws
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -56,7 +57,7 @@ func (ws *Watches) Add(id string, ended func(cause error)) (remove func()) {
 	defer ws.mu.Unlock()
 	w.index, ws.byID[id] = len(ws.byID[id]), append(ws.byID[id], w)
 	ws.fresh[w] = struct{}{}
-	signal(ws.added)
+	background.Signal(ws.added)
 	return func() { ws.remove(w) }
 }
 
@@ -143,12 +144,5 @@ func (ws *Watches) markStale(after time.Duration, slots ...uint32) {
 			ws.stale[slot] = at
 		}
 	}
-	signal(ws.marked)
-}
-
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
+	background.Signal(ws.marked)
 }

@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -8,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -36,15 +38,10 @@ func (ws *Watches) checkLoop(ctx context.Context, wake chan struct{}, take func(
 	var checking sync.WaitGroup
 	defer checking.Wait()
 	turns := make(chan struct{}, checksMax)
-	for {
-		select {
-		case <-wake:
-		case <-ctx.Done():
-			return
-		}
+	for range background.Received(ctx, wake) {
 		slots, err := ws.store.Slots(ctx)
 		if err != nil { // Follow reports it
-			signal(wake)
+			background.Signal(wake)
 			sleep.For(ctx, retryAfter)
 			continue
 		}
@@ -86,7 +83,7 @@ func (ws *Watches) takeStale(slots int) (due, time.Duration) {
 	now, isDue := time.Now(), map[uint32]bool{}
 	for slot, at := range ws.stale {
 		if at.After(now) {
-			signal(ws.marked)
+			background.Signal(ws.marked)
 			continue
 		}
 		isDue[slot] = true
@@ -152,8 +149,5 @@ func (ws *Watches) peek(ctx context.Context, slot uint32, id string) (replica.Re
 	if err == nil && !slices.Contains(res.IDs, id) {
 		res, err = ws.store.Load(ctx, &replica.Load{Key: replica.Key{App: ws.app, ID: id}, Peek: true})
 	}
-	if err == nil {
-		err = res.Err()
-	}
-	return res, err
+	return res, cmp.Or(err, res.Err())
 }

@@ -183,7 +183,7 @@ func TestManyWatchesTakeFewRequests(t *testing.T) {
 			}
 			removes[i%each]()
 		}
-		background(t, ws.Run)
+		inBackground(t, ws.Run)
 		time.Sleep(5 * time.Second)
 		r.do(func() {
 			if most := 4 * (sessions/replica.ListMax + rigSlots); r.checks > most || ended.Load() > 0 {

@@ -97,12 +97,10 @@ func takeTurn(patience time.Duration) bool {
 		return true
 	default:
 	}
-	timer := time.NewTimer(patience)
-	defer timer.Stop()
 	select {
 	case turns <- struct{}{}:
 		return true
-	case <-timer.C:
+	case <-time.After(patience):
 		return false
 	}
 }

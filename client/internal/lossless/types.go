@@ -5,6 +5,7 @@ import (
 	"encoding/gob"
 	"encoding/json"
 	"reflect"
+	"slices"
 	"strings"
 	"sync"
 	"unicode"
@@ -112,12 +113,7 @@ func (f *format) examine(t reflect.Type) *typeInfo {
 }
 
 func (f *format) encodesItself(t reflect.Type) bool {
-	for _, m := range f.methods {
-		if t.Implements(m.encoder) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(f.methods, func(m methods) bool { return t.Implements(m.encoder) })
 }
 
 // isWhole reports whether no value of a type loses anything. It is false for recursive types, whose values may be too

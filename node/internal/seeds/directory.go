@@ -64,14 +64,12 @@ func (d *Directory) Refresh(ctx context.Context, tasks *sync.WaitGroup, wait tim
 	}
 	pending := slices.Collect(maps.Values(d.running))
 	d.mu.Unlock()
-	timer := time.NewTimer(wait)
-	defer timer.Stop()
+	waiting, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
 	for _, ended := range pending {
 		select {
 		case <-ended:
-		case <-timer.C:
-			return
-		case <-ctx.Done():
+		case <-waiting.Done():
 			return
 		}
 	}

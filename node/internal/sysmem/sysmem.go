@@ -1,8 +1,6 @@
 package sysmem
 
 import (
-	"bufio"
-	"bytes"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -60,9 +58,8 @@ func meminfo(file string) int {
 	if err != nil {
 		return 0
 	}
-	lines := bufio.NewScanner(bytes.NewReader(text))
-	for lines.Scan() {
-		if f := strings.Fields(lines.Text()); len(f) == 3 && f[0] == "MemTotal:" {
+	for line := range strings.Lines(string(text)) {
+		if f := strings.Fields(line); len(f) == 3 && f[0] == "MemTotal:" {
 			n, _ := strconv.Atoi(f[1])
 			return n << 10
 		}
