@@ -27,6 +27,7 @@ type Manager struct {
 	// These settings apply to sessions.
 	idle, lifetime time.Duration
 	durability     replica.Durability
+	userLimit      UserLimit
 	renewGrace     time.Duration
 	placeBy        func(*http.Request) string // placeBy is nil if sessions are placed anywhere.
 	placeSlots     int                        // placeSlots is the number of slots per group; 0 means one.

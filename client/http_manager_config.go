@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -33,11 +34,13 @@ type ManagerConfig struct {
 	// RenewGrace is how long the old id still opens the session as it was before [Session.RenewID]. The period ends early when a
 	// request arrives with the new id. Default 1 min; a negative value disables it.
 	RenewGrace time.Duration
+	// UserLimit applies whenever a session gets a user, by [Session.LogIn] or [SetPrincipal]. By default there is no limit.
+	UserLimit UserLimit
 
 	// OnError answers a request whose session could not be loaded or committed; the handler's response is discarded. It is called at
 	// most once per request, before any byte is sent. If [Unreachable] reports true, a retry may help. If err matches
 	// [ErrEndedMeanwhile], the session was destroyed while the request ran. Default: log the error and answer 503 with Retry-After,
-	// 409, or otherwise 500.
+	// 409, 403 for [ErrUserLimit] and [ErrUserBlocked], or otherwise 500.
 	OnError func(w http.ResponseWriter, r *http.Request, err error)
 	// PlaceBy groups sessions. It returns the name of the visitor's group, such as the tenant, or "" for none. A group's sessions are
 	// kept on one node, so [Manager.ListByPlace] and [Manager.DestroyByPlace] only need that node. Session ids do not reveal the name.
@@ -131,6 +134,9 @@ func (c ManagerConfig) validate() error {
 	case c.BufferBytesMax < 0:
 		return fmt.Errorf("manager: BufferBytesMax is %d; it must be positive", c.BufferBytesMax)
 	}
+	if err := sessions.Limit(c.UserLimit).Validate(); err != nil {
+		return fmt.Errorf("manager: UserLimit: %w", err)
+	}
 	if err := c.validatePlace(); err != nil {
 		return err
 	}
@@ -152,7 +158,7 @@ func (c ManagerConfig) build() *Manager {
 		tracking: c.Tracking, undecodable: c.Undecodable,
 		idle: c.Idle, lifetime: c.Lifetime, durability: c.Durability, timeout: c.Timeout, renewGrace: c.RenewGrace,
 		onError: c.OnError, skip: c.Skip, log: c.Log, bufferBytesMax: c.BufferBytesMax,
-		routeCookie: c.RouteCookie, placeBy: c.PlaceBy, placeSlots: c.PlaceSlots,
+		routeCookie: c.RouteCookie, placeBy: c.PlaceBy, placeSlots: c.PlaceSlots, userLimit: c.UserLimit,
 	}
 	if m.onError == nil {
 		m.onError = m.answerError

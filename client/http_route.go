@@ -108,6 +108,10 @@ func (m *Manager) answerError(w http.ResponseWriter, r *http.Request, err error)
 		http.Error(w, "The session ended while the request ran.", http.StatusConflict)
 	case errors.Is(err, replica.ErrLockLost):
 		http.Error(w, "Another request has taken over the session. Please try again.", http.StatusConflict)
+	case errors.Is(err, ErrUserLimit):
+		http.Error(w, "You are logged in on too many devices. Please log out on one of them.", http.StatusForbidden)
+	case errors.Is(err, ErrUserBlocked):
+		http.Error(w, "You cannot log in at the moment. Please try again later.", http.StatusForbidden)
 	case Unreachable(err):
 		w.Header().Set("Retry-After", "1")
 		http.Error(w, "Sessions cannot be reached at the moment. Please try again.", http.StatusServiceUnavailable)

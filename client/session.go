@@ -51,6 +51,7 @@ type sessionState struct {
 	toDestroy []string      // toDestroy lists the ids of ended sessions, for the next commit.
 	place     replica.Place // place is the id prefix for a new or renewed session, or "".
 	noFormer  bool          // noFormer means that a new id leaves no copy; see exemptFromLogout.
+	limit     *UserLimit    // limit is nil unless the request has called LogIn.
 	discarded bool
 	idUpdate  idUpdate // idUpdate is what the response tells the browser.
 

@@ -206,11 +206,26 @@ func (s *Session) commitOnce(ctx context.Context, when *condition) (copies int, 
 	if err != nil || commit == nil {
 		return 0, err
 	}
-	sent, plain := time.Now(), commit.Changes
+	sent := time.Now()
+	var stamp replica.Stamp
+	err = s.admitted(ctx, commit, nil, func() (err error) {
+		stamp, copies, err = s.commitWithFormer(ctx, commit)
+		return err
+	})
+	if err != nil {
+		s.commitFailed(commit, generation)
+		return 0, commitError(commit.Key.ID, err)
+	}
+	s.committed(commit, generation, sent, stamp)
+	return copies, s.moveToPlace(ctx, generation)
+}
+
+// commitWithFormer sends a commit, and maintains the copy under the session's former id.
+func (s *Session) commitWithFormer(ctx context.Context, commit *replica.Commit) (stamp replica.Stamp, copies int, err error) {
+	plain := commit.Changes
 	if err = s.storeViewed(ctx); err == nil {
 		err = s.keepFormer(ctx, commit)
 	}
-	var stamp replica.Stamp
 	if err == nil {
 		stamp, copies, err = s.manager.commit(ctx, commit)
 	}
@@ -221,12 +236,7 @@ func (s *Session) commitOnce(ctx context.Context, when *condition) (copies int, 
 	if err == nil && commit.Create {
 		err = s.confirmFormer(ctx, commit.Key.ID)
 	}
-	if err != nil {
-		s.commitFailed(commit, generation)
-		return 0, commitError(commit.Key.ID, err)
-	}
-	s.committed(commit, generation, sent, stamp)
-	return copies, s.moveToPlace(ctx, generation)
+	return stamp, copies, err
 }
 
 // commit sends a commit. It returns the session's new timestamp and the number of nodes that hold the commit.

@@ -84,9 +84,11 @@ func (m *Manager) allOfPlace(ctx context.Context, name string) (sessions.Listing
 	return sessions.OfPlaces(ctx, m.store, m.app, places)
 }
 
-// DestroyByPlace destroys the sessions that ListByPlace lists, except keep. See [Manager.DestroyByPrincipal].
+// DestroyByPlace destroys the sessions that ListByPlace lists, except keep. It lists again until none is left, and fails
+// with [ErrChanged] if new ones keep appearing. Other errors are as for [Manager.LogOut].
 func (m *Manager) DestroyByPlace(ctx context.Context, name string, keep *Session) (int, error) {
-	return m.destroyListed(ctx, func() (sessions.Listing, error) { return m.allOfPlace(ctx, name) }, keep)
+	logout := sessions.Logout{Store: m.store, App: m.app, Reason: replica.ReasonRevoked, Keep: keep.exemptFromLogout}
+	return outcomeOf(logout.Listed(ctx, func() (sessions.Listing, error) { return m.allOfPlace(ctx, name) }))
 }
 
 // findPlace calls ManagerConfig.PlaceBy if the next commit begins a session or renews its id.
@@ -202,7 +204,11 @@ func (s *Session) moveTo(ctx context.Context, place replica.Place, commit *repli
 	sent := time.Now()
 	commit.Create, commit.Configure, commit.Idle = true, true, settings.Idle
 	commit.Lifetime = max(time.Millisecond, time.UnixMilli(settings.Deadline).Sub(sent))
-	stamp, err := s.manager.commitMarked(ctx, commit, movedFrom(from))
+	var stamp replica.Stamp
+	err = s.admitted(ctx, commit, []string{from}, func() (err error) {
+		stamp, err = s.manager.commitMarked(ctx, commit, movedFrom(from))
+		return err
+	})
 	if err != nil {
 		return err
 	}

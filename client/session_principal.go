@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/sessnode/sessnode/internal/model"
-	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -35,39 +34,14 @@ func Principal(s *Session) (string, error) {
 // ListByPrincipal returns the ids of a principal's live sessions; see [SetPrincipal]. An id grants access to its session, so never
 // display it. It fails with [ErrBadRequest] if principal is empty; other errors are as for [Sessions].
 func (m *Manager) ListByPrincipal(ctx context.Context, principal string) ([]string, error) {
-	all, err := m.allOfPrincipal(ctx, principal)
-	return slices.DeleteFunc(all.IDs, model.HasFormerPrefix), err
-}
-
-// allOfPrincipal is like ListByPrincipal, with the copies that RenewID has left.
-func (m *Manager) allOfPrincipal(ctx context.Context, principal string) (sessions.Listing, error) {
 	if principal == "" {
-		return sessions.Listing{}, fmt.Errorf("list sessions: %w: no principal", replica.ErrBadRequest)
+		return nil, fmt.Errorf("list sessions: %w: no principal", replica.ErrBadRequest)
 	}
-	return sessions.OfApp(ctx, m.store, m.app, principal)
+	ids, err := Sessions(ctx, m.store, m.app, principal)
+	return slices.DeleteFunc(ids, model.HasFormerPrefix), err
 }
 
-// DestroyByPrincipal logs a principal out everywhere and returns the number of sessions that ended. It spares keep, which is nil or
-// this request's session. It lists again until none is left, so it also catches a session that got a new id meanwhile (see
-// [Session.RenewID]). A login during the call may survive, so change the credentials first.
-//
-// After any of these errors some sessions may remain, and the call can be repeated:
-//   - [ErrChanged] if it gave up, because the principal's sessions kept getting new ids or new ones kept appearing.
-//   - [ErrPartial] if a member of the cluster is unreachable.
-//   - An error from [Manager.ListByPrincipal], or the joined errors of the [Store].
+// DestroyByPrincipal is [Manager.LogOut] without a block. keep is nil, or this request's session.
 func (m *Manager) DestroyByPrincipal(ctx context.Context, principal string, keep *Session) (int, error) {
-	return m.destroyListed(ctx, func() (sessions.Listing, error) { return m.allOfPrincipal(ctx, principal) }, keep)
-}
-
-// destroyListed destroys the listed sessions except keep.
-func (m *Manager) destroyListed(ctx context.Context, list func() (sessions.Listing, error), keep *Session) (int, error) {
-	logout := sessions.Logout{Store: m.store, App: m.app}
-	if keep != nil {
-		logout.Keep = keep.exemptFromLogout
-	}
-	done, err := logout.Listed(ctx, list)
-	if err == nil && done.Partial {
-		err = ErrPartial
-	}
-	return done.Ended, err
+	return m.LogOut(ctx, Logout{User: principal, Keep: keep})
 }

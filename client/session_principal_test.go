@@ -2,10 +2,12 @@ package client_test
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/replica"
@@ -98,25 +100,18 @@ func TestDestroyByPrincipalFindsRenewed(t *testing.T) {
 	}
 }
 
-// A logout that a session outruns reports that it gave up, and counts none of the ids that the session left behind.
+// Programs of earlier releases do not wait for a logout. If they outrun it, it reports that it gave up.
 func TestDestroyByPrincipalReportsThatItGaveUp(t *testing.T) {
 	store := newSpyStore()
 	m := manager(t, client.ManagerConfig{Store: store})
-	other := manager(t, client.ManagerConfig{Store: store.Store})
-	var thief browser
-	thief.visit(other.Wrap, signIn(t, "zoe"))
 	store.fail = func(_ context.Context, _ *replica.Load, c *replica.Commit) error {
-		if c != nil && !strings.HasPrefix(c.Key.ID, "former:") {
-			thief.visit(other.Wrap, func(_ http.ResponseWriter, s *client.Session) { must(t, s.RenewID()) })
+		if c != nil {
+			must(t, createForAnn(t, store.Store, rand.Text()))
 		}
 		return nil
 	}
-	if n, err := m.DestroyByPrincipal(t.Context(), "zoe", nil); n != 0 || !errors.Is(err, client.ErrChanged) {
-		t.Errorf("got %d, %v, want 0 and ErrChanged", n, err)
-	}
-	store.fail = nil
-	if n, err := m.DestroyByPrincipal(t.Context(), "zoe", nil); n != 1 || err != nil {
-		t.Errorf("repeated: got %d, %v, want 1", n, err)
+	if _, err := m.DestroyByPrincipal(t.Context(), "ann", nil); !errors.Is(err, client.ErrChanged) {
+		t.Errorf("got %v, want ErrChanged", err)
 	}
 }
 
@@ -159,7 +154,9 @@ func TestLogoutBeatsARenewalInFlight(t *testing.T) {
 			store.fail = func(_ context.Context, _ *replica.Load, c *replica.Commit) error {
 				if c != nil && c.Create && replica.WellFormedID(c.Key.ID) {
 					store.fail = nil
-					_, err := m.DestroyByPrincipal(t.Context(), "zoe", nil)
+					ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second) // The renewal holds the user's record.
+					defer cancel()
+					_, err := m.DestroyByPrincipal(ctx, "zoe", nil)
 					must(t, err)
 				}
 				return nil

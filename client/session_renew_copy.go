@@ -182,6 +182,9 @@ func linkTo(id string) replica.Change {
 // exemptFromLogout returns this session's id, or "", so that it is skipped when the principal's other sessions are logged out. If the
 // same request renews the id, no copy is left under the old id, which may have been stolen.
 func (s *Session) exemptFromLogout() string {
+	if s == nil {
+		return ""
+	}
 	_ = s.ensureLoaded() // finds out which of several ids is valid; the first one if it fails
 	s.mu.Lock()
 	defer s.mu.Unlock()

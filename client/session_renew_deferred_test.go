@@ -148,7 +148,8 @@ func TestDeferredCopyIdles(t *testing.T) {
 	})
 }
 
-// The usual login and the request after it take one load and one commit each, and leave nothing behind.
+// The usual login and the request after it take one load and one commit each, and leave nothing behind. The login also reads
+// the user's record twice.
 func TestLoginMakesNoCopy(t *testing.T) {
 	store := newSpyStore()
 	m := manager(t, client.ManagerConfig{Store: store})
@@ -158,8 +159,8 @@ func TestLoginMakesNoCopy(t *testing.T) {
 	store.loads = 0
 	b.visit(m.Wrap, signIn(t, "ann"))
 	b.shows(t, m)
-	if commits := store.taken(); store.loads != 2 || len(commits) != 2 || store.Sessions() != 1 {
-		t.Errorf("%d loads, %d commits, %d sessions; want 2, 2, 1", store.loads, len(commits), store.Sessions())
+	if commits := store.taken(); store.loads != 4 || len(commits) != 2 || store.Sessions() != 1 {
+		t.Errorf("%d loads, %d commits, %d sessions; want 4, 2, 1", store.loads, len(commits), store.Sessions())
 	}
 	var names []string
 	for _, a := range store.stored(t, b.id()).Attrs {

@@ -26,3 +26,6 @@ func (c *Core) shareQuotas() {
 	}
 	c.shared.Quotas.Share(all)
 }
+
+// SetUsersSupported tells the core whether all members know devices, limits of sessions and blocked logins.
+func (c *Core) SetUsersSupported(all bool) { c.shared.UsersUnsupported = !all }

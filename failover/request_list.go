@@ -36,11 +36,11 @@ func (c *Core) listMore(now replica.Instant, l *replica.List, answer *replica.Re
 		}
 		if _, has := slices.BinarySearch(owned, slot); has || l.Principal == "" {
 			room := replica.ListMax - len(answer.IDs)
-			ids := data.Listed(now, &all, room+1)
+			ids, devices := data.Described(now, &all, room+1)
 			if len(ids) > room {
 				return
 			}
-			answer.IDs = append(answer.IDs, ids...)
+			answer.IDs, answer.Devices = append(answer.IDs, ids...), append(answer.Devices, devices...)
 		}
 		answer.Slots = append(answer.Slots, slot)
 	}

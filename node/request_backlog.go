@@ -92,6 +92,9 @@ func replyBytes(r *replica.Result) (sizeBytes int) {
 	for _, id := range r.IDs {
 		sizeBytes += len(id)
 	}
+	for _, d := range r.Devices {
+		sizeBytes += attrBytes + len(d.Handle) + len(d.Label)
+	}
 	if r.Consumed != nil {
 		for _, e := range r.Consumed.Events {
 			add(e.Record)

@@ -22,6 +22,8 @@ type primaryState struct {
 	withheld         bool          // withheld is set between Withhold and Release.
 	needsAll         bool          // needsAll is set by CatchUp.
 
+	renewalPauses renewalPauses
+
 	locks      map[Key]*lock // locks holds only locks of live sessions.
 	locksDueAt time.Duration // locksDueAt is the Instant.Mono before which no lease or wait runs out.
 

@@ -68,6 +68,8 @@ const (
 	ReasonNewID    = model.ReasonNewID
 	ReasonIdle     = model.ReasonIdle
 	ReasonLifetime = model.ReasonLifetime
+	ReasonRevoked  = model.ReasonRevoked
+	ReasonLimit    = model.ReasonLimit
 )
 
 // NewSession makes an empty session with room for at least that many attributes.

@@ -6,7 +6,7 @@ import (
 	"github.com/sessnode/sessnode/internal/model"
 )
 
-// A tombstone says why and when its session ended, for operators. Nothing else depends on that, and anti-entropy ignores it, because nodes
+// A tombstone says why and when its session ended, for operators. No stored data depends on that, and anti-entropy ignores it, because nodes
 // of 063ccd0 drop it.
 
 // endedBy records in a new tombstone why its session ended, and when, in milliseconds since 1970. It returns s.

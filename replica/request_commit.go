@@ -196,6 +196,8 @@ func (s *Slot) checkConditions(now Instant, r *record, c *Commit) error {
 		return ErrChanged
 	case c.IfDeadline != 0 && model.IsLive(v) && s.deadline(v) != c.IfDeadline:
 		return ErrChanged
+	case s.primary.renewalPauses.delays(now, c):
+		return fmt.Errorf("%w: the session is being logged out", ErrUnavailable)
 	case c.Renew != "" && s.table.PeekHead(Key{App: c.Key.App, ID: c.Renew}) != nil:
 		return ErrExists
 	}
@@ -261,6 +263,7 @@ func (s *Slot) makeParts(now Instant, item *logEntry, r *record, c *Commit) erro
 		}
 	}
 	if c.Destroy {
+		s.primary.renewalPauses.note(now, c, base)
 		item.entry.Parts = append(item.partRoom[:0], Part{Session: s.destroyed(now, base, c, stamp)})
 		return s.checkMemory(base == nil)
 	}

@@ -36,11 +36,16 @@ type List struct {
 	NonEmpty bool
 	// Count asks for Result.Counts in place of ids, and excludes All, Principal and Prefix. Nodes of 063ccd0 answer with ids.
 	Count bool
+	// Describe, with Principal, asks for Result.Devices beside the ids.
+	Describe bool
 	// Consume, if not nil, makes this the request of a consumer group. It excludes All and Count.
 	Consume *Consume
 	// Listen, if not nil, makes this a request to the node's feed. It excludes All, Count, MoreSlots and Consume.
 	Listen *Listen
 }
+
+// Device describes a session for a list that its user may see. Its fields are Handle, Label, CreatedMillis and UsedMillis.
+type Device = model.Device
 
 // ListMax bounds the ids, or the counts, in one answer to a List.
 const ListMax = 1000
@@ -55,6 +60,8 @@ func (l *List) Validate(slots int) error {
 		return fmt.Errorf("%w: slot %d of %d", ErrBadRequest, l.Slot, slots)
 	case l.Count && (l.All || l.Principal != "" || l.Prefix != ""):
 		return fmt.Errorf("%w: a count cannot be combined with All, Principal or Prefix", ErrBadRequest)
+	case l.Describe && l.Principal == "":
+		return fmt.Errorf("%w: Describe needs a Principal", ErrBadRequest)
 	case l.Consume != nil && (l.All || l.Count || l.MoreSlots > 0):
 		return fmt.Errorf("%w: Consume cannot be combined with All, Count or MoreSlots", ErrBadRequest)
 	case l.Listen != nil && (l.All || l.Count || l.MoreSlots > 0 || l.Consume != nil):
@@ -97,7 +104,8 @@ func (s *Slot) List(now Instant, t Token, l *List, fx *Effects) {
 		fx.done(t, Result{Counts: []SlotCount{s.Count(l.App)}})
 		return
 	}
-	fx.done(t, Result{IDs: s.Listed(now, l, ListMax)})
+	ids, devices := s.Described(now, l, ListMax)
+	fx.done(t, Result{IDs: ids, Devices: devices, Described: l.Describe && !s.cfg.UsersUnsupported})
 }
 
 // expiredSkippedMax bounds the sessions that a List skips because they have reached their end and wait to expire. Any
@@ -107,21 +115,33 @@ const expiredSkippedMax = 2 * ListMax
 // Listed returns the first ids in this slot that a List asks for, in order. most bounds their number. The preconditions are
 // those of List.
 func (s *Slot) Listed(now Instant, l *List, most int) (ids []string) {
+	ids, _ = s.Described(now, l, most)
+	return ids
+}
+
+// Described is like Listed, and also returns Result.Devices.
+func (s *Slot) Described(now Instant, l *List, most int) (ids []string, devices []Device) {
 	var space Session
 	principal, over := []byte(l.Principal), 0
 	for r := range s.table.List(l.App, principal, max(l.After, l.Prefix), l.NonEmpty) {
 		v, newest := r.BothIn(&space)
 		switch {
 		case !strings.HasPrefix(v.Key.ID, l.Prefix):
-			return ids
+			return ids, devices
+		case model.IsUserID(v.Key.ID):
 		case v.Key.ID == l.After || v.Key.App != l.App || l.Principal != "" && !bytes.Equal(model.Principal(v), principal):
 		case over < expiredSkippedMax && s.isVersionExpired(now, r, newest):
 			over++
 		default:
+			if l.Describe && !s.cfg.UsersUnsupported {
+				d := model.DeviceOf(v)
+				d.UsedMillis = max(d.CreatedMillis, now.wallAt(r.Accessed))
+				devices = append(devices, d)
+			}
 			if ids = append(ids, strings.Clone(v.Key.ID)); len(ids) == most {
-				return ids
+				return ids, devices
 			}
 		}
 	}
-	return ids
+	return ids, devices
 }

@@ -37,6 +37,9 @@ type Result struct {
 	// HasSlack means that a load could restart the TTL now. Otherwise the requester can save that attempt, and commit.
 	HasSlack bool
 	IDs      []string // IDs is the answer to a List.
+	// Described answers List.Describe: Devices then has an entry for each of IDs. It is false while a member runs a release without devices.
+	Described bool
+	Devices   []Device
 	// Slots lists those of a List's MoreSlots whose ids are all in IDs, ascending. If there are any, IDs is complete
 	// for the List's own slot too.
 	Slots []uint32

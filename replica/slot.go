@@ -26,6 +26,8 @@ type Config struct {
 	SharedSlack time.Duration
 	// FixedDeadlines is set while a member does not know [Slide], and would report a sliding deadline as later than it is.
 	FixedDeadlines bool
+	// UsersUnsupported is set while a member knows neither devices nor the records of users, and so would not enforce a limit or a block.
+	UsersUnsupported bool
 
 	doubt Doubt
 	// doubtSince is the lowest Stamp.Clock that this node can have issued during the current doubt.

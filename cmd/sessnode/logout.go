@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/peterbourgon/ff/v3"
 	"github.com/peterbourgon/ff/v3/ffcli"
@@ -15,7 +16,9 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/lookup"
+	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -23,20 +26,26 @@ func logoutCommand(std *display.Streams) *ffcli.Command {
 	flags := cli.NewFlags("logout")
 	var where lookupFlags
 	where.define(flags)
+	var block time.Duration
+	flagvalue.DefineDuration(flags, &block, "block", 0, "give the user no new session for this long, at most 24h")
 	asJSON := flags.Bool("json", false, "print JSON")
 	return &ffcli.Command{
 		Name:       "logout",
 		ShortUsage: "sessnode logout [flags] USER",
 		ShortHelp:  "end all sessions of a user",
 		LongHelp: `USER is the name exactly as 'sessnode sessions' shows it. Go programs set it with SetPrincipal, Tomcat and Spring at the
-login, and Redis libraries through a user: rule in -redis-rules. Without -app, the user's sessions end in all applications.
+login, and Redis libraries through SESSION.LOGIN or a user: rule in -redis-rules. Without -app, the command applies to all
+applications that have sessions.
 
 The command fails if the user has no session, or if an unreachable member may hold some: repeat it when that is back. The
 user can log in again, so change the password first. Flags may also be given as SESSNODE_NODE and so on.
 
+With a Redis library, a request in flight that regenerates its session id looks like a new login. To stop that too, set -block to
+the duration of your longest request. A later -block replaces an earlier one.
+
 EXAMPLES
   sessnode sessions -user ann@example.com      # what would end
-  sessnode logout -app shop ann@example.com
+  sessnode logout -app shop -block 1m ann@example.com
   sessnode logout '"ann\tlee"'                 # a name that is shown in quotes
   sessnode logout -- -ann                      # a name that begins with a hyphen`,
 		FlagSet: flags,
@@ -45,6 +54,9 @@ EXAMPLES
 			if len(args) != 1 || args[0] == "" {
 				return exit.Usagef("name one user, in quotes if the name has spaces: 'sessnode sessions -by user' lists them")
 			}
+			if block < 0 || block > sessions.BlockMax {
+				return exit.Usagef("-block %v: choose up to 24h, and disable the account in the application for longer", block)
+			}
 			c, finder, err := where.dial(ctx, std)
 			if err != nil {
 				return err
@@ -52,16 +64,18 @@ EXAMPLES
 			defer c.Close()
 			done := std.Waiting("asking " + where.conn.Nodes)
 			user := display.UnquoteUser(args[0])
-			result, err := finder.EndUser(ctx, user)
+			result, err := finder.EndUser(ctx, user, block)
 			done()
 			r := logoutReport{User: user, Applications: result.Ended}
 			for _, count := range result.Ended {
 				r.Sessions += count
 			}
 			err = cmp.Or(err, incompleteLogout(result))
-			if r.Complete = err == nil; r.Complete && r.Sessions == 0 {
+			if r.Complete = err == nil; r.Complete && block > 0 {
+				r.Blocked = block.String()
+			} else if r.Complete && r.Sessions == 0 {
 				err = exit.Explain(replica.ErrNotFound, "%q has no session: 'sessnode sessions -by user' lists the users; "+
-					"sessions of Redis libraries have one only under a user: rule", r.User)
+					"sessions of Redis libraries have one only under a user: rule or after SESSION.LOGIN", r.User)
 			}
 			if *asJSON {
 				return cmp.Or(err, display.PrintJSON(std.Out, r))
@@ -74,9 +88,10 @@ EXAMPLES
 // logoutReport is what `sessnode logout -json` prints.
 type logoutReport struct {
 	User         string         `json:"user"`
-	Sessions     int            `json:"sessions"`     // that were ended
-	Applications map[string]int `json:"applications"` // the same, by application
-	Complete     bool           `json:"complete"`     // no session of the user is left
+	Sessions     int            `json:"sessions"`          // that were ended
+	Applications map[string]int `json:"applications"`      // the same, by application
+	Blocked      string         `json:"blocked,omitempty"` // Blocked is for how long the user gets no new session.
+	Complete     bool           `json:"complete"`          // no session of the user is left
 }
 
 // incompleteLogout returns an error if sessions may be left on members that were not reached.
@@ -95,6 +110,9 @@ func printLogout(w io.Writer, r logoutReport) error {
 	var text strings.Builder
 	for _, app := range slices.Sorted(maps.Keys(r.Applications)) {
 		fmt.Fprintf(&text, "ended %s of %s in %s\n", sessionCount(r.Applications[app]), display.QuoteUser(r.User), display.Quote(app))
+	}
+	if r.Blocked != "" {
+		fmt.Fprintf(&text, "new sessions are refused for %s\n", r.Blocked)
 	}
 	_, err := io.WriteString(w, text.String())
 	return err

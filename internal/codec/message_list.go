@@ -15,6 +15,7 @@ const (
 	listCount    = 1 << 2
 	listConsume  = 1 << 3
 	listListen   = 1 << 4
+	listDescribe = 1 << 5
 )
 
 func appendList(b []byte, l *replica.List) []byte {
@@ -26,7 +27,7 @@ func appendList(b []byte, l *replica.List) []byte {
 	b = appendText(appendUint32(b, l.Slot), app)
 	b = appendText(appendText(b, l.Principal), l.After)
 	flags := bitIf(l.All, listAll) | bitIf(l.NonEmpty, listNonEmpty) | bitIf(l.Count, listCount) | bitIf(l.Consume != nil, listConsume) |
-		bitIf(l.Listen != nil, listListen)
+		bitIf(l.Listen != nil, listListen) | bitIf(l.Describe, listDescribe)
 	if l.NotAfter != 0 || l.MoreSlots > 0 || l.Prefix != "" || flags != 0 {
 		b = appendInt64(b, l.NotAfter)
 	}
@@ -65,6 +66,7 @@ func readList(r *reader) *replica.List {
 	}
 	if r.more() {
 		flags := r.byte("list flags")
+		l.Describe = flags&listDescribe != 0
 		if l.NonEmpty, l.Count = flags&listNonEmpty != 0, flags&listCount != 0; flags&listAll != 0 {
 			l.All, l.App, l.AfterApp = true, r.text("app"), r.text("after app")
 		}
@@ -77,6 +79,23 @@ func readList(r *reader) *replica.List {
 	}
 	r.leave(after)
 	return l
+}
+
+func appendDevices(b []byte, devices []replica.Device) []byte {
+	b = appendCount(b, len(devices))
+	for _, d := range devices {
+		b = appendInt64(appendInt64(appendText(appendText(b, d.Handle), d.Label), d.CreatedMillis), d.UsedMillis)
+	}
+	return b
+}
+
+func readDevices(r *reader) (devices []replica.Device) {
+	const deviceSizeMin = 4
+	for range r.count("devices", replica.ListMax, deviceSizeMin) {
+		devices = append(devices,
+			replica.Device{Handle: r.text("handle"), Label: r.text("label"), CreatedMillis: r.int64("created"), UsedMillis: r.int64("used")})
+	}
+	return devices
 }
 
 // appendListed appends the answer to a list of all sessions.

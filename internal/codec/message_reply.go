@@ -33,6 +33,8 @@ const (
 	replySlid         = 1 << 0
 	replyOmittedBytes = 1 << 1
 	replyHasSlack     = 1 << 2
+	replyDescribed    = 1 << 3
+	replyDevices      = 1 << 4
 )
 
 func replyFlags(m *replica.Reply) byte {
@@ -77,7 +79,8 @@ func appendReply(b []byte, m *replica.Reply, now time.Duration) []byte {
 	more := bitIf(len(m.Result.Slots) > 0, replySlots) | bitIf(len(m.Result.Sessions) > 0, replySessions) | bitIf(m.Result.Omitted > 0, replyOmitted) |
 		bitIf(m.Result.Partial, replyPartial) | bitIf(m.Result.Emptied, replyEmptied) | bitIf(len(m.Result.Counts) > 0, replyCounts) |
 		bitIf(m.Result.Consumed != nil, replyConsumed) | bitIf(m.Result.Heard != nil, replyHeard)
-	third := bitIf(m.Result.Slid, replySlid) | bitIf(m.Result.OmittedBytes > 0, replyOmittedBytes) | bitIf(m.Result.HasSlack, replyHasSlack)
+	third := bitIf(m.Result.Slid, replySlid) | bitIf(m.Result.OmittedBytes > 0, replyOmittedBytes) |
+		bitIf(m.Result.HasSlack, replyHasSlack) | bitIf(m.Result.Described, replyDescribed) | bitIf(len(m.Result.Devices) > 0, replyDevices)
 	if more|third != 0 {
 		b = append(b, more)
 	}
@@ -104,6 +107,9 @@ func appendReply(b []byte, m *replica.Reply, now time.Duration) []byte {
 	}
 	if third&replyOmittedBytes != 0 {
 		b = appendCount(b, m.Result.OmittedBytes)
+	}
+	if third&replyDevices != 0 {
+		b = appendDevices(b, m.Result.Devices)
 	}
 	return b
 }
@@ -163,6 +169,9 @@ func readReply(r *reader, m *replica.Reply) {
 		m.Result.Slid, m.Result.HasSlack = third&replySlid != 0, third&replyHasSlack != 0
 		if third&replyOmittedBytes != 0 {
 			m.Result.OmittedBytes = readSmallNumber(r, "omitted bytes")
+		}
+		if m.Result.Described = third&replyDescribed != 0; third&replyDevices != 0 {
+			m.Result.Devices = readDevices(r)
 		}
 	}
 }

@@ -22,6 +22,7 @@ import (
 //	\0DATABASE:GENERATION:KEY     any other Redis key
 //	\0DATABASE::KEY               the pointer that stores the current generation of a Redis key
 //	\016:0:NAME                   a record of the Redis API, in a database that clients cannot select
+//	\016:0:user:HASH              the record that orders a user's logins and logouts
 //	TAG.STAMP                     an event or a consumer group, under the application name of its queue
 //
 // \0 is a zero byte, which session libraries do not use. If KEY is too long or begins with a zero byte, a zero byte and its hash take its
@@ -31,6 +32,7 @@ const (
 	formerLen    = len(formerPrefix) + 43 // formerLen allows for a SHA-256 in base64url.
 	mark         = "\x00"
 	markedKeyMax = 90 // markedKeyMax leaves room for the other parts of a marked id, up to 30 bytes.
+	userPrefix   = mark + "16:0:user:"
 	queuePrefix  = mark + "q:"
 
 	// Databases is the number of databases that an application has. Only Redis clients can select another than 0.
@@ -242,6 +244,12 @@ func WithoutPointer(id string) string {
 
 // OutcomeID returns the id of the record that decides whether the intents with a token take effect.
 func OutcomeID(token []byte) string { return KeyID(RecordDatabase, 0, "transaction:"+string(token)) }
+
+// UserID returns the id of a user's record. Earlier releases take it for a record of the Redis API, which causes no events.
+func UserID(principal string) string { return hashed(userPrefix, principal, sha256.Size) }
+
+// IsUserID reports whether UserID has made an id.
+func IsUserID(id string) bool { return strings.HasPrefix(id, userPrefix) }
 
 func isOwnID(database int, generation uint64, key string) bool {
 	return database == 0 && generation == 0 && key != "" && len(key) <= IDLenMax && !isMarked(key)

@@ -16,12 +16,17 @@ const (
 	ReasonNewID    Reason = 3 // ReasonNewID (renewed) means that the session got a new id.
 	ReasonIdle     Reason = 4 // ReasonIdle (expired) means that the idle timeout passed.
 	ReasonLifetime Reason = 5 // ReasonLifetime (expired) means that the absolute deadline, or the TTL of a Redis key, passed.
+	ReasonRevoked  Reason = 6 // ReasonRevoked (destroyed) means that the application logged the user or the device out from elsewhere.
+	ReasonLimit    Reason = 7 // ReasonLimit (destroyed) means that the user had reached the limit of sessions.
 )
+
+// IsImposed reports whether a reason says that somebody other than the session's own requests has ended it.
+func IsImposed(r Reason) bool { return r == ReasonOperator || r == ReasonRevoked || r == ReasonLimit }
 
 // String returns the reason in lower case, as in "idle timeout".
 func (r Reason) String() string {
-	if r <= ReasonLifetime {
-		return [...]string{"unknown", "logout", "operator", "new id", "idle timeout", "lifetime"}[r]
+	if r <= ReasonLimit {
+		return [...]string{"unknown", "logout", "operator", "new id", "idle timeout", "lifetime", "revoked", "session limit"}[r]
 	}
 	return "reason " + strconv.Itoa(int(r))
 }

@@ -7,6 +7,8 @@ import "strings"
 const (
 	AttrReserved  = "sessnode:"                // AttrReserved begins the names that applications cannot use.
 	AttrPrincipal = AttrReserved + "principal" // AttrPrincipal names the session's user.
+	AttrLabel     = AttrReserved + "label"     // AttrLabel describes the session in the list of the user's devices.
+	AttrDevice    = AttrReserved + "device"    // AttrDevice holds the identity of the session that this one continues; see [DeviceOf].
 
 	AttrSent       = AttrReserved + "sent"        // AttrSent holds the time of the last cookie refresh, in Unix milliseconds.
 	AttrKept       = AttrReserved + "kept"        // AttrKept marks a session whose cookie lasts as long as the session.
@@ -39,11 +41,13 @@ const (
 	AttrProvisional = AttrRedisPrefix + "provisional"
 )
 
-// Pointers and transaction records have no attributes of an application, so their names need no prefix.
+// Pointers and records have no attributes of an application, so their names need no prefix.
 const (
 	AttrGeneration = "login"   // AttrGeneration holds a key's current generation in decimal, unless the floor is higher.
 	AttrFloor      = "floor"   // AttrFloor holds the generation below which all are logged out, in decimal.
 	AttrOutcome    = "outcome" // AttrOutcome says whether a transaction has committed or aborted.
+	AttrHolder     = "holder"  // AttrHolder names the login or logout that holds a user's record.
+	AttrBlocked    = "blocked" // AttrBlocked refuses a user's logins until the record expires.
 )
 
 // Trait is a way in which a reserved attribute differs from those of an application.
@@ -76,7 +80,7 @@ func IsReserved(name string) bool { return strings.HasPrefix(name, AttrReserved)
 // traitsOf is the table of the reserved attributes. It is a switch because every commit consults it.
 func traitsOf(name string) Trait {
 	switch name {
-	case AttrPrincipal, AttrEvent, AttrGroup:
+	case AttrPrincipal, AttrLabel, AttrDevice, AttrEvent, AttrGroup:
 		return Carried | Resident
 	case AttrFormer, AttrUndo, AttrMovedFrom, AttrMoved:
 		return Carried | Link

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -21,16 +22,16 @@ type Listing struct {
 
 // OfApp lists an application's sessions in the order of their ids. If principal is not empty, it lists only those with that principal.
 func OfApp(ctx context.Context, store Store, app, principal string) (Listing, error) {
-	var ids []string
+	var all Page
 	p, err := NewPager(ctx, store, replica.List{App: app, Principal: principal})
 	if err == nil {
-		ids, err = p.collect(ctx)
+		all, err = p.collect(ctx, math.MaxInt)
 	}
 	if err != nil {
 		return Listing{}, fmt.Errorf("list sessions: %w", err)
 	}
-	slices.Sort(ids)
-	return Listing{ids, p.Partial()}, nil
+	slices.Sort(all.IDs)
+	return Listing{slices.DeleteFunc(all.IDs, model.IsUserID), p.Partial()}, nil // Nodes of earlier releases list the records of users.
 }
 
 // OfUser lists the sessions of a user, whose name may be stored in any of its forms.
@@ -38,7 +39,7 @@ func OfUser(ctx context.Context, store Store, app, user string) (Listing, error)
 	if user == "" {
 		return Listing{}, fmt.Errorf("%w: the user's name is empty", replica.ErrBadRequest)
 	}
-	return ofEach(principalsOf(user), func(principal string) (Listing, error) { return OfApp(ctx, store, app, principal) })
+	return ofEach(PrincipalsOf(user), func(principal string) (Listing, error) { return OfApp(ctx, store, app, principal) })
 }
 
 // OfPlaces lists the sessions that were made in some places.
@@ -61,9 +62,9 @@ func ofEach[T any](parts []T, list func(T) (Listing, error)) (all Listing, err e
 	return all, nil
 }
 
-// principalsOf returns the forms in which a user's name may be stored. The Java libraries store the hash of a name that is too long, or
+// PrincipalsOf returns the forms in which a user's name may be stored. The Java libraries store the hash of a name that is too long, or
 // that looks like a hash.
-func principalsOf(user string) (forms []string) {
+func PrincipalsOf(user string) (forms []string) {
 	const hashed = "sha256:"
 	if len(user) <= replica.PrincipalLenMax {
 		forms = append(forms, user)

@@ -3,6 +3,7 @@ package sessions
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync/atomic"
 
 	"github.com/sessnode/sessnode/internal/model"
@@ -17,8 +18,11 @@ type Logout struct {
 	// Keep may be nil. Otherwise it returns the id of a session that is spared.
 	Keep func() string
 	// End may be nil. Otherwise it ends a session in place of [End], as is necessary for the keys of the Redis API.
-	End func(ctx context.Context, key replica.Key) (wasLive bool, err error)
+	End Ender
 }
+
+// Ender is a function like [End].
+type Ender func(ctx context.Context, key replica.Key, reason replica.Reason) (wasLive bool, err error)
 
 // Outcome is what a logout has done. It is valid beside an error.
 type Outcome struct {
@@ -35,19 +39,18 @@ func (l Logout) Listed(ctx context.Context, list func() (Listing, error)) (done 
 		if err != nil {
 			return false, err
 		}
-		var keys []replica.Key
-		for _, id := range found.IDs {
-			if l.Keep == nil || id != l.Keep() {
-				keys = append(keys, replica.Key{App: l.App, ID: id})
-			}
+		ids := found.IDs
+		if l.Keep != nil {
+			kept := l.Keep()
+			ids = slices.DeleteFunc(ids, func(id string) bool { return id == kept })
 		}
 		done.Partial = done.Partial || found.Partial
-		return len(keys) == 0, Each(len(keys), func(i int) error {
-			wasLive, err := l.end(ctx, keys[i])
+		return len(ids) == 0, Each(len(ids), func(i int) error {
+			wasLive, err := l.end(ctx, ids[i])
 			if err != nil {
-				return fmt.Errorf("destroy session %s: %w", replica.ShortID(keys[i].ID), err)
+				return fmt.Errorf("destroy session %s: %w", replica.ShortID(ids[i]), err)
 			}
-			if wasLive && !model.HasFormerPrefix(keys[i].ID) {
+			if wasLive && !model.HasFormerPrefix(ids[i]) {
 				ended.Add(1)
 			}
 			return nil
@@ -57,9 +60,10 @@ func (l Logout) Listed(ctx context.Context, list func() (Listing, error)) (done 
 	return done, err
 }
 
-func (l Logout) end(ctx context.Context, key replica.Key) (wasLive bool, err error) {
+func (l Logout) end(ctx context.Context, id string) (wasLive bool, err error) {
+	key := replica.Key{App: l.App, ID: id}
 	if l.End != nil {
-		return l.End(ctx, key)
+		return l.End(ctx, key, l.Reason)
 	}
 	return End(ctx, l.Store, key, l.Reason)
 }

@@ -22,8 +22,9 @@ type Pager struct {
 
 // Page is one reply. It has Counts if the query asks for them and the node keeps them, and IDs otherwise.
 type Page struct {
-	IDs    []string
-	Counts []replica.SlotCount
+	IDs     []string
+	Devices []replica.Device // Devices has an entry for each id if the query asks for them.
+	Counts  []replica.SlotCount
 }
 
 // NewPager returns a pager for a query, whose Slot, MoreSlots and After it sets. It fails with [errors.ErrUnsupported] if the store cannot
@@ -64,6 +65,9 @@ func (p *Pager) ask(ctx context.Context, slot, last int, pass func(Page)) error 
 		if err != nil {
 			return err
 		}
+		if query.Describe && (!res.Described || len(res.Devices) != len(res.IDs)) {
+			return ErrOldMembers
+		}
 		isLast := len(res.Slots) > 0 || len(res.IDs) < replica.ListMax
 		if pass(p.accept(slot, &res, isLast)); isLast {
 			return nil
@@ -78,9 +82,17 @@ func (p *Pager) accept(slot int, res *replica.Result, isLast bool) Page {
 	defer p.mu.Unlock()
 	// A cluster that was bootstrapped again may have more slots.
 	isDone := func(slot uint32) bool { return int(slot) >= p.Slots() || p.answered[slot] }
-	page := Page{IDs: res.IDs}
+	page := Page{IDs: res.IDs, Devices: res.Devices}
 	if slices.ContainsFunc(res.Slots, isDone) {
-		page.IDs = slices.DeleteFunc(slices.Clone(res.IDs), func(id string) bool { return isDone(replica.SlotOf(id, p.Slots())) })
+		page = Page{}
+		for i, id := range res.IDs {
+			if isDone(replica.SlotOf(id, p.Slots())) {
+				continue
+			}
+			if page.IDs = append(page.IDs, id); p.query.Describe {
+				page.Devices = append(page.Devices, res.Devices[i])
+			}
+		}
 	}
 	for _, c := range res.Counts {
 		if !isDone(c.Slot) {
@@ -96,27 +108,28 @@ func (p *Pager) accept(slot int, res *replica.Result, isLast bool) Page {
 	return page
 }
 
-// collect returns the ids of all slots. It takes one request for each node while the replies are short, and asks in parallel once they
-// show that many more are to come.
-func (p *Pager) collect(ctx context.Context) (ids []string, err error) {
+// collect joins the pages of all slots, and stops early once it has more than most ids. It takes one request for each node while the
+// replies are short, and asks in parallel once they show that many more are to come.
+func (p *Pager) collect(ctx context.Context, most int) (all Page, err error) {
+	add := func(page Page) {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		all.IDs, all.Devices = append(all.IDs, page.IDs...), append(all.Devices, page.Devices...)
+	}
 	left := make([]int, p.Slots())
 	for slot := range left {
 		left[slot] = slot
 	}
-	for atOnce := 1; len(left) > 0 && err == nil; {
+	for atOnce := 1; len(left) > 0 && len(all.IDs) <= most && err == nil; {
 		atOnce = min(atOnce, len(left))
-		asked, found := len(left), make([][]string, atOnce)
-		err = Each(atOnce, func(i int) error {
-			first, last := left[i*asked/atOnce], left[(i+1)*asked/atOnce-1]
-			return p.ask(ctx, first, last, func(page Page) { found[i] = append(found[i], page.IDs...) })
-		})
-		more := slices.Concat(found...)
-		ids, left = append(ids, more...), slices.DeleteFunc(left, func(slot int) bool { return p.answered[slot] })
-		if asked-len(left) == atOnce || len(more) > atOnce*replica.ListMax/2 {
+		asked, found := len(left), len(all.IDs)
+		err = Each(atOnce, func(i int) error { return p.ask(ctx, left[i*asked/atOnce], left[(i+1)*asked/atOnce-1], add) })
+		left = slices.DeleteFunc(left, func(slot int) bool { return p.answered[slot] })
+		if asked-len(left) == atOnce || len(all.IDs)-found > atOnce*replica.ListMax/2 {
 			atOnce = eachAtOnce
 		}
 	}
-	return ids, err
+	return all, err
 }
 
 // Records passes on all sessions of a slot page by page, as [replica.List.All] describes them. pass returns how many of a page it has dealt

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/internal/directory"
@@ -69,17 +70,19 @@ type Logout struct {
 	Partial bool           // a member is unreachable, and may hold other sessions
 }
 
-// EndUser ends a user's sessions, and the copies under their former ids. It lists them until none is left, so it also catches one that
-// got a new id meanwhile. The result is valid beside an error.
-func (f *Finder) EndUser(ctx context.Context, user string) (Logout, error) {
+// EndUser logs a user out, and refuses the user's logins for the duration of block. The result is valid beside an error.
+func (f *Finder) EndUser(ctx context.Context, user string, block time.Duration) (Logout, error) {
 	done := Logout{Ended: map[string]int{}}
 	apps, silent, partial, err := f.Apps(ctx)
 	if done.Silent, done.Partial = silent, partial; err != nil {
 		return done, err
 	}
+	if block > 0 && len(apps) == 0 {
+		return done, exit.Usagef("no application has a session: name the one in which to block the user with -app")
+	}
 	var once sync.Once
 	var survivor error
-	end := func(ctx context.Context, key replica.Key) (bool, error) {
+	end := func(ctx context.Context, key replica.Key, _ replica.Reason) (bool, error) {
 		m, wasLive, err := f.endListed(ctx, key)
 		if why := Survivor(m); why != nil && wasLive {
 			once.Do(func() { survivor = why })
@@ -87,12 +90,13 @@ func (f *Finder) EndUser(ctx context.Context, user string) (Logout, error) {
 		return wasLive, err
 	}
 	for _, app := range apps {
-		logout := sessions.Logout{Store: f.client, App: app, End: end}
-		outcome, failed := logout.Listed(ctx, func() (sessions.Listing, error) { return sessions.OfUser(ctx, f.client, app, user) })
-		if outcome.Ended > 0 {
-			done.Ended[app] = outcome.Ended
+		for _, name := range sessions.PrincipalsOf(user) {
+			outcome, failed := sessions.User{Store: f.client, App: app, Name: name, End: end}.LogOut(ctx, sessions.LogoutOptions{Block: block})
+			if outcome.Ended > 0 || block > 0 && failed == nil {
+				done.Ended[app] += outcome.Ended
+			}
+			done.Partial, err = done.Partial || outcome.Partial, cmp.Or(err, failed)
 		}
-		done.Partial, err = done.Partial || outcome.Partial, cmp.Or(err, failed)
 	}
 	if errors.Is(err, sessions.ErrUnsettled) {
 		return done, errors.New("the user kept getting new sessions during the logout: block the account, then repeat the command")

@@ -78,7 +78,7 @@ func TestEndUser(t *testing.T) {
 		c.create("blog", "\x002:0:"+key, "ann")
 
 		f := c.finder("")
-		got, err := f.EndUser(t.Context(), "ann")
+		got, err := f.EndUser(t.Context(), "ann", 0)
 		if diff := cmp.Diff(Logout{Ended: map[string]int{"shop": 1, "blog": 1}}, got); err != nil || diff != "" {
 			t.Errorf("%v; (-want +got):\n%s", err, diff)
 		}
@@ -96,7 +96,7 @@ func TestEndUser(t *testing.T) {
 		}
 
 		c.create("shop", goID, "sha256:0d4e2ca9e9cbced7a7a5380eb29e1a3783b9b6d0db72de36a1051038e1c1fbc7")
-		if got, err := f.EndUser(t.Context(), strings.Repeat("x", 300)); err != nil || got.Ended["shop"] != 1 {
+		if got, err := f.EndUser(t.Context(), strings.Repeat("x", 300), 0); err != nil || got.Ended["shop"] != 1 {
 			t.Errorf("a name that Spring stores as its hash: %+v, %v", got, err)
 		}
 	})
@@ -111,7 +111,7 @@ func TestConcurrentLogoutsCountEachSessionOnce(t *testing.T) {
 		counts := make(chan int)
 		for _, f := range []*Finder{c.finder("shop"), c.finder("shop")} {
 			go func() {
-				done, err := f.EndUser(t.Context(), "ann")
+				done, err := f.EndUser(t.Context(), "ann", 0)
 				if err != nil {
 					t.Error(err)
 				}
@@ -140,7 +140,7 @@ func TestLogoutInAPartition(t *testing.T) {
 			c.redis(0, "shop", "DEL "+key, "GET "+key, "SET "+key+" again")
 		}
 		for _, f := range []*Finder{f, inShop} {
-			if got, err := f.EndUser(t.Context(), "ann"); err != nil || !got.Partial {
+			if got, err := f.EndUser(t.Context(), "ann", 0); err != nil || !got.Partial {
 				t.Errorf("logout in %q: %+v, %v, want a partial one", f.App, got, err)
 			}
 		}
@@ -154,7 +154,7 @@ func TestLogoutInAPartition(t *testing.T) {
 		if got := c.redis(0, "shop", "KEYS *"); got != "*0" {
 			t.Errorf("after the heal the keys are %s, want none", got)
 		}
-		if got, err := f.EndUser(t.Context(), "ann"); err != nil || got.Partial || len(got.Silent) > 0 {
+		if got, err := f.EndUser(t.Context(), "ann", 0); err != nil || got.Partial || len(got.Silent) > 0 {
 			t.Errorf("logout after the heal: %+v, %v", got, err)
 		}
 	})

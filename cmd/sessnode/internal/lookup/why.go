@@ -56,6 +56,10 @@ func describeEnd(v *replica.Session, isRedisKey bool) string {
 		return text + " (the application destroyed it)"
 	case v.Reason == replica.ReasonOperator:
 		return text + " ('sessnode destroy' or 'sessnode logout')"
+	case v.Reason == replica.ReasonRevoked:
+		return text + " (the application logged this user or device out, or the user's logins were blocked)"
+	case v.Reason == replica.ReasonLimit:
+		return text + " (the user had as many sessions as the application allows)"
 	case v.Reason == replica.ReasonNewID:
 		return text + " (the application renewed it, as at a login)"
 	case v.Reason == replica.ReasonLifetime && isRedisKey:

@@ -1,0 +1,77 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/sessions"
+)
+
+// Device describes one session of a user. It holds no secret, so a page may show all of it.
+type Device struct {
+	Handle   string    // Handle is for [Manager.EndDevice]. It cannot open the session, and it survives [Session.RenewID].
+	Label    string    // Label is the one that [Session.LogIn] has set.
+	Created  time.Time // Created is the time of the login.
+	LastUsed time.Time // LastUsed is exact while nothing fails. After a failover it can be up to five minutes early.
+	Current  bool      // Current marks the session of this request.
+}
+
+// Devices returns the sessions of a user, beginning with the one that was used last. current is nil or this request's session. The call
+// extends no other session. In a network partition it lists the sessions of one side.
+//
+// It fails with [errors.ErrUnsupported] while a member runs an older release, and with [ErrTooLarge] for more than 100,000 sessions.
+func (m *Manager) Devices(ctx context.Context, user string, current *Session) ([]Device, error) {
+	var own string
+	if current != nil {
+		if err := current.ensureLoaded(); err != nil {
+			return nil, err
+		}
+		current.mu.Lock()
+		own = current.state.id
+		current.mu.Unlock()
+	}
+	found, _, err := m.user(user).Devices(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("list devices: %w", err)
+	}
+	devices := make([]Device, len(found))
+	for i, d := range found {
+		devices[i] = Device{d.Handle, d.Label, time.UnixMilli(d.CreatedMillis), time.UnixMilli(d.UsedMillis), slices.Contains(d.IDs, own)}
+	}
+	return devices, nil
+}
+
+// EndDevice ends the session of a user that has a handle, and reports whether there was one. A handle of another user ends nothing, so it
+// can be taken straight from a form. Errors are as for [Manager.LogOut] and [Manager.Devices].
+func (m *Manager) EndDevice(ctx context.Context, user, handle string) (bool, error) {
+	ended, err := outcomeOf(m.user(user).EndDevice(ctx, handle))
+	return ended > 0, err
+}
+
+// Logout is the argument of [Manager.LogOut].
+type Logout struct {
+	User string
+	// Keep is nil, or this request's session, which is then spared.
+	Keep *Session
+	// Block is for how long afterwards the user's logins fail with [ErrUserBlocked], at most 24 hours. It also stops a login that had checked
+	// the old password before the logout. It replaces an earlier block, unless it is zero.
+	Block time.Duration
+}
+
+// LogOut ends the sessions of a user, and returns their number. After a success none of them lives, and no request in flight can bring one
+// back, not even under a new id. A new login is possible at once, so change the credentials first.
+//
+// After an error some sessions may remain, and the call can be repeated. The error is [ErrPartial] if a member of the cluster is
+// unreachable, and [ErrChanged] if programs of an earlier release kept logging the user in.
+func (m *Manager) LogOut(ctx context.Context, l Logout) (int, error) {
+	return outcomeOf(m.user(l.User).LogOut(ctx, sessions.LogoutOptions{Keep: l.Keep.exemptFromLogout, Block: l.Block}))
+}
+
+func outcomeOf(done sessions.Outcome, err error) (ended int, _ error) {
+	if err == nil && done.Partial {
+		err = ErrPartial
+	}
+	return done.Ended, err
+}

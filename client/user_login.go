@@ -1,0 +1,104 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/sessions"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// UserLimit bounds the number of sessions that one user can have. It holds under simultaneous logins on different servers, and through a
+// failover. In a network partition each side enforces it separately, unless the cluster runs under guard.
+type UserLimit struct {
+	// Sessions is the limit, at most 100,000. Zero means that there is none.
+	Sessions int
+	// Refuse makes a login at the limit fail with [ErrUserLimit]. By default it ends the least recently used session.
+	Refuse bool
+}
+
+// The errors with which the commit of a login is refused. The default ManagerConfig.OnError answers them with 403.
+var (
+	// ErrUserLimit means that the user has as many sessions as a [UserLimit] with Refuse allows.
+	ErrUserLimit = sessions.ErrLimit
+	// ErrUserBlocked means that a logout has blocked new logins of the user for a while; see [Logout].
+	ErrUserBlocked = sessions.ErrBlocked
+)
+
+// Login is the argument of [Session.LogIn].
+type Login struct {
+	User  string     // User becomes the session's principal.
+	Label string     // Label describes the session in [Manager.Devices], in up to 256 bytes.
+	Limit *UserLimit // Limit replaces ManagerConfig.UserLimit for this login, unless it is nil.
+}
+
+// LogIn gives the session a user and a new id, as [SetPrincipal] and [Session.RenewID] do, and fails like them.
+//
+// The limit is checked when the request commits. To show a page of your own after [ErrUserLimit] or [ErrUserBlocked], handle them in
+// ManagerConfig.OnError, or call [Session.Commit] and then [Session.Discard].
+func (s *Session) LogIn(l Login) error {
+	limit := *cmp.Or(l.Limit, &UserLimit{})
+	if err := cmp.Or(sessions.User{Name: l.User}.Validate(), sessions.ValidateLabel(l.Label), sessions.Limit(limit).Validate()); err != nil {
+		return err
+	}
+	if err := s.RenewID(); err != nil {
+		return err
+	}
+	label := replica.Change{Name: model.AttrLabel, Delete: true}
+	if l.Label != "" {
+		label = replica.Change{Name: model.AttrLabel, Value: []byte(l.Label)}
+	}
+	s.mu.Lock()
+	if s.state.limit = &s.manager.userLimit; l.Limit != nil {
+		s.state.limit = &limit
+	}
+	s.mu.Unlock()
+	return cmp.Or(s.change(label), SetPrincipal(s, l.User))
+}
+
+// admitted calls send, which sends the commit. If the commit gives a user a session, it must pass the user's record. from is as in
+// [sessions.Login].
+func (s *Session) admitted(ctx context.Context, commit *replica.Commit, from []string, send func() error) error {
+	s.mu.Lock()
+	base, limit, former := s.state.base, s.state.limit, s.state.former
+	s.mu.Unlock()
+	var before []byte
+	hadIdentity := false
+	if base != nil && !commit.Create {
+		before, _ = base.Get(AttrPrincipal)
+		_, hadIdentity = base.Get(model.AttrDevice)
+	} else if base != nil && former != "" {
+		from = sessions.SuccessorsIn(base)
+	}
+	user := before
+	if i := slices.IndexFunc(commit.Changes, func(c replica.Change) bool { return c.Name == AttrPrincipal }); i >= 0 {
+		user = commit.Changes[i].Value
+	}
+	returning := string(user) == string(before)
+	if len(user) == 0 || returning && (limit == nil || commit.Renew == "") {
+		return send()
+	}
+	login := sessions.Login{ID: commit.Key.ID, NewID: commit.Renew, From: from, Returning: returning,
+		Limit: sessions.Limit(*cmp.Or(limit, &s.manager.userLimit))}
+	return s.manager.user(string(user)).LogIn(ctx, login, func(identity string) error {
+		commit.Changes = slices.DeleteFunc(slices.Clone(commit.Changes), func(c replica.Change) bool { return c.Name == model.AttrDevice })
+		if identity != "" {
+			without := commit.Changes
+			commit.Changes = append(without, replica.Change{Name: model.AttrDevice, Value: []byte(identity)})
+			if err := send(); !errors.Is(err, ErrTooLarge) {
+				return err
+			}
+			commit.Changes = without // A full session gets a new handle.
+		} else if hadIdentity && !returning {
+			commit.Changes = append(commit.Changes, replica.Change{Name: model.AttrDevice, Delete: true})
+		}
+		return send()
+	})
+}
+
+func (m *Manager) user(name string) sessions.User {
+	return sessions.User{Store: m.store, App: m.app, Name: name}
+}

@@ -1,0 +1,56 @@
+package model
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"strconv"
+	"strings"
+)
+
+// Device describes a session for a list that its user may see.
+type Device struct {
+	Handle        string // Handle names the session without opening it. It stays the same when the session gets a new id.
+	Label         string // Label is the application's description, such as the browser and the place.
+	CreatedMillis int64  // CreatedMillis is the time of the login, or of the creation of a Redis key.
+	UsedMillis    int64  // UsedMillis is the time of the last use.
+}
+
+const (
+	// HandleLen is the number of hexadecimal digits in a handle.
+	HandleLen = 24
+	// LabelLenMax bounds a label in bytes.
+	LabelLenMax = 256
+)
+
+// DeviceOf describes a session that has a principal, apart from its last use, which only the primary knows. The result shares no memory
+// with the session.
+//
+// A handle is derived rather than stored, so that sessions of earlier releases have one too. A renewal keeps both the tag of the id and the
+// timestamp of the principal. Only a session that continues another one must store that one's identity, in AttrDevice.
+func DeviceOf(s *Session) Device {
+	label, _ := s.Get(AttrLabel)
+	d := Device{Label: string(label[:min(len(label), LabelLenMax)])}
+	if identity, _ := s.Get(AttrDevice); len(identity) > 0 {
+		handle, created, _ := strings.Cut(string(identity), " ")
+		if millis, err := strconv.ParseInt(created, 10, 64); err == nil && millis >= 0 && len(handle) == HandleLen {
+			d.Handle, d.CreatedMillis = handle, millis
+			return d
+		}
+	}
+	since := s.Born // The Redis API writes the principal again with every value.
+	if i, ok := Find(s, AttrPrincipal); ok && WellFormedID(s.Key.ID) {
+		since = s.Attrs[i].Stamp
+	}
+	var room [16 + IDLenMax]byte
+	text := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(room[:0], since.Clock), uint64(since.Boot))
+	sum := sha256.Sum256(append(text, Tag(s.Key.ID)...))
+	d.Handle, d.CreatedMillis = hex.EncodeToString(sum[:HandleLen/2]), since.Wall()
+	return d
+}
+
+// IdentityOf returns the value of AttrDevice for a session that continues s.
+func IdentityOf(s *Session) string {
+	d := DeviceOf(s)
+	return d.Handle + " " + strconv.FormatInt(d.CreatedMillis, 10)
+}

@@ -1,0 +1,80 @@
+package sessions
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// A logout cannot lose a race against the user's requests. It holds the user's record, so no session is added or moved to another slot, and
+// a session can escape to a new id only once; see replica/request_renewal.go. It still lists until it finds nothing, because programs of
+// earlier releases do not pass the record, and because it must work even when the record cannot be written, as on a full node.
+
+// BlockMax bounds LogoutOptions.Block.
+const BlockMax = 24 * time.Hour
+
+// LogoutOptions modifies [User.LogOut].
+type LogoutOptions struct {
+	Reason replica.Reason // Reason defaults to replica.ReasonRevoked.
+	Keep   func() string  // Keep is as in [Logout].
+	// Block is for how long after the logout the user gets no new session. It replaces an earlier block, unless it is zero.
+	Block time.Duration
+}
+
+// LogOut ends all sessions of the user.
+func (u User) LogOut(ctx context.Context, o LogoutOptions) (Outcome, error) {
+	err := u.Validate()
+	if o.Block < 0 || o.Block > BlockMax {
+		err = fmt.Errorf("%w: logins can be blocked for up to %v, not for %v", replica.ErrBadRequest, BlockMax, o.Block)
+	} else if err == nil && o.Block > 0 {
+		err = u.CheckMembers(ctx)
+	}
+	if err != nil {
+		return Outcome{}, err
+	}
+	return u.endListed(ctx, o, func() (Listing, error) { return OfApp(ctx, u.Store, u.App, u.Name) })
+}
+
+// EndDevice ends the user's session with a handle. The outcome says whether there was one.
+func (u User) EndDevice(ctx context.Context, handle string) (Outcome, error) {
+	if err := u.Validate(); err != nil {
+		return Outcome{}, err
+	}
+	return u.endListed(ctx, LogoutOptions{}, func() (Listing, error) {
+		devices, partial, err := u.listDevices(ctx)
+		if i := slices.IndexFunc(devices, func(d Device) bool { return d.Handle == handle }); i >= 0 {
+			return Listing{devices[i].IDs, partial}, nil
+		}
+		return Listing{Partial: partial}, err
+	})
+}
+
+// endListed ends the listed sessions while it holds the user's record.
+func (u User) endListed(ctx context.Context, o LogoutOptions, list func() (Listing, error)) (done Outcome, err error) {
+	sweep := func() (err error) {
+		done, err = u.logout(cmp.Or(o.Reason, replica.ReasonRevoked), o.Keep).Listed(ctx, list)
+		return err
+	}
+	patience := 2 * holdPatience
+	if deadline, ok := ctx.Deadline(); ok {
+		patience = min(patience, time.Until(deadline)/2)
+	}
+	waiting, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	h, unheld := u.take(waiting, &waiter{purpose: forLogout}, o.Block)
+	if unheld == nil {
+		err = h.during(ctx, sweep)
+		_ = h.release(ctx) // After a failure, a block lasts up to holdLife longer, and the next waiter takes the record over.
+	} else if err = sweep(); err == nil && o.Block > 0 {
+		err = fmt.Errorf("the sessions have ended, but new logins may not be blocked: %w", unheld)
+	}
+	return done, err
+}
+
+func (u User) logout(reason replica.Reason, keep func() string) Logout {
+	return Logout{Store: u.Store, App: u.App, Reason: reason, Keep: keep, End: u.End}
+}

@@ -1,0 +1,41 @@
+package replica
+
+import (
+	"maps"
+	"strings"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
+)
+
+// Whoever logs a user out lists the user's sessions and then destroys them. A stolen session that renews its id without pause would always
+// have a new one by then. So when such a logout finds an id renewed, the primary makes further renewals of that session wait, and the next
+// listing has the id that stays. The pause is not replicated, because after a failover the logout only needs to list once more.
+
+const (
+	renewalPause = 2 * time.Second
+	// renewalPausesMax bounds the pauses in one slot. A logout that would need more takes further listings.
+	renewalPausesMax = 1024
+)
+
+// renewalPauses has the Instant.Mono at which each pause ends. Its keys have a tag in place of an id, because a renewal keeps the tag.
+type renewalPauses map[Key]time.Duration
+
+// note begins a pause if the commit that destroys v is such a logout, and v is the tombstone of a renewed id.
+func (p *renewalPauses) note(now Instant, c *Commit, v *Session) {
+	if !model.IsImposed(c.Reason) || v == nil || v.Reason != ReasonNewID {
+		return
+	}
+	if *p == nil {
+		*p = renewalPauses{}
+	}
+	maps.DeleteFunc(*p, func(_ Key, until time.Duration) bool { return until <= now.Mono })
+	if len(*p) < renewalPausesMax {
+		(*p)[Key{App: strings.Clone(c.Key.App), ID: strings.Clone(Tag(c.Key.ID))}] = now.Mono + renewalPause
+	}
+}
+
+// delays reports whether a commit is a renewal that must wait.
+func (p renewalPauses) delays(now Instant, c *Commit) bool {
+	return c.Renew != "" && len(p) > 0 && now.Mono < p[Key{App: c.Key.App, ID: Tag(c.Key.ID)}]
+}
