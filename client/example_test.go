@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"time"
 
@@ -399,4 +400,21 @@ func ExampleTracking() {
 		}
 		cart[r.FormValue("item")]++ // saved, without a Set
 	})))
+}
+
+func ExampleSession_LogIn() {
+	sessions, user := client.NewManager(clienttest.NewStore(), client.Cookie{}), "ann"
+	login := sessions.Wrap(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		s := client.FromContext(r.Context())
+		err := s.LogIn(client.Login{User: user, Label: "Firefox, Berlin", Limit: &client.UserLimit{Sessions: 2}})
+		if err != nil {
+			http.Error(w, "Please try again.", http.StatusServiceUnavailable)
+		}
+	}))
+	for range 3 {
+		login.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("POST", "/login", nil))
+	}
+	devices, err := sessions.Devices(context.Background(), user, nil)
+	fmt.Println(len(devices), err)
+	// Output: 2 <nil>
 }
