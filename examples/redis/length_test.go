@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// All files of an example together have at most 30 lines, but for lists of packages and what only tests need.
+// All files of an example together have at most 30 lines, but for lists of packages and what only tests need. The page of
+// devices and its worker add at most 40.
 func TestExamplesAreShort(t *testing.T) {
-	const linesMax = 30
 	lines := map[string]int{}
 	for _, pattern := range []string{"*/*.js", "*/*.php", "*/*.ini", "*/*.py", "*/*.ru", "go/*/*.go"} {
 		paths, err := filepath.Glob(pattern)
@@ -25,10 +25,18 @@ func TestExamplesAreShort(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			lines[filepath.Dir(path)] += bytes.Count(text, []byte("\n"))
+			part := filepath.Dir(path)
+			if strings.Contains(path, "devices") {
+				part += "/devices"
+			}
+			lines[part] += bytes.Count(text, []byte("\n"))
 		}
 	}
 	for dir, n := range lines {
+		linesMax := 30
+		if strings.HasSuffix(dir, "/devices") {
+			linesMax = 40
+		}
 		if n > linesMax {
 			t.Errorf("%s has %d lines, want at most %d", dir, n, linesMax)
 		}
