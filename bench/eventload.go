@@ -2,10 +2,8 @@ package bench
 
 import (
 	"context"
-	"sync/atomic"
 	"time"
 
-	"github.com/sessnode/sessnode/bench/internal/loadgen"
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -86,26 +84,4 @@ func siteMix(s *eventSite, caller int) func(int) bool {
 func loginsOnly(s *eventSite, _ int) func(int) bool {
 	fill := make([]byte, eventsBytes)
 	return func(int) bool { return s.login(fill, time.Time{}) != nil }
-}
-
-// turn runs a workload at full speed. It returns the requests per second, and the nodes' CPU time for each. Both include the delivery of
-// the turn's events, so that a growing backlog does not pass for throughput.
-func (s *eventSite) turn(ctx context.Context, workload eventWorkload, span time.Duration) (rate, cpuSeconds float64, err error) {
-	calling, stop := context.WithTimeout(ctx, span)
-	defer stop()
-	began, before := time.Now(), s.nodesTime()
-	var answered atomic.Int64
-	loadgen.Closed(calling, workers, func(caller int) func(int) {
-		request := workload(s, caller)
-		return func(i int) {
-			if request(i) {
-				answered.Add(1)
-			}
-		}
-	})
-	if err := s.ledger.await(ctx); err != nil {
-		return 0, 0, err
-	}
-	count := float64(answered.Load())
-	return count / time.Since(began).Seconds(), (s.nodesTime() - before) / count, ctx.Err()
 }

@@ -29,7 +29,7 @@ type Scenario struct {
 
 // Scenarios returns all scenarios, in the order of the report.
 func Scenarios() []Scenario {
-	return []Scenario{death(), restore(), erode(), join(), handoff(), pause(), rolling(), overload(), idle(), disks(), waits(), blackout(), cold(), events(), network()}
+	return []Scenario{death(), restore(), erode(), join(), handoff(), pause(), rolling(), overload(), idle(), disks(), waits(), blackout(), cold(), events(), users(), network()}
 }
 
 // Options say how to run scenarios. The zero value is valid.
@@ -38,10 +38,10 @@ type Options struct {
 	From     string                           // for the rolling scenario: the program that the nodes run at first; default Binary
 	Serve    []string                         // further flags of every node
 	Sessions int                              // for the cold scenario, default 500,000; for the events scenario: those that expire, default 1,000,000
-	Cell     time.Duration                    // for the network scenario: the time per row, default 8 s; for the events scenario: per turn, default 4 s
+	Cell     time.Duration                    // for the network scenario: the time per row, default 8 s; for events and users: per turn, default 4 s and 2 s
 	Rate     int                              // for the network scenario: commits per second and client; default 250
 	Within   time.Duration                    // for the events scenario: the time in which Sessions expire; default 1 min
-	Quick    bool                             // for the events scenario: small defaults, for a first look
+	Quick    bool                             // for the events and users scenarios: small defaults, for a first look
 	Dir      string                           // keeps logs and state; default: a temporary directory
 	Say      func(format string, args ...any) // reports progress, one line for each call
 }

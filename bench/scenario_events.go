@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"math"
-	"slices"
 	"time"
 
 	"github.com/sessnode/sessnode/bench/internal/loadgen"
@@ -124,10 +122,10 @@ func (s *eventSite) measureThroughput(ctx context.Context, sizes eventsSizes) (l
 		if err := without.prepare(ctx, sizes); err != nil {
 			return err
 		}
-		if _, err := s.alternate(ctx, without, "a site's mix", siteMix, sizes); err != nil {
+		if _, err := s.compare(ctx, without, "a site's mix", siteMix, sizes); err != nil {
 			return err
 		}
-		loginRate, err = s.alternate(ctx, without, "logins only", loginsOnly, sizes)
+		loginRate, err = s.compare(ctx, without, "logins only", loginsOnly, sizes)
 		counts := without.load.errors.Counts()
 		s.result.none("requests failed or answered wrongly without a group", counts.Failed+counts.Wrong)
 		s.result.Faults = append(s.result.Faults, counts.Faults...)
@@ -136,36 +134,14 @@ func (s *eventSite) measureThroughput(ctx context.Context, sizes eventsSizes) (l
 	return loginRate, err
 }
 
-// alternate gives both clusters turns with a workload, and returns the median rate of this one. They swap places after each round, so
-// that a machine that gets slower or faster favors neither.
-func (s *eventSite) alternate(ctx context.Context, without *eventSite, name string, workload eventWorkload, sizes eventsSizes) (float64, error) {
-	var withRates, plainRates, rateRatios, timeRatios []float64
-	sites := [2]*eventSite{s, without}
-	for round := range sizes.rounds {
-		var rates, times [2]float64
-		for _, i := range []int{round % 2, 1 - round%2} {
-			var err error
-			if rates[i], times[i], err = sites[i].turn(ctx, workload, sizes.turn); err != nil {
-				return 0, err
-			}
-			if rates[i] == 0 {
-				return 0, errors.New(name + ": no request succeeded in a turn")
-			}
-		}
-		s.Say("%s: %.0f requests per second with a group, %.0f without", name, rates[0], rates[1])
-		withRates, plainRates, rateRatios = append(withRates, rates[0]), append(plainRates, rates[1]), append(rateRatios, rates[0]/rates[1])
-		if times[1] > 0 { // not every system reports CPU time
-			timeRatios = append(timeRatios, times[0]/times[1])
-		}
+// compare gives both clusters turns with a workload, and returns the median rate of this one. A turn includes the delivery of its events,
+// so that a growing backlog does not pass for throughput.
+func (s *eventSite) compare(ctx context.Context, without *eventSite, name string, workload eventWorkload, sizes eventsSizes) (float64, error) {
+	turnOf := func(site *eventSite) turnFunc {
+		return site.turn(sizes.turn, func(caller int) func(int) bool { return workload(site, caller) }, site.ledger.await)
 	}
-	median := func(values []float64) float64 { return percentile(slices.Sorted(slices.Values(values)), 0.5) }
-	s.result.show(name+", without a group", math.Round(median(plainRates)), "requests/s")
-	s.result.show(name+", with a group", math.Round(median(withRates)), "requests/s")
-	s.result.atLeast(name+", throughput over that without", hundredths(median(rateRatios)), "", eventsRateMin)
-	if len(timeRatios) > 0 {
-		s.result.show(name+", the nodes' CPU time per request over that without", hundredths(median(timeRatios)), "")
-	}
-	return median(withRates), nil
+	return s.alternate(ctx, contest{name: name, feature: "a group", unit: "request", rounds: sizes.rounds, rateMin: eventsRateMin,
+		with: turnOf(s), without: turnOf(without)})
 }
 
 // measureWave lets many sessions expire at an even rate, under load. They are created first, in a time that loginRate predicts.

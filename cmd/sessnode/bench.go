@@ -78,6 +78,10 @@ func scenarioCommand(std *display.Streams, name, title, text string, scenarios .
 		flagvalue.DefineDuration(flags, &b.Cell, "turn", 0, "time for each turn of a cluster (default 4s)")
 		flags.BoolVar(&b.Quick, "quick", false, "one round and small defaults, for a first look")
 	}
+	if name == "users" {
+		flagvalue.DefineDuration(flags, &b.Cell, "turn", 0, "time for each turn (default 2s)")
+		flags.BoolVar(&b.Quick, "quick", false, "one short round, for a first look")
+	}
 	if name == "network" {
 		flagvalue.DefineDuration(flags, &b.Cell, "cell", 0, "time for each row of the table (default 8s)")
 		flags.IntVar(&b.Rate, "rate", 0, "`number` of commits per second and client (default 250)")
@@ -91,6 +95,9 @@ func scenarioCommand(std *display.Streams, name, title, text string, scenarios .
 		Exec: cli.WithoutArguments(func(ctx context.Context) error {
 			if name == "events" && (b.Sessions < 0 || b.Within < 0 || b.Cell < 0) {
 				return exit.Usagef("-sessions, -within and -turn must not be negative")
+			}
+			if name == "users" && b.Cell < 0 {
+				return exit.Usagef("-turn must not be negative")
 			}
 			if b.Cell < 0 || b.Rate < 0 {
 				return exit.Usagef("-cell and -rate must not be negative")
