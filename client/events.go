@@ -23,21 +23,43 @@ const (
 	EventRenewed   = EventKind(event.Renewed)   // EventRenewed means that the session got a new id; see [Session.RenewID].
 	EventDestroyed = EventKind(event.Destroyed) // EventDestroyed reports a logout, or the deletion of a Redis key.
 	EventExpired   = EventKind(event.Expired)   // EventExpired means that the idle timeout or the lifetime has passed.
-	EventDropped   = EventKind(event.Dropped)   // EventDropped stands for Event.Count events that the backlog had no room or time for.
+	EventDropped   = EventKind(event.Dropped)   // EventDropped stands for events that the group will not get; see [DropCause].
 )
 
 // String returns the kind in lower case, as in "expired".
 func (k EventKind) String() string { return event.Kind(k).String() }
+
+// DropCause says why a group gets an EventDropped.
+type DropCause uint8
+
+// The causes.
+const (
+	// DroppedBacklog means that the backlog had no room or time for Event.Count events.
+	DroppedBacklog = DropCause(event.CauseBacklog)
+	// DroppedAttempts means that one event was given up after GroupConfig.Attempts. The EventDropped has that event's session, principal,
+	// device, reason and times, but not its contents.
+	DroppedAttempts = DropCause(event.CauseAttempts)
+	// DroppedLost means that the group had vanished from some or all slots, so that an unknown number of events may be missing.
+	DroppedLost = DropCause(event.CauseLost)
+)
+
+// String returns "backlog", "attempts" or "lost".
+func (c DropCause) String() string { return event.Cause(c).String() }
 
 // Event is what a consumer group is told about a session; see [Subscribe]. A handler may keep it.
 type Event struct {
 	// ID is the same in every delivery of the event, and in every group. Use it to recognize a repeat. It does not reveal SessionID.
 	ID   string
 	Kind EventKind
-	// SessionID is a credential while the session lives. It is the new id for EventRenewed, and empty for EventDropped.
+	// SessionID is a credential while the session lives. It is the new id for EventRenewed, and empty for DroppedBacklog and DroppedLost.
 	SessionID  string
 	PreviousID string // PreviousID is the id that an EventRenewed replaced.
 	Principal  string // Principal is the session's owner; see [SetPrincipal].
+
+	// Label and Handle are those of the session's [Device], if it has a principal. Reason says why the session has ended. All three are zero
+	// in events from nodes of c7ba9cac.
+	Label, Handle string
+	Reason        replica.Reason
 
 	Time     time.Time // Time is when the event happened, by the clock of the session's primary.
 	Created  time.Time // Created is when the session got its id, or for EventRenewed its previous id.
@@ -45,10 +67,15 @@ type Event struct {
 
 	// Attempt counts the deliveries of the event from 1. It begins again after a failover, so 1 does not rule out a repeat.
 	Attempt int
-	Count   uint64 // Count is the number of events that an EventDropped stands for.
+	Count   uint64 // Count is the number of events that an EventDropped stands for, or zero for DroppedLost.
 	// ContentsDropped means that the group asks for contents, but they could not be kept for this event.
 	ContentsDropped bool
 
+	Cause       DropCause // Cause has a meaning only for EventDropped.
+	GivenUpID   string    // GivenUpID is the ID of the event that DroppedAttempts reports.
+	GivenUpKind EventKind // GivenUpKind is the kind of that event.
+
+	longKey  string           // longKey is event.Event.Key.
 	contents *replica.Session // contents is nil if the event has none.
 	codec    Codec
 }
@@ -106,9 +133,9 @@ type RedisKey struct {
 }
 
 // RedisKey returns the key that the event is about. A session of this library is a hash in database 0, named by its id. ok is false if
-// the name is not known: a node stores a long name in the key's contents, which the event may lack.
+// the name is not known: one of more than 1,024 bytes is only in the key's contents, which the event may lack.
 func (e *Event) RedisKey() (key RedisKey, ok bool) {
-	key.Database, key.Name, ok = model.KeyOf(e.SessionID, e.contents)
+	key.Database, key.Name, ok = (&event.Event{SessionID: e.SessionID, Key: e.longKey}).RedisKey(e.contents)
 	if e.contents != nil {
 		if layout := collection.Of(e.contents); layout != nil {
 			key.Type = layout.Type
@@ -132,6 +159,10 @@ func eventOf(d replica.Delivery, conf *GroupConfig) (*Event, error) {
 		SessionID: stored.SessionID, PreviousID: stored.PreviousID, Principal: stored.Principal,
 		Time: timeOfMillis(stored.TimeMillis), Created: timeOfMillis(stored.CreatedMillis), Accessed: timeOfMillis(stored.AccessedMillis),
 		Attempt: d.Attempt, Count: stored.Count, ContentsDropped: stored.ContentsDropped, codec: conf.Codec,
+		Label: stored.Label, Handle: stored.Handle, Reason: stored.Reason, Cause: DropCause(stored.Cause), longKey: stored.Key,
+	}
+	if e.Cause == DroppedAttempts {
+		e.GivenUpID, e.GivenUpKind = hex.EncodeToString(stored.GivenUpID[:]), EventKind(stored.GivenUpKind)
 	}
 	if len(d.Record.Attrs) > 1 || conf.Contents && stored.Kind.Ends() && !stored.ContentsDropped { // the session may have been empty
 		e.contents = d.Record

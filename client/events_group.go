@@ -12,12 +12,13 @@ import (
 	"github.com/sessnode/sessnode/internal/cover"
 	"github.com/sessnode/sessnode/internal/event"
 	"github.com/sessnode/sessnode/internal/feed"
+	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )
 
-// GroupConfig describes a consumer group and one of its consumers; see [Subscribe]. Only Name is required. Kinds, Contents and Retention
-// belong to the group: the consumer that subscribed last sets them for all, for the events that follow.
+// GroupConfig describes a consumer group and one of its consumers; see [Subscribe]. Only Name is required. The fields from Kinds to
+// Observer belong to the group: the consumer that subscribed last sets them for all, for the events that follow.
 type GroupConfig struct {
 	// Name has 1 to 64 letters, digits, dots, underscores and hyphens. Consumers with the same App and Name share the events.
 	Name string
@@ -30,6 +31,14 @@ type GroupConfig struct {
 	// Retention is how long an event waits for a handler to succeed, from a second to 30 days. Default: 24 hours. A group without
 	// consumers is deleted after six to seven times as long, but not within eight minutes.
 	Retention time.Duration
+	// Pattern selects the sessions whose Redis key matches it, in any database. It is a glob as in KEYS, such as "sess:*", of at most 256
+	// bytes. The key of a session of this library is its id. Default: all.
+	Pattern string
+	// Attempts is the number of deliveries after which an event is given up, and the group gets [DroppedAttempts] in its place. The count is
+	// that of Event.Attempt. Default: no limit.
+	Attempts int
+	// Observer marks a group that only looks on for a while. Its backlog is small, and takes no room from the other groups.
+	Observer bool
 
 	// Concurrency is how many calls of the handler run at once, at most 4,096. Default: 64.
 	Concurrency int
@@ -83,7 +92,7 @@ func (c GroupConfig) withDefaults() GroupConfig {
 }
 
 func (c GroupConfig) options() event.Options {
-	o := event.Options{Contents: c.Contents, Retention: c.Retention}
+	o := event.Options{Contents: c.Contents, Retention: c.Retention, Pattern: c.Pattern, Attempts: c.Attempts, Observer: c.Observer}
 	for _, k := range c.Kinds {
 		o.Kinds |= event.KindsOf(event.Kind(k))
 	}
@@ -98,7 +107,7 @@ func (c GroupConfig) options() event.Options {
 func DeleteGroup(ctx context.Context, store Store, app, name string) error {
 	g, err := newGroup(store, GroupConfig{App: app, Name: name, Log: slog.New(slog.DiscardHandler)})
 	if err == nil {
-		err = g.settle(ctx, replica.Consume{Delete: true})
+		_, err = g.settle(ctx, replica.Consume{Delete: true})
 	}
 	if err != nil {
 		return fmt.Errorf("delete group %.80q: %w", name, err)
@@ -185,11 +194,45 @@ func (g *group) slots(ctx context.Context) (int, error) {
 	}
 }
 
-// settle repeats a request that registers or deletes the group until that is durable in every slot.
-func (g *group) settle(ctx context.Context, c replica.Consume) error {
+// checkMembers refuses options that a member would ignore.
+func (g *group) checkMembers(ctx context.Context, store Store) error {
+	if g.options.Pattern == "" && g.options.Attempts == 0 {
+		return nil
+	}
+	for {
+		switch err := (sessions.User{Store: store, App: g.conf.App, Name: g.conf.Name}).CheckMembers(ctx); { // Any name will do.
+		case errors.Is(err, sessions.ErrOldMembers):
+			return fmt.Errorf("%w: a member runs an older release: upgrade all nodes before you use a key pattern or a limit of attempts",
+				errors.ErrUnsupported)
+		case err == nil || !mayPass(err):
+			return err
+		case !sleep.For(ctx, pollIdle):
+			return fmt.Errorf("%w: %w", ctx.Err(), err)
+		}
+	}
+}
+
+// register registers the group in every slot, and then marks it as established. It looks at all slots first, because a slot that has lost
+// the group reports that only if it is told that the group is not new.
+func (g *group) register(ctx context.Context) (isNew bool, err error) {
+	before, err := g.settle(ctx, replica.Consume{Inspect: true})
+	if err == nil && !before.established {
+		_, err = g.settle(ctx, replica.Consume{})
+	}
+	if err == nil {
+		_, err = g.settle(ctx, replica.Consume{Established: true})
+	}
+	return !before.established && !before.registered, err
+}
+
+// traces is what an inspection has found of a group in any slot.
+type traces struct{ registered, established bool }
+
+// settle repeats a request that inspects, registers or deletes the group until that is done and durable in every slot.
+func (g *group) settle(ctx context.Context, c replica.Consume) (traces, error) {
 	slots, err := g.slots(ctx)
 	if err != nil {
-		return err
+		return traces{}, err
 	}
 	asking, stop := context.WithCancel(ctx)
 	defer stop()
@@ -217,13 +260,13 @@ func (g *group) settle(ctx context.Context, c replica.Consume) error {
 	})
 	switch {
 	case p.left == 0 && c.Delete && p.partial:
-		return ErrPartial
+		return p.found, ErrPartial
 	case p.left == 0:
-		return nil
+		return p.found, nil
 	case p.refusal != nil:
-		return p.refusal
+		return p.found, p.refusal
 	}
-	return fmt.Errorf("%d of %d slots have not confirmed it: %w: %w", p.left, slots, ctx.Err(), cmp.Or(p.failure, error(ErrUnavailable)))
+	return p.found, fmt.Errorf("%d of %d slots have not confirmed it: %w: %w", p.left, slots, ctx.Err(), cmp.Or(p.failure, error(ErrUnavailable)))
 }
 
 // settling is the progress of group.settle.
@@ -234,6 +277,7 @@ type settling struct {
 	partial bool       // partial means that an answer had replica.Result.Partial set.
 	failure error      // failure is the last temporary error.
 	refusal error      // refusal is a permanent error.
+	found   traces
 }
 
 // add takes an answer, and reports whether settling is over.
@@ -247,6 +291,7 @@ func (p *settling) add(res *replica.Result, err error) (isOver bool) {
 		p.refusal = err
 	case res.Consumed.Unfinished == 0:
 		p.partial = p.partial || res.Partial
+		p.found = traces{p.found.registered || res.Consumed.Group != nil, p.found.established || res.Consumed.Established}
 		for _, slot := range res.Slots {
 			if int(slot) < len(p.isDone) && !p.isDone[slot] {
 				p.isDone[slot], p.left = true, p.left-1

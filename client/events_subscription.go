@@ -20,6 +20,7 @@ type Subscription struct {
 	handle   func(context.Context, *Event) error
 	handlers permits // handlers has a permit in use for each call of handle.
 	reports  *reporter
+	isNew    bool
 
 	stop      context.CancelFunc // stop cancels the pollers and the handlers.
 	running   sync.WaitGroup     // running tracks the pollers and the handlers.
@@ -47,7 +48,7 @@ const (
 //
 // Errors:
 //   - [ErrBadRequest] for an invalid conf, [ErrForbidden] if the key is another application's, [ErrTooMany] for one group too many.
-//   - [errors.ErrUnsupported] if the store is not a [Lister].
+//   - [errors.ErrUnsupported] if the store is not a [Lister], or a member's release would ignore Pattern or Attempts.
 //   - The context's error with the cause of the wait, such as [ErrUnavailable] or errors.ErrUnsupported.
 func Subscribe(ctx context.Context, store Store, conf GroupConfig, handle func(ctx context.Context, e *Event) error) (*Subscription, error) {
 	g, err := newGroup(store, conf)
@@ -55,13 +56,17 @@ func Subscribe(ctx context.Context, store Store, conf GroupConfig, handle func(c
 	case handle == nil:
 		err = fmt.Errorf("%w: no handler", ErrBadRequest)
 	case err == nil:
-		err = g.settle(ctx, replica.Consume{})
+		err = g.checkMembers(ctx, store)
+	}
+	var isNew bool
+	if err == nil {
+		isNew, err = g.register(ctx)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("subscribe to group %.80q: %w", conf.Name, err)
 	}
 	running, stop := context.WithCancel(context.Background())
-	s := &Subscription{group: g, handle: handle, handlers: make(permits, g.conf.Concurrency), reports: newReporter(g), stop: stop}
+	s := &Subscription{group: g, handle: handle, handlers: make(permits, g.conf.Concurrency), reports: newReporter(g), isNew: isNew, stop: stop}
 	s.running.Go(func() { s.run(running) })
 	return s, nil
 }
@@ -74,6 +79,10 @@ func (m *Manager) Subscribe(ctx context.Context, conf GroupConfig, handle func(c
 	}
 	return Subscribe(ctx, m.store, conf, handle)
 }
+
+// IsNew reports whether [Subscribe] found no trace of the group, so that it has no earlier events. If you expected the group to exist, it was
+// deleted, or lost with all of the cluster's data. Nodes of c7ba9cac report no traces.
+func (s *Subscription) IsNew() bool { return s.isNew }
 
 // Close stops taking events, cancels the contexts of running handlers, and waits for them, so a handler must not call it. Then it sends
 // the remaining acknowledgements, for up to five seconds. An error means that some handled events will be delivered again.
@@ -195,7 +204,7 @@ func (p *poller) fetch(ctx context.Context, most int) (replica.Result, error) {
 		}
 		cancel()
 	})()
-	return p.group.ask(asking, p.anchor, replica.Consume{Max: most, Lease: lease, FromSlot: p.fromSlot})
+	return p.group.ask(asking, p.anchor, replica.Consume{Max: most, Lease: lease, FromSlot: p.fromSlot, Established: true})
 }
 
 // deliver calls the handler with a permit that it gives back, and queues the outcome.

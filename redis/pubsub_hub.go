@@ -53,7 +53,7 @@ func (a *audience) topicsLike(ch channel) map[string]*topic {
 // count adds (1) or subtracts (-1) a topic, without its subscriptions.
 func (u *hubUsage) count(sign int, ch channel, pattern *glob) {
 	if u.nameBytes += sign * len(ch.name); pattern != nil {
-		u.patternCost += sign * pattern.words
+		u.patternCost += sign * pattern.Cost()
 	}
 }
 
@@ -173,7 +173,7 @@ func (a *audience) match(name string, visit func(*topic)) {
 
 // matchesChannel is glob.matches, except that "*" is no special case: in Redis it does not match the empty channel name.
 func matchesChannel(pattern *glob, name string) bool {
-	return pattern.matches(name) && (name != "" || pattern.loops[0] == 0)
+	return pattern.matches(name) && (name != "" || !pattern.BeginsWithStar())
 }
 
 // read calls look with the audience of an application, unless it has none.

@@ -28,6 +28,11 @@ type Consume struct {
 
 	Done, Failed []string // Done and Failed list the ids of records, together at most ConsumeMax.
 	Delete       bool
+
+	// Established says that the group has been registered in every slot before. A slot that lacks it then reports a loss.
+	Established bool
+	// Inspect changes nothing, and asks for Consumed.Group and Consumed.Established. Nodes of c7ba9cac register the group instead.
+	Inspect bool
 }
 
 // Consumed answers a Consume.
@@ -38,6 +43,9 @@ type Consumed struct {
 	Unfinished int
 	// Unsupported means that a member's release has no events, so the group was not registered.
 	Unsupported bool
+
+	Group       *event.Group // Group answers Inspect with the latest registration in the slots, or nil. It must not be modified.
+	Established bool         // Established answers Inspect: a slot has the group as established, or remembers that it has lapsed.
 }
 
 // Delivery is an event that a consumer has taken.
@@ -68,7 +76,7 @@ const (
 func (c *Consume) Reports() bool { return len(c.Done)+len(c.Failed) > 0 }
 
 func (c *Consume) group(app string) event.Group {
-	return event.Group{App: app, Name: c.Group, Options: c.Options, SinceMillis: c.SinceMillis}
+	return event.Group{App: app, Name: c.Group, Options: c.Options, SinceMillis: c.SinceMillis, Established: c.Established}
 }
 
 func (c *Consume) validate(app string) error {
@@ -93,9 +101,15 @@ type delivery struct {
 
 // lease keeps an event from being delivered again.
 type lease struct {
-	until    time.Duration // until is an Instant.Mono.
-	attempts int
-	sessions [2]string // sessions holds the ids that the event names.
+	until     time.Duration // until is an Instant.Mono.
+	attempts  int
+	sessions  [2]string // sessions holds the ids that the event names.
+	isDropped bool      // isDropped marks an event of that kind. It is never given up, because nothing would tell the group.
+}
+
+// isLast reports whether the group allows no attempt after this one.
+func (l lease) isLast(g *group) bool {
+	return g.Attempts > 0 && l.attempts >= g.Attempts && !l.isDropped
 }
 
 func (s *Slot) deliveryOf(queue string) *delivery {
@@ -118,16 +132,19 @@ type Consumer struct {
 	queue     string
 	steps     int // steps is what is left of consumeStepsMax.
 	sizeBytes int // sizeBytes is the size of Answer.Events.
+
+	hasToldLoss bool // hasToldLoss means that a slot has reported the loss of the group, which stands for the others too.
 }
 
 // NewConsumer begins to serve a valid list with a Consume. It fails if that would register one group too many.
 func (g *Groups) NewConsumer(l *List) (*Consumer, error) {
 	c := &Consumer{request: l.Consume, group: l.Consume.group(l.App), queue: model.QueueName(l.App, l.Consume.Group), steps: consumeStepsMax}
 	c.Answer.NextSlot = l.Consume.FromSlot
-	if known := g.byQueue[c.queue]; known != nil && known.registered > 0 || l.Consume.Delete {
+	known, isObserver := g.byQueue[c.queue], c.group.Observer
+	if l.Consume.Delete || l.Consume.Inspect || known != nil && known.registered > 0 && latestGroup(known.Group, c.group).Observer == known.Observer {
 		return c, nil
 	}
-	if c.Answer.Unsupported = g.Unsupported; len(g.of(l.App)) >= event.GroupsPerAppMax || g.count >= event.GroupsMax {
+	if c.Answer.Unsupported = g.Unsupported; countLike(g.of(l.App), isObserver) >= event.GroupsPerAppMax || g.sharing(isObserver) >= event.GroupsMax {
 		return nil, fmt.Errorf("%w: an application has at most %d consumer groups, and a cluster %d; delete one with sessnode events -delete",
 			ErrTooMany, event.GroupsPerAppMax, event.GroupsMax)
 	}
@@ -141,12 +158,16 @@ func (s *Slot) Consume(now Instant, c *Consumer, fx *Effects) (wrote bool) {
 	head, q := s.tail.head, s.queues[c.queue]
 	switch {
 	case c.Answer.Unsupported:
+	case c.request.Inspect:
+		s.inspectGroup(c, q)
 	case c.request.Delete:
 		s.deleteGroup(now, c, q, fx)
 	default:
 		s.registerGroup(now, c, q, fx)
 		if q != nil && q.hasEvents() && c.hasRoom() {
-			s.take(now, c, fx)
+			for _, id := range s.take(now, c, q.group, fx) {
+				s.giveUp(now, q.group, id, fx)
+			}
 			c.Answer.NextSlot = (s.num + 1) % uint32(s.cfg.Slots)
 		}
 	}
@@ -155,49 +176,6 @@ func (s *Slot) Consume(now Instant, c *Consumer, fx *Effects) (wrote bool) {
 
 func (c *Consumer) hasRoom() bool {
 	return len(c.Answer.Events) < c.request.Max && c.steps > 0 && c.sizeBytes < consumeBytesMax
-}
-
-// registerGroup writes the group's record if it is missing, has older options, or has used up a seventh of its lifetime.
-func (s *Slot) registerGroup(now Instant, c *Consumer, q *queue, fx *Effects) {
-	g, isOutdated := c.group, true
-	if q != nil && q.registered != nil {
-		if isOutdated = q.registered.Options != g.Options && q.registered.SinceMillis < g.SinceMillis; !isOutdated {
-			g = *q.registered
-		}
-	}
-	if isOutdated {
-		c.Answer.Unfinished++
-	} else if q.deadline-now.Wall > (g.Lifetime() - g.Lifetime()/7).Milliseconds() {
-		return
-	}
-	key := s.groupKey(c.queue)
-	if r := s.table.PeekHead(key); r != nil && r.HasPending() || s.isLogFull() || c.steps <= 0 {
-		return
-	}
-	c.steps--
-	stamp := s.cfg.Clock.Next(now.Wall)
-	v := Written(key, []Change{{Name: model.AttrGroup, Value: g.Encode()}}, stamp)
-	v.Born, v.Accessed, v.Settings = stamp, now.Mono, Settings{Deadline: now.Wall + g.Lifetime().Milliseconds(), Stamp: stamp}
-	s.append(now, &logEntry{entry: Entry{Parts: []Part{{Session: v}}}, backupsNeeded: s.backupCount()}, fx)
-}
-
-// deleteGroup ends the group's record and as many of its events as the request may.
-func (s *Slot) deleteGroup(now Instant, c *Consumer, q *queue, fx *Effects) {
-	if q == nil || q.records == 0 && q.registered == nil {
-		return
-	}
-	c.Answer.Unfinished++
-	ids := []string{s.groupKey(c.queue).ID}
-	for r := range s.queued(c.queue) {
-		if len(ids) >= min(c.steps, ConsumeMax) {
-			break
-		}
-		ids = append(ids, strings.Clone(r.Key().ID))
-	}
-	if c.steps > 0 && !s.isLogFull() {
-		c.steps -= len(ids)
-		s.endRecords(now, c.queue, ids, fx)
-	}
 }
 
 // queued yields the durable event records of a queue in order, to be read only. They may lack their attributes.
@@ -211,11 +189,12 @@ func (s *Slot) queued(queue string) iter.Seq[*record] {
 	}
 }
 
-// take leases the first events of a queue that are not leased and whose sessions have no earlier event.
-func (s *Slot) take(now Instant, c *Consumer, fx *Effects) {
+// take leases the first events of a queue that are not leased and whose sessions have no earlier event. It returns the ids of the
+// records whose last attempt is over.
+func (s *Slot) take(now Instant, c *Consumer, g *group, fx *Effects) (spent []string) {
 	d := s.deliveryOf(c.queue)
 	if now.Mono < d.idleUntil {
-		return
+		return nil
 	}
 	var blocked []string // ids of sessions
 	idleUntil, visited, reads := now.Mono+time.Minute, 0, 0
@@ -224,7 +203,7 @@ func (s *Slot) take(now Instant, c *Consumer, fx *Effects) {
 			break
 		}
 		if len(c.Answer.Events) == c.request.Max || reads == coldReadsMax {
-			return
+			return spent
 		}
 		c.steps--
 		key := head.Key()
@@ -236,7 +215,9 @@ func (s *Slot) take(now Instant, c *Consumer, fx *Effects) {
 		r := s.table.Peek(key)
 		v := r.DurableIn(&Session{})
 		e := decodeEvent(v)
-		l.sessions = [2]string{e.SessionID, e.PreviousID}
+		if l.isDropped = e.Kind == event.Dropped; !l.isDropped {
+			l.sessions = [2]string{e.SessionID, e.PreviousID}
+		}
 		isBlocked := slices.ContainsFunc(l.sessions[:], func(id string) bool { return id != "" && slices.Contains(blocked, id) })
 		blocked = append(blocked, l.sessions[:]...)
 		if key.ID == d.openDropped {
@@ -245,12 +226,14 @@ func (s *Slot) take(now Instant, c *Consumer, fx *Effects) {
 		size := partSize(&Part{Session: v})
 		switch {
 		case isBlocked || r.HasPending(): // the queue changes when either is over
+		case l.isLast(g):
+			spent, idleUntil = append(spent, strings.Clone(key.ID)), now.Mono
 		case v.IsCold():
 			s.isWarmFor(now, r, table.ForScan, fx)
 			idleUntil, reads = now.Mono, reads+1
 		case c.sizeBytes > 0 && c.sizeBytes+size > consumeBytesMax:
 			c.sizeBytes = consumeBytesMax
-			return
+			return spent
 		default:
 			l.until, l.attempts = now.Mono+c.request.Lease, l.attempts+1
 			d.leases[strings.Clone(key.ID)], idleUntil = l, min(idleUntil, l.until)
@@ -261,6 +244,23 @@ func (s *Slot) take(now Instant, c *Consumer, fx *Effects) {
 		}
 	}
 	d.idleUntil = idleUntil
+	return spent
+}
+
+// giveUp replaces an event with a Dropped event that describes it, in one entry. If the log is full, the next take tries again.
+func (s *Slot) giveUp(now Instant, g *group, id string, fx *Effects) {
+	if s.isLogFull() {
+		return
+	}
+	key, stamp := Key{App: g.queue, ID: id}, s.cfg.Clock.Next(now.Wall)
+	e := decodeEvent(s.table.Peek(key).View())
+	e.GivenUpID, e.GivenUpKind = e.ID, e.Kind
+	e.ID, e.Kind = event.NewID(g.App, string(e.ID[:]), event.Dropped), event.Dropped
+	e.Cause, e.Count, e.ContentsDropped = event.CauseAttempts, 1, false
+	item := &logEntry{entry: Entry{Parts: []Part{{Session: s.endOfRecord(now, key, stamp)}}}}
+	s.addDroppedRecord(now, item, g, s.recordID(stamp), stamp, &e)
+	g.dropped++
+	s.append(now, item, fx)
 }
 
 // report ends the events that a consumer has handled, and schedules those that failed for another attempt. The next event of a session
@@ -291,16 +291,16 @@ func (s *Slot) report(now Instant, t Token, l *List, fx *Effects) {
 	s.answerWhenDurable(t, last, res, fx)
 }
 
-// endRecords ends those of a queue's records that are alive, in one entry. Their tombstones are brief: an old copy that returns later only
-// causes another delivery.
+// endRecords ends those of a queue's records that are alive, in one entry. It also ends a group's record that has lapsed, so that the
+// lapse is forgotten.
 func (s *Slot) endRecords(now Instant, queue string, ids []string, fx *Effects) {
 	slices.Sort(ids)
 	var parts []Part
 	stamp := s.cfg.Clock.Next(now.Wall)
 	for _, id := range slices.Compact(ids) {
 		key := Key{App: queue, ID: id}
-		if r := s.table.PeekHead(key); r != nil && model.IsLive(r.View()) {
-			ended := &Session{Key: key, Stamp: stamp, Touched: stamp, Ending: Expired, Until: s.tombstoneUntil(now, 0)}
+		if r := s.table.PeekHead(key); r != nil && (model.IsLive(r.View()) || model.IsGroupID(id) && isLapse(r.View())) {
+			ended := s.endOfRecord(now, key, stamp)
 			if v := r.View(); v.Settings.Idle == 0 && !model.IsGroupID(id) { // a Dropped event: a higher count from another side must win the merge
 				ended.Stamp, ended.Touched = v.Touched, v.Touched
 			}
@@ -310,4 +310,9 @@ func (s *Slot) endRecords(now Instant, queue string, ids []string, fx *Effects) 
 	if len(parts) > 0 {
 		s.append(now, &logEntry{entry: Entry{Parts: parts}, backupsNeeded: s.backupCount()}, fx)
 	}
+}
+
+// endOfRecord returns the tombstone for a record of a queue. It is brief: an old copy that returns later only causes another delivery.
+func (s *Slot) endOfRecord(now Instant, key Key, stamp Stamp) *Session {
+	return &Session{Key: key, Stamp: stamp, Touched: stamp, Ending: Expired, Until: s.tombstoneUntil(now, 0)}
 }

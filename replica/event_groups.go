@@ -6,6 +6,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/event"
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/wildcard"
 )
 
 // Groups knows the consumer groups that are registered in any slot of a node. A slot produces events for all of them, so one that was
@@ -14,9 +15,10 @@ type Groups struct {
 	// Unsupported is set while a member's release has no events. No group can be registered then, and new events are dropped.
 	Unsupported bool
 
-	byQueue map[string]*group   // byQueue has every queue of which a slot has records.
-	byApp   map[string][]*group // byApp has the groups that are registered in a slot.
-	count   int                 // count is the number of groups in byApp.
+	byQueue   map[string]*group   // byQueue has every queue of which a slot has records.
+	byApp     map[string][]*group // byApp has the groups that are registered in a slot.
+	count     int                 // count is the number of groups in byApp.
+	observers int                 // observers is the part of count that has Options.Observer.
 
 	ids model.EventIDs
 }
@@ -28,6 +30,8 @@ type group struct {
 	slots       int    // slots counts the slots with records of the queue.
 	registered  int    // registered counts the slots with the group's record.
 	sizeBytes   int    // sizeBytes is the size of the queue's records in all slots, as Memory counts them.
+
+	pattern *wildcard.Pattern // pattern is Options.Pattern, or nil if the group selects all keys.
 
 	dropped, contentsDropped uint64 // dropped and contentsDropped count what this node has dropped as primary.
 	untold                   uint64 // untold counts the drops during Groups.Unsupported, which are reported with the next event.
@@ -50,6 +54,43 @@ func (g *Groups) of(app string) []*group {
 		return nil
 	}
 	return g.byApp[app]
+}
+
+// sharing returns the number of observers, or of the other groups. Each class shares its own room and its own limits.
+func (g *Groups) sharing(isObserver bool) int {
+	if isObserver {
+		return g.observers
+	}
+	return g.count - g.observers
+}
+
+// countLike counts the observers among some groups, or the others.
+func countLike(groups []*group, isObserver bool) (n int) {
+	for _, g := range groups {
+		if g.Observer == isObserver {
+			n++
+		}
+	}
+	return n
+}
+
+// selects reports whether a session's key matches the group's pattern.
+func (g *group) selects(v *Session) bool {
+	if g.pattern == nil {
+		return true
+	}
+	_, name, _ := model.KeyOf(v.Key.ID, v)
+	return g.pattern.Matches(name)
+}
+
+// adopt makes a registration the latest one.
+func (g *group) adopt(latest *event.Group) {
+	if latest.Pattern == "" {
+		g.pattern = nil
+	} else if latest.Pattern != g.Pattern {
+		g.pattern, _ = wildcard.Compile(latest.Pattern, false) // Its length was validated, and nil would lose no event.
+	}
+	g.Group = *latest
 }
 
 // queueOf returns the slot's queue of a name, which it creates if need be.
@@ -133,8 +174,11 @@ func (g *Groups) register(q *queue, options *event.Group) {
 	if q.registered = options; g == nil {
 		return
 	}
+	if known.registered > 0 && known.Observer {
+		g.observers--
+	}
 	if options != nil && (known.registered == 0 || options.SinceMillis >= known.SinceMillis) {
-		known.Group = *options
+		known.adopt(options)
 	}
 	switch {
 	case before == nil && options != nil:
@@ -149,6 +193,9 @@ func (g *Groups) register(q *queue, options *event.Group) {
 				delete(g.byApp, known.App)
 			}
 		}
+	}
+	if known.registered > 0 && known.Observer {
+		g.observers++
 	}
 }
 

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -17,6 +18,8 @@ const (
 	// a limit. From half of its part on, a group's new events have no contents.
 	backlogShare        = 4
 	backlogBytesDefault = 1 << 30
+	// Observers have room of their own, which is that of the other groups divided by observerShare.
+	observerShare = 8
 	// contentsEntryBytesMax bounds an entry with contents, so that it fits a frame of 2 MiB, and so does the answer that delivers it.
 	contentsEntryBytesMax = 2<<20 - 64<<10
 
@@ -50,7 +53,8 @@ func (s *Slot) addCommitEvent(now Instant, item *logEntry, r *record, c *Commit)
 	}
 	switch {
 	case model.IsLive(base) && (next.Ending == LoggedOut || model.IsLive(next) && model.IsDeletion(next)):
-		s.addEndEvent(now, item, event.Destroyed, base, r.Accessed)
+		s.addEndEvent(now, item, event.Destroyed, cmp.Or(c.Reason, ReasonLogout), base, r.Accessed)
+	case c.Renew == "" && !c.Create || !s.isSelected(next):
 	case c.Renew != "":
 		e := newEvent(now, event.Renewed, next, r.Accessed)
 		e.PreviousID, e.CreatedMillis = c.Key.ID, base.Born.Wall()
@@ -68,24 +72,30 @@ func (s *Slot) addCommitEvent(now Instant, item *logEntry, r *record, c *Commit)
 
 // addExpiryEvent adds the event that the expiry of a record causes, if any, to its entry.
 func (s *Slot) addExpiryEvent(now Instant, item *logEntry, r *record) {
-	v := r.Newest
+	v, ended := r.Newest, item.entry.Parts[0].Session
 	switch {
 	case v.Key.InQueue():
-		if q := s.queues[v.Key.App]; q != nil && q.group.registered > 0 && !s.isDeleted(q.group) && !model.IsGroupID(v.Key.ID) {
+		if q := s.queues[v.Key.App]; q != nil && model.IsGroupID(v.Key.ID) {
+			s.rememberLapse(now, q.group, ended)
+		} else if q != nil && q.group.registered > 0 && !s.isDeleted(q.group) {
 			s.addDropped(now, item, q.group, max(1, decodeEvent(v).Count), v.Key.ID)
 		}
 	case len(s.cfg.Groups.of(v.Key.App)) == 0 || model.IsDeletion(v): // a deleted Redis key has had its event
 	default:
 		if _, moved := v.Get(model.AttrMoved); !moved {
-			s.addEndEvent(now, item, event.Expired, v, r.Accessed)
+			s.addEndEvent(now, item, event.Expired, ended.Reason, v, r.Accessed)
 		}
 	}
 }
 
 // addEndEvent adds the event for the end of a session whose last version is v. Every replica would give it the same id. A session
 // that lives on after it has expired on one side of a partition expires again, with other contents and another id.
-func (s *Slot) addEndEvent(now Instant, item *logEntry, kind event.Kind, v *Session, accessed time.Duration) {
+func (s *Slot) addEndEvent(now Instant, item *logEntry, kind event.Kind, reason Reason, v *Session, accessed time.Duration) {
+	if !s.isSelected(v) {
+		return
+	}
 	e := newEvent(now, kind, v, accessed)
+	e.Reason = reason
 	cause := v.Born
 	if kind == event.Expired {
 		cause = v.Stamp
@@ -94,25 +104,34 @@ func (s *Slot) addEndEvent(now Instant, item *logEntry, kind event.Kind, v *Sess
 	s.addEvent(now, item, &e, v)
 }
 
+// isSelected reports whether any group is told about a session. No event is built for the others.
+func (s *Slot) isSelected(v *Session) bool {
+	return model.CausesEvents(v) && slices.ContainsFunc(s.cfg.Groups.of(v.Key.App), func(g *group) bool { return g.selects(v) })
+}
+
 func newEvent(now Instant, kind event.Kind, v *Session, accessed time.Duration) event.Event {
 	principal := model.Principal(v)
-	return event.Event{
+	e := event.Event{
 		Kind: kind, SessionID: v.Key.ID, Principal: string(principal[:min(len(principal), PrincipalLenMax)]),
 		TimeMillis: now.Wall, CreatedMillis: v.Born.Wall(), AccessedMillis: max(0, now.wallAt(accessed)),
 	}
+	if len(principal) > 0 {
+		device := model.DeviceOf(v)
+		e.Label, e.Handle = device.Label, device.Handle
+	}
+	if name := model.LongName(v); len(name) <= event.KeyLenMax && model.ParseID(v.Key.ID).Hashed {
+		e.Key = string(name)
+	}
+	return e
 }
 
 // addEvent adds a record of an event about v for each group that wants it and has room for it.
 func (s *Slot) addEvent(now Instant, item *logEntry, e *event.Event, v *Session) {
-	groups := s.cfg.Groups.of(v.Key.App)
-	if len(groups) == 0 || !IsVisitorSession(v.Key.ID) {
-		return
-	}
 	stamp := s.cfg.Clock.Next(now.Wall)
 	fits := sizeMax(item.entry.Parts[0].Session)+sizeMax(v) <= contentsEntryBytesMax
 	var contents []*Attr // shared by the records, so that the codec sends them once
-	for _, g := range groups {
-		if !g.Kinds.Has(e.Kind) || s.isDeleted(g) {
+	for _, g := range s.cfg.Groups.of(v.Key.App) {
+		if !g.Kinds.Has(e.Kind) || !g.selects(v) || s.isDeleted(g) {
 			continue
 		}
 		if s.cfg.Groups.Unsupported { // an old backup would take the record for the session that the commit named
@@ -124,7 +143,7 @@ func (s *Slot) addEvent(now Instant, item *logEntry, e *event.Event, v *Session)
 			s.addDropped(now, item, g, g.untold, "")
 			g.untold = 0
 		}
-		limit := s.backlogBytesMax()
+		limit := s.backlogBytesMax(g)
 		if g.sizeBytes >= limit || s.isQueueFull(g) {
 			s.addDropped(now, item, g, 1, "")
 			continue
@@ -156,18 +175,26 @@ func (s *Slot) isEnded(key Key) bool {
 	return r != nil && model.Ended(r.View())
 }
 
-// backlogBytesMax returns the limit on what one group's records take on this node. There must be a group.
-func (s *Slot) backlogBytesMax() int {
+// backlogBytesMax returns the limit on what a registered group's records take on this node.
+func (s *Slot) backlogBytesMax(g *group) int {
 	if m := s.cfg.Memory; m != nil && m.Hard > 0 {
-		return m.Hard / backlogShare / s.cfg.Groups.count
+		return s.partFor(g, m.Hard/backlogShare)
 	}
-	return backlogBytesDefault / s.cfg.Groups.count
+	return s.partFor(g, backlogBytesDefault)
+}
+
+// partFor returns a registered group's part of the room for backlogs.
+func (s *Slot) partFor(g *group, room int) int {
+	if g.Observer {
+		room /= observerShare
+	}
+	return room / s.cfg.Groups.sharing(g.Observer)
 }
 
 // isQueueFull reports whether a group has its part of the slot's room for records.
 func (s *Slot) isQueueFull(g *group) bool {
 	q := s.queues[g.queue]
-	return q != nil && q.events() >= max(1, s.cfg.Limits.SessionsMax/backlogShare/s.cfg.Groups.count)
+	return q != nil && q.events() >= max(1, s.partFor(g, s.cfg.Limits.SessionsMax/backlogShare))
 }
 
 // withContents returns the attributes of an event's record with the contents of v. The principal is left to the event: as an attribute it
@@ -217,17 +244,22 @@ func (s *Slot) addDropped(now Instant, item *logEntry, g *group, count uint64, e
 		d.openDropped = s.recordID(stamp)
 	}
 	e := event.Event{ID: event.NewID(g.App, d.openDropped, event.Dropped, count), Kind: event.Dropped, TimeMillis: now.Wall, Count: count}
-	s.addRecord(now, item, g, d.openDropped, stamp, []*Attr{eventAttr(&e, stamp)}).Settings.Idle = 0
+	s.addDroppedRecord(now, item, g, d.openDropped, stamp, &e)
+}
+
+// addDroppedRecord is addRecord for a Dropped event, which has no retention and needs no room.
+func (s *Slot) addDroppedRecord(now Instant, item *logEntry, g *group, id string, stamp Stamp, e *event.Event) {
+	s.addRecord(now, item, g, id, stamp, []*Attr{eventAttr(e, stamp)}).Settings.Idle = 0
 }
 
 // wantsContents reports whether the end of a session would be reported with its contents.
-func (s *Slot) wantsContents(key Key) bool {
-	return slices.ContainsFunc(s.cfg.Groups.of(key.App), func(g *group) bool { return g.Contents }) && IsVisitorSession(key.ID)
+func (s *Slot) wantsContents(v *Session) bool {
+	return slices.ContainsFunc(s.cfg.Groups.of(v.Key.App), func(g *group) bool { return g.Contents && g.selects(v) }) && model.CausesEvents(v)
 }
 
 // awaitsContents reports whether a request would end a cold session whose values are still being read for its event.
 func (s *Slot) awaitsContents(now Instant, m *Request, fx *Effects) bool {
-	if !s.hasCold || m.List != nil || !s.wantsContents(m.Key()) {
+	if !s.hasCold || m.List != nil || len(s.cfg.Groups.of(m.Key().App)) == 0 {
 		return false
 	}
 	r := s.table.Pin(m.Key())
@@ -236,12 +268,12 @@ func (s *Slot) awaitsContents(now Instant, m *Request, fx *Effects) bool {
 	}
 	v := r.View()
 	ends := model.IsLive(v) && m.Commit != nil && m.Commit.Destroy || s.isVersionExpired(now, r, v)
-	return ends && s.readsContents(now, r, fx)
+	return ends && s.wantsContents(v) && s.readsContents(now, r, fx)
 }
 
 // expiryAwaitsContents is awaitsContents for a record that upkeep is about to expire.
 func (s *Slot) expiryAwaitsContents(now Instant, r *record, fx *Effects) bool {
-	if !s.hasCold || !r.IsCold() || !s.wantsContents(r.Key()) {
+	if !s.hasCold || !r.IsCold() || !s.wantsContents(r.View()) {
 		return false
 	}
 	if _, asked := s.wanted[r.Key()]; !asked && s.recentReads(now) >= expiryReadsMax {

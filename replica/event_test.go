@@ -267,7 +267,7 @@ func TestGroupEnds(t *testing.T) {
 			r.must(create("a"))
 			end(r, c)
 			r.must(create("b"))
-			r.advance(c.Options.Lifetime())
+			r.advance(lapseKept + time.Hour)
 			for range 3 {
 				r.pass(time.Second)
 				r.run()

@@ -259,7 +259,7 @@ func (s *Slot) mergeSession(now Instant, o *inboundOffer, p *Part, fx *Effects) 
 	}
 	item := &logEntry{entry: Entry{Parts: []Part{{Session: m}}, Requests: requests}, backupsNeeded: s.backupCount()}
 	if unreported != nil {
-		s.addEndEvent(now, item, event.Destroyed, unreported, unreported.Accessed)
+		s.addEndEvent(now, item, event.Destroyed, m.Reason, unreported, unreported.Accessed)
 	}
 	s.append(now, item, fx)
 	return true

@@ -9,18 +9,29 @@ import (
 )
 
 const (
-	consumeContents = 1 << 0
-	consumeDelete   = 1 << 1
+	consumeContents    = 1 << 0
+	consumeDelete      = 1 << 1
+	consumeObserver    = 1 << 2
+	consumeEstablished = 1 << 3
+	consumeInspect     = 1 << 4
 
 	consumedUnsupported = 1 << 0
+	consumedEstablished = 1 << 1
+	consumedGroup       = 1 << 2
 )
 
 func appendConsume(b []byte, c *replica.Consume) []byte {
 	b, mark := beginRecord(b)
-	b = append(b, bitIf(c.Options.Contents, consumeContents)|bitIf(c.Delete, consumeDelete), byte(c.Options.Kinds))
+	flags := bitIf(c.Options.Contents, consumeContents) | bitIf(c.Delete, consumeDelete) | bitIf(c.Options.Observer, consumeObserver) |
+		bitIf(c.Established, consumeEstablished) | bitIf(c.Inspect, consumeInspect)
+	b = append(b, flags, byte(c.Options.Kinds))
 	b = appendInt64(appendDuration(appendText(b, c.Group), c.Options.Retention), c.SinceMillis)
 	b = appendUint32(appendDuration(appendCount(b, c.Max), c.Lease), c.FromSlot)
-	return endRecord(appendTexts(appendTexts(b, c.Done), c.Failed), mark)
+	b = appendTexts(appendTexts(b, c.Done), c.Failed)
+	if c.Options.Pattern != "" || c.Options.Attempts != 0 {
+		b = appendCount(appendText(b, c.Options.Pattern), c.Options.Attempts)
+	}
+	return endRecord(b, mark)
 }
 
 func readConsume(r *reader) *replica.Consume {
@@ -30,27 +41,42 @@ func readConsume(r *reader) *replica.Consume {
 	c.Options = event.Options{Kinds: kinds, Contents: flags&consumeContents != 0, Retention: r.duration("retention")}
 	c.SinceMillis, c.Max, c.Lease, c.FromSlot = r.int64("since"), readSmallNumber(r, "max"), r.duration("lease"), r.uint32("from slot")
 	c.Done, c.Failed = readTexts(r, "done", replica.ConsumeMax), readTexts(r, "failed", replica.ConsumeMax)
+	c.Options.Observer, c.Established, c.Inspect = flags&consumeObserver != 0, flags&consumeEstablished != 0, flags&consumeInspect != 0
+	if r.more() {
+		c.Options.Pattern, c.Options.Attempts = r.text("pattern"), readSmallNumber(r, "attempts")
+	}
 	return c
 }
 
 func appendConsumed(b []byte, c *replica.Consumed, now time.Duration) []byte {
 	b, mark := beginRecord(b)
-	b = appendCount(appendUint32(append(b, bitIf(c.Unsupported, consumedUnsupported)), c.NextSlot), c.Unfinished)
+	flags := bitIf(c.Unsupported, consumedUnsupported) | bitIf(c.Established, consumedEstablished) | bitIf(c.Group != nil, consumedGroup)
+	b = appendCount(appendUint32(append(b, flags), c.NextSlot), c.Unfinished)
 	b = appendCount(b, len(c.Events))
 	for _, e := range c.Events {
 		b = appendPart(appendCount(b, e.Attempt), &replica.Part{Session: e.Record}, now)
+	}
+	if c.Group != nil {
+		b = appendText(b, string(c.Group.Encode()))
 	}
 	return endRecord(b, mark)
 }
 
 func readConsumed(r *reader) *replica.Consumed {
 	defer r.leave(r.enter("consumed"))
-	c := &replica.Consumed{Unsupported: r.byte("consumed flags")&consumedUnsupported != 0}
+	flags := r.byte("consumed flags")
+	c := &replica.Consumed{Unsupported: flags&consumedUnsupported != 0, Established: flags&consumedEstablished != 0}
 	c.NextSlot, c.Unfinished = r.uint32("next slot"), readSmallNumber(r, "unfinished")
 	for range r.count("events", replica.ConsumeMax, sessionSizeMin) {
 		c.Events = append(c.Events, replica.Delivery{Attempt: readSmallNumber(r, "attempt"), Record: readPart(r).Session})
 		if r.failed() {
 			break
+		}
+	}
+	if flags&consumedGroup != 0 {
+		g, err := event.DecodeGroup([]byte(r.text("registration")))
+		if c.Group = &g; err != nil {
+			r.fail("registration", "malformed")
 		}
 	}
 	return c

@@ -16,13 +16,27 @@ var (
 
 // Disks and archives have these bytes, and consumers keep the ids.
 func TestStoredFormat(t *testing.T) {
-	for want, b := range map[string][]byte{
-		"782c575c3bbce44fe6c636464b6d0c630201036e6577036f6c6403616e6e03010204": sampleEvent.Encode(),
-		"0473686f7005617564697410018094ebdc0305":                               sampleGroup.Encode(),
-	} {
+	const oldEvent, oldGroup = "782c575c3bbce44fe6c636464b6d0c630201036e6577036f6c6403616e6e03010204", "0473686f7005617564697410018094ebdc0305"
+	e, g := sampleEvent, sampleGroup
+	e.Reason, e.Label, e.Handle, e.Key, e.Cause, e.GivenUpKind, e.GivenUpID = 7, "l", "h", "k", CauseAttempts, Expired, ID{9}
+	g.Pattern, g.Attempts, g.Observer, g.Established = "s*", 3, true, true
+	wantStored(t, oldEvent, Decode, sampleEvent)
+	wantStored(t, oldGroup, DecodeGroup, sampleGroup)
+	const newEvent, newGroup = oldEvent + "07016c0168016b010409000000000000000000000000000000", "0473686f7005617564697410078094ebdc030502732a03"
+	wantStored(t, newEvent, Decode, e)
+	wantStored(t, newGroup, DecodeGroup, g)
+	for want, b := range map[string][]byte{newEvent: e.Encode(), newGroup: g.Encode()} {
 		if got := hex.EncodeToString(b); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
+	}
+}
+
+func wantStored[T comparable](t *testing.T, stored string, decode func([]byte) (T, error), want T) {
+	t.Helper()
+	b, _ := hex.DecodeString(stored) // A mistake in the text fails the comparison.
+	if got, err := decode(b); got != want || err != nil {
+		t.Errorf("%s: got %+v, %v, want %+v", stored, got, err, want)
 	}
 }
 

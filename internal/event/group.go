@@ -7,11 +7,13 @@ import (
 	"time"
 )
 
-// Limits of groups.
+// Limits of groups. Observers are counted apart from the other groups.
 const (
 	NameLenMax      = 64
 	GroupsPerAppMax = 8
 	GroupsMax       = 64 // GroupsMax applies to the whole cluster.
+	PatternLenMax   = 256
+	AttemptsMax     = 1_000_000
 
 	RetentionDefault = 24 * time.Hour
 	RetentionMin     = time.Second
@@ -38,6 +40,8 @@ type Group struct {
 	Options
 	// SinceMillis is when the consumer that chose the options subscribed, in milliseconds since 1970. The latest choice applies.
 	SinceMillis int64
+	// Established means that the group has been registered in every slot, so a slot that lacks it has lost it.
+	Established bool
 }
 
 // Options say which events a group gets, and how long they wait for it.
@@ -45,6 +49,15 @@ type Options struct {
 	Kinds     Kinds
 	Contents  bool          // events that end a session carry its last contents
 	Retention time.Duration // an event that is not acknowledged for so long is dropped
+
+	Pattern  string // Pattern selects sessions by their Redis key; see package wildcard. The empty pattern selects all.
+	Attempts int    // Attempts is the number of deliveries after which an event is given up. Zero means no limit.
+	Observer bool   // An Observer takes no room from the backlogs of the other groups.
+}
+
+// Basic returns the options that nodes of c7ba9cac know. They ignore the others.
+func (o Options) Basic() Options {
+	return Options{Kinds: o.Kinds, Contents: o.Contents, Retention: o.Retention}
 }
 
 // Lifetime is how long a group is kept without a consumer.
@@ -60,6 +73,10 @@ func (g *Group) Validate() error {
 		return fmt.Errorf("group name %.80q: use 1 to %d letters, digits, dots, underscores and hyphens", g.Name, NameLenMax)
 	case g.Retention < RetentionMin || g.Retention > RetentionMax:
 		return fmt.Errorf("retention of %v: use %v to %v", g.Retention, RetentionMin, RetentionMax)
+	case len(g.Pattern) > PatternLenMax:
+		return fmt.Errorf("key pattern of %d bytes: use at most %d", len(g.Pattern), PatternLenMax)
+	case g.Attempts < 0 || g.Attempts > AttemptsMax:
+		return fmt.Errorf("limit of %d attempts: use 1 to %d, or 0 for no limit", g.Attempts, AttemptsMax)
 	}
 	return nil
 }
@@ -67,16 +84,22 @@ func (g *Group) Validate() error {
 // Encode returns the value of model.AttrGroup. Later versions may append fields.
 func (g *Group) Encode() []byte {
 	b := appendText(appendText(nil, g.App), g.Name)
-	for _, n := range []uint64{uint64(g.Kinds), uint64(byteOf(g.Contents)), uint64(g.Retention), uint64(g.SinceMillis)} {
+	flags := byteOf(g.Contents) | byteOf(g.Observer)<<1 | byteOf(g.Established)<<2
+	for _, n := range []uint64{uint64(g.Kinds), uint64(flags), uint64(g.Retention), uint64(g.SinceMillis)} {
 		b = binary.AppendUvarint(b, n)
 	}
-	return b
+	return binary.AppendUvarint(appendText(b, g.Pattern), uint64(g.Attempts))
 }
 
 // DecodeGroup reads what [Group.Encode] wrote. The result does not refer to b.
 func DecodeGroup(b []byte) (g Group, err error) {
 	r := reader{rest: b}
 	g.App, g.Name = r.text(), r.text()
-	g.Kinds, g.Contents, g.Retention, g.SinceMillis = Kinds(r.number()), r.number()&1 != 0, time.Duration(r.number()), int64(r.number())
+	kinds, flags := r.number(), r.number()
+	g.Kinds, g.Contents, g.Observer, g.Established = Kinds(kinds), flags&1 != 0, flags&2 != 0, flags&4 != 0
+	g.Retention, g.SinceMillis = time.Duration(r.number()), int64(r.number())
+	if len(r.rest) > 0 {
+		g.Pattern, g.Attempts = r.text(), int(r.number())
+	}
 	return g, r.err
 }

@@ -37,6 +37,8 @@ const (
 	// AttrReborn marks a session that was created over a brief tombstone. It is a deleted attribute, so readers never see it. Its
 	// timestamp says that all older attributes belong to an earlier life of the key.
 	AttrReborn = AttrRedisPrefix + "born"
+	// AttrQuiet marks a session that causes no events. It is a deleted attribute too, so earlier releases do not take it for content.
+	AttrQuiet = AttrRedisPrefix + "quiet"
 	// AttrProvisional marks a provisional session. It holds the clock of Born in decimal, or nothing in the commit that creates the session.
 	AttrProvisional = AttrRedisPrefix + "provisional"
 )

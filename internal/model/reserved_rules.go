@@ -123,6 +123,12 @@ func IsProvisional(s *Session) bool {
 	return ok && s.Attrs[i].Stamp == s.Stamp && (s.Born == s.Stamp || string(s.Attrs[i].Value) == strconv.FormatUint(s.Born.Clock, 10))
 }
 
+// CausesEvents reports whether consumer groups are told about a session.
+func CausesEvents(s *Session) bool {
+	_, isQuiet := Find(s, AttrQuiet)
+	return !isQuiet && ParseID(s.Key.ID).IsVisitor()
+}
+
 // IsSingleValue reports whether a session holds one value in place of attributes, as a Redis string does.
 func IsSingleValue(s *Session) bool {
 	_, ok := s.Get(AttrRedisString)

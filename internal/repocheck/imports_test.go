@@ -51,7 +51,7 @@ type may struct {
 // diagram names all that each package may depend on. A new package needs a line here.
 var diagram = map[string]may{
 	".":        {},
-	"replica":  {ours: []string{"internal/model", "internal/event", "replica/internal/table", "replica/internal/hashindex", "internal/redact"}, testOurs: []string{"internal/offheap"}, modules: []string{xxhashModule}, pure: true},
+	"replica":  {ours: []string{"internal/model", "internal/event", "internal/wildcard", "replica/internal/table", "replica/internal/hashindex", "internal/redact"}, testOurs: []string{"internal/offheap"}, modules: []string{xxhashModule}, pure: true},
 	"ring":     {modules: []string{xxhashModule}, pure: true},
 	"failover": {ours: []string{"ring", "replica"}, testOurs: []string{"internal/event"}, modules: []string{timeModule}, pure: true},                                   // time: the byte budget, told the time
 	"store":    {ours: []string{"replica", "internal/codec", "internal/pki", "internal/durable"}, modules: []string{sysModule}, testOurs: []string{"store/storetest"}}, // sys: locking and syncing files
@@ -97,7 +97,7 @@ var diagram = map[string]may{
 	"internal/quicktcp":   {modules: []string{sysModule}}, // sys: a socket option
 	"internal/userpath":   {},
 	"internal/collection": {ours: []string{"internal/model"}},
-	"redis":               {ours: []string{"internal/collection", "internal/feed", "internal/quicktcp", "replica", "internal/offheap", "internal/guard", "internal/lua", "internal/userpath", "internal/usertext", "internal/redact", "internal/sessions", "internal/logqueue", "internal/openfiles"}, modules: []string{syncModule}, testOurs: []string{"client/clienttest", "node", "store/storetest"}},
+	"redis":               {ours: []string{"internal/collection", "internal/feed", "internal/quicktcp", "replica", "internal/offheap", "internal/guard", "internal/lua", "internal/wildcard", "internal/userpath", "internal/usertext", "internal/redact", "internal/sessions", "internal/logqueue", "internal/openfiles"}, modules: []string{syncModule}, testOurs: []string{"client/clienttest", "node", "store/storetest"}},
 	"metrics":             {ours: []string{"node", "client", "redis", "internal/logqueue"}, modules: []string{prometheusModule}, testOurs: []string{"replica"}},
 	"store/storetest":     {ours: []string{"store"}},
 	"child":               {},
@@ -115,7 +115,8 @@ var diagram = map[string]may{
 	"internal/guard":             {ours: []string{"replica"}},
 	"internal/sessions":          {ours: []string{"replica"}},
 	"internal/lua":               {modules: []string{luaModule}},
-	"internal/event":             {pure: true},
+	"internal/event":             {ours: []string{"internal/model"}, pure: true},
+	"internal/wildcard":          {pure: true},
 	"internal/cover":             {ours: []string{"internal/sleep"}},
 	"internal/feed":              {ours: []string{"replica", "internal/cover", "internal/sleep"}},
 	"internal/model":             {ours: []string{"internal/redact"}, modules: []string{xxhashModule}, pure: true},

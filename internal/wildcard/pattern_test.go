@@ -1,10 +1,15 @@
-package redis
+package wildcard
 
 import (
 	"strings"
 	"testing"
 	"time"
 )
+
+func matches(pattern, text string) bool {
+	p, err := Compile(pattern, false)
+	return err == nil && p.Matches(text)
+}
 
 func TestMatches(t *testing.T) {
 	for _, test := range []struct {
