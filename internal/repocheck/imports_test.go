@@ -101,10 +101,10 @@ var diagram = map[string]may{
 	"metrics":             {ours: []string{"node", "client", "redis", "internal/logqueue"}, modules: []string{prometheusModule}, testOurs: []string{"replica"}},
 	"store/storetest":     {ours: []string{"store"}},
 	"child":               {},
-	"child/localcluster":  {ours: []string{"child", "client", "node", "failover", "internal/fetch"}},                                                                                                                                                                                                         // node, failover: what a status says
-	"internal/usertext":   {modules: []string{textModule}},                                                                                                                                                                                                                                                   // text: byte order marks and UTF-16
-	"bench":               {ours: []string{"bench/internal/loadgen", "bench/internal/meter", "node", "client", "child", "child/localcluster", "internal/sleep", "chaos/disc", "chaos/lab", "ring", "replica", "wire"}, testOurs: []string{"client/clienttest"}},                                              // ring: what a change must move; replica: the messages
-	"chaos":               {ours: []string{"client", "replica", "wire", "child", "child/localcluster", "internal/sleep", "internal/usertext", "chaos/disc", "chaos/lab", "chaos/history", "chaos/check", "chaos/control", "internal/guard", "internal/resp", "store/archive"}, modules: []string{sysModule}}, // wire: the cluster's key; archive: which bytes are committed
+	"child/localcluster":  {ours: []string{"child", "client", "node", "failover", "internal/fetch"}},                                                                                                                                                                                                                           // node, failover: what a status says
+	"internal/usertext":   {modules: []string{textModule}},                                                                                                                                                                                                                                                                     // text: byte order marks and UTF-16
+	"bench":               {ours: []string{"bench/internal/loadgen", "bench/internal/meter", "node", "client", "child", "child/localcluster", "internal/sleep", "internal/visit", "chaos/disc", "chaos/lab", "ring", "replica", "wire"}, testOurs: []string{"client/clienttest"}},                                              // ring: what a change must move; replica: the messages
+	"chaos":               {ours: []string{"client", "replica", "wire", "child", "child/localcluster", "internal/sleep", "internal/visit", "internal/usertext", "chaos/disc", "chaos/lab", "chaos/history", "chaos/check", "chaos/control", "internal/guard", "internal/resp", "store/archive"}, modules: []string{sysModule}}, // wire: the cluster's key; archive: which bytes are committed
 	"chaos/lab": {
 		ours: []string{"child"}, modules: []string{netlinkModule, netnsModule, nftablesModule, sysModule}, // sys: constants of the kernel
 		testOurs: []string{"child/localcluster", "client", "replica", "wire"},
@@ -114,6 +114,7 @@ var diagram = map[string]may{
 	"chaos/control":              {},
 	"internal/guard":             {ours: []string{"replica"}},
 	"internal/sessions":          {ours: []string{"replica"}},
+	"internal/visit":             {ours: []string{"client"}},
 	"internal/lua":               {modules: []string{luaModule}},
 	"internal/event":             {ours: []string{"internal/model"}, pure: true},
 	"internal/wildcard":          {pure: true},
