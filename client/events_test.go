@@ -165,7 +165,8 @@ func TestPollingPace(t *testing.T) {
 			time.Sleep(30 * time.Millisecond)
 			return j.handle(ctx, e)
 		})
-		if time.Sleep(10 * time.Second); requests.Load() > 55 {
+		requests.Store(0)
+		if time.Sleep(10 * time.Second); requests.Load() > 53 {
 			t.Errorf("%d requests in 10 s", requests.Load())
 		}
 		m := manager(t, client.ManagerConfig{Store: store.Store})
@@ -376,7 +377,7 @@ func TestEventOfRedisKey(t *testing.T) {
 		{"a:b", []replica.Change{{Name: replica.AttrRedisString, Value: []byte("v")}}, true, "{0 a:b string v} true map[]"},
 		{"\x002:7:a:b", []replica.Change{{Name: member, Value: collection.EncodeScore(1.5)}}, true, `{2 a:b zset } true map["ann":"1.5"]`},
 		{"\x002:0:\x00hash", []replica.Change{long, {Name: "f", Value: []byte("v")}}, true, `{2 long hash } true map["f":"v"]`},
-		{"\x002:0:\x00hash", []replica.Change{long, {Name: "f", Value: []byte("v")}}, false, "{2   } false map[]"},
+		{"\x002:0:\x00hash", []replica.Change{long, {Name: "f", Value: []byte("v")}}, false, "{2 long  } true map[]"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			store, j, key := clienttest.NewStore(), &journal{}, replica.Key{App: client.AppDefault, ID: test.id}

@@ -109,7 +109,11 @@ func (e *Event) Encode() []byte {
 	for _, n := range []int64{e.TimeMillis, e.CreatedMillis, e.AccessedMillis} {
 		b = binary.AppendUvarint(b, uint64(n))
 	}
-	b = binary.AppendUvarint(binary.AppendUvarint(b, e.Count), uint64(e.Reason))
+	b = binary.AppendUvarint(b, e.Count)
+	if e.Reason == model.ReasonUnknown && e.Label == "" && e.Handle == "" && e.Key == "" && e.Cause == CauseBacklog {
+		return b
+	}
+	b = binary.AppendUvarint(b, uint64(e.Reason))
 	b = appendText(appendText(appendText(b, e.Label), e.Handle), e.Key)
 	if b = binary.AppendUvarint(b, uint64(e.Cause)); e.Cause == CauseAttempts {
 		b = append(binary.AppendUvarint(b, uint64(e.GivenUpKind)), e.GivenUpID[:]...)

@@ -25,7 +25,7 @@ func TestStoredFormat(t *testing.T) {
 	const newEvent, newGroup = oldEvent + "07016c0168016b010409000000000000000000000000000000", "0473686f7005617564697410078094ebdc030502732a03"
 	wantStored(t, newEvent, Decode, e)
 	wantStored(t, newGroup, DecodeGroup, g)
-	for want, b := range map[string][]byte{newEvent: e.Encode(), newGroup: g.Encode()} {
+	for want, b := range map[string][]byte{oldEvent: sampleEvent.Encode(), newEvent: e.Encode(), newGroup: g.Encode()} {
 		if got := hex.EncodeToString(b); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
@@ -45,6 +45,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add(sampleGroup.Encode())
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if e, err := Decode(b); err == nil && e.Kind < 0x80 {
+			e.Label += "x" // Later fields follow the optional ones.
 			if again, err := Decode(append(e.Encode(), "later fields"...)); again != e || err != nil {
 				t.Errorf("got %+v, %v, want %+v", again, err, e)
 			}
