@@ -97,11 +97,11 @@ func (a *attempt) run(ctx context.Context, contended []name, giveUpAt time.Time,
 			changed = append(changed, k)
 		}
 	}
-	if err := a.commit(ctx, changed, read); err != nil {
+	if err := a.commitLogins(ctx, changed, read); err != nil {
 		return err
 	}
 	for _, k := range stale {
-		a.server.dropped(a.server.conf.Rules.of(k.name.key), a.by)
+		a.server.dropped(k.name.key, a.by)
 	}
 	for _, k := range a.keys {
 		if err := a.writerOf(k).finish(ctx, &k.found, k.value); err != nil && len(changed) == 0 {

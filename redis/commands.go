@@ -11,6 +11,8 @@ type command struct {
 	name string
 	// arity is the number of words including the name, as in Redis's COMMAND. A negative value is a minimum.
 	arity int
+	// summary describes a command that Redis does not have, for COMMAND DOCS.
+	summary string
 
 	// onKey runs the command on the working copy of its only key. That is the first argument, unless key says otherwise.
 	onKey  keyCommand
@@ -34,6 +36,7 @@ type command struct {
 	atOnce          func(c *conn, r *request) // atOnce replaces run for a command that does not use the store.
 	beforeAuth      bool                      // beforeAuth allows the command before AUTH.
 	notQueued       bool                      // notQueued means that MULTI never queues the command.
+	notInMulti      bool                      // notInMulti means that the command is refused after MULTI.
 	whileSubscribed bool                      // whileSubscribed allows the command while a RESP2 client is subscribed.
 
 	index int // index is the command's position in Server.tallies.
@@ -53,7 +56,7 @@ var commands = map[string]*command{}
 func init() {
 	for _, list := range [][]command{
 		connectionCommands, stringCommands, hashCommands, setCommands, sortedSetCommands, keyCommands, scanCommands, flushCommands,
-		replicationCommands, scriptCommands, transactionCommands, subscriptionCommands,
+		replicationCommands, scriptCommands, transactionCommands, subscriptionCommands, sessionCommands,
 	} {
 		for i := range list {
 			list[i].index = len(commands)
@@ -107,6 +110,8 @@ func (c *conn) whyRefused(args [][]byte, cmd *command) string {
 		return "NOAUTH Authentication required."
 	case len(c.client.channels) > 0 && c.client.resp == 2 && !cmd.whileSubscribed:
 		return whileSubscribed(name)
+	case c.client.batch != nil && cmd.notInMulti:
+		return "ERR '" + name + "' cannot be part of a transaction: send it after EXEC, or in a pipeline without MULTI"
 	}
 	return ""
 }

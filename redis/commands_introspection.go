@@ -154,7 +154,11 @@ func (r *reply) document(names []string) {
 		r.text(name)
 		r.pairs(2 + min(len(subs), 1))
 		r.text("summary")
-		r.text("As in Redis, except as listed in docs/reference/redis-differences.md")
+		if c := commands[name]; c != nil && c.summary != "" {
+			r.text(c.summary)
+		} else {
+			r.text("As in Redis, except as listed in docs/reference/redis-differences.md")
+		}
 		r.text("group")
 		r.text(descriptions[name].group)
 		if len(subs) > 0 {

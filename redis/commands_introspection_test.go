@@ -48,7 +48,7 @@ func TestCommandTableMatchesRedis(t *testing.T) {
 		ask("HELLO", version)
 		for _, name := range describedNames() {
 			got, want := ask("COMMAND", "INFO", name)
-			if want.Items[0].Items == nil && name == "client|setinfo" { // Redis 7.0 lacks it
+			if want.Items[0].Items == nil && (name == "client|setinfo" || descriptions[name].group == "session") { // Redis 7.0 lacks them.
 				continue
 			}
 			if ours, theirs := got.Items[0].Items, want.Items[0].Items; len(ours) != len(theirs) || rawOf(ours[:7]) != rawOf(theirs[:7]) {

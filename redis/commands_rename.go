@@ -53,7 +53,7 @@ func renameInWorkspace(ctx context.Context, r *request) error {
 	onlyNew := r.command.name == "renamenx"
 	moves := source != target && !(onlyNew && target.exists())
 	if moves {
-		r.conn.server.conf.Rules.moveValue(target, source, string(r.args[0]))
+		r.conn.server.conf.Rules.moveValue(target, source, string(r.args[1]), string(r.args[0]))
 		source.remove()
 	}
 	if onlyNew {
@@ -70,15 +70,16 @@ var errHoldLapsed = errors.New("the target has the value, but RENAME took more t
 // move is one attempt of RENAME. It does not wait for a target that another RENAME holds, which could be waiting for this one.
 func (r *request) move(ctx context.Context, from, to name) error {
 	s, token := r.conn.server, newToken()
+	var source *value
 	// These writers do not queue: the first in a queue may be waiting for this hold.
 	write := func(n name, apply func(v *value)) error {
 		st := &step{by: r, access: writes, partial: n == to, apply: apply, giveUpAt: time.Now().Add(writeTimeout)}
 		if n == to {
 			st.access |= creates
 		}
-		return (&writer{server: s, name: n, rule: s.conf.Rules.of(n.key), steps: []*step{st}, token: token, failIfHeld: n == to}).run(ctx)
+		w := &writer{server: s, name: n, rule: s.conf.Rules.of(n.key), steps: []*step{st}, token: token, failIfHeld: n == to, source: source}
+		return w.run(ctx)
 	}
-	var source *value
 	err := write(from, func(v *value) {
 		if source = v; v.exists() {
 			v.extra = []replica.Change{{Name: model.AttrRedisRename, Value: token}}
@@ -93,7 +94,7 @@ func (r *request) move(ctx context.Context, from, to name) error {
 	if !source.exists() {
 		return errNoKey
 	}
-	if err := write(to, func(v *value) { s.conf.Rules.moveValue(v, source, from.key) }); err != nil {
+	if err := write(to, func(v *value) { s.conf.Rules.moveValue(v, source, to.key, from.key) }); err != nil {
 		_ = write(from, func(*value) {}) // ends the hold before it expires
 		return err
 	}

@@ -149,6 +149,8 @@ func (s *scriptCalls) refusal(cmd *command, args [][]byte) string {
 		return "ERR Unknown Redis command called from script"
 	case !hasArity(args, cmd.arity), cmd.name == "pubsub" && !hasArity(args, arityOf("pubsub|"+lower(args[1]))):
 		return "ERR Wrong number of args calling Redis command from script"
+	case cmd.notInMulti:
+		return "ERR '" + cmd.name + "' is not allowed from script: send it as a separate command"
 	case cmd.isScript || cmd.name == "unwatch" || !cmd.isRepeatable() && !listsKeys[cmd.name]:
 		s.by.conn.server.noteNotInScripts(cmd.name)
 		return "ERR This Redis command is not allowed from script"

@@ -9,7 +9,7 @@ var (
 	allKeys = keyPositions{1, -1, 1}
 )
 
-// descriptions has every command and subcommand by its name. The values are those of Redis 7; a test compares them.
+// descriptions has every command and subcommand by its name. Outside the group session, the values are those of Redis 7.
 var descriptions = descriptionsByName([]sharedDescription{
 	{"readonly readwrite", description{"cluster", "loading stale fast", noKeys, "connection"}},
 	{"client", description{"connection", "", noKeys, ""}},
@@ -49,6 +49,9 @@ var descriptions = descriptionsByName([]sharedDescription{
 	{"role", description{"server", "noscript loading stale fast", noKeys, "admin dangerous"}},
 	{"dbsize", description{"server", "readonly fast", noKeys, "keyspace"}},
 	{"flushall flushdb", description{"server", "write", noKeys, "keyspace dangerous"}},
+	{"session.login", description{"session", "write denyoom noscript no_multi", oneKey, "keyspace"}},
+	{"session.devices", description{"session", "readonly noscript no_multi", noKeys, "keyspace"}},
+	{"session.end session.logout", description{"session", "write noscript no_multi", noKeys, "keyspace"}},
 	{"sdiff sinter sunion", description{"set", "readonly", allKeys, "set"}},
 	{"smembers srandmember sscan", description{"set", "readonly", oneKey, "set"}},
 	{"scard sismember smismember", description{"set", "readonly fast", oneKey, "set"}},

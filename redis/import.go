@@ -313,13 +313,16 @@ func (t *importer) put(ctx context.Context, e entry, result *TakenOver) error {
 
 // userOf returns the user of an entry. Without a user rule, a session whose value is unchanged keeps the user that it has.
 func (t *importer) userOf(f *found, e *entry) []byte {
+	if o := f.owner(); o.isNamed {
+		return []byte(o.user)
+	}
 	rule := t.server.conf.Rules.userRuleOf(e.key)
 	if rule != nil || f.session == nil {
 		user, _ := rule.userOf(&e.value)
 		return user
 	}
 	user, has := f.session.Get(replica.AttrPrincipal)
-	changesValue := func(c replica.Change) bool { return !isPrincipal(c) && c.Name != model.AttrRedisKey }
+	changesValue := func(c replica.Change) bool { return c.Name != model.AttrPrincipal && c.Name != model.AttrRedisKey }
 	if !has || slices.ContainsFunc(differing(e.value.changes(false), f.session), changesValue) {
 		return nil
 	}
@@ -342,8 +345,10 @@ func (t *importer) version(f *found, e entry, user []byte, overflow bool) *repli
 		return &replica.Session{Key: key, Stamp: t.stamp, Touched: t.stamp, Ending: replica.Expired, Until: until - until%60_000}
 	}
 	changes := append(e.value.changes(overflow), f.name.keyChanges(key)...)
-	if len(user) > 0 {
-		changes = withUser(changes, nil, user)
+	if o := f.owner(); len(user) > 0 && o.user == string(user) {
+		changes = o.addTo(changes, nil)
+	} else if len(user) > 0 {
+		changes = owner{user: string(user)}.addTo(changes, nil)
 	}
 	settings := replica.Settings{Deadline: until, Stamp: t.stamp}
 	if e.until == 0 { // see model.IsUnlimited

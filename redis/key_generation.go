@@ -29,6 +29,7 @@ type found struct {
 	pointer      *replica.Session // pointer is nil if the key has none.
 	pointerAt    time.Time        // pointerAt is when the pointer was loaded.
 	partial      bool             // partial is replica.Result.Partial.
+	revoked      bool             // revoked means that the key is logged out, and not by its own requests; see stalewrite_revoked.go.
 }
 
 // find looks for the session of a key, and loads the selected attributes; nil selects all.
@@ -69,12 +70,14 @@ func (s *Server) lookUp(ctx context.Context, n name, q query) (found, error) {
 	} else if !replica.Gone(pointerErr) {
 		return f, pointerErr
 	}
+	var ended uint64 // A floor skips generations, and then only the tombstone of the first can be found.
 	for errors.Is(err, replica.ErrDestroyed) {
+		ended = f.generation
 		f.generation++
 		err = s.load(ctx, &f, q)
 	}
 	if replica.Gone(err) {
-		return f, nil
+		f.revoked, err = s.isRevoked(ctx, &f, ended)
 	}
 	return f, err
 }

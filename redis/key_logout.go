@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -42,12 +43,45 @@ func (s *Server) Logout(ctx context.Context, app string, database int, key strin
 		if isConflict(err) {
 			continue
 		}
-		if err == nil && f.partial {
-			if err = s.endOtherGenerations(ctx, f, giveUpAt); err != nil {
-				err = fmt.Errorf("the key is deleted here, but may survive on unreachable members: %w", err)
-			}
+		if err == nil {
+			err = s.endUnreachable(ctx, f, giveUpAt)
 		}
 		return res.Copies, err
 	}
 	return 0, errors.New("other commands kept the key busy; nothing was changed")
+}
+
+// EndSession ends a session that a listing has returned, whether or not it is a Redis key. Unlike Logout it spares a later session under
+// the same key, which may be another user's. wasLive is false if the session had ended already. The server need not be serving.
+func (s *Server) EndSession(ctx context.Context, key replica.Key, reason replica.Reason) (wasLive bool, err error) {
+	var stored *replica.Session
+	if model.ParseID(key.ID).Hashed {
+		if stored, err = sessions.Peek(ctx, s.conf.Store, key); err != nil {
+			return false, err
+		}
+	}
+	database, redisKey, ok := model.KeyOf(key.ID, stored)
+	if !ok || replica.WellFormedID(key.ID) || model.HasFormerPrefix(key.ID) {
+		return sessions.End(ctx, s.conf.Store, key, reason)
+	}
+	// It does not wait for a RENAME, which may be waiting for the user's record and then finds its source ended.
+	f, err := s.find(ctx, name{key.App, database, redisKey}, &selection{})
+	if err != nil {
+		return false, err
+	}
+	if wasLive, err = sessions.End(ctx, s.conf.Store, key, reason); err == nil && f.name.session(f.generation) == key {
+		err = s.endUnreachable(ctx, f, time.Now().Add(writeTimeout))
+	}
+	return wasLive, err
+}
+
+// endUnreachable completes the logout of f if a member is unreachable.
+func (s *Server) endUnreachable(ctx context.Context, f found, giveUpAt time.Time) error {
+	if !f.partial {
+		return nil
+	}
+	if err := s.endOtherGenerations(ctx, f, giveUpAt); err != nil {
+		return fmt.Errorf("the key is deleted here, but may survive on unreachable members: %w", err)
+	}
+	return nil
 }

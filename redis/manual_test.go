@@ -16,7 +16,7 @@ func TestManualListsCommands(t *testing.T) {
 	_, table, _ := strings.Cut(string(manual), "## Commands")
 	table, _, _ = strings.Cut(table, "\n\n")
 	listed := map[string]bool{}
-	for _, found := range regexp.MustCompile("`([A-Z_]+)`").FindAllStringSubmatch(table, -1) {
+	for _, found := range regexp.MustCompile("`([A-Z_.]+)`").FindAllStringSubmatch(table, -1) {
 		name := strings.ToLower(found[1])
 		if listed[name] = true; commands[name] == nil {
 			t.Errorf("docs/reference/redis-commands.md lists %s, which is not there", found[1])

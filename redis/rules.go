@@ -15,8 +15,9 @@ import (
 // Redis. The first matching rule applies. The zero value has the default rules, which cover the default key prefixes of common session
 // libraries; [ParseRules] puts others before them. All nodes of a cluster need the same rules.
 type Rules struct {
-	own   []*rule
-	users []*userRule
+	own    []*rule
+	users  []*userRule
+	limits []*limitRule
 }
 
 // rule gives the keys that match a pattern a kind.
@@ -66,7 +67,8 @@ const rulesMax = 64
 // pattern is one of KEYS, in which {N} after ? or [...] repeats that N times. The kinds are:
 //
 //   - new-ids: the library never uses the id of a deleted session again. Writes to a deleted key are dropped until a read has reported it
-//     missing, and after that if their connection had read the deleted session.
+//     missing, and after that if their connection had read the deleted session. A key that an operator, a limit or
+//     a user's logout has ended accepts no write at all.
 //   - same-id: the library may use the id again, and a request keeps to one connection. A write is dropped if its connection read the
 //     session before another connection deleted it, and has not read it since.
 //   - pooled: the library may use the id again, and a request may use any connection. Writes to a deleted key are dropped until a read has
@@ -77,6 +79,9 @@ const rulesMax = 64
 // A rule of the form user:PATH=PATTERN, such as "user:passport.user=sess:*", applies in addition to those. Each write makes the string or
 // number at PATH the session's principal; see [replica.AttrPrincipal]. In a string, which holds JSON or a PHP session, PATH has names
 // joined by dots. In a hash it is the name of a field.
+//
+// A rule of the form limit:N=PATTERN also applies in addition. When a matching key gets a user who has N other sessions, the least recently
+// used one ends. With limit:N:refuse=PATTERN the login fails instead.
 func ParseRules(text string) (Rules, error) {
 	var rules Rules
 	noDefaults := false
@@ -91,7 +96,7 @@ func ParseRules(text string) (Rules, error) {
 		if err := rules.add(one); err != nil {
 			return Rules{}, fmt.Errorf("rule %.80q: %w", one, err)
 		}
-		if len(rules.own)+len(rules.users) > rulesMax {
+		if len(rules.own)+len(rules.users)+len(rules.limits) > rulesMax {
 			return Rules{}, fmt.Errorf("more than %d rules: join some with * or [...]", rulesMax)
 		}
 	}
@@ -105,18 +110,23 @@ func ParseRules(text string) (Rules, error) {
 
 // add parses one rule and appends it. After an error r must not be used.
 func (r *Rules) add(text string) error {
-	if isUserRule(text) {
+	kind, _, _ := strings.Cut(text, "=")
+	kind, _, _ = strings.Cut(kind, ":")
+	switch strings.ToLower(strings.TrimSpace(kind)) + ":" {
+	case userRulePrefix:
 		u, err := parseUserRule(text)
-		if err != nil {
-			return err
-		}
-		for _, earlier := range r.users {
-			if (earlier.pattern == "*" || earlier.pattern == u.pattern) && earlier.String() != u.String() {
-				return fmt.Errorf("%v before it matches the same keys, and only the first match counts", earlier)
-			}
+		for i := 0; err == nil && i < len(r.users); i++ {
+			err = u.checkAfter(&r.users[i].rule)
 		}
 		r.users = append(r.users, u)
-		return nil
+		return err
+	case limitRulePrefix:
+		l, err := parseLimitRule(text)
+		for i := 0; err == nil && i < len(r.limits); i++ {
+			err = l.checkAfter(&r.limits[i].rule)
+		}
+		r.limits = append(r.limits, l)
+		return err
 	}
 	one, err := parseRule(text)
 	if n := len(r.own); err == nil && n > 0 && r.own[n-1].pattern == "*" {
@@ -126,12 +136,20 @@ func (r *Rules) add(text string) error {
 	return err
 }
 
+// checkAfter refuses a rule that an earlier one hides.
+func (r *rule) checkAfter(earlier *rule) error {
+	if (earlier.pattern == "*" || earlier.pattern == r.pattern) && earlier.String() != r.String() {
+		return fmt.Errorf("%v before it matches the same keys, and only the first match counts", earlier)
+	}
+	return nil
+}
+
 func parseRule(text string) (*rule, error) {
 	kind, pattern, _ := strings.Cut(text, "=")
 	kind = strings.NewReplacer("_", "-", " ", "-").Replace(strings.ToLower(strings.TrimSpace(kind)))
 	r := &rule{kind: kind, pattern: strings.TrimSpace(pattern)}
 	if !slices.Contains(ruleKinds, r.kind) || r.pattern == "" {
-		return nil, fmt.Errorf("write KIND=PATTERN, such as same-id=myapp:session:*; the kinds are %s and user:PATH",
+		return nil, fmt.Errorf("write KIND=PATTERN, such as same-id=myapp:session:*; the kinds are %s, limit:N and user:PATH",
 			strings.Join(ruleKinds, ", "))
 	}
 	var err error
@@ -154,6 +172,9 @@ func (r Rules) String() string {
 	var texts, patterns []string
 	for _, u := range r.users {
 		texts = append(texts, u.String())
+	}
+	for _, l := range r.limits {
+		texts = append(texts, l.String())
 	}
 	for _, one := range slices.Concat(r.own, defaultRules) {
 		if !slices.Contains(patterns, one.pattern) && !slices.Contains(patterns, "*") {

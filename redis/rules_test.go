@@ -55,6 +55,7 @@ func TestRulesAsPeopleTypeThem(t *testing.T) {
 		"None, new-ids=a=b*":               "new-ids=a=b*,off=*",
 		defaults:                           defaults,
 		"none, USER: a.B_c = sess:*":       "user:a.B_c=sess:*,off=*",
+		"none,Limit:2=a,limit:1:REFUSE=b":  "limit:2=a,limit:1:refuse=b,off=*",
 		"off=*,user:attr:id=a=b*":          "user:attr:id=a=b*,off=*",
 	} {
 		if rules, err := ParseRules(text); err != nil || rules.String() != want {
@@ -66,6 +67,10 @@ func TestRulesAsPeopleTypeThem(t *testing.T) {
 		"sameid=a":                           "the kinds are new-ids, same-id, pooled, lock, off",
 		"off=*,lock=a":                       "put that last",
 		"user=sess:*":                        "write user:PATH=PATTERN",
+		"limit=a":                            "write limit:N=PATTERN",
+		"limit:0=a":                          "from 1 to 100000",
+		"limit:2:evict=a":                    "write limit:N=PATTERN",
+		"limit:2=*,limit:3=a":                "only the first match counts",
 		"user:id":                            "write user:PATH=PATTERN",
 		"user:$.id=a":                        "write only names joined by dots",
 		"user:id=a b":                        "separate rules by commas",

@@ -70,6 +70,9 @@ func (m *connReads) close() { m.total.Add(-int64(len(m.young) + len(m.old))) }
 // noteRead records what a step has told its client about a key.
 func (s *Server) noteRead(ctx context.Context, rule *rule, st *step, f *found, exists bool) error {
 	s.traffic.noteLookup(st, exists)
+	if f.revoked && st.access&looks != 0 {
+		return s.noteRevokedRead(ctx, rule, st.by, f)
+	}
 	if !rule.protects() || st.access&looks == 0 || exists && st.access&readsContent == 0 {
 		return nil
 	}
@@ -86,6 +89,11 @@ func (s *Server) noteRead(ctx context.Context, rule *rule, st *step, f *found, e
 	if rule.kind == ruleSameID || !f.isLoggedOut() {
 		return nil
 	}
+	return s.allowReuse(ctx, f)
+}
+
+// allowReuse records that a read has reported a logged-out key missing.
+func (s *Server) allowReuse(ctx context.Context, f *found) error {
 	// The next login may come through another node. A conflict means that another read was faster, and a full node accepts no login anyway.
 	if err := s.point(ctx, f, 0); !isConflict(err) && !errors.Is(err, replica.ErrOverCapacity) {
 		return err
@@ -96,6 +104,8 @@ func (s *Server) noteRead(ctx context.Context, rule *rule, st *step, f *found, e
 // isStaleWrite reports whether changing f into v is a stale write. Deleting a key or changing its TTL never is.
 func (r *request) isStaleWrite(rule *rule, f *found, v *value) (stale bool) {
 	switch {
+	case f.revoked && v.exists():
+		return r.undoesRevocation(rule, f, v)
 	case !rule.protects() || !v.written || !v.exists() || rule.kind == ruleSameID && v.removed:
 		return false
 	case rule.kind != ruleSameID && f.isLoggedOut():
@@ -105,12 +115,12 @@ func (r *request) isStaleWrite(rule *rule, f *found, v *value) (stale bool) {
 	return stale
 }
 
-// noteWrite records that a request has written or deleted a key, or has tried to.
-func (r *request) noteWrite(rule *rule, n name, v *value) {
-	if !rule.protects() || !v.written && !v.removed {
+// noteWrite records that a request has written or deleted a key, or has tried to. Deleting a revoked key tells the request nothing.
+func (r *request) noteWrite(rule *rule, f *found, v *value) {
+	if !rule.protects() || f.revoked || !v.written && !v.removed {
 		return
 	}
-	r.conn.reads.update(n, func(last *lastRead) {
+	r.conn.reads.update(f.name, func(last *lastRead) {
 		if last.requests > 0 && v.isChanged() {
 			last.requests--
 		}
@@ -130,7 +140,8 @@ type droppedLog struct {
 }
 
 // dropped counts a stale write, and logs it at a limited rate. The key is a credential, and is not logged.
-func (s *Server) dropped(rule *rule, by *request) {
+func (s *Server) dropped(key string, by *request) {
+	rule := s.conf.Rules.guardOf(key)
 	s.staleWrites.Add(1)
 	s.mu.Lock()
 	l := s.droppedLogs[rule]
@@ -142,7 +153,11 @@ func (s *Server) dropped(rule *rule, by *request) {
 	s.droppedLogs[rule] = l
 	s.mu.Unlock()
 	if due {
+		remedy := "none if these keys are sessions; otherwise -redis-rules 'off=" + rule.pattern + "'"
+		if !rule.protects() {
+			remedy = "none if these keys are sessions; otherwise remove the rule"
+		}
 		s.conf.Log.Warn("redis: dropped a write to a logged-out session", "rule", rule.String(), "command", by.command.name,
-			"client", by.conn.host, "writes", count, "remedy", "none if these keys are sessions; otherwise -redis-rules 'off="+rule.pattern+"'")
+			"client", by.conn.host, "writes", count, "remedy", remedy)
 	}
 }

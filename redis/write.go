@@ -3,7 +3,6 @@ package redis
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/sessnode/sessnode/internal/model"
@@ -23,6 +22,10 @@ type writer struct {
 
 	token      []byte // token is the value of this writer's holds, and nil until it needs one.
 	failIfHeld bool   // failIfHeld makes the writer fail with errHeld where others wait for a RENAME.
+
+	source     *value // source is the key whose value a RENAME moves, or nil.
+	isAdmitted bool   // isAdmitted means that the caller has admitted the user whom the steps give the key.
+	triedLogin bool   // triedLogin means that an attempt has needed admission.
 
 	only      *selection
 	overflow  bool              // overflow puts new fields into buckets; see value.commit.
@@ -102,17 +105,20 @@ func (w *writer) try(ctx context.Context, f *found, isCached bool) error {
 	changed := v.isChanged() || f.deletesUnseen(v) || f.hasHold(model.AttrRedisRename, w.token) || f.hasHold(model.AttrRedisHold, w.token)
 	stale := changed && w.steps[0].by.isStaleWrite(w.rule, f, v)
 	hold := w.server.foreignHold(f, w.token, now)
+	isLogin := changed && w.needsAdmission(v)
 	switch {
 	case v.cleared && f.omitted > 0 && !w.logsOut(f, v): // every attribute is to be deleted
 		w.only = allAttrsFor(w.steps...)
 		return errAgain
 	case isCached && (!changed || stale || hold != "" || w.rule.protects() && !v.exists()): // a logout must know whether f is partial
 		return errAgain
+	case isCached && isLogin: // No other session may end because of a wrong guess.
+		return errAgain
 	case !changed:
 		w.server.remember(*f)
 		return w.finish(ctx, f, v)
 	case stale:
-		w.server.dropped(w.rule, w.steps[0].by)
+		w.server.dropped(w.name.key, w.steps[0].by)
 		return w.finish(ctx, f, v)
 	case hold == model.AttrRedisRename && w.failIfHeld:
 		return errHeld
@@ -126,7 +132,13 @@ func (w *writer) try(ctx context.Context, f *found, isCached bool) error {
 		w.server.putHold(ctx, f, w.token)
 		return errAgain
 	}
-	if err := w.commit(ctx, f, v, now); err != nil {
+	var err error
+	if isLogin {
+		err = w.commitLogin(ctx, f, v, now)
+	} else {
+		err = w.commit(ctx, f, v, now)
+	}
+	if err != nil {
 		return err
 	}
 	return w.finish(ctx, f, v)
@@ -154,7 +166,7 @@ func (w *writer) commit(ctx context.Context, f *found, v *value, now time.Time) 
 			return err
 		}
 	}
-	res, err := w.commitWithUser(ctx, &c, v)
+	res, err := w.commitWithOwner(ctx, &c, v)
 	switch {
 	case err == nil:
 		if w.inDoubt != nil && f.session != nil && !f.session.Stamp.Less(res.Stamp) { // an earlier attempt is the one that took effect
@@ -163,9 +175,9 @@ func (w *writer) commit(ctx context.Context, f *found, v *value, now time.Time) 
 		if w.inDoubt == nil {
 			s.rememberCommit(*f, &c, res.Stamp)
 		}
-		if logout && w.rule.protects() && f.partial {
-			if err := s.endOtherGenerations(ctx, *f, w.steps[0].giveUpAt); err != nil {
-				return unknownOutcome{fmt.Errorf("the key is deleted here, but may survive on unreachable members: %w", err)}
+		if logout && w.rule.protects() {
+			if err := s.endUnreachable(ctx, *f, w.steps[0].giveUpAt); err != nil {
+				return unknownOutcome{err}
 			}
 		}
 		return nil
@@ -198,7 +210,7 @@ func (w *writer) finish(ctx context.Context, f *found, v *value) error {
 	}
 	st := w.steps[0] // Under a rule that protects logouts, a batch has only one step.
 	err := w.server.noteRead(ctx, w.rule, st, f, v.existed)
-	st.by.noteWrite(w.rule, w.name, v)
+	st.by.noteWrite(w.rule, f, v)
 	return err
 }
 

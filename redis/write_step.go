@@ -88,8 +88,8 @@ func (s *Server) write(ctx context.Context, n name, rule *rule, st *step) error 
 		}
 	}
 	most := batchMax
-	if rule.protects() {
-		most = 1 // each write is checked for staleness separately, and each logout commits
+	if rule.protects() || s.conf.Rules.userRuleOf(n.key) != nil {
+		most = 1 // Each write is checked for staleness and admitted separately, and each logout commits.
 	}
 	w := &writer{server: s, name: n, rule: rule, steps: s.writers.first(n, most)}
 	defer func() { s.writers.leave(n, len(w.steps)) }()

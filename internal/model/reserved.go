@@ -9,6 +9,8 @@ const (
 	AttrPrincipal = AttrReserved + "principal" // AttrPrincipal names the session's user.
 	AttrLabel     = AttrReserved + "label"     // AttrLabel describes the session in the list of the user's devices.
 	AttrDevice    = AttrReserved + "device"    // AttrDevice holds the identity of the session that this one continues; see [DeviceOf].
+	// AttrLastPrincipal names the user whom a Redis library has removed from the session, for the event of the logout that follows.
+	AttrLastPrincipal = AttrReserved + "last-user"
 
 	AttrSent       = AttrReserved + "sent"        // AttrSent holds the time of the last cookie refresh, in Unix milliseconds.
 	AttrKept       = AttrReserved + "kept"        // AttrKept marks a session whose cookie lasts as long as the session.
@@ -88,7 +90,7 @@ func traitsOf(name string) Trait {
 		return Carried | Link
 	case AttrRedisString:
 		return 0
-	case AttrRedisKey:
+	case AttrRedisKey, AttrLastPrincipal:
 		return Bookkeeping | Resident
 	case AttrRedisIntent, AttrRedisRename, AttrRedisHold:
 		return Bookkeeping | Uncounted | Hold

@@ -83,7 +83,11 @@ func (f *Finder) EndUser(ctx context.Context, user string, block time.Duration) 
 	var once sync.Once
 	var survivor error
 	end := func(ctx context.Context, key replica.Key, _ replica.Reason) (bool, error) {
-		m, wasLive, err := f.endListed(ctx, key)
+		m, err := f.matchOf(ctx, key)
+		if err != nil {
+			return false, err
+		}
+		wasLive, err := f.redis.EndSession(ctx, key, replica.ReasonOperator)
 		if why := Survivor(m); why != nil && wasLive {
 			once.Do(func() { survivor = why })
 		}
@@ -102,24 +106,4 @@ func (f *Finder) EndUser(ctx context.Context, user string, block time.Duration) 
 		return done, errors.New("the user kept getting new sessions during the logout: block the account, then repeat the command")
 	}
 	return done, cmp.Or(err, survivor)
-}
-
-// endListed ends a session from a list. wasLive is false if it has expired, got a new id or been ended by somebody else since.
-func (f *Finder) endListed(ctx context.Context, key replica.Key) (m Match, wasLive bool, err error) {
-	if m, err = f.matchOf(ctx, key); err != nil {
-		return m, false, err
-	}
-	if m.RedisKey != "" {
-		current, err := f.redis.SessionOf(ctx, key.App, m.Database, m.RedisKey)
-		if err != nil {
-			return m, false, err
-		}
-		if current == key { // Otherwise the key has a later session, which may be another user's.
-			s, unknown := sessions.Peek(ctx, f.client, key)
-			_, err = f.End(ctx, m)
-			return m, s != nil || unknown != nil, err
-		}
-	}
-	wasLive, err = sessions.End(ctx, f.client, key, replica.ReasonOperator)
-	return m, wasLive, err
 }

@@ -1,0 +1,175 @@
+package redis
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/sessions"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// sessionCommands are sessnode's own. They reach keys that they do not name, so each runs alone on its connection, and none can be part of
+// a script or transaction.
+var sessionCommands = []command{
+	{name: "session.login", arity: -3, notInMulti: true, run: forUser(1, logIn),
+		summary: "key user [LABEL text] [LIMIT n [REFUSE]] [FROM oldkey]: names the user of a session, and returns its handle"},
+	{name: "session.devices", arity: -2, notInMulti: true, run: forUser(0, listDevices),
+		summary: "user [CURRENT key]: lists the sessions of a user"},
+	{name: "session.end", arity: 3, notInMulti: true, run: forUser(0, endDevice),
+		summary: "user handle: ends one session of a user"},
+	{name: "session.logout", arity: -2, notInMulti: true, run: forUser(0, logOut),
+		summary: "user [KEEP key] [BLOCK seconds]: ends all sessions of a user"},
+}
+
+// sessionCommandTimeout bounds a command, which may have thousands of sessions to end.
+const sessionCommandTimeout = 30 * time.Second
+
+const (
+	errNoSession replyError = "ERR no such key: save the session first, and give its whole key, with any prefix that your client adds " +
+		"to other commands"
+	errLogoutPartial replyError = "ERR a member is unreachable and may hold sessions of the user: repeat the command when " +
+		"'sessnode status' shows none missing"
+)
+
+// forUser returns command.run for a command whose argument at a position is a user.
+func forUser(position int, run func(ctx context.Context, r *request, u sessions.User) error) func(context.Context, *request) error {
+	return func(ctx context.Context, r *request) error {
+		u := r.conn.server.user(r.app, string(r.args[position]))
+		if err := u.Validate(); err != nil {
+			return err
+		}
+		ctx, cancel := context.WithTimeout(ctx, sessionCommandTimeout)
+		defer cancel()
+		return userError(run(ctx, r, u))
+	}
+}
+
+// sessionOptions maps the names of options, in lower case, to their arguments.
+type sessionOptions map[string][]byte
+
+// parseSessionOptions parses options that may each come once. All but REFUSE have an argument.
+func parseSessionOptions(words [][]byte, names ...string) (sessionOptions, error) {
+	o := sessionOptions{}
+	for len(words) > 0 {
+		switch name := lower(words[0]); {
+		case o.has(name) || !slices.Contains(names, name):
+			return nil, errSyntax
+		case name == "refuse":
+			o[name], words = nil, words[1:]
+		case len(words) == 1:
+			return nil, errSyntax
+		default:
+			o[name], words = words[1], words[2:]
+		}
+	}
+	return o, nil
+}
+
+func (o sessionOptions) has(name string) bool {
+	_, ok := o[name]
+	return ok
+}
+
+// number returns the argument of an option, or 0 without the option.
+func (o sessionOptions) number(name string, least, most int64) (int64, error) {
+	n, ok := parseInt(o[name])
+	if o.has(name) && (!ok || n < least || n > most) {
+		return 0, replyError(fmt.Sprintf("ERR the %s must be an integer from %d to %d", name, least, most))
+	}
+	return n, nil
+}
+
+// sessionID returns the id of the live session whose key is the argument of an option, or "" without the option.
+func (o sessionOptions) sessionID(ctx context.Context, r *request, name string) (string, error) {
+	if !o.has(name) {
+		return "", nil
+	}
+	f, err := r.findLive(ctx, o[name])
+	return f.name.session(f.generation).ID, err
+}
+
+// findLive finds a key that must exist. Clients do not add their key prefix to commands that they do not know, and a logout that ignored
+// such a mistake would end the session that it was asked to keep.
+func (r *request) findLive(ctx context.Context, key []byte) (found, error) {
+	f, err := r.conn.server.findSettled(ctx, r.name(key), holdsOnly)
+	switch {
+	case err != nil || r.conn.server.valueOf(&f, time.Now()).exists():
+		return f, err
+	case f.generation > 0:
+		return f, errEnded
+	}
+	return f, errNoSession
+}
+
+// listDevices is SESSION.DEVICES.
+func listDevices(ctx context.Context, r *request, u sessions.User) error {
+	o, err := parseSessionOptions(r.args[1:], "current")
+	if err != nil {
+		return err
+	}
+	current, err := o.sessionID(ctx, r, "current")
+	if err != nil {
+		return err
+	}
+	devices, _, err := u.Devices(ctx) // Like every read in a partition, it shows what this side has.
+	if err != nil {
+		return err
+	}
+	r.reply.array(len(devices))
+	for _, d := range devices {
+		r.reply.pairs(5)
+		for _, text := range []string{"handle", d.Handle, "label", d.Label, "created"} {
+			r.reply.text(text)
+		}
+		r.reply.int(d.CreatedMillis)
+		r.reply.text("used")
+		r.reply.int(d.UsedMillis)
+		r.reply.text("current")
+		r.reply.bool(slices.Contains(d.IDs, current))
+		if err := r.stream(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// endDevice is SESSION.END.
+func endDevice(ctx context.Context, r *request, u sessions.User) error {
+	done, err := u.EndDevice(ctx, string(r.args[1]))
+	r.reply.bool(done.Ended > 0)
+	return logoutError(done, err)
+}
+
+// logOut is SESSION.LOGOUT.
+func logOut(ctx context.Context, r *request, u sessions.User) error {
+	o, err := parseSessionOptions(r.args[1:], "keep", "block")
+	seconds, badBlock := o.number("block", 0, int64(sessions.BlockMax/time.Second))
+	if err = cmp.Or(err, badBlock); err != nil {
+		return err
+	}
+	if err := u.CheckMembers(ctx); err != nil {
+		return err
+	}
+	kept, err := o.sessionID(ctx, r, "keep")
+	if err != nil {
+		return err
+	}
+	done, err := u.LogOut(ctx, sessions.LogoutOptions{Keep: func() string { return kept }, Block: time.Duration(seconds) * time.Second})
+	r.reply.int(int64(done.Ended))
+	return logoutError(done, err)
+}
+
+// logoutError returns nil only if a logout is known to be complete.
+func logoutError(done sessions.Outcome, err error) error {
+	if err == nil && done.Partial {
+		err = errLogoutPartial
+	}
+	if err != nil && (done.Ended > 0 || errors.Is(err, replica.ErrOutcomeUnknown)) {
+		return unknownOutcome{fmt.Errorf("%d sessions have ended and others may be left: %w", done.Ended, userError(err))}
+	}
+	return err
+}

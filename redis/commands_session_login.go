@@ -1,0 +1,118 @@
+package redis
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/sessions"
+	"github.com/sessnode/sessnode/replica"
+)
+
+const (
+	errUnprotected replyError = "ERR no session rule matches the key, so a request in flight could undo its logout: give the whole key " +
+		"with its prefix, or add a rule such as -redis-rules 'new-ids=PREFIX*'"
+	errFromEnded  replyError = "ENDED the key after FROM is no live session of this user, so the new key was ended too"
+	errFromItself replyError = "ERR FROM must name another key"
+)
+
+// naming is one SESSION.LOGIN while it runs.
+type naming struct {
+	login
+	by    *request
+	key   found
+	owner owner // owner is what the command stores in the key.
+}
+
+// logIn is SESSION.LOGIN.
+func logIn(ctx context.Context, r *request, u sessions.User) error {
+	o, limit, err := parseLogin(r)
+	if err != nil {
+		return err
+	}
+	if limit.Sessions == 0 || o.has("from") { // Otherwise the count of the user's sessions checks the members before anything changes.
+		if err := u.CheckMembers(ctx); err != nil {
+			return err
+		}
+	}
+	f, err := r.findLive(ctx, r.args[0])
+	if err != nil {
+		return err
+	}
+	n := naming{login: login{sessions.Login{ID: f.session.Key.ID, Limit: limit, Stored: true}, u}, by: r, key: f}
+	n.owner = owner{user: u.Name, identity: model.IdentityOf(f.session), isNamed: true}
+	if before := f.owner(); before.isNamed && before.user == u.Name {
+		n.owner.label, n.Returning = before.label, true
+	}
+	if o.has("from") {
+		if err := n.continueFrom(ctx, o["from"]); err != nil {
+			return err
+		}
+	}
+	if o.has("label") {
+		n.owner.label = string(o["label"])
+	}
+	if _, err := admit(ctx, []login{n.login}, func() error { return n.store(ctx) }); err != nil {
+		return err
+	}
+	for _, id := range n.From {
+		if _, err := u.End(ctx, replica.Key{App: r.app, ID: id}, replica.ReasonNewID); err != nil {
+			return unknownOutcome{fmt.Errorf("the old key may be left, repeat the command: %w", err)}
+		}
+	}
+	r.reply.text(n.owner.identity[:model.HandleLen])
+	return nil
+}
+
+// parseLogin checks the arguments of SESSION.LOGIN, and returns its options and the limit that applies.
+func parseLogin(r *request) (sessionOptions, sessions.Limit, error) {
+	rules, key := r.conn.server.conf.Rules, string(r.args[0])
+	o, err := parseSessionOptions(r.args[2:], "label", "limit", "refuse", "from")
+	count, badLimit := o.number("limit", 1, sessions.DevicesMax)
+	switch err = cmp.Or(err, badLimit, sessions.ValidateLabel(string(o["label"]))); {
+	case err != nil:
+	case o.has("refuse") && count == 0:
+		err = errSyntax
+	case !rules.of(key).protects():
+		err = errUnprotected
+	case o.has("from") && bytes.Equal(o["from"], r.args[0]):
+		err = errFromItself
+	}
+	return o, cmp.Or(sessions.Limit{Sessions: int(count), Refuse: o.has("refuse")}, rules.limitOf(key)), err
+}
+
+// continueFrom takes the handle and the label from the old key. It is not enough that this key exists, because after a logout the browser
+// may have started an anonymous session under it.
+func (n *naming) continueFrom(ctx context.Context, oldKey []byte) error {
+	old, err := n.by.conn.server.findSettled(ctx, n.by.name(oldKey), holdsOnly)
+	switch {
+	case err != nil:
+		return err
+	case old.owner().user == n.user.Name:
+		n.From = []string{old.session.Key.ID}
+		n.owner.label, n.owner.identity = old.owner().label, model.IdentityOf(old.session)
+		return nil
+	case n.Returning && old.generation > 0: // The client repeats a command whose reply it has not received.
+		return nil
+	}
+	_, err = n.user.End(ctx, n.key.session.Key, replica.ReasonRevoked)
+	return cmp.Or[error](err, errFromEnded)
+}
+
+// store writes the owner into the key. Its writer does not queue, because the first in the queue may be waiting for the user's record.
+func (n *naming) store(ctx context.Context) error {
+	s, isSame := n.by.conn.server, false
+	st := &step{by: n.by, access: writes, partial: true, loaded: new(n.key), giveUpAt: time.Now().Add(writeTimeout), apply: func(v *value) {
+		if isSame = v.exists() && v.stored.Key.ID == n.ID; isSame {
+			v.extra = n.owner.addTo(nil, nil)
+		}
+	}}
+	w := &writer{server: s, name: n.key.name, rule: s.conf.Rules.of(n.key.name.key), steps: []*step{st}, isAdmitted: true}
+	if err := w.run(ctx); err != nil || isSame {
+		return err
+	}
+	return errEnded
+}

@@ -1,0 +1,41 @@
+package redis
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/sessnode/sessnode/internal/sessions"
+)
+
+// limitRulePrefix begins a limit rule: limit:N=PATTERN or limit:N:refuse=PATTERN.
+const limitRulePrefix = "limit:"
+
+// limitRule limits the sessions of a user who gets a key that matches a pattern. It is independent of the key's other rules.
+type limitRule struct {
+	rule
+	limit sessions.Limit
+}
+
+func parseLimitRule(text string) (*limitRule, error) {
+	kind, pattern, _ := strings.Cut(text, "=")
+	l := &limitRule{rule: rule{kind: strings.ToLower(strings.TrimSpace(kind)), pattern: strings.TrimSpace(pattern)}}
+	number, refuse := strings.CutSuffix(strings.TrimPrefix(l.kind, limitRulePrefix), ":refuse")
+	count, err := strconv.Atoi(number)
+	if err != nil || count < 1 || count > sessions.DevicesMax || l.pattern == "" {
+		return nil, fmt.Errorf("write limit:N=PATTERN or limit:N:refuse=PATTERN with N from 1 to %d, such as limit:3=sess:*", sessions.DevicesMax)
+	}
+	l.limit = sessions.Limit{Sessions: count, Refuse: refuse}
+	l.glob, err = compilePattern(l.pattern)
+	return l, err
+}
+
+// limitOf returns the limit of the first limit rule that matches a key, or no limit.
+func (r Rules) limitOf(key string) sessions.Limit {
+	for _, l := range r.limits {
+		if l.glob.matches(key) {
+			return l.limit
+		}
+	}
+	return sessions.Limit{}
+}

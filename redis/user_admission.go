@@ -1,0 +1,144 @@
+package redis
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/sessions"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// A write that gives a key a user is a login, and must pass the user's block and limit; see [sessions.User.LogIn]. A write that leaves the
+// user as it is sends no further request.
+
+// loginTimeout bounds a login, which may wait for a failover and for the user's other logins.
+const loginTimeout = 2 * writeTimeout
+
+const (
+	errEnded         replyError = "ENDED the session was logged out"
+	errSeveralLogins replyError = "ERR a limit: rule allows a script or transaction to give each user only one new key; nothing was changed"
+)
+
+// login is a write that gives a key a user.
+type login struct {
+	sessions.Login
+	user sessions.User
+}
+
+func (s *Server) user(app, name string) sessions.User {
+	return sessions.User{Store: s.conf.Store, App: app, Name: name, End: s.EndSession}
+}
+
+func (s *Server) loginOf(f *found, user string) login {
+	return login{sessions.Login{ID: f.name.session(f.generation).ID, Limit: s.conf.Rules.limitOf(f.name.key)}, s.user(f.name.app, user)}
+}
+
+// needsAdmission reports whether storing v is a login. After an attempt that may have taken effect, the stored user may be this writer's
+// own, and that login has not been confirmed.
+func (w *writer) needsAdmission(v *value) bool {
+	if w.isAdmitted {
+		return false
+	}
+	o, _ := w.server.conf.Rules.ownerAfter(w.name.key, v)
+	return o.user != "" && (o.user != v.ownerBefore().user || w.triedLogin && w.inDoubt != nil)
+}
+
+// commitLogin is commit for a write that needs admission.
+func (w *writer) commitLogin(ctx context.Context, f *found, v *value, now time.Time) error {
+	o, _ := w.server.conf.Rules.ownerAfter(w.name.key, v)
+	l := w.server.loginOf(f, o.user)
+	if w.triedLogin = true; w.source != nil && w.source.ownerBefore().user == o.user {
+		l.From = []string{w.source.stored.Key.ID}
+	}
+	stored, err := admit(ctx, []login{l}, func() error { return w.commit(ctx, f, v, now) })
+	_, isRefusal := errors.AsType[replyError](err)
+	switch {
+	case err == errEnded && l.From != nil:
+		return errNoKey
+	case err == errEnded && !stored:
+		return errAgain
+	case err != nil && stored && !isRefusal:
+		return unknownOutcome{err}
+	}
+	return err
+}
+
+// commitLogins is commit with the admission of every user who gets a key.
+func (a *attempt) commitLogins(ctx context.Context, changed, read []*workingKey) error {
+	logins, err := a.logins(changed)
+	if err != nil {
+		return err
+	}
+	stored, err := admit(ctx, logins, func() error { return a.commit(ctx, changed, read) })
+	switch {
+	case err != nil && stored:
+		return unknownOutcome{err}
+	case err == errEnded:
+		return errAgain
+	}
+	return err
+}
+
+// logins returns the logins among the changes of an attempt, sorted by user so that two attempts cannot wait for each other. A new key
+// continues those of the same user that the attempt deletes.
+func (a *attempt) logins(changed []*workingKey) (logins []login, err error) {
+	for _, k := range changed {
+		o, _ := a.server.conf.Rules.ownerAfter(k.name.key, k.value)
+		if o.user == "" || o.user == k.value.ownerBefore().user {
+			continue
+		}
+		l := a.server.loginOf(&k.found, o.user)
+		for _, old := range changed {
+			if !old.value.exists() && old.value.ownerBefore().user == o.user {
+				l.From = append(l.From, old.session.Key.ID)
+			}
+		}
+		switch i := slices.IndexFunc(logins, func(other login) bool { return other.user.Name == o.user }); {
+		case i >= 0 && (l.Limit.Sessions > 0 || logins[i].Limit.Sessions > 0):
+			return nil, errSeveralLogins
+		case i < 0 || l.From == nil: // Otherwise the first login holds the user's record for both.
+			logins = append(logins, l)
+		}
+	}
+	slices.SortFunc(logins, func(a, b login) int { return cmp.Compare(a.user.Name, b.user.Name) })
+	return logins, nil
+}
+
+// admit runs commit if all logins are admitted. stored reports that it has succeeded. An error beside that means that a login could not be
+// confirmed, and that its key was ended.
+func admit(ctx context.Context, logins []login, commit func() error) (stored bool, err error) {
+	if len(logins) == 0 {
+		err = commit()
+		return err == nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
+	defer cancel()
+	var inner error
+	err = logins[0].user.LogIn(ctx, logins[0].Login, func(string) error {
+		if stored, inner = admit(ctx, logins[1:], commit); stored {
+			return nil
+		}
+		return inner
+	})
+	return stored, cmp.Or(inner, userError(err))
+}
+
+// userError turns a refusal by package sessions into its reply, and returns other errors unchanged.
+func userError(err error) error {
+	switch {
+	case errors.Is(err, sessions.ErrLimit):
+		return replyError("LIMIT " + err.Error())
+	case errors.Is(err, sessions.ErrBlocked):
+		return replyError("BLOCKED " + err.Error())
+	case errors.Is(err, replica.ErrDestroyed):
+		return errEnded
+	case errors.Is(err, sessions.ErrUnsettled):
+		return replyError("TRYAGAIN the user kept getting new sessions")
+	case errors.Is(err, errors.ErrUnsupported):
+		return replyError("ERR " + err.Error())
+	}
+	return err
+}
