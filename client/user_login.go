@@ -81,7 +81,7 @@ func (s *Session) admitted(ctx context.Context, commit *replica.Commit, from []s
 	if len(user) == 0 || returning && (limit == nil || commit.Renew == "") {
 		return send()
 	}
-	login := sessions.Login{ID: commit.Key.ID, NewID: commit.Renew, From: from, Returning: returning,
+	login := sessions.Login{ID: commit.Key.ID, NewID: commit.Renew, From: from, Returning: returning, Fresh: commit.Create && len(from) == 0,
 		Limit: sessions.Limit(*cmp.Or(limit, &s.manager.userLimit))}
 	return s.manager.user(string(user)).LogIn(ctx, login, func(identity string) error {
 		commit.Changes = slices.DeleteFunc(slices.Clone(commit.Changes), func(c replica.Change) bool { return c.Name == model.AttrDevice })

@@ -50,6 +50,8 @@ type Login struct {
 	Returning bool
 	// Stored means that the application has saved its login in the session already, so that a refusal must end the session.
 	Stored bool
+	// Fresh means that the commit creates the session, and that no browser can reach it unless the login succeeds.
+	Fresh bool
 }
 
 // Ticket is an admission. It survives being encoded in JSON.
@@ -70,6 +72,9 @@ func (u User) LogIn(ctx context.Context, l Login, commit func(identity string) e
 	} else {
 		err = h.during(ctx, func() error { return commit(t.Identity) })
 		t.Held = h.record
+	}
+	if l.Fresh && l.Limit.Sessions > 0 && (errors.Is(err, replica.ErrOutcomeUnknown) || errors.Is(err, replica.ErrNotEnoughCopies)) {
+		_ = u.withdraw(ctx, l.ID, err) // If this fails too, the session may count towards the limit until it expires.
 	}
 	if err != nil {
 		u.Cancel(ctx, t)
@@ -111,15 +116,31 @@ func (u User) Admit(ctx context.Context, l Login) (t Ticket, err error) {
 // Confirm completes a login whose commit has succeeded. If another operation may have come between, it decides again. After an error it has
 // ended the session as far as the store can be reached, and the session's id must not be handed out.
 func (u User) Confirm(ctx context.Context, l Login, t Ticket) error {
-	if !t.Held.Stamp.IsZero() && (&hold{record: t.Held, user: u}).release(ctx) == nil {
+	isKept := func(t Ticket) bool { return (&hold{record: t.Held, user: u}).release(ctx) == nil }
+	if !t.Held.Stamp.IsZero() && isKept(t) && !u.mayBeRevoked(ctx, l.From) {
 		return nil
 	}
 	l.ID, l.Stored = cmp.Or(l.NewID, l.ID), true
-	again, err := u.Admit(ctx, l)
-	if u.Cancel(ctx, again); err != nil && !isRefusal(err) && !l.Returning {
+	err := ErrUnsettled
+	for range passesMax {
+		if again, failure := u.Admit(ctx, l); failure != nil || again.Held.Stamp.IsZero() || isKept(again) {
+			err = failure
+			break
+		}
+	}
+	if err != nil && !isRefusal(err) && !l.Returning {
 		return errors.Join(err, u.withdraw(ctx, l.ID, err))
 	}
 	return err
+}
+
+// mayBeRevoked reports whether a logout may have ended one of some sessions. That can happen during a hold, because a logout goes ahead
+// if it does not get the record in time.
+func (u User) mayBeRevoked(ctx context.Context, ids []string) bool {
+	return slices.ContainsFunc(ids, func(id string) bool {
+		res, err := answer(u.Store.Load(ctx, &replica.Load{Key: u.key(id), Peek: true, Deleted: true}))
+		return err != nil && !replica.Gone(err) || res.Session != nil && model.IsImposed(res.Session.Reason)
+	})
 }
 
 // Cancel gives up an admission whose commit has failed.

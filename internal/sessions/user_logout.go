@@ -65,11 +65,18 @@ func (u User) endListed(ctx context.Context, o LogoutOptions, list func() (Listi
 	}
 	waiting, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
+	began := time.Now()
 	h, unheld := u.take(waiting, &waiter{purpose: forLogout}, o.Block)
 	if unheld == nil {
 		err = h.during(ctx, sweep)
-		_ = h.release(ctx) // After a failure, a block lasts up to holdLife longer, and the next waiter takes the record over.
-	} else if err = sweep(); err == nil && o.Block > 0 {
+		// The release starts the block. Without one the block counts from holdLife after the last write, which is too early for a slow logout.
+		if failure := h.release(ctx); time.Since(began) > holdLife {
+			unheld = failure
+		}
+	} else {
+		err = sweep()
+	}
+	if err == nil && unheld != nil && o.Block > 0 {
 		err = fmt.Errorf("the sessions have ended, but new logins may not be blocked: %w", unheld)
 	}
 	return done, err
