@@ -36,7 +36,7 @@ func (s *runState) collectConflicts(ctx context.Context, m *child.Process) {
 	}
 	for _, c := range list.Kept {
 		name := lostWrite{c.App + "/" + c.Session, c.Attribute, c.Lost}
-		if s.markRecorded(name) {
+		if c.App == usersApp || s.markRecorded(name) {
 			continue
 		}
 		s.keepErr(s.recorder.Conflict(history.Conflict{Node: m.Name, Session: name.session, Attr: c.Attribute, Lost: c.Lost,

@@ -126,6 +126,10 @@ func (o Options) runCluster(ctx context.Context, p *progressMonitor, l *lab.Lab,
 	if err != nil {
 		return nil, err
 	}
+	all := workloads()
+	if !o.Redis {
+		all = append(all, s.userWorkloads(ctx)...)
+	}
 	failovers := s.countFailovers(ctx, o.Schedule)
 	began := time.Now()
 	s.now = func() time.Duration { return time.Since(began) }
@@ -135,7 +139,7 @@ func (o Options) runCluster(ctx context.Context, p *progressMonitor, l *lab.Lab,
 		a.recorder = s.recorder
 	}
 	load := newLoad(actors, o.Seed)
-	all, rate, finalReads := workloads(), o.Rate, s.finalReads
+	rate, finalReads := o.Rate, s.finalReads
 	if o.Redis {
 		rl := &redisLoad{runState: s}
 		all, rate, finalReads = rl.workloads(), o.Rate/redisWaves, rl.finalReads

@@ -14,7 +14,7 @@ import (
 // expiryName is the workload whose sessions expire.
 const expiryName = "expiry"
 
-// workloads returns all workloads. The shares count actions, and an action may consist of several operations.
+// workloads returns the workloads that every release can serve. The shares count actions, which may have several operations.
 func workloads() []workload {
 	return []workload{
 		{"set", 30, setWork()},

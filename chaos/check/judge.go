@@ -88,8 +88,8 @@ func (j *Judge) session(name string) *session {
 }
 
 // All returns the verdicts of all checkers, in the order of the guarantees. For a run of the Redis API it returns one verdict
-// for each Redis workload instead. More verdicts follow: about session events if there were consumers, about the failover time under
-// guard, and after ordinary network faults about whether they went unnoticed.
+// for each Redis workload instead. More verdicts follow: about users and session events if there were any, about the failover time
+// under guard, and after ordinary network faults about whether they went unnoticed.
 func (j *Judge) All() []Verdict {
 	var all []Verdict
 	if j.h.Run.Redis {
@@ -99,6 +99,9 @@ func (j *Judge) All() []Verdict {
 			j.Lost(), j.Resurrected(), j.Locks(), j.Stale(), j.Linearizable(), j.Healed(), j.Counters(), j.Expiry(), j.Converged(),
 			j.Available(),
 		}
+	}
+	if len(j.h.Users) > 0 {
+		all = append(all, j.users()...)
 	}
 	if j.h.Run.Events {
 		all = append(all, j.events())

@@ -14,6 +14,7 @@ type Event struct {
 	Conflict  *Conflict  `json:"conflict,omitempty"`
 	Final     *Final     `json:"final,omitempty"`
 	Delivery  *Delivery  `json:"delivery,omitempty"`
+	User      *User      `json:"user,omitempty"`
 	Unlisted  string     `json:"unlisted,omitempty"`
 }
 

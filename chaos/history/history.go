@@ -19,6 +19,7 @@ type History struct {
 	Conflicts  []Conflict
 	Finals     []Final
 	Deliveries []Delivery
+	Users      []User
 	// Unlisted holds the reasons why Conflicts may be incomplete: a killed node loses its list, and a full list drops its oldest entries.
 	// Empty: Conflicts is complete.
 	Unlisted []string
@@ -39,6 +40,11 @@ func (h *History) Validate() error {
 			return fmt.Errorf("%w: operation %d after %d: ids must ascend", ErrInvalid, o.ID, last)
 		}
 		last = o.ID
+	}
+	for i := range h.Users {
+		if err := h.Users[i].validate(); err != nil {
+			return err
+		}
 	}
 	for i := range h.Faults {
 		if f := &h.Faults[i]; !isInterval(f.From, f.Until, true) {

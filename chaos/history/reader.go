@@ -152,6 +152,8 @@ func (h *History) add(e Event) {
 		h.Finals = append(h.Finals, *e.Final)
 	case e.Delivery != nil:
 		h.Deliveries = append(h.Deliveries, *e.Delivery)
+	case e.User != nil:
+		h.Users = append(h.Users, *e.User)
 	default:
 		h.Unlisted = append(h.Unlisted, e.Unlisted)
 	}

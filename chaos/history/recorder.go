@@ -171,6 +171,7 @@ func (r *Recorder) History() *History {
 		Conflicts:  append([]Conflict(nil), r.history.Conflicts...),
 		Finals:     append([]Final(nil), r.history.Finals...),
 		Deliveries: append([]Delivery(nil), r.history.Deliveries...),
+		Users:      append([]User(nil), r.history.Users...),
 		Unlisted:   append([]string(nil), r.history.Unlisted...),
 	}
 	h.Run.Length = r.now()
