@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/background"
+	"github.com/sessnode/sessnode/internal/consumer"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -106,7 +107,7 @@ func (r *reporter) sendAll(ctx context.Context, slot uint32) {
 		reporting.give(1)
 		if err != nil && ctx.Err() == nil {
 			r.group.warn("events cannot be acknowledged", err)
-			if mayPass(err) && sleep.For(ctx, pollIdle) {
+			if mayPass(err) && sleep.For(ctx, consumer.PollIdle) {
 				continue
 			}
 		}
@@ -142,7 +143,7 @@ func (r *reporter) report(ctx context.Context, slot uint32, batch []outcome) err
 	}
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
-	if _, err := r.group.ask(ctx, slot, c); err != nil {
+	if _, err := r.group.Ask(ctx, slot, c); err != nil {
 		return err
 	}
 	for _, o := range batch {

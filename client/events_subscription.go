@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/consumer"
 	"github.com/sessnode/sessnode/internal/cover"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
@@ -29,8 +30,6 @@ type Subscription struct {
 }
 
 const (
-	// pollTimeoutMax bounds a request for events. After it the slots of a silent node are looked for elsewhere.
-	pollTimeoutMax = 2 * time.Second
 	// busyPollEvery is how often a node is asked while all handlers are busy. That keeps the group registered.
 	busyPollEvery = 5 * time.Second
 	// lateWait is how long the events of an answer that took longer than permitHold wait for handlers. Then they are given back.
@@ -58,15 +57,16 @@ func Subscribe(ctx context.Context, store Store, conf GroupConfig, handle func(c
 	case err == nil:
 		err = g.checkMembers(ctx, store)
 	}
-	var isNew bool
+	var before consumer.Traces
 	if err == nil {
-		isNew, err = g.register(ctx)
+		before, err = g.Register(ctx)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("subscribe to group %.80q: %w", conf.Name, err)
 	}
 	running, stop := context.WithCancel(context.Background())
-	s := &Subscription{group: g, handle: handle, handlers: make(permits, g.conf.Concurrency), reports: newReporter(g), isNew: isNew, stop: stop}
+	s := &Subscription{group: g, handle: handle, handlers: make(permits, g.conf.Concurrency), reports: newReporter(g), stop: stop}
+	s.isNew = !before.Established && !before.Registered
 	s.running.Go(func() { s.run(running) })
 	return s, nil
 }
@@ -100,18 +100,18 @@ func (s *Subscription) Close() error {
 // run polls every node until ctx ends. It begins again if the cluster is replaced by one with another number of slots.
 func (s *Subscription) run(ctx context.Context) {
 	for ctx.Err() == nil {
-		slots, err := s.group.slots(ctx)
+		slots, err := s.group.Slots(ctx)
 		if err != nil {
-			if sleep.For(ctx, pollIdle) {
+			if sleep.For(ctx, consumer.PollIdle) {
 				s.group.warn("events cannot be fetched", err)
 			}
 			continue
 		}
 		polling, restart := context.WithCancel(ctx)
 		cover.Run(polling, slots, func(anchor uint32) cover.Poll {
-			p := &poller{Subscription: s, anchor: anchor, slots: slots, source: newSource(), wait: pollSoon}
+			p := &poller{Subscription: s, anchor: anchor, slots: slots, source: newSource(), wait: consumer.PollSoon}
 			return func(polling context.Context) ([]uint32, error) {
-				if n, err := s.group.lister.Slots(polling); err == nil && n != slots {
+				if n, err := s.group.Store.Slots(polling); err == nil && n != slots {
 					restart()
 				}
 				if !p.pause(polling) {
@@ -138,10 +138,10 @@ type poller struct {
 
 // pause waits until the next request is due, and reports whether ctx is still alive.
 func (p *poller) pause(ctx context.Context) bool {
-	if p.wait > 0 && sleep.For(ctx, pollSoon) && p.wait > pollSoon {
+	if p.wait > 0 && sleep.For(ctx, consumer.PollSoon) && p.wait > consumer.PollSoon {
 		select {
 		case <-p.source.acknowledged:
-		case <-time.After(p.wait - pollSoon):
+		case <-time.After(p.wait - consumer.PollSoon):
 		case <-ctx.Done():
 		}
 	}
@@ -159,7 +159,7 @@ func (p *poller) poll(ctx context.Context) (served []uint32, err error) {
 		p.handlers.give(held)
 		if ctx.Err() == nil {
 			p.group.warn("events cannot be fetched", err)
-			sleep.For(ctx, pollIdle)
+			sleep.For(ctx, consumer.PollIdle)
 		}
 		return nil, err
 	}
@@ -181,9 +181,9 @@ func (p *poller) poll(ctx context.Context) (served []uint32, err error) {
 	case len(events) == most && len(res.Slots) > 0 && (most > 0 || p.share == 0):
 		p.wait = 0
 	case len(events) > 0:
-		p.wait = pollSoon
+		p.wait = consumer.PollSoon
 	default:
-		p.wait = pollIdle
+		p.wait = consumer.PollIdle
 	}
 	p.share = min((conf.Concurrency*len(res.Slots)+p.slots-1)/p.slots, replica.ConsumeMax)
 	p.fromSlot = res.Consumed.NextSlot
@@ -196,7 +196,7 @@ func (p *poller) fetch(ctx context.Context, most int) (replica.Result, error) {
 		return replica.Result{}, err
 	}
 	lease := p.group.conf.Timeout
-	asking, cancel := context.WithTimeout(context.WithoutCancel(ctx), min(lease/2, pollTimeoutMax))
+	asking, cancel := context.WithTimeout(context.WithoutCancel(ctx), consumer.PollTimeout(lease))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() {
 		if most > 0 {
@@ -204,7 +204,7 @@ func (p *poller) fetch(ctx context.Context, most int) (replica.Result, error) {
 		}
 		cancel()
 	})()
-	return p.group.ask(asking, p.anchor, replica.Consume{Max: most, Lease: lease, FromSlot: p.fromSlot, Established: true})
+	return p.group.Ask(asking, p.anchor, replica.Consume{Max: most, Lease: lease, FromSlot: p.fromSlot, Established: true})
 }
 
 // deliver calls the handler with a permit that it gives back, and queues the outcome.
