@@ -33,6 +33,12 @@ type Consume struct {
 	Established bool
 	// Inspect changes nothing, and asks for Consumed.Group and Consumed.Established. Nodes of c7ba9cac register the group instead.
 	Inspect bool
+
+	// The fields below serve consumers that keep no state, as in the Redis API. These may also abbreviate the ids in Done; see
+	// model.EventIDs.Abbreviated. Nodes of c7ba9cac ignore all that.
+	Existing bool   // Existing asks for Consumed.Missing instead of registering a group that the node lacks, or that was deleted.
+	Name     string // Name is the consumer to which the events are leased.
+	Pending  bool   // Pending asks for the events that are leased to Name instead of new ones, and changes no lease.
 }
 
 // Consumed answers a Consume.
@@ -46,6 +52,9 @@ type Consumed struct {
 
 	Group       *event.Group // Group answers Inspect with the latest registration in the slots, or nil. It must not be modified.
 	Established bool         // Established answers Inspect: a slot has the group as established, or remembers that it has lapsed.
+
+	Missing bool // Missing answers Existing: some of the slots do not have the group.
+	Ended   int  // Ended counts the events in Done that had not been acknowledged before.
 }
 
 // Delivery is an event that a consumer has taken.
@@ -62,6 +71,8 @@ const (
 	consumeBytesMax = 256 << 10 // consumeBytesMax limits the events in an answer, unless it has only one.
 	// consumeStepsMax bounds the records that one request visits or writes.
 	consumeStepsMax = 2048
+	// consumerNameLenMax bounds Consume.Name in bytes.
+	consumerNameLenMax = 256
 	// windowMax bounds the events of a queue that are leased, or wait for an earlier one of their session. Those behind them wait too.
 	windowMax = 256
 	// coldReadsMax bounds the cold events of a queue that one request asks the disk for.
@@ -86,6 +97,8 @@ func (c *Consume) validate(app string) error {
 		return fmt.Errorf("%w: %s", ErrBadRequest, err.Error())
 	case c.Max < 0 || c.Max > ConsumeMax || len(c.Done)+len(c.Failed) > ConsumeMax:
 		return fmt.Errorf("%w: a request takes or reports at most %d events", ErrTooMany, ConsumeMax)
+	case len(c.Name) > consumerNameLenMax:
+		return fmt.Errorf("%w: consumer name of %d bytes, limit %d", ErrBadRequest, len(c.Name), consumerNameLenMax)
 	case c.Lease < 0 || c.Lease > ConsumeLeaseMax || c.Max > 0 && c.Lease == 0:
 		return fmt.Errorf("%w: lease of %v on an event, use up to %v", ErrBadRequest, c.Lease, ConsumeLeaseMax)
 	}
@@ -103,6 +116,7 @@ type delivery struct {
 type lease struct {
 	until     time.Duration // until is an Instant.Mono.
 	attempts  int
+	holder    string    // holder is the Consume.Name of the last attempt.
 	sessions  [2]string // sessions holds the ids that the event names.
 	isDropped bool      // isDropped marks an event of that kind. It is never given up, because nothing would tell the group.
 }
@@ -141,7 +155,8 @@ func (g *Groups) NewConsumer(l *List) (*Consumer, error) {
 	c := &Consumer{request: l.Consume, group: l.Consume.group(l.App), queue: model.QueueName(l.App, l.Consume.Group), steps: consumeStepsMax}
 	c.Answer.NextSlot = l.Consume.FromSlot
 	known, isObserver := g.byQueue[c.queue], c.group.Observer
-	if l.Consume.Delete || l.Consume.Inspect || known != nil && known.registered > 0 && latestGroup(known.Group, c.group).Observer == known.Observer {
+	if l.Consume.Delete || l.Consume.Inspect || l.Consume.Existing ||
+		known != nil && known.registered > 0 && latestGroup(known.Group, c.group).Observer == known.Observer {
 		return c, nil
 	}
 	if c.Answer.Unsupported = g.Unsupported; countLike(g.of(l.App), isObserver) >= event.GroupsPerAppMax || g.sharing(isObserver) >= event.GroupsMax {
@@ -162,6 +177,10 @@ func (s *Slot) Consume(now Instant, c *Consumer, fx *Effects) (wrote bool) {
 		s.inspectGroup(c, q)
 	case c.request.Delete:
 		s.deleteGroup(now, c, q, fx)
+	case c.request.Existing && s.lacksGroup(c.queue):
+		c.Answer.Missing = true
+	case c.request.Pending:
+		s.repeatLeased(now, c)
 	default:
 		s.registerGroup(now, c, q, fx)
 		if q != nil && q.hasEvents() && c.hasRoom() {
@@ -235,6 +254,7 @@ func (s *Slot) take(now Instant, c *Consumer, g *group, fx *Effects) (spent []st
 			c.sizeBytes = consumeBytesMax
 			return spent
 		default:
+			l.holder = c.request.Name
 			l.until, l.attempts = now.Mono+c.request.Lease, l.attempts+1
 			d.leases[strings.Clone(key.ID)], idleUntil = l, min(idleUntil, l.until)
 			c.Answer.Events, c.sizeBytes = append(c.Answer.Events, Delivery{v, l.attempts}), c.sizeBytes+size
@@ -280,7 +300,8 @@ func (s *Slot) report(now Instant, t Token, l *List, fx *Effects) {
 		}
 	}
 	ids := slices.DeleteFunc(slices.Clone(l.Consume.Done), model.IsGroupID)
-	s.endRecords(now, queue, ids, fx)
+	s.completeIDs(queue, ids)
+	res.Consumed.Ended = s.endRecords(now, queue, ids, fx)
 	var last *record // the one that is durable last
 	for _, id := range ids {
 		r := s.table.PeekHead(Key{App: queue, ID: id})
@@ -293,7 +314,7 @@ func (s *Slot) report(now Instant, t Token, l *List, fx *Effects) {
 
 // endRecords ends those of a queue's records that are alive, in one entry. It also ends a group's record that has lapsed, so that the
 // lapse is forgotten.
-func (s *Slot) endRecords(now Instant, queue string, ids []string, fx *Effects) {
+func (s *Slot) endRecords(now Instant, queue string, ids []string, fx *Effects) (count int) {
 	slices.Sort(ids)
 	var parts []Part
 	stamp := s.cfg.Clock.Next(now.Wall)
@@ -310,6 +331,7 @@ func (s *Slot) endRecords(now Instant, queue string, ids []string, fx *Effects) 
 	if len(parts) > 0 {
 		s.append(now, &logEntry{entry: Entry{Parts: parts}, backupsNeeded: s.backupCount()}, fx)
 	}
+	return len(parts)
 }
 
 // endOfRecord returns the tombstone for a record of a queue. It is brief: an old copy that returns later only causes another delivery.

@@ -14,22 +14,29 @@ const (
 	consumeObserver    = 1 << 2
 	consumeEstablished = 1 << 3
 	consumeInspect     = 1 << 4
+	consumeExisting    = 1 << 5
+	consumePending     = 1 << 6
 
 	consumedUnsupported = 1 << 0
 	consumedEstablished = 1 << 1
 	consumedGroup       = 1 << 2
+	consumedMissing     = 1 << 3
 )
 
 func appendConsume(b []byte, c *replica.Consume) []byte {
 	b, mark := beginRecord(b)
 	flags := bitIf(c.Options.Contents, consumeContents) | bitIf(c.Delete, consumeDelete) | bitIf(c.Options.Observer, consumeObserver) |
-		bitIf(c.Established, consumeEstablished) | bitIf(c.Inspect, consumeInspect)
+		bitIf(c.Established, consumeEstablished) | bitIf(c.Inspect, consumeInspect) | bitIf(c.Existing, consumeExisting) |
+		bitIf(c.Pending, consumePending)
 	b = append(b, flags, byte(c.Options.Kinds))
 	b = appendInt64(appendDuration(appendText(b, c.Group), c.Options.Retention), c.SinceMillis)
 	b = appendUint32(appendDuration(appendCount(b, c.Max), c.Lease), c.FromSlot)
 	b = appendTexts(appendTexts(b, c.Done), c.Failed)
-	if c.Options.Pattern != "" || c.Options.Attempts != 0 {
+	if c.Options.Pattern != "" || c.Options.Attempts != 0 || c.Name != "" {
 		b = appendCount(appendText(b, c.Options.Pattern), c.Options.Attempts)
+	}
+	if c.Name != "" {
+		b = appendText(b, c.Name)
 	}
 	return endRecord(b, mark)
 }
@@ -42,15 +49,20 @@ func readConsume(r *reader) *replica.Consume {
 	c.SinceMillis, c.Max, c.Lease, c.FromSlot = r.int64("since"), readSmallNumber(r, "max"), r.duration("lease"), r.uint32("from slot")
 	c.Done, c.Failed = readTexts(r, "done", replica.ConsumeMax), readTexts(r, "failed", replica.ConsumeMax)
 	c.Options.Observer, c.Established, c.Inspect = flags&consumeObserver != 0, flags&consumeEstablished != 0, flags&consumeInspect != 0
+	c.Existing, c.Pending = flags&consumeExisting != 0, flags&consumePending != 0
 	if r.more() {
 		c.Options.Pattern, c.Options.Attempts = r.text("pattern"), readSmallNumber(r, "attempts")
+	}
+	if r.more() {
+		c.Name = r.text("consumer")
 	}
 	return c
 }
 
 func appendConsumed(b []byte, c *replica.Consumed, now time.Duration) []byte {
 	b, mark := beginRecord(b)
-	flags := bitIf(c.Unsupported, consumedUnsupported) | bitIf(c.Established, consumedEstablished) | bitIf(c.Group != nil, consumedGroup)
+	flags := bitIf(c.Unsupported, consumedUnsupported) | bitIf(c.Established, consumedEstablished) | bitIf(c.Group != nil, consumedGroup) |
+		bitIf(c.Missing, consumedMissing)
 	b = appendCount(appendUint32(append(b, flags), c.NextSlot), c.Unfinished)
 	b = appendCount(b, len(c.Events))
 	for _, e := range c.Events {
@@ -59,6 +71,9 @@ func appendConsumed(b []byte, c *replica.Consumed, now time.Duration) []byte {
 	if c.Group != nil {
 		b = appendText(b, string(c.Group.Encode()))
 	}
+	if c.Ended > 0 {
+		b = appendCount(b, c.Ended)
+	}
 	return endRecord(b, mark)
 }
 
@@ -66,6 +81,7 @@ func readConsumed(r *reader) *replica.Consumed {
 	defer r.leave(r.enter("consumed"))
 	flags := r.byte("consumed flags")
 	c := &replica.Consumed{Unsupported: flags&consumedUnsupported != 0, Established: flags&consumedEstablished != 0}
+	c.Missing = flags&consumedMissing != 0
 	c.NextSlot, c.Unfinished = r.uint32("next slot"), readSmallNumber(r, "unfinished")
 	for range r.count("events", replica.ConsumeMax, sessionSizeMin) {
 		c.Events = append(c.Events, replica.Delivery{Attempt: readSmallNumber(r, "attempt"), Record: readPart(r).Session})
@@ -78,6 +94,9 @@ func readConsumed(r *reader) *replica.Consumed {
 		if c.Group = &g; err != nil {
 			r.fail("registration", "malformed")
 		}
+	}
+	if r.more() {
+		c.Ended = readSmallNumber(r, "ended")
 	}
 	return c
 }

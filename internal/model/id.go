@@ -318,5 +318,26 @@ func (e *EventIDs) At(slot uint32, slots int, stamp Stamp) string {
 	return string(sortable.AppendEncode(append(id[:0], e.prefixes[slot]...), b[:]))
 }
 
+// An abbreviated id of an event ends after the clock and the upper bits of the incarnation. Two events of a slot have the same one only if
+// two primaries have issued the same clock value, and their random incarnations agree in these bits.
+const (
+	AbbreviatedBootBits = 26
+	AbbreviatedLen      = TagLen + 1 + (64+AbbreviatedBootBits)/6
+)
+
+// Abbreviated returns the beginning of the result of At.
+func (e *EventIDs) Abbreviated(slot uint32, slots int, stamp Stamp) string {
+	return e.At(slot, slots, stamp)[:AbbreviatedLen]
+}
+
+// EventStamp returns the stamp from which At has made an id, or the zero stamp for any other id.
+func EventStamp(id string) Stamp {
+	b, err := sortable.DecodeString(id[min(len(id), TagLen+1):])
+	if err != nil || len(b) != 16 {
+		return Stamp{}
+	}
+	return Stamp{Clock: binary.BigEndian.Uint64(b), Boot: Boot(binary.BigEndian.Uint64(b[8:]))}
+}
+
 // IsGroupID reports whether an id in a queue is that of the group record, which ends with the zero stamp.
 func IsGroupID(id string) bool { return strings.HasSuffix(id, "----------------------") }
