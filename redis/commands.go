@@ -56,7 +56,7 @@ var commands = map[string]*command{}
 func init() {
 	for _, list := range [][]command{
 		connectionCommands, stringCommands, hashCommands, setCommands, sortedSetCommands, keyCommands, scanCommands, flushCommands,
-		replicationCommands, scriptCommands, transactionCommands, subscriptionCommands, sessionCommands,
+		replicationCommands, scriptCommands, transactionCommands, subscriptionCommands, streamCommands, sessionCommands,
 	} {
 		for i := range list {
 			list[i].index = len(commands)

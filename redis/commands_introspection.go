@@ -41,7 +41,7 @@ func arityOf(name string) int {
 func (d description) has(flag string) bool { return slices.Contains(strings.Fields(d.flags), flag) }
 
 // aclCategories are in Redis's order.
-var aclCategories = strings.Fields("keyspace read write set sortedset hash string pubsub admin fast slow blocking dangerous connection transaction scripting")
+var aclCategories = strings.Fields("keyspace read write set sortedset hash string stream pubsub admin fast slow blocking dangerous connection transaction scripting")
 
 // categories returns the ACL categories, derived as Redis does.
 func (d description) categories() (all []string) {
@@ -227,6 +227,9 @@ func (d description) keysOf(words [][]byte) (keys []string) {
 	}
 	if !d.has("movablekeys") {
 		return keys
+	}
+	if d.group == "stream" {
+		return streamKeysOf(words)
 	}
 	countAt := at.first + 1 // the number of keys comes first, or after a destination or a script
 	if d.group == "scripting" {

@@ -35,18 +35,12 @@ const (
 // slot. So every earlier write has at least as many backups as the slot with the fewest.
 func waitForBackups(ctx context.Context, r *request) error {
 	wanted, isNumber := parseInt(r.args[0])
-	millis, isTimeout := parseInt(r.args[1])
-	switch {
-	case !isNumber:
+	if !isNumber {
 		return errNotInt
-	case !isTimeout:
-		return replyError("ERR timeout is not an integer or out of range")
-	case millis < 0:
-		return replyError("ERR timeout is negative")
-	case millis > math.MaxInt64-time.Now().UnixMilli():
-		return replyError("ERR timeout is out of range")
-	case millis == 0 || millis > waitMax.Milliseconds():
-		millis = waitMax.Milliseconds()
+	}
+	timeout, err := parseTimeout(r.args[1], waitMax)
+	if err != nil {
+		return err
 	}
 	s := r.conn.server
 	if backups, ok := s.recentBackups(r.app); ok && int64(backups) >= wanted {
@@ -56,7 +50,7 @@ func waitForBackups(ctx context.Context, r *request) error {
 	r.conn.out.send()
 	s.traffic.blocked.Add(1)
 	defer s.traffic.blocked.Add(-1)
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(millis)*time.Millisecond)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	backups, after := 0, time.Now()
 	for ctx.Err() == nil {
@@ -70,4 +64,20 @@ func waitForBackups(ctx context.Context, r *request) error {
 	}
 	r.reply.int(int64(backups))
 	return nil
+}
+
+// parseTimeout parses the milliseconds for which a command may block. Zero stands for the longest time.
+func parseTimeout(text []byte, longest time.Duration) (time.Duration, error) {
+	millis, ok := parseInt(text)
+	switch {
+	case !ok:
+		return 0, replyError("ERR timeout is not an integer or out of range")
+	case millis < 0:
+		return 0, replyError("ERR timeout is negative")
+	case millis > math.MaxInt64-time.Now().UnixMilli():
+		return 0, replyError("ERR timeout is out of range")
+	case millis == 0 || millis > longest.Milliseconds():
+		return longest, nil
+	}
+	return time.Duration(millis) * time.Millisecond, nil
 }

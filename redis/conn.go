@@ -24,6 +24,8 @@ type conn struct {
 	ctx    context.Context // ctx outlives the server's stop, so that commands in flight can finish.
 	runs   sync.WaitGroup  // runs counts the goroutines of run and sendMessages.
 
+	isStopping atomic.Bool // isStopping is set before the server ends the reading of commands.
+
 	// Server.watch uses the fields below to find stalled connections.
 	openedAt     time.Time
 	isAuthorized atomic.Bool

@@ -74,6 +74,9 @@ type Server struct {
 	client      uint64        // client identifies the server in the request ids of its commits.
 	lastRequest atomic.Uint64 // lastRequest is the sequence number of the newest request id.
 
+	recordIDs    recordIDs
+	blockedReads atomic.Int64 // blockedReads counts the XREADGROUP commands that wait for events.
+
 	creations creations
 	copies    copies
 	firstSeen firstSeen
@@ -227,6 +230,7 @@ func (s *Server) closeAll() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for c := range s.conns {
+		c.isStopping.Store(true)
 		_ = c.socket.SetReadDeadline(time.Unix(1, 0))
 		_ = c.socket.SetWriteDeadline(time.Now().Add(stopTimeout))
 	}

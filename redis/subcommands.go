@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// subcommand is selected by the second word of CLIENT, COMMAND, CONFIG, PUBSUB or SCRIPT.
+// subcommand is selected by the second word of CLIENT, COMMAND, CONFIG, PUBSUB, SCRIPT or XGROUP.
 type subcommand struct {
 	arity int                       // arity is like command.arity, and counts both names.
-	run   func(c *conn, r *request) // run finds the name of the subcommand in r.args[0].
+	run   func(c *conn, r *request) // run finds the name of the subcommand in r.args[0]. It is nil if command.run does the work.
 }
 
 // subcommands maps lower-case command and subcommand names to subcommands.
@@ -36,6 +36,7 @@ var subcommands = map[string]map[string]subcommand{
 		"kill":   {2, killScript},
 		"load":   {3, loadScript},
 	},
+	"xgroup": {"create": {arity: -5}, "destroy": {arity: 4}},
 }
 
 func init() { // these refer to the table

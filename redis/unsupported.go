@@ -15,8 +15,12 @@ var missingFeatures = []struct{ commands, remedy string }{
 		"sessnode has no lists: use a separate connection to Redis, or a database, for queues",
 	},
 	{
-		"xadd xread xreadgroup xgroup xack xclaim xautoclaim xdel xinfo xlen xpending xrange xrevrange xsetid xtrim",
-		"sessnode has no streams: use a separate connection to Redis for them",
+		"xadd xread xdel xinfo xlen xrange xrevrange xsetid xtrim xgroup|setid",
+		streamRemedy,
+	},
+	{
+		"xclaim xautoclaim xpending xgroup|createconsumer xgroup|delconsumer",
+		"the only stream is " + streamKey + ", whose consumers need no upkeep: XREADGROUP with > delivers unacknowledged entries again",
 	},
 	{"spublish ssubscribe sunsubscribe", "sessnode has no sharded channels: use PUBLISH and SUBSCRIBE"},
 	{

@@ -1,0 +1,209 @@
+package redis
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// The consumer groups of an application appear as the groups of one stream, which can only be read. A server keeps nothing between two
+// commands, so each may arrive on any connection and at any node.
+
+const (
+	streamKey    = "sessnode:events"
+	streamRemedy = "the only stream is " + streamKey + ", which is read with XGROUP CREATE, XREADGROUP and XACK: " +
+		"use a separate connection to Redis for other streams"
+
+	// A read returns up to entriesDefault entries unless it has a COUNT. The client must handle all of them within the group's timeout.
+	entriesDefault = 100
+)
+
+var streamCommands = []command{
+	{name: "xgroup", arity: -2, run: manageGroup},
+	{name: "xreadgroup", arity: -7, run: readGroup},
+	{name: "xack", arity: -4, run: acknowledgeEntries},
+}
+
+// manageGroup is XGROUP. The table of subcommands admits only CREATE and DESTROY.
+func manageGroup(ctx context.Context, r *request) error {
+	g, err := r.streamGroup(ctx, r.args[1], r.args[2])
+	if err != nil {
+		return err
+	}
+	if lower(r.args[0]) == "destroy" {
+		existed, err := g.destroy(ctx)
+		r.reply.bool(existed)
+		return err
+	}
+	if err := checkGroupStart(r.args); err != nil {
+		return err
+	}
+	existed, err := g.create(ctx)
+	if err == nil && existed {
+		return replyError("BUSYGROUP Consumer Group name already exists")
+	}
+	r.reply.ok()
+	return err
+}
+
+// checkGroupStart checks the arguments CREATE KEY GROUP ID [MKSTREAM] [ENTRIESREAD N]. The stream always exists and keeps no events from
+// before a group, so its beginning is also its end, and the options change nothing.
+func checkGroupStart(args [][]byte) error {
+	for rest := args[4:]; len(rest) > 0; rest = rest[1:] {
+		switch option := lower(rest[0]); {
+		case option == "entriesread" && len(rest) > 1:
+			rest = rest[1:]
+			if n, ok := parseInt(rest[0]); !ok {
+				return errNotInt
+			} else if n < -1 {
+				return replyError("ERR value for ENTRIESREAD must be positive or -1")
+			}
+		case option != "mkstream":
+			return replyError(fmt.Sprintf("ERR unknown subcommand or wrong number of arguments for '%s'. Try XGROUP HELP.", args[0]))
+		}
+	}
+	if string(args[3]) == "$" {
+		return nil
+	}
+	id, err := parseEntryID(args[3])
+	if err == nil && id != (entryID{}) {
+		return replyError("ERR a group gets the events that follow its creation, and cannot start at an entry: use the ID $")
+	}
+	return err
+}
+
+// streamRead has the arguments of XREADGROUP.
+type streamRead struct {
+	key, group, consumer []byte
+
+	count int
+	block time.Duration // block is zero if the command does not wait for entries.
+	noAck bool
+	// pendingAfter, if not nil, asks for the consumer's unacknowledged entries after this id instead of new ones.
+	pendingAfter *entryID
+}
+
+// readGroup is XREADGROUP.
+func readGroup(ctx context.Context, r *request) error {
+	read, err := parseStreamRead(r.args)
+	if err != nil {
+		return err
+	}
+	g, err := r.streamGroup(ctx, read.key, read.group)
+	if err != nil {
+		return err
+	}
+	if r.inside != nil { // As in Redis, it does not block a transaction.
+		read.block = 0
+	}
+	var entries []streamEntry
+	if read.pendingAfter != nil {
+		entries, err = g.pending(ctx, read)
+	} else {
+		entries, err = g.await(ctx, r.conn, read)
+	}
+	switch {
+	case err != nil:
+		return err
+	case len(entries) == 0 && read.pendingAfter == nil:
+		r.reply.nullArray()
+		return nil
+	case r.reply.resp == 2:
+		r.reply.array(1)
+	}
+	r.reply.pairs(1)
+	r.reply.text(streamKey)
+	r.reply.array(len(entries))
+	for _, e := range entries {
+		r.reply.array(2)
+		r.reply.text(e.id.String())
+		r.reply.texts(e.fields())
+	}
+	return nil
+}
+
+func parseStreamRead(args [][]byte) (*streamRead, error) {
+	read, hasGroup := &streamRead{count: entriesDefault}, false
+	for len(args) > 1 {
+		switch n, isNumber := parseInt(args[1]); lower(args[0]) {
+		case "group":
+			if len(args) < 3 {
+				return nil, errSyntax
+			}
+			read.group, read.consumer, hasGroup, args = args[1], args[2], true, args[3:]
+		case "count":
+			if !isNumber {
+				return nil, errNotInt
+			}
+			if args = args[2:]; n > 0 {
+				read.count = int(min(n, replica.ConsumeMax))
+			}
+		case "block":
+			var err error
+			if read.block, err = parseTimeout(args[1], math.MaxInt64); err != nil {
+				return nil, err
+			}
+			args = args[2:]
+		case "noack":
+			read.noAck, args = true, args[1:]
+		case "streams":
+			if !hasGroup {
+				return nil, replyError("ERR Missing GROUP option for XREADGROUP")
+			}
+			return read, read.parseStreams(args[1:])
+		default:
+			return nil, errSyntax
+		}
+	}
+	return nil, errSyntax
+}
+
+// parseStreams parses the keys and ids that follow STREAMS.
+func (read *streamRead) parseStreams(args [][]byte) error {
+	switch read.key = args[0]; {
+	case len(args)%2 != 0:
+		return replyError("ERR Unbalanced 'xreadgroup' list of streams: for each stream key an ID or '>' must be specified.")
+	case len(args) > 2:
+		return replyError("ERR " + streamRemedy)
+	case string(args[1]) == ">":
+		return nil
+	case string(args[1]) == "$":
+		return replyError("ERR The $ ID is meaningless in the context of XREADGROUP: use > for new entries, or 0 for pending ones")
+	}
+	id, err := parseEntryID(args[1])
+	read.pendingAfter = &id
+	return err
+}
+
+// streamKeysOf returns the keys among the words of an XREADGROUP, for COMMAND GETKEYS.
+func streamKeysOf(words [][]byte) (keys []string) {
+	for i := 4; i < len(words); i++ {
+		if rest := words[i+1:]; lower(words[i]) == "streams" {
+			for _, key := range rest[:len(rest)/2] {
+				keys = append(keys, string(key))
+			}
+			break
+		}
+	}
+	return keys
+}
+
+// acknowledgeEntries is XACK.
+func acknowledgeEntries(ctx context.Context, r *request) error {
+	g, err := r.streamGroup(ctx, r.args[0], r.args[1])
+	if err != nil {
+		return err
+	}
+	ids := make([]entryID, len(r.args)-2)
+	for i := range ids {
+		if ids[i], err = parseEntryID(r.args[2+i]); err != nil {
+			return err
+		}
+	}
+	ended, err := g.acknowledge(ctx, ids)
+	r.reply.int(ended)
+	return err
+}

@@ -1,0 +1,133 @@
+package redis
+
+import (
+	"cmp"
+	"encoding/hex"
+	"fmt"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/sessnode/sessnode/internal/collection"
+	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// entryID is the id of a stream entry. It locates the event's record, so that any server can acknowledge it. As in Redis, the first number
+// is a time. The second has the counter of the record's timestamp, its slot, and the abbreviated incarnation. It stays below 2⁶³, because
+// some clients parse it as a signed number.
+type entryID struct{ millis, sequence uint64 }
+
+const (
+	entryCounterBits = 16
+	entrySlotBits    = 16
+	entryBootBits    = model.AbbreviatedBootBits
+)
+
+func entryIDOf(recordID string, slots int) entryID {
+	stamp := model.EventStamp(recordID)
+	place := stamp.Clock%(1<<entryCounterBits)<<entrySlotBits | uint64(replica.SlotOf(recordID, slots))
+	return entryID{stamp.Clock >> entryCounterBits, place<<entryBootBits | uint64(stamp.Boot)>>(64-entryBootBits)}
+}
+
+func parseEntryID(text []byte) (id entryID, err error) {
+	millis, sequence, hasSequence := strings.Cut(string(text), "-")
+	if id.millis, err = strconv.ParseUint(millis, 10, 64); err == nil && hasSequence {
+		id.sequence, err = strconv.ParseUint(sequence, 10, 64)
+	}
+	if err != nil {
+		return id, replyError("ERR Invalid stream ID specified as stream command argument")
+	}
+	return id, nil
+}
+
+func (id entryID) String() string { return fmt.Sprint(id.millis, "-", id.sequence) }
+
+func (id entryID) compare(other entryID) int {
+	return cmp.Or(cmp.Compare(id.millis, other.millis), cmp.Compare(id.sequence, other.sequence))
+}
+
+// recordIDs reverses entryIDOf. It keeps the tags of the slots, which take a search to find.
+type recordIDs struct {
+	mu    sync.Mutex // mu guards the fields below.
+	slots int
+	ids   model.EventIDs
+}
+
+// find returns the slot and the abbreviated id of an entry's record. ok is false if no entry can have the id.
+func (r *recordIDs) find(id entryID, slots int) (slot uint32, recordID string, ok bool) {
+	slot, counter := uint32(id.sequence>>entryBootBits%(1<<entrySlotBits)), id.sequence>>(entryBootBits+entrySlotBits)
+	if int(slot) >= slots || counter >= 1<<entryCounterBits || id.millis >= 1<<(64-entryCounterBits) {
+		return 0, "", false
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.slots != slots {
+		r.slots, r.ids = slots, model.EventIDs{}
+	}
+	stamp := model.Stamp{Clock: id.millis<<entryCounterBits | counter, Boot: model.Boot(id.sequence << (64 - entryBootBits))}
+	return slot, r.ids.Abbreviated(slot, slots, stamp), true
+}
+
+// streamEntry is an event that was taken for a client.
+type streamEntry struct {
+	id entryID
+	replica.Delivery
+}
+
+func (e streamEntry) sizeBytes() (n int) {
+	for _, a := range e.Record.Attrs {
+		n += len(a.Name) + len(a.Value)
+	}
+	return n
+}
+
+// fields returns the names and values of the entry's fields. Apart from the contents, every entry has the same names.
+func (e streamEntry) fields() []string {
+	value, _ := e.Record.Get(model.AttrEvent)
+	v, err := event.Decode(value)
+	if err != nil {
+		v = event.Event{ID: event.NewID(e.Record.Key.App, e.Record.Key.ID, event.Dropped), Kind: event.Dropped, Cause: event.CauseLost, Count: 1}
+	}
+	database, key, _ := v.RedisKey(e.Record)
+	_, previous, _ := model.KeyOf(v.PreviousID, nil)
+	hasSession, isDropped, isGivenUp := v.SessionID != "", v.Kind == event.Dropped, v.Cause == event.CauseAttempts
+	return append([]string{
+		"kind", v.Kind.String(), "key", key, "user", v.Principal, "reason", textIf(v.Kind.Ends() || v.GivenUpKind.Ends(), v.Reason),
+		"label", v.Label, "handle", v.Handle, "database", textIf(hasSession, database), "previous", previous,
+		"id", hex.EncodeToString(v.ID[:]), "attempt", strconv.Itoa(e.Attempt),
+		"time", fmt.Sprint(v.TimeMillis), "created", textIf(hasSession, v.CreatedMillis), "used", textIf(hasSession, v.AccessedMillis),
+		"cause", textIf(isDropped, v.Cause), "count", textIf(v.Count > 0, v.Count),
+		"given_up_kind", textIf(isGivenUp, v.GivenUpKind), "given_up_id", textIf(isGivenUp, hex.EncodeToString(v.GivenUpID[:])),
+		"contents_dropped", textIf(v.ContentsDropped, 1),
+	}, e.contents()...)
+}
+
+// contents returns the fields for the key's last value, if the event has it.
+func (e streamEntry) contents() []string {
+	if len(e.Record.Attrs) < 2 {
+		return nil
+	}
+	layout := collection.Of(e.Record)
+	if layout == nil {
+		value, _ := e.Record.Get(model.AttrRedisString)
+		return []string{"type", "string", "value", string(value)}
+	}
+	all := []string{"type", layout.Type}
+	for name, value := range layout.Fields(e.Record) {
+		text := string(value)
+		if layout == collection.SortedSet {
+			text = formatDouble(collection.Score(value))
+		}
+		all = append(all, "field:"+name, text)
+	}
+	return all
+}
+
+func textIf(applies bool, value any) string {
+	if !applies {
+		return ""
+	}
+	return fmt.Sprint(value)
+}

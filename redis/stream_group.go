@@ -1,0 +1,169 @@
+package redis
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/sessnode/sessnode/internal/consumer"
+	"github.com/sessnode/sessnode/internal/cover"
+	"github.com/sessnode/sessnode/internal/sessions"
+	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// streamGroup is a consumer group for the duration of one command.
+type streamGroup struct {
+	consumer.Group
+	server  *Server
+	timeout time.Duration // timeout is how long the client has to acknowledge an entry.
+}
+
+const (
+	// streamPatience is how long a command repeats requests that fail, so that a worker sees no error in a failover.
+	streamPatience = 10 * time.Second
+	// acksInFlight bounds the slots that one XACK writes to at a time.
+	acksInFlight = 16
+)
+
+// streamGroup returns the group that a command names. It refuses a cluster with an older member, which would create a group when it is read
+// and ignore acknowledgements.
+func (r *request) streamGroup(ctx context.Context, key, name []byte) (*streamGroup, error) {
+	s := r.conn.server
+	if string(key) != streamKey {
+		s.refused(r.command.name, RefusedUnknown, streamRemedy)
+		return nil, replyError("ERR " + streamRemedy)
+	}
+	g := &streamGroup{server: s, Group: consumer.Group{Store: s.conf.Store, App: r.app, MayPass: isTemporary}}
+	g.Warn = func(message string, err error) {
+		s.conf.Log.Debug(message, "app", g.App, "group", g.Name, "error", err)
+	}
+	if err := g.parse(string(name)); err != nil {
+		return nil, replyError("ERR " + err.Error())
+	}
+	return g, streamError(keepTrying(ctx, func() error {
+		return sessions.User{Store: s.conf.Store, App: r.app, Name: rand.Text()}.CheckMembers(ctx) // A random name depends on no one slot.
+	}))
+}
+
+// create registers the group with its options. A group that had lapsed did not exist, and gets an event that reports the loss.
+func (g *streamGroup) create(ctx context.Context) (existed bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, streamPatience)
+	defer cancel()
+	g.SinceMillis = g.server.now().UnixMilli()
+	before, err := g.Register(ctx)
+	return before.Registered, streamWriteError(err)
+}
+
+// destroy deletes the group and its events.
+func (g *streamGroup) destroy(ctx context.Context) (existed bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, streamPatience)
+	defer cancel()
+	before, err := g.Settle(ctx, replica.Consume{Inspect: true})
+	if err != nil {
+		return false, streamError(err)
+	}
+	after, err := g.Settle(ctx, replica.Consume{Delete: true})
+	if err == nil && after.Partial {
+		return false, unknownOutcome{replyError("an unreachable member may still hold the group: try again when 'sessnode status' shows none missing")}
+	}
+	return before.Registered, streamWriteError(err)
+}
+
+// sweep sends a request for events to one node after another, until one fails or add returns false. add may change the request.
+func (g *streamGroup) sweep(ctx context.Context, c *replica.Consume, add func([]streamEntry) (wantsMore bool)) error {
+	slots, err := g.Store.Slots(ctx)
+	if err != nil {
+		return err
+	}
+	cover.Once(slots, func(anchor uint32) ([]uint32, bool) {
+		ctx, cancel := context.WithTimeout(ctx, consumer.PollTimeout(g.timeout))
+		defer cancel()
+		c.Existing, c.FromSlot = true, anchor
+		var res replica.Result
+		if res, err = g.Ask(ctx, anchor, *c); err != nil {
+			return nil, false
+		}
+		if res.Consumed.Missing {
+			err = replyError(fmt.Sprintf("NOGROUP No such key '%s' or consumer group '%s' in XREADGROUP with GROUP option", streamKey, g.Name))
+		}
+		entries := make([]streamEntry, len(res.Consumed.Events))
+		for i, d := range res.Consumed.Events {
+			entries[i] = streamEntry{entryIDOf(d.Record.Key.ID, slots), d}
+		}
+		return res.Slots, add(entries) && err == nil
+	})
+	return err
+}
+
+// acknowledge ends the events of some entries, and returns how many had not ended before. That is durable when it returns.
+func (g *streamGroup) acknowledge(ctx context.Context, ids []entryID) (int64, error) {
+	slots, err := g.Store.Slots(ctx)
+	if err != nil {
+		return 0, err
+	}
+	bySlot := map[uint32][]string{}
+	for _, id := range ids {
+		if slot, recordID, ok := g.server.recordIDs.find(id, slots); ok {
+			bySlot[slot] = append(bySlot[slot], recordID)
+		}
+	}
+	var ended atomic.Int64
+	reports, ctx := errgroup.WithContext(ctx)
+	reports.SetLimit(acksInFlight)
+	for slot, all := range bySlot {
+		for done := range slices.Chunk(all, replica.ConsumeMax) {
+			reports.Go(func() error {
+				return keepTrying(ctx, func() error {
+					res, err := g.Ask(ctx, slot, replica.Consume{Done: done})
+					if err == nil {
+						ended.Add(int64(res.Consumed.Ended))
+					}
+					return err
+				})
+			})
+		}
+	}
+	err = reports.Wait()
+	return ended.Load(), streamWriteError(err)
+}
+
+// keepTrying repeats an attempt that fails temporarily, for streamPatience.
+func keepTrying(ctx context.Context, attempt func() error) error {
+	for started := time.Now(); ; {
+		if err := attempt(); err == nil || !isTemporary(err) || time.Since(started) >= streamPatience || !sleep.For(ctx, consumer.PollIdle) {
+			return err
+		}
+	}
+}
+
+// isTemporary reports whether the request of a group may succeed if it is repeated.
+func isTemporary(err error) bool {
+	_, isRefusal := errors.AsType[replyError](streamError(err))
+	return !isRefusal && !isClosed(err) && !errors.Is(err, replica.ErrBadRequest) && !errors.Is(err, replica.ErrForbidden)
+}
+
+// streamError turns the refusals that only groups meet into replies.
+func streamError(err error) error {
+	switch {
+	case errors.Is(err, errors.ErrUnsupported):
+		return replyError("ERR a member runs an older release: upgrade all nodes before you use " + streamKey)
+	case errors.Is(err, replica.ErrTooMany):
+		return replyError("ERR " + err.Error())
+	}
+	return err
+}
+
+// streamWriteError is streamError for a change that may have reached some of its slots.
+func streamWriteError(err error) error {
+	if err != nil && isTemporary(err) {
+		return unknownOutcome{err}
+	}
+	return streamError(err)
+}

@@ -1,0 +1,74 @@
+package redis
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/consumer"
+	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// The stream methods of client libraries take no arguments of ours, but all of them pass the group's name as it is. So the options follow
+// the name in the same argument, as in "seats kinds=destroyed,expired attempts=5".
+
+// groupTextLenMax bounds a name with its options, in bytes.
+const groupTextLenMax = 1024
+
+// parse sets the group's name, options and timeout.
+func (g *streamGroup) parse(text string) error {
+	if len(text) > groupTextLenMax {
+		return fmt.Errorf("group name and options of %d bytes, limit %d", len(text), groupTextLenMax)
+	}
+	name, options, _ := strings.Cut(text, " ")
+	g.Name, g.Options.Retention, g.timeout = name, event.RetentionDefault, consumer.TimeoutDefault
+	for option := range strings.FieldsSeq(options) {
+		if err := g.setOption(option); err != nil {
+			return fmt.Errorf("group option %.80q: %w", option, err)
+		}
+	}
+	return (&event.Group{Name: g.Name, Options: g.Options}).Validate()
+}
+
+func (g *streamGroup) setOption(option string) (err error) {
+	switch name, value, _ := strings.Cut(option, "="); {
+	case option == "contents":
+		g.Options.Contents = true
+	case name == "pattern" && value != "":
+		g.Options.Pattern = value
+	case name == "kinds":
+		g.Options.Kinds, err = parseKinds(value)
+	case name == "attempts":
+		if g.Options.Attempts, err = strconv.Atoi(value); err != nil {
+			return errors.New("use a whole number")
+		}
+	case name == "retention":
+		if g.Options.Retention, err = time.ParseDuration(value); err != nil {
+			return errors.New("use a duration such as 90m or 48h")
+		}
+	case name == "timeout":
+		if g.timeout, err = time.ParseDuration(value); err != nil || g.timeout < consumer.TimeoutMin || g.timeout > replica.ConsumeLeaseMax {
+			return fmt.Errorf("use a duration from %v to %v", consumer.TimeoutMin, replica.ConsumeLeaseMax)
+		}
+	default:
+		return errors.New("use kinds=LIST, pattern=GLOB, attempts=N, timeout=DURATION, retention=DURATION or contents")
+	}
+	return err
+}
+
+func parseKinds(list string) (set event.Kinds, err error) {
+	for word := range strings.SplitSeq(list, ",") {
+		kind := event.Created
+		for kind <= event.Dropped && kind.String() != word {
+			kind++
+		}
+		if kind > event.Dropped {
+			return 0, errors.New("use created, renewed, destroyed or expired, with commas")
+		}
+		set |= event.KindsOf(kind)
+	}
+	return set, nil
+}
