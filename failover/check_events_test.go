@@ -30,6 +30,9 @@ func (s *shop) watch(hasPartitions bool) {
 			if e.Kind == failover.EventRevived || e.Kind == failover.EventLost {
 				s.reopened = append(s.reopened, e.Slot)
 			}
+			if e.Kind == failover.EventLost && !s.hasGroupRecord(e.Slot) {
+				s.groupsLostAt = w.now
+			}
 		}
 		for _, d := range fx.Done {
 			if p := w.requests.pending[d.Token]; p != nil && p.request.Commit != nil && d.Result.Status == replica.StatusOK {
@@ -50,6 +53,18 @@ func (s *shop) watch(hasPartitions bool) {
 			s.checkBacklogs(n)
 		}
 	}
+}
+
+// hasGroupRecord reports whether a group's record of a slot may still exist, in a running node or in a store.
+func (s *shop) hasGroupRecord(slot uint32) bool {
+	for _, name := range s.w.up() {
+		for _, v := range s.w.nodes[name].core.Versions(slot) {
+			if _, isGroup := v.Get(model.AttrGroup); isGroup {
+				return true
+			}
+		}
+	}
+	return s.w.cfg.stores
 }
 
 // noteServer notes a node that has changed a session. One that holds only slots which it has claimed empty knows no group until a consumer
@@ -83,6 +98,22 @@ func (s *shop) checkBacklogs(n *simNode) {
 	}
 	if len(backlogs) == len(s.groups) && held != reported {
 		s.w.fail("%s holds %d events, and reports %+v", n.name, held, backlogs)
+	}
+}
+
+// checkDropped fails if a group is told of a loss that has not happened, or gives up an event without a limit or without naming it.
+func (g *simGroup) checkDropped(slot uint32, e *sessionevent.Event) {
+	w := g.shop.w
+	w.faults.counts["dropped: "+e.Cause.String()]++
+	switch e.Cause {
+	case sessionevent.CauseLost:
+		if g.toldLostAt = w.now; !w.check.lost[slot] && len(w.check.lostAt[slot]) == 0 {
+			w.fail("%s is told that slot %d has lost it, but that slot is intact", g.consume.Group, slot)
+		}
+	case sessionevent.CauseAttempts:
+		if g.consume.Options.Attempts == 0 || g.shop.byID[e.SessionID] == nil {
+			w.fail("%s has given up %+v", g.consume.Group, e)
+		}
 	}
 }
 
@@ -134,6 +165,9 @@ func (s *shop) leftover() string {
 // verify compares what the group's consumers were told with what the shoppers were.
 func (g *simGroup) verify() {
 	s, w := g.shop, g.shop.w
+	if g.toldLostAt < s.groupsLostAt {
+		w.fail("%s was lost at %v, and was not told so", g.consume.Group, s.groupsLostAt-began)
+	}
 	counted := map[uint32]uint64{}
 	for recordID, count := range g.dropped {
 		counted[replica.SlotOf(recordID, w.cfg.slots)] += count

@@ -11,11 +11,12 @@ import (
 
 // simGroup is a consumer group, with what its consumers were told. They fail some events, and crash with others.
 type simGroup struct {
-	shop     *shop
-	consume  replica.Consume
-	received map[*shopper][]*receipt
-	dropped  map[string]uint64 // the count of each handled Dropped event, by its record
-	isClosed bool
+	shop       *shop
+	consume    replica.Consume
+	received   map[*shopper][]*receipt
+	dropped    map[string]uint64 // the count of each handled Dropped event, by its record
+	toldLostAt time.Duration     // toldLostAt is when a consumer was last told that the group had been lost.
+	isClosed   bool
 }
 
 // receipt is one delivery of an event.
@@ -35,7 +36,11 @@ func (r *receipt) String() string {
 func (s *shop) subscribe(name string, retention time.Duration) *simGroup {
 	g := &simGroup{shop: s, received: map[*shopper][]*receipt{}, dropped: map[string]uint64{}}
 	g.consume = replica.Consume{Group: name, Options: sessionevent.Options{Contents: true, Retention: retention}, SinceMillis: s.w.wall()}
+	if retention < time.Minute { // This group drops events anyway.
+		g.consume.Options.Attempts = 2
+	}
 	g.settle(g.consume)
+	g.consume.Established = true
 	g.poll(0)
 	g.poll(0)
 	return g
@@ -88,7 +93,11 @@ func (g *simGroup) poll(fromSlot uint32) {
 		fromSlot = r.Consumed.NextSlot
 		crashes := !g.shop.stopped && w.rng.IntN(10) == 0
 		for _, d := range r.Consumed.Events {
-			if got := g.receive(d.Record, askedAt); !crashes {
+			got := g.receive(d.Record, askedAt)
+			if most := m.Options.Attempts; most > 0 && d.Attempt > most && got.Kind != sessionevent.Dropped {
+				w.fail("%s gets attempt %d of %v", m.Group, d.Attempt, got)
+			}
+			if !crashes {
 				w.after(w.upTo(100*time.Millisecond), func() { g.handle(d.Record.Key.ID, got) })
 			}
 		}
@@ -107,7 +116,9 @@ func (g *simGroup) receive(record *replica.Session, askedAt time.Duration) *rece
 	r := &receipt{Event: e, askedAt: askedAt, at: w.now}
 	n, _ := record.Get("n")
 	fmt.Sscan(string(n), &r.n)
-	if p != nil {
+	if e.Kind == sessionevent.Dropped {
+		g.checkDropped(replica.SlotOf(record.Key.ID, w.cfg.slots), &e)
+	} else {
 		g.received[p] = append(g.received[p], r)
 	}
 	return r
@@ -117,7 +128,7 @@ func (g *simGroup) handle(recordID string, r *receipt) {
 	w, m := g.shop.w, g.consume
 	if !g.shop.stopped && w.rng.IntN(10) == 0 {
 		m.Failed = []string{recordID}
-	} else if m.Done, r.doneAt = []string{recordID}, w.now; r.Kind == sessionevent.Dropped {
+	} else if m.Done, r.doneAt = []string{recordID}, w.now; r.Count > 0 {
 		g.dropped[recordID] = max(g.dropped[recordID], r.Count)
 	}
 	g.send(replica.SlotOf(recordID, w.cfg.slots), m, func(replica.Result) {})

@@ -24,6 +24,8 @@ type shop struct {
 	apart     []span          // when the cluster was partitioned
 	blackouts []time.Duration // when all nodes lost power
 	reopened  []uint32        // the slots that the last step has opened empty, or from an old copy
+
+	groupsLostAt time.Duration // groupsLostAt is when a slot last started empty with no copy of its groups left.
 }
 
 // span is an interval of the world's time.

@@ -90,7 +90,7 @@ func isLapse(v *Session) bool { return v.Reason != ReasonUnknown }
 
 // deleteGroup ends the group's record and as many of its events as the request may.
 func (s *Slot) deleteGroup(now Instant, c *Consumer, q *queue, fx *Effects) {
-	if q == nil || q.records == 0 && q.registered == nil && !s.hasLapsed(c.queue) {
+	if (q == nil || q.records == 0 && q.registered == nil) && !s.hasLapsed(c.queue) {
 		return
 	}
 	c.Answer.Unfinished++

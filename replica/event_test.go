@@ -64,6 +64,9 @@ func (c *subscriber) want(want ...string) {
 		if e.Count > 0 {
 			words = append(words, fmt.Sprint(e.Count))
 		}
+		if e.Cause != event.CauseBacklog {
+			words = append(words, e.Cause.String())
+		}
 		if e.ContentsDropped {
 			words = append(words, "without contents")
 		}

@@ -39,6 +39,8 @@ func eventsCommand(std *display.Streams) *ffcli.Command {
 	flags.Var((*eventKinds)(&group.Kinds), "kinds", "`KINDS` of events, with commas: created, renewed, destroyed, expired (default all)")
 	flags.BoolVar(&group.Contents, "contents", false, "add the last contents of sessions that end")
 	flagvalue.DefineDuration(flags, &group.Retention, "retention", 0, "how long an event waits to be printed (default 24h with -group, else 1m)")
+	flags.StringVar(&group.Pattern, "match", "", "only the events of Redis keys that match this `PATTERN`, as in KEYS (default all)")
+	flags.IntVar(&group.Attempts, "attempts", 0, "give an event up after `N` deliveries to the group (default no limit)")
 	wholeIDs := flags.Bool("whole-ids", false, "do not shorten ids and Redis keys, which may open sessions")
 	deletes := flags.Bool("delete", false, "delete the group of -group with its events, and exit")
 	return &ffcli.Command{
@@ -48,8 +50,8 @@ func eventsCommand(std *display.Streams) *ffcli.Command {
 		LongHelp: `It runs until it is interrupted or its output is closed. An event is acknowledged when its line has been written; it may
 be printed twice, with the same id. Text that is not UTF-8 is printed as {"hex": "..."}.
 
-With -group it is one of that group's consumers: the others do not get the events that it prints, and its -kinds, -contents
-and -retention apply to all. To watch without disturbing them, leave -group out.
+With -group it is one of that group's consumers: the others do not get the events that it prints, and its -kinds, -contents,
+-match, -attempts and -retention apply to all. To watch without disturbing them, leave -group out.
 Flags may also be given as SESSNODE_NODE and so on.
 
 EXAMPLES
@@ -65,6 +67,7 @@ EXAMPLES
 			}
 			if isTemporary {
 				group.Name, group.Retention = "temporary-"+strings.ToLower(rand.Text()[:12]), cmp.Or(group.Retention, temporaryRetention)
+				group.Observer = true
 			}
 			if err := group.Validate(); err != nil {
 				return err
@@ -107,6 +110,9 @@ func printEvents(ctx context.Context, std *display.Streams, c *client.Client, gr
 	})
 	if joined(); err != nil {
 		return cmp.Or(ctx.Err(), err)
+	}
+	if sub.IsNew() && !group.Observer {
+		fmt.Fprintf(std.Err, "no trace of group %s was found, so it is taken to be new, without earlier events\n", group.Name)
 	}
 	fmt.Fprintf(std.Err, "listening to %s in group %s\n", display.Quote(c.App()), group.Name)
 	<-ctx.Done()

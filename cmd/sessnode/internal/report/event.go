@@ -26,10 +26,17 @@ type eventView struct {
 	Previous anyText  `json:"previous,omitempty"`
 
 	Principal anyText   `json:"principal,omitempty"`
+	Label     anyText   `json:"label,omitempty"`
+	Handle    anyText   `json:"handle,omitempty"`
+	Reason    string    `json:"reason,omitempty"`
 	Created   time.Time `json:"created,omitzero"`
 	Accessed  time.Time `json:"accessed,omitzero"`
 	Attempt   int       `json:"attempt"`
 	Count     uint64    `json:"count,omitempty"`
+
+	Cause       string `json:"cause,omitempty"` // Cause is set for the kind "dropped".
+	GivenUpID   string `json:"given_up_id,omitempty"`
+	GivenUpKind string `json:"given_up_kind,omitempty"`
 
 	Type            string      `json:"type,omitempty"`    // Type is set for a Redis key.
 	Value           *anyText    `json:"value,omitempty"`   // Value is set for a Redis string.
@@ -55,6 +62,16 @@ func EventLine(app string, e *client.Event, wholeIDs bool) ([]byte, error) {
 	v := eventView{
 		ID: e.ID, Kind: e.Kind.String(), Time: e.Time.UTC(), App: anyText(app), Previous: shown(e.PreviousID, directory.Brief), Principal: anyText(e.Principal),
 		Created: e.Created.UTC(), Accessed: e.Accessed.UTC(), Attempt: e.Attempt, Count: e.Count, ContentsDropped: e.ContentsDropped,
+		Label: anyText(e.Label), Handle: anyText(e.Handle),
+	}
+	if e.Reason != replica.ReasonUnknown {
+		v.Reason = e.Reason.String()
+	}
+	if e.Kind == client.EventDropped {
+		v.Cause = e.Cause.String()
+	}
+	if e.Cause == client.DroppedAttempts {
+		v.GivenUpID, v.GivenUpKind = e.GivenUpID, e.GivenUpKind.String()
 	}
 	key, isNamed := e.RedisKey()
 	if e.SessionID == "" || replica.WellFormedID(e.SessionID) {

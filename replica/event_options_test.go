@@ -1,0 +1,118 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/model"
+)
+
+func TestEventHasReasonAndDevice(t *testing.T) {
+	r := newRig(t, 1, nil)
+	c := r.subscribe("audit", event.Options{Kinds: event.KindsOf(event.Destroyed, event.Expired)})
+	r.must(create("a", AttrPrincipal, "ann", model.AttrLabel, "phone"))
+	device := model.DeviceOf(r.load(&Load{Key: key("a")}).Session)
+	r.must(create("b"))
+	r.must(expiring(create("c"), time.Second))
+	r.must(&Commit{Key: key("a"), Destroy: true, Reason: ReasonLimit})
+	r.must(destroy("b"))
+	r.pass(2 * time.Second)
+	c.want("destroyed a ann", "destroyed b", "expired c")
+	for i, want := range []string{"session limit,phone," + device.Handle, "logout,,", "lifetime,,"} {
+		e := decodeEvent(c.taken[i].Record)
+		if got := fmt.Sprintf("%v,%s,%s", e.Reason, e.Label, e.Handle); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestPatternSelectsEvents(t *testing.T) {
+	r := newRig(t, 1, nil)
+	sessions, carts := r.subscribe("sessions", event.Options{Pattern: "sess:*"}), r.subscribe("carts", event.Options{Pattern: "cart:?"})
+	r.reclaim(2, 1)
+	long := "sess:" + strings.Repeat("x", 200)
+	r.must(create(model.KeyID(3, 0, long), model.AttrRedisKey, long))
+	for _, id := range []string{"sess:1", "cart:1", "cart:12"} {
+		r.must(create(id))
+	}
+	sessions.handles("created "+model.KeyID(3, 0, long), "created sess:1")
+	carts.handles("created cart:1")
+	r.pass(time.Second)
+	r.subscribe("carts", event.Options{})
+	r.must(destroy("cart:12"))
+	carts.handles("destroyed cart:12")
+	sessions.want()
+}
+
+func TestOptionsThatAnOldPrimaryDroppedReturn(t *testing.T) {
+	r := newRig(t, 1, nil)
+	c := r.subscribe("audit", event.Options{})
+	c.Options.Pattern = "a"
+	c.want()
+	r.must(create("a"))
+	r.must(create("b"))
+	c.want("created a")
+}
+
+func TestEventIsGivenUp(t *testing.T) {
+	for _, crashes := range []bool{false, true} {
+		r := newRig(t, 1, nil)
+		c := r.subscribe("audit", event.Options{Attempts: 2})
+		fails := func(want string) event.Event {
+			t.Helper()
+			if c.want(want); t.Failed() {
+				t.FailNow()
+			}
+			e := decodeEvent(c.taken[0].Record)
+			if c.want(); !crashes {
+				c.report(false)
+			}
+			c.taken = nil
+			r.pass(c.Lease)
+			return e
+		}
+		r.must(create("a", AttrPrincipal, "ann"))
+		fails("created a ann")
+		first := fails("created a ann")
+		c.want()
+		r.reclaim(2, 1)
+		for range 4 { // The report itself has no limit.
+			if e := fails("dropped a ann 1 attempts"); e.GivenUpID != first.ID || e.GivenUpKind != event.Created || e.ID == first.ID {
+				t.Errorf("got %+v, want a report of %+v with an id of its own", e, first)
+			}
+		}
+		r.must(destroy("a"))
+		c.handles("dropped a ann 1 attempts", "destroyed a ann")
+		c.want()
+	}
+}
+
+func TestObserversCostOtherGroupsNothing(t *testing.T) {
+	backlogBeside := func(observers int) GroupBacklog {
+		r := newRig(t, 0, func(c *Config) { c.Memory = &Memory{} })
+		for i := range 200 {
+			r.must(create(fmt.Sprint(i), "cart", strings.Repeat("v", 2000)))
+		}
+		for i := range observers {
+			r.subscribe(fmt.Sprint("observer", i), event.Options{Observer: true, Contents: true})
+		}
+		r.subscribe("audit", event.Options{Contents: true})
+		r.cfg.Memory.Hard = 100_000
+		for i := range 200 {
+			r.must(destroy(fmt.Sprint(i)))
+		}
+		groups := r.primary().cfg.Groups
+		_, err := groups.NewConsumer(&List{App: testApp, Consume: &Consume{Group: "more", Options: event.Options{Observer: true}}})
+		if errors.Is(err, ErrTooMany) != (observers == event.GroupsPerAppMax) {
+			t.Errorf("one more than %d observers: %v", observers, err)
+		}
+		return groups.Backlogs([]*Slot{r.primary()})[0]
+	}
+	if got, want := backlogBeside(event.GroupsPerAppMax), backlogBeside(0); got != want || want.Dropped == 0 {
+		t.Errorf("got %+v, want the same full backlog as without observers, %+v", got, want)
+	}
+}
