@@ -121,7 +121,8 @@ func (g *simGroup) checkDropped(slot uint32, e *sessionevent.Event) {
 func (s *shop) close() {
 	w := s.w
 	s.stopped = true
-	for deadline, calm := w.now+90*time.Second, 0; calm < 6; w.run(time.Second) { // longer than a shopper tries
+	const doubtMax = 5 * time.Minute                                                       // A node that was paused may postpone expiry for so long.
+	for deadline, calm := w.now+doubtMax+90*time.Second, 0; calm < 6; w.run(time.Second) { // longer than a shopper tries
 		left := s.leftover()
 		if calm++; left != "" {
 			calm = 0

@@ -185,7 +185,7 @@ func (a *attempt) storeIntent(ctx context.Context, k *workingKey) error {
 	}
 	if c.Create {
 		in.before.Deadline = 1
-		c.Configure, c.Lifetime, c.Changes = true, min(max(life, decideMax), s.lifetimeMax()), k.name.keyChanges(c.Key)
+		c.Configure, c.Lifetime, c.Changes = true, min(max(life, decideMax), s.lifetimeMax()), s.firstChanges(k.name, c.Key)
 	} else if old := s.valueOf(&k.found, a.now); v.exists() && old.deadline != 0 && (v.deadline == 0 || v.deadline > old.deadline) {
 		in.before = k.session.Settings
 		c.Configure, c.Lifetime, c.If = true, life, k.session.Stamp

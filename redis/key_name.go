@@ -30,6 +30,16 @@ func (n name) keyChanges(session replica.Key) []replica.Change {
 	return nil
 }
 
+// firstChanges returns what a command adds to the session that it creates for a key. A lock is marked, so that it causes no events even if
+// it expires on a node that knows no rules.
+func (s *Server) firstChanges(n name, session replica.Key) []replica.Change {
+	changes := n.keyChanges(session)
+	if s.conf.Rules.of(n.key).is(ruleLock) {
+		changes = append(changes, replica.Change{Name: model.AttrQuiet, Delete: true})
+	}
+	return changes
+}
+
 // attrKeyBytes returns what the key adds to the size of its first session.
 func (n name) attrKeyBytes() int {
 	if model.IsHashedKey(n.database, 0, n.key) {

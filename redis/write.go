@@ -156,7 +156,7 @@ func (w *writer) commit(ctx context.Context, f *found, v *value, now time.Time) 
 	c.Key, c.Request = f.name.session(f.generation), w.request
 	c.IfDeadline, c.Slack = f.slidingDeadline(), c.Configure && w.rule.protects()
 	if c.Create {
-		c.Changes = append(c.Changes, f.name.keyChanges(c.Key)...)
+		c.Changes = append(c.Changes, s.firstChanges(f.name, c.Key)...)
 	}
 	if c.Configure && v.exists() {
 		if err := s.point(ctx, f, c.Lifetime); isConflict(err) {

@@ -23,6 +23,7 @@ func TestReservedAttributesAreStable(t *testing.T) {
 		{AttrMovedFrom, "sessnode:moved-from", Carried | Link},
 		{AttrMoved, "sessnode:moved", Carried | Link},
 		{AttrRedisString, "sessnode:string", 0},
+		{AttrQuiet, "sessnode:redis:quiet", Uncounted},
 		{AttrProvisional, "sessnode:redis:provisional", 0},
 		{AttrRedisSetPrefix + "member:", "sessnode:redis:set:member:", 0},
 		{AttrRedisKey, "sessnode:key", Bookkeeping | Resident},

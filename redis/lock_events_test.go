@@ -1,0 +1,46 @@
+package redis
+
+import (
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/replica"
+)
+
+func TestLocksCauseNoEvents(t *testing.T) {
+	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+		store := clienttest.NewStore()
+		take := func() (got []string) {
+			consume := &replica.Consume{Group: "audit", Options: event.Options{Retention: time.Hour}, Max: 100, Lease: time.Hour}
+			res, err := store.List(t.Context(), &replica.List{App: "default", Consume: consume})
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, d := range res.Consumed.Events {
+				value, _ := d.Record.Get(model.AttrEvent)
+				e, _ := event.Decode(value) // A malformed event fails the comparison.
+				got = append(got, e.Kind.String()+" "+e.SessionID)
+			}
+			return got
+		}
+		take()
+		serve(Config{Store: store}).dial(t).transcript(`
+			SET deleted_LOCK a NX PX 100 → OK
+			DEL deleted_LOCK → 1
+			SET deleted_LOCK b NX PX 100 → OK
+			SET expired:lock a NX PX 100 → OK
+			SET expired:lock b PX 200 → OK
+			MSETNX a_LOCK 1 b_LOCK 2 → 1
+			DEL a_LOCK → 1
+			RENAME b_LOCK plain → OK`)
+		time.Sleep(time.Second)
+		if diff := cmp.Diff([]string{"created plain"}, take()); diff != "" {
+			t.Errorf("events (-want +got):\n%s", diff)
+		}
+	})
+}
