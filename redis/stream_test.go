@@ -183,6 +183,15 @@ func TestStreamOptionsAndLosses(t *testing.T) {
 	})
 }
 
+func TestStreamNamesTheDevice(t *testing.T) {
+	c := dial(t, serveTest(t, Config{}))
+	c.createGroup("g kinds=destroyed")
+	c.do("SET", "sess:1", "v")
+	handle := c.do("SESSION.LOGIN", "sess:1", "ann", "LABEL", "phone")
+	c.do("SESSION.LOGOUT", "ann")
+	c.readEntries("g", "a", ">").want(t, "key user label reason handle", "sess:1/ann/phone/revoked/"+handle)
+}
+
 func TestStreamStaysInItsApplication(t *testing.T) {
 	store := clienttest.NewStore()
 	shop, blog := dial(t, serveTest(t, Config{Store: store, App: "shop"})), dial(t, serveTest(t, Config{Store: store, App: "blog"}))
