@@ -111,6 +111,9 @@ func (s *Slot) isSelected(v *Session) bool {
 
 func newEvent(now Instant, kind event.Kind, v *Session, accessed time.Duration) event.Event {
 	principal := model.Principal(v)
+	if len(principal) == 0 && kind == event.Destroyed {
+		principal, _ = v.Get(model.AttrLastPrincipal)
+	}
 	e := event.Event{
 		Kind: kind, SessionID: v.Key.ID, Principal: string(principal[:min(len(principal), PrincipalLenMax)]),
 		TimeMillis: now.Wall, CreatedMillis: v.Born.Wall(), AccessedMillis: max(0, now.wallAt(accessed)),

@@ -49,8 +49,7 @@ func (s *Slot) slideExpiry(now Instant, t Token, r *record, res Result, fx *Effe
 	v := r.Newest
 	slack := s.cfg.usableSlack(v.Settings.Idle)
 	if s.isAccessDue(now, v) && !s.isLogFull() {
-		touch := &Session{Key: r.Key(), Stamp: v.Stamp, Touched: s.cfg.Clock.Next(now.Wall), Accessed: now.Mono}
-		s.append(now, &logEntry{entry: Entry{Parts: []Part{{Base: v.Stamp, Session: touch}}}, backupsNeeded: s.backupCount()}, fx)
+		s.replicateAccess(now, r, fx)
 	}
 	switch {
 	case slack == 0 || usedSlack(r.Durable, now) < slack:
@@ -60,6 +59,13 @@ func (s *Slot) slideExpiry(now Instant, t Token, r *record, res Result, fx *Effe
 	default:
 		s.answerWhenDurable(t, r, res, fx)
 	}
+}
+
+// replicateAccess tells the backups that a session was used now.
+func (s *Slot) replicateAccess(now Instant, r *record, fx *Effects) {
+	v := r.Newest
+	touch := &Session{Key: r.Key(), Stamp: v.Stamp, Touched: s.cfg.Clock.Next(now.Wall), Accessed: now.Mono}
+	s.append(now, &logEntry{entry: Entry{Parts: []Part{{Base: v.Stamp, Session: touch}}}, backupsNeeded: s.backupCount()}, fx)
 }
 
 // isAccessDue reports whether an access to a session, whose newest version is v, is to be replicated.

@@ -27,6 +27,9 @@ type Load struct {
 	// NamesOnly, with Peek, leaves the values of the application's attributes and of a Redis string empty. Earlier
 	// releases send them.
 	NamesOnly bool
+	// Use, with Peek, records the time as the last use of a session that has a principal, unless that would restart an idle timeout.
+	// Earlier releases ignore it.
+	Use bool
 	// SlideMillis, with Peek, restarts the session's TTL if that is possible without a log entry: the last commit has set the same TTL
 	// with Commit.Slack, and slack is left. Without Only, the session must also be a Redis string. Result.Slid tells the outcome.
 	SlideMillis uint32
@@ -76,6 +79,7 @@ func (s *Slot) Load(now Instant, t Token, l *Load, fx *Effects) {
 		res.Session = &shown
 	}
 	if l.Peek {
+		s.noteUse(now, l, r, fx)
 		fx.done(t, res)
 		return
 	}
@@ -90,8 +94,12 @@ func (s *Slot) loadCopy(now Instant, t Token, l *Load, h *table.Handle, fx *Effe
 	if v == nil || now.Mono >= s.endsAt(now, accessed, v) || !l.Peek && s.isAccessDue(now, v) {
 		return false
 	}
+	isUse := l.isUseOf(v)
+	if isUse && isUseDue(now, v) {
+		return false
+	}
 	slid, hasSlack := l.slide(now, v), slackLeftMillis(v, now) >= 0
-	if slid || !l.Peek {
+	if slid || isUse || !l.Peek {
 		h.UseCopy(v, now.Mono, slid)
 	}
 	s.showTimes(v, accessed)

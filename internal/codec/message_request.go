@@ -86,6 +86,7 @@ const (
 	// The optional second flags come at the end.
 	loadSlide     = 1 << 0
 	loadNamesOnly = 1 << 1
+	loadUse       = 1 << 2
 )
 
 func appendLoad(b []byte, l *replica.Load) []byte {
@@ -111,7 +112,7 @@ func appendLoad(b []byte, l *replica.Load) []byte {
 	if l.Only != nil {
 		b = appendTexts(b, l.Only.Names)
 	}
-	if more := bitIf(l.SlideMillis != 0, loadSlide) | bitIf(l.NamesOnly, loadNamesOnly); more != 0 {
+	if more := bitIf(l.SlideMillis != 0, loadSlide) | bitIf(l.NamesOnly, loadNamesOnly) | bitIf(l.Use, loadUse); more != 0 {
 		b = append(b, more)
 	}
 	if l.SlideMillis != 0 {
@@ -145,6 +146,7 @@ func readLoad(r *reader, l *replica.Load) {
 	}
 	if r.more() {
 		more := r.byte("load flags")
+		l.Use = more&loadUse != 0
 		if l.NamesOnly = more&loadNamesOnly != 0; more&loadSlide != 0 {
 			l.SlideMillis = r.uint32("slide")
 		}
