@@ -83,7 +83,9 @@ func TestCommandListsWhatIsThere(t *testing.T) {
 	for _, filter := range []string{"", "FILTERBY ACLCAT Hash", "FILTERBY PATTERN C*", "FILTERBY MODULE x", "FILTERBY ACLCAT nothing"} {
 		got, want := ask(strings.Fields("COMMAND LIST " + filter)...)
 		want.Items = slices.DeleteFunc(want.Items, func(name resp.Reply) bool { return arityOf(name.Text) == 0 })
-		got.Items = slices.DeleteFunc(got.Items, func(name resp.Reply) bool { return name.Text == "client|setinfo" })
+		got.Items = slices.DeleteFunc(got.Items, func(name resp.Reply) bool {
+			return name.Text == "client|setinfo" || descriptions[name.Text].group == "session"
+		})
 		if got.Kind != want.Kind || !slices.Equal(slices.Compact(sortedGroups(got.Items, 1)), slices.Compact(sortedGroups(want.Items, 1))) {
 			t.Errorf("COMMAND LIST %s: got %q", filter, got.Raw)
 		}

@@ -218,6 +218,16 @@ func TestRevokedKeyStaysEnded(t *testing.T) {
 			next: GET pool:1 → nil
 			SET pool:1 new
 			GET pool:1 → new`,
+		"pooled with a block": `
+			SET pool:1 a
+			SESSION.LOGIN pool:1 ann
+			SESSION.LOGOUT ann BLOCK 9 → 1
+			GET pool:1 → nil
+			SET pool:1 again
+			10s
+			GET pool:1 → nil
+			SET pool:1 new
+			GET pool:1 → new`,
 		"only a user rule": `
 			SET bare:1 ANN
 			SESSION.LOGOUT ann BLOCK 9 → 1
@@ -270,4 +280,49 @@ func TestSimultaneousLoginsKeepTheLimit(t *testing.T) {
 			clients[0].transcript("SESSION.LOGOUT " + user + " → 2\nKEYS * → []")
 		}
 	})
+}
+
+func TestReadCountsAsUse(t *testing.T) {
+	playUserCases(t, map[string]string{"GET does and TTL does not": twoDevices + `
+		GET sess:1
+		TTL sess:2
+		SESSION.DEVICES ann → [[$H phone 0] [$G laptop 0]]
+		1000s
+		GET sess:2
+		TTL sess:2 → 8000
+		SET sess:3 c
+		SESSION.LOGIN sess:3 ann LIMIT 2
+		MGET sess:1 sess:2 → [nil b]`})
+}
+
+func TestLogoutEventNamesAClearedUser(t *testing.T) {
+	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+		c := serve(Config{Store: clienttest.NewStore(), Rules: testRules(t)}).dial(t)
+		c.transcript(`
+			SET sess:u1 {"u":"ann"} → OK
+			XGROUP CREATE sessnode:events audit $ → OK
+			SET sess:u1 {}          → OK
+			SET sess:u1 {"n":1}     → OK
+			SESSION.DEVICES ann     → []
+			DEL sess:u1             → 1`)
+		got := c.do(strings.Fields("XREADGROUP GROUP audit worker BLOCK 5000 STREAMS sessnode:events >")...)
+		if !strings.Contains(got, "kind destroyed") || !strings.Contains(got, "user ann") {
+			t.Errorf("got %s, want the end of a session of ann", got)
+		}
+	})
+}
+
+func TestSecondSaveAfterAnOperatorsLogout(t *testing.T) {
+	conf := Config{Store: clienttest.NewStore()}
+	addr := serveTest(t, conf)
+	shared, pooled, next := dial(t, addr), dial(t, addr), dial(t, addr)
+	shared.transcript("SET sess:1 a → OK\nGET sess:1 → a\nSET sess:1 b → OK")
+	if _, err := New(conf).Logout(t.Context(), "default", 0, "sess:1"); err != nil {
+		t.Fatal(err)
+	}
+	shared.transcript(strings.Repeat("GET sess:1 → nil\nSET sess:1 stale → OK\n", 3))
+	next.transcript("GET sess:1 → nil")
+	pooled.transcript("SET sess:1 stale → OK")
+	next.transcript("GET sess:1 → nil\nSET sess:1 new → OK")
+	shared.transcript("SET sess:1 stale → OK\nGET sess:1 → new")
 }

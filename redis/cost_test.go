@@ -93,7 +93,7 @@ func TestCostOfCommands(t *testing.T) {
 		{name: "overwrite among logins", before: logins, counted: "SETNX s v → 0\nSETNX sess:s v → 0", want: cost{3, 1, 0}},
 		{
 			name: "logout between read and slide", before: "GET sess:s → 0123456789", between: "DEL sess:s → 1",
-			counted: "EXPIRE sess:s 500 → 0", want: cost{3, 1, 0},
+			counted: "EXPIRE sess:s 500 → 0", want: cost{4, 1, 0},
 		},
 		{name: "created since the miss", before: "GET new → nil", between: "SET new 5 → OK", counted: "INCR new → 6", want: cost{1, 2, 1}},
 		{name: "changed since its creation", before: "INCR new → 1", between: "INCR new → 2", counted: "INCR new → 3", want: cost{1, 2, 1}},

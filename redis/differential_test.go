@@ -55,6 +55,9 @@ func TestDifferentialGeneratesEverything(t *testing.T) {
 		}
 	}
 	for name := range commands {
+		if group := descriptions[name].group; group == "session" || group == "stream" { // Redis lacks the former, and its streams hold no events.
+			continue
+		}
 		if !sent[name] && name != "readonly" && name != "readwrite" { // a single Redis refuses these
 			t.Errorf("%s is never generated", name)
 		}

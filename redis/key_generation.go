@@ -29,7 +29,8 @@ type found struct {
 	pointer      *replica.Session // pointer is nil if the key has none.
 	pointerAt    time.Time        // pointerAt is when the pointer was loaded.
 	partial      bool             // partial is replica.Result.Partial.
-	revoked      bool             // revoked means that the key is logged out, and not by its own requests; see stalewrite_revoked.go.
+	ended        uint64           // ended is the last generation whose logout was found. Below a floor, that is the first one.
+	reason       replica.Reason   // reason is why that generation ended, if loadReason has asked.
 }
 
 // find looks for the session of a key, and loads the selected attributes; nil selects all.
@@ -70,14 +71,13 @@ func (s *Server) lookUp(ctx context.Context, n name, q query) (found, error) {
 	} else if !replica.Gone(pointerErr) {
 		return f, pointerErr
 	}
-	var ended uint64 // A floor skips generations, and then only the tombstone of the first can be found.
 	for errors.Is(err, replica.ErrDestroyed) {
-		ended = f.generation
+		f.ended = f.generation
 		f.generation++
 		err = s.load(ctx, &f, q)
 	}
 	if replica.Gone(err) {
-		f.revoked, err = s.isRevoked(ctx, &f, ended)
+		err = s.loadReason(ctx, &f)
 	}
 	return f, err
 }
@@ -85,6 +85,7 @@ func (s *Server) lookUp(ctx context.Context, n name, q query) (found, error) {
 // load loads the generation of f without resetting its idle timeout, because a Redis key expires at a fixed time.
 func (s *Server) load(ctx context.Context, f *found, q query) (err error) {
 	l := replica.Load{Key: f.name.session(f.generation), Peek: true, NamesOnly: q.only != nil && q.only.noValues, SlideMillis: q.slideMillis}
+	l.Use = q.only.hasValues()
 	if q.only != nil && q.only != namesOnly {
 		l.Only = &q.only.Selection
 	}

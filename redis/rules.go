@@ -67,8 +67,8 @@ const rulesMax = 64
 // pattern is one of KEYS, in which {N} after ? or [...] repeats that N times. The kinds are:
 //
 //   - new-ids: the library never uses the id of a deleted session again. Writes to a deleted key are dropped until a read has reported it
-//     missing, and after that if their connection had read the deleted session. A key that an operator, a limit or
-//     a user's logout has ended accepts no write at all.
+//     missing, and after that if their connection had read the deleted session. A key that a limit or a SESSION command has
+//     revoked accepts no write at all.
 //   - same-id: the library may use the id again, and a request keeps to one connection. A write is dropped if its connection read the
 //     session before another connection deleted it, and has not read it since.
 //   - pooled: the library may use the id again, and a request may use any connection. Writes to a deleted key are dropped until a read has

@@ -70,13 +70,13 @@ func (m *connReads) close() { m.total.Add(-int64(len(m.young) + len(m.old))) }
 // noteRead records what a step has told its client about a key.
 func (s *Server) noteRead(ctx context.Context, rule *rule, st *step, f *found, exists bool) error {
 	s.traffic.noteLookup(st, exists)
-	if f.revoked && st.access&looks != 0 {
+	if f.isRevoked() && st.access&looks != 0 {
 		return s.noteRevokedRead(ctx, rule, st.by, f)
 	}
 	if !rule.protects() || st.access&looks == 0 || exists && st.access&readsContent == 0 {
 		return nil
 	}
-	if rule.kind != rulePooled {
+	if rule.tracksConnections() {
 		st.by.conn.reads.update(f.name, func(r *lastRead) {
 			if exists && r.generation != f.generation {
 				*r = lastRead{generation: f.generation}
@@ -104,7 +104,7 @@ func (s *Server) allowReuse(ctx context.Context, f *found) error {
 // isStaleWrite reports whether changing f into v is a stale write. Deleting a key or changing its TTL never is.
 func (r *request) isStaleWrite(rule *rule, f *found, v *value) (stale bool) {
 	switch {
-	case f.revoked && v.exists():
+	case f.isRevoked() && v.exists():
 		return r.undoesRevocation(rule, f, v)
 	case !rule.protects() || !v.written || !v.exists() || rule.kind == ruleSameID && v.removed:
 		return false
@@ -117,7 +117,7 @@ func (r *request) isStaleWrite(rule *rule, f *found, v *value) (stale bool) {
 
 // noteWrite records that a request has written or deleted a key, or has tried to. Deleting a revoked key tells the request nothing.
 func (r *request) noteWrite(rule *rule, f *found, v *value) {
-	if !rule.protects() || f.revoked || !v.written && !v.removed {
+	if !rule.protects() || f.isRevoked() || !v.written && !v.removed {
 		return
 	}
 	r.conn.reads.update(f.name, func(last *lastRead) {

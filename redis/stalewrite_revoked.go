@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -22,34 +23,51 @@ func (r Rules) guardOf(key string) *rule {
 	return nil
 }
 
-// isRevoked reports whether a missing key is revoked, given the generation that has ended last.
-func (s *Server) isRevoked(ctx context.Context, f *found, ended uint64) (bool, error) {
+// loadReason sets the reason of a missing key, if it is logged out and a rule needs to know why.
+func (s *Server) loadReason(ctx context.Context, f *found) error {
 	if !f.isLoggedOut() || s.conf.Rules.guardOf(f.name.key) == nil {
-		return false, nil
+		return nil
 	}
-	res, err := s.conf.Store.Load(ctx, &replica.Load{Key: f.name.session(ended), Peek: true, Deleted: true})
+	res, err := s.conf.Store.Load(ctx, &replica.Load{Key: f.name.session(f.ended), Peek: true, Deleted: true})
 	if !replica.Gone(err) {
-		return false, err
+		return err
 	}
-	return res.Session != nil && model.IsImposed(res.Session.Reason), nil
+	if res.Session != nil {
+		f.reason = res.Session.Reason
+	}
+	return nil
 }
 
-// noteRevokedRead records that a client has found a revoked key missing.
+func (f *found) isRevoked() bool { return model.IsImposed(f.reason) }
+
+// noteRevokedRead records that a client has found a revoked key missing, if that allows a new login under it.
 func (s *Server) noteRevokedRead(ctx context.Context, rule *rule, by *request, f *found) error {
 	switch {
-	case rule.is(ruleNewIDs):
-		return nil
-	case rule.is(ruleSameID):
-		by.conn.reads.update(f.name, func(r *lastRead) { *r = lastRead{generation: f.generation, current: true} })
-		return nil
+	case rule.is(ruleNewIDs) && f.reason != replica.ReasonOperator:
+		return nil // An operator may end the key of any application, also of one that reuses ids under a default rule.
+	case rule.is(ruleNewIDs), rule.is(rulePooled):
+		if blocked, err := sessions.IsBlockedID(ctx, s.conf.Store, f.name.session(f.ended)); blocked || err != nil {
+			return err
+		}
 	}
-	return s.allowReuse(ctx, f)
+	if !rule.tracksConnections() {
+		return s.allowReuse(ctx, f)
+	}
+	by.conn.reads.update(f.name, func(r *lastRead) {
+		if rule.is(ruleSameID) || !r.mayWrite() { // Under ruleNewIDs, the request that has read the session may share this connection.
+			*r = lastRead{generation: f.generation, current: true}
+		}
+	})
+	return nil
 }
+
+// tracksConnections reports whether a write is judged by what its connection has read.
+func (r *rule) tracksConnections() bool { return r.is(ruleNewIDs) || r.is(ruleSameID) }
 
 // undoesRevocation reports whether creating a revoked key with the value v is a stale write.
 func (r *request) undoesRevocation(rule *rule, f *found, v *value) (stale bool) {
 	switch {
-	case rule.is(ruleSameID):
+	case rule.tracksConnections():
 		r.conn.reads.update(f.name, func(last *lastRead) { stale = last.generation != f.generation })
 		return stale
 	case rule.protects():

@@ -24,12 +24,12 @@ type owner struct {
 // ownerIn reads an owner from attributes.
 func ownerIn(get func(name string) ([]byte, bool)) owner {
 	user, _ := get(model.AttrPrincipal)
+	identity, _ := get(model.AttrDevice)
 	if len(user) == 0 {
 		last, _ := get(model.AttrLastPrincipal)
-		return owner{lastUser: string(last)}
+		return owner{lastUser: string(last), identity: string(identity)}
 	}
 	label, isNamed := get(model.AttrLabel)
-	identity, _ := get(model.AttrDevice)
 	return owner{user: string(user), label: string(label), identity: string(identity), isNamed: isNamed}
 }
 
@@ -75,7 +75,7 @@ func (r Rules) ownerAfter(key string, v *value) (after owner, isSet bool) {
 	case !known:
 		return before, false
 	case len(user) == 0 && before.user != "":
-		return owner{lastUser: before.user}, true
+		return owner{lastUser: before.user, identity: before.identity}, true
 	case string(user) == before.user:
 		return before, true
 	case string(user) == given.user:

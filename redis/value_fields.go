@@ -215,6 +215,11 @@ var holdsOnly = &selection{Selection: replica.Selection{Names: []string{model.At
 // namesOnly selects all attributes without their values.
 var namesOnly = &selection{noValues: true}
 
+// hasValues reports whether a selection, which may be nil, includes the text of a string or the value of a field.
+func (s *selection) hasValues() bool {
+	return s == nil || !s.noValues && len(s.Names) > len(holdsOnly.Names)
+}
+
 // allAttrsFor selects all attributes, with their values only if a step needs some.
 func allAttrsFor(steps ...*step) *selection {
 	if slices.ContainsFunc(steps, (*step).needsValues) {

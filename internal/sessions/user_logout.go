@@ -36,7 +36,18 @@ func (u User) LogOut(ctx context.Context, o LogoutOptions) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
-	return u.endListed(ctx, o, func() (Listing, error) { return OfApp(ctx, u.Store, u.App, u.Name) })
+	var unblocked error
+	done, err := u.endListed(ctx, o, func() (Listing, error) {
+		found, err := OfApp(ctx, u.Store, u.App, u.Name)
+		if o.Block > 0 && unblocked == nil {
+			unblocked = u.blockIDs(ctx, found.IDs, o.Block)
+		}
+		return found, err
+	})
+	if err == nil && unblocked != nil {
+		err = fmt.Errorf("the sessions have ended, but their ids may not be blocked: %w", unblocked)
+	}
+	return done, err
 }
 
 // EndDevice ends the user's session with a handle. The outcome says whether there was one.
