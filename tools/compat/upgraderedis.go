@@ -10,11 +10,16 @@ import (
 
 // upgradeWithRedis replaces three nodes of a release by today's, and the first one back, while Redis clients use every node that
 // is in service. Like a load balancer, it takes a node out of service before it stops it. policy is the value of -split.
+// Between the replacements it checks the logins, limits and logouts of users.
 func upgradeWithRedis(release, today *version, policy string) error {
 	rounds := 0
 	err := runRedisUpgrade(release, today, "upgrade-"+policy, []string{"-split", policy}, func(u *redisUpgrade) error {
 		if policy == "guard" {
 			u.afterRestart = func() error { return checkLinearizable(release, u.nodes, u.current) }
+		}
+		var users userCheck
+		if err := users.run(u, !release.hasUsers); err != nil {
+			return fmt.Errorf("users before the upgrade: %w", err)
 		}
 		for i, to := range []*binary{u.current, u.current, u.current, u.old} {
 			if err := u.rounds(1); err != nil {
@@ -22,6 +27,9 @@ func upgradeWithRedis(release, today *version, policy string) error {
 			}
 			if err := u.replace(to, u.nodes[i%len(u.nodes)]); err != nil {
 				return err
+			}
+			if err := users.run(u, !release.hasUsers && i != len(u.nodes)-1); err != nil {
+				return fmt.Errorf("users after %d replacements: %w", i+1, err)
 			}
 		}
 		err := u.rounds(1)

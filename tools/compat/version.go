@@ -39,6 +39,7 @@ type version struct {
 	work       string // for what is built from it, and for its nodes
 	hasStorage bool   // it is storageRelease or later
 	hasEvents  bool   // it is eventsRelease or later
+	hasUsers   bool   // it has limits, devices and blocks
 }
 
 // checkOut extracts into dir the releases of a repository that from, the value of -from, chooses.
@@ -59,7 +60,7 @@ func checkOut(repository, from, dir string) (*versions, error) {
 			return nil, fmt.Errorf("%s is not in this clone: get it with git fetch --unshallow --tags", rev)
 		}
 	}
-	today := &version{name: "today", tree: repository, work: filepath.Join(dir, "today"), hasStorage: true, hasEvents: true}
+	today := &version{name: "today", tree: repository, work: filepath.Join(dir, "today"), hasStorage: true, hasEvents: true, hasUsers: true}
 	v := &versions{today: today, complete: from == fromAll}
 	for i, rev := range revs {
 		release, err := extract(repository, rev, filepath.Join(dir, strconv.Itoa(i)))
@@ -124,6 +125,8 @@ func extract(repository, rev, work string) (*version, error) {
 		}
 		*has = lacking == ""
 	}
+	_, err := os.Stat(filepath.Join(v.tree, "client", "user_login.go"))
+	v.hasUsers = err == nil
 	return v, nil
 }
 
