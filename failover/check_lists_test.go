@@ -3,6 +3,7 @@ package failover_test
 import (
 	"slices"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -33,10 +34,41 @@ func (w *world) checkListed(n *simNode, slot uint32) {
 		if !slices.Equal(listed, due) || principal != "" && known != (len(ids) > 0) {
 			w.fail("%s lists %q of %q in slot %d, has %q, and knows %v of it", n.name, listed, principal, slot, ids, known)
 		}
+		if principal == "" {
+			continue
+		}
+		described, devices := n.core.Described(now, slot, "a", principal)
+		if !slices.Equal(described, listed) || !slices.EqualFunc(listed, devices, func(id string, got replica.Device) bool {
+			want := model.DeviceOf(versions[replica.Key{App: "a", ID: id}])
+			want.UsedMillis = max(got.UsedMillis, want.CreatedMillis)
+			return got == want
+		}) {
+			w.fail("%s describes %q of %q in slot %d as %+v, and lists %q", n.name, described, principal, slot, devices, listed)
+		}
 	}
 }
 
 // isDue reports whether a session may have expired.
 func isDue(now replica.Instant, s *replica.Session) bool {
 	return now.Wall >= s.Settings.Deadline-int64(s.Settings.Slide.SlackMillis) || s.Settings.Idle > 0 && now.Mono >= s.Accessed+s.Settings.Idle
+}
+
+// checkDevice lists the shopper's session on the node that has acknowledged its commit. It must keep its handle, label and time of login
+// through renewals and failovers.
+func (p *shopper) checkDevice(n *simNode) {
+	if !n.up || !p.w.check.intact(p.slot) {
+		return
+	}
+	ids, devices := n.core.Described(n.instant(p.w.now), p.slot, shopApp, p.firstID)
+	if len(ids) > 1 || len(devices) != len(ids) {
+		p.w.fail("%s lists the one session of %s as %q with the devices %+v", n.name, p.firstID, ids, devices)
+	}
+	for _, got := range devices {
+		if p.device.Handle == "" {
+			p.device = replica.Device{Handle: got.Handle, Label: shopperLabel, CreatedMillis: got.CreatedMillis}
+		}
+		if got.UsedMillis = 0; got != p.device {
+			p.w.fail("%s describes %s as %+v, and it was %+v", n.name, p.id, got, p.device)
+		}
+	}
 }

@@ -116,6 +116,11 @@ func (c *Core) Listed(now replica.Instant, slot uint32, app, principal string) (
 	return ids, slices.Contains(c.principals.Slots(app, principal), slot)
 }
 
+// Described returns the sessions of a principal in this node's replica of a slot, with their devices.
+func (c *Core) Described(now replica.Instant, slot uint32, app, principal string) ([]string, []replica.Device) {
+	return c.slots[slot].data.Described(now, &replica.List{Slot: slot, App: app, Principal: principal, Describe: true}, replica.ListMax)
+}
+
 // Unsaved reports whether the store lacks something of a slot.
 func (c *Core) Unsaved(slot uint32) bool { return c.slots[slot].data.Unsaved() }
 

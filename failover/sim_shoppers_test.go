@@ -6,11 +6,14 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
 // shopApp is the application that has consumer groups.
 const shopApp = "shop"
+
+const shopperLabel = "phone"
 
 // shop holds the sessions of shopApp, and the groups that get their events.
 type shop struct {
@@ -40,6 +43,7 @@ type shopper struct {
 	firstID, newID string
 	id             string // as acknowledged
 	idle, lifetime time.Duration
+	device         replica.Device // as it was first listed
 
 	beganAt, usedAt time.Duration   // when the first commit was sent, and the last acknowledged one
 	ackedAt         []time.Duration // of each commit before the logout
@@ -107,6 +111,7 @@ func (p *shopper) write(left int, logsOut bool) {
 	m := p.request(replica.Change{Name: "n", Value: fmt.Append(nil, p.tried)})
 	if p.tried == 1 {
 		m.Create, m.Idle, m.Lifetime = true, p.idle, p.lifetime
+		m.Changes = append(m.Changes, setPrincipal(p.firstID), replica.Change{Name: model.AttrLabel, Value: []byte(shopperLabel)})
 	} else if p.newID == "" && w.rng.IntN(4) == 0 {
 		const tagLen = 6
 		p.newID = p.id[:tagLen] + p.shop.randomID()[tagLen:]
@@ -118,6 +123,7 @@ func (p *shopper) write(left int, logsOut bool) {
 			if m.Renew != "" {
 				p.id = m.Renew
 			}
+			p.checkDevice(w.requests.by)
 		}
 		switch {
 		case r.Status == replica.StatusOK && left > 1:
