@@ -330,9 +330,9 @@ func TestFencingTokensRiseAfterARestart(t *testing.T) {
 		before = later
 	}
 	w.blackout()
+	w.bootSkew = -20 * time.Second // The batteries of their clocks are empty. A node would ignore a jump after its start.
 	for _, name := range w.names {
 		w.restart(name)
-		w.nodes[name].clock.skew = -20 * time.Second // the batteries of their clocks are empty
 	}
 	if after := token(); !before.Less(after) {
 		t.Errorf("token %v after the restart, %v before", after, before)

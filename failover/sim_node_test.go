@@ -81,7 +81,7 @@ func (n *simNode) instant(now time.Duration) replica.Instant {
 func (w *world) start(name string) *simNode {
 	n := &simNode{
 		name: name, up: true, startedAt: w.now, index: len(w.boots),
-		clock: simClock{drift: (w.rng.Float64()*2 - 1) * w.cfg.drift, skew: w.spread(w.cfg.skew)},
+		clock: simClock{drift: (w.rng.Float64()*2 - 1) * w.cfg.drift, skew: w.spread(w.cfg.skew) + w.bootSkew},
 		self:  replica.Member{Boot: replica.Boot(w.rng.Uint64()&^0xff | uint64(len(w.boots)+1)), Name: name, Addr: name},
 	}
 	cfg := failover.Config{

@@ -14,6 +14,8 @@ import (
 // world runs several cores under a seeded scheduler: messages are delayed, dropped and reordered between lanes, nodes
 // are killed, restarted, paused and cut off, gossip lags, clocks differ. The same seed gives the same run.
 type world struct {
+	bootSkew time.Duration // bootSkew is added to the wall clock of each node that starts.
+
 	t     testing.TB
 	cfg   worldConfig
 	rng   *rand.Rand
