@@ -24,6 +24,9 @@ func (c *Core) listMore(now replica.Instant, l *replica.List, answer *replica.Re
 	asked := &replica.Request{List: &all}
 	last := min(uint64(l.Slot)+uint64(min(l.MoreSlots, slotsPerList)), uint64(len(c.slots)-1))
 	for slot := l.Slot + 1; uint64(slot) <= last; slot++ {
+		if c.slots[slot].claim.Primary != c.Self() { // This spares most slots the cache misses of the checks below.
+			continue
+		}
 		data := c.slots[slot].data
 		if c.serving(now, slot) != replica.StatusOK || data.Reuniting() || data.MayBeAnswered(asked, data.Position().Seq, fx) {
 			continue

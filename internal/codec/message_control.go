@@ -1,6 +1,10 @@
 package codec
 
-import "github.com/sessnode/sessnode/replica"
+import (
+	"slices"
+
+	"github.com/sessnode/sessnode/replica"
+)
 
 // appendControl appends the payload of a message about membership and claims.
 func appendControl(b []byte, m replica.Message) []byte {
@@ -212,7 +216,9 @@ func appendSlots(b []byte, slots []uint32) []byte {
 }
 
 func readSlots(r *reader) (slots []uint32) {
-	for range r.count("slots", claimsMax, 1) {
+	count := r.count("slots", claimsMax, 1)
+	slots = slices.Grow(slots, count)
+	for range count {
 		slots = append(slots, r.uint32("slot"))
 	}
 	return slots
