@@ -123,6 +123,26 @@ func TestEventsSurviveFailureAndHandOff(t *testing.T) {
 	})
 }
 
+// A group whose consumers are away is told when slots have lost all their replicas, by at most one event from each node.
+func TestEventsReportLostSlots(t *testing.T) {
+	runCluster(t, 3, nil, func(c *cluster) {
+		t, in := c.t, newInbox(c.t)
+		c.wait(10 * time.Second)
+		in.subscribe(c.nodes[0].node, endsGroup).Close()
+		c.kill(1)
+		c.kill(2)
+		c.start(1, nil)
+		c.start(2, nil)
+		c.wait(time.Minute)
+		sub := in.subscribe(c.nodes[1].node, endsGroup)
+		defer sub.Close()
+		time.Sleep(2 * time.Second)
+		if got := in.of(""); len(got) == 0 || len(got) > 3 || got[0].Cause != client.DroppedLost || sub.IsNew() {
+			t.Errorf("got %d events and IsNew %v, want 1 to 3 reports of the loss", len(got), sub.IsNew())
+		}
+	})
+}
+
 // After a power cut the events that waited are there, those that were acknowledged are not, and the group gets new ones.
 func TestEventsSurviveRestart(t *testing.T) {
 	d := newDisks(2)
