@@ -329,7 +329,7 @@ func TestStatusNeedsClusterKey(t *testing.T) {
 func TestConfigValidate(t *testing.T) {
 	for name, conf := range map[string]Config{
 		"no nodes":  {},
-		"no port":   {Nodes: []string{"localhost"}},
+		"bad port":  {Nodes: []string{"127.0.0.1:70000"}},
 		"app":       {Nodes: []string{"a:1"}, App: strings.Repeat("a", replica.AppLenMax+1)},
 		"timeout":   {Nodes: []string{"a:1"}, Timeout: -1},
 		"in flight": {Nodes: []string{"a:1"}, InFlightMax: inFlightMaxLimit + 1},

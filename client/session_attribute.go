@@ -9,7 +9,7 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// AttrReserved, "sessnode:", begins the attributes that this library uses itself. Handlers cannot read or write them by name.
+// AttrReserved is "sessnode:". It begins the attributes that this library uses itself. Handlers cannot read or write them by name.
 const AttrReserved = model.AttrReserved
 
 // Get returns the named attribute. If the attribute or the session does not exist, it returns the zero value of T; use [Has] to tell

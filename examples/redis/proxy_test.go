@@ -126,7 +126,7 @@ func countOn(ctx context.Context, t *testing.T, addr, key string) {
 		return
 	}
 	defer conn.Close()
-	tick := time.NewTicker(20*time.Millisecond)
+	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	var slowest time.Duration
 	for want := 1; ctx.Err() == nil; want++ {
