@@ -16,7 +16,7 @@ import (
 // a script or transaction.
 var sessionCommands = []command{
 	{name: "session.login", arity: -3, notInMulti: true, run: forUser(1, logIn),
-		summary: "key user [LABEL text] [LIMIT n [REFUSE]] [FROM oldkey]: names the user of a session, and returns its handle"},
+		summary: "key user [LABEL text] [LIMIT n [REFUSE]] [FROM oldkey [DELETED]]: names the user of a session, and returns its handle"},
 	{name: "session.devices", arity: -2, notInMulti: true, run: forUser(0, listDevices),
 		summary: "user [CURRENT key]: lists the sessions of a user"},
 	{name: "session.end", arity: 3, notInMulti: true, run: forUser(0, endDevice),
@@ -51,14 +51,14 @@ func forUser(position int, run func(ctx context.Context, r *request, u sessions.
 // sessionOptions maps the names of options, in lower case, to their arguments.
 type sessionOptions map[string][]byte
 
-// parseSessionOptions parses options that may each come once. All but REFUSE have an argument.
+// parseSessionOptions parses options that may each come once. All but REFUSE and DELETED have an argument.
 func parseSessionOptions(words [][]byte, names ...string) (sessionOptions, error) {
 	o := sessionOptions{}
 	for len(words) > 0 {
 		switch name := lower(words[0]); {
 		case o.has(name) || !slices.Contains(names, name):
 			return nil, errSyntax
-		case name == "refuse":
+		case name == "refuse" || name == "deleted":
 			o[name], words = nil, words[1:]
 		case len(words) == 1:
 			return nil, errSyntax

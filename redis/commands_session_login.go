@@ -48,7 +48,7 @@ func logIn(ctx context.Context, r *request, u sessions.User) error {
 		n.owner.label, n.Returning = before.label, true
 	}
 	if o.has("from") {
-		if err := n.continueFrom(ctx, o["from"]); err != nil {
+		if err := n.continueFrom(ctx, o["from"], o.has("deleted")); err != nil {
 			return err
 		}
 	}
@@ -70,11 +70,11 @@ func logIn(ctx context.Context, r *request, u sessions.User) error {
 // parseLogin checks the arguments of SESSION.LOGIN, and returns its options and the limit that applies.
 func parseLogin(r *request) (sessionOptions, sessions.Limit, error) {
 	rules, key := r.conn.server.conf.Rules, string(r.args[0])
-	o, err := parseSessionOptions(r.args[2:], "label", "limit", "refuse", "from")
+	o, err := parseSessionOptions(r.args[2:], "label", "limit", "refuse", "from", "deleted")
 	count, badLimit := o.number("limit", 1, sessions.DevicesMax)
 	switch err = cmp.Or(err, badLimit, sessions.ValidateLabel(string(o["label"]))); {
 	case err != nil:
-	case o.has("refuse") && count == 0:
+	case o.has("refuse") && count == 0, o.has("deleted") && !o.has("from"):
 		err = errSyntax
 	case !rules.of(key).protects():
 		err = errUnprotected
@@ -86,7 +86,7 @@ func parseLogin(r *request) (sessionOptions, sessions.Limit, error) {
 
 // continueFrom takes the handle and the label from the old key. It is not enough that this key exists, because after a logout the browser
 // may have started an anonymous session under it.
-func (n *naming) continueFrom(ctx context.Context, oldKey []byte) error {
+func (n *naming) continueFrom(ctx context.Context, oldKey []byte, mayBeDeleted bool) error {
 	old, err := n.by.conn.server.findSettled(ctx, n.by.name(oldKey), holdsOnly)
 	switch {
 	case err != nil:
@@ -97,9 +97,29 @@ func (n *naming) continueFrom(ctx context.Context, oldKey []byte) error {
 		return nil
 	case n.Returning && old.generation > 0: // The client repeats a command whose reply it has not received.
 		return nil
+	case mayBeDeleted:
+		if isOwn, err := n.wasDeletedByItsLibrary(ctx, &old); isOwn || err != nil {
+			return err
+		}
 	}
 	_, err = n.user.End(ctx, n.key.session.Key, replica.ReasonRevoked)
 	return cmp.Or[error](err, errFromEnded)
+}
+
+// wasDeletedByItsLibrary reports whether a key has ended without being revoked. It looks at several generations, because the library may
+// have deleted only the anonymous session that the browser started after a revocation.
+func (n *naming) wasDeletedByItsLibrary(ctx context.Context, old *found) (bool, error) {
+	const generationsMax = 8
+	for back := range min(old.generation, generationsMax) {
+		res, err := n.user.Store.Load(ctx, &replica.Load{Key: old.name.session(old.generation - 1 - back), Peek: true, Deleted: true})
+		if err != nil && !replica.Gone(err) {
+			return false, err
+		}
+		if res.Session != nil && model.IsImposed(res.Session.Reason) {
+			return false, nil
+		}
+	}
+	return old.generation > 0, nil
 }
 
 // store writes the owner into the key. Its writer does not queue, because the first in the queue may be waiting for the user's record.

@@ -157,6 +157,27 @@ func TestSessionLoginFrom(t *testing.T) {
 			SET pool:1 anonymous
 			SESSION.LOGIN pool:3 ann FROM pool:1 → ENDED…
 			MGET pool:1 pool:2 pool:3 → [anonymous nil nil]`,
+		"DELETED tells the library's deletion from a logout": `
+			MSET pool:1 a pool:2 a pool:3 a pool:4 a
+			SESSION.LOGIN pool:1 ann
+			DEL pool:1 → 1
+			SESSION.LOGIN pool:2 ann FROM pool:1 DELETED → $H
+			SESSION.LOGOUT ann → 1
+			GET pool:2 → nil
+			SET pool:2 anonymous
+			DEL pool:2 → 1
+			SESSION.LOGIN pool:3 ann FROM pool:2 DELETED → ENDED…
+			SESSION.LOGIN pool:4 ann FROM pool:unknown DELETED → ENDED…
+			MGET pool:3 pool:4 → [nil nil]`,
+	})
+}
+
+// All requests of an Express server share one connection.
+func TestRequestThatWritesTwiceUndoesNoLogout(t *testing.T) {
+	const logout = "\nDEL sess:1 → 1\nGET sess:1 → nil\nSET sess:1 late\nSET sess:1 later\nGET sess:1 → nil"
+	playUserCases(t, map[string]string{
+		"Passport saves before it deletes": "SET sess:1 a\nGET sess:1\nGET sess:1\nSET sess:1 cleared" + logout,
+		"a long request has saved before":  "SET sess:1 a\nSESSION.LOGIN sess:1 ann\nGET sess:1\nSET sess:1 b\nGET sess:1" + logout,
 	})
 }
 

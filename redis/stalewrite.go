@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -26,6 +27,9 @@ type lastRead struct {
 	generation uint64
 	current    bool   // current means that the connection has neither deleted the key since, nor found it missing.
 	requests   uint32 // requests counts those that have read the session and not written since. Under ruleNewIDs several share a connection.
+	// lasting means that writes do not lower requests, because one request may write twice, as Passport's logout does. Only a session that
+	// has neither a user nor overlapping requests is exempt, so that simple programs can reuse an id.
+	lasting bool
 }
 
 // mayWrite reports whether a request that has read the session may still write it.
@@ -83,6 +87,7 @@ func (s *Server) noteRead(ctx context.Context, rule *rule, st *step, f *found, e
 			}
 			if r.current = exists; exists && rule.kind == ruleNewIDs {
 				r.requests++
+				r.lasting = r.lasting || r.requests > 1 || f.session != nil && len(model.Principal(f.session)) > 0
 			}
 		})
 	}
@@ -121,7 +126,7 @@ func (r *request) noteWrite(rule *rule, f *found, v *value) {
 		return
 	}
 	r.conn.reads.update(f.name, func(last *lastRead) {
-		if last.requests > 0 && v.isChanged() {
+		if last.requests > 0 && !last.lasting && v.isChanged() {
 			last.requests--
 		}
 		if v.removed && (!v.exists() || rule.kind == ruleSameID) {

@@ -20,7 +20,7 @@ def devices(request: HttpRequest) -> HttpResponse:
         send("SESSION.END", user, request.POST["end"]) if "end" in request.POST else send("SESSION.LOGOUT", user, "KEEP", key)
     for fields in send("SESSION.DEVICES", user, "CURRENT", key):
         d = fields if isinstance(fields, dict) else dict(zip(fields[::2], fields[1::2]))  # RESP2 sends a map as a list.
-        rows += f"<li>{escape(d[b'label'].decode())}, last used {time.ctime(d[b'used'] / 1000)} "
+        rows += f"<li>{escape(d[b'label'].decode(errors='replace'))}, last used {time.ctime(d[b'used'] / 1000)} "
         rows += "(this device)" if d[b"current"] else f'<button name="end" value="{d[b"handle"].decode()}">Log out</button>'
     return HttpResponse(f'<h1>Your devices</h1><form method="post"><ul>{rows}</ul><button>Log out the others</button></form>')
 app.urlpatterns[:0] = [path("login", login), path("devices", devices)]
