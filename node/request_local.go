@@ -16,6 +16,8 @@ type localRequests struct {
 	lastSeq atomic.Uint64 // lastSeq is the sequence number of the last request id given out here.
 	loads   sync.Pool     // loads holds *ownLoad values.
 	calls   sync.Pool     // calls holds *localCall values to which no result is still to come.
+
+	userCommands atomic.Int32 // userCommands counts the user commands that are running.
 }
 
 // Load reads a session; it implements client.Store. If this node is the slot's primary, no network is involved. While the slot has no

@@ -6,6 +6,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/directory"
 	"github.com/sessnode/sessnode/internal/exactjson"
+	"github.com/sessnode/sessnode/node/internal/usercmd"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -13,9 +14,13 @@ import (
 // answerMax limits the JSON of an admin reply, so that it fits a frame.
 const answerMax = wire.FrameSizeMax - 1024
 
-// administer runs an admin command and sends the reply. Client keys may run only those of proxyCommand. Node.mu is not held:
-// encoding a long reply would delay requests.
+// administer runs an admin command and sends the reply. Client keys may run only the user command and those of proxyCommand.
+// Node.mu is not held: encoding a long reply would delay requests.
 func (n *Node) administer(c *wire.Conn, lane int, m *replica.AdminRequest) {
+	if m.Command == usercmd.Name {
+		n.startUserCommand(c, lane, m)
+		return
+	}
 	reply := &replica.AdminReply{Token: m.Token, Status: replica.StatusForbidden}
 	if doc, status, ok := n.proxyCommand(c, m); ok {
 		if reply.Status = status; status == replica.StatusOK {

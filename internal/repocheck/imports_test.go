@@ -59,7 +59,7 @@ var diagram = map[string]may{
 	"wire":     {ours: []string{"replica", "udp", "internal/codec", "internal/pki", "internal/quicsock", "internal/quicktcp", "internal/sleep", "internal/tcpport", "internal/openfiles"}, modules: []string{quicModule}, testOurs: []string{"internal/pki/pkitest"}},
 	"node": {
 		ours: []string{"ring", "replica", "failover", "wire", "cache", "store", "internal/archivelink", "internal/durable", "internal/guard", "internal/histogram", "internal/linkhealth",
-			"internal/directory", "node/internal/clock", "node/internal/probefilter", "node/internal/proxywarn", "node/internal/seeds", "node/internal/sysmem", "internal/redact", "internal/exactjson",
+			"internal/directory", "node/internal/clock", "node/internal/probefilter", "node/internal/proxywarn", "node/internal/seeds", "node/internal/sysmem", "node/internal/usercmd", "internal/redact", "internal/exactjson",
 			"internal/logqueue", "internal/openfiles", "internal/pki"},
 		modules: []string{memberlistModule}, testModules: []string{sysModule},
 		testOurs: []string{"client", "client/clienttest", "internal/feed", "internal/sessions", "store/storetest", "internal/pki/pkitest"}, // a node is a store too
@@ -69,6 +69,7 @@ var diagram = map[string]may{
 	"internal/pki/pkitest":      {},
 	"node/internal/clock":       {ours: []string{"replica"}, modules: []string{sysModule}}, // sys: CLOCK_BOOTTIME
 	"node/internal/probefilter": {modules: []string{msgpackModule}},                        // msgpack: memberlist's packet format
+	"node/internal/usercmd":     {ours: []string{"replica", "internal/sessions"}},
 	"node/internal/proxywarn":   {ours: []string{"internal/usertext"}},
 	"node/internal/seeds":       {},
 	"node/internal/sysmem":      {},
