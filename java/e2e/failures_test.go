@@ -5,6 +5,7 @@ package e2e_test
 import (
 	"errors"
 	"flag"
+	"strings"
 	"testing"
 	"time"
 )
@@ -21,7 +22,7 @@ const (
 	silenceMin = 3 * time.Second
 )
 
-var shopSources = []string{"shop/Shop.java", "shop/Cart.java"}
+var shopSources = []string{"shop/Shop.java", "shop/Cart.java", "testdata/TomcatDevices.java"}
 
 // pairs are the sites under test. The first server of each is the one that is killed.
 var pairs = []struct {
@@ -47,6 +48,7 @@ func TestKills(t *testing.T) {
 			n := startNodes(t)
 			servers := pair.prepare(t, n)
 			start(t, servers...)
+			t.Run("devices", func(t *testing.T) { checkDevices(t, servers[0], servers[1]) }) // It saves starting two more JVMs.
 			c := gather(t, servers...)
 			c.carryOn(t)
 
@@ -119,13 +121,18 @@ func TestOwnManagerFails(t *testing.T) {
 
 func tomcatPair(first, second string) func(*testing.T, *nodes) []*server {
 	return func(t *testing.T, n *nodes) []*server {
-		return []*server{newTomcat(t, first, managerLine(n), shopSources...), newTomcat(t, second, managerLine(n), shopSources...)}
+		line := strings.Replace(managerLine(n), "/>", ` userLimit="2"/>`, 1)
+		return []*server{newTomcat(t, first, line, shopSources...), newTomcat(t, second, line, shopSources...)}
 	}
 }
 
 func bootPair(first, second string) func(*testing.T, *nodes) []*server {
 	return func(t *testing.T, n *nodes) []*server {
-		return []*server{newBootShop(t, first, n), newBootShop(t, second, n)}
+		servers := []*server{newBootShop(t, first, n), newBootShop(t, second, n)}
+		for _, s := range servers {
+			s.Args = append(s.Args, "--sessnode.user-limit=2")
+		}
+		return servers
 	}
 }
 

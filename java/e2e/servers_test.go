@@ -55,9 +55,10 @@ func newTomcat(t *testing.T, major, line string, sources ...string) *server {
 	edit(t, filepath.Join(s.Dir, "conf/server.xml"), `<Server port="8005"`, `<Server port="-1"`)
 	edit(t, filepath.Join(s.Dir, "conf/server.xml"), `<Connector port="8080"`, fmt.Sprintf(`<Connector address=%q port=%q`, host, port))
 	edit(t, filepath.Join(s.Dir, "conf/context.xml"), "</Context>", line+"</Context>")
-	write(t, filepath.Join(s.Dir, "lib", jar+".jar"), read(t, builtFile(t, jar, "jar")))
+	manager := write(t, filepath.Join(s.Dir, "lib", jar+".jar"), read(t, builtFile(t, jar, "jar")))
 
-	args := []string{"-cp", filepath.Join(home, "lib/servlet-api.jar"), "-d", filepath.Join(s.Dir, "webapps/ROOT/WEB-INF/classes")}
+	libraries := filepath.Join(home, "lib/servlet-api.jar") + string(os.PathListSeparator) + manager
+	args := []string{"-cp", libraries, "-d", filepath.Join(s.Dir, "webapps/ROOT/WEB-INF/classes")}
 	for _, flag := range jvmFlags {
 		args = append(args, "-J"+flag)
 	}

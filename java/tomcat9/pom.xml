@@ -16,7 +16,7 @@
     <!-- The sources are those of ../tomcat, which is checked. -->
     <checkstyle.skip>true</checkstyle.skip>
     <!-- What differs most in Tomcat 9. -Pall runs all tests. -->
-    <tomcat9.tests>LoginTest,SecretsTest</tomcat9.tests>
+    <tomcat9.tests>LoginTest,SecretsTest,UsersTest</tomcat9.tests>
   </properties>
 
   <dependencies>

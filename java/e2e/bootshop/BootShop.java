@@ -1,5 +1,6 @@
 package bootshop;
 
+import io.github.sessnode.spring.SessnodeSessionRepository;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.boot.web.servlet.ServletRegistrationBean;
@@ -22,6 +23,11 @@ public class BootShop {
     @Bean
     ServletRegistrationBean<Shop> registration(Shop shop) {
         return new ServletRegistrationBean<>(shop, "/shop/*");
+    }
+
+    @Bean
+    ServletRegistrationBean<BootDevices> devices(SessnodeSessionRepository repository) {
+        return new ServletRegistrationBean<>(new BootDevices(repository), "/devices");
     }
 
     @Bean

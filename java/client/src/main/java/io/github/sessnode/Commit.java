@@ -1,5 +1,6 @@
 package io.github.sessnode;
 
+import io.github.sessnode.internal.attributes.Labels;
 import io.github.sessnode.internal.codec.CommitRequest;
 import io.github.sessnode.internal.codec.Ids;
 import io.github.sessnode.internal.codec.SessionRecord;
@@ -25,6 +26,8 @@ public final class Commit {
     private Stamp ifStamp;
     private SessionLock lock;
     private Durability durability;
+    private UserLimit limit;
+    private String continued;
 
     private Commit(String id, SessionVersion base, CommitRequest.Kind kind) {
         this.id = Ids.check(id);
@@ -84,6 +87,36 @@ public final class Commit {
         return this;
     }
 
+    /**
+     * Names the session's user, which is the same as setting {@link SessnodeClient#PRINCIPAL}. If the session did not have this user, the
+     * commit is a login, and may fail with {@link LoginRefusedException}. A login should also {@link #renew} the id.
+     */
+    public Commit user(String name) {
+        return set(SessnodeClient.PRINCIPAL, UserCommand.checkName(name));
+    }
+
+    /** Describes the session in {@link User#devices}, in up to 256 bytes. Null removes the label. */
+    public Commit label(String label) {
+        changes.put(Labels.ATTRIBUTE, Labels.encode(label));
+        return this;
+    }
+
+    /** Overrides the client's limit, if this commit names a {@link #user}. Null keeps the client's. */
+    public Commit userLimit(UserLimit limit) {
+        this.limit = limit;
+        return this;
+    }
+
+    /**
+     * Tells that this commit's {@link #user} was taken from a session, without a check of credentials. The commit fails with
+     * {@link SessionEndedException} if that id was logged out. Otherwise both sessions count as one device. With the id of this
+     * session, it fails unless the session still has that user. Null names no session.
+     */
+    public Commit continuing(String sessionId) {
+        this.continued = sessionId;
+        return this;
+    }
+
     /** Makes the commit a compare-and-swap: it fails with {@link ConflictException} unless the session has this stamp. */
     public Commit ifStamp(Stamp stamp) {
         if (stamp.equals(Stamp.ZERO)) {
@@ -110,6 +143,57 @@ public final class Commit {
         return kind == CommitRequest.Kind.UPDATE && changes.isEmpty() && expiry == null && newId == null;
     }
 
+    String id() {
+        return id;
+    }
+
+    String idAfter() {
+        return newId == null ? id : newId;
+    }
+
+    SessionVersion base() {
+        return base;
+    }
+
+    boolean creates() {
+        return kind == CommitRequest.Kind.CREATE;
+    }
+
+    boolean isConditional() {
+        return ifStamp != null;
+    }
+
+    /** Returns the name of the user that this commit sets, or null. */
+    byte[] principal() {
+        byte[] name = changes.get(SessnodeClient.PRINCIPAL);
+        return name == null || name.length == 0 || kind == CommitRequest.Kind.DESTROY ? null : name;
+    }
+
+    UserLimit limit() {
+        return limit;
+    }
+
+    String continued() {
+        return continued;
+    }
+
+    Commit copy() {
+        Commit copy = new Commit(id, base, kind).lock(lock).userLimit(limit).continuing(continued);
+        copy.changes.putAll(changes);
+        copy.expiry = expiry;
+        copy.newId = newId;
+        copy.ifStamp = ifStamp;
+        copy.durability = durability;
+        return copy;
+    }
+
+    /** Returns a copy that does not write the principal, for a session that has it in the version with this stamp. */
+    Commit withoutUser(Stamp stamp) {
+        Commit copy = copy();
+        copy.changes.remove(SessnodeClient.PRINCIPAL);
+        return isConditional() ? copy : copy.ifStamp(stamp);
+    }
+
     /** Returns the lock that this commit moves to a new id, or null. */
     SessionLock movedLock() {
         return newId == null ? null : lock;
@@ -134,7 +218,7 @@ public final class Commit {
             long deadline = stamp.epochMillis() + Math.min(lifetime / 1_000_000, lifetimeMax.toMillis());
             settings = new SessionRecord.Settings(expiry == null ? 0 : expiry.idleNanos(), deadline, stamp);
         }
-        return new Committed(stamp, SessionVersion.after(base, newId == null ? id : newId, stamp, settings, changes));
+        return new Committed(stamp, SessionVersion.after(base, idAfter(), stamp, settings, changes));
     }
 
     /** UTF-8 would turn an unpaired surrogate into a question mark, and so store the value under another name. */

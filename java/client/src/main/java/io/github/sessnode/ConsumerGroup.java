@@ -2,16 +2,19 @@ package io.github.sessnode;
 
 import io.github.sessnode.internal.codec.Consume;
 import io.github.sessnode.internal.codec.Ids;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Objects;
 
 /**
- * The settings of a consumer group and of one of its consumers; see {@link SessnodeClient#subscribe}. It is immutable. Kinds, contents
- * and retention belong to the group: the consumer that subscribed last sets them for the events that follow. An invalid setting causes
+ * The settings of a consumer group and of one of its consumers; see {@link SessnodeClient#subscribe}. It is immutable. All but the timeout
+ * and the threads belong to the group: the consumer that subscribed last sets them for the events that follow. An invalid setting causes
  * an {@link IllegalArgumentException}.
  */
 public final class ConsumerGroup {
     private static final int THREADS_MAX = 256;
+    private static final int PATTERN_BYTES_MAX = 256;
+    private static final int ATTEMPTS_MAX = 1_000_000;
 
     private final String name;
     private final int kinds; // a bit for each; 0: all
@@ -19,14 +22,19 @@ public final class ConsumerGroup {
     private final Duration retention;
     private final Duration timeout;
     private final int threads;
+    private final String pattern;
+    private final int attempts;
 
-    private ConsumerGroup(String name, int kinds, boolean contents, Duration retention, Duration timeout, int threads) {
+    private ConsumerGroup(String name, int kinds, boolean contents, Duration retention, Duration timeout, int threads, String pattern,
+            int attempts) {
         this.name = name;
         this.kinds = kinds;
         this.contents = contents;
         this.retention = retention;
         this.timeout = timeout;
         this.threads = threads;
+        this.pattern = pattern;
+        this.attempts = attempts;
     }
 
     /** Returns a group with default settings. Consumers with the same application and name share the events. */
@@ -35,7 +43,7 @@ public final class ConsumerGroup {
             throw new IllegalArgumentException("the group name \"" + Ids.printable(name)
                     + "\" is invalid; use 1 to 64 letters, digits, dots, underscores and hyphens");
         }
-        return new ConsumerGroup(name, 0, false, Duration.ofHours(24), Duration.ofSeconds(30), 4);
+        return new ConsumerGroup(name, 0, false, Duration.ofHours(24), Duration.ofSeconds(30), 4, "", 0);
     }
 
     /** Selects the events. The default is all kinds. */
@@ -44,22 +52,24 @@ public final class ConsumerGroup {
         for (SessionEvent.Kind kind : more) {
             bits |= Consume.bitOf(kind);
         }
-        return new ConsumerGroup(name, bits, contents, retention, timeout, threads);
+        return new ConsumerGroup(name, bits, contents, retention, timeout, threads, pattern, attempts);
     }
 
     /** Adds the session's last attributes to the events that end it. */
     public ConsumerGroup withContents() {
-        return new ConsumerGroup(name, kinds, true, retention, timeout, threads);
+        return new ConsumerGroup(name, kinds, true, retention, timeout, threads, pattern, attempts);
     }
 
     /** Sets how long an event waits for a handler to succeed, from a second to 30 days. The default is 24 hours. */
     public ConsumerGroup withRetention(Duration time) {
-        return new ConsumerGroup(name, kinds, contents, check("retention", time, Duration.ofDays(30), "30 days"), timeout, threads);
+        return new ConsumerGroup(name, kinds, contents, check("retention", time, Duration.ofDays(30), "30 days"), timeout, threads,
+                pattern, attempts);
     }
 
     /** Sets how long this consumer has for an event before the group gets it again, from a second to an hour. The default is 30 s. */
     public ConsumerGroup withTimeout(Duration time) {
-        return new ConsumerGroup(name, kinds, contents, retention, check("timeout", time, Duration.ofHours(1), "an hour"), threads);
+        return new ConsumerGroup(name, kinds, contents, retention, check("timeout", time, Duration.ofHours(1), "an hour"), threads,
+                pattern, attempts);
     }
 
     /** Sets how many calls of the handler run at once, from 1 to 256. The default is 4. */
@@ -67,11 +77,28 @@ public final class ConsumerGroup {
         if (count < 1 || count > THREADS_MAX) {
             throw new IllegalArgumentException("the consumer has " + count + " threads; use 1 to " + THREADS_MAX);
         }
-        return new ConsumerGroup(name, kinds, contents, retention, timeout, count);
+        return new ConsumerGroup(name, kinds, contents, retention, timeout, count, pattern, attempts);
+    }
+
+    /** Selects the sessions whose id or Redis key matches a glob such as {@code sess:*}, of up to 256 bytes. The default is all. */
+    public ConsumerGroup withPattern(String glob) {
+        int bytes = glob.getBytes(StandardCharsets.UTF_8).length;
+        if (bytes > PATTERN_BYTES_MAX) {
+            throw new IllegalArgumentException("the group's pattern has " + bytes + " bytes; use at most " + PATTERN_BYTES_MAX);
+        }
+        return new ConsumerGroup(name, kinds, contents, retention, timeout, threads, glob, attempts);
+    }
+
+    /** Gives an event up after so many deliveries; see {@link SessionEvent.Cause#ATTEMPTS}. The default is 0, which sets no limit. */
+    public ConsumerGroup withAttempts(int count) {
+        if (count < 0 || count > ATTEMPTS_MAX) {
+            throw new IllegalArgumentException("the group has a limit of " + count + " attempts; use 1 to " + ATTEMPTS_MAX + ", or 0");
+        }
+        return new ConsumerGroup(name, kinds, contents, retention, timeout, threads, pattern, count);
     }
 
     Consume.Group toGroup(long sinceMillis) {
-        return new Consume.Group(name, kinds, contents, retention, sinceMillis);
+        return new Consume.Group(name, kinds, contents, retention, sinceMillis, pattern, attempts);
     }
 
     Duration timeout() {

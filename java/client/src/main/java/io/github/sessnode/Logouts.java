@@ -17,7 +17,7 @@ final class Logouts {
     private Logouts() {
     }
 
-    /** Returns the number of sessions that this call has ended. */
+    /** Logs a user out on nodes that lack the user command, and returns the number of sessions that it has ended. */
     static int ofUser(SessnodeClient client, Supplier<Listing> list) {
         int ended = 0;
         int emptyInARow = 0;
@@ -28,8 +28,7 @@ final class Logouts {
             emptyInARow = listing.sessions().isEmpty() && listing.copies().isEmpty() ? emptyInARow + 1 : 0;
             if (emptyInARow == EMPTY_LISTINGS_MIN) {
                 if (isPartial) {
-                    throw incomplete(ended, "a cluster member is unreachable and may hold more; try again when 'sessnode status' shows"
-                            + " none missing");
+                    throw partial(ended);
                 }
                 return ended;
             }
@@ -83,7 +82,11 @@ final class Logouts {
         return false;
     }
 
-    private static UnavailableException incomplete(int ended, String why) {
+    static UnavailableException partial(int ended) {
+        return incomplete(ended, "a cluster member is unreachable and may hold more; try again when 'sessnode status' shows none missing");
+    }
+
+    static UnavailableException incomplete(int ended, String why) {
         return new UnavailableException("the logout has ended " + ended + " sessions, but " + why, true, null);
     }
 }

@@ -15,8 +15,36 @@ public interface SessionEvent {
         DESTROYED,
         /** The idle timeout or the deadline has passed. */
         EXPIRED,
-        /** Stands for {@link SessionEvent#count} events that the backlog had no room or time for. Every group gets this kind. */
+        /** Stands for events that the group will not get; see {@link SessionEvent#cause}. Every group gets this kind. */
         DROPPED
+    }
+
+    /** Why a session has ended. */
+    enum Reason {
+        /** The event is no end, or the node did not record why. */
+        UNKNOWN,
+        /** The application destroyed the session. */
+        LOGOUT,
+        /** An operator destroyed the session. */
+        OPERATOR,
+        /** The session was not used for its idle timeout. */
+        IDLE_TIMEOUT,
+        /** The session reached its deadline. */
+        LIFETIME,
+        /** The user or the device was logged out; see {@link User}. */
+        REVOKED,
+        /** The session made room for a new login; see {@link UserLimit}. */
+        SESSION_LIMIT
+    }
+
+    /** Why events were dropped. */
+    enum Cause {
+        /** The backlog had no room or time for {@link SessionEvent#count} events. */
+        BACKLOG,
+        /** One event has used up {@link ConsumerGroup#withAttempts}. The methods about the session describe that event. */
+        ATTEMPTS,
+        /** The group had vanished, by a restart without disks or by lying idle. Nobody knows how many events it has missed. */
+        LOST
     }
 
     /** Handles events. Calls run in parallel, but an event waits until the earlier ones of its session have been handled. */
@@ -32,7 +60,7 @@ public interface SessionEvent {
     /** Returns what happened. */
     Kind kind();
 
-    /** Returns the session's id: the new one for {@link Kind#RENEWED}, and the empty text for {@link Kind#DROPPED}. */
+    /** Returns the session's id: the new one for {@link Kind#RENEWED}, and the empty text if dropped events have none. */
     String sessionId();
 
     /** Returns the former id for {@link Kind#RENEWED}, otherwise the empty text. */
@@ -53,7 +81,7 @@ public interface SessionEvent {
     /** Counts the deliveries of the event from 1. It begins again after a failover, so 1 does not rule out a repeat. */
     int attempt();
 
-    /** Returns the number of lost events for {@link Kind#DROPPED}, otherwise 0. */
+    /** Returns the number of lost events for {@link Kind#DROPPED}, or 0 if it is unknown or the kind is another. */
     long count();
 
     /**
@@ -64,4 +92,34 @@ public interface SessionEvent {
 
     /** Reports whether the group asks for contents, but they could not be kept for this event. */
     boolean contentsDropped();
+
+    /** Returns why the session has ended. */
+    default Reason reason() {
+        return Reason.UNKNOWN;
+    }
+
+    /** Returns the session's {@link Device#label}, or the empty text. */
+    default String label() {
+        return "";
+    }
+
+    /** Returns the session's {@link Device#handle}, or the empty text if it has no user. */
+    default String handle() {
+        return "";
+    }
+
+    /** Returns the cause for {@link Kind#DROPPED}, otherwise null. */
+    default Cause cause() {
+        return kind() == Kind.DROPPED ? Cause.BACKLOG : null;
+    }
+
+    /** Returns the kind of the event that was given up for {@link Cause#ATTEMPTS}, otherwise null. */
+    default Kind givenUpKind() {
+        return null;
+    }
+
+    /** Returns the id of the event that was given up for {@link Cause#ATTEMPTS}, otherwise the empty text. */
+    default String givenUpId() {
+        return "";
+    }
 }

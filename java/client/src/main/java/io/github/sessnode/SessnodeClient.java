@@ -4,6 +4,7 @@ import io.github.sessnode.internal.cluster.Address;
 import io.github.sessnode.internal.cluster.Cluster;
 import io.github.sessnode.internal.cluster.Config;
 import io.github.sessnode.internal.codec.CommitRequest;
+import io.github.sessnode.internal.codec.Consume;
 import io.github.sessnode.internal.codec.Ids;
 import io.github.sessnode.internal.codec.LoadRequest;
 import io.github.sessnode.internal.codec.MalformedException;
@@ -35,14 +36,16 @@ public final class SessnodeClient implements AutoCloseable {
 
     private final Cluster cluster;
     private final Events events;
+    private final Logins logins;
     private final Durability durability;
     /** Whether the last listing was partial, so that an outage gets one warning. */
     private final AtomicBoolean listedPartially = new AtomicBoolean();
 
-    private SessnodeClient(Cluster cluster, Durability durability) {
+    SessnodeClient(Cluster cluster, Durability durability, UserLimit userLimit) {
         this.durability = durability;
         this.cluster = cluster;
         this.events = new Events(cluster);
+        this.logins = new Logins(this, cluster, userLimit);
     }
 
     /** Returns a builder. Only {@link Builder#nodes} is required. */
@@ -110,9 +113,15 @@ public final class SessnodeClient implements AutoCloseable {
      * @throws SessionEndedException if there is no such session, or the id to create was logged out
      * @throws ConflictException if a condition of the commit does not hold
      * @throws LimitException if the session would be too large
+     * @throws LoginRefusedException if the commit names a user who is blocked, or at a limit that refuses
      * @throws UnavailableException if there is no answer; see {@link UnavailableException#outcomeUnknown}
      */
     public Committed commit(Commit commit) {
+        return commit.principal() == null ? send(commit) : logins.commit(commit);
+    }
+
+    /** Sends a commit as it is. */
+    Committed send(Commit commit) {
         CommitRequest request = commit.toRequest(application(), durability);
         SessionLock moved = commit.movedLock();
         Reply reply = moved == null ? cluster.call(request) : moved.move(request);
@@ -144,16 +153,21 @@ public final class SessnodeClient implements AutoCloseable {
         return listing.sessions();
     }
 
+    /** Returns the operations on the sessions of a user: listing the devices, and logging them out. This call sends no request. */
+    public User user(String name) {
+        UserCommand.checkName(name);
+        return new User(this, new UserCommand(cluster, name), () -> null);
+    }
+
     /**
-     * Logs a user out everywhere. It returns when a complete listing shows no session with this {@link #PRINCIPAL}, so it also ends a
-     * session that gets a new id meanwhile. It does not stop a later login, so change the user's credentials first.
+     * Logs a user out everywhere, as {@link User#logOut()} does. It does not stop a later login, so change the user's credentials first.
      *
      * @return the number of sessions that this call is known to have ended; 0 if the user had none
      * @throws UnavailableException if sessions may remain: the cluster did not answer, a member is unreachable and may hold some, or new
      *     ones kept appearing. The call can be repeated
      */
     public int destroySessionsOf(String principal) {
-        return Logouts.ofUser(this, () -> Listing.of(cluster, principal));
+        return user(principal).logOut();
     }
 
     /**
@@ -175,7 +189,9 @@ public final class SessnodeClient implements AutoCloseable {
      */
     public Subscription subscribe(ConsumerGroup group, SessionEvent.Handler handler) {
         Objects.requireNonNull(handler, "handler");
-        return events.subscribe(group.toGroup(System.currentTimeMillis()), group.timeout(), group.threads(), handler);
+        Consume.Group stored = group.toGroup(System.currentTimeMillis());
+        Runnable checkMembers = new UserCommand(cluster, stored.name())::checkMembers; // Any name will do for the user.
+        return events.subscribe(stored, group.timeout(), group.threads(), handler, checkMembers);
     }
 
     /**
@@ -223,6 +239,7 @@ public final class SessnodeClient implements AutoCloseable {
         private String application;
         private Duration timeout = Duration.ofSeconds(5);
         private Durability durability = Durability.ALL;
+        private UserLimit userLimit = UserLimit.NONE;
 
         private Builder() {
         }
@@ -285,6 +302,12 @@ public final class SessnodeClient implements AutoCloseable {
             return this;
         }
 
+        /** Limits the sessions of each user at every login. By default there is no limit. */
+        public Builder userLimit(UserLimit limit) {
+            userLimit = Objects.requireNonNull(limit, "limit");
+            return this;
+        }
+
         /** Starts a client. It connects in the background, so this also succeeds while the cluster is down. */
         public SessnodeClient build() {
             if (seeds.isEmpty()) {
@@ -302,7 +325,7 @@ public final class SessnodeClient implements AutoCloseable {
                     : Credentials.of(key != null ? key : Key.development(), acceptedKeys);
             String name = application != null ? application : bound != null ? bound : "default";
             Config config = new Config(seeds, credentials, name, timeout, System::nanoTime, InetAddress::getAllByName);
-            return new SessnodeClient(new Cluster(config), durability);
+            return new SessnodeClient(new Cluster(config), durability, userLimit);
         }
     }
 }

@@ -194,6 +194,41 @@ class EventsTest {
                 "second", Watch.End.DESTROYED, "late", Watch.End.DESTROYED), ends);
     }
 
+    @Test
+    void groupSelectsByPatternAndIsToldWhatItGaveUp() {
+        List<SessionEvent> all = new CopyOnWriteArrayList<>();
+        client.subscribe(ConsumerGroup.named("picky").withKinds(Kind.DESTROYED).withPattern("web-*").withAttempts(1), event -> {
+            all.add(event);
+            if (event.kind() == Kind.DESTROYED) {
+                throw new IllegalStateException("this handler fails on purpose");
+            }
+        }).awaitRegistered(WAIT);
+        client.commit(Commit.destroy(create(client, "bob")));
+        client.commit(Commit.create("web-1").user("ann").label("Firefox"));
+        String handle = client.user("ann").devices().get(0).handle();
+        client.commit(Commit.create("web-2").user("ann").userLimit(UserLimit.of(1)));
+        Await.until("the event is given up", () -> kinds(all).contains(Kind.DROPPED));
+        SessionEvent end = find(all, Kind.DESTROYED);
+        SessionEvent dropped = find(all, Kind.DROPPED);
+        assertEquals(List.of(SessionEvent.Reason.SESSION_LIMIT, "Firefox", handle), List.of(end.reason(), end.label(), end.handle()));
+        assertEquals(List.of(SessionEvent.Cause.ATTEMPTS, Kind.DESTROYED, end.id()),
+                List.of(dropped.cause(), dropped.givenUpKind(), dropped.givenUpId()));
+        assertEquals(List.of("web-1"), all.stream().map(SessionEvent::sessionId).distinct().toList());
+    }
+
+    @Test
+    void groupIsToldThatItHadVanished() {
+        try (TestCluster node = TestCluster.start(1); SessnodeClient own = connect(node, application)) {
+            List<SessionEvent> all = new CopyOnWriteArrayList<>();
+            own.subscribe(ConsumerGroup.named("lost"), all::add).awaitRegistered(WAIT);
+            node.kill(0);
+            assertEquals(List.of(), all);
+            node.restart(0);
+            Await.until("the loss is reported", () -> !all.isEmpty());
+            assertEquals(SessionEvent.Cause.LOST, all.get(0).cause());
+        }
+    }
+
     static SessnodeClient connect(TestCluster cluster, String application) {
         return SessnodeClient.builder().nodes(cluster.nodes()).keyFile(cluster.keyFile()).application(application)
                 .timeout(Duration.ofSeconds(30)).build();

@@ -44,6 +44,33 @@ class FailoverTest {
     }
 
     @Test
+    void loginsKeepTheirLimitWhileTheNodeThatAdmitsThemIsKilled() throws Exception {
+        try (TestCluster nodes = TestCluster.startForFailover(3); SessnodeClient client = connect(nodes, Duration.ofSeconds(30))) {
+            client.commit(Commit.create("ann")); // The commands about a user go to the primary of this id.
+            nodes.awaitSafe();
+            AtomicInteger logins = new AtomicInteger();
+            AtomicBoolean done = new AtomicBoolean();
+            SessnodeClientTest.inParallel(WORKERS + 1, worker -> {
+                try {
+                    while (worker < WORKERS && !done.get()) {
+                        client.commit(Commit.create(SessnodeClient.newId()).user("ann").userLimit(UserLimit.of(WORKERS * 4)));
+                        logins.incrementAndGet();
+                    }
+                    if (worker == WORKERS) {
+                        Await.until("the workers log in", () -> logins.get() > 20 || done.get());
+                        nodes.kill(nodes.primaryOf("default", "ann"));
+                        int atKill = logins.get();
+                        Await.until("the workers log in again", () -> logins.get() > atKill + 10 || done.get());
+                    }
+                } finally {
+                    done.set(true);
+                }
+            });
+            assertEquals(WORKERS * 4, client.user("ann").devices().size());
+        }
+    }
+
+    @Test
     void startsWhileTheClusterIsDownAndFollowsItsRestarts() {
         try (TestCluster nodes = TestCluster.start(1)) {
             nodes.kill(0);

@@ -85,6 +85,11 @@ final class EventPublisher implements SmartLifecycle {
     }
 
     void handle(SessionEvent event) {
+        if (event.cause() == SessionEvent.Cause.LOST) {
+            LOG.warn("Session events may have been missed, because the consumer group had vanished: nodes restarted without disks, or no"
+                    + " server ran for days");
+            return;
+        }
         if (event.kind() == Kind.DROPPED) {
             LOG.warn(event.count() + " session events were dropped, because the cluster's backlog was full or they waited too long");
             return;

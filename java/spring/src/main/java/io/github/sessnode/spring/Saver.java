@@ -1,5 +1,6 @@
 package io.github.sessnode.spring;
 
+import io.github.sessnode.Attribute;
 import io.github.sessnode.Commit;
 import io.github.sessnode.Committed;
 import io.github.sessnode.ConflictException;
@@ -8,10 +9,12 @@ import io.github.sessnode.SessionVersion;
 import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.SessnodeException;
 import io.github.sessnode.UnavailableException;
+import io.github.sessnode.UserLimit;
 import io.github.sessnode.internal.attributes.Attributes;
 import io.github.sessnode.internal.web.Expiry;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.TimeoutException;
 
@@ -24,8 +27,11 @@ final class Saver {
     private static final int MOVES_PER_LIFETIME = 8;
 
     private final SessnodeClient client;
+    /** The application's limit; null means that of the client. */
+    private final UserLimit limit;
 
-    Saver(SessnodeClient client) {
+    Saver(SessnodeClient client, UserLimit limit) {
+        this.limit = limit;
         this.client = client;
     }
 
@@ -70,8 +76,7 @@ final class Saver {
             }
             return;
         }
-        boolean indexes = Principals.isAffectedBy(changes);
-        Edit edit = new Edit(changes, indexes, indexes ? Principals.of(session) : null);
+        Edit edit = editOf(session, state.stored(), changes);
         Committed result;
         try {
             result = state.stored() == null ? create(state, edit) : update(state, edit);
@@ -86,6 +91,17 @@ final class Saver {
             session.saved(result.version());
             changes.confirm(result.stamp());
         }
+    }
+
+    /** A changed security context of the same user is no login: it counts no sessions, and fails if the login has ended meanwhile. */
+    private Edit editOf(SessnodeSession session, SessionVersion stored, Attributes.Changes changes) {
+        boolean indexes = Principals.isAffectedBy(changes);
+        byte[] principal = indexes ? Principals.of(session) : null;
+        Attribute before = stored == null ? null : stored.attribute(SessnodeClient.PRINCIPAL);
+        if (before != null && Arrays.equals(before.value(), principal)) {
+            return new Edit(changes, indexes, principal, session.limit(), stored.id());
+        }
+        return new Edit(changes, indexes, principal, session.limit() == null ? limit : session.limit(), null);
     }
 
     /** Returns the session's state, after finding out whether an unanswered commit has created it or changed its id. */
@@ -148,9 +164,9 @@ final class Saver {
     }
 
     /** The changed attributes, and with {@code indexes} the principal that follows from them, or null for none. */
-    private record Edit(Attributes.Changes changes, boolean indexes, byte[] principal) {
+    private record Edit(Attributes.Changes changes, boolean indexes, byte[] principal, UserLimit limit, String continued) {
         Commit addTo(Commit commit) {
-            changes.addTo(commit);
+            changes.addTo(commit).userLimit(limit).continuing(continued);
             if (!indexes) {
                 return commit;
             }

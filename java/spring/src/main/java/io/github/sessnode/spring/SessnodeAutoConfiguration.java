@@ -49,7 +49,8 @@ public final class SessnodeAutoConfiguration {
 
     @Bean
     SessnodeSessionRepository sessionRepository(SessnodeClient client, ApplicationContext context) {
-        return new SessnodeSessionRepository(client, properties.serializer(context.getClassLoader()), settings.timeout());
+        return new SessnodeSessionRepository(client, properties.serializer(context.getClassLoader()), settings.timeout(),
+                properties.limit());
     }
 
     @Bean

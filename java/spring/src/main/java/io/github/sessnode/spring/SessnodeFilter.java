@@ -1,6 +1,7 @@
 package io.github.sessnode.spring;
 
 import io.github.sessnode.KeyRefusedException;
+import io.github.sessnode.LoginRefusedException;
 import io.github.sessnode.UnavailableException;
 import io.github.sessnode.internal.web.LogLimit;
 import jakarta.servlet.DispatcherType;
@@ -20,13 +21,16 @@ import org.apache.commons.logging.LogFactory;
 import org.springframework.session.web.http.HttpSessionIdResolver;
 import org.springframework.session.web.http.SessionRepositoryFilter;
 
-/** Runs around Spring Session's filter. It gives the repository the request's scope, and answers an outage of the cluster with 503. */
+/**
+ * Runs around Spring Session's filter. It gives the repository the request's scope, and answers an outage of the cluster with 503 and a
+ * refused login with 403.
+ */
 final class SessnodeFilter implements Filter {
     private static final Log LOG = LogFactory.getLog(SessnodeFilter.class);
     private static final String SCOPE = RequestScope.class.getName();
     /** The request attribute in which Spring Session keeps the session. If a later version renames it, a dispatch costs one more load. */
     private static final String CURRENT_SESSION = SessionRepositoryFilter.SESSION_REPOSITORY_ATTR + ".CURRENT_SESSION";
-    private static final byte[] BODY = "Sessions are unavailable. Please try again.\n".getBytes(StandardCharsets.US_ASCII);
+    private static final String UNAVAILABLE = "Sessions are unavailable. Please try again.";
     private static final int CAUSES_MAX = 32;
 
     private final SessnodeSessionRepository repository;
@@ -56,20 +60,20 @@ final class SessnodeFilter implements Filter {
         try {
             chain.doFilter(request, response);
         } catch (IOException | ServletException | RuntimeException e) {
-            Throwable outage = outageIn(e);
-            if (outage == null || response.isCommitted()) {
+            Throwable cause = refusalIn(e);
+            if (cause == null || response.isCommitted()) {
                 throw e;
             }
-            refuse(request.getDispatcherType() == DispatcherType.ASYNC ? unwrapped(response) : (HttpServletResponse) response, outage);
+            refuse(request.getDispatcherType() == DispatcherType.ASYNC ? unwrapped(response) : (HttpServletResponse) response, cause);
         } finally {
             repository.enter(outer);
         }
     }
 
-    private static Throwable outageIn(Throwable failure) {
+    private static Throwable refusalIn(Throwable failure) {
         Throwable cause = failure;
         for (int i = 0; cause != null && i < CAUSES_MAX; i++, cause = cause.getCause()) {
-            if (isOutage(cause)) {
+            if (isOutage(cause) || cause instanceof LoginRefusedException) {
                 return cause;
             }
         }
@@ -86,16 +90,20 @@ final class SessnodeFilter implements Filter {
     }
 
     /** Writes the response itself, because the application's error page would ask for the session again. */
-    private void refuse(HttpServletResponse response, Throwable outage) throws IOException {
-        if (logLimit.allowsFailure()) {
-            LOG.warn("Answering requests with 503: " + outage.getMessage());
+    private void refuse(HttpServletResponse response, Throwable cause) throws IOException {
+        boolean isOutage = isOutage(cause);
+        byte[] body = ((isOutage ? UNAVAILABLE : cause.getMessage()) + "\n").getBytes(StandardCharsets.US_ASCII);
+        if (isOutage && logLimit.allowsFailure()) {
+            LOG.warn("Answering requests with 503: " + cause.getMessage());
         }
         response.reset(); // also drops the cookie of a login or logout that did not happen
-        response.setStatus(HttpServletResponse.SC_SERVICE_UNAVAILABLE);
-        response.setHeader("Retry-After", "1");
+        response.setStatus(isOutage ? HttpServletResponse.SC_SERVICE_UNAVAILABLE : HttpServletResponse.SC_FORBIDDEN);
+        if (isOutage) {
+            response.setHeader("Retry-After", "1");
+        }
         response.setHeader("Cache-Control", "no-store");
         response.setContentType("text/plain");
-        response.setContentLength(BODY.length);
-        response.getOutputStream().write(BODY);
+        response.setContentLength(body.length);
+        response.getOutputStream().write(body);
     }
 }

@@ -5,6 +5,7 @@ import io.github.sessnode.Durability;
 import io.github.sessnode.KeyRefusedException;
 import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.UnavailableException;
+import io.github.sessnode.UserLimit;
 import io.github.sessnode.internal.attributes.Serializer;
 import io.github.sessnode.internal.codec.Ids;
 import java.nio.file.Path;
@@ -34,6 +35,8 @@ record SessnodeProperties(
         Durability durability,
         @DurationUnit(ChronoUnit.SECONDS) @DefaultValue("30s") Duration startupWait,
         String deserializationFilter,
+        @DefaultValue("0") int userLimit,
+        @DefaultValue("false") boolean userLimitRefuse,
         @DefaultValue("auto") Events events,
         @DefaultValue("spring-session") String eventGroup) {
 
@@ -76,6 +79,15 @@ record SessnodeProperties(
             return new Serializer(loader, null, deserializationFilter);
         } catch (IllegalArgumentException e) {
             throw new StartException(e.getMessage() + ".", "Correct sessnode.deserialization-filter.", e);
+        }
+    }
+
+    /** Returns null if no limit is set, so that the client's applies. */
+    UserLimit limit() {
+        try {
+            return userLimit == 0 && !userLimitRefuse ? null : new UserLimit(userLimit, userLimitRefuse);
+        } catch (IllegalArgumentException e) {
+            throw new StartException(e.getMessage() + ".", "Correct sessnode.user-limit.", e);
         }
     }
 

@@ -2,9 +2,12 @@ package io.github.sessnode.spring;
 
 import io.github.sessnode.SessionVersion;
 import io.github.sessnode.SessnodeClient;
+import io.github.sessnode.UserLimit;
 import io.github.sessnode.internal.attributes.Attributes;
+import io.github.sessnode.internal.attributes.Labels;
 import io.github.sessnode.internal.web.Times;
 import java.io.Serializable;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -35,6 +38,8 @@ public final class SessnodeSession implements Session {
     /** Whether a commit went unanswered, so that the session may be stored under {@link #id} already. */
     private boolean unsure;
     private boolean ended;
+    /** The limit for the login that is not saved yet; null means that of the application. */
+    private UserLimit limit;
     private Renewals renewals; // null in an event's session
 
     private SessnodeSession(String id, Attributes attributes, Instant born, Instant accessed, Duration timeout, boolean accessCounted) {
@@ -89,6 +94,10 @@ public final class SessnodeSession implements Session {
     @Override
     @SuppressWarnings("unchecked")
     public <T> T getAttribute(String name) {
+        if (SessnodeSessionRepository.LABEL.equals(name)) {
+            byte[] label = attributes.getReserved(Labels.ATTRIBUTE);
+            return label == null ? null : (T) new String(label, StandardCharsets.UTF_8);
+        }
         return name == null ? null : (T) attributes.get(name);
     }
 
@@ -104,6 +113,16 @@ public final class SessnodeSession implements Session {
      */
     @Override
     public void setAttribute(String name, Object value) {
+        if (SessnodeSessionRepository.LABEL.equals(name)) {
+            attributes.setReserved(Labels.ATTRIBUTE, Labels.encode((String) value));
+            return;
+        }
+        if (SessnodeSessionRepository.USER_LIMIT.equals(name)) {
+            synchronized (this) {
+                limit = (UserLimit) value;
+            }
+            return;
+        }
         if (value != null && !(value instanceof Serializable)) {
             throw new IllegalArgumentException("session attribute \"" + name + "\" is a " + value.getClass().getName()
                     + ", which must implement java.io.Serializable");
@@ -113,7 +132,9 @@ public final class SessnodeSession implements Session {
 
     @Override
     public void removeAttribute(String name) {
-        if (name != null) {
+        if (SessnodeSessionRepository.LABEL.equals(name) || SessnodeSessionRepository.USER_LIMIT.equals(name)) {
+            setAttribute(name, null);
+        } else if (name != null) {
             attributes.remove(name);
         }
     }
@@ -155,6 +176,10 @@ public final class SessnodeSession implements Session {
 
     Attributes attributes() {
         return attributes;
+    }
+
+    synchronized UserLimit limit() {
+        return limit;
     }
 
     synchronized State state() {

@@ -2,14 +2,18 @@ package io.github.sessnode.spring;
 
 import io.github.sessnode.Attribute;
 import io.github.sessnode.Commit;
+import io.github.sessnode.LoginRefusedException;
 import io.github.sessnode.SessionEndedException;
 import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.UnavailableException;
+import io.github.sessnode.User;
+import io.github.sessnode.UserLimit;
 import io.github.sessnode.internal.attributes.Attributes;
 import io.github.sessnode.internal.attributes.Serializer;
 import io.github.sessnode.internal.attributes.Unreadable;
 import io.github.sessnode.internal.codec.Ids;
 import io.github.sessnode.internal.web.LogLimit;
+import jakarta.servlet.http.HttpSession;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -28,6 +32,11 @@ import org.springframework.session.FindByIndexNameSessionRepository;
  * methods throw {@link UnavailableException} if the cluster does not answer.
  */
 public final class SessnodeSessionRepository implements FindByIndexNameSessionRepository<SessnodeSession> {
+    /** Set this session attribute to a text of up to 256 bytes, which describes the session in {@link User#devices}. */
+    public static final String LABEL = "io.github.sessnode.spring.LABEL";
+    /** Set this session attribute to a {@link UserLimit} before a login is saved, in place of the application's. It is not stored. */
+    public static final String USER_LIMIT = "io.github.sessnode.spring.USER_LIMIT";
+
     private static final Log LOG = LogFactory.getLog(SessnodeSessionRepository.class);
     private static final int LISTINGS_MAX = 8;
 
@@ -39,11 +48,11 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
     private final ThreadLocal<RequestScope> scopes = new ThreadLocal<>();
     private final LogLimit logLimit = new LogLimit();
 
-    SessnodeSessionRepository(SessnodeClient client, Serializer serializer, Duration timeout) {
+    SessnodeSessionRepository(SessnodeClient client, Serializer serializer, Duration timeout, UserLimit limit) {
         this.client = client;
         this.serializer = serializer;
         this.timeout = timeout;
-        this.saver = new Saver(client);
+        this.saver = new Saver(client, limit);
     }
 
     @Override
@@ -56,7 +65,11 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
         return session;
     }
 
-    /** Commits what has changed, if anything has. If the session has ended meanwhile, it stays ended and the changes are dropped. */
+    /**
+     * Commits what has changed, if anything has. If the session has ended meanwhile, it stays ended and the changes are dropped.
+     *
+     * @throws LoginRefusedException if the changes name a user who is blocked, or at a limit that refuses
+     */
     @Override
     public void save(SessnodeSession session) {
         RequestScope scope = scopes.get();
@@ -113,6 +126,16 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
         return client.destroySessionsOf(Principals.indexed(name));
     }
 
+    /** Returns the operations on a user's sessions: listing the devices, and logging them out. */
+    public User user(String name) {
+        return client.user(Principals.indexed(name));
+    }
+
+    /** Like {@link #user(String)}, with the request's session as the current one. */
+    public User user(String name, HttpSession current) {
+        return user(name).withCurrent(() -> idInCluster(current.getId()));
+    }
+
     /** Returns a user's sessions by id, without extending them. The principal is the only index. */
     @Override
     public Map<String, SessnodeSession> findByIndexNameAndIndexValue(String indexName, String indexValue) {
@@ -159,6 +182,12 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
 
     Duration timeout() {
         return timeout;
+    }
+
+    /** Returns the former id of a session whose new one is not saved yet. */
+    private String idInCluster(String id) {
+        String former = renewals.formerId(id);
+        return former == null || read(id, false) != null ? id : former;
     }
 
     private static boolean belongsTo(SessnodeSession session, String principal) {

@@ -50,6 +50,11 @@ final class EndEvents {
     }
 
     private void handle(SessionEvent event) {
+        if (event.cause() == SessionEvent.Cause.LOST) {
+            store.log.warn(store.describe("sessionDestroyed may not have run for some sessions, because the consumer group had vanished: "
+                    + "nodes restarted without disks, or no server ran for days"));
+            return;
+        }
         if (event.kind() == SessionEvent.Kind.DROPPED || event.contentsDropped()) {
             store.log.warn(store.describe("sessionDestroyed does not run for " + Math.max(1, event.count())
                     + " sessions, because their events were dropped; keep a server running, or give the nodes more memory"));

@@ -24,7 +24,7 @@ import org.apache.catalina.realm.GenericPrincipal;
 
 /** Stores what Tomcat's authenticators keep in a session. {@link Principals} and {@link SavedRequests} keep passwords out of it. */
 final class Login {
-    private static final String PRINCIPAL = "sessnode:tomcat:principal";
+    static final String PRINCIPAL = "sessnode:tomcat:principal";
     private static final String AUTH_TYPE = "sessnode:tomcat:auth-type";
     private static final String SAVED_REQUEST = "sessnode:tomcat:saved-request";
     private static final String EXPECTED_ID = "sessnode:tomcat:expected-id";

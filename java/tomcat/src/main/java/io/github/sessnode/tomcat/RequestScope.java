@@ -1,5 +1,6 @@
 package io.github.sessnode.tomcat;
 
+import io.github.sessnode.LoginRefusedException;
 import io.github.sessnode.SessionEndedException;
 import io.github.sessnode.SessionLock;
 import io.github.sessnode.SessnodeException;
@@ -9,7 +10,10 @@ import jakarta.servlet.ServletException;
 import jakarta.servlet.http.Cookie;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.security.Principal;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
@@ -46,6 +50,9 @@ final class RequestScope implements AsyncListener {
     private volatile SessnodeSession locked;
     private volatile RuntimeException failure;
     private volatile boolean refused;
+    /** The session whose login the request came with, by its cookie or by single sign-on; null if there is none. */
+    private volatile StoredSession origin;
+    private volatile String originUser;
 
     /** The answer of a context's manager for an id; null if there is no such session. */
     private record Lookup(Store store, String storedId, Session session) {
@@ -77,6 +84,22 @@ final class RequestScope implements AsyncListener {
     static boolean holds(SessnodeSession session) {
         RequestScope scope = CURRENT.get();
         return scope != null && scope.has(session);
+    }
+
+    /** Returns the session of a context from which this thread's request has a user's login, or null. */
+    static StoredSession origin(Store owner, Principal user) {
+        RequestScope scope = CURRENT.get();
+        return scope != null && scope.store == owner && Objects.equals(user.getName(), scope.originUser) ? scope.origin : null;
+    }
+
+    /** Commits a session at once, under the lock of this thread's request if that has one. */
+    static void commitNow(SessnodeSession session) {
+        RequestScope scope = CURRENT.get();
+        if (!holds(session)) {
+            session.commit(null);
+        } else if (!scope.commit()) {
+            throw scope.failure;
+        }
     }
 
     /**
@@ -183,6 +206,12 @@ final class RequestScope implements AsyncListener {
         return refused;
     }
 
+    /** Reports whether the application answers a refused login with a 403 of its own, which then stands. */
+    boolean acceptOwnRefusal() {
+        refused = failure instanceof LoginRefusedException && request.getResponse().getStatus() == HttpServletResponse.SC_FORBIDDEN;
+        return refused;
+    }
+
     Refusal refusal() {
         return Refusal.of(failure);
     }
@@ -228,6 +257,7 @@ final class RequestScope implements AsyncListener {
         }
         Session session = request.getSessionInternal(false);
         use(session);
+        findOrigin(session instanceof SessnodeSession copy ? copy : null);
         if (failure != null) {
             if (session instanceof UnavailableSession unavailable) {
                 unavailable.refused();
@@ -235,6 +265,27 @@ final class RequestScope implements AsyncListener {
             refuse(request.getResponse()); // Tomcat then skips the application, and shows its error page
         } else if (session != null && storedId != null && !store.ids.cookie(storedId).equals(cookieId)) {
             request.changeSessionId(store.ids.cookie(storedId)); // sets the cookie with this server's route
+        }
+    }
+
+    private void findOrigin(SessnodeSession own) {
+        noteOrigin(own == null ? null : own.stored);
+        SignOns.SignOn signOn = store.signOns.of(request);
+        if (signOn == null || failure != null || origin != null && own.belongsTo(signOn)) {
+            return;
+        }
+        try {
+            noteOrigin(skips ? signOn.sessions().peekFirst() : SignOns.verify(signOn, request));
+        } catch (SessnodeException e) {
+            fail(e);
+        }
+    }
+
+    private void noteOrigin(StoredSession session) {
+        byte[] user = session == null ? null : session.user();
+        if (user != null) {
+            origin = session;
+            originUser = new String(user, StandardCharsets.UTF_8);
         }
     }
 
@@ -291,13 +342,15 @@ final class RequestScope implements AsyncListener {
             failure = cause;
             if (Refusal.of(cause) == Refusal.UNAVAILABLE) {
                 store.logFailure(cause);
+            } else if (cause instanceof LoginRefusedException) {
+                SignOns.makeAnonymous(request);
             }
         }
     }
 
     private void refuse(Response response) throws IOException {
         refused = true;
-        response.sendError(refusal().status, refusal().message);
+        response.sendError(refusal().status(), refusal().message());
     }
 
     private void finish() throws IOException {

@@ -28,6 +28,7 @@ final class ResponseGate implements ActionHook, OutputBuffer {
     private final OutputBuffer output;
     private volatile boolean opened;
     private volatile boolean replaced;
+    private volatile boolean showsRefusal;
 
     private ResponseGate(RequestScope scope, Response response) {
         this.scope = scope;
@@ -69,7 +70,7 @@ final class ResponseGate implements ActionHook, OutputBuffer {
         if (code == ActionCode.COMMIT || code == ActionCode.CLIENT_FLUSH || code == ActionCode.CLOSE) {
             boolean endsStream = opened && !replaced && code == ActionCode.CLOSE && response.getContentLengthLong() < 0;
             open();
-            if (endsStream && !scope.commit()) {
+            if (endsStream && !scope.commit() && !showsRefusal) {
                 hook.action(ActionCode.CLOSE_NOW, null); // without its last chunk, the client knows that the response failed
                 return;
             }
@@ -98,7 +99,13 @@ final class ResponseGate implements ActionHook, OutputBuffer {
             return;
         }
         opened = true;
-        if (!scope.commit() && !scope.isRefused()) {
+        if (scope.commit() || scope.isRefused()) {
+            return;
+        }
+        showsRefusal = scope.acceptOwnRefusal();
+        if (showsRefusal) {
+            response.getMimeHeaders().removeHeader("Set-Cookie"); // The cookies belong to a login that did not happen.
+        } else {
             replace();
         }
     }
@@ -106,10 +113,10 @@ final class ResponseGate implements ActionHook, OutputBuffer {
     private void replace() {
         replaced = true;
         Refusal refusal = scope.refusal();
-        byte[] body = (refusal.message + "\n").getBytes(StandardCharsets.US_ASCII);
+        byte[] body = (refusal.message() + "\n").getBytes(StandardCharsets.US_ASCII);
         response.getRequest().setAttribute(Constants.SENDFILE_FILENAME_ATTR, null);
         response.getMimeHeaders().recycle();
-        response.setStatus(refusal.status);
+        response.setStatus(refusal.status());
         response.setContentType("text/plain");
         response.setContentLength(body.length);
         hook.action(ActionCode.DISABLE_SWALLOW_INPUT, null); // closes the connection afterwards, also in place of an upgrade

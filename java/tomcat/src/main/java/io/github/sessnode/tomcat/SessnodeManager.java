@@ -239,6 +239,7 @@ public final class SessnodeManager extends ManagerBase {
             boolean connected = awaitConnected(store);
             Copies copies = new Copies(store, sessions);
             running = new Running(store, copies, new EndEvents(store, copies, connected), SessnodeValve.attach(getContext().getParent()));
+            getContext().getServletContext().setAttribute(SessnodeUsers.class.getName(), new SessnodeUsers(store, copies));
         } catch (IllegalArgumentException | SessnodeException e) {
             throw new LifecycleException("the sessnode Manager of context \"" + getContext().getName() + "\" cannot start: "
                     + e.getMessage(), e);

@@ -6,6 +6,7 @@ import io.github.sessnode.SessionVersion;
 import io.github.sessnode.SessnodeException;
 import io.github.sessnode.Stamp;
 import io.github.sessnode.internal.attributes.Attributes;
+import io.github.sessnode.internal.attributes.Labels;
 import io.github.sessnode.internal.attributes.Unreadable;
 import io.github.sessnode.internal.codec.Ids;
 import io.github.sessnode.internal.web.Times;
@@ -20,6 +21,8 @@ import java.util.Map;
 import org.apache.catalina.SessionListener;
 import org.apache.catalina.authenticator.Constants;
 import org.apache.catalina.authenticator.SavedRequest;
+import org.apache.catalina.authenticator.SingleSignOnListener;
+import org.apache.catalina.connector.Request;
 import org.apache.catalina.session.StandardSession;
 
 /**
@@ -45,6 +48,7 @@ final class SessnodeSession extends StandardSession {
     private volatile long usedNanos = System.nanoTime();
     private volatile boolean invalidatesAtCommit;
     private volatile boolean hasLocalListeners;
+    private transient volatile SignOns.SignOn signOn;
 
     SessnodeSession(Store store, String storedId) {
         super(store.manager);
@@ -119,6 +123,16 @@ final class SessnodeSession extends StandardSession {
     /** Reports whether something in this JVM must hear of the session's end. */
     boolean isWatched() {
         return hasLocalListeners || !values.localNames().isEmpty();
+    }
+
+    boolean belongsTo(SignOns.SignOn other) {
+        return signOn == other;
+    }
+
+    /** Sets the encoded label, or with null removes it. */
+    void setLabel(byte[] label) {
+        stored.attributes.setReserved(Labels.ATTRIBUTE, label);
+        changed();
     }
 
     /** Tells that a connection was upgraded under this session. Tomcat closes WebSockets when their login ends. */
@@ -299,6 +313,9 @@ final class SessnodeSession extends StandardSession {
 
     @Override
     public void setPrincipal(Principal value) {
+        if (value != null && getAuthType() == null) { // An authenticator that has checked credentials also sets their type.
+            stored.continues(RequestScope.origin(store, value));
+        }
         login.setPrincipal(value);
         super.setPrincipal(value);
         changed();
@@ -311,6 +328,7 @@ final class SessnodeSession extends StandardSession {
 
     @Override
     public void setAuthType(String value) {
+        stored.continues(null);
         login.setAuthType(value);
         changed();
     }
@@ -341,6 +359,14 @@ final class SessnodeSession extends StandardSession {
     @Override
     public void addSessionListener(SessionListener listener) {
         super.addSessionListener(listener);
+        Request request = RequestScope.currentRequest();
+        if (listener instanceof SingleSignOnListener && request != null && request.getNote(Constants.REQ_SSOID_NOTE) instanceof String id) {
+            signOn = store.signOns.join(id, stored);
+            // The session keeps the sign-on alive, so a logout must find it, although Tomcat gives it no principal.
+            if (stored.user() == null && request.getPrincipal() != null) {
+                stored.logIn(request.getPrincipal().getName(), null, RequestScope.origin(store, request.getPrincipal()));
+            }
+        }
         hasLocalListeners = true;
         changed();
     }

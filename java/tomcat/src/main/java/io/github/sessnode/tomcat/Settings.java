@@ -2,6 +2,7 @@ package io.github.sessnode.tomcat;
 
 import io.github.sessnode.Durability;
 import io.github.sessnode.SessnodeClient;
+import io.github.sessnode.UserLimit;
 import io.github.sessnode.internal.attributes.Unreadable;
 import io.github.sessnode.internal.codec.Ids;
 import io.github.sessnode.internal.transport.Key;
@@ -20,7 +21,7 @@ import org.apache.catalina.Context;
 final class Settings {
     private static final List<String> NAMES = List.of("nodes", "keyFile", "key", "acceptKeyFile", "application", "contextName", "timeout",
             "durability", "skipPaths", "peekPaths", "lock", "lockWait", "maxCopies", "serialFilter", "unreadable", "principalClasses",
-            "principalAttributes");
+            "principalAttributes", "userLimit", "userLimitRefuse");
 
     final String contextName;
     final Duration timeout;
@@ -65,7 +66,7 @@ final class Settings {
             throw new IllegalArgumentException("the attribute nodes is missing; write nodes=\"host1:7946,host2:7946\"");
         }
         List<String> levels = Arrays.stream(Durability.values()).map(level -> level.name().toLowerCase(Locale.ROOT)).toList();
-        SessnodeClient.Builder builder = SessnodeClient.builder().nodes(nodes).timeout(timeout)
+        SessnodeClient.Builder builder = SessnodeClient.builder().nodes(nodes).timeout(timeout).userLimit(userLimit())
                 .durability(Durability.values()[levels.indexOf(choice("durability", "all", levels))]);
         if (values.containsKey("key") && values.containsKey("keyFile")) {
             throw new IllegalArgumentException("both key and keyFile are set; remove one");
@@ -82,6 +83,15 @@ final class Settings {
             builder.acceptKeyFile(file("acceptKeyFile"));
         }
         return builder.application(text("application", ofKey == null ? contextName : ofKey)).build();
+    }
+
+    private UserLimit userLimit() {
+        boolean refuse = choice("userLimitRefuse", "false", List.of("true", "false")).equals("true");
+        int sessions = number("userLimit", 0, 0, UserLimit.SESSIONS_MAX, "sessions");
+        if (refuse && sessions == 0) {
+            throw wrong("userLimitRefuse", "set userLimit too");
+        }
+        return new UserLimit(sessions, refuse);
     }
 
     /** Leaves the version out, so that sessions outlast a parallel deployment. */

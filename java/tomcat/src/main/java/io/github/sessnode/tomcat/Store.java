@@ -14,6 +14,7 @@ final class Store {
     final Log log;
     final LongAdder loads = new LongAdder();
     final LongAdder commits = new LongAdder();
+    final SignOns signOns = new SignOns();
     final SessnodeManager manager;
     final Settings settings;
     final CookieIds ids;

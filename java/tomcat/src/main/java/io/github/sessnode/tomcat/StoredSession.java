@@ -4,18 +4,23 @@ import io.github.sessnode.Commit;
 import io.github.sessnode.Committed;
 import io.github.sessnode.ConflictException;
 import io.github.sessnode.LimitException;
+import io.github.sessnode.LoginRefusedException;
 import io.github.sessnode.SessionEndedException;
 import io.github.sessnode.SessionLock;
 import io.github.sessnode.SessionVersion;
+import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.SessnodeException;
 import io.github.sessnode.Stamp;
 import io.github.sessnode.UnavailableException;
+import io.github.sessnode.UserLimit;
 import io.github.sessnode.internal.attributes.Attributes;
 import io.github.sessnode.internal.attributes.TooLargeException;
 import io.github.sessnode.internal.web.Expiry;
 import io.github.sessnode.internal.web.Times;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.TimeoutException;
 
 /** The cluster's side of a session: the version that this server knows, the changes since, and the commits that store them. */
@@ -51,6 +56,10 @@ final class StoredSession {
     private boolean destroying;
     private boolean destroyed;
     private boolean abandoned;
+    /** The limit for the login that is not committed yet; null means that of the context. */
+    private UserLimit limit;
+    /** The session from which that login is taken without a check of credentials, or null. */
+    private StoredSession origin;
     private volatile SessnodeException lastFailure;
 
     StoredSession(Store store, Attributes attributes, String id) {
@@ -76,6 +85,39 @@ final class StoredSession {
     /** Returns the known version, or null if the session is not stored under its id yet. */
     synchronized SessionVersion version() {
         return version != null && version.id().equals(id) ? version : null;
+    }
+
+    /** Returns the name of the session's user, or null. */
+    byte[] user() {
+        return attributes.getReserved(SessnodeClient.PRINCIPAL);
+    }
+
+    /** Names the user with the next commit. The limit and the origin may be null. */
+    synchronized void logIn(String user, UserLimit ownLimit, StoredSession from) {
+        limit = ownLimit;
+        continues(from);
+        attributes.setReserved(SessnodeClient.PRINCIPAL, user.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Makes the next login fail if the login of a session, which may be this one, has ended. Null takes that condition back. */
+    synchronized void continues(StoredSession from) {
+        origin = from;
+    }
+
+    /** Throws {@link SessionEndedException} unless the cluster has the session. A new id that this server gives it is no end. */
+    void checkLive() {
+        try {
+            store.loads.increment();
+            store.client.peek(idInCluster());
+        } catch (SessionEndedException e) {
+            Attributes.Changes turn = take(); // A commit that creates the session or changes its id may be in flight.
+            try {
+                store.loads.increment();
+                store.client.peek(idInCluster());
+            } finally {
+                turn.close();
+            }
+        }
     }
 
     synchronized int idleSeconds() {
@@ -125,13 +167,17 @@ final class StoredSession {
                 if (committed != null) {
                     synchronized (this) {
                         version = committed.version();
+                        if (namesUser(changes)) {
+                            limit = null;
+                            origin = null;
+                        }
                     }
                     changes.confirm(committed.stamp());
                 }
             } catch (SessnodeException e) {
                 synchronized (this) {
                     lastFailure = e;
-                    abandoned |= version() == null;
+                    abandoned |= version() == null || e instanceof LoginRefusedException;
                     idleSeconds = version == null ? idleSeconds : (int) version.idleTimeout().toSeconds();
                     idleChanged = false;
                 }
@@ -219,8 +265,30 @@ final class StoredSession {
         return commit.isEmpty() ? null : send(commit);
     }
 
-    private static Commit commitOf(Attributes.Changes changes, SessionVersion known, String newId) {
+    /** Tomcat's principal never travels without the user's name, which a parallel request may have removed. */
+    private synchronized boolean namesUser(Attributes.Changes changes) {
+        Map<String, byte[]> values = changes.values();
+        return values.get(SessnodeClient.PRINCIPAL) != null || values.get(Login.PRINCIPAL) != null || limit != null;
+    }
+
+    private void addLogin(Commit commit) {
+        StoredSession from;
+        byte[] user;
+        synchronized (this) {
+            from = origin;
+            user = user();
+            commit.userLimit(limit);
+        }
+        if (user != null) {
+            commit.set(SessnodeClient.PRINCIPAL, user).continuing(from == null ? null : from.idInCluster());
+        }
+    }
+
+    private Commit commitOf(Attributes.Changes changes, SessionVersion known, String newId) {
         Commit commit = changes.addTo(known == null ? Commit.create(newId) : Commit.update(known));
+        if (namesUser(changes)) {
+            addLogin(commit);
+        }
         return known == null || known.id().equals(newId) ? commit : commit.renew(newId);
     }
 

@@ -11,6 +11,7 @@ import io.github.sessnode.internal.codec.LoadRequest;
 import io.github.sessnode.internal.codec.Reply;
 import io.github.sessnode.internal.codec.Request;
 import io.github.sessnode.internal.codec.Status;
+import io.github.sessnode.internal.codec.UserRequest;
 import io.github.sessnode.internal.codec.Writer;
 import io.github.sessnode.internal.transport.Connection;
 import java.util.ArrayList;
@@ -209,6 +210,9 @@ final class Call {
     }
 
     private void attempt(long now) {
+        if (request instanceof UserRequest && asked.stream().anyMatch(to -> to.isResponsive() || to.silence(now) < HOLD_SILENCE_MAX)) {
+            return; // It has no request id, so a second node would run it again. That is safe, but makes the user's other logins wait.
+        }
         if (!isFree && isPrimaryAsked() && isQueued(cluster.peers().primary(slot), now)) {
             nextAt = now + ATTEMPT_TIMEOUT_MIN; // Another node would only add a second copy to the primary's load.
             return;

@@ -81,6 +81,10 @@ public final class Cluster implements AutoCloseable {
         return config.application();
     }
 
+    public long timeoutNanos() {
+        return timeoutNanos;
+    }
+
     /** Returns the layout. Until a node has been reached, it waits and fails like a request. */
     public Layout layout() {
         if (layout.slots() == 0) {
@@ -157,10 +161,6 @@ public final class Cluster implements AutoCloseable {
     }
 
     // The following methods are for Call.
-
-    long timeoutNanos() {
-        return timeoutNanos;
-    }
 
     Layout knownLayout() {
         return layout;

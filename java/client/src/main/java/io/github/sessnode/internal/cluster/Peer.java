@@ -89,6 +89,8 @@ final class Peer implements Connection.Handler {
     public void frame(Connection from, long type, Reader payload) throws IOException {
         if (type == Reply.FRAME_TYPE && from == current) {
             peers.replied(from, new Reply(payload));
+        } else if (type == Reply.ADMIN_FRAME_TYPE && from == current) {
+            peers.replied(from, Reply.ofAdmin(payload));
         } else if (type == LayoutMessage.FRAME_TYPE) {
             peers.applyLayout(from, LayoutMessage.read(payload));
             if (from == dialing) {

@@ -6,13 +6,31 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The request of a consumer group. It reports on events of one slot, or else registers the group on a node and takes events. */
-public record Consume(Group group, int max, Duration lease, int fromSlot, List<String> done, List<String> failed)
+public record Consume(Group group, Stage stage, int max, Duration lease, int fromSlot, List<String> done, List<String> failed)
         implements SlotList.Extension {
     /** The most events that one request takes or reports. */
     public static final int EVENTS_MAX = 1024;
 
     /** What the cluster stores of a group. Kinds has {@link #bitOf} each kind, or is 0 for all. */
-    public record Group(String name, int kinds, boolean contents, Duration retention, long sinceMillis) {
+    public record Group(String name, int kinds, boolean contents, Duration retention, long sinceMillis, String pattern, int attempts) {
+        /** Reports whether the group has options that nodes of earlier releases would ignore. */
+        public boolean needsNewMembers() {
+            return !pattern.isEmpty() || attempts > 0;
+        }
+    }
+
+    /**
+     * The steps of a registration, each of which covers all slots before the next begins. A slot that has lost the group reports that only
+     * if it is told that the group is established.
+     */
+    public enum Stage {
+        INSPECT(1 << 4), REGISTER(0), ESTABLISHED(1 << 3);
+
+        private final int flag;
+
+        Stage(int flag) {
+            this.flag = flag;
+        }
     }
 
     /** An event record, and how often it has been delivered. */
@@ -23,27 +41,28 @@ public record Consume(Group group, int max, Duration lease, int fromSlot, List<S
      * The answer.
      *
      * @param unsupported a member has no events, so nothing was registered
+     * @param established an inspection has found that the group was once registered in every slot
      * @param unfinished the number of slots in which the registration is not durable yet
      */
-    public record Consumed(boolean unsupported, int nextSlot, int unfinished, List<Delivery> events) {
+    public record Consumed(boolean unsupported, boolean established, int nextSlot, int unfinished, List<Delivery> events) {
         public static Consumed read(Reader in) {
-            boolean unsupported = (in.u8() & 1) != 0;
+            int flags = in.u8();
             int nextSlot = in.u31();
             int unfinished = in.u31();
             List<Delivery> events = new ArrayList<>();
             for (int count = in.count(EVENTS_MAX); count > 0; count--) {
                 events.add(new Delivery(in.u31(), SessionRecord.read(in.record())));
             }
-            return new Consumed(unsupported, nextSlot, unfinished, events);
+            return new Consumed((flags & 1) != 0, (flags & 2) != 0, nextSlot, unfinished, events);
         }
     }
 
-    public static Consume take(Group group, int max, Duration lease, int fromSlot) {
-        return new Consume(group, max, lease, fromSlot, List.of(), List.of());
+    public static Consume take(Group group, Stage stage, int max, Duration lease, int fromSlot) {
+        return new Consume(group, stage, max, lease, fromSlot, List.of(), List.of());
     }
 
     public static Consume report(Group group, List<String> done, List<String> failed) {
-        return new Consume(group, 0, Duration.ZERO, 0, done, failed);
+        return new Consume(group, Stage.ESTABLISHED, 0, Duration.ZERO, 0, done, failed);
     }
 
     public static int bitOf(SessionEvent.Kind kind) {
@@ -62,11 +81,14 @@ public record Consume(Group group, int max, Duration lease, int fromSlot, List<S
 
     @Override
     public void write(Writer out) {
-        out.u8(group.contents() ? 1 : 0).u8(group.kinds()).text(group.name()).uvarint(group.retention().toNanos());
+        out.u8(stage.flag | (group.contents() ? 1 : 0)).u8(group.kinds()).text(group.name()).uvarint(group.retention().toNanos());
         out.uvarint(group.sinceMillis()).uvarint(max).uvarint(lease.toNanos()).uvarint(fromSlot);
         out.uvarint(done.size());
         done.forEach(out::text);
         out.uvarint(failed.size());
         failed.forEach(out::text);
+        if (group.needsNewMembers()) {
+            out.text(group.pattern()).uvarint(group.attempts());
+        }
     }
 }

@@ -10,10 +10,15 @@ import java.util.Map;
 
 /** A decoded event record. */
 public record EventRecord(String id, Kind kind, boolean contentsDropped, String sessionId, String previousId, String principal,
-        Instant time, Instant created, Instant lastAccessed, long count, int attempt, Map<String, byte[]> contents)
-        implements SessionEvent {
+        Instant time, Instant created, Instant lastAccessed, long count, int attempt, Map<String, byte[]> contents,
+        Reason reason, String label, String handle, Cause cause, Kind givenUpKind, String givenUpId) implements SessionEvent {
     /** In the order of their numbers, from 1. */
     static final List<Kind> KINDS = List.of(Kind.CREATED, Kind.RENEWED, Kind.DESTROYED, Kind.EXPIRED, Kind.DROPPED);
+
+    // These lists are in the order of their numbers, from 0. Reason 3 is a new id, which ends no session.
+    private static final List<Reason> REASONS = List.of(Reason.UNKNOWN, Reason.LOGOUT, Reason.OPERATOR, Reason.UNKNOWN, Reason.IDLE_TIMEOUT,
+            Reason.LIFETIME, Reason.REVOKED, Reason.SESSION_LIMIT);
+    private static final List<Cause> CAUSES = List.of(Cause.BACKLOG, Cause.ATTEMPTS, Cause.LOST);
 
     private static final String ATTRIBUTE = "sessnode:event";
 
@@ -31,18 +36,38 @@ public record EventRecord(String id, Kind kind, boolean contentsDropped, String 
         }
         Reader in = new Reader(fields);
         String id = HexFormat.of().formatHex(in.raw(16));
-        int kind = in.u8();
-        if (kind < 1 || kind > KINDS.size()) {
+        Kind kind = numbered(KINDS, in.u8() - 1, null);
+        if (kind == null) {
             return null;
         }
-        return new EventRecord(id, KINDS.get(kind - 1), (in.u8() & 1) != 0, in.text(), in.text(), in.text(), time(in), time(in), time(in),
-                in.uvarint(), delivery.attempt(), Collections.unmodifiableMap(contents));
+        boolean contentsDropped = (in.u8() & 1) != 0;
+        String sessionId = in.text();
+        String previousId = in.text();
+        String principal = in.text();
+        Instant time = time(in);
+        Instant created = time(in);
+        Instant lastAccessed = time(in);
+        long count = in.uvarint();
+        Reader rest = in.hasMore() ? in : new Reader(new byte[5]); // Records of earlier releases lack the next five fields.
+        Reason reason = numbered(REASONS, rest.u31(), Reason.UNKNOWN);
+        String label = rest.text();
+        String handle = rest.text();
+        rest.text(); // This client does not show Redis keys.
+        Cause cause = kind == Kind.DROPPED ? numbered(CAUSES, rest.u31(), Cause.BACKLOG) : null;
+        Kind givenUpKind = cause == Cause.ATTEMPTS ? numbered(KINDS, rest.u31() - 1, null) : null;
+        String givenUpId = cause == Cause.ATTEMPTS ? HexFormat.of().formatHex(rest.raw(16)) : "";
+        return new EventRecord(id, kind, contentsDropped, sessionId, previousId, principal, time, created, lastAccessed, count,
+                delivery.attempt(), Collections.unmodifiableMap(contents), reason, label, handle, cause, givenUpKind, givenUpId);
     }
 
     /** Leaves out the session's id and contents. */
     @Override
     public String toString() {
         return kind + " event " + id;
+    }
+
+    private static <T> T numbered(List<T> values, int index, T unknown) {
+        return index >= 0 && index < values.size() ? values.get(index) : unknown;
     }
 
     private static Instant time(Reader in) {

@@ -4,10 +4,12 @@ import io.github.sessnode.Stamp;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A Reply frame. It does not refer to the array that it was read from. */
+/** A Reply or AdminReply frame. It does not refer to the array that it was read from. */
 public final class Reply {
     /** The type of the frame. */
     public static final int FRAME_TYPE = 65;
+    /** The type of the frame that answers a {@link UserRequest}. */
+    public static final int ADMIN_FRAME_TYPE = 69;
 
     private final long token;
     private final int status;
@@ -24,9 +26,15 @@ public final class Reply {
     private final int[] slots;
     private final byte[] consumed;
     private final byte[] heard;
+    private final String document;
 
     /** Reads the payload of a frame. */
     public Reply(Reader in) {
+        this(in, "");
+    }
+
+    private Reply(Reader in, String document) {
+        this.document = document;
         token = in.uvarint();
         status = in.u8();
         flags = in.u8();
@@ -47,6 +55,21 @@ public final class Reply {
         skipUnused(in, more);
         consumed = has(more, 6) ? in.bytes() : null;
         heard = has(more, 7) ? in.bytes() : null;
+    }
+
+    /** Reads the payload of an AdminReply. A node that does not know the command counts as answering with an empty document. */
+    public static Reply ofAdmin(Reader in) {
+        long token = in.uvarint();
+        String document = in.text();
+        int status = in.hasMore() ? in.u8() : Status.OK;
+        boolean isUnknown = status == Status.FORBIDDEN || status == Status.BAD_REQUEST;
+        Writer asReply = new Writer().uvarint(token).u8(isUnknown ? Status.OK : status).u8(1).uvarint(0);
+        return new Reply(new Reader(asReply.text(in.hasMore() ? in.text() : "").toByteArray()), document);
+    }
+
+    /** Returns the JSON of an AdminReply. */
+    public String document() {
+        return document;
     }
 
     public long token() {

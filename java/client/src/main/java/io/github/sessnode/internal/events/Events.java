@@ -25,9 +25,10 @@ public final class Events {
         this.cluster = cluster;
     }
 
-    public synchronized Subscription subscribe(Consume.Group group, Duration timeout, int threads, SessionEvent.Handler handler) {
+    public synchronized Subscription subscribe(Consume.Group group, Duration timeout, int threads, SessionEvent.Handler handler,
+            Runnable checkMembers) {
         checkOpen();
-        GroupConsumer consumer = new GroupConsumer(cluster, group, timeout, threads, handler, this::forget);
+        GroupConsumer consumer = new GroupConsumer(cluster, group, timeout, threads, handler, checkMembers, this::forget);
         consumers.add(consumer);
         consumer.start();
         return consumer;

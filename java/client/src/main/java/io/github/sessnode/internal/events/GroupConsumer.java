@@ -35,6 +35,7 @@ final class GroupConsumer implements Subscription {
     private final Duration lease;
     private final int threads;
     private final SessionEvent.Handler handler;
+    private final Runnable checkMembers;
     private final Consumer<GroupConsumer> onEnd;
     private final Loop loop;
     private final ExecutorService pool; // its queue holds at most one reply of each node
@@ -44,7 +45,10 @@ final class GroupConsumer implements Subscription {
     // Only the loop's thread uses these.
     private final Map<Long, Source> sources = new HashMap<>(); // by boot
     private final Reports reports;
-    private final BitSet confirmed = new BitSet(); // slots in which the group is registered
+    private final BitSet confirmed = new BitSet(); // slots that have completed the stage
+    private Consume.Stage stage = Consume.Stage.INSPECT;
+    private boolean wasEstablished;
+    private boolean membersChecked;
     private int takes; // requests in flight that may bring events
     private int handling; // events in the pool
 
@@ -67,11 +71,12 @@ final class GroupConsumer implements Subscription {
     }
 
     GroupConsumer(Cluster cluster, Consume.Group group, Duration lease, int threads, SessionEvent.Handler handler,
-            Consumer<GroupConsumer> onEnd) {
+            Runnable checkMembers, Consumer<GroupConsumer> onEnd) {
         this.group = group;
         this.lease = lease;
         this.threads = threads;
         this.handler = handler;
+        this.checkMembers = checkMembers;
         this.onEnd = onEnd;
         String name = "sessnode-group-" + group.name();
         loop = new Loop(cluster, name, this::run);
@@ -157,6 +162,15 @@ final class GroupConsumer implements Subscription {
     }
 
     private long step() {
+        if (group.needsNewMembers() && !membersChecked) {
+            try {
+                checkMembers.run();
+                membersChecked = true;
+            } catch (SessnodeException e) {
+                failed(e);
+                return POLL_IDLE_MILLIS;
+            }
+        }
         loop.track(sources, Source::new, this::failed);
         reports.step();
         int free = reports.unsent() >= Consume.EVENTS_MAX ? 0 : Math.max(0, threads - handling);
@@ -168,7 +182,7 @@ final class GroupConsumer implements Subscription {
             if (left > 0) {
                 waitMillis = Math.min(waitMillis, left);
             } else if (!source.asking) {
-                take(source, free);
+                take(source, stage == Consume.Stage.ESTABLISHED ? free : 0);
             }
         }
         return waitMillis;
@@ -181,21 +195,33 @@ final class GroupConsumer implements Subscription {
         takes++;
         long leaseEnd = Loop.now() + lease.toMillis();
         int slots = loop.slots();
-        loop.call(loop.slotOf(source.boot), Consume.take(group, most, lease, source.fromSlot), reply -> {
+        Consume.Stage asked = stage;
+        loop.call(loop.slotOf(source.boot), Consume.take(group, asked, most, lease, source.fromSlot), reply -> {
             Consume.Consumed consumed = read(reply);
             source.fromSlot = consumed.nextSlot();
             consumed.events().forEach(delivery -> deliver(delivery, source, slots, leaseEnd));
-            if (consumed.unfinished() == 0) {
-                confirmed.or(Loop.slotsOf(reply, slots));
+            if (consumed.unfinished() == 0 && asked == stage) {
+                wasEstablished |= consumed.established();
+                confirm(Loop.slotsOf(reply, slots), slots);
             }
             update(confirmed.nextClearBit(0) >= slots, null);
             int got = consumed.events().size();
-            boolean registering = consumed.unfinished() > 0 && confirmed.cardinality() < slots;
+            boolean registering = asked != stage || consumed.unfinished() > 0 && confirmed.cardinality() < slots;
             answered(source, got > 0 && got == most ? 0 : got > 0 || registering ? POLL_SOON_MILLIS : POLL_IDLE_MILLIS);
         }, cause -> {
             failed(cause);
             answered(source, POLL_IDLE_MILLIS);
         });
+    }
+
+    /** Notes slots that have completed the stage, and begins the next one when all have. */
+    private void confirm(BitSet done, int slots) {
+        confirmed.or(done);
+        if (stage != Consume.Stage.ESTABLISHED && confirmed.nextClearBit(0) >= slots) {
+            stage = stage == Consume.Stage.INSPECT && !wasEstablished ? Consume.Stage.REGISTER : Consume.Stage.ESTABLISHED;
+            confirmed.clear();
+            sources.values().forEach(source -> source.pauseMillis = 0);
+        }
     }
 
     private static Consume.Consumed read(Reply reply) {
@@ -259,7 +285,7 @@ final class GroupConsumer implements Subscription {
             return true;
         } catch (Throwable e) { // an Error too must not cost the handler's place
             Loop.LOG.log(Level.WARNING, "sessnode: the handler of the consumer group " + group.name() + " failed in attempt "
-                    + event.attempt() + ", and gets the " + event + " again", e);
+                    + event.attempt() + " at the " + event, e);
             return false;
         }
     }

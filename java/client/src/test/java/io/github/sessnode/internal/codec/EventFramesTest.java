@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.github.sessnode.SessionEvent;
 import io.github.sessnode.SessionEvent.Kind;
 import io.github.sessnode.Stamp;
 import java.io.IOException;
@@ -27,8 +28,8 @@ class EventFramesTest {
     @Test
     void requests() throws IOException {
         assertFrame("Request-list-more-slots", SlotList.ofPrincipal(700, "shop", "user-7", "", 323), WALL + 10_000);
-        Consume.Group group = new Consume.Group("audit", Consume.bitOf(Kind.EXPIRED), true, Duration.ofHours(1), WALL);
-        assertFrame("Request-consume", list(Consume.take(group, 64, Duration.ofSeconds(30), 17)), 0);
+        Consume.Group group = new Consume.Group("audit", Consume.bitOf(Kind.EXPIRED), true, Duration.ofHours(1), WALL, "", 0);
+        assertFrame("Request-consume", list(Consume.take(group, Consume.Stage.REGISTER, 64, Duration.ofSeconds(30), 17)), 0);
         assertFrame("Request-listen", list(new Listen(3, new Listen.Cursor(BOOT, 2, 300), List.of())), 0);
         assertFrame("Request-listen-check", list(Listen.checking(List.of(ID))), 0);
     }
@@ -43,10 +44,10 @@ class EventFramesTest {
         Reply reply = reply("Reply-consumed");
         Consume.Consumed consumed = Consume.Consumed.read(reply.consumed());
         assertArrayEquals(new int[] {17, 700}, reply.slots());
-        assertEquals(new Consume.Consumed(false, 701, 1, List.of(consumed.events().get(0))), consumed);
+        assertEquals(new Consume.Consumed(false, false, 701, 1, List.of(consumed.events().get(0))), consumed);
         EventRecord event = EventRecord.of(consumed.events().get(0));
         assertEquals(new EventRecord("00".repeat(16), Kind.DESTROYED, false, ID, "", "", Instant.ofEpochMilli(WALL), Instant.EPOCH,
-                Instant.EPOCH, 0, 2, event.contents()), event);
+                Instant.EPOCH, 0, 2, event.contents(), SessionEvent.Reason.UNKNOWN, "", "", null, null, ""), event);
         assertEquals(Set.of("cart"), event.contents().keySet());
         assertEquals("3 apples", new String(event.contents().get("cart"), StandardCharsets.UTF_8));
     }

@@ -6,6 +6,7 @@ import io.github.sessnode.internal.codec.LayoutMessage;
 import io.github.sessnode.internal.codec.Reader;
 import io.github.sessnode.internal.codec.Reply;
 import io.github.sessnode.internal.codec.Request;
+import io.github.sessnode.internal.codec.Status;
 import io.github.sessnode.internal.codec.Writer;
 import io.github.sessnode.testing.Await;
 import java.io.DataInputStream;
@@ -252,6 +253,9 @@ public final class ScriptedNode implements AutoCloseable {
                 long token = in.uvarint();
                 in.raw(2);
                 requests.add(new Seen(token, in.bytes()));
+            } else if (type == Reply.ADMIN_FRAME_TYPE - 1) { // Nodes of earlier releases refuse a client's command like this.
+                byte[] refusal = new Writer().uvarint(in.uvarint()).text("").u8(Status.FORBIDDEN).text("").toByteArray();
+                write(Chunk.DATA, 1, new Writer().uvarint(Reply.ADMIN_FRAME_TYPE).bytes(refusal).toByteArray());
             } else if (in.hasMore()) {
                 subscribed = this;
             } else {

@@ -1,0 +1,112 @@
+package io.github.sessnode;
+
+import io.github.sessnode.internal.codec.Json;
+import io.github.sessnode.internal.events.Listing;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalInt;
+import java.util.function.Supplier;
+
+/**
+ * The sessions of one user in the client's application; see {@link SessnodeClient#user}. It is immutable.
+ *
+ * <p>After a logout has returned, none of the sessions lives, and no request in flight can save or renew one. If sessions may remain, as
+ * when a member is unreachable, it throws {@link UnavailableException} and can be repeated. While a member runs an older release, all
+ * operations but {@link #logOut()} may fail with a {@link SessnodeException} that says so.
+ */
+public final class User {
+    private static final Duration BLOCK_MAX = Duration.ofHours(24);
+    /** Bounds the requests of one operation. Each of them makes progress. */
+    private static final int REQUESTS_MAX = 256;
+
+    private final SessnodeClient client;
+    private final UserCommand command;
+    private final Supplier<String> currentId;
+
+    User(SessnodeClient client, UserCommand command, Supplier<String> currentId) {
+        this.client = client;
+        this.command = command;
+        this.currentId = currentId;
+    }
+
+    /** Names the session of this request. Each operation asks for its id again, which may be null. */
+    public User withCurrent(Supplier<String> id) {
+        return new User(client, command, Objects.requireNonNull(id, "id"));
+    }
+
+    /** Returns the devices, beginning with the one that was used last. It extends no session. In a partition it lists one side. */
+    public List<Device> devices() {
+        List<Device> devices = new ArrayList<>();
+        Json argument = new Json().with("id", currentId.get());
+        for (int i = 0; i < REQUESTS_MAX; i++) {
+            Json page = command.call("devices", argument).orElseThrow(UserCommand::unsupported);
+            for (Json device : page.objects("devices")) {
+                devices.add(new Device(device.text("handle"), device.text("label"), Instant.ofEpochMilli(device.number("created")),
+                        Instant.ofEpochMilli(device.number("used")), device.is("current")));
+                argument.with("handle", device.text("handle"));
+            }
+            if (!page.is("more")) {
+                return devices.stream().sorted(Comparator.comparing(Device::lastUsed).thenComparing(Device::created).reversed()).toList();
+            }
+        }
+        throw new LimitException("the user has more than " + devices.size() + " sessions; log the user out");
+    }
+
+    /** Ends a device, and reports whether there was one. Any other text ends nothing, so it can be taken straight from a form. */
+    public boolean endDevice(String handle) {
+        return handle != null && handle.matches("[0-9a-f]{24}")
+                && end("end", new Json().with("handle", handle)).orElseThrow(UserCommand::unsupported) > 0;
+    }
+
+    /** Ends all sessions, and returns how many it is known to have ended. A new login is possible at once. */
+    public int logOut() {
+        return end("logout", new Json()).orElseGet(() -> Logouts.ofUser(client, () -> Listing.of(command.cluster(), command.user())));
+    }
+
+    /** Like {@link #logOut()}, and refuses the user's logins for up to 24 hours. A block replaces an earlier one, unless it is zero. */
+    public int logOut(Duration block) {
+        return block.isZero() ? logOut() : withCurrent(() -> null).logOutOthers(block);
+    }
+
+    /** Like {@link #logOut()}, but spares the {@linkplain #withCurrent current} session if there is one. */
+    public int logOutOthers() {
+        return logOutOthers(Duration.ZERO);
+    }
+
+    /** Like {@link #logOut(Duration)}, but spares the {@linkplain #withCurrent current} session if there is one. */
+    public int logOutOthers(Duration block) {
+        if (block.isNegative() || block.compareTo(BLOCK_MAX) > 0) {
+            throw new IllegalArgumentException("the block is " + block + "; use zero to 24 hours");
+        }
+        Json argument = new Json().with("id", currentId.get()).with("block_ms", block.plusNanos(999_999).toMillis());
+        return end("logout", argument).orElseThrow(UserCommand::unsupported);
+    }
+
+    /** Returns the number of ended sessions, or nothing if the node runs an older release. */
+    private OptionalInt end(String operation, Json argument) {
+        int ended = 0;
+        for (int i = 0; i < REQUESTS_MAX; i++) {
+            Json answer;
+            try {
+                answer = command.call(operation, argument).orElse(null);
+            } catch (UnavailableException e) {
+                throw Logouts.incomplete(ended, "more may remain: " + e.getMessage());
+            }
+            if (answer == null) {
+                return OptionalInt.empty();
+            }
+            ended += (int) answer.number("ended");
+            if (answer.is("partial")) {
+                throw Logouts.partial(ended);
+            }
+            if (!answer.is("more")) {
+                return OptionalInt.of(ended);
+            }
+        }
+        throw Logouts.incomplete(ended, "more remain; try again");
+    }
+}

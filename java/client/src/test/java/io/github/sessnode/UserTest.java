@@ -1,0 +1,130 @@
+package io.github.sessnode;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.github.sessnode.internal.cluster.Rig;
+import io.github.sessnode.internal.codec.Status;
+import io.github.sessnode.testing.Await;
+import io.github.sessnode.testing.TestCluster;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+
+/** Limits, devices and logouts, on nodes that stay up. */
+class UserTest {
+    private static final String NAME = "Zoë \"the\\first\"\n";
+
+    private final SessnodeClient client = EventsTest.connect(TestCluster.shared(), "users-" + UUID.randomUUID());
+    private final User user = client.user(NAME);
+
+    @AfterEach
+    void close() {
+        client.close();
+    }
+
+    @Test
+    void listsAndEndsDevices() {
+        SessionVersion first = logIn("<Firefox>\t\"Köln\" 🦊", UserLimit.NONE);
+        SessionVersion second = logIn("Safari", UserLimit.NONE);
+        logIn("Edge", UserLimit.NONE);
+        List<Device> current = user.withCurrent(first::id).devices().stream().filter(Device::current).toList();
+        assertEquals(List.of("<Firefox>\t\"Köln\" 🦊"), current.stream().map(Device::label).toList());
+        assertFalse(client.user("bob").endDevice(current.get(0).handle()));
+        assertFalse(user.endDevice(null));
+        client.commit(Commit.update(first).user(NAME).renew(SessnodeClient.newIdFor(first.id()))); // The handle stays.
+        assertTrue(user.endDevice(current.get(0).handle()));
+        assertEquals(1, user.withCurrent(second::id).logOutOthers());
+        assertEquals(List.of(second.id()), client.sessionsOf(NAME));
+    }
+
+    @Test
+    void simultaneousLoginsKeepTheLimit() throws Exception {
+        SessnodeClientTest.inParallel(8, worker -> logIn("", UserLimit.of(2)));
+        var refused = assertThrows(LoginRefusedException.class, () -> logIn("", UserLimit.refusing(2)));
+        assertEquals(LoginRefusedException.Reason.LIMIT, refused.reason());
+        assertEquals(2, client.sessionsOf(NAME).size());
+    }
+
+    @Test
+    void blockRefusesLoginsAndSparesTheCurrentSession() {
+        SessionVersion kept = logIn("", UserLimit.NONE);
+        assertEquals(0, user.withCurrent(kept::id).logOutOthers(Duration.ofHours(1)));
+        var refused = assertThrows(LoginRefusedException.class, () -> EventsTest.create(client, NAME));
+        assertEquals(LoginRefusedException.Reason.BLOCKED, refused.reason());
+        client.commit(Commit.update(kept).user(NAME).renew(SessnodeClient.newIdFor(kept.id())));
+        assertEquals(1, user.logOut(Duration.ofMinutes(1)));
+    }
+
+    @Test
+    void logoutWinsAgainstRenewalsWithoutPause() throws Exception {
+        SessionVersion stolen = logIn("", UserLimit.NONE);
+        SessnodeClientTest.inParallel(2, worker -> {
+            if (worker == 0) {
+                Await.until("the thief renews", () -> !client.sessionsOf(NAME).contains(stolen.id()));
+                user.logOut();
+                assertEquals(List.of(), client.sessionsOf(NAME));
+                return;
+            }
+            assertThrows(SessnodeException.class, () -> {
+                for (SessionVersion held = stolen;;) {
+                    held = client.commit(Commit.update(held).renew(SessnodeClient.newIdFor(held.id()))).version();
+                }
+            });
+        });
+        assertThrows(SessionEndedException.class,
+                () -> client.commit(Commit.create(SessnodeClient.newId()).user(NAME).continuing(stolen.id())));
+    }
+
+    @Test
+    void principalThatAParallelRequestRemovedIsWrittenAgain() {
+        SessionVersion held = logIn("", UserLimit.NONE);
+        client.commit(Commit.update(held).remove(SessnodeClient.PRINCIPAL));
+        client.commit(Commit.update(held).user(NAME));
+        assertEquals(1, user.logOut());
+    }
+
+    @Test
+    void listsMoreDevicesThanFitAFrame() throws Exception {
+        SessnodeClientTest.inParallel(14, worker -> {
+            for (int i = 0; i < 100; i++) {
+                logIn("<".repeat(256), UserLimit.NONE); // Each character takes six bytes in JSON.
+            }
+        });
+        List<Device> devices = user.devices();
+        assertEquals(1400, devices.size());
+        assertEquals(1400, devices.stream().map(Device::handle).distinct().count());
+        assertTrue(devices.get(0).lastUsed().isAfter(devices.get(1399).lastUsed()));
+        assertEquals(1400, user.logOut());
+    }
+
+    @Test
+    void earlierNodesServeLoginsAndLogoutsAndRefuseTheRest() throws Exception {
+        try (Rig rig = new Rig(); SessnodeClient old = new SessnodeClient(rig.cluster, Durability.ALL, UserLimit.NONE)) {
+            CompletableFuture<Integer> ended = CompletableFuture.supplyAsync(() -> {
+                EventsTest.create(old, "ann");
+                return old.destroySessionsOf("ann");
+            });
+            for (int i = 0; i < 3; i++) { // These are the commit and two listings.
+                rig.primary.reply(rig.primary.take(), Status.OK, 0);
+            }
+            assertEquals(0, ended.join());
+            User ann = old.user("ann");
+            for (Executable call : List.<Executable>of(ann::devices, ann::logOutOthers, () -> ann.logOut(Duration.ofMinutes(1)),
+                    () -> old.commit(Commit.create("id").user("ann").userLimit(UserLimit.of(1))),
+                    () -> old.subscribe(ConsumerGroup.named("g").withAttempts(1), event -> { }).awaitRegistered(EventsTest.WAIT))) {
+                assertTrue(assertThrows(SessnodeException.class, call).getMessage().contains("upgrade all nodes"));
+            }
+        }
+    }
+
+    private SessionVersion logIn(String label, UserLimit limit) {
+        return client.commit(Commit.create(SessnodeClient.newId()).user(NAME).label(label).userLimit(limit)).version();
+    }
+}

@@ -1,0 +1,78 @@
+package io.github.sessnode.spring;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.springframework.session.FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME;
+
+import io.github.sessnode.Device;
+import io.github.sessnode.LoginRefusedException;
+import io.github.sessnode.UserLimit;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.springframework.security.core.context.SecurityContextImpl;
+
+/** Limits, devices and blocks. */
+class UsersTest {
+    private final Server server = Server.shared(0);
+    private final SessnodeSessionRepository repository = server.repository();
+    private final String name = "user-" + UUID.randomUUID();
+
+    @Test
+    void blockedFormLoginGets403AndStaysAnonymous() {
+        Browser before = new Browser().logIn(server, name);
+        assertEquals(1, repository.user(name).logOut(Duration.ofHours(1)));
+        assertEquals(302, before.status(server, "/me"));
+        HttpResponse<String> refused = before.logIn(Server.shared(1), name, "secret").join();
+        assertEquals(403, refused.statusCode());
+        assertTrue(refused.body().contains("may not log in again yet"), refused.body());
+        assertEquals(List.of(), refused.headers().allValues("Set-Cookie"));
+        assertEquals(302, before.status(server, "/me"));
+    }
+
+    @Test
+    void deviceKeepsItsHandleWhenTheSecurityContextChanges() {
+        SessnodeSession session = logIn("Firefox", null);
+        String handle = repository.user(name).devices().get(0).handle();
+        session.setAttribute("SPRING_SECURITY_CONTEXT", new SecurityContextImpl());
+        session.changeSessionId();
+        repository.save(session);
+        assertEquals("Firefox", repository.findById(session.getId()).getAttribute(SessnodeSessionRepository.LABEL));
+        assertTrue(repository.user(name).endDevice(handle));
+    }
+
+    @Test
+    void sessionThatALimitHasEndedIsNotSavedAgain() {
+        SessnodeSession inFlight = logIn("Firefox", null);
+        assertThrows(LoginRefusedException.class, () -> logIn("Edge", UserLimit.refusing(1)));
+        logIn("Safari", UserLimit.of(1));
+        inFlight.setAttribute("SPRING_SECURITY_CONTEXT", new SecurityContextImpl());
+        inFlight.changeSessionId();
+        repository.save(inFlight);
+        assertEquals(List.of("Safari"), repository.user(name).devices().stream().map(Device::label).toList());
+    }
+
+    @Test
+    void loginThatAParallelRequestHasClearedIsNotSavedAgain() {
+        SessnodeSession inFlight = logIn("Firefox", null);
+        SessnodeSession parallel = repository.findById(inFlight.getId());
+        parallel.removeAttribute(PRINCIPAL_NAME_INDEX_NAME);
+        repository.save(parallel);
+        assertEquals(0, repository.user(name).logOut());
+        inFlight.setAttribute("SPRING_SECURITY_CONTEXT", new SecurityContextImpl());
+        repository.save(inFlight);
+        assertEquals(List.of(), repository.user(name).devices());
+    }
+
+    private SessnodeSession logIn(String label, UserLimit limit) {
+        SessnodeSession session = repository.createSession();
+        session.setAttribute(PRINCIPAL_NAME_INDEX_NAME, name);
+        session.setAttribute(SessnodeSessionRepository.LABEL, label);
+        session.setAttribute(SessnodeSessionRepository.USER_LIMIT, limit);
+        repository.save(session);
+        return session;
+    }
+}
