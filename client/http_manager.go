@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -39,6 +40,7 @@ type Manager struct {
 	onError     func(http.ResponseWriter, *http.Request, error)
 	skip        func(*http.Request) bool
 
+	logins         sessions.Queue
 	passiveTooLate sync.Once // passiveTooLate guards the warning of warnIfExtended.
 
 	bufferBytesMax int

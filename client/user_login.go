@@ -100,5 +100,5 @@ func (s *Session) admitted(ctx context.Context, commit *replica.Commit, from []s
 }
 
 func (m *Manager) user(name string) sessions.User {
-	return sessions.User{Store: m.store, App: m.app, Name: name}
+	return sessions.User{Store: m.store, App: m.app, Name: name, Queue: &m.logins}
 }

@@ -149,3 +149,14 @@ func TestOldMembersRefuseWhatTheyCannotEnforce(t *testing.T) {
 		}
 	}
 }
+
+// A Java client asks another node if the first is paused. When that one wakes, its own attempt must not end the confirmed session.
+func TestLateConfirmationEndsNothing(t *testing.T) {
+	store := newSpyStore()
+	must(t, createForAnn(t, store, "confirmed"))
+	late, cancel := context.WithTimeout(t.Context(), 0)
+	defer cancel()
+	if err := annIn(store).Confirm(late, sessions.Login{ID: "confirmed"}, sessions.Ticket{}); err == nil || store.stored(t, "confirmed") == nil {
+		t.Errorf("got %v and the session %v, want an error and a live session", err, store.stored(t, "confirmed"))
+	}
+}

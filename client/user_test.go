@@ -71,7 +71,7 @@ func TestLimitEndsTheLeastRecentlyUsed(t *testing.T) {
 }
 
 func TestLimitIsExactThroughAFailover(t *testing.T) {
-	const logins, limit = 60, 3
+	const logins, limit = 200, 3
 	for _, refuse := range []bool{false, true} {
 		t.Run(fmt.Sprint("refuse=", refuse), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -286,4 +286,28 @@ func TestLogoutWorksWithoutRoomForTheRecord(t *testing.T) {
 			t.Errorf("block %v: got %d, %v, want 1, %v", block, n, err, want)
 		}
 	}
+}
+
+// The primary lets only a few requests wait for one commit, so a crowd must not wait by sending commits.
+func TestWaitingLoginsSendNoCommits(t *testing.T) {
+	const logins = 600
+	synctest.Test(t, func(t *testing.T) {
+		store := newSpyStore()
+		_, err := annIn(store.Store).Admit(t.Context(), sessions.Login{ID: "slow", Limit: sessions.Limit{Sessions: 3}})
+		must(t, err)
+		m := manager(t, client.ManagerConfig{Store: store, UserLimit: client.UserLimit{Sessions: 3}})
+		var all sync.WaitGroup
+		for range logins {
+			all.Go(func() {
+				if status := new(browser).logIn(t, m, ""); status != http.StatusOK {
+					t.Errorf("status %d", status)
+				}
+			})
+		}
+		time.Sleep(time.Second)
+		if got := len(store.taken()); got != 1 {
+			t.Errorf("%d commits, want only the first attempt of the first login", got)
+		}
+		all.Wait()
+	})
 }

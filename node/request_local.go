@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/sessnode/sessnode/cache"
+	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -18,6 +19,7 @@ type localRequests struct {
 	calls   sync.Pool     // calls holds *localCall values to which no result is still to come.
 
 	userCommands atomic.Int32 // userCommands counts the user commands that are running.
+	logins       sessions.Queue
 }
 
 // Load reads a session; it implements client.Store. If this node is the slot's primary, no network is involved. While the slot has no

@@ -34,6 +34,11 @@ func (n *Node) startUserCommand(c *wire.Conn, lane int, m *replica.AdminRequest)
 		send(usercmd.Refusal(fmt.Errorf("%w: it is valid only for the application %q", replica.StatusForbidden, c.Peer().App)))
 		return
 	}
+	// A node that wakes from a pause must not run a logout that another node has answered long ago.
+	if now, _ := n.Time(); r.NotAfter != 0 && now.Add(-n.cfg.Limits.ClockSkewMax).UnixMilli() > r.NotAfter {
+		send(&replica.AdminReply{Status: replica.StatusTooLate})
+		return
+	}
 	limit := int32(userCommandsMax)
 	if r.FinishesLogin() {
 		limit *= 2
@@ -41,7 +46,7 @@ func (n *Node) startUserCommand(c *wire.Conn, lane int, m *replica.AdminRequest)
 	started := n.goUserCommand(limit, func() {
 		ctx, cancel := context.WithTimeout(n.ctx, min(time.Duration(r.TimeoutMillis)*time.Millisecond, userCommandTimeoutMax))
 		defer cancel()
-		if reply := r.Run(ctx, n); n.ctx.Err() == nil { // A node that stops leaves the answer to the one that is asked next.
+		if reply := r.Run(ctx, n, &n.local.logins); n.ctx.Err() == nil { // A node that stops leaves the answer to the one that is asked next.
 			send(reply)
 		}
 	})

@@ -2,11 +2,13 @@ package node_test
 
 import (
 	"encoding/json"
+	"errors"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/sessnode/sessnode/node"
+	"github.com/sessnode/sessnode/replica"
 )
 
 // The tests of the Java client cover the operations themselves.
@@ -39,6 +41,10 @@ func TestUserCommandChecksItsArgument(t *testing.T) {
 			if err != nil || json.Unmarshal(doc, &got) != nil || got.Refused != tc.want {
 				c.t.Errorf("%.60s: got %s, %v, want the refusal %q", tc.members, doc, err, tc.want)
 			}
+		}
+		const late = `{"do":"logout","app":"shop","user":"ann","timeout_ms":9000,"not_after":1}`
+		if _, err := shop.Admin(c.t.Context(), "", "user", late); !errors.Is(err, replica.ErrTooLate) {
+			c.t.Errorf("a late command: got %v, want ErrTooLate", err)
 		}
 	})
 }

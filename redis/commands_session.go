@@ -166,10 +166,10 @@ func logOut(ctx context.Context, r *request, u sessions.User) error {
 // logoutError returns nil only if a logout is known to be complete.
 func logoutError(done sessions.Outcome, err error) error {
 	if err == nil && done.Partial {
-		err = errLogoutPartial
+		return errLogoutPartial
 	}
 	if err != nil && (done.Ended > 0 || errors.Is(err, replica.ErrOutcomeUnknown)) {
-		return unknownOutcome{fmt.Errorf("%d sessions have ended and others may be left: %w", done.Ended, userError(err))}
+		return unknownOutcome{fmt.Errorf("%d sessions have ended and others may be left: %w", done.Ended, err)}
 	}
 	return err
 }

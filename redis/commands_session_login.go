@@ -56,6 +56,10 @@ func logIn(ctx context.Context, r *request, u sessions.User) error {
 		n.owner.label = string(o["label"])
 	}
 	if _, err := admit(ctx, []login{n.login}, func() error { return n.store(ctx) }); err != nil {
+		if !n.Returning && err != userError(sessions.ErrOldMembers) {
+			// The key may hold a login that no logout would find. If this fails too, the error tells the application to delete it.
+			_, _ = sessions.End(ctx, u.Store, f.session.Key, replica.ReasonRevoked)
+		}
 		return err
 	}
 	for _, id := range n.From {

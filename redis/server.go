@@ -15,6 +15,7 @@ import (
 	"github.com/sessnode/sessnode/internal/logqueue"
 	"github.com/sessnode/sessnode/internal/openfiles"
 	"github.com/sessnode/sessnode/internal/quicktcp"
+	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -66,6 +67,7 @@ type Server struct {
 	scripts  scriptCache
 	attempts keyQueues // attempts queues the scripts and transactions on several keys.
 	locks    keyQueues // locks queues the requests that wait for a lock.
+	logins   sessions.Queue
 	writers  writers
 	recent   recent
 	hub      hub

@@ -29,7 +29,7 @@ type login struct {
 }
 
 func (s *Server) user(app, name string) sessions.User {
-	return sessions.User{Store: s.conf.Store, App: app, Name: name, End: s.EndSession}
+	return sessions.User{Store: s.conf.Store, App: app, Name: name, End: s.EndSession, Queue: &s.logins}
 }
 
 func (s *Server) loginOf(f *found, user string) login {
@@ -135,6 +135,8 @@ func userError(err error) error {
 		return replyError("BLOCKED " + err.Error())
 	case errors.Is(err, replica.ErrDestroyed):
 		return errEnded
+	case errors.Is(err, sessions.ErrBusy):
+		return replyError("TRYAGAIN other logins or logouts of this user are in progress")
 	case errors.Is(err, sessions.ErrUnsettled):
 		return replyError("TRYAGAIN the user kept getting new sessions")
 	case errors.Is(err, errors.ErrUnsupported):

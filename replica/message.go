@@ -343,8 +343,8 @@ type Layout struct {
 	LifetimeMax time.Duration
 }
 
-// AdminRequest is an operator's command to the node that it is sent to, such as "drain". Cluster keys only, except for
-// "warn". An empty Command asks for the node's status.
+// AdminRequest is an operator's command to the node that it is sent to, such as "drain". Client keys may send only "warn", "rules",
+// "time" and "user". An empty Command asks for the node's status.
 type AdminRequest struct {
 	Token    uint64
 	Command  string

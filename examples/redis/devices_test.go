@@ -39,6 +39,12 @@ func TestDevices(t *testing.T) {
 				d.wantPage(t, "devices", nil)
 				awaitLine(fmt.Sprintf(`["destroyed",%q,%q,%q]`, user, d.label, reason))
 			}
+			refused := device{browser: newBrowser(v, strings.Repeat("x", 300))}
+			_, _ = refused.ask("login") // The name is too long, and the next page shows the outcome.
+			if a, err := refused.ask(""); err != nil || a.user != nobody {
+				t.Errorf("after a failed login the visitor is %.10q, %v", a.user, err)
+			}
+
 			phone, _ := logIn("phone")
 			desk, _ := logIn("desk", "phone")
 			phone.wantPage(t, "devices", nil, "desk", "phone") // Now the desk is the least recently used.

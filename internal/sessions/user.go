@@ -17,7 +17,8 @@ type User struct {
 	App   string
 	Name  string // Name is the principal as sessions store it; see [PrincipalsOf].
 	// End may be nil. Otherwise it ends a session in place of [End], as is necessary for the keys of the Redis API.
-	End Ender
+	End   Ender
+	Queue *Queue
 }
 
 // Device is one login of a user.

@@ -80,7 +80,10 @@ func (u User) LogIn(ctx context.Context, l Login, commit func(identity string) e
 		u.Cancel(ctx, t)
 		return err
 	}
-	return u.Confirm(ctx, l, t)
+	if err = u.Confirm(ctx, l, t); err != nil && !isRefusal(err) && !l.Returning {
+		return errors.Join(err, u.withdraw(ctx, cmp.Or(l.NewID, l.ID), err))
+	}
+	return err
 }
 
 // Admit decides whether a login may commit, and makes room for it. It fails with [ErrLimit], [ErrBlocked], [ErrOldMembers] or an error of
@@ -95,7 +98,7 @@ func (u User) Admit(ctx context.Context, l Login) (t Ticket, err error) {
 			return t, err
 		}
 	}
-	h, err := u.take(ctx, w, 0)
+	h, err := u.takeInLine(ctx, w)
 	if err != nil {
 		return t, err
 	}
@@ -113,25 +116,29 @@ func (u User) Admit(ctx context.Context, l Login) (t Ticket, err error) {
 	return t, nil
 }
 
-// Confirm completes a login whose commit has succeeded. If another operation may have come between, it decides again. After an error it has
-// ended the session as far as the store can be reached, and the session's id must not be handed out.
+func (u User) takeInLine(ctx context.Context, w *waiter) (*hold, error) {
+	leave, err := u.Queue.enter(ctx, u.record())
+	defer leave()
+	if err != nil {
+		return nil, err
+	}
+	return u.take(ctx, w, 0)
+}
+
+// Confirm completes a login whose commit has succeeded. If another operation may have come between, it decides again. A refusal ends the
+// session. After any other error the caller must call again or end the session, because only the caller knows whether another call succeeded.
 func (u User) Confirm(ctx context.Context, l Login, t Ticket) error {
 	isKept := func(t Ticket) bool { return (&hold{record: t.Held, user: u}).release(ctx) == nil }
 	if !t.Held.Stamp.IsZero() && isKept(t) && !u.mayBeRevoked(ctx, l.From) {
 		return nil
 	}
 	l.ID, l.Stored = cmp.Or(l.NewID, l.ID), true
-	err := ErrUnsettled
 	for range passesMax {
 		if again, failure := u.Admit(ctx, l); failure != nil || again.Held.Stamp.IsZero() || isKept(again) {
-			err = failure
-			break
+			return failure
 		}
 	}
-	if err != nil && !isRefusal(err) && !l.Returning {
-		return errors.Join(err, u.withdraw(ctx, l.ID, err))
-	}
-	return err
+	return ErrUnsettled
 }
 
 // mayBeRevoked reports whether a logout may have ended one of some sessions. That can happen during a hold, because a logout goes ahead

@@ -84,24 +84,24 @@ func (u User) awaitLogout(ctx context.Context, w *waiter) (isOpen bool, err erro
 	}
 }
 
-// take waits until it holds the record. Each round first tries to create it, because it rarely exists.
-func (u User) take(ctx context.Context, w *waiter, block time.Duration) (*hold, error) {
+// take waits until it holds the record. It first tries to create it, because it rarely exists. After that it waits with loads, which are
+// cheaper than refused commits and do not queue up at the primary.
+func (u User) take(ctx context.Context, w *waiter, block time.Duration) (h *hold, err error) {
 	name := string(w.purpose) + rand.Text()
-	for h := (&hold{user: u, block: block}); ; {
-		err := h.write(ctx, name)
-		if !isConflict(err) {
-			return h, err
-		}
-		if h.record, err = u.loadRecord(ctx); err != nil || h.holder == name { // A commit with an unknown outcome may have taken effect.
-			return h, err
-		}
-		if h.holder != "" && !w.isAbandoned(h.record) {
-			if err := w.pause(ctx); err != nil {
-				return nil, err
+	h = &hold{user: u, block: block}
+	for h.holder != name { // A commit with an unknown outcome may have taken effect.
+		if h.holder == "" || w.isAbandoned(h.record) {
+			if err := h.write(ctx, name); !isConflict(err) {
+				return h, err
 			}
-			h.record = record{}
+		} else if err := w.pause(ctx); err != nil {
+			return nil, err
+		}
+		if h.record, err = u.loadRecord(ctx); err != nil {
+			return nil, err
 		}
 	}
+	return h, nil
 }
 
 // write sets the record's holder, on the condition that the record is unchanged. An empty name releases it.
@@ -175,12 +175,17 @@ func (w *waiter) isAbandoned(r record) bool {
 
 // pause sleeps for a random time. Logins back off much further than logouts, so that a crowd of them cannot keep a logout waiting.
 func (w *waiter) pause(ctx context.Context) error {
-	doublings := 8
+	doublings := 6
 	if w.pauses++; w.purpose == forLogout {
 		doublings = 2
 	}
 	if !sleep.For(ctx, mathrand.N(time.Millisecond<<min(w.pauses, doublings))) {
-		return fmt.Errorf("%w: other logins or logouts of this user are in progress: %w", replica.ErrUnavailable, ctx.Err())
+		return busyError(ctx)
 	}
 	return nil
 }
+
+// ErrBusy means that an operation gave up waiting for others of the same user. It matches replica.ErrOverloaded.
+var ErrBusy = fmt.Errorf("%w: other logins or logouts of this user are in progress", replica.ErrOverloaded)
+
+func busyError(ctx context.Context) error { return fmt.Errorf("%w: %w", ErrBusy, ctx.Err()) }

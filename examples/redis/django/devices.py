@@ -8,9 +8,11 @@ from django_redis import get_redis_connection
 
 application, send = app.application, get_redis_connection().execute_command
 def login(request: HttpRequest) -> HttpResponse:
-    app.login(request)  # cycle_key has created the key.
-    label = request.headers.get("User-Agent", "")[:128]
-    send("SESSION.LOGIN", cache.make_key(request.session.cache_key), request.session["user"], "LABEL", label, "LIMIT", 2)
+    request.session.flush()
+    request.session.create()
+    key, label = cache.make_key(request.session.cache_key), request.headers.get("User-Agent", "")[:128]
+    send("SESSION.LOGIN", key, request.POST["user"], "LABEL", label, "LIMIT", 2)
+    request.session.update({"user": request.POST["user"], "count": 0})  # This comes last, so that an error logs nobody in.
     return HttpResponseRedirect("/devices", status=303)
 def devices(request: HttpRequest) -> HttpResponse:
     if not (user := request.session.get("user")):

@@ -1,6 +1,5 @@
 # This worker prints the end of each session. To run it: REDIS_URL=redis://127.0.0.1:6379 python3 -u devices_worker.py
 import contextlib, json, os, redis
-
 client = redis.from_url(os.environ["REDIS_URL"], decode_responses=True, encoding_errors="replace")
 with contextlib.suppress(redis.ResponseError):  # The group may exist. After any other error, the first read fails too.
     client.xgroup_create("sessnode:events", "django")

@@ -5,12 +5,12 @@ import { client, routes } from './server.js';
 
 const keyOf = (req) => `sess:${req.sessionID}`;
 const escape = (text) => text.replace(/[&<>"']/g, (c) => `&#${c.charCodeAt(0)};`);
-routes.post('/login', express.urlencoded(), async (req, res) => {
+routes.post('/login', express.urlencoded(), async (req, res, next) => {
   await promisify(req.session.regenerate).call(req.session);
-  Object.assign(req.session, { user: req.body.user, count: 0 });
   await promisify(req.session.save).call(req.session);
-  await client.sendCommand(['SESSION.LOGIN', keyOf(req), req.session.user, 'LABEL', req.get('User-Agent')?.slice(0, 128) ?? '', 'LIMIT', '2']);
-  res.redirect(303, '/devices');
+  await client.sendCommand(['SESSION.LOGIN', keyOf(req), req.body.user, 'LABEL', req.get('User-Agent')?.slice(0, 128) ?? '', 'LIMIT', '2']);
+  Object.assign(req.session, { user: req.body.user, count: 0 }); // This comes last, so that an error logs nobody in.
+  req.session.save((err) => err ? next(err) : res.redirect(303, '/devices'));
 });
 routes.all('/devices', express.urlencoded(), async (req, res) => {
   const { user } = req.session;

@@ -28,6 +28,7 @@ type Request struct {
 	App           string `json:"app"`
 	User          string `json:"user"`
 	TimeoutMillis uint32 `json:"timeout_ms"`
+	NotAfter      int64  `json:"not_after"`
 	ID            string `json:"id"`
 
 	NewID     string `json:"new_id"`
@@ -61,9 +62,6 @@ type device struct {
 	Current       bool   `json:"current,omitempty"`
 }
 
-// errUnconfirmed keeps a client from repeating a confirmation that may have ended the session.
-var errUnconfirmed = errors.New("the login could not be confirmed")
-
 // refusals are the errors that the document names. They include a bad request and a forbidden one, because clients recognize a node of an
 // earlier release by those two statuses.
 var refusals = []struct {
@@ -71,7 +69,7 @@ var refusals = []struct {
 	name string
 }{
 	{sessions.ErrLimit, "limit"}, {sessions.ErrBlocked, "blocked"}, {replica.ErrDestroyed, "ended"}, {sessions.ErrOldMembers, "unsupported"},
-	{replica.StatusForbidden, "forbidden"}, {replica.ErrBadRequest, "invalid"}, {sessions.ErrUnsettled, "failed"}, {errUnconfirmed, "failed"},
+	{replica.StatusForbidden, "forbidden"}, {replica.ErrBadRequest, "invalid"}, {sessions.ErrUnsettled, "failed"},
 }
 
 // Parse decodes the argument of the command.
@@ -90,8 +88,8 @@ func Parse(argument string) (*Request, error) {
 func (r *Request) FinishesLogin() bool { return r.Do == "confirm" || r.Do == "cancel" }
 
 // Run executes the request. ctx must have a deadline. The caller sets the token of the reply.
-func (r *Request) Run(ctx context.Context, store sessions.Store) *replica.AdminReply {
-	a, err := r.run(ctx, sessions.User{Store: store, App: r.App, Name: r.User})
+func (r *Request) Run(ctx context.Context, store sessions.Store, logins *sessions.Queue) *replica.AdminReply {
+	a, err := r.run(ctx, sessions.User{Store: store, App: r.App, Name: r.User, Queue: logins})
 	if err != nil {
 		return Refusal(err)
 	}
@@ -152,10 +150,9 @@ func (r *Request) finishLogin(ctx context.Context, u sessions.User) error {
 	}
 	if r.Do == "cancel" {
 		u.Cancel(ctx, t)
-	} else if err := u.Confirm(ctx, r.login(), t); err != nil {
-		return fmt.Errorf("%w: %w", errUnconfirmed, err)
+		return nil
 	}
-	return nil
+	return u.Confirm(ctx, r.login(), t)
 }
 
 // devices returns the page after r.Handle. Pages are in the order of handles, because the order of last use changes between requests.

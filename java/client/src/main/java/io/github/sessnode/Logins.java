@@ -86,7 +86,7 @@ final class Logins {
         try {
             step(command, "confirm", login, limit);
         } catch (SessnodeException e) {
-            if (!returning) { // A node that has answered has ended the session already, so the caller need not wait for this.
+            if (!returning) { // A refusal has ended the session already. After other failures, waiting would only delay the error.
                 cluster.callAsync(Commit.destroy(commit.idAfter()).toRequest(cluster.application(), Durability.ALL));
             }
             throw e instanceof UnavailableException ? new UnavailableException(e.getMessage(), true, e) : e;
