@@ -2,7 +2,7 @@
 import contextlib, json, os, redis
 client = redis.from_url(os.environ["REDIS_URL"], decode_responses=True, encoding_errors="replace")
 with contextlib.suppress(redis.ResponseError):  # The group may exist. After any other error, the first read fails too.
-    client.xgroup_create("sessnode:events", "django")
+    client.xgroup_create("sessnode:events", "django") and print("the group is new and has no earlier events")
 print("waiting for events")
 while True:
     for stream, entries in client.xreadgroup("django", "worker", {"sessnode:events": ">"}, block=2000):

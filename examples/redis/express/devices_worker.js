@@ -3,8 +3,8 @@ import { createClient } from 'redis';
 
 const key = 'sessnode:events';
 const client = await createClient({ url: process.env.REDIS_URL }).on('error', console.error).connect();
-await client.xGroupCreate(key, 'express', '$').catch((err) => { if (!err.message.startsWith('BUSYGROUP')) throw err; });
-console.log('waiting for events');
+const isNew = await client.xGroupCreate(key, 'express', '$').catch((err) => { if (!err.message.startsWith('BUSYGROUP')) throw err; });
+console.log(`${isNew ? 'the group is new and has no earlier events; ' : ''}waiting for events`);
 for (;;) {
   const streams = await client.xReadGroup('express', 'worker', { key, id: '>' }, { BLOCK: 2000 });
   for (const { id, message: e } of streams?.[0].messages ?? []) {

@@ -1,8 +1,8 @@
 <?php // This worker prints the end of each session. To run it: REDIS=127.0.0.1:6379 php devices_worker.php
 $redis = new Redis();
 $redis->connect(...explode(':', getenv('REDIS')));
-$redis->xGroup('CREATE', 'sessnode:events', 'php', '$'); // It returns false if the group exists.
-echo "waiting for events\n";
+$isNew = $redis->xGroup('CREATE', 'sessnode:events', 'php', '$'); // It returns false if the group exists.
+echo $isNew ? 'the group is new and has no earlier events; ' : '', "waiting for events\n";
 while (($streams = $redis->xReadGroup('php', 'worker', ['sessnode:events' => '>'], 100, 2000)) !== false) {
     foreach ($streams['sessnode:events'] ?? [] as $id => $e) {
         if ($e['kind'] === 'dropped' || $e['user'] !== '' && $e['reason'] !== '') {
