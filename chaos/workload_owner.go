@@ -49,8 +49,11 @@ type recordedLogouts struct {
 	workload string
 }
 
-// Commit records and makes a logout. DestroyByPrincipal makes no other commits.
-func (l recordedLogouts) Commit(_ context.Context, c *replica.Commit) (replica.Result, error) {
+// Commit records and makes a logout. The commits to the user's record are no part of the history.
+func (l recordedLogouts) Commit(ctx context.Context, c *replica.Commit) (replica.Result, error) {
+	if !c.Destroy {
+		return l.store.Commit(ctx, c)
+	}
 	answer := l.actor.destroy(l.workload, c.Key.ID)
 	if answer.Outcome != history.OK {
 		return replica.Result{}, errors.New(answer.Error)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -346,4 +347,20 @@ func TestSecondSaveAfterAnOperatorsLogout(t *testing.T) {
 	pooled.transcript("SET sess:1 stale → OK")
 	next.transcript("GET sess:1 → nil\nSET sess:1 new → OK")
 	shared.transcript("SET sess:1 stale → OK\nGET sess:1 → new")
+}
+
+func TestFailedLoginLeavesNoKeyWithoutAUser(t *testing.T) {
+	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+		c := serve(Config{Store: gatedStore{clienttest.NewStore(), func(c *replica.Commit) error {
+			if model.IsUserID(c.Key.ID) {
+				return replica.ErrOverCapacity
+			}
+			return nil
+		}}}).dial(t)
+		c.transcript("SET sess:1 ann → OK")
+		if got := c.do("SESSION.LOGIN", "sess:1", "ann", "LIMIT", "2"); !strings.HasPrefix(got, "OOM") {
+			t.Errorf("got %s, want OOM", got)
+		}
+		c.transcript("GET sess:1 → nil")
+	})
 }

@@ -59,7 +59,7 @@ var diagram = map[string]may{
 	"wire":     {ours: []string{"replica", "udp", "internal/codec", "internal/pki", "internal/quicsock", "internal/quicktcp", "internal/sleep", "internal/tcpport", "internal/openfiles"}, modules: []string{quicModule}, testOurs: []string{"internal/pki/pkitest"}},
 	"node": {
 		ours: []string{"ring", "replica", "failover", "wire", "cache", "store", "internal/archivelink", "internal/durable", "internal/guard", "internal/histogram", "internal/linkhealth",
-			"internal/directory", "node/internal/clock", "node/internal/probefilter", "node/internal/proxywarn", "node/internal/seeds", "node/internal/sysmem", "node/internal/usercmd", "internal/redact", "internal/exactjson",
+			"internal/directory", "node/internal/clock", "node/internal/probefilter", "node/internal/proxywarn", "node/internal/seeds", "node/internal/sysmem", "node/internal/usercmd", "internal/sessions", "internal/redact", "internal/exactjson",
 			"internal/logqueue", "internal/openfiles", "internal/pki"},
 		modules: []string{memberlistModule}, testModules: []string{sysModule},
 		testOurs: []string{"client", "client/clienttest", "internal/feed", "internal/sessions", "store/storetest", "internal/pki/pkitest"}, // a node is a store too
@@ -152,7 +152,7 @@ var diagram = map[string]may{
 		ours: []string{"client", "replica", "internal/sessions"}, testOurs: []string{"client/clienttest"},
 	},
 
-	"cmd/sessnode": {anyOfOurs: true, modules: []string{ffModule, progressbarModule}},
+	"cmd/sessnode": {anyOfOurs: true, modules: []string{ffModule}},
 	cmd + "chaoscmd": {
 		ours: []string{
 			cmd + "cli", cmd + "display", cmd + "exit", cmd + "flagvalue",

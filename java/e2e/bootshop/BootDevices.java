@@ -1,5 +1,6 @@
 package bootshop;
 
+import io.github.sessnode.Device;
 import io.github.sessnode.User;
 import io.github.sessnode.UserLimit;
 import io.github.sessnode.spring.SessnodeSessionRepository;
@@ -8,6 +9,8 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import jakarta.servlet.http.HttpSession;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Logs a user in with a label, or lists the user's devices. */
 final class BootDevices extends HttpServlet {
@@ -34,7 +37,12 @@ final class BootDevices extends HttpServlet {
                 request.changeSessionId(); // The cluster still has the session under its former id.
                 user.logOutOthers();
             }
-            response.getWriter().print(user.devices().stream().map(d -> d.label() + (d.current() ? "*" : "")).sorted().toList());
+            // The shop must also start with the jars of earlier releases, so no method or lambda may have a Device in its signature.
+            List<String> labels = new ArrayList<>();
+            for (Device device : user.devices()) {
+                labels.add(device.label() + (device.current() ? "*" : ""));
+            }
+            response.getWriter().print(labels.stream().sorted().toList());
         }
     }
 }

@@ -1,5 +1,6 @@
 package shop;
 
+import io.github.sessnode.Device;
 import io.github.sessnode.User;
 import io.github.sessnode.UserLimit;
 import io.github.sessnode.tomcat.SessnodeUsers;
@@ -8,6 +9,8 @@ import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Logs a user in with a label, or lists the user's devices. It needs the manager's jar, so the Spring Boot shops leave it out. */
 @WebServlet("/devices")
@@ -25,7 +28,12 @@ public final class TomcatDevices extends HttpServlet {
             if (request.getParameter("only") != null) {
                 user.logOutOthers();
             }
-            response.getWriter().print(user.devices().stream().map(d -> d.label() + (d.current() ? "*" : "")).sorted().toList());
+            // The shop must also start with the jars of earlier releases, so no method or lambda may have a Device in its signature.
+            List<String> labels = new ArrayList<>();
+            for (Device device : user.devices()) {
+                labels.add(device.label() + (device.current() ? "*" : ""));
+            }
+            response.getWriter().print(labels.stream().sorted().toList());
         }
     }
 }

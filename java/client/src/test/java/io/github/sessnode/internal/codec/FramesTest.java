@@ -114,7 +114,8 @@ class FramesTest {
         for (String name : names("Reply")) {
             Reader in = new Reader(payload(name));
             new Reply(in);
-            assertFalse(in.hasMore(), name);
+            // This client gets devices through the user command, so it never asks for them in a list, and leaves that field unread.
+            assertEquals(name.equals("Reply-devices"), in.hasMore(), name);
         }
     }
 
