@@ -48,6 +48,9 @@ func conflicts(slot uint32, a, b *Session, at uint64) []Conflict {
 	if a == nil || b == nil || at == math.MaxUint64 {
 		return nil
 	}
+	if model.IsOnlyAHold(a) && model.IsOnlyAHold(b) {
+		return nil
+	}
 	if model.Ended(a) != model.Ended(b) {
 		return endedConflicts(slot, a, b, at)
 	}

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // split is one slot on two sides of a network: incarnation 2 leads with incarnation 3 as its backup, and incarnation 1, the
@@ -185,6 +187,7 @@ func TestRetryIsNotAnsweredBeforeItsRequestIsOnTheBackups(t *testing.T) {
 }
 
 func TestConflicts(t *testing.T) {
+	ann := model.UserID("ann")
 	for _, c := range []struct {
 		name   string
 		winner []*Commit // in this order, the loser's second in between
@@ -199,6 +202,8 @@ func TestConflicts(t *testing.T) {
 		{"set and destroyed", []*Commit{set("0", "b", "1")}, []*Commit{destroy("0")}, []string{"b destroyed"}},
 		{"both destroyed", []*Commit{destroy("0")}, []*Commit{destroy("0")}, nil},
 		{"settings", []*Commit{configure("0", time.Hour)}, []*Commit{configure("0", time.Minute)}, []string{" settings"}},
+		{"both held a user's record", []*Commit{create(ann, model.AttrHolder, "1")}, []*Commit{create(ann, model.AttrHolder, "2")}, nil},
+		{"one blocked the user", []*Commit{create(ann, model.AttrHolder, "1")}, []*Commit{create(ann, model.AttrBlocked, "1")}, []string{" settings"}},
 		{"both created", []*Commit{create("1", "a", "1")}, []*Commit{create("1", "a", "2")}, []string{"a overwritten", " settings"}},
 	} {
 		for _, loserFirst := range []bool{false, true} {

@@ -156,3 +156,9 @@ func IsUnlimited(set Settings) bool {
 func Expires(s *Session, lifetimeMax time.Duration) bool {
 	return !IsUnlimited(s.Settings) || s.Settings.Idle < lifetimeMax && WellFormedID(s.Key.ID)
 }
+
+// IsOnlyAHold reports whether a session is a user's record without a block. Nobody loses anything if a merge discards a write to it.
+func IsOnlyAHold(s *Session) bool {
+	_, blocked := s.Get(AttrBlocked)
+	return IsUserID(s.Key.ID) && !blocked
+}
