@@ -105,10 +105,14 @@ func (c *call) send(conn *wire.Conn) error {
 	return err
 }
 
-// asked reports whether conn may still deliver a reply; nil stands for any connection.
+// asked reports whether conn may still deliver a reply. If conn is nil, it reports whether any reply is outstanding, which includes one
+// that has arrived since the last takeEvents.
 func (c *call) asked(conn *wire.Conn) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if conn == nil && len(c.replies) > 0 {
+		return true
+	}
 	return slices.ContainsFunc(c.attempts, func(a attempt) bool { return a.open && (conn == nil || a.conn == conn) })
 }
 
