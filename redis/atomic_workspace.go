@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/lua"
 )
 
 // A script or transaction may be repeated after a conflict, or stopped at a limit, and no client may see its partial result. So its
@@ -17,6 +19,8 @@ type workspace struct {
 	now time.Time // now is the same for all keys, so that none expires halfway.
 	// closed means that the workspace has one key, supplied by a writer, and must not load another.
 	closed bool
+	// clock is that of the running script, or nil. It must be paused during each wait for other nodes.
+	clock *lua.Clock
 
 	keys      []*workingKey // keys has at most atomicKeysMax keys, in the order of their first use.
 	byName    map[name]*workingKey
@@ -62,6 +66,9 @@ func (w *workspace) run(ctx context.Context, q *request) error {
 
 // do applies a step to the working copy of a key.
 func (w *workspace) do(ctx context.Context, n name, st *step) error {
+	if w.err == nil {
+		w.err = w.clock.Check() // One command may have thousands of steps.
+	}
 	k, err := w.key(ctx, n, allAttrsFor(st))
 	if err != nil {
 		return err
@@ -93,6 +100,8 @@ func (w *workspace) key(ctx context.Context, n name, only *selection) (*workingK
 }
 
 func (w *workspace) load(ctx context.Context, n name, only *selection) {
+	w.clock.Pause()
+	defer w.clock.Resume()
 	s := w.by.conn.server
 	f, err := s.findSettled(ctx, n, only)
 	if w.err = err; err != nil {
@@ -108,6 +117,8 @@ func (w *workspace) load(ctx context.Context, n name, only *selection) {
 
 // loadValues adds the values to a key that was loaded without them. If the key has changed since, the attempt starts over.
 func (w *workspace) loadValues(ctx context.Context, k *workingKey) {
+	w.clock.Pause()
+	defer w.clock.Resume()
 	s := w.by.conn.server
 	f, err := s.find(ctx, k.name, nil)
 	if w.err = err; err != nil {

@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha1"
 	"errors"
@@ -73,8 +74,12 @@ func eval(ctx context.Context, r *request) error {
 	return r.atomically(ctx, r.names(keys), func(w *workspace) error { return r.runScript(ctx, w) })
 }
 
-// evalOnKey runs a script on its only key. v changes only if the script uses no other key and stays within the limits.
+// evalOnKey runs a script on its only key. v changes only if the script uses no other key and stays within the limits. A writer
+// repeats its steps after a conflict, but a script that was stopped stays stopped.
 func evalOnKey(r *request, v *value) error {
+	if r.scriptErr != nil {
+		return r.scriptErr
+	}
 	k := &workingKey{found: found{name: r.name(r.args[2])}, value: v.clone()}
 	err := r.runScript(r.conn.ctx, &workspace{by: r, closed: true, keys: []*workingKey{k}})
 	if r.needsOtherKeys = err == errOtherKey; r.needsOtherKeys {
@@ -82,19 +87,35 @@ func evalOnKey(r *request, v *value) error {
 	}
 	if err == nil {
 		*v, r.gotValue = *k.value, k.access&readsContent != 0 || k.access&looks != 0 && !v.existed
+		r.scriptWrote = r.scriptWrote || k.access&writes != 0 && v.isChanged()
+	} else if r.scriptWrote { // The commit of the earlier run may be in doubt.
+		err = unknownOutcome{err}
 	}
+	r.scriptErr = err
 	return err
 }
 
 // runScript runs the script of r on working copies, and sets the reply. After an error the copies must be discarded.
 func (r *request) runScript(ctx context.Context, w *workspace) error {
 	keys, _ := r.declaredKeys() // eval has checked them
+	s, run := r.conn.server, &scriptRun{app: r.app, started: time.Now()}
+	if !w.closed {
+		ctx, run.cancel = context.WithCancel(ctx)
+		defer run.cancel()
+	}
 	calls := scriptCalls{ctx: ctx, by: r, space: w, database: r.database}
+	w.clock = &run.clock
+	s.scriptRuns.add(run)
 	reply, err := r.script.Run(r.reply.buf[:0], lua.Call{
-		App: r.app, Keys: keys, Args: r.args[2+len(keys):], RESP: r.reply.resp, Command: calls.command, Log: r.conn.server.scriptLog,
+		App: r.app, Keys: keys, Args: r.args[2+len(keys):], RESP: r.reply.resp, Command: calls.command, Clock: w.clock, Log: s.scriptLog,
 	})
+	s.scriptRuns.remove(run)
+	if w.clock = nil; run.clock.IsKilled() { // SCRIPT KILL reports success, even if the script was about to end.
+		err = lua.ErrKilled
+	}
 	if limit, ok := errors.AsType[*lua.LimitError](err); ok {
-		return replyError(limit.Error())
+		w.err = replyError(limit.Error())
+		return w.err
 	}
 	if err == nil {
 		r.reply.buf = reply
@@ -109,6 +130,9 @@ type scriptCalls struct {
 	space    *workspace
 	database int    // database is the selected database. A SELECT lasts until the script ends.
 	room     []byte // room is reused for replies.
+
+	listings int    // listings counts the passes over the keys that the script has begun.
+	cursor   string // cursor continues the latest pass, or is "".
 }
 
 // command is redis.call.
@@ -125,11 +149,38 @@ func (s *scriptCalls) command(args [][]byte, resp int) ([]byte, error) {
 		s.database = own.client.database
 	case s.space.closed && q.command.access == 0: // it does I/O
 		err = errOtherKey
+	case listsKeys[q.command.name]:
+		err = s.list(q)
+	case q.command.access == 0: // It may wait for other nodes.
+		s.space.clock.LeaveTurn()
+		fallthrough
 	default:
 		err = s.space.run(s.ctx, q)
 	}
 	s.room = q.reply.buf
 	return q.reply.buf, err
+}
+
+// freeListings is the number of passes over the keys that do not count as a script's time. A pass takes many round trips, but it also makes
+// every node work, so a loop of them must end.
+const freeListings = 8
+
+// list runs one of listsKeys.
+func (s *scriptCalls) list(q *request) error {
+	isScan := q.command.name == "scan"
+	if !isScan || s.cursor == "" || string(q.args[0]) != s.cursor {
+		s.listings++
+	}
+	if s.space.clock.LeaveTurn(); s.listings <= freeListings {
+		s.space.clock.Pause()
+		defer s.space.clock.Resume()
+	}
+	err := s.space.run(s.ctx, q)
+	s.cursor = ""
+	if lines := bytes.SplitN(q.reply.buf, []byte("\r\n"), 4); isScan && len(lines) == 4 && string(lines[2]) != "0" {
+		s.cursor = string(lines[2]) // It follows the length of the array and its own.
+	}
+	return err
 }
 
 // listsKeys has the commands that a script may call although they are not part of its transaction.

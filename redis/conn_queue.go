@@ -5,6 +5,7 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"unsafe"
 )
 
 // Some libraries send the commands of all their requests over one connection. A command may wait for another node, so running them one at a
@@ -27,7 +28,7 @@ type queue struct {
 	changed sync.Cond  // changed is signalled when a command leaves the queue. Only the goroutine that has conn.client waits for it.
 	list    []*request // list has the commands in order of arrival. The first has not been answered.
 	last    map[string]*request
-	bytes   int // bytes is the size of the commands and replies in list.
+	bytes   int // bytes is the memory that the commands in list keep.
 	running int // running counts the commands in list that are not done.
 	sending bool
 	err     error // err is the first write error. Nothing is written after it.
@@ -44,9 +45,9 @@ func newQueue(to io.Writer) *queue {
 func (q *queue) add(r *request, key string) (run bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	r.busyKey = key
 	q.push(r)
 	q.running++
-	r.busyKey = key
 	before := q.last[key]
 	q.last[key] = r
 	if before != nil {
@@ -61,7 +62,7 @@ func (q *queue) answer(r *request) {
 	defer q.mu.Unlock()
 	q.push(r)
 	r.done = true
-	q.bytes += len(r.reply.buf)
+	q.bytes += r.resultBytes()
 }
 
 // push appends a command to the list, once there is room. Called with mu held.
@@ -75,8 +76,20 @@ func (q *queue) push(r *request) {
 		}
 	}
 	q.list = append(q.list, r)
-	q.bytes += r.size
+	q.bytes += r.commandBytes()
 }
+
+// commandBytes returns the memory that a command keeps from when it is queued. The cache may drop its script meanwhile.
+func (r *request) commandBytes() int {
+	size := int(unsafe.Sizeof(*r)) + r.size + len(r.busyKey)
+	if r.script != nil {
+		size += r.script.sizeBytes
+	}
+	return size
+}
+
+// resultBytes returns the memory that a finished command keeps in addition.
+func (r *request) resultBytes() int { return cap(r.reply.buf) }
 
 // isLast reports whether no command came after r.
 func (q *queue) isLast(r *request) bool {
@@ -101,7 +114,7 @@ func (q *queue) isFull() bool {
 func (q *queue) finish(r *request) (next *request) {
 	q.mu.Lock()
 	r.done = true
-	q.bytes += len(r.reply.buf)
+	q.bytes += r.resultBytes()
 	if q.running--; q.running == unfinishedMax-1 {
 		q.changed.Signal()
 	}
@@ -144,7 +157,7 @@ func (q *queue) send() {
 			q.err = cmp.Or(q.err, err)
 		}
 		for _, r := range q.list[:count] {
-			q.bytes -= r.size + len(r.reply.buf)
+			q.bytes -= r.commandBytes() + r.resultBytes()
 			r.release()
 		}
 		q.list = slices.Delete(q.list, 0, count)

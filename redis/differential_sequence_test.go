@@ -196,7 +196,6 @@ func (g *generator) addScript() {
 	switch g.random.IntN(6) {
 	case 0:
 		g.add("SCRIPT", "LOAD", text)
-		g.add("SCRIPT", "KILL")
 	case 1:
 		g.add(g.fill("SCRIPT FLUSH " + g.pick("", "SYNC", "async"))...)
 	case 2:

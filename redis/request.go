@@ -23,6 +23,8 @@ type request struct {
 	space          *workspace // space has the command's keys while it runs in a script or transaction.
 	script         *script    // script is the script that the command runs.
 	needsOtherKeys bool       // needsOtherKeys means that the script used a key other than its only declared one.
+	scriptWrote    bool       // scriptWrote means that a run of the script on its only key has changed that.
+	scriptErr      error      // scriptErr says why the script on its only key was stopped.
 
 	// The connection's queue owns and guards the fields below.
 	busyKey string

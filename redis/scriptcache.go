@@ -34,8 +34,8 @@ type scriptCache struct {
 }
 
 const (
-	scriptCacheBytes    = 8 << 20 // scriptCacheBytes bounds the sources, with scriptOverheadBytes added for each.
-	scriptOverheadBytes = 1 << 10
+	scriptCacheBytes    = 32 << 20
+	scriptOverheadBytes = 384 // scriptOverheadBytes is the memory of an entry without its code.
 )
 
 func (c *scriptCache) find(n scriptName) *script {
@@ -55,7 +55,7 @@ func (c *scriptCache) compile(app string, source []byte) (*script, error) {
 	if err != nil {
 		return nil, replyError(err.Error())
 	}
-	s := &script{Script: compiled, sizeBytes: len(source) + scriptOverheadBytes}
+	s := &script{Script: compiled, sizeBytes: compiled.SizeBytes() + scriptOverheadBytes}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.byName == nil {
@@ -183,6 +183,3 @@ func flushScripts(c *conn, r *request) {
 	c.server.scripts.flush(r.app)
 	r.reply.ok()
 }
-
-// killScript is SCRIPT KILL. Scripts end at their time limit and, unlike in Redis, do not block other clients.
-func killScript(_ *conn, r *request) { r.reply.fail("NOTBUSY No scripts in execution right now.") }

@@ -79,6 +79,8 @@ type Server struct {
 	recordIDs    recordIDs
 	blockedReads atomic.Int64 // blockedReads counts the XREADGROUP commands that wait for events.
 
+	scriptRuns *scriptRuns
+
 	creations creations
 	copies    copies
 	firstSeen firstSeen
@@ -107,7 +109,7 @@ func New(conf Config) *Server {
 	conf = conf.withDefaults()
 	return &Server{
 		conf: conf, started: time.Now(), client: rand.Uint64(), tallies: make([]tally, len(commands)),
-		conns: map[*conn]struct{}{}, droppedLogs: map[*rule]droppedLog{},
+		conns: map[*conn]struct{}{}, droppedLogs: map[*rule]droppedLog{}, scriptRuns: newScriptRuns(),
 		traffic: traffic{sampledAt: time.Now()}, errorReplies: errorReplies{counts: map[string]uint64{}},
 		censuses: censuses{due: make(chan *appCensus), apps: map[string]*appCensus{}},
 		hub:      hub{following: following{store: conf.Store, log: conf.Log}, apps: map[string]*audience{}},
@@ -129,6 +131,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	defer cancel()
 	running.Go(func() { s.watch(ctx) })
 	running.Go(func() { s.takeCensuses(ctx) })
+	running.Go(func() { s.followKillOrders(ctx) })
 	defer s.showWarnings()()
 	defer s.showRules()()
 	openfiles.Redis.LogLowered(s.conf.Log, s.conf.ConnectionsMax)

@@ -3,6 +3,7 @@ package redis
 import (
 	"context"
 	"errors"
+	"maps"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -42,6 +43,7 @@ type connReads struct {
 	mu         sync.Mutex // mu guards the fields below.
 	young, old map[uint64]lastRead
 	agedAt     time.Time
+	peak       int // peak is the most reads that there have been since the maps were last rebuilt.
 }
 
 // update calls change with the last read of a key, which is zero if there is none. It forgets a read that no write can follow.
@@ -65,7 +67,11 @@ func (m *connReads) update(n name, change func(r *lastRead)) {
 	} else {
 		m.young[key] = r
 	}
-	m.total.Add(int64(len(m.young) + len(m.old) - before))
+	count := len(m.young) + len(m.old)
+	m.total.Add(int64(count - before))
+	if m.peak = max(m.peak, count); m.peak > 2*(count+readsOwnMax) { // A map keeps the memory of its deleted entries.
+		m.young, m.old, m.peak = maps.Collect(maps.All(m.young)), maps.Collect(maps.All(m.old)), count
+	}
 }
 
 // close forgets all reads. No command of the connection is in flight.

@@ -2,7 +2,6 @@ package lua
 
 import (
 	"fmt"
-	"runtime"
 	"sync/atomic"
 	"time"
 )
@@ -19,17 +18,25 @@ const (
 
 // The main limits of a run. Only tests change them.
 var (
-	timeMax = time.Second // without the time in commands
+	timeMax = time.Second
 	// memoryMax bounds all that a run allocates, garbage included: Go cannot tell what one goroutine still holds.
 	memoryMax = 64 << 20
 )
 
+// Each word of a command raises the main limits. So a script can handle many keys, while a loop of few, costly commands still ends early.
+const (
+	wordTime      = 25 * time.Microsecond
+	wordsTimeMax  = 9 * time.Second
+	wordBytes     = 1 << 10
+	wordsBytesMax = 320 << 20
+)
+
 // Other limits of a run.
 const (
-	sharedMax      = 256 << 20 // all runs of the process together
+	sharedMax      = 512 << 20 // all runs of the process together
 	unsharedBytes  = 256 << 10 // what a run may allocate before it counts towards sharedMax
 	stringBytesMax = 16 << 20
-	commandsMax    = 100_000
+	commandsMax    = 1_000_000
 	logLinesMax    = 100 // further lines are dropped
 	logBytesMax    = 4 << 10
 	// framesMax and protectedMax together bound the Go stack, which grows with each call from Go to Lua.
@@ -51,15 +58,11 @@ const (
 )
 
 const (
-	// A run reads the clock first after firstSteps, so a short script never does. One step can compare two long strings, so
+	// The interpreter first checks the time after firstSteps, so a short script needs no turn. One step can compare two long strings, so
 	// checkSteps is small.
 	firstSteps = 256
 	checkSteps = 16
 	stepBytes  = 64 // handling so many bytes counts as a step
-	// A run that has taken more than shortTime continues in turns of turnTime. Both are short: a burst of new scripts takes
-	// shortTime each from the heartbeats, and a long script waits for the others' turns after each of its commands.
-	shortTime = 50 * time.Microsecond
-	turnTime  = 200 * time.Microsecond
 )
 
 // LimitError ends a script that passed a limit, or on which the interpreter failed. A script cannot catch it.
@@ -73,8 +76,8 @@ func limitError(format string, args ...any) *LimitError {
 }
 
 var (
-	errTime      = limitError("the time limit of %v", timeMax)
-	errMemory    = limitError("the memory limit of %d MiB", memoryMax>>20)
+	errTime      = limitError("the time limit of %v, or up to %v with many commands", timeMax, timeMax+wordsTimeMax)
+	errMemory    = limitError("the memory limit of %d MiB, or up to %d MiB with many commands", memoryMax>>20, (memoryMax+wordsBytesMax)>>20)
 	errShared    = limitError("the memory limit of %d MiB for all running scripts; try again", sharedMax>>20)
 	errString    = limitError("the memory limit of %d MiB for one string or reply", stringBytesMax>>20)
 	errCommands  = limitError("the limit of %d commands", commandsMax)
@@ -84,36 +87,15 @@ var (
 	errNesting   = limitError("the nesting limit of %d levels", nestingMax)
 )
 
-var (
-	// turns has an element for each long script that is computing. The other CPUs stay free for requests and heartbeats.
-	turns = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))
-	// sharedBytes is the sum of meter.shared.
-	sharedBytes atomic.Int64
-)
-
-func takeTurn(patience time.Duration) bool {
-	select {
-	case turns <- struct{}{}:
-		return true
-	default:
-	}
-	select {
-	case turns <- struct{}{}:
-		return true
-	case <-time.After(patience):
-		return false
-	}
-}
-
-func endTurn() { <-turns }
+// sharedBytes is the sum of meter.shared.
+var sharedBytes atomic.Int64
 
 // meter measures the time and memory of one run, and aborts it at a limit.
 type meter struct {
 	err error // why the run was aborted
 
-	steps   int           // left until the clock is read
-	started time.Time     // zero until it is first read; moved forward by the time spent in commands
-	turnEnd time.Duration // since started; zero without a turn
+	clock *Clock
+	steps int // left until the clock is read
 
 	bytes  int
 	shared int // this run's part of sharedBytes
@@ -132,55 +114,16 @@ func (m *meter) work(steps int) {
 	}
 }
 
-// checkTime counts the wait for a turn as the script's time, so that any number of runaway scripts end within timeMax.
 func (m *meter) checkTime() {
 	m.steps = checkSteps
-	if m.started.IsZero() {
-		m.started = time.Now()
-		return
-	}
-	used := time.Since(m.started)
-	if used > timeMax {
-		m.abort(errTime)
-	}
-	if used < max(shortTime, m.turnEnd) {
-		return
-	}
-	if m.turnEnd != 0 {
-		m.leaveTurn()
-		runtime.Gosched() // there may be only one CPU
-	}
-	if !takeTurn(timeMax - used) {
-		m.abort(errTime)
-	}
-	m.turnEnd = time.Since(m.started) + turnTime
-}
-
-func (m *meter) leaveTurn() {
-	if m.turnEnd != 0 {
-		m.turnEnd = 0
-		endTurn()
-	}
-}
-
-// pause stops the clock until resume gets its result. It gives up the turn, because a command may wait for another script.
-func (m *meter) pause() (used time.Duration) {
-	if m.started.IsZero() {
-		return 0
-	}
-	m.leaveTurn()
-	return time.Since(m.started)
-}
-
-func (m *meter) resume(used time.Duration) {
-	if !m.started.IsZero() {
-		m.started = time.Now().Add(-used)
+	if err := m.clock.check(shortTime); err != nil {
+		m.abort(err)
 	}
 }
 
 // allocate counts memory that is about to be allocated.
 func (m *meter) allocate(bytes int) {
-	if bytes > memoryMax-m.bytes {
+	if bytes > memoryMax+min(m.clock.words, wordsBytesMax/wordBytes)*wordBytes-m.bytes {
 		m.abort(errMemory)
 	}
 	m.bytes += bytes
@@ -211,7 +154,7 @@ func (m *meter) nest(depth int) {
 
 // close returns what the run took from the process.
 func (m *meter) close() {
-	m.leaveTurn()
+	m.clock.LeaveTurn()
 	if m.shared != 0 {
 		sharedBytes.Add(-int64(m.shared))
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/sessnode/sessnode/internal/resp"
@@ -101,7 +102,7 @@ func TestRecursionLimits(t *testing.T) {
 		"local t = {} t.map = {t} return t":                                     errNesting,
 		"return ('a'):rep(1e4):match(('a?'):rep(1e4))":                          errNesting,
 		`return cmsgpack.unpack(('\145'):rep(1e6))`:                             errNesting,
-		"while true do redis.pcall('ping') end":                                 errCommands,
+		"while true do redis.call('ping') end":                                  errCommands,
 	} {
 		checkLimit(t, source, want)
 	}
@@ -121,6 +122,9 @@ func TestTimeLimit(t *testing.T) {
 		"return ('a'):rep(1e6):gsub('(x?)', ('%1'):rep(1e6))",
 		"local a, b = ('a'):rep(1e6), ('a'):rep(1e6) while a <= b do end",
 		"table.insert({}, -1e9, 1)",
+		"local s = ('1'):rep(1e6) while true do tonumber(s) end",
+		"local s = (' '):rep(1e6) .. '1' while true do cjson.decode(s) end",
+		"local s = ('a'):rep(1e6) while true do redis.sha1hex(s) end",
 	} {
 		start := time.Now()
 		checkLimit(t, source, errTime)
@@ -130,19 +134,47 @@ func TestTimeLimit(t *testing.T) {
 	}
 }
 
-func TestTimeInCommandsDoesNotCount(t *testing.T) {
-	allowTime(t, 300*time.Millisecond)
-	got := eval("for i = 1, 1000 do end redis.call('slow') for i = 1, 1000 do end return 1", Call{
-		Command: func(args [][]byte, resp int) ([]byte, error) {
-			if len(turns) != 0 {
-				t.Error("the script keeps its turn during a command")
+func TestTimeInCommandsCountsUnlessPaused(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for pauses, want := range map[bool]error{false: errTime, true: nil} {
+			var clock Clock
+			_, err := mustCompile(t, "redis.call('slow')").Run(nil, Call{Clock: &clock, Command: func(args [][]byte, resp int) ([]byte, error) {
+				if pauses {
+					clock.Pause()
+					defer clock.Resume()
+				}
+				time.Sleep(2 * timeMax)
+				return replyOne(args, resp)
+			}})
+			if err != want {
+				t.Errorf("with a pause %v: got %v, want %v", pauses, err, want)
 			}
-			time.Sleep(timeMax + time.Millisecond)
-			return replyOne(args, resp)
-		},
+		}
 	})
-	if got != ":1\r\n" {
-		t.Errorf("got %q", got)
+}
+
+func TestLimitsGrowWithTheCommands(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		call := Call{Keys: words(strings.Fields(strings.Repeat("key ", 100_000))...), Command: func([][]byte, int) ([]byte, error) {
+			time.Sleep(30 * time.Microsecond)
+			return []byte("+string\r\n"), nil
+		}}
+		const script = "for _, k in ipairs(KEYS) do if redis.call('type', k).ok then redis.call('set', k, 1) end end return #KEYS"
+		if got := eval(script, call); got != ":100000\r\n" {
+			t.Errorf("got %q", got)
+		}
+		if _, err := mustCompile(t, "while true do redis.call('set', 'k', 1) end").Run(nil, call); err != errTime {
+			t.Errorf("an endless loop: %v", err)
+		}
+	})
+}
+
+func TestKillEndsALibraryFunction(t *testing.T) {
+	allowTime(t, time.Minute)
+	var clock Clock
+	time.AfterFunc(10*time.Millisecond, clock.Kill)
+	if _, err := mustCompile(t, "pcall(string.find, ('a'):rep(1e6), '.-b')").Run(nil, Call{Clock: &clock}); err != ErrKilled {
+		t.Errorf("got %v", err)
 	}
 }
 
@@ -152,9 +184,11 @@ func TestOnlyLongScriptsWaitForATurn(t *testing.T) {
 		takeTurn(timeMax)
 		defer endTurn()
 	}
-	if got := eval(counterScript, Call{Keys: words("k"), Args: words("1"), Command: replyOne}); got != ":1\r\n" {
-		t.Errorf("a short script: %q", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		if got := eval(counterScript, Call{Keys: words("k"), Args: words("1"), Command: replyOne}); got != ":1\r\n" {
+			t.Errorf("a short script: %q", got)
+		}
+	})
 	if _, err := mustCompile(t, "for i = 1, 2e5 do end").Run(nil, Call{}); err != errTime {
 		t.Errorf("a long script: %v", err)
 	}
@@ -181,11 +215,13 @@ func TestScriptsShareAMemoryLimit(t *testing.T) {
 	allowTime(t, time.Minute)
 	s := mustCompile(t, "local s = ('x'):rep(15e6) redis.call('nest')")
 	running := 0
-	var call Call
+	call := Call{Clock: new(Clock)}
 	call.Command = func([][]byte, int) ([]byte, error) {
 		if running++; running > 100 {
 			return nil, errors.New("no limit")
 		}
+		call.Clock.LeaveTurn()
+		call.Clock = new(Clock)
 		return s.Run(nil, call)
 	}
 	if _, err := s.Run(nil, call); err != errShared || running != sharedMax/15_000_000 || sharedBytes.Load() != 0 {

@@ -65,13 +65,18 @@ func takeMachine(c Call) *machine {
 		m.env = &table{Metatable: constants(map[string]value{"__index": m.globals, "__newindex": builtin(refuseWrite)})}
 	}
 	m.call, m.resp, m.steps = c, 2, firstSteps
+	if m.clock = c.Clock; m.clock == nil {
+		m.clock = new(Clock)
+	}
+	m.clock.started, m.clock.words = time.Now(), len(c.Keys)+len(c.Args)
 	return m
 }
 
-// release keeps the machine for another run, unless it was aborted: that leaves its stacks in any state.
+// release keeps the machine for another run, unless it was aborted: that leaves its stacks in any state. It also drops one that
+// has used much memory, to which its stacks may still refer.
 func (m *machine) release() {
 	m.close()
-	if m.err != nil {
+	if m.err != nil || m.shared != 0 {
 		return
 	}
 	m.runState = runState{}

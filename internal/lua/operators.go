@@ -44,6 +44,12 @@ var operators = map[string]*function{
 		}
 		return push(l, number(n))
 	}),
+	"unused": builtin(func(_ *machine, l *thread) int {
+		if l.Get(1) == value(redisCall) {
+			l.Push(redisCallUnused)
+		}
+		return 1
+	}),
 	"values": builtin(func(_ *machine, l *thread) int { return l.GetTop() }),
 }
 

@@ -7,8 +7,8 @@ import (
 )
 
 var redisLibrary = constants(map[string]value{
-	"call":         builtin(func(m *machine, l *thread) int { return m.command(l, true) }),
-	"pcall":        builtin(func(m *machine, l *thread) int { return m.command(l, false) }),
+	"call":         redisCall,
+	"pcall":        builtin(func(m *machine, l *thread) int { return m.command(l, false, true) }),
 	"error_reply":  builtin(redisErrorReply),
 	"status_reply": builtin(redisStatusReply),
 	"sha1hex":      builtin(redisSHA1Hex),
@@ -23,8 +23,14 @@ var redisLibrary = constants(map[string]value{
 	"REDIS_VERSION": str("7.2.0"), "REDIS_VERSION_NUM": number(0x070200), // as in INFO
 })
 
+// redisCallUnused takes the place of redisCall in a statement, so that replies which nothing can read take no memory.
+var (
+	redisCall       = builtin(func(m *machine, l *thread) int { return m.command(l, true, true) })
+	redisCallUnused = builtin(func(m *machine, l *thread) int { return m.command(l, true, false) })
+)
+
 // command runs a Redis command. An error reply is thrown or returned.
-func (m *machine) command(l *thread, throws bool) int {
+func (m *machine) command(l *thread, throws, isUsed bool) int {
 	var result value
 	args, refusal := m.commandArgs(l)
 	isError := refusal != ""
@@ -34,12 +40,17 @@ func (m *machine) command(l *thread, throws bool) int {
 		if m.commands++; m.commands > commandsMax {
 			m.abort(errCommands)
 		}
-		used := m.pause()
+		m.clock.words += len(args)
 		reply, err := m.call.Command(args, m.resp)
+		if err == nil {
+			err = m.clock.Check()
+		}
 		if err != nil {
 			m.abort(err)
 		}
-		m.resume(used)
+		if !isUsed && reply[0] != '-' {
+			return 0
+		}
 		r := replyReader{m, reply}
 		result, isError = r.value(0), reply[0] == '-'
 	}
@@ -133,9 +144,7 @@ func redisLog(m *machine, l *thread) int {
 			line = append(line, text[:min(len(text), logBytesMax-len(line))]...)
 		}
 	}
-	used := m.pause()
 	m.call.Log(int(level), string(line))
-	m.resume(used)
 	return 0
 }
 

@@ -67,7 +67,7 @@ func (r *rewriter) stmt(stmt ast.Stmt) ast.Stmt {
 	case *ast.LocalAssignStmt:
 		r.exprs(s.Exprs)
 	case *ast.FuncCallStmt:
-		s.Expr = r.expr(s.Expr)
+		s.Expr = r.unusedCall(s.Expr)
 	case *ast.DoBlockStmt:
 		s.Stmts = r.block(s.Stmts)
 	case *ast.IfStmt:
@@ -153,6 +153,18 @@ func (r *rewriter) bound(e ast.Expr, role string) ast.Expr {
 		return r.expr(e)
 	}
 	return r.call(e, "bound", r.expr(e), at(e, &ast.StringExpr{Value: role}))
+}
+
+// unusedCall rewrites a call whose results are dropped. If the function is a field named "call", it may be redis.call.
+func (r *rewriter) unusedCall(expr ast.Expr) ast.Expr {
+	if call, ok := expr.(*ast.FuncCallExpr); ok {
+		if field, ok := call.Func.(*ast.AttrGetExpr); ok {
+			if name, ok := field.Key.(*ast.StringExpr); ok && name.Value == "call" {
+				call.Func = r.call(call, "unused", field)
+			}
+		}
+	}
+	return r.expr(expr)
 }
 
 func (r *rewriter) exprs(list []ast.Expr) {

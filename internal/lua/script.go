@@ -32,6 +32,8 @@ type Call struct {
 	// Command runs redis.call and redis.pcall, and may keep args. The reply is in the protocol version resp, may be an error
 	// reply, and is read before the next call. An error ends the script, whatever pcall surrounds it.
 	Command func(args [][]byte, resp int) (reply []byte, err error)
+	// Clock, if it is not nil, is an unused clock through which the caller can pause or kill the run.
+	Clock *Clock
 	// Log receives redis.log, with a level from 0 (debug) to 3 (warning). It may be nil.
 	Log func(level int, text string)
 }
@@ -54,6 +56,34 @@ func (s *Script) SHA() string { return s.sha }
 
 // ReadOnly reports whether the script's shebang has the flag no-writes.
 func (s *Script) ReadOnly() bool { return s.readOnly }
+
+// SizeBytes returns the memory that the script takes, which can be a hundred times the size of its source.
+func (s *Script) SizeBytes() int { return functionBytes(s.proto) }
+
+// functionBytes returns the memory of a function and those within it. The factors are the sizes of the elements on a 64-bit machine. The
+// constants are listed twice, and a local variable is a pointer to a record.
+func functionBytes(p *glua.FunctionProto) int {
+	size := 256 + 4*cap(p.Code) + 2*16*cap(p.Constants) + 8*cap(p.FunctionPrototypes) + 8*cap(p.DbgSourcePositions) +
+		8*cap(p.DbgLocals) + 32*len(p.DbgLocals) + 24*cap(p.DbgCalls) + 16*cap(p.DbgUpvalues)
+	addText := func(text string) { size += len(text) + len(text)/8 + 16 } // The allocator rounds sizes up.
+	for _, c := range p.Constants {
+		text, _ := c.(str)
+		addText(string(text))
+	}
+	for _, local := range p.DbgLocals {
+		addText(local.Name)
+	}
+	for _, call := range p.DbgCalls {
+		addText(call.Name)
+	}
+	for _, name := range p.DbgUpvalues {
+		addText(name)
+	}
+	for _, inner := range p.FunctionPrototypes {
+		size += functionBytes(inner)
+	}
+	return size
+}
 
 // Run runs the script and appends its reply to dst. An error in the script is an error reply. The error returned is that of
 // c.Command or a [*LimitError]; with it, dst is returned as it was.

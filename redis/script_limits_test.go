@@ -1,0 +1,145 @@
+package redis
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"runtime"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/lua"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// laggingStore delays each load and each listing.
+type laggingStore struct {
+	Store
+	delay time.Duration
+}
+
+func (s laggingStore) Load(ctx context.Context, l *replica.Load) (replica.Result, error) {
+	time.Sleep(s.delay)
+	return s.Store.Load(ctx, l)
+}
+
+func (s laggingStore) Slots(ctx context.Context) (int, error) {
+	time.Sleep(s.delay)
+	return s.Store.Slots(ctx)
+}
+
+func TestWorkOfCommandsCountsAsScriptTime(t *testing.T) {
+	addr := serveTest(t, Config{})
+	add := []string{"SADD", "online"}
+	for i := range 20_000 {
+		add = append(add, fmt.Sprint("user", i))
+	}
+	c := dial(t, addr)
+	c.do(add...)
+	clients := map[string]*testClient{}
+	for script, keys := range map[string]string{
+		"while true do redis.call('SSCAN', 'online', 0, 'MATCH', 'gone*') end":                                  "1",
+		"local t = {} for i = 1, 7000 do t[i] = 'online' end while true do redis.call('SINTER', unpack(t)) end": "0",
+	} {
+		clients[script] = dial(t, addr)
+		clients[script].send("EVAL", "redis.call('SADD', 'online', 'ann') "+script, keys, "online")
+	}
+	for script, runaway := range clients {
+		if got := runaway.receive(); !strings.HasPrefix(got, "ERR script exceeded the time limit") {
+			t.Errorf("%s: got %.100s", script, got)
+		}
+	}
+	c.transcript("SADD online ann → 1")
+}
+
+func TestRoundTripsDoNotCountAsScriptTime(t *testing.T) {
+	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+		c := serve(Config{Store: laggingStore{clienttest.NewStore(), 300 * time.Millisecond}}).dial(t)
+		for script, want := range map[string]string{
+			"for i = 1, 3 do redis.call('GET', 'k' .. i) end redis.call('PING') for i = 1, 300 do end return 1": "1",
+			"for i = 1, 5 do redis.call('SCAN', 0) end for i = 1, 300 do end return 1":                          "1",
+			"while true do redis.call('DBSIZE') end":                                                            "ERR script exceeded the time limit",
+			"while true do redis.call('SCAN', 0) end":                                                           "ERR script exceeded the time limit",
+		} {
+			if got := c.do("EVAL", script, "0"); !strings.HasPrefix(got, want) {
+				t.Errorf("%s: got %s, want %s", script, got, want)
+			}
+		}
+	})
+}
+
+func TestScriptKillWorksAtEveryNode(t *testing.T) {
+	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+		const notBusy = "SCRIPT KILL → NOTBUSY No scripts in execution right now."
+		store := laggingStore{clienttest.NewStore(), 10 * time.Millisecond}
+		own, other, otherApp := serve(Config{Store: store}), serve(Config{Store: store}), serve(Config{Store: store, App: "blog"})
+		for _, door := range []*pipes{own, other} {
+			runaway, operator := own.dial(t), door.dial(t)
+			runaway.send("EVAL", "redis.call('SET', 'k', 1) while true do pcall(redis.call, 'DBSIZE') end", "0")
+			otherApp.dial(t).transcript(notBusy)
+			operator.transcript("SCRIPT KILL → OK\nGET k → nil\nKEYS * → []")
+			if got := runaway.receive(); got != lua.ErrKilled.Error() {
+				t.Errorf("the killed script replied %s", got)
+			}
+			if got := runaway.do("EVAL", "for i = 1, 50 do redis.call('DBSIZE') end return 1", "0"); got != "1" {
+				t.Errorf("a long script after the kill replied %s", got)
+			}
+			runaway.send("EVAL", "return redis.call('DBSIZE')", "0")
+			operator.transcript(notBusy)
+			if got := runaway.receive(); got != "0" {
+				t.Errorf("a short script during a kill replied %s", got)
+			}
+		}
+	})
+}
+
+func TestScriptCacheCountsItsMemory(t *testing.T) {
+	for source, count := range map[string]int{"": 2000, strings.Repeat("f(function() end)", 500): 8, strings.Repeat("a[b]=#c ", 2000): 16} {
+		var cache scriptCache
+		before := reachableBytes()
+		for i := range count {
+			if _, err := cache.compile("shop", fmt.Append(nil, source, " return ", i)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := reachableBytes() - before; got > cache.sizeBytes*5/4 || len(cache.byName) != count {
+			t.Errorf("%.20q: %d scripts take %d bytes, and count as %d", source, len(cache.byName), got, cache.sizeBytes)
+		}
+	}
+}
+
+// An error can replace a large reply, and then keeps its buffer.
+func TestQueueCountsTheBuffersOfReplies(t *testing.T) {
+	q := newQueue(io.Discard)
+	q.answer(&request{reply: reply{buf: make([]byte, 10, inFlightBytesMax+1)}})
+	if !q.isFull() {
+		t.Errorf("the queue counts %d bytes", q.bytes)
+	}
+	if q.send(); q.bytes != 0 {
+		t.Errorf("the empty queue counts %d bytes", q.bytes)
+	}
+}
+
+func TestForgottenReadsFreeTheirMemory(t *testing.T) {
+	reads, before := &connReads{total: new(atomic.Int64)}, reachableBytes()
+	for _, current := range []bool{true, false} {
+		for i := range 100_000 {
+			reads.update(name{key: fmt.Sprint(i)}, func(r *lastRead) { r.current = current })
+		}
+	}
+	if got := reachableBytes() - before; got > 1<<20 || reads.total.Load() != 0 {
+		t.Errorf("%d reads take %d bytes", reads.total.Load(), got)
+	}
+	runtime.KeepAlive(reads)
+}
+
+func reachableBytes() int {
+	var stats runtime.MemStats
+	runtime.GC()
+	runtime.GC() // The second collection empties the pools.
+	runtime.ReadMemStats(&stats)
+	return int(stats.HeapAlloc)
+}
