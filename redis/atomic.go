@@ -7,9 +7,8 @@ import (
 	"errors"
 	"math/rand/v2"
 	"slices"
+	"sync"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/sleep"
@@ -25,14 +24,21 @@ import (
 //  5. replaces each intent by its change, and deletes the record.
 //
 // After a conflict in step 2 or 3 it removes its intents and starts over. atomic_intent.go describes what other commands do when they find
-// an intent.
+// an intent, atomic_load.go how keys are loaded, and atomic_long.go what an attempt with many keys adds.
 
 // attempt is one attempt of atomically.
 type attempt struct {
 	workspace
-	server *Server
-	token  []byte // token identifies the attempt's intents and holds, and names its record.
-	held   []name // held lists the keys in which the attempt may have an intent or a hold.
+	server    *Server
+	token     []byte // token identifies the attempt's holds. With marks, it identifies its intents and names its record.
+	held      []name // held lists the keys in which the attempt may have a hold.
+	pins      bool   // pins means that the attempt pins the keys that it loads.
+	endLeases []func()
+
+	mu          sync.Mutex // mu guards the fields below while keys are loaded in parallel.
+	loaded      map[name]*loadedKey
+	loadedBytes int
+	memory      share
 }
 
 // attemptsBeforeHolds is how many attempts may fail before the next one asks other writers to wait.
@@ -42,19 +48,25 @@ const attemptsBeforeHolds = 2
 // An error of body is returned, and nothing is changed.
 func (r *request) atomically(ctx context.Context, known []name, body func(w *workspace) error) error {
 	s, giveUpAt := r.conn.server, time.Now().Add(writeTimeout)
-	leave, err := s.attempts.await(sortedNames(known), giveUpAt)
+	if known = sortedNames(known); len(known) > shortKeysMax {
+		known = nil // Other requests must not queue behind a long attempt before it has reached their keys.
+	}
+	leave, err := s.attempts.await(known, giveUpAt)
 	defer leave()
 	if err != nil {
 		return err
 	}
 	var contended []name
-	for conflicts := 0; time.Now().Before(giveUpAt); conflicts++ {
-		a := &attempt{workspace: workspace{by: r, byName: map[name]*workingKey{}}, server: s, token: newToken()}
-		err := a.run(ctx, contended, giveUpAt, body)
+	for conflicts, longConflicts := 0, 0; longConflicts <= pinningAttemptsMax && (longConflicts > 0 || time.Now().Before(giveUpAt)); conflicts++ {
+		a := &attempt{workspace: workspace{by: r}, server: s, token: newToken(), pins: longConflicts > 0, loaded: map[name]*loadedKey{}}
+		err := a.run(ctx, known, contended, giveUpAt, body)
 		if err != errAgain {
 			return err
 		}
-		if conflicts+1 >= attemptsBeforeHolds {
+		if a.isLong() {
+			contended = nil
+			longConflicts++
+		} else if conflicts+1 >= attemptsBeforeHolds {
 			for _, k := range a.keys {
 				contended = append(contended, k.name)
 			}
@@ -69,19 +81,24 @@ func (r *request) atomically(ctx context.Context, known []name, body func(w *wor
 func sortedNames(names []name) []name {
 	names = slices.Clone(names)
 	slices.SortFunc(names, func(a, b name) int { return cmp.Or(cmp.Compare(a.database, b.database), cmp.Compare(a.key, b.key)) })
-	names = slices.Compact(names)
-	return names[:min(len(names), atomicKeysMax)]
+	return slices.Compact(names)
 }
 
-func (a *attempt) run(ctx context.Context, contended []name, giveUpAt time.Time, body func(w *workspace) error) error {
-	defer a.releaseAll(ctx)
+func (a *attempt) run(ctx context.Context, known, contended []name, giveUpAt time.Time, body func(w *workspace) error) error {
+	defer a.end(ctx)
 	for _, n := range contended {
 		if err := a.acquireHold(ctx, n, giveUpAt); err != nil {
 			return err
 		}
 	}
-	a.now = time.Now()
-	if err := cmp.Or(body(&a.workspace), a.err); err != nil {
+	if a.pins {
+		for _, name := range []string{pinningLease, string(a.token)} {
+			if err := a.lease(ctx, name); err != nil {
+				return err
+			}
+		}
+	}
+	if err := a.evaluate(ctx, known, body); err != nil {
 		return err
 	}
 	var changed, read, stale []*workingKey
@@ -138,15 +155,19 @@ func (a *attempt) writerOf(k *workingKey) *writer {
 // commit performs steps 2 to 5.
 func (a *attempt) commit(ctx context.Context, changed, read []*workingKey) error {
 	switch {
-	case len(changed) == 0:
-		return a.validate(ctx, read[:max(len(read)-1, 0)]) // If none has changed, all keys were current when the last one was loaded.
-	case len(a.keys) == 1:
+	case len(changed) == 0 && len(read) == 1:
+		return nil
+	case len(changed) == 0: // If no other has changed, all keys were current when the last one was loaded.
+		return a.validate(ctx, slices.DeleteFunc(read, func(k *workingKey) bool { return k == a.loadedLast }))
+	case len(a.keys) == 1 && !a.pins:
 		return a.commitAlone(ctx, changed[0])
+	case a.isLong() && !a.pins:
+		if err := a.lease(ctx, string(a.token)); err != nil {
+			return err
+		}
 	}
-	for _, k := range changed {
-		a.held = append(a.held, k.name)
-	}
-	if err := inParallel(changed, func(k *workingKey) error { return a.storeIntent(ctx, k) }); err != nil {
+	token, begun := a.intentToken(changed), time.Now()
+	if err := forAll(changed, func(k *workingKey) error { return a.storeIntent(ctx, k, token) }); err != nil {
 		return err
 	}
 	if err := a.validate(ctx, read); err != nil {
@@ -155,17 +176,45 @@ func (a *attempt) commit(ctx context.Context, changed, read []*workingKey) error
 	if err := a.validateIntents(ctx, changed); err != nil {
 		return err
 	}
-	record := recordOf(a.by.app, a.token)
-	if err := a.decide(ctx, record); err != nil {
-		return err
+	err := a.decide(ctx, recordOf(a.by.app, token), begun)
+	if _, unknown := errors.AsType[unknownOutcome](err); err == nil || unknown { // From now on, only the record says what becomes of the intents.
+		for _, k := range changed {
+			k.loaded.needsRelease = false
+		}
+		a.held = slices.DeleteFunc(a.held, func(n name) bool { return slices.Contains(changed, a.byName[n]) })
 	}
-	a.held = slices.DeleteFunc(a.held, func(n name) bool {
-		return slices.ContainsFunc(changed, func(k *workingKey) bool { return k.name == n })
-	})
-	if inParallel(changed, func(k *workingKey) error { return a.server.applyIntent(ctx, k.name, a.token) }) == nil {
-		a.server.deleteRecord(ctx, record)
-	} // otherwise the next command on the key applies the intent
-	return nil
+	if err == nil {
+		a.applyIntents(ctx, changed, token)
+	}
+	return err
+}
+
+// intentToken returns the token of the attempt's intents.
+func (a *attempt) intentToken(changed []*workingKey) (token []byte) {
+	if !slices.ContainsFunc(changed, func(k *workingKey) bool { return k.value.mayGrow() }) {
+		token = append(token, model.ReserveMark...)
+	}
+	if a.isLong() {
+		token = append(token, longMark...)
+	}
+	return append(token, a.token...)
+}
+
+// applyIntents performs step 5. An intent that it cannot reach is applied by the next command on its key. The reply does not wait for
+// the deletion of the record, unless that of the connection's previous one is still in flight.
+func (a *attempt) applyIntents(ctx context.Context, changed []*workingKey, token []byte) {
+	s, c, record := a.server, a.by.conn, recordOf(a.by.app, token)
+	apply := func(k *workingKey) error { return s.applyIntent(ctx, k.name, token, k.loaded.written) }
+	switch {
+	case !tryAll(changed, time.Now().Add(a.timeMax()), apply):
+	case c.isDeletingRecord.CompareAndSwap(false, true):
+		c.runs.Go(func() {
+			defer c.isDeletingRecord.Store(false)
+			s.deleteRecord(c.ctx, record)
+		})
+	default:
+		s.deleteRecord(ctx, record)
+	}
 }
 
 // commitAlone stores the only key, which needs no intent.
@@ -186,9 +235,9 @@ func (a *attempt) commitAlone(ctx context.Context, k *workingKey) error {
 
 // validate returns errAgain unless the keys are as they were loaded. An intent counts as a change.
 func (a *attempt) validate(ctx context.Context, keys []*workingKey) error {
-	return inParallel(keys, func(k *workingKey) error {
+	return forAll(keys, func(k *workingKey) error {
 		f, err := a.server.find(ctx, k.name, selectionOf())
-		if err == nil && !f.version().follows(k.version()) {
+		if err == nil && !f.version().follows(k.loaded.current().version()) {
 			return errAgain
 		}
 		return err
@@ -203,9 +252,9 @@ func (a *attempt) validateIntents(ctx context.Context, changed []*workingKey) er
 		deadline := a.server.valueOf(&k.found, a.now).deadline
 		return deadline == 0 || deadline > soon
 	})
-	return inParallel(expiring, func(k *workingKey) error {
+	return forAll(expiring, func(k *workingKey) error {
 		f, err := a.server.find(ctx, k.name, selectionOf())
-		if in, _ := f.intent(); err == nil && (in == nil || !bytes.Equal(in.token, a.token)) { // An unreadable intent is not this attempt's.
+		if in, _ := f.intent(); err == nil && (in == nil || !bytes.Equal(attemptOf(in.token), a.token)) { // An unreadable intent is not this attempt's.
 			return errAgain
 		}
 		return err
@@ -213,15 +262,14 @@ func (a *attempt) validateIntents(ctx context.Context, changed []*workingKey) er
 }
 
 // decide creates the commit record. If the outcome is unknown it tries to abort, which reveals whether the record exists.
-func (a *attempt) decide(ctx context.Context, record replica.Key) error {
+func (a *attempt) decide(ctx context.Context, record replica.Key, begun time.Time) error {
 	now := time.Now()
-	if now.UnixMilli()-a.now.UnixMilli() > decideMax.Milliseconds() { // by the wall clock, which keeps running while a machine is suspended
+	if now.UnixMilli()-begun.UnixMilli() > a.timeMax().Milliseconds() { // by the wall clock, which keeps running while a machine is suspended
 		return errAgain
 	}
 	outcome, err := a.server.decide(ctx, record, committed, now)
 	if _, unknown := errors.AsType[unknownOutcome](err); unknown {
 		if outcome, err = a.server.decide(ctx, record, aborted, time.Now()); err != nil {
-			a.held = nil // the next command that finds an intent resolves it
 			return unknownOutcome{err}
 		}
 	}
@@ -231,22 +279,26 @@ func (a *attempt) decide(ctx context.Context, record replica.Key) error {
 	return err
 }
 
-// releaseAll removes the remaining holds. Those that it cannot reach in time expire.
-func (a *attempt) releaseAll(ctx context.Context) {
+// end removes the remaining holds, pins and intents. Other commands remove those that it cannot reach in time.
+func (a *attempt) end(ctx context.Context) {
+	defer a.memory.release()
+	for _, endLease := range a.endLeases {
+		defer endLease()
+	}
+	for n, l := range a.loaded {
+		if l.needsRelease {
+			a.held = append(a.held, n)
+		}
+	}
 	if len(a.held) == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, intentLease)
-	defer cancel()
-	_ = inParallel(sortedNames(a.held), func(n name) error { return a.server.release(ctx, n, a.token) })
-}
-
-// inParallel calls do for all items, at most 16 at a time, and returns the first error.
-func inParallel[T any](items []T, do func(T) error) error {
-	var group errgroup.Group
-	group.SetLimit(16)
-	for _, item := range items {
-		group.Go(func() error { return do(item) })
+	giveUpAt := time.Now().Add(intentLease)
+	if a.isLong() {
+		giveUpAt = time.Now().Add(a.timeMax())
 	}
-	return group.Wait()
+	ctx, cancel := context.WithDeadline(ctx, giveUpAt)
+	defer cancel()
+	isOwn := func(token []byte) bool { return bytes.Equal(attemptOf(token), a.token) }
+	tryAll(sortedNames(a.held), giveUpAt, func(n name) error { return a.server.release(ctx, n, a.token, isOwn) })
 }

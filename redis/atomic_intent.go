@@ -24,7 +24,7 @@ const (
 	// intentLease is how long other commands leave an intent to its attempt. It affects only speed.
 	intentLease = time.Second
 
-	// An attempt can commit until decideMax after it began. A record that aborts it is kept much longer.
+	// An attempt can commit until decideMax after it began to store intents. A record that aborts it is kept much longer.
 	decideMax   = 20 * time.Second
 	abortedLife = 10 * time.Minute
 
@@ -80,7 +80,11 @@ func (in *intent) encode() []byte {
 		add([]byte(c.Name))
 		add(c.Value)
 	}
-	add(make([]byte, attrPaddingBytes*(min(len(v.edited), collection.Buckets)+len(v.extra))+in.spareBytes))
+	paddingBytes := in.spareBytes
+	if v.mayGrow() {
+		paddingBytes += attrPaddingBytes * (min(len(v.edited), collection.Buckets) + len(v.extra))
+	}
+	add(make([]byte, paddingBytes))
 	for _, field := range v.edited {
 		add([]byte(field))
 		b = binary.AppendVarint(b, flag(v.edits[field] != nil))
@@ -167,10 +171,16 @@ func (v *value) clone() *value {
 	return &c
 }
 
+// mayGrow reports whether the commands have done more than delete the key or some fields, or change its TTL.
+func (v *value) mayGrow() bool {
+	isSet := func(field string) bool { return v.edits[field] != nil }
+	return v.exists() && (v.cleared || len(v.extra) > 0 || v.written && len(v.edited) == 0 || slices.ContainsFunc(v.edited, isSet))
+}
+
 // storeIntent stores a key's change beside its content. That takes more space than the result does with its new fields in buckets, so no
 // limit can refuse the change later. The key's lifetime is extended to at least what it will be afterwards.
-func (a *attempt) storeIntent(ctx context.Context, k *workingKey) error {
-	s, in := a.server, intent{token: a.token, change: *k.value}
+func (a *attempt) storeIntent(ctx context.Context, k *workingKey, token []byte) error {
+	s, in := a.server, intent{token: token, change: *k.value}
 	v, now := &in.change, s.now().UnixMilli()
 	if user, _ := s.conf.Rules.userRuleOf(k.name.key).userOf(v); len(user) > 0 {
 		in.spareBytes = len(replica.AttrPrincipal) + len(user) + attrPaddingBytes
@@ -178,37 +188,70 @@ func (a *attempt) storeIntent(ctx context.Context, k *workingKey) error {
 	if v.expiry == expiryRelative && v.deadline != 0 { // The TTL counts from the commit, as it does for a single key.
 		v.deadline += now - v.now
 	}
-	c := replica.Commit{Key: k.name.session(k.generation), Create: k.session == nil, IfDeadline: k.slidingDeadline()}
+	if k.loaded.isExtended && v.expiry == expiryKept && v.deadline != 0 {
+		v.expiry = expiryAbsolute
+	}
 	life := s.lifetimeMax()
 	if v.deadline != 0 {
-		life = min(time.Duration(max(v.deadline-now, 1))*time.Millisecond, life)
+		life = time.Duration(max(v.deadline-now, 1)) * time.Millisecond
 	}
+	switch old := s.valueOf(&k.found, a.now); {
+	case k.session == nil, k.loaded.isExtended && v.exists():
+		life = max(life, a.timeMax())
+	case !v.exists() || old.deadline == 0 || v.deadline != 0 && v.deadline <= old.deadline:
+		life = 0
+	}
+	if err := a.putIntent(ctx, k.loaded, &in, life); !isConflict(err) {
+		return err
+	}
+	return errAgain
+}
+
+// putIntent commits an intent, on the condition that no other command has changed the key. Unless life is 0, the key then lives so long.
+func (a *attempt) putIntent(ctx context.Context, l *loadedKey, in *intent, life time.Duration) error {
+	s, f := a.server, *l.current()
+	c := replica.Commit{Key: f.name.session(f.generation), Create: f.session == nil, IfDeadline: f.slidingDeadline()}
+	c.Configure, c.Lifetime = life > 0, min(life, s.lifetimeMax())
 	if c.Create {
-		in.before.Deadline = 1
-		c.Configure, c.Lifetime, c.Changes = true, min(max(life, decideMax), s.lifetimeMax()), s.firstChanges(k.name, c.Key)
-	} else if old := s.valueOf(&k.found, a.now); v.exists() && old.deadline != 0 && (v.deadline == 0 || v.deadline > old.deadline) {
-		in.before = k.session.Settings
-		c.Configure, c.Lifetime, c.If = true, life, k.session.Stamp
+		c.Changes = s.firstChanges(f.name, c.Key)
 	} else {
-		c.If = k.session.Stamp
+		c.If = f.session.Stamp
+	}
+	if l.session == nil {
+		in.before.Deadline = 1
+	} else if c.Configure || l.isExtended {
+		in.before = l.session.Settings
 	}
 	c.Changes = append(c.Changes, replica.Change{Name: model.AttrRedisIntent, Value: in.encode()})
-	var err error
+	defer s.recent.forget(f.name)
 	if c.Configure {
-		err = s.point(ctx, &k.found, c.Lifetime)
+		if err := s.point(ctx, &f, c.Lifetime); err != nil {
+			return err
+		}
 	}
-	if err == nil {
-		_, err = s.commit(ctx, &c)
+	l.needsRelease = true
+	res, err := s.commit(ctx, &c)
+	if err != nil {
+		return err
 	}
-	if s.recent.forget(k.name); isConflict(err) {
-		return errAgain
+	if c.Create {
+		f.session = &replica.Session{Key: c.Key, Born: res.Stamp}
 	}
-	return err
+	if f.session, f.stamp = f.session.With(c.Changes, res.Stamp).Visible(), res.Stamp; c.Configure {
+		f.session.Settings = replica.Settings{Deadline: res.Stamp.Wall() + c.Lifetime.Milliseconds(), Stamp: res.Stamp}
+	}
+	l.written, l.isExtended = &f, in.before.Deadline > 1
+	return nil
 }
 
 // findSettled is find for commands: it waits for or settles an intent, so that the result has none.
 func (s *Server) findSettled(ctx context.Context, n name, only *selection) (found, error) {
-	var waited, forThis time.Duration
+	return s.awaitIntent(ctx, n, only, false)
+}
+
+// awaitIntent implements findSettled. A caller that only reads does not wait for a pin.
+func (s *Server) awaitIntent(ctx context.Context, n name, only *selection, onlyReads bool) (found, error) {
+	var waited, forThis, forLong time.Duration
 	var token []byte
 	for {
 		f, err := s.find(ctx, n, only)
@@ -219,8 +262,15 @@ func (s *Server) findSettled(ctx context.Context, n name, only *selection) (foun
 		switch {
 		case in == nil:
 			return f, err
-		case waited >= writeTimeout:
+		case onlyReads && s.seeThrough(&f, in):
+			return f, nil
+		case waited >= writeTimeout || forLong >= longDecideMax:
 			return f, errBusy
+		case s.isUndecided(ctx, n.app, in.token):
+			d := min(max(forLong/2, time.Millisecond), leasePoll)
+			sleep.For(ctx, d)
+			forLong += d
+			continue
 		case !bytes.Equal(in.token, token):
 			token, forThis = in.token, 0
 		}
@@ -246,14 +296,18 @@ func (s *Server) settle(ctx context.Context, n name, token []byte, age time.Dura
 	if replica.Gone(err) {
 		outcome, err = s.decide(ctx, record, aborted, time.Now())
 	}
+	limit := decideMax
+	if hasMark(token, longMark) {
+		limit = longDecideMax
+	}
 	switch {
-	case errors.Is(err, replica.ErrOverCapacity) && age > decideMax+writeTimeout+clockMargin: // there is no record, and it is too late for one
+	case errors.Is(err, replica.ErrOverCapacity) && age > limit+writeTimeout+clockMargin: // there is no record, and it is too late for one
 	case err != nil:
 		return err
 	case outcome == committed:
-		return s.applyIntent(ctx, n, token)
+		return s.applyIntent(ctx, n, token, nil)
 	}
-	return s.release(ctx, n, token)
+	return s.release(ctx, n, attemptOf(token), func(other []byte) bool { return bytes.Equal(other, token) })
 }
 
 // decide creates a record unless it exists, and returns the outcome that won. Its commit takes effect soon after now, or never.
@@ -295,13 +349,15 @@ func (s *Server) deleteRecord(ctx context.Context, record replica.Key) {
 	_, _ = s.commit(ctx, &replica.Commit{Key: record, Changes: deletion, Configure: true, Lifetime: time.Millisecond, Deadline: 1})
 }
 
-// applyIntent replaces an intent by its change, unless another command already has.
-func (s *Server) applyIntent(ctx context.Context, n name, token []byte) error {
+// applyIntent replaces an intent by its change, unless another command already has. likely is the key with the intent, or nil.
+func (s *Server) applyIntent(ctx context.Context, n name, token []byte, likely *found) (err error) {
 	giveUpAt := time.Now().Add(writeTimeout)
 	w := &writer{server: s, name: n, rule: s.conf.Rules.of(n.key), steps: []*step{{giveUpAt: giveUpAt}}, request: s.newRequestID()}
 	for time.Now().Before(giveUpAt) {
-		f, err := s.find(ctx, n, namesOnly)
-		if err != nil {
+		var f found
+		if likely != nil {
+			f, likely = *likely, nil
+		} else if f, err = s.find(ctx, n, namesOnly); err != nil {
 			return err
 		}
 		in, err := f.intent()
@@ -323,8 +379,8 @@ func (s *Server) applyIntent(ctx context.Context, n name, token []byte) error {
 	return errBusy
 }
 
-// release removes the intent and the hold of an attempt from a key, and changes nothing else.
-func (s *Server) release(ctx context.Context, n name, token []byte) error {
+// release removes the hold of an attempt from a key, and an intent whose token is aborted. It changes nothing else.
+func (s *Server) release(ctx context.Context, n name, token []byte, isAborted func(token []byte) bool) error {
 	for giveUpAt := time.Now().Add(writeTimeout); time.Now().Before(giveUpAt); {
 		f, err := s.find(ctx, n, selectionOf())
 		if err != nil || f.session == nil {
@@ -334,7 +390,7 @@ func (s *Server) release(ctx context.Context, n name, token []byte) error {
 		if f.hasHold(model.AttrRedisHold, token) {
 			c.Changes = append(c.Changes, replica.Change{Name: model.AttrRedisHold, Delete: true})
 		}
-		if in, _ := f.intent(); in != nil && bytes.Equal(in.token, token) { // An unreadable intent is not this attempt's.
+		if in, _ := f.intent(); in != nil && isAborted(in.token) { // An unreadable intent is not this attempt's.
 			c.Changes = append(c.Changes, replica.Change{Name: model.AttrRedisIntent, Delete: true})
 			if c.Configure = in.before.Deadline != 0; c.Configure {
 				c.Idle, c.Deadline = in.before.Idle, in.before.Deadline

@@ -146,10 +146,10 @@ func TestIntentThatIsAppliedLateIsNoLogout(t *testing.T) {
 
 // Short commands that make large values count against the limit of a script.
 func TestWorkspaceCountsWhatCommandsMake(t *testing.T) {
-	c := dial(t, serveTest(t, Config{}))
-	c.do("SADD", "source", strings.Repeat("x", 500_000))
-	for _, call := range []string{`'SETRANGE', 'text' .. i, 500000, 'x'`, `'SUNIONSTORE', 'set' .. i, 'source'`} {
-		if got := c.do("EVAL", `for i = 1, 50 do redis.call(`+call+`) end`, "0"); !strings.Contains(got, "limit is 16777216 bytes") {
+	c := dial(t, serveTest(t, Config{CommandBytesMax: 64 << 10}))
+	c.do("SADD", "source", strings.Repeat("x", 50_000))
+	for _, call := range []string{`'SETRANGE', 'text' .. i, 50000, 'x'`, `'SUNIONSTORE', 'set' .. i, 'source'`} {
+		if got := c.do("EVAL", `for i = 1, 99 do redis.call(`+call+`) end`, "0"); !strings.Contains(got, "limit is 4194304 bytes") {
 			t.Errorf("%s: %s", call, got)
 		}
 	}

@@ -215,17 +215,16 @@ func TestWatch(t *testing.T) {
 	for i := range atomicKeysMax + 1 {
 		words = append(words, fmt.Sprint(i))
 	}
-	if got := c.do(words...) + c.exec("SET a 1"); !strings.Contains(got, "limit is 1024") || !strings.Contains(got, "EXECABORT") {
+	if got := c.do(words...) + c.exec("SET a 1"); !strings.Contains(got, "limit is 250000") || !strings.Contains(got, "EXECABORT") {
 		t.Errorf("too many keys: %s", got)
 	}
 }
 
 // Past a limit a script changes nothing. A transaction without WATCH takes effect key by key, as in release 063ccd0.
 func TestAtomicLimits(t *testing.T) {
-	c := dial(t, serveTest(t, Config{}))
+	c := dial(t, serveTest(t, Config{CommandBytesMax: 1 << 20}))
 	for script, want := range map[string]string{
-		`for i = 1, 1025 do redis.call('SET', 'k' .. i, 1) end`:                             "limit is 1024",
-		`for i = 1, 99 do redis.call('SET', 'k', string.rep('x', 500000)) end`:              "limit is 16777216 bytes",
+		`for i = 1, 99 do redis.call('DEL', 'k') redis.call('SETRANGE', 'k', 1e6, 'x') end`: "limit is 67108864 bytes",
 		`redis.call('SET', 'k', 1) redis.call('SET', 'large', string.rep('x', 2 * 2 ^ 20))`: "limit 1048576",
 		`redis.call('SET', 'k', 1) local function f() return 1 + f() end pcall(f)`:          "ERR ",
 	} {
@@ -238,13 +237,6 @@ func TestAtomicLimits(t *testing.T) {
 	large := strings.Repeat("x", 700<<10)
 	if got := c.exec("SET a "+large, "SET b "+large) + c.exec("SET a "+large, "SET b 1", "STRLEN b"); got != "[OK OK][OK OK 1]" {
 		t.Errorf("large values: %.200s", got)
-	}
-	var many []string
-	for i := range atomicKeysMax + 1 {
-		many = append(many, fmt.Sprint("INCR n", i))
-	}
-	if got := c.exec(many...); got != "[1"+strings.Repeat(" 1", atomicKeysMax)+"]" {
-		t.Errorf("many keys: %.200s", got)
 	}
 }
 

@@ -19,14 +19,20 @@ type workspace struct {
 	now time.Time // now is the same for all keys, so that none expires halfway.
 	// closed means that the workspace has one key, supplied by a writer, and must not load another.
 	closed bool
+	// attempt loads the keys. It is nil if the workspace is closed.
+	attempt *attempt
 	// clock is that of the running script, or nil. It must be paused during each wait for other nodes.
 	clock *lua.Clock
 
 	keys      []*workingKey // keys has at most atomicKeysMax keys, in the order of their first use.
 	byName    map[name]*workingKey
 	messages  []message // messages are published after the commit. There are at most atomicMessagesMax.
-	sizeBytes int       // sizeBytes counts the loaded keys, the written arguments and the kept replies.
+	sizeBytes int       // sizeBytes counts the names of the keys, the written arguments and the kept replies.
 	err       error     // err says why the attempt cannot go on.
+
+	loadsLeft  int           // loadsLeft is how many more loads the run may wait for before it becomes a dry run; see atomic_load.go.
+	wanted     []*workingKey // wanted has the keys that a dry run has lacked, wholly or in part.
+	loadedLast *workingKey   // loadedLast is the key that was loaded after all others, or nil.
 }
 
 // workingKey is a key in a workspace.
@@ -34,10 +40,13 @@ type workingKey struct {
 	found
 	value  *value
 	access access // access combines what all commands do to the key.
+
+	loaded      *loadedKey // loaded is nil if a dry run takes the key for missing.
+	wantsValues bool       // wantsValues means that a dry run has needed the values.
 }
 
 // atomicKeysMax bounds the keys of one script, and those that a transaction changes atomically.
-const atomicKeysMax = 1024
+const atomicKeysMax = 250_000
 
 // errOtherKey ends an attempt in a closed workspace.
 var errOtherKey = errors.New("redis: the script needs a second key")
@@ -80,13 +89,9 @@ func (w *workspace) do(ctx context.Context, n name, st *step) error {
 
 // key returns the working copy of a key. only is namesOnly, or nil if the values are needed.
 func (w *workspace) key(ctx context.Context, n name, only *selection) (*workingKey, error) {
-	switch k := w.byName[n]; {
-	case w.err != nil:
-		return nil, w.err
-	case k != nil && only == nil && k.lacksValues && !k.value.cleared:
-		w.loadValues(ctx, k)
-	case k != nil:
-		return k, nil
+	k := w.byName[n]
+	switch {
+	case w.err != nil, k != nil:
 	case w.closed && w.keys[0].name == n:
 		return w.keys[0], nil
 	case w.closed:
@@ -94,48 +99,62 @@ func (w *workspace) key(ctx context.Context, n name, only *selection) (*workingK
 	case len(w.keys) == atomicKeysMax:
 		w.err = tooBig{replyError(fmt.Sprintf("ERR too many keys: the limit is %d in one script or watched transaction; nothing was changed", atomicKeysMax))}
 	default:
-		w.load(ctx, n, only)
+		k = w.add(ctx, n, only)
 	}
-	return w.byName[n], w.err
+	if w.err == nil && only == nil && !k.value.cleared && !k.wantsValues {
+		w.addValues(ctx, k)
+	}
+	return k, w.err
 }
 
-func (w *workspace) load(ctx context.Context, n name, only *selection) {
-	w.clock.Pause()
-	defer w.clock.Resume()
-	s := w.by.conn.server
-	f, err := s.findSettled(ctx, n, only)
-	if w.err = err; err != nil {
-		return
+// add makes the working copy of a key.
+func (w *workspace) add(ctx context.Context, n name, only *selection) *workingKey {
+	k := &workingKey{found: found{name: n}, loaded: w.attempt.loaded[n]}
+	if k.loaded == nil && w.load(ctx, k, only) {
+		w.loadedLast = k
 	}
-	k := &workingKey{found: f, value: s.valueOf(&f, w.now)}
+	if k.loaded != nil {
+		k.found = k.loaded.found
+	}
+	k.value = w.attempt.server.valueOf(&k.found, w.now)
 	w.keys, w.byName[n] = append(w.keys, k), k
-	if f.session != nil {
-		_, sizeBytes := f.session.Live()
-		w.grow(sizeBytes)
+	w.grow(len(n.key))
+	return k
+}
+
+// addValues gives a working copy its values, if it was loaded without them.
+func (w *workspace) addValues(ctx context.Context, k *workingKey) {
+	switch {
+	case k.loaded != nil && !k.lacksValues:
+	case k.loaded != nil && w.load(ctx, k, nil):
+		k.found = k.loaded.found
+		k.value.stored, k.value.text, k.value.omittedBytes = k.session, w.attempt.server.valueOf(&k.found, w.now).text, 0
+	default:
+		k.wantsValues = true
 	}
 }
 
-// loadValues adds the values to a key that was loaded without them. If the key has changed since, the attempt starts over.
-func (w *workspace) loadValues(ctx context.Context, k *workingKey) {
+// load sets or completes k.loaded, and reports whether it has. A dry run only notes the key.
+func (w *workspace) load(ctx context.Context, k *workingKey, only *selection) bool {
+	if w.loadsLeft == 0 {
+		w.wanted = append(w.wanted, k)
+		return false
+	}
+	w.loadsLeft--
 	w.clock.Pause()
 	defer w.clock.Resume()
-	s := w.by.conn.server
-	f, err := s.find(ctx, k.name, nil)
-	if w.err = err; err != nil {
-		return
-	}
-	if f.version() != k.version() {
-		w.err = errAgain
-		return
-	}
-	_, beforeBytes := k.session.Live()
-	_, sizeBytes := f.session.Live()
-	w.grow(sizeBytes - beforeBytes)
-	k.found, k.value.stored, k.value.text, k.value.omittedBytes = f, f.session, s.valueOf(&f, w.now).text, 0
+	k.loaded, w.err = w.attempt.fetch(ctx, k.name, k.loaded, only)
+	return w.err == nil
 }
 
-// bytesMax returns the limit of sizeBytes.
-func (w *workspace) bytesMax() int { return 4 * w.by.conn.server.conf.CommandBytesMax }
+// hasDeleted reports whether the command runs in a workspace in which a key has been deleted.
+func (r *request) hasDeleted(key string) bool {
+	if r.space == nil {
+		return false
+	}
+	k := r.space.byName[name{r.app, r.database, key}]
+	return k != nil && k.value.removed && !k.value.exists()
+}
 
 // grow counts memory that the attempt keeps.
 func (w *workspace) grow(sizeBytes int) {
@@ -153,9 +172,16 @@ func (r *request) grow(sizeBytes int) {
 
 // checkRoom returns an error if the attempt has no room for sizeBytes more.
 func (w *workspace) checkRoom(sizeBytes int) error {
-	if w.sizeBytes+sizeBytes <= w.bytesMax() {
+	a, bytesMax := w.attempt, w.by.conn.server.atomicBytesMax()
+	if sizeBytes += w.sizeBytes; a != nil {
+		sizeBytes += a.loadedBytes
+	}
+	switch {
+	case sizeBytes > bytesMax:
+		const text = "ERR too much data: the limit is %d bytes of keys, writes and replies in one script or watched transaction; nothing was changed"
+		return tooBig{replyError(fmt.Sprintf(text, bytesMax))}
+	case a == nil:
 		return nil
 	}
-	const text = "ERR too much data: the limit is %d bytes of keys, writes and replies in one script or watched transaction; nothing was changed"
-	return tooBig{replyError(fmt.Sprintf(text, w.bytesMax()))}
+	return a.memory.cover(sizeBytes + len(w.keys)*workingKeyBytes + len(a.loaded)*loadedKeyBytes)
 }

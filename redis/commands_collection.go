@@ -1,6 +1,10 @@
 package redis
 
-import "github.com/sessnode/sessnode/internal/collection"
+import (
+	"strconv"
+
+	"github.com/sessnode/sessnode/internal/collection"
+)
 
 // The commands that hashes, sets and sorted sets have in common.
 
@@ -23,27 +27,31 @@ func deleteFields(r *request, v *value) error {
 	return nil
 }
 
-// scanFields returns HSCAN, SSCAN or ZSCAN. The first page has all fields, as in Redis for a small key: a key is no larger than a reply.
+// scanFields returns HSCAN, SSCAN or ZSCAN.
 func scanFields(kind string) keyCommand {
 	return func(r *request, v *value) error {
-		if _, ok := parseCursor(string(r.args[1])); !ok {
+		cursor, ok := parseCursor(string(r.args[1]))
+		if !ok {
 			return replyError("ERR invalid cursor")
 		}
 		if err := v.must(kind); err != nil {
 			return err
 		}
 		var filter keyList
+		var count int64
 		if v.exists() { // Redis ignores the options otherwise
-			if _, err := filter.parseOptions(r.args[2:]); filter.kind != nil {
+			var err error
+			if count, err = filter.parseOptions(r.args[2:]); filter.kind != nil {
 				return errSyntax
 			} else if err != nil {
 				return err
 			}
 		}
+		first, end, next := v.pageAt(cursor, count)
 		var page []string
 		for name, text := range v.fields() {
-			switch {
-			case !filter.matches(name):
+			switch bucket := collection.BucketOf(name); {
+			case bucket < first || bucket >= end || !filter.matches(name):
 			case kind == typeHash:
 				page = append(page, name, string(text))
 			case kind == typeSortedSet:
@@ -53,10 +61,36 @@ func scanFields(kind string) keyCommand {
 			}
 		}
 		r.reply.array(2)
-		r.reply.text("0")
+		r.reply.text(strconv.Itoa(next))
 		r.reply.texts(page)
 		return nil
 	}
+}
+
+const (
+	// fieldPageLeast replaces a smaller COUNT, because each page loads the whole key.
+	fieldPageLeast = 1000
+	// fieldCursorBase plus the number of a bucket is a cursor. Any other cursor starts from the beginning, as in Redis for a small key.
+	fieldCursorBase = 1 << 20
+)
+
+// pageAt returns the buckets [first, end) whose fields make up a page, and the next cursor. A page keeps to count unless a single bucket has
+// more, because scripts pass it to unpack, which takes 8,000 values.
+func (v *value) pageAt(cursor uint64, count int64) (first, end, next int) {
+	if cursor >= fieldCursorBase && cursor < fieldCursorBase+collection.Buckets {
+		first = int(cursor - fieldCursorBase)
+	}
+	var sizes [collection.Buckets]int64
+	for name := range v.fields() {
+		sizes[collection.BucketOf(name)]++
+	}
+	room := max(count, fieldPageLeast)
+	for end = first; end < len(sizes); end++ {
+		if room -= sizes[end]; room < 0 && end > first {
+			return first, end, fieldCursorBase + end
+		}
+	}
+	return first, end, 0
 }
 
 // parsePopCount parses the arguments of SPOP, ZPOPMIN and ZPOPMAX.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"math"
 	"strings"
+	"sync/atomic"
 )
 
 var keyCommands = []command{
@@ -45,7 +46,7 @@ func keyIfAlone(count int) func(args [][]byte) ([]byte, bool) {
 	return func(args [][]byte) ([]byte, bool) { return args[0], len(args) == count }
 }
 
-// countingKeys completes a command that visits any number of keys in order, and replies with the number for which counts is true.
+// countingKeys completes a command that visits any number of keys, and replies with the number for which counts is true.
 func countingKeys(c command, counts func(v *value) bool) command {
 	c.arity = -2
 	c.key = keyIfAlone(1)
@@ -54,20 +55,21 @@ func countingKeys(c command, counts func(v *value) bool) command {
 		return nil
 	}
 	c.run = func(ctx context.Context, r *request) error {
-		total := 0
-		for _, key := range r.args {
+		var total atomic.Int64
+		err := r.eachKey(len(r.args), func(i int) error {
 			counted := false
-			st := &step{by: r, access: c.access, partial: c.fields != nil, apply: func(v *value) { counted = counts(v) }}
-			if err := r.do(ctx, key, st); err != nil && c.access == writes {
-				return partly(err, total, len(r.args))
-			} else if err != nil {
-				return err
+			err := r.do(ctx, r.args[i], &step{by: r, access: c.access, partial: c.fields != nil, apply: func(v *value) { counted = counts(v) }})
+			if err == nil && counted {
+				total.Add(1)
 			}
-			if counted {
-				total++
-			}
+			return err
+		})
+		if err != nil && c.access == writes {
+			return partly(err, int(total.Load()), len(r.args))
+		} else if err != nil {
+			return err
 		}
-		r.reply.int(int64(total))
+		r.reply.int(total.Load())
 		return nil
 	}
 	return c

@@ -22,8 +22,10 @@ const (
 	// scanLeast is the minimum number of keys in a SCAN page other than the last, because each page costs at least one request to a node.
 	scanLeast = 500
 	// keysMax and keysBytesMax bound the reply to KEYS. SCAN ends its page with the slot in which it exceeds them.
-	keysMax      = 100_000
-	keysBytesMax = 16 << 20
+	keysMax      = 1_000_000
+	keysBytesMax = 64 << 20
+	// pageKeysMax is the number of ids at which a page of a listing ends.
+	pageKeysMax = 100_000
 )
 
 var errTooManyKeys = replyError(fmt.Sprintf("ERR the reply is too large: the limit is %d keys and %d bytes; use SCAN", keysMax, keysBytesMax))
@@ -61,7 +63,7 @@ func scan(ctx context.Context, r *request) error {
 	if err != nil {
 		return err
 	}
-	bySlot, next, err := r.listing().page(ctx, cursor, int(min(max(count, scanLeast), keysMax)))
+	bySlot, next, err := r.listing().page(ctx, cursor, int(min(max(count, scanLeast), pageKeysMax)))
 	if err != nil {
 		return err
 	}
@@ -160,7 +162,7 @@ func databaseSize(ctx context.Context, r *request) error {
 // slots calls do with the listed ids, slot by slot.
 func (l *listing) slots(ctx context.Context, do func(ids []string) error) error {
 	for at := uint64(0); ; {
-		bySlot, next, err := l.page(ctx, at, keysMax)
+		bySlot, next, err := l.page(ctx, at, pageKeysMax)
 		for i := 0; i < len(bySlot) && err == nil; i++ {
 			err = do(bySlot[i])
 		}
@@ -173,39 +175,53 @@ func (l *listing) slots(ctx context.Context, do func(ids []string) error) error 
 
 // add adds the keys behind some ids, if they belong in the list.
 func (l *keyList) add(ctx context.Context, r *request, ids []string) error {
-	s := r.conn.server
-	for _, id := range ids {
-		parsed := model.ParseID(id)
-		key, hashed := parsed.Name, parsed.Hashed
-		if !hashed && !l.matches(key) {
-			continue
+	keys, isListed := make([]string, len(ids)), make([]bool, len(ids))
+	var unclear []int // unclear has the indexes of the ids that need a load.
+	for i, id := range ids {
+		switch parsed := model.ParseID(id); {
+		case !parsed.Hashed && !l.matches(parsed.Name):
+		case parsed.Hashed || l.kind != nil || id != r.name([]byte(parsed.Name)).session(0).ID:
+			unclear = append(unclear, i)
+		default:
+			keys[i], isListed[i] = parsed.Name, true
 		}
-		if hashed || l.kind != nil {
-			res, err := s.conf.Store.Load(ctx, &replica.Load{Key: replica.Key{App: r.app, ID: id}, Peek: true, Only: &replica.Selection{}})
-			if replica.Gone(err) {
-				continue // it ended meanwhile
-			}
-			if err != nil {
-				return err
-			}
-			if hashed {
-				own, _ := res.Session.Get(model.AttrRedisKey)
-				key = string(own)
-			}
-			if !l.matches(key) || l.kind != nil && *l.kind != s.valueOf(&found{session: res.Session, omitted: res.Omitted}, time.Now()).kind {
-				continue
-			}
-		}
-		if n := r.name([]byte(key)); id != n.session(0).ID { // a logout in a network partition may have ended this generation
-			if f, err := s.find(ctx, n, &selection{}); err != nil {
-				return err
-			} else if f.session == nil || n.session(f.generation).ID != id {
-				continue
-			}
-		}
-		l.keys, l.sizeBytes = append(l.keys, key), l.sizeBytes+len(key)
 	}
-	return nil
+	err := forAll(unclear, func(i int) (err error) {
+		keys[i], isListed[i], err = l.loadKey(ctx, r, ids[i])
+		return err
+	})
+	for i, key := range keys {
+		if isListed[i] && !r.hasDeleted(key) {
+			l.keys, l.sizeBytes = append(l.keys, key), l.sizeBytes+len(key)
+		}
+	}
+	return err
+}
+
+// loadKey returns the key behind an id, and whether it belongs in the list.
+func (l *keyList) loadKey(ctx context.Context, r *request, id string) (key string, isListed bool, err error) {
+	s, parsed := r.conn.server, model.ParseID(id)
+	if key = parsed.Name; parsed.Hashed || l.kind != nil {
+		res, err := s.conf.Store.Load(ctx, &replica.Load{Key: replica.Key{App: r.app, ID: id}, Peek: true, Only: &replica.Selection{}})
+		if replica.Gone(err) {
+			return "", false, nil // it ended meanwhile
+		}
+		if err != nil {
+			return "", false, err
+		}
+		if parsed.Hashed {
+			own, _ := res.Session.Get(model.AttrRedisKey)
+			key = string(own)
+		}
+		if !l.matches(key) || l.kind != nil && *l.kind != s.valueOf(&found{session: res.Session, omitted: res.Omitted}, time.Now()).kind {
+			return "", false, nil
+		}
+	}
+	if n := r.name([]byte(key)); id != n.session(0).ID { // a logout in a network partition may have ended this generation
+		f, err := s.find(ctx, n, &selection{})
+		return key, err == nil && f.session != nil && n.session(f.generation).ID == id, err
+	}
+	return key, true, nil
 }
 
 func (l *keyList) matches(key string) bool { return l.glob == nil || l.glob.matches(key) }

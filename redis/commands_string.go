@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"sync/atomic"
 
 	"github.com/sessnode/sessnode/internal/model"
 )
@@ -49,9 +50,20 @@ func getOne(r *request, v *value) error {
 // getSeveral is MGET. It streams its reply between keys.
 func getSeveral(ctx context.Context, r *request) error {
 	r.reply.array(len(r.args))
-	st := &step{by: r, access: reads, apply: func(v *value) { r.reply.valueOrNull(v.text, v.kind == typeString) }}
-	for _, key := range r.args {
-		if err := cmp.Or(r.stream(), r.do(ctx, key, st)); err != nil {
+	for rest, count := r.args, 1; len(rest) > 0; {
+		keys := rest[:min(count, len(rest))]
+		rest, count = rest[len(keys):], min(8*count, parallelMax)
+		texts, isString := make([][]byte, len(keys)), make([]bool, len(keys))
+		err := r.eachKey(len(keys), func(i int) error {
+			return r.do(ctx, keys[i], &step{by: r, access: reads, apply: func(v *value) { texts[i], isString[i] = v.text, v.kind == typeString }})
+		})
+		for i := 0; i < len(keys) && err == nil; i++ {
+			r.reply.valueOrNull(texts[i], isString[i])
+			if err = r.stream(); len(texts[i]) > batchBytes { // Large values are loaded only as fast as the client reads them.
+				count = 1
+			}
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -136,7 +148,7 @@ func setSeveralNew(ctx context.Context, r *request) error {
 	return r.setPairs(ctx)
 }
 
-// setPairs sets the keys one after the other, the largest first: if one is over the size limit, none changes.
+// setPairs sets the keys, the largest first: if one is over the size limit, none changes.
 func (r *request) setPairs(ctx context.Context) error {
 	var pairs [][][]byte
 	seen := map[string]bool{}
@@ -147,14 +159,19 @@ func (r *request) setPairs(ctx context.Context) error {
 	}
 	sizeOf := func(pair [][]byte) int { return r.name(pair[0]).attrKeyBytes() + len(pair[1]) }
 	slices.SortStableFunc(pairs, func(a, b [][]byte) int { return cmp.Compare(sizeOf(b), sizeOf(a)) })
-	for i, pair := range pairs {
-		err := r.do(ctx, pair[0], &step{by: r, access: writes, partial: true, apply: func(v *value) {
-			v.setString(pair[1])
+	var done atomic.Int64
+	err := r.eachKey(len(pairs), func(i int) error {
+		err := r.do(ctx, pairs[i][0], &step{by: r, access: writes, partial: true, apply: func(v *value) {
+			v.setString(pairs[i][1])
 			v.persist()
 		}})
-		if err != nil {
-			return partly(err, i, len(pairs))
+		if err == nil {
+			done.Add(1)
 		}
+		return err
+	})
+	if err != nil {
+		return partly(err, int(done.Load()), len(pairs))
 	}
 	return nil
 }

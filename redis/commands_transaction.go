@@ -21,13 +21,11 @@ var transactionCommands = []command{
 
 // transaction has the commands between MULTI and EXEC.
 type transaction struct {
-	list      []*request // list has at most queuedMax commands.
-	sizeBytes int        // sizeBytes is at most Config.CommandBytesMax.
-	broken    bool       // broken means that a command was refused, so that none will run.
+	list      []*request
+	sizeBytes int // sizeBytes is the memory that list takes, at most Server.atomicBytesMax.
+	memory    share
+	broken    bool // broken means that a command was refused, so that none will run.
 }
-
-// queuedMax bounds the commands of a transaction.
-const queuedMax = 16_384
 
 func multi(c *conn, r *request) {
 	if c.client.batch != nil {
@@ -49,11 +47,16 @@ func discard(c *conn, r *request) {
 
 // queue answers a command that waits for EXEC.
 func (t *transaction) queue(c *conn, r *request) {
-	if bytesMax := c.server.conf.CommandBytesMax; len(t.list) == queuedMax || t.sizeBytes+r.size > bytesMax {
-		c.refuse(fmt.Sprintf("ERR the transaction is too large: the limit is %d commands and %d bytes after MULTI", queuedMax, bytesMax))
+	sizeBytes := t.sizeBytes + r.size + queuedCommandBytes
+	if bytesMax := c.server.atomicBytesMax(); sizeBytes > bytesMax {
+		c.refuse(fmt.Sprintf("ERR the transaction is too large: the limit is %d bytes after MULTI, and each command counts %d more than its size", bytesMax, queuedCommandBytes))
 		return
 	}
-	t.list, t.sizeBytes = append(t.list, r), t.sizeBytes+r.size
+	if err := t.memory.cover(sizeBytes); err != nil {
+		c.refuse(err.Error())
+		return
+	}
+	t.list, t.sizeBytes = append(t.list, r), sizeBytes
 	queued := &request{reply: reply{resp: c.client.resp}}
 	queued.reply.simple("QUEUED")
 	c.out.answer(queued)
@@ -61,6 +64,9 @@ func (t *transaction) queue(c *conn, r *request) {
 
 // endTransaction forgets the queued commands and the watched keys.
 func (c *client) endTransaction() {
+	if c.batch != nil {
+		c.batch.memory.release()
+	}
 	c.batch = nil
 	c.unwatch()
 }
@@ -68,11 +74,13 @@ func (c *client) endTransaction() {
 // runTransaction is EXEC. Each run of repeatable commands is atomic. The reply is streamed.
 func runTransaction(ctx context.Context, r *request) error {
 	c := &r.conn.client // no other command is running: the reading goroutine waits for this one
-	t, watched, watchFailed := c.batch, c.watched, c.watchFailed
+	t, watched, watchFailed := c.batch, c.watches.keys, c.watches.failed
 	if t == nil {
 		return replyError("ERR EXEC without MULTI")
 	}
-	c.endTransaction()
+	c.batch = nil
+	defer t.memory.release()
+	defer c.unwatch()
 	if t.broken || watchFailed {
 		return replyError("EXECABORT Transaction discarded because of previous errors.")
 	}
@@ -114,10 +122,13 @@ func repeatable(list []*request) int {
 	return len(list)
 }
 
+// stepCommandsMax is how many commands on one key run as one step. More need the room that a workspace has for their replies.
+const stepCommandsMax = 1024
+
 // runPart runs repeatable commands, or one other. If there is no room to make them atomic, they take effect key by key. If they
 // fail together, it returns the error and appends no replies.
 func (r *request) runPart(ctx context.Context, part []*request) error {
-	if part[0].command.isRepeatable() && (onSameKey(part) < len(part) || !part[0].isOneStep()) {
+	if part[0].command.isRepeatable() && (len(part) > stepCommandsMax || onSameKey(part) < len(part) || !part[0].isOneStep()) {
 		err := r.runAtomically(ctx, part, nil)
 		if err == nil {
 			r.collect(part, nil)

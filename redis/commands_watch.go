@@ -46,44 +46,68 @@ func watch(ctx context.Context, r *request) error {
 	if c.batch != nil {
 		return replyError("ERR WATCH inside MULTI is not allowed")
 	}
-	for _, key := range r.args {
-		n := r.name(key)
-		if slices.ContainsFunc(c.watched, func(w watchedKey) bool { return w.name == n }) {
-			continue
-		}
-		var f found
-		var err error = replyError(fmt.Sprintf("ERR too many watched keys: the limit is %d, with names of %d bytes together", atomicKeysMax, watchedBytesMax))
-		if len(c.watched) < atomicKeysMax && c.watchedBytes+len(key) <= watchedBytesMax {
-			f, err = r.conn.server.findSettled(ctx, n, selectionOf())
-		}
-		if err != nil {
-			c.watchFailed = true // some clients hide the error, and EXEC must not run unguarded
-			return err
-		}
-		c.watched, c.watchedBytes = append(c.watched, watchedKey{name: n, version: f.version()}), c.watchedBytes+len(key)
+	if err := c.watches.add(ctx, r); err != nil {
+		c.watches.failed = true // some clients hide the error, and EXEC must not run unguarded
+		return err
 	}
 	r.reply.ok()
 	return nil
 }
 
-// watchedBytesMax bounds the names of the keys that a connection watches.
-const watchedBytesMax = 256 << 10
+// watches has the keys that a connection watches.
+type watches struct {
+	keys      []watchedKey // keys has at most atomicKeysMax keys.
+	names     map[name]bool
+	sizeBytes int // sizeBytes is the total length of the names.
+	memory    share
+	failed    bool // failed means that a WATCH has failed, so that EXEC must fail too.
+}
+
+// add watches the keys of a WATCH command.
+func (w *watches) add(ctx context.Context, r *request) error {
+	s, before := r.conn.server, len(w.keys)
+	if w.names == nil {
+		w.names = map[name]bool{}
+	}
+	for _, key := range r.args {
+		n := r.name(key)
+		if w.names[n] {
+			continue
+		}
+		if w.sizeBytes += len(key); len(w.keys) == atomicKeysMax || w.sizeBytes > s.atomicBytesMax() {
+			return replyError(fmt.Sprintf("ERR too many watched keys: the limit is %d, with names of %d bytes together", atomicKeysMax, s.atomicBytesMax()))
+		}
+		if err := w.memory.cover(w.sizeBytes + len(w.keys)*watchedKeyBytes); err != nil {
+			return err
+		}
+		w.keys, w.names[n] = append(w.keys, watchedKey{name: n}), true
+	}
+	added := w.keys[before:]
+	return inParallel(len(added), func(i int) error {
+		f, err := s.findSettled(ctx, added[i].name, selectionOf())
+		added[i].version = f.version()
+		return err
+	})
+}
 
 func unwatch(c *conn, r *request) {
 	c.client.unwatch()
 	r.reply.ok()
 }
 
-func (c *client) unwatch() { c.watched, c.watchedBytes, c.watchFailed = nil, 0, false }
+func (c *client) unwatch() {
+	c.watches.memory.release()
+	c.watches = watches{}
+}
 
 // check loads a watched key into a workspace, whose commit then depends on it.
 func (w *watchedKey) check(ctx context.Context, space *workspace) error {
 	k, err := space.key(ctx, w.name, namesOnly)
 	switch {
-	case err != nil:
+	case err != nil || k.loaded == nil:
 		return err
 	case w.seen == nil && k.version().follows(w.version):
-		w.seen = &k.found
+		w.seen = new(k.found)
 	case w.seen == nil || !w.seen.hasSameContent(&k.found):
 		return errWatchedChanged
 	}

@@ -24,7 +24,8 @@ type conn struct {
 	ctx    context.Context // ctx outlives the server's stop, so that commands in flight can finish.
 	runs   sync.WaitGroup  // runs counts the goroutines of run and sendMessages.
 
-	isStopping atomic.Bool // isStopping is set before the server ends the reading of commands.
+	isStopping       atomic.Bool // isStopping is set before the server ends the reading of commands.
+	isDeletingRecord atomic.Bool // isDeletingRecord is set while a goroutine in runs deletes the record of a transaction.
 
 	// Server.watch uses the fields below to find stalled connections.
 	openedAt     time.Time
@@ -46,14 +47,13 @@ type client struct {
 	sharedFor  int              // sharedFor is the number of commands for which conn.isShared stays true.
 	quit       bool             // quit means that no further command is read.
 
-	watched      []watchedKey // watched has at most atomicKeysMax keys.
-	watchedBytes int          // watchedBytes is the total length of their names.
-	watchFailed  bool         // watchFailed means that a WATCH has failed, so that EXEC must fail too.
+	watches watches
 }
 
 // serve reads commands until the client disconnects, and waits for those in flight.
 func (c *conn) serve() {
 	defer c.runs.Wait()
+	defer c.client.endTransaction()
 	defer c.closeInbox()
 	for !c.client.quit {
 		args, err := c.readCommand()

@@ -11,9 +11,12 @@ import (
 
 // Limits on a command. The smaller ones apply before authentication, as in Redis.
 const (
-	argsMax            = 1 << 17
+	argsMax            = 1 << 19
 	argsMaxBeforeAuth  = 10
 	bytesMaxBeforeAuth = 16 << 10
+	// Each word beyond manyWords lets a command be longer by manyWordsBytes, for commands with many keys.
+	manyWords      = 1024
+	manyWordsBytes = 128
 	// skippedMax is the largest oversized argument that is skipped so that the connection can stay open. It is the largest that Redis
 	// accepts.
 	skippedMax = 512 << 20
@@ -111,6 +114,7 @@ func (r *reader) isBeforeAuth() bool { return r.argsMax == argsMaxBeforeAuth }
 
 // overLimit returns the error for a command of the given size, or nil if it is within the limits.
 func (r *reader) overLimit(words, sizeBytes int) error {
+	bytesMax := r.bytesMax + max(words-manyWords, 0)*manyWordsBytes
 	switch {
 	case words > r.argsMax && r.isBeforeAuth():
 		return protocolError("unauthenticated multibulk length")
@@ -118,8 +122,8 @@ func (r *reader) overLimit(words, sizeBytes int) error {
 		return replyError(fmt.Sprintf("ERR the command has %d words, and the limit is %d words: split it into several commands", words, r.argsMax))
 	case sizeBytes > r.bytesMax && r.isBeforeAuth():
 		return protocolError("unauthenticated bulk length")
-	case sizeBytes > r.bytesMax:
-		return replyError(fmt.Sprintf("ERR the command is longer than the limit of %d bytes: split it, or raise -limits session= of sessnode serve", r.bytesMax))
+	case sizeBytes > bytesMax:
+		return replyError(fmt.Sprintf("ERR the command is longer than the limit of %d bytes: split it, or raise -limits session= of sessnode serve", bytesMax))
 	}
 	return nil
 }
@@ -214,7 +218,7 @@ func (r *reader) appendBody(body []byte, size int) ([]byte, error) {
 	for size > 0 {
 		n := min(size, max(stepBytes, len(body)))
 		if free := cap(body) - len(body); free < n {
-			body = append(make([]byte, 0, len(body)+n), body...)
+			body = append(make([]byte, 0, len(body)+max(n, len(body)/4)), body...)
 		}
 		start := len(body)
 		body = body[:start+n]

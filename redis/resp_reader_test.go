@@ -134,7 +134,7 @@ func TestCommandOverALimitIsReadPast(t *testing.T) {
 		want  string
 	}{
 		{echo(argsMax), "ERR wrong number of arguments"},
-		{echo(argsMax + 1), "ERR the command has 131073 words, and the limit is 131072 words"},
+		{echo(argsMax + 1), "ERR the command has 524289 words, and the limit is 524288 words"},
 		{[]string{"ECHO", strings.Repeat("x", 996)}, "xxx"},
 		{[]string{"ECHO", strings.Repeat("x", 997), "more"}, "ERR the command is longer than the limit of 1000 bytes"},
 	} {

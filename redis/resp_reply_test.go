@@ -33,8 +33,9 @@ func TestLargeRepliesAreStreamed(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
 				store := &countingStore{Store: clienttest.NewStore()}
-				c := serve(Config{Store: store}).dial(t)
-				c.do("MSET", "k0", text, "k1", text)
+				c := serve(Config{Store: store, CommandBytesMax: 600 << 10}).dial(t)
+				c.do("SET", "k0", text)
+				c.do("SET", "k1", text)
 				before := store.loads.Load()
 				c.write(test.sends)
 				for range test.before {
@@ -104,11 +105,13 @@ func TestLimitsNameThemselves(t *testing.T) {
 		c.do("HGETALL", "h")
 	}
 	want(c.do("EXEC"), "4194304 bytes")
+	c = dial(t, serveTest(t, Config{CommandBytesMax: 1000}))
+	const queuedMax = 64_000 / (queuedCommandBytes + wordBytes + len("PING"))
 	c.do("MULTI")
 	c.writeAside(strings.Repeat("PING\r\n", queuedMax+1))
 	for range queuedMax {
 		c.receive()
 	}
-	want(c.receive(), "16384 commands")
+	want(c.receive(), "64000 bytes")
 	c.transcript("DISCARD → OK\nPING → PONG")
 }

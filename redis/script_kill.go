@@ -126,7 +126,7 @@ func (s *Server) followKillOrders(ctx context.Context) {
 		sleep.For(ctx, scriptBusyTime)
 		apps, isRunning := s.scriptRuns.busyApps()
 		// After an error the next round tries again.
-		_ = inParallel(apps, func(app string) error { return s.killIfOrdered(ctx, app) })
+		_ = forAll(apps, func(app string) error { return s.killIfOrdered(ctx, app) })
 		if isRunning {
 			background.Signal(s.scriptRuns.due)
 		}

@@ -17,7 +17,11 @@ import (
 // loginTimeout bounds a login, which may wait for a failover and for the user's other logins.
 const loginTimeout = 2 * writeTimeout
 
+// atomicLoginsMax bounds the logins of one attempt, which holds the records of all their users at once.
+const atomicLoginsMax = 1024
+
 const (
+	errTooManyLogins replyError = "ERR too many logins: the limit is 1024 keys that get a user in one script or watched transaction; nothing was changed"
 	errEnded         replyError = "ENDED the session was logged out"
 	errSeveralLogins replyError = "ERR a limit: rule allows a script or transaction to give each user only one new key; nothing was changed"
 )
@@ -85,10 +89,14 @@ func (a *attempt) commitLogins(ctx context.Context, changed, read []*workingKey)
 // logins returns the logins among the changes of an attempt, sorted by user so that two attempts cannot wait for each other. A new key
 // continues those of the same user that the attempt deletes.
 func (a *attempt) logins(changed []*workingKey) (logins []login, err error) {
+	count := 0
 	for _, k := range changed {
 		o, _ := a.server.conf.Rules.ownerAfter(k.name.key, k.value)
 		if o.user == "" || o.user == k.value.ownerBefore().user {
 			continue
+		}
+		if count++; count > atomicLoginsMax {
+			return nil, tooBig{errTooManyLogins}
 		}
 		l := a.server.loginOf(&k.found, o.user)
 		for _, old := range changed {

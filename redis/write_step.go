@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -56,7 +57,7 @@ func (s *Server) do(ctx context.Context, n name, st *step) error {
 	if st.access&writes != 0 {
 		return s.write(ctx, n, rule, st)
 	}
-	f, err := s.findSettled(ctx, n, selectionOf(st))
+	f, err := s.awaitIntent(ctx, n, selectionOf(st), true)
 	if err != nil {
 		return err
 	}
@@ -68,7 +69,7 @@ func (s *Server) do(ctx context.Context, n name, st *step) error {
 
 // remember caches the result of a load, for the next command on the key.
 func (s *Server) remember(f found) {
-	if f.session != nil || f.isNew() {
+	if f.session != nil && f.hold(model.AttrRedisIntent) == nil || f.isNew() {
 		s.recent.put(f)
 	} else {
 		s.recent.forget(f.name)

@@ -132,22 +132,23 @@ func (s *Slot) checkRoom(c *Commit, base, next *Session) error {
 	case c.Renew != "":
 		more.bytes += table.RecordBytes + len(c.Key.App) + len(c.Key.ID)
 	}
-	if err := s.checkMemory(more.bytes > 0); err != nil {
+	spare := c.reserve()
+	if err := s.checkMemory(more.bytes > 0 && !spare.covers(s.cfg.Memory)); err != nil {
 		return err
 	}
-	return s.cfg.Quotas.check(c.Key.App, more)
+	return s.cfg.Quotas.check(c.Key.App, more, spare.usage)
 }
 
-// check refuses what would exceed the share of an application on this node.
-func (q *Quotas) check(app string, more usage) error {
+// check refuses what would exceed the share of an application on this node by more than spare.
+func (q *Quotas) check(app string, more, spare usage) error {
 	_, a := q.of(app)
 	switch {
 	case a == nil:
 		return nil
-	case more.sessions > 0 && a.quota.Sessions > 0 && a.used.sessions+more.sessions > a.share.Sessions:
+	case more.sessions > 0 && a.quota.Sessions > 0 && a.used.sessions+more.sessions > a.share.Sessions+spare.sessions:
 		return fmt.Errorf("%w: application %q has %d sessions on this node, its share of a cluster-wide quota of %d: let sessions end, or raise its part of -quota",
 			ErrOverCapacity, app, a.used.sessions, a.quota.Sessions)
-	case more.bytes > 0 && a.quota.Bytes > 0 && a.used.bytes+more.bytes > a.share.Bytes:
+	case more.bytes > 0 && a.quota.Bytes > 0 && a.used.bytes+more.bytes > a.share.Bytes+spare.bytes:
 		return fmt.Errorf("%w: application %q has %d bytes on this node, its share of a cluster-wide quota of %d: let sessions end, or raise its part of -quota",
 			ErrOverCapacity, app, a.used.bytes, a.quota.Bytes)
 	}

@@ -213,7 +213,7 @@ func (s *Slot) hasRoomFor(v *Session, c *Commit) bool {
 	case v != nil:
 		return true
 	}
-	return room > 0 || !c.Create
+	return room > 0 || !c.Create || room+c.reserve().sessions > 0
 }
 
 // whyAbsent returns why the session v, nil if unknown, cannot be changed. Callers have reported a logout before.
@@ -274,7 +274,7 @@ func (s *Slot) makeParts(now Instant, item *logEntry, r *record, c *Commit) erro
 		p.Base = base.Stamp
 	}
 	next := Merge(base, p.Session)
-	if err := checkLimits(next, &s.cfg.Limits, base); err != nil {
+	if err := checkLimits(next, &s.cfg.Limits, base, c.reserve().sessionBytes); err != nil {
 		return err
 	}
 	if err := s.checkRoom(c, base, next); err != nil {

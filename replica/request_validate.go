@@ -107,15 +107,15 @@ func (p *Part) isValid() bool {
 const namesPerAttr = 4
 
 // checkLimits returns an error if a session exceeds a limit. It was derived from base, which may be nil. Names cannot be
-// removed, so a session that a merge has given too many may keep them.
-func checkLimits(s *Session, l *Limits, base *Session) error {
+// removed, so a session that a merge has given too many may keep them. Its size may exceed the limit by spareBytes.
+func checkLimits(s *Session, l *Limits, base *Session, spareBytes int) error {
 	attrs, bytes := s.Live()
 	names := len(s.Attrs)
 	if names > l.AttrsMax {
 		attrs, names = model.CountedAttrs(s)
 	}
 	switch {
-	case bytes > l.SessionBytesMax:
+	case bytes > l.SessionBytesMax+spareBytes:
 		return fmt.Errorf("%w: session of %d bytes, limit %d"+raiseHint, ErrTooLarge, bytes, l.SessionBytesMax, "session")
 	case names < len(s.Attrs) && sizeMax(s) > l.SessionSizeMax(): // the other limits do not cover the attributes that are not counted
 		return fmt.Errorf("%w: session of %d bytes with the names of its attributes, deleted ones included, limit %d"+raiseHint,

@@ -60,8 +60,11 @@ func (l *Layout) Attr(field string) (attr string, ok bool) {
 
 // Bucket returns the attribute of a field's bucket.
 func (l *Layout) Bucket(field string) string {
-	return l.buckets[byte(crc32.ChecksumIEEE([]byte(field)))]
+	return l.buckets[BucketOf(field)]
 }
+
+// BucketOf returns the number of a field's bucket.
+func BucketOf(field string) int { return int(crc32.ChecksumIEEE([]byte(field)) % Buckets) }
 
 // Fields yields the fields of a session as a load returns it. After a network partition a field may be both an attribute and in its
 // bucket; the attribute counts.

@@ -1,0 +1,131 @@
+package redis
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/lua"
+	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// A script names its keys one by one, and loading each in turn would take a round trip per key. So after a few loads a run becomes a dry
+// run: it takes further keys for missing, and only notes their names. The attempt discards its result, loads those keys in parallel, and
+// runs the commands again. Each run may load more keys in turn than the one before, so there are few runs even if each key names the next.
+
+// loadedKey is a key that an attempt has loaded. All runs of the attempt share it.
+type loadedKey struct {
+	found // found is the key without the attempt's pin or intent.
+	// written is the key as the attempt's last commit has left it, or nil.
+	written *found
+	// isExtended means that the attempt has put off the key's expiry.
+	isExtended bool
+	// needsRelease means that the key may have a pin or an intent that the attempt must remove.
+	needsRelease bool
+}
+
+// current returns what the store has, unless another command has changed the key.
+func (l *loadedKey) current() *found { return cmp.Or(l.written, &l.found) }
+
+func (l *loadedKey) sizeBytes() (sizeBytes int) {
+	if l.session != nil {
+		_, sizeBytes = l.session.Live()
+	}
+	return sizeBytes
+}
+
+var errKilled = replyError(lua.ErrKilled.Error())
+
+// evaluate runs body until a run has had all its keys. That run's workspace is then the attempt's.
+func (a *attempt) evaluate(ctx context.Context, known []name, body func(w *workspace) error) error {
+	a.now = time.Now()
+	if a.by.command.isScript && !a.pins && len(known) > 1 && len(known) <= fewKeys {
+		a.loadDeclared(ctx, known)
+	}
+	for loads := fewKeys; ; loads *= 4 {
+		a.workspace = workspace{by: a.by, now: a.now, attempt: a, byName: map[name]*workingKey{}, loadsLeft: loads}
+		err := cmp.Or(body(&a.workspace), a.err)
+		if len(a.wanted) == 0 || err == errKilled || err == errSharedMemory {
+			return err
+		}
+		if err != nil { // The missing keys may have led the run into an endless loop, so the next one is no dry run.
+			loads = atomicKeysMax
+		}
+		a.sizeBytes = 0 // The writes and replies of the dry run are discarded.
+		if err := a.loadWanted(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+// loadDeclared loads the keys of a script ahead. It waits for none, because the script may not use it.
+func (a *attempt) loadDeclared(ctx context.Context, names []name) {
+	ctx = replica.WithoutWaiting(ctx)
+	_ = forAll(names, func(n name) error { // The run loads what is missing, and reports the error.
+		f, err := a.server.find(ctx, n, nil)
+		if err != nil || f.hold(model.AttrRedisIntent) != nil {
+			return err
+		}
+		return a.keep(&loadedKey{found: f}, 0)
+	})
+}
+
+// loadWanted loads what a dry run has lacked. For SCRIPT KILL, a script is still running meanwhile.
+func (a *attempt) loadWanted(ctx context.Context) (err error) {
+	run := &scriptRun{app: a.by.app, started: a.now}
+	if a.by.command.isScript {
+		ctx, run.cancel = context.WithCancel(ctx)
+		defer run.cancel()
+		a.server.scriptRuns.add(run)
+		defer func() {
+			if a.server.scriptRuns.remove(run); run.clock.IsKilled() {
+				err = errKilled
+			}
+		}()
+	}
+	return forAll(a.wanted, func(k *workingKey) error {
+		only := namesOnly
+		if k.wantsValues {
+			only = nil
+		}
+		_, err := a.fetch(ctx, k.name, k.loaded, only)
+		return cmp.Or(err, ctx.Err())
+	})
+}
+
+// fetch loads a key, or the values of l if that is not nil. It may run concurrently for different keys.
+func (a *attempt) fetch(ctx context.Context, n name, l *loadedKey, only *selection) (_ *loadedKey, err error) {
+	if l != nil {
+		return l, a.fetchValues(ctx, l)
+	}
+	if l = (&loadedKey{found: found{name: n}}); a.pins {
+		err = a.pin(ctx, l, only)
+	} else {
+		l.found, err = a.server.findSettled(ctx, n, only)
+	}
+	return l, cmp.Or(err, a.keep(l, 0))
+}
+
+// fetchValues adds the values to a key that was loaded without them. If the key has changed since, the attempt starts over.
+func (a *attempt) fetchValues(ctx context.Context, l *loadedKey) error {
+	f, err := a.server.find(ctx, l.name, nil)
+	if err != nil {
+		return err
+	}
+	if f.version() != l.current().version() {
+		return errAgain
+	}
+	beforeBytes := l.sizeBytes()
+	l.session, l.omittedBytes, l.lacksValues = model.WithAttrs(l.session, f.session.Attrs), 0, false
+	return a.keep(l, beforeBytes)
+}
+
+// keep records a loaded key, of which countedBytes were counted before.
+func (a *attempt) keep(l *loadedKey, countedBytes int) error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.loaded[l.name] = l
+	a.loadedBytes += l.sizeBytes() - countedBytes
+	return a.checkRoom(0)
+}
