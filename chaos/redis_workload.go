@@ -9,20 +9,27 @@ import (
 
 // redisScripts are the workloads' scripts, by the name under which the history records them.
 var redisScripts = map[string]string{
-	"release": `if redis.call("get", KEYS[1]) == ARGV[1] then return redis.call("del", KEYS[1]) else return 0 end`,
-	"count":   `local n = redis.call("incr", KEYS[1]) if n == 1 then redis.call("expire", KEYS[1], ARGV[1]) end return n`,
-	"members": `local all = redis.call("smembers", KEYS[1]) table.sort(all) return #all > 0 and table.concat(all, ",")`,
-	"move":    `return {redis.call("decrby", KEYS[1], ARGV[1]), redis.call("incrby", KEYS[2], ARGV[1])}`,
-	"both":    `return {redis.call("get", KEYS[1]), redis.call("get", KEYS[2])}`,
+	"release":  `if redis.call("get", KEYS[1]) == ARGV[1] then return redis.call("del", KEYS[1]) else return 0 end`,
+	"count":    `local n = redis.call("incr", KEYS[1]) if n == 1 then redis.call("expire", KEYS[1], ARGV[1]) end return n`,
+	"members":  `local all = redis.call("smembers", KEYS[1]) table.sort(all) return #all > 0 and table.concat(all, ",")`,
+	"elements": `local all = redis.call("lrange", KEYS[1], 0, -1) return #all > 0 and table.concat(all, ",")`,
+	"move":     `return {redis.call("decrby", KEYS[1], ARGV[1]), redis.call("incrby", KEYS[2], ARGV[1])}`,
+	"both":     `return {redis.call("get", KEYS[1]), redis.call("get", KEYS[2])}`,
 }
 
-// setSuffix ends the keys that hold a set.
-const setSuffix = ":set"
+// These suffixes end the keys that hold a set or a list.
+const (
+	setSuffix  = ":set"
+	listSuffix = ":list"
+)
 
 // readCommand returns the command that reads the whole value of a key as a string.
 func readCommand(key string) string {
 	if strings.HasSuffix(key, setSuffix) {
 		return "EVAL members 1 " + key
+	}
+	if strings.HasSuffix(key, listSuffix) {
+		return "EVAL elements 1 " + key
 	}
 	return "GET " + key
 }
@@ -54,6 +61,7 @@ var redisWorkloads = []redisWorkload{
 	{"redis-same-id", []string{"PHPREDIS_SESSION:%s"}, nextForSession},
 	{"redis-script", []string{"throttle:%s"}, nextForScript},
 	{"redis-set", []string{"user:%s" + setSuffix, "user:%s:log"}, nextForSet},
+	{"redis-list", []string{"recent:%s:a" + listSuffix, "recent:%s:b" + listSuffix}, nextForList},
 	{"redis-transfer", []string{"account:%s:a", "account:%s:b"}, nextForTransfer},
 }
 
@@ -123,6 +131,14 @@ func nextForSet(t *redisTurn) string {
 	member := " " + t.keys[0] + " " + t.oneOf("x", "y", "z")
 	return t.oneOf("SADD"+member, "SADD"+member, "SREM"+member, "SREM"+member, "SISMEMBER"+member, readCommand(t.keys[0]),
 		"APPEND "+t.keys[1]+" "+t.value(), readCommand(t.keys[1]))
+}
+
+// nextForList pushes and pops at both ends of a list, and moves its elements to another.
+func nextForList(t *redisTurn) string {
+	key := " " + t.keys[0]
+	element := key + " " + t.value()
+	return t.oneOf("LPUSH"+element, "RPUSH"+element, "RPUSH"+element, "RPUSH"+element, "LPOP"+key, "RPOP"+key, "RPOPLPUSH"+key+" "+t.keys[1],
+		readCommand(t.oneOf(t.keys...)))
 }
 
 // nextForTransfer moves an amount between two keys, by a script or a transaction, while others read one or both. Each amount is

@@ -106,13 +106,18 @@ func EventValue[T any](e *Event, name string) (T, error) {
 
 // Contents returns the session's last attributes as they were stored, without those of this library; nil if the event has no contents.
 // For a Redis key it returns the fields of a hash, the members of a set with empty values, or those of a sorted set with their scores
-// in decimal. [Event.RedisKey] has the value of a string. The caller owns the result.
+// in decimal. The elements of a list are named by their indexes, from "0". [Event.RedisKey] has the value of a string.
+// The caller owns the result.
 func (e *Event) Contents() map[string][]byte {
 	if e.contents == nil {
 		return nil
 	}
 	all := map[string][]byte{}
-	if layout := collection.Of(e.contents); layout != nil {
+	if layout := collection.Of(e.contents); layout == collection.List {
+		for i, element := range collection.Elements(e.contents) {
+			all[strconv.Itoa(i)] = []byte(element)
+		}
+	} else if layout != nil {
 		for name, value := range layout.Fields(e.contents) {
 			if layout == collection.SortedSet {
 				all[name] = strconv.AppendFloat(nil, collection.Score(value), 'g', -1, 64)
@@ -128,7 +133,7 @@ func (e *Event) Contents() map[string][]byte {
 type RedisKey struct {
 	Database int
 	Name     string
-	Type     string // Type is string, hash, set or zset, or empty if the event has no contents.
+	Type     string // Type is string, hash, set, zset or list, or empty if the event has no contents.
 	Value    string // Value is set if the key is a string.
 }
 

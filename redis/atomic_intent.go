@@ -68,7 +68,7 @@ func (in *intent) encode() []byte {
 		return 0
 	}
 	add(in.token)
-	add([]byte(v.kind))
+	add([]byte(v.storedKind()))
 	for _, n := range []int64{int64(in.before.Idle), in.before.Deadline, v.deadline, int64(v.expiry), flag(v.cleared), flag(v.written)} {
 		b = binary.AppendVarint(b, n)
 	}

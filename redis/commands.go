@@ -55,7 +55,7 @@ var commands = map[string]*command{}
 
 func init() {
 	for _, list := range [][]command{
-		connectionCommands, stringCommands, hashCommands, setCommands, sortedSetCommands, keyCommands, scanCommands, flushCommands,
+		connectionCommands, stringCommands, hashCommands, setCommands, sortedSetCommands, listCommands, keyCommands, scanCommands, flushCommands,
 		replicationCommands, scriptCommands, transactionCommands, subscriptionCommands, streamCommands, sessionCommands,
 	} {
 		for i := range list {

@@ -41,7 +41,7 @@ func arityOf(name string) int {
 func (d description) has(flag string) bool { return slices.Contains(strings.Fields(d.flags), flag) }
 
 // aclCategories are in Redis's order.
-var aclCategories = strings.Fields("keyspace read write set sortedset hash string stream pubsub admin fast slow blocking dangerous connection transaction scripting")
+var aclCategories = strings.Fields("keyspace read write set sortedset list hash string stream pubsub admin fast slow blocking dangerous connection transaction scripting")
 
 // categories returns the ACL categories, derived as Redis does.
 func (d description) categories() (all []string) {

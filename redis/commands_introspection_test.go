@@ -90,5 +90,5 @@ func TestCommandListsWhatIsThere(t *testing.T) {
 			t.Errorf("COMMAND LIST %s: got %q", filter, got.Raw)
 		}
 	}
-	dial(t, serveTest(t, Config{})).transcript("COMMAND INFO lpush → [nil]\nCOMMAND DOCS lpush → []\nCOMMAND GETKEYS lpush k v → ERR Invalid command specified")
+	dial(t, serveTest(t, Config{})).transcript("COMMAND INFO blpop → [nil]\nCOMMAND DOCS blpop → []\nCOMMAND GETKEYS blpop k v → ERR Invalid command specified")
 }

@@ -44,8 +44,8 @@ func TestScriptCannotLeaveItsApplication(t *testing.T) {
 }
 
 func TestScriptErrorNamesTheMissingCommand(t *testing.T) {
-	got := dial(t, serveTest(t, Config{})).do("EVAL", "return redis.call('LPUSH', 'l', 1)", "0")
-	if !strings.Contains(got, "called from script: lpush ("+remedies["lpush"]) {
+	got := dial(t, serveTest(t, Config{})).do("EVAL", "return redis.call('BLPOP', 'l', 1)", "0")
+	if !strings.Contains(got, "called from script: blpop ("+remedies["blpop"]) {
 		t.Errorf("got %s", got)
 	}
 }

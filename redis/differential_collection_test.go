@@ -61,8 +61,11 @@ func init() {
 // addSets runs commands of one type on keys that mostly have it. Among other commands they would mostly get WRONGTYPE.
 func (g *generator) addSets() {
 	templates, all := setTemplates, g.keys
-	if g.oneIn(2) {
+	switch g.random.IntN(3) {
+	case 0:
 		templates, g.keys = sortedSetTemplates, []string{g.pick(all...)}
+	case 1:
+		templates, g.keys = listTemplates, []string{g.pick(all...), g.pick(all...)}
 	}
 	if !g.oneIn(4) {
 		g.addLoose(append([]string{"DEL"}, g.keys...))

@@ -97,7 +97,7 @@ func (g *generator) program() []string {
 
 // forward returns an EVAL of a data command.
 func (g *generator) forward() []string {
-	command := g.mangle(g.fill(g.pick(slices.Concat(dataTemplates, setTemplates, sortedSetTemplates)...)))
+	command := g.mangle(g.fill(g.pick(slices.Concat(dataTemplates, setTemplates, sortedSetTemplates, listTemplates)...)))
 	if strings.EqualFold(command[0], "dbsize") { // it needs addCollection
 		return g.forward()
 	}

@@ -43,12 +43,12 @@ func generate(seed uint64, episodes int, now time.Time) []testStep {
 func (g *generator) addEpisode() {
 	first := len(g.steps)
 	switch n := g.random.IntN(100); {
-	case n < 8:
+	case n < 12:
 		g.addSets()
-	case n < 16:
+	case n < 20:
 		g.addPrograms()
 		return
-	case n < 19:
+	case n < 23:
 		g.addContestedTransaction()
 		return
 	case n < 58:
@@ -266,11 +266,12 @@ func (g *generator) readAll() {
 				g.addLoose([]string{name, key})
 			}
 			g.addLoose([]string{"ZRANGE", key, "0", "-1", "WITHSCORES"})
+			g.addLoose([]string{"LRANGE", key, "0", "-1"})
 			g.join(first)
 		}
 		g.beginReading(database)
 		g.addCollection()
-		for _, command := range []string{"DBSIZE", "KEYS *", "SCAN 0", "SCAN 0 TYPE hash", "SCAN 0 TYPE string", "SCAN 0 TYPE set", "SCAN 0 TYPE zset"} {
+		for _, command := range []string{"DBSIZE", "KEYS *", "SCAN 0", "SCAN 0 TYPE hash", "SCAN 0 TYPE string", "SCAN 0 TYPE set", "SCAN 0 TYPE zset", "SCAN 0 TYPE list"} {
 			g.addLoose(strings.Fields(command))
 		}
 	}

@@ -33,7 +33,7 @@ const (
 
 // Errors of TakenOver.
 var (
-	// ErrNoSession means that the key is not a string, hash, set or sorted set, or that it is a held lock. For a lock the error also matches
+	// ErrNoSession means that the key is not a string, hash, set, sorted set or list, or that it is a held lock. For a lock the error also matches
 	// replica.ErrLocked.
 	ErrNoSession = errors.New("it is not a session")
 	// ErrEmptied means that a previously imported session is kept although Redis lacks it, because Redis has none of that import's sessions
@@ -172,7 +172,9 @@ func (t *importer) scan(ctx context.Context, pass func(entry)) error {
 }
 
 // readCommands has the command that reads a whole key, without the key, for each type that can be imported.
-var readCommands = map[string]string{typeString: "GET", typeHash: "HGETALL", typeSet: "SMEMBERS", typeSortedSet: "ZRANGE 0 -1 WITHSCORES"}
+var readCommands = map[string]string{
+	typeString: "GET", typeHash: "HGETALL", typeSet: "SMEMBERS", typeSortedSet: "ZRANGE 0 -1 WITHSCORES", typeList: "LRANGE 0 -1",
+}
 
 // read passes on the values of some keys.
 func (t *importer) read(ctx context.Context, keys []sourceReply, pass func(entry)) error {
@@ -249,6 +251,12 @@ func (e *entry) take(value sourceReply, millis int64) bool {
 
 // takeFields gives e the fields in the reply to its read command.
 func (e *entry) takeFields(list []sourceReply) error {
+	if e.value.kind == typeList {
+		for i, element := range list { // The names are not random, so that a repeated import finds the list unchanged.
+			e.value.putElement(elementName(uint64(i)), float64(i), element.text)
+		}
+		return nil
+	}
 	kind, size := e.value.kind, 2
 	if kind == typeSet {
 		size = 1

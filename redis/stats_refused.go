@@ -18,7 +18,7 @@ import (
 
 // Refusal counts the refusals of one command for one reason.
 type Refusal struct {
-	Command string // Command is in lower case, as in "lpush" or "client|tracking". It is "other" for names that are malformed or too many.
+	Command string // Command is in lower case, as in "blpop" or "client|tracking". It is "other" for names that are malformed or too many.
 	Reason  string // Reason is RefusedUnknown or RefusedLimit.
 	Remedy  string // Remedy is advice for the operator. For a limit it is the last reply.
 	Count   uint64

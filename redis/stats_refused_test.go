@@ -18,12 +18,12 @@ func TestUnknownCommandIsLoggedOnceWithARemedy(t *testing.T) {
 		addr := serveTest(t, Config{Log: slog.New(slog.NewTextHandler(&log, nil))})
 		for range 2 {
 			dial(t, addr).transcript(`
-LPUSH jobs secret → ERR unknown command 'LPUSH', with args beginning with: 'jobs' 'secret' (` + remedies["lpush"] + `)
+BLPOP jobs secret → ERR unknown command 'BLPOP', with args beginning with: 'jobs' 'secret' (` + remedies["blpop"] + `)
 CLIENT TRACKING ON → ERR unknown subcommand 'TRACKING'. Try CLIENT HELP. (` + remedies["client|tracking"] + `)
 CLUSTER SLOTS → ERR This instance has cluster support disabled (` + remedies["cluster"] + `)`)
 		}
 	})
-	if got := log.String(); strings.Count(got, "command=lpush") != 1 || strings.Count(got, "turn off client-side caching") != 1 || strings.Contains(got, "secret") {
+	if got := log.String(); strings.Count(got, "command=blpop") != 1 || strings.Count(got, "turn off client-side caching") != 1 || strings.Contains(got, "secret") {
 		t.Errorf("the log is\n%s", got)
 	}
 }
@@ -48,21 +48,21 @@ func TestRefusalsAreWarningsForAWhile(t *testing.T) {
 		if got := c.Nodes[0].Status().Warnings; len(got) > 0 {
 			t.Errorf("after probes and mistakes: %q", got)
 		}
-		client.do("LPUSH", "jobs", "secret")
+		client.do("BLPOP", "jobs", "secret")
 		client.do("\x1b[2Jsecret")
 		client.do("HSET", "secret", "secret", strings.Repeat("v", 2<<20))
 		client.do("SETEX", "secret", "9", strings.Repeat("v", 5<<20))
 		client.do("KEYS", strings.Repeat("secret", 200))
 		got := c.Nodes[0].Status().Warnings
 		for _, want := range [][2]string{
-			{"LPUSH was refused,", "no lists"}, {"OTHER was refused,", defaultRemedy}, {"HSET was refused at a limit", "-limits session="},
+			{"BLPOP was refused,", "no blocking pops"}, {"OTHER was refused,", defaultRemedy}, {"HSET was refused at a limit", "-limits session="},
 			{"SETEX was refused at a limit", "-limits session="}, {"KEYS was refused at a limit", "pattern is too long"},
 		} {
 			if !slices.ContainsFunc(got, func(w string) bool { return strings.Contains(w, want[0]) && strings.Contains(w, want[1]) }) {
 				t.Errorf("no warning has %q: %q", want, got)
 			}
 		}
-		if strings.Contains(fmt.Sprint(got), "secret") || !strings.Contains(string(c.Nodes[0].Console()["status"]), "LPUSH") {
+		if strings.Contains(fmt.Sprint(got), "secret") || !strings.Contains(string(c.Nodes[0].Console()["status"]), "BLPOP") {
 			t.Errorf("the warnings have a client's data, or the console lacks them: %q", got)
 		}
 		time.Sleep(refusalWarnPeriod)
@@ -85,7 +85,7 @@ func TestRefusalsAreBounded(t *testing.T) {
 	if all := s.Stats().Refused; len(all) != refusalsMax+1 || all[refusalsMax].Count != refusalsMax || len(s.warnings()) != refusalWarningsMax+1 {
 		t.Errorf("%d refusals, %d warnings", len(all), len(s.warnings()))
 	}
-	if r, isNew := s.refusals.add("lpush", RefusedUnknown, defaultRemedy, time.Now().Add(refusalWarnPeriod)); r.Command != "lpush" || !isNew {
+	if r, isNew := s.refusals.add("blpop", RefusedUnknown, defaultRemedy, time.Now().Add(refusalWarnPeriod)); r.Command != "blpop" || !isNew {
 		t.Errorf("old refusals make no room: %+v", r)
 	}
 }

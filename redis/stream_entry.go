@@ -115,6 +115,12 @@ func (e streamEntry) contents() []string {
 		return []string{"type", "string", "value", string(value)}
 	}
 	all := []string{"type", layout.Type}
+	if layout == collection.List {
+		for i, element := range collection.Elements(e.Record) {
+			all = append(all, fmt.Sprint("field:", i), element)
+		}
+		return all
+	}
 	for name, value := range layout.Fields(e.Record) {
 		text := string(value)
 		if layout == collection.SortedSet {

@@ -11,8 +11,8 @@ const defaultRemedy = "docs/reference/redis-commands.md lists the supported comm
 // missingFeatures has advice for unsupported Redis commands. Subcommands are written as "command|subcommand".
 var missingFeatures = []struct{ commands, remedy string }{
 	{
-		"lpush lpushx rpush rpushx lpop rpop blpop brpop llen lrange lindex linsert lpos lrem lset ltrim lmove blmove lmpop blmpop rpoplpush brpoplpush",
-		"sessnode has no lists: use a separate connection to Redis, or a database, for queues",
+		"blpop brpop blmove blmpop brpoplpush bzpopmin bzpopmax bzmpop",
+		"sessnode has no blocking pops, because it is not a job queue: use a separate connection to Redis, or a database",
 	},
 	{
 		"xadd xread xdel xinfo xlen xrange xrevrange xsetid xtrim xgroup|setid",

@@ -17,6 +17,7 @@ const (
 	typeHash      = "hash"
 	typeSet       = "set"
 	typeSortedSet = "zset"
+	typeList      = "list"
 )
 
 // value is the working copy of a key. Commands read and change it without any I/O, and commit turns the result into one conditional

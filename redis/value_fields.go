@@ -9,7 +9,7 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// Hashes, sets and sorted sets all consist of fields. Package collection says how those are stored.
+// Hashes, sets, sorted sets and lists all consist of fields. Package collection says how those are stored.
 
 // layoutOf returns the layout of a type. A key that does not exist has no fields in any.
 func layoutOf(kind string) *collection.Layout {
@@ -18,6 +18,8 @@ func layoutOf(kind string) *collection.Layout {
 		return collection.Set
 	case typeSortedSet:
 		return collection.SortedSet
+	case typeList:
+		return collection.List
 	}
 	return collection.Hash
 }

@@ -29,6 +29,7 @@ var redisChecks = []redisCheck{
 	{"redis-same-id", G2, []string{"SET", "GET", "DEL"}},
 	{"redis-script", G4, []string{"EVAL", "WATCH", "INCR"}},
 	{"redis-set", G4, []string{"SADD", "SREM", "SISMEMBER", "APPEND"}},
+	{"redis-list", G4, []string{"RPUSH", "LPOP", "RPOPLPUSH"}},
 	{"redis-transfer", G4, []string{"EVAL", "MULTI", "GET"}},
 }
 

@@ -96,6 +96,9 @@ func TestRedisModel(t *testing.T) {
 		{"script", "an aborted transaction writes", "a WATCH K > nil; final K > $1", "GET"},
 
 		{"set", "members come and go", "a SADD K y > :1 & b SADD K y > :0 & c SADD K x > :1; a EVAL members 1 K > $x,y; a SREM K x > :1 & b SISMEMBER K y > :1; a SREM K y > :1; a SREM K y > :0; final K > nil", ""},
+		{"list", "both ends", "a RPUSH K x > :2 & b LPUSH K y > :1; a RPOPLPUSH K K > $x; a EVAL elements 1 K > $x,y; a LPOP K > $x; a RPOP K > $y; final K > nil", ""},
+		{"list", "two pop one element", "a RPUSH K x > :1; a LPOP K > $x & b LPOP K > $x", "LPOP"},
+		{"list", "the wrong order", "a RPUSH K x > :1; a RPUSH K y > :2; a LPOP K > $y", "LPOP"},
 		{"set", "a member is lost", "a SADD K x > :1 & b SADD K y > :1; a SISMEMBER K x > :0", "SISMEMBER"},
 		{"set", "two remove it", "a SADD K x > :1; a SREM K x > :1 & b SREM K x > :1", "SREM"},
 		{"set", "appends in order", "a APPEND K x > :3 & b APPEND K yy > :2; final K > $yyx", ""},

@@ -77,6 +77,7 @@ var redisForms = [][]string{
 	{"GET", "_"}, {"GETDEL", "_"}, {"DEL", "_"}, {"INCR", "_"}, {"INCRBY", "_", "_"}, {"RENAME", "_", "_"},
 	{"SET", "_", "_", "EX", "_"}, {"SET", "_", "_", "NX", "EX", "_"}, {"EVAL", "release", "1", "_", "_"},
 	{"SADD", "_", "_"}, {"SREM", "_", "_"}, {"SISMEMBER", "_", "_"}, {"EVAL", "members", "1", "_"}, {"APPEND", "_", "_"},
+	{"LPUSH", "_", "_"}, {"RPUSH", "_", "_"}, {"LPOP", "_"}, {"RPOP", "_"}, {"RPOPLPUSH", "_", "_"}, {"EVAL", "elements", "1", "_"},
 	{"EVAL", "count", "1", "_", "_"}, {"WATCH", "_"},
 	{"EVAL", "move", "2", "_", "_", "_"}, {"MULTI", "_", "_", "_"}, {"EVAL", "both", "2", "_", "_"},
 }
@@ -107,7 +108,7 @@ func (s redisState) apply(step redisStep) string {
 		delete(s, redisFact{suspected, key, ""})
 	}
 	switch name {
-	case "GET", "GETDEL", "members":
+	case "GET", "GETDEL", "members", "elements":
 		s.noteRead(key, step.conn, exists)
 		if !exists {
 			return "nil"
@@ -134,6 +135,14 @@ func (s redisState) apply(step redisStep) string {
 		return ":" + strconv.Itoa(len(s[fact]))
 	case "SADD", "SREM", "SISMEMBER":
 		return s.applyToSet(name, fact, step.words[2])
+	case "LPUSH", "RPUSH", "LPOP", "RPOP":
+		return s.applyToList(name, key, step.words[2:]...)
+	case "RPOPLPUSH":
+		reply := s.applyToList("RPOP", key)
+		if exists {
+			s.applyToList("LPUSH", step.words[2], reply[1:])
+		}
+		return reply
 	case "both":
 		read := func(key string) string { return s.apply(redisStep{words: []string{"GET", key}}) }
 		return "*" + read(key) + "," + read(step.words[2])
@@ -174,6 +183,29 @@ func (s redisState) applyToSet(name string, fact redisFact, member string) strin
 		delete(s, fact)
 	}
 	return ":1"
+}
+
+// applyToList runs a push or a pop on a list, whose value is its comma-separated elements.
+func (s redisState) applyToList(name, key string, pushed ...string) string {
+	fact := redisFact{valueOf, key, ""}
+	list := strings.FieldsFunc(s[fact], func(r rune) bool { return r == ',' })
+	reply := ":" + strconv.Itoa(len(list)+len(pushed))
+	switch last := len(list) - 1; {
+	case name == "LPUSH":
+		list = slices.Concat(pushed, list)
+	case name == "RPUSH":
+		list = append(list, pushed...)
+	case last < 0:
+		return "nil"
+	case name == "LPOP":
+		reply, list = "$"+list[0], list[1:]
+	default:
+		reply, list = "$"+list[last], list[:last]
+	}
+	if s[fact] = strings.Join(list, ","); len(list) == 0 {
+		delete(s, fact)
+	}
+	return reply
 }
 
 // rename runs one stage of a RENAME, and reports whether that is possible now.

@@ -36,7 +36,7 @@ func importCommand(std *display.Streams) *ffcli.Command {
 therefore safe to repeat an import, or to import an older file. The time since the export counts as idle time. With - as
 FILE, the command reads standard input. Flags may also be given as SESSNODE_NODE and so on.
 
-With -from, it imports strings, hashes, sets and sorted sets from Redis, with their TTL, for 'sessnode serve -redis'.
+With -from, it imports strings, hashes, sets, sorted sets and lists from Redis, with their TTL, for 'sessnode serve -redis'.
 Import once while the application still uses Redis, and again after it has switched to sessnode. The second import
 brings the changes and logouts in between. Give -app the application that the proxy or the clients use, because they read
 no other. Give -redis-rules the rules of the nodes or proxies, or the sessions get no user and 'sessnode logout' misses

@@ -178,9 +178,9 @@ func importURL(_ *testing.T, r *realRedis, to importTarget) {
 func importLeftOut(_ *testing.T, r *realRedis, to importTarget) {
 	r.do("SET c:lock 1 EX 60")
 	to.take(r.url(), exit.OK, "locks left behind: 1")
-	r.do("LPUSH c element")
-	to.take(r.url(), exit.Refused, "but a list")
-	to.take(r.url(), exit.OK, "but a list", "-skip-other-types")
+	r.do("XADD c * field value")
+	to.take(r.url(), exit.Refused, "but a stream")
+	to.take(r.url(), exit.OK, "but a stream", "-skip-other-types")
 	to.take(r.url(), exit.OK, "", "-match", "[ab]")
 	to.has("ab")
 }
@@ -222,7 +222,7 @@ func importUsers(t *testing.T, r *realRedis, to importTarget) {
 	check("3", "b")
 }
 
-// importSets imports sets and sorted sets twice, and looks at them with get.
+// importSets imports sets, sorted sets and lists twice, and looks at them with get.
 func importSets(t *testing.T, r *realRedis, to importTarget) {
 	shows := func(key, want string, flags ...string) {
 		t.Helper()
@@ -231,18 +231,20 @@ func importSets(t *testing.T, r *realRedis, to importTarget) {
 			t.Errorf("get %s: exit code %d, want %q in\n%s%s", key, code, want, out, errOut)
 		}
 	}
-	r.do(`SADD set b a "\x1b"`, "ZADD sorted 2 two 0.1 tenth -inf least",
+	r.do(`SADD set b a "\x1b"`, "ZADD sorted 2 two 0.1 tenth -inf least", "RPUSH list z a z m",
 		`EVAL "for i = 1, 5000 do redis.call('SADD', 'large', i) redis.call('ZADD', 'ranked', -i, i) end" 0`)
 	to.take(r.url(), exit.OK, "")
 	shows("set", "type Redis set members 3 MEMBER hex 1b a b$")
 	shows("sorted", "type Redis zset members 3 MEMBER SCORE least -Inf tenth 0.1 two 2$")
 	shows("sorted", `{ "text": "tenth", "score": "0.1" }`, "-json")
+	shows("list", "type Redis list members 4 MEMBER z a z m$")
 	shows("large", "members 5000, the first 100 shown")
 	shows("ranked", " 2 -2 1 -1$", "-whole")
 
-	r.do("SREM set a", "SADD set c", "SREM large 77", "DEL sorted b", "SADD sorted now", "ZADD b 1 field")
+	r.do("SREM set a", "SADD set c", "SREM large 77", "DEL sorted b", "SADD sorted now", "ZADD b 1 field", "LPOP list")
 	to.take(r.url(), exit.OK, "")
 	shows("set", "MEMBER hex 1b b c$")
+	shows("list", "MEMBER a z m$")
 	shows("large", "members 4999,")
 	shows("sorted", "type Redis set members 1 MEMBER now$")
 	shows("b", "MEMBER SCORE field 1$")

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"iter"
-	"slices"
 	"strings"
 
 	"github.com/sessnode/sessnode/internal/model"
@@ -18,6 +17,7 @@ type Layout struct {
 	Type string // as TYPE answers
 
 	bucketPrefix string
+	afterPrefix  string // afterPrefix is the first name after those that begin with bucketPrefix.
 	fieldPrefix  string
 	buckets      [Buckets]string // by the lowest byte of the CRC-32 of a field's name
 }
@@ -28,10 +28,11 @@ var (
 	Hash      = newLayout("hash", model.AttrRedisPrefix, "")
 	Set       = newLayout("set", model.AttrRedisSetPrefix, model.AttrRedisSetPrefix+"member:")
 	SortedSet = newLayout("zset", model.AttrRedisSortedSetPrefix, model.AttrRedisSortedSetPrefix+"member:")
+	List      = newLayout("list", SortedSet.bucketPrefix, SortedSet.fieldPrefix)
 )
 
 func newLayout(name, bucketPrefix, fieldPrefix string) *Layout {
-	l := &Layout{Type: name, bucketPrefix: bucketPrefix, fieldPrefix: fieldPrefix}
+	l := &Layout{Type: name, bucketPrefix: bucketPrefix, afterPrefix: strings.TrimSuffix(bucketPrefix, ":") + ";", fieldPrefix: fieldPrefix}
 	for i := range l.buckets {
 		l.buckets[i] = fmt.Sprintf("%s%02x", bucketPrefix, i)
 	}
@@ -39,14 +40,19 @@ func newLayout(name, bucketPrefix, fieldPrefix string) *Layout {
 }
 
 // Of returns the layout of a session as a load returns it; nil for a string. Hash may have no fields. After a network partition a
-// session may have attributes of several types: a string hides a sorted set, that a set, and that a hash.
+// session may have attributes of several types: a string hides a list or sorted set, that a set, and that a hash. Between a list and
+// a sorted set the last attribute decides, because every partial load includes it.
 func Of(s *model.Session) *Layout {
 	if model.IsSingleValue(s) {
 		return nil
 	}
 	for _, l := range []*Layout{SortedSet, Set} {
-		i, _ := slices.BinarySearchFunc(s.Attrs, l.bucketPrefix, func(a *model.Attr, name string) int { return strings.Compare(a.Name, name) })
-		if i < len(s.Attrs) && strings.HasPrefix(s.Attrs[i].Name, l.bucketPrefix) {
+		end, _ := model.FindAttr(s.Attrs, l.afterPrefix)
+		switch {
+		case end == 0 || !strings.HasPrefix(s.Attrs[end-1].Name, l.bucketPrefix):
+		case l == SortedSet:
+			return listOrSortedSet(s.Attrs[end-1])
+		default:
 			return l
 		}
 	}
@@ -72,7 +78,7 @@ func (l *Layout) Fields(s *model.Session) iter.Seq2[string, []byte] {
 	return func(yield func(string, []byte) bool) {
 		var alone map[string]bool // made at the first bucket
 		for _, a := range s.Attrs {
-			if name, ok := l.field(a.Name); ok && !yield(name, a.Value) {
+			if name, ok := l.field(a.Name); ok && l.owns(a.Value) && !yield(name, a.Value) {
 				return
 			}
 			if !l.isBucket(a.Name) {
@@ -82,7 +88,7 @@ func (l *Layout) Fields(s *model.Session) iter.Seq2[string, []byte] {
 				alone = l.fieldsOutsideBuckets(s)
 			}
 			for name, value := range InBucket(a.Value) {
-				if !alone[string(name)] && !yield(string(name), value) {
+				if !alone[string(name)] && l.owns(value) && !yield(string(name), value) {
 					return
 				}
 			}

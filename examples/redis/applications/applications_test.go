@@ -114,8 +114,8 @@ func (l logouts) checkOnSessnode(t *testing.T, redis string, admins ...string) {
 		t.Errorf("%d writes were dropped, want the %d late ones", got[""], l.lateWrites)
 	}
 	// The metric is missing until a command is refused, so the test sends one. Probes that clients go on without are not counted.
-	send(t, redis, "LPUSH list item")
-	want := map[string]int{`{command="lpush",reason="unknown"}`: 1}
+	send(t, redis, "BLPOP list 1")
+	want := map[string]int{`{command="blpop",reason="unknown"}`: 1}
 	if diff := cmp.Diff(want, samples(t, "sessnode_redis_refused_commands_total", admins)); diff != "" {
 		t.Errorf("refused commands (-want +got):\n%s", diff)
 	}

@@ -1,5 +1,7 @@
 package applications_test
 
+import "fmt"
+
 var flask = &application{
 	name: "flask", command: "../../../../bin/examples/flask/bin/python -B -m flask run --port $PORT", servers: 2, requests: 4,
 	scenarios: []scenario{{
@@ -30,6 +32,22 @@ logout: 200 nobody
 the old cookie: 200 nobody
 login with it: 200 ann 0
 next page: 200 ann 0
+`,
+	}, {
+		name: "moving window",
+		visit: func(v *visitor) {
+			search := func() string {
+				a := v.post("/search")
+				return fmt.Sprintf("%d with %s left", a.status, a.header.Get("X-RateLimit-Remaining"))
+			}
+			v.note("in turn", inTurn(3, search))
+			v.note("at once", atOnce(30, func() string { return fmt.Sprint(v.post("/search").status) }))
+			v.note("afterwards", search())
+		},
+		transcript: `
+in turn: 1 × 200 with 9 left, 1 × 200 with 8 left, 1 × 200 with 7 left
+at once: 7 × 200, 23 × 429
+afterwards: 429 with 0 left
 `,
 	}},
 }

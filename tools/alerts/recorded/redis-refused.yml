@@ -142,7 +142,7 @@ tests:
         values: '1+0x97'
       - series: 'sessnode_ready{instance="node-3",job="sessnode"}'
         values: '1+0x97'
-      - series: 'sessnode_redis_refused_timestamp_seconds{instance="node-1",job="sessnode",command="lpush",reason="unknown"}'
+      - series: 'sessnode_redis_refused_timestamp_seconds{instance="node-1",job="sessnode",command="blpop",reason="unknown"}'
         values: '_x93 1379+0x4'
       - series: 'sessnode_refusals_total{instance="node-1",job="sessnode",reason="not_enough_copies"}'
         values: '0+0x97'

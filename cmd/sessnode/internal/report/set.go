@@ -15,11 +15,11 @@ import (
 // membersShown is how many members of a set are shown without -whole.
 const membersShown = 100
 
-// setView is a set or a sorted set of the Redis API.
+// setView is a set, a sorted set or a list of the Redis API.
 type setView struct {
-	Type    string          `json:"type"` // "set" or "zset"
+	Type    string          `json:"type"` // "set", "zset" or "list"
 	Count   int             `json:"count"`
-	Members []setMemberView `json:"members"` // by score, then by name; may be fewer than Count
+	Members []setMemberView `json:"members"` // in the order of orderedMembers; may be fewer than Count
 }
 
 // setMemberView is a member. It is text if printable, otherwise hexadecimal.
@@ -33,16 +33,10 @@ type setMemberView struct {
 // viewOfSet describes the set that a session holds, or returns nil. It shows everything if valueLen is negative.
 func viewOfSet(s *replica.Session, valueLen int) *setView {
 	layout := collection.Of(s)
-	if layout != collection.Set && layout != collection.SortedSet {
+	if layout == nil || layout == collection.Hash {
 		return nil
 	}
-	var members []replica.Attr
-	for name, value := range layout.Fields(s) {
-		members = append(members, replica.Attr{Name: name, Value: value})
-	}
-	slices.SortFunc(members, func(a, b replica.Attr) int {
-		return cmp.Or(cmp.Compare(collection.Score(a.Value), collection.Score(b.Value)), cmp.Compare(a.Name, b.Name))
-	})
+	members := orderedMembers(layout, s)
 	v := &setView{Type: layout.Type, Count: len(members)}
 	if valueLen >= 0 {
 		members = members[:min(len(members), membersShown)]
@@ -60,6 +54,23 @@ func viewOfSet(s *replica.Session, valueLen int) *setView {
 		v.Members = append(v.Members, member)
 	}
 	return v
+}
+
+// orderedMembers returns the elements of a list from head to tail, or the members of a set by score and then by name.
+func orderedMembers(layout *collection.Layout, s *replica.Session) (members []replica.Attr) {
+	if layout == collection.List {
+		for _, element := range collection.Elements(s) {
+			members = append(members, replica.Attr{Name: element})
+		}
+		return members
+	}
+	for name, value := range layout.Fields(s) {
+		members = append(members, replica.Attr{Name: name, Value: value})
+	}
+	slices.SortFunc(members, func(a, b replica.Attr) int {
+		return cmp.Or(cmp.Compare(collection.Score(a.Value), collection.Score(b.Value)), cmp.Compare(a.Name, b.Name))
+	})
+	return members
 }
 
 // print ends the table about the session, and lists the members in place of its attributes.
