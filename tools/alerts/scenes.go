@@ -72,7 +72,7 @@ var scenes = []scene{
 			}
 			st.scrape(ctx, 3)
 			st.trouble = len(st.scrapes)
-			return cmp.Or(st.tell(0, "LPUSH jobs mail"), st.scrape(ctx, 5))
+			return cmp.Or(st.tell(0, "BLPOP jobs 1"), st.scrape(ctx, 5))
 		},
 	},
 	{
