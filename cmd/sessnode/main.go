@@ -100,7 +100,7 @@ func rootCommand(std *display.Streams) *ffcli.Command {
 		serveCommand(std), proxyCommand(std), configCommand(std), demoCommand(std), statusCommand(std), drainCommand(std), forgetCommand(std), conflictsCommand(std),
 		membersCommand(std), slotsCommand(std), topCommand(std), probeCommand(std),
 		sessionsCommand(std), getCommand(std), destroyCommand(std), logoutCommand(std),
-		eventsCommand(std), exportCommand(std), importCommand(std), ringCommand(std),
+		eventsCommand(std), exportCommand(std), importCommand(std), checkCommand(std), ringCommand(std),
 		cli.WithBothSpellings(benchCommand(std)), cli.WithBothSpellings(chaosCommand(std)),
 		diskCommand(std), archiveCommand(std), keygenCommand(std),
 		shopCommand(std), versionCommand(std), helpCommand(std, root), completionCommand(std, root),

@@ -98,7 +98,7 @@ var diagram = map[string]may{
 	"internal/quicktcp":   {modules: []string{sysModule}}, // sys: a socket option
 	"internal/userpath":   {},
 	"internal/collection": {ours: []string{"internal/model"}},
-	"redis":               {ours: []string{"internal/consumer", "internal/cover", "internal/event", "internal/collection", "internal/feed", "internal/quicktcp", "replica", "internal/offheap", "internal/guard", "internal/lua", "internal/wildcard", "internal/userpath", "internal/usertext", "internal/redact", "internal/sessions", "internal/logqueue", "internal/openfiles"}, modules: []string{syncModule}, testOurs: []string{"client/clienttest", "node", "store/storetest"}},
+	"redis":               {ours: []string{"internal/consumer", "internal/cover", "internal/event", "internal/collection", "internal/feed", "internal/quicktcp", "replica", "internal/offheap", "internal/guard", "internal/lua", "internal/redischeck", "internal/wildcard", "internal/userpath", "internal/usertext", "internal/redact", "internal/sessions", "internal/logqueue", "internal/openfiles"}, modules: []string{syncModule}, testOurs: []string{"client/clienttest", "node", "store/storetest"}},
 	"metrics":             {ours: []string{"node", "client", "redis", "internal/logqueue"}, modules: []string{prometheusModule}, testOurs: []string{"replica"}},
 	"store/storetest":     {ours: []string{"store"}},
 	"child":               {},
@@ -219,11 +219,12 @@ var diagram = map[string]may{
 	cmd + "transfer": {
 		ours: []string{
 			cmd + "cli", cmd + "display", cmd + "exit", cmd + "flagvalue", cmd + "remote", cmd + "secret",
-			"client", "internal/directory", "internal/durable", "internal/sessions", "redis", "replica", "store", "wire",
+			"client", "internal/directory", "internal/durable", "internal/redischeck", "internal/sessions", "redis", "replica", "store", "wire",
 		},
 	},
 	cmd + "waitsafe": {ours: []string{cmd + "display", cmd + "exit", cmd + "remote", "client", "node"}},
 
+	"internal/redischeck":    {ours: []string{"internal/redact", "internal/sleep"}},
 	"internal/background":    {},
 	"bench/internal/loadgen": {modules: []string{sysModule}},
 	"bench/internal/meter":   {ours: []string{"child"}, modules: []string{sysModule}},

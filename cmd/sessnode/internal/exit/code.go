@@ -35,7 +35,7 @@ const Help = `EXIT CODES
     0  success; for serve: left the cluster gracefully
     1  any failure without a code of its own; for 'demo -once': wrong count or slow response;
        for 'chaos run' and 'chaos judge': a guarantee was violated, the cluster did not reunite, or no fault had an effect;
-       for 'drain': the node has left with sessions that no member took over
+       for 'drain': the node has left with sessions that no member took over; for 'check': not everything could be checked
     2  usage: unknown command or flag, invalid value, several sessions match;
        serve and proxy use 3 instead, because a crashed process exits with 2
     3  configuration: an unusable value, a missing or corrupted key or file, no key when listening beyond loopback
@@ -44,7 +44,7 @@ const Help = `EXIT CODES
        'events -delete': a member is unreachable, and may hold sessions
     5  refused: wrong key, wrong cluster, name in use, not allowed with a client key, incompatible protocol version;
        for 'forget': the member is alive; for 'import': some sessions exceed a limit or have an unsupported type, and
-       the others were imported
+       the others were imported; for 'check': not everything can move
     6  not found: no such session, or it has ended; for 'logout': the user has none;
        for 'forget': no such missing member; for 'archive': no such log; for 'events -delete': no such group;
        for 'export': the application of -app has no sessions; for 'import': no key matches -match
@@ -66,7 +66,7 @@ var codes = []struct {
 	{Usage, []error{ring.ErrInvalidConfig, ring.ErrUnknownMember, ring.ErrNoChange, ring.ErrNoMembers,
 		ring.ErrTooManyMembers, ring.ErrInvalidMember, ring.ErrDuplicateMember, replica.ErrBadRequest, replica.ErrTooLarge}},
 	{Refused, []error{wire.ErrKeyMismatch, wire.ErrKeyRefused, wire.ErrVersion, wire.ErrClock, wire.ErrRole,
-		replica.ErrForbidden, node.ErrNameTaken, node.ErrOtherCluster, ErrAliveMember, archive.ErrInUse, ErrNotAllImported}},
+		replica.ErrForbidden, node.ErrNameTaken, node.ErrOtherCluster, ErrAliveMember, archive.ErrInUse, ErrNotAllImported, ErrCannotMove}},
 	{Network, []error{wire.ErrAddressTaken, admin.ErrTaken, unixsock.ErrTaken, ErrNotInTime, node.ErrNoSeed, wire.ErrPeerSilent, wire.ErrBusy, replica.ErrUnavailable,
 		client.ErrOutcomeUnknown, client.ErrPartial, context.DeadlineExceeded}},
 	{Interrupted, []error{context.Canceled}},

@@ -17,6 +17,9 @@ var (
 // ErrNotAllImported means that an import finished, but the cluster refused some sessions.
 var ErrNotAllImported = errors.New("not all sessions were imported")
 
+// ErrCannotMove means that a check has found something in a Redis server that will not work on sessnode.
+var ErrCannotMove = errors.New("not everything can move")
+
 // ErrNotInTime means that a member did not answer, or a state was not reached, before the time limit.
 var ErrNotInTime = errors.New("not in time")
 

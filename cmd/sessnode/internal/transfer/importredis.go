@@ -13,7 +13,6 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/remote"
-	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
 	"github.com/sessnode/sessnode/internal/directory"
 	"github.com/sessnode/sessnode/redis"
 	"github.com/sessnode/sessnode/replica"
@@ -28,20 +27,9 @@ type RedisSource struct {
 
 // ImportRedis imports the sessions of a Redis server.
 func ImportRedis(ctx context.Context, std *display.Streams, conn remote.Flags, source RedisSource, asJSON bool) error {
-	password := ""
-	if source.PasswordFile != "" {
-		var err error
-		if password, err = secret.ReadFile("password file", source.PasswordFile); err != nil {
-			return err
-		}
-	}
-	dialed := std.Waiting("connecting to the Redis server of -from")
-	from, err := redis.DialSource(ctx, source.URL, password)
-	if dialed(); err != nil && exit.Code(err) == exit.Failed {
-		err = exit.AsConfig(err)
-	}
+	from, err := source.dial(ctx, std, "-from")
 	if err != nil {
-		return fmt.Errorf("-from: %w", err)
+		return err
 	}
 	defer from.Close()
 	c, err := remote.Dial(ctx, std, conn)

@@ -1,0 +1,126 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/internal/redischeck"
+)
+
+const checkedID = "Zq3xK9vB7mWc2LpT8rYd5HsN1fGj6AeU4oXi0bVk"
+
+// fillRedis returns a command that makes a call for each i from 1 to count.
+func fillRedis(count int, call string) string {
+	return fmt.Sprintf(`EVAL "for i = 1, %d do redis.call(%s) end" 0`, count, call)
+}
+
+func TestCheckJudgesRealRedis(t *testing.T) {
+	const deny, long = "ACL SETUSER default ", "string.rep('x', 90) .. i"
+	for i, c := range []struct {
+		commands, flags string
+		code            int
+		want            string
+	}{
+		{"SLOWLOG GET;CLIENT LIST;SAVE", "", exit.OK, `new-ids=sess:\* \(in effect\)(?s:.*)can move`},
+		{"BRPOP jobs 0.01", "", exit.Refused, `BRPOP \(calls: 1\), probably from Sidekiq`},
+		{"XGROUP CREATE s g $ MKSTREAM;DEL s", "", exit.Refused, `XGROUP`},
+		{"CLIENT TRACKING ON", "", exit.Refused, `client-side caching`},
+		{"SELECT 3;XADD events:" + checkedID + ":log * a 1;CONFIG RESETSTAT", "", exit.Refused, `events:\*:\* .*\n.*type stream`},
+		{"SELECT 17;SET k v", "", exit.Refused, `database 17`},
+		{"ZADD shop_database_queues:default:delayed 1 job", "", exit.Refused, `Laravel's queue`},
+		{"SETRANGE page:1 1048000 x", "", exit.OK, `without a TTL ends 90 days`},
+		{"SETRANGE page:1 1048570 x", "", exit.Refused, `such as page:1\)\n.*larger than the limit`},
+		{"SETRANGE page:1 1048570 x", "-limits session=1500KiB", exit.OK, `can move`},
+		{"SETRANGE page:1 3000000 x", "-limits session=4MiB", exit.Config, `^$`},
+		{`SETRANGE "\x1b[2J:\xff" 3000000 x`, "", exit.Refused, `"\\x1b\[2J:\\xff"`},
+		{fillRedis(10_000, "'SADD', 'tag:a', "+long), "", exit.OK, `can move`},
+		{fillRedis(11_000, "'ZADD', 'tag:a', i, "+long), "", exit.Refused, `a zset is larger`},
+		{fillRedis(12_000, "'RPUSH', 'log:a', "+long), "", exit.Refused, `a list (is larger|of this size)`},
+		{fillRedis(1000, "'RPUSH', 'log:a', "+long), "", exit.OK, `can move`},
+		{"SET k v EX 31536000", "", exit.OK, `cut to 90 days`},
+		{"CONFIG SET maxmemory 1gb maxmemory-policy allkeys-lru;" + deny + "-config", "", exit.Refused, `allkeys-lru`},
+		{"CONFIG SET maxmemory 1gb maxmemory-policy volatile-lru", "", exit.OK, `evicted nothing`},
+		{"CONFIG SET notify-keyspace-events KEA;UNSUBSCRIBE", "", exit.Refused, `notify-keyspace-events`},
+		{"UNSUBSCRIBE;" + deny + "-config", "", exit.Failed, `refuses CONFIG GET`},
+		{"CONFIG RESETSTAT", "", exit.Failed, `they were reset`},
+		{deny + "-@dangerous", "", exit.Failed, `INFO commandstats(?s:.*)INFO keyspace(?s:.*)new-ids=sess`},
+		{deny + "-scan", "", exit.Failed, `allow SELECT and SCAN`},
+		{deny + "resetkeys ~other:*", "", exit.Failed, `refuses TYPE`},
+		{deny + "-memory -client", "", exit.Failed, `-read-keys`},
+		{deny + "-memory -client", "-read-keys", exit.OK, `their size: 1`},
+		{fillRedis(499, "'SETEX', i, 600, i"), "-keys 200", exit.Failed, `200 of 500 keys(?s:.*)raise -keys`},
+		{fillRedis(499, "'SETEX', i, 600, i"), "-keys 600", exit.OK, `can move`},
+	} {
+		t.Run(fmt.Sprint(i), func(t *testing.T) {
+			r := startRealRedis(t, t.TempDir(), "r", "--databases", "20")
+			r.do(strings.Split("SET sess:"+checkedID+" v EX 600;"+c.commands, ";")...)
+			for range 2 { // The commands of a check must not change the result of the next.
+				code, out, errOut := run(t, append(strings.Fields("check "+c.flags), r.url())...)
+				if code != c.code || !regexp.MustCompile(c.want).MatchString(out) || strings.Contains(out+errOut, checkedID[8:24]) {
+					t.Fatalf("%s: exit code %d, want %d and %s\n%s%s", c.commands, code, c.code, c.want, out, errOut)
+				}
+			}
+		})
+	}
+}
+
+func TestCheckProposesRules(t *testing.T) {
+	const uuid, sha = "abcdefab-1c2d-4e5f-8a9b-0c1d2e3f4a5b", "da39a3ee5e6b4b0d3255bfef95601890afd80709"
+	r := startRealRedis(t, t.TempDir(), "r")
+	for key, want := range map[string]string{
+		"my_app2_database_my_app2_cache:" + checkedID: "off=my_app2_database_my_app2_cache:[0-9a-f]{40},same-id=my_app2_database_my_app2_cache:[A-Za-z0-9]{40}",
+		"shop-database-shop-cache-" + checkedID:       "off=shop-database-shop-cache-[0-9a-f]{40},same-id=shop-database-shop-cache-[A-Za-z0-9]{40}",
+		"shop:sessions:" + uuid:                       "new-ids=shop:sessions:[-0-9a-f]{36}",
+		"shop:_session_id:2::" + sha:                  "new-ids=shop:_session_id:*::*",
+		"sf_s" + sha:                                  "same-id=sf_s[^:]{40}",
+		"0123456789abcdefghijklmnop":                  "same-id=[0-9a-v]{26}",
+		"MyShop:sess:word-" + checkedID:               "pooled=MyShop:sess:[^:]{45}",
+		"bücher:session_" + uuid:                      "pooled=bücher:session_[^:]{36}",
+		"it's:42:sid:" + checkedID:                    "pooled=*:*:sid:[^:]{40}",
+		"shop-database-shop-cache-" + sha:             "",
+		"shop:sessions:expires:" + uuid:               "",
+		"shop:sess:" + checkedID + ".lock":            "",
+		"assess:" + checkedID:                         "",
+		"session:count":                               "",
+	} {
+		r.do("FLUSHALL", `SET "`+key+`" v EX 600`)
+		rulesOf := func(flags ...string) (missing string, inEffect bool) {
+			var report redischeck.Report
+			_, out, errOut := run(t, append([]string{"check", "-json", "-from", r.url()}, flags...)...)
+			if err := json.Unmarshal([]byte(out), &report); err != nil || !report.CanMove {
+				t.Fatalf("%s: %v\n%s%s", key, err, out, errOut)
+			}
+			for _, s := range report.Sessions {
+				missing, inEffect = s.Rule, s.InEffect
+			}
+			return missing, inEffect
+		}
+		if got, _ := rulesOf(); got != want {
+			t.Errorf("%s: got the rule %q, want %q", key, got, want)
+		} else if _, inEffect := rulesOf("-redis-rules", cmp.Or(got, "none")); inEffect != (want != "") {
+			t.Errorf("%s: the rule %q does not protect it", key, got)
+		}
+	}
+}
+
+// With this policy and factor, Redis counts each access to a key.
+func TestCheckTouchesNothing(t *testing.T) {
+	r := startRealRedis(t, t.TempDir(), "r", "--maxmemory-policy", "allkeys-lfu", "--lfu-log-factor", "0", "--lfu-decay-time", "0")
+	r.do("SET a 1", "HSET b f 1", "SETRANGE c 3000000 x", "ACL SETUSER reader on >hunter2 ~* +@read +info +select +config|get")
+	accesses := func() string { return r.try("OBJECT FREQ a", "OBJECT FREQ b", "OBJECT FREQ c") }
+	before := accesses()
+	for password, want := range map[string]int{"hunter2": exit.Refused, "hunter3": exit.Config} {
+		code, out, errOut := run(t, "check", "unix://reader:"+password+"@"+r.socket)
+		if code != want || strings.Contains(out+errOut, "hunter") || strings.Contains(out, "COULD NOT") {
+			t.Errorf("exit code %d, want %d\n%s%s", code, want, out, errOut)
+		}
+	}
+	if got := accesses(); got != before {
+		t.Errorf("the counts of accesses are %q, and were %q", got, before)
+	}
+}
