@@ -104,6 +104,11 @@ func replyBytes(r *replica.Result) (sizeBytes int) {
 		for _, notice := range r.Heard.Notices {
 			sizeBytes += attrBytes + len(notice.Name) + len(notice.Data)
 		}
+		if r.Heard.Broker != nil {
+			for _, count := range r.Heard.Broker.Counts {
+				sizeBytes += attrBytes + len(count.Name)
+			}
+		}
 	}
 	return sizeBytes
 }

@@ -26,9 +26,9 @@ type workspace struct {
 
 	keys      []*workingKey // keys has at most atomicKeysMax keys, in the order of their first use.
 	byName    map[name]*workingKey
-	messages  []message // messages are published after the commit. There are at most atomicMessagesMax.
-	sizeBytes int       // sizeBytes counts the names of the keys, the written arguments and the kept replies.
-	err       error     // err says why the attempt cannot go on.
+	messages  outbox
+	sizeBytes int   // sizeBytes counts the names of the keys, the written arguments and the kept replies.
+	err       error // err says why the attempt cannot go on.
 
 	loadsLeft  int           // loadsLeft is how many more loads the run may wait for before it becomes a dry run; see atomic_load.go.
 	wanted     []*workingKey // wanted has the keys that a dry run has lacked, wholly or in part.

@@ -1,7 +1,6 @@
 package redis
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 )
@@ -52,25 +51,4 @@ HELLO 2 SETNAME n` + longest + ` → ERR Client names cannot be longer than the 
 	if got, want := c.do("CLIENT", "INFO"), " name="+longest+" db=0 resp=2 lib-name=go-redis(,go1.26)\n"; !strings.HasSuffix(got, want) {
 		t.Errorf("CLIENT INFO: got %q, want it to end in %q", got, want)
 	}
-}
-
-func TestSubscriptionsAreBounded(t *testing.T) {
-	addr := serveTest(t, Config{})
-	c := dial(t, addr)
-	for i := range channelsMax {
-		c.do("SUBSCRIBE", fmt.Sprint(i))
-	}
-	c.transcript(`
-SUBSCRIBE 0 → [subscribe 0 1024]
-PSUBSCRIBE 0 → ERR the limit is 1024 subscriptions for one connection: unsubscribe, or use another connection
-UNSUBSCRIBE 0 → [unsubscribe 0 1023]
-SUBSCRIBE a b → ERR the limit is 1024 subscriptions for one connection: unsubscribe, or use another connection
-PSUBSCRIBE 0 → [psubscribe 0 1024]
-`)
-	c = dial(t, addr)
-	c.do("SUBSCRIBE", strings.Repeat("c", channelBytesMax-1))
-	c.transcript(`
-SUBSCRIBE ab → ERR the limit is 65536 bytes of subscription names for one connection: unsubscribe, or use shorter names
-SUBSCRIBE a → [subscribe a 2]
-`)
 }

@@ -91,6 +91,20 @@ func (r *request) commandBytes() int {
 // resultBytes returns the memory that a finished command keeps in addition.
 func (r *request) resultBytes() int { return cap(r.reply.buf) }
 
+// hold keeps all later replies back until release is called. Later commands still run.
+func (q *queue) hold() (release func()) {
+	r := &request{}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.push(r)
+	return func() {
+		q.mu.Lock()
+		r.done = true
+		q.mu.Unlock()
+		q.send()
+	}
+}
+
 // isLast reports whether no command came after r.
 func (q *queue) isLast(r *request) bool {
 	q.mu.Lock()

@@ -57,6 +57,8 @@ func TestDifferentialMessages(t *testing.T) {
 		ours, _ := open("tcp", addresses[0], hello)
 		oracle, _ := open("unix", rig.redisSocket, hello)
 		confirmed := exchangeAll(t, oracle, subscriptions...)
+		second, _ := open("unix", rig.redisSocket, hello) // Both sides have two subscribers to count.
+		exchangeAll(t, second, subscriptions...)
 		var subscribers []*peer
 		for _, address := range addresses {
 			p, _ := open("tcp", address, hello)
@@ -71,15 +73,21 @@ func TestDifferentialMessages(t *testing.T) {
 				t.Errorf("%q:\ngot  %q\nwant %q", episode, got, want)
 			}
 			want := messagesSoFar(t, oracle, strings.HasPrefix(episode, "PUBLISH"))
+			messagesSoFar(t, second, false)
 			for i, p := range subscribers {
 				if got := nextMessages(t, p, len(want)); !slices.Equal(got, want) {
 					t.Fatalf("%q, node %d:\ngot  %.200q\nwant %.200q", episode, i+1, got, want)
 				}
 			}
 		}
-		for _, p := range append(subscribers, oracle) {
+		for _, p := range append(subscribers, oracle, second) {
 			if _, err := p.exchange([]testStep{{words: []string{"QUIT"}, replies: 1}}); err != nil { // an extra message fails this
 				t.Error(err)
+			}
+		}
+		for deadline := time.Now().Add(replyTimeout); exchangeAll(t, ours, "PUBSUB,NUMPAT") != ":0\r\n"; {
+			if time.Now().After(deadline) {
+				t.Fatal("the subscribers are still counted after QUIT")
 			}
 		}
 		exchangeAll(t, ours, "GET,PHPREDIS_SESSION:id") // so that the next write is no stale one

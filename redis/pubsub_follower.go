@@ -10,12 +10,13 @@ import (
 
 	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/feed"
+	"github.com/sessnode/sessnode/internal/pubsub"
 	"github.com/sessnode/sessnode/internal/usertext"
 	"github.com/sessnode/sessnode/replica"
 )
 
-// A message may be published through any node, and a key expires on its primary. So a server with subscribers follows the feeds of all
-// nodes.
+// A key expires on its primary, the broker of the messages may move, and servers of c7ba9cac publish through any node. So a server with
+// subscribers follows the feeds of all nodes.
 
 // source is a kind of notice. Each has its own follower, so that a subscriber of plain channels is not sent the end of every key, and a
 // mass expiry cannot push messages out of the nodes' rings.
@@ -29,7 +30,7 @@ const (
 
 // sourcesOf returns the sources that a subscription needs. Clients may publish on the channels of keyspace notifications too.
 func sourcesOf(ch channel) []source {
-	if ch.wantsKeyEvents() {
+	if wantsKeyEvents(ch) {
 		return []source{sourceMessages, sourceKeyEvents}
 	}
 	return []source{sourceMessages}
@@ -50,9 +51,15 @@ type following struct {
 	log   *slog.Logger
 	gaps  atomic.Uint64 // gaps counts how often subscribers may have missed messages.
 
-	mu        sync.Mutex // mu guards the fields below.
-	trouble   string     // trouble says why a follower does not hear all nodes.
-	troubleAt time.Time
+	unheard   trouble // unheard says why a follower does not hear all nodes.
+	uncounted trouble // uncounted says why the broker does not count all subscribers.
+}
+
+// trouble is the latest cause of a warning.
+type trouble struct {
+	mu    sync.Mutex // mu guards the fields below.
+	cause string
+	at    time.Time
 }
 
 // follower listens to the feeds of all nodes, for one source of one application. The hub stops it with its last subscription.
@@ -60,17 +67,18 @@ type follower struct {
 	*following
 	app           string
 	source        source
-	subscriptions int // subscriptions counts those that need the follower. hub.mu guards it.
+	subscriptions int            // subscriptions counts those that need the follower. hub.mu guards it.
+	reporter      *feed.Reporter // reporter is nil unless the source is sourceMessages, which every subscription needs.
 
-	stop           func() // stop returns when the follower's goroutine has ended.
+	stop           func() // stop returns when the follower's goroutines have ended.
 	hears, isReady atomic.Bool
 	once           sync.Once
 	decided        chan struct{} // decided is closed when SUBSCRIBE need not wait any longer.
 	refusal        error         // refusal is set before that if the store does not admit the application.
 }
 
-// start runs a follower, which calls deliver for each message.
-func (s *following) start(app string, from source, deliver func(*follower, *message)) *follower {
+// start runs a follower, which calls deliver for each message, and counts for a copy of the subscriptions to report.
+func (s *following) start(app string, from source, deliver func(*follower, *message), counts func() []pubsub.Count) *follower {
 	f := &follower{following: s, app: app, source: from, decided: make(chan struct{})}
 	conf := feed.Config{App: app, Messages: from == sourceMessages, Ends: from == sourceKeyEvents, Missed: f.missed, Failed: f.failed}
 	conf.Ready = func() {
@@ -79,14 +87,26 @@ func (s *following) start(app string, from source, deliver func(*follower, *mess
 	}
 	conf.Notice = func(n replica.Notice) {
 		if n.Kind == replica.NoticeMessage {
-			deliver(f, &message{n.Name, string(n.Data)})
+			deliver(f, &message{channel: n.Name, payload: string(n.Data)})
 			return
 		}
 		for _, m := range keyEvents(&n) {
 			deliver(f, m)
 		}
 	}
-	f.stop = background.Go(context.Background(), func(ctx context.Context) { feed.Follow(ctx, s.store, conf) })
+	if from == sourceMessages {
+		f.reporter = feed.NewReporter(s.store, app, counts, func(err error) {
+			if errors.Is(err, feed.ErrBrokerFull) {
+				s.miscount(app, err)
+			}
+		})
+	}
+	f.stop = background.Go(context.Background(), func(ctx context.Context) {
+		if f.reporter != nil {
+			defer background.Go(ctx, f.reporter.Run)()
+		}
+		feed.Follow(ctx, s.store, conf)
+	})
 	return f
 }
 
@@ -146,22 +166,37 @@ func (f *follower) failed(err error) {
 }
 
 func (f *follower) warn(cause string) {
-	s, cause := f.following, usertext.Printable(cause, remedyRunesMax)
-	s.mu.Lock()
-	isNew := time.Since(s.troubleAt) >= troubleWarnPeriod
-	s.trouble, s.troubleAt = cause, time.Now()
-	s.mu.Unlock()
-	if isNew {
-		s.log.Warn("redis: subscribers miss messages", "app", f.app, "cause", cause)
+	if cause = usertext.Printable(cause, remedyRunesMax); f.unheard.note(cause) {
+		f.log.Warn("redis: subscribers miss messages", "app", f.app, "cause", cause)
 	}
 }
 
-// warnings describes a recent failure to listen.
+// miscount warns that the numbers of subscribers may be too low.
+func (s *following) miscount(app string, cause error) {
+	if s.uncounted.note(cause.Error()) {
+		s.log.Warn("redis: PUBLISH and PUBSUB do not count all subscribers", "app", app, "cause", cause)
+	}
+}
+
+// warnings describes the recent failures to listen and to count.
 func (s *following) warnings() []string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if time.Since(s.troubleAt) >= troubleWarnPeriod {
+	return append(s.unheard.recent("Redis subscribers miss messages: "), s.uncounted.recent("PUBLISH and PUBSUB do not count all subscribers: ")...)
+}
+
+// note records a cause, and reports whether it is the first after a pause.
+func (t *trouble) note(cause string) (isNew bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	isNew = time.Since(t.at) >= troubleWarnPeriod
+	t.cause, t.at = cause, time.Now()
+	return isNew
+}
+
+func (t *trouble) recent(prefix string) []string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if time.Since(t.at) >= troubleWarnPeriod {
 		return nil
 	}
-	return []string{"Redis subscribers miss messages: " + s.trouble}
+	return []string{prefix + t.cause}
 }

@@ -16,9 +16,7 @@ import (
 const (
 	// inboxBytesMax bounds the messages that wait for one client, like Redis's client-output-buffer-limit. Past it the client is disconnected.
 	inboxBytesMax = 32 << 20
-	// deliveryOverheadBytes makes the limit on bytes also one on the number of messages.
-	deliveryOverheadBytes = 128
-	slowLogPeriod         = time.Minute
+	slowLogPeriod = time.Minute
 )
 
 var errSlowSubscriber = errors.New("redis: the client does not read its messages")
@@ -27,10 +25,11 @@ var errSlowSubscriber = errors.New("redis: the client does not read its messages
 // them. The two share conn.client and conn.out under a mutex, so that a message never comes before its subscription's confirmation, after
 // its end, or in the middle of a reply.
 type inbox struct {
-	mutex    chan struct{} // mutex guards conn.client and conn.out. It has one element while it is unlocked.
-	arrived  chan struct{} // arrived has one element when list may have entries.
-	closed   chan struct{}
-	overflow func() // overflow disconnects the client without blocking.
+	mutex      chan struct{} // mutex guards conn.client and conn.out. It has one element while it is unlocked.
+	arrived    chan struct{} // arrived has one element when list may have entries.
+	closed     chan struct{}
+	backlog    *backlog
+	disconnect func() // disconnect does not block.
 
 	mu         sync.Mutex // mu guards the fields below.
 	list       []delivery
@@ -45,18 +44,20 @@ type delivery struct {
 }
 
 func (d delivery) sizeBytes() int {
-	return deliveryOverheadBytes + len(d.to.name) + len(d.channel) + len(d.payload)
+	return messageBytes + deliveryBytes + len(d.to.Name) + len(d.channel) + len(d.payload)
 }
 
 // openInbox starts the second goroutine. The reading goroutine calls it, and holds the mutex.
 func (c *conn) openInbox() {
 	c.client.channels = map[channel]bool{}
 	c.inbox = &inbox{mutex: make(chan struct{}, 1), arrived: make(chan struct{}, 1), closed: make(chan struct{})}
-	c.inbox.overflow = func() {
+	c.inbox.backlog = &c.server.hub.backlog
+	c.inbox.disconnect = func() {
 		c.server.traffic.slowSubscribers.Add(1)
 		c.out.drop(errSlowSubscriber)
 		_ = c.socket.SetDeadline(time.Unix(1, 0)) // closing could wait for the client
 	}
+	c.inbox.backlog.inboxes.Store(c.inbox, nil)
 	c.runs.Go(c.sendMessages)
 }
 
@@ -68,6 +69,8 @@ func (c *conn) closeInbox() {
 	close(c.inbox.closed)
 	s := c.server
 	s.hub.remove(c.client.app, c.inbox, slices.Collect(maps.Keys(c.client.channels)))
+	s.hub.backlog.inboxes.Delete(c.inbox)
+	c.inbox.discard()
 	now, last := time.Now().UnixNano(), s.slowLoggedAt.Load()
 	if c.inbox.hasOverflowed() && time.Duration(now-last) >= slowLogPeriod && s.slowLoggedAt.CompareAndSwap(last, now) {
 		s.conf.Log.Warn("redis: disconnected a subscriber that did not keep up", "client", c.host, "limit_bytes", inboxBytesMax)
@@ -110,10 +113,10 @@ func (in *inbox) await(from <-chan struct{}) bool {
 }
 
 func (r *reply) message(d delivery) {
-	if d.to.isPattern {
+	if d.to.IsPattern {
 		r.push(4)
 		r.text("pmessage")
-		r.text(d.to.name)
+		r.text(d.to.Name)
 	} else {
 		r.push(3)
 		r.text("message")
@@ -125,17 +128,41 @@ func (r *reply) message(d delivery) {
 // put adds a message, or disconnects a client that has too many waiting.
 func (in *inbox) put(d delivery) {
 	in.mu.Lock()
-	overflows := !in.overflowed && in.sizeBytes+d.sizeBytes() > inboxBytesMax
-	if overflows {
-		in.overflowed, in.list, in.sizeBytes = true, nil, 0
-	} else if !in.overflowed {
+	fits := !in.overflowed && in.sizeBytes+d.sizeBytes() <= inboxBytesMax
+	if fits {
 		in.list, in.sizeBytes = append(in.list, d), in.sizeBytes+d.sizeBytes()
+		in.backlog.hold(d)
 	}
 	in.mu.Unlock()
-	if overflows {
+	if !fits {
 		in.overflow()
 	}
 	background.Signal(in.arrived)
+}
+
+// overflow drops the waiting messages and all later ones, and disconnects the client.
+func (in *inbox) overflow() {
+	in.mu.Lock()
+	isFirst := !in.overflowed
+	in.overflowed = true
+	in.mu.Unlock()
+	if isFirst {
+		in.disconnect()
+	}
+	in.discard()
+}
+
+func (in *inbox) discard() {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.backlog.release(in.list)
+	in.list, in.sizeBytes = nil, 0
+}
+
+func (in *inbox) waitingBytes() int {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return in.sizeBytes
 }
 
 // take removes the oldest messages, about as many as fit one write.
@@ -146,6 +173,7 @@ func (in *inbox) take() (batch []delivery) {
 		sizeBytes += in.list[count].sizeBytes()
 	}
 	batch = slices.Clone(in.list[:count])
+	in.backlog.release(batch)
 	clear(in.list[:count])
 	in.list, in.sizeBytes = in.list[count:], in.sizeBytes-sizeBytes
 	hasMore := len(in.list) > 0

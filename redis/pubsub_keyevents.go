@@ -19,7 +19,7 @@ const (
 
 // wantsKeyEvents reports whether a subscription gets keyspace notifications. A pattern such as "*" does not: its subscriber expects what a
 // Redis with default settings sends, and might pass session ids on.
-func (ch channel) wantsKeyEvents() bool { return strings.HasPrefix(ch.name, "__key") }
+func wantsKeyEvents(ch channel) bool { return strings.HasPrefix(ch.Name, "__key") }
 
 // keyEvents returns the notifications for the end of a session, in Redis's order. There are none if clients saw no key in it, or
 // RENAME has moved the key.
@@ -37,9 +37,9 @@ func keyEvents(n *replica.Notice) (messages []*message) {
 		event = "expired"
 	}
 	if len(key) <= replica.ChannelLenMax { // which bounds the time to match patterns
-		messages = append(messages, &message{"__keyspace" + at + key, event})
+		messages = append(messages, &message{channel: "__keyspace" + at + key, payload: event})
 	}
-	return append(messages, &message{"__keyevent" + at + event, key})
+	return append(messages, &message{channel: "__keyevent" + at + event, payload: key})
 }
 
 // setConfig is CONFIG SET. It changes nothing, and succeeds if it asks only for notifications that are on.

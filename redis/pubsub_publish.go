@@ -1,20 +1,35 @@
 package redis
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 
 	"github.com/sessnode/sessnode/internal/feed"
 	"github.com/sessnode/sessnode/internal/guard"
+	"github.com/sessnode/sessnode/internal/pubsub"
 	"github.com/sessnode/sessnode/replica"
 )
 
-// message is a published message or a keyspace notification. Its subscribers share it, so it must not be modified.
-type message struct{ channel, payload string }
+// outbox has the messages of a script or transaction, which are published after its commit.
+type outbox struct {
+	list []pubsub.Message
+	// commands has the PUBLISH of a transaction for each message, which gets its reply then. It has nil for a message of a script.
+	commands []*request
 
-// atomicMessagesMax bounds the messages of one script, and those of the atomic part of a transaction.
-const atomicMessagesMax = 1024
+	// A script needs the number of receivers at once. It asks the broker for each channel, and for all topics once it has many channels.
+	receivers map[string]uint32
+	topics    *pubsub.Table
+}
+
+const (
+	// questionsMax is the number of channels about which a script asks one by one.
+	questionsMax = 256
+	// outgoingBytes is the memory of a message in an outbox, besides its texts.
+	outgoingBytes = 96
+)
 
 // publish is PUBLISH. In a workspace the message waits for the commit, because the attempt may be repeated or fail.
 func publish(ctx context.Context, r *request) error {
@@ -24,43 +39,80 @@ func publish(ctx context.Context, r *request) error {
 	case len(r.args[1]) > replica.MessageBytesMax:
 		return replyError(fmt.Sprintf("ERR the message is too large: the limit is %d bytes", replica.MessageBytesMax))
 	}
-	s, m := r.conn.server, message{string(r.args[0]), string(r.args[1])}
-	r.reply.int(int64(s.hub.receivers(r.app, m.channel)))
-	w := r.space
-	switch {
-	case w == nil:
-		return s.send(ctx, r.app, m)
-	case len(w.messages) == atomicMessagesMax:
-		const text = "ERR too many messages: the limit is %d in one script or watched transaction; nothing was changed"
-		w.err = tooBig{replyError(fmt.Sprintf(text, atomicMessagesMax))}
-	default:
-		w.messages = append(w.messages, m)
-		w.grow(r.size)
+	m, w := pubsub.Message{Channel: string(r.args[0]), Payload: bytes.Clone(r.args[1])}, r.space
+	if w == nil {
+		counts, err := r.send(ctx, []pubsub.Message{m})
+		if err == nil {
+			r.reply.int(int64(counts[0].Subscribers))
+		}
+		return err
 	}
+	o, unanswered := &w.messages, r
+	if r.inside == nil {
+		count, err := o.countReceivers(ctx, r, m.Channel)
+		r.reply.int(int64(count))
+		w.err, unanswered = cmp.Or(w.err, err), nil
+	}
+	o.list, o.commands = append(o.list, m), append(o.commands, unanswered)
+	w.grow(outgoingBytes + len(m.Channel) + len(m.Payload))
 	return w.err
+}
+
+// countReceivers returns the number of subscriptions that a script's message would reach.
+func (o *outbox) countReceivers(ctx context.Context, r *request, name string) (count uint32, err error) {
+	if count, isKnown := o.receivers[name]; isKnown {
+		return count, nil
+	}
+	if o.receivers == nil {
+		o.receivers = map[string]uint32{}
+	}
+	if len(o.receivers) < questionsMax {
+		o.receivers[name], err = r.askNumber(ctx, pubsub.Request{Kind: pubsub.KindReceivers, Messages: []pubsub.Message{{Channel: name}}})
+		return o.receivers[name], err
+	}
+	if o.topics == nil {
+		o.topics = &pubsub.Table{}
+		err = r.eachTopic(ctx, func(c pubsub.Count) error {
+			before := o.topics.SizeBytes()
+			err := o.topics.Add(c.Topic, int(c.Subscribers)-int(o.topics.Subscribers(c.Topic)))
+			r.grow(o.topics.SizeBytes() - before)
+			return cmp.Or(err, r.space.err)
+		})
+	}
+	return o.topics.Receivers(name), err
 }
 
 // sendMessages publishes the messages of an attempt that has committed, in order. It stops at the first error.
 func (a *attempt) sendMessages(ctx context.Context, hasChanged bool) error {
-	for i, m := range a.messages {
-		if err := a.server.send(ctx, a.by.app, m); err != nil && (hasChanged || i > 0) {
-			return unknownOutcome{fmt.Errorf("all writes took effect, but publishing failed after %d of %d messages: %w", i, len(a.messages), err)}
+	o, sent := &a.messages, 0
+	for batch := range feed.Batches(o.list) {
+		counts, err := a.by.send(ctx, batch)
+		if err != nil && (hasChanged || len(o.list) > 1) {
+			return unknownOutcome{fmt.Errorf("all writes took effect, but publishing failed after %d of %d messages: %w", sent, len(o.list), err)}
 		} else if err != nil {
 			return err
 		}
+		for i, q := range o.commands[sent : sent+len(batch)] {
+			if q != nil {
+				q.reply.int(int64(counts[i].Subscribers))
+			}
+		}
+		sent += len(batch)
 	}
 	return nil
 }
 
-// send hands a message to the feed, from which every server with subscribers gets it, also this one.
-func (s *Server) send(ctx context.Context, app string, m message) error {
-	switch err := feed.Publish(ctx, s.conf.Store, app, m.channel, []byte(m.payload)); {
+// send hands messages to the broker, from which every server with subscribers gets them, also this one. It returns their receivers.
+func (r *request) send(ctx context.Context, batch []pubsub.Message) ([]pubsub.Count, error) {
+	switch a, err := r.askBroker(ctx, pubsub.Request{Kind: pubsub.KindPublish, Messages: batch}); {
+	case err == nil:
+		return a.Counts, nil
 	case lacksFeed(err):
-		return replyError("ERR the message was not published: " + err.Error())
-	case err == nil, errors.Is(err, replica.ErrForbidden), guard.Cause(err) != "":
-		return err
+		return nil, replyError("ERR the message was not published: " + err.Error())
+	case errors.Is(err, replica.ErrForbidden), guard.Cause(err) != "":
+		return nil, err
 	default: // a try whose answer was lost may have published it
-		return unknownOutcome{err}
+		return nil, unknownOutcome{err}
 	}
 }
 

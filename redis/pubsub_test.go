@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/pubsub"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -86,7 +87,7 @@ func TestMessagesAcrossTheCluster(t *testing.T) {
 			var want []string
 			for i := range 24 { // enough channels and keys for all primaries
 				p, channel, key := c.doors[i%len(subscribers)].dial(t), fmt.Sprint("c", i), fmt.Sprint([]string{"k", "PHPREDIS_SESSION:"}[i%2], name, i)
-				p.transcript(fmt.Sprintf("PUBLISH %s %s → 1\nSET %s 1 PX 100 → OK", channel, name, key))
+				p.transcript(fmt.Sprintf("PUBLISH %s %s → %d\nSET %s 1 PX 100 → OK", channel, name, len(subscribers), key))
 				want = append(want, "[pmessage c* "+channel+" "+name+"]", "[message __keyevent@0__:expired "+key+"]")
 			}
 			slices.Sort(want)
@@ -119,7 +120,7 @@ func TestServerListensWhileThereAreSubscribers(t *testing.T) {
 		door := serve(Config{Store: &hookedStore{Store: base, listen: func(ctx context.Context, l *replica.List) error {
 			if l.Listen.Ends {
 				ends.Add(1)
-			} else {
+			} else if l.Listen.Messages {
 				messages.Add(1)
 			}
 			sleep.For(ctx, 100*time.Millisecond)
@@ -138,7 +139,7 @@ func TestServerListensWhileThereAreSubscribers(t *testing.T) {
 		first, second, publisher := door.dial(t), door.dial(t), serve(Config{Store: base}).dial(t)
 		polls(false, false)
 		first.transcript("SUBSCRIBE a → [subscribe a 1]")
-		publisher.transcript("PUBLISH a early → 0")
+		publisher.transcript("PUBLISH a early → 1")
 		first.hears("[message a early]")
 		second.transcript("SUBSCRIBE b → [subscribe b 1]")
 		polls(true, false)
@@ -210,8 +211,10 @@ func TestPublishWaitsForTheCommit(t *testing.T) {
 		c, subscriber, rival := serve(Config{Store: store}).dial(t), plain.dial(t), plain.dial(t)
 		subscriber.transcript("SUBSCRIBE c → [subscribe c 1]")
 		var atPublish []string
-		store.listen = func(context.Context, *replica.List) error {
-			atPublish = append(atPublish, rival.do("GET", "n"))
+		store.listen = func(_ context.Context, l *replica.List) error {
+			if l.Listen.Broker.Kind == pubsub.KindPublish {
+				atPublish = append(atPublish, rival.do("GET", "n"))
+			}
 			return nil
 		}
 		conflicts := 0
@@ -225,7 +228,7 @@ func TestPublishWaitsForTheCommit(t *testing.T) {
 		conflicts = 2
 		c.do("EVAL", script, "1", "n")
 		conflicts = 1
-		c.transcript("MULTI → OK\nPUBLISH c multi → QUEUED\nINCR n → QUEUED\nEXEC → [0 32]")
+		c.transcript("MULTI → OK\nPUBLISH c multi → QUEUED\nINCR n → QUEUED\nEXEC → [1 32]")
 		subscriber.hears("[message c 21]", "[message c multi]")
 		if want := []string{"21", "32"}; !slices.Equal(atPublish, want) {
 			t.Errorf("when the messages were published the key was %q, want %q", atPublish, want)
@@ -239,10 +242,14 @@ func TestPublishWaitsForTheCommit(t *testing.T) {
 		}
 		store.commit = func(*replica.Commit) error { return replica.StatusForbidden }
 		begins(c.do("EVAL", script, "1", "n"), "NOPERM")
-		begins(c.do("EVAL", "for i = 0, 1024 do redis.pcall('publish', 'c', i) end", "0"), "ERR too many messages: the limit is 1024")
 		subscriber.hears()
 
-		store.commit, store.listen = nil, func(context.Context, *replica.List) error { return replica.StatusUnavailable }
+		store.commit, store.listen = nil, func(_ context.Context, l *replica.List) error {
+			if l.Listen.Broker.Kind == pubsub.KindPublish {
+				return replica.StatusUnavailable
+			}
+			return nil
+		}
 		begins(c.do("EVAL", script, "1", "n"), "ERR outcome unknown, the command may have taken effect: all writes took effect, but publishing failed")
 		begins(c.do("PUBLISH", "c", "x"), "ERR outcome unknown")
 		c.transcript("GET n → 33")
@@ -346,13 +353,13 @@ func TestSubscribeWhileTheClusterCannotBeHeard(t *testing.T) {
 		if got, err := c.parse(); err != io.EOF {
 			t.Errorf("got %q, %v, want the end of the connection", got, err)
 		}
-		door.dial(t).transcript("PUBSUB CHANNELS → []")
+		door.dial(t).infoHas("stats", "pubsub_channels:0\r")
 
 		c = serve(Config{Store: failing(replica.StatusForbidden, 0)}).dial(t)
 		if got := c.do("SUBSCRIBE", "a"); !strings.HasPrefix(got, "NOPERM") {
 			t.Errorf("got %q", got)
 		}
-		c.transcript("PUBSUB CHANNELS → []")
+		c.infoHas("stats", "pubsub_channels:0\r")
 
 		store := failing(replica.StatusUnavailable, 1)
 		door, started := serve(Config{Store: store}), time.Now()
@@ -372,32 +379,6 @@ func TestMessagesAndPatternsAreBounded(t *testing.T) {
 		c.transcript("PUBLISH c " + strings.Repeat("m", replica.MessageBytesMax+1) + " → ERR the message is too large: the limit is 524288 bytes")
 		c.transcript("PSUBSCRIBE a c" + longest + " → " + string(errPatternTooLong) + "\nPUBSUB NUMPAT → 0")
 	})
-}
-
-// A refused subscription changes nothing, and one that ends frees its room.
-func TestSubscriptionsOfAServerAreBounded(t *testing.T) {
-	pattern, _ := compileGlob(strings.Repeat("?", 64), false)
-	for _, test := range []struct {
-		used    hubUsage // leaves room for one such subscription
-		pattern *glob
-	}{
-		{hubUsage{subscriptions: subscriptionsMax - 1}, nil},
-		{hubUsage{nameBytes: subscriptionBytesMax - 1}, nil},
-		{hubUsage{patternCost: patternCostMax - 3}, pattern},
-	} {
-		h, in := &New(Config{Store: clienttest.NewStore()}).hub, &inbox{}
-		h.used = test.used
-		a, b := channel{"a", test.pattern != nil}, channel{"b", test.pattern != nil}
-		if _, err := h.add("app", in, map[channel]*glob{a: test.pattern, b: test.pattern}); err == nil || !atLimit.MatchString(err.Error()) {
-			t.Errorf("%+v: two subscriptions: %v, want a limit", test.used, err)
-		}
-		if _, err := h.add("app", in, map[channel]*glob{a: test.pattern}); err != nil {
-			t.Fatalf("%+v: %v", test.used, err)
-		}
-		if h.remove("app", in, []channel{a}); h.used != test.used || len(h.apps) > 0 {
-			t.Errorf("%+v: afterwards %+v and %d applications", test.used, h.used, len(h.apps))
-		}
-	}
 }
 
 func TestKeyspaceEventsSetting(t *testing.T) {

@@ -25,11 +25,7 @@ var subcommands = map[string]map[string]subcommand{
 		"get": {-3, getConfig},
 		"set": {-4, setConfig},
 	},
-	"pubsub": {
-		"channels": {-2, listChannels},
-		"numpat":   {2, countPatterns},
-		"numsub":   {-2, countSubscribers},
-	},
+	"pubsub": {"channels": {arity: -2}, "numpat": {arity: 2}, "numsub": {arity: -2}},
 	"script": {
 		"exists": {-3, scriptExists},
 		"flush":  {-2, flushScripts},

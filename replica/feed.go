@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/pubsub"
 )
 
 // Watches and Redis subscribers need to hear of an ended session or a message at once, but do not need the durable delivery of consumer
@@ -16,7 +18,13 @@ type Feed struct {
 	rings    []*noticeRing // rings is ordered oldest first.
 	byApp    map[string][]*noticeRing
 	lastRing uint64
-	dueAt    time.Duration // dueAt is an Instant.Mono. It is valid only while there are rings.
+	dueAt    time.Duration // dueAt is an Instant.Mono. It is valid only while the feed is active.
+
+	subscriptions pubsub.Registry
+	brokers       map[uint32]*Slot         // brokers has the slots that have taken a request to the broker.
+	slots         int                      // slots is the number of slots in the cluster, once there is a broker.
+	expireAt      time.Duration            // expireAt is the Instant.Mono at which subscriptions are next checked for expiry.
+	pausedUntil   map[uint32]time.Duration // pausedUntil has, by slot, the Instant.Mono at which pubsub.TakeoverPause ends.
 }
 
 // Limits of a feed. A listener that falls further behind is told of a gap; requests past the other limits are refused.
@@ -67,6 +75,7 @@ func (f *Feed) Answer(now Instant, served func() []uint32, fx *Effects) {
 		return
 	}
 	f.dueAt = now.Mono + feedKeep/10
+	f.expireSubscriptions(now, served)
 	first := len(fx.Done)
 	for _, r := range f.rings {
 		r.listeners = slices.DeleteFunc(r.listeners, func(l listener) bool {
@@ -90,7 +99,7 @@ func (f *Feed) Answer(now Instant, served func() []uint32, fx *Effects) {
 	f.dropUnused(now)
 }
 
-func (f *Feed) isActive() bool { return f != nil && len(f.rings) > 0 }
+func (f *Feed) isActive() bool { return f != nil && (len(f.rings) > 0 || !f.subscriptions.IsEmpty()) }
 
 func (f *Feed) dropUnused(now Instant) {
 	isUnused := func(r *noticeRing) bool { return now.Mono-r.askedAt > feedKeep }

@@ -6,9 +6,10 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/pubsub"
 )
 
-// Listen makes a [List] a request to the [Feed] of the slot's primary. With Publish or Check it is about the List's slot. Otherwise it asks
+// Listen makes a [List] a request to the [Feed] of the slot's primary. With Publish, Check or Broker it is about that slot. Otherwise it asks
 // for the notices of all slots, and waits up to [ListenWaitMax] for one. The answer is Result.Heard; nodes of 063ccd0 answer with ids.
 type Listen struct {
 	Ends     bool   // Ends asks for the ends of sessions, and for NoticeLeading.
@@ -20,6 +21,9 @@ type Listen struct {
 	// Check holds ids of the List's slot, at most ListMax. The answer has a notice for each that is not a live session. This is no
 	// access, and reads nothing from the disk.
 	Check []string
+	// Broker is a request of the Redis API's pub/sub. The List's slot must be the one of the application's name. Nodes of c7ba9cac answer
+	// with StatusBadRequest.
+	Broker *pubsub.Request
 }
 
 // Limits of a Listen.
@@ -42,6 +46,8 @@ type Heard struct {
 	Notices []Notice // Notices has at most ListMax notices, oldest first. It must not be modified.
 	Cursor  Cursor   // Cursor is the position after the last notice.
 	Gap     bool     // Gap means that the notices do not continue from the request's cursor.
+
+	Broker *pubsub.Answer // Broker answers Listen.Broker.
 }
 
 // NoticeKind is what a notice reports.
@@ -73,7 +79,7 @@ type Notice struct {
 
 // Waits reports whether the request is a listener's, so that its latency says nothing about the node. l may be nil.
 func (l *List) Waits() bool {
-	return l != nil && l.Listen != nil && l.Listen.Publish == nil && len(l.Listen.Check) == 0
+	return l != nil && l.Listen != nil && l.Listen.Publish == nil && l.Listen.Broker == nil && len(l.Listen.Check) == 0
 }
 
 // ReadsSessions reports whether the answer depends on the sessions of the list's slot.
@@ -90,14 +96,10 @@ func (l *Listen) validate(slot uint32, slots int) error {
 		return fmt.Errorf("%w: a listener wants no notices", ErrBadRequest)
 	case m == nil:
 		return nil
-	case len(m.Name) > ChannelLenMax:
-		return fmt.Errorf("%w: channel name of %d bytes, limit %d", ErrTooLarge, len(m.Name), ChannelLenMax)
-	case len(m.Data) > MessageBytesMax:
-		return fmt.Errorf("%w: message of %d bytes, limit %d", ErrTooLarge, len(m.Data), MessageBytesMax)
 	case m.Kind != NoticeMessage || m.Request.IsZero() || isElsewhere(m.Name) || len(l.Check) > 0:
 		return fmt.Errorf("%w: a message needs its kind, a request id and the slot of its channel, and excludes a check", ErrBadRequest)
 	}
-	return nil
+	return checkMessageSize(l.Publish.Name, l.Publish.Data)
 }
 
 // listen takes a valid List with Listen.
@@ -107,6 +109,8 @@ func (s *Slot) listen(now Instant, t Token, l *List, fx *Effects) {
 		fx.refuse(t, StatusBadRequest, "this store has no feed")
 	case l.Waits():
 		s.cfg.Feed.wait(now, s.cfg.Clock.Boot, t, l, fx)
+	case l.Listen.Broker != nil:
+		fx.done(t, Result{Heard: &Heard{Broker: s.cfg.Feed.broker(now, s, l)}})
 	case m != nil:
 		s.cfg.Feed.push(now, l.App, Notice{Kind: NoticeMessage, Slot: s.num, Name: m.Name, Data: m.Data, Request: m.Request})
 		fx.done(t, Result{Heard: &Heard{}})

@@ -76,6 +76,8 @@ func (l *List) Validate(slots int) error {
 		return fmt.Errorf("%w: id of %d bytes, limit %d", ErrTooLarge, max(len(l.After), len(l.Prefix)), IDLenMax)
 	case l.Consume != nil:
 		return l.Consume.validate(l.App)
+	case l.Listen != nil && l.Listen.Broker != nil:
+		return l.validateBroker(slots)
 	case l.Listen != nil:
 		return l.Listen.validate(l.Slot, slots)
 	}

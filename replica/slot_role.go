@@ -34,6 +34,9 @@ func (s *Slot) Lead(now Instant, claim Claim, positions []uint64, fx *Effects) {
 		s.inherit(now)
 		s.primary.readBarrier = s.tail.head
 		s.cfg.Feed.pushLeading(now, s.num)
+		if claim.Epoch > 1 {
+			s.cfg.Feed.pauseBroker(now, s.num)
+		}
 	}
 	s.primary.followers = s.followersUnder(now, claim, positions)
 	for _, f := range s.primary.followers {

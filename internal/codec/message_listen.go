@@ -6,8 +6,10 @@ const (
 	listenEnds     = 1 << 0
 	listenMessages = 1 << 1
 	listenPublish  = 1 << 2
+	listenBroker   = 1 << 3
 
-	heardGap = 1 << 0
+	heardGap    = 1 << 0
+	heardBroker = 1 << 1
 
 	noticeEmpty   = 1 << 0
 	noticeRequest = 1 << 1
@@ -17,10 +19,13 @@ const (
 
 func appendListen(b []byte, l *replica.Listen) []byte {
 	b, mark := beginRecord(b)
-	b = append(b, bitIf(l.Ends, listenEnds)|bitIf(l.Messages, listenMessages)|bitIf(l.Publish != nil, listenPublish))
+	b = append(b, bitIf(l.Ends, listenEnds)|bitIf(l.Messages, listenMessages)|bitIf(l.Publish != nil, listenPublish)|bitIf(l.Broker != nil, listenBroker))
 	b = appendTexts(appendCursor(b, l.Cursor), l.Check)
 	if l.Publish != nil {
 		b = appendNotice(b, l.Publish)
+	}
+	if l.Broker != nil {
+		b = appendBrokerRequest(b, l.Broker)
 	}
 	return endRecord(b, mark)
 }
@@ -34,23 +39,33 @@ func readListen(r *reader) *replica.Listen {
 		n := readNotice(r)
 		l.Publish = &n
 	}
+	if flags&listenBroker != 0 {
+		l.Broker = readBrokerRequest(r)
+	}
 	return l
 }
 
 func appendHeard(b []byte, h *replica.Heard) []byte {
 	b, mark := beginRecord(b)
-	b = appendCount(appendCursor(append(b, bitIf(h.Gap, heardGap)), h.Cursor), len(h.Notices))
+	b = appendCount(appendCursor(append(b, bitIf(h.Gap, heardGap)|bitIf(h.Broker != nil, heardBroker)), h.Cursor), len(h.Notices))
 	for i := range h.Notices {
 		b = appendNotice(b, &h.Notices[i])
+	}
+	if h.Broker != nil {
+		b = appendBrokerAnswer(b, h.Broker)
 	}
 	return endRecord(b, mark)
 }
 
 func readHeard(r *reader) *replica.Heard {
 	defer r.leave(r.enter("heard"))
-	h := &replica.Heard{Gap: r.byte("heard flags")&heardGap != 0, Cursor: readCursor(r)}
+	flags := r.byte("heard flags")
+	h := &replica.Heard{Gap: flags&heardGap != 0, Cursor: readCursor(r)}
 	for range r.count("notices", replica.ListMax, noticeSizeMin) {
 		h.Notices = append(h.Notices, readNotice(r))
+	}
+	if flags&heardBroker != 0 {
+		h.Broker = readBrokerAnswer(r)
 	}
 	return h
 }

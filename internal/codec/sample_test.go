@@ -7,6 +7,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/event"
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/pubsub"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -275,6 +276,13 @@ func clientSamples() []sample {
 		{"Request-listen-publish", &replica.Request{Token: 4, List: &replica.List{Slot: 700, App: sampleKey.App, Listen: &replica.Listen{
 			Publish: &replica.Notice{Kind: replica.NoticeMessage, Name: "news", Data: []byte("hello"), Request: replica.RequestID{Client: 7, Seq: 9}},
 		}}}},
+		{"Request-listen-broker", &replica.Request{Token: 4, List: &replica.List{Slot: 700, App: sampleKey.App, Listen: &replica.Listen{Broker: &pubsub.Request{
+			Kind: pubsub.KindUpdate, ID: 77, Position: 3, Incomplete: true, Messages: []pubsub.Message{{Channel: "news", Payload: []byte("goal")}},
+			Counts: []pubsub.Count{{Topic: pubsub.Topic{Name: "n*", IsPattern: true}, Subscribers: 2}},
+		}}}}},
+		{"Reply-heard-broker", &replica.Reply{Token: 4, Result: replica.Result{Heard: &replica.Heard{Broker: &pubsub.Answer{
+			Outcome: pubsub.Full, Next: 5, Counts: []pubsub.Count{{Topic: pubsub.Topic{Name: "n*", IsPattern: true}, Subscribers: 2}},
+		}}}}},
 		{"Reply-heard", &replica.Reply{Token: 4, Result: replica.Result{Slots: []uint32{3, 700}, Heard: &replica.Heard{
 			Gap: true, Cursor: replica.Cursor{Boot: sampleStamp.Boot, Ring: 2, Next: 302}, Notices: []replica.Notice{
 				{Kind: replica.NoticeLeading, Slot: 3}, {Kind: replica.NoticeExpired, Slot: 700, Name: sampleKey.ID, Empty: true},

@@ -19,8 +19,8 @@ type Lister interface {
 // ErrOldNode means that a request reached a node without a feed. It matches [errors.ErrUnsupported].
 var ErrOldNode = fmt.Errorf("%w: a node runs a release without notices; upgrade all nodes", errors.ErrUnsupported)
 
-// Publish sends a message to the application's followers. When it returns nil, the primary of the channel's slot has the message in
-// memory. Messages of one channel arrive in the order in which their calls returned, except while that slot moves.
+// Publish sends a message to the application's followers through the primary of the channel's slot, which keeps the order only within a
+// channel. It is for clusters in which [AskBroker] returns [ErrOldBroker].
 func Publish(ctx context.Context, store Lister, app, channel string, payload []byte) error {
 	slots, err := store.Slots(ctx)
 	if err != nil {

@@ -140,9 +140,3 @@ func (g *Pattern) Matches(text string) bool {
 	}
 	return states[g.size/64]&(1<<(g.size%64)) != 0
 }
-
-// Cost returns the number of steps that a match takes for each byte of the text.
-func (g *Pattern) Cost() int { return g.words }
-
-// BeginsWithStar reports whether the first byte of the pattern is a star.
-func (g *Pattern) BeginsWithStar() bool { return g.loops[0]&1 != 0 }

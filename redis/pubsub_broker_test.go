@@ -1,0 +1,153 @@
+package redis
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/pubsub"
+	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/replica"
+)
+
+func TestMessagesKeepTheirOrderAcrossChannels(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		subscriber, publisher := c.doors[0].dial(t), c.doors[1].dial(t)
+		subscriber.transcript("PSUBSCRIBE c* → [psubscribe c* 1]")
+		const count = questionsMax + 50
+		var pipeline strings.Builder
+		var want []string
+		for i := range count {
+			fmt.Fprintf(&pipeline, "PUBLISH c%d x\r\n", i)
+			want = append(want, fmt.Sprintf("[pmessage c* c%d x]", i))
+		}
+		ones := slices.Repeat([]string{"1"}, count)
+		script := fmt.Sprintf(`EVAL "local n = {} for i = 1, %d do n[i] = redis.call('publish', 'c' .. i - 1, 'x') end return n" 0`, count)
+		for _, test := range []struct {
+			commands string
+			replies  []string
+		}{
+			{pipeline.String(), ones},
+			{"MULTI\r\n" + pipeline.String() + "EXEC\r\n", slices.Concat([]string{"OK"}, slices.Repeat([]string{"QUEUED"}, count), []string{fmt.Sprint(ones)})},
+			{script + "\r\n", []string{fmt.Sprint(ones)}},
+		} {
+			publisher.writeAside(test.commands)
+			publisher.receives(test.replies)
+			subscriber.receives(want)
+		}
+	})
+}
+
+// receives checks the next replies or messages.
+func (c *testClient) receives(want []string) {
+	c.t.Helper()
+	for i := range want {
+		if got := c.receive(); got != want[i] {
+			c.t.Fatalf("item %d: got %.200q, want %.200q", i, got, want[i])
+		}
+	}
+}
+
+// A subscription counts at other servers from its confirmation until the confirmation of its end, or until its server's lease ends.
+func TestSubscribersOfAllServersAreCounted(t *testing.T) {
+	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+		var isCutOff atomic.Bool
+		base := clienttest.NewStore()
+		near, far := serve(Config{Store: base}), serve(Config{Store: &hookedStore{Store: base, listen: func(ctx context.Context, _ *replica.List) error {
+			if sleep.For(ctx, 30*time.Millisecond); isCutOff.Load() {
+				return replica.StatusUnavailable
+			}
+			return nil
+		}}})
+		c, remote := near.dial(t), far.dial(t)
+		near.dial(t).transcript("SUBSCRIBE a → [subscribe a 1]\nPSUBSCRIBE b* → [psubscribe b* 2]")
+		remote.transcript("PSUBSCRIBE b* → [psubscribe b* 1]\nSUBSCRIBE b → [subscribe b 2]\nSUBSCRIBE a → [subscribe a 3]")
+		c.transcript("PUBSUB NUMSUB a b c → [a 2 b 1 c 0]\nPUBSUB NUMPAT → 1\nPUBSUB CHANNELS → [a b]\nPUBLISH b x → 3")
+		remote.hears("[message b x]", "[pmessage b* b x]")
+		remote.transcript("UNSUBSCRIBE a → [unsubscribe a 2]")
+		c.transcript("PUBSUB NUMSUB a → [a 1]")
+		time.Sleep(2 * pubsub.Lease)
+		c.transcript("PUBSUB CHANNELS → [a b]")
+
+		isCutOff.Store(true)
+		time.Sleep(pubsub.Lease + time.Second)
+		c.transcript("PUBSUB CHANNELS → [a]")
+		isCutOff.Store(false)
+		time.Sleep(time.Second)
+		c.transcript("PUBSUB CHANNELS → [a b]")
+		remote.transcript("UNSUBSCRIBE → [unsubscribe b 1]\nPUNSUBSCRIBE → [punsubscribe b* 0]")
+		c.transcript("PUBLISH b x → 1")
+	})
+}
+
+func TestPublishWaitsForAnUnconfirmedSubscription(t *testing.T) {
+	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+		door := serve(Config{Store: &hookedStore{Store: clienttest.NewStore(), listen: func(ctx context.Context, l *replica.List) error {
+			if l.Waits() {
+				sleep.For(ctx, 100*time.Millisecond)
+			}
+			return nil
+		}}})
+		subscriber := door.dial(t)
+		subscriber.writeAside("SUBSCRIBE a\r\n")
+		time.Sleep(time.Millisecond)
+		door.dial(t).transcript("PUBLISH a joined → 1")
+		subscriber.hears("[subscribe a 1]", "[message a joined]")
+	})
+}
+
+// Each node fails in one run, so that the broker does in one, and its backup in another.
+func TestCountsAndOrderOutliveANode(t *testing.T) {
+	for victim := range 3 {
+		inCluster(t, func(t *testing.T, c *cluster) {
+			doors := slices.Delete(slices.Clone(c.doors), victim, victim+1)
+			publisher, subscribers := doors[0].dial(t), []*testClient{doors[0].dial(t), doors[1].dial(t)}
+			for _, s := range subscribers {
+				s.transcript("PSUBSCRIBE c* → [psubscribe c* 1]")
+			}
+			var want []string
+			for i := range 80 {
+				if time.Sleep(50 * time.Millisecond); i == 5 {
+					c.Nodes[victim].Kill()
+				}
+				publisher.transcript(fmt.Sprintf("PUBLISH c%d x → 2", i))
+				want = append(want, fmt.Sprintf("[pmessage c* c%d x]", i))
+			}
+			for _, s := range subscribers {
+				s.hears(want...)
+			}
+		})
+	}
+}
+
+// A node of c7ba9cac does not see the request to the broker in a Listen.
+func TestMessagesWithoutBroker(t *testing.T) {
+	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+		var upgraded atomic.Bool
+		base := clienttest.NewStore()
+		old := func(_ context.Context, l *replica.List) error {
+			if !upgraded.Load() {
+				l.Listen.Broker = nil
+			}
+			return nil
+		}
+		store := &hookedStore{Store: base, listen: old}
+		door := serve(Config{Store: store})
+		c, remote := door.dial(t), serve(Config{Store: &hookedStore{Store: base, listen: old}}).dial(t)
+		door.dial(t).transcript("SUBSCRIBE a → [subscribe a 1]")
+		remote.transcript("SUBSCRIBE a → [subscribe a 1]")
+		c.transcript("PUBLISH a old → 1\nPUBSUB NUMSUB a → [a 1]")
+		if got := store.warnings(); len(got) != 1 || !strings.Contains(got[0], "upgrade all nodes") {
+			t.Errorf("the warnings are %q", got)
+		}
+		upgraded.Store(true)
+		time.Sleep(time.Second)
+		c.transcript("PUBLISH a new → 2")
+		remote.hears("[message a old]", "[message a new]")
+	})
+}

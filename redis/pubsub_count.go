@@ -1,0 +1,140 @@
+package redis
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/sessnode/sessnode/internal/feed"
+	"github.com/sessnode/sessnode/internal/pubsub"
+)
+
+// Libraries use the number of subscribers to know how many answers to wait for, so it must be that of all servers. The application's broker
+// has it; see package pubsub.
+
+// inspectSubscriptions is PUBSUB.
+func inspectSubscriptions(ctx context.Context, r *request) error {
+	switch lower(r.args[0]) {
+	case "channels":
+		return listChannels(ctx, r)
+	case "numsub":
+		return countSubscribers(ctx, r)
+	}
+	count, err := r.askNumber(ctx, pubsub.Request{Kind: pubsub.KindPatterns})
+	r.reply.int(int64(count))
+	return err
+}
+
+// listChannels is PUBSUB CHANNELS [PATTERN].
+func listChannels(ctx context.Context, r *request) (err error) {
+	var pattern *glob
+	if len(r.args) > 2 {
+		return replyError("ERR unknown subcommand or wrong number of arguments for '" + shownWord(r.args[0], wordShownMax) + "'. Try PUBSUB HELP.")
+	} else if len(r.args) == 2 {
+		if pattern, err = compileGlob(string(r.args[1]), false); err != nil {
+			return err
+		}
+	}
+	var names []string
+	err = r.eachTopic(ctx, func(c pubsub.Count) error {
+		// In Redis, "*" does not match the empty channel name.
+		if !c.IsPattern && (pattern == nil || pattern.matches(c.Name) && (c.Name != "" || len(r.args[1]) == 0)) {
+			names = append(names, c.Name)
+		}
+		return nil
+	})
+	slices.Sort(names)
+	r.reply.texts(slices.Compact(names))
+	return err
+}
+
+// countSubscribers is PUBSUB NUMSUB.
+func countSubscribers(ctx context.Context, r *request) error {
+	names := r.args[1:]
+	asked := make([]pubsub.Message, len(names))
+	for i, name := range names {
+		asked[i].Channel = string(name[:min(len(name), pubsub.NameBytesMax+1)]) // A name that is too long has no subscribers either way.
+	}
+	r.reply.array(2 * len(names))
+	for batch := range feed.Batches(asked) {
+		a, err := r.askBroker(ctx, pubsub.Request{Kind: pubsub.KindSubscribers, Messages: batch})
+		if err != nil {
+			return err
+		}
+		for i := range batch {
+			r.reply.bulk(names[i])
+			r.reply.int(int64(a.Counts[i].Subscribers))
+		}
+		names = names[len(batch):]
+	}
+	return nil
+}
+
+// eachTopic visits the topics of all servers. It may visit one twice.
+func (r *request) eachTopic(ctx context.Context, visit func(pubsub.Count) error) error {
+	for q := (pubsub.Request{Kind: pubsub.KindTopics}); ; {
+		a, err := r.askBroker(ctx, q)
+		if err != nil {
+			return err
+		}
+		for _, c := range a.Counts {
+			if err := visit(c); err != nil {
+				return err
+			}
+		}
+		if q.Position = a.Next; a.Next == 0 {
+			return nil
+		}
+	}
+}
+
+// askNumber is askBroker for a request whose answer is one number.
+func (r *request) askNumber(ctx context.Context, q pubsub.Request) (uint32, error) {
+	a, err := r.askBroker(ctx, q)
+	if err != nil {
+		return 0, err
+	}
+	return a.Counts[0].Subscribers, nil
+}
+
+// askBroker sends a request to the application's broker. If that node's release has no broker, the request is served as that release
+// does: each message goes to the slot of its channel, and only this server's subscribers are counted.
+func (r *request) askBroker(ctx context.Context, q pubsub.Request) (*pubsub.Answer, error) {
+	s := r.conn.server
+	// Django Channels subscribes on one connection and publishes on another, without waiting for the confirmation.
+	if f := s.hub.follower(r.app); f != nil {
+		if !f.isDecided() {
+			_ = f.await(ctx) // The subscriber gets this error.
+		}
+		f.reporter.Wait()
+	}
+	a, err := feed.AskBroker(ctx, s.conf.Store, r.app, q)
+	switch {
+	case err == nil && (len(a.Counts) < len(q.Messages) || q.Kind == pubsub.KindPatterns && len(a.Counts) == 0):
+		return nil, errors.New("the answer of the node lacks the number of subscribers")
+	case !errors.Is(err, feed.ErrOldBroker):
+		return a, err
+	}
+	a = s.hub.answer(r.app, &q)
+	if q.Kind == pubsub.KindPublish {
+		for _, m := range q.Messages {
+			if err := feed.Publish(ctx, s.conf.Store, r.app, m.Channel, m.Payload); err != nil {
+				return nil, err
+			}
+		}
+	}
+	s.hub.following.miscount(r.app, err)
+	return a, nil
+}
+
+// confirmOnceCounted holds the connection's replies back until the broker knows of its subscriptions. The command itself does not wait,
+// so that the commands of a pipeline share one round trip.
+func (c *conn) confirmOnceCounted() {
+	if f := c.server.hub.follower(c.client.app); f != nil {
+		release := c.out.hold()
+		c.runs.Go(func() {
+			f.reporter.Wait()
+			release()
+		})
+	}
+}
