@@ -51,7 +51,7 @@ type may struct {
 // diagram names all that each package may depend on. A new package needs a line here.
 var diagram = map[string]may{
 	".":        {},
-	"replica":  {ours: []string{"internal/model", "internal/event", "internal/wildcard", "replica/internal/table", "replica/internal/hashindex", "internal/redact"}, testOurs: []string{"internal/offheap"}, modules: []string{xxhashModule}, pure: true},
+	"replica":  {ours: []string{"internal/pubsub", "internal/model", "internal/event", "internal/wildcard", "replica/internal/table", "replica/internal/hashindex", "internal/redact"}, testOurs: []string{"internal/offheap"}, modules: []string{xxhashModule}, pure: true},
 	"ring":     {modules: []string{xxhashModule}, pure: true},
 	"failover": {ours: []string{"ring", "replica"}, testOurs: []string{"internal/event"}, modules: []string{timeModule}, pure: true},                                   // time: the byte budget, told the time
 	"store":    {ours: []string{"replica", "internal/codec", "internal/pki", "internal/durable"}, modules: []string{sysModule}, testOurs: []string{"store/storetest"}}, // sys: locking and syncing files
@@ -64,7 +64,7 @@ var diagram = map[string]may{
 		modules: []string{memberlistModule}, testModules: []string{sysModule},
 		testOurs: []string{"client", "client/clienttest", "internal/feed", "internal/sessions", "store/storetest", "internal/pki/pkitest"}, // a node is a store too
 	},
-	"internal/codec":            {ours: []string{"internal/event", "replica"}},
+	"internal/codec":            {ours: []string{"internal/pubsub", "internal/event", "replica"}},
 	"internal/pki":              {ours: []string{"replica", "internal/usertext"}, testOurs: []string{"internal/pki/pkitest"}},
 	"internal/pki/pkitest":      {},
 	"node/internal/clock":       {ours: []string{"replica"}, modules: []string{sysModule}}, // sys: CLOCK_BOOTTIME
@@ -98,7 +98,7 @@ var diagram = map[string]may{
 	"internal/quicktcp":   {modules: []string{sysModule}}, // sys: a socket option
 	"internal/userpath":   {},
 	"internal/collection": {ours: []string{"internal/model"}},
-	"redis":               {ours: []string{"internal/consumer", "internal/cover", "internal/event", "internal/collection", "internal/feed", "internal/quicktcp", "replica", "internal/offheap", "internal/guard", "internal/lua", "internal/redischeck", "internal/wildcard", "internal/userpath", "internal/usertext", "internal/redact", "internal/sessions", "internal/logqueue", "internal/openfiles"}, modules: []string{syncModule}, testOurs: []string{"client/clienttest", "node", "store/storetest"}},
+	"redis":               {ours: []string{"internal/pubsub", "internal/consumer", "internal/cover", "internal/event", "internal/collection", "internal/feed", "internal/quicktcp", "replica", "internal/offheap", "internal/guard", "internal/lua", "internal/redischeck", "internal/wildcard", "internal/userpath", "internal/usertext", "internal/redact", "internal/sessions", "internal/logqueue", "internal/openfiles"}, modules: []string{syncModule}, testOurs: []string{"client/clienttest", "node", "store/storetest"}},
 	"metrics":             {ours: []string{"node", "client", "redis", "internal/logqueue"}, modules: []string{prometheusModule}, testOurs: []string{"replica"}},
 	"store/storetest":     {ours: []string{"store"}},
 	"child":               {},
@@ -118,10 +118,11 @@ var diagram = map[string]may{
 	"internal/visit":             {ours: []string{"client"}},
 	"internal/lua":               {modules: []string{luaModule}},
 	"internal/event":             {ours: []string{"internal/model"}, pure: true},
+	"internal/pubsub":            {ours: []string{"internal/wildcard"}, pure: true},
 	"internal/wildcard":          {pure: true},
 	"internal/consumer":          {ours: []string{"replica", "internal/cover", "internal/event", "internal/feed", "internal/sleep"}},
 	"internal/cover":             {ours: []string{"internal/sleep"}},
-	"internal/feed":              {ours: []string{"replica", "internal/cover", "internal/sleep"}},
+	"internal/feed":              {ours: []string{"internal/pubsub", "replica", "internal/cover", "internal/sleep"}},
 	"internal/model":             {ours: []string{"internal/redact"}, modules: []string{xxhashModule}, pure: true},
 	"internal/offheap":           {},
 	"internal/testenv":           {},
