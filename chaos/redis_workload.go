@@ -55,7 +55,7 @@ type redisTurn struct {
 var redisWorkloads = []redisWorkload{
 	{"redis-counter", []string{"hits:%s"}, nextForCounter},
 	{"redis-token", []string{"otp:%s"}, nextForToken},
-	{"redis-lock", []string{"job:%s:lock"}, nextForLock},
+	{"redis-lock", []string{"ci_session:%s:lock"}, nextForLock},
 	{"redis-rename", []string{"tally:%s", "tally:%s:a", "tally:%s:b"}, nextForRename},
 	{"redis-new-ids", []string{"sess:%s"}, nextForSession},
 	{"redis-same-id", []string{"PHPREDIS_SESSION:%s"}, nextForSession},

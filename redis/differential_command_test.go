@@ -45,7 +45,7 @@ var connectionTemplates = []string{
 var sampleKeys = []string{
 	"a", "b", "A", "ab", "key:1", "key:2", "", " ", "\x00", "\x00\x01a", "a\x00b", "\xff\xfe\r\n", "ключ", "*", "[a]", `a\`, "a-", "^", "]",
 	"user:1234:cart:5678", "otp:0b9e6c1a-5f0d-4c57-9a3e-7d2f8e41b6c0", "assessment:1", "token:q8Zr3LmX0vBn7TkYw2HdJf5sPa9CeUg1", "sessnode:string",
-	"job_LOCK", "job:lock", "_LOCK",
+	"PHPREDIS_SESSION:1_LOCK", "ci_session:1:lock", "_LOCK",
 	strings.Repeat("k", 90), strings.Repeat("k", 91), strings.Repeat("k", 128), strings.Repeat("k", 129), strings.Repeat("k", 200) + "1",
 	strings.Repeat("k", 200) + "2", strings.Repeat("\x00\xff", 1500), strings.Repeat("k", 150) + ":lock",
 }

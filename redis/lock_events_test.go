@@ -30,14 +30,14 @@ func TestLocksCauseNoEvents(t *testing.T) {
 		}
 		take()
 		serve(Config{Store: store}).dial(t).transcript(`
-			SET deleted_LOCK a NX PX 100 → OK
-			DEL deleted_LOCK → 1
-			SET deleted_LOCK b NX PX 100 → OK
-			SET expired:lock a NX PX 100 → OK
-			SET expired:lock b PX 200 → OK
-			MSETNX a_LOCK 1 b_LOCK 2 → 1
-			DEL a_LOCK → 1
-			RENAME b_LOCK plain → OK`)
+			SET ci_session:deleted:lock a NX PX 100 → OK
+			DEL ci_session:deleted:lock → 1
+			SET ci_session:deleted:lock b NX PX 100 → OK
+			SET ci_session:expired:lock a NX PX 100 → OK
+			SET ci_session:expired:lock b PX 200 → OK
+			MSETNX ci_session:a:lock 1 ci_session:b:lock 2 → 1
+			DEL ci_session:a:lock → 1
+			RENAME ci_session:b:lock plain → OK`)
 		time.Sleep(time.Second)
 		if diff := cmp.Diff([]string{"created plain"}, take()); diff != "" {
 			t.Errorf("events (-want +got):\n%s", diff)

@@ -22,19 +22,19 @@ func TestLocksAreTakenReleasedAndLeaveNothing(t *testing.T) {
 	c := dial(t, serveTest(t, Config{Store: store}))
 	hash := hexSHA1([]byte(release))
 	for _, step := range []struct{ command, want string }{
-		{"SET|s_LOCK|me|NX|PX|30000", "OK"},
-		{"SET|s_LOCK|other|NX|PX|30000", "nil"},
-		{"GET|s_LOCK", "me"},
-		{"EVALSHA|" + hash + "|1|s_LOCK|me", string(errNoScript)},
-		{"EVAL|" + release + "|1|s_LOCK|other", "0"},
-		{"EVAL|" + release + "|1|s_LOCK|me", "1"},
-		{"EVALSHA|" + hash + "|1|s_LOCK|me", "0"},
+		{"SET|PHPREDIS_SESSION:s_LOCK|me|NX|PX|30000", "OK"},
+		{"SET|PHPREDIS_SESSION:s_LOCK|other|NX|PX|30000", "nil"},
+		{"GET|PHPREDIS_SESSION:s_LOCK", "me"},
+		{"EVALSHA|" + hash + "|1|PHPREDIS_SESSION:s_LOCK|me", string(errNoScript)},
+		{"EVAL|" + release + "|1|PHPREDIS_SESSION:s_LOCK|other", "0"},
+		{"EVAL|" + release + "|1|PHPREDIS_SESSION:s_LOCK|me", "1"},
+		{"EVALSHA|" + hash + "|1|PHPREDIS_SESSION:s_LOCK|me", "0"},
 		{"SCRIPT|EXISTS|" + hash, "[1]"},
-		{"GET|s_LOCK", "nil"},
-		{"SET|s_LOCK|other|NX|PX|30000", "OK"},
-		{"DEL|s_LOCK", "1"}, // as CodeIgniter does
-		{"SET|s_LOCK|me|NX|EX|30", "OK"},
-		{"EVALSHA|" + strings.ToUpper(hash) + "|1|s_LOCK|me", "1"},
+		{"GET|PHPREDIS_SESSION:s_LOCK", "nil"},
+		{"SET|PHPREDIS_SESSION:s_LOCK|other|NX|PX|30000", "OK"},
+		{"DEL|PHPREDIS_SESSION:s_LOCK", "1"}, // as CodeIgniter does
+		{"SET|PHPREDIS_SESSION:s_LOCK|me|NX|EX|30", "OK"},
+		{"EVALSHA|" + strings.ToUpper(hash) + "|1|PHPREDIS_SESSION:s_LOCK|me", "1"},
 	} {
 		if got := c.do(strings.Split(step.command, "|")...); got != step.want {
 			t.Errorf("%q: got %q, want %q", step.command, got, step.want)
@@ -50,13 +50,13 @@ func TestLocksAreTakenReleasedAndLeaveNothing(t *testing.T) {
 func TestLockIsGrantedInOrderOnceItIsFree(t *testing.T) {
 	addr := serveTest(t, Config{})
 	holder, first, second := dial(t, addr), dial(t, addr), dial(t, addr)
-	holder.transcript("SET l:lock holder NX PX 30000 → OK")
-	first.send("SET", "l:lock", "first", "NX", "PX", "30000")
+	holder.transcript("SET ci_session:l:lock holder NX PX 30000 → OK")
+	first.send("SET", "ci_session:l:lock", "first", "NX", "PX", "30000")
 	time.Sleep(20 * time.Millisecond) // so that it is the first to wait
-	second.send("SET", "l:lock", "second", "NX", "PX", "30000")
+	second.send("SET", "ci_session:l:lock", "second", "NX", "PX", "30000")
 	time.Sleep(20 * time.Millisecond)
 	started := time.Now()
-	holder.do("EVAL", release, "1", "l:lock", "holder")
+	holder.do("EVAL", release, "1", "ci_session:l:lock", "holder")
 	got := []string{first.receive(), second.receive()}
 	if want := []string{"OK", "nil"}; !slices.Equal(got, want) {
 		t.Errorf("the first and the second to ask got %q, want %q", got, want)
@@ -69,9 +69,9 @@ func TestLockIsGrantedInOrderOnceItIsFree(t *testing.T) {
 // Libraries that share a connection between all requests must not stall on a lock.
 func TestLockDoesNotHoldUpOtherCommands(t *testing.T) {
 	c := dial(t, serveTest(t, Config{}))
-	c.transcript("SET l:lock holder NX PX 30000 → OK")
+	c.transcript("SET ci_session:l:lock holder NX PX 30000 → OK")
 	started := time.Now()
-	c.send("SET", "l:lock", "other", "NX", "PX", "30000")
+	c.send("SET", "ci_session:l:lock", "other", "NX", "PX", "30000")
 	c.send("PING")
 	if got := c.receive() + c.receive(); got != "nilPONG" {
 		t.Errorf("got %q, want nil and PONG", got)

@@ -33,7 +33,7 @@ func TestGuardRefusalNamesTheCause(t *testing.T) {
 	const want = "CLUSTERDOWN guard: no majority"
 	c := dial(t, serveTest(t, Config{Store: minorityStore{clienttest.NewStore()}}))
 	for _, command := range []string{
-		"GET k", "GET sess:1", "SET k v", "SET job:lock v NX EX 9", "INCR k", "GETDEL k", "DEL k", "DEL sess:1", "DEL a b", "UNLINK k", "EXISTS k",
+		"GET k", "GET sess:1", "SET k v", "SET ci_session:1:lock v NX EX 9", "INCR k", "GETDEL k", "DEL k", "DEL sess:1", "DEL a b", "UNLINK k", "EXISTS k",
 		"EXISTS a b", "MGET a b", "MSET a 1 b 2", "TTL k", "TYPE k", "EXPIRE k 9", "HGETALL k", "HDEL k f", "RENAME a b", "SCAN 0", "KEYS *", "DBSIZE",
 		"FLUSHDB", "FLUSHALL",
 	} {

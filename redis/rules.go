@@ -12,7 +12,7 @@ import (
 // for counters and caches, and the protocol does not say which a key is. Rules tell them apart by their names.
 
 // Rules says which keys are sessions, whose logouts are protected from stale writes, and which are locks. All other keys behave as in
-// Redis. The first matching rule applies. The zero value has the default rules, which cover the default key prefixes of common session
+// Redis. The first matching rule applies. The zero value has the default rules, which cover the default key formats of common session
 // libraries; [ParseRules] puts others before them. All nodes of a cluster need the same rules.
 type Rules struct {
 	own    []*rule
@@ -38,17 +38,21 @@ const (
 
 var ruleKinds = []string{ruleNewIDs, ruleSameID, rulePooled, ruleLock, ruleOff}
 
-// defaultRules begin with the locks, whose keys have the prefix of their sessions. So do the indexes and expiry keys of Spring Session,
-// which it empties and fills again.
+// defaultRules match the form of a library's ids as well as its prefix, because applications keep counters, indexes and locks under the
+// same prefixes. Express and Spring Session let an application make the ids, so any that is long enough to be a secret matches. PHP's ids
+// have at least 22 characters.
 var defaultRules = mustParseRules(`
-	lock=*_LOCK, lock=*:lock
-	new-ids=sess:*
-	same-id=PHPREDIS_SESSION:*
-	off=spring:session:sessions:index:*, off=spring:session:sessions:*:idx, off=spring:session:sessions:expir*
-	new-ids=spring:session:sessions:*
-	new-ids=*:django.contrib.sessions.cache*
-	new-ids=_session_id:*
-	new-ids=scs:session:*
+	lock=PHPREDIS_SESSION:*_LOCK
+	lock=ci_session:*:lock
+	off=sess:*[-_][Ll][Oo][Cc][Kk]
+	new-ids=sess:[-A-Za-z0-9_+/=]{20+}
+	same-id=PHPREDIS_SESSION:*[^:._]{22}
+	new-ids=spring:session:sessions:[-A-Za-z0-9]{20+}
+	new-ids=*:django.contrib.sessions.cache[a-z0-9]{32}
+	new-ids=*:django.contrib.sessions.cached_db[a-z0-9]{32}
+	new-ids=_session_id:2::[0-9a-f]{64}
+	new-ids=_session_id:[0-9a-f]{32}
+	new-ids=scs:session:[-A-Za-z0-9_]{43}
 	new-ids=session:[-A-Za-z0-9_]{43}
 	pooled=session_[A-Z2-7]{52}`)
 
@@ -64,7 +68,7 @@ func mustParseRules(text string) []*rule {
 const rulesMax = 64
 
 // ParseRules parses rules of the form KIND=PATTERN, separated by commas or lines, such as "same-id=laravel_cache:*, off=sess:*". A
-// pattern is one of KEYS, in which {N} after ? or [...] repeats that N times. The kinds are:
+// pattern is one of KEYS, in which {N} after ? or [...] repeats that N times, and {N+} at least N times. The kinds are:
 //
 //   - new-ids: the library never uses the id of a deleted session again. Writes to a deleted key are dropped until a read has reported it
 //     missing, and after that if their connection had read the deleted session. A key that a limit or a SESSION command has

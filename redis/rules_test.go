@@ -1,33 +1,61 @@
 package redis
 
 import (
+	"os"
+	"slices"
 	"strings"
 	"testing"
 )
 
+// shippedRules are the defaults of the product, without those that init adds.
+var shippedRules = slices.Clone(defaultRules)
+
+// The transcripts in this package's tests abbreviate the ids of sessions, as in "sess:1".
+func init() {
+	defaultRules = append(defaultRules, mustParseRules("new-ids=sess:*, same-id=PHPREDIS_SESSION:*, new-ids=spring:session:sessions:?")...)
+}
+
 func TestDefaultRules(t *testing.T) {
-	for key, want := range map[string]string{
-		"sess:8Wx0QZ3rVbYkq2LtNf7pHdJm5sGc9aTu":                        ruleNewIDs,
-		"PHPREDIS_SESSION:u6ibe73hem7j0c1b9e4f6a2d8c":                  ruleSameID,
-		"PHPREDIS_SESSION:u6ibe73hem7j0c1b9e4f6a2d8c_LOCK":             ruleLock,
-		"ci_session:3f9a1c0b7e5d2468:lock":                             ruleLock,
-		"spring:session:sessions:b7e1d2c3-4f56-4a8b-9c0d-e1f2a3b4c5d6": ruleNewIDs,
-		":1:django.contrib.sessions.cachen3x0c1b9e4f6a2d8c":            ruleNewIDs,
-		"shop:2:django.contrib.sessions.cached_dbn3x0c1b9e4f6a2d8c":    ruleNewIDs,
-		"_session_id:2::3f9a1c0b7e5d2468ace013579bdf2468":              ruleNewIDs,
-		"scs:session:8Wx0QZ3rVbYkq2LtNf7pHdJm5sGc9aTu":                 ruleNewIDs,
-		"session:" + strings.Repeat("x-Q_7", 8) + "abc":                ruleNewIDs,
-		"session_" + strings.Repeat("QZ3R", 13):                        rulePooled,
-		"session_count":                                                "",
-		"session:42":                                                   "",
-		"assessment:1":                                                 "",
-		"user:1234:cart:5678":                                          "",
-		"otp:b7e1d2c3-4f56-4a8b-9c0d-e1f2a3b4c5d6":                     "",
-		"laravel_cache:8Wx0QZ3rVbYkq2LtNf7pHdJm5sGc9aTuEwRy1oXi":       "",
-		"": "",
+	const hex, uuid = "3f9a1c0b7e5d2468ace013579bdf2468", "b7e1d2c3-4f56-4a8b-9c0d-e1f2a3b4c5d6"
+	const token = "8Wx0QZ3rVbYkq2Lt-f7pHdJm5sGc9a_u"
+	rules := Rules{own: slices.Concat(shippedRules, mustParseRules("off=*"))}
+	for kind, keys := range map[string][]string{
+		ruleNewIDs: {
+			"sess:" + token, "sess:" + token[:20], "sess:" + uuid, "sess:" + hex + hex, "spring:session:sessions:" + uuid,
+			":1:django.contrib.sessions.cache" + hex, "shop:2:django.contrib.sessions.cached_db" + hex,
+			"_session_id:2::" + hex + hex, "_session_id:" + hex, "scs:session:" + token + token[:11], "session:" + token + token[:11],
+		},
+		ruleSameID: {"PHPREDIS_SESSION:" + hex, "PHPREDIS_SESSION:shop:" + hex, "PHPREDIS_SESSION:u6ibe73hem,j0c1b-E4f6a"},
+		rulePooled: {"session_" + strings.Repeat("QZ3R", 13)},
+		ruleLock:   {"PHPREDIS_SESSION:" + hex + "_LOCK", "ci_session:" + hex + ":lock", "ci_session:ci_session:::1:" + hex + ":lock"},
+		ruleOff: {
+			"invoice:7:lock", "CRON_LOCK", "sess:count", "sess:42", "sess:" + token[:19], "sess:user:" + uuid, "sess:lock:" + token,
+			"PHPREDIS_SESSION:count", "spring:session:sessions:expirations", "spring:session:sessions:expires:" + uuid,
+			"spring:session:sessions:index:PRINCIPAL_NAME_INDEX_NAME:ann", ":1:django.contrib.sessions.cache_hits", "_session_id:count",
+			"scs:session:count", "session_count", "session:42", "assessment:1", "otp:" + uuid, "laravel_cache:" + token, "",
+		},
 	} {
-		if got := (Rules{}).of(key); want == "" && got != nil || want != "" && !got.is(want) {
-			t.Errorf("%q is under the rule %v, want %q", key, got, want)
+		for _, key := range keys {
+			if got := rules.of(key); !got.is(kind) {
+				t.Errorf("%q is under the rule %v, want %s", key, got, kind)
+			}
+			for _, suffix := range []string{":lock", ".lock", "_LOCK", ":idx", ":cart"} {
+				if got := rules.of(key + suffix); got.protects() {
+					t.Errorf("%q is under the rule %v, but is not a session", key+suffix, got)
+				}
+			}
+		}
+	}
+}
+
+func TestManualListsDefaultRules(t *testing.T) {
+	manual, err := os.ReadFile("../docs/guide/redis-rules.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range shippedRules {
+		if !strings.Contains(string(manual), "| `"+r.String()+"` |") {
+			t.Errorf("docs/guide/redis-rules.md does not list %v", r)
 		}
 	}
 }

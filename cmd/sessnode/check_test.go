@@ -26,7 +26,7 @@ func TestCheckJudgesRealRedis(t *testing.T) {
 		code            int
 		want            string
 	}{
-		{"SLOWLOG GET;CLIENT LIST;SAVE", "", exit.OK, `new-ids=sess:\* \(in effect\)(?s:.*)can move`},
+		{"SLOWLOG GET;CLIENT LIST;SAVE", "", exit.OK, `new-ids=sess:\S+ \(in effect\)(?s:.*)can move`},
 		{"BRPOP jobs 0.01", "", exit.Refused, `BRPOP \(calls: 1\), probably from Sidekiq`},
 		{"XGROUP CREATE s g $ MKSTREAM;DEL s", "", exit.Refused, `XGROUP`},
 		{"CLIENT TRACKING ON", "", exit.Refused, `client-side caching`},
@@ -77,6 +77,8 @@ func TestCheckProposesRules(t *testing.T) {
 		"shop-database-shop-cache-" + checkedID:       "off=shop-database-shop-cache-[0-9a-f]{40},same-id=shop-database-shop-cache-[A-Za-z0-9]{40}",
 		"shop:sessions:" + uuid:                       "new-ids=shop:sessions:[-0-9a-f]{36}",
 		"shop:_session_id:2::" + sha:                  "new-ids=shop:_session_id:*::*",
+		"sess:lock:" + checkedID[:32]:                 "",
+		"sess:shop:" + checkedID[:32]:                 "new-ids=sess:shop:[^:]{32}",
 		"sf_s" + sha:                                  "same-id=sf_s[^:]{40}",
 		"0123456789abcdefghijklmnop":                  "same-id=[0-9a-v]{26}",
 		"MyShop:sess:word-" + checkedID:               "pooled=MyShop:sess:[^:]{45}",

@@ -176,7 +176,7 @@ func importURL(_ *testing.T, r *realRedis, to importTarget) {
 }
 
 func importLeftOut(_ *testing.T, r *realRedis, to importTarget) {
-	r.do("SET c:lock 1 EX 60")
+	r.do("SET ci_session:c:lock 1 EX 60")
 	to.take(r.url(), exit.OK, "locks left behind: 1")
 	r.do("XADD c * field value")
 	to.take(r.url(), exit.Refused, "but a stream")

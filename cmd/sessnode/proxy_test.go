@@ -99,7 +99,7 @@ func TestProxyLifeCycle(t *testing.T) {
 	check(err)
 	defer conn.Close()
 	check(conn.SetDeadline(time.Now().Add(time.Minute)))
-	_, err = io.WriteString(conn, "SET a_LOCK 1 NX EX 60\r\nSET a_LOCK 2 NX EX 60\r\n") // the second waits 200 ms for the lock
+	_, err = io.WriteString(conn, "SET ci_session:a:lock 1 NX EX 60\r\nSET ci_session:a:lock 2 NX EX 60\r\n") // the second waits 200 ms for the lock
 	check(err)
 	replies := bufio.NewReader(conn)
 	first, err := replies.ReadString('\n')

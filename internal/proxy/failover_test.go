@@ -38,7 +38,7 @@ func TestSilentMachine(t *testing.T) {
 				replies := bufio.NewReader(conn)
 				time.Sleep(time.Duration(i) * 7 * time.Millisecond)
 				for count := 1; time.Now().Before(end); count++ {
-					key, began := fmt.Sprintf("PHPREDIS_SESSION:%d-%d", i, count), time.Now()
+					key, began := fmt.Sprintf("PHPREDIS_SESSION:%016d%016d", i, count), time.Now()
 					for _, step := range [][2]string{
 						{"PING", "+PONG"}, {"SET " + key + "_LOCK me NX PX 10000", "+OK"}, {"GET " + key, "$-1"}, {"SETEX " + key + " 60 ann", "+OK"},
 						{fmt.Sprint("INCR counter-", i), fmt.Sprint(":", count)}, {"DEL " + key, ":1"}, {"DEL " + key + "_LOCK", ":1"},

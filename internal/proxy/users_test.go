@@ -22,7 +22,11 @@ func TestSessionCommandsThroughTheProxy(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
 		listener := testcluster.NewPipes()
-		w.runs.Go(func() { _ = redis.New(redis.Config{Store: w, Log: discard}).Serve(ctx, listener) })
+		rules, err := redis.ParseRules("new-ids=sess:*")
+		if err != nil {
+			t.Fatal(err)
+		}
+		w.runs.Go(func() { _ = redis.New(redis.Config{Store: w, Rules: rules, Log: discard}).Serve(ctx, listener) })
 		conn := listener.Dial()
 		in := bufio.NewReader(conn)
 		ask := func(command, wantPrefix string) string {

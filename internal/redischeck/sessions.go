@@ -16,9 +16,10 @@ var libraries = []struct {
 	form       *regexp.Regexp
 	name, rule string
 }{
-	{regexp.MustCompile(`(?i:[_:.-]lock$)|:sessions:(expir|index:)|redisson:tomcat`), "", ""},
+	{regexp.MustCompile(`(?i:[_:.-]lock$|:locks?:)|:sessions:(expir|index:)|redisson:tomcat`), "", ""},
 	{regexp.MustCompile(`:sessions:` + uuid + `$`), "Spring Session", "new-ids=PREFIX[-0-9a-f]{36}"},
 	{regexp.MustCompile(`_session_id:`), "Rails", "new-ids=PREFIX*"},
+	{regexp.MustCompile(`^sess:.+:[\w-]{32}$`), "connect-redis", "new-ids=PREFIXID"},
 	{regexp.MustCompile(`ci_session:`), "CodeIgniter", "same-id=PREFIXID"},
 	{regexp.MustCompile(`(^|:)sf_s[\w,-]{22,}$`), "Symfony", "same-id=PREFIXID"},
 	{regexp.MustCompile(`PHPREDIS_SESSION:|^sess_[\w,-]{22,}$|^[0-9a-v]{26}$`), "PHP", "same-id=PREFIXID"},

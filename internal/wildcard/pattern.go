@@ -14,6 +14,7 @@ type Pattern struct {
 	size    int      // size is the length of the shortest match.
 	words   int      // words is the number of words that a set of states takes.
 	loops   []uint64 // loops has the states before a star.
+	repeats []uint64 // repeats has the states after {N+}, which last while the bytes are in its set.
 	accepts []uint64 // accepts has, for each byte value, the states that the byte leads to.
 	empty   bool     // empty means that the pattern matches the empty text. In Redis only "" and "*" do.
 }
@@ -27,13 +28,13 @@ var ErrTooLong = fmt.Errorf("the pattern is too long: the limit is %d bytes", By
 // byteSet has the bytes that one position of a pattern accepts.
 type byteSet [256]bool
 
-// Compile compiles a pattern. With repeats, {N} after ? or a set stands for N of them.
+// Compile compiles a pattern. With repeats, {N} after ? or a set stands for N of them, and {N+} for at least N.
 func Compile(pattern string, repeats bool) (*Pattern, error) {
 	if len(pattern) > BytesMax {
 		return nil, ErrTooLong
 	}
 	var sets []*byteSet
-	var stars []int
+	var stars, openEnds []int
 	for rest := pattern; rest != ""; {
 		if rest[0] == '*' {
 			stars, rest = append(stars, len(sets)), rest[1:]
@@ -42,7 +43,10 @@ func Compile(pattern string, repeats bool) (*Pattern, error) {
 		set, size := parseSet(rest)
 		count := 1
 		if isSet := rest[0] == '?' || rest[0] == '['; repeats && isSet {
-			count, size = parseRepeat(rest, size)
+			var orMore bool
+			if count, orMore, size = parseRepeat(rest, size); orMore {
+				openEnds = append(openEnds, len(sets)+count)
+			}
 		}
 		if rest = rest[size:]; len(sets)+count > BytesMax {
 			return nil, ErrTooLong
@@ -52,10 +56,7 @@ func Compile(pattern string, repeats bool) (*Pattern, error) {
 		}
 	}
 	g := &Pattern{size: len(sets), words: len(sets)/64 + 1, empty: pattern == "" || pattern == "*"}
-	g.loops, g.accepts = make([]uint64, g.words), make([]uint64, 256*g.words)
-	for _, state := range stars {
-		g.loops[state/64] |= 1 << (state % 64)
-	}
+	g.loops, g.repeats, g.accepts = g.setOf(stars), g.setOf(openEnds), make([]uint64, 256*g.words)
 	for i, set := range sets {
 		for b, accepted := range set {
 			if accepted {
@@ -64,6 +65,15 @@ func Compile(pattern string, repeats bool) (*Pattern, error) {
 		}
 	}
 	return g, nil
+}
+
+// setOf returns some states as bits.
+func (g *Pattern) setOf(states []int) []uint64 {
+	set := make([]uint64, g.words)
+	for _, state := range states {
+		set[state/64] |= 1 << (state % 64)
+	}
+	return set
 }
 
 // parseSet parses the first position of a pattern, which takes size bytes. An unclosed set extends to the end of the pattern.
@@ -108,15 +118,16 @@ func (s *byteSet) addUntilBracket(text string) int {
 	return len(text)
 }
 
-// parseRepeat parses {N} at an offset of a pattern, and returns N and the offset after it. Without one the count is 1.
-func parseRepeat(pattern string, at int) (count, end int) {
+// parseRepeat parses {N} or {N+} at an offset of a pattern, and returns N and the offset after it. Without one the count is 1.
+func parseRepeat(pattern string, at int) (count int, orMore bool, end int) {
 	rest, opens := strings.CutPrefix(pattern[at:], "{")
 	digits, _, closes := strings.Cut(rest, "}")
-	n, err := strconv.ParseUint(digits, 10, 30)
-	if !opens || !closes || err != nil {
-		return 1, at
+	number, orMore := strings.CutSuffix(digits, "+")
+	n, err := strconv.ParseUint(number, 10, 30)
+	if !opens || !closes || err != nil || orMore && n == 0 {
+		return 1, false, at
 	}
-	return int(n), at + len(digits) + 2
+	return int(n), orMore, at + len(digits) + 2
 }
 
 // Matches reports whether the whole text matches.
@@ -131,7 +142,7 @@ func (g *Pattern) Matches(text string) bool {
 		accepts := g.accepts[int(text[i])*g.words:]
 		var carry, alive uint64
 		for w, before := range states {
-			states[w] = (before<<1|carry)&accepts[w] | before&g.loops[w]
+			states[w] = (before<<1|carry|before&g.repeats[w])&accepts[w] | before&g.loops[w]
 			carry, alive = before>>63, alive|states[w]
 		}
 		if alive == 0 {

@@ -128,7 +128,7 @@ func TestLogoutInAPartition(t *testing.T) {
 	const keys = 12
 	inCluster(t, func(t *testing.T, c *cluster) {
 		for i := range keys {
-			key := fmt.Sprint("PHPREDIS_SESSION:", i)
+			key := fmt.Sprintf("PHPREDIS_SESSION:%032d", i)
 			c.redis(0, "shop", "SET "+key+" v")
 			c.create("shop", key, "ann")
 		}
@@ -136,7 +136,7 @@ func TestLogoutInAPartition(t *testing.T) {
 		c.Isolate("10.0.0.1")
 		time.Sleep(10 * time.Second)
 		for i := range keys { // the other side uses each key again
-			key := fmt.Sprint("PHPREDIS_SESSION:", i)
+			key := fmt.Sprintf("PHPREDIS_SESSION:%032d", i)
 			c.redis(0, "shop", "DEL "+key, "GET "+key, "SET "+key+" again")
 		}
 		for _, f := range []*Finder{f, inShop} {
