@@ -62,7 +62,8 @@ func TestDifferentialGeneratesEverything(t *testing.T) {
 			t.Errorf("%s is never generated", name)
 		}
 		for sub := range subcommands[name] {
-			if full := name + " " + sub; !sent[full] && full != "client setinfo" { // Redis 7.0 lacks it
+			// Redis 7.0 lacks CLIENT SETINFO. SCRIPT KILL waits for the other servers, so it has a test of its own.
+			if full := name + " " + sub; !sent[full] && full != "client setinfo" && full != "script kill" {
 				t.Errorf("%s is never generated", full)
 			}
 		}

@@ -12,8 +12,8 @@ import (
 const (
 	keyEventsSetting = "notify-keyspace-events"
 	keyEventsFlags   = "gxKE"
-	// vacuousFlags are classes of events that cannot happen here: evictions, lists, streams and modules.
-	vacuousFlags = "eltd"
+	// vacuousFlags are classes of events that cannot happen here: evictions, streams and modules.
+	vacuousFlags = "etd"
 	redisFlags   = "Ag$lshzxeKEtmdn"
 )
 
