@@ -377,6 +377,17 @@ redis-applications: build applications-packages ## Laravel, Roundcube, better-au
 	bin/examples/flask/bin/pyflakes $(APPS)/flask
 	$(GO) test ./$(APPS) -count 1 -timeout 5m -v -sessnode $(CURDIR)/bin/sessnode
 
+bin/examples/channels/installed: examples/redis/websockets/channels/requirements.txt
+	/usr/bin/python3 -m venv --clear $(@D)
+	$(@D)/bin/pip install --quiet --disable-pip-version-check --no-deps --requirement $<
+	@touch $@
+
+.PHONY: redis-websockets
+redis-websockets: build ## socket.io on two servers, and Django Channels with 5,000 sockets, beside real Redis; installs them (apt-get, root; npm; pip)
+	.ci/debian-packages $(DEBIAN_NODE) python3-venv redis-server:redis-server
+	$(MAKE) examples/redis/websockets/socketio/node_modules bin/examples/channels/installed
+	$(GO) test ./examples/redis/websockets -count 1 -timeout 20m -v -sessnode $(CURDIR)/bin/sessnode
+
 redis-packages: # what the sites in examples/redis need from Debian, npm and Go modules
 	.ci/debian-packages $(DEBIAN_REDIS)
 	$(MAKE) $(NPM_REDIS)
