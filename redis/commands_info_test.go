@@ -155,13 +155,15 @@ func TestNodeWithoutMajorityIsDown(t *testing.T) {
 		client := c.doors[0].dial(t)
 		client.transcript("SET a 1 → OK\nPING → PONG")
 		client.infoHas("", "db0:keys=1,")
+		counted := time.Now()
 		c.Nodes[1].Kill()
 		c.Nodes[2].Kill()
 		time.Sleep(3 * time.Second)
 		if got, want := client.do("PING"), client.do("GET", "a"); got != want || !strings.HasPrefix(got, "CLUSTERDOWN guard: ") {
 			t.Errorf("PING: %q, GET: %q", got, want)
 		}
-		client.infoHas("", "loading:1", "db0:keys=1,", "sessnode_keyspace_age_ms:3")
+		time.Sleep(time.Until(counted.Add(7 * time.Second))) // The commands above wait for a time that varies.
+		client.infoHas("", "loading:1", "db0:keys=1,", "sessnode_keyspace_age_ms:7")
 	})
 }
 
