@@ -1,0 +1,36 @@
+package feed
+
+import (
+	"slices"
+	"strconv"
+	"testing"
+	"testing/synctest"
+
+	"github.com/sessnode/sessnode/internal/pubsub"
+)
+
+// Each message is published right after the broker has moved to a node that the server has not yet reported to.
+func TestSubscribersFollowTheBroker(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		take := following(t, r, Config{Messages: true})
+		counts := []pubsub.Count{{Topic: pubsub.Topic{Name: "*", IsPattern: true}, Subscribers: 3}}
+		inBackground(t, NewReporter(r, app, func() []pubsub.Count { return counts }, func(error) {}).Run)
+		take()
+		var got, want []string
+		for i := range 2 {
+			r.do(func() { r.move(r.slotOf(app), r.newNode()) })
+			want = append(want, strconv.Itoa(i))
+			a, err := AskBroker(t.Context(), r, app, pubsub.Request{Kind: pubsub.KindPublish, Messages: []pubsub.Message{{Channel: want[i]}}})
+			if err != nil || a.Counts[0].Subscribers != 3 {
+				t.Fatalf("message %d: got %+v, %v, want 3 receivers", i, a, err)
+			}
+			for _, n := range take() {
+				got = append(got, n.Name)
+			}
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}
