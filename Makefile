@@ -33,6 +33,8 @@ RELEASE_GO   = GOTOOLCHAIN=$(TOOLCHAIN) $(GO)
 PGO         ?= auto
 # Another Helm may be named, as in HELM=/usr/local/bin/helm.
 HELM        ?= bin/helm-4.2.0
+# The directory with etcd, kubectl and the Kubernetes servers. The default one is installed from conda-forge.
+KUBERNETES  ?= bin/kubernetes-1.34.3/bin
 
 # What the tests need from Debian, as PACKAGE or PACKAGE:PROGRAM, see .ci/debian-packages.
 DEBIAN_TEST    := gcc:gcc libc6-dev curl:curl e2fsprogs fish:fish groff-base:groff haproxy:haproxy iproute2 nginx-light:nginx openssl:openssl \
@@ -86,7 +88,7 @@ peers_beside_release = $(call released,(cd "$$dir/tree" && $(GO) build -pgo=auto
 	bin/peers -from "$$dir" $(1))
 
 .DEFAULT_GOAL := help
-.PHONY: help check static format vet modules vuln lint imports cross race race-in-process race-processes test process-test test-all ci-packages splits hundred replay fuzz bench-micro bench bench-java bench-java-if-possible bench-site pgo bench-tomcat bench-network bench-release bin/peers figures page chaos chaos-ci chaos-network chaos-host chaos-guard blackouts chaos-mutants compat compat-jars compat-charts upgrade-test stored-data-test stored-java-sessions install-test cover build packages image release package-test container-test deploy-test deploy-build release-test console-packages console-test applications-packages redis-applications redis-packages redis-test proxy-test direct-test java java-test java-build java-run java-tools tomcats archive-packages archive-test alerts-test alerts-record demo clean
+.PHONY: help check static format vet modules vuln lint imports cross race race-in-process race-processes test process-test test-all ci-packages splits hundred replay fuzz bench-micro bench bench-java bench-java-if-possible bench-site pgo bench-tomcat bench-network bench-release bin/peers figures page chaos chaos-ci chaos-network chaos-host chaos-guard blackouts chaos-mutants compat compat-jars compat-charts upgrade-test stored-data-test stored-java-sessions install-test cover build packages image release package-test container-test deploy-test kubernetes-test deploy-build release-test console-packages console-test applications-packages redis-applications redis-packages redis-test proxy-test direct-test java java-test java-build java-run java-tools tomcats archive-packages archive-test alerts-test alerts-record demo clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -185,6 +187,10 @@ ci-packages: # all that .ci/run needs from Debian, npm and PyPI, and Helm
 
 bin/helm-%:
 	GO=$(GO) .ci/helm $* $@
+
+bin/kubernetes-%/bin:
+	micromamba create --quiet --yes --prefix $(abspath $(@D)) --override-channels --channel conda-forge \
+		kubernetes-server=$* kubernetes-client=$* etcd || { rm -rf $(@D); exit 1; }
 
 bin/examples/flask/installed: $(APPS)/flask/requirements.txt
 	/usr/bin/python3 -m venv --clear $(@D)
@@ -353,6 +359,14 @@ container-test: ## run the image and, under systemd, the service of the .deb, in
 deploy-test: build archive-packages $(HELM) ## lint and render the Helm charts, and run them and the Compose file in namespaces (root); ARGS=-update writes deploy/kubernetes
 	.ci/debian-packages iproute2
 	$(GO) -C deploy/e2e test -count 1 -parallel 4 -timeout 10m -v -sessnode $(CURDIR)/bin/sessnode -helm $(abspath $(HELM)) $(ARGS)
+
+kubernetes-test: build $(HELM) ## install, upgrade and scale the charts on a real Kubernetes control plane with mock machines (root); installs it (micromamba)
+	.ci/debian-packages iproute2
+	-$(MAKE) $(KUBERNETES)
+	$(call released,if [ -d $(KUBERNETES) ]; then \
+		$(GO) -C deploy/e2e test -count 1 -parallel 2 -timeout 30m -v -run '^TestKubernetes' -sessnode $(CURDIR)/bin/sessnode \
+			-helm $(abspath $(HELM)) -kubernetes $(abspath $(KUBERNETES)) -released-chart "$$dir/tree/deploy/helm/sessnode" $(ARGS); \
+		else echo "SKIPPED: Kubernetes could not be installed from conda-forge. Install micromamba or set KUBERNETES."; fi)
 
 deploy-build: # the part of deploy-test that has no deadlines: download and compile
 	$(GO) -C deploy/e2e test -c -o /dev/null

@@ -161,6 +161,12 @@ func TestSystemdUnitVerifies(t *testing.T) {
 	}
 }
 
+// manifestArgs returns the node's arguments, with the values of the ConfigMap. The function one finds a pattern in the manifest.
+func manifestArgs(one func(pattern string) string) []string {
+	expand := strings.NewReplacer("- -", " -", "$(JOIN)", one(` join: "(.*)"`), "$(EXPECT)", one(` expect: "(.*)"`))
+	return strings.Fields(expand.Replace(one(`(?s) args:\n(.*?)\n +#`)))
+}
+
 // The pods run existing commands with valid flags, and have enough memory and time.
 func TestKubernetesManifestMatchesCommands(t *testing.T) {
 	text, err := os.ReadFile("../../deploy/kubernetes/sessnode.yaml")
@@ -174,10 +180,10 @@ func TestKubernetesManifestMatchesCommands(t *testing.T) {
 		}
 		return found[0][1]
 	}
-	args := strings.Fields(strings.ReplaceAll(one(`(?s) args:\n(.*?)\n +#`), "- -", " -"))
+	args := manifestArgs(one)
 	s := servedWith(t, append([]string{"sessnode", "serve"}, args...))
 	limit := flagvalue.ByteCount(0)
-	if err := limit.Set(one(`limits: {memory: ([0-9]+)Gi}`) + "GiB"); err != nil || int(limit) < 2*s.MemoryBytes {
+	if err := limit.Set(one(`limits:\s+memory: ([0-9]+)Gi`) + "GiB"); err != nil || int(limit) < 2*s.MemoryBytes {
 		t.Errorf("sessions may take %d bytes, the pod %d: it needs twice as much (%v)", s.MemoryBytes, limit, err)
 	}
 	grace, err := time.ParseDuration(one(`(?m)^      terminationGracePeriodSeconds: ([0-9]+)`) + "s")

@@ -51,7 +51,7 @@ func readManifest(t *testing.T) manifest {
 		return n
 	}
 	probe := func(field string) int { return number(`(?s)livenessProbe:.*?` + field + `: (\d+)`) }
-	args := strings.Fields(strings.ReplaceAll(one(`(?s) args:\n(.*?)\n +#`), "- -", " -"))
+	args := manifestArgs(one)
 	timeout := probe("timeoutSeconds")
 	return manifest{
 		serve:       append(list(`\n +command: \[(.*?)\]`), args...),

@@ -142,7 +142,7 @@ func TestWrongValuesAreRefused(t *testing.T) {
 		"memory=4GB":                          "memory",
 		"memory=64Mi":                         "at least 128Mi",
 		"image.tag=":                          "set image.repository and image.tag",
-		"replicas=1":                          "set expect to 1",
+		"replicas=1,settings.split=guard":     "set expect to 1",
 		"redis.enabled=true":                  "either redis.tlsSecret or",
 		"metrics.serviceMonitor.enabled=true": "needs metrics.tokenSecret",
 		"archive.postgres.caSecret=db":        "no url",
@@ -152,8 +152,16 @@ func TestWrongValuesAreRefused(t *testing.T) {
 		"archive.postgres.url=postgres://a:b@db/a":                       "contains a password",
 		"archive.postgres.url=postgres://db/a?sslmode=verify-full":       "set archive.postgres.caSecret",
 
-		"sessnode-proxy.key.secert=a": "secert",
-		"sessnode-proxy.key.secret=":  "set either",
+		"memory=1Gi,resources.limits.memory=2Gi": "choose one",
+		"cpu=2,resources.limits.cpu=1":           "above its limit",
+		"resources.limit.cpu=1":                  "limit",
+		"env.SESSNODE_JOIN_TIMEOUT=1m":           "already set",
+		"extraEnv[0].name=POD_IP":                "already set",
+		"extraVolumes[0].name=state":             "rename it",
+
+		"sessnode-proxy.extraEnv[0].name=SESSNODE_NODE": "already set",
+		"sessnode-proxy.key.secert=a":                   "secert",
+		"sessnode-proxy.key.secret=":                    "set either",
 		"sessnode-proxy.key.secret=,sessnode-proxy.tls.secret=a,sessnode-proxy.metrics.tokenSecret=a": "cannot serve HTTPS",
 	} {
 		dir, all := chart, []string{imageValues, values}

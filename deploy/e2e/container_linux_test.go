@@ -188,14 +188,21 @@ func (c *container) start() *process {
 func (p *process) await(check ...string) {
 	p.t.Helper()
 	eventually(p.t, "health check", func() error {
-		select {
-		case <-p.done:
+		if p.hasExited() {
 			p.t.Fatalf("%s: %v", p.Hostname, p.cmd.ProcessState)
-		default:
 		}
 		_, err := p.exec(check...)
 		return err
 	})
+}
+
+func (p *process) hasExited() bool {
+	select {
+	case <-p.done:
+		return true
+	default:
+		return false
+	}
 }
 
 // terminate sends SIGTERM.

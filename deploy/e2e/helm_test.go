@@ -13,6 +13,7 @@ import (
 	monitoring "github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1"
 	apps "k8s.io/api/apps/v1"
 	core "k8s.io/api/core/v1"
+	networking "k8s.io/api/networking/v1"
 	policy "k8s.io/api/policy/v1"
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/json"
@@ -32,6 +33,9 @@ const (
 // kinds has the type of each object that the charts may contain.
 var kinds = map[meta.TypeMeta]any{
 	{APIVersion: "v1", Kind: "Service"}:                              core.Service{},
+	{APIVersion: "v1", Kind: "ConfigMap"}:                            core.ConfigMap{},
+	{APIVersion: "v1", Kind: "ServiceAccount"}:                       core.ServiceAccount{},
+	{APIVersion: "networking.k8s.io/v1", Kind: "NetworkPolicy"}:      networking.NetworkPolicy{},
 	{APIVersion: "apps/v1", Kind: "StatefulSet"}:                     apps.StatefulSet{},
 	{APIVersion: "apps/v1", Kind: "Deployment"}:                      apps.Deployment{},
 	{APIVersion: "policy/v1", Kind: "PodDisruptionBudget"}:           policy.PodDisruptionBudget{},

@@ -17,9 +17,10 @@ import (
 // kubelet runs the containers of pods.
 type kubelet struct {
 	*network
-	secrets map[string]map[string]string // by name and key
-	claims  map[string]string            // directories
-	pods    map[string]*pod              // of the StatefulSet, by name
+	secrets    map[string]map[string]string // by name and key
+	configMaps map[string]map[string]string // by name and key
+	claims     map[string]string            // directories
+	pods       map[string]*pod              // by name
 }
 
 // pod is a running container, and where it comes from.
@@ -32,14 +33,16 @@ type pod struct {
 func newKubelet(t *testing.T) *kubelet {
 	t.Helper()
 	return &kubelet{
-		network: newNetwork(t), claims: map[string]string{}, pods: map[string]*pod{},
+		network: newNetwork(t), claims: map[string]string{}, pods: map[string]*pod{}, configMaps: map[string]map[string]string{},
 		secrets: map[string]map[string]string{"token": {"token": "0123456789abcdef0123"}},
 	}
 }
 
 // apply creates the pods that a StatefulSet lacks, each with a new address and on a machine in the zone with its ordinal.
-func (k *kubelet) apply(set *apps.StatefulSet, zones ...string) (created []*pod) {
+func (k *kubelet) apply(all objects, zones ...string) (created []*pod) {
 	k.t.Helper()
+	set, bootstrap := one[apps.StatefulSet](k.t, all), one[core.ConfigMap](k.t, all)
+	k.configMaps[bootstrap.Name] = bootstrap.Data
 	var hosts []host
 	for i := range int(*set.Spec.Replicas) {
 		if p := k.pods[fmt.Sprint(set.Name, "-", i)]; p != nil {
@@ -78,9 +81,10 @@ func (k *kubelet) run(template *core.PodTemplateSpec, spec core.Container, h hos
 		c.User = int(*user)
 	}
 	fsGroup := 0
-	if s := template.Spec.SecurityContext; s != nil {
+	if s := template.Spec.SecurityContext; s != nil && s.RunAsUser != nil {
 		c.User, fsGroup = int(*s.RunAsUser), int(*s.FSGroup)
 		c.Groups = []int{fsGroup}
+		c.Group = 0 // A runtime uses this group for a user that the image's /etc/passwd does not list.
 	}
 	if links := template.Spec.EnableServiceLinks; links == nil || *links {
 		maps.Copy(c.Env, map[string]string{"SESSNODE_REDIS_SERVICE_HOST": "10.77.0.253", "SESSNODE_REDIS_PORT": "tcp://10.77.0.253:6379"})
@@ -117,6 +121,10 @@ func (k *kubelet) value(template *core.PodTemplateSpec, h host, v core.EnvVar) s
 		return v.Value
 	case from.SecretKeyRef != nil:
 		return k.secret(from.SecretKeyRef.Name, from.SecretKeyRef.Key)
+	case from.ConfigMapKeyRef != nil:
+		return k.configMaps[from.ConfigMapKeyRef.Name][from.ConfigMapKeyRef.Key]
+	case from.FieldRef.FieldPath == "spec.nodeName":
+		return template.Spec.NodeName
 	case from.FieldRef.FieldPath == "status.podIP":
 		return h.addr
 	default:
@@ -168,6 +176,9 @@ func (k *kubelet) project(dir string, v *core.ProjectedVolumeSource, fsGroup int
 	must(k.t, os.Chmod(filepath.Join(dir, version), 0o755))
 	must(k.t, os.Symlink(version, filepath.Join(dir, "..data")))
 	for _, source := range v.Sources {
+		if source.Secret == nil {
+			continue // This is a part of the service account's volume, which sessnode does not read.
+		}
 		for _, item := range source.Secret.Items {
 			file := filepath.Join(dir, version, item.Path)
 			must(k.t, os.WriteFile(file, []byte(k.secret(source.Secret.Name, item.Key)), mode))

@@ -36,8 +36,7 @@ func TestPodsWithCertificates(t *testing.T) {
 	k.secrets["db"] = newAuthority(t).issue("db", "")
 	k.secrets["db"]["password"] = "a pass$word"
 	startPostgres(k.network, k.secrets["db"])
-	set := one[apps.StatefulSet](t, all)
-	pods := k.apply(set, "east", "east", "west")
+	pods := k.apply(all, "east", "east", "west")
 	awaitReady(pods...)
 
 	eventually(t, "a copy of every slot in the west", func() error {
@@ -61,7 +60,7 @@ func TestPodsWithCertificates(t *testing.T) {
 	redis(t, k.hub, redisAddress(t, all, pods[0]), secure, auth+"\nSET sess:1 alice", "+OK\n+OK")
 
 	k.delete(pods...)
-	awaitReady(k.apply(set, "east", "east", "west")...)
+	awaitReady(k.apply(all, "east", "east", "west")...)
 	shop := k.sidecar("sessnode-proxy.key.secret=,sessnode-proxy.tls.secret=shop-tls")
 	redis(t, shop.host, "127.0.0.1:6379", nil, "GET sess:1", "$5\nalice")
 }
@@ -73,7 +72,7 @@ func TestPodsWithKeys(t *testing.T) {
 	k := newKubelet(t)
 	k.secrets["old"], k.secrets["new"] = keygen(t, nil), keygen(t, nil)
 	k.secrets["shop-old"], k.secrets["shop-sessions"] = keygen(t, k.secrets["old"]), keygen(t, k.secrets["new"])
-	pods := k.apply(one[apps.StatefulSet](t, all))
+	pods := k.apply(all)
 	awaitReady(pods...)
 	k.scrape(all, pods[1])
 	auth := "AUTH " + strings.TrimSpace(k.secret("shop-old", "sessnode-key"))
@@ -83,7 +82,7 @@ func TestPodsWithKeys(t *testing.T) {
 	k.metrics("http://"+addressOf(t, shop, "proxy-admin")+"/metrics", nil, k.secret("token", "token"), "sessnode_proxy_ready")
 
 	k.delete(pods[2])
-	awaitReady(k.apply(one[apps.StatefulSet](t, render(t, "sessnode", chart, withKeys, smallCluster, "replicas=4")))...)
+	awaitReady(k.apply(render(t, "sessnode", chart, withKeys, smallCluster, "replicas=4"))...)
 	redis(t, shop.host, "127.0.0.1:6380", nil, "GET sess:1", "$5\nalice")
 	eventually(t, "a log of the new pod", func() error {
 		out, err := pods[0].exec("sessnode", "archive", "list", "-archive=dir:/archive")
@@ -96,10 +95,10 @@ func TestPodsWithKeys(t *testing.T) {
 
 func TestPodWithoutZoneStops(t *testing.T) {
 	t.Parallel()
-	set := one[apps.StatefulSet](t, render(t, "sessnode", chart, imageValues, "zones.enabled=true,replicas=1,expect=1"))
+	all := render(t, "sessnode", chart, imageValues, "zones.enabled=true,replicas=1,expect=1")
 	k := newKubelet(t)
 	k.secrets["sessnode"] = keygen(t, nil)
-	p := k.apply(set)[0]
+	p := k.apply(all)[0]
 	if p.wait(3); !strings.Contains(p.log.String(), core.LabelTopologyZone) {
 		t.Errorf("the log does not name the label: %s", &p.log)
 	}
@@ -114,7 +113,7 @@ func (k *kubelet) sidecar(values string) *pod {
 	return p
 }
 
-// scrape gets a pod's metrics as the ServiceMonitor tells Prometheus to. That must select one Service, named as the alerts expect.
+// scrape gets a pod's metrics as the ServiceMonitor tells Prometheus to. That must select one Service, which names the job.
 func (k *kubelet) scrape(all objects, p *pod) {
 	monitor := one[monitoring.ServiceMonitor](k.t, all).Spec
 	services := slices.DeleteFunc(find[core.Service](all), func(s *core.Service) bool { return !selects(k.t, &monitor.Selector, s.Labels) })

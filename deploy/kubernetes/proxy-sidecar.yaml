@@ -60,6 +60,15 @@ spec:
           image: "registry.example.org/shop:latest"
           env:
             - {name: REDIS_URL, value: "redis://127.0.0.1:6379"}
+          resources: {}
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            runAsNonRoot: true
+            seccompProfile:
+              type: RuntimeDefault
       volumes:
         - name: sessnode-proxy
           projected:

@@ -10,39 +10,53 @@ kind: PodDisruptionBudget
 metadata:
   name: "sessnode"
   labels:
-    app: "sessnode"
+    app: sessnode
+    app.kubernetes.io/instance: sessnode
     app.kubernetes.io/name: sessnode
-    app.kubernetes.io/instance: "sessnode"
 spec:
   maxUnavailable: 1 # by default a session has two copies
   selector:
     matchLabels: {app: "sessnode"}
+---
+# A node reads these when it starts. They depend on the number of pods. If they were in the pod template, scaling down would restart the
+# remaining pods just when those must take over the sessions.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: "sessnode-bootstrap"
+  labels:
+    app: sessnode
+    app.kubernetes.io/instance: sessnode
+    app.kubernetes.io/name: sessnode
+data:
+  join: "sessnode:7946"
+  expect: "3"
 ---
 apiVersion: v1
 kind: Service
 metadata:
   name: "sessnode"
   labels:
-    app: "sessnode"
-    app.kubernetes.io/name: sessnode
-    app.kubernetes.io/instance: "sessnode"
+    app: sessnode
     app.kubernetes.io/component: nodes
+    app.kubernetes.io/instance: sessnode
+    app.kubernetes.io/name: sessnode
 spec:
   clusterIP: None
   publishNotReadyAddresses: true # nodes must find each other before they are ready
   selector: {app: "sessnode"}
   ports:
-    - {name: sessnode, port: 7946, protocol: UDP} # nodes, and clients without TCP
-    - {name: clients, port: 7946, protocol: TCP}
+    - {name: sessnode, port: 7946, targetPort: 7946, protocol: UDP, appProtocol: udp} # nodes, and clients without TCP
+    - {name: clients, port: 7946, targetPort: 7946, protocol: TCP, appProtocol: tcp}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: "sessnode"
   labels:
-    app: "sessnode"
+    app: sessnode
+    app.kubernetes.io/instance: sessnode
     app.kubernetes.io/name: sessnode
-    app.kubernetes.io/instance: "sessnode"
 spec:
   serviceName: "sessnode"
   replicas: 3
@@ -56,6 +70,8 @@ spec:
         app: sessnode
         app.kubernetes.io/instance: sessnode
         app.kubernetes.io/name: sessnode
+      annotations:
+        sessnode/expect: "3" # Another value restarts the pods, which then read their ConfigMap again.
     spec:
       terminationGracePeriodSeconds: 180 # SIGTERM drains the node for up to -drain-deadline; then it completes its disk and archive
       automountServiceAccountToken: false
@@ -63,10 +79,12 @@ spec:
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
+          nodeTaintsPolicy: Honor # Otherwise a control plane or a cordoned machine counts as empty, and pods wait for it.
           whenUnsatisfiable: DoNotSchedule
           labelSelector: {matchLabels: {app: "sessnode"}}
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
+          nodeTaintsPolicy: Honor
           whenUnsatisfiable: ScheduleAnyway
           labelSelector: {matchLabels: {app: "sessnode"}}
       securityContext:
@@ -86,8 +104,8 @@ spec:
           args:
             - -bind=:7946
             - -advertise=$(POD_IP)
-            - -join=sessnode:7946
-            - -expect=3
+            - -join=$(JOIN)
+            - -expect=$(EXPECT)
             - -join-timeout=5m
             - -memory=1638MiB
             - -drain-deadline=2m
@@ -95,7 +113,11 @@ spec:
           # Keys and certificates are set here, so that the probes and 'kubectl exec' find them too.
           env:
             - name: POD_IP
-              valueFrom: {fieldRef: {fieldPath: status.podIP}}
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: status.podIP}}
+            - name: JOIN
+              valueFrom: {configMapKeyRef: {name: sessnode-bootstrap, key: join}}
+            - name: EXPECT
+              valueFrom: {configMapKeyRef: {name: sessnode-bootstrap, key: expect}}
             - {name: CREDENTIALS_DIRECTORY, value: /etc/sessnode} # contains the key, sessnode-key
             - {name: GOMEMLIMIT, value: 3686MiB} # collect garbage more often before the kernel kills the process
           ports:
@@ -118,12 +140,17 @@ spec:
             failureThreshold: 3
             terminationGracePeriodSeconds: 10 # a pod that hangs cannot drain
           resources:
-            requests: {cpu: "1", memory: 4Gi}
-            limits: {memory: 4Gi} # 2.5 times -memory. No CPU limit: throttling causes failovers
+            limits:
+              memory: 4Gi
+            requests:
+              cpu: "1"
+              memory: 4Gi
           securityContext:
             allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
             readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: secrets, mountPath: /etc/sessnode, readOnly: true}
             - {name: state, mountPath: /data} # where the image keeps the members and the sessions
@@ -132,8 +159,13 @@ spec:
           projected:
             sources:
               - secret: {name: "sessnode", items: [{key: sessnode-key, path: sessnode-key}]}
+  # Kubernetes compares this list as a whole, so it has every field that the API server would add.
   volumeClaimTemplates:
-    - metadata: {name: state} # sessions, encrypted, and the members. No labels: an upgrade cannot change anything here
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata: {name: state} # sessions, encrypted, and the members. No labels: an upgrade cannot change anything here
       spec:
         accessModes: [ReadWriteOnce]
         resources: {requests: {storage: 10Gi}}
+        volumeMode: Filesystem
+      status: {phase: Pending}

@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -214,11 +215,28 @@ func immutableFacts(objects []object) facts {
 	for _, o := range objects {
 		metadata, _ := o["metadata"].(object)
 		spec, _ := o["spec"].(object)
+		if claims, ok := spec["volumeClaimTemplates"].([]any); ok {
+			spec = withValue(spec, "volumeClaimTemplates", withClaimDefaults(claims))
+		}
 		for _, field := range map[any][]string{"StatefulSet": immutableFields, "Service": {"clusterIP"}}[o["kind"]] {
 			all[fmt.Sprintf("immutable field %s of %s %s", field, o["kind"], metadata["name"])] = asJSON(spec[field])
 		}
 	}
 	return all
+}
+
+// withClaimDefaults returns claim templates with the defaults that the API server adds before it compares them.
+func withClaimDefaults(claims []any) (stored []object) {
+	for _, claim := range claims {
+		given, _ := claim.(object)
+		o := object{"apiVersion": "v1", "kind": "PersistentVolumeClaim", "status": object{"phase": "Pending"}}
+		maps.Copy(o, given)
+		if spec, _ := o["spec"].(object); spec["volumeMode"] == nil {
+			o = withValue(o, "spec.volumeMode", "Filesystem")
+		}
+		stored = append(stored, o)
+	}
+	return stored
 }
 
 func asJSON(value any) string {

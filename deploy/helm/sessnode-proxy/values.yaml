@@ -1,6 +1,7 @@
 # Your chart sets these under "sessnode-proxy". docs/guide/redis-proxy.md explains the proxy.
 
 image:
+  registry: "" # This replaces the registry in repository. global.imageRegistry takes precedence.
   repository: "" # required, such as registry.example.org/sessnode
   tag: "" # required
   pullPolicy: IfNotPresent
@@ -22,9 +23,14 @@ settings: {}
 metrics:
   tokenSecret: "" # a token of at least 16 characters, as token. With it the proxy serves metrics on the pod's port proxy-admin
 
+# These are appended to the lists of the proxy's container. The volumes are those of your pod.
+extraEnv: []
+extraVolumeMounts: []
+
 resources:
   requests: {cpu: 100m, memory: 64Mi}
   limits: {memory: 256Mi}
+# On OpenShift, the id 7946 is left out, so that the proxy gets the user of its namespace.
 securityContext:
   runAsNonRoot: true
   runAsUser: 7946

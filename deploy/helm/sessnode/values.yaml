@@ -1,7 +1,13 @@
 # docs/operations/kubernetes.md explains these. A value that ends in "secret" or "Secret" names a Secret in the release's namespace, which
 # you create. The chart generates none, so every rendering is the same and no upgrade changes a key.
 
+# The chart reads these global values, which it shares with a parent chart:
+#   imageRegistry or image.registry, imagePullSecrets or image.pullSecretNames, image.pullPolicy, labels,
+#   compatibility.openshift.adaptSecurityContext (auto, force or disabled)
+global: {}
+
 image:
+  registry: "" # This replaces the registry in repository. global.imageRegistry takes precedence.
   repository: "" # required, such as registry.example.org/sessnode
   tag: "" # required, such as v0.1.0 or v0.1.0@sha256:…
   pullPolicy: IfNotPresent
@@ -9,14 +15,19 @@ imagePullSecrets: []
 
 # The name of the objects. Default: the release's name, followed by -sessnode unless it contains that.
 fullnameOverride: ""
+nameOverride: "" # This replaces "sessnode" in the default name.
 
+# The number of pods. 0 stops all nodes and keeps their volumes.
 replicas: 3
-# The pods that must meet to bootstrap the cluster. Leave it when you change replicas: a new pod with another value is refused.
+# A new cluster bootstraps when this many pods have met, or all pods if there are fewer. Leave it when you change replicas.
 expect: 3
 
-# A pod's request and limit, in Mi or Gi. Sessions may take 40 % of it.
+# The container's requests and limits, such as {limits: {cpu: 2, memory: 8Gi}}. Sessions may take 40 % of the memory limit.
+# There is no CPU limit by default, because a pod that is throttled for half a second causes a failover.
+resources: {}
+# The memory request and limit, in Mi or Gi, unless resources has them.
 memory: 4Gi
-# A pod's request. There is no limit: a pod that is throttled for half a second causes a failover.
+# The CPU request, unless resources has it.
 cpu: "1"
 
 key:
@@ -40,6 +51,8 @@ redis:
   enabled: false
   tlsSecret: "" # tls.crt and tls.key, valid for the name that applications connect to
   plaintext: false # true: no encryption, for trusted networks only
+  service:
+    annotations: {}
 
 # Traffic between nodes and to Go clients and proxies always uses TLS. This replaces the certificates that derive from the key.
 tls:
@@ -62,6 +75,25 @@ metrics:
     interval: 15s
     labels: {} # those that your Prometheus selects, such as {release: prometheus}
 
+# The headless Service, through which nodes, applications and proxies find the pods.
+service:
+  annotations: {}
+
+# Nodes do not use the Kubernetes API. An account gives them an identity, for example in a service mesh.
+serviceAccount:
+  create: false
+  name: "" # The default is the name of the objects with create, and otherwise the namespace's default account.
+  annotations: {}
+  automount: false
+
+# The policy lets nodes reach each other, DNS and the archive's PostgreSQL. clients and monitoring are lists like a rule's "from".
+networkPolicy:
+  enabled: false
+  clients: [] # These may use sessions. The default is all pods of this namespace.
+  monitoring: [] # These may reach port 7947, which needs the token. The default is all pods of all namespaces.
+  extraIngress: []
+  extraEgress: []
+
 podDisruptionBudget:
   enabled: true
 
@@ -70,12 +102,33 @@ startupTimeoutSeconds: 3600
 
 # DoNotSchedule keeps a pod pending rather than put more on one machine than on another. ScheduleAnyway only prefers that.
 machineSpread: DoNotSchedule
+# These replace the chart's constraints. One without a labelSelector applies to the pods of this release.
+topologySpreadConstraints: []
 nodeSelector: {}
 tolerations: []
 affinity: {}
 priorityClassName: ""
+runtimeClassName: ""
+
+commonLabels: {} # These go on all objects and pods.
+commonAnnotations: {}
+workloadAnnotations: {} # These go on the StatefulSet.
 podLabels: {}
 podAnnotations: {}
+
+# Variables by name, such as {GOMAXPROCS: 2}. Of the chart's own variables, only GOMEMLIMIT may be replaced.
+env: {}
+# These lists are appended to those of the node's container or pod, and have the same format.
+extraEnv: []
+extraEnvFrom: []
+extraVolumes: []
+extraVolumeMounts: []
+extraInitContainers: []
+extraContainers: []
+
+# This is merged into the container's context, which has a read-only root, no capabilities and no privilege escalation.
+securityContext: {}
+# On OpenShift, the id 7946 is left out, so that the pod gets the user and group of its namespace.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 7946

@@ -12,11 +12,29 @@
 {{- if and $v.tls.secret $v.metrics.tokenSecret -}}
 {{- fail "sessnode-proxy.metrics.tokenSecret does not work with tls.secret, as a client's certificate cannot serve HTTPS: unset it" -}}
 {{- end -}}
-{{- $missing := "set sessnode-proxy.image.repository and sessnode-proxy.image.tag to where you have pushed the image" -}}
+{{- if not (and $v.image.repository $v.image.tag) -}}
+{{- fail "set sessnode-proxy.image.repository and sessnode-proxy.image.tag to where you have pushed the image" -}}
+{{- end -}}
+{{- $container := include "sessnode-proxy.uncheckedContainer" . -}}
+{{- $fields := fromYamlArray $container | first -}}
+{{- $taken := list -}}
+{{- range $fields.args -}}
+  {{- $taken = append $taken (regexFind "^[^=]+" . | replace "-" "_" | upper | print "SESSNODE") -}}
+{{- end -}}
+{{- range $fields.env -}}
+  {{- if has .name $taken -}}
+    {{- fail (printf "sessnode-proxy.extraEnv has %s, which is already set: remove it, and use the chart's value or settings" .name) -}}
+  {{- end -}}
+  {{- $taken = append $taken .name -}}
+{{- end -}}
+{{- $container -}}
+{{- end -}}
+
+{{- define "sessnode-proxy.uncheckedContainer" -}}
+{{- $v := index .Values "sessnode-proxy" -}}
 - name: sessnode-proxy
   restartPolicy: Always # a sidecar: it starts before the application, and stops after it
-  image: {{ printf "%s:%s" (required $missing $v.image.repository) (required $missing $v.image.tag) | quote }}
-  imagePullPolicy: {{ $v.image.pullPolicy }}
+  {{- include "sessnode-proxy.image" $v | nindent 2 }}
   command: [sessnode, proxy]
   args:
     - {{ print "-node=" $v.node | quote }}
@@ -38,6 +56,9 @@
     {{- end }}
   env:
     - {name: CREDENTIALS_DIRECTORY, value: /etc/sessnode} # contains the key, sessnode-key
+    {{- range $v.extraEnv }}
+    - {{ toJson . }}
+    {{- end }}
   {{- if $v.metrics.tokenSecret }}
     - {name: SESSNODE_ADMIN_TOKEN_FILE, value: /etc/sessnode/token}
   ports:
@@ -54,9 +75,14 @@
     exec: {command: [sessnode, probe, -admin=127.0.0.1:7945, live]}
     periodSeconds: 10
     timeoutSeconds: 3
-  {{- pick $v "resources" "securityContext" | toYaml | nindent 2 }}
+  {{- pick $v "resources" | toYaml | nindent 2 }}
+  securityContext:
+    {{- include "sessnode-proxy.securityContext" (list . $v $v.securityContext) | nindent 4 }}
   volumeMounts:
     - {name: sessnode-proxy, mountPath: /etc/sessnode, readOnly: true} # the application's container does not get the key
+    {{- range $v.extraVolumeMounts }}
+    - {{ toJson . }}
+    {{- end }}
 {{- end -}}
 
 {{/* An element of volumes. Its files keep the default mode, as the pod may have no fsGroup. */}}
@@ -77,6 +103,14 @@
       {{- with $v.metrics.tokenSecret }}
       - secret: {name: {{ quote . }}, items: [{key: token, path: token}]}
       {{- end }}
+{{- end -}}
+
+{{/* This is the pod's field imagePullSecrets, with the global secrets and those in your chart's imagePullSecrets, or nothing. */}}
+{{- define "sessnode-proxy.imagePullSecrets" -}}
+{{- with include "sessnode-proxy.pullSecrets" .Values -}}
+imagePullSecrets:
+  {{- . | nindent 2 }}
+{{- end -}}
 {{- end -}}
 
 {{/* The URL for the application's Redis client. */}}

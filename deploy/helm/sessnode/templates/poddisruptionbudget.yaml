@@ -2,10 +2,7 @@
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ include "sessnode.name" . | quote }}
-  namespace: {{ .Release.Namespace | quote }}
-  labels:
-    {{- include "sessnode.labels" . | nindent 4 }}
+  {{- include "sessnode.metadata" (dict "root" .) | nindent 2 }}
 spec:
   maxUnavailable: 1 # by default a session has two copies
   selector:

@@ -3,11 +3,9 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "sessnode.name" . }}-redis
-  namespace: {{ .Release.Namespace | quote }}
-  labels:
-    {{- include "sessnode.labels" . | nindent 4 }}
-    app.kubernetes.io/component: redis
+  {{- $name := print (include "sessnode.name" .) "-redis" }}
+  {{- $labels := dict "app.kubernetes.io/component" "redis" }}
+  {{- include "sessnode.metadata" (dict "root" . "name" $name "labels" $labels "annotations" (.Values.redis.service).annotations) | nindent 2 }}
 spec:
   selector: {{ include "sessnode.selector" . }}
   ports:

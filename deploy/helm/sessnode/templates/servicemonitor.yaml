@@ -3,10 +3,7 @@
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ include "sessnode.name" . | quote }}
-  namespace: {{ .Release.Namespace | quote }}
-  labels:
-    {{- merge (dict) .Values.metrics.serviceMonitor.labels (include "sessnode.labels" . | fromYaml) | toYaml | nindent 4 }}
+  {{- include "sessnode.metadata" (dict "root" . "labels" .Values.metrics.serviceMonitor.labels) | nindent 2 }}
 spec:
   selector:
     matchLabels: {app: {{ include "sessnode.name" . | quote }}, app.kubernetes.io/component: nodes}

@@ -1,15 +1,15 @@
 {{- include "sessnode.check" . }}
 {{- $name := include "sessnode.name" . }}
 {{- $selector := include "sessnode.selector" . }}
-{{- $mebibytes := include "sessnode.mebibytes" . | atoi }}
-{{- $postgres := .Values.archive.postgres -}}
+{{- $account := .Values.serviceAccount | default dict }}
+{{- $postgres := .Values.archive.postgres }}
+{{- range include "sessnode.warnings" . | fromYamlArray }}
+# WARNING: {{ . }}
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ quote $name }}
-  namespace: {{ .Release.Namespace | quote }}
-  labels:
-    {{- include "sessnode.labels" . | nindent 4 }}
+  {{- include "sessnode.metadata" (dict "root" . "annotations" .Values.workloadAnnotations) | nindent 2 }}
 spec:
   serviceName: {{ quote $name }}
   replicas: {{ .Values.replicas }}
@@ -20,106 +20,72 @@ spec:
   template:
     metadata:
       labels:
-        {{- merge (include "sessnode.labels" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
-      {{- with .Values.podAnnotations }}
+        {{- merge (include "sessnode.labels" . | fromYaml) .Values.podLabels (include "sessnode.commonLabels" . | fromYaml) | toYaml | nindent 8 }}
       annotations:
+        sessnode/expect: {{ quote .Values.expect }} # Another value restarts the pods, which then read their ConfigMap again.
+        {{- with merge (dict) .Values.podAnnotations (.Values.commonAnnotations | default dict) }}
         {{- toYaml . | nindent 8 }}
-      {{- end }}
+        {{- end }}
     spec:
       terminationGracePeriodSeconds: 180 # SIGTERM drains the node for up to -drain-deadline; then it completes its disk and archive
-      automountServiceAccountToken: false
+      {{- if or $account.create $account.name }}
+      serviceAccountName: {{ $account.name | default $name | quote }}
+      serviceAccount: {{ $account.name | default $name | quote }} # Unless Helm removes this alias too, it restores a removed name.
+      {{- end }}
+      automountServiceAccountToken: {{ $account.automount | default false }}
       enableServiceLinks: false # their variables would begin with SESSNODE_, like settings
       topologySpreadConstraints:
+        {{- with .Values.topologySpreadConstraints }}
+        {{- range . }}
+        - {{ merge (deepCopy .) (empty .labelSelector | ternary (dict "labelSelector" (dict "matchLabels" (fromYaml $selector))) dict) | toJson }}
+        {{- end }}
+        {{- else }}
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
+          nodeTaintsPolicy: Honor # Otherwise a control plane or a cordoned machine counts as empty, and pods wait for it.
           whenUnsatisfiable: {{ .Values.machineSpread }}
           labelSelector: {matchLabels: {{ $selector }}}
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
+          nodeTaintsPolicy: Honor
           {{- if .Values.zones.enabled }}
           whenUnsatisfiable: DoNotSchedule
-          minDomains: {{ min .Values.replicas (include "sessnode.copies" . | atoi) }} # with fewer zones than copies, pods stay pending
+          minDomains: {{ include "sessnode.copies" . }} # with fewer zones than copies, pods stay pending
           {{- else }}
           whenUnsatisfiable: ScheduleAnyway
           {{- end }}
           labelSelector: {matchLabels: {{ $selector }}}
-      {{- range $field := list "imagePullSecrets" "nodeSelector" "tolerations" "affinity" "priorityClassName" }}
+        {{- end }}
+      {{- with include "sessnode.pullSecrets" .Values }}
+      imagePullSecrets:
+        {{- . | nindent 8 }}
+      {{- end }}
+      {{- range $field := list "nodeSelector" "tolerations" "affinity" "priorityClassName" "runtimeClassName" }}
       {{- if get $.Values $field }}
       {{- pick $.Values $field | toYaml | nindent 6 }}
       {{- end }}
       {{- end }}
       securityContext:
-        {{- toYaml .Values.podSecurityContext | nindent 8 }}
+        {{- include "sessnode.securityContext" (list . .Values .Values.podSecurityContext) | nindent 8 }}
+      {{- with .Values.extraInitContainers }}
+      initContainers:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
       containers:
         - name: sessnode
-          {{- $missing := "set image.repository and image.tag to where you have pushed the image" }}
-          image: {{ printf "%s:%s" (required $missing .Values.image.repository) (required $missing .Values.image.tag) | quote }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- include "sessnode.image" .Values | nindent 10 }}
           command: [sessnode, serve]
           # The node's name is the host name, which is the pod's and does not change. The pod's address changes, so it is passed here.
           # It has no port, because Kubernetes writes IPv6 addresses without the brackets that a port would need.
           args:
-            - -bind=:7946
-            - -advertise=$(POD_IP)
-            - -join={{ $name }}:7946
-            - -expect={{ .Values.expect }}
-            - -join-timeout=5m
-            - -memory={{ div (mul $mebibytes 2) 5 }}MiB
-            - -drain-deadline=2m
-            - -log=json
-            {{- if eq (get .Values.settings "split") "guard" }}
-            - -min-members={{ add1 (div .Values.replicas 2) }} # the default would count the Service's name as one node
-            {{- end }}
-            {{- if .Values.zones.enabled }}
-            - -zone=$(ZONE)
-            - -require-zone
-            {{- end }}
-            {{- if and .Values.redis.enabled .Values.redis.plaintext }}
-            - -redis=plain::6379
-            {{- else if .Values.redis.enabled }}
-            - -redis=:6379
-            - -redis-tls-cert=/etc/sessnode/redis.crt
-            - -redis-tls-key=/etc/sessnode/redis.key
-            {{- end }}
-            {{- if .Values.metrics.tokenSecret }}
-            - -admin=:7947
-            {{- end }}
-            {{- if .Values.archive.directory.claim }}
-            - -archive=dir:/archive
-            {{- else if $postgres.url }}
-            - {{ print "-archive=" $postgres.url | quote }}
-            {{- end }}
-            {{- range $setting, $value := .Values.settings }}
-            - {{ printf "-%s=%v" $setting $value | quote }}
-            {{- end }}
+            {{- include "sessnode.args" . | nindent 12 }}
           # Keys and certificates are set here, so that the probes and 'kubectl exec' find them too.
           env:
-            - name: POD_IP
-              valueFrom: {fieldRef: {fieldPath: status.podIP}}
-            {{- if .Values.zones.enabled }}
-            - name: ZONE # Kubernetes copies the label from the machine when it schedules the pod
-              valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
-            {{- end }}
-            - {name: CREDENTIALS_DIRECTORY, value: /etc/sessnode} # contains the key, sessnode-key
-            - {name: GOMEMLIMIT, value: {{ div (mul $mebibytes 9) 10 }}MiB} # collect garbage more often before the kernel kills the process
-            {{- if .Values.key.acceptSecret }}
-            - {name: SESSNODE_ACCEPT_KEY_FILES, value: /etc/sessnode/accept-key}
-            {{- end }}
-            {{- if .Values.tls.secret }}
-            - {name: SESSNODE_TLS_CERT, value: /etc/sessnode/tls.crt}
-            - {name: SESSNODE_TLS_KEY, value: /etc/sessnode/tls.key}
-            - {name: SESSNODE_TLS_CA, value: /etc/sessnode/ca.crt}
-            {{- end }}
-            {{- if .Values.metrics.tokenSecret }}
-            - {name: SESSNODE_ADMIN_TOKEN_FILE, value: /etc/sessnode/token}
-            {{- end }}
-            {{- with $postgres.passwordSecret }}
-            - name: PGPASSWORD
-              valueFrom: {secretKeyRef: {name: {{ quote . }}, key: {{ quote $postgres.passwordKey }}}}
-            {{- end }}
-            {{- if $postgres.caSecret }}
-            - {name: PGSSLROOTCERT, value: /etc/sessnode/postgres-ca.crt}
-            {{- end }}
+            {{- include "sessnode.env" . | nindent 12 }}
+          {{- with .Values.extraEnvFrom }}
+          envFrom:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - {name: sessnode, containerPort: 7946, protocol: UDP}
             - {name: clients, containerPort: 7946, protocol: TCP}
@@ -146,18 +112,22 @@ spec:
             failureThreshold: 3
             terminationGracePeriodSeconds: 10 # a pod that hangs cannot drain
           resources:
-            requests: {cpu: {{ quote .Values.cpu }}, memory: {{ .Values.memory }}}
-            limits: {memory: {{ .Values.memory }}} # 2.5 times -memory. No CPU limit: throttling causes failovers
+            {{- include "sessnode.resources" . | nindent 12 }}
           securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+            {{- $restricted := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+            {{- mergeOverwrite $restricted (.Values.securityContext | default dict) | toYaml | nindent 12 }}
           volumeMounts:
             - {name: secrets, mountPath: /etc/sessnode, readOnly: true}
             - {name: state, mountPath: /data} # where the image keeps the members and the sessions
             {{- if .Values.archive.directory.claim }}
             - {name: archive, mountPath: /archive}
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+        {{- with .Values.extraContainers }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       volumes:
         - name: secrets
           projected:
@@ -190,13 +160,21 @@ spec:
         - name: state
           emptyDir: {}
         {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
   {{- if .Values.persistence.enabled }}
+  # Kubernetes compares this list as a whole, so it has every field that the API server would add.
   volumeClaimTemplates:
-    - metadata: {name: state} # sessions, encrypted, and the members. No labels: an upgrade cannot change anything here
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata: {name: state} # sessions, encrypted, and the members. No labels: an upgrade cannot change anything here
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.persistence.storageClass }}
         storageClassName: {{ quote . }}
         {{- end }}
-        resources: {requests: {storage: {{ .Values.persistence.size }}}}
+        resources: {requests: {storage: {{ include "sessnode.quantity" .Values.persistence.size }}}}
+        volumeMode: Filesystem
+      status: {phase: Pending}
   {{- end }}
