@@ -195,3 +195,13 @@ func TestGuideNamesMetrics(t *testing.T) {
 		}
 	}
 }
+
+// Every aggregation and every join in the alerts keeps the labels that tell clusters apart.
+func TestAlertsKeepClustersApart(t *testing.T) {
+	grouping := regexp.MustCompile(`\b(?:sum|max|min|avg|count|group|by|on) ?\([^)]*`)
+	for _, found := range grouping.FindAllString(readExample(t, prometheusDir+"alerts.yml"), -1) {
+		if !strings.Contains(found, "(cluster, namespace, job") {
+			t.Errorf("%s) mixes clusters", found)
+		}
+	}
+}

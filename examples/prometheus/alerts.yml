@@ -1,18 +1,21 @@
-# Prometheus alerts for a sessnode cluster. Severity "page" needs action now; "ticket" can wait. The scrape job must be called
-# sessnode. The runbooks are sections of docs/operations/runbooks.md.
+# Prometheus alerts for sessnode. Severity "page" needs action now; "ticket" can wait. The runbooks are sections of
+# docs/operations/runbooks.md.
+#
+# The scrape job can have any name. Targets belong to one cluster if they agree in the labels cluster, namespace and job, of which the
+# first two may be absent. Every alert keeps these labels.
 groups:
   - name: sessnode
     rules:
       - alert: SessnodeSlotsLost
         # A timestamp, because counters restart with the node. The second condition excludes new clusters, which had no sessions.
-        expr: time() - sessnode_emptied_slots_timestamp_seconds < 900 and on (job) sum by (job) (max_over_time(sessnode_sessions[1d] offset 15m)) > 0
+        expr: time() - sessnode_emptied_slots_timestamp_seconds < 900 and on (cluster, namespace, job) sum by (cluster, namespace, job) (max_over_time(sessnode_sessions[1d] offset 15m)) > 0
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} restarted slots empty {{ $value | humanizeDuration }} ago because no replica was reachable: their sessions may be lost"
           remedy: start the failed nodes; copies that remain in memory or on disk are merged automatically
           runbook: docs/operations/runbooks.md#slots-were-lost
       - alert: SessnodeSlotsWithoutPrimary
-        expr: max(sessnode_slots{state="dead"}) + max(sessnode_slots{state="unclaimed"}) > 0
+        expr: max by (cluster, namespace, job) (sessnode_slots{state="dead"}) + max by (cluster, namespace, job) (sessnode_slots{state="unclaimed"}) > 0
         for: 30s
         labels: {severity: page}
         annotations:
@@ -20,7 +23,7 @@ groups:
           remedy: start the missing members; check the network between the members
           runbook: docs/operations/runbooks.md#slots-without-a-primary
       - alert: SessnodeSingleCopies
-        expr: max(sessnode_slots{state="reduced"}) > 0
+        expr: max by (cluster, namespace, job) (sessnode_slots{state="reduced"}) > 0
         for: 5m
         labels: {severity: page}
         annotations:
@@ -28,15 +31,32 @@ groups:
           remedy: start the missing members or add one; if none is missing, sessnode status shows what re-replication waits for
           runbook: docs/operations/runbooks.md#copies-are-missing
       - alert: SessnodeNodeNotReady
-        expr: sessnode_ready == 0 and sessnode_draining == 0 or up{job="sessnode"} == 0
+        # A target that is down exports nothing, so the four lines in parentheses decide whether it is a node: it was one within a day;
+        # this alert has fired for it, which keeps the alert firing beyond that day; its job has the name that the Helm chart gives it;
+        # or all targets of its job that have answered within an hour are nodes.
+        expr: sessnode_ready == 0 and sessnode_draining == 0 or up == 0 and on (cluster, namespace, job, instance) (
+            present_over_time(sessnode_ready[1d])
+            or present_over_time(ALERTS{alertname="SessnodeNodeNotReady", alertstate="firing"}[1d])
+            or up{job=~"(.+-)?sessnode"}
+            or up and on (cluster, namespace, job) sessnode_ready unless on (cluster, namespace, job) (max_over_time(up[1h]) == 1 unless present_over_time(sessnode_ready[1h]))
+          )
         for: 2m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} is not ready, or does not answer"
           remedy: check its /readyz and its log
           runbook: docs/operations/runbooks.md#a-node-is-not-ready
+      - alert: SessnodeMemberMissing
+        # The other members report this, so it also fires when service discovery has dropped the target, as with a deleted pod.
+        expr: max by (cluster, namespace, job) (sessnode_members{state="missing"}) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "the cluster misses {{ $value }} of its members"
+          remedy: sessnode status names them; start them again, or run sessnode forget for one that will never return
+          runbook: docs/operations/runbooks.md#a-node-is-not-ready
       - alert: SessnodeRefusals
-        expr: sum by (instance, reason) (rate(sessnode_refusals_total{reason=~"overloaded|over_capacity|not_enough_copies|unavailable"}[5m])) > 1
+        expr: sum by (cluster, namespace, job, instance, reason) (rate(sessnode_refusals_total{reason=~"overloaded|over_capacity|not_enough_copies|unavailable"}[5m])) > 1
         for: 5m
         labels: {severity: page}
         annotations:
@@ -52,7 +72,7 @@ groups:
           remedy: add a node, or add memory and raise -memory
           runbook: docs/operations/runbooks.md#memory-runs-out
       - alert: SessnodeQuota
-        expr: max by (job, app) (sessnode_quota_used_ratio) > 0.8
+        expr: max by (cluster, namespace, job, app) (sessnode_quota_used_ratio) > 0.8
         for: 10m
         labels: {severity: ticket}
         annotations:
@@ -92,7 +112,7 @@ groups:
           remedy: see the error in sessnode status; sessions are served meanwhile
           runbook: docs/operations/runbooks.md#the-archive-lags
       - alert: SessnodeArchiveUnusable
-        expr: max by (cluster) (sessnode_archive_unusable_logs) > 0
+        expr: max by (cluster, namespace, job) (sessnode_archive_unusable_logs) > 0
         for: 1m
         labels: {severity: ticket}
         annotations:
@@ -100,7 +120,7 @@ groups:
           remedy: sessnode status names each log and what to do
           runbook: docs/operations/runbooks.md#an-archived-log-cannot-be-used
       - alert: SessnodeVersions
-        expr: count by (cluster) (count by (cluster, version) (sessnode_node_info)) > 1
+        expr: count by (cluster, namespace, job) (count by (cluster, namespace, job, version) (sessnode_node_info)) > 1
         for: 1h
         labels: {severity: ticket}
         annotations:
@@ -108,7 +128,7 @@ groups:
           remedy: finish the upgrade or roll it back
           runbook: docs/operations/runbooks.md#versions-differ
       - alert: SessnodeReplicationLag
-        expr: histogram_quantile(0.95, sum by (instance, le) (rate(sessnode_request_duration_seconds_bucket{kind="commit"}[5m]))) > 0.05
+        expr: histogram_quantile(0.95, sum by (cluster, namespace, job, instance, le) (rate(sessnode_request_duration_seconds_bucket{kind="commit"}[5m]))) > 0.05
         for: 5m
         labels: {severity: ticket}
         annotations:
@@ -188,7 +208,7 @@ groups:
           runbook: docs/operations/runbooks.md#too-many-redis-clients
       - alert: SessnodeBacklogOld
         # Excludes the groups of sessnode events without -group, which outlive a killed command by ten minutes.
-        expr: max by (job, app, group) (sessnode_group_backlog_age_seconds{group!~"temporary-.*"}) > 300
+        expr: max by (cluster, namespace, job, app, group) (sessnode_group_backlog_age_seconds{group!~"temporary-.*"}) > 300
         for: 1m
         labels: {severity: ticket}
         annotations:
@@ -196,14 +216,14 @@ groups:
           remedy: start or repair the group's consumers, add more, or delete the group
           runbook: docs/operations/runbooks.md#a-backlog-is-old
       - alert: SessnodeEventContentsDropped
-        expr: sum by (job, app, group) (increase(sessnode_group_dropped_contents_total{group!~"temporary-.*"}[15m])) > 0
+        expr: sum by (cluster, namespace, job, app, group) (increase(sessnode_group_dropped_contents_total{group!~"temporary-.*"}[15m])) > 0
         labels: {severity: ticket}
         annotations:
           summary: "about {{ $value | humanize }} events of consumer group {{ $labels.group }} of {{ $labels.app }} have lost their contents"
           remedy: start or repair the group's consumers, add more, or raise -memory
           runbook: docs/operations/runbooks.md#events-are-dropped
       - alert: SessnodeEventsDropped
-        expr: sum by (job, app, group) (increase(sessnode_group_dropped_events_total{group!~"temporary-.*"}[15m])) > 0
+        expr: sum by (cluster, namespace, job, app, group) (increase(sessnode_group_dropped_events_total{group!~"temporary-.*"}[15m])) > 0
         labels: {severity: page}
         annotations:
           summary: "consumer group {{ $labels.group }} of {{ $labels.app }} has lost about {{ $value | humanize }} events"

@@ -183,7 +183,8 @@ var scenes = []scene{
 		},
 	},
 	{
-		name: "single-copies", what: "One of two nodes is killed.", alerts: []string{"SessnodeSingleCopies", "SessnodeNodeNotReady"}, nodes: 2,
+		name: "single-copies", what: "One of two nodes is killed.", nodes: 2,
+		alerts: []string{"SessnodeSingleCopies", "SessnodeNodeNotReady", "SessnodeMemberMissing"},
 		play: func(ctx context.Context, st *stage) error {
 			st.kill(1)
 			return st.hold(ctx, 10, lasts)
