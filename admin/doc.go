@@ -5,6 +5,6 @@
 // [Listen] opens the listener on loopback or a Unix socket, and on other addresses only with a token or certificates. [Serve]
 // limits the time, header size and number of connections. [Handler] serves the paths.
 //
-// All paths are read-only, and none returns session contents or full session IDs. On loopback without a token, every
-// local process has access, except to the lookup of users.
+// All paths but /logout are read-only, and none returns session contents or full session IDs. On loopback without a token, every
+// local process has access, except to the lookup and logout of users.
 package admin

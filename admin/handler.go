@@ -28,6 +28,7 @@ const answerTimeout = 2 * time.Second
 //	/status.json  the data of the page
 //	/events       the same data as server-sent events, whenever it changes, and the events of the cluster
 //	/lookup       POST: the sessions of a user, only with the token or a certificate; GET: whether that is allowed
+//	/logout       POST: ends one or all of those sessions, under the same condition, and only in the sessnode command
 //
 // If conf has a token, requests without it get 401.
 func Handler(node Source, conf Config) http.Handler {
@@ -46,14 +47,11 @@ func Handler(node Source, conf Config) http.Handler {
 	for _, p := range conf.Pages {
 		mux.Handle("GET "+p.Path, p.Handler)
 	}
-	teller, tells := node.(Teller)
-	if tells {
-		addPage(mux, teller, conf)
-		addLookup(mux, node, conf)
-	}
 	all := http.NewServeMux() // has the handlers without a time limit
 	all.Handle("/", http.TimeoutHandler(mux, answerTimeout, fmt.Sprintf("no answer from the node within %v\n", answerTimeout)))
-	if tells {
+	if teller, ok := node.(Teller); ok {
+		addPage(mux, teller, conf)
+		addLookup(mux, all, node, conf)
 		all.Handle("GET /events", secured(conf, newEventStreams(teller).ServeHTTP))
 	}
 	if conf.Pprof {

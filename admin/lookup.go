@@ -23,20 +23,32 @@ type userFinder interface {
 	ConsoleLookup(ctx context.Context, user string) (json.RawMessage, error)
 }
 
-// lookups serves /lookup. The user's name is in the body of a POST, which stays out of browser histories and the logs of proxies.
+// lookups serves /lookup and /logout. The user's name is in the body of a POST, which stays out of browser histories and the logs
+// of proxies.
 type lookups struct {
 	node     userFinder // nil: it cannot look users up
+	ender    userEnder  // nil: it cannot log users out
 	hasToken bool
-	inFlight chan struct{} // one element per lookup
+	inFlight chan struct{} // one element per lookup or logout
 }
 
-func addLookup(mux *http.ServeMux, node Source, conf Config) {
+// userRequest is the body of a lookup or a logout. A logout has either Device or All.
+type userRequest struct {
+	User   string
+	Device string
+	All    bool
+}
+
+// addLookup adds the lookup to timed, and the logout, which has its own time limit, to untimed.
+func addLookup(timed, untimed *http.ServeMux, node Source, conf Config) {
 	l := &lookups{hasToken: conf.Token != "", inFlight: make(chan struct{}, lookupsMax)}
 	l.node, _ = node.(userFinder)
-	mux.Handle("POST /lookup", secured(conf, l.lookUp))
-	mux.Handle("GET /lookup", secured(conf, func(w http.ResponseWriter, r *http.Request) {
+	l.ender, _ = node.(userEnder)
+	untimed.Handle("POST /logout", secured(conf, func(w http.ResponseWriter, r *http.Request) { l.admit(w, r, l.logOut) }))
+	timed.Handle("POST /lookup", secured(conf, func(w http.ResponseWriter, r *http.Request) { l.admit(w, r, l.lookUp) }))
+	timed.Handle("GET /lookup", secured(conf, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(map[string]string{"refusal": l.refusal(r)}) // the client may have disconnected
+		_ = json.NewEncoder(w).Encode(map[string]any{"refusal": l.refusal(r), "logs_out": l.ender != nil}) // the client may have disconnected
 	}))
 }
 
@@ -52,7 +64,8 @@ func (l *lookups) refusal(r *http.Request) string {
 	return ""
 }
 
-func (l *lookups) lookUp(w http.ResponseWriter, r *http.Request) {
+// admit calls serve for a request that is allowed, well-formed and within the limit.
+func (l *lookups) admit(w http.ResponseWriter, r *http.Request, serve func(http.ResponseWriter, *http.Request, userRequest)) {
 	if why := l.refusal(r); why != "" {
 		writeText(w, http.StatusForbidden, why)
 		return
@@ -62,7 +75,7 @@ func (l *lookups) lookUp(w http.ResponseWriter, r *http.Request) {
 		writeText(w, http.StatusUnsupportedMediaType, "set the Content-Type to application/json")
 		return
 	}
-	var asked struct{ User string }
+	var asked userRequest
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, lookupBodySizeMax)).Decode(&asked); err != nil || asked.User == "" {
 		writeText(w, http.StatusBadRequest, fmt.Sprintf(`send {"user": "NAME"}, in at most %d bytes`, lookupBodySizeMax))
 		return
@@ -74,6 +87,10 @@ func (l *lookups) lookUp(w http.ResponseWriter, r *http.Request) {
 		unavailable(w, fmt.Sprintf("%d lookups are in flight, which is the limit: try again", lookupsMax))
 		return
 	}
+	serve(w, r, asked)
+}
+
+func (l *lookups) lookUp(w http.ResponseWriter, r *http.Request, asked userRequest) {
 	ctx, cancel := context.WithTimeout(r.Context(), lookupTimeout)
 	defer cancel()
 	found, err := l.node.ConsoleLookup(ctx, asked.User)

@@ -65,6 +65,9 @@ func (n *Node) command(name, argument string) (doc any, refused replica.Result) 
 		if argument == "departure" { // tells a drain command beforehand that this node reports
 			return drainAnswer{n.Status(), n.Departure()}, refused
 		}
+		if argument == surveyArgument {
+			return surveyAnswer{n.Status(), n.pulse()}, refused
+		}
 		return n.Status(), refused
 	case "drain":
 		return n.drainCommand(argument), refused

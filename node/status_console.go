@@ -41,12 +41,9 @@ func (n *Node) Console() map[string]json.RawMessage {
 	if n.console.shown != nil && now-n.console.at < consoleAgeMax {
 		return n.console.shown
 	}
-	n.mu.Lock()
-	pulse := n.telemetry.counters.pulse(now - n.bootedAt)
-	n.mu.Unlock()
 	status := n.Status()
 	n.console.at, n.console.shown = now, map[string]json.RawMessage{
-		"status": marshal(status), "pulse": marshal(pulse), "top": marshal(n.Top()), "layout": marshal(n.layout()),
+		"status": marshal(status), "pulse": marshal(n.pulse()), "top": marshal(n.Top()), "layout": marshal(n.layout()),
 		"cluster": marshal(overviewOf(n.memberReports(&status))),
 	}
 	return n.console.shown

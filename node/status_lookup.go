@@ -15,12 +15,15 @@ const lookupShownMax = 100
 type userLookup struct {
 	Sessions []foundSession `json:"sessions"` // Sessions is ordered newest first.
 	Total    int            `json:"total"`
+	Searched []string       `json:"searched"`          // Searched lists the applications.
 	Warning  string         `json:"warning,omitempty"` // Warning says why the user may have other sessions.
 }
 
 type foundSession struct {
 	App           string  `json:"app"`
 	Session       string  `json:"session"` // Session is the result of directory.Name.
+	Device        string  `json:"device"`  // Device is the result of directory.DeviceRef.
+	Label         string  `json:"label,omitempty"`
 	AgeSeconds    float64 `json:"age_seconds"`
 	UnusedSeconds float64 `json:"unused_seconds"`
 	LeftSeconds   float64 `json:"left_seconds"` // LeftSeconds is an upper bound.
@@ -40,7 +43,7 @@ func (n *Node) ConsoleLookup(ctx context.Context, user string) (json.RawMessage,
 	if err != nil {
 		return nil, err
 	}
-	answer := userLookup{Sessions: []foundSession{}, Total: found.Total}
+	answer := userLookup{Sessions: []foundSession{}, Total: found.Total, Searched: apps}
 	switch {
 	case found.Partial:
 		answer.Warning = "a member is unreachable, and may hold other sessions"
@@ -51,8 +54,10 @@ func (n *Node) ConsoleLookup(ctx context.Context, user string) (json.RawMessage,
 	}
 	now := timeOf(n.cfg.Clock().Wall)
 	for _, e := range found.Sessions {
+		device := found.Devices[e.Key()]
 		answer.Sessions = append(answer.Sessions, foundSession{
 			App: string(e.App), Session: e.Name, AgeSeconds: max(now.Sub(e.Created), 0).Seconds(),
+			Device: directory.DeviceRef(string(e.App), device.Handle), Label: device.Label,
 			UnusedSeconds: max(now.Sub(e.Used), 0).Seconds(), LeftSeconds: max(e.Ends.Sub(now), 0).Seconds(),
 		})
 	}

@@ -13,7 +13,8 @@ import (
 type memberReport struct {
 	name   string
 	state  memberState
-	status *Status // status is nil unless the state is memberAnswered.
+	status *Status      // status is nil unless the state is memberAnswered.
+	pulse  *PulseStatus // pulse is also nil if the member's release does not report it.
 }
 
 type memberState string
@@ -70,6 +71,8 @@ type memberOverview struct {
 	Store   *StoreStatus   `json:"store,omitempty"`
 	Redis   RedisStatus    `json:"redis,omitzero"`
 	Links   *linksOverview `json:"links,omitempty"`
+	Boot    string         `json:"boot,omitempty"` // Boot changes when the counters in Pulse restart.
+	Pulse   *PulseStatus   `json:"pulse,omitempty"`
 }
 
 // linksOverview summarizes a member's links to the others, because all links of all members would be too many.
@@ -94,6 +97,7 @@ func overviewOf(reports []memberReport) overview {
 		if s := r.status; s != nil {
 			m.Older, m.Version, m.Ready = s.Applications.Sessions == nil, s.Version, s.Ready
 			m.Memory, m.Store, m.Redis = &s.Memory, s.Store, s.Redis
+			m.Boot, m.Pulse = s.Boot, r.pulse
 			if !m.Older {
 				m.Links, counts = linksOf(s), append(counts, &s.Applications)
 			}

@@ -17,6 +17,12 @@ type PulseStatus struct {
 	Took [][2]uint64 `json:"took"`
 }
 
+func (n *Node) pulse() *PulseStatus {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return new(n.telemetry.counters.pulse(n.cfg.Clock().Mono - n.bootedAt))
+}
+
 // pulse sums the counters of all kinds.
 func (t *counters) pulse(up time.Duration) PulseStatus {
 	s := PulseStatus{Seconds: up.Seconds(), Took: [][2]uint64{}}

@@ -18,6 +18,14 @@ const (
 	surveyFirstWait = 500 * time.Millisecond
 )
 
+// surveyArgument makes the command "status" return a surveyAnswer. Earlier releases ignore it, so their answer has no Pulse.
+const surveyArgument = "pulse"
+
+type surveyAnswer struct {
+	Status
+	Pulse *PulseStatus `json:"pulse"`
+}
+
 // survey holds the statuses of the other members, for the console. Only Console asks for them, so without a viewer nothing is sent.
 // It uses the admin command "status", which every release answers. Node.mu guards it.
 type survey struct {
@@ -29,7 +37,7 @@ type survey struct {
 // answer does not pass for a fresh one.
 type surveyed struct {
 	firstAskedAt, lastAskedAt time.Duration
-	answer                    []byte        // answer is the member's Status as JSON, or nil before the first answer.
+	answer                    []byte        // answer is the member's surveyAnswer as JSON, or nil before the first answer.
 	answerAskedAt             time.Duration // answerAskedAt is when answer was requested.
 	answered                  chan struct{} // answered is closed at the first answer.
 }
@@ -70,7 +78,8 @@ func (n *Node) sendSurvey() (first []<-chan struct{}, wait time.Duration) {
 		if isNew || now-m.lastAskedAt >= n.survey.interval {
 			m.lastAskedAt = now
 			// The member answers in the lane's reader, which must not be that of heartbeats or small commits.
-			_ = n.queue(c, bulkLane(c), &replica.AdminRequest{Token: uint64(now), Command: "status"}) // if it fails, the member is silent
+			request := &replica.AdminRequest{Token: uint64(now), Command: "status", Argument: surveyArgument}
+			_ = n.queue(c, bulkLane(c), request) // if it fails, the member is silent
 		}
 		if left := m.firstAskedAt + surveyFirstWait - now; m.answer == nil && left > 0 {
 			first, wait = append(first, m.answered), max(wait, left)
@@ -107,14 +116,14 @@ func (n *Node) memberReports(own *Status) []memberReport {
 		isAwaited[boot.String()] = now-m.firstAskedAt < surveyPatience
 	}
 	n.mu.Unlock()
-	all := []memberReport{{name: own.Node, state: memberAnswered, status: own}}
+	all := []memberReport{{name: own.Node, state: memberAnswered, status: own, pulse: n.pulse()}}
 	for _, m := range own.Members {
 		r := memberReport{name: m.Name, state: memberSilent}
-		switch status := new(Status); {
+		switch answer := new(surveyAnswer); {
 		case m.Boot == own.Boot:
 			continue
-		case exactjson.UnmarshalWire(answers[m.Boot], status) == nil:
-			r.state, r.status = memberAnswered, status
+		case exactjson.UnmarshalWire(answers[m.Boot], answer) == nil:
+			r.state, r.status, r.pulse = memberAnswered, &answer.Status, answer.Pulse
 		case isAwaited[m.Boot]:
 			r.state = memberAwaited
 		}

@@ -89,9 +89,16 @@ export class Cluster {
     this.sockets.push(socket);
     const words = ["SETEX", key, "3600", value];
     await until(`${key} is stored`, 60_000, async () => {
-      socket.write(`*${words.length}\r\n${words.map((w) => `$${Buffer.byteLength(w)}\r\n${w}\r\n`).join("")}`);
+      socket.write(encoded(words));
       return String(await once(socket, "data")).startsWith("+OK");
     });
+  }
+
+  // command sends one Redis command to the second node, and returns the reply.
+  async command(...words) {
+    const socket = connect(this.redisPorts[1], "127.0.0.1");
+    socket.write(encoded(words));
+    return String(await once(socket, "data").finally(() => socket.destroy()));
   }
 
   // abandonGroup registers a consumer group and kills its consumer, so that the group's events pile up.
@@ -141,6 +148,8 @@ export class Cluster {
     if (this.directory) rmSync(this.directory, { recursive: true });
   }
 }
+
+const encoded = (words) => `*${words.length}\r\n${words.map((w) => `$${Buffer.byteLength(w)}\r\n${w}\r\n`).join("")}`;
 
 const ask = (url, options) => fetch(url, {
   signal: AbortSignal.timeout(10_000), headers: { authorization: `Bearer ${token}` }, ...options,

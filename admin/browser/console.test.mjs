@@ -1,6 +1,8 @@
 // Tests the console in a real browser with three real nodes, of which two are killed. `make console-test` runs it.
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { mkdirSync } from "node:fs";
+import { createServer } from "node:http";
 import { after, before, test } from "node:test";
 import { chromium } from "playwright-core";
 import { Cluster, token, until, visitors } from "./cluster.mjs";
@@ -97,6 +99,7 @@ test("shows the node's name, members, slots and request rates", async () => {
   assert.match(await text("#nodes tbody"), /hedy.*alive.*rack-3/s);
   assert.match(await page.locator("#ring desc").textContent(), /1024 slots: 1024 on preferred replicas\. ada is primary of \d+, grace/);
   await until("rates are shown", timeout, async () => /[1-9].* writes/s.test(await text("#rate-now")) && /median/.test(await text("#took-now")));
+  await eventually(async () => assert.match(await text("#rates-note"), /^Answered by ada: [1-9].*, grace: [1-9].*, hedy: [1-9].*\/s\.$/));
   await until("busy sessions are shown", timeout, async () => (await page.locator("#top tbody tr").count()) > 0);
   assert.match(await text(".limits"), /all members that ada reaches.*It never shows session contents/s);
 });
@@ -167,6 +170,59 @@ test("looks a user up, and shows the name as text", async () => {
   await lookUp("ann");
 });
 
+// logIn gives a user one device for each label, and looks the user up. It returns a function that tells which of them still exist.
+async function logIn(name, labels) {
+  const ids = labels.map((_, i) => `sess:${name}${i}-9c8b7a6f5e4d3c2b1a09f8e7`);
+  for (const [i, id] of ids.entries()) {
+    assert.match(await cluster.command("SETEX", id, "3600", JSON.stringify({ user: name })), /^\+OK/);
+    assert.doesNotMatch(await cluster.command("SESSION.LOGIN", id, name, "LABEL", labels[i]), /^-/);
+  }
+  await lookUp(name);
+  return () => Promise.all(ids.map(async (id) => (await cluster.command("EXISTS", id)).startsWith(":1")));
+}
+
+test("logs one device or all out after a confirmation, and logs that", async () => {
+  const markup = "<img src=x onerror=alert(2)>", alive = await logIn("bob", ["Safari on iPhone, Lisbon", markup, "Firefox on Linux"]);
+  const button = page.locator("#found tr", { hasText: markup }).getByRole("button");
+  for (const key of ["Escape", "Enter"]) { // The focus is on Cancel.
+    await button.click();
+    await page.keyboard.press(key);
+  }
+  assert.deepEqual(requested.filter((url) => url.endsWith("/logout")), []);
+  await page.locator("#user").fill("ann"); // The buttons belong to the user who is shown.
+  await button.click();
+  assert.match(await text("#confirm"), /one device of “bob”.*<img src=x/s);
+  assert.equal(await page.locator("img").count(), 0);
+  await page.screenshot({ path: `${shots}confirm.png` });
+  await page.locator("#confirm-yes").click();
+  await page.locator("#logout-note .good").getByText("Ended 1 session of “bob”.").waitFor();
+  assert.deepEqual(await alive(), [true, false, true]);
+  await lookUp("bob");
+  await page.locator("#logout-all").click();
+  await page.locator("#confirm-yes").click();
+  await page.getByText("Ended 2 sessions of “bob”.").waitFor();
+  assert.deepEqual(await alive(), [false, false, false]);
+  const logged = /logout from the console.*user=bob device=all by="admin token at 127.0.0.1:\d+" ended=2/;
+  await eventually(async () => assert.match(cluster.processes[0].log, logged));
+});
+
+test("a page of another origin logs nobody out, although the browser has the token", async (t) => {
+  const target = `${cluster.pages[0]}/logout`;
+  const site = createServer((_, answer) => answer.setHeader("content-type", "text/html").end(
+    `<form method=post enctype=text/plain action=${target}><input name='{"user":"ann","all":true,"x":"' value='"}'><button>Send</button>`));
+  await once(site.listen(0, "127.0.0.1"), "listening");
+  const other = await browser.newPage({ httpCredentials: { username: "", password: token } });
+  t.after(() => other.close().then(() => site.close()));
+  await other.goto(`${cluster.pages[0]}/livez`);
+  await other.goto(`http://127.0.0.1:${site.address().port}/`);
+  await other.evaluate((url) => Promise.allSettled(["cors", "no-cors"].map((mode) => fetch(url, {
+    mode, method: "POST", credentials: "include", headers: { "content-type": "application/json" }, body: '{"user":"ann","all":true}',
+  }))), target);
+  await other.getByRole("button").click();
+  await other.getByText("set the Content-Type").waitFor({ timeout });
+  assert.match(await lookUp("ann"), /had 1 session/);
+});
+
 test("a node without a token shows the cluster, but looks nobody up", async () => {
   const open = await browser.newPage();
   await open.goto(cluster.pages[1]);
@@ -192,12 +248,14 @@ test("does not change while it is paused", async () => {
 });
 
 test("shows the failure of a node", async () => {
+  await cluster.command("SESSION.LOGIN", `sess:${keys[2]}`, "ann", "LABEL", "Safari on iPhone, Lisbon");
+  await lookUp("ann");
   await new Promise((done) => setTimeout(done, 6000)); // data for the charts
   await shoot("healthy");
   const before = await picture();
   await cluster.kill(2);
-  await until("the event", timeout, async () => /member down, hedy/.test(await text("#events")));
-  await until("the slots are promoted", timeout, async () => /slot promoted.*hedy/.test(await text("#events")));
+  await until("the event", timeout, async () => /hedy is down/.test(await text("#events")));
+  await until("the slots are promoted", timeout, async () => /This node took over \d+ slots? from hedy/.test(await text("#events")));
   await until("the picture changes", timeout, async () => (await picture()) !== before);
   await until("hedy is no longer primary", timeout, async () => !/hedy is primary/.test(await page.locator("#ring desc").textContent()));
   await until("hedy is missing", timeout, async () => /hedy\s+missing since/.test(await text("#nodes tbody")));
@@ -208,11 +266,23 @@ test("shows the failure of a node", async () => {
     assert.equal(await text("#answering"), "2 of 3 members answer; hedy does not");
     assert.match(await text("#warnings"), /ada, grace: hedy is missing/);
     assert.deepEqual((await cells("#members"))[2].slice(0, 3), ["hedy", "missing", "unknown"]);
-    assert.equal((await tiles())["Redis clients"], "at least 2 | on 2 members | without hedy");
+    assert.equal((await tiles())["Redis clients"], "2 | on 2 members | without hedy");
+    assert.equal((await tiles()).Links, "down | to hedy");
+    assert.equal((await cells("#members"))[0].at(-1), "down to hedy");
+    assert.match(await text("#rates-note"), /No figures from hedy/);
     assert.equal((await tiles()).Sessions, `${(await sessionsOfTheShop([0, 1])) + 3} | in 2 applications`);
   });
   await shoot("failure");
   assert.ok((await page.locator("#events li.bad .mark").count()) > 0, "a serious event is marked not only by its color");
+});
+
+test("logs a user out while a member is down", async () => {
+  const alive = await logIn("cy", ["Firefox on Linux"]);
+  await page.locator("#logout-all").click();
+  await page.locator("#confirm-yes").click();
+  await page.locator("#logout-note").getByText("Ended 1 session").waitFor();
+  assert.deepEqual(await alive(), [false]);
+  await lookUp("ann");
 });
 
 test("warns of a member whose advertised address is wrong", async () => {
@@ -233,9 +303,10 @@ test("shows no session ids, loads nothing from other sites, and logs no errors",
 });
 
 test("does not scroll horizontally on a narrow screen", async () => {
-  await page.setViewportSize({ width: 380, height: 800 });
+  await page.setViewportSize({ width: 360, height: 800 });
   assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth));
-  assert.ok(await page.locator("#top").evaluate((table) => table.parentElement.scrollWidth <= table.parentElement.clientWidth), "rates are cut off");
+  const cutOff = await page.locator(".scroll").evaluateAll((all) => all.filter((e) => e.scrollWidth > e.clientWidth).map((e) => e.ariaLabel));
+  assert.deepEqual(cutOff, []);
   await shoot("narrow");
   await page.setViewportSize({ width: 1280, height: 900 });
 });
@@ -244,4 +315,6 @@ test("warns when its node no longer answers", async () => {
   await cluster.kill(0);
   await until("the warning", timeout, async () => /no answer: the data is out of date/.test(await text("#live")));
   assert.equal(await text("#verdict"), "Unknown: this node does not answer");
+  assert.ok(await page.locator("#ready").isHidden());
+  assert.match(await page.title(), /no answer/);
 });

@@ -54,17 +54,18 @@ const server = createServer((request, answer) => {
   if (file === "events") {
     answer.writeHead(200, { "content-type": "text/event-stream" });
     for (const [kind, message] of Object.entries(messages)) answer.write(`event: ${kind}\ndata: ${JSON.stringify(message)}\n\n`);
+    stream = answer;
     return; // the stream stays open, like that of a node
   }
   if (file === "lookup") {
-    const sessions = [{ session: "W".repeat(80), app: "<b>shop</b>", age_seconds: 1, unused_seconds: 1, left_seconds: 1 }];
+    const sessions = [{ session: "W".repeat(80), app: "<b>shop</b>", label: "W".repeat(256), age_seconds: 1, unused_seconds: 1, left_seconds: 1 }];
     answer.end(JSON.stringify(request.method === "GET" ? {} : { sessions, total: 101, warning: "a member is unreachable" }));
     return;
   }
   answer.writeHead(200, { "content-type": types[file.split(".").pop()] });
   answer.end(readFileSync(new URL(`../page/${file}`, import.meta.url)));
 });
-let browser, page;
+let browser, page, stream;
 
 before(async () => {
   mkdirSync(shots, { recursive: true });
@@ -88,6 +89,7 @@ after(async () => {
 const outside = () => page.evaluate(() => {
   const found = document.documentElement.scrollWidth > innerWidth ? ["the page scrolls horizontally"] : [];
   for (const e of document.querySelectorAll(".card, header, .pill")) if (e.scrollWidth > e.clientWidth + 1) found.push(e.textContent.trim().slice(0, 40));
+  for (const e of document.querySelectorAll(".scroll")) if (innerWidth < 500 && e.scrollWidth > e.clientWidth) found.push(e.ariaLabel);
   const ring = document.getElementById("ring").getBoundingClientRect();
   for (const label of document.querySelectorAll("#ring text")) {
     const box = label.getBoundingClientRect();
@@ -96,7 +98,7 @@ const outside = () => page.evaluate(() => {
   return found;
 });
 
-for (const width of [1280, 380]) {
+for (const width of [1280, 800, 320]) {
   test(`long names fit in their cards, and labels of the ring are complete, at ${width} pixels`, async () => {
     await page.setViewportSize({ width, height: 900 });
     await page.screenshot({ path: `${shots}names-${width}.png`, fullPage: true });
@@ -125,7 +127,7 @@ test("consumer groups are listed, with the names of applications as text", async
 test("totals name the members that they lack", async () => {
   const tile = (title) => page.locator("#tiles .card", { has: page.getByText(title, { exact: true }) }).locator("dd").allTextContents();
   assert.deepEqual(await tile("Sessions"), ["at least 1,234,570", "in over 2 applications", "without old, slow"]);
-  assert.deepEqual(await tile("Redis clients"), ["at least 9,500", "on 1 member", "without old, slow"]);
+  assert.deepEqual(await tile("Redis clients"), ["9,500", "on 1 member", "without old, slow"]);
   assert.equal((await tile("Memory")).at(-1), "without slow");
   for (const [title, want] of Object.entries({ Disks: "cannot write", Archive: "10 min behind", Links: "faulty" })) {
     assert.equal((await tile(title))[0], want);
@@ -141,4 +143,38 @@ test("names in problems, applications and lookups stay text", async () => {
   assert.match(await page.locator("#apps").innerText(), /<b>shop<\/b>\\u\{202e\}/);
   assert.match(await page.locator("#found").innerText(), /<b>shop<\/b>/);
   assert.match(await page.locator("#lookup-note").innerText(), /had 101 sessions.*A member is unreachable/);
+});
+
+test("a logout that fails, or may have missed sessions, says so", async () => {
+  for (const [answer, className, want] of [
+    [{ status: 503, body: "no primary" }, "bad", "may still be logged in: no primary"],
+    [{ json: { ended: 1, warning: "a member is unreachable" } }, "warn", "A member is unreachable"],
+  ]) {
+    await page.route("**/logout", (route) => route.fulfill(answer));
+    await page.locator("#logout-all").click();
+    await page.locator("#confirm-yes").click();
+    await page.locator(`#logout-note .${className}`).getByText(want).waitFor();
+  }
+});
+
+const send = (changes) => stream.write(`event: cluster\ndata: ${JSON.stringify({ ...cluster, ...changes })}\n\n`);
+
+test("traffic is the sum of the members' rates, also when a report is late or a member restarts", async () => {
+  const member = (name, boot, seconds, reads) => ({
+    ...cluster.members[0], name, boot, pulse: { seconds, reads, writes: 0, retried: 0, took: [[name === "a" ? 9000 : 1000, reads]] },
+  });
+  const shows = (words) => page.getByText(words, { exact: true }).waitFor();
+  send({ members: [member("a", "1", 10, 500), member("b", "2", 70, 9000)] });
+  send({ members: [member("a", "1", 11, 510), member("b", "2", 72, 9200)] });
+  for (const words of ["110 reads", "1 median", "9 p99"]) await shows(words);
+  send({ members: [member("a", "1", 12, 530), member("b", "2", 72, 9200)] });
+  await shows("120 reads");
+  send({ members: [member("a", "1", 13, 560), member("b", "3", 1, 5), cluster.members[1]] });
+  for (const words of ["30 reads", "Answered by a: 30/s. No figures from b, old."]) await shows(words);
+});
+
+test("a zero that lacks members is unknown", async () => {
+  send({ sessions: 0, other_sessions: 0, applications: [], groups: [{ ...cluster.groups[0], events: 0 }] });
+  await page.locator("#tiles .card").first().getByText("unknown").waitFor();
+  assert.doesNotMatch(await page.locator("main").innerText(), /at least 0|in 0 applications|There are no sessions/);
 });

@@ -1,30 +1,38 @@
-// Charts of request rates and response times, computed from the differences between the node's counters.
-import { byId, make, rounded, svg } from "./draw.js";
+// Charts of request rates and response times, computed from the differences between the counters of each member.
+import { byId, listOf, make, rounded, setText, sum, svg } from "./draw.js";
 
 const seconds = 120; // time span of the charts
+const sharesMax = 5;
 const width = 300, top = 8, bottom = 80;
 
 export class Charts {
-  constructor() { this.clear(); }
+  members = new Map(); // The key is a member's boot, because its counters restart with it.
+  points = [];
 
-  clear() {
-    this.before = null;
-    this.points = [];
+  // interrupt leaves a gap for a time without data, instead of a line that nobody has measured.
+  interrupt() {
+    if (this.members.size === 0) return;
+    this.members.clear();
+    this.points.push({ at: performance.now() / 1000, reads: null, writes: null, median: null, worst: null });
   }
 
-  add(pulse) {
-    const b = this.before;
-    if (b && pulse.seconds <= b.seconds) return;
-    this.before = pulse;
-    if (!b) return;
-    const passed = pulse.seconds - b.seconds;
-    const took = difference(pulse.took, b.took);
+  // add takes the members of the overview. One whose report has not been renewed yet keeps its last rates.
+  add(members) {
+    this.members = new Map(members.filter((m) => m.pulse).map(({ boot, name, pulse }) => {
+      const before = this.members.get(boot);
+      if (before && pulse.seconds <= before.pulse.seconds) return [boot, before];
+      return [boot, { name, pulse, rates: before && ratesBetween(before.pulse, pulse) }];
+    }));
+    const counted = [...this.members.values()].filter((m) => m.rates);
+    if (counted.length === 0) return;
+    const at = performance.now() / 1000, total = (kind) => sum(counted, (m) => m.rates[kind]);
+    const took = counted.flatMap((m) => m.rates.took).sort(([a], [b]) => a - b);
     this.points.push({
-      at: pulse.seconds, reads: (pulse.reads - b.reads) / passed, writes: (pulse.writes - b.writes) / passed,
-      retried: (pulse.retried - b.retried) / passed, median: quantile(took, 0.5), worst: quantile(took, 0.99),
+      at, reads: total("reads"), writes: total("writes"), retried: total("retried"), median: quantile(took, 0.5), worst: quantile(took, 0.99),
     });
-    while (this.points[0].at < pulse.seconds - seconds) this.points.shift();
+    while (this.points[0].at < at - seconds) this.points.shift();
     this.draw();
+    showShares(counted, members.filter((m) => !this.members.get(m.boot)?.rates));
   }
 
   draw() {
@@ -32,16 +40,36 @@ export class Charts {
     chart("rate", this.points, [["reads", "first"], ["writes", "second"]],
       `Requests per second: ${rounded(now.reads)} reads, ${rounded(now.writes)} writes`);
     chart("took", this.points, [["median", "first"], ["worst", "second"]], now.median === null ? "Response time: no requests now"
-      : `Response time: median ${rounded(now.median)} ms, 99th percentile ${rounded(now.worst)} ms`);
+      : `Response time: median ${milliseconds(now.median)} ms, 99th percentile ${milliseconds(now.worst)} ms`);
     const retried = now.retried > 0 ? [make("span", { class: "key" }, `${rounded(now.retried)} to be retried`)] : [];
     byId("rate-now").replaceChildren(key("first", `${rounded(now.reads)} reads`), key("second", `${rounded(now.writes)} writes`), ...retried);
     byId("took-now").replaceChildren(...(now.median === null ? [make("span", { class: "key" }, "no requests now")]
-      : [key("first", `${rounded(now.median)} median`), key("second", `${rounded(now.worst)} p99`)]));
+      : [key("first", `${milliseconds(now.median)} median`), key("second", `${milliseconds(now.worst)} p99`)]));
   }
 }
 
+const milliseconds = (ms) => (ms < 0.01 ? "<0.01" : rounded(ms));
+
 const key = (className, text) => make("span", { class: "key" },
   svg("svg", { viewBox: "0 0 22 8", "aria-hidden": "true" }, svg("path", { d: "M0 4 H22", class: className })), text);
+
+// ratesBetween returns a member's requests per second between two of its reports.
+function ratesBetween(before, now) {
+  const rate = (n) => n / (now.seconds - before.seconds);
+  return {
+    reads: rate(now.reads - before.reads), writes: rate(now.writes - before.writes), retried: rate(now.retried - before.retried),
+    took: difference(now.took, before.took).map(([ms, n]) => [ms, rate(n)]),
+  };
+}
+
+// showShares names the busiest members, and those that the charts lack.
+function showShares(counted, lacking) {
+  const total = (m) => m.rates.reads + m.rates.writes;
+  const busiest = [...counted].sort((a, b) => total(b) - total(a)).slice(0, sharesMax);
+  const shares = counted.filter((m) => busiest.includes(m)).map((m) => `${listOf([m.name])}: ${rounded(total(m))}/s`).join(", ");
+  setText("rates-note", `${counted.length > sharesMax ? "Busiest members" : "Answered by"} ${shares}.`
+    + (lacking.length ? ` No figures from ${listOf(lacking.map((m) => m.name))}.` : ""));
+}
 
 // difference subtracts two histograms. It returns pairs of milliseconds and a number of requests, ascending.
 function difference(now, before) {
@@ -50,7 +78,7 @@ function difference(now, before) {
 }
 
 function quantile(pairs, share) {
-  let left = pairs.reduce((sum, [, n]) => sum + n, 0) * share;
+  let left = sum(pairs, ([, n]) => n) * share;
   for (const [ms, n] of pairs) {
     left -= n;
     if (left <= 0) return ms;

@@ -1,11 +1,10 @@
 // The upper part of the console: the verdict, figures and tables for all members. A figure that lacks a member says so.
 import {
-  bar, byId, bytes, count, duration, integer, make, mark, nameSpan, percent, plain, rounded, rows, setText, shortened,
+  bar, byId, bytes, count, duration, integer, listOf, make, mark, nameSpan, percent, plain, rounded, rows, setText, sum,
 } from "./draw.js";
 
 // These thresholds are those of the node's warnings.
 const fullFrom = 0.9, archiveLagMaxSeconds = 60;
-const namesMax = 3;
 
 let cluster = null, isOutdated = false;
 
@@ -14,7 +13,7 @@ export function showCluster(c) {
   showVerdict();
   showProblems(c);
   byId("tiles").replaceChildren(...Object.entries(tiles).map(([title, of]) => tile(title, ...of(c))));
-  rows("members", c.members.map((m) => [nameSpan(m.name), health(c, m), ...figures(m)]));
+  rows("members", c.members.map((m) => [nameSpan(m.name), health(c, m), ...figures(c, m)]));
   showApplications(c);
   showGroups(c);
 }
@@ -28,16 +27,11 @@ export function showOutdated(outdated) {
 
 const answered = (c) => c.members.filter((m) => m.state === "answered");
 const unanswered = (c) => c.members.filter((m) => m.state !== "answered");
+const down = (c) => c.members.filter((m) => m.state === "missing" || m.state === "silent");
 const unansweredOrOlder = (c) => c.members.filter((m) => m.state !== "answered" || m.older);
-const sum = (all, of) => all.reduce((total, item) => total + of(item), 0);
 const highest = (all, of) => all.reduce((best, item) => (of(item) > of(best) ? item : best));
 const quiet = (text) => make("span", { class: "quiet" }, text);
 const warnIf = (applies, text) => (applies ? mark("warn", text) : text);
-
-function listOf(names) {
-  const shown = names.slice(0, namesMax).map((name) => shortened(plain(name), 24)).join(", ");
-  return names.length > namesMax ? `${shown} and ${names.length - namesMax} more` : shown;
-}
 
 const namesOf = (members) => listOf(members.map((m) => m.name));
 const without = (members) => (members.length ? `without ${namesOf(members)}` : "");
@@ -76,7 +70,7 @@ const qualified = (word, text) => (word ? make("span", {}, make("small", {}, `${
 
 // slotSum formats a sum over the primary slots of the members.
 function slotSum(c, n, isAtLeast = false) {
-  if (c.counted_slots === 0) return quiet("unknown");
+  if (n === 0 && c.counted_slots < c.slots) return quiet("unknown");
   return qualified(c.overlaps ? "about" : isAtLeast || c.counted_slots < c.slots ? "at least" : "", integer(n));
 }
 
@@ -109,7 +103,7 @@ const linkFigures = (roundTripMS, loss) => `${rounded(roundTripMS)}\u00a0ms, ${r
 const tiles = {
   Sessions(c) {
     const apps = c.other_sessions ? `over ${count(c.applications.length, "application")}` : count(c.applications.length, "application");
-    return [slotSum(c, c.sessions), `in ${apps}`, slotGap(c)];
+    return [slotSum(c, c.sessions), c.sessions > 0 && `in ${apps}`, slotGap(c)];
   },
   Memory(c) {
     const all = answered(c), fullest = highest(all, memoryUsed), gap = without(unanswered(c));
@@ -133,8 +127,8 @@ const tiles = {
   },
   "Redis clients"(c) {
     const all = answered(c).filter((m) => m.redis), gap = without(unansweredOrOlder(c));
-    if (all.length === 0) return [quiet("none"), "no Redis API", gap];
-    const total = qualified(gap && "at least", integer(sum(all, (m) => m.redis.clients)));
+    if (all.length === 0) return answered(c).some((m) => m.older) ? [quiet("unknown"), gap] : [quiet("none"), "no Redis API", gap];
+    const total = integer(sum(all, (m) => m.redis.clients));
     return [warnIf(all.some((m) => redisUsed(m) >= fullFrom), total), `on ${count(all.length, "member")}`, gap];
   },
   "Event backlogs"(c) {
@@ -147,10 +141,13 @@ const tiles = {
   },
   Links(c) {
     const all = answered(c).filter((m) => m.links), faulty = all.filter((m) => m.links.faulty.length), gap = without(unansweredOrOlder(c));
-    if (faulty.length > 0) return [mark("bad", "faulty"), `from ${namesOf(faulty)}`, gap];
-    if (all.length < 2 && !all[0]?.links.round_trip_ms) return [quiet("none"), gap];
+    const peers = new Set([...down(c).map((m) => m.name), ...faulty.flatMap((m) => m.links.faulty)]);
+    if (faulty.length > 0) return [mark("bad", "faulty"), `to ${listOf([...peers])}`];
+    if (down(c).length > 0) return [mark("bad", "down"), `to ${namesOf(down(c))}`];
+    if (gap) return [quiet("unknown"), gap];
+    if (all.length < 2 && !all[0]?.links.round_trip_ms) return [quiet("none")];
     const worst = (figure) => Math.max(...all.map((m) => m.links[figure]));
-    return ["healthy", `up to ${linkFigures(worst("round_trip_ms"), worst("loss"))}`, gap];
+    return ["healthy", `up to ${linkFigures(worst("round_trip_ms"), worst("loss"))}`];
   },
 };
 
@@ -165,13 +162,13 @@ function health(c, m) {
 }
 
 // figures returns the cells from Memory to Links. A dash means that the member has no such part.
-function figures(m) {
+function figures(c, m) {
   if (m.state !== "answered") return Array.from({ length: 5 }, () => quiet("unknown"));
   const store = m.store, archive = store?.archive;
   const redis = m.redis && warnIf(redisUsed(m) >= fullFrom, `${integer(m.redis.clients)} of ${integer(m.redis.clients_limit)}`);
   return [
     memoryCell(m), store ? diskCell(store) : "–", archive ? archiveCell(archive) : "–",
-    m.older ? quiet("unknown") : redis ?? "–", m.older ? quiet("unknown") : linksCell(m.links),
+    m.older ? quiet("unknown") : redis ?? "–", m.older ? quiet("unknown") : linksCell(c, m.links),
   ];
 }
 
@@ -189,8 +186,10 @@ function diskCell(store) {
 
 const archiveCell = (archive) => (archiveProblem(archive) ? mark("bad", archiveProblem(archive)) : archiveLag(archive));
 
-function linksCell(links) {
+function linksCell(c, links) {
   if (links.faulty.length > 0) return mark("bad", `faulty to ${listOf(links.faulty)}`);
+  const missing = c.members.filter((m) => m.state === "missing");
+  if (missing.length > 0) return mark("bad", `down to ${namesOf(missing)}`);
   return links.round_trip_ms ? linkFigures(links.round_trip_ms, links.loss) : "–";
 }
 

@@ -1,7 +1,8 @@
 // The console: it receives the node's state as server-sent events and shows each part in its card.
-import { bar, byId, bytes, colorClass, count, duration, integer, make, mark, nameSpan, parse, rounded, rows, setText, swatch } from "./draw.js";
+import { bar, byId, bytes, colorClass, count, duration, make, mark, nameSpan, parse, rounded, rows, setText, swatch } from "./draw.js";
 import { Charts } from "./charts.js";
 import { showCluster, showOutdated } from "./cluster.js";
+import { eventText } from "./events.js";
 import { startLookup } from "./lookup.js";
 import { drawRing } from "./ring.js";
 
@@ -25,7 +26,7 @@ function showStatus(s) {
   setText("cluster", s.cluster || "none yet");
   setText("about", `${s.address}, version ${s.version}, partition policy ${s.split}, ${count(s.backups, "backup")} per slot`);
   for (const e of document.querySelectorAll(".self")) e.textContent = s.node;
-  pill("ready", s.ready ? "good" : "bad", s.ready ? "ready" : `not ready: ${s.reason}`);
+  pill("ready", s.ready ? "good" : "bad", s.ready ? "this node is ready" : `this node is not ready: ${s.reason}`);
   showNodes(s);
   showLinks(s);
   showMoves(s.progress, s.draining);
@@ -33,7 +34,6 @@ function showStatus(s) {
 
 // reset removes the data of the node's previous run.
 function reset() {
-  charts.clear();
   transfer = null;
   byId("events").replaceChildren();
 }
@@ -45,7 +45,7 @@ function showNodes(s) {
     member(m.name), health(m), bar(m.primary / s.slots.total, colorClass(indexOf(m.name)), "of the slots"),
     m.primary, m.backup, m.zone ? nameSpan(m.zone, 16) : "–", nameSpan(m.address, 28),
   ]);
-  const missing = s.missing.map((m) => [make("span", {}, swatch(-1), nameSpan(m.name)), mark("bad", "missing" + (m.since ? ` since ${clock(m.since)}` : "")), "", 0, 0, "–", nameSpan(m.address, 28)]);
+  const missing = s.missing.map((m) => [make("span", {}, swatch(-1), nameSpan(m.name)), mark("bad", "missing" + (m.since ? ` since ${clock(m.since)}` : "")), "–", "–", "–", "–", nameSpan(m.address, 28)]);
   rows("nodes", [...alive, ...missing]);
   setText("held", `${s.node} holds ${count(s.held.sessions, "session")} with backups, ${bytes(s.held.bytes)}. `
     + "Load is a node's share of the primary slots.");
@@ -105,15 +105,11 @@ function showLayout(l) {
 
 const clock = (text) => new Date(text).toLocaleTimeString("en-GB");
 
-// uncounted are events without a number of slots.
-const uncounted = { "member up": "", "member down": "", "member left": "", "clock is off": "", "clocks differ": "", "clock is right again": "", "cluster founded": "" };
-
 function showEvent(e) {
   byId("no-events").hidden = true;
   const list = byId("events");
-  const text = e.what + (e.what in uncounted || e.count === 1 ? "" : ` × ${integer(e.count)}`) + (e.peer ? `, ${e.peer}` : "");
   const item = make("li", { class: e.grave ? "bad" : "" }, make("time", { datetime: e.at }, clock(e.at)),
-    make("span", { class: "mark", "aria-hidden": "true" }), make("span", {}, text));
+    make("span", { class: "mark", "aria-hidden": "true" }), make("span", {}, eventText(e)));
   item.dataset.id = e.id;
   const old = [...list.children].find((li) => li.dataset.id === String(e.id));
   if (old) old.remove();
@@ -124,22 +120,24 @@ function showEvent(e) {
 function showOverview(c) {
   problems = c.problems.length + (c.more_problems ?? 0);
   showCluster(c);
+  charts.add(c.members);
   showTitle();
 }
 
 function showTitle() {
-  document.title = `${problems ? `(${problems}) ` : ""}${byId("node").textContent} – sessnode`;
+  const badge = document.body.classList.contains("outdated") ? "no answer" : problems;
+  document.title = `${badge ? `(${badge}) ` : ""}${byId("node").textContent} – sessnode`;
 }
 
 const handlers = {
-  cluster: showOverview, status: showStatus, layout: showLayout, pulse: (p) => charts.add(p), top: showTop, happened: showEvent,
+  cluster: showOverview, status: showStatus, layout: showLayout, top: showTop, happened: showEvent,
 };
 
 function receive(kind, message) {
   receivedAt = Date.now();
   if (!paused) handlers[kind](message);
   else if (kind === "happened") skipped.set(`happened ${message.id}`, ["happened", message]);
-  else if (kind !== "pulse") skipped.set(kind, [kind, message]);
+  else skipped.set(kind, [kind, message]);
 }
 
 function connect() {
@@ -155,7 +153,11 @@ function connect() {
 // showConnection warns when updates stop, because an outdated page looks like a quiet cluster.
 function showConnection() {
   const age = (Date.now() - receivedAt) / 1000;
-  showOutdated(!paused && receivedAt > 0 && age >= 4);
+  const isOutdated = !paused && receivedAt > 0 && age >= 4;
+  showOutdated(isOutdated);
+  byId("ready").hidden = isOutdated;
+  if (isOutdated) charts.interrupt();
+  showTitle();
   if (paused) pill("live", "warn", "paused");
   else if (receivedAt && age < 4) pill("live", "good", "live");
   else if (receivedAt) pill("live", "bad", "no answer: the data is out of date");
@@ -166,9 +168,9 @@ byId("pause").addEventListener("click", () => {
   paused = !paused;
   byId("pause").setAttribute("aria-pressed", String(paused));
   if (!paused) {
+    charts.interrupt();
     for (const [kind, message] of skipped.values()) handlers[kind](message);
     skipped.clear();
-    charts.before = null;
   }
   showConnection();
 });

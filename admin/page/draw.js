@@ -20,11 +20,11 @@ export function setText(id, text) {
 }
 
 // rows replaces the body of a table. Cells are strings, numbers or elements; the first cell is the header of its row. Cells are
-// aligned like the head of their column.
+// aligned like the head of their column, and carry its text for narrow screens.
 export function rows(id, all) {
   const heads = byId(id).tHead.rows[0].cells;
   byId(id).tBodies[0].replaceChildren(...all.map((cells) => make("tr", {}, ...cells.map((cell, i) => {
-    const attributes = i === 0 ? { scope: "row" } : { class: heads[i].className };
+    const attributes = i === 0 ? { scope: "row" } : { class: heads[i].className, "data-label": heads[i].textContent };
     return make(i === 0 ? "th" : "td", attributes, typeof cell === "number" ? integer(cell) : cell);
   }))));
 }
@@ -62,6 +62,16 @@ export const nameSpan = (name, most = 24) => make("span", { title: plain(name) }
 
 // plain escapes invisible characters, such as those that change the direction of text. Joiners stay, because words contain them.
 export const plain = (text) => text.replace(/[\p{Cc}\p{Cf}\u2028\u2029]/gu, (c) => (/[\u200c\u200d]/.test(c) ? c : `\\u{${c.codePointAt(0).toString(16)}}`));
+
+const namesMax = 3;
+
+// listOf joins the first few names, and counts the others.
+export function listOf(names) {
+  const shown = names.slice(0, namesMax).map((name) => shortened(plain(name), 24)).join(", ");
+  return names.length > namesMax ? `${shown} and ${names.length - namesMax} more` : shown;
+}
+
+export const sum = (all, of) => all.reduce((total, item) => total + of(item), 0);
 
 export const count = (n, one, many = one + "s") => `${integer(n)} ${n === 1 ? one : many}`;
 

@@ -1,49 +1,93 @@
-// The lookup of a user's sessions. The name is sent in the body of a request, and never becomes part of a URL.
-import { byId, count, duration, integer, nameSpan, parse, plain, rows, setText, shortened } from "./draw.js";
+// The lookup and logout of a user's devices. The name is sent in the body of a request, and never becomes part of a URL.
+import { byId, count, duration, integer, make, mark, nameSpan, parse, plain, rows, setText, shortened } from "./draw.js";
 
 let latest = 0; // number of the last lookup, so that the answer to an earlier one is ignored
+let canLogOut = false;
 
+const quoted = (name) => `“${shortened(plain(name), 60)}”`;
 const sentence = (text) => `${text[0].toUpperCase()}${plain(text.slice(1))}.`;
 
 export async function startLookup() {
   byId("lookup").addEventListener("submit", (event) => {
     event.preventDefault();
+    setText("logout-note", "");
     lookUp(byId("user").value);
   });
+  byId("confirm-no").addEventListener("click", () => byId("confirm").close());
   // If the question fails, the form is shown: a lookup then gets the refusal itself.
-  const { refusal } = await ask().catch(() => ({}));
+  const { refusal, logs_out: logsOut = true } = await ask("lookup").catch(() => ({}));
+  canLogOut = logsOut;
   byId("lookup").hidden = Boolean(refusal);
   setText("lookup-note", refusal ? sentence(refusal) : "Searches all applications. Shows neither contents nor full IDs.");
 }
 
-async function ask(options) {
+async function ask(path, body) {
+  const options = body && { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
   // fetch refuses a relative URL if the page's own has a password in it.
-  const answer = await fetch(new URL("lookup", location.origin + location.pathname), options);
+  const answer = await fetch(new URL(path, location.origin + location.pathname), options);
   if (!answer.ok) throw new Error((await answer.text()).trim() || `status ${answer.status}`);
   return parse(await answer.text());
 }
 
 async function lookUp(user) {
-  const number = ++latest, name = `“${shortened(plain(user), 60)}”`;
-  byId("found-region").hidden = true;
+  const number = ++latest, name = quoted(user);
+  byId("found-region").hidden = byId("logout-all").hidden = true;
   setText("lookup-note", `Looking up ${name}…`);
   try {
-    const found = await ask({ method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify({ user }) });
-    if (number === latest) show(name, found);
+    const found = await ask("lookup", { user });
+    if (number === latest) show(user, found);
   } catch (error) {
     if (number === latest) setText("lookup-note", `The lookup of ${name} failed: ${plain(error.message)}.`);
   }
 }
 
-function show(name, found) {
+function show(user, found) {
   rows("found", found.sessions.map((s) => [
-    nameSpan(s.session, 32), nameSpan(s.app), duration(s.age_seconds), `${duration(s.unused_seconds)} ago`, duration(s.left_seconds),
+    nameSpan(s.session, 32), nameSpan(s.app), s.label ? nameSpan(s.label, 80) : "no label",
+    duration(s.age_seconds), `${duration(s.unused_seconds)} ago`, duration(s.left_seconds), canLogOut ? logoutButton(user, s) : "",
   ]));
   byId("found-region").hidden = found.sessions.length === 0;
+  byId("logout-all").hidden = !canLogOut || found.total === 0;
+  byId("logout-all").onclick = () => confirmLogout({ user, all: true }, `Log out all devices of ${quoted(user)}?`,
+    `This ends ${count(found.total, "session")}, and any that began since the lookup, in all applications.`);
   const time = new Date().toLocaleTimeString("en-GB");
-  const parts = [`At ${time}, ${name} had ${found.total ? count(found.total, "session") : "no sessions"}.`];
+  const total = found.total ? count(found.total, "session") : "no sessions";
+  const parts = [`At ${time}, ${quoted(user)} had ${total}${found.warning ? " that this node could find" : ""}.`];
   if (found.total > found.sessions.length) parts.push(`The table has ${integer(found.sessions.length)}; 'sessnode sessions' lists all.`);
-  if (found.total === 0) parts.push("Names must match exactly, and the application must record the user.");
+  if (found.total === 0 && !byId("logout-note").textContent) parts.push("Names must match exactly, and the application must record the user.");
   if (found.warning) parts.push(sentence(found.warning));
   setText("lookup-note", parts.join(" "));
+}
+
+function logoutButton(user, s) {
+  const button = make("button", { type: "button", class: "danger", "aria-label": `Log out ${plain(s.label || s.session)}` }, "Log out");
+  button.onclick = () => confirmLogout({ user, device: s.device }, `Log out one device of ${quoted(user)}?`,
+    `This ends the session ${plain(s.session)} in the application ${quoted(s.app)}${s.label ? `, on ${quoted(s.label)}` : ""}.`);
+  return button;
+}
+
+function confirmLogout(request, title, text) {
+  setText("confirm-title", title);
+  setText("confirm-text", text);
+  byId("confirm-yes").onclick = (event) => {
+    if (event.detail > 1) return; // The second half of a double click is no confirmation.
+    byId("confirm").close();
+    logOut(request);
+  };
+  byId("confirm").showModal();
+}
+
+async function logOut(request) {
+  const number = latest, name = quoted(request.user), note = byId("logout-note");
+  byId("found-region").hidden = byId("logout-all").hidden = true;
+  note.replaceChildren(`Logging ${name} out…`);
+  note.focus();
+  try {
+    const { ended, warning } = await ask("logout", request);
+    const text = ended ? `Ended ${count(ended, "session")} of ${name}.` : `Found no such session of ${name}; it may have ended already.`;
+    note.replaceChildren(mark(warning || !ended ? "warn" : "good", text, warning ? ` ${sentence(warning)}` : ""));
+  } catch (error) {
+    note.replaceChildren(mark("bad", `${name} may still be logged in: ${plain(error.message)}.`));
+  }
+  if (number === latest) await lookUp(request.user);
 }

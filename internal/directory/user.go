@@ -3,7 +3,9 @@ package directory
 import (
 	"context"
 	"fmt"
+	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/sessions"
@@ -12,9 +14,10 @@ import (
 
 // UserSessions is what [OfUser] has found.
 type UserSessions struct {
-	Sessions []Entry // newest first
-	Total    int     // more than len(Sessions) if the user has more than were asked for
-	Partial  bool    // a member is unreachable, and may hold others
+	Sessions []Entry                        // newest first
+	Devices  map[replica.Key]replica.Device // Devices has the handle and label of each of Sessions.
+	Total    int                            // more than len(Sessions) if the user has more than were asked for
+	Partial  bool                           // a member is unreachable, and may hold others
 }
 
 // OfUser describes up to most sessions of a user in the given applications. It takes one request per node and application, and one per
@@ -40,14 +43,31 @@ func OfUser(ctx context.Context, store sessions.Store, apps []string, user strin
 	if err != nil {
 		return UserSessions{}, fmt.Errorf("load sessions: %w", err)
 	}
-	found := UserSessions{Total: len(keys), Partial: partial}
+	found := UserSessions{Total: len(keys), Partial: partial, Devices: map[replica.Key]replica.Device{}}
 	for _, s := range loaded {
 		if s == nil { // it has ended meanwhile
 			found.Total--
 		} else {
 			found.Sessions = append(found.Sessions, EntryOf(s))
+			found.Devices[s.Key] = model.DeviceOf(s)
 		}
 	}
 	slices.SortFunc(found.Sessions, newestFirst)
 	return found, nil
+}
+
+// DeviceRef names a user's device among those of all applications. It is ASCII, and does not open the session.
+func DeviceRef(app, handle string) string {
+	return url.QueryEscape(app) + "/" + url.QueryEscape(handle)
+}
+
+// ParseDeviceRef is the inverse of [DeviceRef].
+func ParseDeviceRef(ref string) (app, handle string, err error) {
+	app, handle, _ = strings.Cut(ref, "/")
+	app, appErr := url.QueryUnescape(app)
+	handle, handleErr := url.QueryUnescape(handle)
+	if appErr != nil || handleErr != nil || handle == "" {
+		return "", "", fmt.Errorf("%w: %q names no device: take it from a lookup", replica.ErrBadRequest, ref)
+	}
+	return app, handle, nil
 }

@@ -175,8 +175,8 @@ var diagram = map[string]may{
 	cmd + "flagvalue": {ours: []string{cmd + "hostport", "internal/unixsock", "internal/usertext", "node", "redis", "replica", "wire"}},
 	cmd + "hostport":  {ours: []string{cmd + "exit", "node", "wire"}},
 	cmd + "lookup": {
-		ours:     []string{cmd + "exit", "client", "internal/directory", "internal/usertext", "redis", "replica", "internal/redact", "internal/sessions"},
-		testOurs: []string{"node", "wire"},
+		ours:     []string{cmd + "exit", "client", "internal/directory", "internal/usertext", "redis", "replica", "internal/redact", "internal/sessions", "internal/exactjson", "node"},
+		testOurs: []string{"wire"},
 	},
 	cmd + "remote": {
 		ours: []string{
@@ -191,7 +191,7 @@ var diagram = map[string]may{
 	cmd + "secret":      {ours: []string{cmd + "exit", cmd + "flagvalue", "internal/usertext", "wire"}},
 	cmd + "serve": {
 		ours: []string{
-			cmd + "cli", cmd + "display", cmd + "exit", cmd + "flagvalue", cmd + "hostport", cmd + "runtimetune", cmd + "sdnotify", cmd + "secret", cmd + "service", cmd + "storage",
+			cmd + "cli", cmd + "display", cmd + "exit", cmd + "flagvalue", cmd + "hostport", cmd + "lookup", cmd + "runtimetune", cmd + "sdnotify", cmd + "secret", cmd + "service", cmd + "storage",
 			"admin", "internal/logqueue", "internal/usertext", "metrics", "node", "replica", "store", "store/archive", "wire",
 		},
 		testOurs: []string{"child"},

@@ -11,6 +11,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/internal/directory"
 	"github.com/sessnode/sessnode/internal/sessions"
+	"github.com/sessnode/sessnode/redis"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -80,30 +81,52 @@ func (f *Finder) EndUser(ctx context.Context, user string, block time.Duration) 
 	if block > 0 && len(apps) == 0 {
 		return done, exit.Usagef("no application has a session: name the one in which to block the user with -app")
 	}
+	err = userLogout{store: f.client, redis: f.redis, user: user, block: block}.run(ctx, apps, &done)
+	return done, err
+}
+
+// userLogout is an operator's logout of a user, from the command line or the console.
+type userLogout struct {
+	store  sessions.Store
+	redis  *redis.Server
+	user   string
+	handle string // handle names the only device to log out. If it is empty, all are logged out.
+	block  time.Duration
+}
+
+// run adds what it has done to done, also if it fails.
+func (l userLogout) run(ctx context.Context, apps []string, done *Logout) (err error) {
 	var once sync.Once
 	var survivor error
 	end := func(ctx context.Context, key replica.Key, _ replica.Reason) (bool, error) {
-		m, err := f.matchOf(ctx, key)
+		m, err := matchOf(ctx, l.store, key)
 		if err != nil {
 			return false, err
 		}
-		wasLive, err := f.redis.EndSession(ctx, key, replica.ReasonOperator)
+		wasLive, err := l.redis.EndSession(ctx, key, replica.ReasonOperator)
 		if why := Survivor(m); why != nil && wasLive {
 			once.Do(func() { survivor = why })
 		}
 		return wasLive, err
 	}
 	for _, app := range apps {
-		for _, name := range sessions.PrincipalsOf(user) {
-			outcome, failed := sessions.User{Store: f.client, App: app, Name: name, End: end}.LogOut(ctx, sessions.LogoutOptions{Block: block})
-			if outcome.Ended > 0 || block > 0 && failed == nil {
+		for _, name := range sessions.PrincipalsOf(l.user) {
+			outcome, failed := l.endSessions(ctx, sessions.User{Store: l.store, App: app, Name: name, End: end})
+			if outcome.Ended > 0 || l.block > 0 && failed == nil {
 				done.Ended[app] += outcome.Ended
 			}
 			done.Partial, err = done.Partial || outcome.Partial, cmp.Or(err, failed)
 		}
 	}
 	if errors.Is(err, sessions.ErrUnsettled) {
-		return done, errors.New("the user kept getting new sessions during the logout: block the account, then repeat the command")
+		return errors.New("the user kept getting new sessions during the logout: block the account, then repeat the command")
 	}
-	return done, cmp.Or(err, survivor)
+	return cmp.Or(err, survivor)
+}
+
+func (l userLogout) endSessions(ctx context.Context, u sessions.User) (sessions.Outcome, error) {
+	if l.handle != "" {
+		return u.EndDevice(ctx, l.handle)
+	}
+	return u.LogOut(ctx, sessions.LogoutOptions{Block: l.block})
 }

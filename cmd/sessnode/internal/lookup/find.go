@@ -205,7 +205,7 @@ func (f *Finder) search(ctx context.Context, name string, cookies []*cookie, fou
 	found.Partial = found.Partial || r.Partial
 	var all []Match
 	for _, e := range r.Sessions {
-		m, err := f.matchOf(ctx, e.Key())
+		m, err := matchOf(ctx, f.client, e.Key())
 		if err != nil {
 			return err
 		}
@@ -217,10 +217,10 @@ func (f *Finder) search(ctx context.Context, name string, cookies []*cookie, fou
 }
 
 // matchOf returns the Redis key or the id that a session has.
-func (f *Finder) matchOf(ctx context.Context, key replica.Key) (Match, error) {
+func matchOf(ctx context.Context, store sessions.Store, key replica.Key) (Match, error) {
 	database, name, ok := model.KeyOf(key.ID, nil)
 	if !ok { // the session has the name
-		res, err := f.client.Load(ctx, &replica.Load{Key: key, Peek: true, Only: &replica.Selection{}})
+		res, err := store.Load(ctx, &replica.Load{Key: key, Peek: true, Only: &replica.Selection{}})
 		if err != nil && !replica.Gone(err) {
 			return Match{}, err
 		} else if err == nil {
@@ -237,7 +237,7 @@ func (f *Finder) matchOf(ctx context.Context, key replica.Key) (Match, error) {
 func (f *Finder) WholeKeys(ctx context.Context, entries []directory.Entry) ([]string, error) {
 	keys := make([]string, len(entries))
 	return keys, sessions.Each(len(keys), func(i int) error {
-		m, err := f.matchOf(ctx, entries[i].Key())
+		m, err := matchOf(ctx, f.client, entries[i].Key())
 		keys[i] = cmp.Or(m.RedisKey, m.Key.ID)
 		return err
 	})

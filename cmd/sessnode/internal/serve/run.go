@@ -13,6 +13,7 @@ import (
 	"github.com/sessnode/sessnode/admin"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/hostport"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/lookup"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/runtimetune"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/sdnotify"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/service"
@@ -95,7 +96,7 @@ func serveAt(ctx context.Context, std *display.Streams, s Options, conf node.Con
 	if err != nil {
 		return false, err
 	}
-	defer serveAdmin(listener, n, redisServer, access, conf.Log)()
+	defer serveAdmin(listener, lookup.NewConsoleNode(n, conf), redisServer, access, conf.Log)()
 	defer sdnotify.Start(ctx, n, drainingText, conf.Log)()
 	defer runtimetune.Start(n.Status().Memory.LimitBytes)()
 	if conf.Key.IsZero() {
@@ -168,12 +169,12 @@ In a Go application:
 `
 
 // serveAdmin serves the admin listener until stop is called. l and redisServer may be nil.
-func serveAdmin(l net.Listener, n *node.Node, redisServer *service.RedisServer, conf admin.Config, log *slog.Logger) (stop func()) {
+func serveAdmin(l net.Listener, n *lookup.ConsoleNode, redisServer *service.RedisServer, conf admin.Config, log *slog.Logger) (stop func()) {
 	if l == nil {
 		return func() {}
 	}
 	n.ShowAdmin(admin.Describe(l))
-	conf.Pages = []admin.Page{{Path: "/metrics", Handler: metrics.HandlerWithRedis(n, log, redisServer.Servers()...)}}
+	conf.Pages = []admin.Page{{Path: "/metrics", Handler: metrics.HandlerWithRedis(n.Node, log, redisServer.Servers()...)}}
 	return service.ServeAdmin(l, n, conf, log)
 }
 
