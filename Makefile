@@ -88,7 +88,7 @@ peers_beside_release = $(call released,(cd "$$dir/tree" && $(GO) build -pgo=auto
 	bin/peers -from "$$dir" $(1))
 
 .DEFAULT_GOAL := help
-.PHONY: help check static format vet modules vuln lint imports cross race race-in-process race-processes test process-test test-all ci-packages splits hundred replay fuzz bench-micro bench bench-java bench-java-if-possible bench-site pgo bench-tomcat bench-network bench-release bin/peers figures page chaos chaos-ci chaos-network chaos-host chaos-guard blackouts chaos-mutants compat compat-jars compat-charts upgrade-test stored-data-test stored-java-sessions install-test cover build packages image release package-test container-test deploy-test kubernetes-test deploy-build release-test console-packages console-test applications-packages redis-applications redis-packages redis-test proxy-test direct-test java java-test java-build java-run java-tools tomcats archive-packages archive-test alerts-test alerts-record demo clean
+.PHONY: help check static format vet modules vuln lint imports cross race race-in-process race-processes test process-test test-all ci-packages splits hundred replay fuzz bench-micro bench bench-java bench-java-if-possible bench-site pgo bench-tomcat bench-network bench-release bin/peers figures page chaos chaos-ci chaos-network chaos-host chaos-guard blackouts chaos-mutants compat compat-jars compat-charts upgrade-test stored-data-test stored-java-sessions install-test cover build packages image release package-test container-test deploy-test kubernetes-test deploy-build release-test console-packages console-test applications-packages redis-applications redis-packages redis-test proxy-test direct-test java java-test java-build java-run java-tools tomcats archive-packages archive-test alerts-test dashboard-test alerts-record demo clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -174,7 +174,7 @@ process-test: ## the tests that `make test` skips: the command's scripts, chaos 
 	$(call nested,$(GO) test -timeout 15m .)
 
 test-all: ## the long suites that .ci/run leaves out, such as all of race, fuzz, vuln, mutants, upgrades and packages; needs Debian, root and an idle machine
-	.ci/debian-packages $(DEBIAN_TEST) $(DEBIAN_ARCHIVE) $(DEBIAN_IMAGE)
+	.ci/debian-packages $(DEBIAN_TEST) $(DEBIAN_ARCHIVE) $(DEBIAN_ALERTS) $(DEBIAN_IMAGE)
 	.ci/test-all
 
 ci-packages: # all that .ci/run needs from Debian, npm and PyPI, and Helm
@@ -459,7 +459,10 @@ archive-test: build archive-packages ## test the archive on a real PostgreSQL, w
 
 alerts-test: ## test the alerts in examples/prometheus against recordings of healthy and failing clusters; needs promtool (apt-get install prometheus)
 	promtool check rules examples/prometheus/alerts.yml
-	promtool test rules tools/alerts/recorded/*.yml
+	promtool test rules tools/alerts/targets.yml tools/alerts/recorded/*.yml
+
+dashboard-test: ## run the dashboard's queries and the alerts in a Prometheus that scrapes two clusters, about a minute (apt-get install prometheus)
+	$(GO) test ./tools/alerts -count 1 -prometheus
 
 alerts-record: ## record those again from real processes, about ten minutes; for example ARGS='-only lag'
 	$(GO) run ./tools/alerts $(ARGS)
