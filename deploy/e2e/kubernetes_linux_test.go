@@ -61,7 +61,7 @@ func TestKubernetesUpgradesOnTheClient(t *testing.T) {
 	c.helm("install", "sessnode", *releasedChart, testValues, "--server-side=false")
 	c.await("two running pods", func() bool { return c.starts >= 2 })
 	c.helm("upgrade", "sessnode", chart, testValues, "--server-side=false")
-	c.kubectl("delete", "pods", "--field-selector=spec.nodeName=,app=sessnode")
+	c.kubectl("delete", "pods", "--field-selector=spec.nodeName=", "-l", "app=sessnode")
 	c.kubectl("patch", "service", "sessnode", "--type=json", "-p", `[{"op":"add","path":"/spec/ports/1/appProtocol","value":"tcp"}]`)
 	c.checkNoDrift("sessnode")
 	c.awaitNodes(3)
