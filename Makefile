@@ -13,7 +13,7 @@ DURATION    ?= 60s
 CHROMIUM    ?= chromium
 # A revision to compare with, in place of those in tools/compat/released.txt.
 FROM        ?=
-# What bench-release, figures and package-test compare with: FROM, or the newest release.
+# What the benchmarks and package-test compare with: FROM, or the newest release.
 RELEASES     = $(shell grep -v '^\#' tools/compat/released.txt)
 RELEASE      = $(or $(FROM),$(lastword $(RELEASES)))
 # The platforms of packages and releases; empty means all.
@@ -262,13 +262,16 @@ bench-network: build ## a table of commit latency at 0 to 80 ms round trip and 0
 bench-release: bin/peers ## compare with the last release or FROM=REV, ten minutes a round; for example ARGS='-rounds 1 -only remote -workloads cart-64'
 	$(call peers_beside_release,-parts release $(ARGS))
 
-figures: bin/peers bench-java-if-possible ## measure both and every scenario, several hours on an idle machine, and write bench/RESULTS.md
-	$(call peers_beside_release,-out bin/bench.json $(ARGS))
-	bin/sessnode bench all -out bin/figures.json
-	$(MAKE) page
+figures: PARTS = failover site requests memory disks blackout limit scripts tomcat
+figures: PGO = auto
+figures: bin/peers ## measure and generate the performance page, twenty minutes on an idle machine; PARTS=site repeats one part
+	-$(if $(filter tomcat,$(PARTS)),$(MAKE) bin/bench-java/tomcat bin/bench-java/sessnode)
+	@failed=; for part in $(PARTS); do bin/peers -figure $$part -out bin/figures $(ARGS) || failed="$$failed $$part"; done; \
+	bin/peers page . bin/figures; code=$$?; \
+	if [ -n "$$failed" ]; then echo "To repeat what failed, run: make figures PARTS='$${failed# }'" >&2; code=1; fi; exit $$code
 
-page: bin/peers ## bench/RESULTS.md and its charts from bin/bench.json and bin/figures.json
-	bin/peers page . bin/bench.json bin/figures.json
+page: ## generate the tables and the chart of the performance page from the results in bin/figures
+	$(GO) -C bench/peers run . page $(CURDIR) $(CURDIR)/bin/figures
 
 chaos: build ## inject the faults of SEED=1 into real nodes for DURATION=60s, and check what clients saw; for example ARGS=-nodes 7
 	bin/sessnode chaos run -duration $(DURATION) -seed $(SEED) $(ARGS)

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,7 +29,9 @@ from the last start until a client has read a session of every slot. Then every 
 }
 
 func runBlackout(ctx context.Context, s *stage) error {
-	if err := s.fillAnywhere(ctx, blackoutSessions, blackoutBytes); err != nil {
+	sessions := cmp.Or(s.Sessions, blackoutSessions)
+	s.result.show("sessions", float64(sessions), "")
+	if err := s.fillAnywhere(ctx, sessions, blackoutBytes); err != nil {
 		return err
 	}
 	if err := wait(ctx, blackoutSaved); err != nil {

@@ -33,6 +33,7 @@ type failureKind struct {
 	medianMax, worstMax time.Duration   // targets; zero: none
 	promotions          []time.Duration // from the failure to each slot's new primary
 	before, after       []time.Duration // latencies in slots without a copy on the failed node
+	slowest             time.Duration   // the highest latency in any slot around a failure
 	leftWithoutAPrimary int             // slots
 }
 
@@ -47,7 +48,11 @@ func runDeath(ctx context.Context, s *stage) error {
 		return nil
 	}}
 	silent := &failureKind{name: "silent", medianMax: time.Second, worstMax: 1600 * time.Millisecond, kill: func(m *child.Process) error { return m.Pause() }}
-	for round, k := range []*failureKind{killed, silent, killed, silent, killed, silent} {
+	failures := []*failureKind{killed, silent, killed, silent, killed, silent}
+	if s.Quick {
+		failures = failures[:4] // No node fails twice, so none has to wait for its share of the slots.
+	}
+	for round, k := range failures {
 		if err := s.killAndMeasure(ctx, k, s.Nodes[round%len(s.Nodes)]); err != nil {
 			return err
 		}
@@ -93,6 +98,9 @@ func (s *stage) killAndMeasure(ctx context.Context, k *failureKind, victim *chil
 	if err := s.AwaitCopies(ctx, copiesTimeout); err != nil {
 		return err
 	}
+	if s.Quick {
+		return nil
+	}
 	return s.rebalance(ctx) // until the restarted node has its share of the slots again
 }
 
@@ -109,6 +117,7 @@ func (k *failureKind) measure(s *stage, at time.Time, held []placement, slots []
 	k.leftWithoutAPrimary += len(slots) - len(took)
 	untouched := func(slot uint32) bool { return !held[slot].holds(victim.Name) }
 	samples := s.load.answered()
+	k.slowest = max(k.slowest, largest(latenciesBetween(samples, at.Add(-time.Second), at.Add(latencyWindow), anySlot)))
 	before := latenciesBetween(samples, at.Add(-latencyWindow), at, untouched)
 	after := latenciesBetween(samples, at, at.Add(latencyWindow), untouched)
 	s.Say("  untouched slots, p99 latency: %v before, %v after", percentile(before, 0.99).Round(time.Millisecond/10), percentile(after, 0.99).Round(time.Millisecond/10))
@@ -118,6 +127,7 @@ func (k *failureKind) measure(s *stage, at time.Time, held []placement, slots []
 func (k *failureKind) report(r *Result) {
 	r.medianAndWorst(fmt.Sprintf("%s: from death to promotion", k.name), k.promotions, k.medianMax, k.worstMax)
 	r.none(k.name+": slots without a primary after 15 s", k.leftWithoutAPrimary)
+	r.show(k.name+": slowest request", ms(k.slowest), "ms")
 	slices.Sort(k.before)
 	slices.Sort(k.after)
 	before, after := percentile(k.before, 0.99), percentile(k.after, 0.99)

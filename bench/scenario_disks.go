@@ -40,7 +40,11 @@ func (s *stage) compareWith(ctx context.Context, without *stage) error {
 		defer load.close()
 		loads = append(loads, load)
 	}
-	for _, callers := range []int{64, 512} {
+	callerCounts := []int{64, 512}
+	if s.Quick {
+		callerCounts = callerCounts[:1]
+	}
+	for _, callers := range callerCounts {
 		var rates, times []float64
 		for range disksRounds {
 			rate, time, err := s.rateAndTime(ctx, loads[0], callers)
@@ -59,6 +63,7 @@ func (s *stage) compareWith(ctx context.Context, without *stage) error {
 		s.result.atLeast(fmt.Sprintf("throughput over that without disks, %d callers", callers), hundredths(rates[disksRounds/2]), "", disksRateMin)
 		s.result.atMost(fmt.Sprintf("the nodes' CPU time per request over that without, %d callers", callers), hundredths(times[disksRounds/2]), "", disksTimeMax)
 	}
+	s.result.show("requests failed", float64(loads[0].failed()), "")
 	return s.reportErrors(ctx, loads[0])
 }
 

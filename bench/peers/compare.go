@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -29,6 +28,8 @@ type options struct {
 	rounds                        int
 	span, warm                    time.Duration
 	sessions, siteSessions        int
+	memorySessions                int
+	figure                        string
 	out, add, dir, binary         string
 	profiles, from, java          string
 }
@@ -51,6 +52,8 @@ func parse(args []string) (o options, err error) {
 		"warm-up in the part site, which must exceed the nodes' slack for true figures (default 5m30s; with -quick 10s)")
 	flags.IntVar(&o.sessions, "sessions", 10_000, "`number` of sessions")
 	flags.IntVar(&o.siteSessions, "site-sessions", 0, "`number` of sessions in the part site; site-large has ten times that (default 200000)")
+	flags.IntVar(&o.memorySessions, "memory-sessions", 0, "`number` of sessions in the part memory (default 1000000)")
+	flags.StringVar(&o.figure, "figure", "", "measure this `PART` of the performance page, as make figures does; -out is then a directory")
 	flags.StringVar(&o.out, "out", "", "`FILE` for all figures as JSON")
 	flags.StringVar(&o.add, "add", "", "`FILE` from an earlier -out: keep its figures where this run measures none")
 	flags.StringVar(&o.dir, "dir", "", "`DIR` in which to keep logs and sockets (default a temporary one)")
@@ -192,6 +195,9 @@ func (o options) plan() (p rounds.Plan, skipped []string, err error) {
 	if p.SiteSessions < 0 {
 		return p, nil, fmt.Errorf("-site-sessions %d: give a positive number", p.SiteSessions)
 	}
+	if p.MemorySessions = o.memorySessions; p.MemorySessions < 0 {
+		return p, nil, fmt.Errorf("-memory-sessions %d: give a positive number", p.MemorySessions)
+	}
 	if p.Java, err = filepath.Abs(o.java); err != nil {
 		return p, nil, err
 	}
@@ -240,6 +246,13 @@ func (o options) plan() (p rounds.Plan, skipped []string, err error) {
 func compare(o options, note string) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
+	if o.figure != "" {
+		if err := measureFigure(ctx, o, note); err != nil {
+			fmt.Fprintf(os.Stderr, "peers: %s: %v\n", o.figure, err)
+			return 1
+		}
+		return 0
+	}
 	results, err := measure(ctx, o, note)
 	if len(results.Modes) > 0 {
 		err = errors.Join(err, show(os.Stdout, o, &results))
@@ -276,9 +289,9 @@ func measure(ctx context.Context, o options, note string) (r report.Results, err
 			return r, err
 		}
 	}
-	plan.Say = func(format string, args ...any) { fmt.Fprintf(os.Stderr, format+"\n", args...) }
+	plan.Say = say
 	r = report.Results{
-		Began: time.Now(), Machine: fmt.Sprintf("%d cores, %s/%s", runtime.NumCPU(), runtime.GOOS, runtime.GOARCH),
+		Began: time.Now(), Machine: machine(),
 		Plan: plan.String(), Skipped: skipped, Versions: versions(ctx, plan),
 	}
 	if note != "" {
@@ -297,6 +310,8 @@ func measure(ctx context.Context, o options, note string) (r report.Results, err
 	r.Seconds = time.Since(r.Began).Seconds()
 	return r, errors.Join(err, o.keep(&r))
 }
+
+func say(format string, args ...any) { fmt.Fprintf(os.Stderr, format+"\n", args...) }
 
 // keep writes the -out file.
 func (o options) keep(r *report.Results) error {

@@ -19,7 +19,7 @@ var roles = map[string]func(args []string) error{
 	rounds.Generate: generate,
 	stand.Shop:      shop,
 	stand.OlricNode: olric,
-	"page":          page,
+	"page":          writePage,
 }
 
 func main() {

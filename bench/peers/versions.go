@@ -2,8 +2,11 @@ package main
 
 import (
 	"context"
+	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -44,6 +47,16 @@ func versions(ctx context.Context, plan rounds.Plan) []string {
 		}
 	}
 	return list
+}
+
+// machine describes the hardware.
+func machine() string {
+	text := fmt.Sprintf("%d cores, %s/%s", runtime.NumCPU(), runtime.GOOS, runtime.GOARCH)
+	info, _ := os.ReadFile("/proc/cpuinfo") // Without the file, the model is left out.
+	if model := regexp.MustCompile(`model name\s*: (.+)`).FindSubmatch(info); model != nil {
+		text += ", " + string(model[1])
+	}
+	return text
 }
 
 // firstLine returns the first line of a program's output, or why it could not be run.

@@ -25,16 +25,6 @@ type Bars struct {
 	Format   func(float64) string
 }
 
-// BarCharts returns the page's bar charts, by file name.
-func BarCharts() map[string]Bars {
-	return map[string]Bars{
-		"bench-rate.svg": {"Cart, 64 callers: requests per second", "cart-64", Rate, whole},
-		"bench-many.svg": {"Cart, 512 callers: requests per second", "cart-512", Rate, whole},
-		"bench-cpu.svg":  {"Cart, 64 callers: CPU time per request, all processes, µs", "cart-64", CPU, tenths},
-		"bench-one.svg":  {"Cart, 1 caller: median latency", "cart-1", P50, duration},
-	}
-}
-
 // Draw writes a bar chart as SVG, with sessnode's bars in a different colour.
 func (r *Results) Draw(w io.Writer, b Bars, modes []Label) error {
 	rows := r.rows(modes, b.Workload)

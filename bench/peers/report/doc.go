@@ -1,3 +1,3 @@
-// Package report keeps figures by mode and workload, compares them with targets, and shows them as a table, as JSON, as
-// Markdown and as charts. It measures nothing.
+// Package report keeps figures by mode and workload, compares them with targets, and shows them as a table, as JSON and
+// as a chart. It measures nothing.
 package report

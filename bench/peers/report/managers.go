@@ -1,10 +1,6 @@
 package report
 
-import (
-	"fmt"
-	"slices"
-	"strings"
-)
+import "fmt"
 
 // TomcatCounts are the numbers of Tomcat servers with which session managers are compared, ascending.
 var TomcatCounts = []int{2, 4}
@@ -69,32 +65,4 @@ func managerFaults() Target {
 		}
 		return faults, ok
 	}}
-}
-
-// managersHeading begins the last section of bench/RESULTS.md.
-const managersHeading = "\n## Session managers in Tomcat\n"
-
-// CutManagers splits bench/RESULTS.md before the section on session managers, which may be absent.
-func CutManagers(page string) (before, section string) {
-	before, _, _ = strings.Cut(page, managersHeading)
-	return before, page[len(before):]
-}
-
-// ManagersSection returns the last section of bench/RESULTS.md, or "" if no session manager was measured. The section is complete in
-// itself, so that it can be measured alone.
-func (r *Results) ManagersSection(modes, workloads []Label) string {
-	tables := r.subsections(modes, workloads)
-	if tables == "" {
-		return ""
-	}
-	var s strings.Builder
-	s.WriteString(managersHeading + "\nFrom `make bench-tomcat`; ")
-	s.WriteString("see the [method](../docs/internals/benchmarking.md#session-managers-in-tomcat).\n\n")
-	writeTargets(&s, r.judge(managerTargets()))
-	s.WriteString(tables + "\n")
-	r.writeModes(&s, slices.DeleteFunc(slices.Clone(modes), func(m Label) bool {
-		return m.Name != OurManager && !slices.Contains(otherManagers, m.Name)
-	}))
-	r.writeSettings(&s)
-	return s.String()
 }

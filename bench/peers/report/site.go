@@ -2,8 +2,8 @@ package report
 
 import (
 	"fmt"
-	"slices"
-	"strings"
+
+	"github.com/sessnode/sessnode/bench/peers/internal/format"
 )
 
 // The workloads of a site with many sessions.
@@ -65,42 +65,9 @@ func rateKept(mode, large, small string) Target {
 func (r *Results) SiteBars() (b Bars, ok bool) {
 	for _, mode := range SiteProducts {
 		if sessions, ok := r.Get(mode, Site, Sessions); ok {
-			title := whole(sessions) + " sessions of 2 KiB, 64 callers, one request in five writes: requests per second"
-			return Bars{title, Site, Rate, whole}, true
+			title := format.Whole(sessions) + " sessions of 2 KiB, 64 callers, one request in five writes: requests per second"
+			return Bars{title, Site, Rate, format.Whole}, true
 		}
 	}
 	return b, false
-}
-
-// The site's section of bench/RESULTS.md is the first, and ends at targetsHeading.
-const siteHeading, targetsHeading = "\n## A site with many sessions\n", "\n## Targets\n"
-
-// CutSite splits bench/RESULTS.md around the site's section, which may be absent.
-func CutSite(page string) (before, section, after string) {
-	head, _, _ := strings.Cut(page, targetsHeading)
-	before, _, _ = strings.Cut(head, siteHeading)
-	return before, head[len(before):], page[len(head):]
-}
-
-// SiteSection returns the first section of bench/RESULTS.md, or "" if none of its workloads was measured. The section is complete in
-// itself, so that it can be measured alone.
-func (r *Results) SiteSection(modes, workloads []Label) string {
-	tables := r.subsections(modes, workloads)
-	if tables == "" {
-		return ""
-	}
-	var s strings.Builder
-	s.WriteString(siteHeading + "\nFrom `make bench-site`; see the [method](../docs/internals/benchmarking.md#a-site-with-many-sessions).\n")
-	s.WriteString("In a ratio, *Redis* is the faster of Redis and Valkey in that workload. *Resident bytes* are per copy of a session.\n\n")
-	judged := r.judge(append(siteTargets(), loginRate(), dueCPU(1_000)))
-	writeTargets(&s, slices.DeleteFunc(judged, func(j Judgement) bool { return j.Verdict == Absent }))
-	if chart, ok := r.SiteBars(); ok {
-		fmt.Fprintf(&s, "\n![%s](../%s/%s)\n", chart.Title, chartDir, SiteChart)
-	}
-	s.WriteString(tables + "\n")
-	r.writeModes(&s, slices.DeleteFunc(slices.Clone(modes), func(m Label) bool {
-		return !slices.ContainsFunc(workloads, func(w Label) bool { return r.Modes[m.Name][w.Name] != nil })
-	}))
-	r.writeSettings(&s)
-	return s.String()
 }

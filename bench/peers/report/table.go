@@ -1,9 +1,9 @@
 package report
 
 import (
-	"math"
 	"slices"
-	"strconv"
+
+	"github.com/sessnode/sessnode/bench/peers/internal/format"
 )
 
 // column is a figure with its heading and format.
@@ -15,31 +15,31 @@ type column struct {
 
 // columns are those that tables show, if there is such a figure.
 var columns = []column{
-	{Sessions, "sessions", whole},
-	{Rate, "requests/s", whole},
-	{P50, "p50", duration},
-	{P99, "p99", duration},
-	{P999, "p999", duration},
-	{ServersCPU, "servers, ms/s", tenths},
-	{ClientsCPU, "clients, ms/s", tenths},
-	{CPU, "CPU µs", tenths},
-	{Bytes, "bytes", whole},
-	{ServerCPU, "servers' CPU µs", tenths},
-	{ServerBytes, "bytes between servers", whole},
-	{JIT, "JIT %", whole},
-	{Left, "processors left", tenths},
-	{Allocs, "allocations", tenths},
-	{LiveBytes, "live bytes", whole},
-	{ResidentBytes, "resident bytes", whole},
-	{PauseP50, "GC pause p50", duration},
-	{PauseP99, "GC pause p99", duration},
-	{Median, "median", duration},
-	{Worst, "worst", duration},
-	{Times, "times", whole},
-	{AllToAll, "all to all, CPU µs (computed)", tenths},
-	{Failed, "failed", whole},
-	{Wrong, "wrong", whole},
-	{Short, "too few copies", whole},
+	{Sessions, "sessions", format.Whole},
+	{Rate, "requests/s", format.Whole},
+	{P50, "p50", format.Duration},
+	{P99, "p99", format.Duration},
+	{P999, "p999", format.Duration},
+	{ServersCPU, "servers, ms/s", format.Tenths},
+	{ClientsCPU, "clients, ms/s", format.Tenths},
+	{CPU, "CPU µs", format.Tenths},
+	{Bytes, "bytes", format.Whole},
+	{ServerCPU, "servers' CPU µs", format.Tenths},
+	{ServerBytes, "bytes between servers", format.Whole},
+	{JIT, "JIT %", format.Whole},
+	{Left, "processors left", format.Tenths},
+	{Allocs, "allocations", format.Tenths},
+	{LiveBytes, "live bytes", format.Whole},
+	{ResidentBytes, "resident bytes", format.Whole},
+	{PauseP50, "GC pause p50", format.Duration},
+	{PauseP99, "GC pause p99", format.Duration},
+	{Median, "median", format.Duration},
+	{Worst, "worst", format.Duration},
+	{Times, "times", format.Whole},
+	{AllToAll, "all to all, CPU µs (computed)", format.Tenths},
+	{Failed, "failed", format.Whole},
+	{Wrong, "wrong", format.Whole},
+	{Short, "too few copies", format.Whole},
 }
 
 // shown returns the columns for which some row has a figure. Error counts appear only if they are not zero, except for session
@@ -52,33 +52,6 @@ func shown(rows []row) []column {
 			return ok && (value != 0 || manager || !isFault(c.figure))
 		})
 	})
-}
-
-// whole formats a number with thousands separators.
-func whole(v float64) string {
-	text := strconv.FormatFloat(math.Abs(v), 'f', 0, 64)
-	for i := len(text) - 3; i > 0; i -= 3 {
-		text = text[:i] + "," + text[i:]
-	}
-	if v <= -0.5 {
-		text = "-" + text
-	}
-	return text
-}
-
-func tenths(v float64) string { return strconv.FormatFloat(v, 'f', 1, 64) }
-
-// duration formats microseconds with a suitable unit.
-func duration(micros float64) string {
-	switch {
-	case micros < 10:
-		return strconv.FormatFloat(micros, 'f', 2, 64) + " µs"
-	case micros < 1000:
-		return strconv.FormatFloat(micros, 'f', 0, 64) + " µs"
-	case micros < 1e6:
-		return strconv.FormatFloat(micros/1000, 'f', 2, 64) + " ms"
-	}
-	return strconv.FormatFloat(micros/1e6, 'f', 2, 64) + " s"
 }
 
 // newTable formats rows, each under the name of its mode. A figure that a row lacks is a dash.

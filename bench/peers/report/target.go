@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 	"strconv"
+
+	"github.com/sessnode/sessnode/bench/peers/internal/format"
 )
 
 // Target is the goal for a figure, or for a ratio of two.
@@ -92,7 +94,7 @@ func (j Judgement) Measured() string {
 // number formats a value with three significant digits.
 func number(v float64) string {
 	if math.Abs(v) >= 100 {
-		return whole(v)
+		return format.Whole(v)
 	}
 	return strconv.FormatFloat(v, 'g', 3, 64)
 }

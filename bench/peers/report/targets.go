@@ -1,5 +1,7 @@
 package report
 
+import "github.com/sessnode/sessnode/bench/peers/internal/format"
+
 // targets returns all targets, in the report's order.
 func targets() []Target {
 	return []Target{
@@ -45,7 +47,7 @@ func targets() []Target {
 }
 
 func dueCPU(rate int) Target {
-	return most(whole(float64(rate))+" changes/s, servers' CPU time, remote / Redis", "remote", "redis", Due(rate), ServersCPU, 1.5, 1)
+	return most(format.Whole(float64(rate))+" changes/s, servers' CPU time, remote / Redis", "remote", "redis", Due(rate), ServersCPU, 1.5, 1)
 }
 
 func loginRate() Target {

@@ -101,7 +101,10 @@ func same(argument any) func(int) any { return func(int) any { return argument }
 
 // fill creates the sessions of a pool, divided among the generators.
 func (c *generators) fill(name string, shape load.Shape, sessions int) error {
-	if err := c.create(name, shape, sessions); err != nil {
+	if err := c.open(name, shape, sessions); err != nil {
+		return err
+	}
+	if err := c.extend(load.Span{Pool: name, To: sessions}); err != nil {
 		return err
 	}
 	return c.know(name)
@@ -110,14 +113,6 @@ func (c *generators) fill(name string, shape load.Shape, sessions int) error {
 // know gives the generators the ids of a pool.
 func (c *generators) know(name string) error {
 	return c.each("Know", same(load.Known{Pool: name, IDs: c.pools[name].ids}))
-}
-
-// create is fill for sessions that get no requests: the generators keep no ids, which would count as memory of an embedded node.
-func (c *generators) create(name string, shape load.Shape, sessions int) error {
-	if err := c.open(name, shape, sessions); err != nil {
-		return err
-	}
-	return c.extend(load.Span{Pool: name, To: sessions})
 }
 
 // open creates a pool whose sessions do not exist yet.

@@ -42,24 +42,24 @@ func ManagerLabels() (labels []report.Label) {
 // cell is one kind of routing to running Tomcats, with sessions of its own.
 type cell struct {
 	*site
-	product  string
-	workload string
-	sticky   bool
+	product    string
+	workload   string
+	sticky     bool
+	unreliable bool
 }
 
 // managers compares session managers in Tomcat.
 func (p Plan) managers(ctx context.Context, keep Keep) error {
-	products := slices.DeleteFunc(stand.Managers(), func(m stand.Product) bool { return !slices.Contains(p.Products, m.Name) })
+	groups := p.managerGroups()
 	counts := slices.DeleteFunc(slices.Clone(report.TomcatCounts), func(count int) bool { return len(p.routings(count)) == 0 })
 	var errs []error
 	began := time.Now()
 	for i, count := range counts {
-		for j, product := range products {
-			p.Say("session managers, %d of %d, after %v: %d × %s", i*len(products)+j+1, len(counts)*len(products),
-				time.Since(began).Round(time.Second), count, product.Title)
-			if err := p.manager(ctx, product, count, keep); err != nil {
+		for j, group := range groups {
+			p.Say("session managers, %d of %d, after %v", i*len(groups)+j+1, len(counts)*len(groups), time.Since(began).Round(time.Second))
+			if err := p.managersOn(ctx, group, count, keep); err != nil {
 				p.Say("  ! %v", err)
-				errs = append(errs, fmt.Errorf("%d × %s: %w", count, product.Name, err))
+				errs = append(errs, fmt.Errorf("%d Tomcats: %w", count, err))
 			}
 			if ctx.Err() != nil {
 				return errors.Join(errs...)
@@ -74,25 +74,50 @@ func (p Plan) routings(count int) []bool {
 	return slices.DeleteFunc([]bool{true, false}, func(sticky bool) bool { return !p.wants(report.Tomcats(count, sticky)) })
 }
 
-// manager measures one manager on a number of Tomcats, and ours also on the nodes of the last release. The cells take turns, so that a
-// change in the machine's speed affects all alike.
-func (p Plan) manager(ctx context.Context, product stand.Product, count int, keep Keep) error {
-	plans, names := []Plan{p}, []string{product.Name}
-	if p.From != "" && product.Name == report.OurManager {
-		plans, names = append(plans, p.ofRelease()), append(names, report.OfRelease(product.Name))
+// managerSetup is a session manager with the plan that names its programs.
+type managerSetup struct {
+	plan    Plan
+	product stand.Product
+	mode    string
+}
+
+// managerGroups divides the selected managers into those that run side by side. Ours runs beside the nodes of the last release, or
+// else beside the other manager if only one is selected.
+func (p Plan) managerGroups() (groups [][]managerSetup) {
+	for _, product := range stand.Managers() {
+		if !slices.Contains(p.Products, product.Name) {
+			continue
+		}
+		product.Generators = 0 // Each cell has its own.
+		group := []managerSetup{{p, product, product.Name}}
+		if p.From != "" && product.Name == report.OurManager {
+			group = append(group, managerSetup{p.ofRelease(), product, report.OfRelease(product.Name)})
+		}
+		groups = append(groups, group)
 	}
-	warmAt := time.Now().Add(time.Duration(len(plans)*count) * p.TomcatWarm)
-	product.Generators = 0 // Each cell has its own.
+	if all := slices.Concat(groups...); len(all) == 2 {
+		return [][]managerSetup{all}
+	}
+	return groups
+}
+
+// managersOn measures a group of managers, each on its own Tomcats. The cells take turns, so that a change in the machine's speed
+// affects all alike.
+func (p Plan) managersOn(ctx context.Context, group []managerSetup, count int, keep Keep) error {
+	warmAt := time.Now().Add(time.Duration(len(group)*count) * p.TomcatWarm)
 	var cells []cell
 	sessions := max(visitCallers, int(float64(p.Sessions)*visitSessionsShare))
-	for i, p := range plans {
+	for _, setup := range group {
+		p, product := setup.plan, setup.product
+		p.Say("  starting %d × %s", count, product.Title)
 		all, end, err := p.begin(ctx, product, stand.Options{Tomcats: count})
 		defer end()
 		if err != nil {
 			return err
 		}
 		for _, sticky := range p.routings(count) {
-			c := cell{&site{plan: p, stand: all.stand.(stand.Tomcats).Service(sticky)}, names[i], report.Tomcats(count, sticky), sticky}
+			service := &site{plan: p, stand: all.stand.(stand.Tomcats).Service(sticky)}
+			c := cell{service, setup.mode, report.Tomcats(count, sticky), sticky, product.Unreliable}
 			dir, err := os.MkdirTemp(all.generators.dir, "")
 			if err != nil {
 				return err
@@ -124,8 +149,8 @@ func (p Plan) manager(ctx context.Context, product stand.Product, count int, kee
 	}
 	for _, c := range cells {
 		switch err := c.check(ctx, sessions*len(p.routings(count))); {
-		case errors.Is(err, load.ErrWrong) && product.Unreliable:
-			p.Note(fmt.Sprintf("%s, %s, after the last request: %v", product.Name, c.workload, err))
+		case errors.Is(err, load.ErrWrong) && c.unreliable:
+			p.Note(fmt.Sprintf("%s, %s, after the last request: %v", c.product, c.workload, err))
 		case err != nil:
 			return err
 		}

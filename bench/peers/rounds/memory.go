@@ -1,6 +1,7 @@
 package rounds
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -19,11 +20,12 @@ const memorySettle = 15 * time.Second
 
 // memory measures the memory that sessions of 1 KiB take in each product.
 func (p Plan) memory(ctx context.Context, keep Keep) error {
+	p.MemorySessions = cmp.Or(p.MemorySessions, memorySessions)
 	for _, product := range p.selected() {
 		if product.Name == "tomcat" { // it creates only a few hundred sessions per second, and takes whatever memory the JVM allows
 			continue
 		}
-		p.Say("memory of %d sessions of 1 KiB: %s", memorySessions, product.Title)
+		p.Say("memory of %d sessions of 1 KiB: %s", p.MemorySessions, product.Title)
 		f, err := p.memoryOf(ctx, product)
 		if err != nil {
 			return fmt.Errorf("%s: memory: %w", product.Name, err)
@@ -35,7 +37,7 @@ func (p Plan) memory(ctx context.Context, keep Keep) error {
 }
 
 func (p Plan) memoryOf(ctx context.Context, product stand.Product) (report.Figures, error) {
-	s, end, err := p.begin(ctx, product, stand.Options{})
+	s, end, err := p.begin(ctx, product, stand.Options{Storage: stand.InMemory})
 	defer end()
 	if err != nil {
 		return nil, err
@@ -44,15 +46,19 @@ func (p Plan) memoryOf(ctx context.Context, product stand.Product) (report.Figur
 	if err != nil {
 		return nil, err
 	}
-	if err := s.generators.create(chattyPool, load.Chatty, memorySessions); err != nil {
+	if err := s.generators.open(chattyPool, load.Chatty, p.MemorySessions); err != nil {
+		return nil, err
+	}
+	// The generators are not told the ids, which would count as the memory of an embedded node.
+	if err := s.generators.extend(load.Span{Pool: chattyPool, To: p.MemorySessions, Bulk: true}); err != nil {
 		return nil, err
 	}
 	if err := wait(ctx, memorySettle); err != nil {
 		return nil, err
 	}
 	resident, live, err := s.memory(ctx)
-	const copies = 2 * memorySessions
-	f := report.Figures{report.ResidentBytes: (resident - residentBefore) / copies}
+	copies := float64(2 * p.MemorySessions)
+	f := report.Figures{report.Sessions: float64(p.MemorySessions), report.ResidentBytes: (resident - residentBefore) / copies}
 	if live > 0 {
 		f[report.LiveBytes] = (live - liveBefore) / copies
 	}

@@ -62,9 +62,6 @@ func (s *site) measureAndKeep(ctx context.Context, m Mode, w Workload, rate floa
 // nodeCounts are those that scaling is measured with.
 var nodeCounts = []int{3, 5, 9, 15}
 
-// NodeCounts are the numbers of nodes that scaling is measured with, ascending.
-func NodeCounts() []int { return nodeCounts }
-
 func nodesLabels() (labels []report.Label) {
 	for _, n := range nodeCounts {
 		labels = append(labels, report.Label{Name: report.Nodes(n), Text: fmt.Sprintf("cart at %d requests/s, %d nodes", fixedRate, n)})

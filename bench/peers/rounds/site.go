@@ -21,6 +21,8 @@ const (
 	siteTurns   = 6       // The measurement of a setup is divided into so many turns.
 	siteStep    = 200_000 // sessions that are created between two lines of progress
 	siteSample  = 5_000   // sessions that are verified after the last request; requests pick at random, so the first are a fair sample
+	// siteWarmTurn is how long a setup has the load at a time during the warm-up.
+	siteWarmTurn = 2 * time.Second
 	// siteBytes is the memory that a session needs in any product: two copies, with overhead and headroom.
 	siteBytes = 5_500
 )
@@ -63,6 +65,9 @@ func (p Plan) site(ctx context.Context, keep Keep) error {
 			continue
 		}
 		groups := slices.Repeat(siteGroups(p.siteModes()), p.Rounds)
+		if p.SiteModes != nil {
+			groups = slices.Repeat([][]siteMode{p.siteModes()}, p.Rounds)
+		}
 		if w.times > 1 || w.storage == stand.OnDisk { // These setups would take each other's memory or disk time.
 			groups = slices.Collect(slices.Chunk(p.siteModes(), 1))
 		}
@@ -104,7 +109,7 @@ func (p Plan) runsSite(w siteWorkload) bool {
 // machine's speed affect all alike.
 func (p Plan) siteOn(ctx context.Context, modes []siteMode, w siteWorkload, keep Keep) error {
 	sites, sessions := make([]*site, len(modes)), w.times*p.SiteSessions
-	for i, m := range modes {
+	for i, m := range slices.Backward(modes) { // The slowest setups start first, because they need longest to use every session.
 		p.Say("  starting %s", m.Text)
 		plan := p
 		if m.released {
@@ -115,13 +120,12 @@ func (p Plan) siteOn(ctx context.Context, modes []siteMode, w siteWorkload, keep
 		if sites[i] = s; err == nil {
 			err = s.fillSite(ctx, sessions)
 		}
-		if err == nil {
-			p.Say("  warming up %s for %v", m.Name, p.siteWarm(m))
-			_, err = s.siteTurn(ctx, p.siteWarm(m), "")
-		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", m.Name, err)
 		}
+	}
+	if err := p.warmSites(ctx, modes, sites); err != nil {
+		return err
 	}
 	for turn := range siteTurns * len(modes) {
 		m, s := modes[turn%len(modes)], sites[turn%len(modes)]
@@ -136,6 +140,28 @@ func (p Plan) siteOn(ctx context.Context, modes []siteMode, w siteWorkload, keep
 	for i, s := range slices.Backward(sites) {
 		if err := errors.Join(s.profileSite(ctx, modes[i].Name+"-"+w.Name), s.verifySample(ctx)); err != nil {
 			return fmt.Errorf("%s: %w", modes[i].Name, err)
+		}
+	}
+	return nil
+}
+
+// warmSites loads the setups in turns. The slack runs out by the clock, so all setups that have one share the longest of their
+// warm-ups. The baselines join them at the end.
+func (p Plan) warmSites(ctx context.Context, modes []siteMode, sites []*site) error {
+	var span time.Duration
+	for _, m := range modes {
+		span = max(span, p.siteWarm(m))
+	}
+	p.Say("  warming up for %v", span)
+	for end := time.Now().Add(span); time.Now().Before(end); {
+		isEnding := time.Until(end) <= 2*baselineWarm
+		for i, m := range modes {
+			if m.isBaseline() && !isEnding {
+				continue
+			}
+			if _, err := sites[i].siteTurn(ctx, min(span, siteWarmTurn), ""); err != nil {
+				return fmt.Errorf("%s: %w", m.Name, err)
+			}
 		}
 	}
 	return nil

@@ -98,8 +98,10 @@ type Plan struct {
 	TomcatWarm time.Duration // in PartManagers, the time for each Tomcat to start, get its sessions and warm up
 	Sessions   int
 
+	MemorySessions int // MemorySessions is the number of sessions in PartMemory; zero means a million.
+
 	SiteSessions int           // in PartSite; its large workloads have ten times as many
-	SiteModes    []string      // SiteModes selects among SiteModeLabels; nil selects all.
+	SiteModes    []string      // SiteModes selects among SiteModeLabels, to be measured side by side; nil selects all.
 	SiteLarge    bool          // the large workloads run without being named
 	SiteWarm     time.Duration // in PartSite, the load between creating the sessions and measuring
 
@@ -159,8 +161,8 @@ func Quick() Plan {
 func (p Plan) String() string {
 	var texts []string
 	if slices.Contains(p.Parts, PartSite) {
-		texts = append(texts, fmt.Sprintf("site: %d rounds of %v in %d turns, after %v of the same load (half of that for the Go client, and %v "+
-			"for the baselines)", p.Rounds, siteShare*p.Span, siteTurns, p.SiteWarm, min(p.SiteWarm, baselineWarm)))
+		texts = append(texts, fmt.Sprintf("site: %d rounds of %v in %d turns, after a warm-up of up to %v",
+			p.Rounds, siteShare*p.Span, siteTurns, p.SiteWarm))
 	}
 	if slices.ContainsFunc(p.Parts, func(part string) bool { return part != PartSite && part != PartManagers }) {
 		texts = append(texts, p.describeRounds())

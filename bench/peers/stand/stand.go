@@ -88,7 +88,7 @@ func Products() []Product {
 			Name: "redis", Title: "Redis, a primary and a replica, WAIT 1", Generators: 2, Lacks: missing("redis-server", "apt-get install redis-server"), Stand: newRedis,
 			Settings: []string{
 				"Redis has replicaof on the second server, without which there is no second copy",
-				"in the site workloads Redis takes no snapshots and syncs its replica without delay; " +
+				"in the site and memory workloads Redis takes no snapshots and syncs its replica without delay; " +
 					"with disks both servers have appendonly yes and appendfsync everysec",
 			},
 		},

@@ -1,15 +1,8 @@
 package main
 
 import (
-	"bytes"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/google/go-cmp/cmp"
-
-	"github.com/sessnode/sessnode/bench/peers/report"
 )
 
 // planOf returns the plan's parts and products, or its error. No jars are installed.
@@ -42,36 +35,5 @@ func TestSelection(t *testing.T) {
 		if selected != c.selected || !strings.Contains(skipped, c.skipped) || c.skipped == "" && skipped != "" {
 			t.Errorf("%s selects %q and skips %q, want %q and %q", c.flags, selected, skipped, c.selected, c.skipped)
 		}
-	}
-}
-
-func TestPageReplacesOnlyTheManagers(t *testing.T) {
-	root := t.TempDir()
-	file, figures := filepath.Join(root, "bench", "RESULTS.md"), filepath.Join(root, "figures.json")
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	const rest = "# Benchmark results\n\n## Other figures\n"
-	must(os.Mkdir(filepath.Dir(file), 0o700))
-	must(os.WriteFile(file, []byte(rest), 0o600))
-	publish := func(workload string, rate float64) error {
-		var r report.Results
-		r.Add("tomcat-sessnode", workload, report.Figures{report.Rate: rate})
-		must(write(figures, func(b *bytes.Buffer) error { return r.JSON(b) }))
-		return page([]string{root, figures})
-	}
-	must(publish("tomcats-2", 1111))
-	must(publish("tomcats-2", 2222))
-	if err := publish("cart-64", 3333); err == nil {
-		t.Error("results without session managers were accepted")
-	}
-	text, err := os.ReadFile(file)
-	must(err)
-	before, section := report.CutManagers(string(text))
-	if before != rest || !strings.Contains(section, "2,222") || strings.Contains(section, "1,111") {
-		t.Error(cmp.Diff(rest, string(text)))
 	}
 }

@@ -1,0 +1,122 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sessnode/sessnode/bench"
+	"github.com/sessnode/sessnode/bench/peers/internal/page"
+)
+
+// recipe says how a part of the performance page is measured: by a comparison with flags, or by a scenario with options.
+type recipe struct {
+	flags    string
+	scenario string
+	options  bench.Options
+	// timeout is at least one and a half times what the part takes on two cores. It keeps a stuck part from holding up the others.
+	timeout time.Duration
+}
+
+var recipes = map[string]recipe{
+	page.Failover: {scenario: "death", options: bench.Options{Quick: true}, timeout: 3 * time.Minute},
+	page.Site: {
+		flags:   "-only redis,remote,front -workloads site -modes redis,redis-getex,remote,front,proxy -rounds 1 -span 5s",
+		timeout: 14 * time.Minute,
+	},
+	page.Requests: {
+		flags:   "-only redis,remote,front -workloads cart-1,browse-1,login-64 -quick -rounds 3 -span 2s -sessions 5000",
+		timeout: 5 * time.Minute,
+	},
+	page.Memory:   {flags: "-only redis,remote -parts memory", timeout: 4 * time.Minute},
+	page.Disks:    {scenario: "discs", options: bench.Options{Quick: true}, timeout: 3 * time.Minute},
+	page.Blackout: {scenario: "blackout", options: bench.Options{Sessions: 500_000}, timeout: 4 * time.Minute},
+	page.Limit:    {scenario: "users", options: bench.Options{Cell: time.Second}, timeout: 3 * time.Minute},
+	page.Scripts:  {flags: "-only redis,front -workloads script-1,pair-1 -quick -rounds 3 -span 2s -sessions 1000", timeout: 3 * time.Minute},
+	page.Tomcat:   {flags: "-only tomcat-sessnode,tomcat-delta -workloads tomcats-2,tomcats-2-sticky", timeout: 6 * time.Minute},
+}
+
+// trial returns the recipe with tiny sizes, which only show that it runs.
+func (r recipe) trial() recipe {
+	r.flags += " -rounds 1 -span 500ms -warm 1s -sessions 500 -site-sessions 2000 -memory-sessions 2000"
+	r.options = bench.Options{Quick: true, Sessions: 2000, Cell: 300 * time.Millisecond}
+	return r
+}
+
+// measureFigure measures the part that -figure names, and saves it in the directory -out. If it fails, an earlier result stays, and what
+// was measured goes into the subdirectory "failed".
+func measureFigure(ctx context.Context, o options, note string) (err error) {
+	r, ok := recipes[o.figure]
+	if !ok || o.out == "" {
+		return fmt.Errorf("-figure needs -out DIR and one of %s", strings.Join(slices.Sorted(maps.Keys(recipes)), ", "))
+	}
+	part := page.Part{Machine: machine()}
+	if o.quick {
+		r = r.trial()
+	} else if part.Commit, err = cleanCommit(ctx); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, r.timeout)
+	defer cancel()
+	began := time.Now()
+	if r.scenario != "" {
+		err = r.runScenario(ctx, o, &part)
+	} else {
+		err = r.runComparison(ctx, o, note, &part)
+	}
+	say("%s took %v", o.figure, time.Since(began).Round(time.Second))
+	if err != nil {
+		return errors.Join(err, part.Save(filepath.Join(o.out, "failed"), o.figure))
+	}
+	return part.Save(o.out, o.figure)
+}
+
+// cleanCommit returns the commit that is checked out, unless tracked files other than the manual differ from it.
+func cleanCommit(ctx context.Context) (string, error) {
+	changed, err := exec.CommandContext(ctx, "git", "diff", "--name-only", "HEAD", "--", ":!docs", ":!*.md").Output()
+	if err != nil {
+		return "", fmt.Errorf("ask git for uncommitted changes: %w", err)
+	}
+	if len(changed) > 0 {
+		return "", fmt.Errorf("figures belong to a commit: commit or undo the changes in %s", strings.Join(strings.Fields(string(changed)), ", "))
+	}
+	commit, err := exec.CommandContext(ctx, "git", "rev-parse", "--short=8", "HEAD").Output()
+	return strings.TrimSpace(string(commit)), err
+}
+
+func (r recipe) runScenario(ctx context.Context, o options, part *page.Part) (err error) {
+	r.options.Dir, r.options.Say = o.dir, say
+	if r.options.Binary, err = filepath.Abs(o.binary); err != nil {
+		return err
+	}
+	all := bench.Scenarios()
+	scenario := all[slices.IndexFunc(all, func(s bench.Scenario) bool { return s.Name == r.scenario })]
+	part.Scenario, err = bench.Run(ctx, scenario, r.options)
+	return errors.Join(err, part.Scenario.Print(os.Stdout))
+}
+
+func (r recipe) runComparison(ctx context.Context, o options, note string, part *page.Part) error {
+	o, err := parse(append(strings.Fields(r.flags), "-alone", "-sessnode", o.binary, "-java", o.java, "-dir", o.dir))
+	if err != nil {
+		return err
+	}
+	if _, skipped, _ := o.plan(); len(skipped) > 0 { // measure reports an invalid plan.
+		return errors.New(strings.Join(skipped, "\n"))
+	}
+	part.Comparison, err = measure(ctx, o, note)
+	return errors.Join(err, show(os.Stdout, o, &part.Comparison))
+}
+
+func writePage(args []string) error {
+	if len(args) != 2 {
+		return errors.New("usage: peers page REPOSITORY RESULTS_DIR")
+	}
+	return page.Write(args[0], args[1])
+}
