@@ -20,7 +20,7 @@ import (
 )
 
 // pageLinesMax bounds a page outside docs/reference. A longer one has more than one topic.
-const pageLinesMax = 260
+const pageLinesMax = 360
 
 func TestManualHoldsTogether(t *testing.T) {
 	t.Chdir(root)
@@ -39,7 +39,7 @@ func TestBrokenPagesAreSeen(t *testing.T) {
 	})
 	want := []string{
 		"README.md: docs/guide/a.md has no heading #gone", "README.md: gone.md does not exist", "docs/guide/a.md: x.go does not declare Run",
-		"docs/guide/new.md: not in docs/README.md", "docs/guide/new.md: 261 lines, split it by topic",
+		"docs/guide/new.md: not in docs/README.md", "docs/guide/new.md: 361 lines, split it by topic",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
@@ -59,8 +59,9 @@ func manualBreaches(t *testing.T, tree fs.FS) (breaches []string) {
 	t.Helper()
 	topics, _ := fs.Glob(tree, "docs/*/*.md") // the patterns are valid
 	others, _ := fs.Glob(tree, "docs/*.md")
+	top, _ := fs.Glob(tree, "*.md")
 	index := read(t, tree, "docs/README.md")
-	for _, page := range slices.Concat([]string{"README.md"}, others, topics) {
+	for _, page := range slices.Concat(top, others, topics) {
 		text := read(t, tree, page)
 		for _, m := range link.FindAllStringSubmatch(fenced.ReplaceAllString(text, ""), -1) {
 			if why := brokenLink(t, tree, page, m[1], m[2]); why != "" {

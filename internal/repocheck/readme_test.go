@@ -9,10 +9,10 @@ import (
 	"testing"
 )
 
-// The program on the first page is one of the examples, which are built and vetted.
-func TestReadmeShowsAnExample(t *testing.T) {
+// The program in the quickstart is one of the examples, which are built and vetted.
+func TestQuickstartShowsAnExample(t *testing.T) {
 	t.Chdir(root)
-	readme, err := os.ReadFile("README.md")
+	page, err := os.ReadFile("docs/guide/quickstart.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -20,18 +20,18 @@ func TestReadmeShowsAnExample(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, block, ok := strings.Cut(string(readme), "```go\n")
+	_, block, ok := strings.Cut(string(page), "```go\n")
 	if !ok {
-		t.Fatal("README.md has no program")
+		t.Fatal("the quickstart has no program")
 	}
 	shown, _, _ := strings.Cut(block, "```")
 	if shown == "" || !strings.HasSuffix(string(program), shown) {
-		t.Errorf("README.md shows another program than examples/visits/main.go:\n%s", shown)
+		t.Errorf("the quickstart shows another program than examples/visits/main.go:\n%s", shown)
 	}
 }
 
 // The go command records checksums only for the dependencies of the packages that `go get` names, so a page must name each package
-// that the program after it imports. .ci/install-test runs the README's command.
+// that the program after it imports. .ci/install-test runs the quickstart's command.
 func TestGoGetNamesWhatIsImported(t *testing.T) {
 	t.Chdir(root)
 	pages, err := filepath.Glob("docs/*/*.md")
