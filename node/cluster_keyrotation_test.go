@@ -35,7 +35,7 @@ func clientKeyOf(t *testing.T, key wire.Key) wire.Key {
 	return own
 }
 
-// A cluster's key is changed under load, as docs/operations/key-rotation.md describes: the new key is accepted, then used, then the old one is
+// A cluster's key is changed under load, as docs/operations/security.md describes: the new key is accepted, then used, then the old one is
 // refused. Each step restarts the nodes in turn. No request fails.
 func TestKeyIsChangedUnderLoad(t *testing.T) {
 	older, newer := testKey(t, 1), testKey(t, 2)
