@@ -157,7 +157,7 @@ func (r *reply) document(names []string) {
 		if c := commands[name]; c != nil && c.summary != "" {
 			r.text(c.summary)
 		} else {
-			r.text("As in Redis, except as listed in docs/reference/redis-differences.md")
+			r.text("As in Redis, except as listed in docs/reference/redis-commands.md")
 		}
 		r.text("group")
 		r.text(descriptions[name].group)

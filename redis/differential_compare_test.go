@@ -10,7 +10,7 @@ import (
 )
 
 // tolerated lists the commands whose replies may differ from Redis's, and how. Each entry is a difference listed in
-// docs/reference/redis-differences.md; differential_collection_test.go adds some. All other replies, and all errors, must be the same
+// docs/reference/redis-commands.md; differential_collection_test.go adds some. All other replies, and all errors, must be the same
 // bytes.
 var tolerated = map[string]func(p replyPair) bool{
 	// Fields, keys, settings and channels come in any order.

@@ -21,7 +21,7 @@ func proxyCommand(std *display.Streams) *ffcli.Command {
 		ShortHelp:  "run a local Redis proxy (sidecar) that hides failovers from an application",
 		LongHelp: `The application connects over loopback or a Unix socket, and needs no password, TLS or list of nodes. The proxy sends
 each command to the primary of its key, and stores no sessions. When a node fails, commands wait for the failover and
-connections stay open. See docs/guide/redis-proxy.md.
+connections stay open. See docs/guide/redis.md.
 
 The proxy needs a client key. With an application key it serves that application; otherwise it serves -app.
 

@@ -1,4 +1,4 @@
-# An application with a sessnode proxy sidecar, for the nodes of sessnode.yaml (Kubernetes 1.29 or later). docs/guide/redis-proxy.md explains
+# An application with a sessnode proxy sidecar, for the nodes of sessnode.yaml (Kubernetes 1.29 or later). docs/guide/redis.md explains
 # the parts. First derive the application key from the cluster key:
 #   sessnode keygen -client -app shop -from sessnode-key -o shop.key && kubectl create secret generic shop-sessions --from-file=sessnode-key=shop.key
 # This is the chart deploy/helm/shop with its default values; 'make deploy-test ARGS=-update' writes all below this comment.

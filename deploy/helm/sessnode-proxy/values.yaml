@@ -1,4 +1,4 @@
-# Your chart sets these under "sessnode-proxy". docs/guide/redis-proxy.md explains the proxy.
+# Your chart sets these under "sessnode-proxy". docs/guide/redis.md explains the proxy.
 
 image:
   registry: "" # This replaces the registry in repository. global.imageRegistry takes precedence.

@@ -21,7 +21,7 @@ type application struct {
 	command   string // for a shell in that directory; see startSites for the variables
 	servers   int
 	requests  int        // that a server answers at once
-	rules     string     // what docs/guide/redis-applications.md recommends for -redis-rules
+	rules     string     // what docs/guide/redis-rules.md recommends for -redis-rules
 	scenarios []scenario // they run side by side
 }
 
