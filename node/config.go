@@ -242,7 +242,7 @@ func (c Config) Validate() error {
 	case c.Backups != NoBackups && c.Backups > 2 || c.Backups < NoBackups:
 		return fmt.Errorf("%w: %d backups: choose 0, 1 or 2", ErrConfig, c.Backups)
 	case c.MinCopies < 1 || c.MinCopies > 1+c.backups():
-		return fmt.Errorf("%w: min-copies %d cannot be reached with %d backups: choose 1 to %d", ErrConfig, c.MinCopies, c.backups(), 1+c.backups())
+		return fmt.Errorf("%w: min-copies %d cannot be reached with backups set to %d: choose 1 to %d", ErrConfig, c.MinCopies, c.backups(), 1+c.backups())
 	case c.DrainDeadline < 0 && c.DrainDeadline != LeaveAtOnce:
 		return fmt.Errorf("%w: drain deadline %v is negative: choose 0, to leave at once, or more", ErrConfig, c.DrainDeadline)
 	case c.JoinTimeout < 0:

@@ -45,17 +45,17 @@ func TestWarnings(t *testing.T) {
 	}{
 		{"nothing", Status{Members: alive}, []string{}},
 		{"one of two", Status{Members: alive, Missing: missing, Backups: 1, Slots: SlotStatus{Total: 12, Reduced: 12}}, []string{
-			"12 slots have 1 copy fewer than they should: 1 of 2 members is alive: start the missing ones again",
+			"12 slots have 1 copy fewer than configured, because 1 of 2 members is alive: start the missing ones again",
 			"n2 is missing: start again, or run 'sessnode forget n2' for one that will never return",
 		}},
 		{"alone", Status{Members: alive, Backups: 2, Slots: SlotStatus{Reduced: 1}}, []string{
-			"1 slot has up to 2 copies fewer than they should: 1 of 1 members is alive: start another member",
+			"1 slot has up to 2 copies fewer than configured, because this node is the only member: start another member",
 		}},
 		{"draining", Status{Members: two, Backups: 1, Slots: SlotStatus{Reduced: 2}}, []string{
-			"2 slots have 1 copy fewer than they should: 2 of 2 members are alive and 1 of them is draining: start another member",
+			"2 slots have 1 copy fewer than configured, because 2 of 2 members are alive and 1 of them is draining: start another member",
 		}},
 		{"being restored", Status{Members: two, Backups: 1, Slots: SlotStatus{Reduced: 2, Short: 2}}, []string{
-			"2 slots have fewer copies than 2 living members allow: they are being re-replicated, see progress",
+			"2 slots have fewer copies than the live members allow: re-replication is under way, see progress",
 		}},
 		{"the rest", Status{Members: alive, MinMembers: 2, Conflicts: 3, Slots: SlotStatus{Dead: 1},
 			Events: map[string]uint64{string(failover.EventLost): 1}}, []string{

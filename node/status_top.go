@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/directory"
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -93,7 +94,8 @@ func (t *top) request(now time.Duration, m *replica.Request) {
 func (t *top) count(now time.Duration, m *replica.Request) {
 	t.roll(now)
 	t.current.total += t.weight
-	if key := m.Key(); m.List == nil { // A List concerns no session.
+	// Lists and requests for our own records concern no session, so they count only in the total.
+	if key := m.Key(); m.List == nil && !key.InQueue() && model.ParseID(key.ID).IsVisitor() {
 		t.current.add(maphash.Comparable(t.seed, key), key, t.weight)
 	}
 	t.rateCount += t.weight

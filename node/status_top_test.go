@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -144,5 +145,15 @@ func BenchmarkTop(b *testing.B) {
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
 		top.request(time.Duration(i)*10*time.Microsecond, requests[i%len(requests)])
+	}
+}
+
+func TestTopOmitsInternalRecords(t *testing.T) {
+	top := newTop(0)
+	for _, id := range []string{model.KeyID(0, 1, "cart"), model.PointerID(0, "cart"), model.UserID("ann"), model.OutcomeID([]byte("t"))} {
+		top.request(0, loadOf(id))
+	}
+	if _, rate, got := top.sessions(time.Second, 64); rate != 4 || len(got) != 1 || got[0].Session != "cart" {
+		t.Errorf("got %v requests a second and %+v, want 4 and only the cart", rate, got)
 	}
 }

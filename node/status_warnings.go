@@ -68,8 +68,8 @@ func warnings(s *Status) []string {
 		"back, failed nodes do not: set -zone, or -backups 2", slotsWere(lost))
 	warn(s.Slots.Dead > 0, "%s a primary that is gone: if this lasts, start the missing members again", slotsHave(s.Slots.Dead))
 	isCutOff := s.Guard != nil && s.Guard.CutOff != "" // nothing is re-replicated then; only a majority helps
-	warn(s.Slots.Short > 0 && !isCutOff, "%s fewer copies than %d living members allow: they are being re-replicated, see progress",
-		slotsHave(s.Slots.Short), len(s.Members))
+	warn(s.Slots.Short > 0 && !isCutOff, "%s fewer copies than the live members allow: re-replication is under way, see progress",
+		slotsHave(s.Slots.Short))
 	warn(s.Slots.Reduced > s.Slots.Short, "%s", reducedWarning(s))
 	warn(len(s.Members) < s.MinMembers && !isCutOff, "commits are refused: %d of at least %d members %s alive: start the others again, or "+
 		"lower -min-members", len(s.Members), s.MinMembers, isAre(len(s.Members)))
@@ -140,10 +140,15 @@ func reducedWarning(s *Status) string {
 		remedy = "repair the network to the missing ones"
 	}
 	members := fmt.Sprintf("%d of %d members %s alive", alive, all, isAre(alive))
-	if stay < alive {
+	if all == 1 {
+		members = "this node is the only member"
+	}
+	if stay < alive && alive == 1 {
+		members += " and is draining"
+	} else if stay < alive {
 		members += fmt.Sprintf(" and %d of them %s draining", alive-stay, isAre(alive-stay))
 	}
-	return fmt.Sprintf("%s %s fewer than they should: %s: %s", slotsHave(s.Slots.Reduced), fewer, members, remedy)
+	return fmt.Sprintf("%s %s fewer than configured, because %s: %s", slotsHave(s.Slots.Reduced), fewer, members, remedy)
 }
 
 func missingNames(missing []MissingStatus) (all []string) {

@@ -117,8 +117,8 @@ func (t *importer) findEnded(ctx context.Context, pass func(entry)) error {
 		pass(entry{key: g.key, ended: true, used: g.used})
 	}
 	if len(doubtful) > 0 {
-		return fmt.Errorf("cannot tell whether %d sessions of an earlier import, such as %q, came from the Redis at %s, which does not have them. They are kept, "+
-			"though their users may have logged out. If it is the same Redis, add ?same-as=HOST:PORT to the URL, with the address of that import; "+
+		return fmt.Errorf("cannot tell whether sessions of an earlier import (%d, such as %q) came from the Redis at %s, which does not have them. "+
+			"They are kept, though their users may have logged out. If it is the same Redis, add ?same-as=HOST:PORT to the URL, with the address of that import; "+
 			"if it is another, add ?same-as=none", len(doubtful), slices.Min(doubtful), t.from.address)
 	}
 	return nil

@@ -26,8 +26,10 @@ func destroyCommand(std *display.Streams) *ffcli.Command {
 	return &ffcli.Command{
 		Name:       "destroy",
 		ShortUsage: "sessnode destroy [flags] SESSION",
-		ShortHelp:  "end a session on all nodes (force a logout)",
-		LongHelp: sessionHelp + `
+		ShortHelp:  "end one session, given its id, key or cookie",
+		LongHelp: `The user's other sessions continue. To end them all, use 'sessnode logout'.
+
+` + sessionHelp + `
 
 The command fails if no live session matches, and destroys nothing if several do, as two cookies of one header may.
 With -in-advance it records the logout of an id or whole key that it does not find, which ends that session if it arrives

@@ -29,7 +29,7 @@ func diskCommand(std *display.Streams) *ffcli.Command {
 		ShortUsage: "sessnode disk check DIR | sessnode disk repair DIR",
 		ShortHelp:  "check or repair the data directory of a stopped node",
 		LongHelp: `A node with corrupted files normally recovers its sessions from the other nodes. If it has the only copy, it stops; use
-these commands in that case. 'sessnode disc' is an alias.
+these commands in that case. 'sessnode disc' is an alias. The examples name the directory of the packaged service.
 
 EXAMPLE
   sessnode disk check -key-file cluster.key /var/lib/sessnode/disc
@@ -182,7 +182,7 @@ func repairDisk(ctx context.Context, std *display.Streams, d stoppedDisk) error 
 
 // printDiskReport prints the findings. kept and are give the verbs, which differ between check and repair.
 func printDiskReport(std *display.Streams, dir string, r store.Report, kept, are string) (isDamaged bool) {
-	has := fmt.Sprintf("%d sessions and %d logouts in %d slots", r.Sessions, r.Logouts, len(r.Copies))
+	has := fmt.Sprintf("%s and %s in %s", display.Count(r.Sessions, "session"), display.Count(r.Logouts, "logout"), display.Count(len(r.Copies), "slot"))
 	if r.Node != "" {
 		has += ", of node " + display.Escape(r.Node)
 	}
@@ -194,7 +194,7 @@ func printDiskReport(std *display.Streams, dir string, r store.Report, kept, are
 		fmt.Fprintf(std.Out, "damaged: %s: %s\n", display.Escape(d.File), display.Escape(d.Err.Error()))
 	}
 	fmt.Fprintf(std.Out, "%s %s\n", kept, has)
-	fmt.Fprintf(std.Out, "%d bytes cannot be read; the changes in them, and in whatever is missing or cut off, %s lost\n", r.LostBytes, are)
+	fmt.Fprintf(std.Out, "%s cannot be read; the changes there, and in whatever is missing or cut off, %s lost\n", display.Count(r.LostBytes, "byte"), are)
 	fmt.Fprintln(std.Out, "sessions may be missing or older than they were, and logouts may be undone")
 	return true
 }

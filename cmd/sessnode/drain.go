@@ -89,8 +89,8 @@ func runDrain(ctx context.Context, std *display.Streams, conn remote.Flags, dead
 		err = exit.Explain(d.departure.Err(), "%s has left, but %s", d.status.Node, d.departure)
 	case err == nil || inTime:
 	case d.isDraining():
-		err = exit.Explain(err, "%s has not left within %v: %d slots left%s: it is still draining; run the command again to watch",
-			d.status.Node, deadline, slotsLeft(d.status), report.WaitingFor(d.status.Progress.Waiting))
+		err = exit.Explain(err, "%s has not left within %v: %s left%s: it is still draining; run the command again to watch",
+			d.status.Node, deadline, display.Count(slotsLeft(d.status), "slot"), report.WaitingFor(d.status.Progress.Waiting))
 	default:
 		err = d.cannotTell("did not answer within " + deadline.String())
 	}
@@ -148,7 +148,8 @@ func drainProgress(std *display.Streams, s node.Status) *drainView {
 func (v *drainView) show(s node.Status, after time.Duration) {
 	left := slotsLeft(s)
 	v.total = max(v.total, left)
-	text := fmt.Sprintf("draining %s: %d slots left, %s on the way%s", s.Node, left, display.Size(s.Progress.LeftBytes), report.WaitingFor(s.Progress.Waiting))
+	text := fmt.Sprintf("draining %s: %s left, %s on the way%s", s.Node, display.Count(left, "slot"),
+		display.Size(s.Progress.LeftBytes), report.WaitingFor(s.Progress.Waiting))
 	if v.Bar != nil {
 		v.Bar.ChangeMax(max(v.total, 1))
 		v.Bar.Describe(text)

@@ -178,8 +178,8 @@ func (d *drain) inferDeparture(ctx context.Context, hasRestarted bool) (left boo
 
 // cannotTell is the error for a node that did not say what became of its sessions.
 func (d *drain) cannotTell(what string) error {
-	return exit.Explain(exit.ErrNotInTime, "%s %s: cannot tell what became of its sessions; it had %d slots left when it last answered: "+
-		"see its log, and 'sessnode status' of another member", d.status.Node, what, slotsLeft(d.status))
+	return exit.Explain(exit.ErrNotInTime, "%s %s: cannot tell what became of its sessions; it had %s left when it last answered: "+
+		"see its log, and 'sessnode status' of another member", d.status.Node, what, display.Count(slotsLeft(d.status), "slot"))
 }
 
 // askOthers returns the status of a member that no longer lists the node, and whether the node told that member that it leaves.

@@ -21,7 +21,7 @@ func deleteNamedGroup(ctx context.Context, std *display.Streams, c *client.Clien
 	if err != nil && !wasPartial {
 		return exit.WithRemedy(err, context.DeadlineExceeded, "run the command again, or with a longer -timeout")
 	}
-	// Nodes of c7ba9cac do not say in their answer to a deletion that a member is unreachable, but they do in the answer to a list.
+	// Nodes of an earlier release do not say in their answer to a deletion that a member is unreachable, but they do in the answer to a list.
 	listed, err := c.List(ctx, &replica.List{App: c.App(), Prefix: name})
 	switch app := display.Quote(c.App()); {
 	case err != nil:

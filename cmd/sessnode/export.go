@@ -17,7 +17,7 @@ func exportCommand(std *display.Streams) *ffcli.Command {
 	flags := cli.NewFlags("export")
 	var conn remote.Flags
 	conn.Define(flags)
-	app := flags.String("app", "", "`APP`lication to export (default all)")
+	app := flags.String("app", "", "`APP` is the application to export (default all)")
 	return &ffcli.Command{
 		Name:       "export",
 		ShortUsage: "sessnode export [flags] FILE",

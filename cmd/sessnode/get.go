@@ -21,7 +21,8 @@ func getCommand(std *display.Streams) *ffcli.Command {
 	where.define(flags)
 	where.defineSession(flags)
 	asJSON := flags.Bool("json", false, "print JSON")
-	whole := flags.Bool("whole", false, "print whole values, all members of a Redis set, and whole ids, which open sessions")
+	wholeIDs := flags.Bool("whole-ids", false, "show the session's whole id and key, which open it")
+	whole := flags.Bool("whole", false, "show whole values, attribute names and Redis sets, which may open other sessions; implies -whole-ids")
 	return &ffcli.Command{
 		Name:       "get",
 		ShortUsage: "sessnode get [flags] SESSION",
@@ -42,7 +43,7 @@ EXAMPLES
 			if err != nil {
 				return err
 			}
-			view, err := lookUp(ctx, std, &where, text, *whole)
+			view, err := lookUp(ctx, std, &where, text, *whole, *whole || *wholeIDs)
 			if err != nil {
 				return err
 			}
@@ -52,7 +53,7 @@ EXAMPLES
 }
 
 // lookUp finds a session and the nodes that hold it.
-func lookUp(ctx context.Context, std *display.Streams, where *lookupFlags, text string, whole bool) (report.Session, error) {
+func lookUp(ctx context.Context, std *display.Streams, where *lookupFlags, text string, whole, wholeIDs bool) (report.Session, error) {
 	started := time.Now()
 	c, finder, err := where.dial(ctx, std)
 	if err != nil {
@@ -86,8 +87,11 @@ func lookUp(ctx context.Context, std *display.Streams, where *lookupFlags, text 
 		valueLen = -1
 	}
 	view := report.SessionOf(m.Session, location, time.Now(), time.Since(started), valueLen)
-	if isName := strings.Contains(text, redact.Ellipsis) || strings.Contains(text, "..."); isName && !whole { // any other text opens the session
+	if isName := strings.Contains(text, redact.Ellipsis) || strings.Contains(text, "..."); isName && !wholeIDs { // any other text opens the session
 		view.ShortenID()
+	}
+	if wholeIDs {
+		view.ShowID()
 	}
 	return view, nil
 }

@@ -30,7 +30,7 @@ func helpCommand(std *display.Streams, root *ffcli.Command) *ffcli.Command {
   sessnode help man-page > /usr/local/share/man/man1/sessnode.1`,
 		FlagSet: cli.NewFlags("help"),
 		Exec: func(_ context.Context, args []string) error {
-			text := ffcli.DefaultUsageFunc(root)
+			text := helpText(root, root)
 			switch {
 			case len(args) > 0 && args[0] == "exit-codes":
 				text = exit.Help
@@ -41,12 +41,30 @@ func helpCommand(std *display.Streams, root *ffcli.Command) *ffcli.Command {
 				if len(rest) > 0 {
 					return exit.Usagef("no help on %q: %s 'sessnode help'", strings.Join(args, " "), cli.Suggestion(rest[0], cli.CommandNames(command), ""))
 				}
-				text = ffcli.DefaultUsageFunc(command)
+				text = helpText(root, command)
 			}
 			_, err := fmt.Fprint(std.Out, text)
 			return err
 		},
 	}
+}
+
+// helpText returns the help of command c. The help of root lists the commands by task.
+func helpText(root, c *ffcli.Command) string {
+	if c != root {
+		return ffcli.DefaultUsageFunc(c)
+	}
+	head := *root
+	head.Subcommands = nil
+	var text strings.Builder
+	text.WriteString(ffcli.DefaultUsageFunc(&head) + "\nSUBCOMMANDS\n")
+	for _, group := range commandGroups(new(display.Streams), root) {
+		fmt.Fprintf(&text, "\n%s:\n", group.title)
+		for _, sub := range group.commands {
+			fmt.Fprintf(&text, "  %-10s  %s\n", sub.Name, sub.ShortHelp)
+		}
+	}
+	return text.String()
 }
 
 // manual returns the help of all commands as one page for man(1). It has no date, so that equal versions have equal pages.
@@ -60,8 +78,10 @@ func manual(root *ffcli.Command) string {
 	m.text(root.ShortUsage)
 	m.section("DESCRIPTION")
 	m.text(root.LongHelp)
-	m.section("COMMANDS")
-	m.commands(root.Subcommands)
+	for _, group := range commandGroups(new(display.Streams), root) {
+		m.section("COMMANDS TO " + strings.ToUpper(group.title))
+		m.commands(group.commands)
+	}
 	m.section("EXIT STATUS")
 	_, codes, _ := strings.Cut(exit.Help, "\n")
 	m.text(codes)

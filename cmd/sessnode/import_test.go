@@ -281,7 +281,7 @@ func importOtherAddress(t *testing.T, r *realRedis, to importTarget) {
 	r.do("DEL c", "SET d changed", "SAVE")
 	r.stop()
 	moved := startRealRedis(t, dir, "moved")
-	to.take(moved.url(), exit.Failed, "cannot tell whether 1 sessions")
+	to.take(moved.url(), exit.Failed, "cannot tell whether sessions of an earlier import (1,")
 	to.take(moved.url()+"?same-as=/wrong", exit.Failed, "cannot tell")
 	to.has("c")
 	to.take(moved.url()+"?same-as="+r.socket, exit.OK, "logouts imported: 1")
@@ -306,7 +306,7 @@ func importAnotherRedis(t *testing.T, r *realRedis, to importTarget) {
 	r.stop()
 	r = startRealRedis(t, filepath.Dir(r.socket), "r")
 	r.do("SET c 3")
-	to.take(r.url(), exit.Failed, "cannot tell whether 2 sessions")
+	to.take(r.url(), exit.Failed, "cannot tell whether sessions of an earlier import (2,")
 	to.take(r.url()+"?same-as=none", exit.OK, "kept")
 	to.has("abc")
 }

@@ -23,7 +23,7 @@ func keygenCommand(std *display.Streams) *ffcli.Command {
 	output := flags.String("o", "", "new `FILE` for the key, readable only by its owner. Default: standard output")
 	ofClient := flags.Bool("client", false, "derive the client key from the cluster key in -from or "+secret.KeyVariable)
 	from := flags.String("from", "", "`FILE` with the cluster key to derive from, or with -app also a client key; needs -client")
-	app := flags.String("app", "", "the only `APP`lication whose sessions the key gives access to; needs -client")
+	app := flags.String("app", "", "`APP` is the only application whose sessions the key gives access to; needs -client")
 	ifMissing := flags.Bool("if-missing", false, "succeed, and change nothing, if the file of -o already has such a key")
 	return &ffcli.Command{
 		Name:       "keygen",

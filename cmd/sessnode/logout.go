@@ -32,8 +32,10 @@ func logoutCommand(std *display.Streams) *ffcli.Command {
 	return &ffcli.Command{
 		Name:       "logout",
 		ShortUsage: "sessnode logout [flags] USER",
-		ShortHelp:  "end all sessions of a user",
-		LongHelp: `USER is the name exactly as 'sessnode sessions' shows it. Go programs set it with SetPrincipal, Tomcat and Spring at the
+		ShortHelp:  "end all sessions of a user, given the user's name",
+		LongHelp: `The user is logged out on every device. To end only one session, use 'sessnode destroy'.
+
+USER is the name exactly as 'sessnode sessions' shows it. Go programs set it with SetPrincipal, Tomcat and Spring at the
 login, and Redis libraries through SESSION.LOGIN or a user: rule in -redis-rules. Without -app, the command applies to all
 applications that have sessions.
 

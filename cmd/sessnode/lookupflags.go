@@ -27,7 +27,7 @@ type lookupFlags struct {
 func (l *lookupFlags) define(flags *flag.FlagSet) {
 	l.conn.Define(flags)
 	l.scope.Database = lookup.AnyDatabase
-	flags.StringVar(&l.conn.App, "app", "", "`APP`lication to look in (default that of an application key, otherwise all)")
+	flags.StringVar(&l.conn.App, "app", "", "`APP` is the application to look in (default that of an application key, otherwise all)")
 }
 
 // defineSession adds the flags of the commands that name one session.

@@ -45,7 +45,7 @@ func runCommand(ctx context.Context, std *display.Streams, args []string) int {
 	std = &display.Streams{In: std.In, Out: out, Err: std.Err, Self: std.Self}
 	root := rootCommand(std)
 	if len(args) == 0 {
-		fmt.Fprint(std.Err, ffcli.DefaultUsageFunc(root))
+		fmt.Fprint(std.Err, helpText(root, root))
 		return exit.Usage
 	}
 	if slices.Contains([]string{"-v", "-V", "-version", "--version"}, args[0]) {
@@ -63,7 +63,7 @@ func runCommand(ctx context.Context, std *display.Streams, args []string) int {
 		err = chosen.Run(ctx)
 	}
 	if errors.Is(err, flag.ErrHelp) {
-		_, err = fmt.Fprint(std.Out, ffcli.DefaultUsageFunc(chosen))
+		_, err = fmt.Fprint(std.Out, helpText(root, chosen))
 	}
 	// A reader may close the pipe when it has enough, and serve prints only a greeting.
 	if lost := out.Err(); err == nil && lost != nil && !errors.Is(lost, syscall.EPIPE) && name != "sessnode serve" {
@@ -96,16 +96,30 @@ func rootCommand(std *display.Streams) *ffcli.Command {
 			return exit.Usagef("name a command: see 'sessnode help'")
 		},
 	}
-	root.Subcommands = []*ffcli.Command{
-		serveCommand(std), proxyCommand(std), configCommand(std), demoCommand(std), statusCommand(std), drainCommand(std), forgetCommand(std), conflictsCommand(std),
-		membersCommand(std), slotsCommand(std), topCommand(std), probeCommand(std),
-		sessionsCommand(std), getCommand(std), destroyCommand(std), logoutCommand(std),
-		eventsCommand(std), exportCommand(std), importCommand(std), checkCommand(std), ringCommand(std),
-		cli.WithBothSpellings(benchCommand(std)), cli.WithBothSpellings(chaosCommand(std)),
-		diskCommand(std), archiveCommand(std), keygenCommand(std),
-		shopCommand(std), versionCommand(std), helpCommand(std, root), completionCommand(std, root),
+	for _, group := range commandGroups(std, root) {
+		root.Subcommands = append(root.Subcommands, group.commands...)
 	}
 	return root
+}
+
+// commandGroup holds the commands for one task.
+type commandGroup struct {
+	title    string
+	commands []*ffcli.Command
+}
+
+// commandGroups returns the subcommands of root, in the order of the help and the man page.
+func commandGroups(std *display.Streams, root *ffcli.Command) []commandGroup {
+	group := func(title string, commands ...*ffcli.Command) commandGroup { return commandGroup{title, commands} }
+	return []commandGroup{
+		group("Set up and run", serveCommand(std), proxyCommand(std), keygenCommand(std), configCommand(std)),
+		group("Monitor a cluster", statusCommand(std), membersCommand(std), slotsCommand(std), topCommand(std), conflictsCommand(std), probeCommand(std)),
+		group("Find and end sessions", sessionsCommand(std), getCommand(std), destroyCommand(std), logoutCommand(std), eventsCommand(std)),
+		group("Resize a cluster", ringCommand(std), drainCommand(std), forgetCommand(std)),
+		group("Migrate, back up and restore", checkCommand(std), importCommand(std), exportCommand(std), diskCommand(std), archiveCommand(std)),
+		group("Try and test", demoCommand(std), shopCommand(std), cli.WithBothSpellings(benchCommand(std)), cli.WithBothSpellings(chaosCommand(std))),
+		group("Get help", helpCommand(std, root), versionCommand(std), completionCommand(std, root)),
+	}
 }
 
 // commandExitCode returns the exit code of the command with the given full name. The Go runtime exits with 2 after a panic, a fatal

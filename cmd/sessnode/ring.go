@@ -50,7 +50,7 @@ func ringCommand(std *display.Streams) *ffcli.Command {
 func printChange(w io.Writer, c ring.Change, copies int) error {
 	t := display.NewTable(w)
 	t.Row("members", fmt.Sprintf("%d → %d%s%s", c.MembersBefore, c.MembersAfter, listed(", leaves: ", c.Left), listed(", joins: ", c.Joined)))
-	t.Row("slots", fmt.Sprintf("%d, with %d copies each", c.Slots, min(copies, c.MembersAfter)))
+	t.Row("slots", fmt.Sprintf("%d, with %s each", c.Slots, display.Count(min(copies, c.MembersAfter), "copy")))
 	t.Row("copies moved", fmt.Sprintf("%d of %d; the minimum is %d", c.CopiesMoved, c.Slots*min(copies, c.MembersAfter), c.CopiesMovedMinimum))
 	t.Row("primaries moved", c.PrimariesMoved)
 	t.Row("heirs with a copy", fmt.Sprintf("%.1f %%", 100*c.HeirsWithCopy))

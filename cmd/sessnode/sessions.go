@@ -40,7 +40,8 @@ func sessionsCommand(std *display.Streams) *ffcli.Command {
 	flagvalue.DefineDuration(flags, &f.newer, "newer-than", 0, "only sessions created less than this long ago, such as 10m")
 	flagvalue.DefineChoice(flags, &f.by, "by", "", "count by `GROUP` instead of listing: app, user or age", "app", "user", "age")
 	flags.IntVar(&f.most, "n", 20, "`number` of sessions or users to list; 0 for all")
-	flags.BoolVar(&f.ids, "ids", false, "show whole ids and keys, which open the sessions")
+	flags.BoolVar(&f.ids, "whole-ids", false, "show whole ids and keys, which open the sessions")
+	cli.DefineFormer(flags, "ids", "whole-ids")
 	flags.BoolVar(&f.asJSON, "json", false, "print JSON")
 	return &ffcli.Command{
 		Name:       "sessions",

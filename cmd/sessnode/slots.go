@@ -136,6 +136,6 @@ func printSlots(w io.Writer, r slotReport) error {
 		t.Row(s.Slot, display.OrDash(s.Primary), display.OrDash(strings.Join(s.Backups, ",")),
 			display.OrDash(strings.Join(s.Home, ",")), s.Epoch, s.Sessions, s.Bytes, s.State)
 	}
-	t.Note("%d of %d slots", len(r.Slots), r.Total)
+	t.Note("%d of %s", len(r.Slots), display.Count(r.Total, "slot"))
 	return t.Flush()
 }

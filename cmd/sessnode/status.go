@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"io"
+	"time"
 
 	"github.com/peterbourgon/ff/v3/ffcli"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/remote"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/report"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/waitsafe"
@@ -19,7 +21,9 @@ import (
 func statusCommand(std *display.Streams) *ffcli.Command {
 	flags := cli.NewFlags("status")
 	watch := flags.Bool("watch", false, "refresh every second, in place on a terminal")
-	safe := flags.Bool("wait-safe", false, "wait until any one node can be stopped safely; -timeout then defaults to 5m")
+	safe := flags.Bool("wait-safe", false, "wait until any one node can be stopped safely, at most for -deadline")
+	var deadline time.Duration
+	flagvalue.DefineDuration(flags, &deadline, "deadline", waitsafe.TimeoutDefault, "how long -wait-safe waits; if only -timeout is given, it waits that long")
 	return remote.Command(&ffcli.Command{
 		Name:       "status",
 		ShortUsage: "sessnode status [flags]",
@@ -40,17 +44,17 @@ Use -wait-safe for rolling restarts and upgrades. It exits with 0 as soon as any
 sessions or leaving a slot without a copy: all members answer and see the same members, all slots have their backups,
 and nothing is left to copy or merge. It waits 10 s for missing members to return, for example after a network
 partition, and then names them in the result; 'sessnode forget' avoids that wait. It prints what it is waiting for, and
-exits with 4 after -timeout. The result is valid for one node, so run the command again before you stop the next.
+exits with 4 after -deadline. The result is valid for one node, so run the command again before you stop the next.
 
 EXAMPLE
   sessnode status -node 10.0.0.1:7946 -key-file cluster.key
   sessnode status -watch
-  sessnode status -wait-safe -timeout 10m && systemctl restart sessnode`,
+  sessnode status -wait-safe -deadline 10m && systemctl restart sessnode`,
 		FlagSet: flags,
 	}, func(ctx context.Context, conn remote.Flags, asJSON bool) error {
 		if *safe {
-			if !cli.IsGiven(flags, "timeout") {
-				conn.Timeout = waitsafe.TimeoutDefault
+			if cli.IsGiven(flags, "deadline") || !cli.IsGiven(flags, "timeout") {
+				conn.Timeout = deadline
 			}
 			return waitsafe.Wait(ctx, std, conn, asJSON)
 		}

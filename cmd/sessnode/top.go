@@ -29,8 +29,8 @@ func topCommand(std *display.Streams) *ffcli.Command {
 		LongHelp: `The command queries all members. Each counts the requests that it answered as primary in the last 10 to 20 seconds. The
 counters use bounded memory, so they track only the busy sessions, and above 2,000 requests per second a node samples
 one request in 16. A rate may be overestimated; AT LEAST is its lower bound, apart from the sampling error. Sessions are
-shown by names that do not open them; 'sessnode get' and 'sessnode destroy' accept those.
-Flags may also be given as SESSNODE_NODE and so on.
+shown by names that do not open them; 'sessnode get' and 'sessnode destroy' accept those. Requests for internal
+records count only for their slots and the total. Flags may also be given as SESSNODE_NODE and so on.
 
 EXAMPLE
   sessnode top -watch

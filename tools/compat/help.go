@@ -34,9 +34,10 @@ func (b *binary) helpOf(all facts, command []string) error {
 // section returns the text under a heading, up to the next one.
 func section(text, heading string) string {
 	_, after, _ := strings.Cut("\n"+text, "\n"+heading+"\n")
-	before, _, _ := strings.Cut(after, "\n\n")
-	return before
+	return nextHeading.Split(after, 2)[0]
 }
+
+var nextHeading = regexp.MustCompile(`\n\n[A-Z ]+\n`)
 
 var subcommandLine = regexp.MustCompile(`(?m)^  ([a-z][a-z0-9-]*)\s`)
 

@@ -48,7 +48,7 @@ func chaosReport(std *display.Streams, r *chaos.Result, asJSON bool, dir string)
 		fmt.Fprintf(std.Err, "logs of the nodes: %s\n", display.Escape(r.Logs))
 	}
 	if err == nil && r.Violations() > 0 {
-		return fmt.Errorf("%w: %d checks found violations", exit.ErrViolation, r.Violations())
+		return fmt.Errorf("%w: %s found violations", exit.ErrViolation, display.Count(r.Violations(), "check"))
 	}
 	if err == nil && r.Run.Redis && r.Undecided() > 0 && !r.Early {
 		return fmt.Errorf("%d Redis checks are undecided: the run does not show linearizability", r.Undecided())

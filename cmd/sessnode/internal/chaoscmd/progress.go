@@ -61,14 +61,14 @@ func progressText(now chaos.Progress, rate float64) string {
 		text := fmt.Sprintf("%v left, %.0f operations per second, %.2f %% answered, %d in flight", now.Left.Round(time.Second), rate,
 			100*float64(now.Answered)/float64(max(now.Asked, 1)), now.UnderWay)
 		if now.Left == 0 {
-			text = fmt.Sprintf("the load is over, %d operations in flight", now.UnderWay)
+			text = fmt.Sprintf("the load is over, %s in flight", display.Count(now.UnderWay, "operation"))
 		}
 		if len(now.Faults) > 0 {
 			text += "; " + strings.Join(now.Faults, ", ")
 		}
 		return text
 	case chaos.PhaseRead:
-		return fmt.Sprintf("%s for %s: %d of %d answers", now.Phase, seconds, now.Done, now.Total)
+		return fmt.Sprintf("%s for %s: %d of %s", now.Phase, seconds, now.Done, display.Count(now.Total, "answer"))
 	}
 	if now.Waiting != "" {
 		return fmt.Sprintf("%s for %s: %s", now.Phase, seconds, now.Waiting)

@@ -54,7 +54,7 @@ func printLab(w io.Writer, s *chaos.Shown) error {
 	for _, f := range s.Faults {
 		bit := "-"
 		if len(f.Links) > 0 {
-			bit = fmt.Sprintf("%d packets", f.Packets)
+			bit = display.Count(f.Packets, "packet")
 		}
 		t.Row(f.Text, time.Since(f.Since).Round(time.Second), bit)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
 )
 
-// Earlier releases spelled "disk" as "disc" in flags, settings and commands. Both spellings work.
+// Earlier releases spelled "disk" as "disc" in flags, settings and commands, and -whole-ids as -ids. Both spellings work.
 
 const formerSpellingOf = "earlier spelling of "
 

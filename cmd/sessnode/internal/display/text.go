@@ -61,6 +61,17 @@ func Truncate(text string, columns int) string {
 	return text[:end] + "…"
 }
 
+// Count returns a number with a regular noun in the matching form, such as "1 copy" or "2 copies".
+func Count[N int | int64 | uint64](n N, singular string) string {
+	if n == 1 {
+		return "1 " + singular
+	}
+	if stem, ok := strings.CutSuffix(singular, "y"); ok && strings.TrimRight(stem, "aeiou") == stem {
+		return fmt.Sprintf("%d %sies", n, stem)
+	}
+	return fmt.Sprintf("%d %ss", n, singular)
+}
+
 // OrDash replaces an empty cell.
 func OrDash(s string) string { return cmp.Or(s, "-") }
 
@@ -68,7 +79,7 @@ func OrDash(s string) string { return cmp.Or(s, "-") }
 func Size(bytes int) string {
 	switch {
 	case bytes < 10_000:
-		return fmt.Sprintf("%d bytes", bytes)
+		return Count(bytes, "byte")
 	case bytes < 10_000_000:
 		return fmt.Sprintf("%d kB", bytes/1000)
 	}

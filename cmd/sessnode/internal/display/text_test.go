@@ -44,3 +44,13 @@ func TestOneLine(t *testing.T) {
 		t.Errorf("oneLine = %q, want %q", got, want)
 	}
 }
+
+func TestCount(t *testing.T) {
+	for want, got := range map[string]string{
+		"0 slots": Count(0, "slot"), "1 copy": Count(1, "copy"), "2 copies": Count(2, "copy"), "2 keys": Count(2, "key"),
+	} {
+		if got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -325,5 +325,5 @@ func (r *Found) Ambiguous() error {
 		names = append(names, fmt.Sprintf("%s (-app %q -db %d)", m.Name(), m.Key.App, m.Database))
 	}
 	return exit.Usagef("several sessions match: %s: choose one with -app and -db, by its name or cookie, or by its whole key, which "+
-		"'sessnode sessions -ids' shows", strings.Join(names, ", "))
+		"'sessnode sessions -whole-ids' shows", strings.Join(names, ", "))
 }

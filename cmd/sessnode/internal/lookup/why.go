@@ -18,7 +18,7 @@ func (f *Finder) WhyEnded(ctx context.Context, m Match) error {
 		return err
 	}
 	v := res.Session
-	if err == nil || v == nil { // it has just been forgotten or created again, or its primary is of 063ccd0
+	if err == nil || v == nil { // it has just been forgotten or created again, or its primary runs an earlier release
 		v = &replica.Session{Ending: replica.Expired}
 		if errors.Is(m.Err, replica.ErrDestroyed) {
 			v.Ending = replica.LoggedOut
@@ -36,7 +36,7 @@ func (f *Finder) WhyEnded(ctx context.Context, m Match) error {
 
 // describeEnd says what a tombstone knows.
 func describeEnd(v *replica.Session, isRedisKey bool) string {
-	const unknown = "; the reason is not known, as with a node of release 063ccd0"
+	const unknown = "; the reason is not known, perhaps because a node runs an earlier release"
 	switch {
 	case v.Reason != replica.ReasonUnknown:
 	case v.Ending == replica.Expired && isRedisKey:

@@ -64,7 +64,7 @@ func (c *Flags) DefineWithoutLocal(flags *flag.FlagSet) {
 
 // DefineApp registers -app, for the commands that name a session.
 func (c *Flags) DefineApp(flags *flag.FlagSet) {
-	flags.StringVar(&c.App, "app", "", "`APP`lication that the session belongs to (default that of the key, or "+client.AppDefault+")")
+	flags.StringVar(&c.App, "app", "", "`APP` is the application of the sessions (default that of the key, or the one named '"+client.AppDefault+"')")
 }
 
 // Dial connects to the cluster and says so if that takes long. The caller closes the client.

@@ -43,6 +43,7 @@ type Session struct {
 	Database int     `json:"database,omitempty"` // Database is set for a Redis key.
 	Key      anyText `json:"key,omitempty"`      // Key is the Redis key, if that differs from the id.
 	name     string  // name is the Redis key in a form that is fit for a screen.
+	wholeID  string  // wholeID is set by ShowID.
 
 	Set *setView `json:"redis_set,omitempty"` // what the attributes of a Redis set or sorted set hold
 }
@@ -93,6 +94,9 @@ func SessionOf(s *replica.Session, where replica.Location, now time.Time, mono t
 	}
 	return v
 }
+
+// ShowID makes the text form show the whole id or key, as the JSON form does.
+func (v *Session) ShowID() { v.wholeID = cmp.Or(string(v.Key), v.ID) }
 
 // ShortenID replaces the id and the key by names that do not open the session.
 func (v *Session) ShortenID() {
@@ -158,6 +162,9 @@ func printable(value []byte, cut bool) string {
 func PrintSession(w io.Writer, v Session) error {
 	t := display.NewTable(w)
 	t.Row("session", cmp.Or(v.name, directory.Brief(v.ID))+" of "+display.Quote(v.App))
+	if v.wholeID != "" {
+		t.Row("id", display.Quote(v.wholeID))
+	}
 	if v.User != "" {
 		t.Row("user", display.QuoteUser(v.User))
 	}

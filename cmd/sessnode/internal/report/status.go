@@ -52,8 +52,8 @@ func PrintStatusText(w io.Writer, document []byte, seen *ETA) error {
 	if s.Version != "" {
 		fmt.Fprintf(w, "at home  %d of %d\n", s.Slots.Home, s.Slots.Total)
 	}
-	fmt.Fprintf(w, "%s holds %d slots as primary, %d as backup, %d being fetched; %d sessions, %d bytes\n",
-		s.Node, s.Held.Primary, s.Held.Backup, s.Held.Learner, s.Held.Sessions, s.Held.Bytes)
+	fmt.Fprintf(w, "%s holds %s as primary, %d as backup, %d being fetched; %s, %s\n",
+		s.Node, display.Count(s.Held.Primary, "slot"), s.Held.Backup, s.Held.Learner, display.Count(s.Held.Sessions, "session"), display.Count(s.Held.Bytes, "byte"))
 	if s.Memory.LimitBytes > 0 {
 		fmt.Fprintf(w, "its sessions take %s of %s\n", display.Size(s.Memory.UsedBytes), display.Size(s.Memory.LimitBytes))
 	}
@@ -101,8 +101,9 @@ func archived(a node.ArchiveStatus) string {
 func printMoves(w io.Writer, s node.Status, toGo string) {
 	p := s.Progress
 	if p.Left+p.Restoring+p.Moving > 0 || p.Waiting != "" {
-		fmt.Fprintf(w, "under way: %d copies being restored, %d slots being moved home; %d slots left, %s%s%s\n",
-			p.Restoring, p.Moving, p.Left, display.Size(p.LeftBytes), toGo, WaitingFor(p.Waiting))
+		fmt.Fprintf(w, "under way: %s being restored, %s being moved home; %s left, %s%s%s\n",
+			display.Count(p.Restoring, "copy"), display.Count(p.Moving, "slot"), display.Count(p.Left, "slot"),
+			display.Size(p.LeftBytes), toGo, WaitingFor(p.Waiting))
 	}
 	if p.Pauses > 0 {
 		fmt.Fprintf(w, "the last %d hand-offs: pause of %.1f ms at the median, %.1f ms at the 99th percentile\n",

@@ -17,7 +17,7 @@ func TestPrintStatus(t *testing.T) {
 			"\nsince start\n  slot claimed empty  3\n  slot promoted       2\n\nWARNING: first\n\nWARNING: second\n"},
 		{`{"node":"n1","admin":"127.0.0.1:7946"}`, "admin listener at 127.0.0.1:7946\n"},
 		{`{"node":"n1","progress":{"restoring":1,"moving":2,"left":3,"left_bytes":45678,"waiting":"settling 6 s"}}`,
-			"under way: 1 copies being restored, 2 slots being moved home; 3 slots left, 45 kB; waiting: settling 6 s\n"},
+			"under way: 1 copy being restored, 2 slots being moved home; 3 slots left, 45 kB; waiting: settling 6 s\n"},
 		{`{"node":"n1","progress":{"pauses":7,"pause_p50_ms":2.25,"pause_p99_ms":30}}`,
 			"the last 7 hand-offs: pause of 2.2 ms at the median, 30.0 ms at the 99th percentile\n"},
 		{`{"node":"n1","store":{"used_bytes":5000,"free_bytes":6000,"archive":{"lag_seconds":0}}}`,

@@ -106,7 +106,7 @@ func serveAt(ctx context.Context, std *display.Streams, s Options, conf node.Con
 	var watchers sync.WaitGroup
 	watchers.Go(func() {
 		if awaitReady(running, n, conf.Log) {
-			logqueue.Briefly(func() { announce(std, n.Status(), s.KeyFile, conf.Log) })
+			logqueue.Briefly(func() { announce(std, n.Status(), s.KeyFile, conf, redisServer) })
 		}
 	})
 	if follow {
@@ -143,15 +143,28 @@ func awaitReady(ctx context.Context, n *node.Node, log *slog.Logger) bool {
 	return false
 }
 
-// announce logs that the node is ready, and prints commands to try next.
-func announce(std *display.Streams, s node.Status, keyFile string, log *slog.Logger) {
-	log.Info("ready", "node", s.Node, "address", s.Address, "cluster", s.Cluster, "members", len(s.Members))
-	logqueue.Flush(log) // On a terminal the hints follow the log.
+// announce logs that the node is ready, and prints its addresses and commands to try next.
+func announce(std *display.Streams, s node.Status, keyFile string, conf node.Config, redisServer *service.RedisServer) {
+	conf.Log.Info("ready", "node", s.Node, "address", s.Address, "cluster", s.Cluster, "members", len(s.Members))
+	logqueue.Flush(conf.Log) // On a terminal the hints follow the log.
+	// Scripts read the first sentence.
+	fmt.Fprintf(std.Out, "%s is ready at %s. It listens for:\n", s.Node, s.Address)
+	if redisServer != nil {
+		fmt.Fprintf(std.Out, "  Redis clients                  %s\n", redisServer.Describe())
+	}
+	if bound := boundAddress(conf.Listen, s.Address); conf.TCP {
+		fmt.Fprintf(std.Out, "  nodes, Go and Java clients     %s (UDP and TCP)\n", bound)
+	} else {
+		fmt.Fprintf(std.Out, "  nodes and Go clients           %s (UDP)\n", bound)
+	}
+	if s.Admin != "" {
+		fmt.Fprintf(std.Out, "  console, metrics and probes    %s\n", s.Admin)
+	}
 	flag, field := "", ""
 	if keyFile != "" {
 		flag, field = " -key-file "+keyFile, ", Key: clientKey"
 	}
-	fmt.Fprintf(std.Out, readyText, s.Node, s.Address, hostport.CutPort(s.Address), flag, field, std.ProgramName())
+	fmt.Fprintf(std.Out, hintsText, s.Address, hostport.CutPort(s.Address), flag, field, std.ProgramName())
 	if s.Admin != "" {
 		fmt.Fprintf(std.Out, "For a load balancer:\n  %s\n", readyCommand(s.Admin))
 		if !strings.HasPrefix(s.Admin, "unix:") {
@@ -160,12 +173,20 @@ func announce(std *display.Streams, s node.Status, keyFile string, log *slog.Log
 	}
 }
 
-// readyText is the text that serve prints when the node is ready.
-const readyText = `%[1]s is ready at %[2]s. In another terminal:
-  %[6]s status -node %[2]s%[4]s
-  %[6]s serve -bind %[3]s:0 -join %[2]s%[4]s
+// boundAddress returns the address of -bind, with the port that the node has picked if that was 0.
+func boundAddress(bind, advertised string) string {
+	if hostport.Port(bind) == "0" {
+		return hostport.CutPort(bind) + ":" + hostport.Port(advertised)
+	}
+	return bind
+}
+
+// hintsText says what to try when the node is ready.
+const hintsText = `In another terminal:
+  %[5]s status -node %[1]s%[3]s
+  %[5]s serve -bind %[2]s:0 -join %[1]s%[3]s
 In a Go application:
-  c, err := client.Dial(ctx, client.Config{Nodes: []string{"%[2]s"}, App: "shop"%[5]s})
+  c, err := client.Dial(ctx, client.Config{Nodes: []string{"%[1]s"}, App: "shop"%[4]s})
 `
 
 // serveAdmin serves the admin listener until stop is called. l and redisServer may be nil.

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/sessnode/sessnode/admin"
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
@@ -131,6 +132,7 @@ func loadCertificate(certFile, keyFile string) (*wire.CertificateFiles, error) {
 // RedisServer is the Redis listener with its server. A nil one does nothing.
 type RedisServer struct {
 	listener    net.Listener
+	access      RedisAccess
 	Server      *redis.Server
 	Certificate *wire.CertificateFiles // Certificate is nil without -redis-tls-cert.
 }
@@ -178,7 +180,19 @@ func (r *RedisFlags) Listen(conf node.Config, server redis.Config) (*RedisServer
 	}
 	conf.Log.Info("serving the Redis protocol", "address", l.Addr(), "password", !access.open, "tls", access.tls != nil)
 	server.Open, server.Authenticate, server.Rules, server.Log = access.open, redisPassword(conf, server.App), r.rules.Rules, conf.Log
-	return &RedisServer{listener: l, Server: redis.New(server), Certificate: access.certificate}, nil
+	return &RedisServer{listener: l, access: access, Server: redis.New(server), Certificate: access.certificate}, nil
+}
+
+// Describe returns the address that the listener is bound to, and what a client needs to connect.
+func (r *RedisServer) Describe() string {
+	needs := "no password"
+	if !r.access.open {
+		needs = "the password is a client key"
+	}
+	if r.access.tls != nil {
+		needs = "TLS, " + needs
+	}
+	return admin.Describe(r.listener) + " (" + needs + ")"
 }
 
 // Serve answers clients until stop is called.

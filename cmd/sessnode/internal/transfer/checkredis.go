@@ -42,9 +42,9 @@ func CheckRedis(ctx context.Context, std *display.Streams, source RedisSource, o
 // keysOf leaves out a total that is unknown or outdated.
 func keysOf(examined int, total int64) string {
 	if total < int64(examined) {
-		return fmt.Sprintf("%d keys", examined)
+		return display.Count(examined, "key")
 	}
-	return fmt.Sprintf("%d of %d keys", examined, total)
+	return fmt.Sprintf("%d of %s", examined, display.Count(total, "key"))
 }
 
 var levelTitles = map[redischeck.Level]string{

@@ -91,7 +91,7 @@ type exporter struct {
 }
 
 func (x *exporter) progress() string {
-	return fmt.Sprintf("%d of %d slots, %d sessions", x.done.Load(), x.slots, x.sessions.Load())
+	return fmt.Sprintf("%d of %s, %s", x.done.Load(), display.Count(x.slots, "slot"), display.Count(x.sessions.Load(), "session"))
 }
 
 // save writes all sessions to an export. The client was started at the given time.

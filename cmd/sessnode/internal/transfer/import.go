@@ -153,7 +153,7 @@ func (im *importer) read(ctx context.Context, file *store.ExportReader) error {
 			return err
 		}
 		for _, s := range sessions {
-			if s.Key.InQueue() { // after a rollback, release 063ccd0 exports the records of consumer groups as sessions
+			if s.Key.InQueue() { // after a rollback, an earlier release exports the records of consumer groups as sessions
 				continue
 			}
 			select {

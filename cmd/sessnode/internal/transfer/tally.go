@@ -142,7 +142,7 @@ func (t *importTally) count(s *replica.Session, database int, err error) error {
 func (t *importTally) progress() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return fmt.Sprintf("%d sessions", t.all)
+	return display.Count(t.all, "session")
 }
 
 // importReport is what `sessnode import -json` prints.

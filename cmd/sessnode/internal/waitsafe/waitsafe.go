@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// TimeoutDefault is the default of -timeout with -wait-safe.
+	// TimeoutDefault is the default of -deadline with -wait-safe.
 	TimeoutDefault = 5 * time.Minute
 	// missingGrace is how long -wait-safe waits for missing members. Nodes try to reach them every two seconds, so a member
 	// that is reachable again, after a network partition or a restart, is back within this time.
@@ -83,7 +83,7 @@ func (k *checker) timedOut(ctx context.Context, limit time.Duration) error {
 		return ctx.Err()
 	}
 	waiting := cmp.Or(k.last.Waiting, "no node has answered")
-	return exit.Explain(exit.ErrNotInTime, "not safe within %v: %s: see 'sessnode status', or wait longer with -timeout", limit, waiting)
+	return exit.Explain(exit.ErrNotInTime, "not safe within %v: %s: see 'sessnode status', or wait longer with -deadline", limit, waiting)
 }
 
 // checker checks the members of a cluster repeatedly, whichever of them are up.
@@ -178,7 +178,7 @@ func whyMembersDiffer(s node.Status, answered map[string]bool) string {
 		}
 	}
 	if len(s.Members) < len(answered) {
-		return fmt.Sprintf("sees %d of %d members", len(s.Members), len(answered))
+		return fmt.Sprintf("sees %d of %s", len(s.Members), display.Count(len(answered), "member"))
 	}
 	return ""
 }
@@ -201,18 +201,18 @@ func whyMajorityAtRisk(s node.Status) string {
 // whyNodeUnsafe returns what is incomplete according to one node's status, or "".
 func whyNodeUnsafe(s node.Status) string {
 	for _, r := range []struct {
-		count int
-		what  string
+		count      int
+		noun, what string
 	}{
-		{s.Slots.Unclaimed, "knows %d unclaimed slots"},
-		{s.Slots.Dead, "knows %d slots with a dead primary"},
-		{s.Slots.Short, "knows %d slots that are short of a backup"},
-		{s.Slots.Sole, "knows %d slots with a single copy"},
-		{s.Held.Holder, "holds %d slots whose sessions are still to be merged"},
-		{s.Progress.Restoring, "makes %d copies that are missing"},
+		{s.Slots.Unclaimed, "unclaimed slot", "knows %s"},
+		{s.Slots.Dead, "slot", "knows %s with a dead primary"},
+		{s.Slots.Short, "slot", "knows %s short of a backup"},
+		{s.Slots.Sole, "slot", "knows %s with a single copy"},
+		{s.Held.Holder, "slot", "holds %s whose sessions are still to be merged"},
+		{s.Progress.Restoring, "missing copy", "is restoring %s"},
 	} {
 		if r.count > 0 {
-			return fmt.Sprintf(r.what, r.count)
+			return fmt.Sprintf(r.what, display.Count(r.count, r.noun))
 		}
 	}
 	if !s.Ready && !s.Draining {

@@ -79,7 +79,7 @@ class TlsTest {
             admin = new Thread(() -> answerWithHttp(listener));
             admin.start();
             Await.until("the error names the release", () -> assertThrows(UnavailableException.class, client::awaitConnected).getMessage()
-                    .matches(".*no node completes the handshake.*063ccd0.*"));
+                    .matches(".*no node completes the handshake.*an earlier release.*"));
         }
         admin.join();
     }
