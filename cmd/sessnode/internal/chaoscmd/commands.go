@@ -51,7 +51,7 @@ func chaosReport(std *display.Streams, r *chaos.Result, asJSON bool, dir string)
 		return fmt.Errorf("%w: %s found violations", exit.ErrViolation, display.Count(r.Violations(), "check"))
 	}
 	if err == nil && r.Run.Redis && r.Undecided() > 0 && !r.Early {
-		return fmt.Errorf("%d Redis checks are undecided: the run does not show linearizability", r.Undecided())
+		return fmt.Errorf("%s remained undecided: the run does not show linearizability", display.Count(r.Undecided(), "Redis check"))
 	}
 	return err
 }
