@@ -3,9 +3,12 @@ package client_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log"
+	"net/http"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/client/clienttest"
 )
 
 // A seat is released when its session ends, by one of the application's servers.
@@ -36,3 +39,31 @@ func ExampleSubscribe() {
 
 func checkAllSeats(context.Context) error               { return nil }
 func releaseSeat(context.Context, string, string) error { return nil }
+
+// A stream of server-sent events is closed when its session ends.
+func ExampleSession_Watch() {
+	sessions := client.NewManager(clienttest.NewStore(), client.Cookie{Name: "sid"})
+	http.Handle("GET /updates", sessions.Wrap(http.HandlerFunc(stream)))
+}
+
+func stream(w http.ResponseWriter, r *http.Request) {
+	s := client.FromContext(r.Context())
+	user, err := client.Principal(s)
+	if err != nil || user == "" {
+		http.Error(w, "log in first", http.StatusUnauthorized)
+		return
+	}
+	ctx, stop := s.Watch(r.Context())
+	defer stop()
+	sendUpdates(ctx, w, user) // until ctx is done
+	log.Println("closed:", context.Cause(ctx))
+}
+
+func sendUpdates(ctx context.Context, w http.ResponseWriter, user string) {
+	w.Header().Set("Content-Type", "text/event-stream")
+	fmt.Fprintf(w, "data: %q is online\n\n", user)
+	if err := http.NewResponseController(w).Flush(); err != nil {
+		return
+	}
+	<-ctx.Done()
+}
