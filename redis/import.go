@@ -281,7 +281,7 @@ func (e *entry) takeFields(list []sourceReply) error {
 // put merges an entry into the session of its key. One that was logged out here, or is a later generation, stays as it is. put notes in
 // result where the session differs from what the operator may expect.
 func (t *importer) put(ctx context.Context, e entry, result *TakenOver) error {
-	f, err := t.server.find(ctx, name{t.server.conf.App, t.from.database, e.key}, nil)
+	f, err := t.server.lookUp(ctx, name{t.server.conf.App, t.from.database, e.key}, query{passive: true})
 	if err != nil {
 		return err
 	}
@@ -301,6 +301,12 @@ func (t *importer) put(ctx context.Context, e entry, result *TakenOver) error {
 		err = t.merge(ctx, t.version(&f, e, nil, true))
 	}
 	now, unchanged := time.Now(), errors.Is(err, replica.ErrExists)
+	if e.ended && (err == nil || unchanged) && f.owner().user != "" {
+		// A read of a session that has a user counts as a use, which wins over the expiry that was just merged.
+		if endErr := t.endUsed(ctx, e.key); !errors.Is(endErr, ErrDeletedHere) {
+			return endErr
+		}
+	}
 	if e.ended || err != nil && !unchanged {
 		return err
 	}

@@ -124,8 +124,8 @@ func (t *importer) findEnded(ctx context.Context, pass func(entry)) error {
 	return nil
 }
 
-// endUsed logs out a session that has ended in Redis and was committed to here, unless one of those commits wrote its value. A merge
-// could not end it, because the change of its TTL is later than the import.
+// endUsed logs out a session that has ended in Redis and was used here, unless a commit here wrote its value. A merge
+// could not end it, because the read or the change of its TTL is later than the import.
 func (t *importer) endUsed(ctx context.Context, key string) error {
 	id := name{t.server.conf.App, t.from.database, key}.session(0)
 	isWrite := func(a *replica.Attr) bool { return !model.Has(a.Name, model.Hold) && !mayBeImported(a.Stamp, t.stamp) }

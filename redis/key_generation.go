@@ -43,6 +43,8 @@ type query struct {
 	only *selection
 	// slideMillis is [replica.Load.SlideMillis].
 	slideMillis uint32
+	// passive means that the load does not count as a use of the session.
+	passive bool
 	// scratch may be nil. Otherwise the result may borrow its memory.
 	scratch *scratch
 }
@@ -85,7 +87,7 @@ func (s *Server) lookUp(ctx context.Context, n name, q query) (found, error) {
 // load loads the generation of f without resetting its idle timeout, because a Redis key expires at a fixed time.
 func (s *Server) load(ctx context.Context, f *found, q query) (err error) {
 	l := replica.Load{Key: f.name.session(f.generation), Peek: true, NamesOnly: q.only != nil && q.only.noValues, SlideMillis: q.slideMillis}
-	l.Use = q.only.hasValues()
+	l.Use = q.only.hasValues() && !q.passive
 	if q.only != nil && q.only != namesOnly {
 		l.Only = &q.only.Selection
 	}

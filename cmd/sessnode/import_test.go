@@ -126,6 +126,7 @@ func TestImportFromRedis(t *testing.T) {
 		"long TTL": importLongTTL,
 		"sets":     importSets,
 		"users":    importUsers,
+		"logouts":  importUserLogouts,
 		"address":  importOtherAddress,
 		"failover": importAfterFailover,
 		"another":  importAnotherRedis,
@@ -220,6 +221,22 @@ func importUsers(t *testing.T, r *realRedis, to importTarget) {
 	to.take(r.url(), exit.OK, "", "-redis-rules", "user:field=*")
 	check("2", "")
 	check("3", "b")
+}
+
+// importUserLogouts deletes two sessions of a user in Redis, of which only b has been read in the cluster.
+func importUserLogouts(t *testing.T, r *realRedis, to importTarget) {
+	rule := []string{"-redis-rules", "user:field=*"}
+	r.do(`SET a '{"field":2}' EX 600`, "HSET c field 2")
+	to.take(r.url(), exit.OK, "", rule...)
+	if _, err := to.client.Load(t.Context(), &replica.Load{Key: replica.Key{App: to.app, ID: "b"}, Peek: true, Use: true}); err != nil {
+		t.Fatal(err)
+	}
+	r.do("DEL a b")
+	to.take(r.url(), exit.OK, "logouts imported: 2", rule...)
+	to.has("c")
+	r.do(`SET a '{"field":2}' EX 600`)
+	to.take(r.url(), exit.OK, "", rule...)
+	to.has("ac")
 }
 
 // importSets imports sets, sorted sets and lists twice, and looks at them with get.
