@@ -5,7 +5,7 @@ import "sync/atomic"
 // One transaction may be large, but not those of all connections at once.
 
 const (
-	// sharedBytesMax bounds the queued commands, watched keys and working copies of the whole process.
+	// sharedBytesMax bounds the input that was read ahead, and the queued commands, watched keys and working copies of the whole process.
 	sharedBytesMax = 1 << 30
 	// unsharedBytes is what each may take without counting towards sharedBytesMax, so that large ones cannot make small ones fail.
 	unsharedBytes = 2 << 20
@@ -48,5 +48,5 @@ func (s *share) release() {
 	}
 }
 
-// atomicBytesMax bounds the commands of one transaction, the names that it watches, and the data of one attempt.
+// atomicBytesMax bounds the commands of one transaction, the names that it watches, the data of one attempt, and a readAhead.
 func (s *Server) atomicBytesMax() int { return 64 * s.conf.CommandBytesMax }

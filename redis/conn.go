@@ -17,6 +17,7 @@ type conn struct {
 	id     int64
 	host   string // host is the address of the client.
 	in     *reader
+	ahead  readAhead
 	out    *queue
 	client client
 	inbox  *inbox // inbox is nil until the first subscription.
@@ -53,6 +54,7 @@ type client struct {
 // serve reads commands until the client disconnects, and waits for those in flight.
 func (c *conn) serve() {
 	defer c.runs.Wait()
+	defer c.ahead.close()
 	defer c.client.endTransaction()
 	defer c.closeInbox()
 	for !c.client.quit {
@@ -195,7 +197,7 @@ func (c *conn) Read(p []byte) (int, error) {
 		c.readingSince.Store(c.ageAt(time.Now()))
 		defer c.readingSince.Store(0)
 	}
-	n, err := c.socket.Read(p)
+	n, err := c.receive(p)
 	c.server.traffic.inputBytes.Add(uint64(n))
 	return n, err
 }

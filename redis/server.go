@@ -249,20 +249,25 @@ const (
 	wrongLogPeriod = time.Minute
 )
 
-// watch closes stalled connections and samples the command rate, until ctx is done.
+// watch looks after stalled connections and samples the command rate, until ctx is done.
 func (s *Server) watch(ctx context.Context) {
+	var readers sync.WaitGroup // They end with their connections.
+	defer readers.Wait()
 	for range background.Every(ctx, watchInterval) {
-		s.closeStalled(time.Now())
+		s.relieveStalled(time.Now(), &readers)
 		s.sampleRate(time.Now())
 	}
 }
 
-func (s *Server) closeStalled(now time.Time) {
+// relieveStalled reads ahead on connections whose writes are blocked, and closes those that have stalled for too long.
+func (s *Server) relieveStalled(now time.Time, readers *sync.WaitGroup) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for c := range s.conns {
 		if c.isStalled(now) {
 			_ = c.socket.SetDeadline(time.Unix(1, 0)) // closing could wait for the client
+		} else if c.mustReadAhead(now) {
+			readers.Go(c.readAhead)
 		}
 	}
 }
