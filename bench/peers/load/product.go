@@ -74,3 +74,9 @@ type Counter interface {
 	// Count increments a session's counter, with a script or with a single command.
 	Count(ctx context.Context, session int, byScript bool) error
 }
+
+// PairCounter is a Counter that can change two keys atomically.
+type PairCounter interface {
+	// CountPair increments two counters of a session with one script.
+	CountPair(ctx context.Context, session int) error
+}

@@ -25,10 +25,11 @@ const (
 	KindWrite  Kind = "write"  // changes an attribute without reading; only for a Writer
 	KindIncr   Kind = "incr"   // increments a counter by INCR; only for a Counter
 	KindScript Kind = "script" // the same by a script
+	KindPair   Kind = "pair"   // increments two counters by one script; only for a PairCounter
 )
 
 // Counts reports whether the kind needs a Counter.
-func (k Kind) Counts() bool { return k == KindIncr || k == KindScript }
+func (k Kind) Counts() bool { return k == KindIncr || k == KindScript || k == KindPair }
 
 // Job is one run of a generator. Without a Rate the loop is closed: each caller makes its next request when the last one was
 // answered.
@@ -184,6 +185,8 @@ func (r *run) request(ctx context.Context, c Caller, v *visit) error {
 		return c.Login(ctx)
 	case KindIncr, KindScript:
 		return c.(Counter).Count(ctx, r.rotation.next(), r.job.Kind == KindScript)
+	case KindPair:
+		return c.(PairCounter).CountPair(ctx, r.rotation.next())
 	}
 	return r.change(ctx, c)
 }

@@ -146,15 +146,29 @@ func (c redisCaller) Count(ctx context.Context, session int, byScript bool) erro
 	if !byScript {
 		return c.p.durably(ctx, func(pipe redis.Pipeliner) { pipe.Incr(ctx, "incr:"+id) })
 	}
+	return c.runScript(ctx, counterScript, "script:"+id)
+}
+
+// pairScript is counterScript for two keys.
+var pairScript = redis.NewScript(`local n for _, key in ipairs(KEYS) do
+n = redis.call("INCR", key) if n == 1 then redis.call("PEXPIRE", key, ARGV[1]) end end return n`)
+
+// CountPair implements load.PairCounter.
+func (c redisCaller) CountPair(ctx context.Context, session int) error {
+	id := c.pool.IDs[session]
+	return c.runScript(ctx, pairScript, "first:"+id, "second:"+id)
+}
+
+func (c redisCaller) runScript(ctx context.Context, script *redis.Script, keys ...string) error {
 	count := func() error {
 		return c.p.durably(ctx, func(pipe redis.Pipeliner) {
-			counterScript.EvalSha(ctx, pipe, []string{"script:" + id}, load.Idle.Milliseconds())
+			script.EvalSha(ctx, pipe, keys, load.Idle.Milliseconds())
 		})
 	}
 	if err := count(); !redis.HasErrorPrefix(err, "NOSCRIPT") {
 		return err
 	}
-	if err := counterScript.Load(ctx, c.p.client).Err(); err != nil {
+	if err := script.Load(ctx, c.p.client).Err(); err != nil {
 		return err
 	}
 	return count()

@@ -26,7 +26,7 @@ func TestEveryTargetCanBeMissed(t *testing.T) {
 		for _, m := range rounds.Modes() {
 			for _, w := range workloads {
 				value := ours
-				if m.Name == "redis" || strings.HasPrefix(m.Name, "tomcat") || w == report.Nodes(3) || w == "incr-64" || m.Name == "valkey" {
+				if m.Name == "redis" || strings.HasPrefix(m.Name, "tomcat") || w == report.Nodes(3) || w == "incr-64" || w == "script-1" || m.Name == "valkey" {
 					value = theirs
 				}
 				if strings.HasPrefix(w, report.SiteLarge) {

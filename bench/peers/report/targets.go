@@ -16,6 +16,7 @@ func targets() []Target {
 		least("cart, 512 callers, go-redis on sessnode / on Redis", "front", "redis", "cart-512", Rate, 1.5, 0),
 		most("1,000 changes/s, p99, go-redis on sessnode / on Redis", "front", "redis", Due(1_000), P99, 1, 0),
 		scriptOverIncr(),
+		pairOverScript(),
 		least("cart, 64 callers, embedded, routed / Redis", "embedded-routed", "redis", "cart-64", Rate, 3, 5),
 		overTomcat(),
 		most("CPU per request, 64 callers, remote / Redis", "remote", "redis", "cart-64", CPU, 0.75, 0.5),
@@ -65,6 +66,11 @@ func overTomcat() Target {
 func scriptOverIncr() Target {
 	return Target{Name: "counter, 64 callers, go-redis on sessnode, script / INCR", Limit: 0.5, Unit: " ×",
 		value: quotient(place{"front", "script-64", Rate}, place{"front", "incr-64", Rate})}
+}
+
+func pairOverScript() Target {
+	return Target{Name: "script, 1 caller, go-redis on sessnode, two keys / one", Limit: 1. / 3, Unit: " ×",
+		value: quotient(place{"front", "pair-1", Rate}, place{"front", "script-1", Rate})}
 }
 
 func nodes() Target {

@@ -75,6 +75,8 @@ func Workloads() []Workload {
 		{"chatty-64", load.KindCart, chattyPool, 64, "", "read a session of 1 KiB, change an attribute of 8 bytes; 64 callers", 0.5},
 		{"incr-64", load.KindIncr, cartPool, 64, "", "increment a counter by INCR; 64 callers", 0.5},
 		{"script-64", load.KindScript, cartPool, 64, "", "the same by a script that also sets the counter's first expiry", 0.5},
+		{"script-1", load.KindScript, cartPool, 1, "", "the same, 1 caller", 0.5},
+		{"pair-1", load.KindPair, cartPool, 1, "", "the same for two counters in one script, 1 caller", 0.5},
 	}
 }
 
