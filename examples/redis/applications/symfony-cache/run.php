@@ -1,0 +1,32 @@
+<?php
+// Fills Symfony's tag-aware cache, invalidates it in several ways, and prints what is left. Usage: php run.php HOST:PORT
+
+require 'Symfony/Component/Cache/autoload.php';
+
+use Symfony\Component\Cache\Adapter\RedisAdapter;
+use Symfony\Component\Cache\Adapter\RedisTagAwareAdapter;
+
+$cache = new RedisTagAwareAdapter(RedisAdapter::createConnection("redis://$argv[1]", ['read_timeout' => 600]), 'shop');
+$keys = array_map(fn ($i) => "page$i", range(0, 49999));
+
+$report = function (string $step, bool $succeeded) use ($cache, $keys) {
+    $hits = 0;
+    foreach ($cache->getItems($keys) as $key => $item) {
+        $hits += $item->get() === str_repeat($key, 20);
+    }
+    printf("%s: %s, %d hits\n", $step, json_encode($succeeded), $hits);
+};
+
+$fill = function () use ($cache, $keys) {
+    foreach ($cache->getItems($keys) as $key => $item) {
+        $cache->saveDeferred($item->set(str_repeat($key, 20))->tag(['pages', 'section' . $key[-1]]));
+    }
+    return $cache->commit();
+};
+
+$report('save', $fill());
+$report('invalidate two sections', $cache->invalidateTags(['section1', 'section2']));
+$report('invalidate all pages', $cache->invalidateTags(['pages']));
+$report('save again', $fill());
+$report('delete items', $cache->deleteItems(array_slice($keys, 0, 20000)));
+$report('clear', $cache->clear());
