@@ -19,7 +19,7 @@ def report(step, run):
 def pipeline(command, watched):
     with client.pipeline(transaction=watched) as pipe:
         if watched:
-            pipe.watch(*keys)
+            pipe.watch(*keys[:10_000])  # In Redis, WATCH takes quadratic time.
             pipe.multi()
         for key in keys:
             command(pipe, key)
