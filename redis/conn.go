@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/feed"
 )
 
 // conn is the connection of one client.
@@ -24,6 +26,9 @@ type conn struct {
 	reads  connReads
 	ctx    context.Context // ctx outlives the server's stop, so that commands in flight can finish.
 	runs   sync.WaitGroup  // runs counts the goroutines of run and sendMessages.
+
+	// publisher is nil before the first message and while a command uses it, so that commands which overlap never share one.
+	publisher atomic.Pointer[feed.Publisher]
 
 	isStopping       atomic.Bool // isStopping is set before the server ends the reading of commands.
 	isDeletingRecord atomic.Bool // isDeletingRecord is set while a goroutine in runs deletes the record of a transaction.
@@ -106,6 +111,9 @@ func (c *conn) take(args [][]byte) {
 	if refusal := c.refusal(args, cmd); refusal != "" {
 		c.refuse(refusal)
 		return
+	}
+	if c.inbox != nil && cmd.whileSubscribed && cmd.atOnce != nil {
+		c.queueWaitingMessages()
 	}
 	key, onOneKey := r.onlyKey()
 	switch {

@@ -43,6 +43,26 @@ func TestMessagesKeepTheirOrderAcrossChannels(t *testing.T) {
 	})
 }
 
+// As in Redis, a subscriber that lags gets the earlier messages before the reply to its command.
+func TestRepliesDoNotOvertakeWaitingMessages(t *testing.T) {
+	for command, reply := range map[string]string{"UNSUBSCRIBE": "[unsubscribe a 0]", "PING x": "[pong x]", "QUIT": "OK"} {
+		inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+			door := serve(Config{Store: clienttest.NewStore()})
+			subscriber, publisher := door.dial(t), door.dial(t)
+			subscriber.transcript("SUBSCRIBE a → [subscribe a 1]")
+			const count = 20
+			payload := strings.Repeat("x", batchBytes/2)
+			for range count {
+				publisher.transcript("PUBLISH a " + payload + " → 1")
+			}
+			time.Sleep(time.Second)
+			subscriber.writeAside(command + "\r\n")
+			time.Sleep(time.Second)
+			subscriber.receives(append(slices.Repeat([]string{"[message a " + payload + "]"}, count), reply))
+		})
+	}
+}
+
 // receives checks the next replies or messages.
 func (c *testClient) receives(want []string) {
 	c.t.Helper()

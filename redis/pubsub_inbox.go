@@ -90,16 +90,32 @@ func (c *conn) readCommand() ([][]byte, error) {
 func (c *conn) sendMessages() {
 	in := c.inbox
 	for in.await(in.arrived) && in.await(in.mutex) {
-		r := &request{reply: reply{resp: c.client.resp}}
-		for _, d := range in.take() {
-			if c.client.channels[d.to] {
-				r.reply.message(d)
-			}
-		}
-		c.out.answer(r)
+		c.queueMessages()
 		in.mutex <- struct{}{}
 		c.out.send()
 	}
+}
+
+// queueWaitingMessages puts the messages that have arrived so far before the next reply, so that UNSUBSCRIBE and QUIT do not discard
+// them, and PING does not overtake them. The reading goroutine calls it, and holds the mutex.
+func (c *conn) queueWaitingMessages() {
+	for left := c.inbox.waitingBytes(); left > 0 && !c.inbox.hasOverflowed(); {
+		if left -= c.queueMessages(); left > 0 {
+			c.out.wait() // The others stay in the inbox meanwhile, where they count against the limits.
+		}
+	}
+}
+
+// queueMessages moves the oldest messages from the inbox to the replies, and returns their size. The caller holds the mutex.
+func (c *conn) queueMessages() (sizeBytes int) {
+	r := &request{reply: reply{resp: c.client.resp}}
+	for _, d := range c.inbox.take() {
+		if sizeBytes += d.sizeBytes(); c.client.channels[d.to] {
+			r.reply.message(d)
+		}
+	}
+	c.out.answer(r)
+	return sizeBytes
 }
 
 // await receives from a channel, and returns false if the inbox is closed first.

@@ -104,7 +104,12 @@ func (a *attempt) sendMessages(ctx context.Context, hasChanged bool) error {
 
 // send hands messages to the broker, from which every server with subscribers gets them, also this one. It returns their receivers.
 func (r *request) send(ctx context.Context, batch []pubsub.Message) ([]pubsub.Count, error) {
-	switch a, err := r.askBroker(ctx, pubsub.Request{Kind: pubsub.KindPublish, Messages: batch}); {
+	publisher := r.conn.publisher.Swap(nil)
+	if publisher == nil {
+		publisher = &feed.Publisher{}
+	}
+	defer r.conn.publisher.Store(publisher)
+	switch a, err := r.askBroker(ctx, publisher.Next(batch)); {
 	case err == nil:
 		return a.Counts, nil
 	case lacksFeed(err):

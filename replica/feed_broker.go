@@ -59,7 +59,7 @@ func (f *Feed) broker(now Instant, s *Slot, l *List) *pubsub.Answer {
 	}
 	if r.Kind == pubsub.KindPublish && a.Outcome == pubsub.Done {
 		for i, m := range r.Messages {
-			id := RequestID{Client: r.ID, Seq: uint64(i + 1)}
+			id := RequestID{Client: r.ID, Seq: r.Position + uint64(i+1)}
 			f.push(now, l.App, Notice{Kind: NoticeMessage, Slot: l.Slot, Name: m.Channel, Data: m.Payload, Request: id})
 		}
 	}

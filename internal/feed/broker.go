@@ -49,6 +49,20 @@ func AskBroker(ctx context.Context, store Lister, app string, r pubsub.Request) 
 	}
 }
 
+// Publisher numbers the messages of one sender, so that followers keep their order when the broker changes. The zero value is ready to
+// use. Each request must have ended before the next is made.
+type Publisher struct{ id, sent uint64 }
+
+// Next returns the request that publishes the sender's next messages.
+func (p *Publisher) Next(messages []pubsub.Message) pubsub.Request {
+	if p.id == 0 {
+		p.id = newID()
+	}
+	r := pubsub.Request{Kind: pubsub.KindPublish, ID: p.id, Position: p.sent, Messages: messages}
+	p.sent += uint64(len(messages))
+	return r
+}
+
 // Batches splits messages into parts that fit one request each.
 func Batches(messages []pubsub.Message) iter.Seq[[]pubsub.Message] {
 	return batches(messages, pubsub.ChannelsMax, func(m pubsub.Message) int { return len(m.Channel) + len(m.Payload) })

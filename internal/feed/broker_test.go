@@ -7,7 +7,42 @@ import (
 	"testing/synctest"
 
 	"github.com/sessnode/sessnode/internal/pubsub"
+	"github.com/sessnode/sessnode/replica"
 )
+
+// The first broker becomes unreachable with a message that nobody has fetched, and returns after its successor has delivered the next.
+func TestOvertakenMessagesAreDropped(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		take := following(t, r, Config{Messages: true})
+		var publisher, other Publisher
+		s := r.slotOf(app)
+		publish := func(p *Publisher, channel string) {
+			q := p.Next([]pubsub.Message{{Channel: channel}})
+			r.begin(s, &replica.Request{List: &replica.List{Slot: replica.SlotOf(app, rigSlots), App: app, Listen: &replica.Listen{Broker: &q}}})
+		}
+		first := s.node
+		var got []string
+		for _, step := range []func(){
+			func() {
+				publish(&publisher, "overtaken")
+				publish(&other, "late")
+				first.dead = true
+				r.move(s, r.slots[(replica.SlotOf(app, rigSlots)+1)%rigSlots].node)
+			},
+			func() { publish(&publisher, "next") },
+			func() { first.dead = false },
+		} {
+			r.do(step)
+			for _, n := range take() {
+				got = append(got, n.Name)
+			}
+		}
+		if want := []string{"next", "late"}; !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}
 
 // Each message is published right after the broker has moved to a node that the server has not yet reported to.
 func TestSubscribersFollowTheBroker(t *testing.T) {

@@ -41,7 +41,7 @@ const (
 	retryAfter = time.Second
 	// unheardEvery is how often slots count as missed while no node with a feed is heard for them.
 	unheardEvery = 15 * time.Second
-	// seenMax is the least number of recent messages that are recognized if a retry publishes them again.
+	// seenMax is the least number of recent publishers whose repeated or overtaken messages are recognized.
 	seenMax = 1 << 16
 )
 
@@ -66,7 +66,7 @@ type follower struct {
 
 	nodes            map[replica.Boot]*node
 	isReady          bool
-	seen, seenBefore map[replica.RequestID]struct{} // messages, in two generations
+	seen, seenBefore map[uint64]uint64 // These have the number of each publisher's latest message, in two generations.
 }
 
 // node is what the follower knows of one incarnation. The cursor is kept here because pollers come and go, and two may reach the same node.
@@ -165,7 +165,7 @@ func (f *follower) take(sent replica.Cursor, h *replica.Heard, served []uint32) 
 		case replica.NoticeLeading: // the slot may have been elsewhere between two answers
 			missed = append(missed, notice.Slot)
 		case replica.NoticeDestroyed, replica.NoticeExpired, replica.NoticeRenewed, replica.NoticeMessage:
-			if f.Notice != nil && !f.isRepeat(&notice) {
+			if f.Notice != nil && !f.isOutdated(&notice) {
 				f.Notice(notice)
 			}
 		}
@@ -195,19 +195,20 @@ func (f *follower) miss(slots []uint32) {
 	}
 }
 
-// isRepeat reports whether a notice is a message that came before, and remembers it.
-func (f *follower) isRepeat(n *replica.Notice) bool {
+// isOutdated reports whether a notice is a message that came before, or that a later one of its publisher has overtaken. That happens to
+// the last messages of a broker that was unreachable while another took over. Otherwise it remembers the message.
+func (f *follower) isOutdated(n *replica.Notice) bool {
 	if n.Kind != replica.NoticeMessage {
 		return false
 	}
-	_, isRecent := f.seen[n.Request]
-	if _, isOlder := f.seenBefore[n.Request]; isRecent || isOlder {
+	publisher := n.Request.Client
+	if n.Request.Seq <= max(f.seen[publisher], f.seenBefore[publisher]) {
 		return true
 	}
 	if f.seen == nil || len(f.seen) == seenMax {
-		f.seen, f.seenBefore = map[replica.RequestID]struct{}{}, f.seen
+		f.seen, f.seenBefore = map[uint64]uint64{}, f.seen
 	}
-	f.seen[n.Request] = struct{}{}
+	f.seen[publisher] = n.Request.Seq
 	return false
 }
 

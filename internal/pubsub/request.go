@@ -47,9 +47,10 @@ const (
 // Request is a request to the broker.
 type Request struct {
 	Kind Kind
-	// ID is random and not zero. It identifies the server that reports, or the messages, so that a retry can be recognized.
+	// ID is random and not zero. It identifies the server that reports, or the publisher.
 	ID uint64
-	// Position is the number of a report, counted from 1, or the Answer.Next of the previous page.
+	// Position is the number of a report, counted from 1, or the Answer.Next of the previous page. For messages it is the number of
+	// the publisher's earlier ones, by which followers recognize a retry and a message that was overtaken.
 	Position uint64
 	Messages []Message
 	// Counts has the server's present number of subscribers for each topic that has changed.
