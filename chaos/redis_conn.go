@@ -33,6 +33,7 @@ type redisConn struct {
 	name     string // as recorded in the history; the session rules depend on which connection sent a command
 	listener *redisListener
 	socket   *resp.Conn
+	isBroken bool // isBroken means that a reply could not be read.
 }
 
 // take returns an idle connection, or a new one.
@@ -47,7 +48,7 @@ func (l *redisListener) take() (*redisConn, error) {
 		return nil, err
 	}
 	socket.Timeout = redisReplyTimeout
-	return &redisConn{fmt.Sprintf("%s#%d", l.node, l.dialed.Add(1)), l, socket}, nil
+	return &redisConn{name: fmt.Sprintf("%s#%d", l.node, l.dialed.Add(1)), listener: l, socket: socket}, nil
 }
 
 // closeIdle closes the idle connections. No connection may be in use.
@@ -79,6 +80,8 @@ func (c *redisConn) perform(command string) history.Answer {
 		words[1] = redisScripts[words[1]]
 	case "MULTI":
 		return c.transact([]string{"DECRBY", words[1], words[3]}, []string{"INCRBY", words[2], words[3]})
+	case "PSUBSCRIBE", "PING":
+		return c.askSubscribed(words)
 	case "WATCH":
 		return c.incrementWatched(words[1])
 	}
@@ -119,13 +122,13 @@ func withoutEffect(a history.Answer) history.Answer {
 	return history.Answer{Node: a.Node, Outcome: history.Failed, Error: a.Error}
 }
 
-// ask sends a command and classifies the reply. Unless the outcome is OK or Refused, the connection must be closed.
+// ask sends a command and classifies the reply. Unless the outcome is OK or Refused, the connection must not be released.
 func (c *redisConn) ask(words ...string) history.Answer {
 	a := history.Answer{Node: c.listener.node}
 	reply, err := c.exchange(words)
 	switch {
 	case err != nil:
-		a.Outcome, a.Error = history.Unknown, err.Error()
+		a.Outcome, a.Error, c.isBroken = history.Unknown, err.Error(), true
 	case strings.HasPrefix(reply, "-ERR outcome unknown"):
 		a.Outcome, a.Error = history.Unknown, reply[1:]
 	case strings.HasPrefix(reply, "-ERR no such key"):

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/chaos/history"
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/sleep"
 )
 
@@ -21,9 +22,16 @@ const (
 // redisLoad runs the Redis workloads of a run.
 type redisLoad struct {
 	*runState
+	messages *pubsubLoad
 
 	roundsMu sync.Mutex // guards rounds
 	rounds   [][]string // the keys of each round; bounded by the size of the history
+}
+
+// run runs all Redis workloads until ctx is done.
+func (rl *redisLoad) run(ctx context.Context, l *load, rate float64) {
+	defer background.Go(ctx, rl.messages.run)()
+	l.run(ctx, rl.workloads(), rate/redisWaves)
 }
 
 // workloads returns the Redis workloads. One action is one round.
@@ -116,6 +124,7 @@ func (rl *redisLoad) noteRound(keys []string) {
 func (rl *redisLoad) finalReads(ctx context.Context) error {
 	rl.closeIdle() // their nodes may have been killed since
 	defer rl.closeIdle()
+	rl.messages.finish(ctx)
 	rl.progress.beginReads(len(rl.rounds) * len(rl.redis))
 	readEach(rl.rounds, func(keys []string) {
 		if ctx.Err() != nil {

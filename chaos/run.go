@@ -139,16 +139,17 @@ func (o Options) runCluster(ctx context.Context, p *progressMonitor, l *lab.Lab,
 		a.recorder = s.recorder
 	}
 	load := newLoad(actors, o.Seed)
-	rate, finalReads := o.Rate, s.finalReads
+	work, finalReads := func(ctx context.Context) { load.run(ctx, all, o.Rate) }, s.finalReads
 	if o.Redis {
 		rl := &redisLoad{runState: s}
-		all, rate, finalReads = rl.workloads(), o.Rate/redisWaves, rl.finalReads
+		rl.messages = newPubsubLoad(rl)
+		work, finalReads = func(ctx context.Context) { rl.run(ctx, load, o.Rate) }, rl.finalReads
 	}
 	consumers := &consumers{runState: s}
 	if hasEvents {
 		consumers.start(o, network)
 	}
-	s.runLoad(ctx, o, func(ctx context.Context) { load.run(ctx, all, rate) })
+	s.runLoad(ctx, o, work)
 	early := ctx.Err() != nil && s.now() < o.Length
 	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), finishLimit)
 	defer cancel()

@@ -51,7 +51,7 @@ func (j *Judge) redis() []Verdict {
 		}
 		all = append(all, v.done())
 	}
-	return all
+	return append(all, j.pubsub()...)
 }
 
 // redisExcluded returns why the history cannot be checked, or "".
@@ -77,7 +77,7 @@ func (j *Judge) redisExcluded() string {
 	for i := range j.h.Operations {
 		o := &j.h.Operations[i]
 		isChecked := slices.ContainsFunc(redisChecks, func(c redisCheck) bool { return c.name == o.Workload })
-		if !isChecked || !isModelled(strings.Fields(o.Input)) {
+		if o.Workload != pubsubWorkload && (!isChecked || !isModelled(strings.Fields(o.Input))) {
 			return fmt.Sprintf("operation %d, %q of the workload %q, is unknown to this version", o.ID, o.Input, o.Workload)
 		}
 	}

@@ -152,7 +152,7 @@ func TestRedisUndecided(t *testing.T) {
 		{"no final read", func(h *history.History) { h.Finals = nil }, "final read"},
 		{"a final read fails", func(h *history.History) { h.Finals = append(h.Finals, history.Final{Session: "key", Error: "EOF"}) }, "final read"},
 		{"an unknown command", func(h *history.History) { h.Operations[0].Input = "INCR" }, "unknown to this version"},
-		{"an unknown workload", func(h *history.History) { h.Operations[0].Workload = "redis-list" }, "unknown to this version"},
+		{"an unknown workload", func(h *history.History) { h.Operations[0].Workload = "redis-geo" }, "unknown to this version"},
 	}
 	for _, tt := range tests {
 		h := redisHistory("redis-counter", "key", "a INCR K > :1; a GET K > $1; a GETDEL K > $1; final K > nil")

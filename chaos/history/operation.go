@@ -33,6 +33,9 @@ const (
 //
 // A script has a name in place of its source. "MULTI from to amount" is a transaction of DECRBY and INCRBY. "WATCH key" is an
 // increment by WATCH, GET and a transaction, with the output of INCR, or "nil" if the key had changed.
+//
+// For a subscriber's PING, Listed has the payloads that arrived before the reply. A final read of the group "redis-pubsub" has the reply
+// to a PUBLISH at its node as "counted", and as "received" the number of nodes whose last message reached the subscriber there.
 const Redis Kind = "redis"
 
 var kinds = []Kind{Create, Destroy, Load, Touch, Configure, List, Add, Increment, Read, Write, Lock, Unlock, Use, Redis}

@@ -31,8 +31,11 @@ func (c *Conn) Do(words ...string) (Reply, error) {
 	if _, err := c.Write(AppendCommand(nil, words...)); err != nil {
 		return Reply{}, err
 	}
-	return Read(c.in)
+	return c.Receive()
 }
+
+// Receive reads a further reply or message, within the timeout of the last call of Do.
+func (c *Conn) Receive() (Reply, error) { return Read(c.in) }
 
 // AppendCommand appends a command as an array of bulk strings.
 func AppendCommand(to []byte, words ...string) []byte {
