@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/feed"
 )
 
 // conn is the connection of one client.
@@ -17,12 +19,16 @@ type conn struct {
 	id     int64
 	host   string // host is the address of the client.
 	in     *reader
+	ahead  readAhead
 	out    *queue
 	client client
 	inbox  *inbox // inbox is nil until the first subscription.
 	reads  connReads
 	ctx    context.Context // ctx outlives the server's stop, so that commands in flight can finish.
 	runs   sync.WaitGroup  // runs counts the goroutines of run and sendMessages.
+
+	// publisher is nil before the first message and while a command uses it, so that commands which overlap never share one.
+	publisher atomic.Pointer[feed.Publisher]
 
 	isStopping       atomic.Bool // isStopping is set before the server ends the reading of commands.
 	isDeletingRecord atomic.Bool // isDeletingRecord is set while a goroutine in runs deletes the record of a transaction.
@@ -53,6 +59,7 @@ type client struct {
 // serve reads commands until the client disconnects, and waits for those in flight.
 func (c *conn) serve() {
 	defer c.runs.Wait()
+	defer c.ahead.close()
 	defer c.client.endTransaction()
 	defer c.closeInbox()
 	for !c.client.quit {
@@ -104,6 +111,9 @@ func (c *conn) take(args [][]byte) {
 	if refusal := c.refusal(args, cmd); refusal != "" {
 		c.refuse(refusal)
 		return
+	}
+	if c.inbox != nil && cmd.whileSubscribed && cmd.atOnce != nil {
+		c.queueWaitingMessages()
 	}
 	key, onOneKey := r.onlyKey()
 	switch {
@@ -195,7 +205,7 @@ func (c *conn) Read(p []byte) (int, error) {
 		c.readingSince.Store(c.ageAt(time.Now()))
 		defer c.readingSince.Store(0)
 	}
-	n, err := c.socket.Read(p)
+	n, err := c.receive(p)
 	c.server.traffic.inputBytes.Add(uint64(n))
 	return n, err
 }
