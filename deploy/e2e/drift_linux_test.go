@@ -9,7 +9,7 @@ import (
 )
 
 // atomicFields are compared and replaced as a whole, so a default that the API server adds inside them counts as a difference.
-var atomicFields = []string{"volumeClaimTemplates", "fieldRef", "selector", "ingress", "egress", "sources"}
+var atomicFields = []string{"volumeClaimTemplates", "fieldRef", "resourceFieldRef", "selector", "ingress", "egress", "sources"}
 
 // checkNoDrift checks that the API server has stored every field of a release as it was rendered.
 func (c *cluster) checkNoDrift(release string) {

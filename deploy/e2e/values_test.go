@@ -65,12 +65,14 @@ func TestGlobalRegistryAndPullSecrets(t *testing.T) {
 }
 
 func TestChartsShareThePlatformTemplates(t *testing.T) {
-	nodes, err := os.ReadFile(chart + "/templates/_platform.tpl")
-	must(t, err)
-	proxy, err := os.ReadFile(chart + "-proxy/templates/_platform.tpl")
-	must(t, err)
-	if diff := cmp.Diff(strings.ReplaceAll(string(nodes), `"sessnode.`, `"sessnode-proxy.`), string(proxy)); diff != "" {
-		t.Errorf("-sessnode +sessnode-proxy:\n%s", diff)
+	for _, file := range []string{"_platform.tpl", "_stored.tpl"} {
+		nodes, err := os.ReadFile(chart + "/templates/" + file)
+		must(t, err)
+		proxy, err := os.ReadFile(chart + "-proxy/templates/" + file)
+		must(t, err)
+		if diff := cmp.Diff(strings.ReplaceAll(string(nodes), `"sessnode.`, `"sessnode-proxy.`), string(proxy)); diff != "" {
+			t.Errorf("-sessnode +sessnode-proxy:\n%s", diff)
+		}
 	}
 }
 
@@ -105,9 +107,11 @@ func TestValuesReachTheObjects(t *testing.T) {
 func TestValuesWithoutEffectAreNamed(t *testing.T) {
 	t.Parallel()
 	text, err := template(t, "a", chart, imageValues, "redis.tlsSecret=a,persistence.enabled=false,persistence.size=1Gi,podLabels.app=a",
-		"global.storageClass=a,serviceAccount.annotations.a=b,networkPolicy.clients[0].ipBlock.cidr=a")
+		"settings.memory=5GiB,global.storageClass=a,serviceAccount.annotations.a=b,networkPolicy.clients[0].ipBlock.cidr=a")
 	must(t, err)
-	for _, name := range []string{"redis.tlsSecret", "persistence.size", "label app", "global.storageClass", "serviceAccount.annotations", "networkPolicy"} {
+	for _, name := range []string{
+		"redis.tlsSecret", "persistence.size", "label app", "global.storageClass", "serviceAccount.annotations", "networkPolicy", "settings.memory",
+	} {
 		if !strings.Contains(text, name+" has no effect") {
 			t.Errorf("there is no warning about %s", name)
 		}
@@ -140,6 +144,37 @@ func TestNetworkPolicyOpensWhatNodesUse(t *testing.T) {
 		"to nodes: 7946/UDP 7946/TCP", "to anywhere: 53/UDP 53/TCP 5353/UDP 5353/TCP", "to anywhere: 6432/TCP 5432/TCP",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("-want +got:\n%s", diff)
+	}
+}
+
+// Helm removes a value that is null, which is also what a key with nothing after it means in YAML.
+func TestNullUnsetsOptionalValues(t *testing.T) {
+	t.Parallel()
+	values := []string{imageValues}
+	for path := range strings.FieldsSeq(`nodeSelector tolerations affinity podLabels podAnnotations imagePullSecrets settings priorityClassName
+		fullnameOverride key.secret key.acceptSecret tls.secret redis.tlsSecret metrics.tokenSecret metrics.serviceMonitor.labels
+		archive.directory.claim archive.postgres.caSecret persistence.storageClass resources.limits.cpu env.A global.labels.a`) {
+		values = append(values, path+"=null")
+	}
+	if diff := cmp.Diff(render(t, "a", chart, imageValues), render(t, "a", chart, values...)); diff != "" {
+		t.Errorf("-want +got:\n%s", diff)
+	}
+}
+
+func TestAliasesNeedTheirOwnNames(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	must(t, os.CopyFS(dir, os.DirFS("testdata/umbrella")))
+	must(t, os.CopyFS(dir+"/charts/sessnode", os.DirFS(chart)))
+	if _, err := template(t, "a", dir); err == nil || !strings.Contains(err.Error(), "a nameOverride") {
+		t.Errorf("got %v, want a refusal that names the remedy", err)
+	}
+	var got []string
+	for _, set := range find[apps.StatefulSet](render(t, "a", dir, "carts.nameOverride=carts")) {
+		got = append(got, fmt.Sprint(set.Name, " ", set.Labels["cost-center"], " ", set.Spec.Template.Spec.ImagePullSecrets))
+	}
+	if diff := cmp.Diff([]string{"a-carts 12345678 [{mirror}]", "a-sessnode 12345678 [{mirror}]"}, got); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
 	}
 }

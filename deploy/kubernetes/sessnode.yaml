@@ -166,6 +166,6 @@ spec:
       metadata: {name: state} # sessions, encrypted, and the members. No labels: an upgrade cannot change anything here
       spec:
         accessModes: [ReadWriteOnce]
-        resources: {requests: {storage: 10Gi}}
+        resources: {requests: {storage: "10Gi"}}
         volumeMode: Filesystem
       status: {phase: Pending}

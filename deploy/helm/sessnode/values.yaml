@@ -25,7 +25,7 @@ expect: 3
 # The container's requests and limits, such as {limits: {cpu: 2, memory: 8Gi}}. Sessions may take 40 % of the memory limit.
 # There is no CPU limit by default, because a pod that is throttled for half a second causes a failover.
 resources: {}
-# The memory request and limit, in Mi or Gi, unless resources has them.
+# The memory request and limit, unless resources has them.
 memory: 4Gi
 # The CPU request, unless resources has it.
 cpu: "1"
@@ -40,7 +40,7 @@ settings: {}
 persistence:
   enabled: true # false: an emptyDir, which ends with its pod
   size: 10Gi # 3 times the sessions, and some room
-  storageClass: "" # default: the cluster's
+  storageClass: "" # The default is the cluster's. "-" selects volumes without a class.
 
 # Copies of a session go to different zones. This needs Kubernetes 1.35 and machines with the label topology.kubernetes.io/zone.
 zones:

@@ -3,6 +3,9 @@
 {{/* An element of initContainers. */}}
 {{- define "sessnode-proxy.container" -}}
 {{- $v := index .Values "sessnode-proxy" -}}
+{{- if eq (toString $v.enabled) "false" -}}
+{{- fail "sessnode-proxy.enabled is false, but your chart includes the sidecar: put its templates inside an 'if'" -}}
+{{- end -}}
 {{- if semverCompare "<1.29.0-0" .Capabilities.KubeVersion.Version -}}
 {{- fail (printf "a sidecar needs Kubernetes 1.29 or later, and this is %s" .Capabilities.KubeVersion.Version) -}}
 {{- end -}}
@@ -56,8 +59,8 @@
     {{- end }}
   env:
     - {name: CREDENTIALS_DIRECTORY, value: /etc/sessnode} # contains the key, sessnode-key
-    {{- range $v.extraEnv }}
-    - {{ toJson . }}
+    {{- with $v.extraEnv }}
+    {{- include "sessnode-proxy.stored" . | nindent 4 }}
     {{- end }}
   {{- if $v.metrics.tokenSecret }}
     - {name: SESSNODE_ADMIN_TOKEN_FILE, value: /etc/sessnode/token}
@@ -75,13 +78,14 @@
     exec: {command: [sessnode, probe, -admin=127.0.0.1:7945, live]}
     periodSeconds: 10
     timeoutSeconds: 3
-  {{- pick $v "resources" | toYaml | nindent 2 }}
+  resources:
+    {{- include "sessnode-proxy.stored" ($v.resources | default dict) | nindent 4 }}
   securityContext:
     {{- include "sessnode-proxy.securityContext" (list . $v $v.securityContext) | nindent 4 }}
   volumeMounts:
     - {name: sessnode-proxy, mountPath: /etc/sessnode, readOnly: true} # the application's container does not get the key
-    {{- range $v.extraVolumeMounts }}
-    - {{ toJson . }}
+    {{- with $v.extraVolumeMounts }}
+    {{- include "sessnode-proxy.stored" . | nindent 4 }}
     {{- end }}
 {{- end -}}
 

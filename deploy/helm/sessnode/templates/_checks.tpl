@@ -5,7 +5,7 @@
 {{- if not (and $v.image.repository $v.image.tag) -}}
 {{- fail "set image.repository and image.tag to where you have pushed the image" -}}
 {{- end -}}
-{{- if and (eq (get $v.settings "split") "guard") (eq (int $v.replicas) 1) (gt (int $v.expect) 1) -}}
+{{- if and (eq (toString ($v.settings).split) "guard") (eq (int $v.replicas) 1) (gt (int $v.expect) 1) -}}
 {{- fail "with settings.split=guard, a cluster cannot shrink to one pod: keep two or more or, for a new cluster, set expect to 1" -}}
 {{- end -}}
 {{- $mebibytes := include "sessnode.mebibytes" . | atoi -}}
@@ -21,6 +21,7 @@
 {{- end -}}
 {{- end -}}
 {{- include "sessnode.checkEnv" . -}}
+{{- include "sessnode.checkName" . -}}
 {{- if and $v.zones.enabled (semverCompare "<1.35.0-0" .Capabilities.KubeVersion.Version) -}}
 {{- fail (printf "zones.enabled needs Kubernetes 1.35 or later, which tells a pod its machine's zone, and this is %s: %s"
   .Capabilities.KubeVersion.Version "upgrade it, or give 'helm template' your --kube-version") -}}
@@ -43,6 +44,19 @@
 {{- if and $v.metrics.serviceMonitor.enabled (not $v.metrics.tokenSecret) -}}
 {{- fail "metrics.serviceMonitor.enabled needs metrics.tokenSecret: without a token, nodes serve metrics only on loopback" -}}
 {{- end -}}
+{{- end -}}
+
+{{/*
+This refuses two aliases of the chart whose objects have the same name, because one would overwrite the other. The charts of a release
+share only .Release, so the names are recorded there.
+*/}}
+{{- define "sessnode.checkName" -}}
+{{- $name := include "sessnode.name" . -}}
+{{- $owner := get .Release (print "sessnode/" $name) -}}
+{{- if and $owner (ne $owner .Template.BasePath) -}}
+{{- fail (printf "%s and %s both call their objects %s: give the newer one a nameOverride" (dir $owner) (dir .Template.BasePath) $name) -}}
+{{- end -}}
+{{- $_ := set .Release (print "sessnode/" $name) .Template.BasePath -}}
 {{- end -}}
 
 {{/* This refuses a variable of the user's that would collide with another one, or that a flag would override. */}}
@@ -86,10 +100,15 @@ because global values may be meant for other charts.
 - {{ index . 0 }} has no effect without {{ index . 2 }}.
 {{- end }}
 {{- end }}
+{{- with regexFind "^[0-9.]+[MGT]i?" (toString ($v.settings).memory) }}
+{{- if ge (include "sessnode.thousandths" . | int64) (mul (include "sessnode.mebibytes" $) 1000 1024 1024) }}
+- settings.memory has no effect, because the pod is killed at its memory limit first.
+{{- end }}
+{{- end }}
 {{- if and $v.nameOverride $v.fullnameOverride }}
 - nameOverride has no effect beside fullnameOverride.
 {{- end }}
-{{- $added := merge (dict) $v.podLabels (include "sessnode.commonLabels" . | fromYaml) }}
+{{- $added := merge (dict) ($v.podLabels | default dict) (include "sessnode.commonLabels" . | fromYaml) }}
 {{- range $label, $value := include "sessnode.labels" . | fromYaml }}
 {{- if ne (dig $label $value $added) $value }}
 - Your label {{ $label }} has no effect, because the chart sets that label itself.

@@ -29,7 +29,11 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{/* These are the labels that the user adds to all objects and pods. */}}
 {{- define "sessnode.commonLabels" -}}
 {{- $global := (.Values.global).labels -}}
-{{- merge (dict) (.Values.commonLabels | default dict) (kindIs "map" $global | ternary $global dict) | toYaml -}}
+{{- $labels := dict -}}
+{{- range $name, $value := merge (dict) (.Values.commonLabels | default dict) (kindIs "map" $global | ternary $global dict) -}}
+  {{- if not (kindIs "invalid" $value) }}{{ $_ := set $labels $name (include "sessnode.text" $value) }}{{ end -}}
+{{- end -}}
+{{- toYaml $labels -}}
 {{- end -}}
 
 {{/* This is an object's metadata. It takes a dict with the root context and, optionally, the object's name, labels and annotations. */}}
@@ -45,9 +49,24 @@ annotations:
 {{- end }}
 {{- end -}}
 
+{{/*
+This is the pod's affinity, or nothing. The scheduler ignores all ScheduleAnyway constraints on a machine that lacks the label of one of
+them, and many machines have no zone. So anti-affinity states the preference for separate machines too.
+*/}}
+{{- define "sessnode.affinity" -}}
+{{- $affinity := include "sessnode.stored" (.Values.affinity | default dict) | fromYaml -}}
+{{- if eq .Values.machineSpread "ScheduleAnyway" -}}
+  {{- $field := "preferredDuringSchedulingIgnoredDuringExecution" -}}
+  {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "sessnode.selector" . | fromYaml)) -}}
+  {{- $terms := append (dig "podAntiAffinity" $field list $affinity) (dict "weight" 100 "podAffinityTerm" $term) -}}
+  {{- $affinity = mergeOverwrite $affinity (dict "podAntiAffinity" (dict $field $terms)) -}}
+{{- end -}}
+{{- with $affinity }}{{ toYaml . }}{{ end -}}
+{{- end -}}
+
 {{/* The copies of a session. */}}
 {{- define "sessnode.copies" -}}
-{{- add1 (dig "backups" 1 .Values.settings) -}}
+{{- add1 (dig "backups" 1 (.Values.settings | default dict)) -}}
 {{- end -}}
 
 {{/* The command of a probe, without its last word. */}}

@@ -25,7 +25,7 @@ imagePullPolicy: {{ eq .image.pullPolicy "IfNotPresent" | ternary $global.pullPo
 {{- define "sessnode.pullSecrets" -}}
 {{- $secrets := list -}}
 {{- range list .imagePullSecrets (.global).imagePullSecrets (include "sessnode.globalImage" . | fromYaml).pullSecretNames -}}
-  {{- range . -}}
+  {{- range kindIs "slice" . | ternary . (list .) | compact -}}
     {{- $secrets = append $secrets (kindIs "string" . | ternary (dict "name" .) .) -}}
   {{- end -}}
 {{- end -}}
@@ -44,9 +44,9 @@ name others. There, the image's id 7946 is left out, and any other id is kept.
 {{- end -}}
 {{- $isOpenShift := or (eq $mode "force") (and (eq $mode "auto") ((first .).Capabilities.APIVersions.Has "security.openshift.io/v1")) -}}
 {{- range $field, $value := $context -}}
-  {{- if or (kindIs "invalid" $value) (and $isOpenShift (eq (toString $value) "7946")) -}}
+  {{- if and $isOpenShift (eq (toString $value) "7946") -}}
     {{- $context = omit $context $field -}}
   {{- end -}}
 {{- end -}}
-{{- toYaml $context -}}
+{{- include "sessnode.stored" $context -}}
 {{- end -}}

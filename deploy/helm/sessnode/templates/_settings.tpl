@@ -10,7 +10,7 @@
 - -memory={{ div (mul $mebibytes 2) 5 }}MiB
 - -drain-deadline=2m
 - -log=json
-{{- if eq (get .Values.settings "split") "guard" }}
+{{- if eq (toString (.Values.settings).split) "guard" }}
 - -min-members={{ add1 (div .Values.replicas 2) }} # the default would count the Service's name as one node
 {{- end }}
 {{- if .Values.zones.enabled }}
@@ -43,7 +43,9 @@
 {{- $postgres := .Values.archive.postgres -}}
 {{- $extra := .Values.extraEnv | default list -}}
 {{- range $name, $value := .Values.env -}}
-  {{- $extra = append $extra (dict "name" $name "value" (kindIs "string" $value | ternary $value (toJson $value))) -}}
+  {{- if not (kindIs "invalid" $value) -}}
+    {{- $extra = append $extra (dict "name" $name "value" $value) -}}
+  {{- end -}}
 {{- end -}}
 {{- $hasMemoryLimit := false -}}
 {{- range $extra -}}
@@ -81,7 +83,7 @@
 {{- if $postgres.caSecret }}
 - {name: PGSSLROOTCERT, value: /etc/sessnode/postgres-ca.crt}
 {{- end }}
-{{- range $extra }}
-- {{ toJson . }}
+{{- with $extra }}
+{{ include "sessnode.stored" . }}
 {{- end }}
 {{- end -}}

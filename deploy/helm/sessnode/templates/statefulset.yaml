@@ -20,10 +20,11 @@ spec:
   template:
     metadata:
       labels:
-        {{- merge (include "sessnode.labels" . | fromYaml) .Values.podLabels (include "sessnode.commonLabels" . | fromYaml) | toYaml | nindent 8 }}
+        {{- $common := include "sessnode.commonLabels" . | fromYaml }}
+        {{- merge (include "sessnode.labels" . | fromYaml) (.Values.podLabels | default dict) $common | toYaml | nindent 8 }}
       annotations:
         sessnode/expect: {{ quote .Values.expect }} # Another value restarts the pods, which then read their ConfigMap again.
-        {{- with merge (dict) .Values.podAnnotations (.Values.commonAnnotations | default dict) }}
+        {{- with merge (dict) (.Values.podAnnotations | default dict) (.Values.commonAnnotations | default dict) }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
@@ -60,7 +61,11 @@ spec:
       imagePullSecrets:
         {{- . | nindent 8 }}
       {{- end }}
-      {{- range $field := list "nodeSelector" "tolerations" "affinity" "priorityClassName" "runtimeClassName" }}
+      {{- with include "sessnode.affinity" . }}
+      affinity:
+        {{- . | nindent 8 }}
+      {{- end }}
+      {{- range $field := list "nodeSelector" "tolerations" "priorityClassName" "runtimeClassName" }}
       {{- if get $.Values $field }}
       {{- pick $.Values $field | toYaml | nindent 6 }}
       {{- end }}
@@ -69,7 +74,7 @@ spec:
         {{- include "sessnode.securityContext" (list . .Values .Values.podSecurityContext) | nindent 8 }}
       {{- with .Values.extraInitContainers }}
       initContainers:
-        {{- toYaml . | nindent 8 }}
+        {{- include "sessnode.stored" . | nindent 8 }}
       {{- end }}
       containers:
         - name: sessnode
@@ -84,7 +89,7 @@ spec:
             {{- include "sessnode.env" . | nindent 12 }}
           {{- with .Values.extraEnvFrom }}
           envFrom:
-            {{- toYaml . | nindent 12 }}
+            {{- include "sessnode.stored" . | nindent 12 }}
           {{- end }}
           ports:
             - {name: sessnode, containerPort: 7946, protocol: UDP}
@@ -115,7 +120,7 @@ spec:
             {{- include "sessnode.resources" . | nindent 12 }}
           securityContext:
             {{- $restricted := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
-            {{- mergeOverwrite $restricted (.Values.securityContext | default dict) | toYaml | nindent 12 }}
+            {{- mergeOverwrite $restricted (.Values.securityContext | default dict) | include "sessnode.stored" | nindent 12 }}
           volumeMounts:
             - {name: secrets, mountPath: /etc/sessnode, readOnly: true}
             - {name: state, mountPath: /data} # where the image keeps the members and the sessions
@@ -123,10 +128,10 @@ spec:
             - {name: archive, mountPath: /archive}
             {{- end }}
             {{- with .Values.extraVolumeMounts }}
-            {{- toYaml . | nindent 12 }}
+            {{- include "sessnode.stored" . | nindent 12 }}
             {{- end }}
         {{- with .Values.extraContainers }}
-        {{- toYaml . | nindent 8 }}
+        {{- include "sessnode.stored" . | nindent 8 }}
         {{- end }}
       volumes:
         - name: secrets
@@ -161,7 +166,7 @@ spec:
           emptyDir: {}
         {{- end }}
         {{- with .Values.extraVolumes }}
-        {{- toYaml . | nindent 8 }}
+        {{- include "sessnode.stored" . | nindent 8 }}
         {{- end }}
   {{- if .Values.persistence.enabled }}
   # Kubernetes compares this list as a whole, so it has every field that the API server would add.
@@ -172,9 +177,9 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.persistence.storageClass }}
-        storageClassName: {{ quote . }}
+        storageClassName: {{ trimPrefix "-" . | quote }}
         {{- end }}
-        resources: {requests: {storage: {{ include "sessnode.quantity" .Values.persistence.size }}}}
+        resources: {requests: {storage: {{ include "sessnode.quantity" .Values.persistence.size | quote }}}}
         volumeMode: Filesystem
       status: {phase: Pending}
   {{- end }}

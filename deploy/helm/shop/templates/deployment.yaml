@@ -22,7 +22,7 @@ spec:
           env:
             - {name: REDIS_URL, value: {{ include "sessnode-proxy.url" . | quote }}}
           {{- with pick .Values "resources" "securityContext" }}
-          {{- toYaml . | nindent 10 }}
+          {{- include "sessnode-proxy.stored" . | nindent 10 }}
           {{- end }}
       volumes:
         {{- include "sessnode-proxy.volume" . | nindent 8 }}
