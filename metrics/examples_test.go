@@ -48,7 +48,7 @@ func TestAlerts(t *testing.T) {
 	known := exported(t)
 	text := readExample(t, prometheusDir+"alerts.yml")
 	runbooks := readExample(t, "../"+runbooksPage)
-	recorded := recordings(t)
+	recorded := recordings(t) + readExample(t, "../tools/alerts/targets.yml") // Service discovery cannot be recorded.
 	rules := strings.Split(text, "- alert: ")[1:]
 	if len(rules) < 5 {
 		t.Fatalf("%d alerts", len(rules))

@@ -37,7 +37,7 @@ groups:
         expr: sessnode_ready == 0 and sessnode_draining == 0 or up == 0 and on (cluster, namespace, job, instance) (
             present_over_time(sessnode_ready[1d])
             or present_over_time(ALERTS{alertname="SessnodeNodeNotReady", alertstate="firing"}[1d])
-            or up{job=~"(.+-)?sessnode"}
+            or up{job=~"(.+-)?sessnode(-.+)?", job!~".*sessnode.*-prox(y|ies).*"}
             or up and on (cluster, namespace, job) sessnode_ready unless on (cluster, namespace, job) (max_over_time(up[1h]) == 1 unless present_over_time(sessnode_ready[1h]))
           )
         for: 2m
@@ -54,6 +54,17 @@ groups:
         annotations:
           summary: "the cluster misses {{ $value }} of its members"
           remedy: sessnode status names them; start them again, or run sessnode forget for one that will never return
+          runbook: docs/operations/runbooks.md#a-node-is-not-ready
+      - alert: SessnodeClusterGone
+        # Pods that are pending or refused are not targets, and no member is left to report them. The alert ends after an hour, because
+        # the cluster may have been removed on purpose.
+        expr: group by (cluster, namespace, job) (present_over_time(sessnode_ready[1h]))
+          unless on (cluster, namespace, job) (sessnode_ready or up and present_over_time(sessnode_ready[1h]))
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "all nodes of the job {{ $labels.job }} have disappeared from service discovery"
+          remedy: unless the cluster was stopped on purpose, find out why its pods do not start; kubectl get events says so
           runbook: docs/operations/runbooks.md#a-node-is-not-ready
       - alert: SessnodeRefusals
         expr: sum by (cluster, namespace, job, instance, reason) (rate(sessnode_refusals_total{reason=~"overloaded|over_capacity|not_enough_copies|unavailable"}[5m])) > 1

@@ -98,3 +98,30 @@ tests:
       - eval_time: 30m
         expr: group without (alertstate, severity) (ALERTS{alertstate="firing"})
         exp_samples:
+
+  - name: a cluster alerts for an hour after it has lost all targets, but not when its targets were replaced
+    interval: 5m
+    input_series:
+      - {series: 'up{job="web",namespace="a",instance="n0"}', values: 1 stale}
+      - {series: 'sessnode_ready{job="web",namespace="a",instance="n0"}', values: 1 stale}
+      - {series: 'sessnode_ready{job="web",namespace="b",instance="n0"}', values: 1 stale}
+      - {series: 'sessnode_ready{job="web",namespace="b",instance="n1"}', values: _ 1x20}
+    promql_expr_test:
+      - eval_time: 30m
+        expr: group without (alertstate, severity) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="SessnodeClusterGone",job="web",namespace="a"}', value: 1}
+      - eval_time: 70m
+        expr: group without (alertstate, severity) (ALERTS{alertstate="firing"})
+        exp_samples:
+
+  - name: the nodes of a release called sessnode-prod alert although none has ever answered, but a proxy does not
+    interval: 5m
+    input_series:
+      - {series: 'up{job="sessnode-prod",instance="n0"}', values: 0x6}
+      - {series: 'up{job="sessnode-proxy",instance="p0"}', values: 0x6}
+    promql_expr_test:
+      - eval_time: 30m
+        expr: group without (alertstate, severity) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="SessnodeNodeNotReady",job="sessnode-prod",instance="n0"}', value: 1}
