@@ -206,6 +206,15 @@ test("logs one device or all out after a confirmation, and logs that", async () 
   await eventually(async () => assert.match(cluster.processes[0].log, logged));
 });
 
+test("says that a long list is a sample, and logs the unlisted devices out too", async () => {
+  const alive = await logIn("dee", Array.from({ length: 110 }, (_, i) => `Kiosk ${i}`));
+  assert.match(await text("#lookup-note"), /had 110 sessions.*an arbitrary 100/);
+  await page.locator("#logout-all").click();
+  await page.locator("#confirm-yes").click();
+  await page.getByText("Ended 110 sessions of “dee”.").waitFor();
+  assert.ok(!(await alive()).includes(true));
+});
+
 test("a page of another origin logs nobody out, although the browser has the token", async (t) => {
   const target = `${cluster.pages[0]}/logout`;
   const site = createServer((_, answer) => answer.setHeader("content-type", "text/html").end(

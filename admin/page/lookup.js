@@ -53,7 +53,9 @@ function show(user, found) {
   const time = new Date().toLocaleTimeString("en-GB");
   const total = found.total ? count(found.total, "session") : "no sessions";
   const parts = [`At ${time}, ${quoted(user)} had ${total}${found.warning ? " that this node could find" : ""}.`];
-  if (found.total > found.sessions.length) parts.push(`The table has ${integer(found.sessions.length)}; 'sessnode sessions' lists all.`);
+  if (found.total > found.sessions.length) {
+    parts.push(`The table has an arbitrary ${integer(found.sessions.length)} of them, so the newest may be missing; 'sessnode sessions' lists all.`);
+  }
   if (found.total === 0 && !byId("logout-note").textContent) parts.push("Names must match exactly, and the application must record the user.");
   if (found.warning) parts.push(sentence(found.warning));
   setText("lookup-note", parts.join(" "));
