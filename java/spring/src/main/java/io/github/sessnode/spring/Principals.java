@@ -1,17 +1,21 @@
 package io.github.sessnode.spring;
 
 import io.github.sessnode.internal.attributes.Attributes;
+import io.github.sessnode.internal.attributes.Snapshot;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import java.util.List;
 import org.springframework.session.FindByIndexNameSessionRepository;
+import org.springframework.session.MapSession;
 import org.springframework.session.PrincipalNameIndexResolver;
 import org.springframework.session.Session;
 
 /** Derives the attribute by which nodes list a user's sessions from the attributes in which Spring keeps the user. */
 final class Principals {
-    private static final String SECURITY_CONTEXT = "SPRING_SECURITY_CONTEXT";
+    private static final List<String> SOURCES =
+            List.of("SPRING_SECURITY_CONTEXT", FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME);
     private static final int BYTES_MAX = 256; // of a principal that nodes can look for
     private static final PrincipalNameIndexResolver<Session> RESOLVER = new PrincipalNameIndexResolver<>();
 
@@ -19,12 +23,16 @@ final class Principals {
     }
 
     static boolean isAffectedBy(Attributes.Changes changes) {
-        return changes.values().containsKey(SECURITY_CONTEXT)
-                || changes.values().containsKey(FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME);
+        return SOURCES.stream().anyMatch(changes.values()::containsKey);
     }
 
-    /** Returns the stored principal of a session, or null if it has no user. */
-    static byte[] of(Session session) {
+    /** Returns the stored principal of a session, or null if it has no user or the snapshot cannot change the user. */
+    static byte[] of(Attributes attributes, Snapshot snapshot) {
+        if (SOURCES.stream().noneMatch(snapshot::mayChange)) {
+            return null;
+        }
+        Session session = new MapSession("");
+        SOURCES.forEach(source -> session.setAttribute(source, attributes.inspect(source)));
         String name = RESOLVER.resolveIndexValueFor(session);
         return name == null || name.isEmpty() ? null : indexed(name).getBytes(StandardCharsets.UTF_8);
     }

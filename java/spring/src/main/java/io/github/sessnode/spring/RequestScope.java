@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * The sessions of one HTTP request, across its dispatches. Spring Session asks for the request's session again after each save, and
@@ -20,6 +21,7 @@ final class RequestScope {
     private SessnodeSession created;
     private String resumedId;
     private SessnodeException outage;
+    private volatile boolean over;
 
     /** Takes the session ids that the request carries. */
     RequestScope(List<String> carried) {
@@ -49,10 +51,26 @@ final class RequestScope {
      * @param currentId that of the request's session now; null if it has none
      */
     void resume(String currentId) {
+        over = false;
         resumedId = currentId;
         if (currentId == null) {
             loaded.values().removeIf(Objects::nonNull);
         }
+    }
+
+    /** Ends the request, unless an error page resumes it, and returns its sessions. */
+    List<SessnodeSession> finish() {
+        over = true;
+        return Stream.concat(loaded.values().stream(), Stream.of(created)).filter(Objects::nonNull).toList();
+    }
+
+    boolean hasOutage() {
+        return outage != null;
+    }
+
+    /** Reports whether the request has ended. Any thread may ask. */
+    boolean isOver() {
+        return over;
     }
 
     /** Reports whether a copy is the request's session, and not one that the application has looked up. */

@@ -11,6 +11,8 @@ import io.github.sessnode.SessnodeException;
 import io.github.sessnode.UnavailableException;
 import io.github.sessnode.UserLimit;
 import io.github.sessnode.internal.attributes.Attributes;
+import io.github.sessnode.internal.attributes.Holder;
+import io.github.sessnode.internal.attributes.Snapshot;
 import io.github.sessnode.internal.web.Expiry;
 import java.io.IOException;
 import java.time.Duration;
@@ -22,6 +24,7 @@ import java.util.concurrent.TimeoutException;
 final class Saver {
     /** A save waits for another of the same copy, which takes at most the client's longest timeout. */
     private static final Duration TURN_WAIT = Duration.ofSeconds(30);
+    private static final Duration LOCKED_WAIT = Duration.ofSeconds(10);
     private static final Duration IDLE_MIN = Duration.ofSeconds(1);
     private static final Duration IDLE_MAX = Duration.ofSeconds(Integer.MAX_VALUE); // as in the servlet API
     private static final int MOVES_PER_LIFETIME = 8;
@@ -35,17 +38,41 @@ final class Saver {
         this.client = client;
     }
 
-    void save(SessnodeSession session) {
+    /** Saves a request's own session, or a copy that the application has looked up and may have kept for any time. */
+    void save(SessnodeSession session, boolean ofRequest) {
+        Holder holder = session.attributes().sole();
+        save(session, holder, !ofRequest || holder.isSlow());
+    }
+
+    /** Saves what was set outside a request. No later save would, so it waits for objects that another thread has locked. */
+    void saveKept(SessnodeSession session) {
+        long startNanos = System.nanoTime();
+        do {
+            if (System.nanoTime() - startNanos > LOCKED_WAIT.toNanos()) {
+                throw new UnavailableException("a session attribute is not saved, because another thread has kept it locked or changing"
+                        + " for " + LOCKED_WAIT.toSeconds() + " s", false, null);
+            }
+            save(session, null, false);
+        } while (session.attributes().hasPostponed(true) && !session.state().ended());
+    }
+
+    private void save(SessnodeSession session, Holder holder, boolean rechecks) {
         if (session.state().ended()) {
             return;
         }
-        try (Attributes.Changes changes = session.attributes().take(TURN_WAIT)) {
+        Snapshot snapshot = session.attributes().snapshot(holder, Snapshot.Stage.ANSWERING);
+        byte[] principal = Principals.of(session.attributes(), snapshot); // This runs the application's code, so it precedes the turn.
+        try (Attributes.Changes changes = session.attributes().take(snapshot, TURN_WAIT)) {
             if (!changes.failures().isEmpty()) {
                 Map.Entry<String, IOException> failure = changes.failures().entrySet().iterator().next();
                 throw new SessnodeException("session attribute \"" + failure.getKey() + "\" cannot be serialized, so the session was not"
                         + " saved: " + failure.getValue(), failure.getValue());
             }
-            save(session, changes);
+            SessionVersion known = session.state().stored();
+            if (rechecks && known != null) {
+                changes.recheck(() -> client.peek(known));
+            }
+            commit(session, changes, principal);
         } catch (TimeoutException e) {
             throw new UnavailableException(e.getMessage(), false, e);
         } catch (UnavailableException e) {
@@ -68,7 +95,7 @@ final class Saver {
         session.end();
     }
 
-    private void save(SessnodeSession session, Attributes.Changes changes) {
+    private void commit(SessnodeSession session, Attributes.Changes changes, byte[] principal) {
         SessnodeSession.State state = resolved(session);
         if (state.expired()) {
             if (state.stored() != null) {
@@ -76,7 +103,7 @@ final class Saver {
             }
             return;
         }
-        Edit edit = editOf(session, state.stored(), changes);
+        Edit edit = editOf(session, state.stored(), changes, principal);
         Committed result;
         try {
             result = state.stored() == null ? create(state, edit) : update(state, edit);
@@ -94,9 +121,9 @@ final class Saver {
     }
 
     /** A changed security context of the same user is no login: it counts no sessions, and fails if the login has ended meanwhile. */
-    private Edit editOf(SessnodeSession session, SessionVersion stored, Attributes.Changes changes) {
+    private Edit editOf(SessnodeSession session, SessionVersion stored, Attributes.Changes changes, byte[] named) {
         boolean indexes = Principals.isAffectedBy(changes);
-        byte[] principal = indexes ? Principals.of(session) : null;
+        byte[] principal = indexes ? named : null;
         Attribute before = stored == null ? null : stored.attribute(SessnodeClient.PRINCIPAL);
         if (before != null && Arrays.equals(before.value(), principal)) {
             return new Edit(changes, indexes, principal, session.limit(), stored.id());

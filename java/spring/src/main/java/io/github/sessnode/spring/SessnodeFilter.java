@@ -4,6 +4,8 @@ import io.github.sessnode.KeyRefusedException;
 import io.github.sessnode.LoginRefusedException;
 import io.github.sessnode.UnavailableException;
 import io.github.sessnode.internal.web.LogLimit;
+import jakarta.servlet.AsyncEvent;
+import jakarta.servlet.AsyncListener;
 import jakarta.servlet.DispatcherType;
 import jakarta.servlet.Filter;
 import jakarta.servlet.FilterChain;
@@ -67,6 +69,23 @@ final class SessnodeFilter implements Filter {
             refuse(request.getDispatcherType() == DispatcherType.ASYNC ? unwrapped(response) : (HttpServletResponse) response, cause);
         } finally {
             repository.enter(outer);
+            if (outer != scope) {
+                leave(request, scope);
+            }
+        }
+    }
+
+    private void leave(ServletRequest request, RequestScope scope) {
+        if (request.getAttribute(CURRENT_SESSION) instanceof HttpSession current) {
+            SessnodeSession session = scope.own(current.getId());
+            if (session != null) {
+                session.attributes().guardedBy(current);
+            }
+        }
+        if (request.isAsyncStarted()) {
+            request.getAsyncContext().addListener(new Completion(() -> repository.finish(scope)));
+        } else {
+            repository.finish(scope);
         }
     }
 
@@ -105,5 +124,28 @@ final class SessnodeFilter implements Filter {
         response.setContentType("text/plain");
         response.setContentLength(body.length);
         response.getOutputStream().write(body);
+    }
+
+    /** Runs an action when an asynchronous request completes. */
+    private record Completion(Runnable action) implements AsyncListener {
+        @Override
+        public void onComplete(AsyncEvent event) {
+            action.run();
+        }
+
+        @Override
+        public void onStartAsync(AsyncEvent event) {
+            // The filter adds another listener at the end of that dispatch.
+        }
+
+        @Override
+        public void onTimeout(AsyncEvent event) {
+            // onComplete follows.
+        }
+
+        @Override
+        public void onError(AsyncEvent event) {
+            // onComplete follows.
+        }
     }
 }

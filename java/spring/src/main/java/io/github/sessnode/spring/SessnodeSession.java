@@ -15,7 +15,10 @@ import java.util.Objects;
 import java.util.Set;
 import org.springframework.session.Session;
 
-/** One copy of a session. Its changes, also those to its attributes' objects, reach the cluster when the repository saves it. */
+/**
+ * One copy of a session. Its changes, also those to its attributes' objects, reach the cluster when the repository saves it. If the copy
+ * of a request is used outside that request, each call reads the newest version, and each change is saved at once.
+ */
 public final class SessnodeSession implements Session {
     /** Has the creation time in decimal milliseconds since 1970. The cluster's own starts again with each new id. */
     static final String CREATED = "sessnode:spring:created";
@@ -25,6 +28,7 @@ public final class SessnodeSession implements Session {
     private final Instant created;
     /** Whether the load that made this copy has counted as the access of its request. */
     private final boolean accessCounted;
+    private volatile Keeper keeper; // null unless this is the copy of a request
 
     // The monitor guards these fields.
     private String id;
@@ -61,7 +65,7 @@ public final class SessnodeSession implements Session {
 
     static SessnodeSession loaded(SessionVersion version, Attributes empty, boolean accessCounted, Renewals renewals) {
         empty.loaded(version);
-        Duration timeout = version.idleTimeout().isZero() ? NEVER : version.idleTimeout();
+        Duration timeout = timeoutOf(version);
         var session = new SessnodeSession(version.id(), empty, version.created(), version.lastAccessed(), timeout, accessCounted);
         session.stored = version;
         session.renewals = renewals;
@@ -94,15 +98,17 @@ public final class SessnodeSession implements Session {
     @Override
     @SuppressWarnings("unchecked")
     public <T> T getAttribute(String name) {
+        boolean kept = refreshIfKept();
         if (SessnodeSessionRepository.LABEL.equals(name)) {
             byte[] label = attributes.getReserved(Labels.ATTRIBUTE);
             return label == null ? null : (T) new String(label, StandardCharsets.UTF_8);
         }
-        return name == null ? null : (T) attributes.get(name);
+        return name == null ? null : (T) (kept ? attributes.get(null, name) : attributes.get(name));
     }
 
     @Override
     public Set<String> getAttributeNames() {
+        refreshIfKept();
         return attributes.names();
     }
 
@@ -113,10 +119,6 @@ public final class SessnodeSession implements Session {
      */
     @Override
     public void setAttribute(String name, Object value) {
-        if (SessnodeSessionRepository.LABEL.equals(name)) {
-            attributes.setReserved(Labels.ATTRIBUTE, Labels.encode((String) value));
-            return;
-        }
         if (SessnodeSessionRepository.USER_LIMIT.equals(name)) {
             synchronized (this) {
                 limit = (UserLimit) value;
@@ -127,15 +129,24 @@ public final class SessnodeSession implements Session {
             throw new IllegalArgumentException("session attribute \"" + name + "\" is a " + value.getClass().getName()
                     + ", which must implement java.io.Serializable");
         }
-        attributes.set(Objects.requireNonNull(name, "name"), value);
+        Objects.requireNonNull(name, "name");
+        boolean kept = refreshIfKept();
+        if (SessnodeSessionRepository.LABEL.equals(name)) {
+            attributes.setReserved(Labels.ATTRIBUTE, Labels.encode((String) value));
+        } else if (kept) {
+            attributes.set(null, name, value);
+        } else {
+            attributes.set(name, value);
+        }
+        if (kept) {
+            keeper.save(this);
+        }
     }
 
     @Override
     public void removeAttribute(String name) {
-        if (SessnodeSessionRepository.LABEL.equals(name) || SessnodeSessionRepository.USER_LIMIT.equals(name)) {
+        if (name != null) {
             setAttribute(name, null);
-        } else if (name != null) {
-            attributes.remove(name);
         }
     }
 
@@ -159,8 +170,14 @@ public final class SessnodeSession implements Session {
 
     /** Sets the idle timeout. Negative means never; with zero, as elsewhere in Spring Session, the next save ends the session. */
     @Override
-    public synchronized void setMaxInactiveInterval(Duration interval) {
-        timeout = Objects.requireNonNull(interval, "interval");
+    public void setMaxInactiveInterval(Duration interval) {
+        boolean kept = refreshIfKept();
+        synchronized (this) {
+            timeout = Objects.requireNonNull(interval, "interval");
+        }
+        if (kept) {
+            keeper.save(this);
+        }
     }
 
     @Override
@@ -193,6 +210,21 @@ public final class SessnodeSession implements Session {
         unsure = false;
     }
 
+    void keptBy(Keeper ofRequest) {
+        keeper = ofRequest;
+    }
+
+    /** Applies a version that was just read. Changes that are not saved yet stay. */
+    synchronized void refreshed(SessionVersion version) {
+        if (version != stored && version.id().equals(stored.id()) && version.stamp().compareTo(stored.stamp()) >= 0) {
+            attributes.loaded(version);
+            if (!version.idleTimeout().equals(stored.idleTimeout())) {
+                timeout = timeoutOf(version);
+            }
+            stored = version;
+        }
+    }
+
     synchronized void unanswered() {
         unsure = true;
     }
@@ -205,12 +237,29 @@ public final class SessnodeSession implements Session {
         }
     }
 
+    private static Duration timeoutOf(SessionVersion version) {
+        return version.idleTimeout().isZero() ? NEVER : version.idleTimeout();
+    }
+
+    /** Reports whether the caller is outside this copy's request, and if so reads the newest version. */
+    private boolean refreshIfKept() {
+        boolean kept = keeper != null && keeper.isCallerOutside();
+        if (kept) {
+            keeper.refresh(this);
+        }
+        return kept;
+    }
+
     /**
      * What a save needs besides the attributes.
      *
      * @param expired whether the application has expired the session, by its timeout or last access
      */
     record State(String id, SessionVersion stored, Duration timeout, boolean accessDue, boolean unsure, boolean expired, boolean ended) {
+        boolean isInCluster() {
+            return !ended && isStoredAs(id);
+        }
+
         boolean isStoredAs(String other) {
             return stored != null && stored.id().equals(other);
         }

@@ -60,7 +60,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
         RequestScope scope = scopes.get();
         SessnodeSession session = SessnodeSession.create(newAttributes(), timeout, renewals);
         if (scope != null) {
-            scope.add(session);
+            scope.add(ofRequest(scope, session));
         }
         return session;
     }
@@ -74,11 +74,11 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
     public void save(SessnodeSession session) {
         RequestScope scope = scopes.get();
         if (scope == null || !scope.owns(session)) {
-            saver.save(session);
+            saver.save(session, false);
             return;
         }
         try {
-            scope.guard(() -> saver.save(session));
+            scope.guard(() -> saver.save(session, true));
         } catch (RuntimeException e) {
             if (!SessnodeFilter.isOutage(e)) {
                 session.end(); // the request has failed, and its error page must not fail for the same reason
@@ -97,7 +97,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
             return null;
         }
         RequestScope scope = scopes.get();
-        return scope != null && scope.carries(id) ? scope.find(id, () -> read(id, true)) : read(id, false);
+        return scope != null && scope.carries(id) ? scope.find(id, () -> ofRequest(scope, read(id, true))) : read(id, false);
     }
 
     /** Logs a session out for good: no request in flight can bring it back. */
@@ -176,12 +176,31 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
         return before;
     }
 
+    /** Ends a request, and saves what its last save has missed because of another thread. */
+    void finish(RequestScope scope) {
+        for (SessnodeSession session : scope.finish()) {
+            Attributes attributes = session.attributes();
+            boolean missed = attributes.hasOutsideWrites() || attributes.hasPostponed(true);
+            attributes.idle();
+            if (missed && session.state().isInCluster() && !scope.hasOutage()) {
+                saver.saveKept(session);
+            }
+        }
+    }
+
     Attributes newAttributes() {
         return new Attributes(serializer, Unreadable.SKIP, this::reportUnreadable);
     }
 
     Duration timeout() {
         return timeout;
+    }
+
+    private SessnodeSession ofRequest(RequestScope scope, SessnodeSession session) {
+        if (session != null) {
+            session.keptBy(new Keeper(client, saver, scope, scopes::get));
+        }
+        return session;
     }
 
     /** Returns the former id of a session whose new one is not saved yet. */

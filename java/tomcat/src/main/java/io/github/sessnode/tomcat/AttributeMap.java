@@ -1,7 +1,6 @@
 package io.github.sessnode.tomcat;
 
 import io.github.sessnode.internal.attributes.Attributes;
-import jakarta.servlet.http.HttpSessionActivationListener;
 import java.util.AbstractMap;
 import java.util.HashMap;
 import java.util.Map;
@@ -14,8 +13,6 @@ final class AttributeMap extends AbstractMap<String, Object> implements Concurre
     private final SessnodeSession session;
     private final Attributes attributes;
     private final Set<String> localNames = ConcurrentHashMap.newKeySet(0);
-    /** The activation listeners that need no sessionDidActivate any more, by name. */
-    private final Map<String, Object> active = new ConcurrentHashMap<>(0);
 
     AttributeMap(SessnodeSession session, Attributes attributes) {
         this.session = session;
@@ -29,36 +26,26 @@ final class AttributeMap extends AbstractMap<String, Object> implements Concurre
 
     @Override
     public Object get(Object key) {
-        String name = (String) key;
-        Object value = attributes.get(name);
-        if (value instanceof HttpSessionActivationListener listener && active.put(name, value) != value) {
-            session.didActivate(listener);
-        }
-        return value;
+        return attributes.get(RequestScope.holderOf(session), (String) key);
     }
 
     @Override
     public Object put(String name, Object value) {
-        Object old = readable(name);
-        active.compute(name, (key, before) -> value instanceof HttpSessionActivationListener ? value : null);
+        readable(name); // Listeners get the old value as an object.
         if (session.staysLocal(name, value)) {
-            attributes.setLocal(name, value);
             localNames.add(name);
-        } else {
-            attributes.set(name, value);
-            localNames.remove(name);
+            return attributes.setLocal(name, value);
         }
-        return old;
+        localNames.remove(name);
+        return attributes.set(RequestScope.holderOf(session), name, value);
     }
 
     @Override
     public Object remove(Object key) {
         String name = (String) key;
-        Object old = readable(name);
-        attributes.remove(name);
+        readable(name);
         localNames.remove(name);
-        active.remove(name);
-        return old;
+        return attributes.set(RequestScope.holderOf(session), name, null);
     }
 
     @Override
@@ -96,7 +83,7 @@ final class AttributeMap extends AbstractMap<String, Object> implements Concurre
     /** Returns null for an unreadable value under any policy, because setting or removing it is the remedy. */
     Object readable(String name) {
         try {
-            return get(name);
+            return attributes.inspect(name);
         } catch (IllegalStateException unreadable) {
             return null;
         }

@@ -4,6 +4,8 @@ import io.github.sessnode.LoginRefusedException;
 import io.github.sessnode.SessionEndedException;
 import io.github.sessnode.SessionLock;
 import io.github.sessnode.SessnodeException;
+import io.github.sessnode.internal.attributes.Holder;
+import io.github.sessnode.internal.attributes.Snapshot.Stage;
 import jakarta.servlet.AsyncEvent;
 import jakarta.servlet.AsyncListener;
 import jakarta.servlet.ServletException;
@@ -16,8 +18,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.regex.Pattern;
-import org.apache.catalina.Context;
 import org.apache.catalina.Session;
 import org.apache.catalina.Valve;
 import org.apache.catalina.connector.Request;
@@ -30,7 +30,7 @@ import org.apache.coyote.ActionCode;
  * it, and turns a failure into an error response.
  */
 final class RequestScope implements AsyncListener {
-    /** Set while the valve or a commit runs, because Tomcat does not tell a manager which request asks. */
+    /** Set while the valve, a commit or an asynchronous task runs, because Tomcat does not tell a manager which request asks. */
     private static final ThreadLocal<RequestScope> CURRENT = new ThreadLocal<>();
 
     private final Request request;
@@ -44,6 +44,8 @@ final class RequestScope implements AsyncListener {
     // One thread at a time runs the valve, but the application's threads may write the response meanwhile.
     private volatile boolean inValve;
     private volatile boolean listening;
+    private volatile boolean released;
+    private volatile boolean partial;
     private volatile boolean skips;
     private volatile boolean peeks;
     private volatile SessionLock lock;
@@ -59,7 +61,7 @@ final class RequestScope implements AsyncListener {
     }
 
     /** A session that the request uses, and its last failure before that. */
-    private record Use(SessnodeSession session, SessnodeException earlierFailure) {
+    private record Use(SessnodeSession session, Holder holder, SessnodeException earlierFailure) {
     }
 
     RequestScope(Request request, Store store, Copies copies) {
@@ -71,33 +73,39 @@ final class RequestScope implements AsyncListener {
 
     /** Returns the scope of this thread, or null. */
     static RequestScope current() {
-        return CURRENT.get();
+        RequestScope scope = CURRENT.get();
+        return scope == null || scope.released ? null : scope;
     }
 
     /** Returns the request of this thread's scope, or null. */
     static Request currentRequest() {
-        RequestScope scope = CURRENT.get();
+        RequestScope scope = current();
         return scope == null ? null : scope.request;
     }
 
     /** Reports whether this thread's scope will commit the session. */
     static boolean holds(SessnodeSession session) {
-        RequestScope scope = CURRENT.get();
-        return scope != null && scope.has(session);
+        return holderOf(session) != null;
+    }
+
+    /** Returns the part that this thread's request has in a session, or null if it has none. */
+    static Holder holderOf(SessnodeSession session) {
+        RequestScope scope = current();
+        return scope == null ? null : scope.holder(session);
     }
 
     /** Returns the session of a context from which this thread's request has a user's login, or null. */
     static StoredSession origin(Store owner, Principal user) {
-        RequestScope scope = CURRENT.get();
+        RequestScope scope = current();
         return scope != null && scope.store == owner && Objects.equals(user.getName(), scope.originUser) ? scope.origin : null;
     }
 
     /** Commits a session at once, under the lock of this thread's request if that has one. */
     static void commitNow(SessnodeSession session) {
-        RequestScope scope = CURRENT.get();
+        RequestScope scope = current();
         if (!holds(session)) {
-            session.commit(null);
-        } else if (!scope.commit()) {
+            session.commit(StoredSession.Caller.OUTSIDE);
+        } else if (!scope.commit(Stage.ANSWERING)) {
             throw scope.failure;
         }
     }
@@ -133,14 +141,25 @@ final class RequestScope implements AsyncListener {
             try {
                 if (!request.isAsync()) {
                     finish();
-                } else if (!listening) {
-                    listening = true;
-                    request.getAsyncContextInternal().addListener(this);
+                } else {
+                    suspend();
                 }
             } finally {
                 inValve = false;
                 CURRENT.set(outer);
             }
+        }
+    }
+
+    /** Runs a task of {@code AsyncContext.start} as a part of the request. */
+    void run(Runnable task) {
+        RequestScope outer = CURRENT.get();
+        CURRENT.set(this);
+        try {
+            task.run();
+        } finally {
+            uses.forEach(use -> use.session().suspendAccess());
+            CURRENT.set(outer);
         }
     }
 
@@ -180,25 +199,31 @@ final class RequestScope implements AsyncListener {
     void use(Session session) {
         if (session instanceof UnavailableSession unavailable) {
             fail(unavailable.cause);
-        } else if (session instanceof SessnodeSession copy && !has(copy)) {
+        } else if (session instanceof SessnodeSession copy && holder(copy) == null) {
             copy.retain();
-            uses.add(new Use(copy, copy.stored.lastFailure()));
+            uses.add(new Use(copy, new Holder(), copy.stored.lastFailure()));
         }
     }
 
     /** Commits the sessions, and reports whether all of the request's loads and commits have succeeded. */
-    boolean commit() {
+    boolean commit(Stage stage) {
+        partial = false;
         RequestScope outer = CURRENT.get();
         CURRENT.set(this);
         try {
             use(request.getSessionInternal(false)); // a thread of the application may have created it
             for (Use use : uses) {
-                commit(use);
+                commit(use, stage);
             }
         } finally {
             CURRENT.set(outer);
         }
         return failure == null;
+    }
+
+    /** Reports whether the last commit has left an object to a later one. */
+    boolean isPartial() {
+        return partial;
     }
 
     /** Reports whether the response is already the error for the failure. */
@@ -220,6 +245,7 @@ final class RequestScope implements AsyncListener {
     public void onComplete(AsyncEvent event) throws IOException {
         if (!inValve) { // otherwise an error page may follow
             finish();
+            store.paths.complete(request);
         }
     }
 
@@ -246,12 +272,10 @@ final class RequestScope implements AsyncListener {
     }
 
     private void begin() throws IOException {
-        Context context = request.getContext();
         String cookieId = request.getRequestedSessionId();
         String storedId = CookieIds.stored(cookieId);
-        // A protected path needs the principal in the session.
-        skips = matches(store.settings.skipPaths) && context.getRealm().findSecurityConstraints(request, context) == null;
-        peeks = matches(store.settings.peekPaths);
+        skips = store.paths.skips(request);
+        peeks = store.paths.peeks(request);
         if (store.settings.lock && storedId != null && !skips && !peeks) {
             lock(storedId);
         }
@@ -265,6 +289,14 @@ final class RequestScope implements AsyncListener {
             refuse(request.getResponse()); // Tomcat then skips the application, and shows its error page
         } else if (session != null && storedId != null && !store.ids.cookie(storedId).equals(cookieId)) {
             request.changeSessionId(store.ids.cookie(storedId)); // sets the cookie with this server's route
+        }
+    }
+
+    private void suspend() {
+        uses.forEach(use -> use.session().suspendAccess());
+        if (!listening) {
+            listening = true;
+            request.getAsyncContextInternal().addListener(this);
         }
     }
 
@@ -289,10 +321,6 @@ final class RequestScope implements AsyncListener {
         }
     }
 
-    private boolean matches(Pattern paths) {
-        return paths != null && paths.matcher(request.getRequestPathMB().toString()).matches();
-    }
-
     private void lock(String storedId) {
         try {
             store.loads.increment();
@@ -313,22 +341,22 @@ final class RequestScope implements AsyncListener {
         return session;
     }
 
-    private boolean has(SessnodeSession session) {
+    private Holder holder(SessnodeSession session) {
         for (Use use : uses) {
             if (use.session() == session) {
-                return true;
+                return use.holder();
             }
         }
-        return false;
+        return null;
     }
 
-    private void commit(Use use) {
+    private void commit(Use use, Stage stage) {
         SessnodeSession session = use.session();
         if (request.getResponse().getStatus() == HttpServletResponse.SC_SWITCHING_PROTOCOLS) {
             session.upgraded();
         }
         try {
-            session.commit(session == locked ? lock : null);
+            partial |= session.commit(new StoredSession.Caller(use.holder(), stage, session == locked ? lock : null, peeks));
         } catch (SessnodeException e) {
             fail(e);
         }
@@ -358,7 +386,7 @@ final class RequestScope implements AsyncListener {
             return;
         }
         try {
-            if (commit() || refused) {
+            if (commit(Stage.FINISHED) || refused) {
                 return;
             }
             Response response = request.getResponse();
@@ -374,10 +402,12 @@ final class RequestScope implements AsyncListener {
     }
 
     private void release() {
+        released = true;
         gate.remove();
         try {
             for (Use use : uses) {
                 try {
+                    use.session().stored.attributes.release(use.holder());
                     use.session().release();
                 } catch (SessnodeException | IllegalStateException e) {
                     store.logFailure(e); // of changes that were made outside any request

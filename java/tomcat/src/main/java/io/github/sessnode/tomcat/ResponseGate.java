@@ -1,5 +1,7 @@
 package io.github.sessnode.tomcat;
 
+import io.github.sessnode.internal.attributes.Snapshot.Stage;
+import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -9,6 +11,7 @@ import org.apache.coyote.ActionCode;
 import org.apache.coyote.ActionHook;
 import org.apache.coyote.Constants;
 import org.apache.coyote.OutputBuffer;
+import org.apache.coyote.Request;
 import org.apache.coyote.Response;
 
 /**
@@ -16,11 +19,13 @@ import org.apache.coyote.Response;
  * place of the response.
  *
  * <p>It replaces two package-private fields of Coyote's response. A servlet response wrapper would need no reflection, but Tomcat writes
- * past wrappers when it sends a login form or ends an error page.
+ * past wrappers when it sends a login form or ends an error page. It also replaces the request's hook, through which the
+ * tasks of {@code AsyncContext.start} pass.
  */
 final class ResponseGate implements ActionHook, OutputBuffer {
-    private static final VarHandle HOOK = field("hook", ActionHook.class);
-    private static final VarHandle OUTPUT = field("outputBuffer", OutputBuffer.class);
+    private static final VarHandle HOOK = field(Response.class, "hook", ActionHook.class);
+    private static final VarHandle OUTPUT = field(Response.class, "outputBuffer", OutputBuffer.class);
+    private static final VarHandle REQUEST_HOOK = field(Request.class, "hook", ActionHook.class);
 
     private final RequestScope scope;
     private final Response response;
@@ -39,7 +44,7 @@ final class ResponseGate implements ActionHook, OutputBuffer {
 
     /** Reports whether this Tomcat has the fields that the gate replaces. */
     static boolean isSupported() {
-        return HOOK != null && OUTPUT != null;
+        return HOOK != null && OUTPUT != null && REQUEST_HOOK != null;
     }
 
     /** Returns the scope whose gate a response has, or null. */
@@ -51,12 +56,14 @@ final class ResponseGate implements ActionHook, OutputBuffer {
         ResponseGate gate = new ResponseGate(scope, response);
         response.setOutputBuffer(gate); // AJP sends the headers from there, without the hook
         HOOK.setVolatile(response, (ActionHook) gate);
+        REQUEST_HOOK.compareAndSet(response.getRequest(), gate.hook, (ActionHook) gate);
         return gate;
     }
 
     /** Takes the gate out. Tomcat uses the response again for later requests. */
     void remove() {
         HOOK.compareAndSet(response, (ActionHook) this, hook);
+        REQUEST_HOOK.compareAndSet(response.getRequest(), (ActionHook) this, hook);
         OUTPUT.compareAndSet(response, (OutputBuffer) this, output);
     }
 
@@ -67,11 +74,14 @@ final class ResponseGate implements ActionHook, OutputBuffer {
 
     @Override
     public void action(ActionCode code, Object parameter) {
+        if (code == ActionCode.ASYNC_RUN && parameter instanceof Runnable task) {
+            hook.action(code, (Runnable) () -> scope.run(task));
+            return;
+        }
         if (code == ActionCode.COMMIT || code == ActionCode.CLIENT_FLUSH || code == ActionCode.CLOSE) {
             boolean endsStream = opened && !replaced && code == ActionCode.CLOSE && response.getContentLengthLong() < 0;
-            open();
-            if (endsStream && !scope.commit() && !showsRefusal) {
-                hook.action(ActionCode.CLOSE_NOW, null); // without its last chunk, the client knows that the response failed
+            open(code == ActionCode.CLOSE);
+            if (endsStream && !commitBeforeEnd()) {
                 return;
             }
         }
@@ -80,8 +90,10 @@ final class ResponseGate implements ActionHook, OutputBuffer {
 
     @Override
     public int doWrite(ByteBuffer chunk) throws IOException {
-        open();
-        if (replaced) {
+        long total = response.getContentLengthLong();
+        boolean isLast = total >= 0 && response.getContentWritten() + chunk.remaining() >= total;
+        open(isLast);
+        if (replaced || isLast && scope.isPartial() && !scope.isRefused() && !commitBeforeEnd()) {
             int length = chunk.remaining();
             chunk.position(chunk.limit());
             return length;
@@ -94,12 +106,22 @@ final class ResponseGate implements ActionHook, OutputBuffer {
         return output.getBytesWritten();
     }
 
-    private void open() {
+    /** Commits once more, and reports whether the response may end. Without its last bytes, the client knows that it has failed. */
+    private boolean commitBeforeEnd() {
+        if (scope.commit(Stage.ANSWERING) || showsRefusal) {
+            return true;
+        }
+        hook.action(ActionCode.CLOSE_NOW, null);
+        return false;
+    }
+
+    private void open(boolean ends) {
         if (opened) {
             return;
         }
         opened = true;
-        if (scope.commit() || scope.isRefused()) {
+        boolean streams = !ends && response.getStatus() == HttpServletResponse.SC_OK && response.getContentLengthLong() != 0;
+        if (scope.commit(streams ? Stage.STREAMING : Stage.ANSWERING) || scope.isRefused()) {
             return;
         }
         showsRefusal = scope.acceptOwnRefusal();
@@ -129,9 +151,9 @@ final class ResponseGate implements ActionHook, OutputBuffer {
         }
     }
 
-    private static VarHandle field(String name, Class<?> type) {
+    private static VarHandle field(Class<?> owner, String name, Class<?> type) {
         try {
-            return MethodHandles.privateLookupIn(Response.class, MethodHandles.lookup()).findVarHandle(Response.class, name, type);
+            return MethodHandles.privateLookupIn(owner, MethodHandles.lookup()).findVarHandle(owner, name, type);
         } catch (ReflectiveOperationException | SecurityException e) {
             return null; // the manager refuses to start
         }

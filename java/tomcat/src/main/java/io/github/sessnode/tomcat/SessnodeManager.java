@@ -76,7 +76,11 @@ public final class SessnodeManager extends ManagerBase {
                 throw stopped();
             }
             RequestScope scope = RequestScope.current();
-            return scope == null ? now.copies().load(storedId, true) : scope.find(now.store(), now.copies(), storedId);
+            if (scope != null) {
+                return scope.find(now.store(), now.copies(), storedId);
+            }
+            PathRules paths = now.store().paths;
+            return paths.skips(paths.request()) ? null : now.copies().load(storedId, paths.isAccess());
         } catch (SessnodeException e) {
             return new UnavailableSession(this, id, e);
         }
@@ -90,7 +94,7 @@ public final class SessnodeManager extends ManagerBase {
             throw stopped();
         }
         RequestScope scope = RequestScope.current();
-        Session skipped = scope == null ? null : scope.findSkipped(now.store());
+        Session skipped = scope == null ? findSkipped(now) : scope.findSkipped(now.store());
         if (skipped != null) {
             return skipped;
         }
@@ -142,6 +146,13 @@ public final class SessnodeManager extends ManagerBase {
             expiredSessions.incrementAndGet();
             updateSessionMaxAliveTime((int) ((System.currentTimeMillis() - session.getCreationTimeInternal()) / 1000));
         }
+    }
+
+    /** Also stores the objects that a job had locked when their last request ended. */
+    @Override
+    public void backgroundProcess() {
+        sessions.values().forEach(session -> ((SessnodeSession) session).commitPostponed());
+        super.backgroundProcess();
     }
 
     /** Evicts unused copies. The cluster expires the sessions. */
@@ -237,6 +248,7 @@ public final class SessnodeManager extends ManagerBase {
             store = new Store(this, new Settings(properties, getContext()));
             checkSharedCookie(store);
             boolean connected = awaitConnected(store);
+            store.paths.install();
             Copies copies = new Copies(store, sessions);
             running = new Running(store, copies, new EndEvents(store, copies, connected), SessnodeValve.attach(getContext().getParent()));
             getContext().getServletContext().setAttribute(SessnodeUsers.class.getName(), new SessnodeUsers(store, copies));
@@ -245,6 +257,7 @@ public final class SessnodeManager extends ManagerBase {
                     + e.getMessage(), e);
         } finally {
             if (running == null && store != null) {
+                store.paths.remove();
                 store.client.close();
             }
             thread.setContextClassLoader(application);
@@ -260,6 +273,7 @@ public final class SessnodeManager extends ManagerBase {
             now.events().close();
             running = null;
             now.valve().detach(getContext().getParent());
+            now.store().paths.remove();
             now.copies().clear();
             now.store().client.close();
         }
@@ -284,6 +298,18 @@ public final class SessnodeManager extends ManagerBase {
             scope.use(session);
         }
         return session;
+    }
+
+    /** Returns the session that skipPaths has hidden from a valve outside the scope, or null. */
+    private Session findSkipped(Running now) {
+        PathRules paths = now.store().paths;
+        String cookieId = paths.skips(paths.request()) ? paths.request().getRequestedSessionId() : null;
+        String storedId = CookieIds.stored(cookieId);
+        try {
+            return storedId == null ? null : now.copies().load(storedId, paths.isAccess());
+        } catch (SessnodeException e) {
+            return new UnavailableSession(this, cookieId, e);
+        }
     }
 
     private static boolean isFree(Store store, String storedId) {

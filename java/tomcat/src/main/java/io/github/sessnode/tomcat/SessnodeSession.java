@@ -1,7 +1,6 @@
 package io.github.sessnode.tomcat;
 
 import io.github.sessnode.SessionEndedException;
-import io.github.sessnode.SessionLock;
 import io.github.sessnode.SessionVersion;
 import io.github.sessnode.SessnodeException;
 import io.github.sessnode.Stamp;
@@ -16,8 +15,11 @@ import jakarta.servlet.http.HttpSessionListener;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.Principal;
+import java.util.Enumeration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.catalina.SessionListener;
 import org.apache.catalina.authenticator.Constants;
 import org.apache.catalina.authenticator.SavedRequest;
@@ -27,7 +29,8 @@ import org.apache.catalina.session.StandardSession;
 
 /**
  * This server's copy of a session, which parallel requests share. A request's scope commits its changes. Changes that are made outside a
- * scope are committed when the access ends, or at once if there is none.
+ * scope are committed when the thread's access ends. If the thread has none, it has kept the session: each of its calls then reads the
+ * newest version, and commits at once.
  */
 final class SessnodeSession extends StandardSession {
     private static final long serialVersionUID = 1;
@@ -45,6 +48,8 @@ final class SessnodeSession extends StandardSession {
     private boolean usedOutsideScope;
     private boolean endsWhenUnused;
 
+    /** The threads that have loaded the session, and are between {@link #access} and {@link #endAccess}. */
+    private final transient Set<Thread> accessing = ConcurrentHashMap.newKeySet(1);
     private volatile long usedNanos = System.nanoTime();
     private volatile boolean invalidatesAtCommit;
     private volatile boolean hasLocalListeners;
@@ -53,14 +58,15 @@ final class SessnodeSession extends StandardSession {
     SessnodeSession(Store store, String storedId) {
         super(store.manager);
         this.store = store;
-        stored = new StoredSession(store, new Attributes(store.serializer, store.settings.unreadable, this::unreadable), storedId);
+        stored = new StoredSession(store,
+                new Attributes(store.serializer, store.settings.unreadable, this::unreadable, this::activate), storedId);
         values = new AttributeMap(this, stored.attributes);
         login = new Login(store, stored.attributes);
         watch = new EndWatch(store, this);
         attributes = values;
         id = store.ids.cookie(storedId);
         isValid = true;
-        getSession(); // Tomcat makes the facade without a lock, and applications synchronize on it
+        stored.attributes.guardedBy(getSession()); // Tomcat makes the facade without a lock, and applications synchronize on it
     }
 
     /** Makes this a new session, which the next commit creates. */
@@ -140,14 +146,31 @@ final class SessnodeSession extends StandardSession {
         hasLocalListeners = true;
     }
 
-    /** Stores the changes. The lock may be null. */
-    void commit(SessionLock lock) {
+    /** Tells that this thread leaves an asynchronous request, whose access another thread will end. */
+    void suspendAccess() {
+        accessing.remove(Thread.currentThread());
+    }
+
+    /** Tries again to store the objects that a commit has left out, unless a request will. */
+    void commitPostponed() {
+        try {
+            if (isValid && !isInUse() && stored.attributes.hasPostponed(false)) {
+                write(() -> { });
+            }
+        } catch (SessnodeException | IllegalStateException e) {
+            store.logFailure(e);
+        }
+    }
+
+    /** Stores a caller's changes, and reports whether some were left to a later commit. */
+    boolean commit(StoredSession.Caller caller) {
+        boolean partial;
         try {
             if (invalidatesAtCommit) {
                 expire();
             }
             login.removeStoredPassword(stored.idInCluster());
-            stored.commit(lock);
+            partial = stored.commit(caller);
         } catch (SessnodeException e) {
             if (e instanceof SessionEndedException || stored.isAbandoned()) {
                 drop();
@@ -157,6 +180,7 @@ final class SessnodeSession extends StandardSession {
         if (isValid && isWatched()) {
             watch.follow();
         }
+        return partial;
     }
 
     /** Gives up this copy, because the session has ended or has another id. Requests that use it go on, but cannot commit. */
@@ -191,10 +215,6 @@ final class SessnodeSession extends StandardSession {
         return false;
     }
 
-    void didActivate(HttpSessionActivationListener listener) {
-        store.callApplication(() -> listener.sessionDidActivate(new HttpSessionEvent(getSession())));
-    }
-
     /** Only the cluster knows whether the session has been idle. */
     @Override
     public boolean isValid() {
@@ -217,6 +237,12 @@ final class SessnodeSession extends StandardSession {
 
     @Override
     public void access() {
+        if (stored.version() != null) { // A thread that creates the session of an asynchronous request never ends its access.
+            if (store.paths.defersAccess()) {
+                reload(true);
+            }
+            accessing.add(Thread.currentThread());
+        }
         retain();
         super.access();
     }
@@ -224,6 +250,7 @@ final class SessnodeSession extends StandardSession {
     @Override
     public void endAccess() {
         super.endAccess();
+        suspendAccess();
         release();
     }
 
@@ -266,8 +293,11 @@ final class SessnodeSession extends StandardSession {
 
     @Override
     public Object getAttribute(String name) {
+        if (isKept() && name != null && !values.localNames().contains(name)) {
+            reloadKept();
+        }
         Object value = super.getAttribute(name);
-        if (value != null && !RequestScope.holds(this)) {
+        if (value != null && !RequestScope.holds(this) && !isKept()) {
             synchronized (usage) {
                 usedOutsideScope |= users > 0; // it may be changed in place before the access ends
             }
@@ -276,21 +306,29 @@ final class SessnodeSession extends StandardSession {
     }
 
     @Override
+    public Enumeration<String> getAttributeNames() {
+        if (isKept()) {
+            reloadKept();
+        }
+        return super.getAttributeNames();
+    }
+
+    @Override
     public void setAttribute(String name, Object value, boolean notify) {
         if (!isValid) { // Tomcat's message has the whole id, and the session may live on in the cluster
             throw new IllegalStateException("setAttribute: " + this + " has already been invalidated");
         }
-        if (name != null && store.settings.unreadable == Unreadable.FAIL && values.readable(name) == null) {
-            values.remove(name); // Tomcat reads the old value first
-        }
-        super.setAttribute(name, value, notify);
-        changed();
+        write(() -> {
+            if (name != null && store.settings.unreadable == Unreadable.FAIL && values.readable(name) == null) {
+                values.remove(name); // Tomcat reads the old value first
+            }
+            super.setAttribute(name, value, notify);
+        });
     }
 
     @Override
     public void removeAttribute(String name, boolean notify) {
-        super.removeAttribute(name, notify);
-        changed();
+        write(() -> super.removeAttribute(name, notify));
     }
 
     @Override
@@ -300,8 +338,9 @@ final class SessnodeSession extends StandardSession {
 
     @Override
     public void setMaxInactiveInterval(int seconds) {
-        stored.setIdleSeconds(seconds);
-        changed();
+        if (!isKept() || reload(false)) { // Tomcat accepts this call for a session that has ended.
+            change(() -> stored.setIdleSeconds(seconds));
+        }
     }
 
     @Override
@@ -401,6 +440,65 @@ final class SessnodeSession extends StandardSession {
         invalidatesAtCommit |= store.settings.unreadable == Unreadable.INVALIDATE;
     }
 
+    private void activate(Object value) {
+        if (value instanceof HttpSessionActivationListener listener) {
+            store.callApplication(() -> listener.sessionDidActivate(new HttpSessionEvent(getSession())));
+        }
+    }
+
+    /** Reports whether the caller has kept the session, so that nothing else loads or commits for it. */
+    private boolean isKept() {
+        return !RequestScope.holds(this) && !accessing.contains(Thread.currentThread()) && isValid && !stored.endsHere()
+                && stored.version() != null;
+    }
+
+    /** Brings the copy up to date, and reports whether the session still exists. */
+    private boolean reload(boolean isAccess) {
+        try {
+            stored.reload(isAccess);
+            return true;
+        } catch (SessionEndedException e) {
+            drop();
+            return false;
+        }
+    }
+
+    private void reloadKept() {
+        if (!reload(false)) {
+            throw new IllegalStateException(this + " has already been invalidated, or has another id");
+        }
+    }
+
+    /** Changes attributes. Listeners get the newest old value, and a write is left out only if it equals that. */
+    private void write(Runnable edit) {
+        if (isKept()) {
+            reloadKept();
+        }
+        change(edit);
+    }
+
+    /** Makes a change. For a kept session it is an access of its own, whose commit includes what listeners change. */
+    private void change(Runnable edit) {
+        if (!isKept()) {
+            edit.run();
+            changed();
+            return;
+        }
+        SessnodeException earlierFailure = stored.lastFailure();
+        retain();
+        accessing.add(Thread.currentThread());
+        try {
+            edit.run();
+            commitOutsideScope();
+        } finally {
+            suspendAccess();
+            leave();
+        }
+        if (stored.lastFailure() != earlierFailure) {
+            throw stored.lastFailure(); // A parallel commit may have carried this change.
+        }
+    }
+
     private void changed() {
         if (RequestScope.holds(this) || stored.endsHere()) {
             return;
@@ -412,12 +510,18 @@ final class SessnodeSession extends StandardSession {
             }
             users++;
         }
-        release();
+        try {
+            if (isValid) {
+                reload(false);
+            }
+        } finally {
+            release();
+        }
     }
 
     private void commitOutsideScope() {
         try {
-            commit(null);
+            commit(StoredSession.Caller.OUTSIDE);
         } catch (SessionEndedException e) {
             throw new IllegalStateException("the session has ended", e);
         }
@@ -430,7 +534,7 @@ final class SessnodeSession extends StandardSession {
         synchronized (usage) {
             again = users == 1 && usedOutsideScope;
             if (!again && users > 0 && --users == 0) {
-                stored.attributes.idle();
+                accessing.clear();
                 ends = endsWhenUnused;
             }
         }

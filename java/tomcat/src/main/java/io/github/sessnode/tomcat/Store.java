@@ -17,6 +17,7 @@ final class Store {
     final SignOns signOns = new SignOns();
     final SessnodeManager manager;
     final Settings settings;
+    final PathRules paths;
     final CookieIds ids;
     final Serializer serializer;
     final Serializer loginSerializer;
@@ -32,6 +33,7 @@ final class Store {
         this.manager = manager;
         this.settings = settings;
         log = manager.getContext().getLogger();
+        paths = new PathRules(manager.getContext(), settings);
         ids = new CookieIds(manager.getJvmRoute());
         loader = manager.getContext().getLoader().getClassLoader();
         String filter = manager.getSessionAttributeValueClassNameFilter();

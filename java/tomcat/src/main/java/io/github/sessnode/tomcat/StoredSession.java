@@ -14,6 +14,9 @@ import io.github.sessnode.Stamp;
 import io.github.sessnode.UnavailableException;
 import io.github.sessnode.UserLimit;
 import io.github.sessnode.internal.attributes.Attributes;
+import io.github.sessnode.internal.attributes.Holder;
+import io.github.sessnode.internal.attributes.Snapshot;
+import io.github.sessnode.internal.attributes.Snapshot.Stage;
 import io.github.sessnode.internal.attributes.TooLargeException;
 import io.github.sessnode.internal.web.Expiry;
 import io.github.sessnode.internal.web.Times;
@@ -43,6 +46,17 @@ final class StoredSession {
         RUNNING,
         /** Another server, or the consumer of the event. */
         ELSEWHERE
+    }
+
+    /**
+     * Who commits.
+     *
+     * @param holder null outside a request
+     * @param lock the request's lock, or null
+     * @param peeks whether the request must not extend the session
+     */
+    record Caller(Holder holder, Stage stage, SessionLock lock, boolean peeks) {
+        static final Caller OUTSIDE = new Caller(null, Stage.ANSWERING, null, false);
     }
 
     final Attributes attributes;
@@ -110,7 +124,7 @@ final class StoredSession {
             store.loads.increment();
             store.client.peek(idInCluster());
         } catch (SessionEndedException e) {
-            Attributes.Changes turn = take(); // A commit that creates the session or changes its id may be in flight.
+            Attributes.Changes turn = take(Snapshot.EMPTY); // A commit that creates the session or changes its id may be in flight.
             try {
                 store.loads.increment();
                 store.client.peek(idInCluster());
@@ -158,12 +172,33 @@ final class StoredSession {
         }
     }
 
-    /** Stores the changes, if there are any. The lock may be null. */
-    void commit(SessionLock lock) {
-        try (Attributes.Changes changes = take()) {
+    /**
+     * Brings this copy up to the newest version, unless its id is not stored yet.
+     *
+     * @throws SessionEndedException if the cluster no longer has the session
+     */
+    void reload(boolean isAccess) {
+        SessionVersion known = version();
+        if (known == null || endsHere()) {
+            return;
+        }
+        try {
+            store.loads.increment();
+            loaded(isAccess ? store.client.load(known) : store.client.peek(known));
+        } catch (SessionEndedException e) {
+            if (known.id().equals(id())) { // Otherwise a request on this server has just changed the id.
+                throw e;
+            }
+        }
+    }
+
+    /** Stores a caller's changes, if there are any, and reports whether some were left to a later commit. */
+    boolean commit(Caller caller) {
+        Snapshot snapshot = attributes.snapshot(caller.holder(), caller.stage());
+        try (Attributes.Changes changes = take(snapshot)) {
             try {
                 changes.failures().forEach(this::notSerialized);
-                Committed committed = save(changes, lock);
+                Committed committed = save(changes, caller);
                 if (committed != null) {
                     synchronized (this) {
                         version = committed.version();
@@ -185,11 +220,12 @@ final class StoredSession {
                 throw e;
             }
         }
+        return snapshot.isPartial();
     }
 
     /** Logs the session out. Of all servers that do so at once, one gets {@link Listeners#CALLER}. */
     Listeners destroy() {
-        Attributes.Changes turn = take(); // no commit may create the session or change its id meanwhile
+        Attributes.Changes turn = take(Snapshot.EMPTY); // no commit may create the session or change its id meanwhile
         try {
             SessionVersion known;
             synchronized (this) {
@@ -215,9 +251,9 @@ final class StoredSession {
         }
     }
 
-    private Attributes.Changes take() {
+    private Attributes.Changes take(Snapshot snapshot) {
         try {
-            return attributes.take(store.settings.timeout.multipliedBy(2));
+            return attributes.take(snapshot, store.settings.timeout.multipliedBy(2));
         } catch (TimeoutException e) {
             lastFailure = new UnavailableException(e.getMessage(), true, e);
             throw lastFailure;
@@ -235,7 +271,8 @@ final class StoredSession {
     }
 
     /** Returns null if there is nothing to commit. */
-    private Committed save(Attributes.Changes changes, SessionLock lock) {
+    private Committed save(Attributes.Changes changes, Caller caller) {
+        SessionLock lock = caller.lock();
         Duration lifetimeMax = store.client.lifetimeMax();
         SessionVersion known;
         String newId;
@@ -251,10 +288,19 @@ final class StoredSession {
             setsTimeout = known == null || idleChanged;
             idleChanged = false;
         }
+        if (known != null && caller.holder() != null && caller.holder().isSlow() && lock == null) {
+            changes.recheck(() -> {
+                store.loads.increment();
+                return store.client.peek(known);
+            });
+        }
+        if (caller.peeks() && known != null && !changes.values().isEmpty()) {
+            store.warnOnce("a request under peekPaths extends its session, because it changes " + changes.values().keySet(), null);
+        }
         if (setsTimeout) {
             return send(expiry.addTo(commitOf(changes, known, newId).lock(lock)));
         }
-        if (expiry.isMoveDue(known, MOVES_PER_LIFETIME)) {
+        if ((!caller.peeks() || !changes.values().isEmpty()) && expiry.isMoveDue(known, MOVES_PER_LIFETIME)) {
             store.loads.increment();
             Committed moved = expiry.tryMove(known, store.client.peek(known), commitOf(changes, known, newId).lock(lock), this::send);
             if (moved != null) {

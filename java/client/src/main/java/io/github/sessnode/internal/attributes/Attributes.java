@@ -1,17 +1,24 @@
 package io.github.sessnode.internal.attributes;
 
+import io.github.sessnode.Attribute;
 import io.github.sessnode.Commit;
+import io.github.sessnode.SessionEndedException;
 import io.github.sessnode.SessionVersion;
 import io.github.sessnode.Stamp;
 import io.github.sessnode.internal.attributes.Entry.Held;
+import io.github.sessnode.internal.attributes.Entry.Reading;
+import io.github.sessnode.internal.attributes.Holder.Claim;
+import io.github.sessnode.internal.attributes.Holder.Write;
+import io.github.sessnode.internal.attributes.Sampler.Sharing;
+import io.github.sessnode.internal.attributes.Snapshot.Stage;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
-import java.util.ConcurrentModificationException;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -22,9 +29,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
- * The attributes of one session, which parallel requests may share. No code of the application runs under its monitor.
+ * The attributes of one session, which parallel requests may share. No code of the application runs under its monitor, or
+ * during the turn of a commit.
+ *
+ * <p>A {@link Holder} names the request that calls, and null stands for code outside any request. The methods without that parameter
+ * are for attributes that belong to a single request.
  *
  * <pre>{@code
  * attributes.loaded(client.load(id));
@@ -40,14 +52,20 @@ import java.util.function.Consumer;
 public final class Attributes {
     private static final String QUARANTINE = "sessnode:quarantine:";
     private static final int NAME_BYTES_MAX = 256; // the nodes' default limit
-    private static final int SERIALIZE_ATTEMPTS = 3;
+    /** After this time a thread activates an object of its own, because the thread that it waits for may need one of its locks. */
+    private static final int ACTIVATION_WAIT_MILLIS = 1_000;
 
-    private final Serializer serializer;
+    final Serializer serializer;
     private final Unreadable policy;
     private final BiConsumer<String, IOException> onUnreadable;
+    private final Consumer<Object> activator;
+    private final Holder sole = new Holder();
+    private volatile Object sessionMonitor; // null: unknown
 
     // The monitor guards these fields and the entries.
     private final Map<String, Entry> entries = new HashMap<>(); // by stored name
+    private final Set<Holder> holders = new HashSet<>(2);
+    private long tick;
     private Stamp loaded; // of the newest load; null: none
     private boolean taken; // changes are taken, and not closed yet
 
@@ -57,9 +75,20 @@ public final class Attributes {
      * @param onUnreadable gets the name and the cause, once for each stored value that cannot be deserialized, on the thread that asked
      */
     public Attributes(Serializer serializer, Unreadable policy, BiConsumer<String, IOException> onUnreadable) {
+        this(serializer, policy, onUnreadable, value -> { });
+    }
+
+    /** Makes an empty set of attributes. The activator gets each deserialized object before any other thread does. */
+    public Attributes(Serializer serializer, Unreadable policy, BiConsumer<String, IOException> onUnreadable, Consumer<Object> activator) {
+        this.activator = activator;
         this.serializer = serializer;
         this.policy = policy;
         this.onUnreadable = onUnreadable;
+    }
+
+    /** Names the object that the application knows as its session, and may synchronize on. */
+    public void guardedBy(Object session) {
+        sessionMonitor = session;
     }
 
     /**
@@ -90,25 +119,23 @@ public final class Attributes {
                 entry.settle();
             }
         }
-        entries.values().removeIf(e -> e.stored == null && e.held == null && e.committed == null && !e.pending && !e.sending
-                && e.replaced.isEmpty());
+        entries.values().removeIf(e -> e.stored == null && e.held == null && e.committed == null && !e.isPending() && !e.sending
+                && holders.stream().noneMatch(holder -> holder.claims.containsKey(e)));
     }
 
     /** Returns an attribute, or null. It is the same object until its stored value changes. */
     public Object get(String name) {
-        String key = Names.stored(name);
-        while (true) { // repeats only if the attribute changed while it was read
-            Entry entry;
-            byte[] bytes;
-            synchronized (this) {
-                entry = entries.get(key);
-                if (entry == null || !entry.needsReading()) {
-                    return entry == null ? null : handOut(entry);
-                }
-                bytes = entry.stored;
-            }
-            read(entry, bytes);
-        }
+        return get(sole, name);
+    }
+
+    /** Returns an attribute, or null, to a caller who may change it in place. */
+    public Object get(Holder holder, String name) {
+        return find(name, true, holder);
+    }
+
+    /** Returns an attribute, or null, to a caller who does not change it. */
+    public Object inspect(String name) {
+        return find(name, false, null);
     }
 
     /** Returns a copy of the names, without those that have proved unreadable. It deserializes nothing. */
@@ -135,18 +162,29 @@ public final class Attributes {
 
     /** Sets an attribute, or with null removes it. The value is serialized when the changes are taken. */
     public void set(String name, Object value) {
-        Names.checkEncodable(name);
-        put(Names.stored(name), value, false);
+        set(sole, name, value);
+    }
+
+    /**
+     * Like {@link #set(String, Object)}. Parallel requests see the value at once, but leave its commit to the holder.
+     *
+     * @return the object that the attribute had in this JVM, or null
+     */
+    public Object set(Holder holder, String name, Object value) {
+        if (value != null) {
+            Names.checkEncodable(name);
+        }
+        return put(holder, Names.stored(name), value, false);
     }
 
     /** Sets an attribute that stays in this JVM, until another server stores one of that name. A stored value is removed. */
-    public void setLocal(String name, Object value) {
-        put(Names.stored(name), Objects.requireNonNull(value, "value"), true);
+    public Object setLocal(String name, Object value) {
+        return put(null, Names.stored(name), Objects.requireNonNull(value, "value"), true);
     }
 
     /** Removes an attribute, also an unreadable one. */
     public void remove(String name) {
-        put(Names.stored(name), null, false);
+        set(name, null);
     }
 
     /** Returns the bytes of an attribute whose name begins with {@code sessnode:}, or null. The caller must not change them. */
@@ -160,40 +198,118 @@ public final class Attributes {
 
     /** Sets the bytes of an attribute whose name begins with {@code sessnode:}, or with null removes it. */
     public void setReserved(String name, byte[] value) {
-        put(checkReserved(name), value, false);
+        put(null, checkReserved(name), value, false);
     }
 
-    /**
-     * Tells that no request uses the session any more. Commits then skip each object until it is handed out again. Call it after the
-     * last request's commit, if the attributes are kept for later requests.
-     */
-    public synchronized void idle() {
+    /** Tells that the single request has ended. Commits then skip each object until it is handed out again. */
+    public void idle() {
+        release(sole);
+    }
+
+    /** Tells that a request has ended. Any later commit takes the writes that it could not store. */
+    public synchronized void release(Holder holder) {
+        holders.remove(holder);
         for (Entry entry : entries.values()) {
-            entry.replaced.clear();
+            if (entry.writer == holder) {
+                entry.writer = null;
+            }
             if (entry.held != null) {
-                entry.held.watched = false;
+                entry.held.due = entry.held.postponed || entry.held.due && !holders.isEmpty();
+            }
+        }
+        holder.writes.clear();
+        holder.claims.clear();
+    }
+
+    /** Reports whether an object is not stored because it was locked or kept changing. With {@code onlySet}, it must have been set. */
+    public synchronized boolean hasPostponed(boolean onlySet) {
+        return entries.values().stream().anyMatch(entry -> entry.held != null && entry.held.postponed && (!onlySet || entry.isPending()));
+    }
+
+    /** Reports whether code outside any request has set or removed an attribute that is not stored yet. */
+    public synchronized boolean hasOutsideWrites() {
+        return entries.values().stream().anyMatch(entry -> entry.isPending() && entry.writer == null && !Names.isReserved(entry.name));
+    }
+
+    /** Returns the holder of the single request. */
+    public Holder sole() {
+        return sole;
+    }
+
+    /** Serializes what a holder may have changed. The caller must have no lock of ours, because this runs the application's code. */
+    public Snapshot snapshot(Holder holder, Stage stage) {
+        Snapshot snapshot = new Snapshot();
+        boolean locked;
+        boolean pauses;
+        synchronized (this) {
+            entries.values().forEach(entry -> snapshot.collect(holder, entry));
+            locked = stage != Stage.FINISHED && (snapshot.isAnyLockedByCaller() || likelyLocks().stream().anyMatch(Thread::holdsLock));
+            pauses = holder != null && !locked;
+            if (pauses) {
+                holder.pauses++;
+                holder.finished |= stage == Stage.FINISHED;
+            }
+        }
+        try {
+            snapshot.serialize(this, holder, stage, locked);
+            return snapshot;
+        } finally {
+            if (pauses) {
+                resume(holder);
             }
         }
     }
 
+    /** Takes the changes of the single request. */
+    public Changes take(Duration timeout) throws TimeoutException {
+        return take(snapshot(sole, Stage.ANSWERING), timeout);
+    }
+
     /**
-     * Takes what has changed, for one commit. The caller must close the result. It waits until the changes taken before are closed:
-     * two commits in flight could overtake each other, and a request could answer while another still carries its changes.
+     * Takes what has changed in a snapshot, for one commit. The caller must close the result. It waits until the changes taken before are
+     * closed: two commits in flight could overtake each other, and a request could answer while another still carries its changes.
      *
      * @throws TimeoutException if the earlier changes are still open after the timeout
      */
-    public Changes take(Duration timeout) throws TimeoutException {
-        List<Change> candidates = awaitTurn(timeout);
-        Changes changes = new Changes(candidates);
-        boolean complete = false;
-        try {
-            candidates.forEach(changes::examine);
-            complete = true;
-            return changes;
-        } finally {
-            if (!complete) {
-                changes.close();
+    public synchronized Changes take(Snapshot snapshot, Duration timeout) throws TimeoutException {
+        awaitTurn(timeout);
+        Changes changes = new Changes();
+        snapshot.changes.forEach(changes::examine);
+        taken = true;
+        return changes;
+    }
+
+    synchronized Sharing sharing(Holder asker, Change change) {
+        Held held = change.held;
+        List<Thread> requests = new ArrayList<>();
+        for (Holder other : holders) {
+            Claim claim = other != asker && other.isRunning() ? other.claimOf(change.entry, held.value) : null;
+            if (claim != null) {
+                requests.add(claim.thread);
             }
+        }
+        boolean onlyAskerHasIt = asker == null && held.handouts == 1 && held.baseline == null;
+        return new Sharing(requests, held.lent && !onlyAskerHasIt, held.handouts, held.baseline, ++tick);
+    }
+
+    /** Returns what applications usually lock: the session, or an attribute such as Spring's session mutex. */
+    synchronized List<Object> likelyLocks() {
+        List<Object> locks = new ArrayList<>();
+        if (sessionMonitor != null) {
+            locks.add(sessionMonitor);
+        }
+        for (Entry entry : entries.values()) {
+            if (entry.held != null) {
+                locks.add(entry.held.value);
+            }
+        }
+        return locks;
+    }
+
+    private synchronized void resume(Holder holder) {
+        holder.pauses--;
+        if (!holder.finished) {
+            holder.claims.values().forEach(claims -> claims.forEach(claim -> claim.held.handouts++));
         }
     }
 
@@ -208,40 +324,117 @@ public final class Attributes {
         return name;
     }
 
-    private Object handOut(Entry entry) {
-        if (entry.held != null) {
-            watch(entry, entry.held);
-            return entry.held.value;
+    private Object find(String name, boolean handsOut, Holder holder) {
+        String key = Names.stored(name);
+        Claim shared;
+        for (boolean waits = true; ; waits = false) { // The loop repeats after the value was read.
+            Entry entry;
+            synchronized (this) {
+                entry = entries.get(key);
+                if (entry == null || !entry.exists()) {
+                    return absent(entry);
+                }
+                if (entry.held != null) {
+                    shared = handsOut ? handOut(holder, entry) : null;
+                    if (shared == null) {
+                        return entry.held.value;
+                    }
+                    break;
+                }
+                if (entry.activating() != null) {
+                    return entry.activating();
+                }
+            }
+            read(entry, waits);
         }
-        if (policy == Unreadable.FAIL && entry.unreadable != null && !entry.pending && !entry.sending) {
+        if (!Thread.holdsLock(shared.held.value)) {
+            shared.before = Sampler.probe(serializer, shared.held);
+        }
+        return shared.held.value;
+    }
+
+    private Object absent(Entry entry) {
+        if (policy == Unreadable.FAIL && entry != null && entry.unreadable != null && !entry.isPending()) {
             throw new IllegalStateException("session attribute \"" + Names.visible(entry.name)
                     + "\" cannot be deserialized; set or remove it", entry.unreadable);
         }
         return null;
     }
 
-    private static void watch(Entry entry, Held held) {
-        held.watched = !held.local && !Names.isReserved(entry.name) && !Serializer.isImmutable(held.value);
+    /** Notes who has an entry's object. It returns the claim if that is new and another request has the object too, and otherwise null. */
+    private Claim handOut(Holder holder, Entry entry) {
+        Held held = entry.held;
+        Claim known = holder == null ? null : holder.claimOf(entry, held.value);
+        if (!held.mutable || known != null && known.held == held) {
+            return null;
+        }
+        held.handouts++;
+        if (holder == null) {
+            held.lent = true;
+            held.due = true;
+            return null;
+        }
+        boolean shared = claimed(entry, held.value) != null;
+        holders.add(holder);
+        Claim claim = holder.claim(entry, held);
+        return shared ? claim : null;
     }
 
-    private void read(Entry entry, byte[] bytes) {
-        Held held;
+    /** Returns the record of an object that some request has, or null. */
+    private Held claimed(Entry entry, Object value) {
+        for (Holder holder : holders) {
+            Claim claim = holder.claimOf(entry, value);
+            if (claim != null) {
+                return claim.held;
+            }
+        }
+        return null;
+    }
+
+    /** Turns the stored value into an object, or waits for a thread that is doing so. */
+    private void read(Entry entry, boolean waits) {
+        Reading reading;
+        byte[] bytes;
+        synchronized (this) {
+            if (!entry.needsReading()) {
+                return;
+            }
+            bytes = entry.stored;
+            if (!waits || entry.readings.isEmpty() || entry.readings.get(0).thread == Thread.currentThread()) {
+                entry.readings.add(0, new Reading());
+            }
+            reading = entry.readings.get(0);
+        }
+        if (reading.thread != Thread.currentThread()) {
+            Probe.await(reading.done, ACTIVATION_WAIT_MILLIS);
+            return;
+        }
         try {
-            held = new Held(serializer.deserialize(bytes), false);
+            reading.value = serializer.deserialize(bytes);
+            activator.accept(reading.value);
+            publish(entry, bytes, new Held(entry, reading.value, false));
         } catch (IOException e) {
             if (markUnreadable(entry, bytes, e)) {
                 onUnreadable.accept(Names.visible(entry.name), e);
             }
-            return;
+        } finally {
+            synchronized (this) {
+                entry.readings.remove(reading);
+            }
+            reading.done.complete(null);
         }
+    }
+
+    private void publish(Entry entry, byte[] bytes, Held held) {
         held.source = bytes;
         try {
-            held.baseline = Serializer.isImmutable(held.value) ? bytes : serializer.serialize(held.value);
+            held.baseline = held.mutable ? serializer.serialize(held.value) : bytes;
         } catch (IOException e) {
             held.baseline = bytes; // the value is usable, and the commit reports the failure
         }
         synchronized (this) {
             if (entry.needsReading() && entry.stored == bytes) {
+                held.writtenTick = entry.writtenTick;
                 entry.held = held;
             }
         }
@@ -257,27 +450,35 @@ public final class Attributes {
             while (to.getBytes(StandardCharsets.UTF_8).length > NAME_BYTES_MAX) {
                 to = to.substring(0, to.offsetByCodePoints(to.length(), -1));
             }
-            put(to, bytes, false);
-            put(entry.name, null, false);
+            put(null, to, bytes, false);
+            put(null, entry.name, null, false);
         }
         return true;
     }
 
-    private synchronized void put(String key, Object value, boolean local) {
+    private synchronized Object put(Holder holder, String key, Object value, boolean local) {
         Entry entry = entry(key);
+        if (value != null && value == entry.activating()) {
+            return value; // An object that sets itself again must not become visible before its activation ends.
+        }
+        Object old = entry.held == null ? null : entry.held.value;
+        entry.writtenTick = ++tick;
+        entry.writer = holder;
         if (value == null) {
             entry.held = null;
         } else {
-            if (entry.held == null || entry.held.value != value || entry.held.local != local) {
-                entry.held = new Held(value, local);
-            }
-            watch(entry, entry.held);
+            Held known = old == value ? entry.held : claimed(entry, value);
+            entry.held = known != null && known.local == local ? known : new Held(entry, value, local);
+            entry.held.writtenTick = tick;
+            handOut(holder, entry);
         }
-        entry.replaced.clear();
-        entry.pending = true;
+        if (holder != null) {
+            holder.writes.put(entry, new Write(entry.held, tick));
+        }
+        return old;
     }
 
-    private synchronized List<Change> awaitTurn(Duration timeout) throws TimeoutException {
+    private void awaitTurn(Duration timeout) throws TimeoutException {
         long deadline = System.nanoTime() + timeout.toNanos();
         boolean interrupted = false;
         try {
@@ -297,65 +498,41 @@ public final class Attributes {
                 Thread.currentThread().interrupt();
             }
         }
-        taken = true;
-        List<Change> candidates = new ArrayList<>();
-        for (Entry entry : entries.values()) {
-            if (entry.pending || entry.held != null && entry.held.watched) {
-                candidates.add(new Change(entry, entry.held, entry.pending));
-            }
-            for (int i = entry.replaced.size() - 1; i >= 0; i--) {
-                candidates.add(new Change(entry, entry.replaced.get(i), false));
-            }
-            entry.sending = entry.pending;
-            entry.pending = false;
-        }
-        return candidates;
-    }
-
-    /** Returns the bytes to store, or null to store none. */
-    private byte[] encode(Entry entry, Held held) throws IOException {
-        if (held == null || held.local) {
-            return null;
-        }
-        if (Names.isReserved(entry.name)) {
-            return (byte[]) held.value;
-        }
-        for (int attempt = 1; ; attempt++) {
-            try {
-                return serializer.serialize(held.value);
-            } catch (IOException e) {
-                // A parallel request may be changing a collection in the value.
-                if (attempt == SERIALIZE_ATTEMPTS || !(e.getCause() instanceof ConcurrentModificationException)) {
-                    throw e;
-                }
-            }
-        }
-    }
-
-    /** An object, or a removal, that may have to be committed. */
-    private static final class Change {
-        final Entry entry;
-        final Held held;
-        final boolean explicit; // by set or remove
-        byte[] bytes;
-        boolean sent;
-
-        Change(Entry entry, Held held, boolean explicit) {
-            this.entry = entry;
-            this.held = held;
-            this.explicit = explicit;
-        }
     }
 
     /** The changes of one commit. One thread uses it. */
     public final class Changes implements AutoCloseable {
-        private final List<Change> candidates;
+        private final List<Change> sent = new ArrayList<>();
+        /** The writes that need no commit, because the cluster is known to have their value. */
+        private final List<Change> redundant = new ArrayList<>();
         private final Map<String, byte[]> values = new TreeMap<>();
         private final Map<String, IOException> failures = new TreeMap<>();
+        private final long takenTick = ++tick;
         private boolean closed;
 
-        private Changes(List<Change> candidates) {
-            this.candidates = candidates;
+        private Changes() {
+        }
+
+        /**
+         * Adds the writes that seemed redundant, but differ from the newest version. It asks for that only if there are such writes. An
+         * object that was got and set again without a change is no such write, because it would replace newer data with older.
+         */
+        public void recheck(Supplier<SessionVersion> newest) {
+            List<Change> doubtful = redundant.stream().filter(change -> !Names.isReserved(change.entry.name)
+                    && (change.held == null || !change.held.mutable || change.held.baseline == null)).toList();
+            SessionVersion version;
+            try {
+                version = doubtful.isEmpty() ? null : newest.get();
+            } catch (SessionEndedException e) {
+                return; // A request that changes nothing does not fail because its session has ended.
+            }
+            for (Change change : doubtful) {
+                Attribute stored = version.attribute(change.entry.name);
+                if (!Arrays.equals(change.sample.bytes(), stored == null ? null : stored.value())) {
+                    redundant.remove(change);
+                    send(change);
+                }
+            }
         }
 
         /** Returns what to commit, by stored name. A null value removes the attribute. */
@@ -386,70 +563,95 @@ public final class Attributes {
             finish(change -> {
                 Entry entry = change.entry;
                 if (change.held != null) {
-                    change.held.source = change.bytes;
-                    change.held.baseline = change.bytes;
+                    change.held.source = change.sample.bytes();
                 }
+                markStored(change);
                 if (loaded == null || loaded.compareTo(stamp) < 0) {
-                    entry.store(change.bytes);
+                    entry.store(change.sample.bytes());
                     entry.committed = stamp;
                 }
                 entry.unsure = false;
             });
         }
 
-        /** Drops the changes and closes them. Use it when the cluster has refused them, or they would fail every later commit too. */
+        /**
+         * Drops the changes, with the pending writes of parallel requests, and closes them. Use it when the cluster has refused them, or
+         * they would fail every later commit too.
+         */
         public void discard() {
-            finish(change -> {
-                if (!change.entry.pending) {
-                    change.entry.held = null;
+            synchronized (Attributes.this) {
+                close();
+                for (Entry entry : entries.values()) {
+                    boolean wasSent = values.containsKey(entry.name);
+                    if (entry.isPending() && (wasSent || entry.writer != null) && entry.writtenTick <= takenTick) {
+                        entry.held = null;
+                        entry.writtenTick = ++tick;
+                        entry.settledTick = tick;
+                    }
                 }
-                change.entry.unsure = true;
-            });
+            }
         }
 
         /** Puts the changes back for the next commit, unless they are confirmed or discarded. */
         @Override
         public void close() {
             finish(change -> {
-                change.entry.pending = true;
-                change.entry.unsure = true;
+                Entry entry = change.entry;
+                entry.unsure = true;
+                if (!entry.isPending()) {
+                    entry.writtenTick = takenTick;
+                    entry.writer = null;
+                    change.held.writtenTick = takenTick;
+                }
             });
         }
 
         private void examine(Change change) {
             Entry entry = change.entry;
             Held held = change.held;
-            if (values.containsKey(entry.name)) {
-                return; // of two changed objects of one attribute, the newer wins
-            }
-            try {
-                change.bytes = encode(entry, held);
-            } catch (IOException e) {
-                failures.put(Names.visible(entry.name), e);
+            change.explicit = change.writtenTick > entry.settledTick;
+            boolean stale = !change.explicit && change.claim == null && held != entry.held;
+            if (change.sample == null || entry.sending || stale || change.isOvertaken()) {
                 return;
             }
-            synchronized (Attributes.this) {
-                boolean asBefore = held != null && held.baseline != null && Arrays.equals(change.bytes, held.baseline);
-                if (change.explicit) {
-                    boolean asStored = Arrays.equals(change.bytes, entry.stored) || asBefore && Arrays.equals(held.source, entry.stored);
-                    change.sent = entry.unsure || !asStored;
-                    if (!change.sent) {
-                        entry.sending = false;
-                        if (held != null) {
-                            held.source = entry.stored;
-                            held.baseline = change.bytes;
-                        }
-                    }
-                } else if (!asBefore) {
-                    change.sent = true;
-                    entry.sending = true;
-                    if (!entry.pending) {
-                        entry.hold(held);
-                    }
+            if (change.sample.failure() != null) {
+                failures.put(Names.visible(entry.name), change.sample.failure());
+                return;
+            }
+            if (held != null && change.sampledTick < held.storedTick) {
+                change.sample = Sample.of(held.baseline); // The write stands, but a later state of its object is known.
+            }
+            byte[] bytes = change.sample.bytes();
+            boolean asBefore = held != null && Arrays.equals(bytes, held.baseline);
+            if (!change.explicit && asBefore) {
+                held.storedTick = change.sampledTick;
+                return;
+            }
+            entry.sending = true;
+            boolean asStored = Arrays.equals(bytes, entry.stored) || asBefore && Arrays.equals(held.source, entry.stored);
+            if (change.explicit && asStored && !entry.unsure) {
+                redundant.add(change);
+                if (held != null) {
+                    held.source = entry.stored;
                 }
-                if (change.sent) {
-                    values.put(entry.name, change.bytes);
-                }
+                return;
+            }
+            if (!entry.isPending()) {
+                entry.held = held;
+            }
+            send(change);
+        }
+
+        private void send(Change change) {
+            sent.add(change);
+            values.put(change.entry.name, change.sample.bytes());
+        }
+
+        private void markStored(Change change) {
+            change.entry.settledTick = change.writtenTick;
+            if (change.held != null) {
+                change.held.baseline = change.sample.bytes();
+                change.held.storedTick = Math.max(change.held.storedTick, change.sampledTick);
             }
         }
 
@@ -459,20 +661,18 @@ public final class Attributes {
                     return;
                 }
                 closed = true;
-                for (Change change : candidates) {
-                    if (change.sent) {
-                        outcome.accept(change);
-                    } else if (change.explicit && change.entry.sending) {
-                        change.entry.pending = true; // it was not serialized
-                    }
-                }
-                for (Change change : candidates) {
-                    change.entry.sending = false;
-                    change.entry.settle();
-                }
+                sent.forEach(outcome);
+                redundant.forEach(this::markStored);
+                sent.forEach(this::settle);
+                redundant.forEach(this::settle);
                 taken = false;
                 Attributes.this.notifyAll();
             }
+        }
+
+        private void settle(Change change) {
+            change.entry.sending = false;
+            change.entry.settle();
         }
     }
 }

@@ -83,9 +83,14 @@ public final class Serializer {
 
     /** Returns the serialized form of a value. Whatever the value's own code throws becomes an IOException. */
     public byte[] serialize(Object value) throws IOException {
+        return serialize(value, null);
+    }
+
+    /** Also adds the value's mutable objects to a list, unless that is null. */
+    byte[] serialize(Object value, List<Object> parts) throws IOException {
         Output bytes = new Output();
         ClassLoader before = bind(loader);
-        try (ObjectOutputStream out = new ObjectOutputStream(bytes)) {
+        try (ObjectOutputStream out = parts == null ? new ObjectOutputStream(bytes) : new ListingOutput(bytes, parts)) {
             out.writeObject(value);
         } catch (UncheckedIOException e) {
             throw e.getCause();
@@ -141,6 +146,24 @@ public final class Serializer {
                 throw new UncheckedIOException(new TooLargeException(BYTES_MAX));
             }
             super.write(bytes, offset, length);
+        }
+    }
+
+    private static final class ListingOutput extends ObjectOutputStream {
+        private final List<Object> parts;
+
+        ListingOutput(Output bytes, List<Object> parts) throws IOException {
+            super(bytes);
+            this.parts = parts;
+            enableReplaceObject(true);
+        }
+
+        @Override
+        protected Object replaceObject(Object part) {
+            if (part != null && !isImmutable(part)) {
+                parts.add(part);
+            }
+            return part;
         }
     }
 

@@ -1,0 +1,34 @@
+package io.github.sessnode.internal.attributes;
+
+import io.github.sessnode.internal.attributes.Entry.Held;
+import io.github.sessnode.internal.attributes.Holder.Claim;
+
+/** A value, or a removal, that may have to be committed. One thread uses it. */
+final class Change {
+    final Entry entry;
+    /** The value, or null for a removal. */
+    final Held held;
+    /** The committing request's claim on the value, or null. */
+    final Claim claim;
+    /** The tick of the write from which the value stems. */
+    final long writtenTick;
+
+    /** Whether that write is not stored yet. Otherwise only a change in place counts. */
+    boolean explicit;
+    /** The state to store, or null if the value is left to a later commit. */
+    Sample sample;
+    long sampledTick;
+
+    Change(Entry entry, Held held, Claim claim, long writtenTick) {
+        this.entry = entry;
+        this.held = held;
+        this.claim = claim;
+        this.writtenTick = writtenTick;
+        explicit = writtenTick > entry.settledTick;
+    }
+
+    /** Reports whether a commit has meanwhile stored a later write, or a later state of the same object. */
+    boolean isOvertaken() {
+        return writtenTick < entry.settledTick || !explicit && (held == null || sampledTick < held.storedTick);
+    }
+}

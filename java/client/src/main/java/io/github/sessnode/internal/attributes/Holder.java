@@ -1,0 +1,74 @@
+package io.github.sessnode.internal.attributes;
+
+import io.github.sessnode.internal.attributes.Entry.Held;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * One request's part in a session: the values that it has written, and the objects that it may change in place. A request commits only
+ * its own part, because a parallel one may be halfway through an update. The monitor of the {@link Attributes} guards all fields.
+ */
+public final class Holder {
+    /** A long request can get many objects under one name. Beyond this number, changes to the oldest are no longer noticed. */
+    private static final int CLAIMS_PER_ENTRY_MAX = 8;
+    private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    final Map<Entry, Write> writes = new HashMap<>();
+    /** The claims of each attribute, newest first. */
+    final Map<Entry, List<Claim>> claims = new HashMap<>();
+    /** How many of the request's threads are taking a snapshot, and so do not run the application's code. */
+    int pauses;
+    boolean finished;
+    private final long startNanos = System.nanoTime();
+
+    /** A call that set an attribute, or removed it if {@code held} is null. */
+    record Write(Held held, long tick) {
+    }
+
+    /** Says that a request has a reference to a mutable object. */
+    static final class Claim {
+        final Held held;
+        final Thread thread = Thread.currentThread();
+        /** The object's state when the request got it. It is null if no other request had the object then. */
+        volatile Probe<Sample> before;
+
+        Claim(Held held) {
+            this.held = held;
+        }
+    }
+
+    /** Makes the holder of a request that has used nothing yet. Pass it to {@link Attributes#release} when the request ends. */
+    public Holder() {
+    }
+
+    /** Reports whether the request has run so long that its commit should {@link Attributes.Changes#recheck} what it has loaded. */
+    public boolean isSlow() {
+        return System.nanoTime() - startNanos > FRESH_NANOS;
+    }
+
+    boolean isRunning() {
+        return pauses == 0 && !finished;
+    }
+
+    /** Returns the claim on an object, or null. */
+    Claim claimOf(Entry entry, Object value) {
+        for (Claim claim : claims.getOrDefault(entry, List.of())) {
+            if (claim.held.value == value) {
+                return claim;
+            }
+        }
+        return null;
+    }
+
+    Claim claim(Entry entry, Held held) {
+        List<Claim> ofEntry = claims.computeIfAbsent(entry, key -> new ArrayList<>(1));
+        if (ofEntry.size() == CLAIMS_PER_ENTRY_MAX) {
+            ofEntry.remove(CLAIMS_PER_ENTRY_MAX - 1);
+        }
+        ofEntry.add(0, new Claim(held));
+        return ofEntry.get(0);
+    }
+}

@@ -1,0 +1,175 @@
+package io.github.sessnode.internal.attributes;
+
+import io.github.sessnode.internal.attributes.Entry.Held;
+import io.github.sessnode.internal.attributes.Holder.Claim;
+import java.io.NotSerializableException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * Finds a state of one mutable object that is not from the middle of an update. We cannot know which lock guards the object, so the
+ * rule is to serialize it while no other request has it. That is the usual case, and takes one serialization.
+ *
+ * <p>If the object is shared and has changed, the sampler waits for the other requests. A long poll must not keep a change from other
+ * servers, so a state is also accepted if it stays the same for a while and no lock is seen to be held. Failing that, the object is
+ * left to the last request that has it.
+ */
+final class Sampler {
+    private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final long WAIT_MAX_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final int INTERVAL_MILLIS = 10;
+    private static final int ROUNDS_MAX = 200;
+
+    private final Attributes attributes;
+    private final Holder holder;
+    private final Change change;
+    private final Held held;
+    private final boolean callerHoldsLock;
+
+    /** The previous sample, or null if there was none or a lock was held after it. */
+    private Sample last;
+    private long sameSinceNanos;
+    private boolean lockSeen;
+
+    /**
+     * Who else may change an object.
+     *
+     * @param requests the threads on which other running requests got it
+     * @param lent whether code outside any request has it
+     */
+    record Sharing(List<Thread> requests, boolean lent, long handouts, byte[] baseline, long tick) {
+    }
+
+    Sampler(Attributes attributes, Holder holder, Change change, boolean callerHoldsLock) {
+        this.attributes = attributes;
+        this.holder = holder;
+        this.change = change;
+        this.held = change.held;
+        this.callerHoldsLock = callerHoldsLock;
+    }
+
+    /** Serializes a shared object without waiting long for its locks. No further thread is spent on an object that holds one up. */
+    static Probe<Sample> probe(Serializer serializer, Held held) {
+        Probe<Sample> probe = held.stuckSample;
+        if (probe == null || !probe.isStuck()) {
+            probe = new Probe<>(() -> {
+                Locks.pass(held.value);
+                return Sample.take(serializer, held.value, true);
+            });
+            held.stuckSample = probe.await() == null ? probe : null;
+        }
+        return probe;
+    }
+
+    /** Returns the state to store, or null if the object is left to a later commit. */
+    Sample sample() {
+        long startNanos = System.nanoTime();
+        boolean insists = holder == null && change.explicit;
+        for (int round = 0; ; round++) {
+            Sharing sharing = attributes.sharing(holder, change);
+            change.sampledTick = sharing.tick();
+            if (Thread.holdsLock(held.value)) {
+                return accept(direct());
+            }
+            if (sharing.requests().isEmpty() && !sharing.lent()) {
+                Sample sample = direct();
+                if (held.handouts == sharing.handouts()) {
+                    return accept(sample);
+                }
+            } else {
+                Sample sample = probe(attributes.serializer, held).await();
+                if (sample != null && (isHarmless(sample, sharing) || hasSettled(sample, sharing))) {
+                    return accept(sample);
+                }
+                if (!sharing.requests().isEmpty() && isAsItWasGot(sample)) {
+                    return null;
+                }
+                boolean steady = note(sample);
+                boolean waitedEnough = held.postponed && !insists || System.nanoTime() - startNanos > WAIT_MAX_NANOS;
+                if (round > 0 && !steady && waitedEnough) {
+                    // The caller may itself hold the lock that stops the probe, and no request would store the value later.
+                    return insists && sharing.requests().isEmpty() && !lockSeen ? accept(direct()) : postpone();
+                }
+            }
+            if (round == ROUNDS_MAX) {
+                return postpone();
+            }
+            if (round > 0) {
+                Probe.await(new CompletableFuture<>(), INTERVAL_MILLIS);
+            }
+        }
+    }
+
+    /** Holds the object's monitor, because the request may have passed the object to a thread that we know nothing of. */
+    private Sample direct() {
+        if (callerHoldsLock) {
+            return Sample.take(attributes.serializer, held.value, false);
+        }
+        synchronized (held.value) {
+            return Sample.take(attributes.serializer, held.value, false);
+        }
+    }
+
+    private static boolean isHarmless(Sample sample, Sharing sharing) {
+        return sample.failure() instanceof NotSerializableException
+                || sample.bytes() != null && Arrays.equals(sample.bytes(), sharing.baseline());
+    }
+
+    private boolean hasSettled(Sample sample, Sharing sharing) {
+        if (!sample.agreesWith(last) || !sharing.requests().isEmpty() && System.nanoTime() - sameSinceNanos < QUIET_NANOS) {
+            return false;
+        }
+        if (Locks.isAnySynchronized(sharing.requests())) {
+            last = null;
+        }
+        return last != null;
+    }
+
+    /** Reports whether this request cannot have changed the object: it is the same, or has been locked all along. */
+    private boolean isAsItWasGot(Sample sample) {
+        Claim claim = change.claim;
+        Probe<Sample> before = claim == null ? null : claim.before;
+        if (before == null || sample == null) {
+            return before != null && before.isStuck();
+        }
+        boolean same = sample.agreesWith(before.await());
+        claim.before = same ? before : null;
+        return same;
+    }
+
+    /** Remembers a sample, which may be null, and reports whether the object has stayed the same and unlocked. */
+    private boolean note(Sample sample) {
+        lockSeen = sample != null && isLocked(sample);
+        boolean steady = sample != null && !lockSeen && sample.agreesWith(last);
+        if (!steady) {
+            sameSinceNanos = System.nanoTime();
+        }
+        last = lockSeen ? null : sample;
+        return steady;
+    }
+
+    private boolean isLocked(Sample sample) {
+        List<Object> locks = Stream.concat(sample.parts().stream(), attributes.likelyLocks().stream())
+                .filter(lock -> !Thread.holdsLock(lock)).toList();
+        Probe<Boolean> probe = held.stuckPass;
+        if (probe != null && probe.isStuck() || locks.stream().anyMatch(Locks::isTaken)) {
+            return true;
+        }
+        probe = new Probe<>(() -> locks.stream().allMatch(Locks::pass));
+        held.stuckPass = probe.await() == null ? probe : null;
+        return probe.await() == null;
+    }
+
+    private Sample accept(Sample sample) {
+        held.postponed = false;
+        return sample;
+    }
+
+    private Sample postpone() {
+        held.postponed = true;
+        return null;
+    }
+}

@@ -1,0 +1,99 @@
+package io.github.sessnode.internal.attributes;
+
+import io.github.sessnode.internal.attributes.Entry.Held;
+import io.github.sessnode.internal.attributes.Holder.Claim;
+import io.github.sessnode.internal.attributes.Holder.Write;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/** The serialized values that one commit may have to store. Serializing runs the application's code, so it precedes the commit's turn. */
+public final class Snapshot {
+    /** Has no values. It serves a caller who only needs the turn. */
+    public static final Snapshot EMPTY = new Snapshot();
+
+    /** Of several changes to one attribute, the newest comes first. */
+    final List<Change> changes = new ArrayList<>();
+    private final List<String> differing = new ArrayList<>();
+
+    /** How far a request has come when it commits. */
+    public enum Stage {
+        /** The response begins, and another commit precedes its end. Objects that the request has locked are left to that one. */
+        STREAMING,
+        /** The visitor may act on the response, but the application's code goes on. */
+        ANSWERING,
+        /** The application's code has returned. */
+        FINISHED
+    }
+
+    Snapshot() {
+    }
+
+    /** Reports whether an attribute was set, removed or changed in place. */
+    public boolean mayChange(String name) {
+        return differing.contains(Names.stored(name));
+    }
+
+    /** Reports whether some object was left to a later commit. */
+    public boolean isPartial() {
+        return changes.stream().anyMatch(change -> change.sample == null);
+    }
+
+    /** Adds what a holder, which may be null, has to store of an attribute. The caller has the monitor of the attributes. */
+    void collect(Holder holder, Entry entry) {
+        int first = changes.size();
+        Held current = entry.held;
+        if (entry.isPending() && entry.writer == null || current != null && (holder == null ? current.lent : current.due)) {
+            add(first, holder, entry, current, entry.writtenTick);
+        }
+        if (holder == null) {
+            return;
+        }
+        Write write = holder.writes.get(entry);
+        for (Claim claim : holder.claims.getOrDefault(entry, List.of())) {
+            if (claim.held.writtenTick >= Math.max(entry.settledTick, write == null ? 0 : write.tick())) {
+                add(first, holder, entry, claim.held, claim.held.writtenTick);
+            }
+        }
+        if (write != null && write.tick() > entry.settledTick) {
+            add(first, holder, entry, write.held(), write.tick());
+        }
+    }
+
+    /** Reports whether this thread has the monitor of one of the objects. */
+    boolean isAnyLockedByCaller() {
+        for (Change change : changes) {
+            if (change.held != null && Thread.holdsLock(change.held.value)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    void serialize(Attributes attributes, Holder holder, Stage stage, boolean callerHoldsLock) {
+        for (Change change : changes) {
+            Held held = change.held;
+            if (held == null || held.local) {
+                change.sample = Sample.of(null);
+            } else if (Names.isReserved(change.entry.name)) {
+                change.sample = Sample.of((byte[]) held.value);
+            } else if (!held.mutable) {
+                change.sample = Sample.take(attributes.serializer, held.value, false);
+            } else if (stage != Stage.STREAMING || !callerHoldsLock || held.baseline == null) {
+                change.sample = new Sampler(attributes, holder, change, callerHoldsLock).sample();
+            }
+            if (change.sample != null && (change.explicit || !Arrays.equals(change.sample.bytes(), held.baseline))) {
+                differing.add(change.entry.name);
+            }
+        }
+    }
+
+    private void add(int first, Holder holder, Entry entry, Held held, long writtenTick) {
+        for (int i = first; i < changes.size(); i++) {
+            if (changes.get(i).held == held) {
+                return;
+            }
+        }
+        changes.add(new Change(entry, held, holder == null || held == null ? null : holder.claimOf(entry, held.value), writtenTick));
+    }
+}

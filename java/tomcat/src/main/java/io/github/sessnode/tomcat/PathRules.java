@@ -1,0 +1,136 @@
+package io.github.sessnode.tomcat;
+
+import jakarta.servlet.ServletException;
+import java.io.IOException;
+import java.lang.reflect.Field;
+import java.util.regex.Pattern;
+import org.apache.catalina.Context;
+import org.apache.catalina.Pipeline;
+import org.apache.catalina.Valve;
+import org.apache.catalina.connector.Request;
+import org.apache.catalina.connector.Response;
+import org.apache.catalina.core.StandardPipeline;
+
+/**
+ * Applies a context's skipPaths and peekPaths. Other valves ask for the session before its {@link RequestScope} opens, and Tomcat does
+ * not tell a manager which request asks. So if either setting is used, this is the engine's first valve, and notes the request.
+ */
+final class PathRules implements Valve {
+    private static final String ARRIVED_AS_PEEK = PathRules.class.getName();
+
+    private final Context context;
+    private final Settings settings;
+    private final ThreadLocal<Request> current = new ThreadLocal<>();
+    private volatile Pipeline pipeline; // null unless this valve is installed
+    private volatile Valve next;
+
+    PathRules(Context context, Settings settings) {
+        this.context = context;
+        this.settings = settings;
+    }
+
+    /** Puts this valve first. Tomcat can only append a valve, and stops those that are taken out to be appended again. */
+    void install() {
+        if (settings.skipPaths == null && settings.peekPaths == null) {
+            return;
+        }
+        Pipeline engine = context.getParent().getParent().getPipeline();
+        try {
+            Field first = StandardPipeline.class.getDeclaredField("first");
+            first.setAccessible(true);
+            synchronized (engine) {
+                next = engine.getFirst();
+                first.set(engine, this);
+            }
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalArgumentException("this Tomcat's pipeline does not support skipPaths and peekPaths; remove them", e);
+        }
+        pipeline = engine;
+    }
+
+    void remove() {
+        Pipeline engine = pipeline;
+        if (engine != null) {
+            synchronized (engine) {
+                engine.removeValve(this);
+            }
+        }
+    }
+
+    /** Reports whether a request, which may be null, loads no session. A protected path needs the principal in the session. */
+    boolean skips(Request request) {
+        return matches(settings.skipPaths, request) && context.getRealm().findSecurityConstraints(request, context) == null;
+    }
+
+    /** Reports whether a request is no access, by its path before or after a valve has rewritten it. */
+    boolean peeks(Request request) {
+        return settings.peekPaths != null && (request.getNote(ARRIVED_AS_PEEK) == this || matches(settings.peekPaths, request));
+    }
+
+    /** Returns the request that this thread's valves handle, or null if it is not known. */
+    Request request() {
+        return current.get();
+    }
+
+    /**
+     * Reports whether a lookup on this thread counts as an access only once the session's {@code access()} follows. The connector looks
+     * sessions up before any valve, to choose among several cookies or versions of a context.
+     */
+    boolean defersAccess() {
+        return pipeline != null && request() == null && RequestScope.current() == null;
+    }
+
+    /** Reports whether a lookup outside a scope counts as an access. */
+    boolean isAccess() {
+        return request() == null ? !defersAccess() : !peeks(request());
+    }
+
+    /** Tells that a request is complete. Access logs run after all valves, and would load a skipped session to print its id. */
+    void complete(Request request) {
+        if (skips(request)) {
+            request.setRequestedSessionId(null);
+        }
+    }
+
+    @Override
+    public void invoke(Request request, Response response) throws IOException, ServletException {
+        Request outer = current.get();
+        current.set(request);
+        try {
+            if (peeks(request)) {
+                request.setNote(ARRIVED_AS_PEEK, this);
+            }
+            next.invoke(request, response);
+        } finally {
+            current.set(outer);
+            if (outer == null && !request.isAsync()) {
+                complete(request);
+            }
+        }
+    }
+
+    @Override
+    public Valve getNext() {
+        return next;
+    }
+
+    @Override
+    public void setNext(Valve valve) {
+        next = valve;
+    }
+
+    @Override
+    public void backgroundProcess() {
+        // This valve has no periodic work.
+    }
+
+    @Override
+    public boolean isAsyncSupported() {
+        return true;
+    }
+
+    private boolean matches(Pattern paths, Request request) {
+        String path = paths == null || request == null || request.getContext() != context ? null : request.getRequestPathMB().toString();
+        return path != null && paths.matcher(path).matches();
+    }
+}
