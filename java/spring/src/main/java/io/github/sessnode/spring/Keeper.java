@@ -3,6 +3,8 @@ package io.github.sessnode.spring;
 import io.github.sessnode.SessionEndedException;
 import io.github.sessnode.SessnodeClient;
 import java.util.function.Supplier;
+import org.springframework.web.context.request.RequestAttributes;
+import org.springframework.web.context.request.RequestContextHolder;
 
 /**
  * Serves a request's session to code outside that request, such as a job or a WebSocket endpoint that has kept the HttpSession. Spring
@@ -29,7 +31,7 @@ final class Keeper {
     void refresh(SessnodeSession session) {
         SessnodeSession.State state = session.state();
         try {
-            if (state.isInCluster()) {
+            if (state.isInCluster() && !worksForRequest()) {
                 session.refreshed(client.peek(state.stored()));
             }
         } catch (SessionEndedException e) {
@@ -42,12 +44,22 @@ final class Keeper {
 
     /** Saves a change. While the request runs, it alone saves a session that is new or has a new id. */
     void save(SessnodeSession session) {
-        if (!scope.isOver() && !session.state().isInCluster()) {
+        if (worksForRequest() || !scope.isOver() && !session.state().isInCluster()) {
             return;
         }
         saver.saveKept(session);
         if (!session.state().expired()) {
             checkLive(session);
+        }
+    }
+
+    /** Reports whether Spring has bound this thread to the running request, as for a controller's Callable. */
+    private boolean worksForRequest() {
+        RequestAttributes bound = RequestContextHolder.getRequestAttributes();
+        try {
+            return bound != null && !scope.isOver() && bound.getAttribute(SessnodeFilter.SCOPE, RequestAttributes.SCOPE_REQUEST) == scope;
+        } catch (IllegalStateException completed) {
+            return false;
         }
     }
 

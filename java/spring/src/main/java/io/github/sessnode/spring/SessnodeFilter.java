@@ -28,8 +28,8 @@ import org.springframework.session.web.http.SessionRepositoryFilter;
  * refused login with 403.
  */
 final class SessnodeFilter implements Filter {
+    static final String SCOPE = RequestScope.class.getName();
     private static final Log LOG = LogFactory.getLog(SessnodeFilter.class);
-    private static final String SCOPE = RequestScope.class.getName();
     /** The request attribute in which Spring Session keeps the session. If a later version renames it, a dispatch costs one more load. */
     private static final String CURRENT_SESSION = SessionRepositoryFilter.SESSION_REPOSITORY_ATTR + ".CURRENT_SESSION";
     private static final String UNAVAILABLE = "Sessions are unavailable. Please try again.";

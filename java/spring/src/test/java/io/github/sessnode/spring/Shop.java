@@ -38,6 +38,8 @@ import org.springframework.web.servlet.ModelAndView;
 @EnableAutoConfiguration
 @Import(Shop.Pages.class)
 class Shop {
+    /** The sessions that finished requests have left to a job, by id. */
+    static final Map<String, HttpSession> KEPT = new ConcurrentHashMap<>();
     private static final String DISPATCHED = "dispatched";
 
     @Bean
@@ -180,6 +182,12 @@ class Shop {
                 session.invalidate();
                 return new ModelAndView("forward:/add?item=fresh");
             });
+        }
+
+        @GetMapping("/keep")
+        String keep(HttpServletRequest request, HttpSession session) {
+            ((CompletableFuture<?>) request.getAttribute(DISPATCHED)).thenRun(() -> KEPT.put(session.getId(), session));
+            return "kept";
         }
 
         @GetMapping("/timeout")

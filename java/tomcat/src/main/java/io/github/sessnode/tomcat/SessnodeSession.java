@@ -237,13 +237,14 @@ final class SessnodeSession extends StandardSession {
 
     @Override
     public void access() {
-        if (stored.version() != null) { // A thread that creates the session of an asynchronous request never ends its access.
-            if (store.paths.defersAccess()) {
-                reload(true);
-            }
-            accessing.add(Thread.currentThread());
+        if (store.paths.defersAccess()) {
+            reload(true);
         }
         retain();
+        // A thread of the application that creates the session of an asynchronous request never ends its access.
+        if (RequestScope.holds(this) || stored.version() != null) {
+            accessing.add(Thread.currentThread());
+        }
         super.access();
     }
 
@@ -338,7 +339,7 @@ final class SessnodeSession extends StandardSession {
 
     @Override
     public void setMaxInactiveInterval(int seconds) {
-        if (!isKept() || reload(false)) { // Tomcat accepts this call for a session that has ended.
+        if (isValid && (!isKept() || reload(false))) { // Tomcat accepts this call for a session that has ended.
             change(() -> stored.setIdleSeconds(seconds));
         }
     }

@@ -89,10 +89,12 @@ final class Entry {
         volatile boolean postponed; // the last commit found no state that it could store
         volatile Probe<Sample> stuckSample;
         volatile Probe<Boolean> stuckPass;
+        volatile Object passing; // the monitor that the last pass has come to
 
         Held(Entry entry, Object value, boolean local) {
             this.value = value;
             this.local = local;
+            passing = value;
             mutable = !local && !Names.isReserved(entry.name) && !Serializer.isImmutable(value);
         }
     }

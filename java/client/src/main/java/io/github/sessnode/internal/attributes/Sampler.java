@@ -155,10 +155,13 @@ final class Sampler {
         List<Object> locks = Stream.concat(sample.parts().stream(), attributes.likelyLocks().stream())
                 .filter(lock -> !Thread.holdsLock(lock)).toList();
         Probe<Boolean> probe = held.stuckPass;
-        if (probe != null && probe.isStuck() || locks.stream().anyMatch(Locks::isTaken)) {
+        if (probe != null && probe.isStuck() && !Thread.holdsLock(held.passing) || locks.stream().anyMatch(Locks::isTaken)) {
             return true;
         }
-        probe = new Probe<>(() -> locks.stream().allMatch(Locks::pass));
+        probe = new Probe<>(() -> locks.stream().allMatch(lock -> {
+            held.passing = lock;
+            return Locks.pass(lock);
+        }));
         held.stuckPass = probe.await() == null ? probe : null;
         return probe.await() == null;
     }

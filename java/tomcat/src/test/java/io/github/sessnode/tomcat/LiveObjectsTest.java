@@ -1,0 +1,267 @@
+package io.github.sessnode.tomcat;
+
+import static io.github.sessnode.tomcat.Server.A;
+import static io.github.sessnode.tomcat.Server.B;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.github.sessnode.testing.Await;
+import jakarta.servlet.AsyncContext;
+import jakarta.servlet.http.HttpSession;
+import jakarta.servlet.http.HttpSessionActivationListener;
+import jakarta.servlet.http.HttpSessionEvent;
+import java.io.Serializable;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Requests and jobs share objects, and guard them with locks of their own. */
+final class LiveObjectsTest {
+    private static final Site SITE = Site.of("live");
+    private static final Lock GLOBAL = new ReentrantLock();
+
+    private final Visitor visitor = SITE.visitor().set(A, "ledger", new Ledger());
+    private final Pause halfway = new Pause();
+
+    /** Its two numbers are equal, except during a booking. */
+    static final class Ledger implements Serializable {
+        private static final long serialVersionUID = 1;
+        private final ReentrantLock lock = new ReentrantLock();
+        private int debit;
+        private int credit;
+
+        @Override
+        public String toString() {
+            return debit + "/" + credit;
+        }
+    }
+
+    /** The locks with which applications guard an object. */
+    enum Guard {
+        SESSION, OBJECT, STATIC_MONITOR, LOCK_IN_OBJECT, STATIC_LOCK;
+
+        Object book(HttpSession session, Runnable between) {
+            Ledger ledger = (Ledger) session.getAttribute("ledger");
+            Runnable booking = () -> {
+                ledger.debit++;
+                between.run();
+                ledger.credit++;
+            };
+            if (this == LOCK_IN_OBJECT || this == STATIC_LOCK) {
+                Lock lock = this == STATIC_LOCK ? GLOBAL : ledger.lock;
+                lock.lock();
+                booking.run();
+                lock.unlock();
+            } else {
+                synchronized (this == SESSION ? session : this == OBJECT ? ledger : Guard.class) {
+                    booking.run();
+                }
+            }
+            return null;
+        }
+    }
+
+    /** Its first activation pauses, after it has used the session. */
+    static final class Bean implements Serializable, HttpSessionActivationListener {
+        static final Pause ACTIVATING = new Pause();
+        private static final AtomicBoolean FIRST = new AtomicBoolean(true);
+        private static final long serialVersionUID = 1;
+        private transient volatile boolean ready;
+
+        @Override
+        public void sessionDidActivate(HttpSessionEvent event) {
+            event.getSession().setAttribute("bean", event.getSession().getAttribute("bean"));
+            if (FIRST.getAndSet(false)) {
+                ACTIVATING.hold();
+            }
+            ready = true;
+        }
+    }
+
+    @AfterAll
+    static void stop() {
+        SITE.close();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void laterReaderDoesNotStoreHalfABooking(Guard guard) {
+        var booking = visitor.start(A, (request, response) -> guard.book(request.getSession(), halfway::hold));
+        halfway.awaitReached();
+        visitor.change(A, session -> session.setAttribute("ledger", session.getAttribute("ledger"))); // Spring does this with its beans.
+        assertStoredOnlyAfter(booking);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = "STATIC_LOCK", mode = EnumSource.Mode.EXCLUDE)
+    @Tag("slow")
+    void earlierReaderDoesNotStoreHalfABooking(Guard guard) {
+        OpenRequest reader = new OpenRequest(visitor, A);
+        reader.run((request, response) -> request.getSession().getAttribute("ledger"));
+        var booking = visitor.start(A, (request, response) -> guard.book(request.getSession(), halfway::hold));
+        halfway.awaitReached();
+        reader.finish();
+        assertStoredOnlyAfter(booking);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"SESSION", "OBJECT", "LOCK_IN_OBJECT"})
+    @Tag("slow")
+    void readerDoesNotStoreHalfOfAJobsBooking(Guard guard) {
+        HttpSession kept = SITE.manager(A).findSession(visitor.cookie).getSession();
+        var job = CompletableFuture.runAsync(() -> guard.book(kept, halfway::hold));
+        halfway.awaitReached();
+        visitor.get(A, "ledger");
+        assertEquals("0/0", visitor.get(B, "ledger"));
+        halfway.resume();
+        job.join();
+        Await.until("the booking is stored", () -> {
+            SITE.manager(A).backgroundProcess();
+            return visitor.get(B, "ledger").equals("1/1");
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @Tag("slow")
+    void parallelBookingsAreAllStoredWhole(Guard guard) {
+        var bookings = Stream.generate(() -> CompletableFuture.runAsync(() -> {
+            for (int i = 0; i < 40; i++) {
+                visitor.change(A, session -> guard.book(session, Thread::yield));
+                String[] seen = visitor.get(B, "ledger").split("/");
+                assertEquals(seen[0], seen[1]);
+            }
+        }, task -> new Thread(task).start())).limit(6).toList();
+        bookings.forEach(CompletableFuture::join);
+        assertEquals("240/240", visitor.get(B, "ledger"));
+    }
+
+    @Test
+    void flushUnderALockLeavesTheObjectToTheLastByte() {
+        OpenRequest page = new OpenRequest(visitor, A);
+        assertStoredOnlyAfter(page.start((request, response) -> {
+            Ledger ledger = (Ledger) request.getSession().getAttribute("ledger");
+            response.setContentLength(1);
+            synchronized (request.getSession()) {
+                ledger.debit++;
+                response.flushBuffer();
+                halfway.hold();
+                ledger.credit++;
+                response.getOutputStream().write('x');
+                response.flushBuffer();
+            }
+            return null;
+        }));
+        page.finish();
+    }
+
+    @Test
+    void requestDoesNotStoreHalfOfAnothersAttributes() {
+        var moving = visitor.start(A, (request, response) -> {
+            synchronized (request.getSession()) {
+                request.getSession().removeAttribute("ledger");
+                halfway.hold();
+                request.getSession().setAttribute("ledger", "1/1");
+            }
+            return null;
+        });
+        halfway.awaitReached();
+        assertEquals("1", visitor.set(A, "other", 1).get(B, "other"));
+        assertStoredOnlyAfter(moving);
+    }
+
+    @Test
+    void longPollDoesNotHoldBackAChange() {
+        OpenRequest poll = new OpenRequest(visitor, A);
+        poll.run((request, response) -> request.getSession().getAttribute("ledger"));
+        visitor.change(A, session -> Guard.SESSION.book(session, () -> { }));
+        assertEquals("1/1", visitor.get(B, "ledger"));
+        visitor.change(B, session -> Guard.SESSION.book(session, () -> { }));
+        poll.finish();
+        assertEquals("2/2", visitor.get(B, "ledger"));
+    }
+
+    @Test
+    void pagesThatFlushUnderDifferentMonitorsDoNotDeadlock() {
+        List<String> names = List.of("cart", "wishes");
+        names.forEach(name -> visitor.set(A, name, Collections.synchronizedList(new ArrayList<>())));
+        CyclicBarrier both = new CyclicBarrier(2);
+        names.stream().map(name -> visitor.start(A, (request, response) -> {
+            names.forEach(request.getSession()::getAttribute);
+            synchronized (request.getSession().getAttribute(name)) {
+                both.await(1, TimeUnit.MINUTES);
+                response.flushBuffer();
+                return both.await(1, TimeUnit.MINUTES);
+            }
+        })).toList().forEach(page -> assertEquals(200, page.join().statusCode()));
+    }
+
+    @Test
+    void objectIsHandedOutOnlyAfterItsActivation() {
+        visitor.set(A, "bean", new Bean());
+        Site.Action isReady = (request, response) -> ((Bean) request.getSession().getAttribute("bean")).ready;
+        var first = visitor.start(B, isReady);
+        Bean.ACTIVATING.awaitReached();
+        String second = visitor.run(B, isReady);
+        Bean.ACTIVATING.resume();
+        assertEquals("true true", first.join().body() + " " + second);
+    }
+
+    @Test
+    void jobsWritesTakeEffectWhileAnAsynchronousRequestIsOpen() {
+        CompletableFuture<AsyncContext> stream = new CompletableFuture<>();
+        var answer = visitor.set(A, "role", "user").start(A, (request, response) -> {
+            stream.complete(request.startAsync());
+            return null;
+        });
+        stream.join();
+        HttpSession kept = SITE.manager(A).findSession(visitor.cookie).getSession();
+        visitor.set(B, "role", "admin").set(B, "grant", "payments");
+        kept.setAttribute("role", "user");
+        kept.removeAttribute("grant");
+        String seen = visitor.get(B, "role") + " " + visitor.get(B, "grant");
+        stream.join().complete();
+        assertEquals("200 user null", answer.join().statusCode() + " " + seen);
+    }
+
+    @Test
+    void jobsStaleObjectDoesNotOverwriteANewerOne() {
+        HttpSession kept = SITE.manager(A).findSession(visitor.cookie).getSession();
+        Ledger stale = (Ledger) kept.getAttribute("ledger");
+        visitor.set(B, "ledger", "newer");
+        stale.debit++;
+        kept.setAttribute("other", 1);
+        assertEquals("newer", visitor.set(A, "other", 2).get(B, "ledger"));
+    }
+
+    @Test
+    @Tag("slow")
+    void slowRequestsWriteIsNotComparedWithItsOldLoad() {
+        visitor.set(A, "role", "user").change(A, session -> {
+            visitor.set(B, "role", "admin");
+            SessnodeSession copy = (SessnodeSession) SITE.manager(A).findSession(session.getId());
+            Await.until("the request is slow", RequestScope.holderOf(copy)::isSlow);
+            session.setAttribute("role", "user");
+        });
+        assertEquals("user", visitor.get(B, "role"));
+    }
+
+    private void assertStoredOnlyAfter(CompletableFuture<?> booking) {
+        halfway.awaitReached();
+        String during = visitor.get(B, "ledger");
+        halfway.resume();
+        booking.join();
+        assertEquals("0/0, then 1/1", during + ", then " + visitor.get(B, "ledger"));
+    }
+}

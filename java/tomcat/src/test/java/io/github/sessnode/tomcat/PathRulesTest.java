@@ -1,0 +1,103 @@
+package io.github.sessnode.tomcat;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.github.sessnode.testing.Await;
+import jakarta.servlet.ServletException;
+import java.io.CharArrayWriter;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.apache.catalina.LifecycleException;
+import org.apache.catalina.Session;
+import org.apache.catalina.connector.Request;
+import org.apache.catalina.connector.Response;
+import org.apache.catalina.valves.AbstractAccessLogValve;
+import org.apache.catalina.valves.CrawlerSessionManagerValve;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** skipPaths and peekPaths hold although valves, an access log and the connector ask for the session. */
+final class PathRulesTest {
+    private static final Server SERVER = new Server("valves", null);
+    private static final Site SITE = new Site("valves");
+    private static final List<String> LOG = new CopyOnWriteArrayList<>();
+    private static final String READ = Site.query((request, response) ->
+            request.getSession(false) == null ? "no session" : request.getSession().getAttribute("x"));
+
+    @BeforeAll
+    static void start() {
+        AbstractAccessLogValve curious = new AbstractAccessLogValve() {
+            @Override
+            public void invoke(Request request, Response response) throws IOException, ServletException {
+                request.getSession(request.getRequestURI().endsWith(".jsp"));
+                super.invoke(request, response);
+                request.getSession(false);
+            }
+
+            @Override
+            protected void log(CharArrayWriter line) {
+                LOG.add(line.toString());
+            }
+        };
+        curious.setPattern("%U %S %{x}s");
+        SERVER.tomcat.getEngine().getPipeline().addValve(curious);
+        SERVER.tomcat.getHost().getPipeline().addValve(new CrawlerSessionManagerValve());
+        SITE.deploy(SERVER, context -> { }, "skipPaths=/static/.*", "peekPaths=/poll");
+    }
+
+    @AfterAll
+    static void stop() throws LifecycleException {
+        SITE.close();
+        assertTrue(Arrays.stream(SERVER.tomcat.getEngine().getPipeline().getValves()).noneMatch(PathRules.class::isInstance));
+        SERVER.close();
+    }
+
+    @Test
+    void pageCostsOneLoadAndSkippedPathNone() {
+        Visitor visitor = SITE.visitor().set(SERVER, "x", 1);
+        long loads = SITE.manager(SERVER).getLoadCount();
+        assertEquals("1 no session", get(visitor, "/counted") + " " + get(visitor, "/static/counted"));
+        Await.until("both are logged", () -> LOG.stream().filter(line -> line.contains("/counted")).count() == 2);
+        assertEquals(loads + 1, SITE.manager(SERVER).getLoadCount());
+    }
+
+    @Test
+    void valveThatDemandsASessionOnASkippedPathGetsTheVisitors() {
+        assertEquals("1", get(SITE.visitor().set(SERVER, "x", 1), "/static/a.jsp"));
+    }
+
+    @Test
+    void pollWithTwoCookiesIsNoAccess() {
+        Visitor visitor = SITE.visitor().set(SERVER, "x", 1).change(SERVER, session -> session.setMaxInactiveInterval(1));
+        visitor.cookie += "; JSESSIONID=other";
+        Await.until("the session expires while it is polled", () -> get(visitor, "/poll").equals("no session"));
+    }
+
+    @Test
+    void pageAndAccessorAreAccesses() {
+        Visitor visitor = SITE.visitor().set(SERVER, "x", 1);
+        assertIsAccess(visitor, () -> get(visitor, "/page"));
+        assertIsAccess(visitor, () -> {
+            Session session = SITE.manager(SERVER).findSession(visitor.cookie);
+            session.access();
+            session.endAccess();
+        });
+    }
+
+    private static void assertIsAccess(Visitor visitor, Runnable use) {
+        Instant before = SITE.client().peek(visitor.storedId()).lastAccessed();
+        Await.until("the access counts", () -> {
+            use.run();
+            return SITE.client().peek(visitor.storedId()).lastAccessed().isAfter(before);
+        });
+    }
+
+    private static String get(Visitor visitor, String path) {
+        return visitor.send(visitor.request(SERVER, path + READ)).join().body();
+    }
+}
