@@ -59,6 +59,18 @@
       <scope>provided</scope>
     </dependency>
     <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-actuator</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <!-- The health classes of Boot 4. -->
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-health</artifactId>
+      <version>${boot4.version}</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
       <groupId>io.github.sessnode</groupId>
       <artifactId>sessnode-testing</artifactId>
     </dependency>
@@ -86,6 +98,11 @@
                 <dependency>
                   <groupId>org.springframework.boot</groupId>
                   <artifactId>spring-boot-starter-security</artifactId>
+                  <version>${boot4.version}</version>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot-starter-actuator</artifactId>
                   <version>${boot4.version}</version>
                 </dependency>
                 <dependency>
@@ -119,6 +136,7 @@
                     <boot.version>${boot3.version}</boot.version>
                     <boot.sessions>true</boot.sessions>
                   </systemPropertyVariables>
+                  <classpathDependencyExcludes>org.springframework.boot:spring-boot-health</classpathDependencyExcludes>
                 </configuration>
               </execution>
               <execution>
@@ -129,6 +147,7 @@
                 <configuration>
                   <systemPropertyVariables>
                     <boot.version>${boot4.version}</boot.version>
+                    <boot.actuator>false</boot.actuator>
                     <boot.sessions>true</boot.sessions>
                   </systemPropertyVariables>
                   <classpathDependencyExcludes>${boot3.libraries}</classpathDependencyExcludes>

@@ -38,12 +38,16 @@ public final class SessnodeClient implements AutoCloseable {
     private final Events events;
     private final Logins logins;
     private final Durability durability;
+    private final RequestStatistics loads;
+    private final RequestStatistics commits;
     /** Whether the last listing was partial, so that an outage gets one warning. */
     private final AtomicBoolean listedPartially = new AtomicBoolean();
 
     SessnodeClient(Cluster cluster, Durability durability, UserLimit userLimit) {
         this.durability = durability;
         this.cluster = cluster;
+        this.loads = new RequestStatistics(cluster::now);
+        this.commits = new RequestStatistics(cluster::now);
         this.events = new Events(cluster);
         this.logins = new Logins(this, cluster, userLimit);
     }
@@ -76,6 +80,34 @@ public final class SessnodeClient implements AutoCloseable {
     /** Waits up to the timeout until a node has been reached. Requests do so too; call this to find a wrong setting at startup. */
     public void awaitConnected() {
         cluster.layout();
+    }
+
+    /**
+     * Checks that the cluster serves sessions, by reading a random id. This stores nothing, and does not count as a load. A cluster can
+     * also refuse only writes, so the check fails for ten seconds after a commit has found it unavailable, or until another succeeds.
+     *
+     * @throws SessnodeException with the reason if the check fails
+     */
+    public void checkHealth() {
+        String outage = commits.recentOutage();
+        if (outage != null) {
+            throw new UnavailableException("the last commit failed: " + outage, false, null);
+        }
+        try {
+            cluster.call(new LoadRequest(application(), newId(), true, null, 0, null));
+        } catch (SessionEndedException e) {
+            // This is the answer of a healthy cluster.
+        }
+    }
+
+    /** Returns the counters and latencies of {@code load}, {@code peek} and {@code lock}, including the wait for a lock. */
+    public RequestStatistics loadStatistics() {
+        return loads;
+    }
+
+    /** Returns the counters and latencies of commits. */
+    public RequestStatistics commitStatistics() {
+        return commits;
     }
 
     /** Returns the longest lifetime that the cluster allows a session. It waits only if no node has been reached yet. */
@@ -124,7 +156,7 @@ public final class SessnodeClient implements AutoCloseable {
     Committed send(Commit commit) {
         CommitRequest request = commit.toRequest(application(), durability);
         SessionLock moved = commit.movedLock();
-        Reply reply = moved == null ? cluster.call(request) : moved.move(request);
+        Reply reply = commits.measure(() -> moved == null ? cluster.call(request) : moved.move(request));
         return commit.result(reply.stamp(), lifetimeMax());
     }
 
@@ -136,7 +168,7 @@ public final class SessnodeClient implements AutoCloseable {
      * @throws SessionEndedException if there is no such session
      */
     public SessionLock lock(String id, Duration wait) {
-        return SessionLock.acquire(cluster, Ids.check(id), wait);
+        return loads.measure(() -> SessionLock.acquire(cluster, Ids.check(id), wait));
     }
 
     /**
@@ -211,8 +243,9 @@ public final class SessnodeClient implements AutoCloseable {
     }
 
     private SessionVersion read(String id, SessionVersion held, boolean peek) {
-        Reply reply = cluster.call(held == null ? new LoadRequest(application(), id, peek, null, 0, null)
-                : new LoadRequest(application(), id, peek, held.stamp(), held.digest(), held.confirmed()));
+        LoadRequest request = held == null ? new LoadRequest(application(), id, peek, null, 0, null)
+                : new LoadRequest(application(), id, peek, held.stamp(), held.digest(), held.confirmed());
+        Reply reply = loads.measure(() -> cluster.call(request));
         if (reply.session() != null && !reply.isPartial()) {
             return SessionVersion.of(reply.session());
         }

@@ -6,12 +6,15 @@ import io.github.sessnode.KeyRefusedException;
 import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.UnavailableException;
 import io.github.sessnode.UserLimit;
+import io.github.sessnode.internal.attributes.ClassLog;
 import io.github.sessnode.internal.attributes.Serializer;
 import io.github.sessnode.internal.codec.Ids;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 import org.springframework.boot.context.properties.bind.BindException;
 import org.springframework.boot.context.properties.bind.BindHandler;
 import org.springframework.boot.context.properties.bind.Bindable;
@@ -35,6 +38,7 @@ record SessnodeProperties(
         Durability durability,
         @DurationUnit(ChronoUnit.SECONDS) @DefaultValue("30s") Duration startupWait,
         String deserializationFilter,
+        @DefaultValue("false") boolean logClasses,
         @DefaultValue("0") int userLimit,
         @DefaultValue("false") boolean userLimitRefuse,
         @DefaultValue("auto") Events events,
@@ -76,7 +80,13 @@ record SessnodeProperties(
 
     Serializer serializer(ClassLoader loader) {
         try {
-            return new Serializer(loader, null, deserializationFilter);
+            Log log = LogFactory.getLog(SessnodeAutoConfiguration.class);
+            var serializer = new Serializer(loader, null, deserializationFilter, logClasses ? new ClassLog(log::info) : null);
+            if (serializer.allowsUnlistedClasses()) {
+                log.warn("sessnode: deserialization allows all classes that no filter rejects; set sessnode.deserialization-filter to a "
+                        + "list that ends in !*, which sessnode.log-classes=true writes to the log");
+            }
+            return serializer;
         } catch (IllegalArgumentException e) {
             throw new StartException(e.getMessage() + ".", "Correct sessnode.deserialization-filter.", e);
         }

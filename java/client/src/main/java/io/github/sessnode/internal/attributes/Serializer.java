@@ -10,6 +10,7 @@ import java.io.ObjectInputFilter;
 import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
 import java.io.ObjectStreamClass;
+import java.io.Serializable;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
@@ -52,6 +53,11 @@ public final class Serializer {
     private final long depthMax;
     private final long referencesMax;
     private final boolean limitsArrays;
+    private final ClassLog classLog; // null: none
+
+    /** A class that no application's filter names. */
+    private record Unlisted() implements Serializable {
+    }
 
     /**
      * Makes a serializer. The JVM-wide filter applies too.
@@ -63,6 +69,12 @@ public final class Serializer {
      * @throws IllegalArgumentException if the pattern is malformed
      */
     public Serializer(ClassLoader loader, Predicate<String> classNames, String pattern) {
+        this(loader, classNames, pattern, null);
+    }
+
+    /** Also tells a log, unless that is null, which classes the values need. For that it reads back every value that it serializes. */
+    public Serializer(ClassLoader loader, Predicate<String> classNames, String pattern, ClassLog classLog) {
+        this.classLog = classLog;
         this.loader = Objects.requireNonNull(loader, "loader");
         this.classNames = classNames == null ? name -> true : classNames;
         List<String> parts = Arrays.stream((pattern == null ? "" : pattern).split(";")).map(String::strip).toList();
@@ -99,6 +111,9 @@ public final class Serializer {
         } finally {
             bind(before);
         }
+        if (classLog != null) {
+            isReadable(bytes.toByteArray()); // Only reading shows the classes that readObject and readResolve bring in.
+        }
         return bytes.toByteArray();
     }
 
@@ -114,12 +129,33 @@ public final class Serializer {
             throw new IOException(e);
         } finally {
             bind(before);
+            if (classLog != null) {
+                classLog.flush();
+            }
+        }
+    }
+
+    /** Reports whether the filters, including the JVM-wide one, let a class through that they do not name. */
+    public boolean allowsUnlistedClasses() {
+        try {
+            return isReadable(serialize(new Unlisted()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     /** Reports whether the serialized form of a value is known never to change. */
     static boolean isImmutable(Object value) {
         return value instanceof Enum || IMMUTABLE.contains(value.getClass());
+    }
+
+    private boolean isReadable(byte[] bytes) {
+        try {
+            deserialize(bytes);
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
     }
 
     private static boolean sets(List<String> parts, String limit) {
@@ -180,6 +216,9 @@ public final class Serializer {
         Object readValue() throws IOException, ClassNotFoundException {
             ObjectInputFilter jvmWide = getObjectInputFilter(); // setting a filter replaces it
             setObjectInputFilter(info -> {
+                if (classLog != null && info.serialClass() != null && info.serialClass() != Unlisted.class) {
+                    classLog.add(info.serialClass());
+                }
                 String reason = checkLimits(info);
                 if (reason == null) {
                     return status(info, jvmWide);
