@@ -9,20 +9,27 @@ import io.github.sessnode.Stamp;
 import io.github.sessnode.Subscription;
 import io.github.sessnode.UnavailableException;
 import io.github.sessnode.internal.attributes.Attributes;
+import jakarta.servlet.ServletContext;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.session.Session;
 import org.springframework.session.events.AbstractSessionEvent;
 import org.springframework.session.events.SessionCreatedEvent;
 import org.springframework.session.events.SessionDeletedEvent;
 import org.springframework.session.events.SessionExpiredEvent;
+import org.springframework.session.web.http.SessionEventHttpSessionListenerAdapter;
+import org.springframework.web.context.ServletContextAware;
 
 /** Publishes the events of a consumer group as those of Spring Session, so each reaches one server. */
-final class EventPublisher implements SmartLifecycle {
+final class EventPublisher implements SmartLifecycle, ApplicationListener<ContextRefreshedEvent>, ServletContextAware {
     private static final Log LOG = LogFactory.getLog(EventPublisher.class);
     private static final Map<Kind, Class<? extends AbstractSessionEvent>> TYPES = Map.of(
             Kind.CREATED, SessionCreatedEvent.class, Kind.DESTROYED, SessionDeletedEvent.class, Kind.EXPIRED, SessionExpiredEvent.class);
@@ -34,6 +41,9 @@ final class EventPublisher implements SmartLifecycle {
     private final ApplicationContext context;
     private final SessnodeProperties properties;
     private final ConsumerGroup group;
+    private final SessionEventHttpSessionListenerAdapter unbinder = new SessionEventHttpSessionListenerAdapter(List.of(new Unbinder()));
+    /** Events wait for this. It is cancelled if the application fails to start, so that they go to another server. */
+    private final CompletableFuture<Void> started = new CompletableFuture<>();
     private volatile Subscription subscription; // null while stopped, or if nobody listens
 
     EventPublisher(SessnodeClient client, SessnodeSessionRepository repository, ApplicationContext context, SessnodeProperties properties) {
@@ -45,7 +55,20 @@ final class EventPublisher implements SmartLifecycle {
     }
 
     @Override
+    public void setServletContext(ServletContext servletContext) {
+        unbinder.setServletContext(servletContext);
+    }
+
+    @Override
+    public void onApplicationEvent(ContextRefreshedEvent event) {
+        if (event.getApplicationContext() == context) {
+            started.complete(null);
+        }
+    }
+
+    @Override
     public void start() {
+        repository.registries.add(context);
         Kind[] kinds = TYPES.keySet().stream().filter(this::isWanted).toArray(Kind[]::new);
         if (kinds.length == 0) {
             return;
@@ -66,6 +89,7 @@ final class EventPublisher implements SmartLifecycle {
 
     @Override
     public void stop() {
+        started.cancel(false);
         Subscription running = subscription;
         subscription = null;
         if (running != null) {
@@ -97,18 +121,24 @@ final class EventPublisher implements SmartLifecycle {
         if (!TYPES.containsKey(event.kind()) || !SessnodeClient.isId(event.sessionId())) {
             return; // another consumer asked for this kind, or the id is a Redis key
         }
+        started.join();
         Session session = sessionOf(event);
+        AbstractSessionEvent published = switch (event.kind()) {
+            case CREATED -> new SessionCreatedEvent(repository, session);
+            case DESTROYED -> new SessionDeletedEvent(repository, session);
+            default -> new SessionExpiredEvent(repository, session);
+        };
         try {
-            context.publishEvent(switch (event.kind()) {
-                case CREATED -> new SessionCreatedEvent(repository, session);
-                case DESTROYED -> new SessionDeletedEvent(repository, session);
-                default -> new SessionExpiredEvent(repository, session);
-            });
+            context.publishEvent(published);
         } catch (RuntimeException e) {
             if (event.attempt() < ATTEMPTS_MAX) {
                 throw e;
             }
             LOG.error("A listener failed " + event.attempt() + " times, so session event " + event.id() + " is dropped", e);
+        }
+        if (event.kind() != Kind.CREATED) {
+            // This needs a copy of its own, because an asynchronous listener may still read the attributes.
+            unbinder.onApplicationEvent(new SessionDeletedEvent(repository, endedSession(event)));
         }
     }
 
@@ -129,6 +159,10 @@ final class EventPublisher implements SmartLifecycle {
         if (event.contentsDropped()) {
             LOG.warn("Session event " + event.id() + " has no attributes, because the cluster's backlog is nearly full");
         }
+        return endedSession(event);
+    }
+
+    private Session endedSession(SessionEvent event) {
         Attributes contents = repository.newAttributes();
         contents.loaded(Stamp.ZERO, event.contents());
         return SessnodeSession.ended(event.sessionId(), contents, event.created(), event.lastAccessed(), repository.timeout());

@@ -2,7 +2,9 @@ package io.github.sessnode.spring;
 
 import jakarta.servlet.http.HttpSessionListener;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
@@ -10,7 +12,9 @@ import org.springframework.context.event.GenericApplicationListenerAdapter;
 import org.springframework.context.support.AbstractApplicationContext;
 import org.springframework.core.ResolvableType;
 import org.springframework.session.events.AbstractSessionEvent;
+import org.springframework.session.events.SessionDestroyedEvent;
 import org.springframework.session.web.http.SessionEventHttpSessionListenerAdapter;
+import org.springframework.web.context.WebApplicationContext;
 
 /** Finds out which session events the application listens to. An event costs the cluster a record and a request, even if unused. */
 final class Listeners {
@@ -20,6 +24,9 @@ final class Listeners {
     /** Reports whether a listener asks for this event. Listeners to all events do not count: Boot and Spring Security have some. */
     static boolean want(ApplicationContext context, Class<? extends AbstractSessionEvent> event) {
         if (context.getBeanNamesForType(HttpSessionListener.class).length > 0) {
+            return true;
+        }
+        if (SessionDestroyedEvent.class.isAssignableFrom(event) && hasSessionBeans(context)) {
             return true;
         }
         List<ApplicationListener<?>> listeners = new ArrayList<>();
@@ -32,5 +39,11 @@ final class Listeners {
                 .map(GenericApplicationListenerAdapter::new)
                 .anyMatch(listener -> listener.supportsEventType(ResolvableType.forClass(event))
                         && !listener.supportsEventType(ResolvableType.forClass(ApplicationEvent.class)));
+    }
+
+    private static boolean hasSessionBeans(ApplicationContext context) {
+        return context.getAutowireCapableBeanFactory() instanceof ConfigurableListableBeanFactory beans
+                && Arrays.stream(beans.getBeanDefinitionNames())
+                        .anyMatch(name -> WebApplicationContext.SCOPE_SESSION.equals(beans.getMergedBeanDefinition(name).getScope()));
     }
 }

@@ -70,6 +70,11 @@ public final class SessnodeAutoConfiguration {
     }
 
     @Bean
+    WebSockets sessnodeWebSockets(SessnodeClient client, ApplicationContext context) {
+        return new WebSockets(client, context);
+    }
+
+    @Bean(destroyMethod = "stop")
     @Lazy(false)
     EventPublisher sessnodeEventPublisher(SessnodeClient client, SessnodeSessionRepository repository, ApplicationContext context) {
         return new EventPublisher(client, repository, context, properties);

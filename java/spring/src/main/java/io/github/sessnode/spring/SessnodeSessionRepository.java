@@ -13,6 +13,7 @@ import io.github.sessnode.internal.attributes.Serializer;
 import io.github.sessnode.internal.attributes.Unreadable;
 import io.github.sessnode.internal.codec.Ids;
 import io.github.sessnode.internal.web.LogLimit;
+import io.github.sessnode.internal.web.SecurityRegistries;
 import jakarta.servlet.http.HttpSession;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -40,6 +41,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
     private static final Log LOG = LogFactory.getLog(SessnodeSessionRepository.class);
     private static final int LISTINGS_MAX = 8;
 
+    final SecurityRegistries registries;
     private final SessnodeClient client;
     private final Serializer serializer;
     private final Duration timeout;
@@ -50,6 +52,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
 
     SessnodeSessionRepository(SessnodeClient client, Serializer serializer, Duration timeout, UserLimit limit) {
         this.client = client;
+        this.registries = new SecurityRegistries(client);
         this.serializer = serializer;
         this.timeout = timeout;
         this.saver = new Saver(client, limit);
@@ -77,6 +80,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
             saver.save(session, false);
             return;
         }
+        String id = session.getId(); // A failed save takes a new id back.
         try {
             scope.guard(() -> saver.save(session, true));
         } catch (RuntimeException e) {
@@ -84,6 +88,8 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
                 session.end(); // the request has failed, and its error page must not fail for the same reason
             }
             throw e;
+        } finally {
+            registries.follow(id, id);
         }
     }
 
@@ -113,6 +119,9 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
                 client.commit(Commit.destroy(former));
             }
             client.commit(Commit.destroy(id));
+        }
+        if (SessnodeClient.isId(id)) {
+            registries.remove(id); // The next login may come sooner than the news from the watch.
         }
     }
 

@@ -44,6 +44,7 @@ final class AttributeMap extends AbstractMap<String, Object> implements Concurre
     public Object remove(Object key) {
         String name = (String) key;
         readable(name);
+        session.stored.unserializable.remove(name);
         localNames.remove(name);
         return attributes.set(RequestScope.holderOf(session), name, null);
     }

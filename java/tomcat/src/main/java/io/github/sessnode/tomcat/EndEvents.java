@@ -5,23 +5,78 @@ import io.github.sessnode.SessionEvent;
 import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.SessnodeException;
 import io.github.sessnode.Subscription;
+import io.github.sessnode.internal.web.Reflection;
 import io.github.sessnode.internal.web.Times;
+import java.util.Collections;
 import java.util.Map;
+import org.apache.catalina.Context;
+import org.apache.catalina.Lifecycle;
+import org.apache.catalina.LifecycleEvent;
+import org.apache.catalina.LifecycleListener;
+import org.apache.catalina.LifecycleState;
 
 /** Runs the listeners of sessions that expire or that an operator destroys. The servers of a context share a consumer group for that. */
-final class EndEvents {
+final class EndEvents implements LifecycleListener {
     /** A mark that is older than this, at the session's end, stems from a logout that failed. */
     private static final long MARK_AGE_MAX_MILLIS = 120_000;
     private static final int NAME_LENGTH_MAX = 48;
 
     private final Store store;
     private final Copies copies;
-    private final Subscription subscription;
+    private final Context context;
+    private final boolean connected;
+    private volatile Subscription subscription; // null unless the application runs
 
-    /** Subscribes, and if the cluster is connected waits until the group is registered. */
+    /** Consumes events only while the application runs. Tomcat starts a manager before the filters and servlets, and stops it later. */
     EndEvents(Store store, Copies copies, boolean connected) {
         this.store = store;
         this.copies = copies;
+        this.connected = connected;
+        context = store.manager.getContext();
+        context.addLifecycleListener(this);
+        if (context.getState() == LifecycleState.STARTED) {
+            start();
+        }
+    }
+
+    @Override
+    public void lifecycleEvent(LifecycleEvent event) {
+        if (event.getType().equals(Lifecycle.START_EVENT)) {
+            start();
+        } else if (event.getType().equals(Lifecycle.BEFORE_STOP_EVENT)) {
+            close();
+        }
+    }
+
+    /** Waits for running listeners. Later events go to other servers, or wait. */
+    void close() {
+        context.removeLifecycleListener(this);
+        Subscription running = subscription;
+        subscription = null;
+        if (running != null) {
+            running.close();
+        }
+    }
+
+    private void start() {
+        for (String name : Collections.list(context.getServletContext().getAttributeNames())) {
+            Object value = context.getServletContext().getAttribute(name);
+            if (Reflection.isA(value, "org.springframework.context.ApplicationContext")) {
+                store.registries.add(value);
+            }
+        }
+        Thread thread = Thread.currentThread();
+        ClassLoader before = thread.getContextClassLoader();
+        thread.setContextClassLoader(EndEvents.class.getClassLoader()); // for the threads that start here
+        try {
+            subscribe();
+        } finally {
+            thread.setContextClassLoader(before);
+        }
+    }
+
+    /** Subscribes, and if the cluster is connected waits until the group is registered. */
+    private void subscribe() {
         ConsumerGroup group = ConsumerGroup.named(groupName(store.settings.contextName))
                 .withKinds(SessionEvent.Kind.DESTROYED, SessionEvent.Kind.EXPIRED).withContents();
         subscription = store.client.subscribe(group, this::handle);
@@ -33,11 +88,6 @@ final class EndEvents {
             store.log.warn(store.describe("sessionDestroyed does not run for expired sessions until the consumer group is registered: "
                     + e.getMessage()));
         }
-    }
-
-    /** Waits for running listeners. Later events go to other servers, or wait. */
-    void close() {
-        subscription.close();
     }
 
     private static String groupName(String contextName) {

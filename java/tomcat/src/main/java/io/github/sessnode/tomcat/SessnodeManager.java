@@ -19,7 +19,7 @@ import org.apache.catalina.session.ManagerBase;
 import org.apache.catalina.util.SessionConfig;
 
 /**
- * Keeps the sessions of a context in a sessnode cluster. Any Tomcat with the same settings can serve any request.
+ * Keeps the sessions of a context in a sessnode cluster. Any Tomcat with the same settings can load any session.
  *
  * <pre>{@code
  * <Manager className="io.github.sessnode.tomcat.SessnodeManager" nodes="a:7946,b:7946" keyFile="/etc/sessnode/client.key"/>

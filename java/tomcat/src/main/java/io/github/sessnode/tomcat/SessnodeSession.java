@@ -8,6 +8,7 @@ import io.github.sessnode.internal.attributes.Attributes;
 import io.github.sessnode.internal.attributes.Labels;
 import io.github.sessnode.internal.attributes.Unreadable;
 import io.github.sessnode.internal.codec.Ids;
+import io.github.sessnode.internal.web.ScopedBeans;
 import io.github.sessnode.internal.web.Times;
 import jakarta.servlet.http.HttpSessionActivationListener;
 import jakarta.servlet.http.HttpSessionEvent;
@@ -16,9 +17,9 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.Principal;
 import java.util.Enumeration;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.catalina.SessionListener;
 import org.apache.catalina.authenticator.Constants;
@@ -128,7 +129,7 @@ final class SessnodeSession extends StandardSession {
 
     /** Reports whether something in this JVM must hear of the session's end. */
     boolean isWatched() {
-        return hasLocalListeners || !values.localNames().isEmpty();
+        return hasLocalListeners || !values.localNames().isEmpty() || !stored.unserializable.isEmpty();
     }
 
     boolean belongsTo(SignOns.SignOn other) {
@@ -176,6 +177,10 @@ final class SessnodeSession extends StandardSession {
                 drop();
             }
             throw e;
+        } finally {
+            if (stored.version() != null || stored.isAbandoned()) {
+                store.registries.follow(id, stored.id());
+            }
         }
         if (isValid && isWatched()) {
             watch.follow();
@@ -198,9 +203,10 @@ final class SessnodeSession extends StandardSession {
         endLocally();
     }
 
-    /** Stops watching, without telling any listener. */
+    /** Gives up this copy because the context stops. The session lives on, but its local values do not. */
     void forget() {
         watch.stop();
+        unbindLocalValues();
     }
 
     /** Decides whether an attribute stays in this JVM. */
@@ -264,6 +270,9 @@ final class SessnodeSession extends StandardSession {
         watch.stop();
         if (listeners == StoredSession.Listeners.CALLER) {
             getPrincipal(); // Tomcat logs the one in its field out
+            for (String name : keys()) {
+                store.callApplication(() -> ScopedBeans.reconnect(name, values::readable));
+            }
             super.expire(notify);
         } else if (listeners == StoredSession.Listeners.ELSEWHERE) {
             RequestScope.removeCookie(this);
@@ -565,7 +574,13 @@ final class SessnodeSession extends StandardSession {
                 store.callApplication(() -> closer.sessionDestroyed(new HttpSessionEvent(getSession())));
             }
         }
-        for (String name : List.copyOf(values.localNames())) {
+        unbindLocalValues();
+    }
+
+    private void unbindLocalValues() {
+        Set<String> names = new TreeSet<>(values.localNames());
+        names.addAll(stored.unserializable);
+        for (String name : names) {
             store.callApplication(() -> removeAttributeInternal(name, true));
         }
     }

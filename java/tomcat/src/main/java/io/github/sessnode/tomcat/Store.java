@@ -4,6 +4,7 @@ import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.internal.attributes.Serializer;
 import io.github.sessnode.internal.codec.Ids;
 import io.github.sessnode.internal.web.LogLimit;
+import io.github.sessnode.internal.web.SecurityRegistries;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -24,6 +25,7 @@ final class Store {
     final Principals principals;
     final SavedRequests savedRequests;
     final SessnodeClient client;
+    final SecurityRegistries registries;
 
     private final ClassLoader loader;
     private final LogLimit logLimit = new LogLimit();
@@ -43,6 +45,7 @@ final class Store {
         principals = new Principals(this);
         savedRequests = new SavedRequests(this);
         client = settings.connect();
+        registries = new SecurityRegistries(client);
     }
 
     /** Runs a listener with the application's class loader, and logs what it throws. */

@@ -24,6 +24,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 
 /** The cluster's side of a session: the version that this server knows, the changes since, and the commits that store them. */
@@ -60,6 +62,8 @@ final class StoredSession {
     }
 
     final Attributes attributes;
+    /** The attributes whose values exist only in this JVM, because their serialization failed. */
+    final Set<String> unserializable = ConcurrentHashMap.newKeySet(0);
     private final Store store;
 
     // The monitor guards these fields. Only a thread that has taken the changes commits.
@@ -197,6 +201,7 @@ final class StoredSession {
         Snapshot snapshot = attributes.snapshot(caller.holder(), caller.stage());
         try (Attributes.Changes changes = take(snapshot)) {
             try {
+                unserializable.removeIf(changes.values()::containsKey);
                 changes.failures().forEach(this::notSerialized);
                 Committed committed = save(changes, caller);
                 if (committed != null) {
@@ -267,6 +272,7 @@ final class StoredSession {
             }
             throw new LimitException("attribute \"" + name + "\": " + cause.getMessage());
         }
+        unserializable.add(name);
         store.warnOnce("attribute \"" + name + "\" cannot be serialized, so other servers do not see its changes", cause);
     }
 

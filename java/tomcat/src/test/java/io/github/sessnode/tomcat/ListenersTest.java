@@ -18,6 +18,7 @@ import jakarta.websocket.Endpoint;
 import jakarta.websocket.EndpointConfig;
 import jakarta.websocket.server.ServerContainer;
 import jakarta.websocket.server.ServerEndpointConfig;
+import java.io.Serializable;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.net.URI;
@@ -35,6 +36,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.catalina.Lifecycle;
 import org.apache.catalina.Session;
 import org.apache.catalina.core.StandardContext;
 import org.apache.catalina.util.ServerInfo;
@@ -54,6 +56,14 @@ final class ListenersTest {
         @Override
         public void onOpen(jakarta.websocket.Session session, EndpointConfig config) {
             session.getAsyncRemote().sendText("hello");
+        }
+    }
+
+    /** Claims to be serializable, but has a part that is not. */
+    private record Handle(Object part) implements Serializable, HttpSessionBindingListener {
+        @Override
+        public void valueUnbound(HttpSessionBindingEvent event) {
+            Journal.add(event.getSession(), "unbound handle");
         }
     }
 
@@ -150,6 +160,42 @@ final class ListenersTest {
         SITE.manager(A).processExpires();
         assertEquals("1", visitor.get(B, "x"));
         assertEquals(List.of(), Journal.ends(visitor));
+    }
+
+    @ParameterizedTest(autoCloseArguments = false)
+    @MethodSource("both")
+    void valueThatFailsToSerializeIsUnbound(Site site) {
+        Visitor visitor = site.visitor().set(A, "handle", new Handle(new Object())).change(B, HttpSession::invalidate);
+        Await.until("the value is unbound", () -> Journal.of(visitor).contains("unbound handle"));
+    }
+
+    @Test
+    void localValueIsUnboundWhenItsContextStops() {
+        try (Site site = new Site("stopping")) {
+            site.deploy(A, context -> { });
+            Visitor visitor = site.visitor().set(A, "handle", new Handle(new Object()));
+            site.undeploy();
+            assertTrue(Journal.of(visitor).contains("unbound handle"));
+        }
+    }
+
+    @Test
+    void listenersWaitUntilTheApplicationHasStarted() {
+        try (Site first = new Site("starting"); Site second = new Site("starting")) {
+            first.deploy(A, context -> { });
+            Visitor visitor = first.visitor().set(A, "seat", "6A");
+            first.undeploy();
+            second.client().commit(Commit.destroy(visitor.storedId()));
+            List<String> early = new ArrayList<>();
+            second.deploy(B, context -> ((Lifecycle) context.getManager()).addLifecycleListener(event -> {
+                if (event.getType().equals(Lifecycle.AFTER_START_EVENT)) { // Filters and servlets start after the manager.
+                    new CompletableFuture<Void>().completeOnTimeout(null, 1, TimeUnit.SECONDS).join();
+                    early.addAll(Journal.ends(visitor));
+                }
+            }));
+            assertEquals(List.of(), early);
+            Await.until("the listener has run", () -> !Journal.ends(visitor).isEmpty());
+        }
     }
 
     @Test

@@ -1,0 +1,35 @@
+package io.github.sessnode.spring;
+
+import io.github.sessnode.internal.web.ScopedBeans;
+import jakarta.servlet.http.HttpSession;
+import jakarta.servlet.http.HttpSessionEvent;
+import jakarta.servlet.http.HttpSessionListener;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.Consumer;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+
+/** Unbinds the values of a session that has ended, as a servlet container does. That also destroys its session-scoped beans. */
+final class Unbinder implements HttpSessionListener {
+    private static final Log LOG = LogFactory.getLog(Unbinder.class);
+
+    @Override
+    public void sessionDestroyed(HttpSessionEvent event) {
+        HttpSession session = event.getSession();
+        List<String> names = Collections.list(session.getAttributeNames());
+        forEach(names, name -> ScopedBeans.reconnect(name, session::getAttribute));
+        forEach(names, session::removeAttribute);
+    }
+
+    /** A failure is only logged, because another attempt would unbind the other values twice. */
+    private static void forEach(List<String> names, Consumer<String> step) {
+        for (String name : names) {
+            try {
+                step.accept(name);
+            } catch (RuntimeException e) {
+                LOG.error("A value of an ended session could not be unbound", e);
+            }
+        }
+    }
+}
