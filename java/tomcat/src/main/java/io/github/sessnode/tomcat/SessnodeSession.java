@@ -19,7 +19,6 @@ import java.security.Principal;
 import java.util.Enumeration;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.catalina.SessionListener;
 import org.apache.catalina.authenticator.Constants;
@@ -577,11 +576,12 @@ final class SessnodeSession extends StandardSession {
         unbindLocalValues();
     }
 
+    /** A value that another server has stored under the name of a local one stays bound. */
     private void unbindLocalValues() {
-        Set<String> names = new TreeSet<>(values.localNames());
-        names.addAll(stored.unserializable);
-        for (String name : names) {
-            store.callApplication(() -> removeAttributeInternal(name, true));
-        }
+        stored.attributes.objects().forEach((name, value) -> {
+            if (values.localNames().contains(name) && staysLocal(name, value) || stored.unserializable.get(name) == value) {
+                store.callApplication(() -> removeAttributeInternal(name, true));
+            }
+        });
     }
 }

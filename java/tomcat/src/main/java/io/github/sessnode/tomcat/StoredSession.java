@@ -24,7 +24,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 
@@ -63,7 +62,7 @@ final class StoredSession {
 
     final Attributes attributes;
     /** The attributes whose values exist only in this JVM, because their serialization failed. */
-    final Set<String> unserializable = ConcurrentHashMap.newKeySet(0);
+    final Map<String, Object> unserializable = new ConcurrentHashMap<>(0);
     private final Store store;
 
     // The monitor guards these fields. Only a thread that has taken the changes commits.
@@ -201,7 +200,7 @@ final class StoredSession {
         Snapshot snapshot = attributes.snapshot(caller.holder(), caller.stage());
         try (Attributes.Changes changes = take(snapshot)) {
             try {
-                unserializable.removeIf(changes.values()::containsKey);
+                unserializable.keySet().removeIf(changes.values()::containsKey);
                 changes.failures().forEach(this::notSerialized);
                 Committed committed = save(changes, caller);
                 if (committed != null) {
@@ -272,7 +271,8 @@ final class StoredSession {
             }
             throw new LimitException("attribute \"" + name + "\": " + cause.getMessage());
         }
-        unserializable.add(name);
+        Map<String, Object> objects = attributes.objects();
+        unserializable.compute(name, (key, old) -> objects.get(key));
         store.warnOnce("attribute \"" + name + "\" cannot be serialized, so other servers do not see its changes", cause);
     }
 
