@@ -12,7 +12,9 @@ public final class Reflection {
     /** Returns the beans of a type in a Spring application context, or none if the application lacks that type. */
     public static List<Object> beans(Object context, String typeName) {
         try {
-            Class<?> type = Class.forName(typeName, false, (ClassLoader) call(context, "getClassLoader"));
+            // The context's own class loader defaults to that of the calling thread, which may be Tomcat's.
+            ClassLoader loader = (ClassLoader) call(call(context, "getAutowireCapableBeanFactory"), "getBeanClassLoader");
+            Class<?> type = Class.forName(typeName, false, loader);
             return List.copyOf(((Map<?, ?>) call(context, "getBeansOfType", type)).values());
         } catch (ClassNotFoundException | NoClassDefFoundError absent) {
             return List.of();
