@@ -66,8 +66,10 @@ func newTomcat(t *testing.T, major, line string, sources ...string) *server {
 		text := strings.ReplaceAll(read(t, source), "jakarta.", namespace)
 		args = append(args, write(t, filepath.Join(s.Dir, "src", filepath.Base(source)), text))
 	}
-	if said, err := exec.CommandContext(t.Context(), "javac", args...).CombinedOutput(); err != nil {
-		t.Fatalf("javac: %v\n%s", err, said)
+	if len(sources) > 0 {
+		if said, err := exec.CommandContext(t.Context(), "javac", args...).CombinedOutput(); err != nil {
+			t.Fatalf("javac: %v\n%s", err, said)
+		}
 	}
 
 	s.Binary = testenv.Program(t, "env", "coreutils")
