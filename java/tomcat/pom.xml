@@ -87,7 +87,7 @@
   </build>
 
   <profiles>
-    <!-- Also runs the tests on 10.1. -->
+    <!-- Also runs the tests on 10.1, and on the oldest supported version of each line. -->
     <profile>
       <id>all</id>
       <build>
@@ -111,6 +111,44 @@
                   </additionalClasspathDependencies>
                   <systemPropertyVariables>
                     <tomcat.test.version>${tomcat.compile.version}</tomcat.test.version>
+                  </systemPropertyVariables>
+                </configuration>
+              </execution>
+              <execution>
+                <id>tomcat-10.1.0</id>
+                <goals>
+                  <goal>test</goal>
+                </goals>
+                <configuration>
+                  <reportNameSuffix>10.1.0</reportNameSuffix>
+                  <additionalClasspathDependencies>
+                    <dependency>
+                      <groupId>org.apache.tomcat.embed</groupId>
+                      <artifactId>tomcat-embed-websocket</artifactId>
+                      <version>10.1.0</version>
+                    </dependency>
+                  </additionalClasspathDependencies>
+                  <systemPropertyVariables>
+                    <tomcat.test.version>10.1.0</tomcat.test.version>
+                  </systemPropertyVariables>
+                </configuration>
+              </execution>
+              <execution>
+                <id>tomcat-11.0.0</id>
+                <goals>
+                  <goal>test</goal>
+                </goals>
+                <configuration>
+                  <reportNameSuffix>11.0.0</reportNameSuffix>
+                  <additionalClasspathDependencies>
+                    <dependency>
+                      <groupId>org.apache.tomcat.embed</groupId>
+                      <artifactId>tomcat-embed-websocket</artifactId>
+                      <version>11.0.0</version>
+                    </dependency>
+                  </additionalClasspathDependencies>
+                  <systemPropertyVariables>
+                    <tomcat.test.version>11.0.0</tomcat.test.version>
                   </systemPropertyVariables>
                 </configuration>
               </execution>

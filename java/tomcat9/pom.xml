@@ -110,7 +110,61 @@
       <id>all</id>
       <properties>
         <tomcat9.tests>*Test</tomcat9.tests>
+        <!-- Early versions need these options to stop a context. catalina.sh sets them too. -->
+        <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC
+          --add-opens=java.base/java.io=ALL-UNNAMED --add-opens=java.base/java.lang=ALL-UNNAMED --add-opens=java.rmi/sun.rmi.transport=ALL-UNNAMED</argLine>
       </properties>
+      <!-- Also runs the tests on the oldest supported version, and checks that the one before it is refused. -->
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>tomcat-9.0.30</id>
+                <goals>
+                  <goal>test</goal>
+                </goals>
+                <configuration>
+                  <reportNameSuffix>9.0.30</reportNameSuffix>
+                  <classpathDependencyExcludes>org.apache.tomcat*:*</classpathDependencyExcludes>
+                  <additionalClasspathDependencies>
+                    <dependency>
+                      <groupId>org.apache.tomcat.embed</groupId>
+                      <artifactId>tomcat-embed-websocket</artifactId>
+                      <version>9.0.30</version>
+                    </dependency>
+                  </additionalClasspathDependencies>
+                  <systemPropertyVariables>
+                    <tomcat.test.version>9.0.30</tomcat.test.version>
+                  </systemPropertyVariables>
+                </configuration>
+              </execution>
+              <execution>
+                <id>tomcat-9.0.29</id>
+                <goals>
+                  <goal>test</goal>
+                </goals>
+                <configuration>
+                  <reportNameSuffix>9.0.29</reportNameSuffix>
+                  <test>TomcatVersionTest</test>
+                  <classpathDependencyExcludes>org.apache.tomcat*:*</classpathDependencyExcludes>
+                  <additionalClasspathDependencies>
+                    <dependency>
+                      <groupId>org.apache.tomcat.embed</groupId>
+                      <artifactId>tomcat-embed-websocket</artifactId>
+                      <version>9.0.29</version>
+                    </dependency>
+                  </additionalClasspathDependencies>
+                  <systemPropertyVariables>
+                    <tomcat.test.version>9.0.29</tomcat.test.version>
+                  </systemPropertyVariables>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>

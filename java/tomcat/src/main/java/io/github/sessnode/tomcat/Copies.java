@@ -46,7 +46,6 @@ final class Copies {
             return copy; // a request on this server is about to store it
         }
         SessionVersion version;
-        store.loads.increment();
         try {
             if (held == null) {
                 version = isAccess ? store.client.load(storedId) : store.client.peek(storedId);

@@ -8,6 +8,7 @@ import io.github.sessnode.SessionVersion;
 import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.SessnodeException;
 import io.github.sessnode.internal.attributes.Attributes;
+import io.github.sessnode.internal.attributes.ClassLog;
 import io.github.sessnode.internal.attributes.Serializer;
 import jakarta.servlet.http.Cookie;
 import java.io.IOException;
@@ -54,9 +55,9 @@ final class Login {
         this.attributes = attributes;
     }
 
-    static Serializer serializer(ClassLoader loader, Predicate<String> classNames, String serialFilter) {
+    static Serializer serializer(ClassLoader loader, Predicate<String> classNames, String serialFilter, ClassLog classLog) {
         return new Serializer(loader, IS_TOMCATS.or(classNames),
-                serialFilter == null ? null : String.join(";", CLASSES) + ";" + serialFilter);
+                serialFilter == null ? null : String.join(";", CLASSES) + ";" + serialFilter, classLog);
     }
 
     Principal principal() {
@@ -84,12 +85,10 @@ final class Login {
             return;
         }
         try {
-            store.loads.increment();
             SessionVersion newest = store.client.peek(storedId);
             Attribute stored = newest.attribute(PRINCIPAL);
             if (stored != null && Arrays.equals(stored.value(), found.bytes())) {
                 byte[] clean = store.loginSerializer.serialize(store.principals.storable((Principal) found.value()));
-                store.commits.increment();
                 store.client.commit(Commit.update(storedId).set(PRINCIPAL, clean).ifStamp(newest.stamp()));
             }
             withPassword = null;

@@ -323,7 +323,6 @@ final class RequestScope implements AsyncListener {
 
     private void lock(String storedId) {
         try {
-            store.loads.increment();
             lock = store.client.lock(storedId, store.settings.lockWait);
             locked = copies.apply(lock.session());
             found(store, storedId, locked);

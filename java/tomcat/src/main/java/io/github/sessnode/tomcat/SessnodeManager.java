@@ -1,5 +1,6 @@
 package io.github.sessnode.tomcat;
 
+import io.github.sessnode.RequestStatistics;
 import io.github.sessnode.SessionEndedException;
 import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.SessnodeException;
@@ -9,6 +10,8 @@ import jakarta.servlet.SessionTrackingMode;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import org.apache.catalina.Container;
 import org.apache.catalina.Context;
 import org.apache.catalina.LifecycleException;
@@ -48,14 +51,42 @@ public final class SessnodeManager extends ManagerBase {
 
     /** Returns how often this manager has asked the cluster for a session since it started. */
     public long getLoadCount() {
-        Running now = running;
-        return now == null ? 0 : now.store().loads.sum();
+        return statistic(SessnodeClient::loadStatistics, RequestStatistics::count);
     }
 
     /** Returns how many commits this manager has sent since it started. */
     public long getCommitCount() {
-        Running now = running;
-        return now == null ? 0 : now.store().commits.sum();
+        return statistic(SessnodeClient::commitStatistics, RequestStatistics::count);
+    }
+
+    /** Returns how many loads have failed. */
+    public long getLoadFailureCount() {
+        return statistic(SessnodeClient::loadStatistics, RequestStatistics::failures);
+    }
+
+    /** Returns the time that all loads took together. */
+    public double getLoadTimeMillis() {
+        return statistic(SessnodeClient::loadStatistics, requests -> requests.totalTime().toNanos()) / 1e6;
+    }
+
+    /** Returns the time of the slowest load of the last one to two minutes. */
+    public double getLoadMaxTimeMillis() {
+        return statistic(SessnodeClient::loadStatistics, requests -> requests.recentMaxTime().toNanos()) / 1e6;
+    }
+
+    /** Returns how many commits have failed. */
+    public long getCommitFailureCount() {
+        return statistic(SessnodeClient::commitStatistics, RequestStatistics::failures);
+    }
+
+    /** Returns the time that all commits took together. */
+    public double getCommitTimeMillis() {
+        return statistic(SessnodeClient::commitStatistics, requests -> requests.totalTime().toNanos()) / 1e6;
+    }
+
+    /** Returns the time of the slowest commit of the last one to two minutes. */
+    public double getCommitMaxTimeMillis() {
+        return statistic(SessnodeClient::commitStatistics, requests -> requests.recentMaxTime().toNanos()) / 1e6;
     }
 
     @Override
@@ -314,7 +345,6 @@ public final class SessnodeManager extends ManagerBase {
 
     private static boolean isFree(Store store, String storedId) {
         try {
-            store.loads.increment();
             store.client.peek(storedId);
             return false;
         } catch (SessionEndedException e) {
@@ -322,11 +352,17 @@ public final class SessnodeManager extends ManagerBase {
         }
     }
 
+    private long statistic(Function<SessnodeClient, RequestStatistics> requests, ToLongFunction<RequestStatistics> value) {
+        Running now = running;
+        return now == null ? 0 : value.applyAsLong(requests.apply(now.store().client));
+    }
+
     private UnavailableException stopped() {
         return new UnavailableException("the context \"" + getContext().getName() + "\" is stopped", false, null);
     }
 
     private void checkContext() {
+        TomcatVersion.check();
         if (!ResponseGate.isSupported()) {
             throw new IllegalArgumentException("the fields of org.apache.coyote.Response are not accessible; use Tomcat 9, 10.1 or 11 on "
                     + "the class path");

@@ -231,7 +231,6 @@ final class SessnodeSession extends StandardSession {
     public long getIdleTimeInternal() {
         if (isValid && !isInUse() && !stored.endsHere() && stored.version() != null) {
             try {
-                store.loads.increment();
                 loaded(store.client.peek(stored.id()));
             } catch (SessionEndedException e) {
                 drop();

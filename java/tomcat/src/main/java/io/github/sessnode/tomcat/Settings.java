@@ -21,7 +21,7 @@ import org.apache.catalina.Context;
 final class Settings {
     private static final List<String> NAMES = List.of("nodes", "keyFile", "key", "acceptKeyFile", "application", "contextName", "timeout",
             "durability", "skipPaths", "peekPaths", "lock", "lockWait", "maxCopies", "serialFilter", "unreadable", "principalClasses",
-            "principalAttributes", "userLimit", "userLimitRefuse");
+            "principalAttributes", "userLimit", "userLimitRefuse", "logClasses");
 
     final String contextName;
     final Duration timeout;
@@ -31,6 +31,7 @@ final class Settings {
     final Duration lockWait;
     final int maxCopies;
     final String serialFilter; // null: none
+    final boolean logClasses;
     final Unreadable unreadable;
     final Set<String> principalClasses;
     final Set<String> principalAttributes;
@@ -54,6 +55,7 @@ final class Settings {
         lockWait = Duration.ofMillis(number("lockWait", 10_000, 0, 3_600_000, "milliseconds"));
         maxCopies = number("maxCopies", 10_000, 1, 100_000_000, "sessions");
         serialFilter = text("serialFilter", null);
+        logClasses = choice("logClasses", "false", List.of("true", "false")).equals("true");
         unreadable = Unreadable.parse(text("unreadable", "skip"));
         principalClasses = names("principalClasses");
         principalAttributes = names("principalAttributes");

@@ -1,11 +1,11 @@
 package io.github.sessnode.tomcat;
 
 import io.github.sessnode.SessnodeClient;
+import io.github.sessnode.internal.attributes.ClassLog;
 import io.github.sessnode.internal.attributes.Serializer;
 import io.github.sessnode.internal.codec.Ids;
 import io.github.sessnode.internal.web.LogLimit;
 import io.github.sessnode.internal.web.SecurityRegistries;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.apache.juli.logging.Log;
@@ -13,8 +13,6 @@ import org.apache.juli.logging.Log;
 /** What the sessions of a context share from its start to its stop. */
 final class Store {
     final Log log;
-    final LongAdder loads = new LongAdder();
-    final LongAdder commits = new LongAdder();
     final SignOns signOns = new SignOns();
     final SessnodeManager manager;
     final Settings settings;
@@ -40,8 +38,13 @@ final class Store {
         loader = manager.getContext().getLoader().getClassLoader();
         String filter = manager.getSessionAttributeValueClassNameFilter();
         Predicate<String> classNames = filter == null ? name -> true : Pattern.compile(filter).asMatchPredicate();
-        serializer = new Serializer(loader, classNames, settings.serialFilter);
-        loginSerializer = Login.serializer(loader, classNames, settings.serialFilter);
+        ClassLog classLog = settings.logClasses ? new ClassLog(line -> log.info(describe("") + line)) : null;
+        serializer = new Serializer(loader, classNames, settings.serialFilter, classLog);
+        loginSerializer = Login.serializer(loader, classNames, settings.serialFilter, classLog);
+        if (serializer.allowsUnlistedClasses()) {
+            log.warn(describe("deserialization allows all classes that no filter rejects; set serialFilter to a list that ends in !*, "
+                    + "which logClasses=\"true\" writes to the log"));
+        }
         principals = new Principals(this);
         savedRequests = new SavedRequests(this);
         client = settings.connect();

@@ -124,12 +124,10 @@ final class StoredSession {
     /** Throws {@link SessionEndedException} unless the cluster has the session. A new id that this server gives it is no end. */
     void checkLive() {
         try {
-            store.loads.increment();
             store.client.peek(idInCluster());
         } catch (SessionEndedException e) {
             Attributes.Changes turn = take(Snapshot.EMPTY); // A commit that creates the session or changes its id may be in flight.
             try {
-                store.loads.increment();
                 store.client.peek(idInCluster());
             } finally {
                 turn.close();
@@ -186,7 +184,6 @@ final class StoredSession {
             return;
         }
         try {
-            store.loads.increment();
             loaded(isAccess ? store.client.load(known) : store.client.peek(known));
         } catch (SessionEndedException e) {
             if (known.id().equals(id())) { // Otherwise a request on this server has just changed the id.
@@ -296,7 +293,6 @@ final class StoredSession {
         }
         if (known != null && caller.holder() != null && caller.holder().isSlow() && lock == null) {
             changes.recheck(() -> {
-                store.loads.increment();
                 return store.client.peek(known);
             });
         }
@@ -307,7 +303,6 @@ final class StoredSession {
             return send(expiry.addTo(commitOf(changes, known, newId).lock(lock)));
         }
         if ((!caller.peeks() || !changes.values().isEmpty()) && expiry.isMoveDue(known, MOVES_PER_LIFETIME)) {
-            store.loads.increment();
             Committed moved = expiry.tryMove(known, store.client.peek(known), commitOf(changes, known, newId).lock(lock), this::send);
             if (moved != null) {
                 return moved;
@@ -381,14 +376,12 @@ final class StoredSession {
     }
 
     private Stamp refresh(String storedId) {
-        store.loads.increment();
         SessionVersion newest = store.client.peek(storedId);
         loaded(newest);
         return newest.stamp();
     }
 
     private Committed send(Commit commit) {
-        store.commits.increment();
         return store.client.commit(commit);
     }
 }

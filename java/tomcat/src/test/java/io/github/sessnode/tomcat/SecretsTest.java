@@ -70,6 +70,8 @@ final class SecretsTest {
     @ParameterizedTest
     @ValueSource(strings = {"plain", "nested", "own", "subclass", "attributes"})
     void loginKeepsItsNameAndRolesAndStoresNoPassword(String kind) {
+        assumeTrue(!kind.equals("subclass") || UserDatabaseRealm.class.getResource("UserDatabaseRealm$UserDatabasePrincipal.class") != null,
+                "this Tomcat has no subclass of GenericPrincipal");
         Visitor visitor = logIn(kind);
         assertStoresNoPassword(visitor);
         String page = "/private/page" + Site.query((request, response) ->
