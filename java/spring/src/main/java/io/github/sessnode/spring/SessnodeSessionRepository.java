@@ -13,6 +13,7 @@ import io.github.sessnode.internal.attributes.Serializer;
 import io.github.sessnode.internal.attributes.Unreadable;
 import io.github.sessnode.internal.codec.Ids;
 import io.github.sessnode.internal.web.LogLimit;
+import io.github.sessnode.internal.web.SecurityRegistries;
 import jakarta.servlet.http.HttpSession;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -40,6 +41,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
     private static final Log LOG = LogFactory.getLog(SessnodeSessionRepository.class);
     private static final int LISTINGS_MAX = 8;
 
+    final SecurityRegistries registries;
     private final SessnodeClient client;
     private final Serializer serializer;
     private final Duration timeout;
@@ -50,6 +52,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
 
     SessnodeSessionRepository(SessnodeClient client, Serializer serializer, Duration timeout, UserLimit limit) {
         this.client = client;
+        this.registries = new SecurityRegistries(client);
         this.serializer = serializer;
         this.timeout = timeout;
         this.saver = new Saver(client, limit);
@@ -60,7 +63,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
         RequestScope scope = scopes.get();
         SessnodeSession session = SessnodeSession.create(newAttributes(), timeout, renewals);
         if (scope != null) {
-            scope.add(session);
+            scope.add(ofRequest(scope, session));
         }
         return session;
     }
@@ -74,16 +77,19 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
     public void save(SessnodeSession session) {
         RequestScope scope = scopes.get();
         if (scope == null || !scope.owns(session)) {
-            saver.save(session);
+            saver.save(session, false);
             return;
         }
+        String id = session.getId(); // A failed save takes a new id back.
         try {
-            scope.guard(() -> saver.save(session));
+            scope.guard(() -> saver.save(session, true));
         } catch (RuntimeException e) {
             if (!SessnodeFilter.isOutage(e)) {
                 session.end(); // the request has failed, and its error page must not fail for the same reason
             }
             throw e;
+        } finally {
+            registries.follow(id, id);
         }
     }
 
@@ -97,7 +103,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
             return null;
         }
         RequestScope scope = scopes.get();
-        return scope != null && scope.carries(id) ? scope.find(id, () -> read(id, true)) : read(id, false);
+        return scope != null && scope.carries(id) ? scope.find(id, () -> ofRequest(scope, read(id, true))) : read(id, false);
     }
 
     /** Logs a session out for good: no request in flight can bring it back. */
@@ -113,6 +119,9 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
                 client.commit(Commit.destroy(former));
             }
             client.commit(Commit.destroy(id));
+        }
+        if (SessnodeClient.isId(id)) {
+            registries.remove(id); // The next login may come sooner than the news from the watch.
         }
     }
 
@@ -176,12 +185,31 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
         return before;
     }
 
+    /** Ends a request, and saves what its last save has missed because of another thread. */
+    void finish(RequestScope scope) {
+        for (SessnodeSession session : scope.finish()) {
+            Attributes attributes = session.attributes();
+            boolean missed = attributes.hasOutsideWrites() || attributes.hasPostponed(true);
+            attributes.idle();
+            if (missed && session.state().isInCluster() && !scope.hasOutage()) {
+                saver.saveKept(session);
+            }
+        }
+    }
+
     Attributes newAttributes() {
         return new Attributes(serializer, Unreadable.SKIP, this::reportUnreadable);
     }
 
     Duration timeout() {
         return timeout;
+    }
+
+    private SessnodeSession ofRequest(RequestScope scope, SessnodeSession session) {
+        if (session != null) {
+            session.keptBy(new Keeper(client, saver, scope, scopes::get));
+        }
+        return session;
     }
 
     /** Returns the former id of a session whose new one is not saved yet. */

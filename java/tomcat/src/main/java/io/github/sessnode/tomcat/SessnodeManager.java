@@ -1,5 +1,6 @@
 package io.github.sessnode.tomcat;
 
+import io.github.sessnode.RequestStatistics;
 import io.github.sessnode.SessionEndedException;
 import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.SessnodeException;
@@ -9,6 +10,8 @@ import jakarta.servlet.SessionTrackingMode;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import org.apache.catalina.Container;
 import org.apache.catalina.Context;
 import org.apache.catalina.LifecycleException;
@@ -19,7 +22,7 @@ import org.apache.catalina.session.ManagerBase;
 import org.apache.catalina.util.SessionConfig;
 
 /**
- * Keeps the sessions of a context in a sessnode cluster. Any Tomcat with the same settings can serve any request.
+ * Keeps the sessions of a context in a sessnode cluster. Any Tomcat with the same settings can load any session.
  *
  * <pre>{@code
  * <Manager className="io.github.sessnode.tomcat.SessnodeManager" nodes="a:7946,b:7946" keyFile="/etc/sessnode/client.key"/>
@@ -48,14 +51,42 @@ public final class SessnodeManager extends ManagerBase {
 
     /** Returns how often this manager has asked the cluster for a session since it started. */
     public long getLoadCount() {
-        Running now = running;
-        return now == null ? 0 : now.store().loads.sum();
+        return statistic(SessnodeClient::loadStatistics, RequestStatistics::count);
     }
 
     /** Returns how many commits this manager has sent since it started. */
     public long getCommitCount() {
-        Running now = running;
-        return now == null ? 0 : now.store().commits.sum();
+        return statistic(SessnodeClient::commitStatistics, RequestStatistics::count);
+    }
+
+    /** Returns how many loads have failed. */
+    public long getLoadFailureCount() {
+        return statistic(SessnodeClient::loadStatistics, RequestStatistics::failures);
+    }
+
+    /** Returns the time that all loads took together. */
+    public double getLoadTimeMillis() {
+        return statistic(SessnodeClient::loadStatistics, requests -> requests.totalTime().toNanos()) / 1e6;
+    }
+
+    /** Returns the time of the slowest load of the last one to two minutes. */
+    public double getLoadMaxTimeMillis() {
+        return statistic(SessnodeClient::loadStatistics, requests -> requests.recentMaxTime().toNanos()) / 1e6;
+    }
+
+    /** Returns how many commits have failed. */
+    public long getCommitFailureCount() {
+        return statistic(SessnodeClient::commitStatistics, RequestStatistics::failures);
+    }
+
+    /** Returns the time that all commits took together. */
+    public double getCommitTimeMillis() {
+        return statistic(SessnodeClient::commitStatistics, requests -> requests.totalTime().toNanos()) / 1e6;
+    }
+
+    /** Returns the time of the slowest commit of the last one to two minutes. */
+    public double getCommitMaxTimeMillis() {
+        return statistic(SessnodeClient::commitStatistics, requests -> requests.recentMaxTime().toNanos()) / 1e6;
     }
 
     @Override
@@ -76,7 +107,11 @@ public final class SessnodeManager extends ManagerBase {
                 throw stopped();
             }
             RequestScope scope = RequestScope.current();
-            return scope == null ? now.copies().load(storedId, true) : scope.find(now.store(), now.copies(), storedId);
+            if (scope != null) {
+                return scope.find(now.store(), now.copies(), storedId);
+            }
+            PathRules paths = now.store().paths;
+            return paths.skips(paths.request()) ? null : now.copies().load(storedId, paths.isAccess());
         } catch (SessnodeException e) {
             return new UnavailableSession(this, id, e);
         }
@@ -90,7 +125,7 @@ public final class SessnodeManager extends ManagerBase {
             throw stopped();
         }
         RequestScope scope = RequestScope.current();
-        Session skipped = scope == null ? null : scope.findSkipped(now.store());
+        Session skipped = scope == null ? findSkipped(now) : scope.findSkipped(now.store());
         if (skipped != null) {
             return skipped;
         }
@@ -142,6 +177,13 @@ public final class SessnodeManager extends ManagerBase {
             expiredSessions.incrementAndGet();
             updateSessionMaxAliveTime((int) ((System.currentTimeMillis() - session.getCreationTimeInternal()) / 1000));
         }
+    }
+
+    /** Also stores the objects that a job had locked when their last request ended. */
+    @Override
+    public void backgroundProcess() {
+        sessions.values().forEach(session -> ((SessnodeSession) session).commitPostponed());
+        super.backgroundProcess();
     }
 
     /** Evicts unused copies. The cluster expires the sessions. */
@@ -237,6 +279,7 @@ public final class SessnodeManager extends ManagerBase {
             store = new Store(this, new Settings(properties, getContext()));
             checkSharedCookie(store);
             boolean connected = awaitConnected(store);
+            store.paths.install();
             Copies copies = new Copies(store, sessions);
             running = new Running(store, copies, new EndEvents(store, copies, connected), SessnodeValve.attach(getContext().getParent()));
             getContext().getServletContext().setAttribute(SessnodeUsers.class.getName(), new SessnodeUsers(store, copies));
@@ -245,6 +288,7 @@ public final class SessnodeManager extends ManagerBase {
                     + e.getMessage(), e);
         } finally {
             if (running == null && store != null) {
+                store.paths.remove();
                 store.client.close();
             }
             thread.setContextClassLoader(application);
@@ -260,6 +304,7 @@ public final class SessnodeManager extends ManagerBase {
             now.events().close();
             running = null;
             now.valve().detach(getContext().getParent());
+            now.store().paths.remove();
             now.copies().clear();
             now.store().client.close();
         }
@@ -286,9 +331,20 @@ public final class SessnodeManager extends ManagerBase {
         return session;
     }
 
+    /** Returns the session that skipPaths has hidden from a valve outside the scope, or null. */
+    private Session findSkipped(Running now) {
+        PathRules paths = now.store().paths;
+        String cookieId = paths.skips(paths.request()) ? paths.request().getRequestedSessionId() : null;
+        String storedId = CookieIds.stored(cookieId);
+        try {
+            return storedId == null ? null : now.copies().load(storedId, paths.isAccess());
+        } catch (SessnodeException e) {
+            return new UnavailableSession(this, cookieId, e);
+        }
+    }
+
     private static boolean isFree(Store store, String storedId) {
         try {
-            store.loads.increment();
             store.client.peek(storedId);
             return false;
         } catch (SessionEndedException e) {
@@ -296,11 +352,17 @@ public final class SessnodeManager extends ManagerBase {
         }
     }
 
+    private long statistic(Function<SessnodeClient, RequestStatistics> requests, ToLongFunction<RequestStatistics> value) {
+        Running now = running;
+        return now == null ? 0 : value.applyAsLong(requests.apply(now.store().client));
+    }
+
     private UnavailableException stopped() {
         return new UnavailableException("the context \"" + getContext().getName() + "\" is stopped", false, null);
     }
 
     private void checkContext() {
+        TomcatVersion.check();
         if (!ResponseGate.isSupported()) {
             throw new IllegalArgumentException("the fields of org.apache.coyote.Response are not accessible; use Tomcat 9, 10.1 or 11 on "
                     + "the class path");

@@ -1,7 +1,6 @@
 package io.github.sessnode.tomcat;
 
 import io.github.sessnode.SessionEndedException;
-import io.github.sessnode.SessionLock;
 import io.github.sessnode.SessionVersion;
 import io.github.sessnode.SessnodeException;
 import io.github.sessnode.Stamp;
@@ -9,6 +8,7 @@ import io.github.sessnode.internal.attributes.Attributes;
 import io.github.sessnode.internal.attributes.Labels;
 import io.github.sessnode.internal.attributes.Unreadable;
 import io.github.sessnode.internal.codec.Ids;
+import io.github.sessnode.internal.web.ScopedBeans;
 import io.github.sessnode.internal.web.Times;
 import jakarta.servlet.http.HttpSessionActivationListener;
 import jakarta.servlet.http.HttpSessionEvent;
@@ -16,8 +16,10 @@ import jakarta.servlet.http.HttpSessionListener;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.Principal;
-import java.util.List;
+import java.util.Enumeration;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.catalina.SessionListener;
 import org.apache.catalina.authenticator.Constants;
 import org.apache.catalina.authenticator.SavedRequest;
@@ -27,7 +29,8 @@ import org.apache.catalina.session.StandardSession;
 
 /**
  * This server's copy of a session, which parallel requests share. A request's scope commits its changes. Changes that are made outside a
- * scope are committed when the access ends, or at once if there is none.
+ * scope are committed when the thread's access ends. If the thread has none, it has kept the session: each of its calls then reads the
+ * newest version, and commits at once.
  */
 final class SessnodeSession extends StandardSession {
     private static final long serialVersionUID = 1;
@@ -45,6 +48,8 @@ final class SessnodeSession extends StandardSession {
     private boolean usedOutsideScope;
     private boolean endsWhenUnused;
 
+    /** The threads that have loaded the session, and are between {@link #access} and {@link #endAccess}. */
+    private final transient Set<Thread> accessing = ConcurrentHashMap.newKeySet(1);
     private volatile long usedNanos = System.nanoTime();
     private volatile boolean invalidatesAtCommit;
     private volatile boolean hasLocalListeners;
@@ -53,14 +58,15 @@ final class SessnodeSession extends StandardSession {
     SessnodeSession(Store store, String storedId) {
         super(store.manager);
         this.store = store;
-        stored = new StoredSession(store, new Attributes(store.serializer, store.settings.unreadable, this::unreadable), storedId);
+        stored = new StoredSession(store,
+                new Attributes(store.serializer, store.settings.unreadable, this::unreadable, this::activate), storedId);
         values = new AttributeMap(this, stored.attributes);
         login = new Login(store, stored.attributes);
         watch = new EndWatch(store, this);
         attributes = values;
         id = store.ids.cookie(storedId);
         isValid = true;
-        getSession(); // Tomcat makes the facade without a lock, and applications synchronize on it
+        stored.attributes.guardedBy(getSession()); // Tomcat makes the facade without a lock, and applications synchronize on it
     }
 
     /** Makes this a new session, which the next commit creates. */
@@ -122,7 +128,7 @@ final class SessnodeSession extends StandardSession {
 
     /** Reports whether something in this JVM must hear of the session's end. */
     boolean isWatched() {
-        return hasLocalListeners || !values.localNames().isEmpty();
+        return hasLocalListeners || !values.localNames().isEmpty() || !stored.unserializable.isEmpty();
     }
 
     boolean belongsTo(SignOns.SignOn other) {
@@ -140,23 +146,45 @@ final class SessnodeSession extends StandardSession {
         hasLocalListeners = true;
     }
 
-    /** Stores the changes. The lock may be null. */
-    void commit(SessionLock lock) {
+    /** Tells that this thread leaves an asynchronous request, whose access another thread will end. */
+    void suspendAccess() {
+        accessing.remove(Thread.currentThread());
+    }
+
+    /** Tries again to store the objects that a commit has left out, unless a request will. */
+    void commitPostponed() {
+        try {
+            if (isValid && !isInUse() && stored.attributes.hasPostponed(false)) {
+                write(() -> { });
+            }
+        } catch (SessnodeException | IllegalStateException e) {
+            store.logFailure(e);
+        }
+    }
+
+    /** Stores a caller's changes, and reports whether some were left to a later commit. */
+    boolean commit(StoredSession.Caller caller) {
+        boolean partial;
         try {
             if (invalidatesAtCommit) {
                 expire();
             }
             login.removeStoredPassword(stored.idInCluster());
-            stored.commit(lock);
+            partial = stored.commit(caller);
         } catch (SessnodeException e) {
             if (e instanceof SessionEndedException || stored.isAbandoned()) {
                 drop();
             }
             throw e;
+        } finally {
+            if (stored.version() != null || stored.isAbandoned()) {
+                store.registries.follow(id, stored.id());
+            }
         }
         if (isValid && isWatched()) {
             watch.follow();
         }
+        return partial;
     }
 
     /** Gives up this copy, because the session has ended or has another id. Requests that use it go on, but cannot commit. */
@@ -174,9 +202,10 @@ final class SessnodeSession extends StandardSession {
         endLocally();
     }
 
-    /** Stops watching, without telling any listener. */
+    /** Gives up this copy because the context stops. The session lives on, but its local values do not. */
     void forget() {
         watch.stop();
+        unbindLocalValues();
     }
 
     /** Decides whether an attribute stays in this JVM. */
@@ -191,10 +220,6 @@ final class SessnodeSession extends StandardSession {
         return false;
     }
 
-    void didActivate(HttpSessionActivationListener listener) {
-        store.callApplication(() -> listener.sessionDidActivate(new HttpSessionEvent(getSession())));
-    }
-
     /** Only the cluster knows whether the session has been idle. */
     @Override
     public boolean isValid() {
@@ -206,7 +231,6 @@ final class SessnodeSession extends StandardSession {
     public long getIdleTimeInternal() {
         if (isValid && !isInUse() && !stored.endsHere() && stored.version() != null) {
             try {
-                store.loads.increment();
                 loaded(store.client.peek(stored.id()));
             } catch (SessionEndedException e) {
                 drop();
@@ -217,13 +241,21 @@ final class SessnodeSession extends StandardSession {
 
     @Override
     public void access() {
+        if (store.paths.defersAccess()) {
+            reload(true);
+        }
         retain();
+        // A thread of the application that creates the session of an asynchronous request never ends its access.
+        if (RequestScope.holds(this) || stored.version() != null) {
+            accessing.add(Thread.currentThread());
+        }
         super.access();
     }
 
     @Override
     public void endAccess() {
         super.endAccess();
+        suspendAccess();
         release();
     }
 
@@ -236,6 +268,9 @@ final class SessnodeSession extends StandardSession {
         watch.stop();
         if (listeners == StoredSession.Listeners.CALLER) {
             getPrincipal(); // Tomcat logs the one in its field out
+            for (String name : keys()) {
+                store.callApplication(() -> ScopedBeans.reconnect(name, values::readable));
+            }
             super.expire(notify);
         } else if (listeners == StoredSession.Listeners.ELSEWHERE) {
             RequestScope.removeCookie(this);
@@ -266,8 +301,11 @@ final class SessnodeSession extends StandardSession {
 
     @Override
     public Object getAttribute(String name) {
+        if (isKept() && name != null && !values.localNames().contains(name)) {
+            reloadKept();
+        }
         Object value = super.getAttribute(name);
-        if (value != null && !RequestScope.holds(this)) {
+        if (value != null && !RequestScope.holds(this) && !isKept()) {
             synchronized (usage) {
                 usedOutsideScope |= users > 0; // it may be changed in place before the access ends
             }
@@ -276,21 +314,29 @@ final class SessnodeSession extends StandardSession {
     }
 
     @Override
+    public Enumeration<String> getAttributeNames() {
+        if (isKept()) {
+            reloadKept();
+        }
+        return super.getAttributeNames();
+    }
+
+    @Override
     public void setAttribute(String name, Object value, boolean notify) {
         if (!isValid) { // Tomcat's message has the whole id, and the session may live on in the cluster
             throw new IllegalStateException("setAttribute: " + this + " has already been invalidated");
         }
-        if (name != null && store.settings.unreadable == Unreadable.FAIL && values.readable(name) == null) {
-            values.remove(name); // Tomcat reads the old value first
-        }
-        super.setAttribute(name, value, notify);
-        changed();
+        write(() -> {
+            if (name != null && store.settings.unreadable == Unreadable.FAIL && values.readable(name) == null) {
+                values.remove(name); // Tomcat reads the old value first
+            }
+            super.setAttribute(name, value, notify);
+        });
     }
 
     @Override
     public void removeAttribute(String name, boolean notify) {
-        super.removeAttribute(name, notify);
-        changed();
+        write(() -> super.removeAttribute(name, notify));
     }
 
     @Override
@@ -300,8 +346,9 @@ final class SessnodeSession extends StandardSession {
 
     @Override
     public void setMaxInactiveInterval(int seconds) {
-        stored.setIdleSeconds(seconds);
-        changed();
+        if (isValid && (!isKept() || reload(false))) { // Tomcat accepts this call for a session that has ended.
+            change(() -> stored.setIdleSeconds(seconds));
+        }
     }
 
     @Override
@@ -401,6 +448,65 @@ final class SessnodeSession extends StandardSession {
         invalidatesAtCommit |= store.settings.unreadable == Unreadable.INVALIDATE;
     }
 
+    private void activate(Object value) {
+        if (value instanceof HttpSessionActivationListener listener) {
+            store.callApplication(() -> listener.sessionDidActivate(new HttpSessionEvent(getSession())));
+        }
+    }
+
+    /** Reports whether the caller has kept the session, so that nothing else loads or commits for it. */
+    private boolean isKept() {
+        return !RequestScope.holds(this) && !accessing.contains(Thread.currentThread()) && isValid && !stored.endsHere()
+                && stored.version() != null;
+    }
+
+    /** Brings the copy up to date, and reports whether the session still exists. */
+    private boolean reload(boolean isAccess) {
+        try {
+            stored.reload(isAccess);
+            return true;
+        } catch (SessionEndedException e) {
+            drop();
+            return false;
+        }
+    }
+
+    private void reloadKept() {
+        if (!reload(false)) {
+            throw new IllegalStateException(this + " has already been invalidated, or has another id");
+        }
+    }
+
+    /** Changes attributes. Listeners get the newest old value, and a write is left out only if it equals that. */
+    private void write(Runnable edit) {
+        if (isKept()) {
+            reloadKept();
+        }
+        change(edit);
+    }
+
+    /** Makes a change. For a kept session it is an access of its own, whose commit includes what listeners change. */
+    private void change(Runnable edit) {
+        if (!isKept()) {
+            edit.run();
+            changed();
+            return;
+        }
+        SessnodeException earlierFailure = stored.lastFailure();
+        retain();
+        accessing.add(Thread.currentThread());
+        try {
+            edit.run();
+            commitOutsideScope();
+        } finally {
+            suspendAccess();
+            leave();
+        }
+        if (stored.lastFailure() != earlierFailure) {
+            throw stored.lastFailure(); // A parallel commit may have carried this change.
+        }
+    }
+
     private void changed() {
         if (RequestScope.holds(this) || stored.endsHere()) {
             return;
@@ -412,12 +518,18 @@ final class SessnodeSession extends StandardSession {
             }
             users++;
         }
-        release();
+        try {
+            if (isValid) {
+                reload(false);
+            }
+        } finally {
+            release();
+        }
     }
 
     private void commitOutsideScope() {
         try {
-            commit(null);
+            commit(StoredSession.Caller.OUTSIDE);
         } catch (SessionEndedException e) {
             throw new IllegalStateException("the session has ended", e);
         }
@@ -430,7 +542,7 @@ final class SessnodeSession extends StandardSession {
         synchronized (usage) {
             again = users == 1 && usedOutsideScope;
             if (!again && users > 0 && --users == 0) {
-                stored.attributes.idle();
+                accessing.clear();
                 ends = endsWhenUnused;
             }
         }
@@ -460,8 +572,15 @@ final class SessnodeSession extends StandardSession {
                 store.callApplication(() -> closer.sessionDestroyed(new HttpSessionEvent(getSession())));
             }
         }
-        for (String name : List.copyOf(values.localNames())) {
-            store.callApplication(() -> removeAttributeInternal(name, true));
-        }
+        unbindLocalValues();
+    }
+
+    /** A value that another server has stored under the name of a local one stays bound. */
+    private void unbindLocalValues() {
+        stored.attributes.objects().forEach((name, value) -> {
+            if (values.localNames().contains(name) && staysLocal(name, value) || stored.unserializable.get(name) == value) {
+                store.callApplication(() -> removeAttributeInternal(name, true));
+            }
+        });
     }
 }

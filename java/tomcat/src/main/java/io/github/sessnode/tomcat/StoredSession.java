@@ -14,6 +14,9 @@ import io.github.sessnode.Stamp;
 import io.github.sessnode.UnavailableException;
 import io.github.sessnode.UserLimit;
 import io.github.sessnode.internal.attributes.Attributes;
+import io.github.sessnode.internal.attributes.Holder;
+import io.github.sessnode.internal.attributes.Snapshot;
+import io.github.sessnode.internal.attributes.Snapshot.Stage;
 import io.github.sessnode.internal.attributes.TooLargeException;
 import io.github.sessnode.internal.web.Expiry;
 import io.github.sessnode.internal.web.Times;
@@ -21,6 +24,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 
 /** The cluster's side of a session: the version that this server knows, the changes since, and the commits that store them. */
@@ -45,7 +49,20 @@ final class StoredSession {
         ELSEWHERE
     }
 
+    /**
+     * Who commits.
+     *
+     * @param holder null outside a request
+     * @param lock the request's lock, or null
+     * @param peeks whether the request must not extend the session
+     */
+    record Caller(Holder holder, Stage stage, SessionLock lock, boolean peeks) {
+        static final Caller OUTSIDE = new Caller(null, Stage.ANSWERING, null, false);
+    }
+
     final Attributes attributes;
+    /** The attributes whose values exist only in this JVM, because their serialization failed. */
+    final Map<String, Object> unserializable = new ConcurrentHashMap<>(0);
     private final Store store;
 
     // The monitor guards these fields. Only a thread that has taken the changes commits.
@@ -107,12 +124,10 @@ final class StoredSession {
     /** Throws {@link SessionEndedException} unless the cluster has the session. A new id that this server gives it is no end. */
     void checkLive() {
         try {
-            store.loads.increment();
             store.client.peek(idInCluster());
         } catch (SessionEndedException e) {
-            Attributes.Changes turn = take(); // A commit that creates the session or changes its id may be in flight.
+            Attributes.Changes turn = take(Snapshot.EMPTY); // A commit that creates the session or changes its id may be in flight.
             try {
-                store.loads.increment();
                 store.client.peek(idInCluster());
             } finally {
                 turn.close();
@@ -158,12 +173,33 @@ final class StoredSession {
         }
     }
 
-    /** Stores the changes, if there are any. The lock may be null. */
-    void commit(SessionLock lock) {
-        try (Attributes.Changes changes = take()) {
+    /**
+     * Brings this copy up to the newest version, unless its id is not stored yet.
+     *
+     * @throws SessionEndedException if the cluster no longer has the session
+     */
+    void reload(boolean isAccess) {
+        SessionVersion known = version();
+        if (known == null || endsHere()) {
+            return;
+        }
+        try {
+            loaded(isAccess ? store.client.load(known) : store.client.peek(known));
+        } catch (SessionEndedException e) {
+            if (known.id().equals(id())) { // Otherwise a request on this server has just changed the id.
+                throw e;
+            }
+        }
+    }
+
+    /** Stores a caller's changes, if there are any, and reports whether some were left to a later commit. */
+    boolean commit(Caller caller) {
+        Snapshot snapshot = attributes.snapshot(caller.holder(), caller.stage());
+        try (Attributes.Changes changes = take(snapshot)) {
             try {
+                unserializable.keySet().removeIf(changes.values()::containsKey);
                 changes.failures().forEach(this::notSerialized);
-                Committed committed = save(changes, lock);
+                Committed committed = save(changes, caller);
                 if (committed != null) {
                     synchronized (this) {
                         version = committed.version();
@@ -185,11 +221,12 @@ final class StoredSession {
                 throw e;
             }
         }
+        return snapshot.isPartial();
     }
 
     /** Logs the session out. Of all servers that do so at once, one gets {@link Listeners#CALLER}. */
     Listeners destroy() {
-        Attributes.Changes turn = take(); // no commit may create the session or change its id meanwhile
+        Attributes.Changes turn = take(Snapshot.EMPTY); // no commit may create the session or change its id meanwhile
         try {
             SessionVersion known;
             synchronized (this) {
@@ -215,9 +252,9 @@ final class StoredSession {
         }
     }
 
-    private Attributes.Changes take() {
+    private Attributes.Changes take(Snapshot snapshot) {
         try {
-            return attributes.take(store.settings.timeout.multipliedBy(2));
+            return attributes.take(snapshot, store.settings.timeout.multipliedBy(2));
         } catch (TimeoutException e) {
             lastFailure = new UnavailableException(e.getMessage(), true, e);
             throw lastFailure;
@@ -231,11 +268,14 @@ final class StoredSession {
             }
             throw new LimitException("attribute \"" + name + "\": " + cause.getMessage());
         }
+        Map<String, Object> objects = attributes.objects();
+        unserializable.compute(name, (key, old) -> objects.get(key));
         store.warnOnce("attribute \"" + name + "\" cannot be serialized, so other servers do not see its changes", cause);
     }
 
     /** Returns null if there is nothing to commit. */
-    private Committed save(Attributes.Changes changes, SessionLock lock) {
+    private Committed save(Attributes.Changes changes, Caller caller) {
+        SessionLock lock = caller.lock();
         Duration lifetimeMax = store.client.lifetimeMax();
         SessionVersion known;
         String newId;
@@ -251,11 +291,18 @@ final class StoredSession {
             setsTimeout = known == null || idleChanged;
             idleChanged = false;
         }
+        if (known != null && caller.holder() != null && caller.holder().isSlow() && lock == null) {
+            changes.recheck(() -> {
+                return store.client.peek(known);
+            });
+        }
+        if (caller.peeks() && known != null && !changes.values().isEmpty()) {
+            store.warnOnce("a request under peekPaths extends its session, because it changes " + changes.values().keySet(), null);
+        }
         if (setsTimeout) {
             return send(expiry.addTo(commitOf(changes, known, newId).lock(lock)));
         }
-        if (expiry.isMoveDue(known, MOVES_PER_LIFETIME)) {
-            store.loads.increment();
+        if ((!caller.peeks() || !changes.values().isEmpty()) && expiry.isMoveDue(known, MOVES_PER_LIFETIME)) {
             Committed moved = expiry.tryMove(known, store.client.peek(known), commitOf(changes, known, newId).lock(lock), this::send);
             if (moved != null) {
                 return moved;
@@ -329,14 +376,12 @@ final class StoredSession {
     }
 
     private Stamp refresh(String storedId) {
-        store.loads.increment();
         SessionVersion newest = store.client.peek(storedId);
         loaded(newest);
         return newest.stamp();
     }
 
     private Committed send(Commit commit) {
-        store.commits.increment();
         return store.client.commit(commit);
     }
 }

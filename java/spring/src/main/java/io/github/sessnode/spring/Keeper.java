@@ -1,0 +1,71 @@
+package io.github.sessnode.spring;
+
+import io.github.sessnode.SessionEndedException;
+import io.github.sessnode.SessnodeClient;
+import java.util.function.Supplier;
+import org.springframework.web.context.request.RequestAttributes;
+import org.springframework.web.context.request.RequestContextHolder;
+
+/**
+ * Serves a request's session to code outside that request, such as a job or a WebSocket endpoint that has kept the HttpSession. Spring
+ * Session neither loads nor saves for such code, so each call reads the newest version, and each change is saved at once.
+ */
+final class Keeper {
+    private final SessnodeClient client;
+    private final Saver saver;
+    private final RequestScope scope;
+    private final Supplier<RequestScope> currentScope;
+
+    Keeper(SessnodeClient client, Saver saver, RequestScope scope, Supplier<RequestScope> currentScope) {
+        this.client = client;
+        this.saver = saver;
+        this.scope = scope;
+        this.currentScope = currentScope;
+    }
+
+    boolean isCallerOutside() {
+        return currentScope.get() != scope;
+    }
+
+    /** Brings the copy up to date. This is no access. */
+    void refresh(SessnodeSession session) {
+        SessnodeSession.State state = session.state();
+        try {
+            if (state.isInCluster() && !worksForRequest()) {
+                session.refreshed(client.peek(state.stored()));
+            }
+        } catch (SessionEndedException e) {
+            if (scope.isOver()) { // Otherwise the request may be giving the session a new id.
+                session.end();
+            }
+        }
+        checkLive(session);
+    }
+
+    /** Saves a change. While the request runs, it alone saves a session that is new or has a new id. */
+    void save(SessnodeSession session) {
+        if (worksForRequest() || !scope.isOver() && !session.state().isInCluster()) {
+            return;
+        }
+        saver.saveKept(session);
+        if (!session.state().expired()) {
+            checkLive(session);
+        }
+    }
+
+    /** Reports whether Spring has bound this thread to the running request, as for a controller's Callable. */
+    private boolean worksForRequest() {
+        RequestAttributes bound = RequestContextHolder.getRequestAttributes();
+        try {
+            return bound != null && !scope.isOver() && bound.getAttribute(SessnodeFilter.SCOPE, RequestAttributes.SCOPE_REQUEST) == scope;
+        } catch (IllegalStateException completed) {
+            return false;
+        }
+    }
+
+    private void checkLive(SessnodeSession session) {
+        if (scope.isOver() && session.state().ended()) {
+            throw new IllegalStateException("the session has ended, or has another id");
+        }
+    }
+}
