@@ -15,7 +15,8 @@ const (
 	DurableAll  = replica.DurableAll  // DurableAll waits for all backups. It is the default.
 	DurableOne  = replica.DurableOne  // DurableOne waits for one backup.
 	DurableNone = replica.DurableNone // DurableNone does not wait for backups.
-	DurableDisc = replica.DurableDisc // DurableDisc waits for all backups and for the disk of every replica; see sessnode serve -disk.
+	DurableDisk = replica.DurableDisk // DurableDisk waits for all backups and for the disk of every replica; see sessnode serve -disk.
+	DurableDisc = DurableDisk         // DurableDisc is another spelling of DurableDisk.
 )
 
 // Limits bounds the size and lifetime of sessions. Limits are configured on the nodes.

@@ -183,7 +183,7 @@ func (c *Client) Commit(ctx context.Context, commit *replica.Commit) (replica.Re
 	switch {
 	case len(commit.Changes) > changesMax:
 		return refused(errTooMany)
-	case commit.Durability > replica.DurableDisc: // nodes close the connection on an unknown value
+	case commit.Durability > replica.DurableDisk: // nodes close the connection on an unknown value
 		return refused(fmt.Errorf("%w: durability %d is invalid: use all, one, none or disk", replica.ErrBadRequest, commit.Durability))
 	}
 	s := c.begin(ctx)

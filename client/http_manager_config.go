@@ -123,7 +123,7 @@ func (c ManagerConfig) validate() error {
 		return fmt.Errorf("manager: Idle is %v; it must be at least 1s", c.Idle)
 	case c.Lifetime < 0:
 		return fmt.Errorf("manager: Lifetime is %v; it must not be negative", c.Lifetime)
-	case c.Durability > replica.DurableDisc:
+	case c.Durability > replica.DurableDisk:
 		return fmt.Errorf("manager: Durability is %d, which is not a valid value", c.Durability)
 	case c.Tracking > TrackAlways:
 		return fmt.Errorf("manager: Tracking is %d, which is not a valid value", c.Tracking)

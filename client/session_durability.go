@@ -12,7 +12,7 @@ func (s *Session) SetDurability(d replica.Durability) error {
 	if s == nil {
 		return ErrNotWrapped
 	}
-	if d > replica.DurableDisc {
+	if d > replica.DurableDisk {
 		return fmt.Errorf("%w: durability %d is invalid: use all, one, none or disk", replica.ErrBadRequest, d)
 	}
 	s.mu.Lock()

@@ -173,7 +173,7 @@ func TestCommitWaitsForDisks(t *testing.T) {
 				defer visitor.Close()
 				id := write(t, visitor, 1)[0]
 				_, err := visitor.Commit(context.Background(), &replica.Commit{
-					Key: keyOf(id), Changes: []replica.Change{{Name: "n", Value: []byte("0")}}, Durability: replica.DurableDisc,
+					Key: keyOf(id), Changes: []replica.Change{{Name: "n", Value: []byte("0")}}, Durability: replica.DurableDisk,
 				})
 				if !errors.Is(err, test.want) {
 					t.Fatalf("commit: %v, want %v", err, test.want)

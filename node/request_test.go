@@ -19,7 +19,7 @@ func TestBadCommitIsNotPassedOn(t *testing.T) {
 			key := replica.Key{App: "test", ID: id}
 			for _, m := range c.nodes {
 				for name, commit := range map[string]replica.Commit{
-					"not-after": {Key: key, NotAfter: -1}, "durability": {Key: key, Durability: replica.DurableDisc + 1},
+					"not-after": {Key: key, NotAfter: -1}, "durability": {Key: key, Durability: replica.DurableDisk + 1},
 				} {
 					if _, err := m.node.Commit(context.Background(), &commit); !errors.Is(err, replica.ErrBadRequest) {
 						t.Errorf("%s: %v, want %v", name, err, replica.ErrBadRequest)

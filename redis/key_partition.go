@@ -66,7 +66,7 @@ func (s *Server) raiseFloor(ctx context.Context, f *found) error {
 	if mark, ok := replica.Provisional(f.pointer); ok {
 		c.Changes = append(c.Changes, mark)
 	}
-	c.Durability = replica.DurableDisc
+	c.Durability = replica.DurableDisk
 	res, err := s.commit(ctx, &c)
 	if res.Status == replica.StatusNotEnoughCopies && res.Copies > 0 { // like a logout, it waits only for the disks that work
 		return nil

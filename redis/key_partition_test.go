@@ -130,7 +130,7 @@ func (s *cutOffStore) Load(ctx context.Context, l *replica.Load) (replica.Result
 }
 
 func (s *cutOffStore) Commit(ctx context.Context, c *replica.Commit) (replica.Result, error) {
-	if !c.Destroy && c.Durability != replica.DurableDisc {
+	if !c.Destroy && c.Durability != replica.DurableDisk {
 		s.unsaved.Add(1)
 	}
 	return s.Store.Commit(ctx, c)

@@ -62,7 +62,7 @@ func (m *Request) Validate(slots int) error {
 		return fmt.Errorf("%w: the deadline is negative", ErrBadRequest)
 	case c != nil && c.NotAfter < 0:
 		return fmt.Errorf("%w: not-after is negative", ErrBadRequest)
-	case c != nil && c.Durability > DurableDisc:
+	case c != nil && c.Durability > DurableDisk:
 		return fmt.Errorf("%w: there is no durability %d", ErrBadRequest, c.Durability)
 	case c != nil && c.Import != nil:
 		if err := c.validateImport(); err != nil {

@@ -17,7 +17,9 @@ const (
 	DurableAll  Durability = 0 // DurableAll waits for every backup of the slot.
 	DurableOne  Durability = 1 // DurableOne waits for the first backup to answer.
 	DurableNone Durability = 2 // DurableNone waits for the primary alone.
-	DurableDisc Durability = 3 // DurableDisc waits for every backup, and for the disks of all replicas.
+	DurableDisk Durability = 3 // DurableDisk waits for every backup, and for the disks of all replicas.
+
+	DurableDisc = DurableDisk // DurableDisc is another spelling of DurableDisk.
 )
 
 // Commit is a client's change to one session, applied whole or not at all. Fields that are zero change nothing; a commit
@@ -117,7 +119,7 @@ func (s *Slot) Commit(now Instant, t Token, c *Commit, fx *Effects) {
 		return
 	}
 	item := &logEntry{
-		entry:         Entry{Request: c.Request, NotAfter: c.NotAfter, Disc: c.Durability == DurableDisc},
+		entry:         Entry{Request: c.Request, NotAfter: c.NotAfter, Disc: c.Durability == DurableDisk},
 		backupsNeeded: s.backupsNeeded(c.Durability),
 		destroys:      c.Destroy,
 		replyTo:       c.Asker,
@@ -140,7 +142,7 @@ func (s *Slot) answerRetry(t Token, c *Commit, old remembered, fx *Effects) {
 	}
 	item := s.tail.at(old.seq)
 	switch {
-	case c.Durability == DurableDisc && item == nil && old.seq > 0 && s.countStored(old.seq) < s.copyCount(old.seq):
+	case c.Durability == DurableDisk && item == nil && old.seq > 0 && s.countStored(old.seq) < s.copyCount(old.seq):
 		fx.done(t, Result{Status: StatusUnavailable, Detail: "the commit is not on all disks yet", Unsure: true})
 	case s.primary.uncompared && item == nil:
 		fx.done(t, s.commitResult(old.Stamp, 1, c.Destroy))
@@ -238,7 +240,7 @@ func (s *Slot) touch(now Instant, t Token, r *record, fx *Effects) {
 func (s *Slot) backupsNeeded(d Durability) int {
 	least := max(0, s.cfg.MinCopies-1)
 	switch d {
-	case DurableAll, DurableDisc:
+	case DurableAll, DurableDisk:
 		return max(least, s.backupCount())
 	case DurableOne:
 		return max(least, 1)

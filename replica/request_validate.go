@@ -25,7 +25,7 @@ func (c *Commit) validate(l *Limits, slot uint32, slots int) error {
 		return fmt.Errorf("%w: DestroyIf is set, but Destroy is not", ErrBadRequest)
 	case c.Create && (!c.If.IsZero() || !c.Lock.IsZero()):
 		return fmt.Errorf("%w: a session that is being created has no stamp or lock yet", ErrBadRequest)
-	case c.Durability > DurableDisc:
+	case c.Durability > DurableDisk:
 		return fmt.Errorf("%w: durability %d is none of all, one, none, disk", ErrBadRequest, c.Durability)
 	case c.Idle < 0 || c.Lifetime < 0:
 		return fmt.Errorf("%w: negative timeout", ErrBadRequest)

@@ -70,7 +70,7 @@ func badRequests(st *storeTest) {
 		"idle time-out under 1s":   {Key: key, Configure: true, Idle: idleMin / 2},
 		"create, idle under 1s":    {Key: other, Create: true, Idle: idleMin / 2},
 		"negative not-after":       {Key: key, Changes: set("a", "2"), NotAfter: -1},
-		"unknown durability":       {Key: key, Changes: set("a", "2"), Durability: replica.DurableDisc + 1},
+		"unknown durability":       {Key: key, Changes: set("a", "2"), Durability: replica.DurableDisk + 1},
 	} {
 		if _, err := st.commit(c); !errors.Is(err, replica.ErrBadRequest) {
 			st.Errorf("%s: commit = %v, want %v", name, err, replica.ErrBadRequest)

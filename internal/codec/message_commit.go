@@ -18,7 +18,7 @@ const (
 
 	// The optional second flags, after the changes.
 	commitLock = 1 << 0
-	commitDisk = 1 << 1 // the durability is DurableDisc; without this flag it would be DurableAll
+	commitDisk = 1 << 1 // the durability is DurableDisk; without this flag it would be DurableAll
 	// commitImport means that a session follows, to be merged. The commit then also destroys the session on a condition, which a node
 	// that does not know this flag refuses.
 	commitImport     = 1 << 2
@@ -33,7 +33,7 @@ const (
 
 func commitFlags(c *replica.Commit) byte {
 	durability := c.Durability
-	if durability == replica.DurableDisc {
+	if durability == replica.DurableDisk {
 		durability = replica.DurableAll
 	}
 	return byte(min(durability, commitDurability)) | // the receiver refuses 3
@@ -68,7 +68,7 @@ func appendCommit(b []byte, c *replica.Commit, now time.Duration) []byte {
 		b = appendText(b, c.Changes[i].Name)
 		b = appendOptional(b, c.Changes[i].Value, !c.Changes[i].Delete)
 	}
-	more := bitIf(!c.Lock.IsZero(), commitLock) | bitIf(c.Durability == replica.DurableDisc, commitDisk) | bitIf(c.Import != nil, commitImport) |
+	more := bitIf(!c.Lock.IsZero(), commitLock) | bitIf(c.Durability == replica.DurableDisk, commitDisk) | bitIf(c.Import != nil, commitImport) |
 		bitIf(c.Deadline != 0, commitDeadline) | bitIf(!c.DestroyIf.IsZero(), commitDestroyIf) | bitIf(c.Reason != 0, commitReason) |
 		bitIf(c.Slack, commitSlack) | bitIf(c.IfDeadline != 0, commitIfDeadline)
 	if more != 0 {
@@ -121,7 +121,7 @@ func readCommit(r *reader, c *replica.Commit) {
 			c.Lock = r.stamp("lock")
 		}
 		if more&commitDisk != 0 {
-			c.Durability = replica.DurableDisc
+			c.Durability = replica.DurableDisk
 		}
 		if more&commitImport != 0 {
 			c.Import, c.Destroy, c.If = readPart(r).Session, false, replica.Stamp{}

@@ -124,7 +124,7 @@ func (f filler) mend(v reflect.Value) {
 	case *replica.Verdict:
 		*m %= replica.Busy + 1
 	case *replica.Durability:
-		*m %= replica.DurableDisc + 1
+		*m %= replica.DurableDisk + 1
 	case *replica.Attr:
 		m.Cold = 0 // never sent
 		if m.Deleted {

@@ -39,7 +39,7 @@ func TestChecked(t *testing.T) {
 	for name, bad := range map[string]Target{
 		"no store":   {},
 		"long name":  {Store: store, App: strings.Repeat("a", replica.AppLenMax+1)},
-		"durability": {Store: store, Durability: replica.DurableDisc + 1},
+		"durability": {Store: store, Durability: replica.DurableDisk + 1},
 	} {
 		if _, err := bad.Checked(); err == nil {
 			t.Errorf("%s: no error", name)

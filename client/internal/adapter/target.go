@@ -30,7 +30,7 @@ func (t Target) Checked() (Target, error) {
 	switch {
 	case len(t.App) > replica.AppLenMax:
 		return t, fmt.Errorf("application name of %d bytes, limit %d", len(t.App), replica.AppLenMax)
-	case t.Durability > replica.DurableDisc:
+	case t.Durability > replica.DurableDisk:
 		return t, fmt.Errorf("durability is %d, which is not a valid value", t.Durability)
 	}
 	return t, nil
