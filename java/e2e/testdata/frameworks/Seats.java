@@ -31,6 +31,7 @@ public class Seats {
     @Autowired
     private Cart cart;
 
+    /** The seats that one session has taken. */
     @SessionScope
     public static class Cart implements Serializable {
         private final List<String> seats = new ArrayList<>();

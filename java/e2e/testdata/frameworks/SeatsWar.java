@@ -9,6 +9,7 @@ import org.springframework.web.servlet.config.annotation.EnableWebMvc;
 
 /** Runs Seats in Tomcat. */
 public class SeatsWar extends AbstractSecurityWebApplicationInitializer {
+    /** Enables Spring MVC. */
     @Configuration
     @EnableWebMvc
     public static class Mvc {

@@ -12,6 +12,7 @@ import org.apache.wicket.util.resource.StringResourceStream;
 
 /** Counts clicks in a stateful page, with Wicket's defaults. */
 public class WicketCounter extends WebApplication {
+    /** A stateful page that counts the clicks on its link. */
     public static class Home extends WebPage implements IMarkupResourceStreamProvider {
         private int clicks;
 
