@@ -42,6 +42,12 @@
       <groupId>io.github.sessnode</groupId>
       <artifactId>sessnode-testing</artifactId>
     </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-context</artifactId>
+      <version>${spring6.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

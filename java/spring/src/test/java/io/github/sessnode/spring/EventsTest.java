@@ -7,16 +7,24 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.github.sessnode.Commit;
 import io.github.sessnode.SessionEvent;
 import io.github.sessnode.SessnodeClient;
+import io.github.sessnode.testing.Await;
+import jakarta.servlet.http.HttpSessionEvent;
 import jakarta.servlet.http.HttpSessionListener;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.event.EventListener;
@@ -76,6 +84,18 @@ class EventsTest {
     }
 
     @Test
+    void listenersWaitForTheStartAndCanCleanUpWithAWatch() {
+        try (Server server = Server.connected(new SpringApplicationBuilder(Shop.class, Online.class), "sessnode.application=online")) {
+            Online online = server.context().getBean(Online.class);
+            assertFalse(online.heardDuringStart);
+            String id = online.created.orTimeout(2, TimeUnit.MINUTES).join();
+            assertEquals(Set.of(id), online.ids);
+            server.client().commit(Commit.destroy(id));
+            Await.until("the entry is removed", online.ids::isEmpty);
+        }
+    }
+
+    @Test
     void onlyEventsWithAListenerAreWanted() {
         assertEquals(List.of(false, false, false), wanted(ToAll.class));
         assertEquals(List.of(false, true, true), wanted(ToEnds.class));
@@ -95,6 +115,44 @@ class EventsTest {
         try (var context = new AnnotationConfigApplicationContext(listener)) {
             return Stream.of(SessionCreatedEvent.class, SessionDeletedEvent.class, SessionExpiredEvent.class)
                     .map(event -> Listeners.want(context, event)).toList();
+        }
+    }
+
+    /** Keeps the ids of live sessions. It creates a session in the last phase of the start, when the subscription already runs. */
+    static class Online implements HttpSessionListener, SmartLifecycle {
+        private final Set<String> ids = ConcurrentHashMap.newKeySet();
+        private final CompletableFuture<String> created = new CompletableFuture<>();
+        private final SessnodeClient client;
+        private boolean heardDuringStart;
+        private boolean running;
+
+        Online(SessnodeClient client) {
+            this.client = client;
+        }
+
+        @Override
+        public void sessionCreated(HttpSessionEvent event) {
+            String id = event.getSession().getId();
+            ids.add(id);
+            client.watch(id, end -> ids.remove(id));
+            created.complete(id);
+        }
+
+        @Override
+        public void start() {
+            client.commit(Commit.create(SessnodeClient.newId()));
+            heardDuringStart = created.copy().completeOnTimeout(null, 1, TimeUnit.SECONDS).join() != null;
+            running = true;
+        }
+
+        @Override
+        public void stop() {
+            running = false;
+        }
+
+        @Override
+        public boolean isRunning() {
+            return running;
         }
     }
 

@@ -1,56 +1,66 @@
 package io.github.sessnode.tomcat;
 
 import io.github.sessnode.internal.attributes.Attributes;
+import jakarta.servlet.http.HttpSessionAttributeListener;
+import jakarta.servlet.http.HttpSessionBindingEvent;
+import jakarta.servlet.http.HttpSessionBindingListener;
 import java.util.AbstractMap;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 
 /** Takes the place of the map in StandardSession, so that Tomcat's own code checks arguments and calls listeners. */
 final class AttributeMap extends AbstractMap<String, Object> implements ConcurrentMap<String, Object> {
     private final SessnodeSession session;
     private final Attributes attributes;
-    private final Set<String> localNames = ConcurrentHashMap.newKeySet(0);
+    private final Store store;
+    private final LocalValues locals;
 
-    AttributeMap(SessnodeSession session, Attributes attributes) {
+    AttributeMap(Store store, SessnodeSession session) {
+        this.store = store;
         this.session = session;
-        this.attributes = attributes;
+        attributes = session.stored.attributes;
+        locals = session.stored.locals;
     }
 
-    /** Returns the names of the attributes that stay in this JVM. */
-    Set<String> localNames() {
-        return localNames;
+    /** Unbinds the local values that another server has removed or overwritten. */
+    void unbindReplaced() {
+        locals.takeReplaced().forEach(this::unbind);
+    }
+
+    /** Unbinds all local values. */
+    void unbindLocal() {
+        locals.takeAll().forEach(this::unbind);
     }
 
     @Override
     public Object get(Object key) {
+        unbindReplaced();
         return attributes.get(RequestScope.holderOf(session), (String) key);
     }
 
     @Override
     public Object put(String name, Object value) {
+        unbindReplaced();
         readable(name); // Listeners get the old value as an object.
         if (session.staysLocal(name, value)) {
-            localNames.add(name);
-            return attributes.setLocal(name, value);
+            return locals.setLocal(name, value);
         }
-        localNames.remove(name);
-        return attributes.set(RequestScope.holderOf(session), name, value);
+        return locals.setShared(RequestScope.holderOf(session), name, value);
     }
 
     @Override
     public Object remove(Object key) {
         String name = (String) key;
+        unbindReplaced();
         readable(name);
-        session.stored.unserializable.remove(name);
-        localNames.remove(name);
-        return attributes.set(RequestScope.holderOf(session), name, null);
+        return locals.setShared(RequestScope.holderOf(session), name, null);
     }
 
     @Override
     public Set<String> keySet() {
+        unbindReplaced();
         return attributes.names();
     }
 
@@ -87,6 +97,19 @@ final class AttributeMap extends AbstractMap<String, Object> implements Concurre
             return attributes.inspect(name);
         } catch (IllegalStateException unreadable) {
             return null;
+        }
+    }
+
+    /** Calls the listeners as Tomcat's removal does, which cannot be used because it would also remove the stored value. */
+    private void unbind(String name, Object value) {
+        HttpSessionBindingEvent event = new HttpSessionBindingEvent(session.getSession(), name, value);
+        if (value instanceof HttpSessionBindingListener listener) {
+            store.callApplication(() -> listener.valueUnbound(event));
+        }
+        for (Object each : store.manager.getContext().getApplicationEventListeners()) {
+            if (each instanceof HttpSessionAttributeListener listener) {
+                store.callApplication(() -> listener.attributeRemoved(event));
+            }
         }
     }
 }

@@ -20,11 +20,13 @@ final class EndEvents implements LifecycleListener {
     /** A mark that is older than this, at the session's end, stems from a logout that failed. */
     private static final long MARK_AGE_MAX_MILLIS = 120_000;
     private static final int NAME_LENGTH_MAX = 48;
+    private static final String SPRING_ROOT = "org.springframework.web.context.WebApplicationContext.ROOT";
 
     private final Store store;
     private final Copies copies;
     private final Context context;
     private final boolean connected;
+    private volatile boolean closed;
     private volatile Subscription subscription; // null unless the application runs
 
     /** Consumes events only while the application runs. Tomcat starts a manager before the filters and servlets, and stops it later. */
@@ -50,6 +52,7 @@ final class EndEvents implements LifecycleListener {
 
     /** Waits for running listeners. Later events go to other servers, or wait. */
     void close() {
+        closed = true;
         context.removeLifecycleListener(this);
         Subscription running = subscription;
         subscription = null;
@@ -64,6 +67,13 @@ final class EndEvents implements LifecycleListener {
             if (Reflection.isA(value, "org.springframework.context.ApplicationContext")) {
                 store.registries.add(value);
             }
+        }
+        SpringStart.after(context.getServletContext().getAttribute(SPRING_ROOT), this::applicationStarted);
+    }
+
+    private void applicationStarted() {
+        if (closed) {
+            return;
         }
         Thread thread = Thread.currentThread();
         ClassLoader before = thread.getContextClassLoader();

@@ -60,7 +60,7 @@ final class SessnodeSession extends StandardSession {
         this.store = store;
         stored = new StoredSession(store,
                 new Attributes(store.serializer, store.settings.unreadable, this::unreadable, this::activate), storedId);
-        values = new AttributeMap(this, stored.attributes);
+        values = new AttributeMap(store, this);
         login = new Login(store, stored.attributes);
         watch = new EndWatch(store, this);
         attributes = values;
@@ -128,7 +128,7 @@ final class SessnodeSession extends StandardSession {
 
     /** Reports whether something in this JVM must hear of the session's end. */
     boolean isWatched() {
-        return hasLocalListeners || !values.localNames().isEmpty() || !stored.unserializable.isEmpty();
+        return hasLocalListeners || !stored.locals.isEmpty();
     }
 
     boolean belongsTo(SignOns.SignOn other) {
@@ -169,6 +169,7 @@ final class SessnodeSession extends StandardSession {
             if (invalidatesAtCommit) {
                 expire();
             }
+            values.unbindReplaced();
             login.removeStoredPassword(stored.idInCluster());
             partial = stored.commit(caller);
         } catch (SessnodeException e) {
@@ -205,12 +206,12 @@ final class SessnodeSession extends StandardSession {
     /** Gives up this copy because the context stops. The session lives on, but its local values do not. */
     void forget() {
         watch.stop();
-        unbindLocalValues();
+        values.unbindLocal();
     }
 
     /** Decides whether an attribute stays in this JVM. */
     boolean staysLocal(String name, Object value) {
-        if (exclude(name, value) || value.getClass().getName().startsWith(WEBSOCKET_PACKAGE)) {
+        if (exclude(name, value) || isOfWebSockets(value)) {
             return true;
         }
         if (!isAttributeDistributable(name, value)) {
@@ -218,6 +219,15 @@ final class SessnodeSession extends StandardSession {
             return true;
         }
         return false;
+    }
+
+    static boolean isOfWebSockets(Object value) {
+        return value.getClass().getName().startsWith(WEBSOCKET_PACKAGE);
+    }
+
+    @Override
+    protected boolean exclude(String name, Object value) {
+        return name.startsWith(LocalValues.PREFIX) || super.exclude(name, value);
     }
 
     /** Only the cluster knows whether the session has been idle. */
@@ -301,7 +311,7 @@ final class SessnodeSession extends StandardSession {
 
     @Override
     public Object getAttribute(String name) {
-        if (isKept() && name != null && !values.localNames().contains(name)) {
+        if (isKept() && name != null && !stored.locals.isPrivate(name)) {
             reloadKept();
         }
         Object value = super.getAttribute(name);
@@ -568,19 +578,10 @@ final class SessnodeSession extends StandardSession {
         store.callApplication(() -> fireSessionEvent(SESSION_DESTROYED_EVENT, null));
         for (Object listener : manager.getContext().getApplicationLifecycleListeners()) {
             // Older releases close WebSockets in a session listener, newer ones when an attribute is unbound.
-            if (listener instanceof HttpSessionListener closer && listener.getClass().getName().startsWith(WEBSOCKET_PACKAGE)) {
+            if (listener instanceof HttpSessionListener closer && isOfWebSockets(listener)) {
                 store.callApplication(() -> closer.sessionDestroyed(new HttpSessionEvent(getSession())));
             }
         }
-        unbindLocalValues();
-    }
-
-    /** A value that another server has stored under the name of a local one stays bound. */
-    private void unbindLocalValues() {
-        stored.attributes.objects().forEach((name, value) -> {
-            if (values.localNames().contains(name) && staysLocal(name, value) || stored.unserializable.get(name) == value) {
-                store.callApplication(() -> removeAttributeInternal(name, true));
-            }
-        });
+        values.unbindLocal();
     }
 }

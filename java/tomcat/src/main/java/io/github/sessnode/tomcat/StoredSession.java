@@ -24,7 +24,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 
 /** The cluster's side of a session: the version that this server knows, the changes since, and the commits that store them. */
@@ -61,8 +60,7 @@ final class StoredSession {
     }
 
     final Attributes attributes;
-    /** The attributes whose values exist only in this JVM, because their serialization failed. */
-    final Map<String, Object> unserializable = new ConcurrentHashMap<>(0);
+    final LocalValues locals;
     private final Store store;
 
     // The monitor guards these fields. Only a thread that has taken the changes commits.
@@ -83,6 +81,7 @@ final class StoredSession {
         this.store = store;
         this.attributes = attributes;
         this.id = id;
+        locals = new LocalValues(attributes);
     }
 
     synchronized String id() {
@@ -195,10 +194,14 @@ final class StoredSession {
     /** Stores a caller's changes, if there are any, and reports whether some were left to a later commit. */
     boolean commit(Caller caller) {
         Snapshot snapshot = attributes.snapshot(caller.holder(), caller.stage());
+        boolean foundLocal = false;
         try (Attributes.Changes changes = take(snapshot)) {
             try {
-                unserializable.keySet().removeIf(changes.values()::containsKey);
+                locals.serialized(changes.values());
                 changes.failures().forEach(this::notSerialized);
+                for (String name : changes.failures().keySet()) {
+                    foundLocal |= locals.notSerialized(name);
+                }
                 Committed committed = save(changes, caller);
                 if (committed != null) {
                     synchronized (this) {
@@ -221,7 +224,7 @@ final class StoredSession {
                 throw e;
             }
         }
-        return snapshot.isPartial();
+        return foundLocal ? commit(caller) : snapshot.isPartial(); // The second commit tells other servers of the local value.
     }
 
     /** Logs the session out. Of all servers that do so at once, one gets {@link Listeners#CALLER}. */
@@ -268,8 +271,6 @@ final class StoredSession {
             }
             throw new LimitException("attribute \"" + name + "\": " + cause.getMessage());
         }
-        Map<String, Object> objects = attributes.objects();
-        unserializable.compute(name, (key, old) -> objects.get(key));
         store.warnOnce("attribute \"" + name + "\" cannot be serialized, so other servers do not see its changes", cause);
     }
 

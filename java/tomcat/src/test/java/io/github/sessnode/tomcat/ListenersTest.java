@@ -13,6 +13,8 @@ import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpSession;
 import jakarta.servlet.http.HttpSessionBindingEvent;
 import jakarta.servlet.http.HttpSessionBindingListener;
+import jakarta.servlet.http.HttpSessionEvent;
+import jakarta.servlet.http.HttpSessionListener;
 import jakarta.websocket.DeploymentException;
 import jakarta.websocket.Endpoint;
 import jakarta.websocket.EndpointConfig;
@@ -26,13 +28,17 @@ import java.net.http.WebSocket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -45,6 +51,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.context.support.GenericApplicationContext;
 
 /** Where and when listeners run. */
 final class ListenersTest {
@@ -64,6 +71,14 @@ final class ListenersTest {
         @Override
         public void valueUnbound(HttpSessionBindingEvent event) {
             Journal.add(event.getSession(), "unbound handle");
+        }
+    }
+
+    /** Is not serializable, and runs an action when it is unbound. */
+    private record Cleanup(Runnable action) implements HttpSessionBindingListener {
+        @Override
+        public void valueUnbound(HttpSessionBindingEvent event) {
+            action.run();
         }
     }
 
@@ -167,6 +182,71 @@ final class ListenersTest {
     void valueThatFailsToSerializeIsUnbound(Site site) {
         Visitor visitor = site.visitor().set(A, "handle", new Handle(new Object())).change(B, HttpSession::invalidate);
         Await.until("the value is unbound", () -> Journal.of(visitor).contains("unbound handle"));
+    }
+
+    @ParameterizedTest(autoCloseArguments = false)
+    @MethodSource("both")
+    void localValueIsUnboundOnceWhenAnotherServerOverwritesOrRemovesIt(Site site) {
+        for (String replacement : Arrays.asList("new", null)) {
+            Visitor visitor = site.visitor();
+            AtomicInteger unbound = new AtomicInteger();
+            for (int round = 1; round <= 2; round++) {
+                visitor.set(A, "plain", new Cleanup(unbound::incrementAndGet)).set(A, "handle", new Handle(new Object()));
+                visitor.set(B, "other", round);
+                for (String name : List.of("plain", "handle")) {
+                    assertEquals("true", visitor.read(A, session -> session.getAttribute(name) instanceof HttpSessionBindingListener));
+                    visitor.set(B, name, replacement);
+                    assertEquals(String.valueOf(replacement), visitor.get(A, name));
+                    assertEquals(String.valueOf(replacement), visitor.get(B, name));
+                }
+                assertEquals(List.of(round, round), List.of(unbound.get(), Collections.frequency(Journal.of(visitor), "unbound handle")));
+            }
+            visitor.change(A, HttpSession::invalidate);
+            assertEquals(List.of(2, 2), List.of(unbound.get(), Collections.frequency(Journal.of(visitor), "unbound handle")));
+        }
+    }
+
+    @Test
+    void eachServerOfADistributableApplicationCleansItsOwnMap() {
+        Set<String> online = ConcurrentHashMap.newKeySet();
+        HttpSessionListener listener = new HttpSessionListener() {
+            @Override
+            public void sessionCreated(HttpSessionEvent event) {
+                online.add("a");
+                event.getSession().setAttribute("sessnode.local.online", new Cleanup(() -> online.remove("a")));
+            }
+        };
+        try (Site site = Site.of("own-map", context -> context.setDistributable(true))) {
+            site.context(A).addApplicationLifecycleListener(listener);
+            for (Consumer<HttpSession> end : List.<Consumer<HttpSession>>of(HttpSession::invalidate, s -> s.setMaxInactiveInterval(1))) {
+                online.add("b");
+                Visitor visitor = site.visitor().set(A, "x", 1).set(B, "sessnode.local.online", new Cleanup(() -> online.remove("b")));
+                visitor.get(A, "x");
+                assertEquals(Set.of("a", "b"), online);
+                visitor.change(B, end::accept);
+                Await.until("both servers have cleaned up", online::isEmpty);
+            }
+        }
+    }
+
+    @Test
+    void listenersWaitForASpringApplicationThatEmbedsTomcat() {
+        try (Site first = new Site("in-spring"); Site second = new Site("in-spring"); var spring = new GenericApplicationContext()) {
+            first.deploy(A, context -> { });
+            Visitor visitor = first.visitor().set(A, "seat", "7A");
+            first.undeploy();
+            second.client().commit(Commit.destroy(visitor.storedId()));
+            spring.registerBean("early", Object.class, () -> {
+                second.deploy(B, context -> context.addServletContainerInitializer((classes, servletContext) ->
+                        servletContext.setAttribute("org.springframework.web.context.WebApplicationContext.ROOT", spring), null));
+                spring.publishEvent("an event during the start");
+                new CompletableFuture<Void>().completeOnTimeout(null, 1, TimeUnit.SECONDS).join();
+                return Journal.ends(visitor);
+            });
+            spring.refresh();
+            assertEquals(List.of(), spring.getBean("early"));
+            Await.until("the listener has run", () -> !Journal.ends(visitor).isEmpty());
+        }
     }
 
     @Test

@@ -182,6 +182,14 @@ public final class Attributes {
         return put(null, Names.stored(name), Objects.requireNonNull(value, "value"), true);
     }
 
+    /** Gives up an object and its pending write, if the attribute still has it. The stored value shows again. */
+    public synchronized void forget(String name, Object value) {
+        Entry entry = entries.get(Names.stored(name));
+        if (entry != null && entry.held != null && entry.held.value == value) {
+            dropWrite(entry);
+        }
+    }
+
     /** Removes an attribute, also an unreadable one. */
     public void remove(String name) {
         set(name, null);
@@ -311,6 +319,12 @@ public final class Attributes {
         if (!holder.finished) {
             holder.claims.values().forEach(claims -> claims.forEach(claim -> claim.held.handouts++));
         }
+    }
+
+    private void dropWrite(Entry entry) {
+        entry.held = null;
+        entry.writtenTick = ++tick;
+        entry.settledTick = tick;
     }
 
     private Entry entry(String key) {
@@ -584,9 +598,7 @@ public final class Attributes {
                 for (Entry entry : entries.values()) {
                     boolean wasSent = values.containsKey(entry.name);
                     if (entry.isPending() && (wasSent || entry.writer != null) && entry.writtenTick <= takenTick) {
-                        entry.held = null;
-                        entry.writtenTick = ++tick;
-                        entry.settledTick = tick;
+                        dropWrite(entry);
                     }
                 }
             }
