@@ -281,6 +281,9 @@ final class RequestScope implements AsyncListener {
         }
         Session session = request.getSessionInternal(false);
         use(session);
+        if (session instanceof SessnodeSession shared) {
+            shared.stored.attributes.awaitAdmission();
+        }
         findOrigin(session instanceof SessnodeSession copy ? copy : null);
         if (failure != null) {
             if (session instanceof UnavailableSession unavailable) {

@@ -3,6 +3,7 @@ package io.github.sessnode.tomcat;
 import static io.github.sessnode.tomcat.Server.A;
 import static io.github.sessnode.tomcat.Server.B;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.sessnode.testing.Await;
 import jakarta.servlet.AsyncContext;
@@ -18,6 +19,7 @@ import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -145,6 +147,25 @@ final class LiveObjectsTest {
         }, task -> new Thread(task).start())).limit(6).toList();
         bookings.forEach(CompletableFuture::join);
         assertEquals("240/240", visitor.get(B, "ledger"));
+    }
+
+    @Test
+    @Tag("slow")
+    void objectIsStoredWhileRequestsOverlapWithoutAGap() {
+        List<CompletableFuture<?>> bookings = new ArrayList<>();
+        boolean stored = false;
+        while (!stored && bookings.size() < 300) {
+            bookings.add(visitor.start(A, (request, response) -> {
+                Guard.OBJECT.book(request.getSession(), () -> { });
+                Thread.sleep(400);
+                return null;
+            }));
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
+            stored = !visitor.get(B, "ledger").equals("0/0");
+        }
+        bookings.forEach(CompletableFuture::join);
+        assertTrue(stored, "no booking was stored while new ones kept arriving");
+        assertEquals(bookings.size() + "/" + bookings.size(), visitor.get(B, "ledger"));
     }
 
     @Test

@@ -56,6 +56,7 @@ public final class Attributes {
     private static final int ACTIVATION_WAIT_MILLIS = 1_000;
 
     final Serializer serializer;
+    final Admission admission = new Admission();
     private final Unreadable policy;
     private final BiConsumer<String, IOException> onUnreadable;
     private final Consumer<Object> activator;
@@ -209,6 +210,11 @@ public final class Attributes {
         put(null, checkReserved(name), value, false);
     }
 
+    /** Delays a new request while earlier ones wait to store a busy object. Call it before the application's code runs. */
+    public void awaitAdmission() {
+        admission.await();
+    }
+
     /** Tells that the single request has ended. Commits then skip each object until it is handed out again. */
     public void idle() {
         release(sole);
@@ -290,14 +296,16 @@ public final class Attributes {
     synchronized Sharing sharing(Holder asker, Change change) {
         Held held = change.held;
         List<Thread> requests = new ArrayList<>();
+        boolean anySlow = false;
         for (Holder other : holders) {
             Claim claim = other != asker && other.isRunning() ? other.claimOf(change.entry, held.value) : null;
             if (claim != null) {
                 requests.add(claim.thread);
+                anySlow |= other.isSlow();
             }
         }
         boolean onlyAskerHasIt = asker == null && held.handouts == 1 && held.baseline == null;
-        return new Sharing(requests, held.lent && !onlyAskerHasIt, held.handouts, held.baseline, ++tick);
+        return new Sharing(requests, anySlow, held.lent && !onlyAskerHasIt, held.handouts, held.baseline, held.storedTick, ++tick);
     }
 
     /** Returns what applications usually lock: the session, or an attribute such as Spring's session mutex. */

@@ -41,6 +41,13 @@ final class Locks {
                 .anyMatch(frame -> frame != null && PLATFORM.stream().noneMatch(frame.getClassName()::startsWith));
     }
 
+    /** Reports whether each of some threads waits for a lock that this thread holds. The JVM does not tell for virtual threads. */
+    static boolean allWaitForCaller(List<Thread> threads) {
+        long caller = idOf(Thread.currentThread());
+        return threads.stream().map(thread -> ManagementFactory.getThreadMXBean().getThreadInfo(idOf(thread)))
+                .allMatch(thread -> thread != null && thread.getLockOwnerId() == caller);
+    }
+
     @SuppressWarnings("deprecation") // The replacement needs Java 19.
     private static long idOf(Thread thread) {
         return thread.getId();

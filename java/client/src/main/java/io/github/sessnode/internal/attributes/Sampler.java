@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  *
  * <p>If the object is shared and has changed, the sampler waits for the other requests. A long poll must not keep a change from other
  * servers, so a state is also accepted if it stays the same for a while and no lock is seen to be held. Failing that, the object is
- * left to the last request that has it.
+ * left to the last request that has it. If new requests keep the object changing, the sampler closes the {@link Admission}.
  */
 final class Sampler {
     private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
@@ -33,14 +33,19 @@ final class Sampler {
     private Sample last;
     private long sameSinceNanos;
     private boolean lockSeen;
+    private boolean closedAdmission;
 
     /**
      * Who else may change an object.
      *
      * @param requests the threads on which other running requests got it
+     * @param anySlow whether one of those requests has been running for a long time
      * @param lent whether code outside any request has it
      */
-    record Sharing(List<Thread> requests, boolean lent, long handouts, byte[] baseline, long tick) {
+    record Sharing(List<Thread> requests, boolean anySlow, boolean lent, long handouts, byte[] baseline, long storedTick, long tick) {
+        boolean mayEndSoon() {
+            return !requests.isEmpty() && !anySlow && !lent;
+        }
     }
 
     Sampler(Attributes attributes, Holder holder, Change change, boolean callerHoldsLock) {
@@ -66,10 +71,25 @@ final class Sampler {
 
     /** Returns the state to store, or null if the object is left to a later commit. */
     Sample sample() {
+        try {
+            return search();
+        } finally {
+            if (closedAdmission) {
+                attributes.admission.reopen();
+            }
+        }
+    }
+
+    private Sample search() {
         long startNanos = System.nanoTime();
         boolean insists = holder == null && change.explicit;
+        Sharing first = attributes.sharing(holder, change);
         for (int round = 0; ; round++) {
-            Sharing sharing = attributes.sharing(holder, change);
+            Sharing sharing = round == 0 ? first : attributes.sharing(holder, change);
+            if (sharing.storedTick() > first.tick()) { // A parallel commit has stored a state that includes the caller's changes.
+                change.sampledTick = sharing.storedTick();
+                return Sample.of(sharing.baseline());
+            }
             change.sampledTick = sharing.tick();
             if (Thread.holdsLock(held.value)) {
                 return accept(direct());
@@ -88,7 +108,12 @@ final class Sampler {
                     return null;
                 }
                 boolean steady = note(sample);
-                boolean waitedEnough = held.postponed && !insists || System.nanoTime() - startNanos > WAIT_MAX_NANOS;
+                if (!steady && !closedAdmission && sharing.handouts() != first.handouts() && !sharing.requests().isEmpty()) {
+                    closedAdmission = true;
+                    attributes.admission.close();
+                }
+                boolean waitedEnough = held.postponed && !insists && !sharing.mayEndSoon()
+                        || System.nanoTime() - startNanos > WAIT_MAX_NANOS;
                 if (round > 0 && !steady && waitedEnough) {
                     // The caller may itself hold the lock that stops the probe, and no request would store the value later.
                     return insists && sharing.requests().isEmpty() && !lockSeen ? accept(direct()) : postpone();
@@ -119,7 +144,8 @@ final class Sampler {
     }
 
     private boolean hasSettled(Sample sample, Sharing sharing) {
-        if (!sample.agreesWith(last) || !sharing.requests().isEmpty() && System.nanoTime() - sameSinceNanos < QUIET_NANOS) {
+        // Requests that wait for the caller's lock cannot go on, so more time would tell nothing about them.
+        if (!sample.agreesWith(last) || System.nanoTime() - sameSinceNanos < QUIET_NANOS && !Locks.allWaitForCaller(sharing.requests())) {
             return false;
         }
         if (Locks.isAnySynchronized(sharing.requests())) {
