@@ -26,8 +26,14 @@ public final class User {
     private final SessnodeClient client;
     private final UserCommand command;
     private final Supplier<String> currentId;
+    private final Runnable afterLogout;
 
     User(SessnodeClient client, UserCommand command, Supplier<String> currentId) {
+        this(client, command, currentId, () -> { });
+    }
+
+    private User(SessnodeClient client, UserCommand command, Supplier<String> currentId, Runnable afterLogout) {
+        this.afterLogout = afterLogout;
         this.client = client;
         this.command = command;
         this.currentId = currentId;
@@ -35,7 +41,16 @@ public final class User {
 
     /** Names the session of this request. Each operation asks for its id again, which may be null. */
     public User withCurrent(Supplier<String> id) {
-        return new User(client, command, Objects.requireNonNull(id, "id"));
+        return new User(client, command, Objects.requireNonNull(id, "id"), afterLogout);
+    }
+
+    /** Adds an action that the calling thread runs after each successful logout of devices, which may include its own. */
+    public User afterLogout(Runnable action) {
+        Objects.requireNonNull(action, "action");
+        return new User(client, command, currentId, () -> {
+            afterLogout.run();
+            action.run();
+        });
     }
 
     /** Returns the devices, beginning with the one that was used last. It extends no session. In a partition it lists one side. */
@@ -59,12 +74,13 @@ public final class User {
     /** Ends a device, and reports whether there was one. Any other text ends nothing, so it can be taken straight from a form. */
     public boolean endDevice(String handle) {
         return handle != null && handle.matches("[0-9a-f]{24}")
-                && end("end", new Json().with("handle", handle)).orElseThrow(UserCommand::unsupported) > 0;
+                && report(end("end", new Json().with("handle", handle)).orElseThrow(UserCommand::unsupported)) > 0;
     }
 
     /** Ends all sessions, and returns how many it is known to have ended. A new login is possible at once. */
     public int logOut() {
-        return end("logout", new Json()).orElseGet(() -> Logouts.ofUser(client, () -> Listing.of(command.cluster(), command.user())));
+        return report(end("logout", new Json())
+                .orElseGet(() -> Logouts.ofUser(client, () -> Listing.of(command.cluster(), command.user()))));
     }
 
     /** Like {@link #logOut()}, and refuses the user's logins for up to 24 hours. A block replaces an earlier one, unless it is zero. */
@@ -83,7 +99,12 @@ public final class User {
             throw new IllegalArgumentException("the block is " + block + "; use zero to 24 hours");
         }
         Json argument = new Json().with("id", currentId.get()).with("block_ms", block.plusNanos(999_999).toMillis());
-        return end("logout", argument).orElseThrow(UserCommand::unsupported);
+        return report(end("logout", argument).orElseThrow(UserCommand::unsupported));
+    }
+
+    private int report(int ended) {
+        afterLogout.run();
+        return ended;
     }
 
     /** Returns the number of ended sessions, or nothing if the node runs an older release. */

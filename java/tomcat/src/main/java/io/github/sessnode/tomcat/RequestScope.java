@@ -39,6 +39,8 @@ final class RequestScope implements AsyncListener {
     private final ResponseGate gate;
     private final List<Lookup> lookups = new CopyOnWriteArrayList<>();
     private final List<Use> uses = new CopyOnWriteArrayList<>();
+    /** The sessions that the request has ended itself, by a logout of their user or device. */
+    private final List<SessnodeSession> loggedOut = new CopyOnWriteArrayList<>();
     private final AtomicBoolean finished = new AtomicBoolean();
 
     // One thread at a time runs the valve, but the application's threads may write the response meanwhile.
@@ -98,6 +100,29 @@ final class RequestScope implements AsyncListener {
     static StoredSession origin(Store owner, Principal user) {
         RequestScope scope = current();
         return scope != null && scope.store == owner && Objects.equals(user.getName(), scope.originUser) ? scope.origin : null;
+    }
+
+    /** Finds out whether a logout that this thread's request has just made included one of its own sessions. */
+    static void noteOwnLogout() {
+        RequestScope scope = current();
+        if (scope == null) {
+            return;
+        }
+        for (Use use : scope.uses) {
+            try {
+                if (use.session().stored.version() != null && !hasLoggedOut(use.session())) {
+                    use.session().stored.checkLive();
+                }
+            } catch (SessionEndedException e) {
+                scope.loggedOut.add(use.session());
+            }
+        }
+    }
+
+    /** Reports whether this thread's request has ended a session by a logout of its user or device. */
+    static boolean hasLoggedOut(SessnodeSession session) {
+        RequestScope scope = current();
+        return scope != null && scope.loggedOut.contains(session);
     }
 
     /** Commits a session at once, under the lock of this thread's request if that has one. */
@@ -356,6 +381,10 @@ final class RequestScope implements AsyncListener {
         SessnodeSession session = use.session();
         if (request.getResponse().getStatus() == HttpServletResponse.SC_SWITCHING_PROTOCOLS) {
             session.upgraded();
+        }
+        if (loggedOut.contains(session) && session.stored.version() != null) { // A new id means a login, which must not fail silently.
+            session.drop(); // The changes end with the session, as after invalidate().
+            return;
         }
         try {
             partial |= session.commit(new StoredSession.Caller(use.holder(), stage, session == locked ? lock : null, peeks));

@@ -58,6 +58,10 @@ public final class SessnodeUsers {
         user(user); // This checks the name before anything has changed.
         byte[] encoded = Labels.encode(label);
         SessnodeSession session = copyOf(request.getSession());
+        if (RequestScope.hasLoggedOut(session)) { // A page that changes the password logs out everywhere, and then in again.
+            session.expire();
+            session = copyOf(request.getSession());
+        }
         if (session == null) {
             throw new SessionEndedException("the session has ended during this request", SessionEndedException.Reason.LOGGED_OUT);
         }
@@ -77,7 +81,7 @@ public final class SessnodeUsers {
 
     /** Returns the operations on a user's sessions in the context's application. */
     public User user(String name) {
-        return store.client.user(name);
+        return store.client.user(name).afterLogout(RequestScope::noteOwnLogout);
     }
 
     /** Like {@link #user(String)}, with the request's session as the current one. Use the result only during that request. */

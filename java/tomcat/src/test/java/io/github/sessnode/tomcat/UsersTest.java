@@ -60,6 +60,28 @@ final class UsersTest {
     }
 
     @Test
+    void pageThatLogsItsOwnUserOutIsShownAndCanLogInAgain() {
+        try (Site site = Site.of("everywhere")) {
+            Visitor visitor = site.visitor();
+            visitor.run(A, LOG_IN);
+            assertEquals("1", visitor.run(B, (request, response) -> {
+                request.getSession().setAttribute("view", 1); // Jakarta Faces changes the session with every form.
+                return SessnodeUsers.of(request.getServletContext()).user("ann", request).logOut();
+            }));
+            assertEquals("null", visitor.run(B, WHO));
+
+            visitor.run(A, LOG_IN);
+            visitor.run(B, (request, response) -> {
+                SessnodeUsers users = SessnodeUsers.of(request.getServletContext());
+                users.user("ann").logOut();
+                users.logIn(request, "ann", "Safari");
+                return null;
+            });
+            assertEquals(List.of(visitor.storedId()), site.client().sessionsOf("ann"));
+        }
+    }
+
+    @Test
     void cachedPrincipalIsNotStoredAgainAfterALogout() {
         try (Site site = Site.of("cached")) {
             Visitor visitor = site.visitor();
