@@ -56,6 +56,7 @@ public final class Attributes {
     private static final int ACTIVATION_WAIT_MILLIS = 1_000;
 
     final Serializer serializer;
+    final Admission admission = new Admission();
     private final Unreadable policy;
     private final BiConsumer<String, IOException> onUnreadable;
     private final Consumer<Object> activator;
@@ -182,6 +183,14 @@ public final class Attributes {
         return put(null, Names.stored(name), Objects.requireNonNull(value, "value"), true);
     }
 
+    /** Gives up an object and its pending write, if the attribute still has it. The stored value shows again. */
+    public synchronized void forget(String name, Object value) {
+        Entry entry = entries.get(Names.stored(name));
+        if (entry != null && entry.held != null && entry.held.value == value) {
+            dropWrite(entry);
+        }
+    }
+
     /** Removes an attribute, also an unreadable one. */
     public void remove(String name) {
         set(name, null);
@@ -199,6 +208,11 @@ public final class Attributes {
     /** Sets the bytes of an attribute whose name begins with {@code sessnode:}, or with null removes it. */
     public void setReserved(String name, byte[] value) {
         put(null, checkReserved(name), value, false);
+    }
+
+    /** Delays a new request while earlier ones wait to store a busy object. Call it before the application's code runs. */
+    public void awaitAdmission() {
+        admission.await();
     }
 
     /** Tells that the single request has ended. Commits then skip each object until it is handed out again. */
@@ -282,14 +296,16 @@ public final class Attributes {
     synchronized Sharing sharing(Holder asker, Change change) {
         Held held = change.held;
         List<Thread> requests = new ArrayList<>();
+        boolean anySlow = false;
         for (Holder other : holders) {
             Claim claim = other != asker && other.isRunning() ? other.claimOf(change.entry, held.value) : null;
             if (claim != null) {
                 requests.add(claim.thread);
+                anySlow |= other.isSlow();
             }
         }
         boolean onlyAskerHasIt = asker == null && held.handouts == 1 && held.baseline == null;
-        return new Sharing(requests, held.lent && !onlyAskerHasIt, held.handouts, held.baseline, ++tick);
+        return new Sharing(requests, anySlow, held.lent && !onlyAskerHasIt, held.handouts, held.baseline, held.storedTick, ++tick);
     }
 
     /** Returns what applications usually lock: the session, or an attribute such as Spring's session mutex. */
@@ -311,6 +327,12 @@ public final class Attributes {
         if (!holder.finished) {
             holder.claims.values().forEach(claims -> claims.forEach(claim -> claim.held.handouts++));
         }
+    }
+
+    private void dropWrite(Entry entry) {
+        entry.held = null;
+        entry.writtenTick = ++tick;
+        entry.settledTick = tick;
     }
 
     private Entry entry(String key) {
@@ -584,9 +606,7 @@ public final class Attributes {
                 for (Entry entry : entries.values()) {
                     boolean wasSent = values.containsKey(entry.name);
                     if (entry.isPending() && (wasSent || entry.writer != null) && entry.writtenTick <= takenTick) {
-                        entry.held = null;
-                        entry.writtenTick = ++tick;
-                        entry.settledTick = tick;
+                        dropWrite(entry);
                     }
                 }
             }
