@@ -36,7 +36,7 @@ func (f *Finder) WhyEnded(ctx context.Context, m Match) error {
 
 // describeEnd says what a tombstone knows.
 func describeEnd(v *replica.Session, isRedisKey bool) string {
-	const unknown = "; the reason is not known, perhaps because a node runs an earlier release"
+	const unknown = "; the reason is not known, perhaps because an import ended it or a node runs an earlier release"
 	switch {
 	case v.Reason != replica.ReasonUnknown:
 	case v.Ending == replica.Expired && isRedisKey:
