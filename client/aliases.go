@@ -16,7 +16,7 @@ const (
 	DurableOne  = replica.DurableOne  // DurableOne waits for one backup.
 	DurableNone = replica.DurableNone // DurableNone does not wait for backups.
 	DurableDisk = replica.DurableDisk // DurableDisk waits for all backups and for the disk of every replica; see sessnode serve -disk.
-	DurableDisc = DurableDisk         // DurableDisc is another spelling of DurableDisk.
+	DurableDisc = replica.DurableDisc // DurableDisc is another spelling of DurableDisk.
 )
 
 // Limits bounds the size and lifetime of sessions. Limits are configured on the nodes.

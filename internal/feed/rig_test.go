@@ -159,7 +159,7 @@ func (r *rig) List(ctx context.Context, l *replica.List) (res replica.Result, er
 	for done := false; ; time.Sleep(20 * time.Millisecond) {
 		r.do(func() {
 			switch {
-			case r.paused, n != nil && n.dead:
+			case r.paused, n != nil && n.dead, n == nil && s.node.dead:
 				return
 			case token != 0:
 			case s.down || isCheck && s.failsChecks:
