@@ -27,9 +27,9 @@ type userFinder interface {
 // of proxies.
 type lookups struct {
 	node     userFinder // nil: it cannot look users up
-	ender    userEnder  // nil: it cannot log users out
+	ender    userEnder  // ender is nil if the node cannot log users out.
 	hasToken bool
-	inFlight chan struct{} // one element per lookup or logout
+	inFlight chan struct{} // inFlight has an element for each running lookup or logout.
 }
 
 // userRequest is the body of a lookup or a logout. A logout has either Device or All.

@@ -37,11 +37,11 @@ type Options struct {
 	Binary   string                           // the sessnode program to measure; default: the running executable
 	From     string                           // for the rolling scenario: the program that the nodes run at first; default Binary
 	Serve    []string                         // further flags of every node
-	Sessions int                              // for the cold scenario, default 500,000; for blackout, and those that expire in events: default 1,000,000
+	Sessions int                              // Sessions defaults to 500,000 in the scenario cold, and to 1,000,000 in blackout and events.
 	Cell     time.Duration                    // for the network scenario: the time per row, default 8 s; for events and users: per turn, default 4 s and 2 s
 	Rate     int                              // for the network scenario: commits per second and client; default 250
 	Within   time.Duration                    // for the events scenario: the time in which Sessions expire; default 1 min
-	Quick    bool                             // shortens the death, discs, events and users scenarios
+	Quick    bool                             // Quick shortens the death, disks, events and users scenarios.
 	Dir      string                           // keeps logs and state; default: a temporary directory
 	Say      func(format string, args ...any) // reports progress, one line for each call
 }

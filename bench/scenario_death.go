@@ -33,7 +33,7 @@ type failureKind struct {
 	medianMax, worstMax time.Duration   // targets; zero: none
 	promotions          []time.Duration // from the failure to each slot's new primary
 	before, after       []time.Duration // latencies in slots without a copy on the failed node
-	slowest             time.Duration   // the highest latency in any slot around a failure
+	slowest             time.Duration   // slowest is the highest latency in any slot around a failure.
 	leftWithoutAPrimary int             // slots
 }
 

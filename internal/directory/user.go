@@ -14,10 +14,10 @@ import (
 
 // UserSessions is what [OfUser] has found.
 type UserSessions struct {
-	Sessions []Entry                        // newest first
+	Sessions []Entry                        // Sessions begins with the newest.
 	Devices  map[replica.Key]replica.Device // Devices has the handle and label of each of Sessions.
-	Total    int                            // more than len(Sessions) if the user has more than were asked for
-	Partial  bool                           // a member is unreachable, and may hold others
+	Total    int                            // Total exceeds len(Sessions) if the user has more than were asked for.
+	Partial  bool                           // Partial means that a member is unreachable, and may hold other sessions.
 }
 
 // OfUser describes up to most sessions of a user in the given applications. It takes one request per node and application, and one per

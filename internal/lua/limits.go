@@ -33,7 +33,7 @@ const (
 
 // Other limits of a run.
 const (
-	sharedMax      = 512 << 20 // all runs of the process together
+	sharedMax      = 512 << 20 // sharedMax bounds all runs of the process together.
 	unsharedBytes  = 256 << 10 // what a run may allocate before it counts towards sharedMax
 	stringBytesMax = 16 << 20
 	commandsMax    = 1_000_000
@@ -95,7 +95,7 @@ type meter struct {
 	err error // why the run was aborted
 
 	clock *Clock
-	steps int // left until the clock is read
+	steps int // steps counts down to the next reading of the clock.
 
 	bytes  int
 	shared int // this run's part of sharedBytes

@@ -25,7 +25,7 @@ const (
 	KindWrite  Kind = "write"  // changes an attribute without reading; only for a Writer
 	KindIncr   Kind = "incr"   // increments a counter by INCR; only for a Counter
 	KindScript Kind = "script" // the same by a script
-	KindPair   Kind = "pair"   // increments two counters by one script; only for a PairCounter
+	KindPair   Kind = "pair"   // KindPair increments two counters in one script, and needs a PairCounter.
 )
 
 // Counts reports whether the kind needs a Counter.

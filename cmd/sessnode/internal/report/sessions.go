@@ -33,7 +33,7 @@ type countView struct {
 
 type listedView struct {
 	Name       string    `json:"name"`
-	ID         anyText   `json:"id,omitempty"` // with -whole-ids: the whole id or Redis key
+	ID         anyText   `json:"id,omitempty"` // ID is the whole id or Redis key, and is set only with -whole-ids.
 	App        anyText   `json:"app"`
 	Database   int       `json:"database,omitempty"`
 	User       anyText   `json:"user,omitempty"`

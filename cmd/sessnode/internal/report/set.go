@@ -17,9 +17,9 @@ const membersShown = 100
 
 // setView is a set, a sorted set or a list of the Redis API.
 type setView struct {
-	Type    string          `json:"type"` // "set", "zset" or "list"
+	Type    string          `json:"type"` // Type is "set", "zset" or "list".
 	Count   int             `json:"count"`
-	Members []setMemberView `json:"members"` // in the order of orderedMembers; may be fewer than Count
+	Members []setMemberView `json:"members"` // Members has the order of orderedMembers, and may be shorter than Count.
 }
 
 // setMemberView is a member. It is text if printable, otherwise hexadecimal.

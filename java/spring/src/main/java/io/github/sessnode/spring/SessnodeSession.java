@@ -28,7 +28,7 @@ public final class SessnodeSession implements Session {
     private final Instant created;
     /** Whether the load that made this copy has counted as the access of its request. */
     private final boolean accessCounted;
-    private volatile Keeper keeper; // null unless this is the copy of a request
+    private volatile Keeper keeper; // Only a request's copy of the session has a keeper.
 
     // The monitor guards these fields.
     private String id;

@@ -27,7 +27,7 @@ final class EndEvents implements LifecycleListener {
     private final Context context;
     private final boolean connected;
     private volatile boolean closed;
-    private volatile Subscription subscription; // null unless the application runs
+    private volatile Subscription subscription; // This is null unless the application is running.
 
     /** Consumes events only while the application runs. Tomcat starts a manager before the filters and servlets, and stops it later. */
     EndEvents(Store store, Copies copies, boolean connected) {
@@ -77,7 +77,7 @@ final class EndEvents implements LifecycleListener {
         }
         Thread thread = Thread.currentThread();
         ClassLoader before = thread.getContextClassLoader();
-        thread.setContextClassLoader(EndEvents.class.getClassLoader()); // for the threads that start here
+        thread.setContextClassLoader(EndEvents.class.getClassLoader()); // The threads that start here inherit this loader.
         try {
             subscribe();
         } finally {

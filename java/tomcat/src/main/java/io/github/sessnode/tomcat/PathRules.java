@@ -21,7 +21,7 @@ final class PathRules implements Valve {
     private final Context context;
     private final Settings settings;
     private final ThreadLocal<Request> current = new ThreadLocal<>();
-    private volatile Pipeline pipeline; // null unless this valve is installed
+    private volatile Pipeline pipeline; // This is null unless the valve is installed.
     private volatile Valve next;
 
     PathRules(Context context, Settings settings) {

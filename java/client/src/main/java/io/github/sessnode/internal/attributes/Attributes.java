@@ -61,7 +61,7 @@ public final class Attributes {
     private final BiConsumer<String, IOException> onUnreadable;
     private final Consumer<Object> activator;
     private final Holder sole = new Holder();
-    private volatile Object sessionMonitor; // null: unknown
+    private volatile Object sessionMonitor; // This is null until guardedBy is called.
 
     // The monitor guards these fields and the entries.
     private final Map<String, Entry> entries = new HashMap<>(); // by stored name

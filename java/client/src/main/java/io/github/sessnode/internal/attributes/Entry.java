@@ -9,19 +9,19 @@ import java.util.concurrent.CompletableFuture;
 
 /** The state of one attribute. The monitor of its {@link Attributes} guards it. */
 final class Entry {
-    final String name; // as stored
-    byte[] stored; // the newest value known to be in the cluster; null: none
-    Stamp committed; // of this JVM's last commit of it; null: none
-    IOException unreadable; // why stored cannot be deserialized
+    final String name; // This is the name in its stored form.
+    byte[] stored; // This is the newest value that the cluster is known to have, or null.
+    Stamp committed; // This is the stamp of this JVM's last commit of the attribute, or null.
+    IOException unreadable; // This says why the stored value cannot be deserialized.
 
-    Held held; // what the application sees; null: it is removed if a write is pending, otherwise stored is not deserialized yet
-    boolean sending; // part of the changes that are taken
-    boolean unsure; // a commit of it has an unknown outcome, so stored may be wrong
+    Held held; // The application sees this object. It is null during a pending removal, and until the stored value is deserialized.
+    boolean sending; // A commit has taken the attribute's change.
+    boolean unsure; // A commit has an unknown outcome, so the cluster may have another value.
 
     // Ticks count the events of one session in this JVM.
-    long writtenTick; // of the last call that set or removed the attribute
-    long settledTick; // of the last such call that is stored or discarded
-    Holder writer; // the request that commits the pending write; null: any commit does
+    long writtenTick; // The attribute was last set or removed at this tick.
+    long settledTick; // Writes up to this tick are stored or discarded.
+    Holder writer; // This request commits the pending write. If it is null, any commit does.
 
     /** The threads that are deserializing and activating the stored value. */
     final List<Reading> readings = new ArrayList<>(0);
@@ -75,21 +75,21 @@ final class Entry {
 
     /** An object that the application has set or got. Its volatile fields are also used without the monitor. */
     static final class Held {
-        final Object value; // of a reserved attribute: its bytes
+        final Object value; // The value of a reserved attribute is its bytes.
         final boolean local;
-        final boolean mutable; // the application can change its stored form in place
-        byte[] source; // the stored bytes that it stands for; null: none
-        volatile byte[] baseline; // its serialized form in this JVM when it equalled source, which another JVM may have written differently
-        long writtenTick; // the entry's, when this object last became its value
-        long storedTick; // when the state was sampled that was stored last
+        final boolean mutable; // The application can change the object in place.
+        byte[] source; // The object stands for these stored bytes, which may be null.
+        volatile byte[] baseline; // This is how this JVM serializes the state in source. Another JVM may write other bytes.
+        long writtenTick; // The object last became the attribute's value at this tick.
+        long storedTick; // The state that was stored last was sampled at this tick.
 
-        volatile long handouts; // grows whenever some code may begin to change it
-        boolean lent; // code outside any request has it, and never says when it is done
-        boolean due; // it is lent, and requests look for changes although they did not get it
-        volatile boolean postponed; // the last commit found no state that it could store
+        volatile long handouts; // This count grows whenever some code may begin to change the object.
+        boolean lent; // Code outside any request has the object, and never says when it is done.
+        boolean due; // The object is lent, and requests look for changes even if they did not get it.
+        volatile boolean postponed; // The last commit found no state that it could store.
         volatile Probe<Sample> stuckSample;
         volatile Probe<Boolean> stuckPass;
-        volatile Object passing; // the monitor that the last pass has come to
+        volatile Object passing; // The last check for locks has reached this monitor.
 
         Held(Entry entry, Object value, boolean local) {
             this.value = value;

@@ -53,7 +53,7 @@ public final class Serializer {
     private final long depthMax;
     private final long referencesMax;
     private final boolean limitsArrays;
-    private final ClassLog classLog; // null: none
+    private final ClassLog classLog; // This is null unless classes are logged.
 
     /** A class that no application's filter names. */
     private record Unlisted() implements Serializable {
