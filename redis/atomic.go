@@ -101,8 +101,12 @@ func (a *attempt) run(ctx context.Context, known, contended []name, giveUpAt tim
 	if err := a.evaluate(ctx, known, body); err != nil {
 		return err
 	}
+	if err := a.completeCleared(ctx); err != nil {
+		return err
+	}
 	var changed, read, stale []*workingKey
 	for _, k := range a.keys {
+		a.server.large.note(k)
 		switch {
 		case !k.value.isChanged() && !k.deletesUnseen(k.value):
 			read = append(read, k)

@@ -17,6 +17,9 @@ import (
 // loadedKey is a key that an attempt has loaded. All runs of the attempt share it.
 type loadedKey struct {
 	found // found is the key without the attempt's pin or intent.
+	// only is the selection of the last load. If that has omitted attributes, parts has the steps that it covers.
+	only  *selection
+	parts []*step
 	// written is the key as the attempt's last commit has left it, or nil.
 	written *found
 	// isExtended means that the attempt has put off the key's expiry.
@@ -28,9 +31,10 @@ type loadedKey struct {
 // current returns what the store has, unless another command has changed the key.
 func (l *loadedKey) current() *found { return cmp.Or(l.written, &l.found) }
 
-func (l *loadedKey) sizeBytes() (sizeBytes int) {
-	if l.session != nil {
-		_, sizeBytes = l.session.Live()
+// liveBytes returns the size of a session, which may be nil.
+func liveBytes(s *replica.Session) (sizeBytes int) {
+	if s != nil {
+		_, sizeBytes = s.Live()
 	}
 	return sizeBytes
 }
@@ -59,10 +63,26 @@ func (a *attempt) evaluate(ctx context.Context, known []name, body func(w *works
 	}
 }
 
+// completeCleared loads the rest of the keys that were loaded in parts and then cleared, because the commit must name every attribute.
+func (a *attempt) completeCleared(ctx context.Context) error {
+	for _, k := range a.keys {
+		if k.value.cleared && k.omitted > 0 {
+			if err := a.fetchMore(ctx, k.loaded, nil); err != nil {
+				return err
+			}
+			a.refresh(k)
+		}
+	}
+	return nil
+}
+
 // loadDeclared loads the keys of a script ahead. It waits for none, because the script may not use it.
 func (a *attempt) loadDeclared(ctx context.Context, names []name) {
 	ctx = replica.WithoutWaiting(ctx)
 	_ = forAll(names, func(n name) error { // The run loads what is missing, and reports the error.
+		if a.server.large.has(n) {
+			return nil
+		}
 		f, err := a.server.find(ctx, n, nil)
 		if err != nil || f.hold(model.AttrRedisIntent) != nil {
 			return err
@@ -94,12 +114,12 @@ func (a *attempt) loadWanted(ctx context.Context) (err error) {
 	})
 }
 
-// fetch loads a key, or the values of l if that is not nil. It may run concurrently for different keys.
+// fetch loads a key, or more of l if that is not nil. It may run concurrently for different keys.
 func (a *attempt) fetch(ctx context.Context, n name, l *loadedKey, only *selection) (_ *loadedKey, err error) {
 	if l != nil {
-		return l, a.fetchValues(ctx, l)
+		return l, a.fetchMore(ctx, l, only)
 	}
-	if l = (&loadedKey{found: found{name: n}}); a.pins {
+	if l = (&loadedKey{found: found{name: n}, only: only}); a.pins {
 		err = a.pin(ctx, l, only)
 	} else {
 		l.found, err = a.server.findSettled(ctx, n, only)
@@ -107,17 +127,18 @@ func (a *attempt) fetch(ctx context.Context, n name, l *loadedKey, only *selecti
 	return l, cmp.Or(err, a.keep(l, 0))
 }
 
-// fetchValues adds the values to a key that was loaded without them. If the key has changed since, the attempt starts over.
-func (a *attempt) fetchValues(ctx context.Context, l *loadedKey) error {
-	f, err := a.server.find(ctx, l.name, nil)
+// fetchMore loads a key again with a wider selection. If the key has changed since, the attempt starts over.
+func (a *attempt) fetchMore(ctx context.Context, l *loadedKey, only *selection) error {
+	f, err := a.server.find(ctx, l.name, only)
 	if err != nil {
 		return err
 	}
 	if f.version() != l.current().version() {
 		return errAgain
 	}
-	beforeBytes := l.sizeBytes()
-	l.session, l.omittedBytes, l.lacksValues = model.WithAttrs(l.session, f.session.Attrs), 0, false
+	beforeBytes := liveBytes(l.session)
+	l.session, l.only = model.WithAttrs(l.session, f.session.Attrs), only
+	l.omitted, l.omittedBytes, l.lacksValues = f.omitted, f.omittedBytes, f.lacksValues
 	return a.keep(l, beforeBytes)
 }
 
@@ -126,6 +147,6 @@ func (a *attempt) keep(l *loadedKey, countedBytes int) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.loaded[l.name] = l
-	a.loadedBytes += l.sizeBytes() - countedBytes
+	a.loadedBytes += liveBytes(l.session) - countedBytes
 	return a.checkRoom(0)
 }

@@ -40,6 +40,8 @@ type workingKey struct {
 	found
 	value  *value
 	access access // access combines what all commands do to the key.
+	// needsAll means that a command has needed all fields.
+	needsAll bool
 
 	loaded      *loadedKey // loaded is nil if a dry run takes the key for missing.
 	wantsValues bool       // wantsValues means that a dry run has needed the values.
@@ -78,17 +80,18 @@ func (w *workspace) do(ctx context.Context, n name, st *step) error {
 	if w.err == nil {
 		w.err = w.clock.Check() // One command may have thousands of steps.
 	}
-	k, err := w.key(ctx, n, allAttrsFor(st))
+	k, err := w.key(ctx, n, st)
 	if err != nil {
 		return err
 	}
 	st.apply(k.value)
 	k.access |= st.access
+	k.needsAll = k.needsAll || !st.partial
 	return nil
 }
 
-// key returns the working copy of a key. only is namesOnly, or nil if the values are needed.
-func (w *workspace) key(ctx context.Context, n name, only *selection) (*workingKey, error) {
+// key returns the working copy of a key, with what a step needs of it.
+func (w *workspace) key(ctx context.Context, n name, st *step) (*workingKey, error) {
 	k := w.byName[n]
 	switch {
 	case w.err != nil, k != nil:
@@ -99,18 +102,18 @@ func (w *workspace) key(ctx context.Context, n name, only *selection) (*workingK
 	case len(w.keys) == atomicKeysMax:
 		w.err = tooBig{replyError(fmt.Sprintf("ERR too many keys: the limit is %d in one script or watched transaction; nothing was changed", atomicKeysMax))}
 	default:
-		k = w.add(ctx, n, only)
+		k = w.add(ctx, n, st)
 	}
-	if w.err == nil && only == nil && !k.value.cleared && !k.wantsValues {
-		w.addValues(ctx, k)
+	if w.err == nil && !k.value.cleared && !k.wantsValues {
+		w.addMissing(ctx, k, st)
 	}
 	return k, w.err
 }
 
 // add makes the working copy of a key.
-func (w *workspace) add(ctx context.Context, n name, only *selection) *workingKey {
+func (w *workspace) add(ctx context.Context, n name, st *step) *workingKey {
 	k := &workingKey{found: found{name: n}, loaded: w.attempt.loaded[n]}
-	if k.loaded == nil && w.load(ctx, k, only) {
+	if k.loaded == nil && w.load(ctx, k, st) {
 		w.loadedLast = k
 	}
 	if k.loaded != nil {
@@ -122,20 +125,30 @@ func (w *workspace) add(ctx context.Context, n name, only *selection) *workingKe
 	return k
 }
 
-// addValues gives a working copy its values, if it was loaded without them.
-func (w *workspace) addValues(ctx context.Context, k *workingKey) {
+// addMissing gives a working copy what a step needs of it, if it was loaded without that.
+func (w *workspace) addMissing(ctx context.Context, k *workingKey, st *step) {
 	switch {
-	case k.loaded != nil && !k.lacksValues:
-	case k.loaded != nil && w.load(ctx, k, nil):
-		k.found = k.loaded.found
-		k.value.stored, k.value.text, k.value.omittedBytes = k.session, w.attempt.server.valueOf(&k.found, w.now).text, 0
+	case k.loaded == nil:
+		k.wantsValues = st.needsValues()
+	case !k.loaded.lacks(st):
+	case w.load(ctx, k, st):
+		w.refresh(k)
 	default:
 		k.wantsValues = true
 	}
 }
 
+// refresh puts what has been loaded of a key under the edits of its working copy.
+func (w *workspace) refresh(k *workingKey) {
+	k.found = k.loaded.found
+	v := k.value
+	if v.stored, v.omitted = k.session, k.omitted; !v.cleared {
+		v.text, v.omittedBytes, v.counted, v.ranked = w.attempt.server.valueOf(&k.found, w.now).text, k.omittedBytes, nil, nil
+	}
+}
+
 // load sets or completes k.loaded, and reports whether it has. A dry run only notes the key.
-func (w *workspace) load(ctx context.Context, k *workingKey, only *selection) bool {
+func (w *workspace) load(ctx context.Context, k *workingKey, st *step) bool {
 	if w.loadsLeft == 0 {
 		w.wanted = append(w.wanted, k)
 		return false
@@ -143,7 +156,10 @@ func (w *workspace) load(ctx context.Context, k *workingKey, only *selection) bo
 	w.loadsLeft--
 	w.clock.Pause()
 	defer w.clock.Resume()
-	k.loaded, w.err = w.attempt.fetch(ctx, k.name, k.loaded, only)
+	k.loaded, w.err = w.attempt.fetch(ctx, k.name, k.loaded, w.attempt.selectionFor(k.name, k.loaded, st))
+	if k.loaded.omitted > 0 {
+		k.loaded.parts = append(k.loaded.parts, &step{partial: true, fields: st.fields})
+	}
 	return w.err == nil
 }
 

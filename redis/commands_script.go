@@ -65,7 +65,7 @@ func eval(ctx context.Context, r *request) error {
 		}
 		r.space.err = err // A limit has stopped the script, and the transaction has only some of its writes.
 		return err
-	case len(keys) == 1 && !r.script.usesOtherKeys.Load():
+	case len(keys) == 1 && !r.script.usesOtherKeys.Load() && !r.conn.server.large.has(r.name(keys[0])):
 		if err := r.do(ctx, keys[0], stepOf(r)); err != nil || !r.needsOtherKeys {
 			return err
 		}
@@ -86,6 +86,7 @@ func evalOnKey(r *request, v *value) error {
 		return nil
 	}
 	if err == nil {
+		r.conn.server.large.note(k)
 		*v, r.gotValue = *k.value, k.access&readsContent != 0 || k.access&looks != 0 && !v.existed
 		r.scriptWrote = r.scriptWrote || k.access&writes != 0 && v.isChanged()
 	} else if r.scriptWrote { // The commit of the earlier run may be in doubt.

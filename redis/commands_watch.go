@@ -102,7 +102,7 @@ func (c *client) unwatch() {
 
 // check loads a watched key into a workspace, whose commit then depends on it.
 func (w *watchedKey) check(ctx context.Context, space *workspace) error {
-	k, err := space.key(ctx, w.name, namesOnly)
+	k, err := space.key(ctx, w.name, &step{namesOnly: true})
 	switch {
 	case err != nil || k.loaded == nil:
 		return err

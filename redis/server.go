@@ -70,6 +70,7 @@ type Server struct {
 	logins   sessions.Queue
 	writers  writers
 	recent   recent
+	large    largeKeys
 	hub      hub
 	reads    atomic.Int64 // reads counts the entries in the connReads of all connections.
 

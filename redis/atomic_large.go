@@ -1,0 +1,56 @@
+package redis
+
+import (
+	"slices"
+	"sync/atomic"
+)
+
+// A workspace normally loads a key whole, because it cannot know what later commands will need. But a script that adds one member to a
+// cache tag would then take time in proportion to the tag's size. So a server remembers the large keys of which the last script or
+// transaction needed only a few fields, and loads those keys in parts.
+
+const (
+	// largeKeyBytes is the size above which loading a whole key costs more than another round trip.
+	largeKeyBytes = 32 << 10
+	// partsMax is how many parts of a key an attempt loads before it loads all of it.
+	partsMax = 8
+)
+
+// largeKeys has the hashes of the keys to load in parts. A wrong or missing entry costs only time.
+type largeKeys [4096]atomic.Uint64
+
+func (t *largeKeys) has(n name) bool {
+	hash := n.hash()
+	return t[hash%uint64(len(t))].Load() == hash
+}
+
+// note learns from the way in which a run has used a key.
+func (t *largeKeys) note(k *workingKey) {
+	hash := k.name.hash()
+	entry := &t[hash%uint64(len(t))]
+	if v := k.value; k.needsAll || v.cleared || v.kind == typeString || v.omitted == 0 && liveBytes(v.stored) < largeKeyBytes {
+		entry.CompareAndSwap(hash, 0)
+	} else {
+		entry.Store(hash)
+	}
+}
+
+// selectionFor returns what to load of a key for a step, in addition to the parts that earlier steps have needed. l may be nil.
+func (a *attempt) selectionFor(n name, l *loadedKey, st *step) *selection {
+	switch {
+	case l == nil && (a.pins || !a.server.large.has(n)):
+		return allAttrsFor(st)
+	case l == nil:
+		return selectionOf(st)
+	case l.omitted == 0 || !st.partial || len(l.parts) == partsMax:
+		return nil
+	}
+	return selectionOf(append(slices.Clip(l.parts), st)...)
+}
+
+// lacks reports whether a step needs more of the key than was loaded.
+func (l *loadedKey) lacks(st *step) bool {
+	isMissing := func(attr []byte) bool { return !slices.Contains(l.only.Names, string(attr)) }
+	isPart := l.only != nil && l.only != namesOnly && (l.omitted > 0 || l.lacksValues)
+	return l.lacksValues && st.needsValues() || isPart && (!st.partial || slices.ContainsFunc(st.fields, isMissing))
+}
