@@ -22,7 +22,7 @@ func (s *Source) inspect(ctx context.Context) (sourceInfo, error) {
 	case info["role"] == "slave" && info["master_link_status"] != "up":
 		return nil, errors.New("it is a replica that is not in sync with its primary, and may lack keys: import from the primary")
 	case info.isCluster() && !s.clusterNode:
-		return nil, errors.New("it is a Redis Cluster node, and has only some of the keys: import from each primary, with ?cluster=node in the URL")
+		return nil, errors.New("it is a Redis Cluster node, and has only some of the keys: run the command for each primary, with ?cluster=node in the URL")
 	}
 	return info, nil
 }
