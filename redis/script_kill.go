@@ -2,28 +2,31 @@ package redis
 
 import (
 	"context"
-	"maps"
+	"errors"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/sessnode/sessnode/internal/background"
+	"github.com/sessnode/sessnode/internal/feed"
 	"github.com/sessnode/sessnode/internal/lua"
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/pubsub"
 	"github.com/sessnode/sessnode/internal/sleep"
 )
 
-// SCRIPT KILL may reach another node or proxy than the script did. So it leaves an order in the cluster for a moment, as an empty field of a
-// hash. A server that has a busy script looks for orders, and confirms them by giving their fields a value.
+// SCRIPT KILL may reach another node or proxy than the script did. So it leaves an order with the application's broker. A server that has a
+// busy script asks for the latest order, kills the scripts that were busy when that was given, and confirms it.
 
 const (
-	// scriptBusyTime is how long a script must have run before it can be killed, which spares the application's ordinary scripts. It is also
-	// the interval at which a server with such a script looks for orders.
+	// scriptBusyTime is how long a script must have run before it can be killed, which spares the application's ordinary scripts.
 	scriptBusyTime = 100 * time.Millisecond
-	// killOrderTime is how long SCRIPT KILL leaves its order. If its server fails, the order expires after killOrderTTL.
-	killOrderTime = 5 * scriptBusyTime
-	killOrderTTL  = 4 * killOrderTime
-	killOrdersKey = "script-kill"
+	// killPoll is the interval at which servers ask for orders and confirmations.
+	killPoll = 50 * time.Millisecond
+	// killRounds is how often SCRIPT KILL gives its order, so that it also ends a script that has only just begun. It then waits as many
+	// rounds for a confirmation.
+	killRounds = 5
+	// killTimeout bounds one request to the broker.
+	killTimeout = 2 * time.Second
 )
 
 // scriptRun is one run of a script.
@@ -72,12 +75,12 @@ func (s *scriptRuns) busyApps() (apps []string, isRunning bool) {
 	return apps, len(s.all) > 0
 }
 
-// kill kills the busy scripts of an application, and reports whether there was one.
-func (s *scriptRuns) kill(app string) (killed bool) {
+// kill kills the scripts of an application that were already busy at a given time, and reports whether there was one.
+func (s *scriptRuns) kill(app string, at time.Time) (killed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for run := range s.all {
-		if run.app != app || time.Since(run.started) < scriptBusyTime {
+		if run.app != app || at.Sub(run.started) < scriptBusyTime {
 			continue
 		}
 		killed = true
@@ -88,42 +91,44 @@ func (s *scriptRuns) kill(app string) (killed bool) {
 	return killed
 }
 
-// killScript is SCRIPT KILL. Unlike in Redis it also ends a script that has written, because the writes are not stored yet. The scripts of
-// this server are killed even if the cluster cannot store the order.
+// killScript is SCRIPT KILL. Unlike in Redis it also ends a script that has written, because the writes are not stored yet.
 func killScript(c *conn, r *request) {
-	s, order := c.server, string(newToken())
-	killed := s.scriptRuns.kill(r.app)
-	ctx, cancel := context.WithTimeout(c.ctx, killOrderTTL)
-	defer cancel()
-	err := r.onKillOrders(ctx, func(v *value) {
-		v.setField(order, nil)
-		v.expire(v.now+killOrderTTL.Milliseconds(), expiryRelative)
-	})
-	for range killOrderTime / scriptBusyTime {
-		sleep.For(ctx, scriptBusyTime)
-		killed = s.scriptRuns.kill(r.app) || killed
-	}
-	if err == nil {
-		err = r.onKillOrders(ctx, func(v *value) {
-			confirmation, _ := v.field(order)
-			killed = killed || len(confirmation) > 0
-			v.deleteFields([][]byte{[]byte(order)})
-		})
-	}
-	switch {
+	switch killed, err := c.server.orderKill(c.ctx, r.app); {
 	case killed:
 		r.reply.ok()
-	case err != nil:
+	case err != nil && !errors.Is(err, feed.ErrOldBroker) && !lacksFeed(err):
 		r.reply.fail("ERR no script is busy on this server, and the other nodes and proxies could not be asked: " + err.Error())
 	default:
 		r.reply.fail("NOTBUSY No scripts in execution right now.")
 	}
 }
 
+// orderKill returns as soon as any server has killed a script. Those of this server are killed even if the broker cannot be reached.
+func (s *Server) orderKill(ctx context.Context, app string) (killed bool, err error) {
+	var before uint32
+	for round := range 2 * killRounds {
+		kind := pubsub.KindKillOrder
+		if round < killRounds {
+			kind, killed = pubsub.KindKill, s.scriptRuns.kill(app, time.Now())
+		}
+		if err == nil {
+			var a *pubsub.Answer
+			if a, err = s.askAboutKill(ctx, app, kind); err == nil {
+				_, confirmations, _ := a.KillOrder()
+				killed, before = killed || round > 0 && confirmations > before, confirmations
+			}
+		}
+		if killed || !sleep.For(ctx, killPoll) {
+			break
+		}
+	}
+	return killed, err
+}
+
 // followKillOrders carries out the orders of SCRIPT KILL until ctx is done.
 func (s *Server) followKillOrders(ctx context.Context) {
 	for range background.Received(ctx, s.scriptRuns.due) {
-		sleep.For(ctx, scriptBusyTime)
+		sleep.For(ctx, killPoll)
 		apps, isRunning := s.scriptRuns.busyApps()
 		// After an error the next round tries again.
 		_ = forAll(apps, func(app string) error { return s.killIfOrdered(ctx, app) })
@@ -134,21 +139,19 @@ func (s *Server) followKillOrders(ctx context.Context) {
 }
 
 func (s *Server) killIfOrdered(ctx context.Context, app string) error {
-	ctx, cancel := context.WithTimeout(ctx, killOrderTime)
-	defer cancel()
-	f, err := s.find(ctx, name{app, model.RecordDatabase, killOrdersKey}, nil)
-	if err != nil || !s.valueOf(&f, time.Now()).exists() || !s.scriptRuns.kill(app) {
+	askedAt := time.Now() // Counting back from here errs towards an earlier order, which spares scripts that began after it.
+	a, err := s.askAboutKill(ctx, app, pubsub.KindKillOrder)
+	if err != nil {
 		return err
 	}
-	r := &request{conn: &conn{server: s, reads: connReads{total: &s.reads}}, command: commands["script"], app: app}
-	return r.onKillOrders(ctx, func(v *value) {
-		for order := range maps.Collect(v.fields()) {
-			v.setField(order, []byte{1})
-		}
-	})
+	if age, _, ok := a.KillOrder(); ok && s.scriptRuns.kill(app, askedAt.Add(-age)) {
+		_, err = s.askAboutKill(ctx, app, pubsub.KindKilled)
+	}
+	return err
 }
 
-// onKillOrders changes the orders of the request's application. No session rule applies to them.
-func (r *request) onKillOrders(ctx context.Context, apply func(v *value)) error {
-	return r.conn.server.write(ctx, name{r.app, model.RecordDatabase, killOrdersKey}, nil, &step{by: r, access: writes, apply: apply})
+func (s *Server) askAboutKill(ctx context.Context, app string, kind pubsub.Kind) (*pubsub.Answer, error) {
+	ctx, cancel := context.WithTimeout(ctx, killTimeout)
+	defer cancel()
+	return feed.AskBroker(ctx, s.conf.Store, app, pubsub.Request{Kind: kind})
 }

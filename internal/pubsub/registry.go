@@ -26,6 +26,7 @@ const (
 type Registry struct {
 	apps      map[string]*application
 	sizeBytes int
+	kills     killOrders
 }
 
 type application struct {
@@ -49,6 +50,9 @@ func (g *Registry) IsEmpty() bool { return len(g.apps) == 0 }
 // Answer takes a request. pausedUntil is the end of the node's TakeoverPause. If the outcome of KindPublish is Done, the caller publishes
 // the messages.
 func (g *Registry) Answer(now, pausedUntil time.Duration, app string, r *Request) *Answer {
+	if r.Kind >= KindKill {
+		return g.kills.answer(now, app, r.Kind)
+	}
 	if r.IsReport() {
 		return &Answer{Outcome: g.report(now, app, r)}
 	}

@@ -35,13 +35,16 @@ type Kind uint8
 
 // The kinds of requests. Their numbers are part of the protocol.
 const (
-	KindPublish     Kind = 1 // KindPublish publishes Messages, and counts the receivers of each.
-	KindReceivers   Kind = 2 // KindReceivers only counts the receivers of Messages.
-	KindSubscribers Kind = 3 // KindSubscribers is KindReceivers without the patterns.
-	KindPatterns    Kind = 4 // KindPatterns counts the different patterns.
-	KindTopics      Kind = 5 // KindTopics asks for a page of all topics.
-	KindReset       Kind = 6 // KindReset is a report that replaces all earlier ones of its server.
-	KindUpdate      Kind = 7 // KindUpdate is a report that continues the previous one.
+	KindPublish     Kind = 1  // KindPublish publishes Messages, and counts the receivers of each.
+	KindReceivers   Kind = 2  // KindReceivers only counts the receivers of Messages.
+	KindSubscribers Kind = 3  // KindSubscribers is KindReceivers without the patterns.
+	KindPatterns    Kind = 4  // KindPatterns counts the different patterns.
+	KindTopics      Kind = 5  // KindTopics asks for a page of all topics.
+	KindReset       Kind = 6  // KindReset is a report that replaces all earlier ones of its server.
+	KindUpdate      Kind = 7  // KindUpdate is a report that continues the previous one.
+	KindKill        Kind = 8  // KindKill orders all servers to kill the scripts that are busy now. Like the next two, it is answered with Answer.KillOrder.
+	KindKillOrder   Kind = 9  // KindKillOrder only asks for the latest order.
+	KindKilled      Kind = 10 // KindKilled confirms that a server has killed a script.
 )
 
 // Request is a request to the broker.
