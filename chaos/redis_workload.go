@@ -15,6 +15,11 @@ var redisScripts = map[string]string{
 	"elements": `local all = redis.call("lrange", KEYS[1], 0, -1) return #all > 0 and table.concat(all, ",")`,
 	"move":     `return {redis.call("decrby", KEYS[1], ARGV[1]), redis.call("incrby", KEYS[2], ARGV[1])}`,
 	"both":     `return {redis.call("get", KEYS[1]), redis.call("get", KEYS[2])}`,
+	// This is "move" with enough further keys to need a lease, and pins after a conflict. Every 16th of them counts the transfers.
+	"longmove": `local counts = {}
+		for i = 1, 256 do counts[i] = redis.call(i % 16 == 0 and "incr" or "exists", KEYS[1] .. ":" .. i) end
+		for i = 32, 256, 16 do if counts[i] ~= counts[16] then return "an earlier transfer changed only some keys" end end
+		return {redis.call("decrby", KEYS[1], ARGV[1]), redis.call("incrby", KEYS[2], ARGV[1])}`,
 }
 
 // These suffixes end the keys that hold a set or a list.
@@ -147,6 +152,9 @@ func nextForTransfer(t *redisTurn) string {
 	from := t.IntN(2)
 	both := t.keys[from] + " " + t.keys[1-from]
 	move := fmt.Sprint(both, " ", int64(1)<<(t.client*redisWaves+t.wave))
+	if t.client == 0 && t.IntN(8) == 0 { // It costs as much as hundreds of other commands.
+		return "EVAL longmove 2 " + move
+	}
 	return t.oneOf("EVAL move 2 "+move, "MULTI "+move, "EVAL both 2 "+both, "GET "+t.keys[from])
 }
 

@@ -105,6 +105,8 @@ func TestRedisModel(t *testing.T) {
 		{"set", "an append counts twice", "a APPEND K x > ?; final K > $xx", "GET"},
 
 		{"transfer", "a race", "a EVAL move 2 K x 1 > *:1,:-1 & b MULTI x K 2 > *:-2,:2 & c EVAL both 2 K x > *$2,$-2; final x > $-1", ""},
+		{"transfer", "a long one", "a EVAL longmove 2 K x 1 > *:-1,:1; final x > $1", ""},
+		{"transfer", "a long one stops halfway", "a EVAL longmove 2 K x 1 > ?; final K > $-1; final x > nil", "GET"},
 		{"transfer", "a reader sees half", "a MULTI K x 1 > *:-1,:1 & b EVAL both 2 K x > *$-1,nil", "EVAL|MULTI"},
 		{"transfer", "an unknown one stops halfway", "a EVAL move 2 K x 1 > ?; final K > $-1; final x > nil", "GET"},
 

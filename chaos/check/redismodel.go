@@ -79,7 +79,7 @@ var redisForms = [][]string{
 	{"SADD", "_", "_"}, {"SREM", "_", "_"}, {"SISMEMBER", "_", "_"}, {"EVAL", "members", "1", "_"}, {"APPEND", "_", "_"},
 	{"LPUSH", "_", "_"}, {"RPUSH", "_", "_"}, {"LPOP", "_"}, {"RPOP", "_"}, {"RPOPLPUSH", "_", "_"}, {"EVAL", "elements", "1", "_"},
 	{"EVAL", "count", "1", "_", "_"}, {"WATCH", "_"},
-	{"EVAL", "move", "2", "_", "_", "_"}, {"MULTI", "_", "_", "_"}, {"EVAL", "both", "2", "_", "_"},
+	{"EVAL", "move", "2", "_", "_", "_"}, {"EVAL", "longmove", "2", "_", "_", "_"}, {"MULTI", "_", "_", "_"}, {"EVAL", "both", "2", "_", "_"},
 }
 
 // isModelled reports whether the model knows a command.
@@ -146,7 +146,7 @@ func (s redisState) apply(step redisStep) string {
 	case "both":
 		read := func(key string) string { return s.apply(redisStep{words: []string{"GET", key}}) }
 		return "*" + read(key) + "," + read(step.words[2])
-	case "move", "MULTI":
+	case "move", "longmove", "MULTI":
 		return "*" + s.add(key, "-"+step.words[3]) + "," + s.add(step.words[2], step.words[3])
 	case "INCRBY":
 		return s.add(key, step.words[2])
