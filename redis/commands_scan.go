@@ -63,22 +63,28 @@ func scan(ctx context.Context, r *request) error {
 	if err != nil {
 		return err
 	}
-	bySlot, next, err := r.listing().page(ctx, cursor, int(min(max(count, scanLeast), pageKeysMax)))
+	err = r.conn.server.replies.listings.do(ctx, func() (err error) {
+		cursor, err = l.addPage(ctx, r, cursor, int(min(max(count, scanLeast), pageKeysMax)))
+		return err
+	})
 	if err != nil {
 		return err
 	}
-	for i, ids := range bySlot {
-		if l.sizeBytes > keysBytesMax {
-			next = cursor + uint64(i)
-			break
-		}
-		if err := l.add(ctx, r, ids); err != nil {
-			return err
-		}
-	}
 	r.reply.array(2)
-	r.reply.text(strconv.FormatUint(next, 10))
+	r.reply.text(strconv.FormatUint(cursor, 10))
 	return r.streamTexts(l.keys)
+}
+
+// addPage adds the keys of one page of SCAN, and returns the next cursor.
+func (l *keyList) addPage(ctx context.Context, r *request, cursor uint64, least int) (next uint64, err error) {
+	bySlot, next, err := r.listing().page(ctx, cursor, least)
+	for i := 0; i < len(bySlot) && err == nil; i++ {
+		if l.sizeBytes > keysBytesMax {
+			return cursor + uint64(i), nil
+		}
+		err = l.add(ctx, r, bySlot[i])
+	}
+	return next, err
 }
 
 // parseCursor parses a cursor as C's strtoul does, which Redis uses: it may be empty, and have a sign.
@@ -124,7 +130,7 @@ func keys(ctx context.Context, r *request) (err error) {
 	if l.glob, err = compileGlob(string(r.args[0]), false); err != nil {
 		return err
 	}
-	err = r.listing().slots(ctx, func(ids []string) error {
+	err = r.listSlots(ctx, func(ids []string) error {
 		err := l.add(ctx, r, ids)
 		if len(l.keys) > keysMax || l.sizeBytes > keysBytesMax {
 			return errTooManyKeys
@@ -137,7 +143,18 @@ func keys(ctx context.Context, r *request) (err error) {
 	return r.streamTexts(l.keys)
 }
 
+// listSlots calls do with the ids of the request's database, slot by slot, once it has a turn.
+func (r *request) listSlots(ctx context.Context, do func(ids []string) error) error {
+	return r.conn.server.replies.listings.do(ctx, func() error { return r.listing().slots(ctx, do) })
+}
+
 func (r *request) streamTexts(all []string) error {
+	sizeBytes := len(all) * itemBytes
+	for _, text := range all {
+		sizeBytes += len(text)
+	}
+	r.keep(sizeBytes)
+	defer r.keep(-sizeBytes)
 	r.reply.array(len(all))
 	for _, text := range all {
 		r.reply.text(text)
@@ -151,7 +168,7 @@ func (r *request) streamTexts(all []string) error {
 // databaseSize is DBSIZE. It lists the keys because, unlike a census, that excludes those that have just expired.
 func databaseSize(ctx context.Context, r *request) error {
 	count := 0
-	err := r.listing().slots(ctx, func(ids []string) error {
+	err := r.listSlots(ctx, func(ids []string) error {
 		count += len(ids)
 		return nil
 	})

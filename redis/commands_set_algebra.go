@@ -46,6 +46,8 @@ func subtraction(c *combination, members []string) {
 // combine reads the sets one after another, and returns the sorted result of the operation.
 func (r *request) combine(ctx context.Context, keys [][]byte, how access, operation setOperation) ([]string, error) {
 	c, next := combination{members: map[string]bool{}}, union
+	keptBytes := 0
+	defer func() { r.keep(-keptBytes) }()
 	for _, key := range keys {
 		var members []string
 		var wrongType error
@@ -54,12 +56,15 @@ func (r *request) combine(ctx context.Context, keys [][]byte, how access, operat
 				for m := range v.fields() {
 					members = append(members, m)
 				}
+				next(&c, members)
 			}
 		}})
 		if err := cmp.Or(err, wrongType); err != nil {
 			return nil, err
 		}
-		next(&c, members)
+		sizeBytes := c.sizeBytes + len(c.members)*itemBytes
+		r.keep(sizeBytes - keptBytes)
+		keptBytes = sizeBytes
 		if most := r.conn.server.conf.CommandBytesMax; c.sizeBytes > most {
 			return nil, replyError(fmt.Sprintf("ERR the union is too large: the limit is %d bytes, as for a command; ask for less at a time", most))
 		}

@@ -55,13 +55,18 @@ func getSeveral(ctx context.Context, r *request) error {
 		rest, count = rest[len(keys):], min(8*count, parallelMax)
 		texts, isString := make([][]byte, len(keys)), make([]bool, len(keys))
 		err := r.eachKey(len(keys), func(i int) error {
-			return r.do(ctx, keys[i], &step{by: r, access: reads, apply: func(v *value) { texts[i], isString[i] = v.text, v.kind == typeString }})
+			err := r.do(ctx, keys[i], &step{by: r, access: reads, apply: func(v *value) { texts[i], isString[i] = v.text, v.kind == typeString }})
+			r.keep(len(texts[i]))
+			return err
 		})
 		for i := 0; i < len(keys) && err == nil; i++ {
 			r.reply.valueOrNull(texts[i], isString[i])
 			if err = r.stream(); len(texts[i]) > batchBytes { // Large values are loaded only as fast as the client reads them.
 				count = 1
 			}
+		}
+		for _, text := range texts {
+			r.keep(-len(text))
 		}
 		if err != nil {
 			return err

@@ -204,7 +204,12 @@ func (r *request) collect(part []*request, err error) {
 
 func (r *request) appendReplies(list []*request) {
 	for _, q := range list {
+		r.keep(q.resultBytes())
+	}
+	for _, q := range list {
+		r.keep(-q.resultBytes())
 		r.reply.buf, q.reply.buf = append(r.reply.buf, q.reply.buf...), nil
+		q.scratch = nil
 		_ = r.stream() // the rest runs even if the client is gone, as in Redis
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"unsafe"
 )
 
@@ -22,7 +23,9 @@ const (
 // queue holds one connection's commands in flight. Commands on different keys run concurrently, those on the same key run in order, and
 // replies are sent in the order of the commands.
 type queue struct {
-	to io.Writer
+	to           io.Writer
+	server       *Server
+	countedBytes atomic.Int64 // countedBytes is the connection's part of the server's replyMemory. It changes under mu.
 
 	mu      sync.Mutex // mu guards the fields below.
 	changed sync.Cond  // changed is signalled when a command leaves the queue. Only the goroutine that has conn.client waits for it.
@@ -32,11 +35,14 @@ type queue struct {
 	running int // running counts the commands in list that are not done.
 	sending bool
 	err     error // err is the first write error. Nothing is written after it.
+
+	replyBytes int       // replyBytes is the memory of the unsent replies, and what commands keep to build theirs.
+	sent       sync.Cond // sent is broadcast when sending ends.
 }
 
-func newQueue(to io.Writer) *queue {
-	q := &queue{to: to, last: map[string]*request{}}
-	q.changed.L = &q.mu
+func newQueue(to io.Writer, s *Server) *queue {
+	q := &queue{to: to, server: s, last: map[string]*request{}}
+	q.changed.L, q.sent.L = &q.mu, &q.mu
 	return q
 }
 
@@ -60,9 +66,55 @@ func (q *queue) add(r *request, key string) (run bool) {
 func (q *queue) answer(r *request) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	q.countReply(r)
 	q.push(r)
 	r.done = true
 	q.bytes += r.resultBytes()
+}
+
+// countReply counts a finished reply, or frees it if it will not be sent. Called with mu held.
+func (q *queue) countReply(r *request) {
+	if q.err != nil {
+		r.reply.buf = nil
+	}
+	q.count(r.resultBytes())
+}
+
+// count changes replyBytes. A connection that has failed no longer counts, because it is about to free everything. Called with mu held.
+func (q *queue) count(sizeBytes int) {
+	q.replyBytes += sizeBytes
+	counted := int64(max(q.replyBytes-uncountedReplyBytes, 0))
+	if q.err != nil {
+		counted = 0
+	}
+	if counted != q.countedBytes.Load() {
+		q.server.replies.sizeBytes.Add(counted - q.countedBytes.Swap(counted))
+	}
+}
+
+// keep counts memory outside the queue, or takes it back.
+func (q *queue) keep(sizeBytes int) {
+	q.mu.Lock()
+	q.count(sizeBytes)
+	q.mu.Unlock()
+	q.server.shedReplies()
+}
+
+// isBehind reports whether the connection must call catchUp before it builds a large reply.
+func (q *queue) isBehind() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.err != nil || q.sending && q.server.replies.isScarce()
+}
+
+// catchUp waits for the client to read its replies, if memory is scarce. It returns an error if the connection has failed.
+func (q *queue) catchUp() error {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for q.sending && q.server.replies.isScarce() {
+		q.sent.Wait()
+	}
+	return q.err
 }
 
 // push appends a command to the list, once there is room. Called with mu held.
@@ -120,7 +172,8 @@ func (q *queue) isRunning() bool {
 }
 
 func (q *queue) isFull() bool {
-	return len(q.list) >= inFlightMax || q.running >= unfinishedMax || q.bytes > inFlightBytesMax
+	return len(q.list) >= inFlightMax || q.running >= unfinishedMax || q.bytes > inFlightBytesMax ||
+		len(q.list) > 0 && q.replyBytes > uncountedReplyBytes && q.server.replies.isScarce()
 }
 
 // finish notes that a command has its reply, sends what can be sent, and returns the next command on the same key, which the caller
@@ -128,6 +181,7 @@ func (q *queue) isFull() bool {
 func (q *queue) finish(r *request) (next *request) {
 	q.mu.Lock()
 	r.done = true
+	q.countReply(r)
 	q.bytes += r.resultBytes()
 	if q.running--; q.running == unfinishedMax-1 {
 		q.changed.Signal()
@@ -152,6 +206,7 @@ func (q *queue) wait() {
 
 // send writes the replies that are next in order. One goroutine writes at a time, also on behalf of the others.
 func (q *queue) send() {
+	q.server.shedReplies()
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.sending {
@@ -172,16 +227,20 @@ func (q *queue) send() {
 		}
 		for _, r := range q.list[:count] {
 			q.bytes -= r.commandBytes() + r.resultBytes()
+			q.count(-r.resultBytes())
 			r.release()
 		}
 		q.list = slices.Delete(q.list, 0, count)
 		q.changed.Signal()
 	}
 	q.sending = false
+	q.sent.Broadcast()
 }
 
 // stream writes a part of a reply at once. The queue must be empty.
 func (q *queue) stream(part []byte) error {
+	q.keep(cap(part))
+	defer q.keep(-cap(part))
 	q.mu.Lock()
 	err := q.err
 	q.mu.Unlock()
@@ -198,6 +257,15 @@ func (q *queue) drop(err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.err = err
+	freedBytes := 0
+	for _, r := range q.list { // They may be waiting behind a slow command.
+		if r.done {
+			freedBytes += r.resultBytes()
+			r.reply.buf = nil
+		}
+	}
+	q.bytes -= freedBytes
+	q.count(-freedBytes)
 }
 
 // batch returns the replies that can be sent now, and their number. Called with mu held.

@@ -55,8 +55,18 @@ func (r *request) runOnKey(ctx context.Context) error {
 		}
 		return s.write(ctx, n, rule, write)
 	}
+	room := &r.scratch.value
+	if f.isLarge() {
+		r.scratch, room = nil, new(value) // The reply must not keep the key in memory while it waits.
+		if !isWrite {
+			if err := r.conn.takeReadTurn(ctx, &f, selectionOf(&st)); err != nil {
+				return err
+			}
+			defer s.replies.reads.release()
+		}
+	}
 	s.remember(f)
-	v := s.fillValue(&r.scratch.value, &f, time.Now())
+	v := s.fillValue(room, &f, time.Now())
 	if err := c.onKey(r, v); err != nil {
 		r.reply.buf = r.reply.buf[:0]
 		r.reply.fail(errorText(err))
@@ -66,7 +76,7 @@ func (r *request) runOnKey(ctx context.Context) error {
 
 // release returns the memory of a command whose reply has been sent.
 func (r *request) release() {
-	if r.scratch != nil && cap(r.reply.buf) <= batchBytes {
+	if r.scratch != nil {
 		r.scratch.reply, r.scratch.value = r.reply.buf, value{}
 		scratches.Put(r.scratch)
 	}

@@ -72,6 +72,9 @@ func (r *request) finish(err error, took time.Duration) {
 			r.conn.hangUp()
 		}
 	}
+	if cap(r.reply.buf) > batchBytes { // The scratch will not be reused, and has a second copy of the value.
+		r.scratch = nil
+	}
 	failed := err != nil || !r.streamed && r.reply.isError()
 	if r.conn.server.tallies[r.command.index].add(failed, took); failed {
 		r.conn.server.noteError(r.command.name, string(r.reply.buf[1:len(r.reply.buf)-2]))
@@ -98,7 +101,7 @@ func stepOf(group ...*request) *step {
 	st := new(needsOf(group...))
 	access := st.access
 	st.apply = func(v *value) {
-		st.access = access
+		st.access, st.replyBytes = access, 0
 		room := st.by.conn.server.conf.CommandBytesMax // the replies wait for the commit, and cannot be streamed
 		for _, r := range group {
 			r.reply.buf, r.gotValue = r.reply.buf[:0], false
@@ -112,6 +115,7 @@ func stepOf(group ...*request) *step {
 				r.reply.buf = nil
 				r.reply.fail(errorText(err))
 			}
+			st.replyBytes += r.resultBytes()
 			if room -= len(r.reply.buf); r.gotValue {
 				st.access |= reads
 			}

@@ -113,7 +113,7 @@ func TestScriptCacheCountsItsMemory(t *testing.T) {
 
 // An error can replace a large reply, and then keeps its buffer.
 func TestQueueCountsTheBuffersOfReplies(t *testing.T) {
-	q := newQueue(io.Discard)
+	q := newQueue(io.Discard, New(Config{Store: clienttest.NewStore()}))
 	q.answer(&request{reply: reply{buf: make([]byte, 10, inFlightBytesMax+1)}})
 	if !q.isFull() {
 		t.Errorf("the queue counts %d bytes", q.bytes)

@@ -81,6 +81,7 @@ type Server struct {
 	blockedReads atomic.Int64 // blockedReads counts the XREADGROUP commands that wait for events.
 
 	scriptRuns *scriptRuns
+	replies    *replyMemory
 
 	creations creations
 	copies    copies
@@ -110,7 +111,7 @@ func New(conf Config) *Server {
 	conf = conf.withDefaults()
 	return &Server{
 		conf: conf, started: time.Now(), client: rand.Uint64(), tallies: make([]tally, len(commands)),
-		conns: map[*conn]struct{}{}, droppedLogs: map[*rule]droppedLog{}, scriptRuns: newScriptRuns(),
+		conns: map[*conn]struct{}{}, droppedLogs: map[*rule]droppedLog{}, scriptRuns: newScriptRuns(), replies: newReplyMemory(conf),
 		traffic: traffic{sampledAt: time.Now()}, errorReplies: errorReplies{counts: map[string]uint64{}},
 		censuses: censuses{due: make(chan *appCensus), apps: map[string]*appCensus{}},
 		hub:      hub{following: following{store: conf.Store, log: conf.Log}, apps: map[string]*audience{}},
@@ -185,7 +186,7 @@ func (s *Server) lifetimeMax() time.Duration {
 func (s *Server) serve(ctx, working context.Context, socket net.Conn) {
 	defer socket.Close()
 	c := &conn{server: s, socket: quicktcp.Wrap(socket), id: s.lastID.Add(1), host: hostOf(socket.RemoteAddr()), openedAt: time.Now(), ctx: working}
-	c.in, c.out = newReader(c), newQueue(c)
+	c.in, c.out = newReader(c), newQueue(c, s)
 	c.client = client{app: s.conf.App, resp: 2}
 	if s.conf.Open || s.conf.Authenticate == nil {
 		c.authorize(s.conf.App)

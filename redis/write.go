@@ -79,12 +79,18 @@ func (s *Server) newRequestID() replica.RequestID {
 }
 
 // apply runs the steps on a working copy of f. Events come from commits, so a step that deletes the key shares its commit with no other
-// change: the steps end before or with it. They stay as they are once an attempt with all of them may have taken effect.
+// change: the steps end before or with it. They also end once their replies are large, because those are not counted before the commit.
+// They stay as they are once an attempt with all of them may have taken effect.
 func (w *writer) apply(f *found, now time.Time) *value {
-	v := w.server.valueOf(f, now)
+	v, replyBytes := w.server.valueOf(f, now), 0
 	for i, st := range w.steps {
+		if replyBytes > batchReplyBytes && w.inDoubt == nil {
+			w.steps = w.steps[:i]
+			break
+		}
 		existed, changed := v.exists(), v.isChanged()
 		st.apply(v)
+		replyBytes += st.replyBytes
 		switch {
 		case !existed || v.exists() || w.inDoubt != nil:
 		case changed && i > 0:

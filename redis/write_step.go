@@ -31,6 +31,8 @@ type step struct {
 	woken chan struct{}
 	done  bool
 	err   error
+
+	replyBytes int // replyBytes is the memory of the replies that apply has built.
 }
 
 // needsValues reports whether the step's commands use the text of a string or the value of a field.
@@ -60,6 +62,12 @@ func (s *Server) do(ctx context.Context, n name, st *step) error {
 	f, err := s.awaitIntent(ctx, n, selectionOf(st), true)
 	if err != nil {
 		return err
+	}
+	if st.access&readsContent != 0 && f.isLarge() {
+		if err := st.by.conn.takeReadTurn(ctx, &f, selectionOf(st)); err != nil {
+			return err
+		}
+		defer s.replies.reads.release()
 	}
 	s.remember(f)
 	v := s.valueOf(&f, time.Now())
