@@ -15,7 +15,7 @@ func TestUnreadRepliesShareALimit(t *testing.T) {
 	const commandBytesMax, limitBytes, clients = 64 << 10, 8 << 20, 60
 	for kind, input := range map[string]string{
 		"a large value":  "GET large\r\n",
-		"a pipeline":     strings.Repeat("GET medium\r\n", 30),
+		"a pipeline":     strings.Repeat(written([][]byte{[]byte("GET"), []byte("medium")}), 30),
 		"a multiplexer":  strings.Repeat("GET medium\r\nGET large\r\n", 3),
 		"several values": "MGET none" + strings.Repeat(" large", 3) + "\r\n",
 		"a listing":      "KEYS *\r\n",
