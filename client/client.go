@@ -57,7 +57,7 @@ func newClient(conf Config) (*Client, error) {
 		return nil, fmt.Errorf("client: choose an id: %w", err)
 	}
 	endpoint, err := wire.Listen(wire.EndpointConfig{
-		Key: conf.Key, Accept: conf.Accept, PKI: conf.PKI, Role: roleOf(&conf),
+		Key: conf.Key, Accept: conf.Accept, PKI: conf.PKI, Role: roleOf(&conf), JumboFrameSizeMax: wire.JumboFrameSizeMax,
 		Transport: conf.Transport, DialTCP: conf.DialTCP, PacketConn: conf.PacketConn, Resolve: conf.Resolve, Logger: conf.Log,
 	})
 	if err != nil {

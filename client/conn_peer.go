@@ -50,7 +50,7 @@ func (p *peer) subscribe(ctx context.Context, conn *wire.Conn) error {
 	p.mu.Lock()
 	p.pendingConn = pendingConn{conn, accepted}
 	p.mu.Unlock()
-	if err := conn.Send(0, &appender{&replica.LayoutWanted{}}); err != nil {
+	if err := conn.Send(0, &appender{&replica.LayoutWanted{JumboFrames: true}}); err != nil {
 		return err
 	}
 	select {
@@ -147,6 +147,9 @@ func (p *peer) applyLayout(conn *wire.Conn, m *replica.Layout) error {
 	}
 	if changed.clusterReplaced {
 		c.conf.Log.Warn("the cluster was bootstrapped again; its earlier sessions are lost", "node", p.addr)
+	}
+	if m.JumboFrames {
+		conn.AllowJumboFrames()
 	}
 	p.markUsable(conn)
 	c.calls.moved(changed.moved...)

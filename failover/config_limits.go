@@ -29,3 +29,6 @@ func (c *Core) shareQuotas() {
 
 // SetUsersSupported tells the core whether all members know devices, limits of sessions and blocked logins.
 func (c *Core) SetUsersSupported(all bool) { c.shared.UsersUnsupported = !all }
+
+// SetLargeSetsSupported tells the core whether all members can receive a Redis set that is larger than a session.
+func (c *Core) SetLargeSetsSupported(all bool) { c.shared.LargeSetsUnsupported = !all }

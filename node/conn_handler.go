@@ -142,6 +142,9 @@ func (s *connHandler) receive(now replica.Instant, c *wire.Conn, m replica.Messa
 		n.peers.out.now = now.Mono
 		n.receiveReply(m)
 	case *replica.LayoutWanted:
+		if m.JumboFrames {
+			c.AllowJumboFrames()
+		}
 		n.watchLayout(s, c, m.Asker)
 	case *replica.Hello:
 		s.receiveHello(c, m)
@@ -195,6 +198,9 @@ func (s *connHandler) receiveHello(c *wire.Conn, m *replica.Hello) {
 	close(s.greeted)
 	if s.boot == n.self.Boot {
 		return // this node dialed itself while searching for members
+	}
+	if peer.settings.features&featureLargeSets != 0 {
+		c.AllowJumboFrames()
 	}
 	n.peers.conns.add(s.boot, c)
 	s.name = m.Member.Name

@@ -55,6 +55,7 @@ func (n *Node) publishLayout() {
 	encode := func(claims []replica.Claim) encoded {
 		return wire.AppendMessage(nil, &replica.Layout{
 			Cluster: cluster, Slots: uint32(n.cfg.Slots), Members: members, Claims: withoutLineage(claims), LifetimeMax: n.watchers.lifetimeMax,
+			JumboFrames: true,
 		}, 0)
 	}
 	all, some := encoded(nil), encode(changed)

@@ -1,7 +1,9 @@
 package node
 
 import (
+	"errors"
 	"slices"
+	"time"
 
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
@@ -13,6 +15,8 @@ type peers struct {
 	conns     conns                       // conns holds the connections whose Hello was accepted, whichever side dialed.
 	largeLogs largeLogs
 	out       outgoing // out encodes one message at a time.
+	// quietUntil is the Instant.Mono before which warnIfTooLarge does not log again.
+	quietUntil time.Duration
 }
 
 func newPeers() peers {
@@ -53,4 +57,13 @@ func (cs conns) remove(boot replica.Boot, c *wire.Conn) (used bool) {
 		delete(cs, boot)
 	}
 	return used
+}
+
+// warnIfTooLarge logs, at most once a minute, that a message was not sent to a member for a reason that no retry removes. Node.mu is held.
+func (n *Node) warnIfTooLarge(now replica.Instant, c *wire.Conn, err error) {
+	if errors.Is(err, wire.ErrFrameTooLarge) && now.Mono >= n.peers.quietUntil {
+		n.peers.quietUntil = now.Mono + time.Minute
+		n.log.Warn("a key is too large to be copied to a member", "peer", c.RemoteAddr(), "error", err,
+			"remedy", "upgrade that member, or delete the Redis sets that are larger than a session")
+	}
 }

@@ -116,6 +116,7 @@ func New(cfg Config) (_ *Node, err error) {
 		Key: cfg.Key, Accept: cfg.Accept, PKI: cfg.PKI, Role: wire.RoleNode, Name: cfg.Name,
 		Address: cfg.Listen, TCP: cfg.TCP, PacketConn: cfg.PacketConn, Resolve: cfg.Resolve, Logger: cfg.Log,
 		ConnsMax: cfg.Traffic.ConnsMax, HandshakesMax: cfg.Traffic.HandshakesMax, IdleTimeout: memberIdleTimeout,
+		JumboFrameSizeMax: wire.JumboFrameSizeMax,
 	})
 	if err != nil {
 		return nil, err

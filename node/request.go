@@ -266,7 +266,12 @@ func (n *Node) answer(w *pendingRequest, r *replica.Result) {
 	if r.Status == replica.StatusNotPrimary || r.Status == replica.StatusUnavailable {
 		reply.Claim = n.core.Claim(w.slot)
 	}
-	if errors.Is(n.queueBySize(w.conn, reply), wire.ErrQueueFull) {
+	err := n.queueBySize(w.conn, reply)
+	if errors.Is(err, wire.ErrFrameTooLarge) {
+		reply.Result = replica.Result{Status: replica.StatusTooLarge, Detail: "the reply is too large for the client, proxy or node that asked: upgrade it"}
+		err = n.queueBySize(w.conn, reply)
+	}
+	if errors.Is(err, wire.ErrQueueFull) {
 		w.conn.Close("replies are not being read") // a slow reader must not cost memory
 	}
 }

@@ -86,7 +86,7 @@ func (n *Node) dispatch(now replica.Instant) {
 	n.peers.out.now = now.Mono
 	for _, e := range n.effects.Send {
 		if c := n.peers.conns.to(e.To); c != nil {
-			_ = n.send(c, e) // the core repeats what is not acknowledged
+			n.warnIfTooLarge(now, c, n.send(c, e)) // the core repeats what is not acknowledged
 		}
 	}
 	for _, r := range n.effects.Replies {

@@ -38,19 +38,18 @@ func TestBusyListsMatchRedis(t *testing.T) {
 	}
 }
 
-// The sizes are those of docs/reference/redis-commands.md.
+// A list has the limit of a sorted set, which is 16 MiB.
 func TestListLimit(t *testing.T) {
-	for element, count := range map[string]int{"1798485516.1234567": 25_000, strings.Repeat("k", 2000): 500} {
-		c := dial(t, serveTest(t, Config{}))
-		push := append([]string{"RPUSH", "l"}, slices.Repeat([]string{element}, count/5)...)
-		for range 5 {
-			c.do(push...)
-		}
-		if got := c.do(push...); !strings.Contains(got, "-limits session=") {
-			t.Errorf("a push beyond the limit: got %q, want an error that names the setting", got)
-		}
-		c.transcript(fmt.Sprintf("LLEN l → %d\nLTRIM l 0 0 → OK\nLRANGE l 0 -1 → [%s]", count, element))
+	element, count := strings.Repeat("k", 2000), 8000
+	c := dial(t, serveTest(t, Config{}))
+	push := append([]string{"RPUSH", "l"}, slices.Repeat([]string{element}, count/5)...)
+	for range 5 {
+		c.do(push...)
 	}
+	if got := c.do(push...); !strings.Contains(got, "-limits session=") {
+		t.Errorf("a push beyond the limit: got %q, want an error that names the setting", got)
+	}
+	c.transcript(fmt.Sprintf("LLEN l → %d\nLTRIM l 0 0 → OK\nLRANGE l 0 -1 → [%s]", count, element))
 }
 
 func TestListsMergeAfterAPartition(t *testing.T) {

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // SUNION, SINTER, SDIFF and their STORE forms.
@@ -43,6 +45,9 @@ func subtraction(c *combination, members []string) {
 	}
 }
 
+// setReplyBytesMax bounds the replies about sets that cannot be streamed. It holds the largest set, as a command holds the largest session.
+func (s *Server) setReplyBytesMax() int { return model.SetSizeFactor * s.conf.CommandBytesMax }
+
 // combine reads the sets one after another, and returns the sorted result of the operation.
 func (r *request) combine(ctx context.Context, keys [][]byte, how access, operation setOperation) ([]string, error) {
 	c, next := combination{members: map[string]bool{}}, union
@@ -65,8 +70,8 @@ func (r *request) combine(ctx context.Context, keys [][]byte, how access, operat
 		sizeBytes := c.sizeBytes + len(c.members)*itemBytes
 		r.keep(sizeBytes - keptBytes)
 		keptBytes = sizeBytes
-		if most := r.conn.server.conf.CommandBytesMax; c.sizeBytes > most {
-			return nil, replyError(fmt.Sprintf("ERR the union is too large: the limit is %d bytes, as for a command; ask for less at a time", most))
+		if most := r.conn.server.setReplyBytesMax(); c.sizeBytes > most {
+			return nil, replyError(fmt.Sprintf("ERR the union is too large: the limit is %d bytes; ask for less at a time", most))
 		}
 		next = operation
 	}

@@ -150,10 +150,10 @@ STRLEN s → 0`)
 }
 
 func TestUnionHasALimit(t *testing.T) {
-	c := dial(t, serveTest(t, Config{}))
-	keys := strings.Fields("a b c d e")
+	c := dial(t, serveTest(t, Config{CommandBytesMax: 10_000}))
+	keys := strings.Split("abcdefghijklmnopqrst", "")
 	for _, key := range keys {
-		c.do("SADD", key, strings.Repeat(key, 900_000))
+		c.do("SADD", key, strings.Repeat(key, 9000))
 	}
 	if got := c.do(append([]string{"SUNION"}, keys...)...); !strings.HasPrefix(got, "ERR the union is too large") {
 		t.Errorf("got %.80s", got)

@@ -234,7 +234,7 @@ func (e *entry) take(value sourceReply, millis int64) bool {
 	e.until = time.Now().UnixMilli() + millis
 	switch {
 	case errors.Is(value.err, errTooLong):
-		e.err = fmt.Errorf("%w: its value takes more than %d MiB", replica.ErrTooLarge, sourceBytesMax>>20)
+		e.err = fmt.Errorf("%w: its value takes more than %d MiB, or has more than %d items", replica.ErrTooLarge, sourceBytesMax>>20, sourceListMax)
 	case millis == -1:
 		e.until = 0
 	case millis <= 0:

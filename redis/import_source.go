@@ -31,9 +31,9 @@ type origin struct {
 const (
 	sourceDialTimeout = 10 * time.Second
 	sourceTimeout     = 30 * time.Second // sourceTimeout bounds one exchange.
-	// sourceBytesMax and sourceListMax bound how much of a reply is kept, because no session is larger. The rest is skipped.
+	// sourceBytesMax and sourceListMax bound how much of a reply is kept. The rest is skipped.
 	sourceBytesMax = 4 << 20
-	sourceListMax  = 1 << 17
+	sourceListMax  = 1 << 20
 	sourceDepthMax = 4 // sourceDepthMax bounds the nesting of arrays, as in the reply to HELLO.
 )
 

@@ -35,7 +35,7 @@ func TestSourceReplies(t *testing.T) {
 		"*2\r\n$1\r\n0\r\n*2\r\n+a\r\n+b\r\n": "[0 [a b]]",
 		large:                                 "error " + errTooLong.Error(),
 		"*2\r\n+a\r\n" + large:                "error " + errTooLong.Error(),
-		"*140000\r\n" + strings.Repeat("+a\r\n", 140000): "error " + errTooLong.Error(),
+		"*1050000\r\n" + strings.Repeat("+a\r\n", 1050000): "error " + errTooLong.Error(),
 	} {
 		r := newReader(strings.NewReader(in + "+next\r\n"))
 		got, err := r.reply(sourceDepthMax)

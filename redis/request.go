@@ -102,12 +102,16 @@ func stepOf(group ...*request) *step {
 	access := st.access
 	st.apply = func(v *value) {
 		st.access, st.replyBytes = access, 0
-		room := st.by.conn.server.conf.CommandBytesMax // the replies wait for the commit, and cannot be streamed
+		most := st.by.conn.server.conf.CommandBytesMax // the replies wait for the commit, and cannot be streamed
+		if v.kind == typeSet || v.storedKind() == typeSortedSet {
+			most = st.by.conn.server.setReplyBytesMax()
+		}
+		room := most
 		for _, r := range group {
 			r.reply.buf, r.gotValue = r.reply.buf[:0], false
 			var err error
 			if room < 0 && r.command.access&readsContent != 0 {
-				err = r.replyTooLarge()
+				err = replyExceeds(most)
 			} else {
 				err = r.command.onKey(r, v)
 			}

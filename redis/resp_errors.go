@@ -26,8 +26,10 @@ func wrongArity(command string) replyError {
 	return replyError(fmt.Sprintf("ERR wrong number of arguments for '%s' command", command))
 }
 
-func (r *request) replyTooLarge() replyError {
-	return replyError(fmt.Sprintf("ERR the reply is too large: the limit is %d bytes, as for a command; ask for less at a time", r.conn.server.conf.CommandBytesMax))
+func (r *request) replyTooLarge() replyError { return replyExceeds(r.conn.server.conf.CommandBytesMax) }
+
+func replyExceeds(limitBytes int) replyError {
+	return replyError(fmt.Sprintf("ERR the reply is too large: the limit is %d bytes; ask for less at a time", limitBytes))
 }
 
 // unknownOutcome is the error of a command that may have taken effect, wholly or partly. Every other error means that nothing changed.

@@ -7,6 +7,7 @@ import (
 )
 
 // Limits bounds what one node keeps. Zero fields mean the documented default.
+// A Redis set, sorted set or list may take 16 times SessionBytesMax.
 type Limits struct {
 	SessionBytesMax int // SessionBytesMax limits the attribute names and values of one session together. The default is 1 MiB.
 	AttrsMax        int // AttrsMax limits the live attributes of one session. The default is 256.

@@ -10,6 +10,12 @@ import (
 // retransmitAfter is how long a follower may lack entries without progress before they are sent again.
 const retransmitAfter = 100 * time.Millisecond
 
+// transitTime is how much longer a message of this size may go unanswered before it is sent again. It is zero for ordinary sessions. A
+// second copy of a large Redis set would only delay what is queued behind the first.
+func transitTime(sizeBytes int) time.Duration {
+	return time.Duration(sizeBytes/(2<<20)) * 200 * time.Millisecond
+}
+
 // follower is the primary's view of one backup or learner.
 type follower struct {
 	neededFrom uint64 // neededFrom is the first entry appended after CatchUp, or zero if that was not called.
@@ -34,6 +40,15 @@ func (s *Slot) newFollower(now Instant, boot Boot, acked uint64) *follower {
 
 // learning reports whether the follower is a learner, which does not count as a copy.
 func (f *follower) learning() bool { return f.transfer != nil }
+
+// isRetransmitDue reports whether the entries that a follower has not acknowledged seem lost.
+func (s *Slot) isRetransmitDue(now Instant, f *follower) bool {
+	wait := retransmitAfter
+	if next := s.tail.at(f.acked + 1); next != nil {
+		wait += min(transitTime(next.sizeBytes), time.Second) // A lost entry must be sent again before the backup counts as stuck.
+	}
+	return f.acked < f.sent && now.Mono-max(f.progressAt, f.resentAt) > wait
+}
 
 // resend sends a follower the entries that it lacks. If they reach further back than the tail it sends nothing: the
 // follower is evicted, or its transfer fails. A retransmission does not count as progress.

@@ -331,6 +331,8 @@ type LayoutWanted struct {
 	// Asker is the client's id for direct replies, see [Asker]: random, and equal on all its connections. If it is zero, the client takes
 	// answers only from the node that it has asked.
 	Asker uint64
+	// JumboFrames means that the client accepts frames that hold the largest Redis set.
+	JumboFrames bool
 }
 
 // Layout tells a client the members and the new claims. The first Layout of a subscription has all claims.
@@ -341,6 +343,8 @@ type Layout struct {
 	Claims  []Claim
 	// LifetimeMax is the lowest Limits.LifetimeMax of all members. Zero from nodes of 063ccd0 and before.
 	LifetimeMax time.Duration
+	// JumboFrames means that the node accepts jumbo frames from a client that has set LayoutWanted.JumboFrames.
+	JumboFrames bool
 }
 
 // AdminRequest is an operator's command to the node that it is sent to, such as "drain". Client keys may send only "warn", "rules",

@@ -276,7 +276,7 @@ func (s *Slot) makeParts(now Instant, item *logEntry, r *record, c *Commit) erro
 		p.Base = base.Stamp
 	}
 	next := Merge(base, p.Session)
-	if err := checkLimits(next, &s.cfg.Limits, base, c.reserve().sessionBytes); err != nil {
+	if err := checkLimits(next, s.cfg, base, c.reserve().sessionBytes); err != nil {
 		return err
 	}
 	if err := s.checkRoom(c, base, next); err != nil {

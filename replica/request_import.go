@@ -72,7 +72,7 @@ func (s *Slot) imported(now Instant, r *record, v *Session) (*Session, error) {
 	case !s.hasRoom([]Part{{Session: m}}):
 		return nil, fmt.Errorf("%w: slot %d holds %d sessions and tombstones"+raiseHint, ErrOverCapacity, s.num, s.Known(), "slot-sessions")
 	}
-	if err := cmp.Or(checkLimits(m, &s.cfg.Limits, known, 0), s.checkImportRoom(known, m)); err != nil {
+	if err := cmp.Or(checkLimits(m, s.cfg, known, 0), s.checkImportRoom(known, m)); err != nil {
 		return nil, err
 	}
 	s.cfg.Clock.Observe(m.Touched)

@@ -108,16 +108,26 @@ const namesPerAttr = 4
 
 // checkLimits returns an error if a session exceeds a limit. It was derived from base, which may be nil. Names cannot be
 // removed, so a session that a merge has given too many may keep them. Its size may exceed the limit by spareBytes.
-func checkLimits(s *Session, l *Limits, base *Session, spareBytes int) error {
+func checkLimits(s *Session, cfg *Config, base *Session, spareBytes int) error {
+	l := &cfg.Limits
 	attrs, bytes := s.Live()
 	names := len(s.Attrs)
 	if names > l.AttrsMax {
 		attrs, names = model.CountedAttrs(s)
 	}
-	switch {
-	case bytes > l.SessionBytesMax+spareBytes:
+	setBytes := 0 // setBytes is exempt from the limits on the size of a session.
+	if bytes > l.SessionBytesMax || names < len(s.Attrs) {
+		setBytes = model.SetBytes(s)
+	}
+	switch setBytesMax := model.SetSizeFactor * l.SessionBytesMax; {
+	case setBytes > 0 && bytes > setBytesMax+spareBytes:
+		return fmt.Errorf("%w: set or list of %d bytes, limit %d, which is %d times that of a session"+raiseHint,
+			ErrTooLarge, bytes, setBytesMax, model.SetSizeFactor, "session")
+	case setBytes > 0 && cfg.LargeSetsUnsupported && outgrowsSession(s, l, base, spareBytes):
+		return fmt.Errorf("%w: set or list of %d bytes, limit %d until all nodes are upgraded", ErrTooLarge, bytes, l.SessionBytesMax)
+	case bytes-setBytes > l.SessionBytesMax+spareBytes:
 		return fmt.Errorf("%w: session of %d bytes, limit %d"+raiseHint, ErrTooLarge, bytes, l.SessionBytesMax, "session")
-	case names < len(s.Attrs) && sizeMax(s) > l.SessionSizeMax(): // the other limits do not cover the attributes that are not counted
+	case names < len(s.Attrs) && sizeMax(s)-setBytes > l.SessionSizeMax(): // the other limits do not cover the attributes that are not counted
 		return fmt.Errorf("%w: session of %d bytes with the names of its attributes, deleted ones included, limit %d"+raiseHint,
 			ErrTooLarge, sizeMax(s), l.SessionSizeMax(), "session")
 	case attrs > l.AttrsMax:
@@ -130,6 +140,18 @@ func checkLimits(s *Session, l *Limits, base *Session, spareBytes int) error {
 			ErrTooMany, names, namesPerAttr*l.AttrsMax, "attributes")
 	}
 	return nil
+}
+
+// outgrowsSession reports whether a set exceeds the limits of a session, and is larger than base, which may be nil. A set that was large
+// before an old member joined may still shrink or be deleted.
+func outgrowsSession(s *Session, l *Limits, base *Session, spareBytes int) bool {
+	_, bytes := s.Live()
+	if base != nil {
+		if _, before := base.Live(); before > l.SessionBytesMax+spareBytes {
+			return bytes > before+spareBytes
+		}
+	}
+	return bytes > l.SessionBytesMax+spareBytes || sizeMax(s) > l.SessionSizeMax()
 }
 
 // sizeMax bounds the size of a session in a message, in bytes.

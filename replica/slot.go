@@ -28,6 +28,8 @@ type Config struct {
 	FixedDeadlines bool
 	// UsersUnsupported is set while a member knows neither devices nor the records of users, and so would not enforce a limit or a block.
 	UsersUnsupported bool
+	// LargeSetsUnsupported is set while a member cannot receive a Redis set that is larger than a session.
+	LargeSetsUnsupported bool
 
 	doubt Doubt
 	// doubtSince is the lowest Stamp.Clock that this node can have issued during the current doubt.

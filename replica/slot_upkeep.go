@@ -183,7 +183,7 @@ func (s *Slot) Tick(now Instant, fx *Effects) {
 		s.sendCommitIndex(fx)
 	}
 	for _, f := range s.primary.followers {
-		if f.acked < f.sent && now.Mono-f.progressAt > retransmitAfter && now.Mono-f.resentAt > retransmitAfter {
+		if s.isRetransmitDue(now, f) {
 			f.resentAt = now.Mono
 			s.resend(now, f, fx)
 		}

@@ -139,7 +139,7 @@ func (s *Slot) ChunkDue(now Instant, learner Boot) bool {
 	}
 	t := f.transfer
 	if t.unanswered != nil {
-		return now.Mono-t.sentAt > chunkRetryAfter
+		return now.Mono-t.sentAt > chunkRetryAfter+transitTime(t.sizeBytes)
 	}
 	waits := t.coldSince > 0 && len(s.wanted) > 0 && now.Mono-t.coldSince <= wantAgainAfter
 	return !t.sentLast && !waits

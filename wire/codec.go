@@ -12,6 +12,9 @@ import (
 // FrameSizeMax is the default limit, in bytes, of one frame's payload.
 const FrameSizeMax = codec.FrameSizeMax
 
+// JumboFrameSizeMax is the value of EndpointConfig.JumboFrameSizeMax that nodes and Go clients use.
+const JumboFrameSizeMax = codec.JumboFrameSizeMax
+
 // Errors of [ParseFrame] and [Decode]. All but ErrFrameShort should close the connection.
 var (
 	// ErrFrameShort means that the frame is incomplete: read more and parse again.

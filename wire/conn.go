@@ -149,6 +149,14 @@ func (c *Conn) SendBySize(lane, large int, m Appender) (int, error) {
 	return large, c.lanes[large].send(moved)
 }
 
+// AllowJumboFrames raises the limit of the connection's frames to EndpointConfig.JumboFrameSizeMax. Call it when the peer has said that it
+// accepts them. A node's jumbo frames are received even before that, because they may overtake its announcement on another lane.
+func (c *Conn) AllowJumboFrames() {
+	for _, l := range c.lanes {
+		l.allowJumbo(c.endpoint.conf.JumboFrameSizeMax)
+	}
+}
+
 // Lanes returns the number of lanes.
 func (c *Conn) Lanes() int { return len(c.lanes) }
 
@@ -194,6 +202,10 @@ func (c *Conn) readLane(l *lane) error {
 	r := newFrameReader(meteredReader{l.stream, &c.inflow}, c.endpoint.conf.FrameSizeMax)
 	for {
 		frames, err := r.next()
+		if errors.Is(err, ErrFrameTooLarge) && r.sizeMax < c.endpoint.conf.JumboFrameSizeMax && (c.peer.Role == RoleNode || l.allowsJumbo()) {
+			r.sizeMax = c.endpoint.conf.JumboFrameSizeMax
+			continue
+		}
 		if err == io.EOF {
 			return fmt.Errorf("%w: lane %d was closed without the connection", ErrProtocol, l.number)
 		}

@@ -72,6 +72,9 @@ type EndpointConfig struct {
 	FrameSizeMax int
 	// QueueSizeMax limits the bytes queued on one lane. Beyond it, Send fails with ErrQueueFull. It must exceed FrameSizeMax.
 	QueueSizeMax int
+	// JumboFrameSizeMax limits the payload of jumbo frames, which are those beyond FrameSizeMax; see Conn.AllowJumboFrames. A lane queues
+	// this many bytes of them in addition to QueueSizeMax. By default there are none.
+	JumboFrameSizeMax int
 	// GossipStreamsMax limits the open gossip streams per connection and direction. OpenGossip waits for a free one.
 	GossipStreamsMax int
 

@@ -27,8 +27,12 @@ type lane struct {
 	mu           sync.Mutex // guards the fields below
 	queue        []byte     // whole frames that the writer has not taken yet
 	spare        []byte     // an empty buffer that replaces queue when the writer takes it
-	writingBytes int        // size of the batch that the writer is sending. Invariant: writingBytes + len(queue) <= queueSizeMax
+	writingBytes int        // size of the batch that the writer is sending. Invariant: without jumbo frames, it and queue fit queueSizeMax
 	closed       bool       // send fails
+
+	// Jumbo frames have room of their own, so that one of them does not make the lane refuse all other frames. jumboSizeMax limits those in
+	// queue and in the batch together, and is zero until they are allowed.
+	jumboSizeMax, jumboQueuedBytes, jumboWritingBytes int
 }
 
 // spareMax is the capacity, in bytes, up to which a lane keeps a buffer for reuse. Larger buffers, from bursts, go to the garbage
@@ -63,26 +67,52 @@ func (l *lane) sendUpTo(smallMax int, m Appender) (large encoded, err error) {
 	l.queue = m.AppendFrame(l.queue)
 	size := len(l.queue) - before
 	if size > smallMax+codec.FrameHeaderMax && smallMax < l.frameSizeMax {
-		large = bytes.Clone(l.queue[before:])
+		if large = l.queue[before:]; !l.isJumbo(size) {
+			large = bytes.Clone(large)
+		}
 	} else if err = l.check(size); err == nil {
+		if l.isJumbo(size) {
+			l.jumboQueuedBytes += size
+		}
 		if before == 0 {
 			l.wakeUp()
 		}
 		return nil, nil
 	}
-	l.queue = l.queue[:before]
+	if l.queue = l.queue[:before]; l.isJumbo(size) {
+		l.queue = append([]byte(nil), l.queue...) // The frame takes the buffer, which is too large for an idle lane to keep.
+	}
 	return large, err
 }
 
 // check returns an error if the frame just appended, of sizeBytes, exceeds a limit. The caller holds mu.
 func (l *lane) check(sizeBytes int) error {
-	if sizeBytes > l.frameSizeMax+codec.FrameHeaderMax {
-		return fmt.Errorf("%w: %d bytes, the limit is %d", ErrFrameTooLarge, sizeBytes, l.frameSizeMax)
+	if most := max(l.frameSizeMax, l.jumboSizeMax); sizeBytes > most+codec.FrameHeaderMax {
+		return fmt.Errorf("%w: %d bytes, the limit is %d", ErrFrameTooLarge, sizeBytes, most)
 	}
-	if l.writingBytes+len(l.queue) > l.queueSizeMax {
-		return fmt.Errorf("%w: lane %d holds its limit of %d bytes", ErrQueueFull, l.number, l.queueSizeMax)
+	jumboBytes := l.jumboQueuedBytes + l.jumboWritingBytes
+	used, most := l.writingBytes+len(l.queue)-jumboBytes, l.queueSizeMax
+	if l.isJumbo(sizeBytes) {
+		used, most = jumboBytes+sizeBytes, l.jumboSizeMax+codec.FrameHeaderMax
+	}
+	if used > most {
+		return fmt.Errorf("%w: lane %d holds its limit of %d bytes", ErrQueueFull, l.number, most)
 	}
 	return nil
+}
+
+func (l *lane) isJumbo(sizeBytes int) bool { return sizeBytes > l.frameSizeMax+codec.FrameHeaderMax }
+
+func (l *lane) allowJumbo(sizeMax int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.jumboSizeMax = sizeMax
+}
+
+func (l *lane) allowsJumbo() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.jumboSizeMax > 0
 }
 
 func (l *lane) wakeUp() { signal(l.wake) }
@@ -124,6 +154,7 @@ func (l *lane) take() (batch []byte, open bool) {
 	}
 	batch = l.queue
 	l.writingBytes = len(batch)
+	l.jumboWritingBytes, l.jumboQueuedBytes = l.jumboQueuedBytes, 0
 	l.queue, l.spare = l.spare[:0], nil
 	return batch, !l.closed
 }
@@ -132,7 +163,7 @@ func (l *lane) take() (batch []byte, open bool) {
 func (l *lane) release(batch []byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.writingBytes = 0
+	l.writingBytes, l.jumboWritingBytes = 0, 0
 	if cap(batch) <= spareMax {
 		l.spare = batch[:0]
 	}

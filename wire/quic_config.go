@@ -27,6 +27,7 @@ const noStreams = -1
 // number of lanes, so they allow for 16 lanes. A client cannot use more than its lanes, because its first gossip stream ends the
 // connection. In addition, each lane has a send queue of up to QueueSizeMax, and needs up to 2*FrameSizeMax while a large frame
 // arrives. An idle lane keeps at most readerBatch and spareMax, 320 KiB together.
+// Where jumbo frames are allowed, JumboFrameSizeMax adds to the queue and replaces FrameSizeMax.
 func (c *EndpointConfig) quicConfig(lanes int) *quic.Config {
 	streams, incoming := lanes, noStreams
 	if c.Role == RoleNode {

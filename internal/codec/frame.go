@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // A frame consists of its type, the length of its payload in bytes, and the payload. Type and length are uvarints, not necessarily of
@@ -11,6 +13,9 @@ import (
 
 // FrameSizeMax is the default limit, in bytes, of one frame's payload.
 const FrameSizeMax = 2 << 20
+
+// JumboFrameSizeMax limits the payload between peers that both accept jumbo frames. It holds the largest Redis set.
+const JumboFrameSizeMax = model.SetSizeFactor * FrameSizeMax
 
 // FrameHeaderMax is the maximum length of type and length together, in bytes.
 const FrameHeaderMax = 2 * binary.MaxVarintLen64

@@ -157,6 +157,7 @@ func (r *reader) message(frameType uint64) replica.Message {
 		if r.more() {
 			m.Asker = r.fixed64("requester")
 		}
+		m.JumboFrames = readJumboFrames(r)
 		return m
 	case TypeLayout:
 		return readLayout(r)

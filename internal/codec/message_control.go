@@ -46,8 +46,8 @@ func appendControl(b []byte, m replica.Message) []byte {
 	case *replica.GivenUp:
 		return appendGivenUp(b, m)
 	case *replica.LayoutWanted:
-		if m.Asker != 0 {
-			return appendFixed64(b, m.Asker)
+		if m.Asker != 0 || m.JumboFrames {
+			return appendJumboFrames(appendFixed64(b, m.Asker), m.JumboFrames)
 		}
 	}
 	return b // ClaimsWanted and Leaving have no fields

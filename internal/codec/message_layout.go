@@ -10,10 +10,10 @@ func appendLayout(b []byte, m *replica.Layout) []byte {
 		b = appendMember(b, &m.Members[i])
 	}
 	b = appendClaims(b, m.Claims)
-	if m.LifetimeMax != 0 {
+	if m.LifetimeMax != 0 || m.JumboFrames {
 		b = appendDuration(b, m.LifetimeMax)
 	}
-	return b
+	return appendJumboFrames(b, m.JumboFrames)
 }
 
 func readLayout(r *reader) *replica.Layout {
@@ -26,5 +26,18 @@ func readLayout(r *reader) *replica.Layout {
 	if r.more() {
 		m.LifetimeMax = r.duration("lifetime")
 	}
+	m.JumboFrames = readJumboFrames(r)
 	return m
 }
+
+// acceptsJumboFrames is a bit of the optional flags that end Layout and LayoutWanted.
+const acceptsJumboFrames = 1 << 0
+
+func appendJumboFrames(b []byte, accepts bool) []byte {
+	if accepts {
+		return append(b, acceptsJumboFrames)
+	}
+	return b
+}
+
+func readJumboFrames(r *reader) bool { return r.more() && r.byte("flags")&acceptsJumboFrames != 0 }

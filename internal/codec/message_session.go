@@ -1,6 +1,7 @@
 package codec
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -131,6 +132,14 @@ func readSettings(r *reader, session replica.Stamp) replica.Settings {
 }
 
 func appendAttrs(b []byte, attrs []*replica.Attr, session replica.Stamp) []byte {
+	const manyAttrs, overheadBytes = 64, 32
+	if len(attrs) > manyAttrs { // Growing step by step would copy a large set several times, while the node's lock is held.
+		sizeBytes := 0
+		for _, a := range attrs {
+			sizeBytes += overheadBytes + len(a.Name) + len(a.Value)
+		}
+		b = slices.Grow(b, sizeBytes)
+	}
 	b = appendCount(b, len(attrs))
 	for _, a := range attrs {
 		if a.IsCold() {

@@ -177,7 +177,9 @@ func TestDecodeSkipsTrailingFields(t *testing.T) {
 			if m.Asker == 0 {
 				f.Payload = append(f.Payload, make([]byte, 8)...)
 			}
+			f.Payload = append(f.Payload, 0) // These are the flags.
 		case *replica.Layout:
+			f.Payload = append(f.Payload, 0)
 			if m.LifetimeMax == 0 {
 				f.Payload = append(f.Payload, 0)
 			}

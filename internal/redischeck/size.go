@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"strconv"
+
+	"github.com/sessnode/sessnode/internal/model"
 )
 
 // Reading a key resets its idle time, on which eviction depends. So the memory that a key takes in Redis decides wherever it is far enough
@@ -28,7 +30,7 @@ var scanCommands = map[string]string{"hash": "HSCAN", "set": "SSCAN", "zset": "Z
 
 // checkSize judges a key of a supported type. usage is the reply to MEMORY USAGE.
 func (c *checker) checkSize(ctx context.Context, k key, usage Reply) error {
-	limit, used := int64(c.SessionBytesMax), number(usage.Text)
+	limit, used := int64(c.bytesMax(k)), number(usage.Text)
 	low, high := limit/packedFactorMax, limit*collectionFactorMax
 	switch k.kind {
 	case "string":
@@ -50,8 +52,16 @@ func (c *checker) checkSize(ctx context.Context, k key, usage Reply) error {
 	return nil
 }
 
+// bytesMax returns the limit of a key's size, which depends on its type.
+func (c *checker) bytesMax(k key) int {
+	if k.kind == "string" || k.kind == "hash" {
+		return c.SessionBytesMax
+	}
+	return model.SetSizeFactor * c.SessionBytesMax
+}
+
 func (c *checker) noteTooLarge(k key) {
-	c.note(k, Problem, "size", fmt.Sprintf("a %s is larger than the limit of %d bytes: keep it on Redis, or split it", k.kind, c.SessionBytesMax))
+	c.note(k, Problem, "size", fmt.Sprintf("a %s is larger than the limit of %d bytes: keep it on Redis, or split it", k.kind, c.bytesMax(k)))
 }
 
 // measure reads the length of a string, or a collection page by page until it is clearly too large.
@@ -69,7 +79,7 @@ func (c *checker) measure(ctx context.Context, k key) error {
 		}
 		page := reply.List
 		switch {
-		case reply.TooLong || itemBytes > 3*c.SessionBytesMax: // The text of a score can be three times as long as the stored one.
+		case reply.TooLong || itemBytes > 3*c.bytesMax(k): // The text of a score can be three times as long as the stored one.
 			c.noteTooLarge(k)
 			return nil
 		case reply.Refused || scanCommands[k.kind] != "" && len(page) != 2:
@@ -88,7 +98,7 @@ func (c *checker) measure(ctx context.Context, k key) error {
 	}
 	if size, err := c.target.StoredBytes(k.database, k.name, k.kind, items); err != nil {
 		c.note(k, Problem, "size", "sessnode cannot store a "+k.kind+" of this size: keep it on Redis")
-	} else if size+textBytes > c.SessionBytesMax {
+	} else if size+textBytes > c.bytesMax(k) {
 		c.noteTooLarge(k)
 	}
 	return nil

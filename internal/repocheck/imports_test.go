@@ -225,7 +225,7 @@ var diagram = map[string]may{
 	},
 	cmd + "waitsafe": {ours: []string{cmd + "display", cmd + "exit", cmd + "remote", "client", "node"}},
 
-	"internal/redischeck":    {ours: []string{"internal/redact", "internal/sleep"}},
+	"internal/redischeck":    {ours: []string{"internal/model", "internal/redact", "internal/sleep"}},
 	"internal/background":    {},
 	"bench/internal/loadgen": {modules: []string{sysModule}},
 	"bench/internal/meter":   {ours: []string{"child"}, modules: []string{sysModule}},

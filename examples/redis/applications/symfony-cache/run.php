@@ -7,19 +7,20 @@ use Symfony\Component\Cache\Adapter\RedisAdapter;
 use Symfony\Component\Cache\Adapter\RedisTagAwareAdapter;
 
 $cache = new RedisTagAwareAdapter(RedisAdapter::createConnection("redis://$argv[1]", ['read_timeout' => 600]), 'shop');
-$keys = array_map(fn ($i) => "page$i", range(0, 49999));
+// With their prefix, the ids have 60 bytes, so the tag "pages" is a set of 6 MB.
+$keys = array_map(fn ($i) => sprintf('page%051d', $i), range(0, 99999));
 
 $report = function (string $step, bool $succeeded) use ($cache, $keys) {
     $hits = 0;
     foreach ($cache->getItems($keys) as $key => $item) {
-        $hits += $item->get() === str_repeat($key, 20);
+        $hits += $item->get() === str_repeat($key, 3);
     }
     printf("%s: %s, %d hits\n", $step, json_encode($succeeded), $hits);
 };
 
 $fill = function () use ($cache, $keys) {
     foreach ($cache->getItems($keys) as $key => $item) {
-        $cache->saveDeferred($item->set(str_repeat($key, 20))->tag(['pages', 'section' . $key[-1]]));
+        $cache->saveDeferred($item->set(str_repeat($key, 3))->tag(['pages', 'section' . $key[-1]]));
     }
     return $cache->commit();
 };
