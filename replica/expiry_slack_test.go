@@ -60,6 +60,23 @@ func (r *rig) handOff(to Boot, backups ...Boot) {
 	r.primary().TakeAccesses(r.now, accesses)
 }
 
+func TestPeekingCommitsDoNotExtendASession(t *testing.T) {
+	for fails, left := range map[bool]time.Duration{false: siteIdle - 3*AccessSlackMax, true: siteIdle - 2*AccessSlackMax} {
+		r := newRig(t, 2, nil)
+		r.must(&Commit{Key: key("s"), Create: true, Idle: siteIdle})
+		timeout{use: Load{Key: key("s")}}.useSilently(r)
+		for range 3 {
+			r.advance(AccessSlackMax)
+			packAll(r.primary())
+			r.must(&Commit{Key: key("s"), Changes: []Change{{Name: "seen", Value: []byte("now")}}, Peek: true})
+			if r.run(); fails {
+				failOver(r)
+			}
+		}
+		r.wantEndIn(left)
+	}
+}
+
 func TestSlack(t *testing.T) {
 	for name, c := range map[string]struct {
 		then func(r *rig, k timeout)

@@ -45,6 +45,8 @@ type Commit struct {
 	// Slack lets [Load.SlideMillis] restart the Lifetime, unless Idle or Deadline is set. With Import it means that the version comes from a
 	// disk, so that the session may have been used later than it says.
 	Slack bool
+	// Peek means that the changes are no use of the session, so they do not restart its idle timeout. Older nodes ignore it.
+	Peek bool
 
 	// Import, when not nil, is a version of the session from another cluster, to be merged into the one here. It excludes everything
 	// else but Durability and Slack. A client sets its Accessed to minus the time since the last access.
@@ -274,6 +276,9 @@ func (s *Slot) makeParts(now Instant, item *logEntry, r *record, c *Commit) erro
 		p.Session = reborn(p.Session, base)
 	} else {
 		p.Base = base.Stamp
+		if c.Peek {
+			p.Session.Accessed = r.Accessed
+		}
 	}
 	next := Merge(base, p.Session)
 	if err := checkLimits(next, s.cfg, base, c.reserve().sessionBytes); err != nil {

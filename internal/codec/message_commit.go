@@ -28,6 +28,9 @@ const (
 	commitSlack      = 1 << 6
 	commitIfDeadline = 1 << 7
 
+	// The optional third flags end the commit.
+	commitPeek = 1 << 0
+
 	changeSizeMin = 1 + 1
 )
 
@@ -71,7 +74,7 @@ func appendCommit(b []byte, c *replica.Commit, now time.Duration) []byte {
 	more := bitIf(!c.Lock.IsZero(), commitLock) | bitIf(c.Durability == replica.DurableDisk, commitDisk) | bitIf(c.Import != nil, commitImport) |
 		bitIf(c.Deadline != 0, commitDeadline) | bitIf(!c.DestroyIf.IsZero(), commitDestroyIf) | bitIf(c.Reason != 0, commitReason) |
 		bitIf(c.Slack, commitSlack) | bitIf(c.IfDeadline != 0, commitIfDeadline)
-	if more != 0 {
+	if more != 0 || c.Peek {
 		b = append(b, more)
 	}
 	if !c.Lock.IsZero() {
@@ -91,6 +94,9 @@ func appendCommit(b []byte, c *replica.Commit, now time.Duration) []byte {
 	}
 	if more&commitIfDeadline != 0 {
 		b = appendInt64(b, c.IfDeadline)
+	}
+	if c.Peek {
+		b = append(b, commitPeek)
 	}
 	return endRecord(b, mark)
 }
@@ -138,6 +144,7 @@ func readCommit(r *reader, c *replica.Commit) {
 		if c.Slack = more&commitSlack != 0; more&commitIfDeadline != 0 {
 			c.IfDeadline = r.int64("if deadline")
 		}
+		c.Peek = r.more() && r.byte("commit flags")&commitPeek != 0
 	}
 	detachCommit(c)
 	r.leave(after)

@@ -226,7 +226,7 @@ func TestDecodeSkipsTrailingFieldsOfRecords(t *testing.T) {
 	longest.Settings.Slide = replica.Slide{TTLMillis: 60_000, SlackMillis: 15_000}
 	part.Session = &longest
 	commit := *sampleCommit().Commit
-	commit.Lock = sampleStamp
+	commit.Lock, commit.Peek = sampleStamp, true
 	lock := replica.Lock{Key: sampleKey, Held: sampleStamp, Lease: time.Second}
 	list := replica.List{Slot: 3, App: "shop", NotAfter: 5, MoreSlots: 7, Prefix: "p", All: true, AfterApp: "shop"}
 	answered := replica.AnsweredSlot{Slot: 3, Holds: true, Waits: true, Claim: sampleClaim, Newest: sampleStamp}

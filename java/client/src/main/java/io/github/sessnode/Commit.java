@@ -28,6 +28,7 @@ public final class Commit {
     private Durability durability;
     private UserLimit limit;
     private String continued;
+    private boolean peek;
 
     private Commit(String id, SessionVersion base, CommitRequest.Kind kind) {
         this.id = Ids.check(id);
@@ -132,6 +133,12 @@ public final class Commit {
         return this;
     }
 
+    /** With true, the changes do not restart the session's idle timeout, just as {@link SessnodeClient#peek} does not. */
+    public Commit peek(boolean peek) {
+        this.peek = peek;
+        return this;
+    }
+
     /** Overrides the client's durability for this commit. */
     public Commit durability(Durability durability) {
         this.durability = Objects.requireNonNull(durability, "durability");
@@ -178,7 +185,7 @@ public final class Commit {
     }
 
     Commit copy() {
-        Commit copy = new Commit(id, base, kind).lock(lock).userLimit(limit).continuing(continued);
+        Commit copy = new Commit(id, base, kind).lock(lock).userLimit(limit).continuing(continued).peek(peek);
         copy.changes.putAll(changes);
         copy.expiry = expiry;
         copy.newId = newId;
@@ -204,7 +211,7 @@ public final class Commit {
             throw new LimitException("the commit has " + changes.size() + " changes, and the limit is " + CommitRequest.CHANGES_MAX);
         }
         return new CommitRequest(application, id, kind, durability == null ? byDefault : durability, expiry, ifStamp, newId, changes,
-                lock == null ? null : lock.token());
+                lock == null ? null : lock.token(), peek);
     }
 
     Committed result(Stamp stamp, Duration lifetimeMax) {

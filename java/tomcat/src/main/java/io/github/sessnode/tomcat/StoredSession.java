@@ -276,7 +276,6 @@ final class StoredSession {
 
     /** Returns null if there is nothing to commit. */
     private Committed save(Attributes.Changes changes, Caller caller) {
-        SessionLock lock = caller.lock();
         Duration lifetimeMax = store.client.lifetimeMax();
         SessionVersion known;
         String newId;
@@ -292,24 +291,21 @@ final class StoredSession {
             setsTimeout = known == null || idleChanged;
             idleChanged = false;
         }
-        if (known != null && caller.holder() != null && caller.holder().isSlow() && lock == null) {
+        if (known != null && caller.holder() != null && caller.holder().isSlow() && caller.lock() == null) {
             changes.recheck(() -> {
                 return store.client.peek(known);
             });
         }
-        if (caller.peeks() && known != null && !changes.values().isEmpty()) {
-            store.warnOnce("a request under peekPaths extends its session, because it changes " + changes.values().keySet(), null);
-        }
         if (setsTimeout) {
-            return send(expiry.addTo(commitOf(changes, known, newId).lock(lock)));
+            return send(expiry.addTo(commitOf(changes, known, newId, caller)));
         }
-        if ((!caller.peeks() || !changes.values().isEmpty()) && expiry.isMoveDue(known, MOVES_PER_LIFETIME)) {
-            Committed moved = expiry.tryMove(known, store.client.peek(known), commitOf(changes, known, newId).lock(lock), this::send);
+        if (!caller.peeks() && expiry.isMoveDue(known, MOVES_PER_LIFETIME)) {
+            Committed moved = expiry.tryMove(known, store.client.peek(known), commitOf(changes, known, newId, caller), this::send);
             if (moved != null) {
                 return moved;
             }
         }
-        Commit commit = commitOf(changes, known, newId).lock(lock);
+        Commit commit = commitOf(changes, known, newId, caller);
         return commit.isEmpty() ? null : send(commit);
     }
 
@@ -332,8 +328,8 @@ final class StoredSession {
         }
     }
 
-    private Commit commitOf(Attributes.Changes changes, SessionVersion known, String newId) {
-        Commit commit = changes.addTo(known == null ? Commit.create(newId) : Commit.update(known));
+    private Commit commitOf(Attributes.Changes changes, SessionVersion known, String newId, Caller caller) {
+        Commit commit = changes.addTo(known == null ? Commit.create(newId) : Commit.update(known).peek(caller.peeks())).lock(caller.lock());
         if (namesUser(changes)) {
             addLogin(commit);
         }

@@ -79,6 +79,20 @@ final class PathRulesTest {
     }
 
     @Test
+    void pollThatWritesIsNoAccess() {
+        Visitor visitor = SITE.visitor().set(SERVER, "x", 1).change(SERVER, session -> session.setMaxInactiveInterval(1));
+        String write = Site.query((request, response) -> {
+            if (request.getSession(false) == null) {
+                return "no session";
+            }
+            request.getSession().setAttribute("lastSeen", System.nanoTime());
+            return "written";
+        });
+        Await.until("the session expires while it is polled",
+                () -> visitor.send(visitor.request(SERVER, "/poll" + write)).join().body().equals("no session"));
+    }
+
+    @Test
     void pageAndAccessorAreAccesses() {
         Visitor visitor = SITE.visitor().set(SERVER, "x", 1);
         assertIsAccess(visitor, () -> get(visitor, "/page"));

@@ -7,7 +7,7 @@ import java.util.Map;
 
 /** A Commit. Expiry, ifStamp, newId and lock may be null; a null value among the changes removes the attribute. */
 public record CommitRequest(String application, String id, Kind kind, Durability durability, Expiry expiry, Stamp ifStamp, String newId,
-        Map<String, byte[]> changes, Stamp lock) implements Request {
+        Map<String, byte[]> changes, Stamp lock, boolean peek) implements Request {
     /** The default lifetime of a session, and the longest if the nodes do not name another. */
     public static final Duration LIFETIME_DEFAULT = Duration.ofHours(24);
     /** Nodes close the connection on a longer list of changes. */
@@ -50,7 +50,7 @@ public record CommitRequest(String application, String id, Kind kind, Durability
         out.uvarint(changes.size());
         changes.forEach((name, value) -> out.text(name).value(value));
         int more = bit(lock != null, 0) | bit(durability == Durability.DISK, 1) | bit(hasDestroyIf, 4);
-        if (more != 0) {
+        if (more != 0 || peek) {
             out.u8(more);
         }
         if (lock != null) {
@@ -58,6 +58,9 @@ public record CommitRequest(String application, String id, Kind kind, Durability
         }
         if (hasDestroyIf) {
             out.stamp(ifStamp);
+        }
+        if (peek) {
+            out.u8(1);
         }
     }
 

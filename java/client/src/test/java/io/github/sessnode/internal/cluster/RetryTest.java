@@ -328,7 +328,7 @@ class RetryTest {
 
     private static Request commitOf(int bytes) {
         Map<String, byte[]> changes = Map.of("a", new byte[bytes]);
-        return new CommitRequest("shop", "id", CommitRequest.Kind.UPDATE, Durability.ALL, null, null, null, changes, null);
+        return new CommitRequest("shop", "id", CommitRequest.Kind.UPDATE, Durability.ALL, null, null, null, changes, null, false);
     }
 
     private static <T extends SessnodeException> T failure(Class<T> type, CompletableFuture<Reply> call) {

@@ -45,7 +45,7 @@ class FramesTest {
                 .frame(4712, new Request.Envelope(0, 0, WALL + 10_000)));
         assertFrame("Request-locked", commit(Kind.UPDATE, null, Map.of("n", new byte[] {'7'}), STAMP).frame(1, ENVELOPE));
         assertFrame("Request-renew", new CommitRequest("shop", ID, Kind.UPDATE, Durability.NONE, null, STAMP,
-                "Zm9vYm.LKJIHGFEDCBA9876543210", Map.of(), null).frame(1, ENVELOPE));
+                "Zm9vYm.LKJIHGFEDCBA9876543210", Map.of(), null, false).frame(1, ENVELOPE));
     }
 
     @Test
@@ -54,7 +54,8 @@ class FramesTest {
         changes.put("empty", new byte[0]);
         changes.put("gone", null);
         var expiry = new CommitRequest.Expiry(Duration.ofMinutes(30).toNanos(), Duration.ofHours(24).toNanos());
-        Writer frame = new CommitRequest("shop", ID, Kind.CREATE, Durability.ONE, expiry, null, null, changes, null).frame(4711, ENVELOPE);
+        Writer frame = new CommitRequest("shop", ID, Kind.CREATE, Durability.ONE, expiry, null, null, changes, null, false)
+                .frame(4711, ENVELOPE);
         frame.array()[4] = 1; // the sample was forwarded once
         assertFrame("Request-create", frame);
     }
@@ -173,7 +174,7 @@ class FramesTest {
     }
 
     private static Request commit(Kind kind, Stamp ifStamp, Map<String, byte[]> changes, Stamp lock) {
-        return new CommitRequest("shop", ID, kind, Durability.ALL, null, ifStamp, null, changes, lock);
+        return new CommitRequest("shop", ID, kind, Durability.ALL, null, ifStamp, null, changes, lock, false);
     }
 
     private static void assertFrame(String name, Writer frame) throws IOException {
