@@ -39,9 +39,8 @@ final class Saver {
     }
 
     /** Saves a request's own session, or a copy that the application has looked up and may have kept for any time. */
-    void save(SessnodeSession session, boolean ofRequest) {
-        Holder holder = session.attributes().sole();
-        save(session, holder, !ofRequest || holder.isSlow());
+    void save(SessnodeSession session) {
+        save(session, session.attributes().sole());
     }
 
     /** Saves what was set outside a request. No later save would, so it waits for objects that another thread has locked. */
@@ -52,11 +51,11 @@ final class Saver {
                 throw new UnavailableException("a session attribute is not saved, because another thread has kept it locked or changing"
                         + " for " + LOCKED_WAIT.toSeconds() + " s", false, null);
             }
-            save(session, null, false);
+            save(session, null);
         } while (session.attributes().hasPostponed(true) && !session.state().ended());
     }
 
-    private void save(SessnodeSession session, Holder holder, boolean rechecks) {
+    private void save(SessnodeSession session, Holder holder) {
         if (session.state().ended()) {
             return;
         }
@@ -69,7 +68,7 @@ final class Saver {
                         + " saved: " + failure.getValue(), failure.getValue());
             }
             SessionVersion known = session.state().stored();
-            if (rechecks && known != null) {
+            if (holder != null && known != null) {
                 changes.recheck(() -> client.peek(known));
             }
             commit(session, changes, principal);

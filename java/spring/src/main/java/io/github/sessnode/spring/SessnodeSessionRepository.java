@@ -77,12 +77,12 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
     public void save(SessnodeSession session) {
         RequestScope scope = scopes.get();
         if (scope == null || !scope.owns(session)) {
-            saver.save(session, false);
+            saver.save(session);
             return;
         }
         String id = session.getId(); // A failed save takes a new id back.
         try {
-            scope.guard(() -> saver.save(session, true));
+            scope.guard(() -> saver.save(session));
         } catch (RuntimeException e) {
             if (!SessnodeFilter.isOutage(e)) {
                 session.end(); // the request has failed, and its error page must not fail for the same reason

@@ -291,10 +291,8 @@ final class StoredSession {
             setsTimeout = known == null || idleChanged;
             idleChanged = false;
         }
-        if (known != null && caller.holder() != null && caller.holder().isSlow() && caller.lock() == null) {
-            changes.recheck(() -> {
-                return store.client.peek(known);
-            });
+        if (known != null && caller.holder() != null && caller.lock() == null) {
+            changes.recheck(() -> store.client.peek(known));
         }
         if (setsTimeout) {
             return send(expiry.addTo(commitOf(changes, known, newId, caller)));

@@ -267,12 +267,9 @@ final class LiveObjectsTest {
     }
 
     @Test
-    @Tag("slow")
-    void slowRequestsWriteIsNotComparedWithItsOldLoad() {
+    void writeIsNotComparedWithTheRequestsLoad() {
         visitor.set(A, "role", "user").change(A, session -> {
             visitor.set(B, "role", "admin");
-            SessnodeSession copy = (SessnodeSession) SITE.manager(A).findSession(session.getId());
-            Await.until("the request is slow", RequestScope.holderOf(copy)::isSlow);
             session.setAttribute("role", "user");
         });
         assertEquals("user", visitor.get(B, "role"));

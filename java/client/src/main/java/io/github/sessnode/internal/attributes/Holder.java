@@ -44,8 +44,8 @@ public final class Holder {
     public Holder() {
     }
 
-    /** Reports whether the request has run so long that its commit should {@link Attributes.Changes#recheck} what it has loaded. */
-    public boolean isSlow() {
+    /** Reports whether the request has run so long that it is unlikely to end soon. */
+    boolean isSlow() {
         return System.nanoTime() - startNanos > FRESH_NANOS;
     }
 
