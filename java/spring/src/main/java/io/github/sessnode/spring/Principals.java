@@ -1,6 +1,7 @@
 package io.github.sessnode.spring;
 
 import io.github.sessnode.internal.attributes.Attributes;
+import io.github.sessnode.internal.attributes.Changes;
 import io.github.sessnode.internal.attributes.Snapshot;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -22,7 +23,7 @@ final class Principals {
     private Principals() {
     }
 
-    static boolean isAffectedBy(Attributes.Changes changes) {
+    static boolean isAffectedBy(Changes changes) {
         return SOURCES.stream().anyMatch(changes.values()::containsKey);
     }
 

@@ -10,7 +10,7 @@ import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.SessnodeException;
 import io.github.sessnode.UnavailableException;
 import io.github.sessnode.UserLimit;
-import io.github.sessnode.internal.attributes.Attributes;
+import io.github.sessnode.internal.attributes.Changes;
 import io.github.sessnode.internal.attributes.Holder;
 import io.github.sessnode.internal.attributes.Snapshot;
 import io.github.sessnode.internal.web.Expiry;
@@ -61,7 +61,7 @@ final class Saver {
         }
         Snapshot snapshot = session.attributes().snapshot(holder, Snapshot.Stage.ANSWERING);
         byte[] principal = Principals.of(session.attributes(), snapshot); // This runs the application's code, so it precedes the turn.
-        try (Attributes.Changes changes = session.attributes().take(snapshot, TURN_WAIT)) {
+        try (Changes changes = session.attributes().take(snapshot, TURN_WAIT)) {
             if (!changes.failures().isEmpty()) {
                 Map.Entry<String, IOException> failure = changes.failures().entrySet().iterator().next();
                 throw new SessnodeException("session attribute \"" + failure.getKey() + "\" cannot be serialized, so the session was not"
@@ -94,7 +94,7 @@ final class Saver {
         session.end();
     }
 
-    private void commit(SessnodeSession session, Attributes.Changes changes, byte[] principal) {
+    private void commit(SessnodeSession session, Changes changes, byte[] principal) {
         SessnodeSession.State state = resolved(session);
         if (state.expired()) {
             if (state.stored() != null) {
@@ -120,7 +120,7 @@ final class Saver {
     }
 
     /** A changed security context of the same user is no login: it counts no sessions, and fails if the login has ended meanwhile. */
-    private Edit editOf(SessnodeSession session, SessionVersion stored, Attributes.Changes changes, byte[] named) {
+    private Edit editOf(SessnodeSession session, SessionVersion stored, Changes changes, byte[] named) {
         boolean indexes = Principals.isAffectedBy(changes);
         byte[] principal = indexes ? named : null;
         Attribute before = stored == null ? null : stored.attribute(SessnodeClient.PRINCIPAL);
@@ -190,7 +190,7 @@ final class Saver {
     }
 
     /** The changed attributes, and with {@code indexes} the principal that follows from them, or null for none. */
-    private record Edit(Attributes.Changes changes, boolean indexes, byte[] principal, UserLimit limit, String continued) {
+    private record Edit(Changes changes, boolean indexes, byte[] principal, UserLimit limit, String continued) {
         Commit addTo(Commit commit) {
             changes.addTo(commit).userLimit(limit).continuing(continued);
             if (!indexes) {

@@ -14,6 +14,7 @@ import io.github.sessnode.Stamp;
 import io.github.sessnode.UnavailableException;
 import io.github.sessnode.UserLimit;
 import io.github.sessnode.internal.attributes.Attributes;
+import io.github.sessnode.internal.attributes.Changes;
 import io.github.sessnode.internal.attributes.Holder;
 import io.github.sessnode.internal.attributes.Snapshot;
 import io.github.sessnode.internal.attributes.Snapshot.Stage;
@@ -125,7 +126,7 @@ final class StoredSession {
         try {
             store.client.peek(idInCluster());
         } catch (SessionEndedException e) {
-            Attributes.Changes turn = take(Snapshot.EMPTY); // A commit that creates the session or changes its id may be in flight.
+            Changes turn = take(Snapshot.EMPTY); // A commit that creates the session or changes its id may be in flight.
             try {
                 store.client.peek(idInCluster());
             } finally {
@@ -195,7 +196,7 @@ final class StoredSession {
     boolean commit(Caller caller) {
         Snapshot snapshot = attributes.snapshot(caller.holder(), caller.stage());
         boolean foundLocal = false;
-        try (Attributes.Changes changes = take(snapshot)) {
+        try (Changes changes = take(snapshot)) {
             try {
                 locals.serialized(changes.values());
                 changes.failures().forEach(this::notSerialized);
@@ -229,7 +230,7 @@ final class StoredSession {
 
     /** Logs the session out. Of all servers that do so at once, one gets {@link Listeners#CALLER}. */
     Listeners destroy() {
-        Attributes.Changes turn = take(Snapshot.EMPTY); // no commit may create the session or change its id meanwhile
+        Changes turn = take(Snapshot.EMPTY); // no commit may create the session or change its id meanwhile
         try {
             SessionVersion known;
             synchronized (this) {
@@ -255,7 +256,7 @@ final class StoredSession {
         }
     }
 
-    private Attributes.Changes take(Snapshot snapshot) {
+    private Changes take(Snapshot snapshot) {
         try {
             return attributes.take(snapshot, store.settings.timeout.multipliedBy(2));
         } catch (TimeoutException e) {
@@ -275,7 +276,7 @@ final class StoredSession {
     }
 
     /** Returns null if there is nothing to commit. */
-    private Committed save(Attributes.Changes changes, Caller caller) {
+    private Committed save(Changes changes, Caller caller) {
         Duration lifetimeMax = store.client.lifetimeMax();
         SessionVersion known;
         String newId;
@@ -308,7 +309,7 @@ final class StoredSession {
     }
 
     /** Tomcat's principal never travels without the user's name, which a parallel request may have removed. */
-    private synchronized boolean namesUser(Attributes.Changes changes) {
+    private synchronized boolean namesUser(Changes changes) {
         Map<String, byte[]> values = changes.values();
         return values.get(SessnodeClient.PRINCIPAL) != null || values.get(Login.PRINCIPAL) != null || limit != null;
     }
@@ -326,7 +327,7 @@ final class StoredSession {
         }
     }
 
-    private Commit commitOf(Attributes.Changes changes, SessionVersion known, String newId, Caller caller) {
+    private Commit commitOf(Changes changes, SessionVersion known, String newId, Caller caller) {
         Commit commit = changes.addTo(known == null ? Commit.create(newId) : Commit.update(known).peek(caller.peeks())).lock(caller.lock());
         if (namesUser(changes)) {
             addLogin(commit);

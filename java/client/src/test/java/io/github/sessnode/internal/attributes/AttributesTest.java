@@ -158,7 +158,7 @@ class AttributesTest {
         Object kept = list();
         here.set("a", "ours");
         here.set("kept", kept);
-        try (Attributes.Changes changes = here.take(WAIT)) {
+        try (Changes changes = here.take(WAIT)) {
             Stamp stamp = apply(changes);
             there.set("a", "theirs");
             commit(there);
@@ -176,7 +176,7 @@ class AttributesTest {
         commit(here);
         here.set("a", "2");
         cart(here).add("tea");
-        try (Attributes.Changes changes = here.take(WAIT)) {
+        try (Changes changes = here.take(WAIT)) {
             apply(changes); // the reply is lost
         }
         here.set("a", "1");
@@ -199,7 +199,7 @@ class AttributesTest {
     @Test
     void oneCommitAtATimeAndChangesMeanwhileFollow() throws Exception {
         here.set("a", "1");
-        try (Attributes.Changes changes = here.take(WAIT)) {
+        try (Changes changes = here.take(WAIT)) {
             assertThrows(TimeoutException.class, () -> here.take(Duration.ofMillis(1)));
             here.set("a", "2");
             changes.confirm(apply(changes));
@@ -214,7 +214,7 @@ class AttributesTest {
         here.set("deep", deep);
         here.set("huge", new byte[Serializer.BYTES_MAX]);
         here.set("good", "g");
-        try (Attributes.Changes changes = here.take(WAIT)) {
+        try (Changes changes = here.take(WAIT)) {
             assertEquals(Set.of("deep", "huge"), changes.failures().keySet());
             assertEquals(Set.of("good"), changes.values().keySet());
             changes.confirm(apply(changes));
@@ -324,7 +324,7 @@ class AttributesTest {
     }
 
     private Set<String> commit(Attributes attributes) throws TimeoutException {
-        try (Attributes.Changes changes = attributes.take(WAIT)) {
+        try (Changes changes = attributes.take(WAIT)) {
             if (!changes.values().isEmpty()) {
                 changes.confirm(apply(changes));
             }
@@ -332,7 +332,7 @@ class AttributesTest {
         }
     }
 
-    private synchronized Stamp apply(Attributes.Changes changes) {
+    private synchronized Stamp apply(Changes changes) {
         changes.values().forEach((name, value) -> store.compute(name, (key, old) -> value));
         clock++;
         return stamp();

@@ -63,7 +63,7 @@ class SharedObjectsTest {
 
     /** Returns the value that other servers see afterwards. */
     private int commit(Snapshot snapshot) throws Exception {
-        try (Attributes.Changes changes = attributes.take(snapshot, Duration.ofMinutes(1))) {
+        try (Changes changes = attributes.take(snapshot, Duration.ofMinutes(1))) {
             stored = changes.values().getOrDefault("counter", stored);
             changes.confirm(new Stamp(++clock, 1));
         }
