@@ -14,7 +14,9 @@ import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -32,6 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class LiveObjectsTest {
     private static final Site SITE = Site.of("live");
     private static final Lock GLOBAL = new ReentrantLock();
+    private static final Service SERVICE = new Service();
 
     private final Visitor visitor = SITE.visitor().set(A, "ledger", new Ledger());
     private final Pause halfway = new Pause();
@@ -40,6 +43,7 @@ final class LiveObjectsTest {
     static final class Ledger implements Serializable {
         private static final long serialVersionUID = 1;
         private final ReentrantLock lock = new ReentrantLock();
+        private final transient Lock transientLock = new ReentrantLock();
         private int debit;
         private int credit;
 
@@ -49,9 +53,21 @@ final class LiveObjectsTest {
         }
     }
 
+    /** It has a lock for each session. */
+    static final class Service {
+        private final Map<String, Lock> locks = new ConcurrentHashMap<>();
+
+        void run(String id, Runnable update) {
+            Lock lock = locks.computeIfAbsent(id, key -> new ReentrantLock());
+            lock.lock();
+            update.run();
+            lock.unlock();
+        }
+    }
+
     /** The locks with which applications guard an object. */
     enum Guard {
-        SESSION, OBJECT, STATIC_MONITOR, LOCK_IN_OBJECT, STATIC_LOCK;
+        SESSION, OBJECT, STATIC_MONITOR, LOCK_IN_OBJECT, TRANSIENT_LOCK, STATIC_LOCK, LOCK_OF_SERVICE;
 
         Object book(HttpSession session, Runnable between) {
             Ledger ledger = (Ledger) session.getAttribute("ledger");
@@ -60,8 +76,10 @@ final class LiveObjectsTest {
                 between.run();
                 ledger.credit++;
             };
-            if (this == LOCK_IN_OBJECT || this == STATIC_LOCK) {
-                Lock lock = this == STATIC_LOCK ? GLOBAL : ledger.lock;
+            if (this == LOCK_OF_SERVICE) {
+                SERVICE.run(session.getId(), booking);
+            } else if (this == LOCK_IN_OBJECT || this == TRANSIENT_LOCK || this == STATIC_LOCK) {
+                Lock lock = this == STATIC_LOCK ? GLOBAL : this == TRANSIENT_LOCK ? ledger.transientLock : ledger.lock;
                 lock.lock();
                 booking.run();
                 lock.unlock();
@@ -106,7 +124,7 @@ final class LiveObjectsTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = "STATIC_LOCK", mode = EnumSource.Mode.EXCLUDE)
+    @EnumSource
     @Tag("slow")
     void earlierReaderDoesNotStoreHalfABooking(Guard guard) {
         OpenRequest reader = new OpenRequest(visitor, A);
@@ -118,7 +136,7 @@ final class LiveObjectsTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"SESSION", "OBJECT", "LOCK_IN_OBJECT"})
+    @EnumSource(names = {"SESSION", "OBJECT", "LOCK_IN_OBJECT", "TRANSIENT_LOCK"})
     @Tag("slow")
     void readerDoesNotStoreHalfOfAJobsBooking(Guard guard) {
         HttpSession kept = SITE.manager(A).findSession(visitor.cookie).getSession();

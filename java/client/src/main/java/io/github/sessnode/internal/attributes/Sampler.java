@@ -144,11 +144,16 @@ final class Sampler {
     }
 
     private boolean hasSettled(Sample sample, Sharing sharing) {
-        // Requests that wait for the caller's lock cannot go on, so more time would tell nothing about them.
-        if (!sample.agreesWith(last) || System.nanoTime() - sameSinceNanos < QUIET_NANOS && !Locks.allWaitForCaller(sharing.requests())) {
+        if (!sample.agreesWith(last)) {
             return false;
         }
-        if (Locks.isAnySynchronized(sharing.requests())) {
+        // Requests that wait for the caller's lock cannot go on, so more time would tell nothing about them.
+        List<Thread> requests = sharing.requests();
+        boolean waitForCaller = Locks.allWaitForCaller(requests);
+        if (System.nanoTime() - sameSinceNanos < QUIET_NANOS && !waitForCaller) {
+            return false;
+        }
+        if (Locks.isAnySynchronized(requests) || !waitForCaller && requests.stream().anyMatch(LockFields::mayBeHeldBy)) {
             last = null;
         }
         return last != null;
@@ -181,7 +186,8 @@ final class Sampler {
         List<Object> locks = Stream.concat(sample.parts().stream(), attributes.likelyLocks().stream())
                 .filter(lock -> !Thread.holdsLock(lock)).toList();
         Probe<Boolean> probe = held.stuckPass;
-        if (probe != null && probe.isStuck() && !Thread.holdsLock(held.passing) || locks.stream().anyMatch(Locks::isTaken)) {
+        if (probe != null && probe.isStuck() && !Thread.holdsLock(held.passing)
+                || locks.stream().anyMatch(lock -> Locks.isTaken(lock) || LockFields.isAnyTaken(lock))) {
             return true;
         }
         probe = new Probe<>(() -> locks.stream().allMatch(lock -> {
