@@ -83,9 +83,12 @@ released = @if ! git cat-file -e '$(RELEASE)^{commit}' 2>/dev/null; then \
 	fi; \
 	dir=$$(mktemp -d) && trap 'git worktree remove --force "$$dir/tree"; rm -rf "$$dir"' EXIT && \
 	git worktree add --quiet --detach "$$dir/tree" $(RELEASE) && $(1)
-# $(call peers_beside_release,FLAGS) runs bin/peers with the programs of the release in -from.
+# $(call peers_beside_release,FLAGS,MORE) runs bin/peers with the programs of the release in -from. MORE may build further ones.
 peers_beside_release = $(call released,(cd "$$dir/tree" && $(GO) build -pgo=auto -o "$$dir" ./cmd/sessnode && $(GO) -C bench/peers build -o "$$dir" .) && \
-	bin/peers -from "$$dir" $(1))
+	$(or $(2),true) && bin/peers -from "$$dir" $(1))
+# A release that has no session manager runs with today's.
+release_manager = if [ -d "$$dir/tree/java/tomcat" ]; then make -C "$$dir/tree" bin/bench-java/sessnode && mv "$$dir/tree/bin/bench-java" "$$dir" && \
+	ln -s "$(CURDIR)/bin/bench-java/tomcat" "$$dir/bench-java"; fi
 
 .DEFAULT_GOAL := help
 .PHONY: help check static format vet modules vuln lint imports cross race race-in-process race-processes test process-test test-all ci-packages splits hundred replay fuzz bench-micro bench bench-java bench-java-if-possible bench-site pgo bench-tomcat bench-network bench-release bin/peers figures page chaos chaos-ci chaos-network chaos-host chaos-guard blackouts chaos-mutants compat compat-jars compat-charts upgrade-test stored-data-test stored-java-sessions install-test cover build packages image release package-test container-test deploy-test kubernetes-test deploy-build release-test console-packages console-test applications-packages redis-applications redis-packages redis-test proxy-test direct-test java java-test java-build java-run java-tools tomcats archive-packages archive-test alerts-test dashboard-test alerts-record demo clean
@@ -251,7 +254,7 @@ pgo: bin/peers ## profile the nodes under the site workload, and write cmd/sessn
 	$(GO) tool pprof -proto -output cmd/sessnode/default.pgo bin/sessnode bin/pgo/*-node-*.pprof
 
 bench-tomcat: bin/peers bench-java-if-possible ## the part of bench that compares session managers in Tomcat, twenty minutes; for example ARGS='-only tomcat-backup -workloads tomcats-2-sticky'
-	$(call peers_beside_release,-parts managers -out bin/bench-tomcat.json $(ARGS))
+	$(call peers_beside_release,-parts managers -out bin/bench-tomcat.json $(ARGS),$(release_manager))
 
 bench: bin/peers bench-java-if-possible ## measure beside Redis, Valkey, Olric and Tomcat, several hours; for example ARGS='-quick -only redis', ARGS=-h for help
 	bin/peers -out bin/bench.json $(ARGS)

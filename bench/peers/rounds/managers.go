@@ -81,7 +81,7 @@ type managerSetup struct {
 	mode    string
 }
 
-// managerGroups divides the selected managers into those that run side by side. Ours runs beside the nodes of the last release, or
+// managerGroups divides the selected managers into those that run side by side. Ours runs beside that of the last release, or
 // else beside the other manager if only one is selected.
 func (p Plan) managerGroups() (groups [][]managerSetup) {
 	for _, product := range stand.Managers() {

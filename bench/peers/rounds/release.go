@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
@@ -57,9 +58,13 @@ func (p Plan) release(ctx context.Context, keep Keep) error {
 	return nil
 }
 
-// ofRelease returns the plan with the programs of the release.
+// ofRelease returns the plan with the programs of the release, and with its session manager if that was built.
 func (p Plan) ofRelease() Plan {
 	p.Sessnode, p.Peers = filepath.Join(p.From, "sessnode"), filepath.Join(p.From, "peers")
+	java := filepath.Join(p.From, "bench-java")
+	if _, err := os.Stat(java); err == nil {
+		p.Java = java
+	}
 	return p
 }
 
