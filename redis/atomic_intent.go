@@ -167,7 +167,7 @@ func (in *intent) applyTo(v *value) {
 func (v *value) clone() *value {
 	c := *v
 	c.text, c.edits, c.edited, c.extra = slices.Clip(v.text), maps.Clone(v.edits), slices.Clip(v.edited), slices.Clip(v.extra)
-	c.counted, c.ranked = nil, nil
+	c.counted, c.ranked, c.index = nil, nil, collection.Index{}
 	return &c
 }
 

@@ -24,6 +24,7 @@ const (
 // commit. A command that fails must not have changed it.
 type value struct {
 	stored       *replica.Session // stored is nil if the key has no session.
+	index        collection.Index // index finds fields in the buckets of stored.
 	omitted      int              // omitted counts the attributes that stored lacks. The commands need none of them.
 	omittedBytes int              // omittedBytes is the length of a text that was not loaded; see namesOnly.
 	now          int64            // now is the cluster's time, in Unix milliseconds.

@@ -43,12 +43,7 @@ func (v *value) fieldAttr(name string) ([]byte, bool) {
 
 func (v *value) fieldInBucket(name string) ([]byte, bool) {
 	bucket, _ := v.attr(layoutOf(v.kind).Bucket(name))
-	for other, text := range collection.InBucket(bucket) {
-		if string(other) == name {
-			return text, true
-		}
-	}
-	return nil, false
+	return v.index.Find(bucket, name)
 }
 
 // field returns the value of a field. After a network partition it may be both an attribute and in a bucket; the attribute counts.

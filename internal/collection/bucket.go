@@ -12,19 +12,26 @@ import (
 func InBucket(bucket []byte) iter.Seq2[[]byte, []byte] {
 	return func(yield func(name, text []byte) bool) {
 		for rest := bucket; len(rest) > 0; {
-			var pair [2][]byte
-			for i := range pair {
-				size, n := binary.Uvarint(rest)
-				if n <= 0 || size > uint64(len(rest)-n) {
-					return // only a program that commits reserved attributes itself can cause this
-				}
-				pair[i], rest = rest[n:n+int(size)], rest[n+int(size):]
-			}
-			if !yield(pair[0], pair[1]) {
+			var name, text []byte
+			if name, text, rest = cutEntry(rest); name == nil || !yield(name, text) {
 				return
 			}
 		}
 	}
+}
+
+// cutEntry splits the first field from a bucket. All results are nil if it is malformed, which only a program that commits reserved
+// attributes itself can cause.
+func cutEntry(bucket []byte) (name, text, rest []byte) {
+	var pair [2][]byte
+	for i := range pair {
+		size, n := binary.Uvarint(bucket)
+		if n <= 0 || size > uint64(len(bucket)-n) {
+			return nil, nil, nil
+		}
+		pair[i], bucket = bucket[n:n+int(size)], bucket[n+int(size):]
+	}
+	return pair[0], pair[1], bucket
 }
 
 // EditedBucket returns a bucket with the named fields set to their values in edits, or deleted where those are nil.
