@@ -66,3 +66,22 @@ func TestLargeSetSurvivesFailovers(t *testing.T) {
 		last.dial(t).expect("2500", "SCARD", "tag")
 	})
 }
+
+// A cache tag that has stopped growing at its limit must still be invalidated. Symfony does that with RENAME in a script.
+func TestScriptsRenameAndShrinkAFullSet(t *testing.T) {
+	c := dial(t, serveTest(t, Config{}))
+	c.patience = time.Minute
+	count := 0
+	for _, batch := range []int{4000, 100, 1} {
+		for c.do(longMembers("a", count, count+batch)...) == fmt.Sprint(batch) {
+			count += batch
+		}
+	}
+	c.expect("OK", "EVAL", "return redis.call('RENAME', 'a', 'b')", "0")
+	script := []string{"EVAL", "redis.call('SET', 'other', 1) return redis.call(unpack(ARGV))", "0"}
+	if got := c.do(slices.Concat(script, longMembers("b", count, count+2))...); !strings.Contains(got, "limit 16777216") {
+		t.Errorf("a script adds to a full set: got %.200q, want a refusal", got)
+	}
+	c.expect("100", slices.Concat(script, []string{"SREM"}, longMembers("b", 0, 100)[1:])...)
+	c.expect(fmt.Sprint(count-100), "SCARD", "b")
+}

@@ -19,3 +19,14 @@ func TestSetsDoNotOutgrowSessionsBesideOldMembers(t *testing.T) {
 	}
 	r.must(set("large", bucket, strings.Repeat("x", 4000)))
 }
+
+func TestSetBeyondItsLimitMayShrink(t *testing.T) {
+	const bucket = AttrRedisSetPrefix + "00"
+	r := newRig(t, 1, func(c *Config) { c.Limits.SessionBytesMax = 2000 })
+	r.must(create("tag", bucket, strings.Repeat("x", 20_000)))
+	r.primary().cfg.Limits.SessionBytesMax = 1000
+	r.must(set("tag", bucket, strings.Repeat("x", 19_000)))
+	if got := r.commit(set("tag", bucket, strings.Repeat("x", 19_001))); got.Status != StatusTooLarge {
+		t.Errorf("the set grows: got %v, want %v", got.Status, StatusTooLarge)
+	}
+}

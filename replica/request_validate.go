@@ -119,10 +119,10 @@ func checkLimits(s *Session, cfg *Config, base *Session, spareBytes int) error {
 	if bytes > l.SessionBytesMax || names < len(s.Attrs) {
 		setBytes = model.SetBytes(s)
 	}
-	switch setBytesMax := model.SetSizeFactor * l.SessionBytesMax; {
-	case setBytes > 0 && bytes > setBytesMax+spareBytes:
-		return fmt.Errorf("%w: set or list of %d bytes, limit %d, which is %d times that of a session"+raiseHint,
-			ErrTooLarge, bytes, setBytesMax, model.SetSizeFactor, "session")
+	if err := checkSetSize(s, l, base, setBytes); err != nil {
+		return err
+	}
+	switch {
 	case setBytes > 0 && cfg.LargeSetsUnsupported && outgrowsSession(s, l, base, spareBytes):
 		return fmt.Errorf("%w: set or list of %d bytes, limit %d until all nodes are upgraded", ErrTooLarge, bytes, l.SessionBytesMax)
 	case bytes-setBytes > l.SessionBytesMax+spareBytes:
@@ -138,6 +138,25 @@ func checkLimits(s *Session, cfg *Config, base *Session, spareBytes int) error {
 		}
 		return fmt.Errorf("%w: %d attribute names, deleted ones included, limit %d"+raiseHint,
 			ErrTooMany, names, namesPerAttr*l.AttrsMax, "attributes")
+	}
+	return nil
+}
+
+// checkSetSize returns an error if a set of setBytes grows beyond its limit. One that does not grow is accepted at any size, because a
+// merge or an intent may have taken it past the limit.
+func checkSetSize(s *Session, l *Limits, base *Session, setBytes int) error {
+	if setBytes <= l.SessionBytesMax {
+		return nil
+	}
+	before := model.SetBytes(base)
+	if most := model.SetSizeFactor * l.SessionBytesMax; setBytes > max(most, before) {
+		if intended := model.IntendedSetBytes(s); intended > max(most, before) {
+			return fmt.Errorf("%w: set or list of %d bytes, limit %d, which is %d times that of a session"+raiseHint,
+				ErrTooLarge, intended, most, model.SetSizeFactor, "session")
+		}
+	}
+	if most := model.SetSizeFactor * l.SessionSizeMax(); setBytes > before && sizeMax(s) > most { // It must fit a jumbo frame.
+		return fmt.Errorf("%w: set or list of %d bytes together with its change, limit %d"+raiseHint, ErrTooLarge, sizeMax(s), most, "session")
 	}
 	return nil
 }
