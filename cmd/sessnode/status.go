@@ -42,9 +42,10 @@ To query all members, use 'sessnode members' (versions and load), 'sessnode slot
 
 Use -wait-safe for rolling restarts and upgrades. It exits with 0 as soon as any one node can be stopped without losing
 sessions or leaving a slot without a copy: all members answer and see the same members, all slots have their backups,
-and nothing is left to copy or merge. It waits 10 s for missing members to return, for example after a network
-partition, and then names them in the result; 'sessnode forget' avoids that wait. It prints what it is waiting for, and
-exits with 4 after -deadline. The result is valid for one node, so run the command again before you stop the next.
+no member is draining, and nothing is left to copy or merge. It waits 10 s for missing members to return, for example
+after a network partition, and then names them in the result; 'sessnode forget' avoids that wait. It does not wait for a
+node that has left gracefully. It prints what it is waiting for, and exits with 4 after -deadline. The result is valid
+for one node, so run the command again before you stop the next.
 
 EXAMPLE
   sessnode status -node 10.0.0.1:7946 -key-file cluster.key

@@ -200,6 +200,10 @@ func whyMajorityAtRisk(s node.Status) string {
 
 // whyNodeUnsafe returns what is incomplete according to one node's status, or "".
 func whyNodeUnsafe(s node.Status) string {
+	// The counts below include the copies on a draining node, which may leave at its deadline before they have been replaced.
+	if s.Draining {
+		return "is still draining"
+	}
 	for _, r := range []struct {
 		count      int
 		noun, what string
@@ -215,7 +219,7 @@ func whyNodeUnsafe(s node.Status) string {
 			return fmt.Sprintf(r.what, display.Count(r.count, r.noun))
 		}
 	}
-	if !s.Ready && !s.Draining {
+	if !s.Ready {
 		return "is not ready: " + s.Reason
 	}
 	return ""

@@ -22,7 +22,7 @@ func TestWhyUnsafe(t *testing.T) {
 		want   string
 	}{
 		{"safe", func(*node.Status) {}, ""},
-		{"draining", func(s *node.Status) { s.Draining, s.Ready = true, false }, ""},
+		{"draining", func(s *node.Status) { s.Draining, s.Ready, s.Reason = true, false, "is draining" }, "n2 is still draining"},
 		{"not ready", func(s *node.Status) { s.Ready, s.Reason = false, "has just joined" }, "n2 is not ready: has just joined"},
 		{"unclaimed", func(s *node.Status) { s.Slots.Unclaimed = 1 }, "n2 knows 1 unclaimed slot"},
 		{"dead", func(s *node.Status) { s.Slots.Dead = 2 }, "n2 knows 2 slots with a dead primary"},
