@@ -60,6 +60,7 @@ final class SessnodeSession extends StandardSession {
         this.store = store;
         stored = new StoredSession(store,
                 new Attributes(store.serializer, store.settings.unreadable, this::unreadable, this::activate), storedId);
+        stored.attributes.findJspsIn(store.jspDirectory);
         values = new AttributeMap(store, this);
         login = new Login(store, stored.attributes);
         watch = new EndWatch(store, this);

@@ -6,6 +6,8 @@ import io.github.sessnode.internal.attributes.Serializer;
 import io.github.sessnode.internal.codec.Ids;
 import io.github.sessnode.internal.web.LogLimit;
 import io.github.sessnode.internal.web.SecurityRegistries;
+import jakarta.servlet.ServletContext;
+import java.io.File;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.apache.juli.logging.Log;
@@ -18,6 +20,7 @@ final class Store {
     final Settings settings;
     final PathRules paths;
     final CookieIds ids;
+    final File jspDirectory;
     final Serializer serializer;
     final Serializer loginSerializer;
     final Principals principals;
@@ -36,6 +39,7 @@ final class Store {
         paths = new PathRules(manager.getContext(), settings);
         ids = new CookieIds(manager.getJvmRoute());
         loader = manager.getContext().getLoader().getClassLoader();
+        jspDirectory = (File) manager.getContext().getServletContext().getAttribute(ServletContext.TEMPDIR);
         String filter = manager.getSessionAttributeValueClassNameFilter();
         Predicate<String> classNames = filter == null ? name -> true : Pattern.compile(filter).asMatchPredicate();
         ClassLog classLog = settings.logClasses ? new ClassLog(line -> log.info(describe("") + line)) : null;

@@ -8,6 +8,7 @@ import io.github.sessnode.internal.attributes.Holder.Claim;
 import io.github.sessnode.internal.attributes.Holder.Write;
 import io.github.sessnode.internal.attributes.Sampler.Sharing;
 import io.github.sessnode.internal.attributes.Snapshot.Stage;
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -51,6 +52,7 @@ public final class Attributes {
 
     final Serializer serializer;
     final Admission admission = new Admission();
+    volatile File jspDirectory; // This is null until findJspsIn is called.
     private final Unreadable policy;
     private final BiConsumer<String, IOException> onUnreadable;
     private final Consumer<Object> activator;
@@ -84,6 +86,11 @@ public final class Attributes {
     /** Names the object that the application knows as its session, and may synchronize on. */
     public void guardedBy(Object session) {
         sessionMonitor = session;
+    }
+
+    /** Names the directory of compiled JSPs, whose locks may guard the objects too. */
+    public void findJspsIn(File directory) {
+        jspDirectory = directory;
     }
 
     /**

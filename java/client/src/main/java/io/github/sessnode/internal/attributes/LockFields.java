@@ -5,17 +5,14 @@ import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 
-/**
- * Looks for {@code java.util.concurrent} locks that serialization does not show, in the fields of the application's classes. The JVM can
- * list such locks of a thread, but only by searching the whole heap while all threads are stopped.
- */
+/** Looks for {@code java.util.concurrent} locks that serialization does not show, in the fields of the application's classes. */
 final class LockFields {
+    static final String JSP_PACKAGE = "org.apache.jsp.";
+
     /** Matches the type of a lock, and of an array or collection of locks. */
-    private static final Pattern LOCK_TYPE = Pattern.compile("java\\.util\\.concurrent\\.locks\\.\\w*Lock");
+    private static final Pattern LOCK_TYPE = Pattern.compile("java\\.util\\.concurrent\\.locks\\.\\w*Lock\\b");
     /** The locks of these packages do not guard an application's objects. */
     private static final List<String> LIBRARIES = List.of("java.", "javax.", "jakarta.", "jdk.", "sun.", "com.sun.", "org.apache.",
             "org.jboss.", "org.springframework.", "io.github.sessnode.internal.");
@@ -44,19 +41,19 @@ final class LockFields {
         return FIELDS.get(object.getClass()).stream().anyMatch(field -> Locks.isTaken(read(field, object)));
     }
 
-    /**
-     * Reports whether a thread runs the code of a class that has a lock, and may hold that. A lock that cannot be examined, such as that of
-     * a servlet's instance, counts as held. The exception is a thread that awaits a condition, as a long poll does, which frees its lock.
-     */
-    static boolean mayBeHeldBy(Thread thread) {
-        boolean awaits = LockSupport.getBlocker(thread) instanceof Condition;
-        return thread != Thread.currentThread() && Arrays.stream(thread.getStackTrace()).map(StackTraceElement::getClassName)
-                .filter(LockFields::isOfApplication).distinct().flatMap(name -> fieldsOf(name, thread.getContextClassLoader()).stream())
-                .anyMatch(field -> isOneStaticLock(field) ? Locks.isTaken(read(field, null)) : !awaits);
+    /** Reports whether another thread holds a lock of a class. Only a static lock can be examined, so the caller decides about others. */
+    static boolean isAnyTaken(String className, ClassLoader loader, boolean assumeHeld) {
+        return fieldsOf(className, loader).stream()
+                .anyMatch(field -> isOneStaticLock(field) ? Locks.isTaken(read(field, null)) : assumeHeld);
     }
 
-    private static boolean isOfApplication(String className) {
-        return className.startsWith("org.apache.jsp.") || LIBRARIES.stream().noneMatch(className::startsWith);
+    /** Reports whether a name or descriptor from a class file contains the type of a lock. */
+    static boolean namesLock(String descriptor) {
+        return LOCK_TYPE.matcher(descriptor.replace('/', '.')).find();
+    }
+
+    static boolean isOfApplication(String className) {
+        return className.startsWith(JSP_PACKAGE) || LIBRARIES.stream().noneMatch(className::startsWith);
     }
 
     private static boolean isOneStaticLock(Field field) {

@@ -29,6 +29,9 @@ final class Locks {
     static boolean isTaken(Object object) {
         return object instanceof ReentrantLock lock && lock.isLocked() && !lock.isHeldByCurrentThread()
                 || object instanceof ReentrantReadWriteLock pair && pair.isWriteLocked() && !pair.isWriteLockedByCurrentThread()
+                // A write lock has no isLocked, but the result of its toString is specified.
+                || object instanceof ReentrantReadWriteLock.WriteLock write && write.toString().contains("Locked by")
+                        && !write.isHeldByCurrentThread()
                 || object instanceof StampedLock stamped && stamped.isWriteLocked();
     }
 

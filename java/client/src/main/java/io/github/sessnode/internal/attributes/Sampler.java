@@ -153,7 +153,8 @@ final class Sampler {
         if (System.nanoTime() - sameSinceNanos < QUIET_NANOS && !waitForCaller) {
             return false;
         }
-        if (Locks.isAnySynchronized(requests) || !waitForCaller && requests.stream().anyMatch(LockFields::mayBeHeldBy)) {
+        if (Locks.isAnySynchronized(requests)
+                || !waitForCaller && requests.stream().anyMatch(thread -> LockFrames.mayHoldLock(thread, attributes.jspDirectory))) {
             last = null;
         }
         return last != null;

@@ -1,0 +1,82 @@
+package io.github.sessnode;
+
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+
+/** Each method waits until it is interrupted. The class is outside the internal packages, so that it counts as an application's code. */
+public final class Waits {
+    private final Lock lock = new ReentrantLock();
+    private final CountDownLatch never = new CountDownLatch(1);
+
+    public void beforeLock() throws InterruptedException {
+        never.await();
+        lock.lock();
+        lock.unlock();
+    }
+
+    public void underLock() throws InterruptedException {
+        lock.lock();
+        try {
+            never.await();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    public void afterLock() throws InterruptedException {
+        lock.lock();
+        lock.unlock();
+        never.await();
+    }
+
+    public void beforeInnerLock() throws InterruptedException {
+        lock.lock();
+        try {
+            never.await();
+            lock.lock();
+            lock.unlock();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    public void underForeignLock() throws InterruptedException {
+        Lock foreign = new ReentrantLock();
+        foreign.lock();
+        try {
+            never.await();
+        } finally {
+            foreign.unlock();
+        }
+    }
+
+    public void inQueueUnderLock() throws InterruptedException {
+        lock.lock();
+        try {
+            new LinkedBlockingQueue<>().take();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    public void onCondition() throws InterruptedException {
+        lock.lock();
+        try {
+            lock.newCondition().await();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    public void onConditionUnderOuterLock() throws InterruptedException {
+        Lock foreign = new ReentrantLock();
+        foreign.lock();
+        try {
+            onCondition();
+        } finally {
+            foreign.unlock();
+        }
+    }
+}
