@@ -30,9 +30,11 @@ func addToCart(w http.ResponseWriter, r *http.Request) {
 	s := client.FromContext(r.Context())
 	n, err := client.Get[int](s, "items")
 	if err != nil {
-		return // the error hook answers
+		http.Error(w, "please try again", http.StatusInternalServerError)
+		return
 	}
 	if err := client.Set(s, "items", n+1); err != nil {
+		http.Error(w, "please try again", http.StatusInternalServerError)
 		return
 	}
 	fmt.Fprintf(w, "%d items", n+1)

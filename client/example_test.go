@@ -217,28 +217,29 @@ func ExampleSession_Update() {
 
 // A visitor's requests run one at a time: the second click on "pay" waits, and finds the cart empty.
 func ExampleSession_Lock() {
-	http.HandleFunc("POST /pay", func(w http.ResponseWriter, r *http.Request) {
-		s := client.FromContext(r.Context())
-		held, err := s.Lock(r.Context(), client.LockOptions{Wait: 2 * time.Second})
-		switch {
-		case errors.Is(err, client.ErrLocked):
-			http.Error(w, "One moment, your last click is still being processed.", http.StatusConflict)
-			return
-		case err != nil:
-			return
-		}
-		cart, err := client.Get[[]string](s, "cart") // with the changes of the previous request
-		if err != nil || len(cart) == 0 {
-			return
-		}
-		if err := charge(r.Context(), cart, held.Fence()); err != nil {
-			return
-		}
-		if err := client.Delete(s, "cart"); err != nil {
-			return
-		}
-		fmt.Fprintln(w, "Thank you!")
-	}) // the lock is released when the response has been committed
+	http.HandleFunc("POST /pay", pay) // the lock is released when the response has been committed
+}
+
+func pay(w http.ResponseWriter, r *http.Request) {
+	s := client.FromContext(r.Context())
+	held, err := s.Lock(r.Context(), client.LockOptions{Wait: 2 * time.Second})
+	switch {
+	case errors.Is(err, client.ErrLocked):
+		http.Error(w, "One moment, your last click is still being processed.", http.StatusConflict)
+		return
+	case err != nil:
+		http.Error(w, "please try again", http.StatusInternalServerError)
+		return
+	}
+	cart, err := client.Get[[]string](s, "cart") // with the changes of the previous request
+	if err == nil && len(cart) > 0 {
+		err = charge(r.Context(), cart, held.Fence())
+	}
+	if err != nil || client.Delete(s, "cart") != nil {
+		http.Error(w, "please try again", http.StatusInternalServerError)
+		return
+	}
+	fmt.Fprintln(w, "Thank you!")
 }
 
 // charge stands for an external system that refuses a fence lower than one it has seen.

@@ -62,6 +62,23 @@ func TestGuideLogin(t *testing.T) {
 	}
 }
 
+// The middleware does not answer a failed Lock or an undecodable attribute, so the guide's handlers must.
+func TestGuideHandlersAnswerErrors(t *testing.T) {
+	m := manager(t, client.ManagerConfig{Store: newSpyStore()})
+	var outdated browser
+	outdated.visit(m.Wrap, func(_ http.ResponseWriter, s *client.Session) { must(t, client.Set(s, "items", "three")) })
+	for _, test := range []struct {
+		name    string
+		visitor *browser
+		handler http.HandlerFunc
+	}{{"pay without a session", &browser{}, pay}, {"addToCart with an attribute of another type", &outdated, addToCart}} {
+		resp := test.visitor.visit(func(http.Handler) http.Handler { return m.Wrap(test.handler) }, nil)
+		if got, want := resp.StatusCode, http.StatusInternalServerError; got != want {
+			t.Errorf("%s: status = %d, want %d", test.name, got, want)
+		}
+	}
+}
+
 func read(t *testing.T, name string) string {
 	t.Helper()
 	text, err := os.ReadFile(name)

@@ -94,9 +94,10 @@ func newApp(n *node.Node) (http.Handler, error) {
 	}), nil
 }
 
-// login creates a session.
+// login stores the user, and renews the session id to prevent session fixation.
 func login(w http.ResponseWriter, r *http.Request) {
-	if err := client.Set(client.FromContext(r.Context()), "user", r.FormValue("user")); err != nil {
+	s := client.FromContext(r.Context())
+	if err := errors.Join(s.RenewID(), client.Set(s, "user", r.FormValue("user"))); err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 	}
 }
