@@ -1,5 +1,3 @@
-import fs from 'node:fs';
-import { createClient } from 'redis';
 PAGE
 // Requests share the connection, and do not wait for each other.
 setInterval(() => client.set('direct', '1').then(() => console.log('ok'), (err) => console.log('failed:', err.message)), 200);

@@ -1,4 +1,4 @@
-import os, redis.backoff, redis.retry, time
+import time
 from django.conf import settings
 from django.core.cache import cache
 PAGE
