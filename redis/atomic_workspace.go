@@ -42,6 +42,8 @@ type workingKey struct {
 	access access // access combines what all commands do to the key.
 	// needsAll means that a command has needed all fields.
 	needsAll bool
+	// allowedBy is the clock of the last script whose limits were raised for the size of the key.
+	allowedBy *lua.Clock
 
 	loaded      *loadedKey // loaded is nil if a dry run takes the key for missing.
 	wantsValues bool       // wantsValues means that a dry run has needed the values.
@@ -83,6 +85,10 @@ func (w *workspace) do(ctx context.Context, n name, st *step) error {
 	k, err := w.key(ctx, n, st)
 	if err != nil {
 		return err
+	}
+	if !st.partial && w.clock != nil && k.allowedBy != w.clock {
+		k.allowedBy = w.clock
+		w.clock.AllowFor(liveBytes(k.value.stored))
 	}
 	st.apply(k.value)
 	k.access |= st.access

@@ -143,3 +143,22 @@ func reachableBytes() int {
 	runtime.ReadMemStats(&stats)
 	return int(stats.HeapAlloc)
 }
+
+func TestLargeKeysRaiseTheTimeLimitOnce(t *testing.T) {
+	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+		c := serve(Config{Store: laggingStore{clienttest.NewStore(), 10 * time.Millisecond}}).dial(t)
+		c.patience = time.Minute
+		c.expect("2560", longMembers("tag", 0, 2560)...)
+		timeOf := func(command string) time.Duration {
+			start := time.Now()
+			script := "for i = 1, 3 do redis.call('" + command + "', 'tag') end while true do redis.call('DBSIZE') end"
+			if got := c.do("EVAL", script, "0"); !strings.HasPrefix(got, "ERR script exceeded the time limit") {
+				t.Fatalf("%s: got %s", command, got)
+			}
+			return time.Since(start)
+		}
+		if got := timeOf("SCARD") - timeOf("EXISTS"); got.Round(time.Second) != time.Second {
+			t.Errorf("a set of 2.56 MB added %v to the limit, want about 1s", got)
+		}
+	})
+}

@@ -33,6 +33,9 @@ func (c *Clock) Kill() { c.killed.Store(true) }
 // IsKilled reports whether Kill was called.
 func (c *Clock) IsKilled() bool { return c.killed.Load() }
 
+// AllowFor raises the limits for a key that the script uses as a whole, because a short command on a large set is much work.
+func (c *Clock) AllowFor(keyBytes int) { c.words += keyBytes / keyBytesPerWord }
+
 // Pause stops the clock and frees the CPU until Resume, while a command waits for other nodes. It does nothing if c is nil.
 func (c *Clock) Pause() {
 	if c == nil {

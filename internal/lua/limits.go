@@ -29,6 +29,8 @@ const (
 	wordsTimeMax  = 9 * time.Second
 	wordBytes     = 1 << 10
 	wordsBytesMax = 320 << 20
+	// keyBytesPerWord is how much of a key counts as one word; see Clock.AllowFor.
+	keyBytesPerWord = 64
 )
 
 // Other limits of a run.
