@@ -21,7 +21,8 @@ import org.apache.catalina.LifecycleException;
 final class Store {
     private static final String REDIS_SERVER = System.getProperty("redis.server", "");
     static final boolean IS_REDIS = !REDIS_SERVER.isEmpty();
-    private static final String[] FLAGS = {"-redis", "127.0.0.1:0"};
+    // A set may be 16 times as large as a session. This limit makes that 1 MiB, which a test can fill quickly.
+    private static final String[] FLAGS = {"-redis", "127.0.0.1:0", "-limits", "session=65536"};
     private static final Pattern PORT = Pattern.compile("serving the Redis protocol.*?\"Port\":(\\d+)");
 
     final TestCluster cluster; // null with Redis
