@@ -3,7 +3,6 @@ package redis
 import (
 	"bytes"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"maps"
@@ -42,53 +41,30 @@ func recordOf(app string, token []byte) replica.Key {
 	return replica.Key{App: app, ID: model.OutcomeID(token)}
 }
 
-// intent is the content of model.AttrRedisIntent.
+// intent is a [model.Intent] whose change has the form of a working copy.
 type intent struct {
-	token []byte
-	// before is the former Idle and Deadline of a key whose lifetime was extended for the intent. Deadline is 1 if the key was missing.
+	token  []byte
 	before replica.Settings
 	change value // change uses only the fields kind, text, edits, extra, cleared, deadline and expiry.
 	// spareBytes is room for what the commit of the change adds to it. It is encoded as padding.
 	spareBytes int
 }
 
-// intentFormat is the first byte of an intent. The rest is a sequence of varints and length-prefixed strings.
-const intentFormat = 1
-
 // attrPaddingBytes is the room that an intent reserves for each attribute that it may add: the name of a bucket, and the store's overhead.
 const attrPaddingBytes = 32
 
 func (in *intent) encode() []byte {
-	v, b := &in.change, []byte{intentFormat}
-	add := func(text []byte) { b = append(binary.AppendVarint(b, int64(len(text))), text...) }
-	flag := func(is bool) int64 {
-		if is {
-			return 1
-		}
-		return 0
-	}
-	add(in.token)
-	add([]byte(v.storedKind()))
-	for _, n := range []int64{int64(in.before.Idle), in.before.Deadline, v.deadline, int64(v.expiry), flag(v.cleared), flag(v.written)} {
-		b = binary.AppendVarint(b, n)
-	}
-	if v.written {
-		add(v.text)
-	}
-	b = binary.AppendVarint(b, int64(len(v.extra)))
-	for _, c := range v.extra {
-		add([]byte(c.Name))
-		add(c.Value)
-	}
-	paddingBytes := in.spareBytes
+	v, paddingBytes := &in.change, in.spareBytes
 	if v.mayGrow() {
 		paddingBytes += attrPaddingBytes * (min(len(v.edited), collection.Buckets) + len(v.extra))
 	}
-	add(make([]byte, paddingBytes))
+	stored := model.Intent{
+		Token: in.token, Kind: v.storedKind(), Before: in.before, Deadline: v.deadline, Expiry: int64(v.expiry),
+		Cleared: v.cleared, Written: v.written, Text: v.text, Extra: v.extra,
+	}
+	b := stored.Encode(paddingBytes)
 	for _, field := range v.edited {
-		add([]byte(field))
-		b = binary.AppendVarint(b, flag(v.edits[field] != nil))
-		add(v.edits[field])
+		b = model.AppendEdit(b, field, v.edits[field])
 	}
 	return b
 }
@@ -96,41 +72,19 @@ func (in *intent) encode() []byte {
 var errBadIntent = fmt.Errorf("%w: the key has an unfinished transaction in a format that this release cannot read", replica.ErrBadRequest)
 
 func decodeIntent(b []byte) (*intent, error) {
-	b, ok := bytes.CutPrefix(b, []byte{intentFormat})
-	number := func() int64 {
-		n, size := binary.Varint(b)
-		b, ok = b[max(size, 0):], ok && size > 0
-		return n
+	stored, ok := model.DecodeIntent(b)
+	v := value{
+		kind: stored.Kind, deadline: stored.Deadline, expiry: expiry(stored.Expiry), cleared: stored.Cleared, written: stored.Written,
+		text: stored.Text, extra: stored.Extra, edits: map[string][]byte{},
 	}
-	text := func() (text []byte) {
-		if size := number(); size < 0 || size > int64(len(b)) {
-			ok = false
-		} else {
-			text, b = b[:size:size], b[size:]
-		}
-		return text
+	addEdit := func(field, text []byte) {
+		name := string(field)
+		v.edited, v.edits[name] = append(v.edited, name), text
 	}
-	in := &intent{token: text(), change: value{kind: string(text()), edits: map[string][]byte{}}}
-	v := &in.change
-	in.before.Idle, in.before.Deadline = time.Duration(number()), number()
-	v.deadline, v.expiry, v.cleared, v.written = number(), expiry(number()), number() == 1, number() == 1
-	if v.written {
-		v.text = text()
-	}
-	for count := number(); ok && count > 0; count-- {
-		v.extra = append(v.extra, replica.Change{Name: string(text()), Value: text()})
-	}
-	text() // the padding
-	for ok && len(b) > 0 {
-		field, isSet, content := string(text()), number() == 1, text()
-		if v.edited, v.edits[field] = append(v.edited, field), nil; isSet {
-			v.edits[field] = content
-		}
-	}
-	if !ok {
+	if !ok || !stored.EachEdit(addEdit) {
 		return nil, errBadIntent
 	}
-	return in, nil
+	return &intent{token: stored.Token, before: stored.Before, change: v}, nil
 }
 
 // intent returns the intent in a key, or nil.
