@@ -34,6 +34,8 @@ type attempt struct {
 	held      []name // held lists the keys in which the attempt may have a hold.
 	pins      bool   // pins means that the attempt pins the keys that it loads.
 	endLeases []func()
+	// leaveQueues lets the requests go on that wait for the attempt's declared keys.
+	leaveQueues func()
 
 	mu          sync.Mutex // mu guards the fields below while keys are loaded in parallel.
 	loaded      map[name]*loadedKey
@@ -58,7 +60,9 @@ func (r *request) atomically(ctx context.Context, known []name, body func(w *wor
 	}
 	var contended []name
 	for conflicts, longConflicts := 0, 0; longConflicts <= pinningAttemptsMax && (longConflicts > 0 || time.Now().Before(giveUpAt)); conflicts++ {
-		a := &attempt{workspace: workspace{by: r}, server: s, token: newToken(), pins: longConflicts > 0, loaded: map[name]*loadedKey{}}
+		a := &attempt{
+			workspace: workspace{by: r}, server: s, token: newToken(), pins: longConflicts > 0, leaveQueues: leave, loaded: map[name]*loadedKey{},
+		}
 		err := a.run(ctx, known, contended, giveUpAt, body)
 		if err != errAgain {
 			return err

@@ -155,6 +155,20 @@ func TestLongAttemptsCommitAmongOtherClients(t *testing.T) {
 	})
 }
 
+// django-cacheops declares the same key in all of its scripts, and never uses it.
+func TestScriptsDoNotQueueBehindALongOne(t *testing.T) {
+	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+		server := serve(Config{Store: delayedStore{clienttest.NewStore(), 100 * time.Millisecond}})
+		long, short := server.dial(t), server.dial(t)
+		long.patience, short.patience = time.Hour, time.Hour
+		var running sync.WaitGroup
+		running.Go(func() { long.expect("1", "EVAL", incrementAll, "1", "prefix", "3000") })
+		time.Sleep(4 * time.Second)
+		short.expect("1", "EVAL", `return redis.call('INCR', 'other')`, "1", "prefix")
+		running.Wait()
+	})
+}
+
 // The node of a long script fails at some point of its first attempt, or of the one with pins that follows a conflict.
 func TestLongAttemptIsAllOrNothing(t *testing.T) {
 	seen := map[string]bool{}

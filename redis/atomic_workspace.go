@@ -127,6 +127,9 @@ func (w *workspace) add(ctx context.Context, n name, st *step) *workingKey {
 	}
 	k.value = w.attempt.server.valueOf(&k.found, w.now)
 	w.keys, w.byName[n] = append(w.keys, k), k
+	if w.attempt.isLong() { // Requests in the queues would time out, although they may need none of these keys.
+		w.attempt.leaveQueues()
+	}
 	w.grow(len(n.key))
 	return k
 }

@@ -40,13 +40,14 @@ func (q *keyQueues) leave(n name, woken chan struct{}) {
 	q.wake(n)
 }
 
-// await waits until the caller is the first in the queue of each key, in order. The caller must call leave, also after an error.
+// await waits until the caller is the first in the queue of each key, in order. The caller must call leave at least once, also after an error.
 func (q *keyQueues) await(names []name, giveUpAt time.Time) (leave func(), err error) {
 	var entered []chan struct{}
 	leave = func() {
 		for i, woken := range entered {
 			q.leave(names[i], woken)
 		}
+		entered = nil
 	}
 	for _, n := range names {
 		woken := q.enter(n)
