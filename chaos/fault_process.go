@@ -70,7 +70,10 @@ func drain(m *child.Process) (note string, whole bool) {
 	ctx, cancel := context.WithTimeout(context.Background(), drainLimit)
 	defer cancel()
 	err := m.Terminate(ctx)
-	if err != nil || time.Since(began) > drainLimit/2 {
+	if took := time.Since(began); err == nil && took > drainLimit/2 {
+		err = fmt.Errorf("its drain took %.1f s", took.Seconds())
+	}
+	if err != nil {
 		m.Kill()
 		return fmt.Sprintf("it did not hand off all slots: %v", err), false
 	}
