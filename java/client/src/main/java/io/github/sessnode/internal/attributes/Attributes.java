@@ -404,7 +404,7 @@ public final class Attributes {
         return null;
     }
 
-    /** Notes who has an entry's object. It returns the claim if that is new and another request has the object too, and otherwise null. */
+    /** Notes who has an entry's object. It returns the claim if that is new and a running request has the object too, or else null. */
     private Claim handOut(Holder holder, Entry entry) {
         Held held = entry.held;
         Claim known = holder == null ? null : holder.claimOf(entry, held.value);
@@ -417,7 +417,10 @@ public final class Attributes {
             held.due = true;
             return null;
         }
-        boolean shared = claimed(entry, held.value) != null;
+        boolean shared = false;
+        for (Holder other : holders) {
+            shared |= !other.finished && other.claimOf(entry, held.value) != null;
+        }
         holders.add(holder);
         Claim claim = holder.claim(entry, held);
         return shared ? claim : null;

@@ -38,6 +38,9 @@ public final class Changes implements AutoCloseable {
      * object that was got and set again without a change is no such write, because it would replace newer data with older.
      */
     public void recheck(Supplier<SessionVersion> newest) {
+        if (redundant.isEmpty()) {
+            return;
+        }
         List<Change> doubtful = redundant.stream().filter(change -> !Names.isReserved(change.entry.name)
                 && (change.held == null || !change.held.mutable || change.held.baseline == null)).toList();
         SessionVersion version;

@@ -36,7 +36,12 @@ public final class Snapshot {
 
     /** Reports whether some object was left to a later commit. */
     public boolean isPartial() {
-        return changes.stream().anyMatch(change -> change.sample == null);
+        for (Change change : changes) {
+            if (change.sample == null) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Adds what a holder, which may be null, has to store of an attribute. The caller has the monitor of the attributes. */

@@ -5,7 +5,6 @@ import io.github.sessnode.Committed;
 import io.github.sessnode.ConflictException;
 import io.github.sessnode.SessionVersion;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.function.Function;
 
 /**
@@ -26,8 +25,9 @@ public record Expiry(Duration idle, Duration lifetimeMax) {
 
     /** Reports whether the deadline should move. It moves the given number of times in a lifetime, but at least twice a day. */
     public boolean isMoveDue(SessionVersion version, int movesPerLifetime) {
-        Duration step = min(lifetime().dividedBy(movesPerLifetime), MARGIN.dividedBy(2));
-        return version.deadline().isBefore(Instant.now().plus(lifetime()).minus(step));
+        long lifetimeMillis = lifetime().toMillis(); // Every request gets here, and Duration divides with BigDecimal.
+        long stepMillis = Math.min(lifetimeMillis / movesPerLifetime, MARGIN.toMillis() / 2);
+        return version.deadline().toEpochMilli() < System.currentTimeMillis() + lifetimeMillis - stepMillis;
     }
 
     /**
