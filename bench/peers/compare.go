@@ -190,13 +190,18 @@ func (o options) plan() (p rounds.Plan, skipped []string, err error) {
 		p = rounds.Quick()
 	}
 	p.Rounds, p.Span, p.Sessions = cmp.Or(o.rounds, p.Rounds), cmp.Or(o.span, p.Span), o.sessions
-	p.From, p.TomcatWarm = o.from, cmp.Or(o.warm, p.TomcatWarm)
+	p.TomcatWarm = cmp.Or(o.warm, p.TomcatWarm)
 	p.SiteSessions, p.SiteWarm = cmp.Or(o.siteSessions, p.SiteSessions), cmp.Or(o.warm, p.SiteWarm)
 	if p.SiteSessions < 0 {
 		return p, nil, fmt.Errorf("-site-sessions %d: give a positive number", p.SiteSessions)
 	}
 	if p.MemorySessions = o.memorySessions; p.MemorySessions < 0 {
 		return p, nil, fmt.Errorf("-memory-sessions %d: give a positive number", p.MemorySessions)
+	}
+	if o.from != "" {
+		if p.From, err = filepath.Abs(o.from); err != nil {
+			return p, nil, err
+		}
 	}
 	if p.Java, err = filepath.Abs(o.java); err != nil {
 		return p, nil, err
