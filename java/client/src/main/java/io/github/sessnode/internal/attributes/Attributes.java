@@ -14,7 +14,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -61,7 +60,7 @@ public final class Attributes {
 
     // The monitor guards these fields and the entries.
     private final Map<String, Entry> entries = new HashMap<>(); // by stored name
-    private final Set<Holder> holders = new HashSet<>(2);
+    private final List<Holder> holders = new ArrayList<>(2);
     private long tick;
     private Stamp loaded; // of the newest load; null: none
     private boolean taken; // changes are taken, and not closed yet
@@ -421,7 +420,9 @@ public final class Attributes {
         for (Holder other : holders) {
             shared |= !other.finished && other.claimOf(entry, held.value) != null;
         }
-        holders.add(holder);
+        if (holder.claims.isEmpty()) {
+            holders.add(holder);
+        }
         Claim claim = holder.claim(entry, held);
         return shared ? claim : null;
     }
