@@ -42,13 +42,13 @@ final class LockCalls {
     LockCalls(byte[] classFile) throws IOException {
         try {
             ByteBuffer in = ByteBuffer.wrap(classFile);
-            take(in, 8); // magic number and version
+            take(in, 8); // Skip the magic number and the version.
             constants = new Object[in.getChar()];
             readConstants(in);
-            take(in, 6); // flags, class and superclass
-            take(in, 2 * in.getChar()); // interfaces
-            readMembers(in); // fields
-            readMembers(in); // methods
+            take(in, 6); // Skip the flags, the class and its superclass.
+            take(in, 2 * in.getChar()); // Skip the interfaces.
+            readMembers(in); // The fields come first, and then the methods.
+            readMembers(in);
         } catch (BufferUnderflowException | IndexOutOfBoundsException | ClassCastException e) {
             throw new IOException("malformed class file", e);
         }
@@ -74,8 +74,8 @@ final class LockCalls {
             int tag = in.get();
             constants[index] = switch (tag) {
                 case 1 -> UTF_8.decode(take(in, in.getChar())).toString();
-                case 7 -> in.getChar(); // the name of a class
-                case 12 -> take(in, 4).getChar(); // the name of a member, without its type
+                case 7 -> in.getChar(); // This names a class.
+                case 12 -> take(in, 4).getChar(); // This names a member, whose type is skipped.
                 case 10, 11 -> new MethodRef(in.getChar(), in.getChar());
                 case 8, 16, 19, 20 -> take(in, 2);
                 case 15 -> take(in, 3);
@@ -95,9 +95,9 @@ final class LockCalls {
     }
 
     private Method readMethod(String name, ByteBuffer in) {
-        take(in, 4); // sizes of the stack and of the local variables
+        take(in, 4); // Skip the sizes of the stack and of the local variables.
         ByteBuffer code = take(in, in.getInt());
-        take(in, 8 * in.getChar()); // exception handlers
+        take(in, 8 * in.getChar()); // Skip the exception handlers.
         NavigableMap<Integer, Integer> lineByOffset = new TreeMap<>(Map.of(0, -1)); // A frame without a line number reports -1.
         for (ByteBuffer table : attributes(in, "LineNumberTable")) {
             for (int left = table.getChar(); left > 0; left--) {
