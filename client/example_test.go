@@ -134,6 +134,7 @@ func ExampleSet() {
 	http.HandleFunc("GET /photos", func(w http.ResponseWriter, r *http.Request) {
 		s := client.FromContext(r.Context())
 		if err := client.Set(s, "album", "new"); err != nil { // the parallel uploads share this session
+			http.Error(w, "please try again", http.StatusInternalServerError)
 			return
 		}
 		fmt.Fprintln(w, `<input type="file" multiple>`)
@@ -190,6 +191,7 @@ func ExampleFlash() {
 		s := client.FromContext(r.Context())
 		messages, err := client.TakeFlashes[string](s)
 		if err != nil {
+			http.Error(w, "please try again", http.StatusInternalServerError)
 			return
 		}
 		for _, message := range messages {
