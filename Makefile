@@ -149,6 +149,8 @@ RACE_SLOW := TestJoinerTakesItsShare TestMoreSessionsThanMemory TestLostDisk Tes
 	TestBackWithin100Milliseconds TestWrongJoinDoesNotMixClusters TestOnlyCopyIsDamaged TestUnreachableAdvertisedAddress TestErrorsNameTheShortLease \
 	TestAddressOfAnotherCluster TestRequestsGoAroundABrokenLink TestBurstWaitsForTheDisk TestDistanceIsNotOverload TestRemediesForAnotherCluster \
 	TestGrowFromOneNodeToThree TestNewNodesWaitForTheDisksOfFailedMembers TestCopiesOfMoreThanMemory TestHeavyLoss TestModel \
+	TestDifferentialLargeKeys TestSetsMayBeLargerThanSessions TestLargeSetSurvivesFailovers TestScriptsRenameAndShrinkAFullSet \
+	TestLargeKeysRaiseTheTimeLimitOnce TestLargeSetReachesOnlyClientsThatAcceptIt \
 	TestClusterSurvivesSplit TestNodeWithoutItsInterfaceServesAlone TestNarrowPaths TestMoveUnderLoad TestKubernetesManifestRuns
 RACE_SLOW_SCRIPTS := forget|lab|labclean|pods
 RACE = $(GO) test -race -vet=off -timeout 45m $(if $(QUICK),-skip '^($(subst $() ,|,$(RACE_SLOW)))$$|^TestScripts$$/^($(RACE_SLOW_SCRIPTS))$$')
