@@ -63,11 +63,11 @@ func (a *attempt) evaluate(ctx context.Context, known []name, body func(w *works
 	}
 }
 
-// completeCleared loads the rest of the keys that were loaded in parts and then cleared, because the commit must name every attribute.
+// completeCleared loads the attribute names of the keys that were loaded in parts and then cleared, because the commit must delete each.
 func (a *attempt) completeCleared(ctx context.Context) error {
 	for _, k := range a.keys {
 		if k.value.cleared && k.omitted > 0 {
-			if err := a.fetchMore(ctx, k.loaded, nil); err != nil {
+			if err := a.fetchMore(ctx, k.loaded, namesOnly); err != nil {
 				return err
 			}
 			a.refresh(k)
