@@ -198,11 +198,7 @@ final class StoredSession {
         boolean foundLocal = false;
         try (Changes changes = take(snapshot)) {
             try {
-                locals.serialized(changes.values());
-                changes.failures().forEach(this::notSerialized);
-                for (String name : changes.failures().keySet()) {
-                    foundLocal |= locals.notSerialized(name);
-                }
+                foundLocal = noteSerialized(changes);
                 Committed committed = save(changes, caller);
                 if (committed != null) {
                     synchronized (this) {
@@ -258,11 +254,26 @@ final class StoredSession {
 
     private Changes take(Snapshot snapshot) {
         try {
-            return attributes.take(snapshot, store.settings.timeout.multipliedBy(2));
+            return attributes.take(snapshot, store.settings.timeout.plus(store.settings.timeout));
         } catch (TimeoutException e) {
             lastFailure = new UnavailableException(e.getMessage(), true, e);
             throw lastFailure;
         }
+    }
+
+    /** Notes which values could be serialized, and reports whether one has turned out to be local. */
+    private boolean noteSerialized(Changes changes) {
+        if (!locals.isEmpty()) {
+            locals.serialized(changes.values());
+        }
+        boolean foundLocal = false;
+        if (!changes.failures().isEmpty()) {
+            changes.failures().forEach(this::notSerialized);
+            for (String name : changes.failures().keySet()) {
+                foundLocal |= locals.notSerialized(name);
+            }
+        }
+        return foundLocal;
     }
 
     private void notSerialized(String name, IOException cause) {
@@ -303,6 +314,9 @@ final class StoredSession {
             if (moved != null) {
                 return moved;
             }
+        }
+        if (changes.values().isEmpty() && known.id().equals(newId) && !namesUser(changes)) {
+            return null;
         }
         Commit commit = commitOf(changes, known, newId, caller);
         return commit.isEmpty() ? null : send(commit);

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -61,6 +62,7 @@ public final class Attributes {
     // The monitor guards these fields and the entries.
     private final Map<String, Entry> entries = new HashMap<>(); // by stored name
     private final List<Holder> holders = new ArrayList<>(2);
+    boolean leftToAnyone; // Some attribute may need a commit by a request that has not used it.
     private long tick;
     private Stamp loaded; // of the newest load; null: none
     private boolean taken; // changes are taken, and not closed yet
@@ -121,7 +123,7 @@ public final class Attributes {
             }
         }
         entries.values().removeIf(e -> e.stored == null && e.held == null && e.committed == null && !e.isPending() && !e.sending
-                && holders.stream().noneMatch(holder -> holder.claims.containsKey(e)));
+                && holders.stream().noneMatch(holder -> holder.parts.containsKey(e)));
     }
 
     /** Returns an attribute, or null. It is the same object until its stored value changes. */
@@ -223,16 +225,18 @@ public final class Attributes {
     /** Tells that a request has ended. Any later commit takes the writes that it could not store. */
     public synchronized void release(Holder holder) {
         holders.remove(holder);
-        for (Entry entry : entries.values()) {
+        boolean anyLeft = false;
+        for (Entry entry : entriesFor(holder)) {
             if (entry.writer == holder) {
                 entry.writer = null;
             }
             if (entry.held != null) {
                 entry.held.due = entry.held.postponed || entry.held.due && !holders.isEmpty();
             }
+            anyLeft |= entry.isPending() && entry.writer == null || entry.held != null && entry.held.due;
         }
-        holder.writes.clear();
-        holder.claims.clear();
+        leftToAnyone = anyLeft;
+        holder.parts.clear();
     }
 
     /** Reports whether an object is not stored because it was locked or kept changing. With {@code onlySet}, it must have been set. */
@@ -256,7 +260,10 @@ public final class Attributes {
         boolean locked;
         boolean pauses;
         synchronized (this) {
-            entries.values().forEach(entry -> snapshot.collect(holder, entry));
+            leftToAnyone |= holder == null;
+            for (Entry entry : entriesFor(holder)) {
+                snapshot.collect(holder, entry);
+            }
             locked = stage != Stage.FINISHED && (snapshot.isAnyLockedByCaller() || likelyLocks().stream().anyMatch(Thread::holdsLock));
             pauses = holder != null && !locked;
             if (pauses) {
@@ -345,8 +352,13 @@ public final class Attributes {
     private synchronized void resume(Holder holder) {
         holder.pauses--;
         if (!holder.finished) {
-            holder.claims.values().forEach(claims -> claims.forEach(claim -> claim.held.handouts++));
+            holder.parts.values().forEach(part -> part.claims.forEach(claim -> claim.held.handouts++));
         }
+    }
+
+    /** Returns the entries that a holder may have to commit. A request usually touches few of a session's attributes. */
+    private Collection<Entry> entriesFor(Holder holder) {
+        return leftToAnyone ? entries.values() : holder.parts.keySet();
     }
 
     private void dropWrite(Entry entry) {
@@ -414,13 +426,14 @@ public final class Attributes {
         if (holder == null) {
             held.lent = true;
             held.due = true;
+            leftToAnyone = true;
             return null;
         }
         boolean shared = false;
         for (Holder other : holders) {
             shared |= !other.finished && other.claimOf(entry, held.value) != null;
         }
-        if (holder.claims.isEmpty()) {
+        if (!holders.contains(holder)) {
             holders.add(holder);
         }
         Claim claim = holder.claim(entry, held);
@@ -475,7 +488,7 @@ public final class Attributes {
     private void publish(Entry entry, byte[] bytes, Held held) {
         held.source = bytes;
         try {
-            held.baseline = held.mutable ? serializer.serialize(held.value) : bytes;
+            held.baseline = held.mutable && !serializer.matches(held.value, bytes) ? serializer.serialize(held.value) : bytes;
         } catch (IOException e) {
             held.baseline = bytes; // the value is usable, and the commit reports the failure
         }
@@ -519,8 +532,10 @@ public final class Attributes {
             entry.held.writtenTick = tick;
             handOut(holder, entry);
         }
-        if (holder != null) {
-            holder.writes.put(entry, new Write(entry.held, tick));
+        if (holder == null) {
+            leftToAnyone = true;
+        } else {
+            holder.partIn(entry).write = new Write(entry.held, tick);
         }
         return old;
     }

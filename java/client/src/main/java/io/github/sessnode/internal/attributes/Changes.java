@@ -117,6 +117,7 @@ public final class Changes implements AutoCloseable {
             if (!entry.isPending()) {
                 entry.writtenTick = takenTick;
                 entry.writer = null;
+                attributes.leftToAnyone = true;
                 change.held.writtenTick = takenTick;
             }
         });

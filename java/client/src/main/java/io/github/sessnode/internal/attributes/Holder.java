@@ -1,11 +1,11 @@
 package io.github.sessnode.internal.attributes;
 
 import io.github.sessnode.internal.attributes.Entry.Held;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * One request's part in a session: the values that it has written, and the objects that it may change in place. A request commits only
@@ -16,13 +16,18 @@ public final class Holder {
     private static final int CLAIMS_PER_ENTRY_MAX = 8;
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    final Map<Entry, Write> writes = new HashMap<>();
-    /** The claims of each attribute, newest first. */
-    final Map<Entry, List<Claim>> claims = new HashMap<>();
+    final Map<Entry, Part> parts = new HashMap<>();
     /** How many of the request's threads are taking a snapshot, and so do not run the application's code. */
     int pauses;
     boolean finished;
     private final long startNanos = System.nanoTime();
+
+    /** What a request has done with one attribute. */
+    static final class Part {
+        /** The newest claim comes first. */
+        List<Claim> claims = List.of();
+        Write write; // This is null unless the request has set or removed the attribute.
+    }
 
     /** A call that set an attribute, or removed it if {@code held} is null. */
     record Write(Held held, long tick) {
@@ -55,7 +60,7 @@ public final class Holder {
 
     /** Returns the claim on an object, or null. */
     Claim claimOf(Entry entry, Object value) {
-        for (Claim claim : claims.getOrDefault(entry, List.of())) {
+        for (Claim claim : claimsOf(entry)) {
             if (claim.held.value == value) {
                 return claim;
             }
@@ -64,11 +69,19 @@ public final class Holder {
     }
 
     Claim claim(Entry entry, Held held) {
-        List<Claim> ofEntry = claims.computeIfAbsent(entry, key -> new ArrayList<>(1));
-        if (ofEntry.size() == CLAIMS_PER_ENTRY_MAX) {
-            ofEntry.remove(CLAIMS_PER_ENTRY_MAX - 1);
-        }
-        ofEntry.add(0, new Claim(held));
-        return ofEntry.get(0);
+        Part part = partIn(entry);
+        Claim claim = new Claim(held);
+        part.claims = part.claims.isEmpty() ? List.of(claim)
+                : Stream.concat(Stream.of(claim), part.claims.stream()).limit(CLAIMS_PER_ENTRY_MAX).toList();
+        return claim;
+    }
+
+    List<Claim> claimsOf(Entry entry) {
+        Part part = parts.get(entry);
+        return part == null ? List.of() : part.claims;
+    }
+
+    Part partIn(Entry entry) {
+        return parts.computeIfAbsent(entry, key -> new Part());
     }
 }

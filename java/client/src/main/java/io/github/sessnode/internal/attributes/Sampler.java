@@ -91,14 +91,13 @@ final class Sampler {
                 return Sample.of(sharing.baseline());
             }
             change.sampledTick = sharing.tick();
-            if (Thread.holdsLock(held.value)) {
-                return accept(direct());
-            }
             if (sharing.requests().isEmpty() && !sharing.lent()) {
                 Sample sample = direct();
                 if (held.handouts == sharing.handouts()) {
                     return accept(sample);
                 }
+            } else if (Thread.holdsLock(held.value)) {
+                return accept(direct());
             } else {
                 Sample sample = probe(attributes.serializer, held).await();
                 if (sample != null && (isHarmless(sample, sharing) || hasSettled(sample, sharing))) {
@@ -131,11 +130,17 @@ final class Sampler {
     /** Holds the object's monitor, because the request may have passed the object to a thread that we know nothing of. */
     private Sample direct() {
         if (callerHoldsLock) {
-            return Sample.take(attributes.serializer, held.value, false);
+            return serialize();
         }
         synchronized (held.value) {
-            return Sample.take(attributes.serializer, held.value, false);
+            return serialize();
         }
+    }
+
+    private Sample serialize() {
+        byte[] baseline = held.baseline;
+        return baseline != null && attributes.serializer.matches(held.value, baseline) ? Sample.of(baseline)
+                : Sample.take(attributes.serializer, held.value, false);
     }
 
     private static boolean isHarmless(Sample sample, Sharing sharing) {

@@ -98,6 +98,16 @@ public final class Serializer {
         return serialize(value, null);
     }
 
+    /** Reports whether a value is known to serialize to the given bytes. For a small value, that is cheaper than serializing it. */
+    boolean matches(Object value, byte[] serialized) {
+        ClassLoader before = bind(loader);
+        try {
+            return Comparer.matches(value, serialized);
+        } finally {
+            bind(before);
+        }
+    }
+
     /** Also adds the value's mutable objects to a list, unless that is null. */
     byte[] serialize(Object value, List<Object> parts) throws IOException {
         Output bytes = new Output();

@@ -51,11 +51,12 @@ public final class Snapshot {
         if (entry.isPending() && entry.writer == null || current != null && (holder == null ? current.lent : current.due)) {
             add(first, holder, entry, current, entry.writtenTick);
         }
-        if (holder == null) {
+        Holder.Part part = holder == null ? null : holder.parts.get(entry);
+        if (part == null) {
             return;
         }
-        Write write = holder.writes.get(entry);
-        for (Claim claim : holder.claims.getOrDefault(entry, List.of())) {
+        Write write = part.write;
+        for (Claim claim : part.claims) {
             if (claim.held.writtenTick >= Math.max(entry.settledTick, write == null ? 0 : write.tick())) {
                 add(first, holder, entry, claim.held, claim.held.writtenTick);
             }
