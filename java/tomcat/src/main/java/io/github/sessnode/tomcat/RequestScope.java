@@ -160,6 +160,8 @@ final class RequestScope implements AsyncListener {
         try {
             if (isFirst) {
                 begin();
+            } else {
+                enter();
             }
             next.invoke(request, request.getResponse());
         } finally {
@@ -181,9 +183,10 @@ final class RequestScope implements AsyncListener {
         RequestScope outer = CURRENT.get();
         CURRENT.set(this);
         try {
+            enter();
             task.run();
         } finally {
-            uses.forEach(use -> use.session().suspendAccess());
+            leave();
             CURRENT.set(outer);
         }
     }
@@ -320,8 +323,22 @@ final class RequestScope implements AsyncListener {
         }
     }
 
+    private void enter() {
+        uses.forEach(use -> use.holder().enter());
+    }
+
+    private void leave() {
+        for (Use use : uses) {
+            use.holder().leave();
+            use.session().suspendAccess();
+        }
+    }
+
     private void suspend() {
-        uses.forEach(use -> use.session().suspendAccess());
+        if (partial) {
+            commit(Stage.STREAMING); // The last byte of an asynchronous response may be hours away.
+        }
+        leave();
         if (!listening) {
             listening = true;
             request.getAsyncContextInternal().addListener(this);

@@ -4,12 +4,15 @@ import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.internal.attributes.ClassLog;
 import io.github.sessnode.internal.attributes.Serializer;
 import io.github.sessnode.internal.codec.Ids;
+import io.github.sessnode.internal.locks.LockFrames;
 import io.github.sessnode.internal.web.LogLimit;
 import io.github.sessnode.internal.web.SecurityRegistries;
 import jakarta.servlet.ServletContext;
 import java.io.File;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import org.apache.catalina.Context;
+import org.apache.catalina.Wrapper;
 import org.apache.juli.logging.Log;
 
 /** What the sessions of a context share from its start to its stop. */
@@ -20,7 +23,7 @@ final class Store {
     final Settings settings;
     final PathRules paths;
     final CookieIds ids;
-    final File jspDirectory;
+    final LockFrames frames;
     final Serializer serializer;
     final Serializer loginSerializer;
     final Principals principals;
@@ -39,7 +42,7 @@ final class Store {
         paths = new PathRules(manager.getContext(), settings);
         ids = new CookieIds(manager.getJvmRoute());
         loader = manager.getContext().getLoader().getClassLoader();
-        jspDirectory = (File) manager.getContext().getServletContext().getAttribute(ServletContext.TEMPDIR);
+        frames = new LockFrames(loader, jspDirectory(manager.getContext()));
         String filter = manager.getSessionAttributeValueClassNameFilter();
         Predicate<String> classNames = filter == null ? name -> true : Pattern.compile(filter).asMatchPredicate();
         ClassLog classLog = settings.logClasses ? new ClassLog(line -> log.info(describe("") + line)) : null;
@@ -86,5 +89,11 @@ final class Store {
     /** Returns a line for the log. */
     String describe(String message) {
         return Ids.printable("sessnode, context " + settings.contextName + ": " + message);
+    }
+
+    /** Returns the directory in which Jasper keeps the classes of JSPs. */
+    private static File jspDirectory(Context context) {
+        String chosen = context.findChild("jsp") instanceof Wrapper servlet ? servlet.findInitParameter("scratchdir") : null;
+        return chosen != null ? new File(chosen) : (File) context.getServletContext().getAttribute(ServletContext.TEMPDIR);
     }
 }

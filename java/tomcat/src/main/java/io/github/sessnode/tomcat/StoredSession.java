@@ -195,7 +195,11 @@ final class StoredSession {
     /** Stores a caller's changes, if there are any, and reports whether some were left to a later commit. */
     boolean commit(Caller caller) {
         Snapshot snapshot = attributes.snapshot(caller.holder(), caller.stage());
-        boolean foundLocal = false;
+        if (caller.stage() == Stage.FINISHED && snapshot.isPartial()) {
+            snapshot.postponed().forEach(name -> store.warnOnce("attribute \"" + name + "\" reaches other servers only after the response, "
+                    + "because a parallel request or a job may be in the middle of an update", null));
+        }
+        boolean foundLocal;
         try (Changes changes = take(snapshot)) {
             try {
                 foundLocal = noteSerialized(changes);

@@ -5,24 +5,23 @@ import static io.github.sessnode.tomcat.Server.B;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.example.Guard;
+import com.example.Ledger;
 import io.github.sessnode.testing.Await;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpSession;
 import jakarta.servlet.http.HttpSessionActivationListener;
 import jakarta.servlet.http.HttpSessionEvent;
+import java.io.PrintWriter;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
@@ -33,64 +32,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Requests and jobs share objects, and guard them with locks of their own. */
 final class LiveObjectsTest {
     private static final Site SITE = Site.of("live");
-    private static final Lock GLOBAL = new ReentrantLock();
-    private static final Service SERVICE = new Service();
 
     private final Visitor visitor = SITE.visitor().set(A, "ledger", new Ledger());
     private final Pause halfway = new Pause();
-
-    /** Its two numbers are equal, except during a booking. */
-    static final class Ledger implements Serializable {
-        private static final long serialVersionUID = 1;
-        private final ReentrantLock lock = new ReentrantLock();
-        private final transient Lock transientLock = new ReentrantLock();
-        private int debit;
-        private int credit;
-
-        @Override
-        public String toString() {
-            return debit + "/" + credit;
-        }
-    }
-
-    /** It has a lock for each session. */
-    static final class Service {
-        private final Map<String, Lock> locks = new ConcurrentHashMap<>();
-
-        void run(String id, Runnable update) {
-            Lock lock = locks.computeIfAbsent(id, key -> new ReentrantLock());
-            lock.lock();
-            update.run();
-            lock.unlock();
-        }
-    }
-
-    /** The locks with which applications guard an object. */
-    enum Guard {
-        SESSION, OBJECT, STATIC_MONITOR, LOCK_IN_OBJECT, TRANSIENT_LOCK, STATIC_LOCK, LOCK_OF_SERVICE;
-
-        Object book(HttpSession session, Runnable between) {
-            Ledger ledger = (Ledger) session.getAttribute("ledger");
-            Runnable booking = () -> {
-                ledger.debit++;
-                between.run();
-                ledger.credit++;
-            };
-            if (this == LOCK_OF_SERVICE) {
-                SERVICE.run(session.getId(), booking);
-            } else if (this == LOCK_IN_OBJECT || this == TRANSIENT_LOCK || this == STATIC_LOCK) {
-                Lock lock = this == STATIC_LOCK ? GLOBAL : this == TRANSIENT_LOCK ? ledger.transientLock : ledger.lock;
-                lock.lock();
-                booking.run();
-                lock.unlock();
-            } else {
-                synchronized (this == SESSION ? session : this == OBJECT ? ledger : Guard.class) {
-                    booking.run();
-                }
-            }
-            return null;
-        }
-    }
 
     /** Its first activation pauses, after it has used the session. */
     static final class Bean implements Serializable, HttpSessionActivationListener {
@@ -136,16 +80,17 @@ final class LiveObjectsTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"SESSION", "OBJECT", "LOCK_IN_OBJECT", "TRANSIENT_LOCK"})
+    @EnumSource
     @Tag("slow")
     void readerDoesNotStoreHalfOfAJobsBooking(Guard guard) {
         HttpSession kept = SITE.manager(A).findSession(visitor.cookie).getSession();
         var job = CompletableFuture.runAsync(() -> guard.book(kept, halfway::hold));
         halfway.awaitReached();
         visitor.get(A, "ledger");
-        assertEquals("0/0", visitor.get(B, "ledger"));
+        String during = visitor.get(B, "ledger");
         halfway.resume();
         job.join();
+        assertEquals("0/0", during);
         Await.until("the booking is stored", () -> {
             SITE.manager(A).backgroundProcess();
             return visitor.get(B, "ledger").equals("1/1");
@@ -186,23 +131,81 @@ final class LiveObjectsTest {
         assertEquals(bookings.size() + "/" + bookings.size(), visitor.get(B, "ledger"));
     }
 
-    @Test
-    void flushUnderALockLeavesTheObjectToTheLastByte() {
+    @ParameterizedTest
+    @EnumSource
+    void flushUnderALockLeavesTheObjectToTheLastByte(Guard guard) {
         OpenRequest page = new OpenRequest(visitor, A);
         assertStoredOnlyAfter(page.start((request, response) -> {
-            Ledger ledger = (Ledger) request.getSession().getAttribute("ledger");
             response.setContentLength(1);
-            synchronized (request.getSession()) {
-                ledger.debit++;
-                response.flushBuffer();
+            PrintWriter out = response.getWriter();
+            guard.book(request.getSession(), () -> {
+                out.flush();
                 halfway.hold();
-                ledger.credit++;
-                response.getOutputStream().write('x');
-                response.flushBuffer();
-            }
+            });
+            out.append('x').flush();
             return null;
         }));
         page.finish();
+    }
+
+    @Test
+    void flushUnderALockDoesNotStoreHalfOfTheAttributes() {
+        assertStoredOnlyAfter(visitor.start(A, (request, response) -> {
+            PrintWriter out = response.getWriter();
+            return Guard.SEMAPHORE.hold(request.getSession(), () -> {
+                request.getSession().removeAttribute("ledger");
+                out.flush();
+                halfway.hold();
+                request.getSession().setAttribute("ledger", "1/1");
+            });
+        }));
+    }
+
+    @Test
+    void eventStreamThatBeganUnderALockIsStoredBeforeItsEnd() {
+        CompletableFuture<AsyncContext> stream = new CompletableFuture<>();
+        var answer = visitor.start(A, (request, response) -> {
+            stream.complete(request.startAsync());
+            stream.join().setTimeout(0);
+            return Guard.SESSION.book(request.getSession(), response.getWriter()::flush);
+        });
+        Await.until("the booking is stored", () -> visitor.get(B, "ledger").equals("1/1"));
+        stream.join().complete();
+        assertEquals(200, answer.join().statusCode());
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"OWN_LOCK", "DATABASE_ROW", "SPRING_TRANSACTION"})
+    void exportThatOnlyReadsDoesNotHoldBackAChange(Guard guard) {
+        CompletableFuture<Thread> thread = new CompletableFuture<>();
+        var export = visitor.start(A, (request, response) -> {
+            thread.complete(Thread.currentThread());
+            return guard.hold(request.getSession(), halfway::hold);
+        });
+        halfway.awaitReached();
+        Await.until("the export waits", () -> thread.join().getState() == Thread.State.WAITING);
+        visitor.change(A, session -> Guard.OBJECT.book(session, () -> { }));
+        String during = visitor.get(B, "ledger");
+        halfway.resume();
+        export.join();
+        assertEquals("1/1", during);
+    }
+
+    @Test
+    @Tag("slow")
+    void transactionThatWasSeenToReadMayStillWrite() {
+        Pause reading = new Pause();
+        var booking = visitor.start(A, (request, response) -> Guard.DATABASE_ROW.hold(request.getSession(), () -> {
+            reading.hold();
+            ((Ledger) request.getSession().getAttribute("ledger")).book(halfway::hold);
+        }));
+        reading.awaitReached();
+        OpenRequest reader = new OpenRequest(visitor, A);
+        reader.run((request, response) -> request.getSession().getAttribute("ledger"));
+        reading.resume();
+        halfway.awaitReached();
+        reader.finish();
+        assertStoredOnlyAfter(booking);
     }
 
     @Test
@@ -279,7 +282,7 @@ final class LiveObjectsTest {
         HttpSession kept = SITE.manager(A).findSession(visitor.cookie).getSession();
         Ledger stale = (Ledger) kept.getAttribute("ledger");
         visitor.set(B, "ledger", "newer");
-        stale.debit++;
+        stale.book(() -> { });
         kept.setAttribute("other", 1);
         assertEquals("newer", visitor.set(A, "other", 2).get(B, "ledger"));
     }

@@ -4,11 +4,12 @@ import io.github.sessnode.SessionVersion;
 import io.github.sessnode.Stamp;
 import io.github.sessnode.internal.attributes.Entry.Held;
 import io.github.sessnode.internal.attributes.Entry.Reading;
-import io.github.sessnode.internal.attributes.Holder.Claim;
 import io.github.sessnode.internal.attributes.Holder.Write;
 import io.github.sessnode.internal.attributes.Sampler.Sharing;
 import io.github.sessnode.internal.attributes.Snapshot.Stage;
-import java.io.File;
+import io.github.sessnode.internal.locks.LockFrames;
+import io.github.sessnode.internal.locks.Locking;
+import io.github.sessnode.internal.locks.Place;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -52,7 +53,7 @@ public final class Attributes {
 
     final Serializer serializer;
     final Admission admission = new Admission();
-    volatile File jspDirectory; // This is null until findJspsIn is called.
+    final LockFrames frames;
     private final Unreadable policy;
     private final BiConsumer<String, IOException> onUnreadable;
     private final Consumer<Object> activator;
@@ -61,7 +62,7 @@ public final class Attributes {
 
     // The monitor guards these fields and the entries.
     private final Map<String, Entry> entries = new HashMap<>(); // by stored name
-    private final List<Holder> holders = new ArrayList<>(2);
+    private final Claims claims = new Claims();
     boolean leftToAnyone; // Some attribute may need a commit by a request that has not used it.
     private long tick;
     private Stamp loaded; // of the newest load; null: none
@@ -73,11 +74,13 @@ public final class Attributes {
      * @param onUnreadable gets the name and the cause, once for each stored value that cannot be deserialized, on the thread that asked
      */
     public Attributes(Serializer serializer, Unreadable policy, BiConsumer<String, IOException> onUnreadable) {
-        this(serializer, policy, onUnreadable, value -> { });
+        this(serializer, policy, onUnreadable, value -> { }, new LockFrames(serializer.loader(), null));
     }
 
     /** Makes an empty set of attributes. The activator gets each deserialized object before any other thread does. */
-    public Attributes(Serializer serializer, Unreadable policy, BiConsumer<String, IOException> onUnreadable, Consumer<Object> activator) {
+    public Attributes(Serializer serializer, Unreadable policy, BiConsumer<String, IOException> onUnreadable, Consumer<Object> activator,
+            LockFrames frames) {
+        this.frames = frames;
         this.activator = activator;
         this.serializer = serializer;
         this.policy = policy;
@@ -87,11 +90,6 @@ public final class Attributes {
     /** Names the object that the application knows as its session, and may synchronize on. */
     public void guardedBy(Object session) {
         sessionMonitor = session;
-    }
-
-    /** Names the directory of compiled JSPs, whose locks may guard the objects too. */
-    public void findJspsIn(File directory) {
-        jspDirectory = directory;
     }
 
     /**
@@ -123,11 +121,12 @@ public final class Attributes {
             }
         }
         entries.values().removeIf(e -> e.stored == null && e.held == null && e.committed == null && !e.isPending() && !e.sending
-                && holders.stream().noneMatch(holder -> holder.parts.containsKey(e)));
+                && !claims.isUsed(e));
     }
 
     /** Returns an attribute, or null. It is the same object until its stored value changes. */
     public Object get(String name) {
+        sole.enter();
         return get(sole, name);
     }
 
@@ -224,14 +223,14 @@ public final class Attributes {
 
     /** Tells that a request has ended. Any later commit takes the writes that it could not store. */
     public synchronized void release(Holder holder) {
-        holders.remove(holder);
+        claims.release(holder);
         boolean anyLeft = false;
         for (Entry entry : entriesFor(holder)) {
             if (entry.writer == holder) {
                 entry.writer = null;
             }
             if (entry.held != null) {
-                entry.held.due = entry.held.postponed || entry.held.due && !holders.isEmpty();
+                entry.held.due = entry.held.postponed || entry.held.due && claims.hasOtherThan(holder);
             }
             anyLeft |= entry.isPending() && entry.writer == null || entry.held != null && entry.held.due;
         }
@@ -257,28 +256,31 @@ public final class Attributes {
     /** Serializes what a holder may have changed. The caller must have no lock of ours, because this runs the application's code. */
     public Snapshot snapshot(Holder holder, Stage stage) {
         Snapshot snapshot = new Snapshot();
-        boolean locked;
-        boolean pauses;
+        boolean holdsMonitor;
+        boolean shared;
         synchronized (this) {
             leftToAnyone |= holder == null;
             for (Entry entry : entriesFor(holder)) {
                 snapshot.collect(holder, entry);
             }
-            locked = stage != Stage.FINISHED && (snapshot.isAnyLockedByCaller() || likelyLocks().stream().anyMatch(Thread::holdsLock));
-            pauses = holder != null && !locked;
-            if (pauses) {
-                holder.pauses++;
-                holder.finished |= stage == Stage.FINISHED;
+            holdsMonitor = stage != Stage.FINISHED
+                    && (snapshot.isAnyLockedByCaller() || likelyLocks().stream().anyMatch(Thread::holdsLock));
+            shared = claims.hasOtherThan(holder);
+            if (holder != null && stage == Stage.FINISHED) {
+                holder.finished = true;
             }
         }
-        try {
-            snapshot.serialize(this, holder, stage, locked);
-            return snapshot;
-        } finally {
-            if (pauses) {
-                resume(holder);
-            }
+        if (stage != Stage.STREAMING) {
+            serialize(snapshot, holder, stage != Stage.FINISHED && holder != null && !holdsMonitor, holdsMonitor);
+        } else if (holdsMonitor || shared) {
+            Locking locking = holdsMonitor ? Locking.CERTAIN : lockingOf(holder);
+            snapshot.defer(locking);
+            serialize(snapshot, holder, locking == Locking.NONE, holdsMonitor);
+        } else { // Most pages change nothing, and are spared the look at their stack.
+            serialize(snapshot, holder, false, false);
+            snapshot.defer(snapshot.mayChange() ? lockingOf(holder) : Locking.NONE);
         }
+        return snapshot;
     }
 
     /** Takes the changes of the single request. */
@@ -322,17 +324,9 @@ public final class Attributes {
 
     synchronized Sharing sharing(Holder asker, Change change) {
         Held held = change.held;
-        List<Thread> requests = new ArrayList<>();
-        boolean anySlow = false;
-        for (Holder other : holders) {
-            Claim claim = other != asker && other.isRunning() ? other.claimOf(change.entry, held.value) : null;
-            if (claim != null) {
-                requests.add(claim.thread);
-                anySlow |= other.isSlow();
-            }
-        }
+        List<Claim> requests = claims.ofRequests(asker, change.entry, held);
         boolean onlyAskerHasIt = asker == null && held.handouts == 1 && held.baseline == null;
-        return new Sharing(requests, anySlow, held.lent && !onlyAskerHasIt, held.handouts, held.baseline, held.storedTick, ++tick);
+        return new Sharing(requests, held.lent && !onlyAskerHasIt, held.handouts, held.baseline, held.storedTick, ++tick);
     }
 
     /** Returns what applications usually lock: the session, or an attribute such as Spring's session mutex. */
@@ -347,6 +341,27 @@ public final class Attributes {
             }
         }
         return locks;
+    }
+
+    /** A request that pauses is between two updates, so parallel commits need not wait for it. */
+    private void serialize(Snapshot snapshot, Holder holder, boolean pauses, boolean holdsMonitor) {
+        if (pauses) {
+            synchronized (this) {
+                holder.pauses++;
+            }
+        }
+        try {
+            snapshot.serialize(this, holder, holdsMonitor);
+        } finally {
+            if (pauses) {
+                resume(holder);
+            }
+        }
+    }
+
+    /** A thread of the application that writes an asynchronous response holds no lock of the request. */
+    private Locking lockingOf(Holder holder) {
+        return holder.thread() == Thread.currentThread() ? frames.lockingAt(Place.of(Thread.currentThread())) : Locking.NONE;
     }
 
     private synchronized void resume(Holder holder) {
@@ -381,6 +396,7 @@ public final class Attributes {
     private Object find(String name, boolean handsOut, Holder holder) {
         String key = Names.stored(name);
         Claim shared;
+        List<Claim> requests;
         for (boolean waits = true; ; waits = false) { // The loop repeats after the value was read.
             Entry entry;
             synchronized (this) {
@@ -393,6 +409,7 @@ public final class Attributes {
                     if (shared == null) {
                         return entry.held.value;
                     }
+                    requests = claims.ofRequests(holder, entry, entry.held);
                     break;
                 }
                 if (entry.activating() != null) {
@@ -402,7 +419,7 @@ public final class Attributes {
             read(entry, waits);
         }
         if (!Thread.holdsLock(shared.held.value)) {
-            shared.before = Sampler.probe(serializer, shared.held);
+            Sampler.observe(serializer, shared, requests);
         }
         return shared.held.value;
     }
@@ -415,39 +432,16 @@ public final class Attributes {
         return null;
     }
 
-    /** Notes who has an entry's object. It returns the claim if that is new and a running request has the object too, or else null. */
+    /** Notes who has an entry's object, and returns what {@link Claims#handOut} does. */
     private Claim handOut(Holder holder, Entry entry) {
-        Held held = entry.held;
-        Claim known = holder == null ? null : holder.claimOf(entry, held.value);
-        if (!held.mutable || known != null && known.held == held) {
+        if (!entry.held.mutable) {
             return null;
         }
-        held.handouts++;
-        if (holder == null) {
-            held.lent = true;
-            held.due = true;
-            leftToAnyone = true;
-            return null;
+        if (holder != null) {
+            return claims.handOut(holder, entry);
         }
-        boolean shared = false;
-        for (Holder other : holders) {
-            shared |= !other.finished && other.claimOf(entry, held.value) != null;
-        }
-        if (!holders.contains(holder)) {
-            holders.add(holder);
-        }
-        Claim claim = holder.claim(entry, held);
-        return shared ? claim : null;
-    }
-
-    /** Returns the record of an object that some request has, or null. */
-    private Held claimed(Entry entry, Object value) {
-        for (Holder holder : holders) {
-            Claim claim = holder.claimOf(entry, value);
-            if (claim != null) {
-                return claim.held;
-            }
-        }
+        claims.lend(entry.held);
+        leftToAnyone = true;
         return null;
     }
 
@@ -527,7 +521,7 @@ public final class Attributes {
         if (value == null) {
             entry.held = null;
         } else {
-            Held known = old == value ? entry.held : claimed(entry, value);
+            Held known = old == value ? entry.held : claims.recordOf(entry, value);
             entry.held = known != null && known.local == local ? known : new Held(entry, value, local);
             entry.held.writtenTick = tick;
             handOut(holder, entry);

@@ -1,7 +1,6 @@
 package io.github.sessnode.internal.attributes;
 
 import io.github.sessnode.internal.attributes.Entry.Held;
-import io.github.sessnode.internal.attributes.Holder.Claim;
 
 /** A value, or a removal, that may have to be committed. One thread uses it. */
 final class Change {

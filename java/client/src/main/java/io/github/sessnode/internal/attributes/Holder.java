@@ -4,23 +4,23 @@ import io.github.sessnode.internal.attributes.Entry.Held;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
 /**
  * One request's part in a session: the values that it has written, and the objects that it may change in place. A request commits only
- * its own part, because a parallel one may be halfway through an update. The monitor of the {@link Attributes} guards all fields.
+ * its own part, because a parallel one may be halfway through an update. The monitor of the {@link Attributes} guards its parts.
  */
 public final class Holder {
     /** A long request can get many objects under one name. Beyond this number, changes to the oldest are no longer noticed. */
     private static final int CLAIMS_PER_ENTRY_MAX = 8;
-    private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     final Map<Entry, Part> parts = new HashMap<>();
     /** How many of the request's threads are taking a snapshot, and so do not run the application's code. */
     int pauses;
     boolean finished;
     private final long startNanos = System.nanoTime();
+    private final AtomicReference<Thread> thread = new AtomicReference<>(Thread.currentThread());
 
     /** What a request has done with one attribute. */
     static final class Part {
@@ -33,25 +33,27 @@ public final class Holder {
     record Write(Held held, long tick) {
     }
 
-    /** Says that a request has a reference to a mutable object. */
-    static final class Claim {
-        final Held held;
-        final Thread thread = Thread.currentThread();
-        /** The object's state when the request got it. It is null if no other request had the object then. */
-        volatile Probe<Sample> before;
-
-        Claim(Held held) {
-            this.held = held;
-        }
-    }
-
-    /** Makes the holder of a request that has used nothing yet. Pass it to {@link Attributes#release} when the request ends. */
+    /** Makes the holder of the request that this thread runs. Pass it to {@link Attributes#release} when the request ends. */
     public Holder() {
     }
 
-    /** Reports whether the request has run so long that it is unlikely to end soon. */
-    boolean isSlow() {
-        return System.nanoTime() - startNanos > FRESH_NANOS;
+    /** Tells that the request goes on in this thread. */
+    public void enter() {
+        thread.set(Thread.currentThread());
+    }
+
+    /** Tells that this thread leaves an asynchronous request, and may serve others. */
+    public void leave() {
+        thread.compareAndSet(Thread.currentThread(), null);
+    }
+
+    /** Returns the thread that runs the request, or null. */
+    Thread thread() {
+        return thread.get();
+    }
+
+    long ageNanos() {
+        return System.nanoTime() - startNanos;
     }
 
     boolean isRunning() {
@@ -70,7 +72,7 @@ public final class Holder {
 
     Claim claim(Entry entry, Held held) {
         Part part = partIn(entry);
-        Claim claim = new Claim(held);
+        Claim claim = new Claim(this, held, null);
         part.claims = part.claims.isEmpty() ? List.of(claim)
                 : Stream.concat(Stream.of(claim), part.claims.stream()).limit(CLAIMS_PER_ENTRY_MAX).toList();
         return claim;

@@ -1,12 +1,16 @@
 package io.github.sessnode.internal.attributes;
 
 import io.github.sessnode.internal.attributes.Entry.Held;
-import io.github.sessnode.internal.attributes.Holder.Claim;
+import io.github.sessnode.internal.locks.Locking;
+import io.github.sessnode.internal.locks.Locks;
+import io.github.sessnode.internal.locks.Place;
 import java.io.NotSerializableException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -14,12 +18,14 @@ import java.util.stream.Stream;
  * rule is to serialize it while no other request has it. That is the usual case, and takes one serialization.
  *
  * <p>If the object is shared and has changed, the sampler waits for the other requests. A long poll must not keep a change from other
- * servers, so a state is also accepted if it stays the same for a while and no lock is seen to be held. Failing that, the object is
+ * servers, so a state is also accepted if it stays the same for a while and none of them may hold a lock. Failing that, the object is
  * left to the last request that has it. If new requests keep the object changing, the sampler closes the {@link Admission}.
  */
 final class Sampler {
     private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final long WAIT_MAX_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** An event stream or a job can stay in one try block for good, so a suspicion delays a change no longer than this. */
+    private static final long SUSPICION_MAX_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final int INTERVAL_MILLIS = 10;
     private static final int ROUNDS_MAX = 200;
 
@@ -38,13 +44,12 @@ final class Sampler {
     /**
      * Who else may change an object.
      *
-     * @param requests the threads on which other running requests got it
-     * @param anySlow whether one of those requests has been running for a long time
+     * @param requests the claims of the other running requests
      * @param lent whether code outside any request has it
      */
-    record Sharing(List<Thread> requests, boolean anySlow, boolean lent, long handouts, byte[] baseline, long storedTick, long tick) {
+    record Sharing(List<Claim> requests, boolean lent, long handouts, byte[] baseline, long storedTick, long tick) {
         boolean mayEndSoon() {
-            return !requests.isEmpty() && !anySlow && !lent;
+            return !requests.isEmpty() && !lent && requests.stream().allMatch(claim -> claim.holder.ageNanos() < WAIT_MAX_NANOS);
         }
     }
 
@@ -56,8 +61,17 @@ final class Sampler {
         this.callerHoldsLock = callerHoldsLock;
     }
 
+    /** Records the state in which a request gets a shared object, and where the other requests and the jobs are meanwhile. */
+    static void observe(Serializer serializer, Claim claim, List<Claim> requests) {
+        Map<Claim, Place> places = Stream.concat(requests.stream(), claim.held.jobs.stream()).filter(Claim::isWorthALook)
+                .collect(Collectors.toMap(other -> other, Claim::look));
+        Probe<Sample> probe = probe(serializer, claim.held);
+        claim.before = probe;
+        places.forEach((other, place) -> other.noteState(place, probe.await()));
+    }
+
     /** Serializes a shared object without waiting long for its locks. No further thread is spent on an object that holds one up. */
-    static Probe<Sample> probe(Serializer serializer, Held held) {
+    private static Probe<Sample> probe(Serializer serializer, Held held) {
         Probe<Sample> probe = held.stuckSample;
         if (probe == null || !probe.isStuck()) {
             probe = new Probe<>(() -> {
@@ -82,7 +96,6 @@ final class Sampler {
 
     private Sample search() {
         long startNanos = System.nanoTime();
-        boolean insists = holder == null && change.explicit;
         Sharing first = attributes.sharing(holder, change);
         for (int round = 0; ; round++) {
             Sharing sharing = round == 0 ? first : attributes.sharing(holder, change);
@@ -100,22 +113,26 @@ final class Sampler {
                 return accept(direct());
             } else {
                 Sample sample = probe(attributes.serializer, held).await();
-                if (sample != null && (isHarmless(sample, sharing) || hasSettled(sample, sharing))) {
+                if (sample != null && isHarmless(sample, sharing)) {
                     return accept(sample);
                 }
                 if (!sharing.requests().isEmpty() && isAsItWasGot(sample)) {
                     return null;
                 }
                 boolean steady = note(sample);
+                if (steady && hasSettled(sample, sharing)) {
+                    return accept(sample);
+                }
+                steady &= !lockSeen;
                 if (!steady && !closedAdmission && sharing.handouts() != first.handouts() && !sharing.requests().isEmpty()) {
                     closedAdmission = true;
                     attributes.admission.close();
                 }
-                boolean waitedEnough = held.postponed && !insists && !sharing.mayEndSoon()
+                boolean waitedEnough = held.postponed && !insists() && !sharing.mayEndSoon()
                         || System.nanoTime() - startNanos > WAIT_MAX_NANOS;
                 if (round > 0 && !steady && waitedEnough) {
                     // The caller may itself hold the lock that stops the probe, and no request would store the value later.
-                    return insists && sharing.requests().isEmpty() && !lockSeen ? accept(direct()) : postpone();
+                    return insists() && sharing.requests().isEmpty() && !lockSeen ? accept(direct()) : postpone();
                 }
             }
             if (round == ROUNDS_MAX) {
@@ -148,21 +165,39 @@ final class Sampler {
                 || sample.bytes() != null && Arrays.equals(sample.bytes(), sharing.baseline());
     }
 
+    /** Reports whether a state that has stayed the same can be stored. If a thread may be updating it, this sets {@link #lockSeen}. */
     private boolean hasSettled(Sample sample, Sharing sharing) {
-        if (!sample.agreesWith(last)) {
-            return false;
-        }
         // Requests that wait for the caller's lock cannot go on, so more time would tell nothing about them.
-        List<Thread> requests = sharing.requests();
-        boolean waitForCaller = Locks.allWaitForCaller(requests);
-        if (System.nanoTime() - sameSinceNanos < QUIET_NANOS && !waitForCaller) {
+        boolean blocked = sharing.requests().stream().allMatch(claim -> Locks.waitsForCaller(claim.holder.thread()));
+        boolean quiet = blocked || System.nanoTime() - sameSinceNanos >= QUIET_NANOS;
+        lockSeen = (quiet || held.postponed) && isAnyUpdating(sharing, blocked);
+        if (!quiet || lockSeen) {
             return false;
         }
-        if (Locks.isAnySynchronized(requests)
-                || !waitForCaller && requests.stream().anyMatch(thread -> LockFrames.mayHoldLock(thread, attributes.jspDirectory))) {
-            last = null;
+        // An update may have ended just before the threads were examined, and the next may have reached the same state.
+        lockSeen = !sample.agreesWith(probe(attributes.serializer, held).await()) || isAnyUpdating(sharing, blocked);
+        return !lockSeen;
+    }
+
+    private boolean isAnyUpdating(Sharing sharing, boolean blocked) {
+        boolean overdue = held.postponed && System.nanoTime() - held.postponedSinceNanos > SUSPICION_MAX_NANOS;
+        for (Claim request : sharing.requests()) {
+            if (blocked ? request.place().monitors() == Locking.CERTAIN : isUpdating(request, !overdue)) {
+                return true;
+            }
         }
-        return last != null;
+        // The locks of a job may be about other sessions. Jobs do not suspect each other, because neither would ever store the object.
+        return !overdue && held.jobs.stream().anyMatch(job -> !Locks.waitsForCaller(job.holder.thread()) && isUpdating(job, !insists()));
+    }
+
+    private boolean isUpdating(Claim claim, boolean suspects) {
+        Locking locking = claim.holder.thread() == Thread.currentThread() ? Locking.NONE : claim.locking(attributes.frames);
+        return locking == Locking.CERTAIN || suspects && locking == Locking.POSSIBLE;
+    }
+
+    /** Reports whether a job has set the value, and expects it to be stored when that call returns. */
+    private boolean insists() {
+        return holder == null && change.explicit;
     }
 
     /** Reports whether this request cannot have changed the object: it is the same, or has been locked all along. */
@@ -193,7 +228,7 @@ final class Sampler {
                 .filter(lock -> !Thread.holdsLock(lock)).toList();
         Probe<Boolean> probe = held.stuckPass;
         if (probe != null && probe.isStuck() && !Thread.holdsLock(held.passing)
-                || locks.stream().anyMatch(lock -> Locks.isTaken(lock) || LockFields.isAnyTaken(lock))) {
+                || locks.stream().anyMatch(Locks::isTaken)) {
             return true;
         }
         probe = new Probe<>(() -> locks.stream().allMatch(lock -> {
@@ -210,7 +245,10 @@ final class Sampler {
     }
 
     private Sample postpone() {
-        held.postponed = true;
+        if (!held.postponed) {
+            held.postponedSinceNanos = System.nanoTime();
+            held.postponed = true;
+        }
         return null;
     }
 }

@@ -154,6 +154,10 @@ public final class Serializer {
         }
     }
 
+    ClassLoader loader() {
+        return loader;
+    }
+
     /** Reports whether the serialized form of a value is known never to change. */
     static boolean isImmutable(Object value) {
         return value instanceof Enum || IMMUTABLE.contains(value.getClass());

@@ -1,8 +1,8 @@
 package io.github.sessnode.internal.attributes;
 
 import io.github.sessnode.internal.attributes.Entry.Held;
-import io.github.sessnode.internal.attributes.Holder.Claim;
 import io.github.sessnode.internal.attributes.Holder.Write;
+import io.github.sessnode.internal.locks.Locking;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -15,10 +15,11 @@ public final class Snapshot {
     /** Of several changes to one attribute, the newest comes first. */
     final List<Change> changes = new ArrayList<>();
     private final List<String> differing = new ArrayList<>();
+    private boolean deferred;
 
     /** How far a request has come when it commits. */
     public enum Stage {
-        /** The response begins, and another commit precedes its end. Objects that the request has locked are left to that one. */
+        /** The response begins, and another commit precedes its end. If the request holds a lock, its changes are left to that one. */
         STREAMING,
         /** The visitor may act on the response, but the application's code goes on. */
         ANSWERING,
@@ -41,7 +42,13 @@ public final class Snapshot {
                 return true;
             }
         }
-        return false;
+        return deferred;
+    }
+
+    /** Returns the attributes that are not stored because another thread may be updating them. */
+    public List<String> postponed() {
+        return changes.stream().filter(change -> change.sample == null && change.held.postponed)
+                .map(change -> Names.visible(change.entry.name)).toList();
     }
 
     /** Adds what a holder, which may be null, has to store of an attribute. The caller has the monitor of the attributes. */
@@ -76,7 +83,18 @@ public final class Snapshot {
         return false;
     }
 
-    void serialize(Attributes attributes, Holder holder, Stage stage, boolean callerHoldsLock) {
+    /** Reports whether any of the application's attributes was set, removed or changed in place. */
+    boolean mayChange() {
+        return !differing.stream().allMatch(Names::isReserved);
+    }
+
+    /** Leaves to a later commit what the caller may be updating. A mere suspicion of a lock does not hold back a new value. */
+    void defer(Locking locking) {
+        deferred = locking != Locking.NONE && changes.removeIf(change -> !Names.isReserved(change.entry.name)
+                && (locking == Locking.CERTAIN || change.held != null && change.held.mutable && change.held.baseline != null));
+    }
+
+    void serialize(Attributes attributes, Holder holder, boolean callerHoldsLock) {
         for (Change change : changes) {
             Held held = change.held;
             if (held == null || held.local) {
@@ -85,7 +103,7 @@ public final class Snapshot {
                 change.sample = Sample.of((byte[]) held.value);
             } else if (!held.mutable) {
                 change.sample = Sample.take(attributes.serializer, held.value, false);
-            } else if (stage != Stage.STREAMING || !callerHoldsLock || held.baseline == null) {
+            } else {
                 change.sample = new Sampler(attributes, holder, change, callerHoldsLock).sample();
             }
             if (change.sample != null && (change.explicit || !Arrays.equals(change.sample.bytes(), held.baseline))) {

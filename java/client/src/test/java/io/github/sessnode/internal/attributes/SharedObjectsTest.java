@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.sessnode.Stamp;
 import io.github.sessnode.internal.attributes.Snapshot.Stage;
+import io.github.sessnode.internal.locks.Locks;
 import io.github.sessnode.testing.Await;
 import java.io.IOException;
 import java.io.ObjectOutputStream;

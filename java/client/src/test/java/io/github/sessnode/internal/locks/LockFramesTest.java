@@ -1,17 +1,14 @@
-package io.github.sessnode.internal.attributes;
+package io.github.sessnode.internal.locks;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.github.sessnode.Waits;
+import com.example.Waits;
 import io.github.sessnode.testing.Await;
-import java.io.File;
-import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Files;
-import java.util.Arrays;
+import java.lang.management.ThreadInfo;
+import java.util.List;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -21,22 +18,24 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares what a stack tells about locks with the JVM's own list of them. */
 final class LockFramesTest {
-    private static final File CLASSES = new File("target/test-classes");
+    private static final LockFrames FRAMES = new LockFrames(Waits.class.getClassLoader(), null);
 
     @ParameterizedTest
     @ValueSource(strings = {"beforeLock", "underLock", "afterLock", "beforeInnerLock", "underForeignLock", "inQueueUnderLock",
-        "onCondition", "onConditionUnderOuterLock"})
-    @SuppressWarnings("deprecation") // The replacement of getId needs Java 19.
+        "onCondition", "onConditionUnderOuterLock", "underMonitor", "inSynchronizedMethod", "onMonitor", "withOpenWriter"})
     void agreesWithTheJvm(String method) throws InterruptedException {
         Thread thread = new Thread(new FutureTask<>(() -> Waits.class.getMethod(method).invoke(new Waits())));
         thread.start();
         try {
             Await.until("the thread waits", () -> thread.getState() == Thread.State.WAITING);
-            boolean want = ManagementFactory.getThreadMXBean().getThreadInfo(new long[] {thread.getId()}, false, true)[0]
-                    .getLockedSynchronizers().length > 0;
-            assertEquals(want, LockFrames.mayHoldLock(thread, null));
-            thread.setContextClassLoader(ClassLoader.getPlatformClassLoader());
-            assertEquals(want, LockFrames.mayHoldLock(thread, CLASSES), "with a class that the loader does not know, like that of a JSP");
+            ThreadInfo info = ManagementFactory.getThreadMXBean().getThreadInfo(new long[] {Locks.idOf(thread)}, true, true)[0];
+            Locking want = info.getLockedSynchronizers().length + info.getLockedMonitors().length > 0 ? Locking.CERTAIN : Locking.NONE;
+            Place place = Place.of(thread);
+            assertEquals(want, FRAMES.lockingAt(place));
+            if (!method.equals("onMonitor")) {
+                Place untold = new Place(place.frames(), false, Locking.POSSIBLE, place.waitsOnCondition());
+                assertEquals(want, FRAMES.lockingAt(untold), "without the JVM's list of monitors, as for a virtual thread");
+            }
         } finally {
             thread.interrupt();
             thread.join();
@@ -54,11 +53,8 @@ final class LockFramesTest {
     }
 
     @Test
-    void truncatedClassFileIsRefused() throws IOException {
-        byte[] file = Files.readAllBytes(new File(CLASSES, "io/github/sessnode/Waits.class").toPath());
-        for (int size = 0; size < file.length * 9 / 10; size++) { // The class's own attributes, at the end, are not read.
-            byte[] part = Arrays.copyOf(file, size);
-            assertThrows(IOException.class, () -> new LockCalls(part));
-        }
+    void jspWithoutAClassFileMayHoldALock() {
+        StackTraceElement frame = new StackTraceElement("org.apache.jsp.cart_jsp", "_jspService", "cart_jsp.java", 1);
+        assertEquals(Locking.POSSIBLE, FRAMES.lockingAt(new Place(List.of(frame), false, Locking.NONE, false)));
     }
 }

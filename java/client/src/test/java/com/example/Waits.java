@@ -1,11 +1,13 @@
-package io.github.sessnode;
+package com.example;
 
+import java.io.PrintWriter;
+import java.io.Writer;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 
-/** Each method waits until it is interrupted. The class is outside the internal packages, so that it counts as an application's code. */
+/** Each method waits until it is interrupted. The class is outside our packages, so that it counts as an application's code. */
 public final class Waits {
     private final Lock lock = new ReentrantLock();
     private final CountDownLatch never = new CountDownLatch(1);
@@ -29,6 +31,27 @@ public final class Waits {
         lock.lock();
         lock.unlock();
         never.await();
+    }
+
+    public void underMonitor() throws InterruptedException {
+        synchronized (this) {
+            never.await();
+        }
+    }
+
+    public synchronized void inSynchronizedMethod() throws InterruptedException {
+        never.await();
+    }
+
+    public synchronized void onMonitor() throws InterruptedException {
+        wait();
+    }
+
+    public void withOpenWriter() throws InterruptedException {
+        try (PrintWriter out = new PrintWriter(Writer.nullWriter())) {
+            never.await();
+            out.println();
+        }
     }
 
     public void beforeInnerLock() throws InterruptedException {

@@ -1,0 +1,78 @@
+package io.github.sessnode.internal.attributes;
+
+import io.github.sessnode.internal.attributes.Entry.Held;
+import io.github.sessnode.internal.locks.Place;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Knows which requests and jobs have the mutable objects of one session. The monitor of the {@link Attributes} guards it. */
+final class Claims {
+    /** A job never says when it is done with an object, so only the last threads that got it are remembered. */
+    private static final int JOBS_MAX = 8;
+
+    private final List<Holder> holders = new ArrayList<>(2);
+
+    /** Notes that a request has an entry's object. It returns the claim if that is new and others may have the object too, or else null. */
+    Claim handOut(Holder holder, Entry entry) {
+        Held held = entry.held;
+        Claim known = holder.claimOf(entry, held.value);
+        if (known != null && known.held == held) {
+            return null;
+        }
+        held.handouts++;
+        boolean shared = held.lent && held.jobs.stream().anyMatch(Claim::isWorthALook);
+        for (Holder other : holders) {
+            shared |= !other.finished && other.claimOf(entry, held.value) != null;
+        }
+        if (!holders.contains(holder)) {
+            holders.add(holder);
+        }
+        Claim claim = holder.claim(entry, held);
+        return shared ? claim : null;
+    }
+
+    /** Notes that this thread has an object outside any request. */
+    void lend(Held held) {
+        held.handouts++;
+        held.lent = true;
+        held.due = true;
+        String task = Place.of(Thread.currentThread()).task();
+        if (!task.isEmpty() && held.jobs.stream().noneMatch(job -> job.renew(task))) {
+            held.jobs = Stream.concat(Stream.of(new Claim(new Holder(), held, task)), held.jobs.stream()).limit(JOBS_MAX).toList();
+        }
+    }
+
+    void release(Holder holder) {
+        holders.remove(holder);
+    }
+
+    /** Reports whether another request than the given one, which may be null, has any object. */
+    boolean hasOtherThan(Holder holder) {
+        return holders.size() > (holders.contains(holder) ? 1 : 0);
+    }
+
+    boolean isUsed(Entry entry) {
+        return holders.stream().anyMatch(holder -> holder.parts.containsKey(entry));
+    }
+
+    /** Returns the record of an object that some request has, or null. */
+    Held recordOf(Entry entry, Object value) {
+        for (Holder holder : holders) {
+            Claim claim = holder.claimOf(entry, value);
+            if (claim != null) {
+                return claim.held;
+            }
+        }
+        return null;
+    }
+
+    /** Returns the claims on an object of the other requests that run the application's code. */
+    List<Claim> ofRequests(Holder asker, Entry entry, Held held) {
+        if (!hasOtherThan(asker)) {
+            return List.of();
+        }
+        return holders.stream().filter(other -> other != asker && other.isRunning())
+                .flatMap(other -> Stream.ofNullable(other.claimOf(entry, held.value))).toList();
+    }
+}

@@ -1,0 +1,105 @@
+package io.github.sessnode.internal.locks;
+
+import io.github.sessnode.internal.locks.ClassFile.Block;
+import io.github.sessnode.internal.locks.ClassFile.Call;
+import io.github.sessnode.internal.locks.ClassFile.Method;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Decides from a method's code whether one of its lines runs under a lock, wherever that lock is kept. One thread uses it. */
+final class LockCalls {
+    /** Calls are followed through this many of the application's methods, to find the locks that those wrap. */
+    private static final int DEPTH_MAX = 2;
+    private static final Pattern LOCK_TYPE = Pattern.compile(".*(Lock|Mutex|Semaphore|FileChannel)\\w*");
+    private static final Pattern TAKING = Pattern.compile("(lock|acquire|tryAcquire)\\w*|try\\w*Lock");
+    private static final Pattern RELEASING = Pattern.compile("(unlock|release)\\w*|close");
+    /** A finally block that uses only these classes releases no lock. */
+    private static final List<String> HARMLESS = List.of("jakarta.servlet.jsp.", "javax.servlet.jsp.", "org.apache.jasper.",
+            "jakarta.servlet.ServletOutputStream", "javax.servlet.ServletOutputStream", "java.io.", "java.lang.", "java.util.logging.",
+            "java.util.zip.", "org.slf4j.");
+
+    private final Function<String, List<Method>> reader;
+    private final Map<String, List<Method>> classes = new HashMap<>();
+
+    private enum Effect { NONE, TAKES, RELEASES }
+
+    /** What surrounds a line. Monitors are apart from the other locks, because {@code Object.wait} frees them. */
+    record Line(boolean isSynchronized, Locking locking) {
+    }
+
+    /** The reader returns the methods of a class, or none if it has no readable file. */
+    LockCalls(Function<String, List<Method>> reader) {
+        this.reader = reader;
+    }
+
+    Line examine(StackTraceElement frame) {
+        int line = frame.getLineNumber();
+        List<Method> methods = methodsOf(frame.getClassName(), frame.getMethodName()).stream()
+                .filter(method -> method.lines().contains(line)).toList();
+        List<Block> blocks = methods.stream().flatMap(method -> method.blocks().stream())
+                .filter(block -> block.lines().contains(line)).toList();
+        Locking locking = Locking.NONE;
+        if (methods.stream().anyMatch(method -> holdsLock(method, line))) {
+            locking = Locking.CERTAIN;
+        } else if (blocks.stream().anyMatch(LockCalls::mayRelease) || methods.stream().anyMatch(method -> commitsLater(method, line))
+                || methods.isEmpty() && Packages.isJsp(frame.getClassName())) {
+            locking = Locking.POSSIBLE;
+        }
+        return new Line(blocks.stream().anyMatch(Block::isSynchronized), locking);
+    }
+
+    /**
+     * A lock is held if one was taken before, and the rest of the method releases more than it takes. The compiler's copies of a finally
+     * block have the same lines, and so count once.
+     */
+    private boolean holdsLock(Method method, int line) {
+        NavigableSet<Integer> takes = linesWith(Effect.TAKES, method);
+        NavigableSet<Integer> releases = takes.floor(line) == null ? new TreeSet<>() : linesWith(Effect.RELEASES, method);
+        return releases.tailSet(line).stream()
+                .anyMatch(end -> releases.subSet(line, true, end, true).size() > takes.subSet(line, false, end, true).size());
+    }
+
+    private NavigableSet<Integer> linesWith(Effect effect, Method method) {
+        return method.calls().stream().filter(call -> effectOf(call, DEPTH_MAX) == effect).map(Call::line)
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    private Effect effectOf(Call call, int depth) {
+        boolean isOwn = Packages.isOfApplication(call.owner());
+        boolean isStamped = call.owner().endsWith(".StampedLock");
+        if (LOCK_TYPE.matcher(call.owner()).matches() || isOwn && !call.name().equals("close")) {
+            if (TAKING.matcher(call.name()).matches() || isStamped && call.name().matches("(read|write)Lock.*")) {
+                return Effect.TAKES;
+            }
+            if (RELEASING.matcher(call.name()).matches()) {
+                return Effect.RELEASES;
+            }
+        }
+        if (!isOwn || depth == 0) {
+            return Effect.NONE;
+        }
+        Set<Effect> effects = methodsOf(call.owner(), call.name()).stream().filter(method -> method.descriptor().equals(call.descriptor()))
+                .flatMap(method -> method.calls().stream()).map(inner -> effectOf(inner, depth - 1))
+                .filter(effect -> effect != Effect.NONE).collect(Collectors.toSet());
+        return effects.size() == 1 ? effects.iterator().next() : Effect.NONE;
+    }
+
+    private static boolean mayRelease(Block block) {
+        return block.cleanup().stream().anyMatch(call -> !Packages.isIn(HARMLESS, call.owner()));
+    }
+
+    private static boolean commitsLater(Method method, int line) {
+        return method.calls().stream().anyMatch(call -> call.line() > line && call.name().startsWith("commit"));
+    }
+
+    private List<Method> methodsOf(String className, String name) {
+        return classes.computeIfAbsent(className, reader).stream().filter(method -> method.name().equals(name)).toList();
+    }
+}

@@ -1,0 +1,26 @@
+package com.example;
+
+import java.io.Serializable;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+
+/** Its two numbers are equal, except during a booking. */
+public final class Ledger implements Serializable {
+    private static final long serialVersionUID = 1;
+
+    final ReentrantLock lock = new ReentrantLock();
+    final transient Lock transientLock = new ReentrantLock();
+    private int debit;
+    private int credit;
+
+    public void book(Runnable halfway) {
+        debit++;
+        halfway.run();
+        credit++;
+    }
+
+    @Override
+    public String toString() {
+        return debit + "/" + credit;
+    }
+}
