@@ -137,11 +137,12 @@ func (p Plan) managersOn(ctx context.Context, group []managerSetup, count int, k
 		return err
 	}
 	for range p.Rounds {
-		for _, c := range cells {
-			f, err := c.turn(ctx, visitCallers)
-			if err != nil {
-				return err
-			}
+		round, err := playCells(ctx, cells, visitCallers, p.paceOf(group))
+		if err != nil {
+			return err
+		}
+		for i, c := range cells {
+			f := round[i]
 			keep(c.product, c.workload, f)
 			p.Say("  %-23s %-16s %6.0f/s  p99 %6.0f us  servers %5.0f us  %5.0f bytes  JIT %2.0f %%  %.0f wrong  %.0f failed", c.product, c.workload,
 				f[report.Rate], f[report.P99], f[report.ServerCPU], f[report.ServerBytes], f[report.JIT], f[report.Wrong], f[report.Failed])
@@ -168,10 +169,8 @@ func (p Plan) warmCells(ctx context.Context, cells []cell, span time.Duration) e
 		if left <= (turns+3)/4 {
 			callers = visitCallers
 		}
-		for _, c := range cells {
-			if _, err := c.turn(ctx, callers); err != nil {
-				return err
-			}
+		if _, err := playCells(ctx, cells, callers, p.longTurn()); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -181,21 +180,64 @@ func (p Plan) visitTime(d time.Duration) time.Duration {
 	return time.Duration(float64(d) * visitShare).Round(time.Millisecond)
 }
 
-// turn runs visits for a moment, and prints its first request error.
-func (c cell) turn(ctx context.Context, callers int) (report.Figures, error) {
+// pace divides a cell's share of a round into turns.
+type pace struct {
+	turns      int
+	warm, span time.Duration // of each turn
+}
+
+// longTurn gives a manager that replicates after its reply the time to fill its queues.
+func (p Plan) longTurn() pace { return pace{1, p.visitTime(p.Warm), p.visitTime(p.Span)} }
+
+// paceOf gives short turns to two builds of our manager, because they differ by less than the machine's speed drifts in a long one.
+func (p Plan) paceOf(group []managerSetup) pace {
+	if group[len(group)-1].mode != report.OfRelease(report.OurManager) {
+		return p.longTurn()
+	}
+	return pace{max(1, int(p.Span/turnSpan)), turnWarm + visitCallers*callerWarm, turnSpan}
+}
+
+// visits is the sum of a cell's turns.
+type visits struct {
+	counts          load.Counts
+	used            usage
+	compiled, total float64 // CPU seconds of the JIT compilers and of the servers, including each turn's warm-up
+}
+
+// playCells runs one round, and returns the figures of each cell.
+func playCells(ctx context.Context, cells []cell, callers int, pace pace) (all []report.Figures, err error) {
+	sums := make([]visits, len(cells))
+	for range pace.turns {
+		for i, c := range cells {
+			if err := c.turn(ctx, callers, pace, &sums[i]); err != nil {
+				return nil, err
+			}
+		}
+	}
+	for _, sum := range sums {
+		f := visitFigures(sum.counts, sum.used)
+		f[report.JIT] = 100 * sum.compiled / sum.total
+		all = append(all, f)
+	}
+	return all, nil
+}
+
+// turn runs visits for a moment, adds them to sum, and prints its first request error.
+func (c cell) turn(ctx context.Context, callers int, pace pace, sum *visits) error {
 	job := load.Job{Kind: load.KindVisit, Pool: visitPool, Turn: load.Sticky, Way: load.Way{ToHome: c.sticky, AtRandom: !c.sticky}}
 	servers := c.stand.Processes()
 	compiled, total := meter.CompilerSeconds(servers...), meter.CPUSeconds(servers...)
-	counts, used, err := c.runAll(ctx, c.generators, callers, job, c.plan.visitTime(c.plan.Warm), c.plan.visitTime(c.plan.Span))
+	counts, used, err := c.runAll(ctx, c.generators, callers, job, pace.warm, pace.span)
 	if err = errors.Join(err, c.stand.Processes().Died()); err != nil {
-		return nil, err
+		return err
 	}
 	if len(counts.Faults) > 0 {
 		c.plan.Say("  ! %s: %s", c.workload, counts.Faults[0])
 	}
-	f := visitFigures(counts, used)
-	f[report.JIT] = 100 * max(0, meter.CompilerSeconds(servers...)-compiled) / (meter.CPUSeconds(servers...) - total)
-	return f, nil
+	sum.counts, sum.used = load.Join(sum.counts, counts), sum.used.plus(used)
+	sum.compiled += max(0, meter.CompilerSeconds(servers...)-compiled)
+	sum.total += meter.CPUSeconds(servers...) - total
+	return nil
 }
 
 // visitFigures divides by the number of correct answers.

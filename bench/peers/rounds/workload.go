@@ -172,6 +172,9 @@ func (p Plan) String() string {
 	if slices.Contains(p.Parts, PartManagers) {
 		texts = append(texts, fmt.Sprintf("session managers: %d turns of %v, after %v per Tomcat to start and warm up",
 			p.Rounds, p.visitTime(p.Span), p.TomcatWarm))
+		if p.From != "" {
+			texts = append(texts, fmt.Sprintf("ours and the last release's: %d rounds of %v in turns of %v", p.Rounds, p.Span, turnSpan))
+		}
 	}
 	return strings.Join(texts, "; ")
 }
