@@ -322,6 +322,10 @@ public final class Attributes {
         }
     }
 
+    synchronized List<Claim> runningClaims(Holder except, Entry entry, Held held) {
+        return claims.ofRequests(except, entry, held);
+    }
+
     synchronized Sharing sharing(Holder asker, Change change) {
         Held held = change.held;
         List<Claim> requests = claims.ofRequests(asker, change.entry, held);
@@ -359,9 +363,10 @@ public final class Attributes {
         }
     }
 
-    /** A thread of the application that writes an asynchronous response holds no lock of the request. */
+    /** If a worker writes the response while its request runs, either of them may be in the middle of an update. */
     private Locking lockingOf(Holder holder) {
-        return holder.thread() == Thread.currentThread() ? frames.lockingAt(Place.of(Thread.currentThread())) : Locking.NONE;
+        Thread thread = holder.thread();
+        return thread == null || thread == Thread.currentThread() ? frames.lockingAt(Place.of(thread)) : Locking.POSSIBLE;
     }
 
     private synchronized void resume(Holder holder) {
@@ -396,11 +401,14 @@ public final class Attributes {
     private Object find(String name, boolean handsOut, Holder holder) {
         String key = Names.stored(name);
         Claim shared;
-        List<Claim> requests;
+        Entry entry;
         for (boolean waits = true; ; waits = false) { // The loop repeats after the value was read.
-            Entry entry;
             synchronized (this) {
                 entry = entries.get(key);
+                Held setAgain = entry == null || holder == null ? null : holder.setAgain(entry);
+                if (setAgain != null) {
+                    return setAgain.value;
+                }
                 if (entry == null || !entry.exists()) {
                     return absent(entry);
                 }
@@ -409,7 +417,6 @@ public final class Attributes {
                     if (shared == null) {
                         return entry.held.value;
                     }
-                    requests = claims.ofRequests(holder, entry, entry.held);
                     break;
                 }
                 if (entry.activating() != null) {
@@ -419,7 +426,7 @@ public final class Attributes {
             read(entry, waits);
         }
         if (!Thread.holdsLock(shared.held.value)) {
-            Sampler.observe(serializer, shared, requests);
+            new Observer(this, entry, shared.held).admit(shared);
         }
         return shared.held.value;
     }
@@ -516,6 +523,9 @@ public final class Attributes {
             return value; // An object that sets itself again must not become visible before its activation ends.
         }
         Object old = entry.held == null ? null : entry.held.value;
+        if (holder != null && holder.setsAgain(entry, value)) {
+            return old;
+        }
         entry.writtenTick = ++tick;
         entry.writer = holder;
         if (value == null) {

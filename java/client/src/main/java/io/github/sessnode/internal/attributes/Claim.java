@@ -4,23 +4,33 @@ import io.github.sessnode.internal.attributes.Entry.Held;
 import io.github.sessnode.internal.locks.LockFrames;
 import io.github.sessnode.internal.locks.Locking;
 import io.github.sessnode.internal.locks.Place;
+import io.github.sessnode.internal.locks.Progress;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
-/** Says that a request or a job has a reference to a mutable object. Its methods need no monitor. */
+/**
+ * Says that a request or a job has a reference to a mutable object, and whether it may have changed the object. It has not if its thread
+ * has rested between every two samples that differ. Any thread may use a claim.
+ */
 final class Claim {
     private static final long LOOK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     final Holder holder;
     final Held held;
-    /** The object's state when the request got it. It is null if nobody else had the object then. */
-    volatile Probe<Sample> before;
+    /** The sample that was tried when the request got the object. It is null if nobody else had the object then. */
+    volatile Probe<Sample> first;
 
     /** The claim of a job counts only while its thread runs this task. It is null for a request. */
     private final String task;
     /** The thread was last seen here while it had not changed the object. This is null if it never was. */
     private volatile Place readingAt;
     private volatile Look lastLook;
+
+    // The monitor guards these fields. The first two describe the last sample, and are null without one.
+    private byte[] state;
+    private Progress progress;
+    private boolean mayHaveWritten;
 
     private record Look(Place place, long nanos) {
     }
@@ -31,13 +41,40 @@ final class Claim {
         this.task = task;
     }
 
+    /** Notes the state in which the request gets the object, which is none of its doing. */
+    synchronized void startFrom(Sample sample) {
+        state = sample.bytes();
+        progress = null;
+        mayHaveWritten = false;
+    }
+
+    /** Begins an observation, which may include a look at the thread's stack. The result takes the sample that follows. */
+    Consumer<Sample> observe(boolean mayLook) {
+        Place place = mayLook && isWorthALook() ? look() : null;
+        Progress before = Progress.of(holder.thread());
+        return sample -> note(sample.bytes(), before, Progress.of(holder.thread()), place);
+    }
+
+    /** Reports whether the last sample may contain a change of this request or job that is not stored yet. */
+    synchronized boolean mayHaveWritten() {
+        return mayHaveWritten || state == null;
+    }
+
+    boolean wasLookedAt() {
+        return lastLook != null;
+    }
+
     /** Reports whether this is the claim of a task on the caller's thread. If so, the thread is no longer taken to have left the task. */
     boolean renew(String callersTask) {
-        boolean same = holder.thread() == Thread.currentThread() && callersTask.equals(task);
+        boolean same = isCallers() && callersTask.equals(task);
         if (same) {
             lastLook = null;
         }
         return same;
+    }
+
+    boolean isCallers() {
+        return holder.thread() == Thread.currentThread();
     }
 
     Place place() {
@@ -45,7 +82,7 @@ final class Claim {
         return task == null || task.equals(place.task()) ? place : Place.NOWHERE;
     }
 
-    /** Returns what the thread's stack shows. A long poll or an export is not suspect at a place where it has been seen only to read. */
+    /** Returns what the thread's stack shows. A busy export is not suspect at a place where it has been seen only to read. */
     Locking locking(LockFrames frames) {
         Place place = place();
         Locking locking = frames.lockingAt(place);
@@ -53,32 +90,35 @@ final class Claim {
         return locking == Locking.POSSIBLE && reading != null && place.frames().equals(reading.frames()) ? Locking.NONE : locking;
     }
 
-    /** Reports whether the thread may run long enough to justify the cost of a {@link #look}. */
+    /** Reports whether the thread may run long enough to justify the cost of a look at its stack. */
     boolean isWorthALook() {
         Thread thread = holder.thread();
         Look last = lastLook;
-        if (thread == null || thread == Thread.currentThread()) {
+        if (thread == null || isCallers()) {
             return false;
         }
         if (last != null) {
             return last.place != Place.NOWHERE && System.nanoTime() - last.nanos > LOOK_INTERVAL_NANOS;
         }
-        Thread.State state = thread.getState();
-        return state == Thread.State.WAITING || state == Thread.State.TIMED_WAITING || holder.ageNanos() > LOOK_INTERVAL_NANOS;
+        Thread.State now = thread.getState();
+        return now == Thread.State.WAITING || now == Thread.State.TIMED_WAITING || holder.ageNanos() > LOOK_INTERVAL_NANOS;
     }
 
-    /** Returns the thread's place, for {@link #noteState}. */
-    Place look() {
+    private Place look() {
         Place place = place();
         lastLook = new Look(place, System.nanoTime());
         return place;
     }
 
-    /** Notes a sample, which may be null, that was taken after the thread was seen at a place. */
-    void noteState(Place place, Sample sample) {
-        Probe<Sample> got = before;
-        if (sample != null && sample.bytes() != null
-                && (Arrays.equals(sample.bytes(), held.baseline) || got != null && sample.agreesWith(got.await()))) {
+    private synchronized void note(byte[] sampled, Progress before, Progress after, Place place) {
+        if (sampled != null && Arrays.equals(sampled, held.baseline)) {
+            mayHaveWritten = false;
+        } else if (sampled == null || !Arrays.equals(sampled, state)) {
+            mayHaveWritten |= !after.hasRestedSince(progress);
+        }
+        state = sampled;
+        progress = before;
+        if (place != null && !mayHaveWritten) {
             readingAt = place;
         }
     }

@@ -89,6 +89,7 @@ final class Entry {
         boolean due; // The object is lent, and requests look for changes even if they did not get it.
         volatile boolean postponed; // The last commit found no state that it could store.
         volatile long postponedSinceNanos;
+        volatile boolean sampleScheduled; // The Observer sets this under the monitor of this record.
         volatile Probe<Sample> stuckSample;
         volatile Probe<Boolean> stuckPass;
         volatile Object passing; // The last check for locks has reached this monitor.

@@ -27,6 +27,7 @@ public final class Holder {
         /** The newest claim comes first. */
         List<Claim> claims = List.of();
         Write write; // This is null unless the request has set or removed the attribute.
+        Held setAgain; // This is null unless the request has set an object that it got.
     }
 
     /** A call that set an attribute, or removed it if {@code held} is null. */
@@ -78,7 +79,26 @@ public final class Holder {
         return claim;
     }
 
-    List<Claim> claimsOf(Entry entry) {
+    /**
+     * Notes and reports whether a write only sets the stored object that the request got, as Spring does with every bean that it uses.
+     * That counts as a change in place, because otherwise a mere reader would overwrite what another server has stored since.
+     */
+    boolean setsAgain(Entry entry, Object value) {
+        Claim claim = claimOf(entry, value);
+        boolean again = claim != null && claim.held.baseline != null && !entry.isPending() && claim.held.writtenTick == entry.writtenTick;
+        if (again) {
+            partIn(entry).setAgain = claim.held;
+        }
+        return again;
+    }
+
+    /** Returns the object that the request has set again, which it must go on seeing until the next write on this server, or null. */
+    Held setAgain(Entry entry) {
+        Part part = parts.get(entry);
+        return part != null && part.setAgain != null && part.setAgain.writtenTick == entry.writtenTick ? part.setAgain : null;
+    }
+
+    private List<Claim> claimsOf(Entry entry) {
         Part part = parts.get(entry);
         return part == null ? List.of() : part.claims;
     }

@@ -22,12 +22,8 @@ final class Probe<T> {
     private static final int POLLS_MAX = 1_000;
 
     /** Nothing can stop a thread that waits for a monitor. Each ends by itself, a second after its last work. */
-    private static final Executor THREADS = new ThreadPoolExecutor(0, THREADS_MAX, 1, TimeUnit.SECONDS, new SynchronousQueue<>(), work -> {
-        Thread thread = new Thread(null, work, "sessnode-probe", 0, false);
-        thread.setDaemon(true);
-        thread.setContextClassLoader(null);
-        return thread;
-    });
+    private static final Executor THREADS = new ThreadPoolExecutor(0, THREADS_MAX, 1, TimeUnit.SECONDS, new SynchronousQueue<>(),
+            Probe::newThread);
 
     private final CompletableFuture<T> result;
     private volatile Thread thread;
@@ -45,6 +41,14 @@ final class Probe<T> {
             started = CompletableFuture.completedFuture(null);
         }
         result = started;
+    }
+
+    /** Makes a thread that keeps nothing of the application that happens to need it first. */
+    static Thread newThread(Runnable work) {
+        Thread thread = new Thread(null, work, "sessnode-probe", 0, false);
+        thread.setDaemon(true);
+        thread.setContextClassLoader(null);
+        return thread;
     }
 
     /** Waits for a future, and reports whether it is done. An interrupt stays set, because an interrupted request must still commit. */

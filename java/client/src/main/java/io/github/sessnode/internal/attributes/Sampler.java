@@ -3,23 +3,21 @@ package io.github.sessnode.internal.attributes;
 import io.github.sessnode.internal.attributes.Entry.Held;
 import io.github.sessnode.internal.locks.Locking;
 import io.github.sessnode.internal.locks.Locks;
-import io.github.sessnode.internal.locks.Place;
 import java.io.NotSerializableException;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * Finds a state of one mutable object that is not from the middle of an update. We cannot know which lock guards the object, so the
  * rule is to serialize it while no other request has it. That is the usual case, and takes one serialization.
  *
- * <p>If the object is shared and has changed, the sampler waits for the other requests. A long poll must not keep a change from other
- * servers, so a state is also accepted if it stays the same for a while and none of them may hold a lock. Failing that, the object is
- * left to the last request that has it. If new requests keep the object changing, the sampler closes the {@link Admission}.
+ * <p>If the object is shared and has changed, only the requests that {@linkplain Claim may have changed it} matter, and the sampler waits
+ * for those. A long poll must not keep a change from other servers, so a state is also accepted if it stays the same for a while and none
+ * of them may hold a lock. Failing that, the object is left to the last request that has it. If new requests keep the object changing, the
+ * sampler closes the {@link Admission}.
  */
 final class Sampler {
     private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
@@ -39,6 +37,7 @@ final class Sampler {
     private Sample last;
     private long sameSinceNanos;
     private boolean lockSeen;
+    private boolean callerObserved;
     private boolean closedAdmission;
 
     /**
@@ -59,28 +58,6 @@ final class Sampler {
         this.change = change;
         this.held = change.held;
         this.callerHoldsLock = callerHoldsLock;
-    }
-
-    /** Records the state in which a request gets a shared object, and where the other requests and the jobs are meanwhile. */
-    static void observe(Serializer serializer, Claim claim, List<Claim> requests) {
-        Map<Claim, Place> places = Stream.concat(requests.stream(), claim.held.jobs.stream()).filter(Claim::isWorthALook)
-                .collect(Collectors.toMap(other -> other, Claim::look));
-        Probe<Sample> probe = probe(serializer, claim.held);
-        claim.before = probe;
-        places.forEach((other, place) -> other.noteState(place, probe.await()));
-    }
-
-    /** Serializes a shared object without waiting long for its locks. No further thread is spent on an object that holds one up. */
-    private static Probe<Sample> probe(Serializer serializer, Held held) {
-        Probe<Sample> probe = held.stuckSample;
-        if (probe == null || !probe.isStuck()) {
-            probe = new Probe<>(() -> {
-                Locks.pass(held.value);
-                return Sample.take(serializer, held.value, true);
-            });
-            held.stuckSample = probe.await() == null ? probe : null;
-        }
-        return probe;
     }
 
     /** Returns the state to store, or null if the object is left to a later commit. */
@@ -112,11 +89,11 @@ final class Sampler {
             } else if (Thread.holdsLock(held.value)) {
                 return accept(direct());
             } else {
-                Sample sample = probe(attributes.serializer, held).await();
+                Sample sample = observe(sharing);
                 if (sample != null && isHarmless(sample, sharing)) {
                     return accept(sample);
                 }
-                if (!sharing.requests().isEmpty() && isAsItWasGot(sample)) {
+                if (isLeftToOthers(sample, sharing)) {
                     return null;
                 }
                 boolean steady = note(sample);
@@ -165,33 +142,44 @@ final class Sampler {
                 || sample.bytes() != null && Arrays.equals(sample.bytes(), sharing.baseline());
     }
 
+    /** Samples a shared object. Only the first sample says something about the caller, which runs our code from then on. */
+    private Sample observe(Sharing sharing) {
+        List<Claim> claims = Stream.concat(sharing.requests().stream(), Stream.ofNullable(callerObserved ? null : change.claim)).toList();
+        Sample sample = new Observer(attributes, change.entry, held).sample(claims);
+        callerObserved |= sample != null;
+        return sample;
+    }
+
     /** Reports whether a state that has stayed the same can be stored. If a thread may be updating it, this sets {@link #lockSeen}. */
     private boolean hasSettled(Sample sample, Sharing sharing) {
+        List<Claim> writers = sharing.requests().stream().filter(Claim::mayHaveWritten).toList();
         // Requests that wait for the caller's lock cannot go on, so more time would tell nothing about them.
-        boolean blocked = sharing.requests().stream().allMatch(claim -> Locks.waitsForCaller(claim.holder.thread()));
+        boolean blocked = writers.stream().allMatch(claim -> Locks.waitsForCaller(claim.holder.thread()));
         boolean quiet = blocked || System.nanoTime() - sameSinceNanos >= QUIET_NANOS;
-        lockSeen = (quiet || held.postponed) && isAnyUpdating(sharing, blocked);
+        lockSeen = (quiet || held.postponed) && isAnyUpdating(writers, blocked);
         if (!quiet || lockSeen) {
             return false;
         }
         // An update may have ended just before the threads were examined, and the next may have reached the same state.
-        lockSeen = !sample.agreesWith(probe(attributes.serializer, held).await()) || isAnyUpdating(sharing, blocked);
+        lockSeen = !sample.agreesWith(observe(sharing)) || isAnyUpdating(writers, blocked);
         return !lockSeen;
     }
 
-    private boolean isAnyUpdating(Sharing sharing, boolean blocked) {
+    private boolean isAnyUpdating(List<Claim> writers, boolean blocked) {
         boolean overdue = held.postponed && System.nanoTime() - held.postponedSinceNanos > SUSPICION_MAX_NANOS;
-        for (Claim request : sharing.requests()) {
+        for (Claim request : writers) {
             if (blocked ? request.place().monitors() == Locking.CERTAIN : isUpdating(request, !overdue)) {
                 return true;
             }
         }
         // The locks of a job may be about other sessions. Jobs do not suspect each other, because neither would ever store the object.
-        return !overdue && held.jobs.stream().anyMatch(job -> !Locks.waitsForCaller(job.holder.thread()) && isUpdating(job, !insists()));
+        boolean suspects = !insists() || held.jobs.stream().noneMatch(Claim::isCallers);
+        return !overdue && held.jobs.stream()
+                .anyMatch(job -> job.mayHaveWritten() && !Locks.waitsForCaller(job.holder.thread()) && isUpdating(job, suspects));
     }
 
     private boolean isUpdating(Claim claim, boolean suspects) {
-        Locking locking = claim.holder.thread() == Thread.currentThread() ? Locking.NONE : claim.locking(attributes.frames);
+        Locking locking = claim.isCallers() ? Locking.NONE : claim.locking(attributes.frames);
         return locking == Locking.CERTAIN || suspects && locking == Locking.POSSIBLE;
     }
 
@@ -200,16 +188,16 @@ final class Sampler {
         return holder == null && change.explicit;
     }
 
-    /** Reports whether this request cannot have changed the object: it is the same, or has been locked all along. */
-    private boolean isAsItWasGot(Sample sample) {
-        Claim claim = change.claim;
-        Probe<Sample> before = claim == null ? null : claim.before;
-        if (before == null || sample == null) {
-            return before != null && before.isStuck();
+    /** Reports whether another request will store the object, which this one has not changed or has found locked all along. */
+    private boolean isLeftToOthers(Sample sample, Sharing sharing) {
+        Claim own = change.claim;
+        if (own == null || sharing.requests().isEmpty()) {
+            return false;
         }
-        boolean same = sample.agreesWith(before.await());
-        claim.before = same ? before : null;
-        return same;
+        if (sample == null) {
+            return own.first != null && own.first.isStuck();
+        }
+        return !own.mayHaveWritten() && sharing.requests().stream().anyMatch(Claim::mayHaveWritten);
     }
 
     /** Remembers a sample, which may be null, and reports whether the object has stayed the same and unlocked. */

@@ -15,6 +15,8 @@ import java.util.TreeMap;
 
 /** Reads the calls and exception handlers of a class's methods. Chapters 4 and 6 of the JVM specification define the format. */
 final class ClassFile {
+    private static final int POP = 0x57;
+    private static final int POP2 = 0x58;
     private static final int IINC = 0x84;
     private static final int TABLESWITCH = 0xaa;
     private static final int LOOKUPSWITCH = 0xab;
@@ -37,7 +39,7 @@ final class ClassFile {
     }
 
     /** A call of a method, or a write to a field. */
-    record Call(String owner, String name, String descriptor, int line) {
+    record Call(String owner, String name, String descriptor, int line, boolean ignoresResult) {
     }
 
     /** The lines of a synchronized block, a try with a finally block or a try with resources, and the calls that clean up after it. */
@@ -124,7 +126,9 @@ final class ClassFile {
                 Pair member = (Pair) constants[target.second];
                 String owner = ((String) constants[(Character) constants[target.first]]).replace('/', '.');
                 int line = lines.floorEntry(offset).getValue();
-                calls.put(offset, new Call(owner, (String) constants[member.first], (String) constants[member.second], line));
+                int following = opcode(code, next(code, offset));
+                calls.put(offset, new Call(owner, (String) constants[member.first], (String) constants[member.second], line,
+                        following == POP || following == POP2));
             }
         }
         return calls;

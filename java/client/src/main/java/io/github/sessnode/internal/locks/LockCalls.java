@@ -1,6 +1,5 @@
 package io.github.sessnode.internal.locks;
 
-import io.github.sessnode.internal.locks.ClassFile.Block;
 import io.github.sessnode.internal.locks.ClassFile.Call;
 import io.github.sessnode.internal.locks.ClassFile.Method;
 import java.util.HashMap;
@@ -20,6 +19,8 @@ final class LockCalls {
     private static final Pattern LOCK_TYPE = Pattern.compile(".*(Lock|Mutex|Semaphore|FileChannel)\\w*");
     private static final Pattern TAKING = Pattern.compile("(lock|acquire|tryAcquire)\\w*|try\\w*Lock");
     private static final Pattern RELEASING = Pattern.compile("(unlock|release)\\w*|close");
+    private static final Pattern JOINING = Pattern.compile("add|put|putIfAbsent|incrementAndGet|getAndIncrement|compareAndSet");
+    private static final Pattern LEAVING = Pattern.compile("un(subscribe|register)\\w*|remove\\w*Listener");
     /** A finally block that uses only these classes releases no lock. */
     private static final List<String> HARMLESS = List.of("jakarta.servlet.jsp.", "javax.servlet.jsp.", "org.apache.jasper.",
             "jakarta.servlet.ServletOutputStream", "javax.servlet.ServletOutputStream", "java.io.", "java.lang.", "java.util.logging.",
@@ -43,16 +44,16 @@ final class LockCalls {
         int line = frame.getLineNumber();
         List<Method> methods = methodsOf(frame.getClassName(), frame.getMethodName()).stream()
                 .filter(method -> method.lines().contains(line)).toList();
-        List<Block> blocks = methods.stream().flatMap(method -> method.blocks().stream())
-                .filter(block -> block.lines().contains(line)).toList();
+        boolean isSynchronized = methods.stream().flatMap(method -> method.blocks().stream())
+                .anyMatch(block -> block.isSynchronized() && block.lines().contains(line));
         Locking locking = Locking.NONE;
         if (methods.stream().anyMatch(method -> holdsLock(method, line))) {
             locking = Locking.CERTAIN;
-        } else if (blocks.stream().anyMatch(LockCalls::mayRelease) || methods.stream().anyMatch(method -> commitsLater(method, line))
+        } else if (methods.stream().anyMatch(method -> mayRelease(method, line) || commitsLater(method, line))
                 || methods.isEmpty() && Packages.isJsp(frame.getClassName())) {
             locking = Locking.POSSIBLE;
         }
-        return new Line(blocks.stream().anyMatch(Block::isSynchronized), locking);
+        return new Line(isSynchronized, locking);
     }
 
     /**
@@ -91,8 +92,18 @@ final class LockCalls {
         return effects.size() == 1 ? effects.iterator().next() : Effect.NONE;
     }
 
-    private static boolean mayRelease(Block block) {
-        return block.cleanup().stream().anyMatch(call -> !Packages.isIn(HARMLESS, call.owner()));
+    private static boolean mayRelease(Method method, int line) {
+        return method.blocks().stream().filter(block -> block.lines().contains(line)).flatMap(block -> block.cleanup().stream())
+                .anyMatch(call -> !Packages.isIn(HARMLESS, call.owner()) && !unsubscribes(call, method));
+    }
+
+    /** A long poll joins a collection or a count, and leaves it in a finally block. A lock would have to check the result of joining. */
+    private static boolean unsubscribes(Call cleanup, Method method) {
+        List<Call> joins = method.calls().stream()
+                .filter(call -> call.owner().equals(cleanup.owner()) && JOINING.matcher(call.name()).matches()).toList();
+        return LEAVING.matcher(cleanup.name()).matches()
+                || cleanup.owner().startsWith("java.util.") && joins.stream().allMatch(Call::ignoresResult)
+                        && joins.stream().anyMatch(join -> join.line() < cleanup.line());
     }
 
     private static boolean commitsLater(Method method, int line) {

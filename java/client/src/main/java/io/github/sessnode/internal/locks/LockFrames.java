@@ -32,7 +32,7 @@ public final class LockFrames {
         if (place.monitors() == Locking.CERTAIN) {
             return Locking.CERTAIN;
         }
-        Locking result = place.inTransaction() ? Locking.POSSIBLE : Locking.NONE;
+        Locking result = place.isEnclosed() ? Locking.POSSIBLE : Locking.NONE;
         boolean freed = place.waitsOnCondition();
         for (StackTraceElement frame : place.frames()) {
             Line line = lineOf(frame);

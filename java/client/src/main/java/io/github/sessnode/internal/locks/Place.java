@@ -13,11 +13,11 @@ import java.util.concurrent.locks.LockSupport;
  * Where a thread is in the application's code.
  *
  * @param frames the application's frames, with the innermost first
- * @param inTransaction whether Spring runs one of them in a transaction
+ * @param isEnclosed whether a library runs one of them in a transaction or as an atomic step
  * @param monitors whether the thread holds a monitor; it is {@code POSSIBLE} if the JVM has not told
  * @param waitsOnCondition whether the thread has freed a lock by {@code Condition.await}
  */
-public record Place(List<StackTraceElement> frames, boolean inTransaction, Locking monitors, boolean waitsOnCondition) {
+public record Place(List<StackTraceElement> frames, boolean isEnclosed, Locking monitors, boolean waitsOnCondition) {
     /** The place of a thread that runs no code of the application. */
     public static final Place NOWHERE = new Place(List.of(), false, Locking.NONE, false);
 
@@ -29,7 +29,7 @@ public record Place(List<StackTraceElement> frames, boolean inTransaction, Locki
         ThreadInfo info = thread == Thread.currentThread() ? null // The JVM also returns null for a virtual thread.
                 : ManagementFactory.getThreadMXBean().getThreadInfo(new long[] {Locks.idOf(thread)}, true, false)[0];
         List<StackTraceElement> frames = new ArrayList<>();
-        boolean inTransaction = false;
+        boolean isEnclosed = false;
         String called = ""; // The application has called this class. Object.wait and Condition.await free its lock, but a queue does not.
         for (StackTraceElement frame : info == null ? thread.getStackTrace() : info.getStackTrace()) {
             if (Packages.isOfApplication(frame.getClassName())) {
@@ -37,11 +37,12 @@ public record Place(List<StackTraceElement> frames, boolean inTransaction, Locki
             } else if (frames.isEmpty()) {
                 called = frame.getClassName();
             } else {
-                inTransaction |= frame.getClassName().startsWith("org.springframework.transaction.");
+                isEnclosed |= frame.getClassName().startsWith("org.springframework.transaction.")
+                        || frame.getClassName().endsWith(".ConcurrentHashMap") && frame.getMethodName().startsWith("compute");
             }
         }
         Locking monitors = info != null ? monitorsOf(info) : called.equals("java.lang.Object") ? Locking.NONE : Locking.POSSIBLE;
-        return new Place(frames, inTransaction, monitors,
+        return new Place(frames, isEnclosed, monitors,
                 called.startsWith("java.util.concurrent.locks.") && LockSupport.getBlocker(thread) instanceof Condition);
     }
 
