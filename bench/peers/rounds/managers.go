@@ -91,7 +91,9 @@ func (p Plan) managerGroups() (groups [][]managerSetup) {
 		product.Generators = 0 // Each cell has its own.
 		group := []managerSetup{{p, product, product.Name}}
 		if p.From != "" && product.Name == report.OurManager {
-			group = append(group, managerSetup{p.ofRelease(), product, report.OfRelease(product.Name)})
+			release := p.ofRelease()
+			release.Peers = p.Peers // The generator stands for browsers, so it must be the same for both.
+			group = append(group, managerSetup{release, product, report.OfRelease(product.Name)})
 		}
 		groups = append(groups, group)
 	}
