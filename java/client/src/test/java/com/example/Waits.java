@@ -2,6 +2,8 @@ package com.example;
 
 import java.io.PrintWriter;
 import java.io.Writer;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.locks.Lock;
@@ -51,6 +53,16 @@ public final class Waits {
         try (PrintWriter out = new PrintWriter(Writer.nullWriter())) {
             never.await();
             out.println();
+        }
+    }
+
+    public void asSubscriber() throws InterruptedException {
+        Set<Object> subscribers = new HashSet<>();
+        subscribers.add(this);
+        try {
+            never.await();
+        } finally {
+            subscribers.remove(this);
         }
     }
 

@@ -19,10 +19,11 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** The locks with which applications guard an object. The class is outside our packages, so that it counts as an application's code. */
 public enum Guard {
     SESSION, OBJECT, STATIC_MONITOR, LOCK_IN_OBJECT, TRANSIENT_LOCK, STATIC_LOCK, LOCK_OF_SERVICE, SEMAPHORE, WRAPPER, OWN_LOCK,
-    DATABASE_ROW, SPRING_TRANSACTION;
+    DATABASE_ROW, SPRING_TRANSACTION, MAP_ENTRY;
 
     private static final Lock GLOBAL = new ReentrantLock();
     private static final Map<String, Lock> BY_SESSION = new ConcurrentHashMap<>();
+    private static final Map<String, String> ENTRIES = new ConcurrentHashMap<>();
     private static final Semaphore PERMIT = new Semaphore(1);
     private static final Set<String> BUSY = ConcurrentHashMap.newKeySet();
     private static final String LOCK_ROW = "select * from accounts for update";
@@ -66,6 +67,10 @@ public enum Guard {
             case WRAPPER -> behindDoor(work);
             case OWN_LOCK -> whileBusy(session.getId(), work);
             case DATABASE_ROW -> withRow(work);
+            case MAP_ENTRY -> ENTRIES.compute(session.getId(), (id, none) -> {
+                work.run();
+                return id;
+            });
             default -> inTransaction(work);
         }
         return null;

@@ -30,6 +30,12 @@ final class CookieIds {
         return SessnodeClient.isId(id) ? id : null;
     }
 
+    /** Reports whether an id has this server's route, or none if the server has none. */
+    boolean hasOwnRoute(String cookieId) {
+        int dot = cookieId.indexOf('.');
+        return routeSuffix.equals(dot < 0 ? "" : cookieId.substring(dot));
+    }
+
     /** Returns the id with this server's route. */
     String cookie(String storedId) {
         return storedId.substring(0, TAG_LENGTH) + storedId.substring(TAG_LENGTH + 1) + routeSuffix;

@@ -5,9 +5,7 @@ import io.github.sessnode.SessionEvent;
 import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.SessnodeException;
 import io.github.sessnode.Subscription;
-import io.github.sessnode.internal.web.Reflection;
 import io.github.sessnode.internal.web.Times;
-import java.util.Collections;
 import java.util.Map;
 import org.apache.catalina.Context;
 import org.apache.catalina.Lifecycle;
@@ -62,12 +60,7 @@ final class EndEvents implements LifecycleListener {
     }
 
     private void start() {
-        for (String name : Collections.list(context.getServletContext().getAttributeNames())) {
-            Object value = context.getServletContext().getAttribute(name);
-            if (Reflection.isA(value, "org.springframework.context.ApplicationContext")) {
-                store.registries.add(value);
-            }
-        }
+        RequestHooks.springContexts(context).forEach(store.registries::add);
         SpringStart.after(context.getServletContext().getAttribute(SPRING_ROOT), this::applicationStarted);
     }
 

@@ -318,7 +318,7 @@ final class RequestScope implements AsyncListener {
                 unavailable.refused();
             }
             refuse(request.getResponse()); // Tomcat then skips the application, and shows its error page
-        } else if (session != null && storedId != null && !store.ids.cookie(storedId).equals(cookieId)) {
+        } else if (session != null && storedId != null && !store.ids.hasOwnRoute(cookieId)) {
             request.changeSessionId(store.ids.cookie(storedId)); // sets the cookie with this server's route
         }
     }

@@ -16,10 +16,10 @@ import jakarta.servlet.http.HttpSessionListener;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.Principal;
+import java.util.ArrayList;
 import java.util.Enumeration;
+import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import org.apache.catalina.SessionListener;
 import org.apache.catalina.authenticator.Constants;
 import org.apache.catalina.authenticator.SavedRequest;
@@ -42,14 +42,14 @@ final class SessnodeSession extends StandardSession {
     private final transient Login login;
     private final transient EndWatch watch;
 
-    /** Guards the three fields below, and changes of the id. Tomcat holds the session's own monitor while listeners run. */
+    /** Guards the four fields below, and changes of the id. Tomcat holds the session's own monitor while listeners run. */
     private final transient Object usage = new Object();
     private int users;
     private boolean usedOutsideScope;
     private boolean endsWhenUnused;
-
     /** The threads that have loaded the session, and are between {@link #access} and {@link #endAccess}. */
-    private final transient Set<Thread> accessing = ConcurrentHashMap.newKeySet(1);
+    private final transient List<Thread> accessing = new ArrayList<>(1);
+
     private volatile long usedNanos = System.nanoTime();
     private volatile boolean invalidatesAtCommit;
     private volatile boolean hasLocalListeners;
@@ -148,7 +148,9 @@ final class SessnodeSession extends StandardSession {
 
     /** Tells that this thread leaves an asynchronous request, whose access another thread will end. */
     void suspendAccess() {
-        accessing.remove(Thread.currentThread());
+        synchronized (usage) {
+            accessing.remove(Thread.currentThread());
+        }
     }
 
     /** Tries again to store the objects that a commit has left out, unless a request will. */
@@ -257,7 +259,7 @@ final class SessnodeSession extends StandardSession {
         retain();
         // A thread of the application that creates the session of an asynchronous request never ends its access.
         if (RequestScope.holds(this) || stored.version() != null) {
-            accessing.add(Thread.currentThread());
+            noteAccess();
         }
         super.access();
     }
@@ -466,8 +468,21 @@ final class SessnodeSession extends StandardSession {
 
     /** Reports whether the caller has kept the session, so that nothing else loads or commits for it. */
     private boolean isKept() {
-        return !RequestScope.holds(this) && !accessing.contains(Thread.currentThread()) && isValid && !stored.endsHere()
-                && stored.version() != null;
+        return !RequestScope.holds(this) && !isAccessing() && isValid && !stored.endsHere() && stored.version() != null;
+    }
+
+    private boolean isAccessing() {
+        synchronized (usage) {
+            return accessing.contains(Thread.currentThread());
+        }
+    }
+
+    private void noteAccess() {
+        synchronized (usage) {
+            if (!isAccessing()) {
+                accessing.add(Thread.currentThread());
+            }
+        }
     }
 
     /** Brings the copy up to date, and reports whether the session still exists. */
@@ -504,7 +519,7 @@ final class SessnodeSession extends StandardSession {
         }
         SessnodeException earlierFailure = stored.lastFailure();
         retain();
-        accessing.add(Thread.currentThread());
+        noteAccess();
         try {
             edit.run();
             commitOutsideScope();

@@ -42,7 +42,7 @@ final class Store {
         paths = new PathRules(manager.getContext(), settings);
         ids = new CookieIds(manager.getJvmRoute());
         loader = manager.getContext().getLoader().getClassLoader();
-        frames = new LockFrames(loader, jspDirectory(manager.getContext()));
+        frames = new LockFrames(loader, jspDirectory(manager.getContext()), () -> RequestHooks.of(this));
         String filter = manager.getSessionAttributeValueClassNameFilter();
         Predicate<String> classNames = filter == null ? name -> true : Pattern.compile(filter).asMatchPredicate();
         ClassLog classLog = settings.logClasses ? new ClassLog(line -> log.info(describe("") + line)) : null;

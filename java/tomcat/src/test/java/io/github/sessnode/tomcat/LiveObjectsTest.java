@@ -3,10 +3,12 @@ package io.github.sessnode.tomcat;
 import static io.github.sessnode.tomcat.Server.A;
 import static io.github.sessnode.tomcat.Server.B;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.example.Guard;
 import com.example.Ledger;
+import com.example.OneAtATime;
 import io.github.sessnode.testing.Await;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpSession;
@@ -18,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -26,8 +29,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Requests and jobs share objects, and guard them with locks of their own. */
 final class LiveObjectsTest {
@@ -209,6 +215,72 @@ final class LiveObjectsTest {
     }
 
     @Test
+    void lockOfARequestListenerIsRespected() {
+        try (Site site = Site.of("listened", context -> context.addApplicationListener(OneAtATime.class.getName()))) {
+            Visitor guest = site.visitor().set(A, "ledger", new Ledger());
+            var booking = guest.start(A, (request, response) -> {
+                PrintWriter out = response.getWriter();
+                ((Ledger) request.getSession().getAttribute("ledger")).book(() -> {
+                    out.flush();
+                    halfway.hold();
+                });
+                return null;
+            });
+            assertStoredOnlyAfter(booking, guest);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    @EnabledOnOs(OS.LINUX)
+    void progressCounterDoesNotHoldBackAChange() {
+        AtomicBoolean stop = new AtomicBoolean();
+        CompletableFuture<Void> started = new CompletableFuture<>();
+        var export = visitor.set(A, "cart", new CopyOnWriteArrayList<>()).start(A, (request, response) -> {
+            while (!stop.get()) {
+                Site.cart(request.getSession()).add("row");
+                started.complete(null);
+                Thread.sleep(150);
+            }
+            return null;
+        });
+        started.join();
+        String seen = visitor.change(A, session -> Site.cart(session).add("cancel")).get(B, "cart");
+        stop.set(true);
+        export.join();
+        assertTrue(seen.contains("cancel"), seen);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void readerThatSetsAnObjectAgainDoesNotOverwriteANewerOne(boolean setsFirst) {
+        OpenRequest reader = new OpenRequest(visitor, B);
+        Object got = reader.run((request, response) -> request.getSession().getAttribute("ledger"));
+        Site.Action setAgain = (request, response) -> {
+            request.getSession().setAttribute("ledger", got);
+            return request.getSession().getAttribute("ledger");
+        };
+        if (setsFirst) {
+            reader.run(setAgain);
+        }
+        String during = visitor.change(A, session -> Guard.OBJECT.book(session, () -> { })).get(B, "ledger");
+        Object own = reader.run(setAgain);
+        reader.finish();
+        assertSame(got, own);
+        assertEquals("1/1, then 1/1", during + ", then " + visitor.get(A, "ledger"));
+    }
+
+    @Test
+    void objectThatIsSetAgainAfterItsRemovalReturns() {
+        visitor.change(A, session -> {
+            Object got = session.getAttribute("ledger");
+            visitor.change(A, other -> other.removeAttribute("ledger"));
+            session.setAttribute("ledger", got);
+        });
+        assertEquals("0/0", visitor.get(B, "ledger"));
+    }
+
+    @Test
     void requestDoesNotStoreHalfOfAnothersAttributes() {
         var moving = visitor.start(A, (request, response) -> {
             synchronized (request.getSession()) {
@@ -297,10 +369,14 @@ final class LiveObjectsTest {
     }
 
     private void assertStoredOnlyAfter(CompletableFuture<?> booking) {
+        assertStoredOnlyAfter(booking, visitor);
+    }
+
+    private void assertStoredOnlyAfter(CompletableFuture<?> booking, Visitor owner) {
         halfway.awaitReached();
-        String during = visitor.get(B, "ledger");
+        String during = owner.get(B, "ledger");
         halfway.resume();
         booking.join();
-        assertEquals("0/0, then 1/1", during + ", then " + visitor.get(B, "ledger"));
+        assertEquals("0/0, then 1/1", during + ", then " + owner.get(B, "ledger"));
     }
 }

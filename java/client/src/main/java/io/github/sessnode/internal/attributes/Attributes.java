@@ -74,7 +74,7 @@ public final class Attributes {
      * @param onUnreadable gets the name and the cause, once for each stored value that cannot be deserialized, on the thread that asked
      */
     public Attributes(Serializer serializer, Unreadable policy, BiConsumer<String, IOException> onUnreadable) {
-        this(serializer, policy, onUnreadable, value -> { }, new LockFrames(serializer.loader(), null));
+        this(serializer, policy, onUnreadable, value -> { }, new LockFrames(serializer.loader(), null, List::of));
     }
 
     /** Makes an empty set of attributes. The activator gets each deserialized object before any other thread does. */

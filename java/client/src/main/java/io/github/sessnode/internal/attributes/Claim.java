@@ -31,6 +31,7 @@ final class Claim {
     private byte[] state;
     private Progress progress;
     private boolean mayHaveWritten;
+    private volatile long notes;
 
     private record Look(Place place, long nanos) {
     }
@@ -52,7 +53,8 @@ final class Claim {
     Consumer<Sample> observe(boolean mayLook) {
         Place place = mayLook && isWorthALook() ? look() : null;
         Progress before = Progress.of(holder.thread());
-        return sample -> note(sample.bytes(), before, Progress.of(holder.thread()), place);
+        long notesBefore = notes;
+        return sample -> note(sample.bytes(), before, notesBefore, place);
     }
 
     /** Reports whether the last sample may contain a change of this request or job that is not stored yet. */
@@ -110,11 +112,12 @@ final class Claim {
         return place;
     }
 
-    private synchronized void note(byte[] sampled, Progress before, Progress after, Place place) {
-        if (sampled != null && Arrays.equals(sampled, held.baseline)) {
+    private synchronized void note(byte[] sampled, Progress before, long notesBefore, Place place) {
+        boolean isNewest = notes++ == notesBefore; // Otherwise a parallel observation may have seen a later change.
+        if (isNewest && sampled != null && Arrays.equals(sampled, held.baseline)) {
             mayHaveWritten = false;
-        } else if (sampled == null || !Arrays.equals(sampled, state)) {
-            mayHaveWritten |= !after.hasRestedSince(progress);
+        } else if (!mayHaveWritten && (sampled == null || !Arrays.equals(sampled, state))) {
+            mayHaveWritten = !Progress.of(holder.thread()).hasRestedSince(progress);
         }
         state = sampled;
         progress = before;

@@ -3,6 +3,7 @@ package io.github.sessnode.internal.attributes;
 import io.github.sessnode.internal.attributes.Entry.Held;
 import io.github.sessnode.internal.locks.Locking;
 import io.github.sessnode.internal.locks.Locks;
+import io.github.sessnode.internal.locks.Progress;
 import java.io.NotSerializableException;
 import java.util.Arrays;
 import java.util.List;
@@ -32,6 +33,7 @@ final class Sampler {
     private final Change change;
     private final Held held;
     private final boolean callerHoldsLock;
+    private final long startNanos = System.nanoTime();
 
     /** The previous sample, or null if there was none or a lock was held after it. */
     private Sample last;
@@ -72,7 +74,6 @@ final class Sampler {
     }
 
     private Sample search() {
-        long startNanos = System.nanoTime();
         Sharing first = attributes.sharing(holder, change);
         for (int round = 0; ; round++) {
             Sharing sharing = round == 0 ? first : attributes.sharing(holder, change);
@@ -155,7 +156,10 @@ final class Sampler {
         List<Claim> writers = sharing.requests().stream().filter(Claim::mayHaveWritten).toList();
         // Requests that wait for the caller's lock cannot go on, so more time would tell nothing about them.
         boolean blocked = writers.stream().allMatch(claim -> Locks.waitsForCaller(claim.holder.thread()));
-        boolean quiet = blocked || System.nanoTime() - sameSinceNanos >= QUIET_NANOS;
+        boolean quiet = blocked || System.nanoTime() - sameSinceNanos >= QUIET_NANOS
+                // A progress counter is never quiet for long. A pause will do if the writers' stacks show all that they are doing.
+                || System.nanoTime() - startNanos >= 2 * QUIET_NANOS
+                        && writers.stream().allMatch(claim -> Progress.of(claim.holder.thread()).isKnown());
         lockSeen = (quiet || held.postponed) && isAnyUpdating(writers, blocked);
         if (!quiet || lockSeen) {
             return false;

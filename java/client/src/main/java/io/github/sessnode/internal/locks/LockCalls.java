@@ -56,6 +56,12 @@ final class LockCalls {
         return new Line(isSynchronized, locking);
     }
 
+    /** Reports whether a method returns with a lock that it has taken. */
+    boolean keepsLock(String className, String methodName) {
+        return methodsOf(className, methodName).stream()
+                .anyMatch(method -> !linesWith(Effect.TAKES, method).isEmpty() && linesWith(Effect.RELEASES, method).isEmpty());
+    }
+
     /**
      * A lock is held if one was taken before, and the rest of the method releases more than it takes. The compiler's copies of a finally
      * block have the same lines, and so count once.

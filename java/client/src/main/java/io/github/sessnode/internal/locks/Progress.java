@@ -22,8 +22,12 @@ public record Progress(Thread thread, long cpuNanos) {
         return thread == Thread.currentThread() ? UNKNOWN : new Progress(thread, THREADS.getThreadCpuTime(Locks.idOf(thread)));
     }
 
+    public boolean isKnown() {
+        return cpuNanos >= 0;
+    }
+
     public boolean hasRestedSince(Progress earlier) {
-        return cpuNanos >= 0 && equals(earlier);
+        return isKnown() && equals(earlier);
     }
 
     /** Futures and latches park with a blocker that is no condition. Joining a thread or a parallel stream waits without one. */

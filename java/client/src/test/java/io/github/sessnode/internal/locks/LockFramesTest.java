@@ -18,11 +18,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares what a stack tells about locks with the JVM's own list of them. */
 final class LockFramesTest {
-    private static final LockFrames FRAMES = new LockFrames(Waits.class.getClassLoader(), null);
+    private static final LockFrames FRAMES = new LockFrames(Waits.class.getClassLoader(), null, List::of);
 
     @ParameterizedTest
     @ValueSource(strings = {"beforeLock", "underLock", "afterLock", "beforeInnerLock", "underForeignLock", "inQueueUnderLock",
-        "onCondition", "onConditionUnderOuterLock", "underMonitor", "inSynchronizedMethod", "onMonitor", "withOpenWriter"})
+        "onCondition", "onConditionUnderOuterLock", "underMonitor", "inSynchronizedMethod", "onMonitor", "withOpenWriter", "asSubscriber"})
     void agreesWithTheJvm(String method) throws InterruptedException {
         Thread thread = new Thread(new FutureTask<>(() -> Waits.class.getMethod(method).invoke(new Waits())));
         thread.start();
