@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.apache.catalina.Session;
 import org.apache.catalina.Valve;
 import org.apache.catalina.connector.Request;
@@ -235,18 +236,38 @@ final class RequestScope implements AsyncListener {
 
     /** Commits the sessions, and reports whether all of the request's loads and commits have succeeded. */
     boolean commit(Stage stage) {
-        partial = false;
+        partial = true; // Another thread of the request must not take this commit for complete while it runs.
+        boolean anyLeft = false;
         RequestScope outer = CURRENT.get();
         CURRENT.set(this);
         try {
             use(request.getSessionInternal(false)); // a thread of the application may have created it
             for (Use use : uses) {
-                commit(use, stage);
+                if (request.getResponse().getStatus() == HttpServletResponse.SC_SWITCHING_PROTOCOLS) {
+                    use.session().upgraded();
+                }
+                anyLeft |= commit(use, stage, this::fail);
             }
+            partial = anyLeft;
         } finally {
             CURRENT.set(outer);
         }
         return failure == null;
+    }
+
+    /**
+     * Commits what the last commit has left, because the end of a stream may be hours away. Tomcat may be recycling the request meanwhile,
+     * so a failure is only logged here. The next commit finds it in the session.
+     */
+    void commitRest(Stage stage) {
+        if (!partial || finished.get() || failure != null) {
+            return;
+        }
+        boolean anyLeft = false;
+        for (Use use : uses) {
+            anyLeft |= commit(use, stage, store::logFailure);
+        }
+        partial = anyLeft;
     }
 
     /** Reports whether the last commit has left an object to a later one. */
@@ -328,16 +349,12 @@ final class RequestScope implements AsyncListener {
     }
 
     private void leave() {
-        for (Use use : uses) {
-            use.holder().leave();
-            use.session().suspendAccess();
-        }
+        uses.forEach(use -> use.holder().leave());
+        commitRest(Stage.STREAMING);
+        uses.forEach(use -> use.session().suspendAccess());
     }
 
     private void suspend() {
-        if (partial) {
-            commit(Stage.STREAMING); // The last byte of an asynchronous response may be hours away.
-        }
         leave();
         if (!listening) {
             listening = true;
@@ -394,23 +411,23 @@ final class RequestScope implements AsyncListener {
         return null;
     }
 
-    private void commit(Use use, Stage stage) {
+    /** Commits one session, and reports whether something was left to a later commit. */
+    private boolean commit(Use use, Stage stage, Consumer<RuntimeException> onFailure) {
         SessnodeSession session = use.session();
-        if (request.getResponse().getStatus() == HttpServletResponse.SC_SWITCHING_PROTOCOLS) {
-            session.upgraded();
-        }
         if (loggedOut.contains(session) && session.stored.version() != null) { // A new id means a login, which must not fail silently.
             session.drop(); // The changes end with the session, as after invalidate().
-            return;
+            return false;
         }
+        boolean anyLeft = true;
         try {
-            partial |= session.commit(new StoredSession.Caller(use.holder(), stage, session == locked ? lock : null, peeks));
+            anyLeft = session.commit(new StoredSession.Caller(use.holder(), stage, session == locked ? lock : null, peeks));
         } catch (SessnodeException e) {
-            fail(e);
+            onFailure.accept(e);
         }
         if (session.stored.lastFailure() != use.earlierFailure()) {
-            fail(session.stored.lastFailure()); // a failed logout, or a parallel request's commit with changes of this one
+            onFailure.accept(session.stored.lastFailure()); // a failed logout, or a parallel request's commit with changes of this one
         }
+        return anyLeft;
     }
 
     private void fail(RuntimeException cause) {

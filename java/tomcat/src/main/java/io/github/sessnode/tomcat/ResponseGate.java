@@ -7,6 +7,7 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.TimeUnit;
 import org.apache.coyote.ActionCode;
 import org.apache.coyote.ActionHook;
 import org.apache.coyote.Constants;
@@ -26,12 +27,16 @@ final class ResponseGate implements ActionHook, OutputBuffer {
     private static final VarHandle HOOK = field(Response.class, "hook", ActionHook.class);
     private static final VarHandle OUTPUT = field(Response.class, "outputBuffer", OutputBuffer.class);
     private static final VarHandle REQUEST_HOOK = field(Request.class, "hook", ActionHook.class);
+    private static final long RETRY_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final long DEFERRAL_MAX_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final RequestScope scope;
     private final Response response;
     private final ActionHook hook;
     private final OutputBuffer output;
     private volatile boolean opened;
+    private volatile long openedNanos;
+    private volatile long triedNanos;
     private volatile boolean replaced;
     private volatile boolean showsRefusal;
 
@@ -80,6 +85,9 @@ final class ResponseGate implements ActionHook, OutputBuffer {
         }
         if (code == ActionCode.COMMIT || code == ActionCode.CLIENT_FLUSH || code == ActionCode.CLOSE) {
             boolean endsStream = opened && !replaced && code == ActionCode.CLOSE && response.getContentLengthLong() < 0;
+            if (opened && code == ActionCode.CLIENT_FLUSH && scope.isPartial()) {
+                commitRest();
+            }
             open(code == ActionCode.CLOSE);
             if (endsStream && !commitBeforeEnd()) {
                 return;
@@ -106,6 +114,15 @@ final class ResponseGate implements ActionHook, OutputBuffer {
         return output.getBytesWritten();
     }
 
+    /** Tries again at a later flush. A stream may send everything under a lock, so that is no longer respected after a while. */
+    private void commitRest() {
+        long now = System.nanoTime();
+        if (now - triedNanos > RETRY_INTERVAL_NANOS) {
+            scope.commitRest(now - openedNanos > DEFERRAL_MAX_NANOS ? Stage.ANSWERING : Stage.STREAMING);
+            triedNanos = System.nanoTime();
+        }
+    }
+
     /** Commits once more, and reports whether the response may end. Without its last bytes, the client knows that it has failed. */
     private boolean commitBeforeEnd() {
         if (scope.commit(Stage.ANSWERING) || showsRefusal) {
@@ -119,6 +136,8 @@ final class ResponseGate implements ActionHook, OutputBuffer {
         if (opened) {
             return;
         }
+        openedNanos = System.nanoTime();
+        triedNanos = openedNanos;
         opened = true;
         boolean streams = !ends && response.getStatus() == HttpServletResponse.SC_OK && response.getContentLengthLong() != 0;
         if (scope.commit(streams ? Stage.STREAMING : Stage.ANSWERING) || scope.isRefused()) {

@@ -5,6 +5,7 @@ import io.github.sessnode.SessionVersion;
 import io.github.sessnode.SessnodeException;
 import io.github.sessnode.Stamp;
 import io.github.sessnode.internal.attributes.Attributes;
+import io.github.sessnode.internal.attributes.Holder;
 import io.github.sessnode.internal.attributes.Labels;
 import io.github.sessnode.internal.attributes.Unreadable;
 import io.github.sessnode.internal.codec.Ids;
@@ -341,6 +342,10 @@ final class SessnodeSession extends StandardSession {
         write(() -> {
             if (name != null && store.settings.unreadable == Unreadable.FAIL && values.readable(name) == null) {
                 values.remove(name); // Tomcat reads the old value first
+            }
+            Holder holder = RequestScope.holderOf(this);
+            if (name != null && holder != null) {
+                stored.attributes.willSet(holder, name, value);
             }
             super.setAttribute(name, value, notify);
         });

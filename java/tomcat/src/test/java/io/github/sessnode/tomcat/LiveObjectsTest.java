@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
@@ -168,12 +169,51 @@ final class LiveObjectsTest {
     }
 
     @Test
-    void eventStreamThatBeganUnderALockIsStoredBeforeItsEnd() {
+    void laterFlushStoresWhatTheFirstHasLeft() {
+        OpenRequest stream = new OpenRequest(visitor, A);
+        stream.run((request, response) -> Guard.SEMAPHORE.book(request.getSession(), response.getWriter()::flush));
+        Await.until("the booking is stored", () -> {
+            stream.run((request, response) -> response.getWriter().append('x').checkError());
+            return visitor.get(B, "ledger").equals("1/1");
+        });
+        stream.finish();
+    }
+
+    @Test
+    void jobThatOnlyReadsDoesNotHoldBackTheRequestThatStartedIt() {
+        List<CompletableFuture<?>> jobs = new CopyOnWriteArrayList<>();
+        String during = visitor.change(A, session -> {
+            Guard.OBJECT.book(session, () -> { });
+            jobs.add(CompletableFuture.runAsync(() -> Guard.SEMAPHORE.hold(session, halfway::hold)));
+            halfway.awaitReached();
+        }).get(B, "ledger");
+        halfway.resume();
+        jobs.get(0).join();
+        assertEquals("1/1", during);
+    }
+
+    @Test
+    void olderObjectIsRestoredAfterTheRequestHasSeenANewerOne() {
+        visitor.change(A, session -> {
+            Object older = session.getAttribute("ledger");
+            visitor.set(B, "ledger", "newer").get(A, "ledger");
+            assertEquals("newer", session.getAttribute("ledger"));
+            session.setAttribute("ledger", older);
+        });
+        assertEquals("0/0", visitor.get(B, "ledger"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void eventStreamThatBeganUnderALockIsStoredBeforeItsEnd(boolean inTask) {
         CompletableFuture<AsyncContext> stream = new CompletableFuture<>();
         var answer = visitor.start(A, (request, response) -> {
             stream.complete(request.startAsync());
             stream.join().setTimeout(0);
-            return Guard.SESSION.book(request.getSession(), response.getWriter()::flush);
+            PrintWriter out = response.getWriter();
+            Executor executor = inTask ? stream.join()::start : Runnable::run;
+            executor.execute(() -> Guard.SESSION.book(request.getSession(), out::flush));
+            return null;
         });
         Await.until("the booking is stored", () -> visitor.get(B, "ledger").equals("1/1"));
         stream.join().complete();

@@ -54,6 +54,8 @@ public final class Attributes {
     final Serializer serializer;
     final Admission admission = new Admission();
     final LockFrames frames;
+    /** Whether later commits will store a postponed object. Without them, a suspicion or a job's stack is no reason to postpone it. */
+    final boolean commitsLater;
     private final Unreadable policy;
     private final BiConsumer<String, IOException> onUnreadable;
     private final Consumer<Object> activator;
@@ -74,13 +76,18 @@ public final class Attributes {
      * @param onUnreadable gets the name and the cause, once for each stored value that cannot be deserialized, on the thread that asked
      */
     public Attributes(Serializer serializer, Unreadable policy, BiConsumer<String, IOException> onUnreadable) {
-        this(serializer, policy, onUnreadable, value -> { }, new LockFrames(serializer.loader(), null, List::of));
+        this(serializer, policy, onUnreadable, value -> { }, null);
     }
 
-    /** Makes an empty set of attributes. The activator gets each deserialized object before any other thread does. */
+    /**
+     * Makes an empty set of attributes. The activator gets each deserialized object before any other thread does.
+     *
+     * @param frames the application's, or null if the attributes belong to a single request
+     */
     public Attributes(Serializer serializer, Unreadable policy, BiConsumer<String, IOException> onUnreadable, Consumer<Object> activator,
             LockFrames frames) {
-        this.frames = frames;
+        commitsLater = frames != null;
+        this.frames = commitsLater ? frames : new LockFrames(serializer.loader(), null, List::of);
         this.activator = activator;
         this.serializer = serializer;
         this.policy = policy;
@@ -126,7 +133,7 @@ public final class Attributes {
 
     /** Returns an attribute, or null. It is the same object until its stored value changes. */
     public Object get(String name) {
-        sole.enter();
+        sole.threads = List.of(Thread.currentThread());
         return get(sole, name);
     }
 
@@ -177,6 +184,14 @@ public final class Attributes {
             Names.checkEncodable(name);
         }
         return put(holder, Names.stored(name), value, false);
+    }
+
+    /** Tells that a request is about to set a value, so that the container's own reads before that do not count as the request's. */
+    public synchronized void willSet(Holder holder, String name, Object value) {
+        Entry entry = entries.get(Names.stored(name));
+        if (entry != null) {
+            holder.setsAgain(entry, value);
+        }
     }
 
     /** Sets an attribute that stays in this JVM, until another server stores one of that name. A stored value is removed. */
@@ -273,12 +288,12 @@ public final class Attributes {
         if (stage != Stage.STREAMING) {
             serialize(snapshot, holder, stage != Stage.FINISHED && holder != null && !holdsMonitor, holdsMonitor);
         } else if (holdsMonitor || shared) {
-            Locking locking = holdsMonitor ? Locking.CERTAIN : lockingOf(holder);
+            Locking locking = lockingOf(holder, holdsMonitor);
             snapshot.defer(locking);
             serialize(snapshot, holder, locking == Locking.NONE, holdsMonitor);
         } else { // Most pages change nothing, and are spared the look at their stack.
             serialize(snapshot, holder, false, false);
-            snapshot.defer(snapshot.mayChange() ? lockingOf(holder) : Locking.NONE);
+            snapshot.defer(snapshot.mayChange() ? lockingOf(holder, false) : Locking.NONE);
         }
         return snapshot;
     }
@@ -319,6 +334,17 @@ public final class Attributes {
             if (entry.isPending() && (refusedNames.contains(entry.name) || entry.writer != null) && entry.writtenTick <= lastTick) {
                 dropWrite(entry);
             }
+        }
+    }
+
+    /** Makes a pending write of an object that was set again and that a job holds back, because no request is left to store it. */
+    synchronized void keepIfSet(Holder holder, Change change) {
+        Entry entry = change.entry;
+        if (change.held.lent && holder.setAgain(entry) == change.held) {
+            entry.held = change.held;
+            entry.writtenTick = ++tick;
+            entry.held.writtenTick = tick;
+            entry.writer = holder;
         }
     }
 
@@ -363,10 +389,13 @@ public final class Attributes {
         }
     }
 
-    /** If a worker writes the response while its request runs, either of them may be in the middle of an update. */
-    private Locking lockingOf(Holder holder) {
-        Thread thread = holder.thread();
-        return thread == null || thread == Thread.currentThread() ? frames.lockingAt(Place.of(thread)) : Locking.POSSIBLE;
+    /** The locks of a worker that writes the response do not cover the request's writes, but either may be changing an object. */
+    private Locking lockingOf(Holder holder, boolean holdsMonitor) {
+        List<Thread> threads = holder.threads;
+        if (!threads.contains(Thread.currentThread())) {
+            return holdsMonitor || !threads.isEmpty() ? Locking.POSSIBLE : Locking.NONE;
+        }
+        return holdsMonitor ? Locking.CERTAIN : frames.lockingAt(Place.of(Thread.currentThread()));
     }
 
     private synchronized void resume(Holder holder) {
@@ -439,17 +468,22 @@ public final class Attributes {
         return null;
     }
 
-    /** Notes who has an entry's object, and returns what {@link Claims#handOut} does. */
+    /** Notes who has an entry's object. It returns the claim if that needs a first sample, or else null. */
     private Claim handOut(Holder holder, Entry entry) {
+        if (holder != null) {
+            holder.sees(entry);
+        }
         if (!entry.held.mutable) {
             return null;
         }
         if (holder != null) {
             return claims.handOut(holder, entry);
         }
-        claims.lend(entry.held);
+        entry.held.handouts++;
+        entry.held.lent = true;
+        entry.held.due = true;
         leftToAnyone = true;
-        return null;
+        return commitsLater ? claims.lend(entry.held) : null;
     }
 
     /** Turns the stored value into an object, or waits for a thread that is doing so. */
@@ -524,7 +558,7 @@ public final class Attributes {
         }
         Object old = entry.held == null ? null : entry.held.value;
         if (holder != null && holder.setsAgain(entry, value)) {
-            return old;
+            return value;
         }
         entry.writtenTick = ++tick;
         entry.writer = holder;

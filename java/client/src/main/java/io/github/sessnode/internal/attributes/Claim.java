@@ -80,16 +80,22 @@ final class Claim {
     }
 
     Place place() {
-        Place place = Place.of(holder.thread());
+        return placeOf(holder.thread());
+    }
+
+    private Place placeOf(Thread thread) {
+        Place place = Place.of(thread);
         return task == null || task.equals(place.task()) ? place : Place.NOWHERE;
     }
 
-    /** Returns what the thread's stack shows. A busy export is not suspect at a place where it has been seen only to read. */
-    Locking locking(LockFrames frames) {
-        Place place = place();
-        Locking locking = frames.lockingAt(place);
+    /** Reports whether another thread holds a lock, or is suspected to. A place where it was seen only to read is not suspect. */
+    boolean isUpdating(LockFrames frames, boolean suspects) {
         Place reading = readingAt;
-        return locking == Locking.POSSIBLE && reading != null && place.frames().equals(reading.frames()) ? Locking.NONE : locking;
+        return holder.threads.stream().filter(thread -> thread != Thread.currentThread()).map(this::placeOf).anyMatch(place -> {
+            Locking locking = frames.lockingAt(place);
+            return locking == Locking.CERTAIN
+                    || suspects && locking == Locking.POSSIBLE && (reading == null || !place.frames().equals(reading.frames()));
+        });
     }
 
     /** Reports whether the thread may run long enough to justify the cost of a look at its stack. */

@@ -32,15 +32,15 @@ final class Claims {
         return shared ? claim : null;
     }
 
-    /** Notes that this thread has an object outside any request. */
-    void lend(Held held) {
-        held.handouts++;
-        held.lent = true;
-        held.due = true;
+    /** Notes that this thread has an object outside any request. It returns the claim if that is new and a request runs, or else null. */
+    Claim lend(Held held) {
         String task = Place.of(Thread.currentThread()).task();
-        if (!task.isEmpty() && held.jobs.stream().noneMatch(job -> job.renew(task))) {
-            held.jobs = Stream.concat(Stream.of(new Claim(new Holder(), held, task)), held.jobs.stream()).limit(JOBS_MAX).toList();
+        if (task.isEmpty() || held.jobs.stream().anyMatch(job -> job.renew(task))) {
+            return null;
         }
+        Claim claim = new Claim(new Holder(), held, task);
+        held.jobs = Stream.concat(Stream.of(claim), held.jobs.stream()).limit(JOBS_MAX).toList();
+        return holders.isEmpty() ? null : claim;
     }
 
     void release(Holder holder) {

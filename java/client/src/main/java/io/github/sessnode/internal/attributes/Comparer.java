@@ -3,6 +3,7 @@ package io.github.sessnode.internal.attributes;
 import java.io.IOException;
 import java.io.ObjectOutputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
@@ -20,15 +21,7 @@ final class Comparer extends OutputStream {
     private final ObjectOutputStream objects;
     private byte[] expected; // This is null between two values.
     private int position;
-
-    /** Ends a serialization at the first difference. */
-    private static final class Difference extends RuntimeException {
-        private static final long serialVersionUID = 1;
-
-        Difference() {
-            super(null, null, false, false);
-        }
-    }
+    private boolean differs;
 
     private Comparer() throws IOException {
         objects = new ObjectOutputStream(this);
@@ -41,9 +34,11 @@ final class Comparer extends OutputStream {
         }
         try {
             Comparer comparer = borrow();
-            comparer.compare(value, serialized);
-            giveBack(comparer);
-            return true;
+            boolean same = comparer.compare(value, serialized);
+            if (comparer.position <= BYTES_MAX) {
+                giveBack(comparer);
+            }
+            return same;
         } catch (IOException | RuntimeException | LinkageError | StackOverflowError e) {
             return false; // The stream is not used again, because it has stopped inside a value.
         }
@@ -59,24 +54,24 @@ final class Comparer extends OutputStream {
         if (expected == null) {
             return;
         }
-        if (length > expected.length - position || !Arrays.equals(bytes, offset, offset + length, expected, position, position + length)) {
-            position = Integer.MAX_VALUE; // The value's own code may catch the exception.
-            throw new Difference();
+        if (length > Serializer.BYTES_MAX - position) {
+            throw new UncheckedIOException(new TooLargeException(Serializer.BYTES_MAX));
         }
+        differs = differs || length > expected.length - position
+                || !Arrays.equals(bytes, offset, offset + length, expected, position, position + length);
         position += length;
     }
 
-    private void compare(Object value, byte[] serialized) throws IOException {
+    private boolean compare(Object value, byte[] serialized) throws IOException {
         expected = serialized;
         position = HEADER_BYTES;
+        differs = false;
         objects.writeObject(value);
         objects.flush();
-        if (position != serialized.length) {
-            throw new Difference();
-        }
         expected = null;
         objects.reset(); // The stream forgets the value and its classes.
         objects.flush();
+        return !differs && position == serialized.length;
     }
 
     private static Comparer borrow() throws IOException {

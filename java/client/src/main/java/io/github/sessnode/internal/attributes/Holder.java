@@ -4,7 +4,6 @@ import io.github.sessnode.internal.attributes.Entry.Held;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
 /**
@@ -20,13 +19,14 @@ public final class Holder {
     int pauses;
     boolean finished;
     private final long startNanos = System.nanoTime();
-    private final AtomicReference<Thread> thread = new AtomicReference<>(Thread.currentThread());
+    volatile List<Thread> threads = List.of(Thread.currentThread());
 
     /** What a request has done with one attribute. */
     static final class Part {
         /** The newest claim comes first. */
         List<Claim> claims = List.of();
         Write write; // This is null unless the request has set or removed the attribute.
+        Held lastSeen; // The request has got or set this value last.
         Held setAgain; // This is null unless the request has set an object that it got.
     }
 
@@ -38,19 +38,20 @@ public final class Holder {
     public Holder() {
     }
 
-    /** Tells that the request goes on in this thread. */
-    public void enter() {
-        thread.set(Thread.currentThread());
+    /** Tells that this thread joins an asynchronous request. */
+    public synchronized void enter() {
+        threads = Stream.concat(threads.stream(), Stream.of(Thread.currentThread())).distinct().toList();
     }
 
     /** Tells that this thread leaves an asynchronous request, and may serve others. */
-    public void leave() {
-        thread.compareAndSet(Thread.currentThread(), null);
+    public synchronized void leave() {
+        threads = threads.stream().filter(thread -> thread != Thread.currentThread()).toList();
     }
 
-    /** Returns the thread that runs the request, or null. */
+    /** Returns the thread that runs the request, or null unless there is exactly one. */
     Thread thread() {
-        return thread.get();
+        List<Thread> all = threads;
+        return all.size() == 1 ? all.get(0) : null;
     }
 
     long ageNanos() {
@@ -73,19 +74,29 @@ public final class Holder {
 
     Claim claim(Entry entry, Held held) {
         Part part = partIn(entry);
+        part.lastSeen = held;
         Claim claim = new Claim(this, held, null);
         part.claims = part.claims.isEmpty() ? List.of(claim)
                 : Stream.concat(Stream.of(claim), part.claims.stream()).limit(CLAIMS_PER_ENTRY_MAX).toList();
         return claim;
     }
 
+    /** Notes that the request gets or sets the current value of an attribute. */
+    void sees(Entry entry) {
+        Part part = parts.get(entry);
+        if (part != null) {
+            part.lastSeen = entry.held;
+        }
+    }
+
     /**
-     * Notes and reports whether a write only sets the stored object that the request got, as Spring does with every bean that it uses.
+     * Notes and reports whether a write only sets the stored object that the request got last, as Spring does with its beans.
      * That counts as a change in place, because otherwise a mere reader would overwrite what another server has stored since.
      */
     boolean setsAgain(Entry entry, Object value) {
         Claim claim = claimOf(entry, value);
-        boolean again = claim != null && claim.held.baseline != null && !entry.isPending() && claim.held.writtenTick == entry.writtenTick;
+        boolean again = claim != null && partIn(entry).lastSeen == claim.held && claim.held.baseline != null
+                && entry.exists() && !entry.isPending() && claim.held.writtenTick == entry.writtenTick;
         if (again) {
             partIn(entry).setAgain = claim.held;
         }

@@ -171,20 +171,16 @@ final class Sampler {
 
     private boolean isAnyUpdating(List<Claim> writers, boolean blocked) {
         boolean overdue = held.postponed && System.nanoTime() - held.postponedSinceNanos > SUSPICION_MAX_NANOS;
+        boolean suspects = attributes.commitsLater && !overdue && held.baseline != null; // A suspicion does not hold back a new value.
         for (Claim request : writers) {
-            if (blocked ? request.place().monitors() == Locking.CERTAIN : isUpdating(request, !overdue)) {
+            if (blocked ? request.place().monitors() == Locking.CERTAIN : request.isUpdating(attributes.frames, suspects)) {
                 return true;
             }
         }
         // The locks of a job may be about other sessions. Jobs do not suspect each other, because neither would ever store the object.
-        boolean suspects = !insists() || held.jobs.stream().noneMatch(Claim::isCallers);
-        return !overdue && held.jobs.stream()
-                .anyMatch(job -> job.mayHaveWritten() && !Locks.waitsForCaller(job.holder.thread()) && isUpdating(job, suspects));
-    }
-
-    private boolean isUpdating(Claim claim, boolean suspects) {
-        Locking locking = claim.isCallers() ? Locking.NONE : claim.locking(attributes.frames);
-        return locking == Locking.CERTAIN || suspects && locking == Locking.POSSIBLE;
+        boolean suspectsJobs = suspects && (!insists() || held.jobs.stream().noneMatch(Claim::isCallers));
+        return !overdue && held.jobs.stream().filter(job -> job.mayHaveWritten() && !Locks.waitsForCaller(job.holder.thread()))
+                .anyMatch(job -> job.isUpdating(attributes.frames, suspectsJobs));
     }
 
     /** Reports whether a job has set the value, and expects it to be stored when that call returns. */
@@ -237,6 +233,9 @@ final class Sampler {
     }
 
     private Sample postpone() {
+        if (change.claim != null && change.claim.mayHaveWritten()) {
+            attributes.keepIfSet(holder, change);
+        }
         if (!held.postponed) {
             held.postponedSinceNanos = System.nanoTime();
             held.postponed = true;

@@ -56,10 +56,11 @@ final class LockCalls {
         return new Line(isSynchronized, locking);
     }
 
-    /** Reports whether a method returns with a lock that it has taken. */
+    /** Reports whether a method returns with a lock that another method of its class releases. */
     boolean keepsLock(String className, String methodName) {
         return methodsOf(className, methodName).stream()
-                .anyMatch(method -> !linesWith(Effect.TAKES, method).isEmpty() && linesWith(Effect.RELEASES, method).isEmpty());
+                .anyMatch(method -> !linesWith(Effect.TAKES, method).isEmpty() && linesWith(Effect.RELEASES, method).isEmpty())
+                && classes.get(className).stream().anyMatch(method -> !linesWith(Effect.RELEASES, method).isEmpty());
     }
 
     /**
