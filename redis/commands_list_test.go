@@ -28,7 +28,9 @@ func TestBusyListsMatchRedis(t *testing.T) {
 	} {
 		same("RPUSH", key, "a", "b", "c")
 		for round := range 12 {
-			same("EVAL", "local k = KEYS[1] for i = ARGV[1] * 100, ARGV[1] * 100 + 99 do "+body+" end", "1", key, fmt.Sprint(round))
+			for part := range 10 { // Under the race detector, a hundred insertions in one script can exceed its time limit.
+				same("EVAL", "local k = KEYS[1] for i = ARGV[1] * 10, ARGV[1] * 10 + 9 do "+body+" end", "1", key, fmt.Sprint(10*round+part))
+			}
 			same("TYPE", key)
 			same("LRANGE", key, "0", "-1")
 		}
