@@ -185,7 +185,7 @@ func (p Plan) visitTime(d time.Duration) time.Duration {
 // pace divides a cell's share of a round into turns.
 type pace struct {
 	turns      int
-	warm, span time.Duration // of each turn
+	warm, span time.Duration // Each turn warms up for warm, and is measured for span.
 }
 
 // longTurn gives a manager that replicates after its reply the time to fill its queues.
@@ -203,7 +203,7 @@ func (p Plan) paceOf(group []managerSetup) pace {
 type visits struct {
 	counts          load.Counts
 	used            usage
-	compiled, total float64 // CPU seconds of the JIT compilers and of the servers, including each turn's warm-up
+	compiled, total float64 // These are the CPU seconds of the JIT compilers and of the servers, including the warm-ups.
 }
 
 // playCells runs one round, and returns the figures of each cell.

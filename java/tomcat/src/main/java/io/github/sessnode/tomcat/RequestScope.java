@@ -425,7 +425,7 @@ final class RequestScope implements AsyncListener {
             onFailure.accept(e);
         }
         if (session.stored.lastFailure() != use.earlierFailure()) {
-            onFailure.accept(session.stored.lastFailure()); // a failed logout, or a parallel request's commit with changes of this one
+            onFailure.accept(session.stored.lastFailure()); // A logout has failed, or a parallel commit with this request's changes.
         }
         return anyLeft;
     }
