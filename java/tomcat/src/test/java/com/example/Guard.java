@@ -5,8 +5,14 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
@@ -19,13 +25,15 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** The locks with which applications guard an object. The class is outside our packages, so that it counts as an application's code. */
 public enum Guard {
     SESSION, OBJECT, STATIC_MONITOR, LOCK_IN_OBJECT, TRANSIENT_LOCK, STATIC_LOCK, LOCK_OF_SERVICE, SEMAPHORE, WRAPPER, OWN_LOCK,
-    DATABASE_ROW, SPRING_TRANSACTION, MAP_ENTRY;
+    DATABASE_ROW, SPRING_TRANSACTION, MAP_ENTRY, FLAG, EXECUTOR;
 
     private static final Lock GLOBAL = new ReentrantLock();
     private static final Map<String, Lock> BY_SESSION = new ConcurrentHashMap<>();
     private static final Map<String, String> ENTRIES = new ConcurrentHashMap<>();
     private static final Semaphore PERMIT = new Semaphore(1);
     private static final Set<String> BUSY = ConcurrentHashMap.newKeySet();
+    private static final AtomicBoolean RAISED = new AtomicBoolean();
+    private static final Executor ACTOR = new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
     private static final String LOCK_ROW = "select * from accounts for update";
 
     private static final class Door {
@@ -54,7 +62,11 @@ public enum Guard {
 
     /** Gets the session's ledger, and does some work under the lock. It returns null. */
     public Object hold(HttpSession session, Runnable work) {
-        Ledger ledger = (Ledger) session.getAttribute("ledger");
+        return hold(session, (Ledger) session.getAttribute("ledger"), work);
+    }
+
+    /** Does some work under the lock, without asking the session for anything. It returns null. */
+    public Object hold(HttpSession session, Ledger ledger, Runnable work) {
         switch (this) {
             case SESSION -> underMonitor(session, work);
             case OBJECT -> underMonitor(ledger, work);
@@ -71,6 +83,8 @@ public enum Guard {
                 work.run();
                 return id;
             });
+            case FLAG -> underFlag(work);
+            case EXECUTOR -> CompletableFuture.runAsync(work, ACTOR).join();
             default -> inTransaction(work);
         }
         return null;
@@ -109,6 +123,14 @@ public enum Guard {
         } finally {
             BUSY.remove(id);
         }
+    }
+
+    private static void underFlag(Runnable work) {
+        while (!RAISED.compareAndSet(false, true)) {
+            LockSupport.parkNanos(100_000);
+        }
+        work.run();
+        RAISED.set(false);
     }
 
     private static void withRow(Runnable work) {

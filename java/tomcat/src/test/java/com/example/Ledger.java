@@ -19,6 +19,11 @@ public final class Ledger implements Serializable {
         credit++;
     }
 
+    void bookSide(boolean isDebit) {
+        debit += isDebit ? 1 : 0;
+        credit += isDebit ? 0 : 1;
+    }
+
     @Override
     public String toString() {
         return debit + "/" + credit;

@@ -16,6 +16,9 @@ final class RequestScope {
     /** A browser sends several cookies of one name if their paths or domains differ. Each costs a load. */
     private static final int IDS_MAX = 8;
 
+    /** Whether the last save has left out an object. */
+    volatile boolean isPartlySaved;
+
     private final List<String> carried;
     private final Map<String, SessnodeSession> loaded = new HashMap<>(); // by carried id; null: there is none
     private SessnodeSession created;

@@ -38,9 +38,14 @@ final class Saver {
         this.client = client;
     }
 
-    /** Saves a request's own session, or a copy that the application has looked up and may have kept for any time. */
+    /** Saves a request's own session, which may be in the middle of an update. It reports whether it has left something out. */
+    boolean saveOwn(SessnodeSession session) {
+        return save(session, session.attributes().sole(), Snapshot.Stage.ANSWERING);
+    }
+
+    /** Saves the session of a finished request, or a copy that the application has looked up and may have kept for any time. */
     void save(SessnodeSession session) {
-        save(session, session.attributes().sole());
+        save(session, session.attributes().sole(), Snapshot.Stage.SAVING);
     }
 
     /** Saves what was set outside a request. No later save would, so it waits for objects that another thread has locked. */
@@ -51,15 +56,15 @@ final class Saver {
                 throw new UnavailableException("a session attribute is not saved, because another thread has kept it locked or changing"
                         + " for " + LOCKED_WAIT.toSeconds() + " s", false, null);
             }
-            save(session, null);
+            save(session, null, Snapshot.Stage.SAVING);
         } while (session.attributes().hasPostponed(true) && !session.state().ended());
     }
 
-    private void save(SessnodeSession session, Holder holder) {
+    private boolean save(SessnodeSession session, Holder holder, Snapshot.Stage stage) {
         if (session.state().ended()) {
-            return;
+            return false;
         }
-        Snapshot snapshot = session.attributes().snapshot(holder, Snapshot.Stage.ANSWERING);
+        Snapshot snapshot = session.attributes().snapshot(holder, stage);
         byte[] principal = Principals.of(session.attributes(), snapshot); // This runs the application's code, so it precedes the turn.
         try (Changes changes = session.attributes().take(snapshot, TURN_WAIT)) {
             if (!changes.failures().isEmpty()) {
@@ -72,6 +77,7 @@ final class Saver {
                 changes.recheck(() -> client.peek(known));
             }
             commit(session, changes, principal);
+            return snapshot.isPartial();
         } catch (TimeoutException e) {
             throw new UnavailableException(e.getMessage(), false, e);
         } catch (UnavailableException e) {

@@ -82,7 +82,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
         }
         String id = session.getId(); // A failed save takes a new id back.
         try {
-            scope.guard(() -> saver.save(session));
+            scope.guard(() -> scope.isPartlySaved = saver.saveOwn(session));
         } catch (RuntimeException e) {
             if (!SessnodeFilter.isOutage(e)) {
                 session.end(); // the request has failed, and its error page must not fail for the same reason
@@ -185,13 +185,17 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
         return before;
     }
 
-    /** Ends a request, and saves what its last save has missed because of another thread. */
+    /** Ends a request, and saves what its last save has missed because of an unfinished update. */
     void finish(RequestScope scope) {
         for (SessnodeSession session : scope.finish()) {
+            boolean canSave = session.state().isInCluster() && !scope.hasOutage();
+            if (canSave && scope.isPartlySaved) {
+                saver.save(session);
+            }
             Attributes attributes = session.attributes();
             boolean missed = attributes.hasOutsideWrites() || attributes.hasPostponed(true);
             attributes.idle();
-            if (missed && session.state().isInCluster() && !scope.hasOutage()) {
+            if (canSave && missed) {
                 saver.saveKept(session);
             }
         }

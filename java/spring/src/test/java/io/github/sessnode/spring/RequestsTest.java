@@ -37,6 +37,18 @@ class RequestsTest {
     }
 
     @Test
+    void aFlushUnderALockDoesNotSaveHalfAnUpdate() {
+        browser.page(a, "/add?item=tea");
+        Shop.Gate gate = Shop.Gate.close("figs");
+        var replacing = browser.get(a, "/replace-around-flush?item=figs");
+        gate.awaitRequest();
+        String during = browser.page(b, "/cart");
+        gate.open();
+        replacing.join();
+        assertEquals("[tea], then [figs]", during + ", then " + browser.page(b, "/cart"));
+    }
+
+    @Test
     void anAsyncRequestCreatesASession() {
         browser.page(a, "/add-async?item=tea");
         assertEquals("[tea]", browser.page(b, "/cart"));

@@ -1,10 +1,12 @@
 package io.github.sessnode.spring;
 
+import com.example.Carts;
 import jakarta.servlet.Filter;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import jakarta.servlet.http.HttpSession;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.security.Principal;
 import java.util.ArrayList;
 import java.util.List;
@@ -146,6 +148,15 @@ class Shop {
             List<Object> cart = cartOf(session);
             response.flushBuffer();
             cart.add(item);
+        }
+
+        @GetMapping("/replace-around-flush")
+        void replaceAroundFlush(HttpSession session, HttpServletResponse response, @RequestParam("item") String item) throws IOException {
+            PrintWriter out = response.getWriter();
+            Carts.replace(session, cartOf(session), item, () -> {
+                out.flush();
+                Gate.pass(item);
+            });
         }
 
         @GetMapping("/add-unserializable")

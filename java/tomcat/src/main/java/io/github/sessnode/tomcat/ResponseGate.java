@@ -1,5 +1,6 @@
 package io.github.sessnode.tomcat;
 
+import io.github.sessnode.internal.attributes.Snapshot;
 import io.github.sessnode.internal.attributes.Snapshot.Stage;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -28,7 +29,6 @@ final class ResponseGate implements ActionHook, OutputBuffer {
     private static final VarHandle OUTPUT = field(Response.class, "outputBuffer", OutputBuffer.class);
     private static final VarHandle REQUEST_HOOK = field(Request.class, "hook", ActionHook.class);
     private static final long RETRY_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-    private static final long DEFERRAL_MAX_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final RequestScope scope;
     private final Response response;
@@ -114,11 +114,11 @@ final class ResponseGate implements ActionHook, OutputBuffer {
         return output.getBytesWritten();
     }
 
-    /** Tries again at a later flush. A stream may send everything under a lock, so that is no longer respected after a while. */
+    /** Tries again at a later flush. A stream may send everything under a lock, so after a while only a visible update is left out. */
     private void commitRest() {
         long now = System.nanoTime();
         if (now - triedNanos > RETRY_INTERVAL_NANOS) {
-            scope.commitRest(now - openedNanos > DEFERRAL_MAX_NANOS ? Stage.ANSWERING : Stage.STREAMING);
+            scope.commitRest(now - openedNanos > Snapshot.SUSPICION_MAX_NANOS ? Stage.ANSWERING : Stage.STREAMING);
             triedNanos = System.nanoTime();
         }
     }

@@ -57,7 +57,7 @@ final class StoredSession {
      * @param peeks whether the request must not extend the session
      */
     record Caller(Holder holder, Stage stage, SessionLock lock, boolean peeks) {
-        static final Caller OUTSIDE = new Caller(null, Stage.ANSWERING, null, false);
+        static final Caller OUTSIDE = new Caller(null, Stage.SAVING, null, false);
     }
 
     final Attributes attributes;

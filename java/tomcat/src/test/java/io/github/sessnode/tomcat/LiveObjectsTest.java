@@ -30,8 +30,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -272,7 +270,6 @@ final class LiveObjectsTest {
 
     @Test
     @Tag("slow")
-    @EnabledOnOs(OS.LINUX)
     void progressCounterDoesNotHoldBackAChange() {
         AtomicBoolean stop = new AtomicBoolean();
         CompletableFuture<Void> started = new CompletableFuture<>();

@@ -42,6 +42,7 @@ final class Server implements AutoCloseable {
             tomcat.setPort(0);
             tomcat.getConnector().setProperty("address", "127.0.0.1");
             tomcat.getConnector().setProperty("connectionTimeout", String.valueOf(TIMEOUT_MILLIS));
+            tomcat.getConnector().setProperty("useVirtualThreads", String.valueOf(Boolean.getBoolean("tomcat.test.virtual")));
             tomcat.getConnector().setAsyncTimeout(TIMEOUT_MILLIS);
             Http2Protocol http2 = new Http2Protocol();
             http2.setReadTimeout(TIMEOUT_MILLIS);

@@ -7,8 +7,8 @@ import io.github.sessnode.internal.attributes.Entry.Reading;
 import io.github.sessnode.internal.attributes.Holder.Write;
 import io.github.sessnode.internal.attributes.Sampler.Sharing;
 import io.github.sessnode.internal.attributes.Snapshot.Stage;
+import io.github.sessnode.internal.locks.Evidence;
 import io.github.sessnode.internal.locks.LockFrames;
-import io.github.sessnode.internal.locks.Locking;
 import io.github.sessnode.internal.locks.Place;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -270,7 +270,7 @@ public final class Attributes {
 
     /** Serializes what a holder may have changed. The caller must have no lock of ours, because this runs the application's code. */
     public Snapshot snapshot(Holder holder, Stage stage) {
-        Snapshot snapshot = new Snapshot();
+        Snapshot snapshot = new Snapshot(stage);
         boolean holdsMonitor;
         boolean shared;
         synchronized (this) {
@@ -288,19 +288,19 @@ public final class Attributes {
         if (stage != Stage.STREAMING) {
             serialize(snapshot, holder, stage != Stage.FINISHED && holder != null && !holdsMonitor, holdsMonitor);
         } else if (holdsMonitor || shared) {
-            Locking locking = lockingOf(holder, holdsMonitor);
+            Evidence locking = lockingOf(holder, holdsMonitor);
             snapshot.defer(locking);
-            serialize(snapshot, holder, locking == Locking.NONE, holdsMonitor);
+            serialize(snapshot, holder, locking == Evidence.NONE, holdsMonitor);
         } else { // Most pages change nothing, and are spared the look at their stack.
             serialize(snapshot, holder, false, false);
-            snapshot.defer(snapshot.mayChange() ? lockingOf(holder, false) : Locking.NONE);
+            snapshot.defer(snapshot.mayChange() ? lockingOf(holder, false) : Evidence.NONE);
         }
         return snapshot;
     }
 
     /** Takes the changes of the single request. */
     public Changes take(Duration timeout) throws TimeoutException {
-        return take(snapshot(sole, Stage.ANSWERING), timeout);
+        return take(snapshot(sole, Stage.SAVING), timeout);
     }
 
     /**
@@ -337,15 +337,22 @@ public final class Attributes {
         }
     }
 
-    /** Makes a pending write of an object that was set again and that a job holds back, because no request is left to store it. */
+    /** Makes a pending write of an object that a job holds back, if it was set again or no later commit would look for changes. */
     synchronized void keepIfSet(Holder holder, Change change) {
         Entry entry = change.entry;
-        if (change.held.lent && holder.setAgain(entry) == change.held) {
+        boolean isLastChance = !commitsLater && change.held.escaped && entry.held == change.held;
+        if (isLastChance || change.held.lent && holder.setAgain(entry) == change.held) {
             entry.held = change.held;
             entry.writtenTick = ++tick;
             entry.held.writtenTick = tick;
             entry.writer = holder;
         }
+    }
+
+    /** Tells that a thread has an object for which it never asked. */
+    synchronized void escaped(Held held) {
+        held.escaped = true;
+        lend(held);
     }
 
     synchronized List<Claim> runningClaims(Holder except, Entry entry, Held held) {
@@ -390,12 +397,12 @@ public final class Attributes {
     }
 
     /** The locks of a worker that writes the response do not cover the request's writes, but either may be changing an object. */
-    private Locking lockingOf(Holder holder, boolean holdsMonitor) {
+    private Evidence lockingOf(Holder holder, boolean holdsMonitor) {
         List<Thread> threads = holder.threads;
         if (!threads.contains(Thread.currentThread())) {
-            return holdsMonitor || !threads.isEmpty() ? Locking.POSSIBLE : Locking.NONE;
+            return holdsMonitor || !threads.isEmpty() ? Evidence.POSSIBLE : Evidence.NONE;
         }
-        return holdsMonitor ? Locking.CERTAIN : frames.lockingAt(Place.of(Thread.currentThread()));
+        return holdsMonitor ? Evidence.CERTAIN : frames.lockingAt(Place.of(Thread.currentThread()));
     }
 
     private synchronized void resume(Holder holder) {
@@ -479,11 +486,15 @@ public final class Attributes {
         if (holder != null) {
             return claims.handOut(holder, entry);
         }
-        entry.held.handouts++;
-        entry.held.lent = true;
-        entry.held.due = true;
-        leftToAnyone = true;
+        lend(entry.held);
         return commitsLater ? claims.lend(entry.held) : null;
+    }
+
+    private void lend(Held held) {
+        held.handouts++;
+        held.lent = true;
+        held.due = true;
+        leftToAnyone = true;
     }
 
     /** Turns the stored value into an object, or waits for a thread that is doing so. */

@@ -1,10 +1,11 @@
 package io.github.sessnode.internal.attributes;
 
 import io.github.sessnode.internal.attributes.Entry.Held;
+import io.github.sessnode.internal.locks.Activity;
 import io.github.sessnode.internal.locks.LockFrames;
-import io.github.sessnode.internal.locks.Locking;
 import io.github.sessnode.internal.locks.Place;
 import io.github.sessnode.internal.locks.Progress;
+import io.github.sessnode.internal.locks.Shape;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -88,14 +89,14 @@ final class Claim {
         return task == null || task.equals(place.task()) ? place : Place.NOWHERE;
     }
 
-    /** Reports whether another thread holds a lock, or is suspected to. A place where it was seen only to read is not suspect. */
-    boolean isUpdating(LockFrames frames, boolean suspects) {
+    /** Returns what the threads of this claim, apart from the caller's, are doing with the object. */
+    Activity activity(LockFrames frames, Shape shape) {
         Place reading = readingAt;
-        return holder.threads.stream().filter(thread -> thread != Thread.currentThread()).map(this::placeOf).anyMatch(place -> {
-            Locking locking = frames.lockingAt(place);
-            return locking == Locking.CERTAIN
-                    || suspects && locking == Locking.POSSIBLE && (reading == null || !place.frames().equals(reading.frames()));
-        });
+        return holder.threads.stream().filter(thread -> thread != Thread.currentThread()).map(thread -> {
+            Place place = placeOf(thread);
+            boolean wasReadingHere = reading != null && place.frames().equals(reading.frames());
+            return frames.activityAt(place, shape, wasReadingHere, Progress.mayAwaitWorker(thread));
+        }).reduce(Activity.NONE, Activity::and);
     }
 
     /** Reports whether the thread may run long enough to justify the cost of a look at its stack. */

@@ -1,7 +1,6 @@
 package io.github.sessnode.internal.attributes;
 
 import io.github.sessnode.internal.attributes.Entry.Held;
-import io.github.sessnode.internal.locks.Locking;
 import io.github.sessnode.internal.locks.Locks;
 import io.github.sessnode.internal.locks.Progress;
 import java.io.NotSerializableException;
@@ -23,10 +22,9 @@ import java.util.stream.Stream;
 final class Sampler {
     private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final long WAIT_MAX_NANOS = TimeUnit.SECONDS.toNanos(1);
-    /** An event stream or a job can stay in one try block for good, so a suspicion delays a change no longer than this. */
-    private static final long SUSPICION_MAX_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final int INTERVAL_MILLIS = 10;
     private static final int ROUNDS_MAX = 200;
+    private static final int VERIFICATIONS_MAX = 3;
 
     private final Attributes attributes;
     private final Holder holder;
@@ -40,6 +38,7 @@ final class Sampler {
     private long sameSinceNanos;
     private boolean lockSeen;
     private boolean callerObserved;
+    private boolean callerMayUpdate;
     private boolean closedAdmission;
 
     /**
@@ -54,7 +53,8 @@ final class Sampler {
         }
     }
 
-    Sampler(Attributes attributes, Holder holder, Change change, boolean callerHoldsLock) {
+    Sampler(Attributes attributes, Holder holder, Change change, boolean callerHoldsLock, boolean callerGoesOn) {
+        this.callerMayUpdate = callerGoesOn;
         this.attributes = attributes;
         this.holder = holder;
         this.change = change;
@@ -83,18 +83,23 @@ final class Sampler {
             }
             change.sampledTick = sharing.tick();
             if (sharing.requests().isEmpty() && !sharing.lent()) {
-                Sample sample = direct();
-                if (held.handouts == sharing.handouts()) {
+                Sample sample = direct(held.baseline);
+                if (isUnfinished(sample)) {
+                    return null;
+                }
+                sample = verify(sample, sharing);
+                if (sample != null && held.handouts == sharing.handouts()) {
                     return accept(sample);
                 }
             } else if (Thread.holdsLock(held.value)) {
-                return accept(direct());
+                Sample sample = direct(held.baseline);
+                return isUnfinished(sample) ? null : accept(sample);
             } else {
                 Sample sample = observe(sharing);
                 if (sample != null && isHarmless(sample, sharing)) {
                     return accept(sample);
                 }
-                if (isLeftToOthers(sample, sharing)) {
+                if (isLeftToOthers(sample, sharing) || sample != null && isUnfinished(sample)) {
                     return null;
                 }
                 boolean steady = note(sample);
@@ -110,7 +115,7 @@ final class Sampler {
                         || System.nanoTime() - startNanos > WAIT_MAX_NANOS;
                 if (round > 0 && !steady && waitedEnough) {
                     // The caller may itself hold the lock that stops the probe, and no request would store the value later.
-                    return insists() && sharing.requests().isEmpty() && !lockSeen ? accept(direct()) : postpone();
+                    return insists() && sharing.requests().isEmpty() && !lockSeen ? accept(direct(held.baseline)) : postpone();
                 }
             }
             if (round == ROUNDS_MAX) {
@@ -123,19 +128,51 @@ final class Sampler {
     }
 
     /** Holds the object's monitor, because the request may have passed the object to a thread that we know nothing of. */
-    private Sample direct() {
+    private Sample direct(byte[] expected) {
         if (callerHoldsLock) {
-            return serialize();
+            return serialize(expected);
         }
         synchronized (held.value) {
-            return serialize();
+            return serialize(expected);
         }
     }
 
-    private Sample serialize() {
-        byte[] baseline = held.baseline;
-        return baseline != null && attributes.serializer.matches(held.value, baseline) ? Sample.of(baseline)
-                : Sample.take(attributes.serializer, held.value, false);
+    private Sample serialize(byte[] expected) {
+        return expected != null && attributes.serializer.matches(held.value, expected) ? Sample.of(expected)
+                : Sample.take(attributes.serializer, held.value, true);
+    }
+
+    /** Reports whether the caller itself is halfway through an update, which its next commit will store. It looks only once. */
+    private boolean isUnfinished(Sample sample) {
+        if (!callerMayUpdate || held.baseline == null || Arrays.equals(sample.bytes(), held.baseline)) {
+            return false;
+        }
+        callerMayUpdate = false;
+        return updates(sample).byCaller();
+    }
+
+    /**
+     * Makes sure that a changed object is not in the hands of a thread to which a request has passed it. It returns the state to store, or
+     * null if the object counts as shared from now on. A new array has no locks inside, and is not worth the check.
+     */
+    private Sample verify(Sample first, Sharing sharing) {
+        if (isHarmless(first, sharing) || first.failure() instanceof TooLargeException || Thread.holdsLock(held.value)
+                || held.baseline == null && held.value.getClass().isArray() && first.parts().size() == 1) {
+            return first;
+        }
+        Sample sample = first;
+        for (int round = 0; round < VERIFICATIONS_MAX && !updates(sample).isLocked(); round++) {
+            Sample again = direct(sample.bytes());
+            if (again.agreesWith(sample)) {
+                return sample;
+            }
+            sample = again;
+        }
+        if (held.handouts != sharing.handouts() || !updates(sample).isLockedInside() && !updates(sample).byWorker(true)) {
+            return sample;
+        }
+        attributes.escaped(held);
+        return null;
     }
 
     private static boolean isHarmless(Sample sample, Sharing sharing) {
@@ -159,28 +196,18 @@ final class Sampler {
         boolean quiet = blocked || System.nanoTime() - sameSinceNanos >= QUIET_NANOS
                 // A progress counter is never quiet for long. A pause will do if the writers' stacks show all that they are doing.
                 || System.nanoTime() - startNanos >= 2 * QUIET_NANOS
-                        && writers.stream().allMatch(claim -> Progress.of(claim.holder.thread()).isKnown());
-        lockSeen = (quiet || held.postponed) && isAnyUpdating(writers, blocked);
+                        && writers.stream().noneMatch(claim -> Progress.mayAwaitWorker(claim.holder.thread()));
+        lockSeen = (quiet || held.postponed) && updates(sample).byOthers(writers, blocked, insists());
         if (!quiet || lockSeen) {
             return false;
         }
         // An update may have ended just before the threads were examined, and the next may have reached the same state.
-        lockSeen = !sample.agreesWith(observe(sharing)) || isAnyUpdating(writers, blocked);
+        lockSeen = !sample.agreesWith(observe(sharing)) || updates(sample).byOthers(writers, blocked, insists());
         return !lockSeen;
     }
 
-    private boolean isAnyUpdating(List<Claim> writers, boolean blocked) {
-        boolean overdue = held.postponed && System.nanoTime() - held.postponedSinceNanos > SUSPICION_MAX_NANOS;
-        boolean suspects = attributes.commitsLater && !overdue && held.baseline != null; // A suspicion does not hold back a new value.
-        for (Claim request : writers) {
-            if (blocked ? request.place().monitors() == Locking.CERTAIN : request.isUpdating(attributes.frames, suspects)) {
-                return true;
-            }
-        }
-        // The locks of a job may be about other sessions. Jobs do not suspect each other, because neither would ever store the object.
-        boolean suspectsJobs = suspects && (!insists() || held.jobs.stream().noneMatch(Claim::isCallers));
-        return !overdue && held.jobs.stream().filter(job -> job.mayHaveWritten() && !Locks.waitsForCaller(job.holder.thread()))
-                .anyMatch(job -> job.isUpdating(attributes.frames, suspectsJobs));
+    private Updates updates(Sample sample) {
+        return new Updates(attributes, held, sample);
     }
 
     /** Reports whether a job has set the value, and expects it to be stored when that call returns. */
@@ -202,29 +229,13 @@ final class Sampler {
 
     /** Remembers a sample, which may be null, and reports whether the object has stayed the same and unlocked. */
     private boolean note(Sample sample) {
-        lockSeen = sample != null && isLocked(sample);
+        lockSeen = sample != null && updates(sample).isLocked();
         boolean steady = sample != null && !lockSeen && sample.agreesWith(last);
         if (!steady) {
             sameSinceNanos = System.nanoTime();
         }
         last = lockSeen ? null : sample;
         return steady;
-    }
-
-    private boolean isLocked(Sample sample) {
-        List<Object> locks = Stream.concat(sample.parts().stream(), attributes.likelyLocks().stream())
-                .filter(lock -> !Thread.holdsLock(lock)).toList();
-        Probe<Boolean> probe = held.stuckPass;
-        if (probe != null && probe.isStuck() && !Thread.holdsLock(held.passing)
-                || locks.stream().anyMatch(Locks::isTaken)) {
-            return true;
-        }
-        probe = new Probe<>(() -> locks.stream().allMatch(lock -> {
-            held.passing = lock;
-            return Locks.pass(lock);
-        }));
-        held.stuckPass = probe.await() == null ? probe : null;
-        return probe.await() == null;
     }
 
     private Sample accept(Sample sample) {

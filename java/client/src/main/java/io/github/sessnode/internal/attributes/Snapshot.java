@@ -2,32 +2,39 @@ package io.github.sessnode.internal.attributes;
 
 import io.github.sessnode.internal.attributes.Entry.Held;
 import io.github.sessnode.internal.attributes.Holder.Write;
-import io.github.sessnode.internal.locks.Locking;
+import io.github.sessnode.internal.locks.Evidence;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /** The serialized values that one commit may have to store. Serializing runs the application's code, so it precedes the commit's turn. */
 public final class Snapshot {
     /** Has no values. It serves a caller who only needs the turn. */
-    public static final Snapshot EMPTY = new Snapshot();
+    public static final Snapshot EMPTY = new Snapshot(Stage.SAVING);
+    /** A stream or a job can stay in one block for good, so a lock without a visible update delays a change no longer than this. */
+    public static final long SUSPICION_MAX_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** Of several changes to one attribute, the newest comes first. */
     final List<Change> changes = new ArrayList<>();
     private final List<String> differing = new ArrayList<>();
+    private final Stage stage;
     private boolean deferred;
 
     /** How far a request has come when it commits. */
     public enum Stage {
         /** The response begins, and another commit precedes its end. If the request holds a lock, its changes are left to that one. */
         STREAMING,
-        /** The visitor may act on the response, but the application's code goes on. */
+        /** The visitor may act on the response, but the application's code goes on. Only a visibly unfinished update is left out. */
         ANSWERING,
+        /** The application itself asks for the commit, so its own update is complete. */
+        SAVING,
         /** The application's code has returned. */
         FINISHED
     }
 
-    Snapshot() {
+    Snapshot(Stage stage) {
+        this.stage = stage;
     }
 
     /** Reports whether an attribute was set, removed or changed in place. */
@@ -89,9 +96,9 @@ public final class Snapshot {
     }
 
     /** Leaves to a later commit what the caller may be updating. A mere suspicion of a lock does not hold back a new value. */
-    void defer(Locking locking) {
-        deferred = locking != Locking.NONE && changes.removeIf(change -> !Names.isReserved(change.entry.name)
-                && (locking == Locking.CERTAIN || change.held != null && change.held.mutable && change.held.baseline != null));
+    void defer(Evidence locking) {
+        deferred = locking != Evidence.NONE && changes.removeIf(change -> !Names.isReserved(change.entry.name)
+                && (locking == Evidence.CERTAIN || change.held != null && change.held.mutable && change.held.baseline != null));
     }
 
     void serialize(Attributes attributes, Holder holder, boolean callerHoldsLock) {
@@ -104,7 +111,7 @@ public final class Snapshot {
             } else if (!held.mutable) {
                 change.sample = Sample.take(attributes.serializer, held.value, false);
             } else {
-                change.sample = new Sampler(attributes, holder, change, callerHoldsLock).sample();
+                change.sample = new Sampler(attributes, holder, change, callerHoldsLock, stage == Stage.ANSWERING).sample();
             }
             if (change.sample != null && (change.explicit || !Arrays.equals(change.sample.bytes(), held.baseline))) {
                 differing.add(change.entry.name);

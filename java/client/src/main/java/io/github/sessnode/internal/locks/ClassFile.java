@@ -7,46 +7,56 @@ import java.lang.reflect.Modifier;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
-/** Reads the calls and exception handlers of a class's methods. Chapters 4 and 6 of the JVM specification define the format. */
+/** Reads the calls and exception handlers of a class's methods. Chapter 4 of the JVM specification defines the format. */
 final class ClassFile {
-    private static final int POP = 0x57;
-    private static final int POP2 = 0x58;
-    private static final int IINC = 0x84;
-    private static final int TABLESWITCH = 0xaa;
-    private static final int LOOKUPSWITCH = 0xab;
-    private static final int PUTSTATIC = 0xb3;
-    private static final int PUTFIELD = 0xb5;
-    private static final int INVOKEVIRTUAL = 0xb6;
-    private static final int INVOKEINTERFACE = 0xb9;
-    private static final int ATHROW = 0xbf;
-    private static final int MONITOREXIT = 0xc3;
-    private static final int WIDE = 0xc4;
-    /** The length of each instruction by its opcode, in groups of 16. The length is 0 if it varies. */
-    private static final String LENGTHS = "1111111111111111" + "2323322222111111" + "1111111111111111" + "1111112222211111"
-            + "1111111111111111" + "1111111111111111" + "1111111111111111" + "1111111111111111"
-            + "1111311111111111" + "1111111113333333" + "3333333332001111" + "1133333335532311" + "3311043355";
-
     private final Object[] constants;
+    /** These are the methods of the class's lambdas, by the index of their bootstrap method. */
+    private final Map<Integer, Pair> lambdas = new HashMap<>();
+    private String className;
 
     /** A constant that consists of the indexes of two others. */
     private record Pair(int first, int second) {
     }
 
-    /** A call of a method, or a write to a field. */
-    record Call(String owner, String name, String descriptor, int line, boolean ignoresResult) {
+    /** A constant that is a handle for the member with this index. */
+    private record Handle(int member) {
+    }
+
+    enum Kind { INVOKE, LAMBDA, READ, WRITE, STATIC_WRITE }
+
+    /** A call of a method, the creation of a lambda, or an access to a field. A write to an array has the owner {@link Shape#ARRAY}. */
+    record Call(Kind kind, String owner, String name, String descriptor, int offset, int line, boolean ignoresResult) {
+        String parameters() {
+            return descriptor.substring(0, descriptor.indexOf(')') + 1);
+        }
+
+        /** Reports whether the method's result or the field has a type. */
+        boolean yields(String type) {
+            return descriptor.startsWith(Shape.descriptorOf(type), parameters().length());
+        }
+
+        boolean hasEffect() {
+            return kind != Kind.LAMBDA && kind != Kind.READ && !owner.equals(Shape.ARRAY);
+        }
     }
 
     /** The lines of a synchronized block, a try with a finally block or a try with resources, and the calls that clean up after it. */
     record Block(Set<Integer> lines, boolean isSynchronized, List<Call> cleanup) {
     }
 
-    record Method(String name, String descriptor, Set<Integer> lines, List<Call> calls, List<Block> blocks) {
+    record Method(String owner, String name, String descriptor, Code code, Set<Integer> lines, List<Call> calls, List<Block> blocks) {
+        Stream<Call> effects() {
+            return calls.stream().filter(Call::hasEffect);
+        }
     }
 
     private ClassFile(int constantCount) {
@@ -60,10 +70,14 @@ final class ClassFile {
             take(in, 8); // Skip the magic number and the version.
             ClassFile file = new ClassFile(in.getChar());
             file.readConstants(in);
-            take(in, 6); // Skip the flags, the class and its superclass.
+            take(in, 2); // Skip the flags.
+            file.className = file.nameOfClass(in.getChar());
+            take(in, 2); // Skip the superclass.
             take(in, 2 * in.getChar()); // Skip the interfaces.
             file.readMembers(in); // The fields come first.
-            return file.readMembers(in);
+            List<Supplier<Method>> methods = file.readMembers(in);
+            file.attributes(in, "BootstrapMethods").forEach(file::readLambdas);
+            return methods.stream().map(Supplier::get).toList();
         } catch (BufferUnderflowException | IndexOutOfBoundsException | ClassCastException e) {
             throw new IOException("malformed class file", e);
         }
@@ -76,10 +90,11 @@ final class ClassFile {
             constants[index] = switch (tag) {
                 case 1 -> UTF_8.decode(take(in, in.getChar())).toString();
                 case 7 -> in.getChar(); // This names a class.
-                case 9, 10, 11, 12 -> new Pair(in.getChar(), in.getChar()); // This is a class and its member, or a name and its type.
+                // This is a class and its member, a name and its type, or a bootstrap method and its call site.
+                case 9, 10, 11, 12, 18 -> new Pair(in.getChar(), in.getChar());
                 case 8, 16, 19, 20 -> take(in, 2);
-                case 15 -> take(in, 3);
-                case 3, 4, 17, 18 -> take(in, 4);
+                case 15 -> new Handle(take(in, 3).getChar(1));
+                case 3, 4, 17 -> take(in, 4);
                 case 5, 6 -> take(in, 8);
                 default -> throw new IOException("unknown kind of constant: " + tag);
             };
@@ -87,21 +102,38 @@ final class ClassFile {
         }
     }
 
-    private List<Method> readMembers(ByteBuffer in) {
-        List<Method> methods = new ArrayList<>();
+    /** The code is read later, because the table of lambdas follows the methods. */
+    private List<Supplier<Method>> readMembers(ByteBuffer in) {
+        List<Supplier<Method>> methods = new ArrayList<>();
         for (int left = in.getChar(); left > 0; left--) {
             boolean isSynchronized = Modifier.isSynchronized(in.getChar());
             String name = (String) constants[in.getChar()];
             String descriptor = (String) constants[in.getChar()];
-            attributes(in, "Code").forEach(code -> methods.add(readMethod(name, descriptor, isSynchronized, code)));
+            attributes(in, "Code").forEach(code -> methods.add(() -> readMethod(name, descriptor, isSynchronized, code)));
         }
         return methods;
     }
 
+    private void readLambdas(ByteBuffer in) {
+        int count = in.getChar();
+        for (int index = 0; index < count; index++) {
+            take(in, 2); // Skip the bootstrap method itself.
+            ByteBuffer arguments = take(in, 2 * in.getChar());
+            // The second argument of LambdaMetafactory is the method that implements the lambda.
+            if (arguments.limit() > 2 && constants[arguments.getChar(2)] instanceof Handle handle) {
+                lambdas.put(index, (Pair) constants[handle.member]);
+            }
+        }
+    }
+
     private Method readMethod(String name, String descriptor, boolean isSynchronized, ByteBuffer in) {
         take(in, 4); // Skip the sizes of the stack and of the local variables.
-        ByteBuffer code = take(in, in.getInt());
-        ByteBuffer handlers = take(in, 8 * in.getChar());
+        ByteBuffer instructions = take(in, in.getInt());
+        List<Code.Handler> handlers = new ArrayList<>();
+        for (int left = in.getChar(); left > 0; left--) {
+            handlers.add(new Code.Handler(in.getChar(), in.getChar(), in.getChar(), nameOfClass(in.getChar())));
+        }
+        Code code = new Code(instructions, handlers);
         NavigableMap<Integer, Integer> lines = new TreeMap<>(Map.of(0, -1)); // A frame without a line number reports -1.
         for (ByteBuffer table : attributes(in, "LineNumberTable")) {
             for (int left = table.getChar(); left > 0; left--) {
@@ -109,68 +141,75 @@ final class ClassFile {
             }
         }
         NavigableMap<Integer, Call> calls = readCalls(code, lines);
-        List<Block> blocks = readBlocks(handlers, code, lines, calls);
+        List<Block> blocks = readBlocks(code, lines, calls);
         if (isSynchronized) {
             blocks.add(new Block(Set.copyOf(lines.values()), true, List.of()));
         }
-        return new Method(name, descriptor, Set.copyOf(lines.values()), List.copyOf(calls.values()), blocks);
+        return new Method(className, name, descriptor, code, Set.copyOf(lines.values()), List.copyOf(calls.values()), blocks);
     }
 
     /** Returns the calls by their offsets in the code. */
-    private NavigableMap<Integer, Call> readCalls(ByteBuffer code, NavigableMap<Integer, Integer> lines) {
+    private NavigableMap<Integer, Call> readCalls(Code code, NavigableMap<Integer, Integer> lines) {
         NavigableMap<Integer, Call> calls = new TreeMap<>();
-        for (int offset = 0; offset < code.limit(); offset = next(code, offset)) {
-            int opcode = opcode(code, offset);
-            if (opcode >= INVOKEVIRTUAL && opcode <= INVOKEINTERFACE || opcode == PUTFIELD || opcode == PUTSTATIC) {
-                Pair target = (Pair) constants[code.getChar(offset + 1)];
+        for (int offset = 0; offset < code.length(); offset = code.next(offset)) {
+            int opcode = code.opcode(offset);
+            int line = lines.floorEntry(offset).getValue();
+            Pair target = targetOf(code, offset);
+            if (target != null) {
                 Pair member = (Pair) constants[target.second];
-                String owner = ((String) constants[(Character) constants[target.first]]).replace('/', '.');
-                int line = lines.floorEntry(offset).getValue();
-                int following = opcode(code, next(code, offset));
-                calls.put(offset, new Call(owner, (String) constants[member.first], (String) constants[member.second], line,
-                        following == POP || following == POP2));
+                int following = code.opcode(code.next(offset));
+                calls.put(offset, new Call(kindOf(opcode), nameOfClass(target.first), (String) constants[member.first],
+                        (String) constants[member.second], offset, line, following == Code.POP || following == Code.POP2));
+            } else if (opcode >= Code.IASTORE && opcode <= Code.SASTORE) {
+                calls.put(offset, new Call(Kind.WRITE, Shape.ARRAY, "[]", "", offset, line, false));
             }
         }
         return calls;
     }
 
-    private List<Block> readBlocks(ByteBuffer handlers, ByteBuffer code, NavigableMap<Integer, Integer> lines,
-            NavigableMap<Integer, Call> calls) {
+    /** Returns the class and the member that an instruction uses, or null. */
+    private Pair targetOf(Code code, int offset) {
+        int opcode = code.opcode(offset);
+        if (opcode == Code.INVOKEDYNAMIC) {
+            return lambdas.get(((Pair) constants[code.constant(offset)]).first);
+        }
+        return opcode >= Code.PUTSTATIC && opcode <= Code.INVOKEINTERFACE ? (Pair) constants[code.constant(offset)] : null;
+    }
+
+    private static Kind kindOf(int opcode) {
+        return switch (opcode) {
+            case Code.PUTSTATIC -> Kind.STATIC_WRITE;
+            case Code.GETFIELD -> Kind.READ;
+            case Code.PUTFIELD -> Kind.WRITE;
+            case Code.INVOKEDYNAMIC -> Kind.LAMBDA;
+            default -> Kind.INVOKE;
+        };
+    }
+
+    private static List<Block> readBlocks(Code code, NavigableMap<Integer, Integer> lines, NavigableMap<Integer, Call> calls) {
         List<Block> blocks = new ArrayList<>();
-        while (handlers.hasRemaining()) {
-            Set<Integer> covered = Set.copyOf(lines.subMap(lines.floorKey((int) handlers.getChar()), (int) handlers.getChar()).values());
-            int start = handlers.getChar();
-            int caught = handlers.getChar();
+        for (Code.Handler handler : code.handlers) {
+            Set<Integer> covered = Set.copyOf(lines.subMap(lines.floorKey(handler.start()), handler.end()).values());
+            int start = handler.target();
             int end = start;
-            while (end < code.limit() && opcode(code, end) != ATHROW) {
-                end = next(code, end);
+            while (end < code.length() && code.opcode(end) != Code.ATHROW) {
+                end = code.next(end);
             }
-            List<Call> cleanup = List.copyOf(calls.subMap(start, end).values());
-            if (caught == 0) {
+            List<Call> cleanup = calls.subMap(start, end).values().stream().filter(Call::hasEffect).toList();
+            if (handler.type() == null) {
                 // The handler of a synchronized block stores the exception, loads the object and leaves its monitor.
-                int third = end > next(code, start) ? next(code, next(code, start)) : end;
-                blocks.add(new Block(covered, third < end && opcode(code, third) == MONITOREXIT, cleanup));
-            } else if (constants[(Character) constants[caught]].equals("java/lang/Throwable")
-                    && !cleanup.isEmpty() && cleanup.get(0).name.equals("close")) {
+                int third = end > code.next(start) ? code.next(code.next(start)) : end;
+                blocks.add(new Block(covered, third < end && code.opcode(third) == Code.MONITOREXIT, cleanup));
+            } else if (handler.type().equals("java.lang.Throwable") && !cleanup.isEmpty() && cleanup.get(0).name.equals("close")) {
                 blocks.add(new Block(covered, false, cleanup.subList(0, 1)));
             }
         }
         return blocks;
     }
 
-    /** Returns the offset of the instruction that follows another. */
-    private static int next(ByteBuffer code, int offset) {
-        int table = offset + 4 & ~3; // The operands of a switch are aligned.
-        return Math.max(offset + 1, switch (opcode(code, offset)) {
-            case TABLESWITCH -> table + 12 + 4 * (code.getInt(table + 8) - code.getInt(table + 4) + 1);
-            case LOOKUPSWITCH -> table + 8 + 8 * code.getInt(table + 4);
-            case WIDE -> offset + (opcode(code, offset + 1) == IINC ? 6 : 4);
-            default -> offset + LENGTHS.charAt(opcode(code, offset)) - '0';
-        });
-    }
-
-    private static int opcode(ByteBuffer code, int offset) {
-        return Byte.toUnsignedInt(code.get(offset));
+    /** Returns null for the index 0. */
+    private String nameOfClass(int index) {
+        return index == 0 ? null : ((String) constants[(Character) constants[index]]).replace('/', '.');
     }
 
     /** Reads a table of attributes, and returns the contents of those that have a name. */

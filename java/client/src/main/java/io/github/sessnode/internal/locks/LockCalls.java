@@ -2,15 +2,13 @@ package io.github.sessnode.internal.locks;
 
 import io.github.sessnode.internal.locks.ClassFile.Call;
 import io.github.sessnode.internal.locks.ClassFile.Method;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Decides from a method's code whether one of its lines runs under a lock, wherever that lock is kept. One thread uses it. */
 final class LockCalls {
@@ -20,47 +18,46 @@ final class LockCalls {
     private static final Pattern TAKING = Pattern.compile("(lock|acquire|tryAcquire)\\w*|try\\w*Lock");
     private static final Pattern RELEASING = Pattern.compile("(unlock|release)\\w*|close");
     private static final Pattern JOINING = Pattern.compile("add|put|putIfAbsent|incrementAndGet|getAndIncrement|compareAndSet");
+    private static final Pattern CLAIMING = Pattern.compile("java\\.util\\..*(Set\\.add|\\.(compareAndSet|getAndSet|putIfAbsent))");
+    private static final Pattern FREEING = Pattern.compile("set|lazySet|compareAndSet|remove");
     private static final Pattern LEAVING = Pattern.compile("un(subscribe|register)\\w*|remove\\w*Listener");
     /** A finally block that uses only these classes releases no lock. */
     private static final List<String> HARMLESS = List.of("jakarta.servlet.jsp.", "javax.servlet.jsp.", "org.apache.jasper.",
             "jakarta.servlet.ServletOutputStream", "javax.servlet.ServletOutputStream", "java.io.", "java.lang.", "java.util.logging.",
             "java.util.zip.", "org.slf4j.");
 
-    private final Function<String, List<Method>> reader;
-    private final Map<String, List<Method>> classes = new HashMap<>();
+    private final Classes classes;
 
     private enum Effect { NONE, TAKES, RELEASES }
 
     /** What surrounds a line. Monitors are apart from the other locks, because {@code Object.wait} frees them. */
-    record Line(boolean isSynchronized, Locking locking) {
+    record Line(boolean isSynchronized, Evidence locking) {
     }
 
-    /** The reader returns the methods of a class, or none if it has no readable file. */
-    LockCalls(Function<String, List<Method>> reader) {
-        this.reader = reader;
+    LockCalls(Classes classes) {
+        this.classes = classes;
     }
 
     Line examine(StackTraceElement frame) {
         int line = frame.getLineNumber();
-        List<Method> methods = methodsOf(frame.getClassName(), frame.getMethodName()).stream()
-                .filter(method -> method.lines().contains(line)).toList();
+        List<Method> methods = classes.methodsAt(frame);
         boolean isSynchronized = methods.stream().flatMap(method -> method.blocks().stream())
                 .anyMatch(block -> block.isSynchronized() && block.lines().contains(line));
-        Locking locking = Locking.NONE;
+        Evidence locking = Evidence.NONE;
         if (methods.stream().anyMatch(method -> holdsLock(method, line))) {
-            locking = Locking.CERTAIN;
-        } else if (methods.stream().anyMatch(method -> mayRelease(method, line) || commitsLater(method, line))
+            locking = Evidence.CERTAIN;
+        } else if (methods.stream().anyMatch(method -> mayRelease(method, line) || commitsLater(method, line) || holdsFlag(method, line))
                 || methods.isEmpty() && Packages.isJsp(frame.getClassName())) {
-            locking = Locking.POSSIBLE;
+            locking = Evidence.POSSIBLE;
         }
         return new Line(isSynchronized, locking);
     }
 
     /** Reports whether a method returns with a lock that another method of its class releases. */
     boolean keepsLock(String className, String methodName) {
-        return methodsOf(className, methodName).stream()
+        return classes.methodsNamed(className, methodName).stream()
                 .anyMatch(method -> !linesWith(Effect.TAKES, method).isEmpty() && linesWith(Effect.RELEASES, method).isEmpty())
-                && classes.get(className).stream().anyMatch(method -> !linesWith(Effect.RELEASES, method).isEmpty());
+                && classes.methodsOf(className).stream().anyMatch(method -> !linesWith(Effect.RELEASES, method).isEmpty());
     }
 
     /**
@@ -75,7 +72,7 @@ final class LockCalls {
     }
 
     private NavigableSet<Integer> linesWith(Effect effect, Method method) {
-        return method.calls().stream().filter(call -> effectOf(call, DEPTH_MAX) == effect).map(Call::line)
+        return method.effects().filter(call -> effectOf(call, DEPTH_MAX) == effect).map(Call::line)
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
@@ -93,8 +90,7 @@ final class LockCalls {
         if (!isOwn || depth == 0) {
             return Effect.NONE;
         }
-        Set<Effect> effects = methodsOf(call.owner(), call.name()).stream().filter(method -> method.descriptor().equals(call.descriptor()))
-                .flatMap(method -> method.calls().stream()).map(inner -> effectOf(inner, depth - 1))
+        Set<Effect> effects = innerCalls(call).map(inner -> effectOf(inner, depth - 1))
                 .filter(effect -> effect != Effect.NONE).collect(Collectors.toSet());
         return effects.size() == 1 ? effects.iterator().next() : Effect.NONE;
     }
@@ -106,7 +102,7 @@ final class LockCalls {
 
     /** A long poll joins a collection or a count, and leaves it in a finally block. A lock would have to check the result of joining. */
     private static boolean unsubscribes(Call cleanup, Method method) {
-        List<Call> joins = method.calls().stream()
+        List<Call> joins = method.effects()
                 .filter(call -> call.owner().equals(cleanup.owner()) && JOINING.matcher(call.name()).matches()).toList();
         return LEAVING.matcher(cleanup.name()).matches()
                 || cleanup.owner().startsWith("java.util.") && joins.stream().allMatch(Call::ignoresResult)
@@ -114,10 +110,23 @@ final class LockCalls {
     }
 
     private static boolean commitsLater(Method method, int line) {
-        return method.calls().stream().anyMatch(call -> call.line() > line && call.name().startsWith("commit"));
+        return method.effects().anyMatch(call -> call.line() > line && call.name().startsWith("commit"));
     }
 
-    private List<Method> methodsOf(String className, String name) {
-        return classes.computeIfAbsent(className, reader).stream().filter(method -> method.name().equals(name)).toList();
+    /** A home-made lock needs no finally block. It checks the result of an atomic step, and later undoes that step. */
+    private boolean holdsFlag(Method method, int line) {
+        return method.effects().filter(call -> call.line() < line).flatMap(this::withInner)
+                .filter(call -> CLAIMING.matcher(call.owner() + "." + call.name()).matches() && !call.ignoresResult())
+                .anyMatch(claim -> method.effects().filter(call -> call.line() > line).flatMap(this::withInner)
+                        .anyMatch(call -> call.owner().equals(claim.owner()) && FREEING.matcher(call.name()).matches()));
+    }
+
+    private Stream<Call> withInner(Call call) {
+        return Packages.isOfApplication(call.owner()) ? innerCalls(call) : Stream.of(call);
+    }
+
+    private Stream<Call> innerCalls(Call call) {
+        return classes.methodsNamed(call.owner(), call.name()).stream().filter(method -> method.descriptor().equals(call.descriptor()))
+                .flatMap(Method::effects);
     }
 }

@@ -1,6 +1,7 @@
 package io.github.sessnode.internal.locks;
 
 import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -30,9 +31,14 @@ final class LockFields {
     private LockFields() {
     }
 
-    /** Reports whether another thread holds the lock in a field of an object, which may be static or transient. */
-    static boolean isAnyTaken(Object object) {
-        return FIELDS.get(object.getClass()).stream().anyMatch(field -> Locks.isTakenLock(read(field, object)));
+    /** Reports whether another thread holds the lock in a field of an object, which may be transient. */
+    static boolean isAnyTaken(Object object, boolean withStatic) {
+        for (Field field : FIELDS.get(object.getClass())) {
+            if ((withStatic || !Modifier.isStatic(field.getModifiers())) && Locks.isTakenLock(read(field, object))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns the value of a field, or null if its module is closed. */

@@ -2,9 +2,6 @@ package io.github.sessnode.internal.locks;
 
 import io.github.sessnode.internal.locks.LockCalls.Line;
 import java.io.File;
-import java.io.FileInputStream;
-import java.io.IOException;
-import java.io.InputStream;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -13,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Finds out from the frames of a thread's stack, and from an application's class files, whether the thread holds a lock. */
+/** Finds out from the frames of a thread's stack, and from an application's class files, whether the thread is updating a value. */
 public final class LockFrames {
     private static final int LINES_MAX = 10_000;
     /** A servlet that starts at its first request can bring further hooks. */
@@ -22,6 +19,7 @@ public final class LockFrames {
     private final ClassLoader loader;
     private final File jspDirectory;
     private final Map<Key, Line> lines = new ConcurrentHashMap<>();
+    private final Map<Key, Writes> writes = new ConcurrentHashMap<>();
     private final Supplier<List<Hook>> hooks;
     private volatile List<Hook> knownHooks = List.of();
     private volatile boolean hookKeepsLock;
@@ -35,8 +33,11 @@ public final class LockFrames {
         }
     }
 
-    /** The key has the time of a JSP's class file, because JSPs are recompiled. */
-    private record Key(StackTraceElement frame, long compiledMillis) {
+    /** The key has the time of a JSP's class file, because JSPs are recompiled. Locks do not depend on a shape, so theirs is null. */
+    private record Key(Place.Frame frame, Shape shape, long compiledMillis) {
+        static Key of(Place.Frame frame, Shape shape, Classes classes) {
+            return new Key(frame, shape, classes.compiledMillis(frame.element().getClassName()));
+        }
     }
 
     /** The directory has the classes of compiled JSPs, and may be null. */
@@ -47,31 +48,67 @@ public final class LockFrames {
     }
 
     /** Returns what the code at a place shows about its locks. */
-    public Locking lockingAt(Place place) {
-        if (place.monitors() == Locking.CERTAIN) {
-            return Locking.CERTAIN;
+    public Evidence lockingAt(Place place) {
+        if (place.monitors() == Evidence.CERTAIN) {
+            return Evidence.CERTAIN;
         }
-        Locking result = place.isEnclosed() || !place.frames().isEmpty() && anyHookKeepsLock() ? Locking.POSSIBLE : Locking.NONE;
+        Evidence result = place.isEnclosed() || !place.frames().isEmpty() && anyHookKeepsLock() ? Evidence.POSSIBLE : Evidence.NONE;
         boolean freed = place.waitsOnCondition();
-        for (StackTraceElement frame : place.frames()) {
-            Line line = lineOf(frame);
-            if (line.isSynchronized() && place.monitors() == Locking.POSSIBLE) {
-                return Locking.CERTAIN;
+        Classes classes = new Classes(loader, jspDirectory);
+        for (Place.Frame frame : place.frames()) {
+            Line line = remember(lines, Key.of(frame, null, classes), () -> new LockCalls(classes).examine(frame.element()));
+            if (line.isSynchronized() && place.monitors() == Evidence.POSSIBLE) {
+                return Evidence.CERTAIN;
             }
-            if (freed && line.locking() == Locking.CERTAIN) {
+            if (freed && line.locking() == Evidence.CERTAIN) {
                 freed = false; // The locks of outer frames are still held.
-            } else if (line.locking() == Locking.CERTAIN || !frame.getMethodName().startsWith("doFilter")) {
+            } else if (line.locking() == Evidence.CERTAIN || !frame.element().getMethodName().startsWith("doFilter")) {
                 result = result.max(line.locking()); // Most filters have a finally block, which would make every request suspect.
             }
         }
         return result;
     }
 
+    /**
+     * Returns what a thread that has a value is doing with it.
+     *
+     * @param wasReadingHere whether the thread was at the same place before it had changed the value
+     * @param awaitsWorker whether another thread may be working for it
+     */
+    public Activity activityAt(Place place, Shape shape, boolean wasReadingHere, boolean awaitsWorker) {
+        Evidence locking = lockingAt(place);
+        if (locking == Evidence.NONE && !awaitsWorker) {
+            return Activity.NONE;
+        }
+        Writes around = writesAt(place, shape);
+        if (awaitsWorker && around.isDelegated()) {
+            return new Activity(locking, true);
+        }
+        // A thread that is back at the same place can only have written in a loop. Two mere possibilities do not add up to an update.
+        boolean isCleared = switch (locking) {
+            case NONE -> true;
+            case POSSIBLE -> around.areAbsent() || wasReadingHere && around.inLoop() != Evidence.CERTAIN;
+            case CERTAIN -> wasReadingHere && !awaitsWorker && around.inLoop() == Evidence.NONE;
+        };
+        return isCleared ? Activity.NONE : new Activity(locking, around.surround(true));
+    }
+
+    /** Reports whether a place lies under a lock, and between two writes to a value. */
+    public boolean isBetweenWrites(Place place, Shape shape) {
+        return lockingAt(place) != Evidence.NONE && writesAt(place, shape).surround(true);
+    }
+
+    /** Reports whether a thread that may have a value is between two writes. It needs no lock if its executor is the value's guard. */
+    public boolean isWorkerUpdating(Place place, Shape shape, boolean needsLock) {
+        Writes around = writesAt(place, shape);
+        return around.canReach() && (!needsLock && around.surround(false) || isBetweenWrites(place, shape));
+    }
+
     private boolean anyHookKeepsLock() {
         if (System.nanoTime() - hooksDueNanos >= 0) {
             List<Hook> current = hooks.get();
             if (!current.equals(knownHooks)) {
-                LockCalls calls = new LockCalls(this::read);
+                LockCalls calls = new LockCalls(new Classes(loader, jspDirectory));
                 hookKeepsLock = current.stream().anyMatch(hook -> hook.keepsLock(calls));
                 knownHooks = current;
             }
@@ -80,35 +117,22 @@ public final class LockFrames {
         return hookKeepsLock;
     }
 
-    private Line lineOf(StackTraceElement frame) {
-        File jsp = jspFile(frame.getClassName());
-        Key key = new Key(frame, jsp == null ? 0 : jsp.lastModified());
-        Line line = lines.get(key);
-        if (line == null) {
-            line = new LockCalls(this::read).examine(frame);
-            if (lines.size() >= LINES_MAX) {
-                lines.clear();
+    private Writes writesAt(Place place, Shape shape) {
+        Classes classes = new Classes(loader, jspDirectory);
+        return place.frames().stream()
+                .map(frame -> remember(writes, Key.of(frame, shape, classes), () -> new WriteCalls(classes, shape).examine(frame)))
+                .reduce(Writes.NONE, Writes::and);
+    }
+
+    private static <T> T remember(Map<Key, T> cache, Key key, Supplier<T> examination) {
+        T result = cache.get(key);
+        if (result == null) {
+            result = examination.get();
+            if (cache.size() >= LINES_MAX) {
+                cache.clear();
             }
-            lines.put(key, line);
+            cache.put(key, result);
         }
-        return line;
-    }
-
-    /** Returns no methods if the class has no readable file, as is the case for lambdas and proxies. */
-    private List<ClassFile.Method> read(String className) {
-        File jsp = jspFile(className);
-        try (InputStream in = jsp != null && jsp.exists() ? new FileInputStream(jsp) : loader.getResourceAsStream(pathOf(className))) {
-            return in == null ? List.of() : ClassFile.methodsOf(in.readAllBytes());
-        } catch (IOException | IllegalStateException e) { // The loader of a stopped application throws the latter.
-            return List.of();
-        }
-    }
-
-    private File jspFile(String className) {
-        return jspDirectory != null && Packages.isJsp(className) ? new File(jspDirectory, pathOf(className)) : null;
-    }
-
-    private static String pathOf(String className) {
-        return className.replace('.', '/') + ".class";
+        return result;
     }
 }

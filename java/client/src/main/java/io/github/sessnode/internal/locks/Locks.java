@@ -20,7 +20,12 @@ public final class Locks {
 
     /** Reports whether an object, or one of its fields, is a {@code java.util.concurrent} lock that another thread holds for writing. */
     public static boolean isTaken(Object object) {
-        return isTakenLock(object) || LockFields.isAnyTaken(object);
+        return isTakenLock(object) || LockFields.isAnyTaken(object, true);
+    }
+
+    /** Like {@link #isTaken}, but ignores static fields, whose locks all sessions share. */
+    public static boolean isTakenInside(Object object) {
+        return isTakenLock(object) || LockFields.isAnyTaken(object, false);
     }
 
     static boolean isTakenLock(Object object) {

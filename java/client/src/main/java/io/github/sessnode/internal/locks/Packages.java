@@ -13,12 +13,18 @@ final class Packages {
     private static final List<String> FRAMEWORKS = List.of("java.", "javax.", "jakarta.", "com.fasterxml.", "com.sun.", "freemarker.",
             "io.micrometer.", "io.opentelemetry.", "org.apache.", "org.eclipse.", "org.glassfish.", "org.hibernate.", "org.jboss.",
             "org.springframework.", "org.thymeleaf.", "org.attoparser.", "io.github.sessnode.");
+    /** These call the application's code in loops. */
+    private static final List<String> ITERATING = List.of("java.util.stream.", "org.springframework.jdbc.core.");
 
     private Packages() {
     }
 
     static boolean isJsp(String className) {
         return className.startsWith(JSP);
+    }
+
+    static boolean isIterating(String className) {
+        return isIn(ITERATING, className);
     }
 
     static boolean isOfPlatform(String className) {

@@ -16,22 +16,24 @@ public record Progress(Thread thread, long cpuNanos) {
 
     /** Reads the clock of a thread, which may be null. A virtual thread has none. */
     public static Progress of(Thread thread) {
-        if (thread == null || !IS_EXACT || mayAwaitWorker(thread)) {
+        if (!IS_EXACT || mayAwaitWorker(thread)) {
             return UNKNOWN;
         }
         return thread == Thread.currentThread() ? UNKNOWN : new Progress(thread, THREADS.getThreadCpuTime(Locks.idOf(thread)));
     }
 
-    public boolean isKnown() {
-        return cpuNanos >= 0;
-    }
-
     public boolean hasRestedSince(Progress earlier) {
-        return isKnown() && equals(earlier);
+        return cpuNanos >= 0 && equals(earlier);
     }
 
-    /** Futures and latches park with a blocker that is no condition. Joining a thread or a parallel stream waits without one. */
-    private static boolean mayAwaitWorker(Thread thread) {
+    /**
+     * Reports whether another thread may be working for a request's thread, which is null while the request is suspended. Futures and
+     * latches park with a blocker that is no condition. Joining a thread or a parallel stream waits without one.
+     */
+    public static boolean mayAwaitWorker(Thread thread) {
+        if (thread == null) {
+            return true;
+        }
         Object blocker = LockSupport.getBlocker(thread);
         return blocker == null ? thread.getState() == Thread.State.WAITING : !(blocker instanceof Condition);
     }

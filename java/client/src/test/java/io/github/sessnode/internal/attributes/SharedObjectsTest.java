@@ -65,7 +65,7 @@ class SharedObjectsTest {
             counter.value.incrementAndGet();
             counter.serializations = 0;
             attributes.set(null, "counter", counter);
-            assertEquals(1, commit(attributes.snapshot(null, Stage.ANSWERING)));
+            assertEquals(1, commit(attributes.snapshot(null, Stage.SAVING)));
         }
         request.join();
         assertTrue(counter.serializations <= 3, "the commit polled the object " + counter.serializations + " times");

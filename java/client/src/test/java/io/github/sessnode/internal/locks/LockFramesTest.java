@@ -29,11 +29,11 @@ final class LockFramesTest {
         try {
             Await.until("the thread waits", () -> thread.getState() == Thread.State.WAITING);
             ThreadInfo info = ManagementFactory.getThreadMXBean().getThreadInfo(new long[] {Locks.idOf(thread)}, true, true)[0];
-            Locking want = info.getLockedSynchronizers().length + info.getLockedMonitors().length > 0 ? Locking.CERTAIN : Locking.NONE;
+            Evidence want = info.getLockedSynchronizers().length + info.getLockedMonitors().length > 0 ? Evidence.CERTAIN : Evidence.NONE;
             Place place = Place.of(thread);
             assertEquals(want, FRAMES.lockingAt(place));
             if (!method.equals("onMonitor")) {
-                Place untold = new Place(place.frames(), false, Locking.POSSIBLE, place.waitsOnCondition());
+                Place untold = new Place(place.frames(), false, Evidence.POSSIBLE, place.waitsOnCondition());
                 assertEquals(want, FRAMES.lockingAt(untold), "without the JVM's list of monitors, as for a virtual thread");
             }
         } finally {
@@ -54,7 +54,7 @@ final class LockFramesTest {
 
     @Test
     void jspWithoutAClassFileMayHoldALock() {
-        StackTraceElement frame = new StackTraceElement("org.apache.jsp.cart_jsp", "_jspService", "cart_jsp.java", 1);
-        assertEquals(Locking.POSSIBLE, FRAMES.lockingAt(new Place(List.of(frame), false, Locking.NONE, false)));
+        var frame = new Place.Frame(new StackTraceElement("org.apache.jsp.cart_jsp", "_jspService", "cart_jsp.java", 1), "", true, false);
+        assertEquals(Evidence.POSSIBLE, FRAMES.lockingAt(new Place(List.of(frame), false, Evidence.NONE, false)));
     }
 }

@@ -1,0 +1,30 @@
+package io.github.sessnode.internal.locks;
+
+/**
+ * What the code around a place shows about writes to a value.
+ *
+ * @param before the writes that can have run on the way to the place, apart from earlier rounds of a loop
+ * @param after the writes that can follow
+ * @param inLoop the writes that can run between two visits of the place
+ * @param isDelegated whether the code has made a lambda that writes, which another thread may be running
+ * @param canReach whether the code may have the value although it never asked the session for it
+ */
+record Writes(Evidence before, Evidence after, Evidence inLoop, boolean isDelegated, boolean canReach) {
+    static final Writes NONE = new Writes(Evidence.NONE, Evidence.NONE, Evidence.NONE, false, false);
+    static final Writes UNKNOWN = new Writes(Evidence.POSSIBLE, Evidence.POSSIBLE, Evidence.POSSIBLE, false, false);
+
+    /** Combines the writes of two frames of one stack. */
+    Writes and(Writes other) {
+        return new Writes(before.max(other.before), after.max(other.after), inLoop.max(other.inLoop), isDelegated || other.isDelegated,
+                canReach || other.canReach);
+    }
+
+    boolean areAbsent() {
+        return before.max(after).max(inLoop) == Evidence.NONE;
+    }
+
+    /** Reports whether the place lies between two writes. Only a lock makes one update of several rounds of a loop. */
+    boolean surround(boolean isLocked) {
+        return before == Evidence.CERTAIN && after == Evidence.CERTAIN || isLocked && inLoop == Evidence.CERTAIN;
+    }
+}

@@ -1,0 +1,38 @@
+package com.example;
+
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+
+/** Work that takes several steps. The class is outside our packages, so that it counts as an application's code. */
+public final class Batches {
+    private Batches() {
+    }
+
+    /** Books one side in each round of a loop, so that it waits at the same line before and during the update. */
+    public static void bookInRounds(Ledger ledger, Runnable beforeRound) {
+        for (int round = 0; round < 2; round++) {
+            beforeRound.run();
+            ledger.bookSide(round == 0);
+        }
+    }
+
+    /** Reads the ledger under a monitor, and wakes too often for its CPU time to tell anything. */
+    public static synchronized String export(Ledger ledger, CountDownLatch started, CountDownLatch done) throws InterruptedException {
+        StringBuilder rows = new StringBuilder();
+        while (done.getCount() > 0) {
+            rows.append(ledger.toString());
+            started.countDown();
+            Thread.sleep(5);
+        }
+        return rows.toString();
+    }
+
+    /** Returns a task that replaces the items in two steps, without any lock. */
+    public static Runnable replacing(List<Object> cart, Runnable halfway) {
+        return () -> {
+            cart.clear();
+            halfway.run();
+            cart.add("new");
+        };
+    }
+}

@@ -1,0 +1,147 @@
+package io.github.sessnode.tomcat;
+
+import static io.github.sessnode.tomcat.Server.A;
+import static io.github.sessnode.tomcat.Server.B;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.example.Batches;
+import com.example.Guard;
+import com.example.Ledger;
+import io.github.sessnode.testing.Await;
+import jakarta.servlet.AsyncContext;
+import jakarta.servlet.http.HttpServletRequest;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Neither the CPU times nor the locks of the requests show who is updating an object, so the code of the threads has to. */
+final class UnfinishedUpdatesTest {
+    private static final Site SITE = Site.of("unfinished");
+
+    private final Visitor visitor = SITE.visitor().set(A, "ledger", new Ledger());
+    private final Pause halfway = new Pause();
+
+    @AfterAll
+    static void stop() {
+        SITE.close();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"FLAG", "EXECUTOR"})
+    void bookingIsNotStoredWithHalfOfTheNext(Guard guard) {
+        OpenRequest first = new OpenRequest(visitor, A);
+        first.run((request, response) -> guard.book(request.getSession(), () -> { }));
+        var second = visitor.start(A, (request, response) -> guard.book(request.getSession(), halfway::hold));
+        halfway.awaitReached();
+        first.finish();
+        assertEquals("0/0, then 2/2", storedAround(second, "ledger"));
+    }
+
+    @Test
+    void workerOfASuspendedRequestIsRespected() {
+        OpenRequest writer = new OpenRequest(visitor.set(A, "cart", new ArrayList<>(List.of("old"))), A);
+        writer.run((request, response) -> Site.cart(request.getSession()).add("more"));
+        var replacing = visitor.start(A, (request, response) -> {
+            AsyncContext async = request.startAsync();
+            CompletableFuture.runAsync(Batches.replacing(Site.cart(request.getSession()), halfway::hold)).thenRun(async::complete);
+            return null;
+        });
+        halfway.awaitReached();
+        writer.finish();
+        assertEquals("[old], then [new]", storedAround(replacing, "cart"));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"OWN_LOCK", "DATABASE_ROW", "STATIC_LOCK"})
+    @Tag("slow")
+    void loopThatWasSeenToReadMayWriteAtTheSameLine(Guard guard) {
+        Pause reading = new Pause();
+        Iterator<Pause> pauses = List.of(reading, halfway).iterator();
+        var booking = visitor.start(A, (request, response) -> guard.hold(request.getSession(),
+                () -> Batches.bookInRounds(ledgerOf(request), () -> pauses.next().hold())));
+        reading.awaitReached();
+        visitor.run(A, (request, response) -> {
+            ledgerOf(request);
+            reading.resume();
+            halfway.awaitReached();
+            return null;
+        });
+        assertEquals("0/0, then 1/1", storedAround(booking, "ledger"));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"SESSION", "LOCK_IN_OBJECT", "TRANSIENT_LOCK"})
+    @Tag("slow")
+    void jobThatWasGivenTheObjectIsRespected(Guard guard) {
+        List<CompletableFuture<?>> jobs = new CopyOnWriteArrayList<>();
+        visitor.change(A, session -> {
+            Ledger ledger = (Ledger) session.getAttribute("ledger");
+            jobs.add(CompletableFuture.runAsync(() -> guard.hold(session, ledger, () -> ledger.book(halfway::hold))));
+            halfway.awaitReached();
+        }).get(A, "ledger");
+        var stored = jobs.get(0).thenRun(() -> Await.until("the booking is stored", () -> {
+            SITE.manager(A).backgroundProcess();
+            return !visitor.get(B, "ledger").equals("0/0");
+        }));
+        assertEquals("0/0, then 1/1", storedAround(stored, "ledger"));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"SESSION", "OBJECT", "STATIC_LOCK", "DATABASE_ROW"})
+    void answerInTheMiddleOfAnUpdateLeavesItToTheEnd(Guard guard) {
+        var booking = visitor.start(A, (request, response) -> {
+            response.setStatus(202);
+            PrintWriter out = response.getWriter();
+            return guard.book(request.getSession(), () -> {
+                out.flush();
+                halfway.hold();
+            });
+        });
+        assertEquals("0/0, then 1/1", storedAround(booking, "ledger"));
+    }
+
+    @Test
+    @Tag("slow")
+    void busyExportUnderAMonitorDoesNotHoldBackAChange() throws InterruptedException {
+        CountDownLatch started = new CountDownLatch(60);
+        CountDownLatch done = new CountDownLatch(1);
+        var export = visitor.start(A, (request, response) -> Batches.export(ledgerOf(request), started, done));
+        started.await();
+        visitor.change(A, session -> Guard.OBJECT.book(session, () -> LockSupport.parkNanos(50_000_000)));
+        String during = visitor.get(B, "ledger");
+        done.countDown();
+        export.join();
+        assertEquals("1/1", during);
+    }
+
+    @Test
+    void lockOfARequestThatLacksTheObjectDoesNotHoldBackAChange() {
+        var other = visitor.start(A, (request, response) -> Guard.SESSION.hold(request.getSession(), null, halfway::hold));
+        halfway.awaitReached();
+        visitor.change(A, session -> Guard.OBJECT.book(session, () -> { }));
+        assertEquals("1/1, then 1/1", storedAround(other, "ledger"));
+    }
+
+    private static Ledger ledgerOf(HttpServletRequest request) {
+        return (Ledger) request.getSession().getAttribute("ledger");
+    }
+
+    /** Returns what the other server sees while the work is halfway, and after it. */
+    private String storedAround(CompletableFuture<?> work, String name) {
+        halfway.awaitReached();
+        String during = visitor.get(B, name);
+        halfway.resume();
+        work.join();
+        return during + ", then " + visitor.get(B, name);
+    }
+}
