@@ -1,5 +1,6 @@
 package com.example;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 
@@ -16,11 +17,11 @@ public final class Batches {
         }
     }
 
-    /** Reads the ledger under a monitor, and wakes too often for its CPU time to tell anything. */
-    public static synchronized String export(Ledger ledger, CountDownLatch started, CountDownLatch done) throws InterruptedException {
-        StringBuilder rows = new StringBuilder();
+    /** Copies a value to a list of its own under a monitor, and wakes too often for its CPU time to tell anything. */
+    public static synchronized String export(Object value, CountDownLatch started, CountDownLatch done) throws InterruptedException {
+        List<String> rows = new ArrayList<>();
         while (done.getCount() > 0) {
-            rows.append(ledger.toString());
+            rows.add(value.toString());
             started.countDown();
             Thread.sleep(5);
         }

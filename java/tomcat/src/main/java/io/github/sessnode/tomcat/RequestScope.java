@@ -355,6 +355,7 @@ final class RequestScope implements AsyncListener {
     }
 
     private void suspend() {
+        uses.forEach(use -> use.holder().suspend(request.getMethod(), request.getRequestURI()));
         leave();
         if (!listening) {
             listening = true;

@@ -68,6 +68,7 @@ final class SessnodeSession extends StandardSession {
         id = store.ids.cookie(storedId);
         isValid = true;
         stored.attributes.guardedBy(getSession()); // Tomcat makes the facade without a lock, and applications synchronize on it
+        stored.attributes.usedBy(this::accessingThreads);
     }
 
     /** Makes this a new session, which the next commit creates. */
@@ -339,6 +340,10 @@ final class SessnodeSession extends StandardSession {
         if (!isValid) { // Tomcat's message has the whole id, and the session may live on in the cluster
             throw new IllegalStateException("setAttribute: " + this + " has already been invalidated");
         }
+        if (name != null && isKept() && stored.attributes.isOnlyOfRequests(name, value)) {
+            store.warnOnce("a job sets attribute \"" + name + "\" without having got it from the session, so a request can store it in "
+                    + "the middle of the job's update; call getAttribute in the job before changing the object", null);
+        }
         write(() -> {
             if (name != null && store.settings.unreadable == Unreadable.FAIL && values.readable(name) == null) {
                 values.remove(name); // Tomcat reads the old value first
@@ -479,6 +484,12 @@ final class SessnodeSession extends StandardSession {
     private boolean isAccessing() {
         synchronized (usage) {
             return accessing.contains(Thread.currentThread());
+        }
+    }
+
+    private List<Thread> accessingThreads() {
+        synchronized (usage) {
+            return List.copyOf(accessing);
         }
     }
 

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.Executor;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.apache.catalina.LifecycleException;
@@ -13,10 +14,12 @@ import org.apache.catalina.connector.Connector;
 import org.apache.catalina.startup.Tomcat;
 import org.apache.catalina.util.ServerInfo;
 import org.apache.coyote.http2.Http2Protocol;
+import org.springframework.core.task.VirtualThreadTaskExecutor;
 
 /** An embedded Tomcat on loopback. All tests share two of them, which have a jvmRoute each. */
 final class Server implements AutoCloseable {
     private static final int TIMEOUT_MILLIS = 600_000; // so that a busy machine causes none
+    private static final boolean IS_VIRTUAL = Boolean.getBoolean("tomcat.test.virtual");
     private static final Logger TOMCAT_LOG = Logger.getLogger("org.apache"); // loggers are held weakly
     private static final Logger CLIENT_LOG = Logger.getLogger("io.github.sessnode");
 
@@ -26,6 +29,8 @@ final class Server implements AutoCloseable {
         assertEquals("Apache Tomcat/" + System.getProperty("tomcat.test.version"), ServerInfo.getServerInfo());
     }
 
+    /** Runs each job on a thread of its own, of the same kind as those of the requests. */
+    static final Executor JOBS = IS_VIRTUAL ? new VirtualThreadTaskExecutor() : job -> new Thread(job).start();
     static final Server A = new Server("a", "a");
     static final Server B = new Server("b", "b");
 
@@ -42,7 +47,7 @@ final class Server implements AutoCloseable {
             tomcat.setPort(0);
             tomcat.getConnector().setProperty("address", "127.0.0.1");
             tomcat.getConnector().setProperty("connectionTimeout", String.valueOf(TIMEOUT_MILLIS));
-            tomcat.getConnector().setProperty("useVirtualThreads", String.valueOf(Boolean.getBoolean("tomcat.test.virtual")));
+            tomcat.getConnector().setProperty("useVirtualThreads", String.valueOf(IS_VIRTUAL));
             tomcat.getConnector().setAsyncTimeout(TIMEOUT_MILLIS);
             Http2Protocol http2 = new Http2Protocol();
             http2.setReadTimeout(TIMEOUT_MILLIS);

@@ -10,14 +10,17 @@ import com.example.Ledger;
 import io.github.sessnode.testing.Await;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpSession;
 import java.io.PrintWriter;
+import java.net.http.HttpRequest;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.locks.LockSupport;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -51,11 +54,13 @@ final class UnfinishedUpdatesTest {
     void workerOfASuspendedRequestIsRespected() {
         OpenRequest writer = new OpenRequest(visitor.set(A, "cart", new ArrayList<>(List.of("old"))), A);
         writer.run((request, response) -> Site.cart(request.getSession()).add("more"));
-        var replacing = visitor.start(A, (request, response) -> {
+        String query = Site.query((request, response) -> {
             AsyncContext async = request.startAsync();
-            CompletableFuture.runAsync(Batches.replacing(Site.cart(request.getSession()), halfway::hold)).thenRun(async::complete);
+            Runnable task = Batches.replacing(Site.cart(request.getSession()), halfway::hold);
+            CompletableFuture.runAsync(task, Server.JOBS).thenRun(async::complete);
             return null;
         });
+        var replacing = visitor.send(visitor.request(A, "/page" + query).POST(HttpRequest.BodyPublishers.noBody()));
         halfway.awaitReached();
         writer.finish();
         assertEquals("[old], then [new]", storedAround(replacing, "cart"));
@@ -86,7 +91,7 @@ final class UnfinishedUpdatesTest {
         List<CompletableFuture<?>> jobs = new CopyOnWriteArrayList<>();
         visitor.change(A, session -> {
             Ledger ledger = (Ledger) session.getAttribute("ledger");
-            jobs.add(CompletableFuture.runAsync(() -> guard.hold(session, ledger, () -> ledger.book(halfway::hold))));
+            jobs.add(CompletableFuture.runAsync(() -> guard.hold(session, ledger, () -> ledger.book(halfway::hold)), Server.JOBS));
             halfway.awaitReached();
         }).get(A, "ledger");
         var stored = jobs.get(0).thenRun(() -> Await.until("the booking is stored", () -> {
@@ -113,15 +118,16 @@ final class UnfinishedUpdatesTest {
     @Test
     @Tag("slow")
     void busyExportUnderAMonitorDoesNotHoldBackAChange() throws InterruptedException {
+        visitor.set(A, "cart", new CopyOnWriteArrayList<>());
         CountDownLatch started = new CountDownLatch(60);
         CountDownLatch done = new CountDownLatch(1);
-        var export = visitor.start(A, (request, response) -> Batches.export(ledgerOf(request), started, done));
+        var export = visitor.start(A, (request, response) -> Batches.export(Site.cart(request.getSession()), started, done));
         started.await();
-        visitor.change(A, session -> Guard.OBJECT.book(session, () -> LockSupport.parkNanos(50_000_000)));
-        String during = visitor.get(B, "ledger");
+        visitor.change(A, session -> Site.cart(session).add("tea"));
+        String during = visitor.get(B, "cart");
         done.countDown();
         export.join();
-        assertEquals("1/1", during);
+        assertEquals("[tea]", during);
     }
 
     @Test
@@ -130,6 +136,56 @@ final class UnfinishedUpdatesTest {
         halfway.awaitReached();
         visitor.change(A, session -> Guard.OBJECT.book(session, () -> { }));
         assertEquals("1/1, then 1/1", storedAround(other, "ledger"));
+    }
+
+    @Test
+    void anotherUsersJobDoesNotHoldBackAChangeBesideALongPoll() {
+        CompletableFuture<AsyncContext> poll = new CompletableFuture<>();
+        var answer = visitor.start(A, (request, response) -> {
+            ledgerOf(request);
+            Thread.sleep(100); // Requests that arrive together are suspect.
+            poll.complete(request.startAsync());
+            return null;
+        });
+        poll.join();
+        var job = CompletableFuture.runAsync(() -> new Ledger().book(halfway::hold), Server.JOBS);
+        halfway.awaitReached();
+        visitor.change(A, session -> Guard.OBJECT.book(session, () -> { }));
+        assertEquals("1/1, then 1/1", storedAround(job, "ledger"));
+        poll.join().complete();
+        answer.join();
+    }
+
+    @Test
+    void threadThatHasGoneOnToAnotherSessionDoesNotHoldBackAChange() {
+        HttpSession own = SITE.manager(A).findSession(visitor.cookie).getSession();
+        HttpSession other = SITE.manager(A).findSession(SITE.visitor().set(A, "ledger", new Ledger()).cookie).getSession();
+        var jobs = CompletableFuture.runAsync(() -> {
+            Guard.STATIC_LOCK.book(own, () -> { });
+            Guard.STATIC_LOCK.book(other, halfway::hold);
+        }, Server.JOBS);
+        halfway.awaitReached();
+        visitor.change(A, session -> Guard.OBJECT.book(session, () -> { }));
+        assertEquals("2/2, then 2/2", storedAround(jobs, "ledger"));
+    }
+
+    @Test
+    void jobThatSetsAnObjectForWhichItNeverAskedIsWarned() {
+        List<String> warnings = new CopyOnWriteArrayList<>();
+        Logger log = Logger.getLogger(SITE.context(A).getLogName());
+        log.setLevel(Level.WARNING);
+        log.setFilter(record -> !warnings.add(record.getMessage()));
+        try {
+            Ledger given = new Ledger();
+            HttpSession kept = SITE.manager(A).findSession(visitor.set(A, "given", given).cookie).getSession();
+            kept.setAttribute("ledger", kept.getAttribute("ledger"));
+            kept.setAttribute("given", given);
+        } finally {
+            log.setLevel(null);
+            log.setFilter(null);
+        }
+        assertEquals(List.of(true), warnings.stream().filter(text -> text.contains("getAttribute")).map(text -> text.contains("\"given\""))
+                .toList(), warnings::toString);
     }
 
     private static Ledger ledgerOf(HttpServletRequest request) {

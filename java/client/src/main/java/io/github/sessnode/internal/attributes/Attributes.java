@@ -26,6 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * The attributes of one session, which parallel requests may share. No code of the application runs under its monitor, or
@@ -60,7 +61,8 @@ public final class Attributes {
     private final BiConsumer<String, IOException> onUnreadable;
     private final Consumer<Object> activator;
     private final Holder sole = new Holder();
-    private volatile Object sessionMonitor; // This is null until guardedBy is called.
+    volatile Object sessionMonitor; // This is null until guardedBy is called.
+    volatile Supplier<List<Thread>> requestThreads = List::of;
 
     // The monitor guards these fields and the entries.
     private final Map<String, Entry> entries = new HashMap<>(); // by stored name
@@ -97,6 +99,11 @@ public final class Attributes {
     /** Names the object that the application knows as its session, and may synchronize on. */
     public void guardedBy(Object session) {
         sessionMonitor = session;
+    }
+
+    /** Names the threads of the session's running requests, including those that have got no object. */
+    public void usedBy(Supplier<List<Thread>> threads) {
+        requestThreads = threads;
     }
 
     /**
@@ -192,6 +199,12 @@ public final class Attributes {
         if (entry != null) {
             holder.setsAgain(entry, value);
         }
+    }
+
+    /** Reports whether an object is an attribute's value that can change, and that no code outside a request is known to have. */
+    public synchronized boolean isOnlyOfRequests(String name, Object value) {
+        Entry entry = entries.get(Names.stored(name));
+        return entry != null && entry.held != null && entry.held.value == value && entry.held.mutable && !entry.held.lent;
     }
 
     /** Sets an attribute that stays in this JVM, until another server stores one of that name. A stored value is removed. */

@@ -16,14 +16,17 @@ import java.util.function.Consumer;
  */
 final class Claim {
     private static final long LOOK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    /** Requests that get an object within this time may take its lock in either order. */
+    private static final long TOGETHER_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     final Holder holder;
     final Held held;
     /** The sample that was tried when the request got the object. It is null if nobody else had the object then. */
     volatile Probe<Sample> first;
 
+    private final long startNanos = System.nanoTime();
     /** The claim of a job counts only while its thread runs this task. It is null for a request. */
-    private final String task;
+    private final Task task;
     /** The thread was last seen here while it had not changed the object. This is null if it never was. */
     private volatile Place readingAt;
     private volatile Look lastLook;
@@ -32,12 +35,13 @@ final class Claim {
     private byte[] state;
     private Progress progress;
     private boolean mayHaveWritten;
+    private long innocentUntilNanos = startNanos;
     private volatile long notes;
 
     private record Look(Place place, long nanos) {
     }
 
-    Claim(Holder holder, Held held, String task) {
+    Claim(Holder holder, Held held, Task task) {
         this.holder = holder;
         this.held = held;
         this.task = task;
@@ -63,12 +67,22 @@ final class Claim {
         return mayHaveWritten || state == null;
     }
 
+    /**
+     * Reports whether another thread may be changing the object for this request. That is not assumed of a long poll, which had been
+     * waiting without a change when the committing request got the object. The claim of that request may be null.
+     */
+    synchronized boolean mayHaveDelegated(Claim committer) {
+        boolean wasWaiting = committer != null && committer.startNanos - startNanos > TOGETHER_NANOS
+                && innocentUntilNanos - committer.startNanos >= 0;
+        return !wasWaiting && Progress.mayAwaitWorker(holder.thread());
+    }
+
     boolean wasLookedAt() {
         return lastLook != null;
     }
 
     /** Reports whether this is the claim of a task on the caller's thread. If so, the thread is no longer taken to have left the task. */
-    boolean renew(String callersTask) {
+    boolean renew(Task callersTask) {
         boolean same = isCallers() && callersTask.equals(task);
         if (same) {
             lastLook = null;
@@ -86,17 +100,14 @@ final class Claim {
 
     private Place placeOf(Thread thread) {
         Place place = Place.of(thread);
-        return task == null || task.equals(place.task()) ? place : Place.NOWHERE;
+        return task == null || task.runsAt(place) ? place : Place.NOWHERE;
     }
 
     /** Returns what the threads of this claim, apart from the caller's, are doing with the object. */
     Activity activity(LockFrames frames, Shape shape) {
-        Place reading = readingAt;
-        return holder.threads.stream().filter(thread -> thread != Thread.currentThread()).map(thread -> {
-            Place place = placeOf(thread);
-            boolean wasReadingHere = reading != null && place.frames().equals(reading.frames());
-            return frames.activityAt(place, shape, wasReadingHere, Progress.mayAwaitWorker(thread));
-        }).reduce(Activity.NONE, Activity::and);
+        return holder.threads.stream().filter(thread -> thread != Thread.currentThread())
+                .map(thread -> frames.activityAt(placeOf(thread), shape, readingAt, Progress.mayAwaitWorker(thread)))
+                .reduce(Activity.NONE, Activity::and);
     }
 
     /** Reports whether the thread may run long enough to justify the cost of a look at its stack. */
@@ -128,8 +139,9 @@ final class Claim {
         }
         state = sampled;
         progress = before;
-        if (place != null && !mayHaveWritten) {
-            readingAt = place;
+        if (!mayHaveWritten) {
+            innocentUntilNanos = System.nanoTime();
+            readingAt = place == null ? readingAt : place;
         }
     }
 }

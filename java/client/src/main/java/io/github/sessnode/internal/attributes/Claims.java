@@ -1,7 +1,6 @@
 package io.github.sessnode.internal.attributes;
 
 import io.github.sessnode.internal.attributes.Entry.Held;
-import io.github.sessnode.internal.locks.Place;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -12,6 +11,7 @@ final class Claims {
     private static final int JOBS_MAX = 8;
 
     private final List<Holder> holders = new ArrayList<>(2);
+    private final Object token = new Object();
 
     /** Notes that a request has an entry's object. It returns the claim if that is new and others may have the object too, or else null. */
     Claim handOut(Holder holder, Entry entry) {
@@ -34,8 +34,8 @@ final class Claims {
 
     /** Notes that this thread has an object outside any request. It returns the claim if that is new and a request runs, or else null. */
     Claim lend(Held held) {
-        String task = Place.of(Thread.currentThread()).task();
-        if (task.isEmpty() || held.jobs.stream().anyMatch(job -> job.renew(task))) {
+        Task task = Task.begin(token);
+        if (task.method().isEmpty() || held.jobs.stream().anyMatch(job -> job.renew(task))) {
             return null;
         }
         Claim claim = new Claim(new Holder(), held, task);

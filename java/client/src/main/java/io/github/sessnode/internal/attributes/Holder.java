@@ -20,6 +20,10 @@ public final class Holder {
     boolean finished;
     private final long startNanos = System.nanoTime();
     volatile List<Thread> threads = List.of(Thread.currentThread());
+    private volatile Target target; // This is null unless the request has been suspended.
+
+    private record Target(String method, String path) {
+    }
 
     /** What a request has done with one attribute. */
     static final class Part {
@@ -46,6 +50,17 @@ public final class Holder {
     /** Tells that this thread leaves an asynchronous request, and may serve others. */
     public synchronized void leave() {
         threads = threads.stream().filter(thread -> thread != Thread.currentThread()).toList();
+    }
+
+    /** Tells what a request that goes on asynchronously has asked for. */
+    public void suspend(String method, String path) {
+        target = new Target(method, path);
+    }
+
+    /** Reports whether this asynchronous request is no GET, or repeats a writer's request, which may be null, as a double click does. */
+    boolean isLikelyWriter(Holder writer) {
+        Target own = target;
+        return own != null && (!own.method.equals("GET") || writer != null && own.equals(writer.target));
     }
 
     /** Returns the thread that runs the request, or null unless there is exactly one. */

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 
 /**
  * Finds a state of one mutable object that is not from the middle of an update. We cannot know which lock guards the object, so the
- * rule is to serialize it while no other request has it. That is the usual case, and takes one serialization.
+ * rule is to serialize it while no other request has it. That is the usual case, and needs no waiting.
  *
  * <p>If the object is shared and has changed, only the requests that {@linkplain Claim may have changed it} matter, and the sampler waits
  * for those. A long poll must not keep a change from other servers, so a state is also accepted if it stays the same for a while and none
@@ -168,7 +168,7 @@ final class Sampler {
             }
             sample = again;
         }
-        if (held.handouts != sharing.handouts() || !updates(sample).isLockedInside() && !updates(sample).byWorker(true)) {
+        if (held.handouts != sharing.handouts() || !updates(sample).byStranger()) {
             return sample;
         }
         attributes.escaped(held);
@@ -197,12 +197,12 @@ final class Sampler {
                 // A progress counter is never quiet for long. A pause will do if the writers' stacks show all that they are doing.
                 || System.nanoTime() - startNanos >= 2 * QUIET_NANOS
                         && writers.stream().noneMatch(claim -> Progress.mayAwaitWorker(claim.holder.thread()));
-        lockSeen = (quiet || held.postponed) && updates(sample).byOthers(writers, blocked, insists());
+        lockSeen = (quiet || held.postponed) && updates(sample).byOthers(writers, change.claim, blocked, insists());
         if (!quiet || lockSeen) {
             return false;
         }
         // An update may have ended just before the threads were examined, and the next may have reached the same state.
-        lockSeen = !sample.agreesWith(observe(sharing)) || updates(sample).byOthers(writers, blocked, insists());
+        lockSeen = !sample.agreesWith(observe(sharing)) || updates(sample).byOthers(writers, change.claim, blocked, insists());
         return !lockSeen;
     }
 

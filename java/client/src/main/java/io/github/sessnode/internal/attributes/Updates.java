@@ -5,7 +5,6 @@ import io.github.sessnode.internal.locks.Activity;
 import io.github.sessnode.internal.locks.Evidence;
 import io.github.sessnode.internal.locks.Locks;
 import io.github.sessnode.internal.locks.Place;
-import io.github.sessnode.internal.locks.Progress;
 import io.github.sessnode.internal.locks.Shape;
 import io.github.sessnode.internal.locks.Workers;
 import java.util.List;
@@ -30,11 +29,16 @@ record Updates(Attributes attributes, Held held, Sample sample) {
         return probe.await() == null;
     }
 
-    /** Reports, after {@link #isLocked}, whether the lock is inside the value. Any other lock may be held for another reason. */
-    boolean isLockedInside() {
+    /** Reports, after {@link #isLocked}, whether the lock shows that a thread without a claim has the object. */
+    boolean byStranger() {
         Probe<Boolean> probe = held.stuckPass;
         Object monitor = probe != null && probe.isStuck() ? held.passing : null;
-        return sample.parts().stream().anyMatch(part -> part == monitor || Locks.isTakenInside(part));
+        if (sample.parts().stream().anyMatch(part -> part == monitor || Locks.isTakenInside(part)) || byWorker(true)) {
+            return true;
+        }
+        // A lock outside the value may be held for another reason, but we cannot look at a virtual thread to find out.
+        return monitor != null && monitor == attributes.sessionMonitor && held.baseline != null && Workers.mayBeVirtual()
+                && attributes.requestThreads.get().stream().noneMatch(this::holdsLock) && probe.isStuck();
     }
 
     /** Reports whether this thread holds a lock, and is between two writes. */
@@ -42,19 +46,14 @@ record Updates(Attributes attributes, Held held, Sample sample) {
         return attributes.frames.isBetweenWrites(Place.of(Thread.currentThread()), shape());
     }
 
-    /** Reports whether a thread that has no claim on the object is between two writes to one of its types. */
-    boolean byWorker(boolean needsLock) {
-        Shape shape = shape();
-        return Workers.places().stream().anyMatch(place -> attributes.frames.isWorkerUpdating(place, shape, needsLock));
-    }
-
     /**
      * Reports whether one of the given requests, a thread that works for one, or a job may be updating the object.
      *
+     * @param own the caller's claim, or null
      * @param blocked whether all of the requests wait for a lock of this thread
      * @param insists whether this thread runs a job that has set the object
      */
-    boolean byOthers(List<Claim> writers, boolean blocked, boolean insists) {
+    boolean byOthers(List<Claim> writers, Claim own, boolean blocked, boolean insists) {
         Shape shape = shape();
         boolean overdue = held.postponed && System.nanoTime() - held.postponedSinceNanos > Snapshot.SUSPICION_MAX_NANOS;
         boolean suspects = attributes.commitsLater && !overdue && held.baseline != null; // A suspicion does not hold back a new value.
@@ -74,8 +73,26 @@ record Updates(Attributes attributes, Held held, Sample sample) {
                 }
             }
         }
-        boolean delegates = !blocked && writers.stream().anyMatch(claim -> Progress.mayAwaitWorker(claim.holder.thread()));
-        return (delegates || held.escaped) && byWorker(!delegates || overdue);
+        List<Claim> delegating = writers.stream().filter(claim -> claim.mayHaveDelegated(own)).toList();
+        if (blocked || insists || delegating.isEmpty()) {
+            return false;
+        }
+        return byWorker(overdue) || suspects && Workers.mayBeVirtual()
+                && delegating.stream().anyMatch(claim -> claim.holder.isLikelyWriter(own == null ? null : own.holder));
+    }
+
+    /**
+     * Reports whether a thread that has no claim on the object is between two writes to one of its types. That thread may be working on
+     * another session, so the caller needs a second sign, which points to this one.
+     */
+    private boolean byWorker(boolean needsLock) {
+        Shape shape = shape();
+        return Workers.places().stream().anyMatch(place -> attributes.frames.isWorkerUpdating(place, shape, needsLock));
+    }
+
+    private boolean holdsLock(Thread thread) {
+        return thread != Thread.currentThread() && thread.getState() != Thread.State.BLOCKED
+                && attributes.frames.lockingAt(Place.of(thread)) == Evidence.CERTAIN;
     }
 
     private Shape shape() {

@@ -53,7 +53,9 @@ final class ClassFile {
     record Block(Set<Integer> lines, boolean isSynchronized, List<Call> cleanup) {
     }
 
-    record Method(String owner, String name, String descriptor, Code code, Set<Integer> lines, List<Call> calls, List<Block> blocks) {
+    /** The calls at the offsets in {@code onOwnObjects} are on objects that the method has made and kept to itself. */
+    record Method(String owner, String name, String descriptor, Code code, Set<Integer> lines, List<Call> calls, List<Block> blocks,
+            Set<Integer> onOwnObjects) {
         Stream<Call> effects() {
             return calls.stream().filter(Call::hasEffect);
         }
@@ -145,7 +147,8 @@ final class ClassFile {
         if (isSynchronized) {
             blocks.add(new Block(Set.copyOf(lines.values()), true, List.of()));
         }
-        return new Method(className, name, descriptor, code, Set.copyOf(lines.values()), List.copyOf(calls.values()), blocks);
+        return new Method(className, name, descriptor, code, Set.copyOf(lines.values()), List.copyOf(calls.values()), blocks,
+                OwnObjects.callsIn(code, calls, this::descriptorOf));
     }
 
     /** Returns the calls by their offsets in the code. */
@@ -205,6 +208,11 @@ final class ClassFile {
             }
         }
         return blocks;
+    }
+
+    private String descriptorOf(int index) {
+        Pair member = (Pair) constants[((Pair) constants[index]).second];
+        return (String) constants[member.second];
     }
 
     /** Returns null for the index 0. */

@@ -18,14 +18,22 @@ final class Code {
     static final int SASTORE = 0x56;
     static final int POP = 0x57;
     static final int POP2 = 0x58;
+    static final int DUP = 0x59;
     static final int PUTSTATIC = 0xb3;
     static final int GETFIELD = 0xb4;
     static final int PUTFIELD = 0xb5;
+    static final int INVOKESTATIC = 0xb8;
     static final int INVOKEINTERFACE = 0xb9;
     static final int INVOKEDYNAMIC = 0xba;
+    static final int NEW = 0xbb;
     static final int ATHROW = 0xbf;
+    static final int CHECKCAST = 0xc0;
     static final int MONITOREXIT = 0xc3;
 
+    private static final int ALOAD = 0x19;
+    private static final int ALOAD_0 = 0x2a;
+    private static final int ASTORE = 0x3a;
+    private static final int ASTORE_0 = 0x4b;
     private static final int IINC = 0x84;
     private static final int IFEQ = 0x99;
     private static final int GOTO = 0xa7;
@@ -33,6 +41,7 @@ final class Code {
     private static final int TABLESWITCH = 0xaa;
     private static final int LOOKUPSWITCH = 0xab;
     private static final int RETURN = 0xb1;
+    private static final int GETSTATIC = 0xb2;
     private static final int WIDE = 0xc4;
     private static final int IFNULL = 0xc6;
     private static final int IFNONNULL = 0xc7;
@@ -65,6 +74,21 @@ final class Code {
     /** Returns the index of the constant that an instruction names. */
     int constant(int offset) {
         return bytes.getChar(offset + 1);
+    }
+
+    /** Returns the variable from which an instruction loads an object, or -1. */
+    int loadedVariable(int offset) {
+        return variable(offset, ALOAD, ALOAD_0);
+    }
+
+    /** Returns the variable in which an instruction stores an object, or -1. */
+    int storedVariable(int offset) {
+        return variable(offset, ASTORE, ASTORE_0);
+    }
+
+    /** Reports whether an instruction pushes a constant, a variable or a static field. */
+    boolean onlyPushes(int offset) {
+        return opcode(offset) > 0 && opcode(offset) < ALOAD_0 + 4 || opcode(offset) == GETSTATIC;
     }
 
     /** Returns the offset of the instruction that follows another. */
@@ -106,6 +130,12 @@ final class Code {
             return List.of(offset + bytes.getShort(offset + 1));
         }
         return opcode == GOTO_W ? List.of(offset + bytes.getInt(offset + 1)) : List.of();
+    }
+
+    /** The first four variables have opcodes of their own. */
+    private int variable(int offset, int general, int first) {
+        int index = opcode(offset) - first;
+        return opcode(offset) == general ? Byte.toUnsignedInt(bytes.get(offset + 1)) : index >= 0 && index < 4 ? index : -1;
     }
 
     private List<Integer> successors(int offset) {

@@ -72,10 +72,10 @@ public final class LockFrames {
     /**
      * Returns what a thread that has a value is doing with it.
      *
-     * @param wasReadingHere whether the thread was at the same place before it had changed the value
+     * @param reading where the thread was last seen before it may have changed the value, or null
      * @param awaitsWorker whether another thread may be working for it
      */
-    public Activity activityAt(Place place, Shape shape, boolean wasReadingHere, boolean awaitsWorker) {
+    public Activity activityAt(Place place, Shape shape, Place reading, boolean awaitsWorker) {
         Evidence locking = lockingAt(place);
         if (locking == Evidence.NONE && !awaitsWorker) {
             return Activity.NONE;
@@ -84,7 +84,8 @@ public final class LockFrames {
         if (awaitsWorker && around.isDelegated()) {
             return new Activity(locking, true);
         }
-        // A thread that is back at the same place can only have written in a loop. Two mere possibilities do not add up to an update.
+        boolean wasReadingHere = reading != null && lockingAt(reading).compareTo(locking) >= 0 && recurs(reading, place, shape);
+        // A thread that is still where it was reading can only have written in a loop. Two mere possibilities do not add up to an update.
         boolean isCleared = switch (locking) {
             case NONE -> true;
             case POSSIBLE -> around.areAbsent() || wasReadingHere && around.inLoop() != Evidence.CERTAIN;
@@ -98,10 +99,11 @@ public final class LockFrames {
         return lockingAt(place) != Evidence.NONE && writesAt(place, shape).surround(true);
     }
 
-    /** Reports whether a thread that may have a value is between two writes. It needs no lock if its executor is the value's guard. */
+    /** Reports whether a thread that may have a value is between two writes. Its only guard may be its executor. */
     public boolean isWorkerUpdating(Place place, Shape shape, boolean needsLock) {
+        Evidence locking = lockingAt(place);
         Writes around = writesAt(place, shape);
-        return around.canReach() && (!needsLock && around.surround(false) || isBetweenWrites(place, shape));
+        return around.canReach() && around.surround(locking != Evidence.NONE) && (!needsLock || locking == Evidence.CERTAIN);
     }
 
     private boolean anyHookKeepsLock() {
@@ -117,11 +119,31 @@ public final class LockFrames {
         return hookKeepsLock;
     }
 
+    /** Reports whether two places are the same, or lie in the same loop. */
+    private boolean recurs(Place earlier, Place place, Shape shape) {
+        for (int depth = 1; depth <= Math.min(earlier.frames().size(), place.frames().size()); depth++) {
+            StackTraceElement then = earlier.frames().get(earlier.frames().size() - depth).element();
+            Place.Frame now = place.frames().get(place.frames().size() - depth);
+            if (!then.getClassName().equals(now.element().getClassName()) || !then.getMethodName().equals(now.element().getMethodName())) {
+                return false;
+            }
+            if (writesAt(now, shape, new Classes(loader, jspDirectory)).loopLines().contains(then.getLineNumber())) {
+                return true;
+            }
+            if (then.getLineNumber() != now.element().getLineNumber()) {
+                return false;
+            }
+        }
+        return earlier.frames().equals(place.frames());
+    }
+
     private Writes writesAt(Place place, Shape shape) {
         Classes classes = new Classes(loader, jspDirectory);
-        return place.frames().stream()
-                .map(frame -> remember(writes, Key.of(frame, shape, classes), () -> new WriteCalls(classes, shape).examine(frame)))
-                .reduce(Writes.NONE, Writes::and);
+        return place.frames().stream().map(frame -> writesAt(frame, shape, classes)).reduce(Writes.NONE, Writes::and);
+    }
+
+    private Writes writesAt(Place.Frame frame, Shape shape, Classes classes) {
+        return remember(writes, Key.of(frame, shape, classes), () -> new WriteCalls(classes, shape).examine(frame));
     }
 
     private static <T> T remember(Map<Key, T> cache, Key key, Supplier<T> examination) {

@@ -54,9 +54,10 @@ final class WriteCalls {
         }
         Predicate<Call> isBefore = call -> before.contains(call.offset()) && call.offset() <= here.get(here.size() - 1);
         Predicate<Call> isAfter = call -> after.contains(call.offset()) && call.offset() >= here.get(0);
-        return new Writes(evidenceIn(method, isBefore, 0), evidenceIn(method, isAfter, 0),
-                evidenceIn(method, call -> frame.isCallback() || loop.contains(call.offset()), 0),
-                evidenceIn(method, isBefore.and(call -> call.kind() == Kind.LAMBDA), 0) == Evidence.CERTAIN, canReach(method));
+        Predicate<Call> repeats = call -> frame.isCallback() || loop.contains(call.offset());
+        return new Writes(evidenceIn(method, isBefore, 0), evidenceIn(method, isAfter, 0), evidenceIn(method, repeats, 0),
+                evidenceIn(method, isBefore.and(call -> call.kind() == Kind.LAMBDA), 0) == Evidence.CERTAIN, canReach(method),
+                method.calls().stream().filter(repeats).map(Call::line).collect(Collectors.toSet()));
     }
 
     /** Most threads change some map or list, so a task counts for such a value only if it has captured one. */
@@ -79,6 +80,9 @@ final class WriteCalls {
         }
         if (call.kind() != Kind.WRITE && Packages.isOfApplication(call.owner())) {
             return follow(call, depth + 1);
+        }
+        if (caller.onOwnObjects().contains(call.offset())) {
+            return Evidence.NONE;
         }
         if (call.kind() == Kind.WRITE || isOnPart && MUTATING.matcher(call.name()).matches()) {
             // A list or an array may be a local one, unless the code has got it from the value.
@@ -110,7 +114,12 @@ final class WriteCalls {
         if (READING.matcher(call.name()).matches()) {
             return Evidence.NONE;
         }
-        return Packages.isOfApplication(call.owner()) && (shape.hasOwn(call.owner()) || shape.isNamedIn(call.parameters()))
-                ? Evidence.CERTAIN : Evidence.POSSIBLE;
+        boolean getsPart = shape.types().contains(call.owner()) || shape.isNamedIn(call.parameters());
+        if (Packages.isOfApplication(call.owner())) {
+            return getsPart ? Evidence.CERTAIN : Evidence.POSSIBLE;
+        }
+        // The JDK has views of collections and runs callbacks. Another library has to be given the object.
+        return getsPart || call.owner().startsWith("java.") || call.parameters().contains("Ljava/lang/Object;")
+                ? Evidence.POSSIBLE : Evidence.NONE;
     }
 }

@@ -1,5 +1,7 @@
 package io.github.sessnode.internal.locks;
 
+import java.util.Set;
+
 /**
  * What the code around a place shows about writes to a value.
  *
@@ -8,15 +10,16 @@ package io.github.sessnode.internal.locks;
  * @param inLoop the writes that can run between two visits of the place
  * @param isDelegated whether the code has made a lambda that writes, which another thread may be running
  * @param canReach whether the code may have the value although it never asked the session for it
+ * @param loopLines the lines of the loops around a single frame
  */
-record Writes(Evidence before, Evidence after, Evidence inLoop, boolean isDelegated, boolean canReach) {
-    static final Writes NONE = new Writes(Evidence.NONE, Evidence.NONE, Evidence.NONE, false, false);
-    static final Writes UNKNOWN = new Writes(Evidence.POSSIBLE, Evidence.POSSIBLE, Evidence.POSSIBLE, false, false);
+record Writes(Evidence before, Evidence after, Evidence inLoop, boolean isDelegated, boolean canReach, Set<Integer> loopLines) {
+    static final Writes NONE = new Writes(Evidence.NONE, Evidence.NONE, Evidence.NONE, false, false, Set.of());
+    static final Writes UNKNOWN = new Writes(Evidence.POSSIBLE, Evidence.POSSIBLE, Evidence.POSSIBLE, false, false, Set.of());
 
     /** Combines the writes of two frames of one stack. */
     Writes and(Writes other) {
         return new Writes(before.max(other.before), after.max(other.after), inLoop.max(other.inLoop), isDelegated || other.isDelegated,
-                canReach || other.canReach);
+                canReach || other.canReach, Set.of());
     }
 
     boolean areAbsent() {

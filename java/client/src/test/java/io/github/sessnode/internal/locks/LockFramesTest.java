@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.example.Edits;
 import com.example.Waits;
 import io.github.sessnode.testing.Await;
 import java.lang.management.ManagementFactory;
@@ -36,6 +37,25 @@ final class LockFramesTest {
                 Place untold = new Place(place.frames(), false, Evidence.POSSIBLE, place.waitsOnCondition());
                 assertEquals(want, FRAMES.lockingAt(untold), "without the JVM's list of monitors, as for a virtual thread");
             }
+        } finally {
+            thread.interrupt();
+            thread.join();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"throughFields", "throughAnInterface", "inALambdaInALoop", "inAnotherBranch", "onACopy", "onAListThatMayBeNew"})
+    void writesAgreeWithWhatTheCodeHasDone(String method) throws InterruptedException {
+        Edits.Order order = new Edits.Order();
+        String before = order.toString();
+        Thread thread = new Thread(new FutureTask<>(() -> Edits.class.getMethod(method, Edits.Order.class).invoke(new Edits(), order)));
+        thread.start();
+        try {
+            Await.until("the thread waits", () -> thread.getState() == Thread.State.TIMED_WAITING);
+            boolean hasChanged = !order.toString().equals(before);
+            Activity activity = FRAMES.activityAt(Place.of(thread), Shape.of(order, order.parts()), null, false);
+            assertTrue(activity.holdsBack(true, true));
+            assertEquals(hasChanged, activity.holdsBack(false, false), "after the time in which a lock alone is enough");
         } finally {
             thread.interrupt();
             thread.join();
