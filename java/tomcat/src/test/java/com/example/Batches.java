@@ -1,5 +1,6 @@
 package com.example;
 
+import jakarta.servlet.http.HttpSession;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -26,6 +27,15 @@ public final class Batches {
             Thread.sleep(5);
         }
         return rows.toString();
+    }
+
+    /** Gets the ledgers of two sessions, and then books in both. */
+    public static synchronized void transfer(HttpSession from, HttpSession to, Runnable halfway) {
+        Ledger source = (Ledger) from.getAttribute("ledger");
+        Ledger target = (Ledger) to.getAttribute("ledger");
+        source.book(() -> target.book(halfway));
+        from.setAttribute("ledger", source);
+        to.setAttribute("ledger", target);
     }
 
     /** Returns a task that replaces the items in two steps, without any lock. */

@@ -131,7 +131,7 @@ final class RequestScope implements AsyncListener {
         RequestScope scope = current();
         if (!holds(session)) {
             session.commit(StoredSession.Caller.OUTSIDE);
-        } else if (!scope.commit(Stage.ANSWERING)) {
+        } else if (!scope.commit(Stage.SAVING)) {
             throw scope.failure;
         }
     }

@@ -125,7 +125,7 @@ final class ResponseGate implements ActionHook, OutputBuffer {
 
     /** Commits once more, and reports whether the response may end. Without its last bytes, the client knows that it has failed. */
     private boolean commitBeforeEnd() {
-        if (scope.commit(Stage.ANSWERING) || showsRefusal) {
+        if (scope.commit(Stage.SAVING) || showsRefusal) {
             return true;
         }
         hook.action(ActionCode.CLOSE_NOW, null);
@@ -139,8 +139,8 @@ final class ResponseGate implements ActionHook, OutputBuffer {
         openedNanos = System.nanoTime();
         triedNanos = openedNanos;
         opened = true;
-        boolean streams = !ends && response.getStatus() == HttpServletResponse.SC_OK && response.getContentLengthLong() != 0;
-        if (scope.commit(streams ? Stage.STREAMING : Stage.ANSWERING) || scope.isRefused()) {
+        Stage early = response.getStatus() == HttpServletResponse.SC_OK ? Stage.STREAMING : Stage.ANSWERING;
+        if (scope.commit(ends || response.getContentLengthLong() == 0 ? Stage.SAVING : early) || scope.isRefused()) {
             return;
         }
         showsRefusal = scope.acceptOwnRefusal();

@@ -170,6 +170,26 @@ final class UnfinishedUpdatesTest {
     }
 
     @Test
+    @Tag("slow")
+    void jobThatUsesTwoSessionsIsRespectedInTheFirst() {
+        HttpSession own = SITE.manager(A).findSession(visitor.cookie).getSession();
+        HttpSession other = SITE.manager(A).findSession(SITE.visitor().set(A, "ledger", new Ledger()).cookie).getSession();
+        var job = CompletableFuture.runAsync(() -> Batches.transfer(own, other, halfway::hold), Server.JOBS);
+        halfway.awaitReached();
+        visitor.get(A, "ledger");
+        assertEquals("0/0, then 1/1", storedAround(job, "ledger"));
+    }
+
+    @Test
+    void newValueIsStoredAlthoughAJobHoldsItsLock() {
+        Ledger ledger = new Ledger();
+        var job = CompletableFuture.runAsync(() -> Guard.LOCK_IN_OBJECT.hold(null, ledger, halfway::hold), Server.JOBS);
+        halfway.awaitReached();
+        visitor.set(A, "new", ledger);
+        assertEquals("0/0, then 0/0", storedAround(job, "new"));
+    }
+
+    @Test
     void jobThatSetsAnObjectForWhichItNeverAskedIsWarned() {
         List<String> warnings = new CopyOnWriteArrayList<>();
         Logger log = Logger.getLogger(SITE.context(A).getLogName());

@@ -350,22 +350,19 @@ public final class Attributes {
         }
     }
 
-    /** Makes a pending write of an object that a job holds back, if it was set again or no later commit would look for changes. */
+    synchronized boolean isSetAgain(Holder holder, Change change) {
+        return holder.setAgain(change.entry) == change.held;
+    }
+
+    /** Makes a pending write of an object that was set again and that a job holds back, because no request is left to store it. */
     synchronized void keepIfSet(Holder holder, Change change) {
         Entry entry = change.entry;
-        boolean isLastChance = !commitsLater && change.held.escaped && entry.held == change.held;
-        if (isLastChance || change.held.lent && holder.setAgain(entry) == change.held) {
+        if (change.held.lent && isSetAgain(holder, change)) {
             entry.held = change.held;
             entry.writtenTick = ++tick;
             entry.held.writtenTick = tick;
             entry.writer = holder;
         }
-    }
-
-    /** Tells that a thread has an object for which it never asked. */
-    synchronized void escaped(Held held) {
-        held.escaped = true;
-        lend(held);
     }
 
     synchronized List<Claim> runningClaims(Holder except, Entry entry, Held held) {
@@ -503,7 +500,8 @@ public final class Attributes {
         return commitsLater ? claims.lend(entry.held) : null;
     }
 
-    private void lend(Held held) {
+    /** Notes that code outside any request has an object. */
+    synchronized void lend(Held held) {
         held.handouts++;
         held.lent = true;
         held.due = true;

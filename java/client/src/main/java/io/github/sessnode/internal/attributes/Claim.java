@@ -83,7 +83,7 @@ final class Claim {
 
     /** Reports whether this is the claim of a task on the caller's thread. If so, the thread is no longer taken to have left the task. */
     boolean renew(Task callersTask) {
-        boolean same = isCallers() && callersTask.equals(task);
+        boolean same = isCallers() && task.continuesIn(callersTask.method());
         if (same) {
             lastLook = null;
         }

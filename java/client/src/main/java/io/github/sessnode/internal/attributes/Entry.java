@@ -85,7 +85,6 @@ final class Entry {
 
         volatile long handouts; // This count grows whenever some code may begin to change the object.
         boolean lent; // Code outside any request has the object, and never says when it is done.
-        volatile boolean escaped; // A thread that never asked the session for the object was seen to have it.
         volatile List<Claim> jobs = List.of(); // These are the last threads to which the object was lent.
         boolean due; // The object is lent, and requests look for changes even if they did not get it.
         volatile boolean postponed; // The last commit found no state that it could store.

@@ -1,5 +1,7 @@
 package io.github.sessnode.internal.attributes;
 
+import java.security.AccessController;
+import java.security.PrivilegedAction;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -44,8 +46,9 @@ final class Probe<T> {
     }
 
     /** Makes a thread that keeps nothing of the application that happens to need it first. */
+    @SuppressWarnings("removal") // Before Java 24, a thread inherits the protection domains on its creator's stack.
     static Thread newThread(Runnable work) {
-        Thread thread = new Thread(null, work, "sessnode-probe", 0, false);
+        Thread thread = AccessController.doPrivileged((PrivilegedAction<Thread>) () -> new Thread(null, work, "sessnode-probe", 0, false));
         thread.setDaemon(true);
         thread.setContextClassLoader(null);
         return thread;

@@ -139,7 +139,7 @@ final class Sampler {
 
     private Sample serialize(byte[] expected) {
         return expected != null && attributes.serializer.matches(held.value, expected) ? Sample.of(expected)
-                : Sample.take(attributes.serializer, held.value, true);
+                : Sample.take(attributes.serializer, held.value, expected != null);
     }
 
     /** Reports whether the caller itself is halfway through an update, which its next commit will store. It looks only once. */
@@ -148,16 +148,16 @@ final class Sampler {
             return false;
         }
         callerMayUpdate = false;
-        return updates(sample).byCaller();
+        return !attributes.isSetAgain(holder, change) && updates(sample).byCaller();
     }
 
     /**
      * Makes sure that a changed object is not in the hands of a thread to which a request has passed it. It returns the state to store, or
-     * null if the object counts as shared from now on. A new array has no locks inside, and is not worth the check.
+     * null if the object counts as shared from now on. A new value is never held back, nor is one that no later commit would store.
      */
     private Sample verify(Sample first, Sharing sharing) {
-        if (isHarmless(first, sharing) || first.failure() instanceof TooLargeException || Thread.holdsLock(held.value)
-                || held.baseline == null && held.value.getClass().isArray() && first.parts().size() == 1) {
+        if (held.baseline == null || !attributes.commitsLater || isHarmless(first, sharing)
+                || first.failure() instanceof TooLargeException || Thread.holdsLock(held.value)) {
             return first;
         }
         Sample sample = first;
@@ -171,7 +171,7 @@ final class Sampler {
         if (held.handouts != sharing.handouts() || !updates(sample).byStranger()) {
             return sample;
         }
-        attributes.escaped(held);
+        attributes.lend(held);
         return null;
     }
 

@@ -27,7 +27,7 @@ public final class Snapshot {
         STREAMING,
         /** The visitor may act on the response, but the application's code goes on. Only a visibly unfinished update is left out. */
         ANSWERING,
-        /** The application itself asks for the commit, so its own update is complete. */
+        /** The application asks for the commit or completes the response, so its own update counts as finished. */
         SAVING,
         /** The application's code has returned. */
         FINISHED

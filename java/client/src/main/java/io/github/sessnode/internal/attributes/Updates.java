@@ -33,12 +33,11 @@ record Updates(Attributes attributes, Held held, Sample sample) {
     boolean byStranger() {
         Probe<Boolean> probe = held.stuckPass;
         Object monitor = probe != null && probe.isStuck() ? held.passing : null;
-        if (sample.parts().stream().anyMatch(part -> part == monitor || Locks.isTakenInside(part)) || byWorker(true)) {
-            return true;
-        }
-        // A lock outside the value may be held for another reason, but we cannot look at a virtual thread to find out.
-        return monitor != null && monitor == attributes.sessionMonitor && held.baseline != null && Workers.mayBeVirtual()
-                && attributes.requestThreads.get().stream().noneMatch(this::holdsLock) && probe.isStuck();
+        // The lock may be held for another reason, but we cannot look at a virtual thread to find out.
+        return byWorker(true) || Workers.mayBeVirtual()
+                && (sample.parts().stream().anyMatch(part -> part == monitor || Locks.isTakenInside(part))
+                        || monitor != null && monitor == attributes.sessionMonitor
+                                && attributes.requestThreads.get().stream().noneMatch(this::holdsLock) && probe.isStuck());
     }
 
     /** Reports whether this thread holds a lock, and is between two writes. */

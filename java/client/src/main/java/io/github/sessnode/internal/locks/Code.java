@@ -102,16 +102,16 @@ final class Code {
         });
     }
 
-    /** Returns the offsets of the instructions that can run after the given ones. */
+    /** Returns the offsets of the instructions that can run after the given ones, apart from catch blocks. */
     Set<Integer> after(List<Integer> offsets) {
-        return reach(offsets, this::successors);
+        return reach(offsets, offset -> successors(offset, false));
     }
 
     /** Returns the offsets of the instructions that can have run before the given ones. */
     Set<Integer> before(List<Integer> offsets) {
         Map<Integer, List<Integer>> predecessors = new HashMap<>();
         for (int offset = 0; offset < length(); offset = next(offset)) {
-            for (int successor : successors(offset)) {
+            for (int successor : successors(offset, true)) {
                 predecessors.computeIfAbsent(successor, key -> new ArrayList<>()).add(offset);
             }
         }
@@ -138,7 +138,7 @@ final class Code {
         return opcode(offset) == general ? Byte.toUnsignedInt(bytes.get(offset + 1)) : index >= 0 && index < 4 ? index : -1;
     }
 
-    private List<Integer> successors(int offset) {
+    private List<Integer> successors(int offset, boolean catches) {
         List<Integer> successors = new ArrayList<>(jumps(offset));
         int opcode = opcode(offset);
         boolean leaves = opcode == GOTO || opcode > JSR && opcode <= RETURN || opcode == ATHROW || opcode == GOTO_W;
@@ -146,7 +146,7 @@ final class Code {
             successors.add(next(offset));
         }
         for (Handler handler : handlers) {
-            if (handler.start <= offset && offset < handler.end) {
+            if (handler.start <= offset && offset < handler.end && (catches || handler.type == null)) {
                 successors.add(handler.target);
             }
         }

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Decides from a method's code whether it writes to a value. It tells objects apart only by their types. One thread uses it. */
+/** Decides from a method's code whether it writes to a value. It mostly tells objects apart by their types. One thread uses it. */
 final class WriteCalls {
     /** Calls are followed into this many of the application's methods, and to this depth. A further one may write anything. */
     private static final int METHODS_MAX = 500;
