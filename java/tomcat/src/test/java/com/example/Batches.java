@@ -38,6 +38,20 @@ public final class Batches {
         to.setAttribute("ledger", target);
     }
 
+    /** Gets the ledgers of all sessions at one line, and then books in the first. */
+    public static synchronized void bookInFirst(List<HttpSession> sessions, Runnable halfway) {
+        List<Ledger> ledgers = sessions.stream().map(session -> (Ledger) session.getAttribute("ledger")).toList();
+        ledgers.get(0).book(halfway);
+        sessions.get(0).setAttribute("ledger", ledgers.get(0));
+    }
+
+    /** Books in a lambda that has ended before the wait begins. */
+    public static Object bookAndWait(Ledger ledger, Runnable wait) {
+        List.of(true, false).forEach(isDebit -> ledger.bookSide(isDebit));
+        wait.run();
+        return null;
+    }
+
     /** Returns a task that replaces the items in two steps, without any lock. */
     public static Runnable replacing(List<Object> cart, Runnable halfway) {
         return () -> {

@@ -12,6 +12,7 @@ import io.github.sessnode.internal.attributes.Attributes;
 import io.github.sessnode.internal.attributes.Serializer;
 import io.github.sessnode.internal.attributes.Unreadable;
 import io.github.sessnode.internal.codec.Ids;
+import io.github.sessnode.internal.locks.LockFrames;
 import io.github.sessnode.internal.web.LogLimit;
 import io.github.sessnode.internal.web.SecurityRegistries;
 import jakarta.servlet.http.HttpSession;
@@ -44,6 +45,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
     final SecurityRegistries registries;
     private final SessnodeClient client;
     private final Serializer serializer;
+    private final LockFrames frames;
     private final Duration timeout;
     private final Saver saver;
     private final Renewals renewals = new Renewals();
@@ -54,6 +56,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
         this.client = client;
         this.registries = new SecurityRegistries(client);
         this.serializer = serializer;
+        frames = new LockFrames(serializer.loader(), null, List::of);
         this.timeout = timeout;
         this.saver = new Saver(client, limit);
     }
@@ -202,7 +205,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
     }
 
     Attributes newAttributes() {
-        return new Attributes(serializer, Unreadable.SKIP, this::reportUnreadable);
+        return new Attributes(serializer, Unreadable.SKIP, this::reportUnreadable, frames);
     }
 
     Duration timeout() {

@@ -5,6 +5,7 @@ import io.github.sessnode.internal.attributes.ClassLog;
 import io.github.sessnode.internal.attributes.Serializer;
 import io.github.sessnode.internal.codec.Ids;
 import io.github.sessnode.internal.locks.LockFrames;
+import io.github.sessnode.internal.locks.Workers;
 import io.github.sessnode.internal.web.LogLimit;
 import io.github.sessnode.internal.web.SecurityRegistries;
 import jakarta.servlet.ServletContext;
@@ -24,6 +25,7 @@ final class Store {
     final PathRules paths;
     final CookieIds ids;
     final LockFrames frames;
+    final Workers workers;
     final Serializer serializer;
     final Serializer loginSerializer;
     final Principals principals;
@@ -43,6 +45,7 @@ final class Store {
         ids = new CookieIds(manager.getJvmRoute());
         loader = manager.getContext().getLoader().getClassLoader();
         frames = new LockFrames(loader, jspDirectory(manager.getContext()), () -> RequestHooks.of(this));
+        workers = new Workers(frames);
         String filter = manager.getSessionAttributeValueClassNameFilter();
         Predicate<String> classNames = filter == null ? name -> true : Pattern.compile(filter).asMatchPredicate();
         ClassLog classLog = settings.logClasses ? new ClassLog(line -> log.info(describe("") + line)) : null;

@@ -3,6 +3,7 @@ package io.github.sessnode.tomcat;
 import static io.github.sessnode.tomcat.Server.A;
 import static io.github.sessnode.tomcat.Server.B;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.example.Batches;
 import com.example.Guard;
@@ -99,6 +100,71 @@ final class UnfinishedUpdatesTest {
             return !visitor.get(B, "ledger").equals("0/0");
         }));
         assertEquals("0/0, then 1/1", storedAround(stored, "ledger"));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"STATIC_MONITOR", "LOCK_OF_SERVICE", "SEMAPHORE", "DATABASE_ROW", "SPRING_TRANSACTION", "FLAG"})
+    void readerDoesNotStoreHalfOfAJobThatWasGivenTheObject(Guard guard) throws InterruptedException {
+        CompletableFuture<Runnable> task = new CompletableFuture<>();
+        visitor.change(A, session -> task.complete(bookingOfGivenLedger(session, guard)));
+        var job = startJob(task.join());
+        assertEquals("1/0", visitor.get(A, "ledger"));
+        assertEquals("1/0", visitor.get(A, "ledger"));
+        assertEquals("0/0, then 1/1", storedAround(job, "ledger"));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"STATIC_MONITOR", "LOCK_OF_SERVICE"})
+    void requestWaitsForTheUpdateOfTheJobThatItStarts(Guard guard) throws InterruptedException {
+        var starting = visitor.start(A, (request, response) -> startJob(bookingOfGivenLedger(request.getSession(), guard)));
+        halfway.awaitReached();
+        Thread.sleep(200); // A request that did not wait would have committed by now.
+        visitor.get(A, "ledger");
+        assertEquals("0/0, then 1/1", storedAround(starting, "ledger"));
+    }
+
+    @Test
+    @Tag("slow")
+    void anotherUsersJobThatStartsDuringARequestOnlyDelaysIt() throws InterruptedException {
+        OpenRequest writer = new OpenRequest(visitor, A);
+        writer.run((request, response) -> Guard.OBJECT.book(request.getSession(), () -> { }));
+        var job = startAnotherUsersJob();
+        writer.finish();
+        assertEquals("1/1, then 1/1", storedAround(job, "ledger"));
+    }
+
+    @Test
+    void anotherUsersJobDoesNotMakeAWriterOfAJobThatOnlyHoldsTheLock() throws InterruptedException {
+        assumeFalse(Boolean.getBoolean("tomcat.test.virtual"), "a virtual thread may be the holder, and cannot be examined");
+        var job = startAnotherUsersJob();
+        Pause holding = new Pause();
+        visitor.change(A, session -> {
+            Ledger ledger = (Ledger) session.getAttribute("ledger");
+            ledger.book(() -> { });
+            Server.JOBS.execute(() -> Guard.LOCK_IN_OBJECT.hold(null, ledger, holding::hold));
+            holding.awaitReached();
+        });
+        String stored = storedAround(job, "ledger");
+        holding.resume();
+        assertEquals("1/1, then 1/1", stored);
+    }
+
+    @Test
+    void jobThatGetsTwoSessionsAtOneLineIsRespectedInTheFirst() throws InterruptedException {
+        HttpSession own = SITE.manager(A).findSession(visitor.cookie).getSession();
+        HttpSession other = SITE.manager(A).findSession(SITE.visitor().set(A, "ledger", new Ledger()).cookie).getSession();
+        var job = startJob(() -> Batches.bookInFirst(List.of(own, other), halfway::hold));
+        visitor.get(A, "other");
+        visitor.get(A, "ledger");
+        assertEquals("0/0, then 1/1", storedAround(job, "ledger"));
+    }
+
+    @Test
+    void lambdaThatHasEndedIsNoWorker() {
+        var waiting = visitor.start(A, (request, response) -> Batches.bookAndWait(ledgerOf(request), halfway::hold));
+        halfway.awaitReached();
+        visitor.change(A, session -> Guard.OBJECT.book(session, () -> { }));
+        assertEquals("2/2, then 2/2", storedAround(waiting, "ledger"));
     }
 
     @ParameterizedTest
@@ -206,6 +272,26 @@ final class UnfinishedUpdatesTest {
         }
         assertEquals(List.of(true), warnings.stream().filter(text -> text.contains("getAttribute")).map(text -> text.contains("\"given\""))
                 .toList(), warnings::toString);
+    }
+
+    private Runnable bookingOfGivenLedger(HttpSession session, Guard guard) {
+        Ledger ledger = (Ledger) session.getAttribute("ledger");
+        return () -> guard.hold(session, ledger, () -> {
+            ledger.book(halfway::hold);
+            session.setAttribute("ledger", ledger);
+        });
+    }
+
+    private CompletableFuture<?> startAnotherUsersJob() throws InterruptedException {
+        return startJob(() -> Guard.STATIC_MONITOR.hold(null, null, () -> new Ledger().book(halfway::hold)));
+    }
+
+    /** Returns once the job rests halfway, and the manager's last census of the threads has expired. */
+    private CompletableFuture<?> startJob(Runnable task) throws InterruptedException {
+        var job = CompletableFuture.runAsync(task, Server.JOBS);
+        Await.until("the job rests", halfway::isParked);
+        Thread.sleep(10);
+        return job;
     }
 
     private static Ledger ledgerOf(HttpServletRequest request) {

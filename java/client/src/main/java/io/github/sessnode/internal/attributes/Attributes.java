@@ -10,6 +10,7 @@ import io.github.sessnode.internal.attributes.Snapshot.Stage;
 import io.github.sessnode.internal.locks.Evidence;
 import io.github.sessnode.internal.locks.LockFrames;
 import io.github.sessnode.internal.locks.Place;
+import io.github.sessnode.internal.locks.Workers;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -55,6 +56,7 @@ public final class Attributes {
     final Serializer serializer;
     final Admission admission = new Admission();
     final LockFrames frames;
+    final Workers workers;
     /** Whether later commits will store a postponed object. Without them, a suspicion or a job's stack is no reason to postpone it. */
     final boolean commitsLater;
     private final Unreadable policy;
@@ -73,23 +75,24 @@ public final class Attributes {
     private boolean taken; // changes are taken, and not closed yet
 
     /**
-     * Makes an empty set of attributes.
+     * Makes an empty set of attributes for a single request.
      *
      * @param onUnreadable gets the name and the cause, once for each stored value that cannot be deserialized, on the thread that asked
      */
-    public Attributes(Serializer serializer, Unreadable policy, BiConsumer<String, IOException> onUnreadable) {
-        this(serializer, policy, onUnreadable, value -> { }, null);
+    public Attributes(Serializer serializer, Unreadable policy, BiConsumer<String, IOException> onUnreadable, LockFrames frames) {
+        this(serializer, policy, onUnreadable, value -> { }, frames, null);
     }
 
     /**
      * Makes an empty set of attributes. The activator gets each deserialized object before any other thread does.
      *
-     * @param frames the application's, or null if the attributes belong to a single request
+     * @param workers the application's, or null if the attributes belong to a single request
      */
     public Attributes(Serializer serializer, Unreadable policy, BiConsumer<String, IOException> onUnreadable, Consumer<Object> activator,
-            LockFrames frames) {
-        commitsLater = frames != null;
-        this.frames = commitsLater ? frames : new LockFrames(serializer.loader(), null, List::of);
+            LockFrames frames, Workers workers) {
+        commitsLater = workers != null;
+        this.frames = frames;
+        this.workers = workers;
         this.activator = activator;
         this.serializer = serializer;
         this.policy = policy;
@@ -146,7 +149,14 @@ public final class Attributes {
 
     /** Returns an attribute, or null, to a caller who may change it in place. */
     public Object get(Holder holder, String name) {
-        return find(name, true, holder);
+        if (commitsLater && holder != null && holder.census == null) {
+            holder.census = workers.recent();
+        }
+        Object value = find(name, true, holder);
+        if (commitsLater && holder == null && value != null && !Serializer.isImmutable(value)) {
+            workers.noteAsking(value);
+        }
+        return value;
     }
 
     /** Returns an attribute, or null, to a caller who does not change it. */
@@ -204,7 +214,7 @@ public final class Attributes {
     /** Reports whether an object is an attribute's value that can change, and that no code outside a request is known to have. */
     public synchronized boolean isOnlyOfRequests(String name, Object value) {
         Entry entry = entries.get(Names.stored(name));
-        return entry != null && entry.held != null && entry.held.value == value && entry.held.mutable && !entry.held.lent;
+        return entry != null && entry.held != null && entry.held.value == value && entry.held.mutable && !entry.held.knownToJob;
     }
 
     /** Sets an attribute that stays in this JVM, until another server stores one of that name. A stored value is removed. */
@@ -369,6 +379,10 @@ public final class Attributes {
         return claims.ofRequests(except, entry, held);
     }
 
+    synchronized boolean hasOtherClaim(Holder asker, Entry entry, Held held) {
+        return claims.hasOther(asker, entry, held);
+    }
+
     synchronized Sharing sharing(Holder asker, Change change) {
         Held held = change.held;
         List<Claim> requests = claims.ofRequests(asker, change.entry, held);
@@ -446,7 +460,8 @@ public final class Attributes {
 
     private Object find(String name, boolean handsOut, Holder holder) {
         String key = Names.stored(name);
-        Claim shared;
+        Claim claim;
+        boolean isShared;
         Entry entry;
         for (boolean waits = true; ; waits = false) { // The loop repeats after the value was read.
             synchronized (this) {
@@ -459,10 +474,11 @@ public final class Attributes {
                     return absent(entry);
                 }
                 if (entry.held != null) {
-                    shared = handsOut ? handOut(holder, entry) : null;
-                    if (shared == null) {
+                    claim = handsOut ? handOut(holder, entry) : null;
+                    if (claim == null) {
                         return entry.held.value;
                     }
+                    isShared = holder == null || claims.isShared(entry, claim);
                     break;
                 }
                 if (entry.activating() != null) {
@@ -471,10 +487,11 @@ public final class Attributes {
             }
             read(entry, waits);
         }
-        if (!Thread.holdsLock(shared.held.value)) {
-            new Observer(this, entry, shared.held).admit(shared);
+        if (isShared) {
+            new Observer(this, entry, claim.held).admit(claim);
         }
-        return shared.held.value;
+        Strangers.admit(this, entry, claim);
+        return claim.held.value;
     }
 
     private Object absent(Entry entry) {
@@ -485,7 +502,7 @@ public final class Attributes {
         return null;
     }
 
-    /** Notes who has an entry's object. It returns the claim if that needs a first sample, or else null. */
+    /** Notes who has an entry's object. It returns the claim if that may need a first sample, or else null. */
     private Claim handOut(Holder holder, Entry entry) {
         if (holder != null) {
             holder.sees(entry);
@@ -497,6 +514,7 @@ public final class Attributes {
             return claims.handOut(holder, entry);
         }
         lend(entry.held);
+        entry.held.knownToJob = true;
         return commitsLater ? claims.lend(entry.held) : null;
     }
 

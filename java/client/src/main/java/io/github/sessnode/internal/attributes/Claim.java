@@ -21,7 +21,7 @@ final class Claim {
 
     final Holder holder;
     final Held held;
-    /** The sample that was tried when the request got the object. It is null if nobody else had the object then. */
+    /** The sample that was tried when the request got the object. It is null if nobody else seemed to have the object then. */
     volatile Probe<Sample> first;
 
     private final long startNanos = System.nanoTime();
@@ -100,7 +100,7 @@ final class Claim {
 
     private Place placeOf(Thread thread) {
         Place place = Place.of(thread);
-        return task == null || task.runsAt(place) ? place : Place.NOWHERE;
+        return task == null || task.continuesIn(place.task()) ? place : Place.NOWHERE;
     }
 
     /** Returns what the threads of this claim, apart from the caller's, are doing with the object. */

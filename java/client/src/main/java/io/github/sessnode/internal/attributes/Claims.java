@@ -13,7 +13,7 @@ final class Claims {
     private final List<Holder> holders = new ArrayList<>(2);
     private final Object token = new Object();
 
-    /** Notes that a request has an entry's object. It returns the claim if that is new and others may have the object too, or else null. */
+    /** Notes that a request has an entry's object. It returns the claim if that is new, or else null. */
     Claim handOut(Holder holder, Entry entry) {
         Held held = entry.held;
         Claim known = holder.claimOf(entry, held.value);
@@ -21,15 +21,25 @@ final class Claims {
             return null;
         }
         held.handouts++;
-        boolean shared = held.lent && held.jobs.stream().anyMatch(Claim::isWorthALook);
-        for (Holder other : holders) {
-            shared |= !other.finished && other.claimOf(entry, held.value) != null;
-        }
         if (!holders.contains(holder)) {
             holders.add(holder);
         }
-        Claim claim = holder.claim(entry, held);
-        return shared ? claim : null;
+        return holder.claim(entry, held);
+    }
+
+    /** Reports whether another request or a job may be using the object of a request's claim. */
+    boolean isShared(Entry entry, Claim claim) {
+        for (Holder other : holders) {
+            if (other != claim.holder && !other.finished && other.claimOf(entry, claim.held.value) != null) {
+                return true;
+            }
+        }
+        return claim.held.lent && claim.held.jobs.stream().anyMatch(Claim::isWorthALook);
+    }
+
+    /** Reports whether another request has an object, even if that request is already committing. */
+    boolean hasOther(Holder asker, Entry entry, Held held) {
+        return holders.stream().anyMatch(other -> other != asker && other.claimOf(entry, held.value) != null);
     }
 
     /** Notes that this thread has an object outside any request. It returns the claim if that is new and a request runs, or else null. */

@@ -1,6 +1,8 @@
 package io.github.sessnode.internal.attributes;
 
 import io.github.sessnode.Stamp;
+import io.github.sessnode.internal.locks.Shape;
+import io.github.sessnode.internal.locks.Sighting;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -86,6 +88,9 @@ final class Entry {
         volatile long handouts; // This count grows whenever some code may begin to change the object.
         boolean lent; // Code outside any request has the object, and never says when it is done.
         volatile List<Claim> jobs = List.of(); // These are the last threads to which the object was lent.
+        boolean knownToJob; // Such code has got or set the object itself.
+        volatile List<Sighting> strangers = List.of(); // These threads are suspected of the changes that are not stored yet.
+        volatile Shape shape; // This describes the stored state, and is null until it is needed.
         boolean due; // The object is lent, and requests look for changes even if they did not get it.
         volatile boolean postponed; // The last commit found no state that it could store.
         volatile long postponedSinceNanos;

@@ -1,6 +1,7 @@
 package io.github.sessnode.internal.attributes;
 
 import io.github.sessnode.internal.attributes.Entry.Held;
+import io.github.sessnode.internal.locks.Census;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +19,9 @@ public final class Holder {
     /** How many of the request's threads are taking a snapshot, and so do not run the application's code. */
     int pauses;
     boolean finished;
-    private final long startNanos = System.nanoTime();
+    final long startNanos = System.nanoTime();
+    /** What the workers were doing before the request got its first attribute. This is null until then, or if nobody follows them. */
+    volatile Census census;
     volatile List<Thread> threads = List.of(Thread.currentThread());
     private volatile Target target; // This is null unless the request has been suspended.
 

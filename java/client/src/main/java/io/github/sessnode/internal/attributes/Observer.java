@@ -32,6 +32,9 @@ record Observer(Attributes attributes, Entry entry, Held held) {
 
     /** Samples the object for a request that is about to get it. */
     void admit(Claim claim) {
+        if (Thread.holdsLock(held.value)) {
+            return; // The probe would wait for this thread.
+        }
         Probe<Sample> probe = observe(attributes.runningClaims(claim.holder, entry, held), other -> true);
         claim.first = probe;
         if (probe.await() != null) {

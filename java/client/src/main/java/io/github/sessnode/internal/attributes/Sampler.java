@@ -1,8 +1,10 @@
 package io.github.sessnode.internal.attributes;
 
 import io.github.sessnode.internal.attributes.Entry.Held;
+import io.github.sessnode.internal.attributes.Strangers.Verdict;
 import io.github.sessnode.internal.locks.Locks;
 import io.github.sessnode.internal.locks.Progress;
+import io.github.sessnode.internal.locks.Shape;
 import java.io.NotSerializableException;
 import java.util.Arrays;
 import java.util.List;
@@ -24,15 +26,15 @@ final class Sampler {
     private static final long WAIT_MAX_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int INTERVAL_MILLIS = 10;
     private static final int ROUNDS_MAX = 200;
-    private static final int VERIFICATIONS_MAX = 3;
 
     private final Attributes attributes;
     private final Holder holder;
     private final Change change;
     private final Held held;
     private final boolean callerHoldsLock;
-    private final long startNanos = System.nanoTime();
+    private final Strangers strangers;
 
+    private long startNanos;
     /** The previous sample, or null if there was none or a lock was held after it. */
     private Sample last;
     private long sameSinceNanos;
@@ -48,33 +50,48 @@ final class Sampler {
      * @param lent whether code outside any request has it
      */
     record Sharing(List<Claim> requests, boolean lent, long handouts, byte[] baseline, long storedTick, long tick) {
+        boolean isNone() {
+            return requests.isEmpty() && !lent;
+        }
+
         boolean mayEndSoon() {
             return !requests.isEmpty() && !lent && requests.stream().allMatch(claim -> claim.holder.ageNanos() < WAIT_MAX_NANOS);
         }
     }
 
-    Sampler(Attributes attributes, Holder holder, Change change, boolean callerHoldsLock, boolean callerGoesOn) {
+    private Sampler(Attributes attributes, Holder holder, Change change, boolean callerHoldsLock, boolean callerGoesOn) {
         this.callerMayUpdate = callerGoesOn;
         this.attributes = attributes;
         this.holder = holder;
         this.change = change;
         this.held = change.held;
         this.callerHoldsLock = callerHoldsLock;
+        strangers = new Strangers(attributes, holder, change);
     }
 
     /** Returns the state to store, or null if the object is left to a later commit. */
-    Sample sample() {
+    static Sample sample(Attributes attributes, Holder holder, Change change, boolean callerHoldsLock, boolean callerGoesOn) {
+        Held held = change.held;
+        Sharing first = attributes.sharing(holder, change);
+        // Most objects were only read. Nothing is stored of them, so the comparison needs no lock.
+        if (first.isNone() && first.baseline() != null && !held.postponed && attributes.serializer.matches(held.value, first.baseline())
+                && held.handouts == first.handouts()) {
+            change.sampledTick = first.tick();
+            return Sample.of(first.baseline());
+        }
+        Sampler sampler = new Sampler(attributes, holder, change, callerHoldsLock, callerGoesOn);
         try {
-            return search();
+            return sampler.search(first);
         } finally {
-            if (closedAdmission) {
+            if (sampler.closedAdmission) {
                 attributes.admission.reopen();
             }
         }
     }
 
-    private Sample search() {
-        Sharing first = attributes.sharing(holder, change);
+    private Sample search(Sharing first) {
+        startNanos = System.nanoTime();
+        last = null;
         for (int round = 0; ; round++) {
             Sharing sharing = round == 0 ? first : attributes.sharing(holder, change);
             if (sharing.storedTick() > first.tick()) { // A parallel commit has stored a state that includes the caller's changes.
@@ -82,26 +99,27 @@ final class Sampler {
                 return Sample.of(sharing.baseline());
             }
             change.sampledTick = sharing.tick();
-            if (sharing.requests().isEmpty() && !sharing.lent()) {
-                Sample sample = direct(held.baseline);
-                if (isUnfinished(sample)) {
-                    return null;
-                }
-                sample = verify(sample, sharing);
-                if (sample != null && held.handouts == sharing.handouts()) {
+            boolean ownsMonitor = Thread.holdsLock(held.value);
+            Sample sample = sharing.isNone() || ownsMonitor ? direct() : observe(sharing);
+            boolean harmless = sample != null && isHarmless(sample, sharing);
+            if (!harmless && (!ownsMonitor && isLeftToOthers(sample, sharing) || sample != null && isUnfinished(sample))) {
+                return null;
+            }
+            if (ownsMonitor || harmless && !sharing.isNone()) {
+                return accept(sample);
+            }
+            boolean doubtful = sample != null && !harmless && !(sample.failure() instanceof TooLargeException) && strangers.mayHaveRun();
+            Verdict verdict = doubtful ? strangers.judge(sample) : Verdict.CLEAR;
+            if (verdict == Verdict.WAITED) {
+                return search(attributes.sharing(holder, change));
+            } else if (verdict == Verdict.UNFINISHED) {
+                attributes.lend(held);
+                return postpone();
+            } else if (sharing.isNone()) {
+                if ((!doubtful || verify(sample, sharing, round == 0)) && held.handouts == sharing.handouts()) {
                     return accept(sample);
                 }
-            } else if (Thread.holdsLock(held.value)) {
-                Sample sample = direct(held.baseline);
-                return isUnfinished(sample) ? null : accept(sample);
             } else {
-                Sample sample = observe(sharing);
-                if (sample != null && isHarmless(sample, sharing)) {
-                    return accept(sample);
-                }
-                if (isLeftToOthers(sample, sharing) || sample != null && isUnfinished(sample)) {
-                    return null;
-                }
                 boolean steady = note(sample);
                 if (steady && hasSettled(sample, sharing)) {
                     return accept(sample);
@@ -115,7 +133,7 @@ final class Sampler {
                         || System.nanoTime() - startNanos > WAIT_MAX_NANOS;
                 if (round > 0 && !steady && waitedEnough) {
                     // The caller may itself hold the lock that stops the probe, and no request would store the value later.
-                    return insists() && sharing.requests().isEmpty() && !lockSeen ? accept(direct(held.baseline)) : postpone();
+                    return insists() && sharing.requests().isEmpty() && !lockSeen ? accept(direct()) : postpone();
                 }
             }
             if (round == ROUNDS_MAX) {
@@ -128,18 +146,14 @@ final class Sampler {
     }
 
     /** Holds the object's monitor, because the request may have passed the object to a thread that we know nothing of. */
-    private Sample direct(byte[] expected) {
+    private Sample direct() {
         if (callerHoldsLock) {
-            return serialize(expected);
+            return Sample.take(attributes.serializer, held.value, held.baseline != null);
         }
+        System.identityHashCode(held.value); // Serializing needs this hash. To make it under the lock, HotSpot would allocate a monitor.
         synchronized (held.value) {
-            return serialize(expected);
+            return Sample.take(attributes.serializer, held.value, held.baseline != null);
         }
-    }
-
-    private Sample serialize(byte[] expected) {
-        return expected != null && attributes.serializer.matches(held.value, expected) ? Sample.of(expected)
-                : Sample.take(attributes.serializer, held.value, expected != null);
     }
 
     /** Reports whether the caller itself is halfway through an update, which its next commit will store. It looks only once. */
@@ -151,28 +165,20 @@ final class Sampler {
         return !attributes.isSetAgain(holder, change) && updates(sample).byCaller();
     }
 
-    /**
-     * Makes sure that a changed object is not in the hands of a thread to which a request has passed it. It returns the state to store, or
-     * null if the object counts as shared from now on. A new value is never held back, nor is one that no later commit would store.
-     */
-    private Sample verify(Sample first, Sharing sharing) {
-        if (held.baseline == null || !attributes.commitsLater || isHarmless(first, sharing)
-                || first.failure() instanceof TooLargeException || Thread.holdsLock(held.value)) {
-            return first;
-        }
-        Sample sample = first;
-        for (int round = 0; round < VERIFICATIONS_MAX && !updates(sample).isLocked(); round++) {
-            Sample again = direct(sample.bytes());
-            if (again.agreesWith(sample)) {
-                return sample;
+    /** Reports whether a change can be stored. If a stranger holds the lock of the object or keeps changing it, it counts as lent. */
+    private boolean verify(Sample sample, Sharing sharing, boolean mayRepeat) {
+        if (!updates(sample).isLocked()) {
+            boolean steady = sample.bytes() != null && attributes.serializer.matches(held.value, sample.bytes())
+                    || direct().agreesWith(sample);
+            if (steady || mayRepeat) {
+                return steady;
             }
-            sample = again;
         }
-        if (held.handouts != sharing.handouts() || !updates(sample).byStranger()) {
-            return sample;
+        if (held.handouts != sharing.handouts() || !updates(sample).byStranger(holder == null ? null : holder.census)) {
+            return true;
         }
         attributes.lend(held);
-        return null;
+        return false;
     }
 
     private static boolean isHarmless(Sample sample, Sharing sharing) {
@@ -240,6 +246,10 @@ final class Sampler {
 
     private Sample accept(Sample sample) {
         held.postponed = false;
+        held.strangers = List.of();
+        if (held.shape != null && !sample.parts().isEmpty()) {
+            held.shape = Shape.of(held.value, sample.parts());
+        }
         return sample;
     }
 

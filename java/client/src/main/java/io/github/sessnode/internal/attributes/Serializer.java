@@ -154,7 +154,7 @@ public final class Serializer {
         }
     }
 
-    ClassLoader loader() {
+    public ClassLoader loader() {
         return loader;
     }
 

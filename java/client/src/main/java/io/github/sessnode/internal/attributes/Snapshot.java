@@ -111,7 +111,7 @@ public final class Snapshot {
             } else if (!held.mutable) {
                 change.sample = Sample.take(attributes.serializer, held.value, false);
             } else {
-                change.sample = new Sampler(attributes, holder, change, callerHoldsLock, stage == Stage.ANSWERING).sample();
+                change.sample = Sampler.sample(attributes, holder, change, callerHoldsLock, stage == Stage.ANSWERING);
             }
             if (change.sample != null && (change.explicit || !Arrays.equals(change.sample.bytes(), held.baseline))) {
                 differing.add(change.entry.name);

@@ -29,11 +29,7 @@ record Task(String method, Object session, AtomicReference<Object> lastSession) 
         return new Task(place.task(), session, last);
     }
 
-    /** Reports whether the thread, which is at the given place, still does this work. */
-    boolean runsAt(Place place) {
-        return continuesIn(place.task());
-    }
-
+    /** Reports whether the thread, which runs the given method, still does this work. */
     boolean continuesIn(String outermostMethod) {
         return lastSession.get() == session && method.equals(outermostMethod);
     }

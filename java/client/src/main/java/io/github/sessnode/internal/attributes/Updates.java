@@ -2,12 +2,15 @@ package io.github.sessnode.internal.attributes;
 
 import io.github.sessnode.internal.attributes.Entry.Held;
 import io.github.sessnode.internal.locks.Activity;
+import io.github.sessnode.internal.locks.Census;
 import io.github.sessnode.internal.locks.Evidence;
 import io.github.sessnode.internal.locks.Locks;
 import io.github.sessnode.internal.locks.Place;
 import io.github.sessnode.internal.locks.Shape;
+import io.github.sessnode.internal.locks.Sighting;
 import io.github.sessnode.internal.locks.Workers;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Looks for signs that a thread is in the middle of an update of one object, of which there is a sample. */
@@ -29,12 +32,14 @@ record Updates(Attributes attributes, Held held, Sample sample) {
         return probe.await() == null;
     }
 
-    /** Reports, after {@link #isLocked}, whether the lock shows that a thread without a claim has the object. */
-    boolean byStranger() {
+    /** Reports, after {@link #isLocked}, whether the lock shows that a stranger has changed the object since a census, if any. */
+    boolean byStranger(Census before) {
         Probe<Boolean> probe = held.stuckPass;
         Object monitor = probe != null && probe.isStuck() ? held.passing : null;
+        Predicate<Thread> mayHaveWritten = thread -> before == null || !before.hasRested(thread)
+                || held.strangers.stream().anyMatch(stranger -> stranger.thread() == thread);
         // The lock may be held for another reason, but we cannot look at a virtual thread to find out.
-        return byWorker(true) || Workers.mayBeVirtual()
+        return workersUpdating(shape(), Evidence.CERTAIN).anyMatch(mayHaveWritten) || attributes.workers.recent().hasCarriers()
                 && (sample.parts().stream().anyMatch(part -> part == monitor || Locks.isTakenInside(part))
                         || monitor != null && monitor == attributes.sessionMonitor
                                 && attributes.requestThreads.get().stream().noneMatch(this::holdsLock) && probe.isStuck());
@@ -73,20 +78,22 @@ record Updates(Attributes attributes, Held held, Sample sample) {
             }
         }
         List<Claim> delegating = writers.stream().filter(claim -> claim.mayHaveDelegated(own)).toList();
-        if (blocked || insists || delegating.isEmpty()) {
+        if (blocked || insists || delegating.isEmpty() || !attributes.commitsLater) {
             return false;
         }
-        return byWorker(overdue) || suspects && Workers.mayBeVirtual()
-                && delegating.stream().anyMatch(claim -> claim.holder.isLikelyWriter(own == null ? null : own.holder));
+        return workersUpdating(shape, overdue ? Evidence.CERTAIN : Evidence.NONE).findAny().isPresent()
+                || suspects && attributes.workers.recent().hasCarriers()
+                        && delegating.stream().anyMatch(claim -> claim.holder.isLikelyWriter(own == null ? null : own.holder));
     }
 
     /**
-     * Reports whether a thread that has no claim on the object is between two writes to one of its types. That thread may be working on
-     * another session, so the caller needs a second sign, which points to this one.
+     * Returns the workers that are between two writes to the object's types. They may be working on other sessions, so the caller needs a
+     * second sign, which points to this one.
      */
-    private boolean byWorker(boolean needsLock) {
-        Shape shape = shape();
-        return Workers.places().stream().anyMatch(place -> attributes.frames.isWorkerUpdating(place, shape, needsLock));
+    private Stream<Thread> workersUpdating(Shape shape, Evidence leastLocking) {
+        Workers workers = attributes.workers;
+        return workers.lookAgain(workers.current().all()).stream().filter(sighting -> sighting.isUpdating(shape, leastLocking))
+                .map(Sighting::thread);
     }
 
     private boolean holdsLock(Thread thread) {

@@ -1,5 +1,6 @@
 package io.github.sessnode.internal.locks;
 
+import io.github.sessnode.internal.locks.ClassFile.Call;
 import io.github.sessnode.internal.locks.ClassFile.Method;
 import java.io.File;
 import java.io.FileInputStream;
@@ -8,6 +9,7 @@ import java.io.InputStream;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Reads an application's class files, and keeps them for one examination. One thread uses it. */
 final class Classes {
@@ -28,6 +30,11 @@ final class Classes {
 
     List<Method> methodsNamed(String className, String name) {
         return methodsOf(className).stream().filter(method -> method.name().equals(name)).toList();
+    }
+
+    /** Returns the method that a call runs if its object has the given class, unless that class inherits the method. */
+    Stream<Method> targetsOf(Call call, String className) {
+        return methodsNamed(className, call.name()).stream().filter(method -> method.descriptor().equals(call.descriptor()));
     }
 
     /** Returns the methods that a frame can stand for. A frame has no descriptor, so only its line tells overloads apart. */

@@ -126,7 +126,6 @@ final class LockCalls {
     }
 
     private Stream<Call> innerCalls(Call call) {
-        return classes.methodsNamed(call.owner(), call.name()).stream().filter(method -> method.descriptor().equals(call.descriptor()))
-                .flatMap(Method::effects);
+        return classes.targetsOf(call, call.owner()).flatMap(Method::effects);
     }
 }

@@ -100,10 +100,9 @@ public final class LockFrames {
     }
 
     /** Reports whether a thread that may have a value is between two writes. Its only guard may be its executor. */
-    public boolean isWorkerUpdating(Place place, Shape shape, boolean needsLock) {
-        Evidence locking = lockingAt(place);
+    boolean isWorkerUpdating(Place place, Shape shape) {
         Writes around = writesAt(place, shape);
-        return around.canReach() && around.surround(locking != Evidence.NONE) && (!needsLock || locking == Evidence.CERTAIN);
+        return around.canReach() && around.surround(lockingAt(place) != Evidence.NONE);
     }
 
     private boolean anyHookKeepsLock() {

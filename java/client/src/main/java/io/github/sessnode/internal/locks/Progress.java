@@ -10,7 +10,7 @@ public record Progress(Thread thread, long cpuNanos) {
     /** A reading that shows nothing. */
     public static final Progress UNKNOWN = new Progress(null, -1);
 
-    private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
+    static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
     /** Linux counts every nanosecond that a thread runs. Windows counts only whole ticks, in which a short run does not show. */
     private static final boolean IS_EXACT = System.getProperty("os.name").equals("Linux") && THREADS.isThreadCpuTimeSupported();
 
@@ -19,7 +19,12 @@ public record Progress(Thread thread, long cpuNanos) {
         if (!IS_EXACT || mayAwaitWorker(thread)) {
             return UNKNOWN;
         }
-        return thread == Thread.currentThread() ? UNKNOWN : new Progress(thread, THREADS.getThreadCpuTime(Locks.idOf(thread)));
+        return thread == Thread.currentThread() ? UNKNOWN : new Progress(thread, cpuNanosOf(thread));
+    }
+
+    /** Returns the exact CPU time of a thread, or -1. */
+    static long cpuNanosOf(Thread thread) {
+        return IS_EXACT ? THREADS.getThreadCpuTime(Locks.idOf(thread)) : -1;
     }
 
     public boolean hasRestedSince(Progress earlier) {

@@ -2,39 +2,95 @@ package io.github.sessnode.internal.locks;
 
 import java.util.Arrays;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 
-/** Finds the threads to which a request may have passed an object without our knowledge. */
+/** Follows the platform threads that serve no request, because a request may have passed an object to one without our knowledge. */
 public final class Workers {
     private static final int THREADS_MAX = 2_000;
+    private static final long CENSUS_AGE_MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final String REQUEST_THREAD = "org.apache.tomcat.util.threads.TaskThread";
     private static final String CARRIER_THREAD = "jdk.internal.misc.CarrierThread";
 
-    private Workers() {
+    private final LockFrames frames;
+    private final Map<Thread, Worker> known = new ConcurrentHashMap<>();
+    private final AtomicLong censusDueNanos = new AtomicLong(System.nanoTime());
+    private volatile Census last;
+
+    public Workers(LockFrames frames) {
+        this.frames = frames;
     }
 
-    /** Returns the places of the other platform threads that serve no request. The JVM briefly stops all threads for that. */
-    public static List<Place> places() {
-        return Place.of(platformThreads().filter(Workers::mayWork).toList());
+    /** Returns a census that is at most a few milliseconds old, so that many requests share its cost. */
+    public Census recent() {
+        long now = System.nanoTime();
+        long due = censusDueNanos.get();
+        return last == null || now - due >= 0 && censusDueNanos.compareAndSet(due, now + CENSUS_AGE_MAX_NANOS) ? current() : last;
     }
 
-    /** Reports whether the JVM runs virtual threads. Only a thread dump would list them, and that can crash Java 25.0.3. */
-    public static boolean mayBeVirtual() {
-        return platformThreads().anyMatch(thread -> thread.getClass().getName().equals(CARRIER_THREAD));
+    /** Returns what the workers are doing now, apart from those that have been examined too often. */
+    public Census current() {
+        Census before = last;
+        if (before != null && before.isCurrent()) {
+            return before;
+        }
+        long threadsStarted = Census.countStartedThreads();
+        boolean hasCarriers = before != null && before.threadsStarted() == threadsStarted ? before.hasCarriers() : listThreads();
+        known.keySet().removeIf(thread -> !thread.isAlive());
+        List<Sighting> all = look(List.copyOf(known.values()), Worker::spendLook);
+        Census census = new Census(all, all.stream().filter(Sighting::mayHoldLock).toList(), threadsStarted, hasCarriers);
+        last = census;
+        return census;
     }
 
-    private static Stream<Thread> platformThreads() {
+    /** Returns what the threads of earlier sightings are doing now, however often they have been examined. */
+    public List<Sighting> lookAgain(List<Sighting> earlier) {
+        return look(earlier.stream().map(Sighting::worker).toList(), worker -> true);
+    }
+
+    /** Notes that this thread has got a value from a session, which explains its writes to that class. */
+    public void noteAsking(Object value) {
+        if (mayWork(Thread.currentThread())) {
+            known.computeIfAbsent(Thread.currentThread(), Worker::new).noteAsking(value);
+        }
+    }
+
+    /** Examines the workers that have moved. The JVM briefly stops all threads for that, once for the whole list. */
+    private List<Sighting> look(List<Worker> workers, Predicate<Worker> mayLook) {
+        List<Worker> moved = workers.stream().filter(Worker::hasMoved).filter(mayLook).toList();
+        if (!moved.isEmpty()) {
+            List<BiConsumer<Place, LockFrames>> looks = moved.stream().map(Worker::beginLook).toList();
+            List<Place> places = Place.of(moved.stream().map(worker -> worker.thread).toList());
+            for (int i = 0; i < looks.size(); i++) {
+                looks.get(i).accept(places.get(i), frames);
+            }
+        }
+        return workers.stream().map(Worker::lastSighting).toList();
+    }
+
+    /** Adds the new workers, and reports whether any thread carries virtual threads. */
+    private boolean listThreads() {
         ThreadGroup root = Thread.currentThread().getThreadGroup();
         while (root.getParent() != null) {
             root = root.getParent();
         }
-        Thread[] all = new Thread[THREADS_MAX];
-        return Arrays.stream(all, 0, root.enumerate(all));
+        Thread[] room = new Thread[THREADS_MAX];
+        List<Thread> all = Arrays.asList(room).subList(0, root.enumerate(room));
+        all.stream().filter(Workers::mayWork).forEach(thread -> known.computeIfAbsent(thread, Worker::new));
+        return all.stream().anyMatch(thread -> thread.getClass().getName().equals(CARRIER_THREAD));
     }
 
-    /** Our own threads run the application's code only to serialize its objects. */
+    /** The root group has the JVM's own threads. Ours run the application's code only to serialize its objects. */
     private static boolean mayWork(Thread thread) {
-        return thread != Thread.currentThread() && !List.of(REQUEST_THREAD, CARRIER_THREAD).contains(thread.getClass().getName())
-                && !thread.getName().startsWith("sessnode-");
+        ThreadGroup group = thread.getThreadGroup();
+        String type = thread.getClass().getName();
+        String name = thread.getName();
+        return group != null && group.getParent() != null
+                && !type.equals(REQUEST_THREAD) && !type.equals(CARRIER_THREAD) && !type.equals("java.lang.VirtualThread")
+                && !name.startsWith("sessnode-") && !name.endsWith("-Poller") && !name.endsWith("-Acceptor");
     }
 }

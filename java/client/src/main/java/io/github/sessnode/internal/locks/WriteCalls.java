@@ -22,6 +22,8 @@ final class WriteCalls {
             + "|insert|merge|offer|poll|pop|push|put|remove|replace|retain|set|sort|take|update).*");
     private static final Pattern READING = Pattern.compile("(get(?!And)|is|has|to|contains|equals|find|count)([A-Z].*)?"
             + "|size|length|iterator|next|stream|values|keySet|entrySet|hashCode|valueOf|of|<init>");
+    /** The JDK's methods with these names have finished with their lambda when they return. */
+    private static final Pattern RUNNING_AT_ONCE = Pattern.compile("(compute|forEach|ifPresent).*|merge|removeIf|replaceAll|sort");
     /** These classes neither change the objects that they are given, nor run the application's code. */
     private static final Pattern HARMLESS = Pattern.compile("java\\.(io|math|net|nio|sql|text|time|util\\.(logging|zip))\\..*"
             + "|java\\.lang\\.(?!Runnable|reflect|invoke).*|(javax|jakarta)\\.(servlet|sql)\\..*|org\\.slf4j\\..*"
@@ -56,8 +58,21 @@ final class WriteCalls {
         Predicate<Call> isAfter = call -> after.contains(call.offset()) && call.offset() >= here.get(0);
         Predicate<Call> repeats = call -> frame.isCallback() || loop.contains(call.offset());
         return new Writes(evidenceIn(method, isBefore, 0), evidenceIn(method, isAfter, 0), evidenceIn(method, repeats, 0),
-                evidenceIn(method, isBefore.and(call -> call.kind() == Kind.LAMBDA), 0) == Evidence.CERTAIN, canReach(method),
+                delegates(method, isBefore, here, 0), canReach(method),
                 method.calls().stream().filter(repeats).map(Call::line).collect(Collectors.toSet()));
+    }
+
+    /** Reports whether a method has made a lambda that writes, and that another thread may still be running. */
+    private boolean delegates(Method method, Predicate<Call> counts, List<Integer> running, int depth) {
+        return method.calls().stream().filter(counts.and(call -> call.kind() == Kind.LAMBDA)).anyMatch(lambda -> {
+            boolean hasEnded = method.effects().filter(call -> call.offset() > lambda.offset()).limit(1)
+                    .anyMatch(taker -> taker.owner().startsWith("java.") && RUNNING_AT_ONCE.matcher(taker.name()).matches()
+                            && !running.contains(taker.offset()));
+            if (!hasEnded || depth == DEPTH_MAX) {
+                return evidenceOf(lambda, method, depth) == Evidence.CERTAIN;
+            }
+            return classes.targetsOf(lambda, lambda.owner()).anyMatch(body -> delegates(body, call -> true, List.of(), depth + 1));
+        });
     }
 
     /** Most threads change some map or list, so a task counts for such a value only if it has captured one. */
@@ -97,8 +112,7 @@ final class WriteCalls {
     /** A call on a part of the value can run the method of a subclass or a superclass, and the shape has both. */
     private Evidence follow(Call call, int depth) {
         Stream<String> owners = shape.hasOwn(call.owner()) ? shape.types().stream().filter(shape::hasOwn) : Stream.of(call.owner());
-        return owners.flatMap(owner -> classes.methodsNamed(owner, call.name()).stream())
-                .filter(method -> method.descriptor().equals(call.descriptor())).map(method -> follow(method, depth))
+        return owners.flatMap(owner -> classes.targetsOf(call, owner)).map(method -> follow(method, depth))
                 .reduce(Evidence::max).orElseGet(() -> guess(call));
     }
 

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.sessnode.Stamp;
+import io.github.sessnode.internal.locks.LockFrames;
 import java.io.IOException;
 import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
@@ -308,7 +309,8 @@ class AttributesTest {
     }
 
     private Attributes server(Unreadable policy) {
-        return new Attributes(SERIALIZER, policy, (name, cause) -> unreadable.add(name));
+        return new Attributes(SERIALIZER, policy, (name, cause) -> unreadable.add(name),
+                new LockFrames(SERIALIZER.loader(), null, List::of));
     }
 
     private Attributes load(Attributes attributes) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.sessnode.Stamp;
 import io.github.sessnode.internal.attributes.Snapshot.Stage;
+import io.github.sessnode.internal.locks.LockFrames;
 import io.github.sessnode.internal.locks.Locks;
 import io.github.sessnode.internal.locks.Progress;
 import io.github.sessnode.testing.Await;
@@ -12,6 +13,7 @@ import java.io.IOException;
 import java.io.ObjectOutputStream;
 import java.io.Serializable;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
@@ -28,7 +30,8 @@ import org.junit.jupiter.api.condition.OS;
 class SharedObjectsTest {
     private static final Serializer SERIALIZER = new Serializer(SharedObjectsTest.class.getClassLoader(), null, null);
 
-    private final Attributes attributes = new Attributes(SERIALIZER, Unreadable.FAIL, (name, cause) -> { });
+    private final Attributes attributes = new Attributes(SERIALIZER, Unreadable.FAIL, (name, cause) -> { },
+            new LockFrames(SERIALIZER.loader(), null, List::of));
     private final BlockingQueue<Boolean> wake = new LinkedBlockingQueue<>();
     private byte[] stored;
     private long clock;

@@ -1,0 +1,166 @@
+package io.github.sessnode.internal.attributes;
+
+import io.github.sessnode.internal.attributes.Entry.Held;
+import io.github.sessnode.internal.locks.Census;
+import io.github.sessnode.internal.locks.Evidence;
+import io.github.sessnode.internal.locks.Locks;
+import io.github.sessnode.internal.locks.Place;
+import io.github.sessnode.internal.locks.Shape;
+import io.github.sessnode.internal.locks.Sighting;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * Keeps one commit from storing the unfinished update of a stranger, which is a job that was given an object and never asked the session
+ * for it. A stack shows the types that a job writes, but not the objects, so it may belong to another user. A job is therefore suspected
+ * only if the object has changed while no request had it, or if the job's update began during the request.
+ *
+ * <p>A wrong suspicion must not cost a request its change. So a request that may have changed the object only waits for the job, and the
+ * object is left to a later commit only if it has provably changed without the request.
+ */
+final class Strangers {
+    private static final long CERTAIN_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long POSSIBLE_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    /** A job may have got its object this long before the request began, and taken its lock only later. */
+    private static final long ASKING_LEAD_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final int INTERVAL_MILLIS = 20;
+
+    private final Attributes attributes;
+    private final Holder holder;
+    private final Change change;
+    private final Held held;
+    private final long startNanos = System.nanoTime();
+    private Sample judged;
+
+    enum Verdict {
+        /** No stranger seems to be updating the object. */
+        CLEAR,
+        /** The commit has waited for a stranger, and needs a new sample. */
+        WAITED,
+        /** The object must be left to a later commit. */
+        UNFINISHED
+    }
+
+    Strangers(Attributes attributes, Holder holder, Change change) {
+        this.attributes = attributes;
+        this.holder = holder;
+        this.change = change;
+        held = change.held;
+    }
+
+    /** Finds out, before a request gets an object, whether a stranger has changed it. That takes a sample only while some job is busy. */
+    static void admit(Attributes attributes, Entry entry, Claim claim) {
+        Held held = claim.held;
+        Census census = claim.holder.census;
+        if (census == null || census.locked().isEmpty() && held.strangers.isEmpty() || held.baseline == null || held.handouts == 1) {
+            return;
+        }
+        if (claim.first == null && (held.shape == null || !held.strangers.isEmpty() || !census.updating(held.shape).isEmpty())) {
+            new Observer(attributes, entry, held).admit(claim);
+        }
+        Sample found = claim.first == null ? null : claim.first.await();
+        if (found == null) {
+            return;
+        }
+        Shape shape = Shape.of(held.value, found.parts());
+        held.shape = shape;
+        if (!held.postponed && !attributes.hasOtherClaim(claim.holder, entry, held) && !Arrays.equals(found.bytes(), held.baseline)) {
+            suspectUnlessKnown(held, census.updating(shape));
+        }
+    }
+
+    /** Reports whether any stranger can have had a part in a change. A new value is never held back, nor is one that a job has set. */
+    boolean mayHaveRun() {
+        if (!attributes.commitsLater || held.baseline == null || change.claim == null && change.explicit) {
+            return false;
+        }
+        Census census = holder == null ? null : holder.census;
+        return isOnlyOfJobs() || !held.strangers.isEmpty() || census != null && (census.hasCarriers() || !census.isCurrent());
+    }
+
+    /** Judges a state that differs from the stored one, and may wait for that. */
+    Verdict judge(Sample sample) {
+        if (sample.agreesWith(judged)) {
+            return Verdict.CLEAR;
+        }
+        judged = sample;
+        Shape shape = Shape.of(held.value, sample.parts());
+        if (isOnlyOfJobs()) {
+            suspectUnlessKnown(held, attributes.workers.current().updating(shape));
+        } else if (change.claim != null && holder.census != null) {
+            suspect(held, newcomers(shape));
+        }
+        List<Sighting> updating = stillUpdating(held.strangers, shape, Evidence.POSSIBLE);
+        if (updating.isEmpty()) {
+            return Verdict.CLEAR;
+        }
+        Claim own = change.claim;
+        if (!change.explicit && (own == null || own.first != null && sample.agreesWith(own.first.await()))) {
+            return Verdict.UNFINISHED;
+        }
+        // The sampler respects a lock of this session or this value by itself.
+        return new Updates(attributes, held, sample).isLocked() ? Verdict.CLEAR : await(updating, shape);
+    }
+
+    /** Reports whether a request commits a lent object that no request has, and in which none has left a change. */
+    private boolean isOnlyOfJobs() {
+        return holder != null && change.claim == null && !held.postponed && !attributes.hasOtherClaim(holder, change.entry, held);
+    }
+
+    /** Returns the workers whose update has begun during the request. */
+    private List<Sighting> newcomers(Shape shape) {
+        List<Thread> earlier = holder.census.updating(shape).stream().map(Sighting::thread).toList();
+        return attributes.workers.current().updating(shape).stream().filter(sighting -> !earlier.contains(sighting.thread())
+                && !isKnownJob(held, sighting) && !sighting.hasAskedSince(holder.startNanos - ASKING_LEAD_NANOS, held.value)).toList();
+    }
+
+    private Verdict await(List<Sighting> suspects, Shape shape) {
+        Observer observer = new Observer(attributes, change.entry, held);
+        List<Sighting> updating = suspects;
+        Verdict verdict = Verdict.CLEAR;
+        while (!updating.isEmpty() && System.nanoTime() - startNanos < CERTAIN_WAIT_NANOS) {
+            Sampler.Sharing sharing = attributes.sharing(holder, change);
+            Sample before = observer.sample(List.of());
+            Probe.await(new CompletableFuture<>(), INTERVAL_MILLIS);
+            Sample after = observer.sample(List.of());
+            boolean changedAlone = before != null && after != null && !after.agreesWith(before)
+                    && sharing.requests().isEmpty() && held.handouts == sharing.handouts();
+            boolean isEarly = System.nanoTime() - startNanos < POSSIBLE_WAIT_NANOS;
+            updating = stillUpdating(updating, shape, isEarly ? Evidence.POSSIBLE : Evidence.CERTAIN);
+            if (changedAlone && !updating.isEmpty()) {
+                return Verdict.UNFINISHED;
+            }
+            verdict = Verdict.WAITED;
+        }
+        return verdict;
+    }
+
+    private List<Sighting> stillUpdating(List<Sighting> earlier, Shape shape, Evidence leastLocking) {
+        return attributes.workers.lookAgain(earlier).stream()
+                .filter(sighting -> sighting.isUpdating(shape, leastLocking) && !Locks.waitsForCaller(sighting.thread())).toList();
+    }
+
+    private static boolean isKnownJob(Held held, Sighting sighting) {
+        return held.jobs.stream().anyMatch(job -> job.holder.thread() == sighting.thread() && job.place() != Place.NOWHERE);
+    }
+
+    private static void suspectUnlessKnown(Held held, List<Sighting> updating) {
+        if (updating.stream().noneMatch(sighting -> isKnownJob(held, sighting))) {
+            suspect(held, updating);
+        }
+    }
+
+    private static void suspect(Held held, List<Sighting> sightings) {
+        for (Sighting sighting : sightings) {
+            sighting.keepWatching();
+            synchronized (held) {
+                Stream<Sighting> others = held.strangers.stream()
+                        .filter(other -> other.thread() != sighting.thread() && other.thread().isAlive());
+                held.strangers = Stream.concat(others, Stream.of(sighting)).toList();
+            }
+        }
+    }
+}

@@ -1,0 +1,75 @@
+package io.github.sessnode.internal.locks;
+
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+
+/** What a worker was doing at one moment. */
+public final class Sighting {
+    private static final int SHAPES_MAX = 256;
+
+    private final Worker worker;
+    private final long cpuNanos;
+    private final Evidence locking;
+    private final Predicate<Shape> isBetweenWrites;
+    /** Every request asks about a thread that stays under a lock, so the answers are kept. */
+    private final Map<Shape, Boolean> answers = new ConcurrentHashMap<>();
+
+    private Sighting(Worker worker, long cpuNanos, Evidence locking, Predicate<Shape> isBetweenWrites) {
+        this.worker = worker;
+        this.cpuNanos = cpuNanos;
+        this.locking = locking;
+        this.isBetweenWrites = isBetweenWrites;
+    }
+
+    static Sighting idle(Worker worker, long cpuNanos) {
+        return new Sighting(worker, cpuNanos, Evidence.NONE, shape -> false);
+    }
+
+    static Sighting at(Worker worker, long cpuNanos, Place place, LockFrames frames) {
+        return place.frames().isEmpty() ? idle(worker, cpuNanos)
+                : new Sighting(worker, cpuNanos, frames.lockingAt(place), shape -> frames.isWorkerUpdating(place, shape));
+    }
+
+    public Thread thread() {
+        return worker.thread;
+    }
+
+    /** Reports whether another thread than the caller's was between two writes to a shape, with at least the given evidence of a lock. */
+    public boolean isUpdating(Shape shape, Evidence leastLocking) {
+        if (locking.compareTo(leastLocking) < 0 || thread() == Thread.currentThread()) {
+            return false;
+        }
+        Boolean answer = answers.get(shape);
+        if (answer == null) {
+            answer = isBetweenWrites.test(shape);
+            if (answers.size() < SHAPES_MAX) {
+                answers.put(shape, answer);
+            }
+        }
+        return answer;
+    }
+
+    /** Reports whether the thread has got an object of a value's class from some session since a time. */
+    public boolean hasAskedSince(long nanos, Object likeValue) {
+        return worker.hasAskedSince(nanos, likeValue);
+    }
+
+    /** Tells that the thread seems to work on the objects of sessions, so that it is worth further looks. */
+    public void keepWatching() {
+        worker.renewLooks();
+    }
+
+    Worker worker() {
+        return worker;
+    }
+
+    boolean mayHoldLock() {
+        return locking != Evidence.NONE;
+    }
+
+    /** Reports whether the thread is known not to have run since. */
+    boolean isCurrent() {
+        return cpuNanos >= 0 && cpuNanos == Progress.cpuNanosOf(worker.thread);
+    }
+}

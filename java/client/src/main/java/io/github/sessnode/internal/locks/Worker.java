@@ -1,0 +1,84 @@
+package io.github.sessnode.internal.locks;
+
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiConsumer;
+
+/** A thread that serves no request. A look at its stack is costly, so it is taken only if the thread has moved, and is rationed. */
+final class Worker {
+    private static final long NANOS_PER_LOOK = TimeUnit.SECONDS.toNanos(1);
+    private static final int LOOKS_SAVED_MAX = 64;
+
+    final Thread thread;
+    private volatile Sighting last = Sighting.idle(this, -1);
+    /** The thread waits for its next task on the object with this identity hash. That is 0 while it is unknown. */
+    private volatile int queue;
+    private volatile Asking asking;
+    /** The thread has earned a look for each second since this time. The monitor guards it. */
+    private long savingSinceNanos;
+
+    private record Asking(String className, long nanos) {
+    }
+
+    Worker(Thread thread) {
+        this.thread = thread;
+        renewLooks();
+    }
+
+    Sighting lastSighting() {
+        return last;
+    }
+
+    /** Reports whether only a look can tell where the thread is. A thread that is back at its queue is noted as idle without one. */
+    boolean hasMoved() {
+        if (last.isCurrent()) {
+            return false;
+        }
+        long cpuNanos = Progress.cpuNanosOf(thread);
+        boolean isIdle = queue != 0 && blocker() == queue;
+        if (isIdle) {
+            last = Sighting.idle(this, cpuNanos);
+        }
+        return !isIdle;
+    }
+
+    /** Begins a look. The result takes the place that was found. */
+    BiConsumer<Place, LockFrames> beginLook() {
+        long cpuNanos = Progress.cpuNanosOf(thread);
+        int blocker = blocker();
+        return (place, frames) -> {
+            if (place.frames().isEmpty() && blocker != 0 && blocker == blocker()) {
+                queue = blocker;
+            }
+            last = Sighting.at(this, cpuNanos, place, frames);
+        };
+    }
+
+    /** Uses up one of the thread's looks, and reports whether it had one. */
+    synchronized boolean spendLook() {
+        long now = System.nanoTime();
+        long savedNanos = Math.min(now - savingSinceNanos, LOOKS_SAVED_MAX * NANOS_PER_LOOK);
+        if (savedNanos < NANOS_PER_LOOK) {
+            return false;
+        }
+        savingSinceNanos = now - savedNanos + NANOS_PER_LOOK;
+        return true;
+    }
+
+    synchronized void renewLooks() {
+        savingSinceNanos = System.nanoTime() - LOOKS_SAVED_MAX * NANOS_PER_LOOK;
+    }
+
+    void noteAsking(Object value) {
+        asking = new Asking(value.getClass().getName(), System.nanoTime());
+    }
+
+    boolean hasAskedSince(long nanos, Object likeValue) {
+        Asking known = asking;
+        return known != null && known.nanos - nanos >= 0 && known.className.equals(likeValue.getClass().getName());
+    }
+
+    private int blocker() {
+        return System.identityHashCode(LockSupport.getBlocker(thread));
+    }
+}
