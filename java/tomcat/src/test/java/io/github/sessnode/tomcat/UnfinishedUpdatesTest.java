@@ -290,7 +290,7 @@ final class UnfinishedUpdatesTest {
     private CompletableFuture<?> startJob(Runnable task) throws InterruptedException {
         var job = CompletableFuture.runAsync(task, Server.JOBS);
         Await.until("the job rests", halfway::isParked);
-        Thread.sleep(10);
+        Thread.sleep(15);
         return job;
     }
 

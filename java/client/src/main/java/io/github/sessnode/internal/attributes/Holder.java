@@ -2,6 +2,7 @@ package io.github.sessnode.internal.attributes;
 
 import io.github.sessnode.internal.attributes.Entry.Held;
 import io.github.sessnode.internal.locks.Census;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +32,7 @@ public final class Holder {
     /** What a request has done with one attribute. */
     static final class Part {
         /** The newest claim comes first. */
-        List<Claim> claims = List.of();
+        final List<Claim> claims = new ArrayList<>(2);
         Write write; // This is null unless the request has set or removed the attribute.
         Held lastSeen; // The request has got or set this value last.
         Held setAgain; // This is null unless the request has set an object that it got.
@@ -82,7 +83,11 @@ public final class Holder {
 
     /** Returns the claim on an object, or null. */
     Claim claimOf(Entry entry, Object value) {
-        for (Claim claim : claimsOf(entry)) {
+        Part part = parts.get(entry);
+        if (part == null) {
+            return null;
+        }
+        for (Claim claim : part.claims) {
             if (claim.held.value == value) {
                 return claim;
             }
@@ -94,8 +99,10 @@ public final class Holder {
         Part part = partIn(entry);
         part.lastSeen = held;
         Claim claim = new Claim(this, held, null);
-        part.claims = part.claims.isEmpty() ? List.of(claim)
-                : Stream.concat(Stream.of(claim), part.claims.stream()).limit(CLAIMS_PER_ENTRY_MAX).toList();
+        if (part.claims.size() == CLAIMS_PER_ENTRY_MAX) {
+            part.claims.remove(CLAIMS_PER_ENTRY_MAX - 1);
+        }
+        part.claims.add(0, claim);
         return claim;
     }
 
@@ -125,11 +132,6 @@ public final class Holder {
     Held setAgain(Entry entry) {
         Part part = parts.get(entry);
         return part != null && part.setAgain != null && part.setAgain.writtenTick == entry.writtenTick ? part.setAgain : null;
-    }
-
-    private List<Claim> claimsOf(Entry entry) {
-        Part part = parts.get(entry);
-        return part == null ? List.of() : part.claims;
     }
 
     Part partIn(Entry entry) {

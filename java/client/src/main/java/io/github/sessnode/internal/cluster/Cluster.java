@@ -51,8 +51,7 @@ public final class Cluster implements AutoCloseable {
     private final Map<Long, Call> calls = new ConcurrentHashMap<>();
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final Set<Runnable> tickers = ConcurrentHashMap.newKeySet();
-    /** The I/O thread is at work and will flush before it sleeps, so callers leave their writes to it and those share a record. */
-    private volatile boolean awake;
+    private final Batching batching = new Batching();
     private volatile boolean idle;
     private volatile boolean closed;
 
@@ -199,7 +198,7 @@ public final class Cluster implements AutoCloseable {
             post(call, () -> call.advance(now()));
         } else if (!primary.send(frame)) {
             post(call, () -> call.notSent(primary, now()));
-        } else if (!awake) {
+        } else if (!batching.leavesWrite(calls.size())) {
             primary.flush();
         }
         if (idle) {
@@ -250,12 +249,12 @@ public final class Cluster implements AutoCloseable {
     }
 
     private void turn() throws IOException {
-        awake = false;
+        int sleepMillis = batching.prepareSleep(idle ? IDLE_TICK_MILLIS : TICK_MILLIS);
         peers.flush();
         long polledAt = now();
         Thread.interrupted(); // an interrupt from outside would make select return at once, for ever
-        selector.select(onReady, idle ? IDLE_TICK_MILLIS : TICK_MILLIS);
-        awake = true;
+        selector.select(onReady, sleepMillis);
+        batching.wake();
         long now = now();
         boolean changed = peers.adjust(now);
         for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
@@ -273,12 +272,13 @@ public final class Cluster implements AutoCloseable {
         tickers.forEach(Runnable::run);
         long number = lastNumber.get();
         quietTicks = number == numberAtTick && calls.isEmpty() ? Math.min(quietTicks + 1, TICKS_UNTIL_IDLE) : 0;
+        batching.tick(number - numberAtTick);
         numberAtTick = number;
         idle = quietTicks == TICKS_UNTIL_IDLE;
     }
 
     private void ready(SelectionKey key) {
-        awake = true;
+        batching.wake();
         ((Connection) key.attachment()).ready(now());
     }
 

@@ -12,7 +12,12 @@ import java.util.List;
 public record Census(List<Sighting> all, List<Sighting> locked, long threadsStarted, boolean hasCarriers) {
     /** Reports whether it is known that no worker has run since. */
     public boolean isCurrent() {
-        return threadsStarted == countStartedThreads() && all.stream().allMatch(Sighting::isCurrent);
+        for (Sighting sighting : all) {
+            if (!sighting.isCurrent()) {
+                return false;
+            }
+        }
+        return threadsStarted == countStartedThreads();
     }
 
     /** Reports whether a thread is known not to have run since. */

@@ -12,7 +12,7 @@ import java.util.function.Predicate;
 /** Follows the platform threads that serve no request, because a request may have passed an object to one without our knowledge. */
 public final class Workers {
     private static final int THREADS_MAX = 2_000;
-    private static final long CENSUS_AGE_MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+    private static final long CENSUS_AGE_MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final String REQUEST_THREAD = "org.apache.tomcat.util.threads.TaskThread";
     private static final String CARRIER_THREAD = "jdk.internal.misc.CarrierThread";
 
