@@ -22,11 +22,13 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Neither the CPU times nor the locks of the requests show who is updating an object, so the code of the threads has to. */
 final class UnfinishedUpdatesTest {
@@ -108,7 +110,8 @@ final class UnfinishedUpdatesTest {
         CompletableFuture<Runnable> task = new CompletableFuture<>();
         visitor.change(A, session -> task.complete(bookingOfGivenLedger(session, guard)));
         var job = startJob(task.join());
-        assertEquals("1/0", visitor.get(A, "ledger"));
+        Stream.generate(() -> visitor.start(A, (request, response) -> ledgerOf(request))).limit(4).toList()
+                .forEach(CompletableFuture::join);
         assertEquals("1/0", visitor.get(A, "ledger"));
         assertEquals("0/0, then 1/1", storedAround(job, "ledger"));
     }
@@ -157,6 +160,18 @@ final class UnfinishedUpdatesTest {
         visitor.get(A, "other");
         visitor.get(A, "ledger");
         assertEquals("0/0, then 1/1", storedAround(job, "ledger"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anotherUsersJobDoesNotHoldBackWhatAWorkerChangesForTheRequest(boolean readsResult) throws InterruptedException {
+        var job = startAnotherUsersJob();
+        visitor.run(A, (request, response) -> {
+            HttpSession session = request.getSession();
+            CompletableFuture.runAsync(() -> Guard.OBJECT.book(session, () -> { }), Server.JOBS).join();
+            return readsResult ? ledgerOf(request) : null;
+        });
+        assertEquals("1/1, then 1/1", storedAround(job, "ledger"));
     }
 
     @Test
@@ -223,6 +238,7 @@ final class UnfinishedUpdatesTest {
     }
 
     @Test
+    @Tag("slow")
     void threadThatHasGoneOnToAnotherSessionDoesNotHoldBackAChange() {
         HttpSession own = SITE.manager(A).findSession(visitor.cookie).getSession();
         HttpSession other = SITE.manager(A).findSession(SITE.visitor().set(A, "ledger", new Ledger()).cookie).getSession();
@@ -286,9 +302,9 @@ final class UnfinishedUpdatesTest {
         return startJob(() -> Guard.STATIC_MONITOR.hold(null, null, () -> new Ledger().book(halfway::hold)));
     }
 
-    /** Returns once the job rests halfway, and the manager's last census of the threads has expired. */
+    /** Runs a job on a platform thread. It returns once the job rests halfway, and the manager's last census of the threads has expired. */
     private CompletableFuture<?> startJob(Runnable task) throws InterruptedException {
-        var job = CompletableFuture.runAsync(task, Server.JOBS);
+        var job = CompletableFuture.runAsync(task, work -> new Thread(work, "Order-Poller").start());
         Await.until("the job rests", halfway::isParked);
         Thread.sleep(15);
         return job;

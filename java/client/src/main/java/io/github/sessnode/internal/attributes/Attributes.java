@@ -214,7 +214,7 @@ public final class Attributes {
     /** Reports whether an object is an attribute's value that can change, and that no code outside a request is known to have. */
     public synchronized boolean isOnlyOfRequests(String name, Object value) {
         Entry entry = entries.get(Names.stored(name));
-        return entry != null && entry.held != null && entry.held.value == value && entry.held.mutable && !entry.held.knownToJob;
+        return entry != null && entry.held != null && entry.held.value == value && entry.held.mutable && entry.held.lastLoan == null;
     }
 
     /** Sets an attribute that stays in this JVM, until another server stores one of that name. A stored value is removed. */
@@ -462,6 +462,7 @@ public final class Attributes {
         String key = Names.stored(name);
         Claim claim;
         boolean isShared;
+        boolean isFirst;
         Entry entry;
         for (boolean waits = true; ; waits = false) { // The loop repeats after the value was read.
             synchronized (this) {
@@ -479,6 +480,7 @@ public final class Attributes {
                         return entry.held.value;
                     }
                     isShared = holder == null || claims.isShared(entry, claim);
+                    isFirst = !claims.hasOther(holder, entry, claim.held);
                     break;
                 }
                 if (entry.activating() != null) {
@@ -490,7 +492,7 @@ public final class Attributes {
         if (isShared) {
             new Observer(this, entry, claim.held).admit(claim);
         }
-        Strangers.admit(this, entry, claim);
+        Strangers.admit(this, entry, claim, isFirst);
         return claim.held.value;
     }
 
@@ -514,7 +516,7 @@ public final class Attributes {
             return claims.handOut(holder, entry);
         }
         lend(entry.held);
-        entry.held.knownToJob = true;
+        entry.held.lastLoan = new Entry.Loan(tick, System.nanoTime());
         return commitsLater ? claims.lend(entry.held) : null;
     }
 

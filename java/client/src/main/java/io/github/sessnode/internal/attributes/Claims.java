@@ -39,7 +39,7 @@ final class Claims {
 
     /** Reports whether another request has an object, even if that request is already committing. */
     boolean hasOther(Holder asker, Entry entry, Held held) {
-        return holders.stream().anyMatch(other -> other != asker && other.claimOf(entry, held.value) != null);
+        return hasOtherThan(asker) && holders.stream().anyMatch(other -> other != asker && other.claimOf(entry, held.value) != null);
     }
 
     /** Notes that this thread has an object outside any request. It returns the claim if that is new and a request runs, or else null. */

@@ -75,6 +75,10 @@ final class Entry {
         Object value;
     }
 
+    /** The moment at which code outside any request got or set an object. */
+    record Loan(long tick, long nanos) {
+    }
+
     /** An object that the application has set or got. Its volatile fields are also used without the monitor. */
     static final class Held {
         final Object value; // The value of a reserved attribute is its bytes.
@@ -83,12 +87,12 @@ final class Entry {
         byte[] source; // The object stands for these stored bytes, which may be null.
         volatile byte[] baseline; // This is how this JVM serializes the state in source. Another JVM may write other bytes.
         long writtenTick; // The object last became the attribute's value at this tick.
-        long storedTick; // The state that was stored last was sampled at this tick.
+        volatile long storedTick; // The state that was stored last was sampled at this tick.
 
         volatile long handouts; // This count grows whenever some code may begin to change the object.
         boolean lent; // Code outside any request has the object, and never says when it is done.
         volatile List<Claim> jobs = List.of(); // These are the last threads to which the object was lent.
-        boolean knownToJob; // Such code has got or set the object itself.
+        volatile Loan lastLoan; // This is null unless such code has got or set the object itself.
         volatile List<Sighting> strangers = List.of(); // These threads are suspected of the changes that are not stored yet.
         volatile Shape shape; // This describes the stored state, and is null until it is needed.
         boolean due; // The object is lent, and requests look for changes even if they did not get it.

@@ -23,6 +23,8 @@ public final class Holder {
     final long startNanos = System.nanoTime();
     /** What the workers were doing before the request got its first attribute. This is null until then, or if nobody follows them. */
     volatile Census census;
+    /** How long the request has waited for {@link Strangers}, with all of its objects. */
+    volatile long waitedNanos;
     volatile List<Thread> threads = List.of(Thread.currentThread());
     private volatile Target target; // This is null unless the request has been suspended.
 

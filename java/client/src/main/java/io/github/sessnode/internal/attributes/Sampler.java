@@ -10,6 +10,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -22,10 +23,11 @@ import java.util.stream.Stream;
  * sampler closes the {@link Admission}.
  */
 final class Sampler {
+    static final long WAIT_MAX_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-    private static final long WAIT_MAX_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int INTERVAL_MILLIS = 10;
     private static final int ROUNDS_MAX = 200;
+    private static final int VERIFICATIONS_MAX = 4;
 
     private final Attributes attributes;
     private final Holder holder;
@@ -35,6 +37,7 @@ final class Sampler {
     private final Strangers strangers;
 
     private long startNanos;
+    private int verifications;
     /** The previous sample, or null if there was none or a lock was held after it. */
     private Sample last;
     private long sameSinceNanos;
@@ -73,8 +76,8 @@ final class Sampler {
     static Sample sample(Attributes attributes, Holder holder, Change change, boolean callerHoldsLock, boolean callerGoesOn) {
         Held held = change.held;
         Sharing first = attributes.sharing(holder, change);
-        // Most objects were only read. Nothing is stored of them, so the comparison needs no lock.
-        if (first.isNone() && first.baseline() != null && !held.postponed && attributes.serializer.matches(held.value, first.baseline())
+        if (first.isNone() && first.baseline() != null && !held.postponed // Most objects were only read, and need no search.
+                && underMonitor(held.value, callerHoldsLock, () -> attributes.serializer.matches(held.value, first.baseline()))
                 && held.handouts == first.handouts()) {
             change.sampledTick = first.tick();
             return Sample.of(first.baseline());
@@ -108,7 +111,7 @@ final class Sampler {
             if (ownsMonitor || harmless && !sharing.isNone()) {
                 return accept(sample);
             }
-            boolean doubtful = sample != null && !harmless && !(sample.failure() instanceof TooLargeException) && strangers.mayHaveRun();
+            boolean doubtful = sample != null && !harmless && strangers.mayHaveChanged(sample);
             Verdict verdict = doubtful ? strangers.judge(sample) : Verdict.CLEAR;
             if (verdict == Verdict.WAITED) {
                 return search(attributes.sharing(holder, change));
@@ -116,7 +119,7 @@ final class Sampler {
                 attributes.lend(held);
                 return postpone();
             } else if (sharing.isNone()) {
-                if ((!doubtful || verify(sample, sharing, round == 0)) && held.handouts == sharing.handouts()) {
+                if ((!doubtful || verify(sample, sharing)) && held.handouts == sharing.handouts()) {
                     return accept(sample);
                 }
             } else {
@@ -139,20 +142,24 @@ final class Sampler {
             if (round == ROUNDS_MAX) {
                 return postpone();
             }
-            if (round > 0) {
+            if (round > 0 && !sharing.isNone()) {
                 Probe.await(new CompletableFuture<>(), INTERVAL_MILLIS);
             }
         }
     }
 
-    /** Holds the object's monitor, because the request may have passed the object to a thread that we know nothing of. */
     private Sample direct() {
+        return underMonitor(held.value, callerHoldsLock, () -> Sample.take(attributes.serializer, held.value, held.baseline != null));
+    }
+
+    /** Holds the object's monitor, because the request may have passed the object to a thread that we know nothing of. */
+    private static <T> T underMonitor(Object value, boolean callerHoldsLock, Supplier<T> serialization) {
         if (callerHoldsLock) {
-            return Sample.take(attributes.serializer, held.value, held.baseline != null);
+            return serialization.get();
         }
-        System.identityHashCode(held.value); // Serializing needs this hash. To make it under the lock, HotSpot would allocate a monitor.
-        synchronized (held.value) {
-            return Sample.take(attributes.serializer, held.value, held.baseline != null);
+        System.identityHashCode(value); // Serializing needs this hash. To make it under the lock, HotSpot would allocate a monitor.
+        synchronized (value) {
+            return serialization.get();
         }
     }
 
@@ -166,15 +173,15 @@ final class Sampler {
     }
 
     /** Reports whether a change can be stored. If a stranger holds the lock of the object or keeps changing it, it counts as lent. */
-    private boolean verify(Sample sample, Sharing sharing, boolean mayRepeat) {
+    private boolean verify(Sample sample, Sharing sharing) {
         if (!updates(sample).isLocked()) {
             boolean steady = sample.bytes() != null && attributes.serializer.matches(held.value, sample.bytes())
                     || direct().agreesWith(sample);
-            if (steady || mayRepeat) {
+            if (steady || ++verifications < VERIFICATIONS_MAX) {
                 return steady;
             }
         }
-        if (held.handouts != sharing.handouts() || !updates(sample).byStranger(holder == null ? null : holder.census)) {
+        if (held.handouts != sharing.handouts() || !updates(sample).byStranger(thread -> strangers.mayHaveWritten(thread, sample))) {
             return true;
         }
         attributes.lend(held);

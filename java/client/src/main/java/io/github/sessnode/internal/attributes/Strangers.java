@@ -32,7 +32,6 @@ final class Strangers {
     private final Holder holder;
     private final Change change;
     private final Held held;
-    private final long startNanos = System.nanoTime();
     private Sample judged;
 
     enum Verdict {
@@ -51,8 +50,12 @@ final class Strangers {
         held = change.held;
     }
 
-    /** Finds out, before a request gets an object, whether a stranger has changed it. That takes a sample only while some job is busy. */
-    static void admit(Attributes attributes, Entry entry, Claim claim) {
+    /**
+     * Finds out, before a request gets an object, whether a stranger has changed it. That takes a sample only while some job is busy.
+     *
+     * @param isFirst whether no other request had the object when the claim was made
+     */
+    static void admit(Attributes attributes, Entry entry, Claim claim, boolean isFirst) {
         Held held = claim.held;
         Census census = claim.holder.census;
         if (census == null || census.locked().isEmpty() && held.strangers.isEmpty() || held.baseline == null || held.handouts == 1) {
@@ -62,23 +65,30 @@ final class Strangers {
             new Observer(attributes, entry, held).admit(claim);
         }
         Sample found = claim.first == null ? null : claim.first.await();
-        if (found == null) {
+        if (found == null || isLentDuring(claim.holder, held)) {
             return;
         }
         Shape shape = Shape.of(held.value, found.parts());
         held.shape = shape;
-        if (!held.postponed && !attributes.hasOtherClaim(claim.holder, entry, held) && !Arrays.equals(found.bytes(), held.baseline)) {
+        if (isFirst && !held.postponed && !Arrays.equals(found.bytes(), held.baseline)) {
             suspectUnlessKnown(held, census.updating(shape));
         }
     }
 
     /** Reports whether any stranger can have had a part in a change. A new value is never held back, nor is one that a job has set. */
-    boolean mayHaveRun() {
-        if (!attributes.commitsLater || held.baseline == null || change.claim == null && change.explicit) {
+    boolean mayHaveChanged(Sample sample) {
+        if (!attributes.commitsLater || held.baseline == null || change.claim == null && change.explicit
+                || sample.failure() instanceof TooLargeException) {
             return false;
         }
-        Census census = holder == null ? null : holder.census;
-        return isOnlyOfJobs() || !held.strangers.isEmpty() || census != null && (census.hasCarriers() || !census.isCurrent());
+        if (!held.strangers.isEmpty()) {
+            return true;
+        }
+        if (holder == null || isLentDuring(holder, held)) {
+            return false;
+        }
+        Census census = holder.census;
+        return isOnlyOfJobs() || isAsFound(sample) || census != null && (census.hasCarriers() || !census.isCurrent());
     }
 
     /** Judges a state that differs from the stored one, and may wait for that. */
@@ -88,7 +98,7 @@ final class Strangers {
         }
         judged = sample;
         Shape shape = Shape.of(held.value, sample.parts());
-        if (isOnlyOfJobs()) {
+        if (isOnlyOfJobs() && !isLentDuring(holder, held)) {
             suspectUnlessKnown(held, attributes.workers.current().updating(shape));
         } else if (change.claim != null && holder.census != null) {
             suspect(held, newcomers(shape));
@@ -97,12 +107,21 @@ final class Strangers {
         if (updating.isEmpty()) {
             return Verdict.CLEAR;
         }
-        Claim own = change.claim;
-        if (!change.explicit && (own == null || own.first != null && sample.agreesWith(own.first.await()))) {
+        if (!change.explicit && !isLentDuring(holder, held) && (change.claim == null || isAsFound(sample))) {
             return Verdict.UNFINISHED;
         }
         // The sampler respects a lock of this session or this value by itself.
         return new Updates(attributes, held, sample).isLocked() ? Verdict.CLEAR : await(updating, shape);
+    }
+
+    /** Reports whether a worker can have made the change in a sample. One that has rested all through the request usually has not. */
+    boolean mayHaveWritten(Thread thread, Sample sample) {
+        return holder == null || holder.census == null || !holder.census.hasRested(thread) || isAsFound(sample)
+                || held.strangers.stream().anyMatch(stranger -> stranger.thread() == thread);
+    }
+
+    private boolean isAsFound(Sample sample) {
+        return change.claim != null && change.claim.first != null && sample.agreesWith(change.claim.first.await());
     }
 
     /** Reports whether a request commits a lent object that no request has, and in which none has left a change. */
@@ -121,16 +140,19 @@ final class Strangers {
         Observer observer = new Observer(attributes, change.entry, held);
         List<Sighting> updating = suspects;
         Verdict verdict = Verdict.CLEAR;
-        while (!updating.isEmpty() && System.nanoTime() - startNanos < CERTAIN_WAIT_NANOS) {
+        boolean changedAlone = false;
+        while (!updating.isEmpty() && holder.waitedNanos < CERTAIN_WAIT_NANOS) {
+            long startNanos = System.nanoTime();
             Sampler.Sharing sharing = attributes.sharing(holder, change);
             Sample before = observer.sample(List.of());
             Probe.await(new CompletableFuture<>(), INTERVAL_MILLIS);
             Sample after = observer.sample(List.of());
-            boolean changedAlone = before != null && after != null && !after.agreesWith(before)
+            changedAlone |= before != null && after != null && !after.agreesWith(before)
                     && sharing.requests().isEmpty() && held.handouts == sharing.handouts();
-            boolean isEarly = System.nanoTime() - startNanos < POSSIBLE_WAIT_NANOS;
-            updating = stillUpdating(updating, shape, isEarly ? Evidence.POSSIBLE : Evidence.CERTAIN);
-            if (changedAlone && !updating.isEmpty()) {
+            boolean suspicionCounts = changedAlone || holder.waitedNanos < POSSIBLE_WAIT_NANOS;
+            updating = stillUpdating(updating, shape, suspicionCounts ? Evidence.POSSIBLE : Evidence.CERTAIN);
+            holder.waitedNanos += System.nanoTime() - startNanos;
+            if (changedAlone && !updating.isEmpty() && (held.postponed || holder.waitedNanos > Sampler.WAIT_MAX_NANOS)) {
                 return Verdict.UNFINISHED;
             }
             verdict = Verdict.WAITED;
@@ -143,13 +165,26 @@ final class Strangers {
                 .filter(sighting -> sighting.isUpdating(shape, leastLocking) && !Locks.waitsForCaller(sighting.thread())).toList();
     }
 
-    private static boolean isKnownJob(Held held, Sighting sighting) {
-        return held.jobs.stream().anyMatch(job -> job.holder.thread() == sighting.thread() && job.place() != Place.NOWHERE);
+    /** A job that gets the object during a request may work for it, and then its change counts as that of the request. */
+    private static boolean isLentDuring(Holder holder, Held held) {
+        Entry.Loan loan = held.lastLoan;
+        return holder != null && loan != null && loan.nanos() - holder.startNanos >= 0;
     }
 
+    private static boolean isKnownJob(Held held, Sighting sighting) {
+        return jobsOn(held, sighting).anyMatch(job -> job.place() != Place.NOWHERE);
+    }
+
+    private static Stream<Claim> jobsOn(Held held, Sighting sighting) {
+        return held.jobs.stream().filter(job -> job.holder.thread() == sighting.thread());
+    }
+
+    /** Blames a change that no request has made. If a job has got the object since it was stored, other threads are not suspected. */
     private static void suspectUnlessKnown(Held held, List<Sighting> updating) {
+        Entry.Loan loan = held.lastLoan;
+        boolean isExplained = loan != null && loan.tick() >= held.storedTick;
         if (updating.stream().noneMatch(sighting -> isKnownJob(held, sighting))) {
-            suspect(held, updating);
+            suspect(held, updating.stream().filter(sighting -> !isExplained || jobsOn(held, sighting).findAny().isPresent()).toList());
         }
     }
 

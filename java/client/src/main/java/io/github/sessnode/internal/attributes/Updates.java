@@ -2,7 +2,6 @@ package io.github.sessnode.internal.attributes;
 
 import io.github.sessnode.internal.attributes.Entry.Held;
 import io.github.sessnode.internal.locks.Activity;
-import io.github.sessnode.internal.locks.Census;
 import io.github.sessnode.internal.locks.Evidence;
 import io.github.sessnode.internal.locks.Locks;
 import io.github.sessnode.internal.locks.Place;
@@ -32,12 +31,10 @@ record Updates(Attributes attributes, Held held, Sample sample) {
         return probe.await() == null;
     }
 
-    /** Reports, after {@link #isLocked}, whether the lock shows that a stranger has changed the object since a census, if any. */
-    boolean byStranger(Census before) {
+    /** Reports, after {@link #isLocked}, whether the lock shows that a thread without a claim has the object. */
+    boolean byStranger(Predicate<Thread> mayHaveWritten) {
         Probe<Boolean> probe = held.stuckPass;
         Object monitor = probe != null && probe.isStuck() ? held.passing : null;
-        Predicate<Thread> mayHaveWritten = thread -> before == null || !before.hasRested(thread)
-                || held.strangers.stream().anyMatch(stranger -> stranger.thread() == thread);
         // The lock may be held for another reason, but we cannot look at a virtual thread to find out.
         return workersUpdating(shape(), Evidence.CERTAIN).anyMatch(mayHaveWritten) || attributes.workers.recent().hasCarriers()
                 && (sample.parts().stream().anyMatch(part -> part == monitor || Locks.isTakenInside(part))

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 
 /** Follows the platform threads that serve no request, because a request may have passed an object to one without our knowledge. */
 public final class Workers {
@@ -15,11 +15,12 @@ public final class Workers {
     private static final long CENSUS_AGE_MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final String REQUEST_THREAD = "org.apache.tomcat.util.threads.TaskThread";
     private static final String CARRIER_THREAD = "jdk.internal.misc.CarrierThread";
+    private static final Pattern SERVING_NAME = Pattern.compile("sessnode-.*|(ajp|http|https)-.*-(Acceptor|Poller)");
 
     private final LockFrames frames;
     private final Map<Thread, Worker> known = new ConcurrentHashMap<>();
-    private final AtomicLong censusDueNanos = new AtomicLong(System.nanoTime());
     private volatile Census last;
+    private volatile long checkedNanos; // The last census was true at this time.
 
     public Workers(LockFrames frames) {
         this.frames = frames;
@@ -27,9 +28,11 @@ public final class Workers {
 
     /** Returns a census that is at most a few milliseconds old, so that many requests share its cost. */
     public Census recent() {
-        long now = System.nanoTime();
-        long due = censusDueNanos.get();
-        return last == null || now - due >= 0 && censusDueNanos.compareAndSet(due, now + CENSUS_AGE_MAX_NANOS) ? current() : last;
+        if (last == null || System.nanoTime() - checkedNanos > CENSUS_AGE_MAX_NANOS) {
+            current();
+            checkedNanos = System.nanoTime();
+        }
+        return last;
     }
 
     /** Returns what the workers are doing now, apart from those that have been examined too often. */
@@ -88,9 +91,8 @@ public final class Workers {
     private static boolean mayWork(Thread thread) {
         ThreadGroup group = thread.getThreadGroup();
         String type = thread.getClass().getName();
-        String name = thread.getName();
         return group != null && group.getParent() != null
                 && !type.equals(REQUEST_THREAD) && !type.equals(CARRIER_THREAD) && !type.equals("java.lang.VirtualThread")
-                && !name.startsWith("sessnode-") && !name.endsWith("-Poller") && !name.endsWith("-Acceptor");
+                && !SERVING_NAME.matcher(thread.getName()).matches();
     }
 }
