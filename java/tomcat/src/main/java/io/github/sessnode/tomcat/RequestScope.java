@@ -230,7 +230,7 @@ final class RequestScope implements AsyncListener {
             fail(unavailable.cause);
         } else if (session instanceof SessnodeSession copy && holder(copy) == null) {
             copy.retain();
-            uses.add(new Use(copy, new Holder(), copy.stored.lastFailure()));
+            uses.add(new Use(copy, new Holder(request.getMethod(), request.getRequestURI()), copy.stored.lastFailure()));
         }
     }
 
@@ -355,7 +355,7 @@ final class RequestScope implements AsyncListener {
     }
 
     private void suspend() {
-        uses.forEach(use -> use.holder().suspend(request.getMethod(), request.getRequestURI()));
+        uses.forEach(use -> use.holder().suspend());
         leave();
         if (!listening) {
             listening = true;

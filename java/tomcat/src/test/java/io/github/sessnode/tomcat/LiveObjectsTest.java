@@ -410,10 +410,6 @@ final class LiveObjectsTest {
     }
 
     private void assertStoredOnlyAfter(CompletableFuture<?> booking, Visitor owner) {
-        halfway.awaitReached();
-        String during = owner.get(B, "ledger");
-        halfway.resume();
-        booking.join();
-        assertEquals("0/0, then 1/1", during + ", then " + owner.get(B, "ledger"));
+        assertEquals("0/0, then 1/1", halfway.around(booking, () -> owner.get(B, "ledger")));
     }
 }

@@ -2,6 +2,7 @@ package io.github.sessnode.tomcat;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /** Holds a request at one point until the test lets it go on. */
 final class Pause {
@@ -18,6 +19,15 @@ final class Pause {
 
     void awaitReached() {
         reached.join();
+    }
+
+    /** Lets some work pass, and returns what a view shows while it is held and after its end. */
+    String around(CompletableFuture<?> work, Supplier<String> view) {
+        awaitReached();
+        String during = view.get();
+        resume();
+        work.join();
+        return during + ", then " + view.get();
     }
 
     boolean isParked() {

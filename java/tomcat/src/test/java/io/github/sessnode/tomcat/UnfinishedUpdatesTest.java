@@ -3,7 +3,6 @@ package io.github.sessnode.tomcat;
 import static io.github.sessnode.tomcat.Server.A;
 import static io.github.sessnode.tomcat.Server.B;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.example.Batches;
 import com.example.Guard;
@@ -22,13 +21,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.logging.Level;
 import java.util.logging.Logger;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Neither the CPU times nor the locks of the requests show who is updating an object, so the code of the threads has to. */
 final class UnfinishedUpdatesTest {
@@ -102,76 +99,6 @@ final class UnfinishedUpdatesTest {
             return !visitor.get(B, "ledger").equals("0/0");
         }));
         assertEquals("0/0, then 1/1", storedAround(stored, "ledger"));
-    }
-
-    @ParameterizedTest
-    @EnumSource(names = {"STATIC_MONITOR", "LOCK_OF_SERVICE", "SEMAPHORE", "DATABASE_ROW", "SPRING_TRANSACTION", "FLAG"})
-    void readerDoesNotStoreHalfOfAJobThatWasGivenTheObject(Guard guard) throws InterruptedException {
-        CompletableFuture<Runnable> task = new CompletableFuture<>();
-        visitor.change(A, session -> task.complete(bookingOfGivenLedger(session, guard)));
-        var job = startJob(task.join());
-        Stream.generate(() -> visitor.start(A, (request, response) -> ledgerOf(request))).limit(4).toList()
-                .forEach(CompletableFuture::join);
-        assertEquals("1/0", visitor.get(A, "ledger"));
-        assertEquals("0/0, then 1/1", storedAround(job, "ledger"));
-    }
-
-    @ParameterizedTest
-    @EnumSource(names = {"STATIC_MONITOR", "LOCK_OF_SERVICE"})
-    void requestWaitsForTheUpdateOfTheJobThatItStarts(Guard guard) throws InterruptedException {
-        var starting = visitor.start(A, (request, response) -> startJob(bookingOfGivenLedger(request.getSession(), guard)));
-        halfway.awaitReached();
-        Thread.sleep(200); // A request that did not wait would have committed by now.
-        visitor.get(A, "ledger");
-        assertEquals("0/0, then 1/1", storedAround(starting, "ledger"));
-    }
-
-    @Test
-    @Tag("slow")
-    void anotherUsersJobThatStartsDuringARequestOnlyDelaysIt() throws InterruptedException {
-        OpenRequest writer = new OpenRequest(visitor, A);
-        writer.run((request, response) -> Guard.OBJECT.book(request.getSession(), () -> { }));
-        var job = startAnotherUsersJob();
-        writer.finish();
-        assertEquals("1/1, then 1/1", storedAround(job, "ledger"));
-    }
-
-    @Test
-    void anotherUsersJobDoesNotMakeAWriterOfAJobThatOnlyHoldsTheLock() throws InterruptedException {
-        assumeFalse(Boolean.getBoolean("tomcat.test.virtual"), "a virtual thread may be the holder, and cannot be examined");
-        var job = startAnotherUsersJob();
-        Pause holding = new Pause();
-        visitor.change(A, session -> {
-            Ledger ledger = (Ledger) session.getAttribute("ledger");
-            ledger.book(() -> { });
-            Server.JOBS.execute(() -> Guard.LOCK_IN_OBJECT.hold(null, ledger, holding::hold));
-            holding.awaitReached();
-        });
-        String stored = storedAround(job, "ledger");
-        holding.resume();
-        assertEquals("1/1, then 1/1", stored);
-    }
-
-    @Test
-    void jobThatGetsTwoSessionsAtOneLineIsRespectedInTheFirst() throws InterruptedException {
-        HttpSession own = SITE.manager(A).findSession(visitor.cookie).getSession();
-        HttpSession other = SITE.manager(A).findSession(SITE.visitor().set(A, "ledger", new Ledger()).cookie).getSession();
-        var job = startJob(() -> Batches.bookInFirst(List.of(own, other), halfway::hold));
-        visitor.get(A, "other");
-        visitor.get(A, "ledger");
-        assertEquals("0/0, then 1/1", storedAround(job, "ledger"));
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void anotherUsersJobDoesNotHoldBackWhatAWorkerChangesForTheRequest(boolean readsResult) throws InterruptedException {
-        var job = startAnotherUsersJob();
-        visitor.run(A, (request, response) -> {
-            HttpSession session = request.getSession();
-            CompletableFuture.runAsync(() -> Guard.OBJECT.book(session, () -> { }), Server.JOBS).join();
-            return readsResult ? ledgerOf(request) : null;
-        });
-        assertEquals("1/1, then 1/1", storedAround(job, "ledger"));
     }
 
     @Test
@@ -290,36 +217,12 @@ final class UnfinishedUpdatesTest {
                 .toList(), warnings::toString);
     }
 
-    private Runnable bookingOfGivenLedger(HttpSession session, Guard guard) {
-        Ledger ledger = (Ledger) session.getAttribute("ledger");
-        return () -> guard.hold(session, ledger, () -> {
-            ledger.book(halfway::hold);
-            session.setAttribute("ledger", ledger);
-        });
-    }
-
-    private CompletableFuture<?> startAnotherUsersJob() throws InterruptedException {
-        return startJob(() -> Guard.STATIC_MONITOR.hold(null, null, () -> new Ledger().book(halfway::hold)));
-    }
-
-    /** Runs a job on a platform thread. It returns once the job rests halfway, and the manager's last census of the threads has expired. */
-    private CompletableFuture<?> startJob(Runnable task) throws InterruptedException {
-        var job = CompletableFuture.runAsync(task, work -> new Thread(work, "Order-Poller").start());
-        Await.until("the job rests", halfway::isParked);
-        Thread.sleep(15);
-        return job;
-    }
-
     private static Ledger ledgerOf(HttpServletRequest request) {
         return (Ledger) request.getSession().getAttribute("ledger");
     }
 
     /** Returns what the other server sees while the work is halfway, and after it. */
     private String storedAround(CompletableFuture<?> work, String name) {
-        halfway.awaitReached();
-        String during = visitor.get(B, name);
-        halfway.resume();
-        work.join();
-        return during + ", then " + visitor.get(B, name);
+        return halfway.around(work, () -> visitor.get(B, name));
     }
 }

@@ -26,7 +26,9 @@ public final class Holder {
     /** How long the request has waited for {@link Strangers}, with all of its objects. */
     volatile long waitedNanos;
     volatile List<Thread> threads = List.of(Thread.currentThread());
-    private volatile Target target; // This is null unless the request has been suspended.
+    /** The method and the path of the request, or empty strings if they are unknown. */
+    private final Target target;
+    private volatile boolean wasSuspended;
 
     private record Target(String method, String path) {
     }
@@ -45,7 +47,12 @@ public final class Holder {
     }
 
     /** Makes the holder of the request that this thread runs. Pass it to {@link Attributes#release} when the request ends. */
-    public Holder() {
+    public Holder(String method, String path) {
+        target = new Target(method, path);
+    }
+
+    Holder() {
+        this("", "");
     }
 
     /** Tells that this thread joins an asynchronous request. */
@@ -58,15 +65,18 @@ public final class Holder {
         threads = threads.stream().filter(thread -> thread != Thread.currentThread()).toList();
     }
 
-    /** Tells what a request that goes on asynchronously has asked for. */
-    public void suspend(String method, String path) {
-        target = new Target(method, path);
+    /** Tells that the request goes on asynchronously. */
+    public void suspend() {
+        wasSuspended = true;
+    }
+
+    String page() {
+        return target.method + target.path;
     }
 
     /** Reports whether this asynchronous request is no GET, or repeats a writer's request, which may be null, as a double click does. */
     boolean isLikelyWriter(Holder writer) {
-        Target own = target;
-        return own != null && (!own.method.equals("GET") || writer != null && own.equals(writer.target));
+        return wasSuspended && (!target.method.equals("GET") || writer != null && writer.wasSuspended && target.equals(writer.target));
     }
 
     /** Returns the thread that runs the request, or null unless there is exactly one. */

@@ -128,13 +128,10 @@ final class Sampler {
                     return accept(sample);
                 }
                 steady &= !lockSeen;
-                if (!steady && !closedAdmission && sharing.handouts() != first.handouts() && !sharing.requests().isEmpty()) {
-                    closedAdmission = true;
-                    attributes.admission.close();
+                if (!steady) {
+                    holdBackNewRequests(first, sharing);
                 }
-                boolean waitedEnough = held.postponed && !insists() && !sharing.mayEndSoon()
-                        || System.nanoTime() - startNanos > WAIT_MAX_NANOS;
-                if (round > 0 && !steady && waitedEnough) {
+                if (round > 0 && !steady && hasWaitedEnough(sharing)) {
                     // The caller may itself hold the lock that stops the probe, and no request would store the value later.
                     return insists() && sharing.requests().isEmpty() && !lockSeen ? accept(direct()) : postpone();
                 }
@@ -146,6 +143,17 @@ final class Sampler {
                 Probe.await(new CompletableFuture<>(), INTERVAL_MILLIS);
             }
         }
+    }
+
+    private void holdBackNewRequests(Sharing first, Sharing sharing) {
+        if (!closedAdmission && sharing.handouts() != first.handouts() && !sharing.requests().isEmpty()) {
+            closedAdmission = true;
+            attributes.admission.close();
+        }
+    }
+
+    private boolean hasWaitedEnough(Sharing sharing) {
+        return held.postponed && !insists() && !sharing.mayEndSoon() || System.nanoTime() - startNanos > WAIT_MAX_NANOS;
     }
 
     private Sample direct() {

@@ -111,7 +111,8 @@ final class Strangers {
             return Verdict.UNFINISHED;
         }
         // The sampler respects a lock of this session or this value by itself.
-        return new Updates(attributes, held, sample).isLocked() ? Verdict.CLEAR : await(updating, shape);
+        boolean waits = holder.waitedNanos < CERTAIN_WAIT_NANOS && !new Updates(attributes, held, sample).isLocked();
+        return waits ? await(updating, shape) : Verdict.CLEAR;
     }
 
     /** Reports whether a worker can have made the change in a sample. One that has rested all through the request usually has not. */
@@ -131,17 +132,22 @@ final class Strangers {
 
     /** Returns the workers whose update has begun during the request. */
     private List<Sighting> newcomers(Shape shape) {
+        List<Sighting> updating = attributes.workers.current().updating(shape);
+        if (updating.isEmpty() || !attributes.workers.patience().waits(holder.page())
+                || updating.stream().anyMatch(sighting -> isKnownJob(held, sighting))) {
+            return List.of();
+        }
         List<Thread> earlier = holder.census.updating(shape).stream().map(Sighting::thread).toList();
-        return attributes.workers.current().updating(shape).stream().filter(sighting -> !earlier.contains(sighting.thread())
-                && !isKnownJob(held, sighting) && !sighting.hasAskedSince(holder.startNanos - ASKING_LEAD_NANOS, held.value)).toList();
+        return updating.stream().filter(sighting -> !earlier.contains(sighting.thread())
+                && !sighting.hasAskedSince(holder.startNanos - ASKING_LEAD_NANOS, held.value)).toList();
     }
 
     private Verdict await(List<Sighting> suspects, Shape shape) {
         Observer observer = new Observer(attributes, change.entry, held);
         List<Sighting> updating = suspects;
-        Verdict verdict = Verdict.CLEAR;
+        long storedTick = held.storedTick;
         boolean changedAlone = false;
-        while (!updating.isEmpty() && holder.waitedNanos < CERTAIN_WAIT_NANOS) {
+        while (!updating.isEmpty() && holder.waitedNanos < CERTAIN_WAIT_NANOS && held.storedTick == storedTick) {
             long startNanos = System.nanoTime();
             Sampler.Sharing sharing = attributes.sharing(holder, change);
             Sample before = observer.sample(List.of());
@@ -155,14 +161,14 @@ final class Strangers {
             if (changedAlone && !updating.isEmpty() && (held.postponed || holder.waitedNanos > Sampler.WAIT_MAX_NANOS)) {
                 return Verdict.UNFINISHED;
             }
-            verdict = Verdict.WAITED;
         }
-        return verdict;
+        attributes.workers.patience().noteWait(holder.page(), !judged.agreesWith(observer.sample(List.of())));
+        return Verdict.WAITED;
     }
 
     private List<Sighting> stillUpdating(List<Sighting> earlier, Shape shape, Evidence leastLocking) {
-        return attributes.workers.lookAgain(earlier).stream()
-                .filter(sighting -> sighting.isUpdating(shape, leastLocking) && !Locks.waitsForCaller(sighting.thread())).toList();
+        return attributes.workers.lookAgain(earlier).stream().filter(sighting -> sighting.isUpdating(shape, leastLocking)
+                && !sighting.isShowingProgress(shape) && !Locks.waitsForCaller(sighting.thread())).toList();
     }
 
     /** A job that gets the object during a request may work for it, and then its change counts as that of the request. */

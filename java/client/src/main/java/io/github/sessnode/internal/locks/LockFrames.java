@@ -99,12 +99,6 @@ public final class LockFrames {
         return lockingAt(place) != Evidence.NONE && writesAt(place, shape).surround(true);
     }
 
-    /** Reports whether a thread that may have a value is between two writes. Its only guard may be its executor. */
-    boolean isWorkerUpdating(Place place, Shape shape) {
-        Writes around = writesAt(place, shape);
-        return around.canReach() && around.surround(lockingAt(place) != Evidence.NONE);
-    }
-
     private boolean anyHookKeepsLock() {
         if (System.nanoTime() - hooksDueNanos >= 0) {
             List<Hook> current = hooks.get();
@@ -136,7 +130,7 @@ public final class LockFrames {
         return earlier.frames().equals(place.frames());
     }
 
-    private Writes writesAt(Place place, Shape shape) {
+    Writes writesAt(Place place, Shape shape) {
         Classes classes = new Classes(loader, jspDirectory);
         return place.frames().stream().map(frame -> writesAt(frame, shape, classes)).reduce(Writes.NONE, Writes::and);
     }

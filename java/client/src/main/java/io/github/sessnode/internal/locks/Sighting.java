@@ -2,7 +2,7 @@ package io.github.sessnode.internal.locks;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Predicate;
+import java.util.function.Function;
 
 /** What a worker was doing at one moment. */
 public final class Sighting {
@@ -11,24 +11,24 @@ public final class Sighting {
     private final Worker worker;
     private final long cpuNanos;
     private final Evidence locking;
-    private final Predicate<Shape> isBetweenWrites;
+    private final Function<Shape, Writes> examination;
     /** Every request asks about a thread that stays under a lock, so the answers are kept. */
-    private final Map<Shape, Boolean> answers = new ConcurrentHashMap<>();
+    private final Map<Shape, Writes> answers = new ConcurrentHashMap<>();
 
-    private Sighting(Worker worker, long cpuNanos, Evidence locking, Predicate<Shape> isBetweenWrites) {
+    private Sighting(Worker worker, long cpuNanos, Evidence locking, Function<Shape, Writes> examination) {
         this.worker = worker;
         this.cpuNanos = cpuNanos;
         this.locking = locking;
-        this.isBetweenWrites = isBetweenWrites;
+        this.examination = examination;
     }
 
     static Sighting idle(Worker worker, long cpuNanos) {
-        return new Sighting(worker, cpuNanos, Evidence.NONE, shape -> false);
+        return new Sighting(worker, cpuNanos, Evidence.NONE, shape -> Writes.NONE);
     }
 
     static Sighting at(Worker worker, long cpuNanos, Place place, LockFrames frames) {
         return place.frames().isEmpty() ? idle(worker, cpuNanos)
-                : new Sighting(worker, cpuNanos, frames.lockingAt(place), shape -> frames.isWorkerUpdating(place, shape));
+                : new Sighting(worker, cpuNanos, frames.lockingAt(place), shape -> frames.writesAt(place, shape));
     }
 
     public Thread thread() {
@@ -40,14 +40,13 @@ public final class Sighting {
         if (locking.compareTo(leastLocking) < 0 || thread() == Thread.currentThread()) {
             return false;
         }
-        Boolean answer = answers.get(shape);
-        if (answer == null) {
-            answer = isBetweenWrites.test(shape);
-            if (answers.size() < SHAPES_MAX) {
-                answers.put(shape, answer);
-            }
-        }
-        return answer;
+        Writes around = writesTo(shape);
+        return around.canReach() && around.surround(mayHoldLock());
+    }
+
+    /** Reports whether the thread seems to count its progress in a loop, for readers that do not take its lock. */
+    public boolean isShowingProgress(Shape shape) {
+        return writesTo(shape).inLoop() == Evidence.CERTAIN && (locking != Evidence.CERTAIN || shape.guardsItself());
     }
 
     /** Reports whether the thread has got an object of a value's class from some session since a time. */
@@ -71,5 +70,16 @@ public final class Sighting {
     /** Reports whether the thread is known not to have run since. */
     boolean isCurrent() {
         return cpuNanos >= 0 && cpuNanos == Progress.cpuNanosOf(worker.thread);
+    }
+
+    private Writes writesTo(Shape shape) {
+        Writes answer = answers.get(shape);
+        if (answer == null) {
+            answer = examination.apply(shape);
+            if (answers.size() < SHAPES_MAX) {
+                answers.put(shape, answer);
+            }
+        }
+        return answer;
     }
 }

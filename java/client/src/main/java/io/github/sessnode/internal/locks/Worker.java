@@ -1,21 +1,22 @@
 package io.github.sessnode.internal.locks;
 
+import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 
 /** A thread that serves no request. A look at its stack is costly, so it is taken only if the thread has moved, and is rationed. */
 final class Worker {
-    private static final long NANOS_PER_LOOK = TimeUnit.SECONDS.toNanos(1);
-    private static final int LOOKS_SAVED_MAX = 64;
+    private static final int LOOKS_SAVED_MAX = 32;
 
     final Thread thread;
     private volatile Sighting last = Sighting.idle(this, -1);
     /** The thread waits for its next task on the object with this identity hash. That is 0 while it is unknown. */
     private volatile int queue;
     private volatile Asking asking;
-    /** The thread has earned a look for each second since this time. The monitor guards it. */
-    private long savingSinceNanos;
+    /** The thread has earned a look for each second since this one. All threads earn theirs together, and so share one stop. */
+    private final AtomicLong savingSinceSecond = new AtomicLong();
 
     private record Asking(String className, long nanos) {
     }
@@ -35,7 +36,9 @@ final class Worker {
             return false;
         }
         long cpuNanos = Progress.cpuNanosOf(thread);
-        boolean isIdle = queue != 0 && blocker() == queue;
+        // In Java 17, a thread of a ForkJoinPool keeps its blocker while it runs a task, so a sleep would look like the queue.
+        boolean isIdle = queue != 0 && blocker() == queue && (!(thread instanceof ForkJoinWorkerThread member)
+                || thread.getState() == Thread.State.WAITING || member.getPool().getActiveThreadCount() == 0);
         if (isIdle) {
             last = Sighting.idle(this, cpuNanos);
         }
@@ -54,19 +57,18 @@ final class Worker {
         };
     }
 
-    /** Uses up one of the thread's looks, and reports whether it had one. */
-    synchronized boolean spendLook() {
-        long now = System.nanoTime();
-        long savedNanos = Math.min(now - savingSinceNanos, LOOKS_SAVED_MAX * NANOS_PER_LOOK);
-        if (savedNanos < NANOS_PER_LOOK) {
-            return false;
-        }
-        savingSinceNanos = now - savedNanos + NANOS_PER_LOOK;
-        return true;
+    boolean hasLooks() {
+        return savingSinceSecond.get() < second();
     }
 
-    synchronized void renewLooks() {
-        savingSinceNanos = System.nanoTime() - LOOKS_SAVED_MAX * NANOS_PER_LOOK;
+    /** Uses up one of the thread's looks, and reports whether it had one. */
+    boolean spendLook() {
+        long now = second();
+        return savingSinceSecond.getAndUpdate(since -> Math.min(now, Math.max(since, now - LOOKS_SAVED_MAX) + 1)) < now;
+    }
+
+    void renewLooks() {
+        savingSinceSecond.set(second() - LOOKS_SAVED_MAX);
     }
 
     void noteAsking(Object value) {
@@ -76,6 +78,10 @@ final class Worker {
     boolean hasAskedSince(long nanos, Object likeValue) {
         Asking known = asking;
         return known != null && known.nanos - nanos >= 0 && known.className.equals(likeValue.getClass().getName());
+    }
+
+    private static long second() {
+        return TimeUnit.NANOSECONDS.toSeconds(System.nanoTime());
     }
 
     private int blocker() {

@@ -18,12 +18,17 @@ public final class Workers {
     private static final Pattern SERVING_NAME = Pattern.compile("sessnode-.*|(ajp|http|https)-.*-(Acceptor|Poller)");
 
     private final LockFrames frames;
+    private final Patience patience = new Patience();
     private final Map<Thread, Worker> known = new ConcurrentHashMap<>();
     private volatile Census last;
     private volatile long checkedNanos; // The last census was true at this time.
 
     public Workers(LockFrames frames) {
         this.frames = frames;
+    }
+
+    public Patience patience() {
+        return patience;
     }
 
     /** Returns a census that is at most a few milliseconds old, so that many requests share its cost. */
@@ -44,7 +49,7 @@ public final class Workers {
         long threadsStarted = Census.countStartedThreads();
         boolean hasCarriers = before != null && before.threadsStarted() == threadsStarted ? before.hasCarriers() : listThreads();
         known.keySet().removeIf(thread -> !thread.isAlive());
-        List<Sighting> all = look(List.copyOf(known.values()), Worker::spendLook);
+        List<Sighting> all = look(List.copyOf(known.values()), worker -> worker.hasLooks() && worker.hasMoved() && worker.spendLook());
         Census census = new Census(all, all.stream().filter(Sighting::mayHoldLock).toList(), threadsStarted, hasCarriers);
         last = census;
         return census;
@@ -52,7 +57,7 @@ public final class Workers {
 
     /** Returns what the threads of earlier sightings are doing now, however often they have been examined. */
     public List<Sighting> lookAgain(List<Sighting> earlier) {
-        return look(earlier.stream().map(Sighting::worker).toList(), worker -> true);
+        return look(earlier.stream().map(Sighting::worker).toList(), Worker::hasMoved);
     }
 
     /** Notes that this thread has got a value from a session, which explains its writes to that class. */
@@ -62,9 +67,9 @@ public final class Workers {
         }
     }
 
-    /** Examines the workers that have moved. The JVM briefly stops all threads for that, once for the whole list. */
-    private List<Sighting> look(List<Worker> workers, Predicate<Worker> mayLook) {
-        List<Worker> moved = workers.stream().filter(Worker::hasMoved).filter(mayLook).toList();
+    /** Examines the workers that need it. The JVM briefly stops all threads for that, once for the whole list. */
+    private List<Sighting> look(List<Worker> workers, Predicate<Worker> needsLook) {
+        List<Worker> moved = workers.stream().filter(needsLook).toList();
         if (!moved.isEmpty()) {
             List<BiConsumer<Place, LockFrames>> looks = moved.stream().map(Worker::beginLook).toList();
             List<Place> places = Place.of(moved.stream().map(worker -> worker.thread).toList());

@@ -1,0 +1,34 @@
+package io.github.sessnode.internal.locks;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+final class PatienceTest {
+    private final Patience patience = new Patience();
+
+    @Test
+    void pageThatHasWaitedInVainStopsWaitingWhateverItsIds() {
+        patience.noteWait("POST/orders/17/note", false);
+        assertFalse(patience.waits("POST/orders/a9f3/note"));
+        assertTrue(patience.waits("POST/orders/17/pay"));
+    }
+
+    @Test
+    void pageThatStartsJobsToleratesFourWaitsInVain() {
+        IntStream.range(0, 104).forEach(wait -> patience.noteWait("POST/pay", wait < 100));
+        assertTrue(patience.waits("POST/pay"));
+        patience.noteWait("POST/pay", false);
+        assertFalse(patience.waits("POST/pay"));
+    }
+
+    @Test
+    void endlessPathsCauseALimitedNumberOfWaits() {
+        patience.noteWait("POST/pay", true);
+        IntStream.range(0, 64).forEach(length -> patience.noteWait("GET/wiki/" + "a".repeat(length), false));
+        assertFalse(patience.waits("GET/wiki/b"));
+        assertTrue(patience.waits("POST/pay"));
+    }
+}
