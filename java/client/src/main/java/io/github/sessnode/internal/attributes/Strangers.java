@@ -58,7 +58,7 @@ final class Strangers {
     static void admit(Attributes attributes, Entry entry, Claim claim, boolean isFirst) {
         Held held = claim.held;
         Census census = claim.holder.census;
-        if (census == null || census.locked().isEmpty() && held.strangers.isEmpty() || held.baseline == null || held.handouts == 1) {
+        if (census == null || !census.hasLocks() && held.strangers.isEmpty() || held.baseline == null || held.handouts == 1) {
             return;
         }
         if (claim.first == null && (held.shape == null || !held.strangers.isEmpty() || !census.updating(held.shape).isEmpty())) {
@@ -103,7 +103,7 @@ final class Strangers {
         } else if (change.claim != null && holder.census != null) {
             suspect(held, newcomers(shape));
         }
-        List<Sighting> updating = stillUpdating(held.strangers, shape, Evidence.POSSIBLE);
+        List<Sighting> updating = held.strangers.isEmpty() ? List.of() : stillUpdating(held.strangers, shape, Evidence.POSSIBLE);
         if (updating.isEmpty()) {
             return Verdict.CLEAR;
         }

@@ -56,7 +56,7 @@ public final class LockFrames {
         boolean freed = place.waitsOnCondition();
         Classes classes = new Classes(loader, jspDirectory);
         for (Place.Frame frame : place.frames()) {
-            Line line = remember(lines, Key.of(frame, null, classes), () -> new LockCalls(classes).examine(frame.element()));
+            Line line = remember(lines, LINES_MAX, Key.of(frame, null, classes), () -> new LockCalls(classes).examine(frame.element()));
             if (line.isSynchronized() && place.monitors() == Evidence.POSSIBLE) {
                 return Evidence.CERTAIN;
             }
@@ -136,14 +136,15 @@ public final class LockFrames {
     }
 
     private Writes writesAt(Place.Frame frame, Shape shape, Classes classes) {
-        return remember(writes, Key.of(frame, shape, classes), () -> new WriteCalls(classes, shape).examine(frame));
+        return remember(writes, LINES_MAX, Key.of(frame, shape, classes), () -> new WriteCalls(classes, shape).examine(frame));
     }
 
-    private static <T> T remember(Map<Key, T> cache, Key key, Supplier<T> examination) {
+    /** Caches a result. An examination reads class files, so it must not run under the lock of {@code computeIfAbsent}. */
+    static <K, T> T remember(Map<K, T> cache, int sizeMax, K key, Supplier<T> examination) {
         T result = cache.get(key);
         if (result == null) {
             result = examination.get();
-            if (cache.size() >= LINES_MAX) {
+            if (cache.size() >= sizeMax) {
                 cache.clear();
             }
             cache.put(key, result);

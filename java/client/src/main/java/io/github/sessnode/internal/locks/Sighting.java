@@ -1,25 +1,19 @@
 package io.github.sessnode.internal.locks;
 
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /** What a worker was doing at one moment. */
 public final class Sighting {
-    private static final int SHAPES_MAX = 256;
-
     private final Worker worker;
     private final long cpuNanos;
     private final Evidence locking;
-    private final Function<Shape, Writes> examination;
-    /** Every request asks about a thread that stays under a lock, so the answers are kept. */
-    private final Map<Shape, Writes> answers = new ConcurrentHashMap<>();
+    private final Function<Shape, Writes> writes;
 
-    private Sighting(Worker worker, long cpuNanos, Evidence locking, Function<Shape, Writes> examination) {
+    private Sighting(Worker worker, long cpuNanos, Evidence locking, Function<Shape, Writes> writes) {
         this.worker = worker;
         this.cpuNanos = cpuNanos;
         this.locking = locking;
-        this.examination = examination;
+        this.writes = writes;
     }
 
     static Sighting idle(Worker worker, long cpuNanos) {
@@ -35,18 +29,18 @@ public final class Sighting {
         return worker.thread;
     }
 
-    /** Reports whether another thread than the caller's was between two writes to a shape, with at least the given evidence of a lock. */
+    /** Reports whether the thread was between two writes to a shape, with at least the given evidence of a lock. */
     public boolean isUpdating(Shape shape, Evidence leastLocking) {
-        if (locking.compareTo(leastLocking) < 0 || thread() == Thread.currentThread()) {
+        if (locking.compareTo(leastLocking) < 0) {
             return false;
         }
-        Writes around = writesTo(shape);
+        Writes around = writes.apply(shape);
         return around.canReach() && around.surround(mayHoldLock());
     }
 
     /** Reports whether the thread seems to count its progress in a loop, for readers that do not take its lock. */
     public boolean isShowingProgress(Shape shape) {
-        return writesTo(shape).inLoop() == Evidence.CERTAIN && (locking != Evidence.CERTAIN || shape.guardsItself());
+        return writes.apply(shape).inLoop() == Evidence.CERTAIN && (locking != Evidence.CERTAIN || shape.guardsItself());
     }
 
     /** Reports whether the thread has got an object of a value's class from some session since a time. */
@@ -70,16 +64,5 @@ public final class Sighting {
     /** Reports whether the thread is known not to have run since. */
     boolean isCurrent() {
         return cpuNanos >= 0 && cpuNanos == Progress.cpuNanosOf(worker.thread);
-    }
-
-    private Writes writesTo(Shape shape) {
-        Writes answer = answers.get(shape);
-        if (answer == null) {
-            answer = examination.apply(shape);
-            if (answers.size() < SHAPES_MAX) {
-                answers.put(shape, answer);
-            }
-        }
-        return answer;
     }
 }

@@ -34,7 +34,9 @@ public final class Workers {
     /** Returns a census that is at most a few milliseconds old, so that many requests share its cost. */
     public Census recent() {
         if (last == null || System.nanoTime() - checkedNanos > CENSUS_AGE_MAX_NANOS) {
-            current();
+            if (last == null || !last.isCurrent()) {
+                current();
+            }
             checkedNanos = System.nanoTime();
         }
         return last;
@@ -43,21 +45,20 @@ public final class Workers {
     /** Returns what the workers are doing now, apart from those that have been examined too often. */
     public Census current() {
         Census before = last;
-        if (before != null && before.isCurrent()) {
-            return before;
-        }
         long threadsStarted = Census.countStartedThreads();
-        boolean hasCarriers = before != null && before.threadsStarted() == threadsStarted ? before.hasCarriers() : listThreads();
+        boolean noneStarted = before != null && before.threadsStarted == threadsStarted;
+        boolean hasCarriers = noneStarted ? before.hasCarriers() : listThreads();
         known.keySet().removeIf(thread -> !thread.isAlive());
         List<Sighting> all = look(List.copyOf(known.values()), worker -> worker.hasLooks() && worker.hasMoved() && worker.spendLook());
-        Census census = new Census(all, all.stream().filter(Sighting::mayHoldLock).toList(), threadsStarted, hasCarriers);
+        Census census = noneStarted && all.equals(before.all()) ? before : new Census(all, threadsStarted, hasCarriers);
         last = census;
         return census;
     }
 
-    /** Returns what the threads of earlier sightings are doing now, however often they have been examined. */
+    /** Returns what the threads of earlier sightings, apart from the caller's, are doing now. These looks are not rationed. */
     public List<Sighting> lookAgain(List<Sighting> earlier) {
-        return look(earlier.stream().map(Sighting::worker).toList(), Worker::hasMoved);
+        return look(earlier.stream().map(Sighting::worker).filter(worker -> worker.thread != Thread.currentThread()).toList(),
+                Worker::hasMoved);
     }
 
     /** Notes that this thread has got a value from a session, which explains its writes to that class. */
