@@ -50,12 +50,12 @@ final class GivenObjectsTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"STATIC_MONITOR", "LOCK_OF_SERVICE"})
+    @EnumSource(names = {"LOCK_OF_SERVICE", "SPRING_TRANSACTION"})
     void requestWaitsForTheUpdateOfTheJobThatItStarts(Guard guard) throws InterruptedException {
         String query = Site.query((request, response) -> startJob(bookingOfGivenLedger(request.getSession(), guard)));
         var starting = visitor.send(visitor.request(A, "/page/starting" + query));
         halfway.awaitReached();
-        Thread.sleep(200); // A request that did not wait would have committed by now.
+        Thread.sleep(400); // A request that waited only briefly would have committed by now.
         visitor.get(A, "ledger");
         assertEquals("0/0, then 1/1", storedAround(starting));
     }

@@ -22,8 +22,9 @@ import java.util.stream.Stream;
  * object is left to a later commit only if it has provably changed without the request.
  */
 final class Strangers {
-    private static final long CERTAIN_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
-    private static final long POSSIBLE_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final long WAIT_MAX_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /** A job that only seems to hold a lock, and writes to a value that guards itself, is probably reporting its status. */
+    private static final long STATUS_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     /** A job may have got its object this long before the request began, and taken its lock only later. */
     private static final long ASKING_LEAD_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final int INTERVAL_MILLIS = 20;
@@ -111,7 +112,7 @@ final class Strangers {
             return Verdict.UNFINISHED;
         }
         // The sampler respects a lock of this session or this value by itself.
-        boolean waits = holder.waitedNanos < CERTAIN_WAIT_NANOS && !new Updates(attributes, held, sample).isLocked();
+        boolean waits = holder.waitedNanos < WAIT_MAX_NANOS && !new Updates(attributes, held, sample).isLocked();
         return waits ? await(updating, shape) : Verdict.CLEAR;
     }
 
@@ -147,7 +148,7 @@ final class Strangers {
         List<Sighting> updating = suspects;
         long storedTick = held.storedTick;
         boolean changedAlone = false;
-        while (!updating.isEmpty() && holder.waitedNanos < CERTAIN_WAIT_NANOS && held.storedTick == storedTick) {
+        while (!updating.isEmpty() && holder.waitedNanos < WAIT_MAX_NANOS && held.storedTick == storedTick) {
             long startNanos = System.nanoTime();
             Sampler.Sharing sharing = attributes.sharing(holder, change);
             Sample before = observer.sample(List.of());
@@ -155,7 +156,7 @@ final class Strangers {
             Sample after = observer.sample(List.of());
             changedAlone |= before != null && after != null && !after.agreesWith(before)
                     && sharing.requests().isEmpty() && held.handouts == sharing.handouts();
-            boolean suspicionCounts = changedAlone || holder.waitedNanos < POSSIBLE_WAIT_NANOS;
+            boolean suspicionCounts = changedAlone || !shape.guardsItself() || holder.waitedNanos < STATUS_WAIT_NANOS;
             updating = stillUpdating(updating, shape, suspicionCounts ? Evidence.POSSIBLE : Evidence.CERTAIN);
             holder.waitedNanos += System.nanoTime() - startNanos;
             if (changedAlone && !updating.isEmpty() && (held.postponed || holder.waitedNanos > Sampler.WAIT_MAX_NANOS)) {
