@@ -481,6 +481,7 @@ public final class Attributes {
                     }
                     isShared = holder == null || claims.isShared(entry, claim);
                     isFirst = !claims.hasOther(holder, entry, claim.held);
+                    claim.isPending = true;
                     break;
                 }
                 if (entry.activating() != null) {
@@ -493,6 +494,7 @@ public final class Attributes {
             new Observer(this, entry, claim.held).admit(claim);
         }
         Strangers.admit(this, entry, claim, isFirst);
+        claim.isPending = false;
         return claim.held.value;
     }
 

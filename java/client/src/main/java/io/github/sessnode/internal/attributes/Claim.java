@@ -23,6 +23,8 @@ final class Claim {
     final Held held;
     /** The sample that was tried when the request got the object. It is null if nobody else seemed to have the object then. */
     volatile Probe<Sample> first;
+    /** Whether the object is still being examined, so that the application does not have it yet. */
+    volatile boolean isPending;
 
     private final long startNanos = System.nanoTime();
     /** The claim of a job counts only while its thread runs this task. It is null for a request. */

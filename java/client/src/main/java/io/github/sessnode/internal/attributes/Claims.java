@@ -39,7 +39,8 @@ final class Claims {
 
     /** Reports whether another request has an object, even if that request is already committing. */
     boolean hasOther(Holder asker, Entry entry, Held held) {
-        return hasOtherThan(asker) && holders.stream().anyMatch(other -> other != asker && other.claimOf(entry, held.value) != null);
+        return hasOtherThan(asker) && holders.stream().filter(other -> other != asker).map(other -> other.claimOf(entry, held.value))
+                .anyMatch(claim -> claim != null && !claim.isPending);
     }
 
     /** Notes that this thread has an object outside any request. It returns the claim if that is new and a request runs, or else null. */
