@@ -70,6 +70,9 @@ export GOFLAGS     := $(BUILD_FLAGS) $(filter-out $(BUILD_FLAGS),$(shell $(GO) e
 export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 MAVEN = $(MVN) --batch-mode --no-transfer-progress
 MAVEN_JAVA = $(MAVEN) --file java/pom.xml -Drevision=$(JAR_VERSION) -Dproject.build.outputTimestamp=$(JAR_DATE)
+# Virtual threads need JDK 21 or later, which Debian 12 does not have.
+JAVA_VIRTUAL ?= $(lastword $(wildcard /usr/lib/jvm/*-2[1-9]-*/bin/java))
+MAVEN_VIRTUAL = $(MAVEN_JAVA) --projects tomcat --also-make -Djvm=$(JAVA_VIRTUAL) -Dtomcat.test.virtual=true
 
 # The adapters are modules of their own, so that only their users depend on the libraries that they adapt.
 NESTED := $(dir $(wildcard client/*/go.mod redis/*/go.mod bench/*/go.mod deploy/*/go.mod tools/compat/go.mod tools/compat/*/go.mod examples/*/go.mod examples/redis/*/go.mod))
@@ -445,7 +448,17 @@ bin/java/built: $(shell find java/*/src/main java/e2e/shop java/e2e/bootshop 2>/
 
 java-run: build # the tests, after java-build; with ALL=1 they need root and an idle machine
 	$(MAVEN_JAVA) $(if $(ALL),-Pall) test
+	$(if $(JAVA_VIRTUAL),$(MAKE) java-virtual-run,@echo 'Virtual threads are not tested: set JAVA_VIRTUAL to bin/java of JDK 21 or later.')
 	$(GO) test ./java/e2e -count 1 -timeout 20m -v -bin $(CURDIR)/bin -tomcats '$(notdir $(TOMCATS))' $(if $(ALL),-all) $(ARGS)
+
+# The last run lacks the option with which the manager can list virtual threads.
+java-virtual-run: build # the tests of shared objects, with requests and jobs on virtual threads
+ifeq ($(ALL),)
+	$(MAVEN_VIRTUAL) -Dtest=GivenObjectsTest test
+else
+	$(MAVEN_VIRTUAL) -DexcludedGroups=none -Dtest='*ObjectsTest,UnfinishedUpdatesTest' test
+	$(MAVEN_VIRTUAL) -DexcludedGroups=none -Dtest=UnfinishedUpdatesTest -DargLine=-XX:TieredStopAtLevel=1 test
+endif
 
 java-tools: # a JDK and Maven, from Debian
 	.ci/debian-packages $(DEBIAN_JAVA)

@@ -7,6 +7,11 @@ public final class Carts {
     private Carts() {
     }
 
+    /** Returns a job that replaces the contents of a cart under a lock that is no part of the session. */
+    public static Runnable replacing(List<Object> cart, String item, Runnable halfway) {
+        return () -> replace(Carts.class, cart, item, halfway);
+    }
+
     /** Replaces the contents of a cart. Its lock hides that the cart is empty in between. */
     public static void replace(Object lock, List<Object> cart, String item, Runnable halfway) {
         synchronized (lock) {

@@ -1,6 +1,7 @@
 package io.github.sessnode.spring;
 
 import io.github.sessnode.SessnodeException;
+import io.github.sessnode.internal.attributes.Holder;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,8 @@ final class RequestScope {
     /** Whether the last save has left out an object. */
     volatile boolean isPartlySaved;
 
+    private final String method;
+    private final String path;
     private final List<String> carried;
     private final Map<String, SessnodeSession> loaded = new HashMap<>(); // by carried id; null: there is none
     private SessnodeSession created;
@@ -26,9 +29,15 @@ final class RequestScope {
     private SessnodeException outage;
     private volatile boolean over;
 
-    /** Takes the session ids that the request carries. */
-    RequestScope(List<String> carried) {
+    /** Takes the request's method and path, and the session ids that it carries. */
+    RequestScope(String method, String path, List<String> carried) {
+        this.method = method;
+        this.path = path;
         this.carried = carried;
+    }
+
+    Holder newHolder() {
+        return new Holder(method, path);
     }
 
     boolean carries(String id) {

@@ -53,7 +53,8 @@ final class SessnodeFilter implements Filter {
     public void doFilter(ServletRequest request, ServletResponse response, FilterChain chain) throws IOException, ServletException {
         RequestScope scope = (RequestScope) request.getAttribute(SCOPE);
         if (scope == null) {
-            scope = new RequestScope(ids.resolveSessionIds((HttpServletRequest) request));
+            HttpServletRequest http = (HttpServletRequest) request;
+            scope = new RequestScope(http.getMethod(), http.getRequestURI(), ids.resolveSessionIds(http));
             request.setAttribute(SCOPE, scope);
         } else {
             scope.resume(request.getAttribute(CURRENT_SESSION) instanceof HttpSession current ? current.getId() : null);

@@ -9,10 +9,12 @@ import io.github.sessnode.UnavailableException;
 import io.github.sessnode.User;
 import io.github.sessnode.UserLimit;
 import io.github.sessnode.internal.attributes.Attributes;
+import io.github.sessnode.internal.attributes.Holder;
 import io.github.sessnode.internal.attributes.Serializer;
 import io.github.sessnode.internal.attributes.Unreadable;
 import io.github.sessnode.internal.codec.Ids;
 import io.github.sessnode.internal.locks.LockFrames;
+import io.github.sessnode.internal.locks.Workers;
 import io.github.sessnode.internal.web.LogLimit;
 import io.github.sessnode.internal.web.SecurityRegistries;
 import jakarta.servlet.http.HttpSession;
@@ -45,7 +47,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
     final SecurityRegistries registries;
     private final SessnodeClient client;
     private final Serializer serializer;
-    private final LockFrames frames;
+    private final Workers workers;
     private final Duration timeout;
     private final Saver saver;
     private final Renewals renewals = new Renewals();
@@ -56,7 +58,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
         this.client = client;
         this.registries = new SecurityRegistries(client);
         this.serializer = serializer;
-        frames = new LockFrames(serializer.loader(), null, List::of);
+        workers = new Workers(new LockFrames(serializer.loader(), null, List::of), this::warnOnce);
         this.timeout = timeout;
         this.saver = new Saver(client, limit);
     }
@@ -205,7 +207,9 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
     }
 
     Attributes newAttributes() {
-        return new Attributes(serializer, Unreadable.SKIP, this::reportUnreadable, frames);
+        RequestScope scope = scopes.get();
+        Holder holder = scope == null ? new Holder() : scope.newHolder();
+        return new Attributes(serializer, Unreadable.SKIP, this::reportUnreadable, workers, holder);
     }
 
     Duration timeout() {
@@ -215,6 +219,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
     private SessnodeSession ofRequest(RequestScope scope, SessnodeSession session) {
         if (session != null) {
             session.keptBy(new Keeper(client, saver, scope, scopes::get));
+            session.attributes().enter(session.attributes().sole());
         }
         return session;
     }
@@ -235,6 +240,12 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
             return SessnodeSession.loaded(access ? client.load(id) : client.peek(id), newAttributes(), access, renewals);
         } catch (SessionEndedException e) {
             return null;
+        }
+    }
+
+    private void warnOnce(String problem) {
+        if (logLimit.allowsWarning(problem)) {
+            LOG.warn(Ids.printable("sessnode: " + problem));
         }
     }
 

@@ -49,6 +49,19 @@ class RequestsTest {
     }
 
     @Test
+    void aRequestWaitsForTheUpdateOfTheJobThatItStarts() throws InterruptedException {
+        browser.page(a, "/add?item=tea");
+        Shop.Gate gate = Shop.Gate.close("dates");
+        var starting = browser.get(a, "/replace-in-job?item=dates");
+        gate.awaitRequest();
+        Thread.sleep(200); // A request that did not wait would have saved the cart by now.
+        String during = browser.page(b, "/cart");
+        gate.open();
+        starting.join();
+        assertEquals("[tea], then [dates]", during + ", then " + browser.page(b, "/cart"));
+    }
+
+    @Test
     void anAsyncRequestCreatesASession() {
         browser.page(a, "/add-async?item=tea");
         assertEquals("[tea]", browser.page(b, "/cart"));

@@ -159,6 +159,16 @@ class Shop {
             });
         }
 
+        @GetMapping("/replace-in-job")
+        String replaceInJob(HttpSession session, @RequestParam("item") String item) throws InterruptedException {
+            Thread job = new Thread(Carts.replacing(cartOf(session), item, () -> Gate.pass(item)));
+            job.start();
+            while (job.isAlive() && job.getState() != Thread.State.WAITING) {
+                job.join(5);
+            }
+            return "started";
+        }
+
         @GetMapping("/add-unserializable")
         String addUnserializable(HttpServletRequest request) {
             request.changeSessionId();

@@ -60,7 +60,7 @@ final class SessnodeSession extends StandardSession {
         super(store.manager);
         this.store = store;
         stored = new StoredSession(store, new Attributes(store.serializer, store.settings.unreadable, this::unreadable, this::activate,
-                store.frames, store.workers), storedId);
+                store.workers), storedId);
         values = new AttributeMap(store, this);
         login = new Login(store, stored.attributes);
         watch = new EndWatch(store, this);

@@ -24,7 +24,6 @@ final class Store {
     final Settings settings;
     final PathRules paths;
     final CookieIds ids;
-    final LockFrames frames;
     final Workers workers;
     final Serializer serializer;
     final Serializer loginSerializer;
@@ -44,8 +43,8 @@ final class Store {
         paths = new PathRules(manager.getContext(), settings);
         ids = new CookieIds(manager.getJvmRoute());
         loader = manager.getContext().getLoader().getClassLoader();
-        frames = new LockFrames(loader, jspDirectory(manager.getContext()), () -> RequestHooks.of(this));
-        workers = new Workers(frames);
+        LockFrames frames = new LockFrames(loader, jspDirectory(manager.getContext()), () -> RequestHooks.of(this));
+        workers = new Workers(frames, problem -> warnOnce(problem, null));
         String filter = manager.getSessionAttributeValueClassNameFilter();
         Predicate<String> classNames = filter == null ? name -> true : Pattern.compile(filter).asMatchPredicate();
         ClassLog classLog = settings.logClasses ? new ClassLog(line -> log.info(describe("") + line)) : null;

@@ -4,19 +4,25 @@ import static io.github.sessnode.tomcat.Server.A;
 import static io.github.sessnode.tomcat.Server.B;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.example.Batches;
 import com.example.Guard;
 import com.example.Import;
+import com.example.Jobs;
 import com.example.Ledger;
 import io.github.sessnode.testing.Await;
 import jakarta.servlet.http.HttpSession;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
@@ -52,8 +58,7 @@ final class GivenObjectsTest {
     @ParameterizedTest
     @EnumSource(names = {"LOCK_OF_SERVICE", "SPRING_TRANSACTION"})
     void requestWaitsForTheUpdateOfTheJobThatItStarts(Guard guard) throws InterruptedException {
-        String query = Site.query((request, response) -> startJob(bookingOfGivenLedger(request.getSession(), guard)));
-        var starting = visitor.send(visitor.request(A, "/page/starting" + query));
+        var starting = start("/page/starting", (request, response) -> startJob(bookingOfGivenLedger(request.getSession(), guard)));
         halfway.awaitReached();
         Thread.sleep(400); // A request that waited only briefly would have committed by now.
         visitor.get(A, "ledger");
@@ -61,8 +66,99 @@ final class GivenObjectsTest {
     }
 
     @Test
+    void newValueWaitsForTheJobThatFillsIt() throws InterruptedException {
+        var starting = start("/page/new", (request, response) -> {
+            HttpSession session = request.getSession();
+            Ledger fresh = new Ledger();
+            startJob(Jobs.booking(fresh, halfway::hold));
+            session.setAttribute("ledger", fresh);
+            return null;
+        });
+        halfway.awaitReached();
+        Thread.sleep(200); // A request that did not wait would have committed by now.
+        assertEquals("0/0, then 1/1", storedAround(starting));
+    }
+
+    @Test
     @Tag("slow")
-    void anotherUsersJobThatStartsDuringARequestOnlyDelaysIt() throws InterruptedException {
+    void jobThatOutlastsTheWaitIsLeftToStoreItsUpdate() {
+        CompletableFuture<CompletableFuture<?>> job = new CompletableFuture<>();
+        start("/page/long", (request, response) -> job.complete(startJob(bookingOfGivenLedger(request.getSession(), Guard.STATIC_LOCK))))
+                .join();
+        visitor.get(A, "ledger");
+        assertEquals("0/0, then 1/1", storedAround(job.join()));
+    }
+
+    @Test
+    void updateThatACatchBlockMayBalanceIsUnfinished() throws InterruptedException {
+        Ledger ledger = givenLedger();
+        assertEquals("0/0, then 1/1", readAround(startJob(() -> Jobs.pay(ledger, () -> {
+            halfway.hold();
+            throw new IllegalStateException("declined");
+        }))));
+    }
+
+    @Test
+    void updateByReflectionIsRespected() throws InterruptedException {
+        Ledger ledger = givenLedger();
+        assertEquals("0/0, then 1/1", readAround(startJob(() -> Jobs.bookByReflection(ledger, halfway::hold))));
+    }
+
+    @Test
+    void jobIsRespectedAfterItsPreparationHasUsedUpTheLooks() {
+        Ledger ledger = givenLedger();
+        Visitor other = SITE.visitor().set(A, "cart", new ArrayList<>());
+        Runnable preparation = () -> IntStream.range(0, 60).forEach(item -> other.change(A, session -> Site.cart(session).add(item)));
+        var job = CompletableFuture.runAsync(() -> Jobs.bookLater(ledger, preparation, halfway::hold), Server.JOBS);
+        assertEquals("0/0, then 1/1", readAround(job));
+    }
+
+    @Test
+    void threadThatWasMadeForAnotherUserDoesNotDelayARequest() throws Exception {
+        Pause writing = new Pause();
+        var writer = start("/page/unrelated", (request, response) -> Guard.OBJECT.book(request.getSession(), writing::hold));
+        writing.awaitReached();
+        var job = startAnotherUsersJob();
+        writing.resume();
+        boolean isPrompt = writer.thenApply(response -> true).completeOnTimeout(false, 4, TimeUnit.SECONDS).join();
+        assertEquals("1/1, then 1/1", storedAround(job));
+        assertTrue(isPrompt);
+    }
+
+    @Test
+    @Tag("slow")
+    void pageThatChangesObjectsItselfKeepsItsChangeBesideALongJobOfAPool() throws InterruptedException {
+        start("/page/writer", (request, response) -> Guard.OBJECT.book(request.getSession(), () -> { })).join();
+        Pause writing = new Pause();
+        var writer = start("/page/writer", (request, response) -> Guard.OBJECT.book(request.getSession(), writing::hold));
+        writing.awaitReached();
+        ExecutorService pool = Executors.newSingleThreadExecutor();
+        var job = CompletableFuture.runAsync(Jobs.booking(new Ledger(), halfway::hold), pool);
+        pool.shutdown();
+        awaitRest(halfway::isParked);
+        writing.resume();
+        writer.join();
+        assertEquals("2/2, then 2/2", storedAround(job));
+    }
+
+    @Test
+    @Tag("slow")
+    void pageWaitsOnlyOnceForOtherUsersJobsAfterAChangeWithoutSetAttribute() throws InterruptedException {
+        Ledger ledger = givenLedger();
+        var job = startAnotherUsersJob();
+        List<Boolean> waited = new ArrayList<>();
+        for (int round = 0; round < 2; round++) {
+            ledger.book(() -> { });
+            long startNanos = System.nanoTime();
+            start("/page/after", (request, response) -> Guard.OBJECT.book(request.getSession(), () -> { })).join();
+            waited.add(System.nanoTime() - startNanos > TimeUnit.SECONDS.toNanos(4));
+        }
+        assertEquals("4/4, then 4/4", storedAround(job));
+        assertEquals(List.of(true, false), waited);
+    }
+
+    @Test
+    void anotherUsersJobThatStartsDuringARequestDoesNotHoldBackItsChange() throws InterruptedException {
         OpenRequest writer = new OpenRequest(visitor, A);
         writer.run((request, response) -> Guard.OBJECT.book(request.getSession(), () -> { }));
         var job = startAnotherUsersJob();
@@ -72,7 +168,6 @@ final class GivenObjectsTest {
 
     @Test
     void anotherUsersJobDoesNotMakeAWriterOfAJobThatOnlyHoldsTheLock() throws InterruptedException {
-        assumeFalse(Boolean.getBoolean("tomcat.test.virtual"), "a virtual thread may be the holder, and cannot be examined");
         var job = startAnotherUsersJob();
         Pause holding = new Pause();
         visitor.change(A, session -> {
@@ -114,11 +209,10 @@ final class GivenObjectsTest {
         try {
             Thread thread = CompletableFuture.supplyAsync(Thread::currentThread, pool).join();
             awaitRest(() -> LockSupport.getBlocker(thread) == pool);
-            CompletableFuture<Ledger> given = new CompletableFuture<>();
-            visitor.change(A, session -> given.complete((Ledger) session.getAttribute("ledger")));
-            pool.execute(() -> Guard.STATIC_MONITOR.hold(null, null, () -> given.join().book(
+            Ledger given = givenLedger();
+            pool.execute(() -> Guard.STATIC_MONITOR.hold(null, null, () -> given.book(
                     () -> assertThrows(InterruptedException.class, () -> Thread.sleep(120_000)))));
-            awaitRest(() -> given.join().toString().equals("1/0") && thread.getState() == Thread.State.TIMED_WAITING);
+            awaitRest(() -> given.toString().equals("1/0") && thread.getState() == Thread.State.TIMED_WAITING);
             assertEquals("1/0", visitor.get(A, "ledger"));
             assertEquals("0/0", visitor.get(B, "ledger"));
         } finally {
@@ -135,6 +229,25 @@ final class GivenObjectsTest {
                 halfway.around(job, () -> visitor.get(A, "import") + " and " + visitor.get(B, "import")));
     }
 
+    /** The manager learns about each path, so tests that depend on that have their own. */
+    private CompletableFuture<?> start(String path, Site.Action page) {
+        return visitor.send(visitor.request(A, path + Site.query(page)));
+    }
+
+    private Ledger givenLedger() {
+        CompletableFuture<Ledger> given = new CompletableFuture<>();
+        visitor.change(A, session -> given.complete((Ledger) session.getAttribute("ledger")));
+        return given.join();
+    }
+
+    /** Returns what the other server sees after a request has read the ledger, during a job and after it. */
+    private String readAround(CompletableFuture<?> job) {
+        return halfway.around(job, () -> {
+            visitor.get(A, "ledger");
+            return visitor.get(B, "ledger");
+        });
+    }
+
     private Runnable bookingOfGivenLedger(HttpSession session, Guard guard) {
         Ledger ledger = (Ledger) session.getAttribute("ledger");
         return () -> guard.hold(session, ledger, () -> {
@@ -144,12 +257,12 @@ final class GivenObjectsTest {
     }
 
     private CompletableFuture<?> startAnotherUsersJob() throws InterruptedException {
-        return startJob(() -> Guard.STATIC_MONITOR.hold(null, null, () -> new Ledger().book(halfway::hold)));
+        return startJob(Jobs.booking(new Ledger(), halfway::hold));
     }
 
-    /** Runs a job on a platform thread, and returns once it rests halfway. */
+    /** Runs a job on a thread of its own, and returns once it rests halfway. */
     private CompletableFuture<?> startJob(Runnable task) throws InterruptedException {
-        var job = CompletableFuture.runAsync(task, work -> new Thread(work, "Order-Poller").start());
+        var job = CompletableFuture.runAsync(task, Server.JOBS);
         awaitRest(halfway::isParked);
         return job;
     }

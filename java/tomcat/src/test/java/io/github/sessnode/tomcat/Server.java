@@ -30,7 +30,7 @@ final class Server implements AutoCloseable {
     }
 
     /** Runs each job on a thread of its own, of the same kind as those of the requests. */
-    static final Executor JOBS = IS_VIRTUAL ? new VirtualThreadTaskExecutor() : job -> new Thread(job).start();
+    static final Executor JOBS = IS_VIRTUAL ? new VirtualThreadTaskExecutor() : job -> new Thread(job, "Order-Poller").start();
     static final Server A = new Server("a", "a");
     static final Server B = new Server("b", "b");
 

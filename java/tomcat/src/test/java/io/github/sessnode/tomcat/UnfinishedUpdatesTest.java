@@ -6,7 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.example.Batches;
 import com.example.Guard;
+import com.example.Jobs;
 import com.example.Ledger;
+import io.github.sessnode.internal.locks.LockFrames;
+import io.github.sessnode.internal.locks.Workers;
 import io.github.sessnode.testing.Await;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
@@ -24,6 +27,7 @@ import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -99,6 +103,20 @@ final class UnfinishedUpdatesTest {
             return !visitor.get(B, "ledger").equals("0/0");
         }));
         assertEquals("0/0, then 1/1", storedAround(stored, "ledger"));
+    }
+
+    @Test
+    void answerIsStoredAlthoughACatchBlockCouldStillWrite() {
+        var paying = visitor.start(A, (request, response) -> {
+            response.setStatus(202);
+            PrintWriter out = response.getWriter();
+            Jobs.pay(ledgerOf(request), () -> {
+                out.flush();
+                halfway.hold();
+            });
+            return null;
+        });
+        assertEquals("1/0, then 1/0", storedAround(paying, "ledger"));
     }
 
     @Test
@@ -215,6 +233,15 @@ final class UnfinishedUpdatesTest {
         }
         assertEquals(List.of(true), warnings.stream().filter(text -> text.contains("getAttribute")).map(text -> text.contains("\"given\""))
                 .toList(), warnings::toString);
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "tomcat.test.virtual", matches = "true")
+    void warningNamesTheOptionWithoutWhichVirtualThreadsAreHidden() {
+        List<String> warnings = new ArrayList<>();
+        new Workers(new LockFrames(getClass().getClassLoader(), null, List::of), warnings::add).current();
+        boolean isOpen = Thread.class.getModule().isOpen("java.lang", Workers.class.getModule());
+        assertEquals(isOpen ? List.of() : List.of(true), warnings.stream().map(text -> text.contains("--add-opens")).toList());
     }
 
     private static Ledger ledgerOf(HttpServletRequest request) {

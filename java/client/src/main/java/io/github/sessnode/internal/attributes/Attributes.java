@@ -9,6 +9,7 @@ import io.github.sessnode.internal.attributes.Sampler.Sharing;
 import io.github.sessnode.internal.attributes.Snapshot.Stage;
 import io.github.sessnode.internal.locks.Evidence;
 import io.github.sessnode.internal.locks.LockFrames;
+import io.github.sessnode.internal.locks.Offspring;
 import io.github.sessnode.internal.locks.Place;
 import io.github.sessnode.internal.locks.Workers;
 import java.io.IOException;
@@ -55,14 +56,15 @@ public final class Attributes {
 
     final Serializer serializer;
     final Admission admission = new Admission();
+    final Offspring offspring = new Offspring();
     final LockFrames frames;
     final Workers workers;
-    /** Whether later commits will store a postponed object. Without them, a suspicion or a job's stack is no reason to postpone it. */
+    /** Whether later commits will store a postponed object. A single request has none. */
     final boolean commitsLater;
     private final Unreadable policy;
     private final BiConsumer<String, IOException> onUnreadable;
     private final Consumer<Object> activator;
-    private final Holder sole = new Holder();
+    private final Holder sole;
     volatile Object sessionMonitor; // This is null until guardedBy is called.
     volatile Supplier<List<Thread>> requestThreads = List::of;
 
@@ -79,19 +81,22 @@ public final class Attributes {
      *
      * @param onUnreadable gets the name and the cause, once for each stored value that cannot be deserialized, on the thread that asked
      */
-    public Attributes(Serializer serializer, Unreadable policy, BiConsumer<String, IOException> onUnreadable, LockFrames frames) {
-        this(serializer, policy, onUnreadable, value -> { }, frames, null);
+    public Attributes(Serializer serializer, Unreadable policy, BiConsumer<String, IOException> onUnreadable, Workers workers,
+            Holder sole) {
+        this(serializer, policy, onUnreadable, value -> { }, workers, sole);
     }
 
-    /**
-     * Makes an empty set of attributes. The activator gets each deserialized object before any other thread does.
-     *
-     * @param workers the application's, or null if the attributes belong to a single request
-     */
+    /** Makes an empty set of attributes that requests share. The activator gets each deserialized object before any other thread does. */
     public Attributes(Serializer serializer, Unreadable policy, BiConsumer<String, IOException> onUnreadable, Consumer<Object> activator,
-            LockFrames frames, Workers workers) {
-        commitsLater = workers != null;
-        this.frames = frames;
+            Workers workers) {
+        this(serializer, policy, onUnreadable, activator, workers, null);
+    }
+
+    private Attributes(Serializer serializer, Unreadable policy, BiConsumer<String, IOException> onUnreadable, Consumer<Object> activator,
+            Workers workers, Holder sole) {
+        commitsLater = sole == null;
+        this.sole = commitsLater ? new Holder() : sole;
+        frames = workers.frames();
         this.workers = workers;
         this.activator = activator;
         this.serializer = serializer;
@@ -141,6 +146,14 @@ public final class Attributes {
                 && !claims.isUsed(e));
     }
 
+    /** Tells that this thread works for the session, and may pass objects to jobs. */
+    public void enter(Holder holder) {
+        offspring.watchCaller();
+        if (holder != null && holder.census == null) {
+            holder.census = workers.recent();
+        }
+    }
+
     /** Returns an attribute, or null. It is the same object until its stored value changes. */
     public Object get(String name) {
         sole.threads = List.of(Thread.currentThread());
@@ -149,9 +162,7 @@ public final class Attributes {
 
     /** Returns an attribute, or null, to a caller who may change it in place. */
     public Object get(Holder holder, String name) {
-        if (commitsLater && holder != null && holder.census == null) {
-            holder.census = workers.recent();
-        }
+        enter(holder);
         Object value = find(name, true, holder);
         if (commitsLater && holder == null && value != null && !Serializer.isImmutable(value)) {
             workers.noteAsking(value);
@@ -199,6 +210,7 @@ public final class Attributes {
     public Object set(Holder holder, String name, Object value) {
         if (value != null) {
             Names.checkEncodable(name);
+            enter(holder);
         }
         return put(holder, Names.stored(name), value, false);
     }
@@ -358,6 +370,11 @@ public final class Attributes {
                 dropWrite(entry);
             }
         }
+    }
+
+    /** Reports whether a suspicion may keep an object from being stored. Other servers would lack a new value altogether. */
+    boolean canHoldBack(Held held) {
+        return commitsLater && held.baseline != null;
     }
 
     synchronized boolean isSetAgain(Holder holder, Change change) {

@@ -21,7 +21,7 @@ public final class Holder {
     int pauses;
     boolean finished;
     final long startNanos = System.nanoTime();
-    /** What the workers were doing before the request got its first attribute. This is null until then, or if nobody follows them. */
+    /** What the workers were doing when the request got the session. This is null until then. */
     volatile Census census;
     /** How long the request has waited for {@link Strangers}, with all of its objects. */
     volatile long waitedNanos;
@@ -51,7 +51,8 @@ public final class Holder {
         target = new Target(method, path);
     }
 
-    Holder() {
+    /** Makes the holder of work that is no request, or whose page is unknown. */
+    public Holder() {
         this("", "");
     }
 

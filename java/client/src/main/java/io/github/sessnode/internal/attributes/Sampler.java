@@ -4,7 +4,6 @@ import io.github.sessnode.internal.attributes.Entry.Held;
 import io.github.sessnode.internal.attributes.Strangers.Verdict;
 import io.github.sessnode.internal.locks.Locks;
 import io.github.sessnode.internal.locks.Progress;
-import io.github.sessnode.internal.locks.Shape;
 import java.io.NotSerializableException;
 import java.util.Arrays;
 import java.util.List;
@@ -41,6 +40,7 @@ final class Sampler {
     /** The previous sample, or null if there was none or a lock was held after it. */
     private Sample last;
     private long sameSinceNanos;
+    private boolean isSteady;
     private boolean lockSeen;
     private boolean callerObserved;
     private boolean callerMayUpdate;
@@ -122,18 +122,12 @@ final class Sampler {
                 if ((!doubtful || verify(sample, sharing)) && held.handouts == sharing.handouts()) {
                     return accept(sample);
                 }
-            } else {
-                boolean steady = note(sample);
-                if (steady && hasSettled(sample, sharing)) {
-                    return accept(sample);
-                }
-                steady &= !lockSeen;
-                if (!steady) {
-                    holdBackNewRequests(first, sharing);
-                }
-                if (round > 0 && !steady && hasWaitedEnough(sharing)) {
-                    // The caller may itself hold the lock that stops the probe, and no request would store the value later.
-                    return insists() && sharing.requests().isEmpty() && !lockSeen ? accept(direct()) : postpone();
+            } else if (note(sample) && hasSettled(sample, sharing)) {
+                return accept(sample);
+            } else if (!isSteady || lockSeen) {
+                holdBackNewRequests(first, sharing);
+                if (round > 0 && hasWaitedEnough(sharing)) {
+                    return giveUp(sharing);
                 }
             }
             if (round == ROUNDS_MAX) {
@@ -143,6 +137,11 @@ final class Sampler {
                 Probe.await(new CompletableFuture<>(), INTERVAL_MILLIS);
             }
         }
+    }
+
+    /** A job may itself hold the lock that stops the probe, and no request would store its value later. */
+    private Sample giveUp(Sharing sharing) {
+        return insists() && sharing.requests().isEmpty() && !lockSeen ? accept(direct()) : postpone();
     }
 
     private void holdBackNewRequests(Sharing first, Sharing sharing) {
@@ -157,7 +156,7 @@ final class Sampler {
     }
 
     private Sample direct() {
-        return underMonitor(held.value, callerHoldsLock, () -> Sample.take(attributes.serializer, held.value, held.baseline != null));
+        return underMonitor(held.value, callerHoldsLock, () -> Sample.take(attributes.serializer, held.value, true));
     }
 
     /** Holds the object's monitor, because the request may have passed the object to a thread that we know nothing of. */
@@ -182,14 +181,16 @@ final class Sampler {
 
     /** Reports whether a change can be stored. If a stranger holds the lock of the object or keeps changing it, it counts as lent. */
     private boolean verify(Sample sample, Sharing sharing) {
-        if (!updates(sample).isLocked()) {
+        boolean canHoldBack = attributes.canHoldBack(held);
+        if (!canHoldBack || !updates(sample).isLocked()) {
             boolean steady = sample.bytes() != null && attributes.serializer.matches(held.value, sample.bytes())
                     || direct().agreesWith(sample);
             if (steady || ++verifications < VERIFICATIONS_MAX) {
                 return steady;
             }
         }
-        if (held.handouts != sharing.handouts() || !updates(sample).byStranger(thread -> strangers.mayHaveWritten(thread, sample))) {
+        if (!canHoldBack || held.handouts != sharing.handouts()
+                || !updates(sample).byStranger(thread -> strangers.mayHaveWritten(thread, sample))) {
             return true;
         }
         attributes.lend(held);
@@ -251,20 +252,17 @@ final class Sampler {
     /** Remembers a sample, which may be null, and reports whether the object has stayed the same and unlocked. */
     private boolean note(Sample sample) {
         lockSeen = sample != null && updates(sample).isLocked();
-        boolean steady = sample != null && !lockSeen && sample.agreesWith(last);
-        if (!steady) {
+        isSteady = sample != null && !lockSeen && sample.agreesWith(last);
+        if (!isSteady) {
             sameSinceNanos = System.nanoTime();
         }
         last = lockSeen ? null : sample;
-        return steady;
+        return isSteady;
     }
 
     private Sample accept(Sample sample) {
+        strangers.acquit(sample);
         held.postponed = false;
-        held.strangers = List.of();
-        if (held.shape != null && !sample.parts().isEmpty()) {
-            held.shape = Shape.of(held.value, sample.parts());
-        }
         return sample;
     }
 

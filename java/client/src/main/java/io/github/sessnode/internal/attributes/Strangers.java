@@ -3,14 +3,15 @@ package io.github.sessnode.internal.attributes;
 import io.github.sessnode.internal.attributes.Entry.Held;
 import io.github.sessnode.internal.locks.Census;
 import io.github.sessnode.internal.locks.Evidence;
-import io.github.sessnode.internal.locks.Locks;
+import io.github.sessnode.internal.locks.Patience;
 import io.github.sessnode.internal.locks.Place;
 import io.github.sessnode.internal.locks.Shape;
 import io.github.sessnode.internal.locks.Sighting;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -18,22 +19,19 @@ import java.util.stream.Stream;
  * for it. A stack shows the types that a job writes, but not the objects, so it may belong to another user. A job is therefore suspected
  * only if the object has changed while no request had it, or if the job's update began during the request.
  *
- * <p>A wrong suspicion must not cost a request its change. So a request that may have changed the object only waits for the job, and the
- * object is left to a later commit only if it has provably changed without the request.
+ * <p>A wrong suspicion must not cost a request its change. So the object is left to a later commit at once only if it has provably
+ * changed without the request. Otherwise the request {@linkplain JobWait waits} for the job.
  */
 final class Strangers {
-    private static final long WAIT_MAX_NANOS = TimeUnit.SECONDS.toNanos(5);
-    /** A job that only seems to hold a lock, and writes to a value that guards itself, is probably reporting its status. */
-    private static final long STATUS_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     /** A job may have got its object this long before the request began, and taken its lock only later. */
     private static final long ASKING_LEAD_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-    private static final int INTERVAL_MILLIS = 20;
 
     private final Attributes attributes;
     private final Holder holder;
     private final Change change;
     private final Held held;
     private Sample judged;
+    private Sample firstDoubted; // This is null unless a suspect was updating during one of the samples.
 
     enum Verdict {
         /** No stranger seems to be updating the object. */
@@ -59,10 +57,10 @@ final class Strangers {
     static void admit(Attributes attributes, Entry entry, Claim claim, boolean isFirst) {
         Held held = claim.held;
         Census census = claim.holder.census;
-        if (census == null || !census.hasLocks() && held.strangers.isEmpty() || held.baseline == null || held.handouts == 1) {
+        if (census == null || !census.hasCandidates() && held.strangers.isEmpty() || !attributes.canHoldBack(held) || held.handouts == 1) {
             return;
         }
-        if (claim.first == null && (held.shape == null || !held.strangers.isEmpty() || !census.updating(held.shape).isEmpty())) {
+        if (claim.first == null && (held.shape == null || !held.strangers.isEmpty() || !census.candidates(held.shape).isEmpty())) {
             new Observer(attributes, entry, held).admit(claim);
         }
         Sample found = claim.first == null ? null : claim.first.await();
@@ -72,24 +70,20 @@ final class Strangers {
         Shape shape = Shape.of(held.value, found.parts());
         held.shape = shape;
         if (isFirst && !held.postponed && !Arrays.equals(found.bytes(), held.baseline)) {
-            suspectUnlessKnown(held, census.updating(shape));
+            suspectUnlessKnown(held, updatingNow(attributes, shape, census.candidates(shape)));
         }
     }
 
-    /** Reports whether any stranger can have had a part in a change. A new value is never held back, nor is one that a job has set. */
+    /** Reports whether any stranger can have had a part in a change. A value that a job has set is taken as it is. */
     boolean mayHaveChanged(Sample sample) {
-        if (!attributes.commitsLater || held.baseline == null || change.claim == null && change.explicit
-                || sample.failure() instanceof TooLargeException) {
+        if (change.claim == null && change.explicit || sample.failure() instanceof TooLargeException) {
             return false;
         }
-        if (!held.strangers.isEmpty()) {
-            return true;
+        if (!attributes.canHoldBack(held)) {
+            return change.claim != null && haveWorkersMoved();
         }
-        if (holder == null || isLentDuring(holder, held)) {
-            return false;
-        }
-        Census census = holder.census;
-        return isOnlyOfJobs() || isAsFound(sample) || census != null && (census.hasCarriers() || !census.isCurrent());
+        return !held.strangers.isEmpty()
+                || holder != null && !isLentDuring(holder, held) && (isOnlyOfJobs() || isAsFound(sample) || haveWorkersMoved());
     }
 
     /** Judges a state that differs from the stored one, and may wait for that. */
@@ -99,21 +93,40 @@ final class Strangers {
         }
         judged = sample;
         Shape shape = Shape.of(held.value, sample.parts());
-        if (isOnlyOfJobs() && !isLentDuring(holder, held)) {
-            suspectUnlessKnown(held, attributes.workers.current().updating(shape));
-        } else if (change.claim != null && holder.census != null) {
-            suspect(held, newcomers(shape));
-        }
-        List<Sighting> updating = held.strangers.isEmpty() ? List.of() : stillUpdating(held.strangers, shape, Evidence.POSSIBLE);
+        List<Sighting> newcomers = change.claim == null || holder.census == null ? List.of() : newcomers(shape);
+        List<Sighting> updating = attributes.canHoldBack(held) ? suspects(newcomers, shape) : worthAWait(newcomers, shape);
         if (updating.isEmpty()) {
             return Verdict.CLEAR;
         }
-        if (!change.explicit && !isLentDuring(holder, held) && (change.claim == null || isAsFound(sample))) {
-            return Verdict.UNFINISHED;
+        firstDoubted = firstDoubted == null ? sample : firstDoubted;
+        if (!held.strangers.isEmpty()) {
+            if (!change.explicit && !isLentDuring(holder, held) && (change.claim == null || isAsFound(sample))) {
+                return Verdict.UNFINISHED;
+            }
+            if (new Updates(attributes, held, sample).isLocked()) {
+                return Verdict.CLEAR; // The sampler respects a lock of this session or this value by itself.
+            }
         }
-        // The sampler respects a lock of this session or this value by itself.
-        boolean waits = holder.waitedNanos < WAIT_MAX_NANOS && !new Updates(attributes, held, sample).isLocked();
-        return waits ? await(updating, shape) : Verdict.CLEAR;
+        boolean allAreNew = threadsOf(newcomers).containsAll(threadsOf(updating));
+        return new JobWait(attributes, holder, change, allAreNew).await(updating, sample, shape);
+    }
+
+    /** Ends all suspicions when a state is accepted, and notes the pages that have turned out to make their changes themselves. */
+    void acquit(Sample sample) {
+        Patience patience = attributes.workers.patience();
+        JobWait.Doubt doubt = held.doubt;
+        if (doubt != null && sample.agreesWith(doubt.sample())) {
+            patience.noteWriter(doubt.page());
+        }
+        if (change.claim != null && attributes.canHoldBack(held) && !held.postponed && !Arrays.equals(sample.bytes(), held.baseline)
+                && (firstDoubted == null || sample.agreesWith(firstDoubted))) {
+            patience.noteWriter(holder.page());
+        }
+        held.doubt = null;
+        held.strangers = List.of();
+        if (held.shape != null) {
+            held.shape = Shape.of(held.value, sample.parts());
+        }
     }
 
     /** Reports whether a worker can have made the change in a sample. One that has rested all through the request usually has not. */
@@ -131,45 +144,44 @@ final class Strangers {
         return holder != null && change.claim == null && !held.postponed && !attributes.hasOtherClaim(holder, change.entry, held);
     }
 
-    /** Returns the workers whose update has begun during the request. */
+    private boolean haveWorkersMoved() {
+        return holder.census != null && !attributes.workers.haveRestedSince(holder.census);
+    }
+
+    /** Returns the workers whose update has begun during the request, unless they clearly work for another session. */
     private List<Sighting> newcomers(Shape shape) {
-        List<Sighting> updating = attributes.workers.current().updating(shape);
-        if (updating.isEmpty() || !attributes.workers.patience().waits(holder.page())
-                || updating.stream().anyMatch(sighting -> isKnownJob(held, sighting))) {
+        List<Sighting> candidates = attributes.workers.current().candidates(shape);
+        if (candidates.isEmpty() || candidates.stream().anyMatch(sighting -> isKnownJob(held, sighting))) {
             return List.of();
         }
-        List<Thread> earlier = holder.census.updating(shape).stream().map(Sighting::thread).toList();
-        return updating.stream().filter(sighting -> !earlier.contains(sighting.thread())
-                && !sighting.hasAskedSince(holder.startNanos - ASKING_LEAD_NANOS, held.value)).toList();
+        Set<Thread> earlier = threadsOf(holder.census.candidates(shape));
+        return updatingNow(attributes, shape, candidates.stream().filter(sighting -> !earlier.contains(sighting.thread())
+                && (attributes.offspring.exists() || !sighting.worksForItsMaker(shape))
+                && !sighting.hasAskedSince(holder.startNanos - ASKING_LEAD_NANOS, held.value)).toList());
     }
 
-    private Verdict await(List<Sighting> suspects, Shape shape) {
-        Observer observer = new Observer(attributes, change.entry, held);
-        List<Sighting> updating = suspects;
-        long storedTick = held.storedTick;
-        boolean changedAlone = false;
-        while (!updating.isEmpty() && holder.waitedNanos < WAIT_MAX_NANOS && held.storedTick == storedTick) {
-            long startNanos = System.nanoTime();
-            Sampler.Sharing sharing = attributes.sharing(holder, change);
-            Sample before = observer.sample(List.of());
-            Probe.await(new CompletableFuture<>(), INTERVAL_MILLIS);
-            Sample after = observer.sample(List.of());
-            changedAlone |= before != null && after != null && !after.agreesWith(before)
-                    && sharing.requests().isEmpty() && held.handouts == sharing.handouts();
-            boolean suspicionCounts = changedAlone || !shape.guardsItself() || holder.waitedNanos < STATUS_WAIT_NANOS;
-            updating = stillUpdating(updating, shape, suspicionCounts ? Evidence.POSSIBLE : Evidence.CERTAIN);
-            holder.waitedNanos += System.nanoTime() - startNanos;
-            if (changedAlone && !updating.isEmpty() && (held.postponed || holder.waitedNanos > Sampler.WAIT_MAX_NANOS)) {
-                return Verdict.UNFINISHED;
-            }
+    /** Notes the suspects with the object, so that other commits respect them too, and returns those that are still updating. */
+    private List<Sighting> suspects(List<Sighting> newcomers, Shape shape) {
+        if (isOnlyOfJobs() && !isLentDuring(holder, held)) {
+            suspectUnlessKnown(held, updatingNow(attributes, shape, attributes.workers.current().candidates(shape)));
+        } else if (!newcomers.isEmpty() && attributes.workers.patience().waits(holder.page())) {
+            suspect(held, newcomers);
         }
-        attributes.workers.patience().noteWait(holder.page(), !judged.agreesWith(observer.sample(List.of())));
-        return Verdict.WAITED;
+        return attributes.workers.stillUpdating(held.strangers.isEmpty() ? newcomers : held.strangers, shape, Evidence.POSSIBLE);
     }
 
-    private List<Sighting> stillUpdating(List<Sighting> earlier, Shape shape, Evidence leastLocking) {
-        return attributes.workers.lookAgain(earlier).stream().filter(sighting -> sighting.isUpdating(shape, leastLocking)
-                && !sighting.isShowingProgress(shape) && !Locks.waitsForCaller(sighting.thread())).toList();
+    /** For an object that cannot be held back, only a certain lock counts. A new value that guards itself is usually a job's status. */
+    private List<Sighting> worthAWait(List<Sighting> newcomers, Shape shape) {
+        boolean isStatus = held.baseline == null && shape.guardsItself();
+        return isStatus ? List.of() : attributes.workers.stillUpdating(newcomers, shape, Evidence.CERTAIN);
+    }
+
+    private static List<Sighting> updatingNow(Attributes attributes, Shape shape, List<Sighting> candidates) {
+        return attributes.workers.lookAgain(candidates).stream().filter(sighting -> sighting.isUpdating(shape, Evidence.POSSIBLE)).toList();
+    }
+
+    private static Set<Thread> threadsOf(List<Sighting> sightings) {
+        return sightings.stream().map(Sighting::thread).collect(Collectors.toSet());
     }
 
     /** A job that gets the object during a request may work for it, and then its change counts as that of the request. */

@@ -35,8 +35,8 @@ record Updates(Attributes attributes, Held held, Sample sample) {
     boolean byStranger(Predicate<Thread> mayHaveWritten) {
         Probe<Boolean> probe = held.stuckPass;
         Object monitor = probe != null && probe.isStuck() ? held.passing : null;
-        // The lock may be held for another reason, but we cannot look at a virtual thread to find out.
-        return workersUpdating(shape(), Evidence.CERTAIN).anyMatch(mayHaveWritten) || attributes.workers.recent().hasCarriers()
+        // The lock may be held for another reason, but we cannot look at a hidden thread to find out.
+        return workersUpdating(shape(), Evidence.CERTAIN).anyMatch(mayHaveWritten) || attributes.workers.hasHidden()
                 && (sample.parts().stream().anyMatch(part -> part == monitor || Locks.isTakenInside(part))
                         || monitor != null && monitor == attributes.sessionMonitor
                                 && attributes.requestThreads.get().stream().noneMatch(this::holdsLock) && probe.isStuck());
@@ -57,7 +57,7 @@ record Updates(Attributes attributes, Held held, Sample sample) {
     boolean byOthers(List<Claim> writers, Claim own, boolean blocked, boolean insists) {
         Shape shape = shape();
         boolean overdue = held.postponed && System.nanoTime() - held.postponedSinceNanos > Snapshot.SUSPICION_MAX_NANOS;
-        boolean suspects = attributes.commitsLater && !overdue && held.baseline != null; // A suspicion does not hold back a new value.
+        boolean suspects = attributes.canHoldBack(held) && !overdue;
         for (Claim request : writers) {
             if (blocked ? request.place().monitors() == Evidence.CERTAIN
                     : request.activity(attributes.frames, shape).holdsBack(suspects, true)) {
@@ -79,7 +79,7 @@ record Updates(Attributes attributes, Held held, Sample sample) {
             return false;
         }
         return workersUpdating(shape, overdue ? Evidence.CERTAIN : Evidence.NONE).findAny().isPresent()
-                || suspects && attributes.workers.recent().hasCarriers()
+                || suspects && attributes.workers.hasHidden()
                         && delegating.stream().anyMatch(claim -> claim.holder.isLikelyWriter(own == null ? null : own.holder));
     }
 

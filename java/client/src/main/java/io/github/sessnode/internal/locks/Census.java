@@ -11,34 +11,27 @@ public final class Census {
     /** The JVM had started this many platform threads. */
     final long threadsStarted;
     private final List<Sighting> all;
-    private final List<Sighting> locked;
-    private final boolean hasCarriers;
+    private final List<Sighting> doubtful;
     /** Many requests ask the same question. */
-    private final Map<Shape, List<Sighting>> updating = new ConcurrentHashMap<>();
+    private final Map<Shape, List<Sighting>> candidates = new ConcurrentHashMap<>();
 
-    Census(List<Sighting> all, long threadsStarted, boolean hasCarriers) {
+    Census(List<Sighting> all, long threadsStarted) {
         this.all = all;
         this.threadsStarted = threadsStarted;
-        this.hasCarriers = hasCarriers;
-        locked = all.stream().filter(Sighting::mayHoldLock).toList();
+        doubtful = all.stream().filter(sighting -> sighting.mayHoldLock() || sighting.isLastLook()).toList();
     }
 
     public List<Sighting> all() {
         return all;
     }
 
-    /** Reports whether any worker may have held a lock. */
-    public boolean hasLocks() {
-        return !locked.isEmpty();
-    }
-
-    /** Reports whether the JVM runs virtual threads. Only a thread dump would list them, and that can crash Java 25.0.3. */
-    public boolean hasCarriers() {
-        return hasCarriers;
+    /** Reports whether any shape can have {@link #candidates}. */
+    public boolean hasCandidates() {
+        return !doubtful.isEmpty();
     }
 
     /** Reports whether it is known that no worker has run since. */
-    public boolean isCurrent() {
+    boolean isCurrent() {
         for (Sighting sighting : all) {
             if (!sighting.isCurrent()) {
                 return false;
@@ -47,15 +40,15 @@ public final class Census {
         return threadsStarted == countStartedThreads();
     }
 
-    /** Reports whether a thread is known not to have run since. */
+    /** Reports whether a thread seems not to have run since. */
     public boolean hasRested(Thread thread) {
-        return all.stream().anyMatch(sighting -> sighting.thread() == thread && sighting.isCurrent());
+        return all.stream().anyMatch(sighting -> sighting.thread() == thread && sighting.seemsCurrent());
     }
 
-    /** Returns the workers that were between two writes to a shape, and may have held a lock. */
-    public List<Sighting> updating(Shape shape) {
-        return LockFrames.remember(updating, SHAPES_MAX, shape,
-                () -> locked.stream().filter(sighting -> sighting.isUpdating(shape, Evidence.POSSIBLE)).toList());
+    /** Returns the workers that were updating a shape under a possible lock, and those that may have begun to since their last look. */
+    public List<Sighting> candidates(Shape shape) {
+        return LockFrames.remember(candidates, SHAPES_MAX, shape, () -> doubtful.stream().filter(
+                sighting -> sighting.isUpdating(shape, Evidence.POSSIBLE) || sighting.isLastLook() && sighting.willWrite(shape)).toList());
     }
 
     static long countStartedThreads() {

@@ -102,9 +102,9 @@ final class Code {
         });
     }
 
-    /** Returns the offsets of the instructions that can run after the given ones, apart from catch blocks. */
-    Set<Integer> after(List<Integer> offsets) {
-        return reach(offsets, offset -> successors(offset, false));
+    /** Returns the offsets of the instructions that can run after the given ones, with or without catch blocks. */
+    Set<Integer> after(List<Integer> offsets, boolean catches) {
+        return reach(offsets, offset -> successors(offset, catches));
     }
 
     /** Returns the offsets of the instructions that can have run before the given ones. */

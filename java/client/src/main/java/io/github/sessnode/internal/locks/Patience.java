@@ -1,33 +1,71 @@
 package io.github.sessnode.internal.locks;
 
-import java.util.Arrays;
-import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Learns which pages should wait for a job that begins during their requests. A page that starts jobs sees its object change during the
- * wait. One that changes its objects itself waits in vain for other users' jobs, and so does one whose job takes too long. A page is
- * named by a request's method and path.
+ * Learns which pages should wait for a job that may have their object. A page that starts jobs sees its object change during the wait.
+ * One that changes its objects itself waits in vain for other users' jobs. A page is named by a request's method and path.
  */
 public final class Patience {
     private static final int PAGES_MAX = 64;
+    private static final int WRITERS_MAX = 4_096;
     private static final int CREDIT_MAX = 4;
 
-    /** A wait that helps adds one, and a wait in vain takes one away. */
-    private final Map<List<String>, Integer> credits = new ConcurrentHashMap<>();
+    private final Map<Integer, Waits> waits = new ConcurrentHashMap<>();
+    private final Set<Integer> writers = ConcurrentHashMap.newKeySet();
 
-    public boolean waits(String page) {
-        return credits.getOrDefault(withoutIds(page), credits.size() < PAGES_MAX ? 0 : -1) >= 0;
-    }
-
-    public void noteWait(String page, boolean hasHelped) {
-        if (waits(page)) {
-            credits.merge(withoutIds(page), hasHelped ? 1 : -1, (credit, step) -> Math.min(credit + step, CREDIT_MAX));
+    /** A wait that helps adds one to the credit, and a wait in vain takes one away. */
+    private record Waits(int credit, boolean lastWasOutlasted) {
+        Waits then(Waits next) {
+            return new Waits(Math.min(credit + next.credit, CREDIT_MAX), next.lastWasOutlasted);
         }
     }
 
-    private static List<String> withoutIds(String page) {
-        return Arrays.stream(page.split("/")).filter(segment -> segment.chars().noneMatch(Character::isDigit)).toList();
+    public boolean waits(String page) {
+        Waits known = waits.get(keyOf(page));
+        return known == null ? waits.size() < PAGES_MAX : known.credit >= 0;
+    }
+
+    public void noteWait(String page, boolean hasHelped) {
+        note(page, new Waits(hasHelped ? 1 : -1, false));
+    }
+
+    /** Notes that a page has left its object to a job that took longer than the wait. */
+    public void noteOutlasted(String page) {
+        note(page, new Waits(0, true));
+    }
+
+    public boolean wasOutlasted(String page) {
+        Waits known = waits.get(keyOf(page));
+        return known != null && known.lastWasOutlasted;
+    }
+
+    /** Notes that a page has changed a stored object without any job. */
+    public void noteWriter(String page) {
+        if (!isWriter(page)) {
+            writers.add(keyOf(page));
+        }
+    }
+
+    /** Reports whether a page changes objects itself. Once there are too many such pages to remember, that is assumed of all. */
+    public boolean isWriter(String page) {
+        return writers.size() >= WRITERS_MAX || writers.contains(keyOf(page));
+    }
+
+    private void note(String page, Waits outcome) {
+        if (waits(page)) {
+            waits.merge(keyOf(page), outcome, Waits::then);
+        }
+    }
+
+    /** Returns a hash of the segments that have no digits, because the others are usually ids. */
+    private static int keyOf(String page) {
+        int key = 0;
+        for (String segment : page.split("/")) {
+            key = segment.chars().anyMatch(Character::isDigit) ? key : 31 * key + segment.hashCode();
+        }
+        return key;
     }
 }

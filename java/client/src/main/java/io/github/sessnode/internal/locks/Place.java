@@ -18,9 +18,9 @@ import java.util.stream.IntStream;
  * @param monitors whether the thread holds a monitor; it is {@code POSSIBLE} if the JVM has not told
  * @param waitsOnCondition whether the thread has freed a lock by {@code Condition.await}
  */
-public record Place(List<Frame> frames, boolean isEnclosed, Evidence monitors, boolean waitsOnCondition) {
+public record Place(List<Frame> frames, boolean isEnclosed, Evidence monitors, boolean waitsOnCondition, Role role) {
     /** The place of a thread that runs no code of the application. */
-    public static final Place NOWHERE = new Place(List.of(), false, Evidence.NONE, false);
+    public static final Place NOWHERE = new Place(List.of(), false, Evidence.NONE, false, Role.SHARED);
 
     /**
      * One of the application's frames.
@@ -41,7 +41,8 @@ public record Place(List<Frame> frames, boolean isEnclosed, Evidence monitors, b
 
     static List<Place> of(List<Thread> threads) {
         long[] ids = threads.stream().mapToLong(Locks::idOf).toArray();
-        ThreadInfo[] infos = ManagementFactory.getThreadMXBean().getThreadInfo(ids, true, false); // That of a virtual thread is null.
+        ThreadInfo[] infos = threads.stream().allMatch(VirtualThreads::isVirtual) ? new ThreadInfo[ids.length] // Those have none.
+                : ManagementFactory.getThreadMXBean().getThreadInfo(ids, true, false);
         return IntStream.range(0, ids.length).mapToObj(i -> of(threads.get(i), infos[i])).toList();
     }
 
@@ -66,7 +67,7 @@ public record Place(List<Frame> frames, boolean isEnclosed, Evidence monitors, b
         }
         Evidence monitors = info != null ? monitorsOf(info) : called.equals("java.lang.Object") ? Evidence.NONE : Evidence.POSSIBLE;
         return new Place(frames, isEnclosed, monitors,
-                called.startsWith("java.util.concurrent.locks.") && LockSupport.getBlocker(thread) instanceof Condition);
+                called.startsWith("java.util.concurrent.locks.") && LockSupport.getBlocker(thread) instanceof Condition, Role.of(stack));
     }
 
     /** Returns the name of the application's outermost method, which tells the tasks of a pooled thread apart, or "" if there is none. */

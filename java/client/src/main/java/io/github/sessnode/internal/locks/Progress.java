@@ -24,7 +24,7 @@ public record Progress(Thread thread, long cpuNanos) {
 
     /** Returns the exact CPU time of a thread, or -1. */
     static long cpuNanosOf(Thread thread) {
-        return IS_EXACT ? THREADS.getThreadCpuTime(Locks.idOf(thread)) : -1;
+        return IS_EXACT && !VirtualThreads.isVirtual(thread) ? THREADS.getThreadCpuTime(Locks.idOf(thread)) : -1;
     }
 
     public boolean hasRestedSince(Progress earlier) {

@@ -46,6 +46,10 @@ public record Shape(Set<String> types, boolean isBare, boolean guardsItself) {
         return types.contains(type) && !type.equals(ARRAY) && Packages.isOfApplication(type);
     }
 
+    boolean hasOwnIn(String descriptor) {
+        return types.stream().anyMatch(type -> hasOwn(type) && descriptor.contains(descriptorOf(type)));
+    }
+
     /** Reports whether the descriptor of a method or a field names one of the types. */
     boolean isNamedIn(String descriptor) {
         return types.stream().anyMatch(type -> descriptor.contains(descriptorOf(type)));

@@ -6,23 +6,27 @@ import java.util.function.Function;
 public final class Sighting {
     private final Worker worker;
     private final long cpuNanos;
+    private final Place place;
     private final Evidence locking;
+    private final boolean isLastLook;
     private final Function<Shape, Writes> writes;
 
-    private Sighting(Worker worker, long cpuNanos, Evidence locking, Function<Shape, Writes> writes) {
+    private Sighting(Worker worker, long cpuNanos, Place place, LockFrames frames) {
+        boolean isIdle = place.frames().isEmpty() || place.role() == Role.REQUEST;
         this.worker = worker;
         this.cpuNanos = cpuNanos;
-        this.locking = locking;
-        this.writes = writes;
+        this.place = place;
+        locking = isIdle ? Evidence.NONE : frames.lockingAt(place);
+        isLastLook = !isIdle && !worker.hasLooks();
+        writes = shape -> isIdle ? Writes.NONE : frames.writesAt(place, shape);
     }
 
     static Sighting idle(Worker worker, long cpuNanos) {
-        return new Sighting(worker, cpuNanos, Evidence.NONE, shape -> Writes.NONE);
+        return new Sighting(worker, cpuNanos, Place.NOWHERE, null);
     }
 
     static Sighting at(Worker worker, long cpuNanos, Place place, LockFrames frames) {
-        return place.frames().isEmpty() ? idle(worker, cpuNanos)
-                : new Sighting(worker, cpuNanos, frames.lockingAt(place), shape -> frames.writesAt(place, shape));
+        return new Sighting(worker, cpuNanos, place, frames);
     }
 
     public Thread thread() {
@@ -35,12 +39,17 @@ public final class Sighting {
             return false;
         }
         Writes around = writes.apply(shape);
-        return around.canReach() && around.surround(mayHoldLock());
+        return around.canReach() && (around.surround(mayHoldLock()) || mayHoldLock() && around.mayBeUndone());
     }
 
     /** Reports whether the thread seems to count its progress in a loop, for readers that do not take its lock. */
     public boolean isShowingProgress(Shape shape) {
         return writes.apply(shape).inLoop() == Evidence.CERTAIN && (locking != Evidence.CERTAIN || shape.guardsItself());
+    }
+
+    /** Reports whether the thread has its object from the code that made the thread. One in a loop may take objects from a queue. */
+    public boolean worksForItsMaker(Shape shape) {
+        return place.role() == Role.DEDICATED && writes.apply(shape).inLoop() == Evidence.NONE;
     }
 
     /** Reports whether the thread has got an object of a value's class from some session since a time. */
@@ -57,12 +66,31 @@ public final class Sighting {
         return worker;
     }
 
+    /** Reports whether the thread was at work when it used up its looks, so that later censuses may repeat this sighting. */
+    boolean isLastLook() {
+        return isLastLook;
+    }
+
+    boolean willWrite(Shape shape) {
+        Writes around = writes.apply(shape);
+        return around.canReach() && around.after().max(around.inLoop()) == Evidence.CERTAIN;
+    }
+
     boolean mayHoldLock() {
         return locking != Evidence.NONE;
     }
 
     /** Reports whether the thread is known not to have run since. */
     boolean isCurrent() {
-        return cpuNanos >= 0 && cpuNanos == Progress.cpuNanosOf(worker.thread);
+        return isCurrentAt(Progress.cpuNanosOf(worker.thread));
+    }
+
+    /** Like {@link #isCurrent}, but a thread without a CPU clock only has to be at the same place in its last sighting. */
+    boolean seemsCurrent() {
+        return cpuNanos < 0 ? place.equals(worker.lastSighting().place) : isCurrent();
+    }
+
+    boolean isCurrentAt(long cpuNanosNow) {
+        return cpuNanos >= 0 && cpuNanos == cpuNanosNow;
     }
 }

@@ -32,10 +32,10 @@ final class Worker {
 
     /** Reports whether only a look can tell where the thread is. A thread that is back at its queue is noted as idle without one. */
     boolean hasMoved() {
-        if (last.isCurrent()) {
+        long cpuNanos = Progress.cpuNanosOf(thread);
+        if (last.isCurrentAt(cpuNanos)) {
             return false;
         }
-        long cpuNanos = Progress.cpuNanosOf(thread);
         // In Java 17, a thread of a ForkJoinPool keeps its blocker while it runs a task, so a sleep would look like the queue.
         boolean isIdle = queue != 0 && blocker() == queue && (!(thread instanceof ForkJoinWorkerThread member)
                 || thread.getState() == Thread.State.WAITING || member.getPool().getActiveThreadCount() == 0);

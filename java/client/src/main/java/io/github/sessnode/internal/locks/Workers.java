@@ -6,25 +6,51 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
-/** Follows the platform threads that serve no request, because a request may have passed an object to one without our knowledge. */
+/** Follows the threads that serve no request, because a request may have passed an object to one without our knowledge. */
 public final class Workers {
     private static final int THREADS_MAX = 2_000;
     private static final long CENSUS_AGE_MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final String REQUEST_THREAD = "org.apache.tomcat.util.threads.TaskThread";
     private static final String CARRIER_THREAD = "jdk.internal.misc.CarrierThread";
-    private static final Pattern SERVING_NAME = Pattern.compile("sessnode-.*|(ajp|http|https)-.*-(Acceptor|Poller)");
+    /** These names spare us a look at most threads of the client, and of Tomcat, Jetty and Undertow. */
+    private static final Pattern SERVING_NAME = Pattern.compile("sessnode-.*|(ajp|http|https)-.*-(Acceptor|Poller|virt-\\d+)"
+            + "|tomcat-(handler|virt)-\\d+|qtp\\d+-.*|(jetty|undertow)-\\d+|XNIO-.*");
 
     private final LockFrames frames;
+    private final Consumer<String> warnings;
     private final Patience patience = new Patience();
     private final Map<Thread, Worker> known = new ConcurrentHashMap<>();
     private volatile Census last;
     private volatile long checkedNanos; // The last census was true at this time.
+    private volatile VirtualThreads virtual; // This is null unless the JVM has run virtual threads, and we can list them.
+    private volatile boolean hasHidden;
 
-    public Workers(LockFrames frames) {
+    /** The consumer gets warnings for the log, and must drop those that repeat. */
+    public Workers(LockFrames frames, Consumer<String> warnings) {
         this.frames = frames;
+        this.warnings = warnings;
+    }
+
+    public void warn(String problem) {
+        warnings.accept(problem);
+    }
+
+    /** Reports whether the JVM has run virtual threads that cannot be listed. */
+    public boolean hasHidden() {
+        return hasHidden;
+    }
+
+    /** Reports whether it is known that no worker has begun or run since a census. Nothing counts the starts of virtual threads. */
+    public boolean haveRestedSince(Census census) {
+        return virtual == null && !hasHidden && census.isCurrent();
+    }
+
+    public LockFrames frames() {
+        return frames;
     }
 
     public Patience patience() {
@@ -34,7 +60,7 @@ public final class Workers {
     /** Returns a census that is at most a few milliseconds old, so that many requests share its cost. */
     public Census recent() {
         if (last == null || System.nanoTime() - checkedNanos > CENSUS_AGE_MAX_NANOS) {
-            if (last == null || !last.isCurrent()) {
+            if (last == null || !haveRestedSince(last)) {
                 current();
             }
             checkedNanos = System.nanoTime();
@@ -47,10 +73,15 @@ public final class Workers {
         Census before = last;
         long threadsStarted = Census.countStartedThreads();
         boolean noneStarted = before != null && before.threadsStarted == threadsStarted;
-        boolean hasCarriers = noneStarted ? before.hasCarriers() : listThreads();
         known.keySet().removeIf(thread -> !thread.isAlive());
+        if (!noneStarted) {
+            addPlatformThreads();
+        }
+        if (virtual != null) {
+            virtual.list().filter(thread -> known.size() < THREADS_MAX).forEach(this::add);
+        }
         List<Sighting> all = look(List.copyOf(known.values()), worker -> worker.hasLooks() && worker.hasMoved() && worker.spendLook());
-        Census census = noneStarted && all.equals(before.all()) ? before : new Census(all, threadsStarted, hasCarriers);
+        Census census = noneStarted && all.equals(before.all()) ? before : new Census(all, threadsStarted);
         last = census;
         return census;
     }
@@ -61,10 +92,20 @@ public final class Workers {
                 Worker::hasMoved);
     }
 
+    /** Returns those of some workers that are now in an update that the caller can wait for. */
+    public List<Sighting> stillUpdating(List<Sighting> earlier, Shape shape, Evidence leastLocking) {
+        return lookAgain(earlier).stream().filter(sighting -> sighting.isUpdating(shape, leastLocking)
+                && !sighting.isShowingProgress(shape) && !Locks.waitsForCaller(sighting.thread())).toList();
+    }
+
     /** Notes that this thread has got a value from a session, which explains its writes to that class. */
     public void noteAsking(Object value) {
-        if (mayWork(Thread.currentThread())) {
-            known.computeIfAbsent(Thread.currentThread(), Worker::new).noteAsking(value);
+        if (known.size() < THREADS_MAX) {
+            add(Thread.currentThread());
+        }
+        Worker worker = known.get(Thread.currentThread());
+        if (worker != null) {
+            worker.noteAsking(value);
         }
     }
 
@@ -81,16 +122,28 @@ public final class Workers {
         return workers.stream().map(Worker::lastSighting).toList();
     }
 
-    /** Adds the new workers, and reports whether any thread carries virtual threads. */
-    private boolean listThreads() {
+    private void addPlatformThreads() {
         ThreadGroup root = Thread.currentThread().getThreadGroup();
         while (root.getParent() != null) {
             root = root.getParent();
         }
         Thread[] room = new Thread[THREADS_MAX];
         List<Thread> all = Arrays.asList(room).subList(0, root.enumerate(room));
-        all.stream().filter(Workers::mayWork).forEach(thread -> known.computeIfAbsent(thread, Worker::new));
-        return all.stream().anyMatch(thread -> thread.getClass().getName().equals(CARRIER_THREAD));
+        all.forEach(this::add);
+        if (virtual == null && !hasHidden && all.stream().anyMatch(thread -> thread.getClass().getName().equals(CARRIER_THREAD))) {
+            try {
+                virtual = VirtualThreads.open();
+            } catch (ReflectiveOperationException e) {
+                hasHidden = true;
+                warn("virtual threads cannot be listed, so an attribute can be stored while a job on one is updating it: " + e);
+            }
+        }
+    }
+
+    private void add(Thread thread) {
+        if (!known.containsKey(thread) && mayWork(thread)) {
+            known.computeIfAbsent(thread, Worker::new);
+        }
     }
 
     /** The root group has the JVM's own threads. Ours run the application's code only to serialize its objects. */
@@ -98,7 +151,6 @@ public final class Workers {
         ThreadGroup group = thread.getThreadGroup();
         String type = thread.getClass().getName();
         return group != null && group.getParent() != null
-                && !type.equals(REQUEST_THREAD) && !type.equals(CARRIER_THREAD) && !type.equals("java.lang.VirtualThread")
-                && !SERVING_NAME.matcher(thread.getName()).matches();
+                && !type.equals(REQUEST_THREAD) && !type.equals(CARRIER_THREAD) && !SERVING_NAME.matcher(thread.getName()).matches();
     }
 }

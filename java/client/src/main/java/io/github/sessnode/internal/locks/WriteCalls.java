@@ -24,6 +24,10 @@ final class WriteCalls {
             + "|size|length|iterator|next|stream|values|keySet|entrySet|hashCode|valueOf|of|<init>");
     /** The JDK's methods with these names have finished with their lambda when they return. */
     private static final Pattern RUNNING_AT_ONCE = Pattern.compile("(compute|forEach|ifPresent).*|merge|removeIf|replaceAll|sort");
+    /** The JDK, Spring, Commons BeanUtils and Jackson write to any object through these methods. */
+    private static final Pattern REFLECTING = Pattern.compile("java\\.lang\\.(reflect\\.Field|invoke\\.VarHandle)\\.set(?!Accessible).*"
+            + "|org\\.(springframework|apache\\.commons)\\..*\\.(copyProperties|populate|setField|writeField|setProperty(Values?)?)"
+            + "|com\\.fasterxml\\..*\\.(readerForUpdating|updateValue)");
     /** These classes neither change the objects that they are given, nor run the application's code. */
     private static final Pattern HARMLESS = Pattern.compile("java\\.(io|math|net|nio|sql|text|time|util\\.(logging|zip))\\..*"
             + "|java\\.lang\\.(?!Runnable|reflect|invoke).*|(javax|jakarta)\\.(servlet|sql)\\..*|org\\.slf4j\\..*"
@@ -48,7 +52,9 @@ final class WriteCalls {
         List<Integer> here = Stream.of(running, onLine).filter(calls -> !calls.isEmpty()).findFirst().orElse(method.calls())
                 .stream().map(Call::offset).toList();
         Set<Integer> before = method.code().before(here);
-        Set<Integer> after = method.code().after(here);
+        Set<Integer> after = method.code().after(here, false);
+        Set<Integer> caught = method.code().after(here, true);
+        caught.removeAll(after);
         Set<Integer> loop = after.stream().filter(before::contains).collect(Collectors.toSet());
         if (frame.isInnermost()) { // No further frame tells how far this call has come.
             before.addAll(here);
@@ -56,8 +62,10 @@ final class WriteCalls {
         }
         Predicate<Call> isBefore = call -> before.contains(call.offset()) && call.offset() <= here.get(here.size() - 1);
         Predicate<Call> isAfter = call -> after.contains(call.offset()) && call.offset() >= here.get(0);
+        Predicate<Call> isCaught = call -> caught.contains(call.offset()) && call.offset() > here.get(0);
         Predicate<Call> repeats = call -> frame.isCallback() || loop.contains(call.offset());
-        return new Writes(evidenceIn(method, isBefore, 0), evidenceIn(method, isAfter, 0), evidenceIn(method, repeats, 0),
+        return new Writes(evidenceIn(method, isBefore, 0), evidenceIn(method, isAfter, 0),
+                evidenceIn(method, isCaught, 0), evidenceIn(method, repeats, 0),
                 delegates(method, isBefore, here, 0), canReach(method),
                 method.calls().stream().filter(repeats).map(Call::line).collect(Collectors.toSet()));
     }
@@ -95,6 +103,11 @@ final class WriteCalls {
         }
         if (call.kind() != Kind.WRITE && Packages.isOfApplication(call.owner())) {
             return follow(call, depth + 1);
+        }
+        if (REFLECTING.matcher(call.owner() + "." + call.name()).matches()) {
+            boolean hasValue = shape.hasOwn(caller.owner()) || shape.hasOwnIn(caller.descriptor())
+                    || caller.calls().stream().anyMatch(other -> shape.hasOwn(other.owner()));
+            return hasValue ? Evidence.CERTAIN : Evidence.POSSIBLE;
         }
         if (caller.onOwnObjects().contains(call.offset())) {
             return Evidence.NONE;

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.sessnode.Stamp;
 import io.github.sessnode.internal.locks.LockFrames;
+import io.github.sessnode.internal.locks.Workers;
 import java.io.IOException;
 import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
@@ -310,7 +311,7 @@ class AttributesTest {
 
     private Attributes server(Unreadable policy) {
         return new Attributes(SERIALIZER, policy, (name, cause) -> unreadable.add(name),
-                new LockFrames(SERIALIZER.loader(), null, List::of));
+                new Workers(new LockFrames(SERIALIZER.loader(), null, List::of), warning -> { }), new Holder());
     }
 
     private Attributes load(Attributes attributes) {

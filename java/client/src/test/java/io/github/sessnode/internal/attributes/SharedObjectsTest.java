@@ -8,6 +8,7 @@ import io.github.sessnode.internal.attributes.Snapshot.Stage;
 import io.github.sessnode.internal.locks.LockFrames;
 import io.github.sessnode.internal.locks.Locks;
 import io.github.sessnode.internal.locks.Progress;
+import io.github.sessnode.internal.locks.Workers;
 import io.github.sessnode.testing.Await;
 import java.io.IOException;
 import java.io.ObjectOutputStream;
@@ -31,7 +32,7 @@ class SharedObjectsTest {
     private static final Serializer SERIALIZER = new Serializer(SharedObjectsTest.class.getClassLoader(), null, null);
 
     private final Attributes attributes = new Attributes(SERIALIZER, Unreadable.FAIL, (name, cause) -> { },
-            new LockFrames(SERIALIZER.loader(), null, List::of));
+            new Workers(new LockFrames(SERIALIZER.loader(), null, List::of), warning -> { }), new Holder());
     private final BlockingQueue<Boolean> wake = new LinkedBlockingQueue<>();
     private byte[] stored;
     private long clock;

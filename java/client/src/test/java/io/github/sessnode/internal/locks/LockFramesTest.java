@@ -34,7 +34,7 @@ final class LockFramesTest {
             Place place = Place.of(thread);
             assertEquals(want, FRAMES.lockingAt(place));
             if (!method.equals("onMonitor")) {
-                Place untold = new Place(place.frames(), false, Evidence.POSSIBLE, place.waitsOnCondition());
+                Place untold = new Place(place.frames(), false, Evidence.POSSIBLE, place.waitsOnCondition(), place.role());
                 assertEquals(want, FRAMES.lockingAt(untold), "without the JVM's list of monitors, as for a virtual thread");
             }
         } finally {
@@ -75,6 +75,6 @@ final class LockFramesTest {
     @Test
     void jspWithoutAClassFileMayHoldALock() {
         var frame = new Place.Frame(new StackTraceElement("org.apache.jsp.cart_jsp", "_jspService", "cart_jsp.java", 1), "", true, false);
-        assertEquals(Evidence.POSSIBLE, FRAMES.lockingAt(new Place(List.of(frame), false, Evidence.NONE, false)));
+        assertEquals(Evidence.POSSIBLE, FRAMES.lockingAt(new Place(List.of(frame), false, Evidence.NONE, false, Role.SHARED)));
     }
 }

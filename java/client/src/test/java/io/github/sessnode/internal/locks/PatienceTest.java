@@ -25,6 +25,23 @@ final class PatienceTest {
     }
 
     @Test
+    void longJobsCostNoCreditAndAShortOneRestoresTheFullWait() {
+        IntStream.range(0, 10).forEach(job -> patience.noteOutlasted("POST/import"));
+        assertTrue(patience.waits("POST/import") && patience.wasOutlasted("POST/import"));
+        patience.noteWait("POST/import", true);
+        assertFalse(patience.wasOutlasted("POST/import"));
+    }
+
+    @Test
+    void allPagesCountAsWritersOnceThereAreTooMany() {
+        patience.noteWriter("POST/cart/7");
+        assertTrue(patience.isWriter("POST/cart/8"));
+        assertFalse(patience.isWriter("POST/pay"));
+        IntStream.range(0, 4_096).forEach(length -> patience.noteWriter("POST/wiki/" + "a".repeat(length)));
+        assertTrue(patience.isWriter("POST/pay"));
+    }
+
+    @Test
     void endlessPathsCauseALimitedNumberOfWaits() {
         patience.noteWait("POST/pay", true);
         IntStream.range(0, 64).forEach(length -> patience.noteWait("GET/wiki/" + "a".repeat(length), false));
