@@ -12,6 +12,7 @@ public final class Ledger implements Serializable {
     final transient Lock transientLock = new ReentrantLock();
     private int debit;
     private int credit;
+    private volatile boolean isAudited; // No booking writes this, so it must not make a booking look like a report of progress.
 
     public void book(Runnable halfway) {
         debit++;

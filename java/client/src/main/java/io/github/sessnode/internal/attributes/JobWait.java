@@ -53,6 +53,7 @@ final class JobWait {
         Observer observer = new Observer(attributes, change.entry, held);
         List<Sighting> updating = suspects;
         long storedTick = held.storedTick;
+        boolean isStatus = suspects.stream().allMatch(sighting -> sighting.publishes(shape));
         boolean changedAlone = false;
         Sampler.Sharing sharing = attributes.sharing(holder, change);
         Sample last = observer.sample(List.of());
@@ -60,7 +61,7 @@ final class JobWait {
             long startNanos = System.nanoTime();
             Probe.await(new CompletableFuture<>(), INTERVAL_MILLIS);
             boolean suspicionCounts = attributes.canHoldBack(held)
-                    && (changedAlone || !shape.guardsItself() || holder.waitedNanos < SHORT_WAIT_NANOS);
+                    && (changedAlone || !isStatus || holder.waitedNanos < SHORT_WAIT_NANOS);
             updating = held.storedTick != storedTick ? List.of()
                     : attributes.workers.stillUpdating(updating, shape, suspicionCounts ? Evidence.POSSIBLE : Evidence.CERTAIN);
             Sampler.Sharing nextSharing = attributes.sharing(holder, change);

@@ -170,10 +170,10 @@ final class Strangers {
         return attributes.workers.stillUpdating(held.strangers.isEmpty() ? newcomers : held.strangers, shape, Evidence.POSSIBLE);
     }
 
-    /** For an object that cannot be held back, only a certain lock counts. A new value that guards itself is usually a job's status. */
+    /** For an object that cannot be held back, only a certain lock counts. A new value that a job publishes to is its status. */
     private List<Sighting> worthAWait(List<Sighting> newcomers, Shape shape) {
-        boolean isStatus = held.baseline == null && shape.guardsItself();
-        return isStatus ? List.of() : attributes.workers.stillUpdating(newcomers, shape, Evidence.CERTAIN);
+        return attributes.workers.stillUpdating(newcomers, shape, Evidence.CERTAIN).stream()
+                .filter(sighting -> held.baseline != null || !sighting.publishes(shape)).toList();
     }
 
     private static List<Sighting> updatingNow(Attributes attributes, Shape shape, List<Sighting> candidates) {

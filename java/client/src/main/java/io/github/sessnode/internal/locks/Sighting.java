@@ -44,7 +44,12 @@ public final class Sighting {
 
     /** Reports whether the thread seems to count its progress in a loop, for readers that do not take its lock. */
     public boolean isShowingProgress(Shape shape) {
-        return writes.apply(shape).inLoop() == Evidence.CERTAIN && (locking != Evidence.CERTAIN || shape.guardsItself());
+        return writes.apply(shape).inLoop() == Evidence.CERTAIN && (locking != Evidence.CERTAIN || publishes(shape));
+    }
+
+    /** Reports whether the thread writes in a way that lets pages read without its lock, as a job does that reports its status. */
+    public boolean publishes(Shape shape) {
+        return writes.apply(shape).publishes();
     }
 
     /** Reports whether the thread has its object from the code that made the thread. One in a loop may take objects from a queue. */

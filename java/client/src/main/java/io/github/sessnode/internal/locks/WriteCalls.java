@@ -36,6 +36,7 @@ final class WriteCalls {
     private final Classes classes;
     private final Shape shape;
     private final Map<Code, Evidence> followed = new HashMap<>();
+    private boolean hasSeenPublishing;
 
     WriteCalls(Classes classes, Shape shape) {
         this.classes = classes;
@@ -66,7 +67,7 @@ final class WriteCalls {
         Predicate<Call> repeats = call -> frame.isCallback() || loop.contains(call.offset());
         return new Writes(evidenceIn(method, isBefore, 0), evidenceIn(method, isAfter, 0),
                 evidenceIn(method, isCaught, 0), evidenceIn(method, repeats, 0),
-                delegates(method, isBefore, here, 0), canReach(method),
+                delegates(method, isBefore, here, 0), canReach(method), hasSeenPublishing,
                 method.calls().stream().filter(repeats).map(Call::line).collect(Collectors.toSet()));
     }
 
@@ -92,7 +93,13 @@ final class WriteCalls {
     }
 
     private Evidence evidenceIn(Method method, Predicate<Call> counts, int depth) {
-        return method.calls().stream().filter(counts).map(call -> evidenceOf(call, method, depth)).reduce(Evidence.NONE, Evidence::max);
+        Evidence most = Evidence.NONE;
+        for (Call call : method.calls()) {
+            Evidence evidence = counts.test(call) ? evidenceOf(call, method, depth) : Evidence.NONE;
+            hasSeenPublishing |= evidence == Evidence.CERTAIN && shape.guards(call.owner(), call.name());
+            most = most.max(evidence);
+        }
+        return most;
     }
 
     private Evidence evidenceOf(Call call, Method caller, int depth) {
