@@ -145,7 +145,7 @@ final class Strangers {
     }
 
     private boolean haveWorkersMoved() {
-        return holder.census != null && !attributes.workers.haveRestedSince(holder.census);
+        return holder.census != null && attributes.workers.mayHaveGotWork(holder.census, attributes.offspring);
     }
 
     /** Returns the workers whose update has begun during the request, unless they clearly work for another session. */

@@ -12,12 +12,14 @@ public final class Census {
     final long threadsStarted;
     private final List<Sighting> all;
     private final List<Sighting> doubtful;
+    private final List<Sighting> takingWork;
     /** Many requests ask the same question. */
     private final Map<Shape, List<Sighting>> candidates = new ConcurrentHashMap<>();
 
     Census(List<Sighting> all, long threadsStarted) {
         this.all = all;
         this.threadsStarted = threadsStarted;
+        takingWork = all.stream().filter(Sighting::mayTakeWork).toList();
         doubtful = all.stream().filter(sighting -> sighting.mayHoldLock() || sighting.isLastLook()).toList();
     }
 
@@ -30,9 +32,9 @@ public final class Census {
         return !doubtful.isEmpty();
     }
 
-    /** Reports whether it is known that no worker has run since. */
+    /** Reports whether it is known that no platform thread has begun since, and that no worker that may take work has run. */
     boolean isCurrent() {
-        for (Sighting sighting : all) {
+        for (Sighting sighting : takingWork) {
             if (!sighting.isCurrent()) {
                 return false;
             }

@@ -1,5 +1,6 @@
 package io.github.sessnode.internal.locks;
 
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 
 /** What a worker was doing at one moment. */
@@ -9,6 +10,7 @@ public final class Sighting {
     private final Place place;
     private final Evidence locking;
     private final boolean isLastLook;
+    private final boolean mayTakeWork;
     private final Function<Shape, Writes> writes;
 
     private Sighting(Worker worker, long cpuNanos, Place place, LockFrames frames) {
@@ -18,6 +20,7 @@ public final class Sighting {
         this.place = place;
         locking = isIdle ? Evidence.NONE : frames.lockingAt(place);
         isLastLook = !isIdle && !worker.hasLooks();
+        mayTakeWork = !VirtualThreads.isVirtual(worker.thread) || LockSupport.getBlocker(worker.thread) != null;
         writes = shape -> isIdle ? Writes.NONE : frames.writesAt(place, shape);
     }
 
@@ -74,6 +77,11 @@ public final class Sighting {
     /** Reports whether the thread was at work when it used up its looks, so that later censuses may repeat this sighting. */
     boolean isLastLook() {
         return isLastLook;
+    }
+
+    /** Reports whether a request may pass work to the thread. There can be very many virtual threads, so only parked ones count. */
+    boolean mayTakeWork() {
+        return mayTakeWork;
     }
 
     boolean willWrite(Shape shape) {

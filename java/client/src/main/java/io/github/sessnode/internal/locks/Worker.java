@@ -11,7 +11,7 @@ final class Worker {
     private static final int LOOKS_SAVED_MAX = 32;
 
     final Thread thread;
-    private volatile Sighting last = Sighting.idle(this, -1);
+    private volatile Sighting last;
     /** The thread waits for its next task on the object with this identity hash. That is 0 while it is unknown. */
     private volatile int queue;
     private volatile Asking asking;
@@ -23,6 +23,7 @@ final class Worker {
 
     Worker(Thread thread) {
         this.thread = thread;
+        last = Sighting.idle(this, -1);
         renewLooks();
     }
 

@@ -44,9 +44,9 @@ public final class Workers {
         return hasHidden;
     }
 
-    /** Reports whether it is known that no worker has begun or run since a census. Nothing counts the starts of virtual threads. */
-    public boolean haveRestedSince(Census census) {
-        return virtual == null && !hasHidden && census.isCurrent();
+    /** Reports whether a session's request may have passed work to a thread since a census. Java does not count new virtual threads. */
+    public boolean mayHaveGotWork(Census since, Offspring ofSession) {
+        return hasHidden || virtual != null && ofSession.exists() || !since.isCurrent();
     }
 
     public LockFrames frames() {
@@ -60,7 +60,7 @@ public final class Workers {
     /** Returns a census that is at most a few milliseconds old, so that many requests share its cost. */
     public Census recent() {
         if (last == null || System.nanoTime() - checkedNanos > CENSUS_AGE_MAX_NANOS) {
-            if (last == null || !haveRestedSince(last)) {
+            if (last == null || virtual != null || !last.isCurrent()) {
                 current();
             }
             checkedNanos = System.nanoTime();

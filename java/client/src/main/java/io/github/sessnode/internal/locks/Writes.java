@@ -17,8 +17,8 @@ import java.util.Set;
 record Writes(Evidence before, Evidence after, Evidence onFailure, Evidence inLoop, boolean isDelegated, boolean canReach,
         boolean publishes, Set<Integer> loopLines) {
     static final Writes NONE = new Writes(Evidence.NONE, Evidence.NONE, Evidence.NONE, Evidence.NONE, false, false, false, Set.of());
-    static final Writes UNKNOWN = new Writes(Evidence.POSSIBLE, Evidence.POSSIBLE, Evidence.POSSIBLE, Evidence.POSSIBLE, false, false, false,
-            Set.of());
+    static final Writes UNKNOWN = new Writes(Evidence.POSSIBLE, Evidence.POSSIBLE, Evidence.POSSIBLE, Evidence.POSSIBLE,
+            false, false, false, Set.of());
 
     /** Combines the writes of two frames of one stack. */
     Writes and(Writes other) {
