@@ -1,5 +1,6 @@
 package com.example;
 
+import jakarta.servlet.http.HttpSession;
 import java.util.List;
 
 /** The class is outside our packages, so that it counts as an application's code. */
@@ -10,6 +11,14 @@ public final class Carts {
     /** Returns a job that replaces the contents of a cart under a lock that is no part of the session. */
     public static Runnable replacing(List<Object> cart, String item, Runnable halfway) {
         return () -> replace(Carts.class, cart, item, halfway);
+    }
+
+    /** Gets the cart from a session, replaces its contents and sets it. */
+    @SuppressWarnings("unchecked")
+    public static void replaceIn(HttpSession session, String item, Runnable halfway) {
+        List<Object> cart = (List<Object>) session.getAttribute("cart");
+        replace(Carts.class, cart, item, halfway);
+        session.setAttribute("cart", cart);
     }
 
     /** Replaces the contents of a cart. Its lock hides that the cart is empty in between. */

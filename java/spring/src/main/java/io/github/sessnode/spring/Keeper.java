@@ -2,6 +2,7 @@ package io.github.sessnode.spring;
 
 import io.github.sessnode.SessionEndedException;
 import io.github.sessnode.SessnodeClient;
+import io.github.sessnode.internal.attributes.Snapshot.Stage;
 import java.util.function.Supplier;
 import org.springframework.web.context.request.RequestAttributes;
 import org.springframework.web.context.request.RequestContextHolder;
@@ -51,6 +52,15 @@ final class Keeper {
         if (!session.state().expired()) {
             checkLive(session);
         }
+    }
+
+    /** Saves the session when another thread begins the response of its request. It returns false if that request has ended. */
+    boolean saveForResponse(SessnodeSession session) {
+        if (scope.isOver()) {
+            return false;
+        }
+        scope.isPartlySaved = saver.saveOwn(session, Stage.CONTINUING);
+        return true;
     }
 
     /** Reports whether Spring has bound this thread to the running request, as for a controller's Callable. */

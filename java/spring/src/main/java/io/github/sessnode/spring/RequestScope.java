@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -19,6 +20,8 @@ final class RequestScope {
 
     /** Whether the last save has left out an object. */
     volatile boolean isPartlySaved;
+    /** Tells, while the filter runs the application, whether the request has become asynchronous. */
+    volatile BooleanSupplier isStreaming = () -> false;
 
     private final String method;
     private final String path;
@@ -73,6 +76,10 @@ final class RequestScope {
     /** Ends the request, unless an error page resumes it, and returns its sessions. */
     List<SessnodeSession> finish() {
         over = true;
+        return sessions();
+    }
+
+    List<SessnodeSession> sessions() {
         return Stream.concat(loaded.values().stream(), Stream.of(created)).filter(Objects::nonNull).toList();
     }
 

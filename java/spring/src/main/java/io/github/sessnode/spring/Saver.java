@@ -39,25 +39,30 @@ final class Saver {
     }
 
     /** Saves a request's own session, which may be in the middle of an update. It reports whether it has left something out. */
-    boolean saveOwn(SessnodeSession session) {
-        return save(session, session.attributes().sole(), Snapshot.Stage.ANSWERING);
+    boolean saveOwn(SessnodeSession session, Snapshot.Stage stage) {
+        return save(session, session.attributes().sole(), stage);
     }
 
-    /** Saves the session of a finished request, or a copy that the application has looked up and may have kept for any time. */
+    /** Saves a copy that the application has looked up, and may have kept for any time. */
     void save(SessnodeSession session) {
-        save(session, session.attributes().sole(), Snapshot.Stage.SAVING);
+        saveWhole(session, session.attributes().sole());
     }
 
-    /** Saves what was set outside a request. No later save would, so it waits for objects that another thread has locked. */
+    /** Saves what was set outside a request. */
     void saveKept(SessnodeSession session) {
+        saveWhole(session, null);
+    }
+
+    /** No later save would store the objects that another thread has locked, so this waits for them. */
+    private void saveWhole(SessnodeSession session, Holder holder) {
         long startNanos = System.nanoTime();
         do {
             if (System.nanoTime() - startNanos > LOCKED_WAIT.toNanos()) {
                 throw new UnavailableException("a session attribute is not saved, because another thread has kept it locked or changing"
                         + " for " + LOCKED_WAIT.toSeconds() + " s", false, null);
             }
-            save(session, null, Snapshot.Stage.SAVING);
-        } while (session.attributes().hasPostponed(true) && !session.state().ended());
+            save(session, holder, Snapshot.Stage.SAVING);
+        } while (session.attributes().hasPostponed(holder == null || session.keeper() != null) && !session.state().ended());
     }
 
     private boolean save(SessnodeSession session, Holder holder, Snapshot.Stage stage) {

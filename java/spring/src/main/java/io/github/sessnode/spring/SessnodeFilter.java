@@ -18,6 +18,7 @@ import jakarta.servlet.http.HttpServletResponse;
 import jakarta.servlet.http.HttpSession;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.function.BooleanSupplier;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.session.web.http.HttpSessionIdResolver;
@@ -61,7 +62,7 @@ final class SessnodeFilter implements Filter {
         }
         RequestScope outer = repository.enter(scope);
         try {
-            chain.doFilter(request, response);
+            serve(request, response, chain, scope);
         } catch (IOException | ServletException | RuntimeException e) {
             Throwable cause = refusalIn(e);
             if (cause == null || response.isCommitted()) {
@@ -73,6 +74,21 @@ final class SessnodeFilter implements Filter {
             if (outer != scope) {
                 leave(request, scope);
             }
+        }
+    }
+
+    /** A stream can last for good. So what its start has left to a job is saved once the application has returned, and freed its locks. */
+    private void serve(ServletRequest request, ServletResponse response, FilterChain chain, RequestScope scope)
+            throws IOException, ServletException {
+        BooleanSupplier outer = scope.isStreaming;
+        scope.isStreaming = request::isAsyncStarted;
+        try {
+            chain.doFilter(request, response);
+        } finally {
+            scope.isStreaming = outer;
+        }
+        if (scope.isPartlySaved && request.isAsyncStarted()) {
+            scope.sessions().forEach(repository::save);
         }
     }
 

@@ -210,6 +210,11 @@ public final class SessnodeSession implements Session {
         unsure = false;
     }
 
+    /** Returns the keeper, or null unless this is the copy of a request. */
+    Keeper keeper() {
+        return keeper;
+    }
+
     void keptBy(Keeper ofRequest) {
         keeper = ofRequest;
     }

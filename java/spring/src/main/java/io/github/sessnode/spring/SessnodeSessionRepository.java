@@ -11,6 +11,7 @@ import io.github.sessnode.UserLimit;
 import io.github.sessnode.internal.attributes.Attributes;
 import io.github.sessnode.internal.attributes.Holder;
 import io.github.sessnode.internal.attributes.Serializer;
+import io.github.sessnode.internal.attributes.Snapshot.Stage;
 import io.github.sessnode.internal.attributes.Unreadable;
 import io.github.sessnode.internal.codec.Ids;
 import io.github.sessnode.internal.locks.LockFrames;
@@ -82,12 +83,15 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
     public void save(SessnodeSession session) {
         RequestScope scope = scopes.get();
         if (scope == null || !scope.owns(session)) {
-            saver.save(session);
+            if (scope != null || session.keeper() == null || !session.keeper().saveForResponse(session)) {
+                saver.save(session);
+            }
             return;
         }
         String id = session.getId(); // A failed save takes a new id back.
+        Stage stage = scope.isStreaming.getAsBoolean() ? Stage.CONTINUING : Stage.ANSWERING;
         try {
-            scope.guard(() -> scope.isPartlySaved = saver.saveOwn(session));
+            scope.guard(() -> scope.isPartlySaved = saver.saveOwn(session, stage));
         } catch (RuntimeException e) {
             if (!SessnodeFilter.isOutage(e)) {
                 session.end(); // the request has failed, and its error page must not fail for the same reason
@@ -195,7 +199,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
         for (SessnodeSession session : scope.finish()) {
             boolean canSave = session.state().isInCluster() && !scope.hasOutage();
             if (canSave && scope.isPartlySaved) {
-                saver.save(session);
+                saver.saveOwn(session, Stage.FINISHED);
             }
             Attributes attributes = session.attributes();
             boolean missed = attributes.hasOutsideWrites() || attributes.hasPostponed(true);

@@ -6,12 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.sessnode.SessnodeClient;
+import io.github.sessnode.testing.Await;
 import java.net.http.HttpResponse;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.SpringBootVersion;
 
 /** Visitors alternate between two servers. */
@@ -49,16 +52,25 @@ class RequestsTest {
     }
 
     @Test
-    void aRequestWaitsForTheUpdateOfTheJobThatItStarts() throws InterruptedException {
+    void aStreamBeginsWhileItsJobHoldsTheMonitorOfTheValue() {
+        browser.page(a, "/add?item=tea");
+        assertEquals("[plums]", browser.page(a, "/replace-behind-flush"));
+        assertEquals("[plums]", browser.page(b, "/cart"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/replace-in-job", "/replace-in-asking-job"})
+    void aRequestDoesNotSaveHalfOfTheJobThatItStarts(String path) throws InterruptedException {
         browser.page(a, "/add?item=tea");
         Shop.Gate gate = Shop.Gate.close("dates");
-        var starting = browser.get(a, "/replace-in-job?item=dates");
+        var starting = browser.get(a, path + "?item=dates");
         gate.awaitRequest();
         Thread.sleep(200); // A request that did not wait would have saved the cart by now.
         String during = browser.page(b, "/cart");
         gate.open();
         starting.join();
-        assertEquals("[tea], then [dates]", during + ", then " + browser.page(b, "/cart"));
+        assertEquals("[tea]", during);
+        Await.until("the job's update is saved", () -> browser.page(b, "/cart").equals("[dates]"));
     }
 
     @Test

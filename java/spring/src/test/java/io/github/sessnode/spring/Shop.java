@@ -1,6 +1,7 @@
 package io.github.sessnode.spring;
 
 import com.example.Carts;
+import jakarta.servlet.AsyncContext;
 import jakarta.servlet.Filter;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -161,7 +162,29 @@ class Shop {
 
         @GetMapping("/replace-in-job")
         String replaceInJob(HttpSession session, @RequestParam("item") String item) throws InterruptedException {
-            Thread job = new Thread(Carts.replacing(cartOf(session), item, () -> Gate.pass(item)));
+            return startUntilItWaits(Carts.replacing(cartOf(session), item, () -> Gate.pass(item)));
+        }
+
+        @GetMapping("/replace-in-asking-job")
+        String replaceInAskingJob(HttpSession session, @RequestParam("item") String item) throws InterruptedException {
+            return startUntilItWaits(() -> Carts.replaceIn(session, item, () -> Gate.pass(item)));
+        }
+
+        @GetMapping("/replace-behind-flush")
+        void replaceBehindFlush(HttpServletRequest request, HttpServletResponse response) throws IOException, InterruptedException {
+            List<Object> cart = cartOf(request.getSession());
+            AsyncContext async = request.startAsync(request, response);
+            CompletableFuture<Void> flushed = new CompletableFuture<Void>().orTimeout(4, TimeUnit.SECONDS);
+            startUntilItWaits(() -> {
+                Carts.replace(cart, cart, "plums", flushed::join);
+                async.dispatch("/cart");
+            });
+            response.flushBuffer();
+            flushed.complete(null);
+        }
+
+        private static String startUntilItWaits(Runnable task) throws InterruptedException {
+            Thread job = new Thread(task);
             job.start();
             while (job.isAlive() && job.getState() != Thread.State.WAITING) {
                 job.join(5);

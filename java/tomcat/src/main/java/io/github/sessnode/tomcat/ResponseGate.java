@@ -118,7 +118,7 @@ final class ResponseGate implements ActionHook, OutputBuffer {
     private void commitRest() {
         long now = System.nanoTime();
         if (now - triedNanos > RETRY_INTERVAL_NANOS) {
-            scope.commitRest(now - openedNanos > Snapshot.SUSPICION_MAX_NANOS ? Stage.ANSWERING : Stage.STREAMING);
+            scope.commitRest(now - openedNanos > Snapshot.SUSPICION_MAX_NANOS ? Stage.CONTINUING : Stage.STREAMING);
             triedNanos = System.nanoTime();
         }
     }

@@ -65,6 +65,21 @@ final class GivenObjectsTest {
         assertEquals("0/0, then 1/1", storedAround(starting));
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"OBJECT", "LOCK_OF_SERVICE"})
+    void flushDoesNotWaitForAJobThatMayNeedTheStream(Guard guard) {
+        CompletableFuture<Boolean> flushed = new CompletableFuture<>();
+        var streaming = start("/page/stream", (request, response) -> {
+            var job = startJob(bookingOfGivenLedger(request.getSession(), guard));
+            response.flushBuffer();
+            flushed.complete(true);
+            return job.join();
+        });
+        boolean isPrompt = flushed.completeOnTimeout(false, 4, TimeUnit.SECONDS).join();
+        assertEquals("0/0, then 1/1", storedAround(streaming));
+        assertTrue(isPrompt);
+    }
+
     @Test
     void newValueWaitsForTheJobThatFillsIt() throws InterruptedException {
         var starting = start("/page/new", (request, response) -> {

@@ -536,7 +536,7 @@ public final class Attributes {
         }
         lend(entry.held);
         entry.held.lastLoan = new Entry.Loan(tick, System.nanoTime());
-        return commitsLater ? claims.lend(entry.held) : null;
+        return claims.lend(entry.held);
     }
 
     /** Notes that code outside any request has an object. */

@@ -102,6 +102,7 @@ final class Entry {
         volatile boolean sampleScheduled; // The Observer sets this under the monitor of this record.
         volatile Probe<Sample> stuckSample;
         volatile Probe<Boolean> stuckPass;
+        volatile Probe<Boolean> stuckAtValue;
         volatile Object passing; // The last check for locks has reached this monitor.
 
         Held(Entry entry, Object value, boolean local) {

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
  * update, which must not be stored, or the request's own, which must be. What the page has done before decides between the two.
  */
 final class JobWait {
-    private static final long WAIT_MAX_NANOS = TimeUnit.SECONDS.toNanos(5);
+    static final long WAIT_MAX_NANOS = TimeUnit.SECONDS.toNanos(5);
     /** A wait is this short if the job is probably reporting its status, or if the page's last job has outlasted the whole wait. */
     private static final long SHORT_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final int INTERVAL_MILLIS = 20;
@@ -42,6 +42,11 @@ final class JobWait {
         patience = attributes.workers.patience();
         page = (beganDuringRequest ? "" : "beside an earlier job/") + holder.page();
         blamesJob = beganDuringRequest && attributes.canHoldBack(held) && !patience.isWriter(page);
+    }
+
+    /** Leaves the wait to the request's next commit, unless the page has stopped waiting. */
+    Verdict defer() {
+        return patience.waits(page) ? Verdict.DEFERRED : warn(Verdict.CLEAR);
     }
 
     /** Waits until the suspects have finished the updates during which a sample was taken. */

@@ -1,6 +1,7 @@
 package io.github.sessnode.internal.attributes;
 
 import io.github.sessnode.internal.attributes.Entry.Held;
+import io.github.sessnode.internal.attributes.Snapshot.Stage;
 import io.github.sessnode.internal.attributes.Strangers.Verdict;
 import io.github.sessnode.internal.locks.Locks;
 import io.github.sessnode.internal.locks.Progress;
@@ -9,7 +10,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -33,6 +33,7 @@ final class Sampler {
     private final Change change;
     private final Held held;
     private final boolean callerHoldsLock;
+    private final Stage stage;
     private final Strangers strangers;
 
     private long startNanos;
@@ -62,27 +63,29 @@ final class Sampler {
         }
     }
 
-    private Sampler(Attributes attributes, Holder holder, Change change, boolean callerHoldsLock, boolean callerGoesOn) {
-        this.callerMayUpdate = callerGoesOn;
+    private Sampler(Attributes attributes, Holder holder, Change change, boolean callerHoldsLock, Stage stage) {
+        this.stage = stage;
+        // A streaming request's own locks were examined before, but not those of a job that writes to its response.
+        callerMayUpdate = stage == Stage.ANSWERING || stage == Stage.CONTINUING
+                || stage == Stage.STREAMING && !holder.threads.contains(Thread.currentThread());
         this.attributes = attributes;
         this.holder = holder;
         this.change = change;
         this.held = change.held;
         this.callerHoldsLock = callerHoldsLock;
-        strangers = new Strangers(attributes, holder, change);
+        strangers = new Strangers(attributes, holder, change, stage);
     }
 
     /** Returns the state to store, or null if the object is left to a later commit. */
-    static Sample sample(Attributes attributes, Holder holder, Change change, boolean callerHoldsLock, boolean callerGoesOn) {
+    static Sample sample(Attributes attributes, Holder holder, Change change, boolean callerHoldsLock, Stage stage) {
         Held held = change.held;
         Sharing first = attributes.sharing(holder, change);
         if (first.isNone() && first.baseline() != null && !held.postponed // Most objects were only read, and need no search.
-                && underMonitor(held.value, callerHoldsLock, () -> attributes.serializer.matches(held.value, first.baseline()))
-                && held.handouts == first.handouts()) {
+                && attributes.serializer.matches(held.value, first.baseline()) && held.handouts == first.handouts()) {
             change.sampledTick = first.tick();
             return Sample.of(first.baseline());
         }
-        Sampler sampler = new Sampler(attributes, holder, change, callerHoldsLock, callerGoesOn);
+        Sampler sampler = new Sampler(attributes, holder, change, callerHoldsLock, stage);
         try {
             return sampler.search(first);
         } finally {
@@ -104,6 +107,9 @@ final class Sampler {
             change.sampledTick = sharing.tick();
             boolean ownsMonitor = Thread.holdsLock(held.value);
             Sample sample = sharing.isNone() || ownsMonitor ? direct() : observe(sharing);
+            if (sample == null && sharing.isNone()) {
+                return stage.awaitsJobs() ? postpone() : null;
+            }
             boolean harmless = sample != null && isHarmless(sample, sharing);
             if (!harmless && (!ownsMonitor && isLeftToOthers(sample, sharing) || sample != null && isUnfinished(sample))) {
                 return null;
@@ -111,10 +117,15 @@ final class Sampler {
             if (ownsMonitor || harmless && !sharing.isNone()) {
                 return accept(sample);
             }
+            if (sample != null && !harmless && isLeftToJob(sample)) {
+                return postpone();
+            }
             boolean doubtful = sample != null && !harmless && strangers.mayHaveChanged(sample);
             Verdict verdict = doubtful ? strangers.judge(sample) : Verdict.CLEAR;
             if (verdict == Verdict.WAITED) {
                 return search(attributes.sharing(holder, change));
+            } else if (verdict == Verdict.DEFERRED) {
+                return null;
             } else if (verdict == Verdict.UNFINISHED) {
                 attributes.lend(held);
                 return postpone();
@@ -141,7 +152,8 @@ final class Sampler {
 
     /** A job may itself hold the lock that stops the probe, and no request would store its value later. */
     private Sample giveUp(Sharing sharing) {
-        return insists() && sharing.requests().isEmpty() && !lockSeen ? accept(direct()) : postpone();
+        Sample sample = insists() && sharing.requests().isEmpty() && !lockSeen ? direct() : null;
+        return sample == null ? postpone() : accept(sample);
     }
 
     private void holdBackNewRequests(Sharing first, Sharing sharing) {
@@ -155,19 +167,32 @@ final class Sampler {
         return held.postponed && !insists() && !sharing.mayEndSoon() || System.nanoTime() - startNanos > WAIT_MAX_NANOS;
     }
 
+    /**
+     * Samples an object on this thread, or returns null if another keeps its monitor. Until the application's code has returned, this
+     * thread may hold a lock that the other one needs, such as that of Spring's SseEmitter. So it must not block on the monitor.
+     */
     private Sample direct() {
-        return underMonitor(held.value, callerHoldsLock, () -> Sample.take(attributes.serializer, held.value, true));
+        OwnMonitor monitor = new OwnMonitor(attributes.serializer, held);
+        if (stage == Stage.FINISHED) {
+            return monitor.sampleInside();
+        }
+        Sample sample = monitor.sampleRegardless();
+        if (callerHoldsLock || Thread.holdsLock(held.value)
+                || Arrays.equals(sample.bytes(), held.baseline) || !strangers.mayHoldMonitor()) {
+            return sample;
+        }
+        Sample confirmed = monitor.confirm(sample);
+        while (confirmed == null && stage.awaitsJobs() && System.nanoTime() - startNanos < JobWait.WAIT_MAX_NANOS
+                && (holder != null || !held.postponed)) {
+            Probe.await(new CompletableFuture<>(), INTERVAL_MILLIS);
+            confirmed = monitor.confirm(sample);
+        }
+        return confirmed;
     }
 
-    /** Holds the object's monitor, because the request may have passed the object to a thread that we know nothing of. */
-    private static <T> T underMonitor(Object value, boolean callerHoldsLock, Supplier<T> serialization) {
-        if (callerHoldsLock) {
-            return serialization.get();
-        }
-        System.identityHashCode(value); // Serializing needs this hash. To make it under the lock, HotSpot would allocate a monitor.
-        synchronized (value) {
-            return serialization.get();
-        }
+    /** Reports whether a request has never got the object, and the job that got it last is visibly in the middle of an update. */
+    private boolean isLeftToJob(Sample sample) {
+        return holder != null && change.claim == null && !change.explicit && updates(sample).byLastJob();
     }
 
     /** Reports whether the caller itself is halfway through an update, which its next commit will store. It looks only once. */
@@ -184,7 +209,7 @@ final class Sampler {
         boolean canHoldBack = attributes.canHoldBack(held);
         if (!canHoldBack || !updates(sample).isLocked()) {
             boolean steady = sample.bytes() != null && attributes.serializer.matches(held.value, sample.bytes())
-                    || direct().agreesWith(sample);
+                    || sample.agreesWith(direct());
             if (steady || ++verifications < VERIFICATIONS_MAX) {
                 return steady;
             }

@@ -25,12 +25,19 @@ public final class Snapshot {
     public enum Stage {
         /** The response begins, and another commit precedes its end. If the request holds a lock, its changes are left to that one. */
         STREAMING,
+        /** Another commit precedes the end of the response, but may be far off. Only a visibly unfinished update is left to it. */
+        CONTINUING,
         /** The visitor may act on the response, but the application's code goes on. Only a visibly unfinished update is left out. */
         ANSWERING,
         /** The application asks for the commit or completes the response, so its own update counts as finished. */
         SAVING,
         /** The application's code has returned. */
-        FINISHED
+        FINISHED;
+
+        /** Reports whether the commit waits for jobs. During a stream it must not, because a job may be waiting to write to it. */
+        boolean awaitsJobs() {
+            return this != STREAMING && this != CONTINUING;
+        }
     }
 
     Snapshot(Stage stage) {
@@ -111,7 +118,7 @@ public final class Snapshot {
             } else if (!held.mutable) {
                 change.sample = Sample.take(attributes.serializer, held.value, false);
             } else {
-                change.sample = Sampler.sample(attributes, holder, change, callerHoldsLock, stage == Stage.ANSWERING);
+                change.sample = Sampler.sample(attributes, holder, change, callerHoldsLock, stage);
             }
             if (change.sample != null && (change.explicit || !Arrays.equals(change.sample.bytes(), held.baseline))) {
                 differing.add(change.entry.name);

@@ -30,6 +30,7 @@ final class Strangers {
     private final Holder holder;
     private final Change change;
     private final Held held;
+    private final Snapshot.Stage stage;
     private Sample judged;
     private Sample firstDoubted; // This is null unless a suspect was updating during one of the samples.
 
@@ -38,11 +39,14 @@ final class Strangers {
         CLEAR,
         /** The commit has waited for a stranger, and needs a new sample. */
         WAITED,
+        /** The request's next commit decides. */
+        DEFERRED,
         /** The object must be left to a later commit. */
         UNFINISHED
     }
 
-    Strangers(Attributes attributes, Holder holder, Change change) {
+    Strangers(Attributes attributes, Holder holder, Change change, Snapshot.Stage stage) {
+        this.stage = stage;
         this.attributes = attributes;
         this.holder = holder;
         this.change = change;
@@ -56,8 +60,11 @@ final class Strangers {
      */
     static void admit(Attributes attributes, Entry entry, Claim claim, boolean isFirst) {
         Held held = claim.held;
-        Census census = claim.holder.census;
-        if (census == null || !census.hasCandidates() && held.strangers.isEmpty() || !attributes.canHoldBack(held) || held.handouts == 1) {
+        if (claim.holder.census == null || !attributes.canHoldBack(held) || held.handouts == 1) {
+            return;
+        }
+        Census census = attributes.workers.recent();
+        if (!census.hasCandidates() && held.strangers.isEmpty()) {
             return;
         }
         if (claim.first == null && (held.shape == null || !held.strangers.isEmpty() || !census.candidates(held.shape).isEmpty())) {
@@ -86,6 +93,12 @@ final class Strangers {
                 || holder != null && !isLentDuring(holder, held) && (isOnlyOfJobs() || isAsFound(sample) || haveWorkersMoved());
     }
 
+    /** Reports whether a stranger may hold the object's monitor. An object that is new to this server needs a busy worker for that. */
+    boolean mayHoldMonitor() {
+        return attributes.canHoldBack(held) || holder == null || holder.census == null || holder.census.hasCandidates()
+                || haveWorkersMoved();
+    }
+
     /** Judges a state that differs from the stored one, and may wait for that. */
     Verdict judge(Sample sample) {
         if (sample.agreesWith(judged)) {
@@ -108,7 +121,8 @@ final class Strangers {
             }
         }
         boolean allAreNew = threadsOf(newcomers).containsAll(threadsOf(updating));
-        return new JobWait(attributes, holder, change, allAreNew).await(updating, sample, shape);
+        JobWait wait = new JobWait(attributes, holder, change, allAreNew);
+        return stage.awaitsJobs() ? wait.await(updating, sample, shape) : wait.defer();
     }
 
     /** Ends all suspicions when a state is accepted, and notes the pages that have turned out to make their changes themselves. */
@@ -150,11 +164,11 @@ final class Strangers {
 
     /** Returns the workers whose update has begun during the request, unless they clearly work for another session. */
     private List<Sighting> newcomers(Shape shape) {
-        List<Sighting> candidates = attributes.workers.current().candidates(shape);
-        if (candidates.isEmpty() || candidates.stream().anyMatch(sighting -> isKnownJob(held, sighting))) {
+        List<Sighting> candidates = attributes.workers.currentFor(attributes.offspring).candidates(shape);
+        if (candidates.isEmpty() || attributes.commitsLater && candidates.stream().anyMatch(sighting -> isKnownJob(held, sighting))) {
             return List.of();
         }
-        Set<Thread> earlier = threadsOf(holder.census.candidates(shape));
+        Set<Thread> earlier = threadsOf(updating(holder.census.candidates(shape), shape));
         return updatingNow(attributes, shape, candidates.stream().filter(sighting -> !earlier.contains(sighting.thread())
                 && (attributes.offspring.exists() || !sighting.worksForItsMaker(shape))
                 && !sighting.hasAskedSince(holder.startNanos - ASKING_LEAD_NANOS, held.value)).toList());
@@ -177,7 +191,11 @@ final class Strangers {
     }
 
     private static List<Sighting> updatingNow(Attributes attributes, Shape shape, List<Sighting> candidates) {
-        return attributes.workers.lookAgain(candidates).stream().filter(sighting -> sighting.isUpdating(shape, Evidence.POSSIBLE)).toList();
+        return updating(attributes.workers.lookAgain(candidates), shape);
+    }
+
+    private static List<Sighting> updating(List<Sighting> sightings, Shape shape) {
+        return sightings.stream().filter(sighting -> sighting.isUpdating(shape, Evidence.POSSIBLE)).toList();
     }
 
     private static Set<Thread> threadsOf(List<Sighting> sightings) {

@@ -47,6 +47,11 @@ record Updates(Attributes attributes, Held held, Sample sample) {
         return attributes.frames.isBetweenWrites(Place.of(Thread.currentThread()), shape());
     }
 
+    /** Reports whether the job that got the object last is between two writes under a lock. */
+    boolean byLastJob() {
+        return held.jobs.stream().limit(1).anyMatch(job -> job.activity(attributes.frames, shape()).isUnfinished());
+    }
+
     /**
      * Reports whether one of the given requests, a thread that works for one, or a job may be updating the object.
      *
@@ -67,7 +72,7 @@ record Updates(Attributes attributes, Held held, Sample sample) {
         // Jobs that share an object respect only each other's certain locks, because otherwise neither would ever store it.
         boolean amongJobs = insists && held.jobs.stream().anyMatch(Claim::isCallers);
         for (Claim job : held.jobs) {
-            if (job.mayHaveWritten() && !Locks.waitsForCaller(job.holder.thread())) {
+            if (attributes.commitsLater && job.mayHaveWritten() && !Locks.waitsForCaller(job.holder.thread())) {
                 Activity activity = job.activity(attributes.frames, shape);
                 if (amongJobs ? !overdue && activity.locking() == Evidence.CERTAIN : activity.holdsBack(suspects, !overdue)) {
                     return true;

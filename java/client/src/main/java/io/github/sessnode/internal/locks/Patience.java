@@ -16,10 +16,10 @@ public final class Patience {
     private final Map<Integer, Waits> waits = new ConcurrentHashMap<>();
     private final Set<Integer> writers = ConcurrentHashMap.newKeySet();
 
-    /** A wait that helps adds one to the credit, and a wait in vain takes one away. */
+    /** A wait that helps adds one to the credit, and a wait in vain takes one away. Waits that have begun together all count. */
     private record Waits(int credit, boolean lastWasOutlasted) {
         Waits then(Waits next) {
-            return new Waits(Math.min(credit + next.credit, CREDIT_MAX), next.lastWasOutlasted);
+            return new Waits(Math.max(-1, Math.min(credit + next.credit, CREDIT_MAX)), next.lastWasOutlasted);
         }
     }
 
@@ -55,7 +55,7 @@ public final class Patience {
     }
 
     private void note(String page, Waits outcome) {
-        if (waits(page)) {
+        if (waits.size() < PAGES_MAX || waits.containsKey(keyOf(page))) {
             waits.merge(keyOf(page), outcome, Waits::then);
         }
     }

@@ -3,6 +3,7 @@ package io.github.sessnode.internal.locks;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -14,8 +15,10 @@ import java.util.regex.Pattern;
 public final class Workers {
     private static final int THREADS_MAX = 2_000;
     private static final long CENSUS_AGE_MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-    private static final String REQUEST_THREAD = "org.apache.tomcat.util.threads.TaskThread";
     private static final String CARRIER_THREAD = "jdk.internal.misc.CarrierThread";
+    /** Threads of these classes serve requests, or run and wake virtual threads. */
+    private static final Set<String> SERVING_TYPES = Set.of("org.apache.tomcat.util.threads.TaskThread", CARRIER_THREAD,
+            "jdk.internal.misc.InnocuousThread", "java.util.concurrent.DelayScheduler");
     /** These names spare us a look at most threads of the client, and of Tomcat, Jetty and Undertow. */
     private static final Pattern SERVING_NAME = Pattern.compile("sessnode-.*|(ajp|http|https)-.*-(Acceptor|Poller|virt-\\d+)"
             + "|tomcat-(handler|virt)-\\d+|qtp\\d+-.*|(jetty|undertow)-\\d+|XNIO-.*");
@@ -70,20 +73,12 @@ public final class Workers {
 
     /** Returns what the workers are doing now, apart from those that have been examined too often. */
     public Census current() {
-        Census before = last;
-        long threadsStarted = Census.countStartedThreads();
-        boolean noneStarted = before != null && before.threadsStarted == threadsStarted;
-        known.keySet().removeIf(thread -> !thread.isAlive());
-        if (!noneStarted) {
-            addPlatformThreads();
-        }
-        if (virtual != null) {
-            virtual.list().filter(thread -> known.size() < THREADS_MAX).forEach(this::add);
-        }
-        List<Sighting> all = look(List.copyOf(known.values()), worker -> worker.hasLooks() && worker.hasMoved() && worker.spendLook());
-        Census census = noneStarted && all.equals(before.all()) ? before : new Census(all, threadsStarted);
-        last = census;
-        return census;
+        return takeCensus(true);
+    }
+
+    /** Like {@link #current}, but looks for new virtual threads only if a session can have made one. */
+    public Census currentFor(Offspring ofSession) {
+        return takeCensus(ofSession.exists());
     }
 
     /** Returns what the threads of earlier sightings, apart from the caller's, are doing now. These looks are not rationed. */
@@ -107,6 +102,23 @@ public final class Workers {
         if (worker != null) {
             worker.noteAsking(value);
         }
+    }
+
+    private Census takeCensus(boolean listsVirtual) {
+        Census before = last;
+        long threadsStarted = Census.countStartedThreads();
+        boolean noneStarted = before != null && before.threadsStarted == threadsStarted;
+        known.keySet().removeIf(thread -> !thread.isAlive());
+        if (!noneStarted) {
+            addPlatformThreads();
+        }
+        if (virtual != null && listsVirtual) {
+            virtual.list().filter(thread -> known.size() < THREADS_MAX).forEach(this::add);
+        }
+        List<Sighting> all = look(List.copyOf(known.values()), worker -> worker.hasLooks() && worker.hasMoved() && worker.spendLook());
+        Census census = noneStarted && all.equals(before.all()) ? before : new Census(all, threadsStarted);
+        last = census;
+        return census;
     }
 
     /** Examines the workers that need it. The JVM briefly stops all threads for that, once for the whole list. */
@@ -149,8 +161,7 @@ public final class Workers {
     /** The root group has the JVM's own threads. Ours run the application's code only to serialize its objects. */
     private static boolean mayWork(Thread thread) {
         ThreadGroup group = thread.getThreadGroup();
-        String type = thread.getClass().getName();
         return group != null && group.getParent() != null
-                && !type.equals(REQUEST_THREAD) && !type.equals(CARRIER_THREAD) && !SERVING_NAME.matcher(thread.getName()).matches();
+                && !SERVING_TYPES.contains(thread.getClass().getName()) && !SERVING_NAME.matcher(thread.getName()).matches();
     }
 }

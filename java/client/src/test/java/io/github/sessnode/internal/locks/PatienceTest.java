@@ -42,6 +42,12 @@ final class PatienceTest {
     }
 
     @Test
+    void waitThatHelpsMakesUpForParallelWaitsInVain() {
+        IntStream.range(0, 4).forEach(wait -> patience.noteWait("POST/pay", wait == 3));
+        assertTrue(patience.waits("POST/pay"));
+    }
+
+    @Test
     void endlessPathsCauseALimitedNumberOfWaits() {
         patience.noteWait("POST/pay", true);
         IntStream.range(0, 64).forEach(length -> patience.noteWait("GET/wiki/" + "a".repeat(length), false));
