@@ -41,7 +41,6 @@ final class Sampler {
     /** The previous sample, or null if there was none or a lock was held after it. */
     private Sample last;
     private long sameSinceNanos;
-    private boolean isSteady;
     private boolean lockSeen;
     private boolean callerObserved;
     private boolean callerMayUpdate;
@@ -61,6 +60,21 @@ final class Sampler {
         boolean mayEndSoon() {
             return !requests.isEmpty() && !lent && requests.stream().allMatch(claim -> claim.holder.ageNanos() < WAIT_MAX_NANOS);
         }
+    }
+
+    /** What follows from one sample. */
+    private enum Step {
+        ACCEPT,
+        /** A running request will commit the object. */
+        SKIP,
+        /** Any later commit must try again. */
+        POSTPONE,
+        /** The commit has waited for a job, so its earlier samples say nothing. */
+        START_OVER,
+        /** The object is locked or changing. */
+        BUSY,
+        /** Another sample is needed. */
+        REPEAT
     }
 
     private Sampler(Attributes attributes, Holder holder, Change change, boolean callerHoldsLock, Stage stage) {
@@ -98,56 +112,84 @@ final class Sampler {
     private Sample search(Sharing first) {
         startNanos = System.nanoTime();
         last = null;
-        for (int round = 0; ; round++) {
+        for (int round = 0; round <= ROUNDS_MAX; round++) {
             Sharing sharing = round == 0 ? first : attributes.sharing(holder, change);
             if (sharing.storedTick() > first.tick()) { // A parallel commit has stored a state that includes the caller's changes.
                 change.sampledTick = sharing.storedTick();
                 return Sample.of(sharing.baseline());
             }
             change.sampledTick = sharing.tick();
-            boolean ownsMonitor = Thread.holdsLock(held.value);
-            Sample sample = sharing.isNone() || ownsMonitor ? direct() : observe(sharing);
-            if (sample == null && sharing.isNone()) {
-                return stage.awaitsJobs() ? postpone() : null;
-            }
-            boolean harmless = sample != null && isHarmless(sample, sharing);
-            if (!harmless && (!ownsMonitor && isLeftToOthers(sample, sharing) || sample != null && isUnfinished(sample))) {
-                return null;
-            }
-            if (ownsMonitor || harmless && !sharing.isNone()) {
-                return accept(sample);
-            }
-            if (sample != null && !harmless && isLeftToJob(sample)) {
-                return postpone();
-            }
-            boolean doubtful = sample != null && !harmless && strangers.mayHaveChanged(sample);
-            Verdict verdict = doubtful ? strangers.judge(sample) : Verdict.CLEAR;
-            if (verdict == Verdict.WAITED) {
-                return search(attributes.sharing(holder, change));
-            } else if (verdict == Verdict.DEFERRED) {
-                return null;
-            } else if (verdict == Verdict.UNFINISHED) {
-                attributes.lend(held);
-                return postpone();
-            } else if (sharing.isNone()) {
-                if ((!doubtful || verify(sample, sharing)) && held.handouts == sharing.handouts()) {
+            Sample sample = sharing.isNone() || Thread.holdsLock(held.value) ? direct() : observe(sharing);
+            switch (examine(sample, sharing)) {
+                case ACCEPT:
                     return accept(sample);
-                }
-            } else if (note(sample) && hasSettled(sample, sharing)) {
-                return accept(sample);
-            } else if (!isSteady || lockSeen) {
-                holdBackNewRequests(first, sharing);
-                if (round > 0 && hasWaitedEnough(sharing)) {
-                    return giveUp(sharing);
-                }
-            }
-            if (round == ROUNDS_MAX) {
-                return postpone();
+                case SKIP:
+                    return null;
+                case POSTPONE:
+                    return postpone();
+                case START_OVER:
+                    return search(attributes.sharing(holder, change));
+                case BUSY:
+                    holdBackNewRequests(first, sharing);
+                    if (round > 0 && hasWaitedEnough(sharing)) {
+                        return giveUp(sharing);
+                    }
+                    break;
+                default:
+                    break;
             }
             if (round > 0 && !sharing.isNone()) {
                 Probe.await(new CompletableFuture<>(), INTERVAL_MILLIS);
             }
         }
+        return postpone();
+    }
+
+    /** Decides on a sample, which is null if a lock has held it up. */
+    private Step examine(Sample sample, Sharing sharing) {
+        if (sample == null) {
+            if (sharing.isNone()) {
+                return stage.awaitsJobs() ? Step.POSTPONE : Step.SKIP;
+            }
+            return isLeftToOthers(null, sharing) ? Step.SKIP : examineShared(null, sharing);
+        }
+        boolean harmless = isHarmless(sample, sharing);
+        if (Thread.holdsLock(held.value)) {
+            return !harmless && isUnfinished(sample) ? Step.SKIP : Step.ACCEPT;
+        }
+        if (harmless) {
+            return !sharing.isNone() || held.handouts == sharing.handouts() ? Step.ACCEPT : Step.REPEAT;
+        }
+        if (isLeftToOthers(sample, sharing) || isUnfinished(sample)) {
+            return Step.SKIP;
+        }
+        return isLeftToJob(sample) ? Step.POSTPONE : examineChange(sample, sharing);
+    }
+
+    private Step examineChange(Sample sample, Sharing sharing) {
+        boolean doubtful = strangers.mayHaveChanged(sample);
+        return switch (doubtful ? strangers.judge(sample) : Verdict.CLEAR) {
+            case WAITED -> Step.START_OVER;
+            case DEFERRED -> Step.SKIP;
+            case UNFINISHED -> {
+                attributes.lend(held);
+                yield Step.POSTPONE;
+            }
+            case CLEAR -> {
+                if (!sharing.isNone()) {
+                    yield examineShared(sample, sharing);
+                }
+                yield (!doubtful || verify(sample, sharing)) && held.handouts == sharing.handouts() ? Step.ACCEPT : Step.REPEAT;
+            }
+        };
+    }
+
+    private Step examineShared(Sample sample, Sharing sharing) {
+        boolean steady = note(sample);
+        if (steady && hasSettled(sample, sharing)) {
+            return Step.ACCEPT;
+        }
+        return steady && !lockSeen ? Step.REPEAT : Step.BUSY;
     }
 
     /** A job may itself hold the lock that stops the probe, and no request would store its value later. */
@@ -277,12 +319,12 @@ final class Sampler {
     /** Remembers a sample, which may be null, and reports whether the object has stayed the same and unlocked. */
     private boolean note(Sample sample) {
         lockSeen = sample != null && updates(sample).isLocked();
-        isSteady = sample != null && !lockSeen && sample.agreesWith(last);
-        if (!isSteady) {
+        boolean steady = sample != null && !lockSeen && sample.agreesWith(last);
+        if (!steady) {
             sameSinceNanos = System.nanoTime();
         }
         last = lockSeen ? null : sample;
-        return isSteady;
+        return steady;
     }
 
     private Sample accept(Sample sample) {
