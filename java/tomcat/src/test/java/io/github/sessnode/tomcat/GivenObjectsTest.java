@@ -82,16 +82,35 @@ final class GivenObjectsTest {
 
     @Test
     void newValueWaitsForTheJobThatFillsIt() throws InterruptedException {
-        var starting = start("/page/new", (request, response) -> {
-            HttpSession session = request.getSession();
-            Ledger fresh = new Ledger();
-            startJob(Jobs.booking(fresh, halfway::hold));
-            session.setAttribute("ledger", fresh);
-            return null;
-        });
+        assertEquals("0/0, then 1/1", storedAroundNewLedger("/page/new"));
+    }
+
+    @Test
+    @Tag("slow")
+    void oneSlowJobDoesNotEndTheWaitsForNewValues() throws InterruptedException {
+        Pause slow = new Pause();
+        startFilling("/page/cold", "first", slow).join();
+        slow.resume();
+        awaitRest(() -> !slow.isParked());
+        assertEquals("0/0, then 1/1", storedAroundNewLedger("/page/cold"));
+    }
+
+    private String storedAroundNewLedger(String path) throws InterruptedException {
+        var starting = startFilling(path, "ledger", halfway);
         halfway.awaitReached();
         Thread.sleep(200); // A request that did not wait would have committed by now.
-        assertEquals("0/0, then 1/1", storedAround(starting));
+        return storedAround(starting);
+    }
+
+    private CompletableFuture<?> startFilling(String path, String name, Pause pause) {
+        return start(path, (request, response) -> {
+            HttpSession session = request.getSession();
+            Ledger fresh = new Ledger();
+            Server.JOBS.execute(Jobs.booking(fresh, pause::hold));
+            awaitRest(pause::isParked);
+            session.setAttribute(name, fresh);
+            return null;
+        });
     }
 
     @Test

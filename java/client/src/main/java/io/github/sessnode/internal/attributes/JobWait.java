@@ -81,11 +81,21 @@ final class JobWait {
                 return Verdict.UNFINISHED;
             }
         }
-        if (blamesJob && !updating.isEmpty()) {
-            return leaveToJob(sample);
+        if (!updating.isEmpty()) {
+            return blamesJob ? leaveToJob(sample) : storeRegardless();
         }
-        patience.noteWait(page, updating.isEmpty() && !sample.agreesWith(last));
-        return updating.isEmpty() ? Verdict.WAITED : warn(Verdict.WAITED);
+        patience.noteWait(page, !sample.agreesWith(last));
+        return Verdict.WAITED;
+    }
+
+    /** Where the wait is the only protection, one slow job must not end it, because the first after a start is often the slowest. */
+    private Verdict storeRegardless() {
+        if (attributes.canHoldBack(held) || patience.wasOutlasted(page)) {
+            patience.noteWait(page, false);
+        } else {
+            patience.noteOutlasted(page);
+        }
+        return warn(Verdict.WAITED);
     }
 
     private Verdict leaveToJob(Sample sample) {

@@ -32,7 +32,7 @@ public final class Patience {
         note(page, new Waits(hasHelped ? 1 : -1, false));
     }
 
-    /** Notes that a page has left its object to a job that took longer than the wait. */
+    /** Notes that a job has taken longer than the wait, without counting that against the page. */
     public void noteOutlasted(String page) {
         note(page, new Waits(0, true));
     }
