@@ -10,7 +10,8 @@ func (c *Core) answerListeners(now replica.Instant, fx *replica.Effects) {
 // servedSlots returns the slots that this node serves, ascending.
 func (c *Core) servedSlots(now replica.Instant) (served []uint32) {
 	for slot := range uint32(len(c.slots)) {
-		if c.serving(now, slot) == replica.StatusOK {
+		// Every poll for events gets here. The claim rules out most slots without a look at their data, which is not in the CPU cache.
+		if c.slots[slot].claim.Primary == c.Self() && c.serving(now, slot) == replica.StatusOK {
 			served = append(served, slot)
 		}
 	}
