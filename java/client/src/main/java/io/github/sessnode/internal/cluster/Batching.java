@@ -10,16 +10,17 @@ final class Batching {
     /** With fewer requests at the nodes, the wait for the next reply would be a large part of a round trip. */
     static final int WRITTEN_CALLS_MIN = 4;
     static final int BUSY_CALLS_PER_TICK = 8;
-    /** A busy I/O thread sleeps no longer than this, because all replies may be late. */
+    /** An I/O thread that is left requests sleeps no longer than this, because all replies may be late. */
     static final int DELAY_MAX_MILLIS = 1;
 
     private final AtomicInteger unwrittenCalls = new AtomicInteger();
     private volatile boolean awake;
-    private volatile boolean busy;
+    private volatile boolean sleepsBriefly;
+    private boolean busy;
 
     /** Reports whether the I/O thread will write a request that the caller has just queued. The count includes that request. */
     boolean leavesWrite(int callsInFlight) {
-        boolean leaves = awake || busy && callsInFlight - unwrittenCalls.get() > WRITTEN_CALLS_MIN;
+        boolean leaves = awake || sleepsBriefly && callsInFlight - unwrittenCalls.get() > WRITTEN_CALLS_MIN;
         if (leaves) {
             unwrittenCalls.incrementAndGet();
         }
@@ -37,9 +38,10 @@ final class Batching {
     }
 
     /** Returns how long the thread may sleep. It must write all queued requests after this call, and before it sleeps. */
-    int prepareSleep(int wantedMillis) {
+    int prepareSleep(int wantedMillis, int callsInFlight) {
+        sleepsBriefly = busy && callsInFlight >= WRITTEN_CALLS_MIN;
         awake = false;
         unwrittenCalls.set(0);
-        return busy ? DELAY_MAX_MILLIS : wantedMillis;
+        return sleepsBriefly ? DELAY_MAX_MILLIS : wantedMillis;
     }
 }

@@ -87,6 +87,10 @@ final class Call {
         return outcome;
     }
 
+    boolean awaits(Connection connection) {
+        return asked.contains(connection);
+    }
+
     /** On the caller's thread: books the first attempt and returns its connection, if the primary is connected and answers. */
     Connection begin(long now) {
         int slots = cluster.knownLayout().slots();

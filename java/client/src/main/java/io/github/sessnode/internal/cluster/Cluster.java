@@ -30,8 +30,8 @@ public final class Cluster implements AutoCloseable {
     static final int CALLS_MAX = 4096;
     private static final int TICK_MILLIS = 10;
     private static final int IDLE_TICK_MILLIS = 100;
-    /** The I/O thread ticks slowly after this many ticks without a request. */
-    private static final int TICKS_UNTIL_IDLE = 50;
+    /** The I/O thread ticks slowly after this many ticks without a request. They are few, because consumer groups keep polling. */
+    private static final int TICKS_UNTIL_IDLE = 2;
     private static final long LOOKUP_WAIT = MILLISECONDS.toNanos(5000);
     private static final long CLOSE_WAIT = MILLISECONDS.toNanos(30_000);
     private static final String CLOSED = "the client is closed";
@@ -70,7 +70,7 @@ public final class Cluster implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException("cannot start the sessnode client", e);
         }
-        peers = new Peers(config, selector, layout, clientId, this::replied);
+        peers = new Peers(config, selector, layout, clientId, this::replied, this::awaitsReply);
         tickedAt = now();
         selector.wakeup();
         thread = Threads.start("sessnode-io", this::run);
@@ -249,7 +249,7 @@ public final class Cluster implements AutoCloseable {
     }
 
     private void turn() throws IOException {
-        int sleepMillis = batching.prepareSleep(idle ? IDLE_TICK_MILLIS : TICK_MILLIS);
+        int sleepMillis = batching.prepareSleep(idle && calls.isEmpty() ? IDLE_TICK_MILLIS : TICK_MILLIS, calls.size());
         peers.flush();
         long polledAt = now();
         Thread.interrupted(); // an interrupt from outside would make select return at once, for ever
@@ -280,6 +280,15 @@ public final class Cluster implements AutoCloseable {
     private void ready(SelectionKey key) {
         batching.wake();
         ((Connection) key.attachment()).ready(now());
+    }
+
+    private boolean awaitsReply(Connection connection) {
+        for (Call call : calls.values()) {
+            if (call.awaits(connection)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private void replied(Connection from, Reply reply) {

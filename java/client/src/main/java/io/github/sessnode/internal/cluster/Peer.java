@@ -100,6 +100,11 @@ final class Peer implements Connection.Handler {
     }
 
     @Override
+    public boolean awaitsReply(Connection connection) {
+        return connection == dialing || peers.awaitsReply(connection);
+    }
+
+    @Override
     public void closed(Connection connection, IOException cause) {
         peers.lost(connection);
         if (connection == current) {

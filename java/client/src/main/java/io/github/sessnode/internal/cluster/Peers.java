@@ -34,6 +34,7 @@ final class Peers {
     private final Layout layout;
     private final long clientId;
     private final BiConsumer<Connection, Reply> replies;
+    private final Predicate<Connection> awaited;
 
     private final Map<Address, Name> names = new LinkedHashMap<>();
     private final Map<InetSocketAddress, Peer> peers = new LinkedHashMap<>();
@@ -43,12 +44,14 @@ final class Peers {
     /** A connection, a name or the layout has changed since the last {@link #adjust}. */
     private volatile boolean changed = true;
 
-    Peers(Config config, Selector selector, Layout layout, long clientId, BiConsumer<Connection, Reply> replies) {
+    Peers(Config config, Selector selector, Layout layout, long clientId, BiConsumer<Connection, Reply> replies,
+            Predicate<Connection> awaited) {
         this.config = config;
         this.selector = selector;
         this.layout = layout;
         this.clientId = clientId;
         this.replies = replies;
+        this.awaited = awaited;
     }
 
     /** Returns the connection to a slot's primary, or null. Any thread may call this. */
@@ -138,7 +141,9 @@ final class Peers {
     }
 
     void flush() {
-        peers.values().forEach(Peer::flush);
+        for (Peer peer : peers.values()) {
+            peer.flush();
+        }
     }
 
     /** Closes all connections, and waits for DNS lookups, which cannot be interrupted, until a time of {@link System#nanoTime}. */
@@ -159,6 +164,10 @@ final class Peers {
 
     Connection dial(InetSocketAddress address, Peer peer) throws IOException {
         return new Connection(address, config.credentials(), selector, peer, now());
+    }
+
+    boolean awaitsReply(Connection connection) {
+        return awaited.test(connection);
     }
 
     void replied(Connection from, Reply reply) {

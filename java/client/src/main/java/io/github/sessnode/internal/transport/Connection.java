@@ -69,6 +69,9 @@ public final class Connection {
         /** Handles a frame. The reader is valid only during the call. An exception closes the connection. */
         void frame(Connection from, long type, Reader payload) throws IOException;
 
+        /** Reports whether something that was sent on a connection still needs an answer. */
+        boolean awaitsReply(Connection connection);
+
         /** Runs once, when the connection has ended. */
         void closed(Connection connection, IOException cause);
     }
@@ -183,7 +186,7 @@ public final class Connection {
             if (sent) {
                 sentData = false;
             }
-            signal(pinger.tick(now, sent));
+            signal(pinger.tick(now, sent, () -> handler.awaitsReply(this)));
             responsive = silence(polledAt) < SUSPECT_AFTER;
             if (silence(polledAt) >= MILLISECONDS.toNanos(IDLE_TIMEOUT_MILLIS)) {
                 close(new IOException("the node has not answered for " + IDLE_TIMEOUT_MILLIS + " ms"));

@@ -2,9 +2,11 @@ package io.github.sessnode.internal.transport;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
+import java.util.function.BooleanSupplier;
+
 /**
- * Decides when a connection pings, and measures its silence. A ping follows data: the answer shows that the node is alive, and the extra
- * segment makes TCP retransmit a lost one at once. At most one ping is unanswered. Times are nanoseconds.
+ * Decides when a connection pings, and measures its silence. A ping follows requests that have no reply yet. Its answer shows that the node
+ * is alive, and the extra segment makes TCP retransmit a lost one at once. At most one ping is unanswered. Times are nanoseconds.
  */
 final class Pinger {
     static final int NOTHING = -1;
@@ -27,7 +29,7 @@ final class Pinger {
     }
 
     /** Returns the kind of chunk to send, or {@link #NOTHING}. It is told whether data was sent since the last tick. */
-    int tick(long now, boolean sentData) {
+    int tick(long now, boolean sentData, BooleanSupplier awaitsReply) {
         if (sentData && !hasData) {
             hasData = true;
             dataAt = now;
@@ -35,7 +37,11 @@ final class Pinger {
         if (hasData ? sentData && now - dataAt < BUSY_INTERVAL : awaitsPong || now - heardAt < IDLE_INTERVAL) {
             return NOTHING;
         }
+        boolean isAnswered = hasData && now - heardAt < IDLE_INTERVAL && !awaitsReply.getAsBoolean();
         hasData = false;
+        if (isAnswered) {
+            return NOTHING;
+        }
         if (awaitsPong) {
             return Chunk.PAD;
         }

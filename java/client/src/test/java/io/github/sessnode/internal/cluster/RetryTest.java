@@ -64,6 +64,24 @@ class RetryTest {
     }
 
     @Test
+    void pingsOnlyAfterARequestThatHasNoReply() throws Exception {
+        CompletableFuture<Reply> answered = commit(1);
+        primary.reply(primary.take(), Status.OK, 0);
+        answered.join();
+        rig.settle();
+        int before = primary.pings();
+        rig.run(150);
+        rig.settle();
+        assertEquals(before, primary.pings());
+
+        commit(1);
+        primary.take();
+        rig.run(150);
+        rig.settle();
+        assertEquals(before + 1, primary.pings());
+    }
+
+    @Test
     void leavesASilentNodeWithinASecond() throws Exception {
         primary.freeze();
         CompletableFuture<Reply> first = commit(1);

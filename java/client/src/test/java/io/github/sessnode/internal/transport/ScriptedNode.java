@@ -40,6 +40,7 @@ public final class ScriptedNode implements AutoCloseable {
     private final List<Link> links = new CopyOnWriteArrayList<>();
     private final List<Thread> threads = new CopyOnWriteArrayList<>();
     private final BlockingQueue<Seen> requests = new LinkedBlockingQueue<>();
+    private final AtomicInteger pings = new AtomicInteger();
     private final AtomicInteger pongs = new AtomicInteger();
     private final Semaphore closing = new Semaphore(0);
     private volatile byte[] layout;
@@ -108,6 +109,10 @@ public final class ScriptedNode implements AutoCloseable {
         int before = pongs.get();
         send(Chunk.PING, 0, new byte[0]);
         Await.until("the client answers a ping", () -> pongs.get() > before);
+    }
+
+    public int pings() {
+        return pings.get();
     }
 
     /** Makes the present connection hang: it reads and answers nothing more. */
@@ -237,6 +242,7 @@ public final class ScriptedNode implements AutoCloseable {
             if (kind == Chunk.OPEN) {
                 write(kind, argument, payload);
             } else if (kind == Chunk.PING) {
+                pings.incrementAndGet();
                 write(Chunk.PONG, 0, payload);
             } else if (kind == Chunk.PONG) {
                 pongs.incrementAndGet();
