@@ -40,7 +40,7 @@ final class RequestScope {
     }
 
     Holder newHolder() {
-        return new Holder(method, path);
+        return new Holder(() -> method + path);
     }
 
     boolean carries(String id) {

@@ -26,7 +26,9 @@ final class AttributeMap extends AbstractMap<String, Object> implements Concurre
 
     /** Unbinds the local values that another server has removed or overwritten. */
     void unbindReplaced() {
-        locals.takeReplaced().forEach(this::unbind);
+        if (!locals.isEmpty()) {
+            locals.takeReplaced().forEach(this::unbind);
+        }
     }
 
     /** Unbinds all local values. */

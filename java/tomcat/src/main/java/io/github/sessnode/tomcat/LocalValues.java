@@ -76,7 +76,7 @@ final class LocalValues {
 
     /** Removes and returns the values that another server has removed or overwritten. The caller unbinds them. */
     Map<String, Object> takeReplaced() {
-        return values.isEmpty() ? Map.of() : take(false);
+        return take(false);
     }
 
     /** Removes and returns all values, and changes nothing for other servers. The caller unbinds them. */

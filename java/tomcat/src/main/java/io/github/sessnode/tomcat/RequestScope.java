@@ -230,7 +230,7 @@ final class RequestScope implements AsyncListener {
             fail(unavailable.cause);
         } else if (session instanceof SessnodeSession copy && holder(copy) == null) {
             copy.retain();
-            Holder holder = new Holder(request.getMethod(), request.getRequestURI());
+            Holder holder = new Holder(() -> request.getMethod() + request.getRequestURI());
             uses.add(new Use(copy, holder, copy.stored.lastFailure()));
             copy.stored.attributes.enter(holder);
         }

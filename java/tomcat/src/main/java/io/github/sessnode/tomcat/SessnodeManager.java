@@ -192,7 +192,7 @@ public final class SessnodeManager extends ManagerBase {
         Running now = running;
         if (now != null) {
             now.copies().evictUnused();
-            now.store().workers.current(); // This forgets the threads that have ended, which may keep another application in memory.
+            now.store().workers.forgetEnded();
         }
     }
 

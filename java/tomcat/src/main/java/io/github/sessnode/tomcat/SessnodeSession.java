@@ -158,7 +158,7 @@ final class SessnodeSession extends StandardSession {
     /** Tries again to store the objects that a commit has left out, unless a request will. */
     void commitPostponed() {
         try {
-            if (isValid && !isInUse() && stored.attributes.hasPostponed(false)) {
+            if (isValid && stored.attributes.hasPostponed(false) && !isInUse()) {
                 write(() -> { });
             }
         } catch (SessnodeException | IllegalStateException e) {

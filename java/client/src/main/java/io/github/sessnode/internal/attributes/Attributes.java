@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -67,6 +68,8 @@ public final class Attributes {
     private final Holder sole;
     volatile Object sessionMonitor; // This is null until guardedBy is called.
     volatile Supplier<List<Thread>> requestThreads = List::of;
+    /** This spares most sessions the periodic search for postponed objects. */
+    volatile boolean hasEverPostponed;
 
     // The monitor guards these fields and the entries.
     private final Map<String, Entry> entries = new HashMap<>(); // by stored name
@@ -134,16 +137,20 @@ public final class Attributes {
             return;
         }
         loaded = version;
-        values.keySet().forEach(this::entry);
-        for (Entry entry : entries.values()) {
+        for (String name : values.keySet()) {
+            entry(name);
+        }
+        for (Iterator<Entry> all = entries.values().iterator(); all.hasNext(); ) {
+            Entry entry = all.next();
             if (entry.committed == null || entry.committed.compareTo(version) <= 0) {
                 entry.committed = null;
                 entry.store(values.get(entry.name));
                 entry.settle();
             }
+            if (entry.isBlank() && !claims.isUsed(entry)) {
+                all.remove();
+            }
         }
-        entries.values().removeIf(e -> e.stored == null && e.held == null && e.committed == null && !e.isPending() && !e.sending
-                && !claims.isUsed(e));
     }
 
     /** Tells that this thread works for the session, and may pass objects to jobs. */
@@ -290,7 +297,8 @@ public final class Attributes {
 
     /** Reports whether an object is not stored because it was locked or kept changing. With {@code onlySet}, it must have been set. */
     public synchronized boolean hasPostponed(boolean onlySet) {
-        return entries.values().stream().anyMatch(entry -> entry.held != null && entry.held.postponed && (!onlySet || entry.isPending()));
+        return hasEverPostponed && entries.values().stream()
+                .anyMatch(entry -> entry.held != null && entry.held.postponed && (!onlySet || entry.isPending()));
     }
 
     /** Reports whether code outside any request has set or removed an attribute that is not stored yet. */
@@ -345,9 +353,13 @@ public final class Attributes {
      * @throws TimeoutException if the earlier changes are still open after the timeout
      */
     public synchronized Changes take(Snapshot snapshot, Duration timeout) throws TimeoutException {
-        awaitTurn(timeout);
+        if (taken) {
+            awaitTurn(timeout);
+        }
         Changes changes = new Changes(this, ++tick);
-        snapshot.changes.forEach(changes::examine);
+        for (Change change : snapshot.changes) {
+            changes.examine(change);
+        }
         taken = true;
         return changes;
     }

@@ -179,10 +179,14 @@ public final class Changes implements AutoCloseable {
                 return;
             }
             closed = true;
-            sent.forEach(outcome);
-            redundant.forEach(this::markStored);
-            sent.forEach(this::settle);
-            redundant.forEach(this::settle);
+            for (Change change : sent) {
+                outcome.accept(change);
+                settle(change);
+            }
+            for (Change change : redundant) {
+                markStored(change);
+                settle(change);
+            }
             attributes.endTurn();
         }
     }

@@ -40,6 +40,11 @@ final class Entry {
         return held != null || stored != null && unreadable == null && !isPending();
     }
 
+    /** Reports whether the entry knows no more than a new one would. */
+    boolean isBlank() {
+        return stored == null && held == null && committed == null && !isPending() && !sending;
+    }
+
     boolean needsReading() {
         return held == null && exists();
     }

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -26,12 +27,9 @@ public final class Holder {
     /** How long the request has waited for {@link Strangers}, with all of its objects. */
     volatile long waitedNanos;
     volatile List<Thread> threads = List.of(Thread.currentThread());
-    /** The method and the path of the request, or empty strings if they are unknown. */
-    private final Target target;
-    private volatile boolean wasSuspended;
-
-    private record Target(String method, String path) {
-    }
+    private final Supplier<String> pageSource;
+    /** This is null until the request is suspended. Other threads then need the page, and must not use the container's request. */
+    private volatile String suspendedPage;
 
     /** What a request has done with one attribute. */
     static final class Part {
@@ -46,14 +44,18 @@ public final class Holder {
     record Write(Held held, long tick) {
     }
 
-    /** Makes the holder of the request that this thread runs. Pass it to {@link Attributes#release} when the request ends. */
-    public Holder(String method, String path) {
-        target = new Target(method, path);
+    /**
+     * Makes the holder of the request that this thread runs. Pass it to {@link Attributes#release} when the request ends.
+     *
+     * @param pageSource returns the request's method followed by its path, which few requests need
+     */
+    public Holder(Supplier<String> pageSource) {
+        this.pageSource = pageSource;
     }
 
     /** Makes the holder of work that is no request, or whose page is unknown. */
     public Holder() {
-        this("", "");
+        this(() -> "");
     }
 
     /** Tells that this thread joins an asynchronous request. */
@@ -68,16 +70,16 @@ public final class Holder {
 
     /** Tells that the request goes on asynchronously. */
     public void suspend() {
-        wasSuspended = true;
+        suspendedPage = page();
     }
 
     String page() {
-        return target.method + target.path;
+        return suspendedPage == null ? pageSource.get() : suspendedPage;
     }
 
     /** Reports whether this asynchronous request is no GET, or repeats a writer's request, which may be null, as a double click does. */
     boolean isLikelyWriter(Holder writer) {
-        return wasSuspended && (!target.method.equals("GET") || writer != null && writer.wasSuspended && target.equals(writer.target));
+        return suspendedPage != null && (!suspendedPage.startsWith("GET/") || writer != null && suspendedPage.equals(writer.suspendedPage));
     }
 
     /** Returns the thread that runs the request, or null unless there is exactly one. */

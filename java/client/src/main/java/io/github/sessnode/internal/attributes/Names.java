@@ -26,7 +26,7 @@ final class Names {
 
     /** Refuses a name that would come back from the cluster as another one. */
     static void checkEncodable(String name) {
-        if (name.chars().anyMatch(c -> Character.isSurrogate((char) c)) && !StandardCharsets.UTF_8.newEncoder().canEncode(name)) {
+        if (!name.equals(new String(name.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8))) {
             throw new IllegalArgumentException("the attribute name has an unpaired surrogate; use a name that is valid Unicode");
         }
     }

@@ -338,6 +338,7 @@ final class Sampler {
             attributes.keepIfSet(holder, change);
         }
         if (!held.postponed) {
+            attributes.hasEverPostponed = true;
             held.postponedSinceNanos = System.nanoTime();
             held.postponed = true;
         }

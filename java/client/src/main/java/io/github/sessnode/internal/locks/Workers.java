@@ -104,6 +104,13 @@ public final class Workers {
         }
     }
 
+    /** Forgets the threads that have ended, which may keep another application in memory. */
+    public void forgetEnded() {
+        if (!known.keySet().stream().allMatch(Thread::isAlive)) {
+            current(); // The last census refers to them too.
+        }
+    }
+
     private Census takeCensus(boolean listsVirtual) {
         Census before = last;
         long threadsStarted = Census.countStartedThreads();
