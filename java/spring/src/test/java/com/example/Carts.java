@@ -21,6 +21,15 @@ public final class Carts {
         session.setAttribute("cart", cart);
     }
 
+    /** Gets the carts of two sessions, and moves the item of the second to the first. */
+    @SuppressWarnings("unchecked")
+    public static void takeOver(HttpSession session, HttpSession other, Runnable halfway) {
+        List<Object> cart = (List<Object>) session.getAttribute("cart");
+        List<Object> offer = (List<Object>) other.getAttribute("cart");
+        replace(Carts.class, cart, (String) offer.get(0), halfway);
+        session.setAttribute("cart", cart);
+    }
+
     /** Replaces the contents of a cart. Its lock hides that the cart is empty in between. */
     public static void replace(Object lock, List<Object> cart, String item, Runnable halfway) {
         synchronized (lock) {

@@ -61,9 +61,22 @@ class RequestsTest {
     @ParameterizedTest
     @ValueSource(strings = {"/replace-in-job", "/replace-in-asking-job"})
     void aRequestDoesNotSaveHalfOfTheJobThatItStarts(String path) throws InterruptedException {
+        assertOnlyWholeJobIsSaved(path + "?item=dates");
+    }
+
+    @Test
+    void aJobThatGetsTheCartsOfTwoSessionsIsRespectedInTheFirst() throws InterruptedException {
+        Browser other = new Browser();
+        other.page(a, "/add?item=dates");
+        other.page(a, "/keep");
+        Await.until("the request has ended", () -> Shop.KEPT.containsKey(other.id()));
+        assertOnlyWholeJobIsSaved("/take-over-in-job?from=" + other.id());
+    }
+
+    private void assertOnlyWholeJobIsSaved(String url) throws InterruptedException {
         browser.page(a, "/add?item=tea");
         Shop.Gate gate = Shop.Gate.close("dates");
-        var starting = browser.get(a, path + "?item=dates");
+        var starting = browser.get(a, url);
         gate.awaitRequest();
         Thread.sleep(200); // A request that did not wait would have saved the cart by now.
         String during = browser.page(b, "/cart");

@@ -16,6 +16,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.annotation.Bean;
@@ -170,6 +171,12 @@ class Shop {
             return startUntilItWaits(() -> Carts.replaceIn(session, item, () -> Gate.pass(item)));
         }
 
+        @GetMapping("/take-over-in-job")
+        String takeOverInJob(HttpSession session, @RequestParam("from") String from) throws InterruptedException {
+            HttpSession other = KEPT.remove(from);
+            return startUntilItWaits(() -> Carts.takeOver(session, other, () -> Gate.pass("dates")));
+        }
+
         @GetMapping("/replace-behind-flush")
         void replaceBehindFlush(HttpServletRequest request, HttpServletResponse response) throws IOException, InterruptedException {
             List<Object> cart = cartOf(request.getSession());
@@ -183,10 +190,11 @@ class Shop {
             flushed.complete(null);
         }
 
+        /** Returns once the job waits for a future. A wait for the cluster does not count. */
         private static String startUntilItWaits(Runnable task) throws InterruptedException {
             Thread job = new Thread(task);
             job.start();
-            while (job.isAlive() && job.getState() != Thread.State.WAITING) {
+            while (job.isAlive() && !(LockSupport.getBlocker(job) instanceof CompletableFuture.AsynchronousCompletionTask)) {
                 job.join(5);
             }
             return "started";

@@ -92,11 +92,6 @@ final class Claim {
         return same;
     }
 
-    /** Reports whether this job's thread has not got an object of another session since. */
-    boolean isNewestOfThread() {
-        return task.isNewest();
-    }
-
     boolean isCallers() {
         return holder.thread() == Thread.currentThread();
     }

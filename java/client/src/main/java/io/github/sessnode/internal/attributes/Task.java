@@ -12,13 +12,11 @@ import java.util.concurrent.atomic.AtomicReference;
  * @param method the application's outermost method, or "" if there is none
  * @param session a token that stands for the session
  * @param lastSession the token of the session from which the thread has last got an object at that place
- * @param newestSession the same for all places
  */
-record Task(String method, Object session, AtomicReference<Object> lastSession, AtomicReference<Object> newestSession) {
+record Task(String method, Object session, AtomicReference<Object> lastSession) {
     private static final int PLACES_MAX = 256;
     /** Its values have only the JDK's classes, so that a thread keeps neither a session nor a class loader alive. */
     private static final ThreadLocal<Map<Integer, AtomicReference<Object>>> BY_PLACE = ThreadLocal.withInitial(HashMap::new);
-    private static final ThreadLocal<AtomicReference<Object>> NEWEST = ThreadLocal.withInitial(AtomicReference::new);
 
     /** Notes that this thread now works for a session. */
     static Task begin(Object session) {
@@ -28,12 +26,7 @@ record Task(String method, Object session, AtomicReference<Object> lastSession, 
         }
         AtomicReference<Object> last = BY_PLACE.get().computeIfAbsent(place.frames().hashCode(), key -> new AtomicReference<>());
         last.set(session);
-        NEWEST.get().set(session);
-        return new Task(place.task(), session, last, NEWEST.get());
-    }
-
-    boolean isNewest() {
-        return newestSession.get() == session;
+        return new Task(place.task(), session, last);
     }
 
     /** Reports whether the thread, which runs the given method, still does this work. */

@@ -49,8 +49,7 @@ record Updates(Attributes attributes, Held held, Sample sample) {
 
     /** Reports whether the job that got the object last is between two writes under a lock. */
     boolean byLastJob() {
-        return held.jobs.stream().limit(1).filter(Claim::isNewestOfThread)
-                .anyMatch(job -> job.activity(attributes.frames, shape()).isUnfinished());
+        return held.jobs.stream().limit(1).anyMatch(job -> job.activity(attributes.frames, shape()).isUnfinished());
     }
 
     /**
