@@ -88,13 +88,8 @@ final class JobWait {
         return Verdict.WAITED;
     }
 
-    /** Where the wait is the only protection, one slow job must not end it, because the first after a start is often the slowest. */
     private Verdict storeRegardless() {
-        if (attributes.canHoldBack(held) || patience.wasOutlasted(page)) {
-            patience.noteWait(page, false);
-        } else {
-            patience.noteOutlasted(page);
-        }
+        patience.noteStoredRegardless(page, !attributes.canHoldBack(held));
         return warn(Verdict.WAITED);
     }
 

@@ -3,38 +3,62 @@ package io.github.sessnode.internal.locks;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * Learns which pages should wait for a job that may have their object. A page that starts jobs sees its object change during the wait.
  * One that changes its objects itself waits in vain for other users' jobs. A page is named by a request's method and path.
+ * A page that has stopped waiting tries again later, because its jobs may have been slow only for a while, as in a database's outage.
  */
 public final class Patience {
     private static final int PAGES_MAX = 64;
     private static final int WRITERS_MAX = 4_096;
     private static final int CREDIT_MAX = 4;
+    private static final long MEMORY_NANOS = TimeUnit.MINUTES.toNanos(10);
 
+    private final LongSupplier clock;
     private final Map<Integer, Waits> waits = new ConcurrentHashMap<>();
     private final Set<Integer> writers = ConcurrentHashMap.newKeySet();
 
     /** A wait that helps adds one to the credit, and a wait in vain takes one away. Waits that have begun together all count. */
-    private record Waits(int credit, boolean lastWasOutlasted) {
+    private record Waits(int credit, boolean lastWasOutlasted, long lastNanos) {
         Waits then(Waits next) {
-            return new Waits(Math.max(-1, Math.min(credit + next.credit, CREDIT_MAX)), next.lastWasOutlasted);
+            return new Waits(Math.max(-1, Math.min(credit + next.credit, CREDIT_MAX)), next.lastWasOutlasted, next.lastNanos);
         }
     }
 
+    /** The clock gives a monotonic time in nanoseconds. */
+    public Patience(LongSupplier clock) {
+        this.clock = clock;
+    }
+
     public boolean waits(String page) {
+        long now = clock.getAsLong();
+        waits.values().removeIf(old -> old.credit < 0 && now - old.lastNanos >= MEMORY_NANOS);
         Waits known = waits.get(keyOf(page));
         return known == null ? waits.size() < PAGES_MAX : known.credit >= 0;
     }
 
     public void noteWait(String page, boolean hasHelped) {
-        note(page, new Waits(hasHelped ? 1 : -1, false));
+        note(page, hasHelped ? 1 : -1, false);
     }
 
     /** Notes that a job has taken longer than the wait, without counting that against the page. */
     public void noteOutlasted(String page) {
-        note(page, new Waits(0, true));
+        note(page, 0, true);
+    }
+
+    /**
+     * Notes that a page has stored its object when its wait ran out. Where the wait is the object's only protection, one slow job does not
+     * count against the page, because the first after a start is often the slowest.
+     */
+    public void noteStoredRegardless(String page, boolean waitIsOnlyProtection) {
+        if (waitIsOnlyProtection && !wasOutlasted(page)) {
+            noteOutlasted(page);
+        } else {
+            noteWait(page, false);
+        }
     }
 
     public boolean wasOutlasted(String page) {
@@ -54,9 +78,9 @@ public final class Patience {
         return writers.size() >= WRITERS_MAX || writers.contains(keyOf(page));
     }
 
-    private void note(String page, Waits outcome) {
+    private void note(String page, int credit, boolean wasOutlasted) {
         if (waits.size() < PAGES_MAX || waits.containsKey(keyOf(page))) {
-            waits.merge(keyOf(page), outcome, Waits::then);
+            waits.merge(keyOf(page), new Waits(credit, wasOutlasted, clock.getAsLong()), Waits::then);
         }
     }
 

@@ -25,7 +25,7 @@ public final class Workers {
 
     private final LockFrames frames;
     private final Consumer<String> warnings;
-    private final Patience patience = new Patience();
+    private final Patience patience = new Patience(System::nanoTime);
     private final Map<Thread, Worker> known = new ConcurrentHashMap<>();
     private volatile Census last;
     private volatile long checkedNanos; // The last census was true at this time.

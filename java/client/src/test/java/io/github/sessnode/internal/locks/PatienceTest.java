@@ -3,11 +3,24 @@ package io.github.sessnode.internal.locks;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 final class PatienceTest {
-    private final Patience patience = new Patience();
+    private long nanos;
+    private final Patience patience = new Patience(() -> nanos);
+
+    @Test
+    void twoSlowJobsEndTheWaitsForTenMinutes() {
+        patience.noteStoredRegardless("POST/pay", true);
+        assertTrue(patience.waits("POST/pay"));
+        patience.noteStoredRegardless("POST/pay", true);
+        nanos += TimeUnit.MINUTES.toNanos(9);
+        assertFalse(patience.waits("POST/pay"));
+        nanos += TimeUnit.MINUTES.toNanos(1);
+        assertTrue(patience.waits("POST/pay"));
+    }
 
     @Test
     void pageThatHasWaitedInVainStopsWaitingWhateverItsIds() {
