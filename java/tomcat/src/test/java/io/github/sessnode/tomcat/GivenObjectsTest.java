@@ -106,8 +106,7 @@ final class GivenObjectsTest {
         return start(path, (request, response) -> {
             HttpSession session = request.getSession();
             Ledger fresh = new Ledger();
-            Server.JOBS.execute(Jobs.booking(fresh, pause::hold));
-            awaitRest(pause::isParked);
+            startJob(Jobs.booking(fresh, pause::hold), pause);
             session.setAttribute(name, fresh);
             return null;
         });
@@ -294,10 +293,14 @@ final class GivenObjectsTest {
         return startJob(Jobs.booking(new Ledger(), halfway::hold));
     }
 
-    /** Runs a job on a thread of its own, and returns once it rests halfway. */
     private CompletableFuture<?> startJob(Runnable task) throws InterruptedException {
+        return startJob(task, halfway);
+    }
+
+    /** Runs a job on a thread of its own, and returns once it rests at a pause. */
+    private static CompletableFuture<?> startJob(Runnable task, Pause pause) throws InterruptedException {
         var job = CompletableFuture.runAsync(task, Server.JOBS);
-        awaitRest(halfway::isParked);
+        awaitRest(pause::isParked);
         return job;
     }
 

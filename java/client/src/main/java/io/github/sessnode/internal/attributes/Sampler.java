@@ -33,6 +33,7 @@ final class Sampler {
     private final Change change;
     private final Held held;
     private final boolean callerHoldsLock;
+    private final boolean callerHoldsValue;
     private final Stage stage;
     private final Strangers strangers;
 
@@ -87,6 +88,7 @@ final class Sampler {
         this.change = change;
         this.held = change.held;
         this.callerHoldsLock = callerHoldsLock;
+        callerHoldsValue = Thread.holdsLock(held.value);
         strangers = new Strangers(attributes, holder, change, stage);
     }
 
@@ -119,7 +121,7 @@ final class Sampler {
                 return Sample.of(sharing.baseline());
             }
             change.sampledTick = sharing.tick();
-            Sample sample = sharing.isNone() || Thread.holdsLock(held.value) ? direct() : observe(sharing);
+            Sample sample = sharing.isNone() || callerHoldsValue ? direct() : observe(sharing);
             switch (examine(sample, sharing)) {
                 case ACCEPT:
                     return accept(sample);
@@ -138,7 +140,7 @@ final class Sampler {
                 default:
                     break;
             }
-            if (round > 0 && !sharing.isNone()) {
+            if (round > 0 && round < ROUNDS_MAX && !sharing.isNone()) {
                 Probe.await(new CompletableFuture<>(), INTERVAL_MILLIS);
             }
         }
@@ -154,7 +156,7 @@ final class Sampler {
             return isLeftToOthers(null, sharing) ? Step.SKIP : examineShared(null, sharing);
         }
         boolean harmless = isHarmless(sample, sharing);
-        if (Thread.holdsLock(held.value)) {
+        if (callerHoldsValue) {
             return !harmless && isUnfinished(sample) ? Step.SKIP : Step.ACCEPT;
         }
         if (harmless) {
@@ -219,8 +221,7 @@ final class Sampler {
             return monitor.sampleInside();
         }
         Sample sample = monitor.sampleRegardless();
-        if (callerHoldsLock || Thread.holdsLock(held.value)
-                || Arrays.equals(sample.bytes(), held.baseline) || !strangers.mayHoldMonitor()) {
+        if (callerHoldsLock || callerHoldsValue || Arrays.equals(sample.bytes(), held.baseline) || !strangers.mayHoldMonitor()) {
             return sample;
         }
         Sample confirmed = monitor.confirm(sample);
