@@ -190,11 +190,16 @@ class Shop {
             flushed.complete(null);
         }
 
-        /** Returns once the job waits for a future. A wait for the cluster does not count. */
+        /** A wait for the cluster does not count. */
+        private static boolean joinsFuture(Thread job) {
+            return LockSupport.getBlocker(job) instanceof CompletableFuture.AsynchronousCompletionTask
+                    && job.getState() == Thread.State.WAITING;
+        }
+
         private static String startUntilItWaits(Runnable task) throws InterruptedException {
             Thread job = new Thread(task);
             job.start();
-            while (job.isAlive() && !(LockSupport.getBlocker(job) instanceof CompletableFuture.AsynchronousCompletionTask)) {
+            while (job.isAlive() && !joinsFuture(job)) {
                 job.join(5);
             }
             return "started";

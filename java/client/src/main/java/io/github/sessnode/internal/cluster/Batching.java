@@ -10,7 +10,7 @@ final class Batching {
     /** With fewer requests at the nodes, the wait for the next reply would be a large part of a round trip. */
     static final int WRITTEN_CALLS_MIN = 4;
     static final int BUSY_CALLS_PER_TICK = 8;
-    /** An I/O thread that is left requests sleeps no longer than this, because all replies may be late. */
+    /** While callers leave their requests to the I/O thread, it sleeps no longer than this, because all replies may be late. */
     static final int DELAY_MAX_MILLIS = 1;
 
     private final AtomicInteger unwrittenCalls = new AtomicInteger();
