@@ -1,5 +1,6 @@
 package io.github.sessnode.internal.locks;
 
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -12,19 +13,24 @@ import java.util.function.LongSupplier;
  * A page that has stopped waiting tries again later, because its jobs may have been slow only for a while, as in a database's outage.
  */
 public final class Patience {
-    private static final int PAGES_MAX = 64;
-    private static final int WRITERS_MAX = 4_096;
+    private static final int PAGES_MAX = 4_096;
+    /** This limits the stalls of a site whose paths are all different, such as a wiki. */
+    private static final int UNHELPED_PAGES_MAX = 64;
     private static final int CREDIT_MAX = 4;
     private static final long MEMORY_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     private final LongSupplier clock;
-    private final Map<Integer, Waits> waits = new ConcurrentHashMap<>();
+    private final Map<Integer, Waits> waits = new LinkedHashMap<>(16, 0.75f, true); // The least recently used is first.
     private final Set<Integer> writers = ConcurrentHashMap.newKeySet();
 
     /** A wait that helps adds one to the credit, and a wait in vain takes one away. Waits that have begun together all count. */
     private record Waits(int credit, boolean lastWasOutlasted, long lastNanos) {
         Waits then(Waits next) {
             return new Waits(Math.max(-1, Math.min(credit + next.credit, CREDIT_MAX)), next.lastWasOutlasted, next.lastNanos);
+        }
+
+        boolean isRecent(long nowNanos) {
+            return nowNanos - lastNanos < MEMORY_NANOS;
         }
     }
 
@@ -33,11 +39,13 @@ public final class Patience {
         this.clock = clock;
     }
 
-    public boolean waits(String page) {
+    public synchronized boolean waits(String page) {
+        Waits known = recall(page);
+        if (known != null) {
+            return known.credit >= 0;
+        }
         long now = clock.getAsLong();
-        waits.values().removeIf(old -> old.credit < 0 && now - old.lastNanos >= MEMORY_NANOS);
-        Waits known = waits.get(keyOf(page));
-        return known == null ? waits.size() < PAGES_MAX : known.credit >= 0;
+        return waits.values().stream().filter(other -> other.credit <= 0 && other.isRecent(now)).count() < UNHELPED_PAGES_MAX;
     }
 
     public void noteWait(String page, boolean hasHelped) {
@@ -61,8 +69,8 @@ public final class Patience {
         }
     }
 
-    public boolean wasOutlasted(String page) {
-        Waits known = waits.get(keyOf(page));
+    public synchronized boolean wasOutlasted(String page) {
+        Waits known = recall(page);
         return known != null && known.lastWasOutlasted;
     }
 
@@ -75,13 +83,22 @@ public final class Patience {
 
     /** Reports whether a page changes objects itself. Once there are too many such pages to remember, that is assumed of all. */
     public boolean isWriter(String page) {
-        return writers.size() >= WRITERS_MAX || writers.contains(keyOf(page));
+        return writers.size() >= PAGES_MAX || writers.contains(keyOf(page));
     }
 
-    private void note(String page, int credit, boolean wasOutlasted) {
-        if (waits.size() < PAGES_MAX || waits.containsKey(keyOf(page))) {
-            waits.merge(keyOf(page), new Waits(credit, wasOutlasted, clock.getAsLong()), Waits::then);
+    private synchronized void note(String page, int credit, boolean wasOutlasted) {
+        Waits known = recall(page);
+        Waits latest = new Waits(credit, wasOutlasted, clock.getAsLong());
+        waits.put(keyOf(page), known == null ? latest : known.then(latest));
+        if (waits.size() > PAGES_MAX) {
+            waits.remove(waits.keySet().iterator().next());
         }
+    }
+
+    /** Returns a page's waits, or null if it has none or stopped waiting long ago. */
+    private Waits recall(String page) {
+        Waits known = waits.get(keyOf(page));
+        return known != null && (known.credit >= 0 || known.isRecent(clock.getAsLong())) ? known : null;
     }
 
     /** Returns a hash of the segments that have no digits, because the others are usually ids. */

@@ -61,6 +61,22 @@ final class PatienceTest {
     }
 
     @Test
+    void pagesWhoseWaitsHelpDoNotKeepOthersFromWaiting() {
+        IntStream.range(0, 5_000).forEach(length -> patience.noteWait("POST/export/" + "a".repeat(length), true));
+        assertTrue(patience.waits("POST/pay"));
+        patience.noteWait("POST/pay", false);
+        assertFalse(patience.waits("POST/pay"));
+    }
+
+    @Test
+    void pagesWithLongJobsKeepOthersFromWaitingForTenMinutes() {
+        IntStream.range(0, 64).forEach(length -> patience.noteOutlasted("POST/import/" + "a".repeat(length)));
+        assertFalse(patience.waits("POST/pay"));
+        nanos += TimeUnit.MINUTES.toNanos(10);
+        assertTrue(patience.waits("POST/pay"));
+    }
+
+    @Test
     void endlessPathsCauseALimitedNumberOfWaits() {
         patience.noteWait("POST/pay", true);
         IntStream.range(0, 64).forEach(length -> patience.noteWait("GET/wiki/" + "a".repeat(length), false));
