@@ -61,13 +61,13 @@ public final class Commit {
 
     /** Sets an attribute. Its name must not be empty. The array is not copied, so do not modify it afterwards. */
     public Commit set(String name, byte[] value) {
-        changes.put(checkName(name), Objects.requireNonNull(value, "value"));
+        changes.put(CommitRequest.checkName(name), Objects.requireNonNull(value, "value"));
         return this;
     }
 
     /** Removes an attribute. */
     public Commit remove(String name) {
-        changes.put(checkName(name), null);
+        changes.put(CommitRequest.checkName(name), null);
         return this;
     }
 
@@ -226,16 +226,6 @@ public final class Commit {
             settings = new SessionRecord.Settings(expiry == null ? 0 : expiry.idleNanos(), deadline, stamp);
         }
         return new Committed(stamp, SessionVersion.after(base, idAfter(), stamp, settings, changes));
-    }
-
-    /** UTF-8 would turn an unpaired surrogate into a question mark, and so store the value under another name. */
-    private static String checkName(String name) {
-        for (int i = 0; i < name.length(); i += Character.charCount(name.codePointAt(i))) {
-            if (Character.isSurrogate(name.charAt(i)) && Character.isBmpCodePoint(name.codePointAt(i))) {
-                throw new IllegalArgumentException("the name of an attribute has an unpaired surrogate at index " + i);
-            }
-        }
-        return name;
     }
 
     private static long nanos(String what, Duration duration) {

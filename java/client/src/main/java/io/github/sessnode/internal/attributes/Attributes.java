@@ -7,6 +7,7 @@ import io.github.sessnode.internal.attributes.Entry.Reading;
 import io.github.sessnode.internal.attributes.Holder.Write;
 import io.github.sessnode.internal.attributes.Sampler.Sharing;
 import io.github.sessnode.internal.attributes.Snapshot.Stage;
+import io.github.sessnode.internal.codec.CommitRequest;
 import io.github.sessnode.internal.locks.Evidence;
 import io.github.sessnode.internal.locks.LockFrames;
 import io.github.sessnode.internal.locks.Offspring;
@@ -216,7 +217,7 @@ public final class Attributes {
      */
     public Object set(Holder holder, String name, Object value) {
         if (value != null) {
-            Names.checkEncodable(name);
+            CommitRequest.checkName(name);
             enter(holder);
         }
         return put(holder, Names.stored(name), value, false);
@@ -353,9 +354,7 @@ public final class Attributes {
      * @throws TimeoutException if the earlier changes are still open after the timeout
      */
     public synchronized Changes take(Snapshot snapshot, Duration timeout) throws TimeoutException {
-        if (taken) {
-            awaitTurn(timeout);
-        }
+        awaitTurn(timeout);
         Changes changes = new Changes(this, ++tick);
         for (Change change : snapshot.changes) {
             changes.examine(change);

@@ -1,7 +1,5 @@
 package io.github.sessnode.internal.attributes;
 
-import java.nio.charset.StandardCharsets;
-
 /**
  * Maps the application's attribute names to stored names, one to one. Nodes reserve the prefix {@code sessnode:} and refuse the empty
  * name, so a name that is empty or has that prefix, after any number of {@code ~}, is stored with one more {@code ~} in front.
@@ -22,13 +20,6 @@ final class Names {
 
     static String visible(String stored) {
         return stored.startsWith("~") && needsEscape(stored) ? stored.substring(1) : stored;
-    }
-
-    /** Refuses a name that would come back from the cluster as another one. */
-    static void checkEncodable(String name) {
-        if (!name.equals(new String(name.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8))) {
-            throw new IllegalArgumentException("the attribute name has an unpaired surrogate; use a name that is valid Unicode");
-        }
     }
 
     private static boolean needsEscape(String name) {

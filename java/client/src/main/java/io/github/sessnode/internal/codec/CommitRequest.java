@@ -20,6 +20,16 @@ public record CommitRequest(String application, String id, Kind kind, Durability
     public record Expiry(long idleNanos, long lifetimeNanos) {
     }
 
+    /** Returns an attribute's name, unless it has an unpaired surrogate, which UTF-8 would turn into a question mark. */
+    public static String checkName(String name) {
+        for (int i = 0; i < name.length(); i += Character.charCount(name.codePointAt(i))) {
+            if (Character.isSurrogate(name.charAt(i)) && Character.isBmpCodePoint(name.codePointAt(i))) {
+                throw new IllegalArgumentException("the name of an attribute has an unpaired surrogate at index " + i);
+            }
+        }
+        return name;
+    }
+
     @Override
     public int flag() {
         return 1 << 1;
