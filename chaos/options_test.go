@@ -40,6 +40,13 @@ func TestRandomFaultsOutlastAFailover(t *testing.T) {
 	}
 }
 
+func TestLoadWithoutRoomForAFaultIsRefused(t *testing.T) {
+	o := Options{Dir: "x", Length: 2 * time.Second}.withDefaults()
+	if schedule, err := o.drawSchedule(); !errors.Is(err, ErrOptions) {
+		t.Errorf("got the schedule %v and the error %v, want ErrOptions", schedule, err)
+	}
+}
+
 func TestNoRouteMustBeShorterThanTheLeaseOfTheRun(t *testing.T) {
 	schedule := Schedule{{At: time.Second, Kind: NoRoute, Whom: []string{Everybody}, For: 200 * time.Millisecond}}
 	for lease, want := range map[time.Duration]error{100 * time.Millisecond: ErrSchedule, time.Second: nil} {

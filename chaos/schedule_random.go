@@ -57,7 +57,10 @@ func (o Options) drawSchedule() (Schedule, error) {
 	}
 	stretch := check.FailoverLimit(o.Lease).Seconds() / severeMin.Seconds()
 	if stretch <= 1 {
-		return draw(o.Seed, o.Nodes, o.Clients, o.Length), nil
+		if all := draw(o.Seed, o.Nodes, o.Clients, o.Length); len(all) > 0 {
+			return all, nil
+		}
+		return nil, fmt.Errorf("%w: a load of %v is too short for a random fault: choose a longer one, such as %v", ErrOptions, o.Length, lengthDefault)
 	}
 	scale := func(d time.Duration, by float64) time.Duration { return time.Duration(float64(d) * by).Round(tick) }
 	all := draw(o.Seed, o.Nodes, o.Clients, scale(o.Length, 1/stretch))
