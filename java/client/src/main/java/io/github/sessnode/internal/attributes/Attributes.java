@@ -641,6 +641,9 @@ public final class Attributes {
             entry.held = known != null && known.local == local ? known : new Held(entry, value, local);
             entry.held.writtenTick = tick;
             handOut(holder, entry);
+            if (holder == null) {
+                entry.held.callersJobs().forEach(job -> job.hasSet = true);
+            }
         }
         if (holder == null) {
             leftToAnyone = true;

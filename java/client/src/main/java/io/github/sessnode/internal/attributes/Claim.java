@@ -25,6 +25,10 @@ final class Claim {
     volatile Probe<Sample> first;
     /** Whether the object is still being examined, so that the application does not have it yet. */
     volatile boolean isPending;
+    /** Whether a job has set the object since its last commit. */
+    volatile boolean hasSet;
+    /** Whether a job is committing what it has set. Its update has then ended, whatever locks it holds. */
+    volatile boolean isSetting;
 
     private final long startNanos = System.nanoTime();
     /** The claim of a job counts only while its thread runs this task. It is null for a request. */
@@ -77,6 +81,11 @@ final class Claim {
         boolean wasWaiting = committer != null && committer.startNanos - startNanos > TOGETHER_NANOS
                 && innocentUntilNanos - committer.startNanos >= 0;
         return !wasWaiting && Progress.mayAwaitWorker(holder.thread());
+    }
+
+    void beginCommit() {
+        isSetting = hasSet;
+        hasSet = false;
     }
 
     boolean wasLookedAt() {

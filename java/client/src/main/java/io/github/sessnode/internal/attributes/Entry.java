@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /** The state of one attribute. The monitor of its {@link Attributes} guards it. */
 final class Entry {
@@ -106,15 +107,18 @@ final class Entry {
         volatile long postponedSinceNanos;
         volatile boolean sampleScheduled; // The Observer sets this under the monitor of this record.
         volatile Probe<Sample> stuckSample;
-        volatile Probe<Boolean> stuckPass;
+        volatile Updates.Pass stuckPass;
         volatile Probe<Boolean> stuckAtValue;
-        volatile Object passing; // The last check for locks has reached this monitor.
 
         Held(Entry entry, Object value, boolean local) {
             this.value = value;
             this.local = local;
-            passing = value;
             mutable = !local && !Names.isReserved(entry.name) && !Serializer.isImmutable(value);
+        }
+
+        /** Returns the claims of the job that this thread runs. */
+        Stream<Claim> callersJobs() {
+            return jobs.stream().filter(Claim::isCallers);
         }
     }
 }

@@ -102,9 +102,12 @@ final class Sampler {
             return Sample.of(first.baseline());
         }
         Sampler sampler = new Sampler(attributes, holder, change, callerHoldsLock, stage);
+        List<Claim> ownJobs = holder == null ? held.callersJobs().toList() : List.of();
+        ownJobs.forEach(Claim::beginCommit);
         try {
             return sampler.search(first);
         } finally {
+            ownJobs.forEach(job -> job.isSetting = false);
             if (sampler.closedAdmission) {
                 attributes.admission.reopen();
             }

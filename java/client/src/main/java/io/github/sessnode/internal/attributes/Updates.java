@@ -9,37 +9,45 @@ import io.github.sessnode.internal.locks.Shape;
 import io.github.sessnode.internal.locks.Sighting;
 import io.github.sessnode.internal.locks.Workers;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Looks for signs that a thread is in the middle of an update of one object, of which there is a sample. */
 record Updates(Attributes attributes, Held held, Sample sample) {
+    /** A probe that passes through monitors, and the one that it has reached. Several may run for one object. */
+    record Pass(Probe<Boolean> probe, AtomicReference<Object> reached) {
+        /** Returns the monitor that holds the probe up, or null. */
+        Object obstacle() {
+            return probe.isStuck() ? reached.get() : null;
+        }
+    }
+
     /** Reports whether another thread holds a lock inside the value, or one of those that applications usually take. */
     boolean isLocked() {
         List<Object> locks = Stream.concat(sample.parts().stream(), attributes.likelyLocks().stream())
                 .filter(lock -> !Thread.holdsLock(lock)).toList();
-        Probe<Boolean> probe = held.stuckPass;
-        if (probe != null && probe.isStuck() && !Thread.holdsLock(held.passing)
-                || locks.stream().anyMatch(Locks::isTaken)) {
+        Object obstacle = obstacle();
+        if (obstacle != null && !Thread.holdsLock(obstacle) || locks.stream().anyMatch(Locks::isTaken)) {
             return true;
         }
-        probe = new Probe<>(() -> locks.stream().allMatch(lock -> {
-            held.passing = lock;
+        AtomicReference<Object> reached = new AtomicReference<>(held.value);
+        Probe<Boolean> probe = new Probe<>(() -> locks.stream().allMatch(lock -> {
+            reached.set(lock);
             return Locks.pass(lock);
         }));
-        held.stuckPass = probe.await() == null ? probe : null;
+        held.stuckPass = probe.await() == null ? new Pass(probe, reached) : null;
         return probe.await() == null;
     }
 
     /** Reports, after {@link #isLocked}, whether the lock shows that a thread without a claim has the object. */
     boolean byStranger(Predicate<Thread> mayHaveWritten) {
-        Probe<Boolean> probe = held.stuckPass;
-        Object monitor = probe != null && probe.isStuck() ? held.passing : null;
+        Object monitor = obstacle();
         // The lock may be held for another reason, but we cannot look at a hidden thread to find out.
         return workersUpdating(shape(), Evidence.CERTAIN).anyMatch(mayHaveWritten) || attributes.workers.hasHidden()
                 && (sample.parts().stream().anyMatch(part -> part == monitor || Locks.isTakenInside(part))
                         || monitor != null && monitor == attributes.sessionMonitor
-                                && attributes.requestThreads.get().stream().noneMatch(this::holdsLock) && probe.isStuck());
+                                && attributes.requestThreads.get().stream().noneMatch(this::holdsLock) && obstacle() == monitor);
     }
 
     /** Reports whether this thread holds a lock, and is between two writes. */
@@ -72,7 +80,7 @@ record Updates(Attributes attributes, Held held, Sample sample) {
         // Jobs that share an object respect only each other's certain locks, because otherwise neither would ever store it.
         boolean amongJobs = insists && held.jobs.stream().anyMatch(Claim::isCallers);
         for (Claim job : held.jobs) {
-            if (attributes.commitsLater && job.mayHaveWritten() && !Locks.waitsForCaller(job.holder.thread())) {
+            if (attributes.commitsLater && !job.isSetting && job.mayHaveWritten() && !Locks.waitsForCaller(job.holder.thread())) {
                 Activity activity = job.activity(attributes.frames, shape);
                 if (amongJobs ? !overdue && activity.locking() == Evidence.CERTAIN : activity.holdsBack(suspects, !overdue)) {
                     return true;
@@ -96,6 +104,11 @@ record Updates(Attributes attributes, Held held, Sample sample) {
         Workers workers = attributes.workers;
         return workers.lookAgain(workers.current().all()).stream().filter(sighting -> sighting.isUpdating(shape, leastLocking))
                 .map(Sighting::thread);
+    }
+
+    private Object obstacle() {
+        Pass pass = held.stuckPass;
+        return pass == null ? null : pass.obstacle();
     }
 
     private boolean holdsLock(Thread thread) {
