@@ -3,12 +3,15 @@ package io.github.sessnode.tomcat;
 import io.github.sessnode.Attribute;
 import io.github.sessnode.SessionEndedException;
 import io.github.sessnode.SessionVersion;
+import java.lang.ref.WeakReference;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.catalina.Session;
@@ -22,6 +25,11 @@ final class Copies {
     private final byte[] contextName;
     /** The manager's own map, by cookie id, so that JMX and the manager application find the copies. */
     private final Map<String, Session> sessions;
+    /**
+     * The evicted copies that a job may have kept. Requests must get the same object again, or its monitor would not exclude them. Each key
+     * is the copy's own id, so an entry goes with its copy.
+     */
+    private final Map<String, WeakReference<SessnodeSession>> evicted = Collections.synchronizedMap(new WeakHashMap<>());
     private final AtomicBoolean trimming = new AtomicBoolean();
 
     private record Candidate(SessnodeSession session, boolean watched, long unusedNanos) {
@@ -35,7 +43,8 @@ final class Copies {
 
     /** Returns the copy of a session without asking the cluster, or null. */
     SessnodeSession get(String storedId) {
-        return (SessnodeSession) sessions.get(store.ids.cookie(storedId));
+        String cookieId = store.ids.cookie(storedId);
+        return sessions.get(cookieId) instanceof SessnodeSession copy ? copy : readmit(cookieId);
     }
 
     /** Returns the session as its primary has it, or null if this context has no such session. */
@@ -136,6 +145,24 @@ final class Copies {
         sessions.clear();
     }
 
+    /** Takes an evicted copy back, or returns null if none is left. */
+    private SessnodeSession readmit(String cookieId) {
+        WeakReference<SessnodeSession> reference = evicted.get(cookieId);
+        SessnodeSession copy = reference == null ? null : reference.get();
+        if (copy == null || !copy.isUsableAs(cookieId)) {
+            return null;
+        }
+        if (sessions.putIfAbsent(cookieId, copy) instanceof SessnodeSession other) {
+            return other;
+        }
+        if (!copy.isUsableAs(cookieId)) { // It was dropped meanwhile.
+            sessions.remove(cookieId, copy);
+            return null;
+        }
+        added(copy);
+        return copy;
+    }
+
     private List<Candidate> unused() {
         long now = System.nanoTime();
         List<Candidate> candidates = new ArrayList<>();
@@ -152,6 +179,8 @@ final class Copies {
         if (copy.isInUse()) {
             return;
         }
+        evicted.remove(copy.getIdInternal()); // The map would keep the key of an earlier copy.
+        evicted.put(copy.getIdInternal(), new WeakReference<>(copy));
         store.manager.remove(copy);
         if (candidate.watched()) {
             store.warnOnce("more than maxCopies sessions have WebSockets or local attributes, which are now closed and unbound", null);

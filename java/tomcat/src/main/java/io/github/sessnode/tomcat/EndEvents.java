@@ -121,8 +121,10 @@ final class EndEvents implements LifecycleListener {
         if (event.kind() == SessionEvent.Kind.DESTROYED && markAgeMillis < MARK_AGE_MAX_MILLIS) {
             return; // invalidate() has run the listeners
         }
+        // Only this server's own objects have their transient fields, such as a timer that must be cancelled.
+        SessnodeSession copy = copies.get(event.sessionId());
+        SessnodeSession session = copy != null && copy.reserveForEnd(contents) ? copy : new SessnodeSession(store, event.sessionId());
         // A listener that throws would throw again, so the event counts as handled.
-        SessnodeSession session = new SessnodeSession(store, event.sessionId());
-        store.callApplication(() -> session.expireWith(contents, event.lastAccessed().toEpochMilli()));
+        session.expireWith(contents, event.lastAccessed().toEpochMilli());
     }
 }

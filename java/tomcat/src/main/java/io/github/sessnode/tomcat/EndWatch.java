@@ -2,9 +2,13 @@ package io.github.sessnode.tomcat;
 
 import io.github.sessnode.SessionVersion;
 import io.github.sessnode.Watch;
+import java.util.concurrent.TimeUnit;
 
-/** Drops a copy as soon as its session ends on any server. It follows the changes of id that this server makes. */
+/** Drops a copy when its session ends on any server. It follows the changes of id that this server makes. */
 final class EndWatch {
+    /** After a timeout the copy stays this long, so that the listeners find its local values if the event comes to this server. */
+    private static final int EVENT_WAIT_MILLIS = 2_000;
+
     private final Store store;
     private final SessnodeSession session;
 
@@ -24,7 +28,13 @@ final class EndWatch {
             stop();
             String id = version.id();
             watchedId = id;
-            watch = store.client.watch(id, end -> ended(id));
+            watch = store.client.watch(id, end -> {
+                if (end == Watch.End.EXPIRED) {
+                    store.timer.schedule(() -> ended(id), EVENT_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+                } else {
+                    ended(id);
+                }
+            });
         }
     }
 

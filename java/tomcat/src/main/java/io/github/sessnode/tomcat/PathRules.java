@@ -4,12 +4,14 @@ import jakarta.servlet.ServletException;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.catalina.Context;
 import org.apache.catalina.Pipeline;
 import org.apache.catalina.Valve;
 import org.apache.catalina.connector.Request;
 import org.apache.catalina.connector.Response;
 import org.apache.catalina.core.StandardPipeline;
+import org.apache.catalina.valves.rewrite.RewriteValve;
 
 /**
  * Applies a context's skipPaths and peekPaths. Other valves ask for the session before its {@link RequestScope} opens, and Tomcat does
@@ -17,6 +19,8 @@ import org.apache.catalina.core.StandardPipeline;
  */
 final class PathRules implements Valve {
     private static final String ARRIVED_AS_PEEK = PathRules.class.getName();
+    private static final String SKIPPED = ARRIVED_AS_PEEK + ".skipped";
+    private static final String ACCESS_OPEN = ARRIVED_AS_PEEK + ".accessOpen";
 
     private final Context context;
     private final Settings settings;
@@ -59,7 +63,19 @@ final class PathRules implements Valve {
 
     /** Reports whether a request, which may be null, loads no session. A protected path needs the principal in the session. */
     boolean skips(Request request) {
-        return matches(settings.skipPaths, request) && context.getRealm().findSecurityConstraints(request, context) == null;
+        return settings.skipPaths != null && request != null && (request.getNote(SKIPPED) == this || matches(settings.skipPaths, request))
+                && context.getRealm().findSecurityConstraints(request, context) == null;
+    }
+
+    /**
+     * Tells that a request reaches its context, whose own valves cannot end a skip by rewriting the path. It reports whether an earlier
+     * lookup has left it to the scope to count the access.
+     */
+    boolean enterContext(Request request) {
+        if (skips(request)) {
+            request.setNote(SKIPPED, this);
+        }
+        return pipeline != null && request.getNote(ACCESS_OPEN) == this;
     }
 
     /** Reports whether a request is no access, by its path before or after a valve has rewritten it. */
@@ -80,9 +96,17 @@ final class PathRules implements Valve {
         return pipeline != null && request() == null && RequestScope.current() == null;
     }
 
-    /** Reports whether a lookup outside a scope counts as an access. */
+    /** Decides whether a lookup outside a scope counts as an access. If the host may rewrite the path, that is left to the scope. */
     boolean isAccess() {
-        return request() == null ? !defersAccess() : !peeks(request());
+        Request request = request();
+        if (request == null) {
+            return !defersAccess();
+        }
+        if (Stream.of(context.getParent().getPipeline().getValves()).anyMatch(RewriteValve.class::isInstance)) {
+            request.setNote(ACCESS_OPEN, this);
+            return false;
+        }
+        return !peeks(request);
     }
 
     /** Tells that a request is complete. Access logs run after all valves, and would load a skipped session to print its id. */

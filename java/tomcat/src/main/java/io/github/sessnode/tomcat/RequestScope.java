@@ -327,8 +327,13 @@ final class RequestScope implements AsyncListener {
         String storedId = CookieIds.stored(cookieId);
         skips = store.paths.skips(request);
         peeks = store.paths.peeks(request);
-        if (store.settings.lock && storedId != null && !skips && !peeks) {
-            lock(storedId);
+        boolean isAccessOpen = store.paths.enterContext(request);
+        if (storedId != null && !skips && !peeks) {
+            if (store.settings.lock) {
+                lock(storedId);
+            } else if (isAccessOpen) {
+                find(store, copies, storedId);
+            }
         }
         Session session = request.getSessionInternal(false);
         use(session);

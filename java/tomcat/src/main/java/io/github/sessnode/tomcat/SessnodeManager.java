@@ -290,7 +290,7 @@ public final class SessnodeManager extends ManagerBase {
         } finally {
             if (running == null && store != null) {
                 store.paths.remove();
-                store.client.close();
+                store.close();
             }
             thread.setContextClassLoader(application);
         }
@@ -307,7 +307,7 @@ public final class SessnodeManager extends ManagerBase {
             now.valve().detach(getContext().getParent());
             now.store().paths.remove();
             now.copies().clear();
-            now.store().client.close();
+            now.store().close();
         }
         super.stopInternal();
     }

@@ -3,7 +3,6 @@ package io.github.sessnode.tomcat;
 import io.github.sessnode.SessionEndedException;
 import io.github.sessnode.SessionVersion;
 import io.github.sessnode.SessnodeException;
-import io.github.sessnode.Stamp;
 import io.github.sessnode.internal.attributes.Attributes;
 import io.github.sessnode.internal.attributes.Holder;
 import io.github.sessnode.internal.attributes.Labels;
@@ -36,6 +35,7 @@ import org.apache.catalina.session.StandardSession;
 final class SessnodeSession extends StandardSession {
     private static final long serialVersionUID = 1;
     private static final String WEBSOCKET_PACKAGE = "org.apache.tomcat.websocket.";
+    private static final StackWalker CALLERS = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
 
     final transient StoredSession stored;
     private final transient Store store;
@@ -43,11 +43,12 @@ final class SessnodeSession extends StandardSession {
     private final transient Login login;
     private final transient EndWatch watch;
 
-    /** Guards the four fields below, and changes of the id. Tomcat holds the session's own monitor while listeners run. */
+    /** Guards the five fields below, and changes of the id. Tomcat holds the session's own monitor while listeners run. */
     private final transient Object usage = new Object();
     private int users;
     private boolean usedOutsideScope;
     private boolean endsWhenUnused;
+    private boolean endsByEvent;
     /** The threads that have loaded the session, and are between {@link #access} and {@link #endAccess}. */
     private final transient List<Thread> accessing = new ArrayList<>(1);
 
@@ -85,11 +86,26 @@ final class SessnodeSession extends StandardSession {
         setTimes(version.lastAccessed().toEpochMilli());
     }
 
+    /** Reserves this copy for {@link #expireWith}, and reports whether that was possible. A copy in use must fail its requests instead. */
+    boolean reserveForEnd(Map<String, byte[]> contents) {
+        boolean isSame = creationTime == Times.decode(contents.get(StoredSession.CREATED), 0); // An expired id can be used again.
+        synchronized (usage) {
+            if (!isSame || !isValid || users > 0 || endsByEvent || stored.endsHere()) {
+                return false;
+            }
+            endsByEvent = true;
+            return true;
+        }
+    }
+
     /** Gives the session the contents with which it ended in the cluster, and runs the listeners. */
     void expireWith(Map<String, byte[]> contents, long accessedMillis) {
-        stored.attributes.loaded(Stamp.ZERO, contents);
+        manager.remove(this);
+        watch.stop();
+        stored.endedWith(contents);
         setTimes(accessedMillis);
-        expire();
+        store.callApplication(() -> runEndListeners(true));
+        values.unbindLocal(); // A listener that throws leaves values behind.
     }
 
     /** Counts a user. Each must call {@link #release}. */
@@ -121,6 +137,13 @@ final class SessnodeSession extends StandardSession {
     boolean isInUse() {
         synchronized (usage) {
             return users > 0;
+        }
+    }
+
+    /** Reports whether requests may still get this copy under an id. */
+    boolean isUsableAs(String cookieId) {
+        synchronized (usage) {
+            return isValid && !endsWhenUnused && !endsByEvent && !stored.endsHere() && id.equals(cookieId);
         }
     }
 
@@ -197,14 +220,15 @@ final class SessnodeSession extends StandardSession {
         if (stored.endsHere()) {
             return;
         }
-        manager.remove(this);
+        boolean endsNow;
         synchronized (usage) {
-            if (users > 0 && !isWatched()) {
-                endsWhenUnused = true;
-                return;
-            }
+            endsWhenUnused = true;
+            manager.remove(this);
+            endsNow = users == 0 || isWatched();
         }
-        endLocally();
+        if (endsNow) {
+            endLocally();
+        }
     }
 
     /** Gives up this copy because the context stops. The session lives on, but its local values do not. */
@@ -255,7 +279,8 @@ final class SessnodeSession extends StandardSession {
 
     @Override
     public void access() {
-        if (store.paths.defersAccess()) {
+        // A request that asks for its session on another thread has counted as an access already, or must not count.
+        if (store.paths.defersAccess() && CALLERS.getCallerClass() != Request.class) {
             reload(true);
         }
         retain();
@@ -281,11 +306,7 @@ final class SessnodeSession extends StandardSession {
         StoredSession.Listeners listeners = stored.destroy();
         watch.stop();
         if (listeners == StoredSession.Listeners.CALLER) {
-            getPrincipal(); // Tomcat logs the one in its field out
-            for (String name : keys()) {
-                store.callApplication(() -> ScopedBeans.reconnect(name, values::readable));
-            }
-            super.expire(notify);
+            runEndListeners(notify);
         } else if (listeners == StoredSession.Listeners.ELSEWHERE) {
             RequestScope.removeCookie(this);
             manager.remove(this);
@@ -315,8 +336,8 @@ final class SessnodeSession extends StandardSession {
 
     @Override
     public Object getAttribute(String name) {
-        if (isKept() && name != null && !stored.locals.isPrivate(name)) {
-            reloadKept();
+        if (name != null && !stored.locals.isPrivate(name)) {
+            reloadIfKept();
         }
         Object value = super.getAttribute(name);
         if (value != null && !RequestScope.holds(this) && !isKept()) {
@@ -329,10 +350,26 @@ final class SessnodeSession extends StandardSession {
 
     @Override
     public Enumeration<String> getAttributeNames() {
-        if (isKept()) {
-            reloadKept();
-        }
+        reloadIfKept();
         return super.getAttributeNames();
+    }
+
+    @Override
+    public long getCreationTime() {
+        reloadIfKept();
+        return super.getCreationTime();
+    }
+
+    @Override
+    public long getLastAccessedTime() {
+        reloadIfKept();
+        return super.getLastAccessedTime();
+    }
+
+    @Override
+    public boolean isNew() {
+        reloadIfKept();
+        return super.isNew();
     }
 
     @Override
@@ -445,6 +482,14 @@ final class SessnodeSession extends StandardSession {
         return "SessnodeSession[" + Ids.shorten(id) + "]";
     }
 
+    private void runEndListeners(boolean notify) {
+        getPrincipal(); // Tomcat logs the one in its field out
+        for (String name : keys()) {
+            store.callApplication(() -> ScopedBeans.reconnect(name, values::readable));
+        }
+        super.expire(notify);
+    }
+
     private boolean setStoredNote(String name, Object value) {
         switch (name) {
             case Constants.FORM_REQUEST_NOTE -> login.setSavedRequest((SavedRequest) value);
@@ -512,21 +557,19 @@ final class SessnodeSession extends StandardSession {
         }
     }
 
-    private void reloadKept() {
-        if (!reload(false)) {
+    private void reloadIfKept() {
+        if (isKept() && !reload(false)) {
             throw new IllegalStateException(this + " has already been invalidated, or has another id");
         }
     }
 
     /** Changes attributes. Listeners get the newest old value, and a write is left out only if it equals that. */
     private void write(Runnable edit) {
-        if (isKept()) {
-            reloadKept();
-        }
+        reloadIfKept();
         change(edit);
     }
 
-    /** Makes a change. For a kept session it is an access of its own, whose commit includes what listeners change. */
+    /** Makes a change. For a kept session it has a commit of its own, which includes what listeners change. */
     private void change(Runnable edit) {
         if (!isKept()) {
             edit.run();
@@ -597,7 +640,7 @@ final class SessnodeSession extends StandardSession {
     /** Invalidates the copy, and tells only what exists in this JVM alone. The application's session listeners run elsewhere. */
     private void endLocally() {
         synchronized (usage) {
-            if (!isValid) {
+            if (!isValid || endsByEvent) {
                 return;
             }
             isValid = false;

@@ -10,6 +10,8 @@ import io.github.sessnode.internal.web.LogLimit;
 import io.github.sessnode.internal.web.SecurityRegistries;
 import jakarta.servlet.ServletContext;
 import java.io.File;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.apache.catalina.Context;
@@ -31,11 +33,14 @@ final class Store {
     final SavedRequests savedRequests;
     final SessnodeClient client;
     final SecurityRegistries registries;
+    /** It has at most one task for each copy, and starts its thread for the first. */
+    final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, task -> new Thread(task, "sessnode-timeouts"),
+            new ThreadPoolExecutor.DiscardPolicy());
 
     private final ClassLoader loader;
     private final LogLimit logLimit = new LogLimit();
 
-    /** Starts the client, which the caller must close. */
+    /** Starts the client. The caller must {@link #close} the store. */
     Store(SessnodeManager manager, Settings settings) {
         this.manager = manager;
         this.settings = settings;
@@ -58,6 +63,11 @@ final class Store {
         savedRequests = new SavedRequests(this);
         client = settings.connect();
         registries = new SecurityRegistries(client);
+    }
+
+    void close() {
+        client.close();
+        timer.shutdownNow();
     }
 
     /** Runs a listener with the application's class loader, and logs what it throws. */

@@ -57,7 +57,8 @@ final class StoredSession {
      * @param peeks whether the request must not extend the session
      */
     record Caller(Holder holder, Stage stage, SessionLock lock, boolean peeks) {
-        static final Caller OUTSIDE = new Caller(null, Stage.SAVING, null, false);
+        /** Only requests keep a session alive, as with Tomcat's own manager. */
+        static final Caller OUTSIDE = new Caller(null, Stage.SAVING, null, true);
     }
 
     final Attributes attributes;
@@ -226,6 +227,12 @@ final class StoredSession {
             }
         }
         return foundLocal ? commit(caller) : snapshot.isPartial(); // The second commit tells other servers of the local value.
+    }
+
+    /** Takes the contents with which the session has ended in the cluster. Objects whose stored value is the same stay. */
+    synchronized void endedWith(Map<String, byte[]> contents) {
+        attributes.loaded(version == null ? Stamp.ZERO : version.stamp(), contents);
+        destroyed = true;
     }
 
     /** Logs the session out. Of all servers that do so at once, one gets {@link Listeners#CALLER}. */

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.catalina.LifecycleException;
 import org.apache.catalina.Session;
@@ -17,6 +18,7 @@ import org.apache.catalina.connector.Request;
 import org.apache.catalina.connector.Response;
 import org.apache.catalina.valves.AbstractAccessLogValve;
 import org.apache.catalina.valves.CrawlerSessionManagerValve;
+import org.apache.catalina.valves.rewrite.RewriteValve;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -30,7 +32,7 @@ final class PathRulesTest {
             request.getSession(false) == null ? "no session" : request.getSession().getAttribute("x"));
 
     @BeforeAll
-    static void start() {
+    static void start() throws Exception {
         AbstractAccessLogValve curious = new AbstractAccessLogValve() {
             @Override
             public void invoke(Request request, Response response) throws IOException, ServletException {
@@ -48,6 +50,9 @@ final class PathRulesTest {
         SERVER.tomcat.getEngine().getPipeline().addValve(curious);
         SERVER.tomcat.getHost().getPipeline().addValve(new CrawlerSessionManagerValve());
         SITE.deploy(SERVER, context -> { }, "skipPaths=/static/.*", "peekPaths=/poll");
+        RewriteValve rewrite = new RewriteValve();
+        SITE.context(SERVER).getPipeline().addValve(rewrite);
+        rewrite.setConfiguration("RewriteRule ^/static/moved$ /moved");
     }
 
     @AfterAll
@@ -90,6 +95,39 @@ final class PathRulesTest {
         });
         Await.until("the session expires while it is polled",
                 () -> visitor.send(visitor.request(SERVER, "/poll" + write)).join().body().equals("no session"));
+    }
+
+    @Test
+    void skippedPathThatTheContextRewritesCostsNoLoad() {
+        Visitor visitor = SITE.visitor().set(SERVER, "x", 1);
+        long loads = SITE.manager(SERVER).getLoadCount();
+        assertEquals("no session", get(visitor, "/static/moved"));
+        Await.until("it is logged", () -> LOG.stream().anyMatch(line -> line.contains("/moved")));
+        assertEquals(loads, SITE.manager(SERVER).getLoadCount());
+    }
+
+    @Test
+    void pathThatTheHostRewritesDecidesAboutTheAccess() throws Exception {
+        RewriteValve rewrite = new RewriteValve();
+        try (Server server = new Server("rewrites", null); Site site = new Site("rewrites")) {
+            server.tomcat.getEngine().getPipeline().addValve(new CrawlerSessionManagerValve());
+            server.tomcat.getHost().getPipeline().addValve(rewrite);
+            rewrite.setConfiguration("RewriteRule ^/rewrites/old/(.*)$ /rewrites/$1");
+            site.deploy(server, context -> { }, "peekPaths=/poll", "application=valves");
+            Visitor visitor = site.visitor().set(server, "x", 1);
+            assertIsAccess(visitor, () -> get(visitor, "/old/page"));
+            visitor.change(server, session -> session.setMaxInactiveInterval(1));
+            Await.until("the session expires while it is polled", () -> get(visitor, "/old/poll").equals("no session"));
+        }
+    }
+
+    @Test
+    void executorOfASkippedRequestIsNoAccess() {
+        Visitor visitor = SITE.visitor().set(SERVER, "x", 1).change(SERVER, session -> session.setMaxInactiveInterval(1));
+        String ask = Site.query((request, response) ->
+                CompletableFuture.supplyAsync(() -> request.getSession(false) == null, Server.JOBS).join());
+        Await.until("the session expires while it is polled",
+                () -> visitor.send(visitor.request(SERVER, "/static/a" + ask)).join().body().equals("true"));
     }
 
     @Test
