@@ -9,9 +9,7 @@ import io.github.sessnode.Stamp;
 import io.github.sessnode.Subscription;
 import io.github.sessnode.UnavailableException;
 import io.github.sessnode.internal.attributes.Attributes;
-import jakarta.servlet.ServletContext;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.commons.logging.Log;
@@ -25,11 +23,9 @@ import org.springframework.session.events.AbstractSessionEvent;
 import org.springframework.session.events.SessionCreatedEvent;
 import org.springframework.session.events.SessionDeletedEvent;
 import org.springframework.session.events.SessionExpiredEvent;
-import org.springframework.session.web.http.SessionEventHttpSessionListenerAdapter;
-import org.springframework.web.context.ServletContextAware;
 
 /** Publishes the events of a consumer group as those of Spring Session, so each reaches one server. */
-final class EventPublisher implements SmartLifecycle, ApplicationListener<ContextRefreshedEvent>, ServletContextAware {
+final class EventPublisher implements SmartLifecycle, ApplicationListener<ContextRefreshedEvent> {
     private static final Log LOG = LogFactory.getLog(EventPublisher.class);
     private static final Map<Kind, Class<? extends AbstractSessionEvent>> TYPES = Map.of(
             Kind.CREATED, SessionCreatedEvent.class, Kind.DESTROYED, SessionDeletedEvent.class, Kind.EXPIRED, SessionExpiredEvent.class);
@@ -41,7 +37,6 @@ final class EventPublisher implements SmartLifecycle, ApplicationListener<Contex
     private final ApplicationContext context;
     private final SessnodeProperties properties;
     private final ConsumerGroup group;
-    private final SessionEventHttpSessionListenerAdapter unbinder = new SessionEventHttpSessionListenerAdapter(List.of(new Unbinder()));
     /** Events wait for this. It is cancelled if the application fails to start, so that they go to another server. */
     private final CompletableFuture<Void> started = new CompletableFuture<>();
     private volatile Subscription subscription; // null while stopped, or if nobody listens
@@ -52,11 +47,6 @@ final class EventPublisher implements SmartLifecycle, ApplicationListener<Contex
         this.context = context;
         this.properties = properties;
         this.group = properties.group();
-    }
-
-    @Override
-    public void setServletContext(ServletContext servletContext) {
-        unbinder.setServletContext(servletContext);
     }
 
     @Override
@@ -73,6 +63,7 @@ final class EventPublisher implements SmartLifecycle, ApplicationListener<Contex
         if (kinds.length == 0) {
             return;
         }
+        repository.publishesLogouts = isWanted(Kind.DESTROYED);
         subscription = client.subscribe(group.withKinds(kinds[0], kinds).withContents(), this::handle);
         if (properties.startupWait().compareTo(Duration.ZERO) <= 0) {
             return;
@@ -138,7 +129,7 @@ final class EventPublisher implements SmartLifecycle, ApplicationListener<Contex
         }
         if (event.kind() != Kind.CREATED) {
             // This needs a copy of its own, because an asynchronous listener may still read the attributes.
-            unbinder.onApplicationEvent(new SessionDeletedEvent(repository, endedSession(event)));
+            Unbinder.unbindAll(repository.views.of(endedSession(event)));
         }
     }
 
@@ -162,9 +153,10 @@ final class EventPublisher implements SmartLifecycle, ApplicationListener<Contex
         return endedSession(event);
     }
 
-    private Session endedSession(SessionEvent event) {
+    private SessnodeSession endedSession(SessionEvent event) {
         Attributes contents = repository.newAttributes();
         contents.loaded(Stamp.ZERO, event.contents());
-        return SessnodeSession.ended(event.sessionId(), contents, event.created(), event.lastAccessed(), repository.timeout());
+        return repository.views.activating(
+                SessnodeSession.ended(event.sessionId(), contents, event.created(), event.lastAccessed(), repository.timeout()));
     }
 }

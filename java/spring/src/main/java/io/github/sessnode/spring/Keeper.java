@@ -12,6 +12,8 @@ import org.springframework.web.context.request.RequestContextHolder;
  * Session neither loads nor saves for such code, so each call reads the newest version, and each change is saved at once.
  */
 final class Keeper {
+    static final String ENDED = "the session has ended, or has another id";
+
     private final SessnodeClient client;
     private final Saver saver;
     private final RequestScope scope;
@@ -28,12 +30,12 @@ final class Keeper {
         return currentScope.get() != scope;
     }
 
-    /** Brings the copy up to date. This is no access. */
-    void refresh(SessnodeSession session) {
+    /** Brings the copy up to date. This is no access. Only a whole load tells the time of the last access. */
+    void refresh(SessnodeSession session, boolean whole) {
         SessnodeSession.State state = session.state();
         try {
             if (state.isInCluster() && !worksForRequest()) {
-                session.refreshed(client.peek(state.stored()));
+                session.refreshed(whole ? client.peek(state.id()) : client.peek(state.stored()));
             }
         } catch (SessionEndedException e) {
             if (scope.isOver()) { // Otherwise the request may be giving the session a new id.
@@ -75,7 +77,7 @@ final class Keeper {
 
     private void checkLive(SessnodeSession session) {
         if (scope.isOver() && session.state().ended()) {
-            throw new IllegalStateException("the session has ended, or has another id");
+            throw new IllegalStateException(ENDED);
         }
     }
 }

@@ -22,6 +22,8 @@ final class RequestScope {
     volatile boolean isPartlySaved;
     /** Tells, while the filter runs the application, whether the request has become asynchronous. */
     volatile BooleanSupplier isStreaming = () -> false;
+    /** The copy that the application got last as its HttpSession, or null. */
+    volatile SessnodeSession current;
 
     private final String method;
     private final String path;

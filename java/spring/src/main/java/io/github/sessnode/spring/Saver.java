@@ -10,6 +10,7 @@ import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.SessnodeException;
 import io.github.sessnode.UnavailableException;
 import io.github.sessnode.UserLimit;
+import io.github.sessnode.internal.attributes.Attributes;
 import io.github.sessnode.internal.attributes.Changes;
 import io.github.sessnode.internal.attributes.Holder;
 import io.github.sessnode.internal.attributes.Snapshot;
@@ -19,9 +20,12 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.TimeoutException;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 
 /** Turns what has changed in a session into at most one commit. */
 final class Saver {
+    private static final Log LOG = LogFactory.getLog(Saver.class);
     /** A save waits for another of the same copy, which takes at most the client's longest timeout. */
     private static final Duration TURN_WAIT = Duration.ofSeconds(30);
     private static final Duration LOCKED_WAIT = Duration.ofSeconds(10);
@@ -53,6 +57,19 @@ final class Saver {
         saveWhole(session, null);
     }
 
+    /** Saves a request's changes before its logout, because the event has only what is stored. It makes no login, and never throws. */
+    void saveForListeners(SessnodeSession session) {
+        Attributes attributes = session.attributes();
+        try {
+            Snapshot snapshot = attributes.snapshot(attributes.sole(), Snapshot.Stage.CONTINUING);
+            if (!session.state().ended() && snapshot.mayChange() && Principals.of(attributes, snapshot) == null) {
+                store(session, attributes.sole(), snapshot);
+            }
+        } catch (RuntimeException e) {
+            LOG.debug("The listeners of a logout miss the changes of its request", e);
+        }
+    }
+
     /** No later save would store the objects that another thread has locked, so this waits for them. */
     private void saveWhole(SessnodeSession session, Holder holder) {
         long startNanos = System.nanoTime();
@@ -69,7 +86,10 @@ final class Saver {
         if (session.state().ended()) {
             return false;
         }
-        Snapshot snapshot = session.attributes().snapshot(holder, stage);
+        return store(session, holder, session.attributes().snapshot(holder, stage));
+    }
+
+    private boolean store(SessnodeSession session, Holder holder, Snapshot snapshot) {
         byte[] principal = Principals.of(session.attributes(), snapshot); // This runs the application's code, so it precedes the turn.
         try (Changes changes = session.attributes().take(snapshot, TURN_WAIT)) {
             if (!changes.failures().isEmpty()) {
@@ -81,7 +101,7 @@ final class Saver {
             if (holder != null && known != null) {
                 changes.recheck(() -> client.peek(known));
             }
-            commit(session, changes, principal);
+            commit(session, changes, principal, holder == null);
             return snapshot.isPartial();
         } catch (TimeoutException e) {
             throw new UnavailableException(e.getMessage(), false, e);
@@ -105,7 +125,7 @@ final class Saver {
         session.end();
     }
 
-    private void commit(SessnodeSession session, Changes changes, byte[] principal) {
+    private void commit(SessnodeSession session, Changes changes, byte[] principal, boolean isKept) {
         SessnodeSession.State state = resolved(session);
         if (state.expired()) {
             if (state.stored() != null) {
@@ -116,7 +136,7 @@ final class Saver {
         Edit edit = editOf(session, state.stored(), changes, principal);
         Committed result;
         try {
-            result = state.stored() == null ? create(state, edit) : update(state, edit);
+            result = state.stored() == null ? create(state, edit) : update(state, edit, isKept);
         } catch (SessionEndedException e) {
             if (!isLogin(state, edit)) {
                 session.end();
@@ -172,20 +192,20 @@ final class Saver {
         return client.commit(expiry(state.timeout()).addTo(edit.addTo(commit)));
     }
 
-    /** Returns null if there was nothing to commit. */
-    private Committed update(SessnodeSession.State state, Edit edit) {
+    /** Returns null if there was nothing to commit. The write of a kept session is no access. */
+    private Committed update(SessnodeSession.State state, Edit edit, boolean isKept) {
         SessionVersion stored = state.stored();
         Expiry expiry = expiry(state.timeout());
         if (!expiry.idle().equals(stored.idleTimeout())) {
-            return client.commit(expiry.addTo(changesOf(state, edit)));
+            return client.commit(expiry.addTo(changesOf(state, edit).peek(isKept)));
         }
-        if (expiry.isMoveDue(stored, MOVES_PER_LIFETIME)) {
+        if (!isKept && expiry.isMoveDue(stored, MOVES_PER_LIFETIME)) {
             Committed moved = expiry.tryMove(stored, client.peek(stored), changesOf(state, edit), client::commit);
             if (moved != null) {
                 return moved;
             }
         }
-        Commit commit = changesOf(state, edit);
+        Commit commit = changesOf(state, edit).peek(isKept);
         return commit.isEmpty() && !state.accessDue() ? null : client.commit(commit);
     }
 

@@ -16,6 +16,7 @@ import org.springframework.session.config.annotation.web.http.SpringHttpSessionC
 import org.springframework.session.web.http.CookieHttpSessionIdResolver;
 import org.springframework.session.web.http.CookieSerializer;
 import org.springframework.session.web.http.HttpSessionIdResolver;
+import org.springframework.web.context.WebApplicationContext;
 
 /**
  * Keeps the sessions of a servlet application in sessnode, unless the application has a {@link SessionRepository} of its own. It comes
@@ -48,21 +49,26 @@ public final class SessnodeAutoConfiguration {
     }
 
     @Bean
-    SessnodeSessionRepository sessionRepository(SessnodeClient client, ApplicationContext context) {
+    SessnodeSessionRepository sessionRepository(SessnodeClient client, WebApplicationContext context) {
         return new SessnodeSessionRepository(client, properties.serializer(context.getClassLoader()), settings.timeout(),
-                properties.limit());
+                properties.limit(), new HttpSessions(context.getServletContext()));
+    }
+
+    @Bean
+    static ServletListeners sessnodeServletListeners(ApplicationContext context) {
+        return new ServletListeners(context);
     }
 
     @Bean
     FilterRegistrationBean<SessnodeFilter> sessnodeFilterRegistration(SessnodeSessionRepository repository,
-            ObjectProvider<HttpSessionIdResolver> resolver, ObjectProvider<CookieSerializer> cookies) {
+            ObjectProvider<HttpSessionIdResolver> resolver, ObjectProvider<CookieSerializer> cookies, WebSockets sockets) {
         // The same choice as in SpringHttpSessionConfiguration, which does not expose its resolver.
         HttpSessionIdResolver ids = resolver.getIfAvailable(() -> {
             var byCookie = new CookieHttpSessionIdResolver();
             cookies.ifAvailable(byCookie::setCookieSerializer);
             return byCookie;
         });
-        var registration = new FilterRegistrationBean<>(new SessnodeFilter(repository, ids));
+        var registration = new FilterRegistrationBean<>(new SessnodeFilter(repository, ids, sockets));
         registration.setName("sessnodeFilter");
         registration.setDispatcherTypes(settings.dispatcherTypes());
         registration.setOrder(Math.max(settings.filterOrder(), Integer.MIN_VALUE + 1) - 1);

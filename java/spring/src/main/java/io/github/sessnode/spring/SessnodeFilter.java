@@ -22,7 +22,6 @@ import java.util.function.BooleanSupplier;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.session.web.http.HttpSessionIdResolver;
-import org.springframework.session.web.http.SessionRepositoryFilter;
 
 /**
  * Runs around Spring Session's filter. It gives the repository the request's scope, and answers an outage of the cluster with 503 and a
@@ -31,18 +30,18 @@ import org.springframework.session.web.http.SessionRepositoryFilter;
 final class SessnodeFilter implements Filter {
     static final String SCOPE = RequestScope.class.getName();
     private static final Log LOG = LogFactory.getLog(SessnodeFilter.class);
-    /** The request attribute in which Spring Session keeps the session. If a later version renames it, a dispatch costs one more load. */
-    private static final String CURRENT_SESSION = SessionRepositoryFilter.SESSION_REPOSITORY_ATTR + ".CURRENT_SESSION";
     private static final String UNAVAILABLE = "Sessions are unavailable. Please try again.";
     private static final int CAUSES_MAX = 32;
 
     private final SessnodeSessionRepository repository;
     private final HttpSessionIdResolver ids;
+    private final WebSockets sockets;
     private final LogLimit logLimit = new LogLimit();
 
-    SessnodeFilter(SessnodeSessionRepository repository, HttpSessionIdResolver ids) {
+    SessnodeFilter(SessnodeSessionRepository repository, HttpSessionIdResolver ids, WebSockets sockets) {
         this.repository = repository;
         this.ids = ids;
+        this.sockets = sockets;
     }
 
     /** Reports whether a failure says nothing about the session, and may pass without a change to the application. */
@@ -58,7 +57,7 @@ final class SessnodeFilter implements Filter {
             scope = new RequestScope(http.getMethod(), http.getRequestURI(), ids.resolveSessionIds(http));
             request.setAttribute(SCOPE, scope);
         } else {
-            scope.resume(request.getAttribute(CURRENT_SESSION) instanceof HttpSession current ? current.getId() : null);
+            scope.resume(request.getAttribute(ScopedRequest.CURRENT_SESSION) instanceof HttpSession current ? current.getId() : null);
         }
         RequestScope outer = repository.enter(scope);
         try {
@@ -83,9 +82,12 @@ final class SessnodeFilter implements Filter {
         BooleanSupplier outer = scope.isStreaming;
         scope.isStreaming = request::isAsyncStarted;
         try {
-            chain.doFilter(request, response);
+            chain.doFilter(new ScopedRequest((HttpServletRequest) request, scope), response);
         } finally {
             scope.isStreaming = outer;
+        }
+        if (scope.current != null && ((HttpServletResponse) response).getStatus() == HttpServletResponse.SC_SWITCHING_PROTOCOLS) {
+            sockets.upgraded(scope.current, request.getServletContext());
         }
         if (scope.isPartlySaved && request.isAsyncStarted()) {
             scope.sessions().forEach(repository::save);
@@ -93,12 +95,6 @@ final class SessnodeFilter implements Filter {
     }
 
     private void leave(ServletRequest request, RequestScope scope) {
-        if (request.getAttribute(CURRENT_SESSION) instanceof HttpSession current) {
-            SessnodeSession session = scope.own(current.getId());
-            if (session != null) {
-                session.attributes().guardedBy(current);
-            }
-        }
         if (request.isAsyncStarted()) {
             request.getAsyncContext().addListener(new Completion(() -> repository.finish(scope)));
         } else {

@@ -6,6 +6,7 @@ import io.github.sessnode.UserLimit;
 import io.github.sessnode.internal.attributes.Attributes;
 import io.github.sessnode.internal.attributes.Labels;
 import io.github.sessnode.internal.web.Times;
+import jakarta.servlet.http.HttpSession;
 import java.io.Serializable;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -28,7 +29,8 @@ public final class SessnodeSession implements Session {
     private final Instant created;
     /** Whether the load that made this copy has counted as the access of its request. */
     private final boolean accessCounted;
-    private volatile Keeper keeper; // Only a request's copy of the session has a keeper.
+    private volatile Keeper keeper; // Only the copy of a request or a listener has a keeper.
+    private volatile HttpSession view;
 
     // The monitor guards these fields.
     private String id;
@@ -152,6 +154,7 @@ public final class SessnodeSession implements Session {
 
     @Override
     public Instant getCreationTime() {
+        refreshIfKept();
         return created;
     }
 
@@ -164,8 +167,13 @@ public final class SessnodeSession implements Session {
     }
 
     @Override
-    public synchronized Instant getLastAccessedTime() {
-        return accessed;
+    public Instant getLastAccessedTime() {
+        if (isKept()) {
+            keeper.refresh(this, true);
+        }
+        synchronized (this) {
+            return accessed;
+        }
     }
 
     /** Sets the idle timeout. Negative means never; with zero, as elsewhere in Spring Session, the next save ends the session. */
@@ -210,9 +218,19 @@ public final class SessnodeSession implements Session {
         unsure = false;
     }
 
-    /** Returns the keeper, or null unless this is the copy of a request. */
+    /** Returns the keeper, or null unless this is the copy of a request or a listener. */
     Keeper keeper() {
         return keeper;
+    }
+
+    /** Returns the HttpSession as which the application knows this copy, or null. */
+    HttpSession view() {
+        return view;
+    }
+
+    void shownAs(HttpSession session) {
+        view = session;
+        attributes.guardedBy(session);
     }
 
     void keptBy(Keeper ofRequest) {
@@ -227,6 +245,7 @@ public final class SessnodeSession implements Session {
                 timeout = timeoutOf(version);
             }
             stored = version;
+            accessed = version.lastAccessed().isAfter(accessed) ? version.lastAccessed() : accessed;
         }
     }
 
@@ -247,12 +266,16 @@ public final class SessnodeSession implements Session {
     }
 
     /** Reports whether the caller is outside this copy's request, and if so reads the newest version. */
-    private boolean refreshIfKept() {
-        boolean kept = keeper != null && keeper.isCallerOutside();
+    boolean refreshIfKept() {
+        boolean kept = isKept();
         if (kept) {
-            keeper.refresh(this);
+            keeper.refresh(this, false);
         }
         return kept;
+    }
+
+    private boolean isKept() {
+        return keeper != null && keeper.isCallerOutside();
     }
 
     /**

@@ -46,6 +46,9 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
     private static final int LISTINGS_MAX = 8;
 
     final SecurityRegistries registries;
+    final HttpSessions views;
+    /** Whether listeners get the contents of a session after its logout. */
+    volatile boolean publishesLogouts;
     private final SessnodeClient client;
     private final Serializer serializer;
     private final Workers workers;
@@ -55,8 +58,9 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
     private final ThreadLocal<RequestScope> scopes = new ThreadLocal<>();
     private final LogLimit logLimit = new LogLimit();
 
-    SessnodeSessionRepository(SessnodeClient client, Serializer serializer, Duration timeout, UserLimit limit) {
+    SessnodeSessionRepository(SessnodeClient client, Serializer serializer, Duration timeout, UserLimit limit, HttpSessions views) {
         this.client = client;
+        this.views = views;
         this.registries = new SecurityRegistries(client);
         this.serializer = serializer;
         workers = new Workers(new LockFrames(serializer.loader(), null, List::of), this::warnOnce);
@@ -67,7 +71,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
     @Override
     public SessnodeSession createSession() {
         RequestScope scope = scopes.get();
-        SessnodeSession session = SessnodeSession.create(newAttributes(), timeout, renewals);
+        SessnodeSession session = views.activating(SessnodeSession.create(newAttributes(), timeout, renewals));
         if (scope != null) {
             scope.add(ofRequest(scope, session));
         }
@@ -88,7 +92,11 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
             }
             return;
         }
-        String id = session.getId(); // A failed save takes a new id back.
+        SessnodeSession.State before = session.state();
+        String id = before.id(); // A failed save takes a new id back.
+        if (before.stored() != null && !before.isStoredAs(id)) {
+            registries.renew(before.stored().id(), id);
+        }
         Stage stage = scope.isStreaming.getAsBoolean() ? Stage.CONTINUING : Stage.ANSWERING;
         try {
             scope.guard(() -> scope.isPartlySaved = saver.saveOwn(session, stage));
@@ -121,6 +129,9 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
         RequestScope scope = scopes.get();
         SessnodeSession own = scope == null ? null : scope.own(id);
         if (own != null) {
+            if (publishesLogouts && !scope.hasOutage()) {
+                saver.saveForListeners(own);
+            }
             scope.guard(() -> saver.destroy(own));
         } else if (SessnodeClient.isId(id)) {
             String former = renewals.formerId(id);
@@ -210,6 +221,11 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
         }
     }
 
+    /** Returns a copy that loads and saves for each call, or null. No thread is in its scope, which never ends. */
+    SessnodeSession keep(String id) {
+        return ofRequest(new RequestScope("", "", List.of()), read(id, false));
+    }
+
     Attributes newAttributes() {
         RequestScope scope = scopes.get();
         Holder holder = scope == null ? new Holder() : scope.newHolder();
@@ -241,7 +257,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
 
     private SessnodeSession read(String id, boolean access) {
         try {
-            return SessnodeSession.loaded(access ? client.load(id) : client.peek(id), newAttributes(), access, renewals);
+            return views.activating(SessnodeSession.loaded(access ? client.load(id) : client.peek(id), newAttributes(), access, renewals));
         } catch (SessionEndedException e) {
             return null;
         }

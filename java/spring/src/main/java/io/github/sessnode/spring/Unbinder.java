@@ -2,8 +2,6 @@ package io.github.sessnode.spring;
 
 import io.github.sessnode.internal.web.ScopedBeans;
 import jakarta.servlet.http.HttpSession;
-import jakarta.servlet.http.HttpSessionEvent;
-import jakarta.servlet.http.HttpSessionListener;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
@@ -11,12 +9,13 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 
 /** Unbinds the values of a session that has ended, as a servlet container does. That also destroys its session-scoped beans. */
-final class Unbinder implements HttpSessionListener {
+final class Unbinder {
     private static final Log LOG = LogFactory.getLog(Unbinder.class);
 
-    @Override
-    public void sessionDestroyed(HttpSessionEvent event) {
-        HttpSession session = event.getSession();
+    private Unbinder() {
+    }
+
+    static void unbindAll(HttpSession session) {
         List<String> names = Collections.list(session.getAttributeNames());
         forEach(names, name -> ScopedBeans.reconnect(name, session::getAttribute));
         forEach(names, session::removeAttribute);

@@ -80,8 +80,39 @@ class KeptSessionsTest {
     @Test
     void anEndedSessionRefusesCalls() {
         other.repository().deleteById(browser.id());
+        assertThrows(IllegalStateException.class, kept::getCreationTime);
         assertThrows(IllegalStateException.class, () -> kept.setAttribute("role", "user"));
         assertThrows(IllegalStateException.class, () -> kept.getAttribute("cart"));
+    }
+
+    @Test
+    void invalidateEndsTheSession() {
+        kept.invalidate();
+        assertNull(stored());
+    }
+
+    @Test
+    void invalidateDoesNotPretendToEndASessionWithANewId() {
+        browser.logIn(other, "kim");
+        assertThrows(IllegalStateException.class, kept::invalidate);
+    }
+
+    @Test
+    void timeOfTheLastAccessFollowsRequests() {
+        long before = kept.getLastAccessedTime();
+        Await.until("a later request shows", () -> {
+            browser.page(other, "/cart");
+            return kept.getLastAccessedTime() > before + 100;
+        });
+    }
+
+    @Test
+    void writesDoNotKeepTheSessionAlive() {
+        kept.setMaxInactiveInterval(1);
+        assertThrows(IllegalStateException.class, () -> Await.until("the session expires", () -> {
+            kept.setAttribute("seen", System.nanoTime());
+            return false;
+        }));
     }
 
     private void elevate() {

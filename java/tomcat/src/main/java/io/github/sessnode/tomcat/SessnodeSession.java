@@ -60,8 +60,8 @@ final class SessnodeSession extends StandardSession {
     SessnodeSession(Store store, String storedId) {
         super(store.manager);
         this.store = store;
-        stored = new StoredSession(store, new Attributes(store.serializer, store.settings.unreadable, this::unreadable, this::activate,
-                store.workers), storedId);
+        stored = new StoredSession(store,
+                new Attributes(store.serializer, store.settings.unreadable, this::unreadable, store.workers, null), storedId);
         values = new AttributeMap(store, this);
         login = new Login(store, stored.attributes);
         watch = new EndWatch(store, this);
@@ -69,6 +69,7 @@ final class SessnodeSession extends StandardSession {
         id = store.ids.cookie(storedId);
         isValid = true;
         stored.attributes.guardedBy(getSession()); // Tomcat makes the facade without a lock, and applications synchronize on it
+        stored.attributes.activatedBy(this::activate);
         stored.attributes.usedBy(this::accessingThreads);
     }
 

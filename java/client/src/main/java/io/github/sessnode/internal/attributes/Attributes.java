@@ -65,8 +65,8 @@ public final class Attributes {
     final boolean commitsLater;
     private final Unreadable policy;
     private final BiConsumer<String, IOException> onUnreadable;
-    private final Consumer<Object> activator;
     private final Holder sole;
+    private volatile Consumer<Object> activator = value -> { };
     volatile Object sessionMonitor; // This is null until guardedBy is called.
     volatile Supplier<List<Thread>> requestThreads = List::of;
     /** This spares most sessions the periodic search for postponed objects. */
@@ -81,28 +81,17 @@ public final class Attributes {
     private boolean taken; // changes are taken, and not closed yet
 
     /**
-     * Makes an empty set of attributes for a single request.
+     * Makes an empty set of attributes.
      *
      * @param onUnreadable gets the name and the cause, once for each stored value that cannot be deserialized, on the thread that asked
+     * @param sole the single request to which the attributes belong, or null if requests share them
      */
     public Attributes(Serializer serializer, Unreadable policy, BiConsumer<String, IOException> onUnreadable, Workers workers,
             Holder sole) {
-        this(serializer, policy, onUnreadable, value -> { }, workers, sole);
-    }
-
-    /** Makes an empty set of attributes that requests share. The activator gets each deserialized object before any other thread does. */
-    public Attributes(Serializer serializer, Unreadable policy, BiConsumer<String, IOException> onUnreadable, Consumer<Object> activator,
-            Workers workers) {
-        this(serializer, policy, onUnreadable, activator, workers, null);
-    }
-
-    private Attributes(Serializer serializer, Unreadable policy, BiConsumer<String, IOException> onUnreadable, Consumer<Object> activator,
-            Workers workers, Holder sole) {
         commitsLater = sole == null;
         this.sole = commitsLater ? new Holder() : sole;
         frames = workers.frames();
         this.workers = workers;
-        this.activator = activator;
         this.serializer = serializer;
         this.policy = policy;
         this.onUnreadable = onUnreadable;
@@ -111,6 +100,11 @@ public final class Attributes {
     /** Names the object that the application knows as its session, and may synchronize on. */
     public void guardedBy(Object session) {
         sessionMonitor = session;
+    }
+
+    /** Names the step that gets each deserialized object before any other thread does. */
+    public void activatedBy(Consumer<Object> step) {
+        activator = step;
     }
 
     /** Names the threads of the session's running requests, including those that have got no object. */

@@ -98,7 +98,7 @@ public final class Snapshot {
     }
 
     /** Reports whether any of the application's attributes was set, removed or changed in place. */
-    boolean mayChange() {
+    public boolean mayChange() {
         return !differing.stream().allMatch(Names::isReserved);
     }
 

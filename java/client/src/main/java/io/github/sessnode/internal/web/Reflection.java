@@ -27,6 +27,10 @@ public final class Reflection {
         for (int i = 0; i < types.length; i++) {
             types[i] = arguments[i].getClass();
         }
+        return invoke(target, method, types, arguments);
+    }
+
+    static Object invoke(Object target, String method, Class<?>[] types, Object... arguments) {
         try {
             return target.getClass().getMethod(method, types).invoke(target, arguments);
         } catch (ReflectiveOperationException e) {
@@ -43,7 +47,8 @@ public final class Reflection {
         }
     }
 
-    static Object get(Object target, String name) {
+    /** Returns the value of a field, which may be private. */
+    public static Object get(Object target, String name) {
         try {
             return field(target, name).get(target);
         } catch (ReflectiveOperationException e) {

@@ -61,8 +61,22 @@ public final class SecurityRegistries {
         if (registries.isEmpty() || watchedIds.contains(id)) {
             return;
         }
-        if (registries.stream().anyMatch(each -> Reflection.call(each, "getSessionInformation", id) != null) && watchedIds.add(id)) {
+        if (registries.stream().anyMatch(each -> entry(each, id) != null) && watchedIds.add(id)) {
             client.watch(storedId, end -> remove(id));
+        }
+    }
+
+    /** Registers a session under its new id too, unless a login has done so. The watch of the former id removes that entry. */
+    public void renew(String formerId, String id) {
+        for (Object registry : registries) {
+            Object former = entry(registry, formerId);
+            if (former != null && entry(registry, id) == null) {
+                Reflection.invoke(registry, "registerNewSession", new Class<?>[] {String.class, Object.class}, id,
+                        Reflection.call(former, "getPrincipal"));
+                if ((Boolean) Reflection.call(former, "isExpired")) {
+                    Reflection.call(entry(registry, id), "expireNow");
+                }
+            }
         }
     }
 
@@ -70,5 +84,9 @@ public final class SecurityRegistries {
     public void remove(String id) {
         watchedIds.remove(id);
         registries.forEach(registry -> Reflection.call(registry, "removeSessionInformation", id));
+    }
+
+    private static Object entry(Object registry, String id) {
+        return Reflection.call(registry, "getSessionInformation", id);
     }
 }
