@@ -428,7 +428,7 @@ final class RequestScope implements AsyncListener {
         }
         boolean anyLeft = true;
         try {
-            anyLeft = session.commit(new StoredSession.Caller(use.holder(), stage, session == locked ? lock : null, peeks));
+            anyLeft = session.commit(new StoredSession.Caller(use.holder(), stage, session == locked ? lock : null, peeks || skips));
         } catch (SessnodeException e) {
             onFailure.accept(e);
         }

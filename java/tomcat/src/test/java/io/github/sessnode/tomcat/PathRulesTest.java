@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.sessnode.testing.Await;
 import jakarta.servlet.ServletException;
+import jakarta.servlet.http.HttpSession;
 import java.io.CharArrayWriter;
 import java.io.IOException;
 import java.time.Instant;
@@ -124,8 +125,13 @@ final class PathRulesTest {
     @Test
     void executorOfASkippedRequestIsNoAccess() {
         Visitor visitor = SITE.visitor().set(SERVER, "x", 1).change(SERVER, session -> session.setMaxInactiveInterval(1));
-        String ask = Site.query((request, response) ->
-                CompletableFuture.supplyAsync(() -> request.getSession(false) == null, Server.JOBS).join());
+        String ask = Site.query((request, response) -> CompletableFuture.supplyAsync(() -> {
+            HttpSession session = request.getSession(false);
+            if (session != null) {
+                session.setAttribute("lastSeen", System.nanoTime());
+            }
+            return session == null;
+        }, Server.JOBS).join());
         Await.until("the session expires while it is polled",
                 () -> visitor.send(visitor.request(SERVER, "/static/a" + ask)).join().body().equals("true"));
     }
