@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.apache.catalina.Session;
 
 /** The sessions that this server has used lately. A copy saves the transfer and deserialization of what has not changed. */
@@ -62,14 +63,14 @@ final class Copies {
                 version = isAccess ? store.client.load(held) : store.client.peek(held);
             }
         } catch (SessionEndedException e) {
-            ended(storedId);
+            ended(storedId, e);
             return null;
         }
         if (version == held) {
             return copy;
         }
         if (held != null && version.stamp().compareTo(held.stamp()) < 0) {
-            ended(storedId); // the cluster has lost commits, or this is the other side of a partition
+            drop(storedId, SessnodeSession::drop); // the cluster has lost commits, or this is the other side of a partition
         }
         return apply(version);
     }
@@ -100,10 +101,14 @@ final class Copies {
     }
 
     /** Drops the copy of a session that the cluster no longer has. */
-    void ended(String storedId) {
+    void ended(String storedId, SessionEndedException end) {
+        drop(storedId, copy -> copy.ended(end));
+    }
+
+    private void drop(String storedId, Consumer<SessnodeSession> way) {
         SessnodeSession copy = get(storedId);
         if (copy != null && copy.stored.version() != null) {
-            copy.drop();
+            way.accept(copy);
         }
     }
 

@@ -3,14 +3,16 @@ package io.github.sessnode.tomcat;
 import io.github.sessnode.SessionVersion;
 import io.github.sessnode.Watch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Drops a copy when its session ends on any server. It follows the changes of id that this server makes. */
 final class EndWatch {
-    /** After a timeout the copy stays this long, so that the listeners find its local values if the event comes to this server. */
+    /** After a timeout the copy stays this long, so that the listeners find its objects if the event comes to this server. */
     private static final int EVENT_WAIT_MILLIS = 2_000;
 
     private final Store store;
     private final SessnodeSession session;
+    private final AtomicBoolean awaitsEvent = new AtomicBoolean();
 
     // The monitor guards these fields.
     private Watch watch; // null: none
@@ -28,13 +30,7 @@ final class EndWatch {
             stop();
             String id = version.id();
             watchedId = id;
-            watch = store.client.watch(id, end -> {
-                if (end == Watch.End.EXPIRED) {
-                    store.timer.schedule(() -> ended(id), EVENT_WAIT_MILLIS, TimeUnit.MILLISECONDS);
-                } else {
-                    ended(id);
-                }
-            });
+            watch = store.client.watch(id, end -> ended(id, end == Watch.End.EXPIRED));
         }
     }
 
@@ -46,7 +42,16 @@ final class EndWatch {
         watchedId = null;
     }
 
-    private void ended(String id) {
+    /** Drops the copy, unless it has another id by then. */
+    void ended(String id, boolean hasTimedOut) {
+        if (!hasTimedOut) {
+            drop(id);
+        } else if (awaitsEvent.compareAndSet(false, true)) {
+            store.timer.schedule(() -> drop(id), EVENT_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void drop(String id) {
         if (id.equals(session.stored.id())) {
             session.drop();
         }

@@ -397,7 +397,7 @@ final class RequestScope implements AsyncListener {
             locked = copies.apply(lock.session());
             found(store, storedId, locked);
         } catch (SessionEndedException e) {
-            copies.ended(storedId);
+            copies.ended(storedId, e);
             found(store, storedId, null);
         } catch (SessnodeException e) {
             found(store, storedId, new UnavailableSession(store.manager, store.ids.cookie(storedId), e));

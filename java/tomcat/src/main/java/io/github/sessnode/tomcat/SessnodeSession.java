@@ -35,7 +35,6 @@ import org.apache.catalina.session.StandardSession;
 final class SessnodeSession extends StandardSession {
     private static final long serialVersionUID = 1;
     private static final String WEBSOCKET_PACKAGE = "org.apache.tomcat.websocket.";
-    private static final StackWalker CALLERS = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
 
     final transient StoredSession stored;
     private final transient Store store;
@@ -232,6 +231,11 @@ final class SessnodeSession extends StandardSession {
         }
     }
 
+    /** Tells that the cluster no longer has the session. */
+    void ended(SessionEndedException end) {
+        watch.ended(stored.id(), end.reason() == SessionEndedException.Reason.EXPIRED);
+    }
+
     /** Gives up this copy because the context stops. The session lives on, but its local values do not. */
     void forget() {
         watch.stop();
@@ -281,7 +285,7 @@ final class SessnodeSession extends StandardSession {
     @Override
     public void access() {
         // A request that asks for its session on another thread has counted as an access already, or must not count.
-        if (store.paths.defersAccess() && CALLERS.getCallerClass() != Request.class) {
+        if (store.paths.defersAccess() && !Callers.isRequest()) {
             reload(true);
         }
         retain();
@@ -338,7 +342,7 @@ final class SessnodeSession extends StandardSession {
     @Override
     public Object getAttribute(String name) {
         if (name != null && !stored.locals.isPrivate(name)) {
-            reloadIfKept();
+            reloadForRead();
         }
         Object value = super.getAttribute(name);
         if (value != null && !RequestScope.holds(this) && !isKept()) {
@@ -351,25 +355,25 @@ final class SessnodeSession extends StandardSession {
 
     @Override
     public Enumeration<String> getAttributeNames() {
-        reloadIfKept();
+        reloadForRead();
         return super.getAttributeNames();
     }
 
     @Override
     public long getCreationTime() {
-        reloadIfKept();
+        reloadForRead();
         return super.getCreationTime();
     }
 
     @Override
     public long getLastAccessedTime() {
-        reloadIfKept();
+        reloadForRead();
         return super.getLastAccessedTime();
     }
 
     @Override
     public boolean isNew() {
-        reloadIfKept();
+        reloadForRead();
         return super.isNew();
     }
 
@@ -553,8 +557,15 @@ final class SessnodeSession extends StandardSession {
             stored.reload(isAccess);
             return true;
         } catch (SessionEndedException e) {
-            drop();
+            ended(e);
             return false;
+        }
+    }
+
+    /** Tomcat's access logs and its manager application describe this server's copy, and do not expect it to throw. */
+    private void reloadForRead() {
+        if (isKept() && !Callers.isTomcat()) {
+            reloadIfKept();
         }
     }
 

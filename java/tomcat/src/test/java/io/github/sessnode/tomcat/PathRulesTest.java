@@ -3,7 +3,9 @@ package io.github.sessnode.tomcat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.github.sessnode.Commit;
 import io.github.sessnode.testing.Await;
+import jakarta.servlet.AsyncContext;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpSession;
 import java.io.CharArrayWriter;
@@ -134,6 +136,19 @@ final class PathRulesTest {
         }, Server.JOBS).join());
         Await.until("the session expires while it is polled",
                 () -> visitor.send(visitor.request(SERVER, "/static/a" + ask)).join().body().equals("true"));
+    }
+
+    @Test
+    void asynchronousRequestIsLoggedAlthoughItsSessionHasEnded() {
+        Visitor visitor = SITE.visitor().set(SERVER, "x", 1);
+        String end = Site.query((request, response) -> {
+            AsyncContext async = request.startAsync();
+            SITE.client().commit(Commit.destroy(visitor.storedId()));
+            async.setTimeout(1);
+            return null;
+        });
+        visitor.send(visitor.request(SERVER, "/ended" + end)).join();
+        Await.until("it is logged", () -> LOG.stream().anyMatch(line -> line.contains("/ended")));
     }
 
     @Test
