@@ -4,24 +4,24 @@ import jakarta.servlet.ServletContext;
 import jakarta.servlet.http.HttpSession;
 import jakarta.servlet.http.HttpSessionEvent;
 import jakarta.servlet.http.HttpSessionListener;
+import java.util.Collections;
 import java.util.Enumeration;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 
 /**
  * The session that {@code sessionCreated} gets and may keep. In Tomcat that call precedes the first request's changes, but here it follows
- * them, so during the call a write only fills in what no request has set. Once the session has ended or has another id, later writes
- * throw, and reads give the last known state.
+ * them, so the listeners write to a draft, which only fills in what no request has set. Once the session has ended or has another id, it
+ * refuses writes and shows no attributes. Reads do not throw, because no event tells a listener to forget a session after its login.
  */
 final class CreatedSession implements HttpSession {
     private final SessnodeSessionRepository repository;
     private final HttpSession delivered;
-    private final Set<String> namesOfListeners = new HashSet<>();
     /** The copy that loads and saves for each call. It is null until it is needed. */
     private final AtomicReference<HttpSession> kept = new AtomicReference<>();
     private volatile Thread announcer;
+    private SessnodeSession draft; // Only the announcer uses this.
 
     CreatedSession(SessnodeSessionRepository repository, HttpSession delivered) {
         this.repository = repository;
@@ -32,8 +32,12 @@ final class CreatedSession implements HttpSession {
         announcer = Thread.currentThread();
         try {
             listeners.forEach(listener -> listener.sessionCreated(new HttpSessionEvent(this)));
+            if (draft != null) {
+                repository.saveDefaults(draft);
+            }
         } finally {
             announcer = null;
+            draft = null;
         }
     }
 
@@ -59,73 +63,61 @@ final class CreatedSession implements HttpSession {
 
     @Override
     public long getLastAccessedTime() {
-        return newest().getLastAccessedTime();
+        return read(HttpSession::getLastAccessedTime, delivered.getLastAccessedTime());
     }
 
     @Override
     public int getMaxInactiveInterval() {
-        return newest().getMaxInactiveInterval();
+        return read(HttpSession::getMaxInactiveInterval, delivered.getMaxInactiveInterval());
     }
 
     @Override
     public Object getAttribute(String name) {
-        return newest().getAttribute(name);
+        return read(session -> session.getAttribute(name), null);
     }
 
     @Override
     public Enumeration<String> getAttributeNames() {
-        return newest().getAttributeNames();
+        return read(HttpSession::getAttributeNames, Collections.emptyEnumeration());
     }
 
     @Override
     public void setAttribute(String name, Object value) {
-        if (mayWrite(name)) {
-            newest().setAttribute(name, value);
-        }
+        current().setAttribute(name, value);
     }
 
     @Override
     public void removeAttribute(String name) {
-        if (mayWrite(name)) {
-            newest().removeAttribute(name);
-        }
+        current().removeAttribute(name);
     }
 
     /** To a listener, zero means that there is no timeout. Spring Session would end the session at once. */
     @Override
     public void setMaxInactiveInterval(int seconds) {
-        checkLive();
-        if (!isAnnouncing() || delivered.getMaxInactiveInterval() == Math.max(-1, repository.timeout().toSeconds())) {
-            newest().setMaxInactiveInterval(seconds > 0 ? seconds : -1);
-        }
+        current().setMaxInactiveInterval(seconds > 0 ? seconds : -1);
     }
 
     @Override
     public void invalidate() {
-        checkLive();
+        current().getCreationTime(); // This throws if the session has ended, or lives on under another id.
         repository.deleteById(getId());
-        newest().invalidate();
     }
 
-    private boolean mayWrite(String name) {
-        checkLive();
-        return !isAnnouncing() || namesOfListeners.contains(name) || getAttribute(name) == null && namesOfListeners.add(name);
-    }
-
-    private void checkLive() {
-        if (!isAnnouncing() && repository.findById(getId()) == null) {
-            throw new IllegalStateException(Keeper.ENDED);
+    private <T> T read(Function<HttpSession, T> getter, T afterEnd) {
+        try {
+            return getter.apply(current());
+        } catch (IllegalStateException ended) {
+            return afterEnd;
         }
     }
 
-    private boolean isAnnouncing() {
-        return announcer == Thread.currentThread();
-    }
-
-    private HttpSession newest() {
+    private HttpSession current() {
+        if (announcer == Thread.currentThread()) {
+            draft = draft == null ? repository.findById(getId()) : draft;
+            return draft == null ? delivered : repository.views.of(draft);
+        }
         if (kept.get() == null) {
-            SessnodeSession copy = repository.keep(getId());
-            kept.compareAndSet(null, copy == null ? delivered : repository.views.of(copy));
+            kept.compareAndSet(null, repository.views.of(repository.keep(getId())));
         }
         return kept.get();
     }

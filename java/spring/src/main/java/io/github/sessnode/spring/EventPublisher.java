@@ -129,7 +129,7 @@ final class EventPublisher implements SmartLifecycle, ApplicationListener<Contex
         }
         if (event.kind() != Kind.CREATED) {
             // This needs a copy of its own, because an asynchronous listener may still read the attributes.
-            Unbinder.unbindAll(repository.views.of(endedSession(event)));
+            Unbinder.unbind(repository.views.of(endedSession(event)), session.getAttributeNames());
         }
     }
 

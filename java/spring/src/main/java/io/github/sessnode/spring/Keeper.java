@@ -38,8 +38,8 @@ final class Keeper {
                 session.refreshed(whole ? client.peek(state.id()) : client.peek(state.stored()));
             }
         } catch (SessionEndedException e) {
-            if (scope.isOver()) { // Otherwise the request may be giving the session a new id.
-                session.end();
+            if (state.id().equals(session.getId())) { // Otherwise the request has just given the session a new id.
+                throw new IllegalStateException(ENDED, e);
             }
         }
         checkLive(session);
@@ -76,7 +76,7 @@ final class Keeper {
     }
 
     private void checkLive(SessnodeSession session) {
-        if (scope.isOver() && session.state().ended()) {
+        if (session.state().ended() && !worksForRequest()) {
             throw new IllegalStateException(ENDED);
         }
     }

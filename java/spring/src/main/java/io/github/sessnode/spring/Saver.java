@@ -4,6 +4,7 @@ import io.github.sessnode.Attribute;
 import io.github.sessnode.Commit;
 import io.github.sessnode.Committed;
 import io.github.sessnode.ConflictException;
+import io.github.sessnode.LimitException;
 import io.github.sessnode.SessionEndedException;
 import io.github.sessnode.SessionVersion;
 import io.github.sessnode.SessnodeClient;
@@ -20,6 +21,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 
@@ -32,6 +34,7 @@ final class Saver {
     private static final Duration IDLE_MIN = Duration.ofSeconds(1);
     private static final Duration IDLE_MAX = Duration.ofSeconds(Integer.MAX_VALUE); // as in the servlet API
     private static final int MOVES_PER_LIFETIME = 8;
+    private static final int DEFAULTS_ATTEMPTS = 32;
 
     private final SessnodeClient client;
     /** The application's limit; null means that of the client. */
@@ -68,6 +71,42 @@ final class Saver {
         } catch (RuntimeException e) {
             LOG.debug("The listeners of a logout miss the changes of its request", e);
         }
+    }
+
+    /** Stores those attributes of a draft that no request has set, and its timeout unless a request has changed the usual one. */
+    void saveDefaults(SessnodeSession draft, Duration usualTimeout, Consumer<String> warn) {
+        try (Changes changes = draft.attributes().take(TURN_WAIT)) {
+            changes.failures().forEach((name, cause) -> warn.accept("attribute \"" + name + "\" cannot be serialized: " + cause));
+            SessionVersion newest = draft.state().stored();
+            for (int attempt = 0; attempt < DEFAULTS_ATTEMPTS; attempt++) {
+                Commit commit = defaults(draft.state(), changes, newest, expiry(usualTimeout).idle());
+                try {
+                    if (!commit.isEmpty()) {
+                        client.commit(commit.ifStamp(newest.stamp()).peek(true));
+                    }
+                    return;
+                } catch (ConflictException e) {
+                    newest = client.peek(newest);
+                }
+            }
+            warn.accept("the changes of sessionCreated are dropped, because requests keep changing the session");
+        } catch (SessionEndedException e) {
+            LOG.debug("The changes of sessionCreated come too late", e);
+        } catch (LimitException | TimeoutException e) {
+            warn.accept("the changes of sessionCreated are dropped: " + e.getMessage());
+        }
+    }
+
+    private Commit defaults(SessnodeSession.State draft, Changes changes, SessionVersion newest, Duration usualIdle) {
+        Commit commit = Commit.update(newest);
+        changes.values().forEach((name, value) -> {
+            if (value != null && draft.stored().attribute(name) == null && newest.attribute(name) == null) {
+                commit.set(name, value);
+            }
+        });
+        Expiry wanted = expiry(draft.timeout());
+        boolean setsTimeout = newest.idleTimeout().equals(usualIdle) && !wanted.idle().equals(draft.stored().idleTimeout());
+        return setsTimeout ? wanted.addTo(commit) : commit;
     }
 
     /** No later save would store the objects that another thread has locked, so this waits for them. */

@@ -10,10 +10,12 @@ final class ScopedRequest extends HttpServletRequestWrapper {
     static final String CURRENT_SESSION = SessionRepositoryFilter.SESSION_REPOSITORY_ATTR + ".CURRENT_SESSION";
 
     private final RequestScope scope;
+    private final SessnodeSessionRepository repository;
 
-    ScopedRequest(HttpServletRequest request, RequestScope scope) {
+    ScopedRequest(HttpServletRequest request, RequestScope scope, SessnodeSessionRepository repository) {
         super(request);
         this.scope = scope;
+        this.repository = repository;
     }
 
     @Override
@@ -29,10 +31,12 @@ final class ScopedRequest extends HttpServletRequestWrapper {
     /** Spring Session removes the attribute in {@code invalidate()}. For a kept session, the container has recycled the request by then. */
     @Override
     public void removeAttribute(String name) {
-        if (!CURRENT_SESSION.equals(name) || !scope.isOver()) {
+        boolean invalidates = CURRENT_SESSION.equals(name);
+        if (invalidates && scope.current != null) {
+            repository.willInvalidate(scope, scope.current);
+        }
+        if (!invalidates || !scope.isOver()) {
             super.removeAttribute(name);
-        } else if (scope.current != null) {
-            scope.current.refreshIfKept(); // This throws if the session has ended, or lives on under another id.
         }
     }
 }

@@ -61,14 +61,14 @@ public final class SessnodeAutoConfiguration {
 
     @Bean
     FilterRegistrationBean<SessnodeFilter> sessnodeFilterRegistration(SessnodeSessionRepository repository,
-            ObjectProvider<HttpSessionIdResolver> resolver, ObjectProvider<CookieSerializer> cookies, WebSockets sockets) {
+            ObjectProvider<HttpSessionIdResolver> resolver, ObjectProvider<CookieSerializer> cookies) {
         // The same choice as in SpringHttpSessionConfiguration, which does not expose its resolver.
         HttpSessionIdResolver ids = resolver.getIfAvailable(() -> {
             var byCookie = new CookieHttpSessionIdResolver();
             cookies.ifAvailable(byCookie::setCookieSerializer);
             return byCookie;
         });
-        var registration = new FilterRegistrationBean<>(new SessnodeFilter(repository, ids, sockets));
+        var registration = new FilterRegistrationBean<>(new SessnodeFilter(repository, ids));
         registration.setName("sessnodeFilter");
         registration.setDispatcherTypes(settings.dispatcherTypes());
         registration.setOrder(Math.max(settings.filterOrder(), Integer.MIN_VALUE + 1) - 1);

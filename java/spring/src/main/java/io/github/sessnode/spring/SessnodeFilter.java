@@ -35,13 +35,11 @@ final class SessnodeFilter implements Filter {
 
     private final SessnodeSessionRepository repository;
     private final HttpSessionIdResolver ids;
-    private final WebSockets sockets;
     private final LogLimit logLimit = new LogLimit();
 
-    SessnodeFilter(SessnodeSessionRepository repository, HttpSessionIdResolver ids, WebSockets sockets) {
+    SessnodeFilter(SessnodeSessionRepository repository, HttpSessionIdResolver ids) {
         this.repository = repository;
         this.ids = ids;
-        this.sockets = sockets;
     }
 
     /** Reports whether a failure says nothing about the session, and may pass without a change to the application. */
@@ -82,12 +80,12 @@ final class SessnodeFilter implements Filter {
         BooleanSupplier outer = scope.isStreaming;
         scope.isStreaming = request::isAsyncStarted;
         try {
-            chain.doFilter(new ScopedRequest((HttpServletRequest) request, scope), response);
+            chain.doFilter(new ScopedRequest((HttpServletRequest) request, scope, repository), response);
         } finally {
             scope.isStreaming = outer;
         }
         if (scope.current != null && ((HttpServletResponse) response).getStatus() == HttpServletResponse.SC_SWITCHING_PROTOCOLS) {
-            sockets.upgraded(scope.current, request.getServletContext());
+            repository.sockets.upgraded(scope.current);
         }
         if (scope.isPartlySaved && request.isAsyncStarted()) {
             scope.sessions().forEach(repository::save);

@@ -47,6 +47,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
 
     final SecurityRegistries registries;
     final HttpSessions views;
+    final LoginSockets sockets;
     /** Whether listeners get the contents of a session after its logout. */
     volatile boolean publishesLogouts;
     private final SessnodeClient client;
@@ -61,6 +62,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
     SessnodeSessionRepository(SessnodeClient client, Serializer serializer, Duration timeout, UserLimit limit, HttpSessions views) {
         this.client = client;
         this.views = views;
+        sockets = new LoginSockets(client, views.servletContext());
         this.registries = new SecurityRegistries(client);
         this.serializer = serializer;
         workers = new Workers(new LockFrames(serializer.loader(), null, List::of), this::warnOnce);
@@ -96,6 +98,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
         String id = before.id(); // A failed save takes a new id back.
         if (before.stored() != null && !before.isStoredAs(id)) {
             registries.renew(before.stored().id(), id);
+            sockets.renew(before.stored().id(), id);
         }
         Stage stage = scope.isStreaming.getAsBoolean() ? Stage.CONTINUING : Stage.ANSWERING;
         try {
@@ -129,9 +132,6 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
         RequestScope scope = scopes.get();
         SessnodeSession own = scope == null ? null : scope.own(id);
         if (own != null) {
-            if (publishesLogouts && !scope.hasOutage()) {
-                saver.saveForListeners(own);
-            }
             scope.guard(() -> saver.destroy(own));
         } else if (SessnodeClient.isId(id)) {
             String former = renewals.formerId(id);
@@ -221,9 +221,26 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
         }
     }
 
-    /** Returns a copy that loads and saves for each call, or null. No thread is in its scope, which never ends. */
+    /** Returns a copy that loads and saves for each call. No thread is in its scope. */
     SessnodeSession keep(String id) {
-        return ofRequest(new RequestScope("", "", List.of()), read(id, false));
+        SessnodeSession session = read(id, false);
+        if (session == null) {
+            throw new IllegalStateException(Keeper.ENDED);
+        }
+        return ofRequest(new RequestScope("", "", List.of()), session);
+    }
+
+    void saveDefaults(SessnodeSession draft) {
+        saver.saveDefaults(draft, timeout, this::warnOnce);
+    }
+
+    /** Prepares the {@code invalidate()} of a request's session, on any thread. */
+    void willInvalidate(RequestScope scope, SessnodeSession session) {
+        if (scope.isOver()) {
+            session.refreshIfKept(); // This throws if the session has ended, or lives on under another id.
+        } else if (publishesLogouts && !scope.hasOutage()) {
+            saver.saveForListeners(session);
+        }
     }
 
     Attributes newAttributes() {

@@ -2,8 +2,7 @@ package io.github.sessnode.spring;
 
 import io.github.sessnode.internal.web.ScopedBeans;
 import jakarta.servlet.http.HttpSession;
-import java.util.Collections;
-import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -15,14 +14,14 @@ final class Unbinder {
     private Unbinder() {
     }
 
-    static void unbindAll(HttpSession session) {
-        List<String> names = Collections.list(session.getAttributeNames());
+    /** Takes the names that the listeners have left, because their own removals have unbound the others. */
+    static void unbind(HttpSession session, Set<String> names) {
         forEach(names, name -> ScopedBeans.reconnect(name, session::getAttribute));
         forEach(names, session::removeAttribute);
     }
 
     /** A failure is only logged, because another attempt would unbind the other values twice. */
-    private static void forEach(List<String> names, Consumer<String> step) {
+    private static void forEach(Set<String> names, Consumer<String> step) {
         for (String name : names) {
             try {
                 step.accept(name);

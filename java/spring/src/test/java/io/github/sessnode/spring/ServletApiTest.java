@@ -24,6 +24,7 @@ import java.net.http.WebSocket;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -62,9 +63,32 @@ class ServletApiTest {
     @Test
     void defaultsOfAListenerDoNotReplaceWhatTheFirstRequestHasSet() {
         change(session -> session.setAttribute("role", "admin"));
-        created();
+        awaitDefaults();
         assertEquals("admin de 900", read(session ->
                 session.getAttribute("role") + " " + session.getAttribute("language") + " " + session.getMaxInactiveInterval()));
+    }
+
+    @Test
+    void defaultsDoNotReplaceWhatARequestSetsWhileTheListenerRuns() {
+        Shop.Gate gate = Shop.Gate.close("listener");
+        change(session -> session.setAttribute("gate", gate.name()));
+        gate.awaitRequest();
+        change(session -> {
+            session.setAttribute("role", "admin");
+            session.setMaxInactiveInterval(7200);
+        });
+        gate.open();
+        awaitDefaults();
+        assertEquals("admin 7200", read(session -> session.getAttribute("role") + " " + session.getMaxInactiveInterval()));
+    }
+
+    @Test
+    void jobOfARunningRequestNoticesALogout() {
+        change(session -> session.setAttribute("role", "admin"));
+        assertEquals("IllegalStateException", read(session -> CompletableFuture.supplyAsync(() -> {
+            SERVER.repository().deleteById(session.getId());
+            return session.getAttribute("role");
+        }, job -> new Thread(job).start()).exceptionally(failure -> failure.getCause().getClass().getSimpleName()).join()));
     }
 
     @Test
@@ -84,6 +108,7 @@ class ServletApiTest {
         run(HttpServletRequest::changeSessionId);
         assertThrows(IllegalStateException.class, () -> kept.removeAttribute("role"));
         assertThrows(IllegalStateException.class, kept::invalidate);
+        assertNull(kept.getAttribute("role"));
     }
 
     @Test
@@ -94,14 +119,14 @@ class ServletApiTest {
 
     @Test
     void logoutUnbindsEachValueOnceWithItsLastState() {
-        change(session -> List.of("aisle", "window").forEach(name -> session.setAttribute(name, new Seat())));
+        change(session -> List.of("aisle", "middle", "window").forEach(name -> session.setAttribute(name, new Seat())));
         change(session -> {
             session.removeAttribute("aisle");
             ((Seat) session.getAttribute("window")).row = 7;
-            session.invalidate();
+            CompletableFuture.runAsync(session::invalidate, job -> new Thread(job).start()).join();
         });
-        Await.until("both are unbound", () -> UNBOUND.size() >= 2);
-        assertEquals(List.of("aisle 0", "window 7"), UNBOUND);
+        Await.until("all are unbound", () -> UNBOUND.size() >= 3);
+        assertEquals(List.of("aisle 0", "middle 0", "window 7"), UNBOUND);
     }
 
     @Test
@@ -133,12 +158,18 @@ class ServletApiTest {
         HttpClient.newHttpClient().newWebSocketBuilder().header("Cookie", Browser.cookieFor(browser.id()))
                 .buildAsync(URI.create(SERVER.uri("/socket").toString().replace("http:", "ws:")), listener).join().sendText("hello", true);
         assertEquals("hello", heard.poll(30, TimeUnit.SECONDS));
+        run(HttpServletRequest::changeSessionId);
+        assertNull(heard.poll(500, TimeUnit.MILLISECONDS));
         SERVER.client().destroySessionsOf("user");
         assertEquals("closed with 1008", heard.poll(30, TimeUnit.SECONDS));
     }
 
+    private void awaitDefaults() {
+        Await.until("the defaults are stored", () -> read(session -> session.getAttribute("language")).equals("de"));
+    }
+
     private HttpSession created() {
-        Await.until("the listener has run", () -> CREATED.containsKey(browser.id()));
+        awaitDefaults();
         return CREATED.get(browser.id());
     }
 
@@ -206,10 +237,16 @@ class ServletApiTest {
         @Override
         public void sessionCreated(HttpSessionEvent event) {
             HttpSession session = event.getSession();
+            Shop.Gate.pass(String.valueOf(session.getAttribute("gate")));
             session.setAttribute("role", "guest");
             session.setAttribute("language", "de");
             session.setMaxInactiveInterval(900);
             CREATED.put(session.getId(), session);
+        }
+
+        @Override
+        public void sessionDestroyed(HttpSessionEvent event) {
+            event.getSession().removeAttribute("middle");
         }
     }
 }
