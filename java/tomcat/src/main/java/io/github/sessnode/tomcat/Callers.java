@@ -20,6 +20,8 @@ final class Callers {
 
     private static Class<?> caller() {
         return STACK.walk(frames -> frames.<Class<?>>map(StackWalker.StackFrame::getDeclaringClass)
-                .filter(type -> type != Callers.class && !HttpSession.class.isAssignableFrom(type)).findFirst().orElse(Callers.class));
+                .filter(type -> type != Callers.class && !HttpSession.class.isAssignableFrom(type))
+                .filter(type -> !type.getName().startsWith("java.")) // A comparator or a stream calls on behalf of its user.
+                .findFirst().orElse(Callers.class));
     }
 }
