@@ -104,7 +104,11 @@ func TestSpoiledExportsAreRefused(t *testing.T) {
 	if _, err := readExport(whole, client, now); !errors.Is(err, pki.ErrClientKey) {
 		t.Errorf("a client key: %v", err)
 	}
-	if bytes.Contains(whole, []byte("xxxx")) || bytes.Contains(whole, []byte("shop")) {
+}
+
+func TestExportHidesItsSessions(t *testing.T) {
+	file := export(t, newKey(t), secretSession())
+	if bytes.Contains(file, []byte(secretText)) {
 		t.Error("the file shows what is in it")
 	}
 }

@@ -124,20 +124,30 @@ func TestStore(t *testing.T) {
 	}
 }
 
+// secretText is so long that no ciphertext contains it by chance.
+const secretText = "strictly-confidential"
+
+// secretSession returns a session that has secretText as its application, id, attribute name and value.
+func secretSession() *replica.Session {
+	changes := []replica.Change{{Name: secretText, Value: []byte(secretText)}}
+	s := replica.Written(replica.Key{App: secretText, ID: secretText}, changes, replica.Stamp{Clock: 1 << 40, Boot: 7})
+	s.Accessed = now.Mono
+	s.Settings = replica.Settings{Idle: time.Hour, Deadline: now.Wall + 1e6, Stamp: s.Stamp}
+	return s
+}
+
 // Ids are credentials, and contents are secret. Neither can be read without the cluster's key.
 func TestNothingIsReadable(t *testing.T) {
 	disk := storetest.NewMemory()
 	s, _ := open(t, disk, store.Config{Key: newKey(t), Node: "n1", Slots: 4})
-	first := save(2, session("secret-id", "secret-value"))
+	first := save(2, secretSession())
 	first.Begins = true
 	if err := s.Write(now, []*replica.Save{first}); err != nil {
 		t.Fatal(err)
 	}
 	disk.Change(1, func(data []byte) []byte {
-		for _, secret := range []string{"secret", "shop", "cart"} {
-			if strings.Contains(string(data), secret) {
-				t.Errorf("%q is readable", secret)
-			}
+		if strings.Contains(string(data), secretText) {
+			t.Error("the file shows what is in it")
 		}
 		if !strings.Contains(string(data), `"node":"n1"`) {
 			t.Error("the file does not say whose it is")
