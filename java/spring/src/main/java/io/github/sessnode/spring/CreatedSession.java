@@ -33,7 +33,7 @@ final class CreatedSession implements HttpSession {
         try {
             listeners.forEach(listener -> listener.sessionCreated(new HttpSessionEvent(this)));
             if (draft != null) {
-                repository.saveDefaults(draft);
+                repository.defaults.save(draft);
             }
         } finally {
             announcer = null;
@@ -83,7 +83,7 @@ final class CreatedSession implements HttpSession {
 
     @Override
     public void setAttribute(String name, Object value) {
-        current().setAttribute(name, value);
+        written().setAttribute(name, value);
     }
 
     @Override
@@ -94,7 +94,7 @@ final class CreatedSession implements HttpSession {
     /** To a listener, zero means that there is no timeout. Spring Session would end the session at once. */
     @Override
     public void setMaxInactiveInterval(int seconds) {
-        current().setMaxInactiveInterval(seconds > 0 ? seconds : -1);
+        written().setMaxInactiveInterval(seconds > 0 ? seconds : -1);
     }
 
     @Override
@@ -109,6 +109,14 @@ final class CreatedSession implements HttpSession {
         } catch (IllegalStateException ended) {
             return afterEnd;
         }
+    }
+
+    private HttpSession written() {
+        HttpSession session = current();
+        if (session == delivered) {
+            repository.defaults.reportLate();
+        }
+        return session;
     }
 
     private HttpSession current() {

@@ -15,7 +15,7 @@ import org.springframework.session.Session;
 
 /** Derives the attribute by which nodes list a user's sessions from the attributes in which Spring keeps the user. */
 final class Principals {
-    private static final List<String> SOURCES =
+    static final List<String> SOURCES =
             List.of("SPRING_SECURITY_CONTEXT", FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME);
     private static final int BYTES_MAX = 256; // of a principal that nodes can look for
     private static final PrincipalNameIndexResolver<Session> RESOLVER = new PrincipalNameIndexResolver<>();

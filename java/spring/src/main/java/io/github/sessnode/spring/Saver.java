@@ -4,7 +4,6 @@ import io.github.sessnode.Attribute;
 import io.github.sessnode.Commit;
 import io.github.sessnode.Committed;
 import io.github.sessnode.ConflictException;
-import io.github.sessnode.LimitException;
 import io.github.sessnode.SessionEndedException;
 import io.github.sessnode.SessionVersion;
 import io.github.sessnode.SessnodeClient;
@@ -21,20 +20,15 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Consumer;
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 
-/** Turns what has changed in a session into at most one commit. */
+/** Commits what has changed in a session, or its end. */
 final class Saver {
-    private static final Log LOG = LogFactory.getLog(Saver.class);
     /** A save waits for another of the same copy, which takes at most the client's longest timeout. */
-    private static final Duration TURN_WAIT = Duration.ofSeconds(30);
+    static final Duration TURN_WAIT = Duration.ofSeconds(30);
     private static final Duration LOCKED_WAIT = Duration.ofSeconds(10);
     private static final Duration IDLE_MIN = Duration.ofSeconds(1);
     private static final Duration IDLE_MAX = Duration.ofSeconds(Integer.MAX_VALUE); // as in the servlet API
     private static final int MOVES_PER_LIFETIME = 8;
-    private static final int DEFAULTS_ATTEMPTS = 32;
 
     private final SessnodeClient client;
     /** The application's limit; null means that of the client. */
@@ -60,53 +54,18 @@ final class Saver {
         saveWhole(session, null);
     }
 
-    /** Saves a request's changes before its logout, because the event has only what is stored. It makes no login, and never throws. */
+    /** Saves a request's changes before its logout, because the event has only what is stored. It makes no login. */
     void saveForListeners(SessnodeSession session) {
         Attributes attributes = session.attributes();
-        try {
-            Snapshot snapshot = attributes.snapshot(attributes.sole(), Snapshot.Stage.CONTINUING);
-            if (!session.state().ended() && snapshot.mayChange() && Principals.of(attributes, snapshot) == null) {
-                store(session, attributes.sole(), snapshot);
-            }
-        } catch (RuntimeException e) {
-            LOG.debug("The listeners of a logout miss the changes of its request", e);
+        Snapshot snapshot = attributes.snapshot(attributes.sole(), Snapshot.Stage.CONTINUING);
+        if (!session.state().ended() && snapshot.mayChange() && Principals.of(attributes, snapshot) == null) {
+            store(session, attributes.sole(), snapshot, null);
         }
     }
 
-    /** Stores those attributes of a draft that no request has set, and its timeout unless a request has changed the usual one. */
-    void saveDefaults(SessnodeSession draft, Duration usualTimeout, Consumer<String> warn) {
-        try (Changes changes = draft.attributes().take(TURN_WAIT)) {
-            changes.failures().forEach((name, cause) -> warn.accept("attribute \"" + name + "\" cannot be serialized: " + cause));
-            SessionVersion newest = draft.state().stored();
-            for (int attempt = 0; attempt < DEFAULTS_ATTEMPTS; attempt++) {
-                Commit commit = defaults(draft.state(), changes, newest, expiry(usualTimeout).idle());
-                try {
-                    if (!commit.isEmpty()) {
-                        client.commit(commit.ifStamp(newest.stamp()).peek(true));
-                    }
-                    return;
-                } catch (ConflictException e) {
-                    newest = client.peek(newest);
-                }
-            }
-            warn.accept("the changes of sessionCreated are dropped, because requests keep changing the session");
-        } catch (SessionEndedException e) {
-            LOG.debug("The changes of sessionCreated come too late", e);
-        } catch (LimitException | TimeoutException e) {
-            warn.accept("the changes of sessionCreated are dropped: " + e.getMessage());
-        }
-    }
-
-    private Commit defaults(SessnodeSession.State draft, Changes changes, SessionVersion newest, Duration usualIdle) {
-        Commit commit = Commit.update(newest);
-        changes.values().forEach((name, value) -> {
-            if (value != null && draft.stored().attribute(name) == null && newest.attribute(name) == null) {
-                commit.set(name, value);
-            }
-        });
-        Expiry wanted = expiry(draft.timeout());
-        boolean setsTimeout = newest.idleTimeout().equals(usualIdle) && !wanted.idle().equals(draft.stored().idleTimeout());
-        return setsTimeout ? wanted.addTo(commit) : commit;
+    /** Returns the limit for a login in a session; null means that of the client. */
+    UserLimit limitOf(SessnodeSession session) {
+        return session.limit() == null ? limit : session.limit();
     }
 
     /** No later save would store the objects that another thread has locked, so this waits for them. */
@@ -125,11 +84,12 @@ final class Saver {
         if (session.state().ended()) {
             return false;
         }
-        return store(session, holder, session.attributes().snapshot(holder, stage));
+        Snapshot snapshot = session.attributes().snapshot(holder, stage);
+        return store(session, holder, snapshot, Principals.of(session.attributes(), snapshot));
     }
 
-    private boolean store(SessnodeSession session, Holder holder, Snapshot snapshot) {
-        byte[] principal = Principals.of(session.attributes(), snapshot); // This runs the application's code, so it precedes the turn.
+    /** The snapshot and the principal come from the application's code, which must not run during the commit's turn. */
+    private boolean store(SessnodeSession session, Holder holder, Snapshot snapshot, byte[] principal) {
         try (Changes changes = session.attributes().take(snapshot, TURN_WAIT)) {
             if (!changes.failures().isEmpty()) {
                 Map.Entry<String, IOException> failure = changes.failures().entrySet().iterator().next();
@@ -197,7 +157,7 @@ final class Saver {
         if (before != null && Arrays.equals(before.value(), principal)) {
             return new Edit(changes, indexes, principal, session.limit(), stored.id());
         }
-        return new Edit(changes, indexes, principal, session.limit() == null ? limit : session.limit(), null);
+        return new Edit(changes, indexes, principal, limitOf(session), null);
     }
 
     /** Returns the session's state, after finding out whether an unanswered commit has created it or changed its id. */
@@ -254,7 +214,7 @@ final class Saver {
     }
 
     /** Converts Spring's timeout to the cluster's, which is zero for none, or at least a second. */
-    private Expiry expiry(Duration timeout) {
+    Expiry expiry(Duration timeout) {
         Duration bounded = timeout.compareTo(IDLE_MIN) < 0 ? IDLE_MIN : timeout.compareTo(IDLE_MAX) > 0 ? IDLE_MAX : timeout;
         return new Expiry(timeout.isNegative() ? Duration.ZERO : bounded, client.lifetimeMax());
     }

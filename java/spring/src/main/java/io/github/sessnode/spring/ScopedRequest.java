@@ -32,11 +32,11 @@ final class ScopedRequest extends HttpServletRequestWrapper {
     @Override
     public void removeAttribute(String name) {
         boolean invalidates = CURRENT_SESSION.equals(name);
-        if (invalidates && scope.current != null) {
-            repository.willInvalidate(scope, scope.current);
-        }
         if (!invalidates || !scope.isOver()) {
             super.removeAttribute(name);
+        }
+        if (invalidates && scope.current != null) {
+            repository.willInvalidate(scope, scope.current);
         }
     }
 }

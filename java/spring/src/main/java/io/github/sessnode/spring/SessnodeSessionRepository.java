@@ -48,6 +48,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
     final SecurityRegistries registries;
     final HttpSessions views;
     final LoginSockets sockets;
+    final Defaults defaults;
     /** Whether listeners get the contents of a session after its logout. */
     volatile boolean publishesLogouts;
     private final SessnodeClient client;
@@ -68,6 +69,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
         workers = new Workers(new LockFrames(serializer.loader(), null, List::of), this::warnOnce);
         this.timeout = timeout;
         this.saver = new Saver(client, limit);
+        defaults = new Defaults(client, saver, timeout, this::warnOnce);
     }
 
     @Override
@@ -88,26 +90,18 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
     @Override
     public void save(SessnodeSession session) {
         RequestScope scope = scopes.get();
-        if (scope == null || !scope.owns(session)) {
-            if (scope != null || session.keeper() == null || !session.keeper().saveForResponse(session)) {
-                saver.save(session);
-            }
-            return;
-        }
         SessnodeSession.State before = session.state();
         String id = before.id(); // A failed save takes a new id back.
         if (before.stored() != null && !before.isStoredAs(id)) {
             registries.renew(before.stored().id(), id);
             sockets.renew(before.stored().id(), id);
         }
-        Stage stage = scope.isStreaming.getAsBoolean() ? Stage.CONTINUING : Stage.ANSWERING;
         try {
-            scope.guard(() -> scope.isPartlySaved = saver.saveOwn(session, stage));
-        } catch (RuntimeException e) {
-            if (!SessnodeFilter.isOutage(e)) {
-                session.end(); // the request has failed, and its error page must not fail for the same reason
+            if (scope != null && scope.owns(session)) {
+                saveOwn(scope, session);
+            } else if (scope != null || session.keeper() == null || !session.keeper().saveForResponse(session)) {
+                saver.save(session);
             }
-            throw e;
         } finally {
             registries.follow(id, id);
         }
@@ -230,16 +224,19 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
         return ofRequest(new RequestScope("", "", List.of()), session);
     }
 
-    void saveDefaults(SessnodeSession draft) {
-        saver.saveDefaults(draft, timeout, this::warnOnce);
-    }
-
     /** Prepares the {@code invalidate()} of a request's session, on any thread. */
     void willInvalidate(RequestScope scope, SessnodeSession session) {
         if (scope.isOver()) {
             session.refreshIfKept(); // This throws if the session has ended, or lives on under another id.
         } else if (publishesLogouts && !scope.hasOutage()) {
-            saver.saveForListeners(session);
+            try {
+                saver.saveForListeners(session);
+            } catch (RuntimeException e) { // The logout must go on, because even a full cluster accepts it.
+                warnOnce("the listeners of a logout miss the changes of its request: " + e.getMessage());
+            }
+        }
+        if (scopes.get() != scope) {
+            saver.destroy(session); // On this thread deleteById gets only an id, which another request may have replaced.
         }
     }
 
@@ -251,6 +248,18 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
 
     Duration timeout() {
         return timeout;
+    }
+
+    private void saveOwn(RequestScope scope, SessnodeSession session) {
+        Stage stage = scope.isStreaming.getAsBoolean() ? Stage.CONTINUING : Stage.ANSWERING;
+        try {
+            scope.guard(() -> scope.isPartlySaved = saver.saveOwn(session, stage));
+        } catch (RuntimeException e) {
+            if (!SessnodeFilter.isOutage(e)) {
+                session.end(); // The request has failed, and its error page must not fail for the same reason.
+            }
+            throw e;
+        }
     }
 
     private SessnodeSession ofRequest(RequestScope scope, SessnodeSession session) {

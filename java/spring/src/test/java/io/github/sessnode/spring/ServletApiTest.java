@@ -1,12 +1,15 @@
 package io.github.sessnode.spring;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.github.sessnode.testing.Await;
 import jakarta.servlet.ServletContext;
 import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
 import jakarta.servlet.http.HttpSession;
 import jakarta.servlet.http.HttpSessionActivationListener;
 import jakarta.servlet.http.HttpSessionBindingEvent;
@@ -21,13 +24,16 @@ import java.io.Serializable;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.WebSocket;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -37,7 +43,9 @@ import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.annotation.Bean;
+import org.springframework.security.authentication.TestingAuthenticationToken;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
+import org.springframework.security.core.context.SecurityContextImpl;
 import org.springframework.security.core.session.SessionInformation;
 import org.springframework.security.core.session.SessionRegistry;
 import org.springframework.security.core.session.SessionRegistryImpl;
@@ -48,7 +56,8 @@ import org.springframework.web.bind.annotation.RestController;
 /** The parts of the servlet API that Spring Session leaves out work as they do in Tomcat. */
 class ServletApiTest {
     private static final Server SERVER = Server.connected(new SpringApplicationBuilder(Portal.class), "sessnode.application=portal",
-            "spring.security.user.password=secret");
+            "spring.security.user.password=secret", "sessnode.user-limit=9");
+    private static final String USER_NAME = SessnodeSessionRepository.PRINCIPAL_NAME_INDEX_NAME;
     private static final Map<String, HttpSession> CREATED = new ConcurrentHashMap<>();
     private static final List<String> UNBOUND = new CopyOnWriteArrayList<>();
     private static volatile Function<HttpServletRequest, Object> action;
@@ -80,6 +89,69 @@ class ServletApiTest {
         gate.open();
         awaitDefaults();
         assertEquals("admin 7200", read(session -> session.getAttribute("role") + " " + session.getMaxInactiveInterval()));
+    }
+
+    @Test
+    void userWhomAListenerSetsCanBeLoggedOutByName() {
+        change(session -> session.setAttribute("badge", "kiosk"));
+        awaitDefaults();
+        assertEquals(1, SERVER.repository().deleteByPrincipalName("kiosk"));
+    }
+
+    @Test
+    void userWhomAListenerSetsIsLimited() {
+        action = request -> {
+            request.getSession().setAttribute("badge", "crowd");
+            return "set";
+        };
+        for (int i = 0; i < 10; i++) {
+            Browser each = new Browser();
+            each.page(SERVER, "/run");
+            Await.until("the defaults are stored", () -> SERVER.repository().findById(each.id()).getAttribute("language") != null);
+        }
+        assertEquals(9, SERVER.repository().findByPrincipalName("crowd").size());
+    }
+
+    @Test
+    void listenerCannotLogInABlockedUser() {
+        SERVER.repository().user("banned").logOut(Duration.ofHours(1));
+        change(session -> { });
+        awaitDefaults();
+        SessnodeSession draft = SERVER.repository().findById(browser.id());
+        draft.setAttribute(USER_NAME, "banned");
+        SERVER.repository().defaults.save(draft);
+        assertEquals("null", read(session -> session.getAttribute(USER_NAME)));
+    }
+
+    @Test
+    void listenerDoesNotReplaceTheUserOfARequest() {
+        change(session -> {
+            session.setAttribute("badge", "visitor");
+            session.setAttribute("SPRING_SECURITY_CONTEXT", new SecurityContextImpl(new TestingAuthenticationToken("member", "")));
+        });
+        awaitDefaults();
+        assertEquals("null", read(session -> session.getAttribute(USER_NAME)));
+        assertEquals(1, SERVER.repository().deleteByPrincipalName("member"));
+    }
+
+    @Test
+    void jobOfARunningRequestEndsASessionThatHasGotANewId() {
+        change(session -> { });
+        String newId = read(session -> inJob(() -> {
+            SessnodeSession elsewhere = SERVER.repository().findById(session.getId());
+            String id = elsewhere.changeSessionId();
+            SERVER.repository().save(elsewhere);
+            session.invalidate();
+            return id;
+        }));
+        assertNull(SERVER.repository().findById(newId));
+    }
+
+    @Test
+    void registryFollowsANewIdThatAJobSaves() {
+        browser.logIn(SERVER, "user");
+        browser.page(SERVER, "/renew-in-job");
+        assertNotNull(SERVER.context().getBean(SessionRegistry.class).getSessionInformation(browser.id()));
     }
 
     @Test
@@ -164,6 +236,12 @@ class ServletApiTest {
         assertEquals("closed with 1008", heard.poll(30, TimeUnit.SECONDS));
     }
 
+    private static <T> T inJob(Callable<T> work) {
+        FutureTask<T> job = new FutureTask<>(work);
+        new Thread(job).start();
+        return assertDoesNotThrow(() -> job.get());
+    }
+
     private void awaitDefaults() {
         Await.until("the defaults are stored", () -> read(session -> session.getAttribute("language")).equals("de"));
     }
@@ -234,12 +312,22 @@ class ServletApiTest {
             return String.valueOf(action.apply(request));
         }
 
+        @GetMapping("/renew-in-job")
+        void renewInJob(HttpServletRequest request, HttpServletResponse response) {
+            inJob(() -> {
+                request.changeSessionId();
+                response.flushBuffer();
+                return null;
+            });
+        }
+
         @Override
         public void sessionCreated(HttpSessionEvent event) {
             HttpSession session = event.getSession();
             Shop.Gate.pass(String.valueOf(session.getAttribute("gate")));
             session.setAttribute("role", "guest");
             session.setAttribute("language", "de");
+            session.setAttribute(USER_NAME, session.getAttribute("badge"));
             session.setMaxInactiveInterval(900);
             CREATED.put(session.getId(), session);
         }
