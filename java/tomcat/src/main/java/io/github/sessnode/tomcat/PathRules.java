@@ -67,14 +67,17 @@ final class PathRules implements Valve {
                 && context.getRealm().findSecurityConstraints(request, context) == null;
     }
 
-    /**
-     * Tells that a request reaches its context, whose own valves cannot end a skip by rewriting the path. It reports whether an earlier
-     * lookup has left it to the scope to count the access.
-     */
-    boolean enterContext(Request request) {
-        if (skips(request)) {
+    /** Like {@link #skips}, for a request that reaches its context. The context's own valves cannot end a skip by rewriting the path. */
+    boolean skipsInContext(Request request) {
+        boolean skips = skips(request);
+        if (skips) {
             request.setNote(SKIPPED, this);
         }
+        return skips;
+    }
+
+    /** Reports whether an earlier lookup has left it to the scope to count the access. */
+    boolean isAccessOpen(Request request) {
         return pipeline != null && request.getNote(ACCESS_OPEN) == this;
     }
 

@@ -325,13 +325,12 @@ final class RequestScope implements AsyncListener {
     private void begin() throws IOException {
         String cookieId = request.getRequestedSessionId();
         String storedId = CookieIds.stored(cookieId);
-        skips = store.paths.skips(request);
+        skips = store.paths.skipsInContext(request);
         peeks = store.paths.peeks(request);
-        boolean isAccessOpen = store.paths.enterContext(request);
         if (storedId != null && !skips && !peeks) {
             if (store.settings.lock) {
                 lock(storedId);
-            } else if (isAccessOpen) {
+            } else if (store.paths.isAccessOpen(request)) {
                 find(store, copies, storedId);
             }
         }

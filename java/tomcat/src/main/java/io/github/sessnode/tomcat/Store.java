@@ -3,6 +3,7 @@ package io.github.sessnode.tomcat;
 import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.internal.attributes.ClassLog;
 import io.github.sessnode.internal.attributes.Serializer;
+import io.github.sessnode.internal.cluster.Threads;
 import io.github.sessnode.internal.codec.Ids;
 import io.github.sessnode.internal.locks.LockFrames;
 import io.github.sessnode.internal.locks.Workers;
@@ -12,6 +13,7 @@ import jakarta.servlet.ServletContext;
 import java.io.File;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.apache.catalina.Context;
@@ -20,6 +22,8 @@ import org.apache.juli.logging.Log;
 
 /** What the sessions of a context share from its start to its stop. */
 final class Store {
+    private static final int CLOSE_WAIT_SECONDS = 5;
+
     final Log log;
     final SignOns signOns = new SignOns();
     final SessnodeManager manager;
@@ -34,7 +38,7 @@ final class Store {
     final SessnodeClient client;
     final SecurityRegistries registries;
     /** It has at most one task for each copy, and starts its thread for the first. */
-    final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, task -> new Thread(task, "sessnode-timeouts"),
+    final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, task -> Threads.create("sessnode-timeouts", task),
             new ThreadPoolExecutor.DiscardPolicy());
 
     private final ClassLoader loader;
@@ -66,8 +70,15 @@ final class Store {
     }
 
     void close() {
-        client.close();
+        timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+        timer.shutdown();
+        try {
+            timer.awaitTermination(CLOSE_WAIT_SECONDS, TimeUnit.SECONDS); // A task may be unbinding the application's values.
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
         timer.shutdownNow();
+        client.close();
     }
 
     /** Runs a listener with the application's class loader, and logs what it throws. */

@@ -93,6 +93,20 @@ final class KeptSessionsTest {
     }
 
     @Test
+    void timeoutReachesTheObjectsAlthoughAJobNoticesItFirst() {
+        try (Site site = new Site("kept-polled")) {
+            site.deploy(A, context -> { });
+            Visitor visitor = site.visitor().set(A, "reminder", new Reminder());
+            HttpSession kept = keep(visitor);
+            kept.setMaxInactiveInterval(1);
+            assertThrows(IllegalStateException.class, () -> Await.until("the session expires", () -> kept.getCreationTime() < 0));
+            Await.until("the value is unbound", () -> Journal.of(visitor).contains("removed reminder reminder"));
+            assertEquals(List.of("created", "added reminder", "destroyed {reminder=reminder}", "timer cancelled",
+                    "removed reminder reminder"), Journal.of(visitor));
+        }
+    }
+
+    @Test
     void jobsThatSetOneObjectUnderTheirOwnMonitorsDoNotHoldEachOtherBack() {
         Visitor visitor = SITE.visitor().set(A, "cart", new ArrayList<>());
         HttpSession kept = keep(visitor);

@@ -1,7 +1,6 @@
 package io.github.sessnode.internal.attributes;
 
-import java.security.AccessController;
-import java.security.PrivilegedAction;
+import io.github.sessnode.internal.cluster.Threads;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -45,13 +44,8 @@ final class Probe<T> {
         result = started;
     }
 
-    /** Makes a thread that keeps nothing of the application that happens to need it first. */
-    @SuppressWarnings("removal") // Before Java 24, a thread inherits the protection domains on its creator's stack.
     static Thread newThread(Runnable work) {
-        Thread thread = AccessController.doPrivileged((PrivilegedAction<Thread>) () -> new Thread(null, work, "sessnode-probe", 0, false));
-        thread.setDaemon(true);
-        thread.setContextClassLoader(null);
-        return thread;
+        return Threads.create("sessnode-probe", work);
     }
 
     /** Waits for a future, and reports whether it is done. An interrupt stays set, because an interrupted request must still commit. */

@@ -1,16 +1,26 @@
 package io.github.sessnode.internal.cluster;
 
+import java.security.AccessController;
+import java.security.PrivilegedAction;
 import java.util.concurrent.TimeUnit;
 
-/** Starts and joins the client's threads. */
-final class Threads {
+/** Makes and joins the threads that must not keep an application in memory. */
+public final class Threads {
     private Threads() {
     }
 
-    /** Starts a daemon thread that inherits neither the thread-locals nor the context class loader of an application. */
-    static Thread start(String name, Runnable task) {
-        Thread thread = new Thread(null, task, name, 0, false);
+    /** Makes a daemon thread that keeps nothing of the application that happens to need it first. */
+    @SuppressWarnings("removal") // Before Java 24, a thread inherits the protection domains on its creator's stack.
+    public static Thread create(String name, Runnable task) {
+        Thread thread = AccessController.doPrivileged((PrivilegedAction<Thread>) () -> new Thread(null, task, name, 0, false));
         thread.setDaemon(true);
+        thread.setContextClassLoader(null);
+        return thread;
+    }
+
+    /** Starts such a thread, with the client's own class loader. */
+    static Thread start(String name, Runnable task) {
+        Thread thread = create(name, task);
         thread.setContextClassLoader(Threads.class.getClassLoader());
         thread.start();
         return thread;
