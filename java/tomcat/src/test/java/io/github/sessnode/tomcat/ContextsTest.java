@@ -39,6 +39,7 @@ import javax.management.ObjectName;
 import org.apache.catalina.Valve;
 import org.apache.catalina.authenticator.SingleSignOn;
 import org.apache.catalina.core.StandardContext;
+import org.apache.catalina.manager.HTMLManagerServlet;
 import org.apache.catalina.manager.ManagerServlet;
 import org.apache.catalina.manager.StatusTransformer;
 import org.apache.catalina.session.ManagerBase;
@@ -267,6 +268,21 @@ final class ContextsTest {
             jmx.invoke(name, "expireSession", new Object[] {elsewhere.cookie}, new String[] {String.class.getName()});
             assertEquals("no session", elsewhere.get(B, "x"));
             assertThrows(IllegalArgumentException.class, () -> site.manager(A).expireSession(elsewhere.cookie));
+        }
+    }
+
+    @Test
+    void managerApplicationSortsCopiesWhoseSessionsHaveEnded() {
+        try (Site site = Site.of("sorted"); Site admin = new Site("manager")) {
+            admin.deploy(A, context -> {
+                context.setPrivileged(true);
+                Tomcat.addServlet(context, "html", HTMLManagerServlet.class.getName()).addMapping("/html/*");
+            });
+            site.visitor().set(A, "x", 1);
+            site.visitor().set(A, "x", 2).change(B, HttpSession::invalidate);
+            String inPlaceOfJsp = Site.query((request, response) -> request.getAttribute("sort") + " " + request.getAttribute("error"));
+            String page = "/html/sessions" + inPlaceOfJsp + "&path=/sorted&sort=CreationTime";
+            assertEquals("CreationTime null", admin.visitor().send(admin.visitor().request(A, page)).join().body());
         }
     }
 
