@@ -236,7 +236,9 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
             }
         }
         if (scopes.get() != scope) {
+            String id = session.getId(); // The end takes a new id back, which a login may have registered.
             saver.destroy(session); // On this thread deleteById gets only an id, which another request may have replaced.
+            registries.remove(id);
         }
     }
 
