@@ -31,6 +31,7 @@ final class RequestScope {
     private final Map<String, SessnodeSession> loaded = new HashMap<>(); // by carried id; null: there is none
     private SessnodeSession created;
     private String resumedId;
+    private volatile SessnodeSession resumed;
     private SessnodeException outage;
     private volatile boolean over;
 
@@ -51,6 +52,10 @@ final class RequestScope {
 
     /** Returns the session of an id that the request carries, or null. It loads it only once. */
     SessnodeSession find(String id, Supplier<SessnodeSession> load) {
+        SessnodeSession known = resumed;
+        if (known != null && known.state().isStoredAs(id)) {
+            return known;
+        }
         if (!loaded.containsKey(id) && loaded.size() < IDS_MAX) {
             guard(() -> loaded.put(id, load.get()));
         }
@@ -70,9 +75,23 @@ final class RequestScope {
     void resume(String currentId) {
         over = false;
         resumedId = currentId;
+        resumed = null;
         if (currentId == null) {
             loaded.values().removeIf(Objects::nonNull);
         }
+    }
+
+    /**
+     * Tells that the request saves its session. In a later dispatch Spring Session then looks it up again, and sends its cookie if it is
+     * gone. That would replace the cookie of a parallel login, so the request finds this copy until its own logout.
+     */
+    void willSave(SessnodeSession session) {
+        resumed = resumedId == null ? null : session;
+    }
+
+    /** Tells, on any thread, that the request ends its session. */
+    void willLogOut() {
+        resumed = null;
     }
 
     /** Ends the request, unless an error page resumes it, and returns its sessions. */

@@ -126,6 +126,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
         RequestScope scope = scopes.get();
         SessnodeSession own = scope == null ? null : scope.own(id);
         if (own != null) {
+            scope.willLogOut();
             scope.guard(() -> saver.destroy(own));
         } else if (SessnodeClient.isId(id)) {
             String former = renewals.formerId(id);
@@ -226,6 +227,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
 
     /** Prepares the {@code invalidate()} of a request's session, on any thread. */
     void willInvalidate(RequestScope scope, SessnodeSession session) {
+        scope.willLogOut();
         if (scope.isOver()) {
             session.refreshIfKept(); // This throws if the session has ended, or lives on under another id.
         } else if (publishesLogouts && !scope.hasOutage()) {
@@ -253,6 +255,7 @@ public final class SessnodeSessionRepository implements FindByIndexNameSessionRe
     }
 
     private void saveOwn(RequestScope scope, SessnodeSession session) {
+        scope.willSave(session);
         Stage stage = scope.isStreaming.getAsBoolean() ? Stage.CONTINUING : Stage.ANSWERING;
         try {
             scope.guard(() -> scope.isPartlySaved = saver.saveOwn(session, stage));

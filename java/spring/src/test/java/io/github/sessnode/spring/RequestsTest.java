@@ -164,6 +164,19 @@ class RequestsTest {
     }
 
     @Test
+    void anAsyncRequestDoesNotReplaceTheCookieOfAParallelLogin() {
+        browser.page(a, "/add?item=tea");
+        Shop.Gate gate = Shop.Gate.close("slow-item");
+        var slow = browser.get(a, "/add-async?item=slow-item");
+        gate.awaitRequest();
+        browser.logIn(b, "ida");
+        gate.open();
+
+        assertEquals(List.of(), slow.join().headers().allValues("Set-Cookie"));
+        assertEquals("ida", browser.page(a, "/me"));
+    }
+
+    @Test
     void aLogoutAfterAChangeOfIdEndsTheOldId() {
         browser.page(a, "/add?item=tea");
         Browser before = browser.copy();
