@@ -160,6 +160,9 @@ final class ResponseGate implements ActionHook, OutputBuffer {
         response.setStatus(refusal.status());
         response.setContentType("text/plain");
         response.setContentLength(body.length);
+        if (response.getRequest().protocol().equals("HTTP/1.1")) {
+            response.setHeader("Connection", "close"); // Tomcat announces that for a 503, but not for our other statuses.
+        }
         hook.action(ActionCode.DISABLE_SWALLOW_INPUT, null); // closes the connection afterwards, also in place of an upgrade
         hook.action(ActionCode.COMMIT, response);
         response.setCommitted(true);

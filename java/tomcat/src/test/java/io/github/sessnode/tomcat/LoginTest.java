@@ -164,6 +164,7 @@ final class LoginTest {
         assertEquals("no session", visitor.get(B, "user"));
         pause.resume();
         assertEquals(409, parallel.join().statusCode());
+        assertEquals(List.of("close"), parallel.join().headers().allValues("Connection"));
         assertEquals(List.of("no session", "no session"), List.of(visitor.get(A, "user"), visitor.get(B, "user")));
     }
 
