@@ -19,6 +19,18 @@ public final class Jobs {
         }
     }
 
+    /** Books twice under a lock of its own, which it frees in between. */
+    public static void bookTwice(Ledger ledger, Runnable inFirst, Runnable between, Runnable inSecond) {
+        Object lock = new Object();
+        synchronized (lock) {
+            ledger.book(inFirst);
+        }
+        between.run();
+        synchronized (lock) {
+            ledger.book(inSecond);
+        }
+    }
+
     /** Books one side, and balances it only if the payment fails. */
     public static synchronized void pay(Ledger ledger, Runnable payment) {
         ledger.bookSide(true);

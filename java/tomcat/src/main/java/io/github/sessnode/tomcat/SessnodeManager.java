@@ -179,13 +179,6 @@ public final class SessnodeManager extends ManagerBase {
         }
     }
 
-    /** Also stores the objects that a job had locked when their last request ended. */
-    @Override
-    public void backgroundProcess() {
-        sessions.values().forEach(session -> ((SessnodeSession) session).commitPostponed());
-        super.backgroundProcess();
-    }
-
     /** Evicts unused copies. The cluster expires the sessions. */
     @Override
     public void processExpires() {

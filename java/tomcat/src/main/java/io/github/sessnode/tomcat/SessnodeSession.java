@@ -38,6 +38,7 @@ final class SessnodeSession extends StandardSession {
 
     final transient StoredSession stored;
     private final transient Store store;
+    private final transient Retries retries;
     private final transient AttributeMap values;
     private final transient Login login;
     private final transient EndWatch watch;
@@ -64,6 +65,7 @@ final class SessnodeSession extends StandardSession {
         values = new AttributeMap(store, this);
         login = new Login(store, stored.attributes);
         watch = new EndWatch(store, this);
+        retries = new Retries(store, this);
         attributes = values;
         id = store.ids.cookie(storedId);
         isValid = true;
@@ -178,10 +180,14 @@ final class SessnodeSession extends StandardSession {
         }
     }
 
+    boolean hasPostponed() {
+        return isValid && stored.attributes.hasPostponed(false);
+    }
+
     /** Tries again to store the objects that a commit has left out, unless a request will. */
     void commitPostponed() {
         try {
-            if (isValid && stored.attributes.hasPostponed(false) && !isInUse()) {
+            if (hasPostponed() && !isInUse()) {
                 write(() -> { });
             }
         } catch (SessnodeException | IllegalStateException e) {
@@ -191,7 +197,7 @@ final class SessnodeSession extends StandardSession {
 
     /** Stores a caller's changes, and reports whether some were left to a later commit. */
     boolean commit(StoredSession.Caller caller) {
-        boolean partial;
+        boolean partial = true;
         try {
             if (invalidatesAtCommit) {
                 expire();
@@ -205,6 +211,9 @@ final class SessnodeSession extends StandardSession {
             }
             throw e;
         } finally {
+            if (partial) {
+                retries.begin();
+            }
             if (stored.version() != null || stored.isAbandoned()) {
                 store.registries.follow(id, stored.id());
             }

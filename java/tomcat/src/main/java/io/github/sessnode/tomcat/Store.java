@@ -37,8 +37,8 @@ final class Store {
     final SavedRequests savedRequests;
     final SessnodeClient client;
     final SecurityRegistries registries;
-    /** It has at most one task for each copy, and starts its thread for the first. */
-    final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, task -> Threads.create("sessnode-timeouts", task),
+    /** It has at most two tasks for each copy: one of its {@link EndWatch}, and one of its {@link Retries}. */
+    final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, task -> Threads.create("sessnode-timer", task),
             new ThreadPoolExecutor.DiscardPolicy());
 
     private final ClassLoader loader;
@@ -73,7 +73,7 @@ final class Store {
         timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         timer.shutdown();
         try {
-            timer.awaitTermination(CLOSE_WAIT_SECONDS, TimeUnit.SECONDS); // A task may be unbinding the application's values.
+            timer.awaitTermination(CLOSE_WAIT_SECONDS, TimeUnit.SECONDS); // A task may be running the application's code.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

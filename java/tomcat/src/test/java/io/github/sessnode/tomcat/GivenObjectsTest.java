@@ -11,6 +11,9 @@ import com.example.Guard;
 import com.example.Import;
 import com.example.Jobs;
 import com.example.Ledger;
+import io.github.sessnode.internal.locks.LockFrames;
+import io.github.sessnode.internal.locks.Sighting;
+import io.github.sessnode.internal.locks.Workers;
 import io.github.sessnode.testing.Await;
 import jakarta.servlet.http.HttpSession;
 import java.util.ArrayList;
@@ -176,18 +179,57 @@ final class GivenObjectsTest {
 
     @Test
     @Tag("slow")
-    void pageWaitsOnlyOnceForOtherUsersJobsAfterAChangeWithoutSetAttribute() throws InterruptedException {
+    void pageWaitsLongOnlyOnceForOtherUsersJobsAfterAChangeWithoutSetAttribute() throws InterruptedException {
         Ledger ledger = givenLedger();
         var job = startAnotherUsersJob();
-        List<Boolean> waited = new ArrayList<>();
+        List<String> waited = new ArrayList<>();
         for (int round = 0; round < 2; round++) {
             ledger.book(() -> { });
             long startNanos = System.nanoTime();
             start("/page/after", (request, response) -> Guard.OBJECT.book(request.getSession(), () -> { })).join();
-            waited.add(System.nanoTime() - startNanos > TimeUnit.SECONDS.toNanos(4));
+            long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+            waited.add(millis > 4_000 ? "long" : millis >= 250 ? "briefly" : "not at all");
         }
         assertEquals("4/4, then 4/4", storedAround(job));
-        assertEquals(List.of(true, false), waited);
+        assertEquals(List.of("long", "briefly"), waited);
+    }
+
+    @Test
+    void changeIsStoredAlthoughOneOfItsSuspectsIsAlwaysBusy() throws InterruptedException {
+        givenLedger().book(() -> { });
+        Pause first = new Pause();
+        Pause between = new Pause();
+        Pause second = new Pause();
+        var twice = startJob(() -> Jobs.bookTwice(new Ledger(), first::hold, between::hold, second::hold), first);
+        var once = startAnotherUsersJob();
+        visitor.get(A, "ledger");
+        first.resume();
+        awaitRest(between::isParked);
+        visitor.get(A, "ledger");
+        between.resume();
+        awaitRest(second::isParked);
+        halfway.resume();
+        once.join();
+        visitor.get(A, "ledger");
+        assertEquals("1/1, then 1/1", second.around(twice, () -> visitor.get(B, "ledger")));
+    }
+
+    @Test
+    void jobThatHasFreedItsLockMayBeInALaterUpdate() throws InterruptedException {
+        Workers workers = new Workers(new LockFrames(Jobs.class.getClassLoader(), null, List::of), problem -> { });
+        Pause between = new Pause();
+        Thread job = new Thread(() -> Jobs.bookTwice(new Ledger(), halfway::hold, between::hold, () -> { }));
+        job.start();
+        awaitRest(halfway::isParked);
+        Sighting first = workers.current().all().stream().filter(sighting -> sighting.thread() == job).findAny().orElseThrow();
+        boolean during = first.mayBeInLaterStep();
+        halfway.resume();
+        awaitRest(between::isParked);
+        workers.lookAgain(List.of(first));
+        boolean after = first.mayBeInLaterStep();
+        between.resume();
+        job.join();
+        assertEquals(List.of(false, true), List.of(during, after));
     }
 
     @Test

@@ -96,10 +96,7 @@ final class LiveObjectsTest {
         halfway.resume();
         job.join();
         assertEquals("0/0", during);
-        Await.until("the booking is stored", () -> {
-            SITE.manager(A).backgroundProcess();
-            return visitor.get(B, "ledger").equals("1/1");
-        });
+        Await.until("the booking is stored", () -> visitor.get(B, "ledger").equals("1/1"));
     }
 
     @ParameterizedTest

@@ -98,10 +98,7 @@ final class UnfinishedUpdatesTest {
             jobs.add(CompletableFuture.runAsync(() -> guard.hold(session, ledger, () -> ledger.book(halfway::hold)), Server.JOBS));
             halfway.awaitReached();
         }).get(A, "ledger");
-        var stored = jobs.get(0).thenRun(() -> Await.until("the booking is stored", () -> {
-            SITE.manager(A).backgroundProcess();
-            return !visitor.get(B, "ledger").equals("0/0");
-        }));
+        var stored = jobs.get(0).thenRun(() -> Await.until("the booking is stored", () -> !visitor.get(B, "ledger").equals("0/0")));
         assertEquals("0/0, then 1/1", storedAround(stored, "ledger"));
     }
 

@@ -69,8 +69,6 @@ public final class Attributes {
     private volatile Consumer<Object> activator = value -> { };
     volatile Object sessionMonitor; // This is null until guardedBy is called.
     volatile Supplier<List<Thread>> requestThreads = List::of;
-    /** This spares most sessions the periodic search for postponed objects. */
-    volatile boolean hasEverPostponed;
 
     // The monitor guards these fields and the entries.
     private final Map<String, Entry> entries = new HashMap<>(); // by stored name
@@ -292,7 +290,7 @@ public final class Attributes {
 
     /** Reports whether an object is not stored because it was locked or kept changing. With {@code onlySet}, it must have been set. */
     public synchronized boolean hasPostponed(boolean onlySet) {
-        return hasEverPostponed && entries.values().stream()
+        return entries.values().stream()
                 .anyMatch(entry -> entry.held != null && entry.held.postponed && (!onlySet || entry.isPending()));
     }
 

@@ -6,6 +6,7 @@ import io.github.sessnode.internal.locks.LockFrames;
 import io.github.sessnode.internal.locks.Place;
 import io.github.sessnode.internal.locks.Progress;
 import io.github.sessnode.internal.locks.Shape;
+import io.github.sessnode.internal.locks.Stacks;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -62,7 +63,7 @@ final class Claim {
 
     /** Begins an observation, which may include a look at the thread's stack. The result takes the sample that follows. */
     Consumer<Sample> observe(boolean mayLook) {
-        Place place = mayLook && isWorthALook() ? look() : null;
+        Place place = mayLook && isWorthALook() && Stacks.spendSpareLook() ? look() : null;
         Progress before = Progress.of(holder.thread());
         long notesBefore = notes;
         return sample -> note(sample.bytes(), before, notesBefore, place);

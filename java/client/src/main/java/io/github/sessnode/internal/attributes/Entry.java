@@ -101,6 +101,7 @@ final class Entry {
         volatile Loan lastLoan; // This is null unless such code has got or set the object itself.
         volatile List<Sighting> strangers = List.of(); // These threads are suspected of the changes that are not stored yet.
         volatile JobWait.Doubt doubt; // This is null unless the object is held back because a wait for a job has run out.
+        volatile Strangers.Cleared cleared; // This is null unless the object is held back.
         volatile Shape shape; // This describes the stored state, and is null until it is needed.
         boolean due; // The object is lent, and requests look for changes even if they did not get it.
         volatile boolean postponed; // The last commit found no state that it could store.

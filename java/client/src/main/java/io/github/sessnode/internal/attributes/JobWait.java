@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class JobWait {
     static final long WAIT_MAX_NANOS = TimeUnit.SECONDS.toNanos(5);
-    /** A wait is this short if the job is probably reporting its status, or if the page's last job has outlasted the whole wait. */
+    /** A wait is this short if the job is probably reporting its status, or if the page's long waits have not helped. */
     private static final long SHORT_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final int INTERVAL_MILLIS = 20;
 
@@ -26,6 +26,8 @@ final class JobWait {
     private final Held held;
     private final Patience patience;
     private final String page;
+    /** Whether the page may take the whole wait. */
+    private final boolean isPatient;
     /** Whether the change counts as the job's when the wait runs out. */
     private final boolean blamesJob;
 
@@ -41,19 +43,20 @@ final class JobWait {
         held = change.held;
         patience = attributes.workers.patience();
         page = (beganDuringRequest ? "" : "beside an earlier job/") + holder.page();
-        blamesJob = beganDuringRequest && attributes.canHoldBack(held) && !patience.isWriter(page);
+        isPatient = patience.waits(page);
+        blamesJob = isPatient && beganDuringRequest && attributes.canHoldBack(held) && !patience.isWriter(page);
     }
 
-    /** Leaves the wait to the request's next commit, unless the page has stopped waiting. */
+    /** Leaves the wait to the request's next commit, unless the page has waited long in vain. */
     Verdict defer() {
-        return patience.waits(page) ? Verdict.DEFERRED : warn(Verdict.CLEAR);
+        return isPatient ? Verdict.DEFERRED : warn(Verdict.CLEAR);
     }
 
     /** Waits until the suspects have finished the updates during which a sample was taken. */
     Verdict await(List<Sighting> suspects, Sample sample, Shape shape) {
-        long limitNanos = blamesJob && patience.wasOutlasted(page) ? SHORT_WAIT_NANOS : WAIT_MAX_NANOS;
-        if (!patience.waits(page) || holder.waitedNanos >= limitNanos) {
-            return blamesJob && patience.waits(page) ? leaveToJob(sample) : warn(Verdict.CLEAR);
+        long limitNanos = !isPatient || blamesJob && patience.wasOutlasted(page) ? SHORT_WAIT_NANOS : WAIT_MAX_NANOS;
+        if (holder.waitedNanos >= limitNanos) {
+            return blamesJob ? leaveToJob(sample) : warn(Verdict.CLEAR);
         }
         Observer observer = new Observer(attributes, change.entry, held);
         List<Sighting> updating = suspects;
@@ -84,12 +87,17 @@ final class JobWait {
         if (!updating.isEmpty()) {
             return blamesJob ? leaveToJob(sample) : storeRegardless();
         }
-        patience.noteWait(page, !sample.agreesWith(last));
+        boolean hasHelped = !sample.agreesWith(last);
+        if (hasHelped || isPatient && holder.waitedNanos > SHORT_WAIT_NANOS) {
+            patience.noteWait(page, hasHelped);
+        }
         return Verdict.WAITED;
     }
 
     private Verdict storeRegardless() {
-        patience.noteStoredRegardless(page, !attributes.canHoldBack(held));
+        if (isPatient) {
+            patience.noteStoredRegardless(page, !attributes.canHoldBack(held));
+        }
         return warn(Verdict.WAITED);
     }
 

@@ -252,20 +252,17 @@ final class Sampler {
 
     /** Reports whether a change can be stored. If a stranger holds the lock of the object or keeps changing it, it counts as lent. */
     private boolean verify(Sample sample, Sharing sharing) {
-        boolean canHoldBack = attributes.canHoldBack(held);
-        if (!canHoldBack || !updates(sample).isLocked()) {
-            boolean steady = sample.bytes() != null && attributes.serializer.matches(held.value, sample.bytes())
-                    || sample.agreesWith(direct());
-            if (steady || ++verifications < VERIFICATIONS_MAX) {
-                return steady;
-            }
+        boolean keepsChanging = verifications >= VERIFICATIONS_MAX;
+        if (attributes.canHoldBack(held) && (updates(sample).isLocked() || keepsChanging) && held.handouts == sharing.handouts()
+                && updates(sample).byStranger(thread -> strangers.mayHaveWritten(thread, sample))) {
+            attributes.lend(held);
+            return false;
         }
-        if (!canHoldBack || held.handouts != sharing.handouts()
-                || !updates(sample).byStranger(thread -> strangers.mayHaveWritten(thread, sample))) {
-            return true;
-        }
-        attributes.lend(held);
-        return false;
+        // This comes last, because an update may have ended just before its lock or its thread was examined.
+        boolean steady = sample.bytes() != null && attributes.serializer.matches(held.value, sample.bytes())
+                || sample.agreesWith(direct());
+        verifications += steady ? 0 : 1;
+        return steady || keepsChanging;
     }
 
     private static boolean isHarmless(Sample sample, Sharing sharing) {
@@ -342,7 +339,6 @@ final class Sampler {
             attributes.keepIfSet(holder, change);
         }
         if (!held.postponed) {
-            attributes.hasEverPostponed = true;
             held.postponedSinceNanos = System.nanoTime();
             held.postponed = true;
         }

@@ -8,6 +8,7 @@ import io.github.sessnode.internal.locks.Place;
 import io.github.sessnode.internal.locks.Shape;
 import io.github.sessnode.internal.locks.Sighting;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -43,6 +44,10 @@ final class Strangers {
         DEFERRED,
         /** The object must be left to a later commit. */
         UNFINISHED
+    }
+
+    /** The suspects that were seen outside any update while the object was in one state, which therefore is not half of theirs. */
+    record Cleared(Sample sample, Set<Thread> threads) {
     }
 
     Strangers(Attributes attributes, Holder holder, Change change, Snapshot.Stage stage) {
@@ -107,7 +112,7 @@ final class Strangers {
         judged = sample;
         Shape shape = Shape.of(held.value, sample.parts());
         List<Sighting> newcomers = change.claim == null || holder.census == null ? List.of() : newcomers(shape);
-        List<Sighting> updating = attributes.canHoldBack(held) ? suspects(newcomers, shape) : worthAWait(newcomers, shape);
+        List<Sighting> updating = attributes.canHoldBack(held) ? suspects(newcomers, sample, shape) : worthAWait(newcomers, shape);
         if (updating.isEmpty()) {
             return Verdict.CLEAR;
         }
@@ -137,6 +142,7 @@ final class Strangers {
             patience.noteWriter(holder.page());
         }
         held.doubt = null;
+        held.cleared = null;
         held.strangers = List.of();
         if (held.shape != null) {
             held.shape = Shape.of(held.value, sample.parts());
@@ -162,26 +168,41 @@ final class Strangers {
         return holder.census != null && attributes.workers.mayHaveGotWork(holder.census, attributes.offspring);
     }
 
-    /** Returns the workers whose update has begun during the request, unless they clearly work for another session. */
+    /** Returns the workers whose update may have begun during the request, unless they clearly work for another session. */
     private List<Sighting> newcomers(Shape shape) {
         List<Sighting> candidates = attributes.workers.currentFor(attributes.offspring).candidates(shape);
         if (candidates.isEmpty() || attributes.commitsLater && candidates.stream().anyMatch(sighting -> isKnownJob(held, sighting))) {
             return List.of();
         }
-        Set<Thread> earlier = threadsOf(updating(holder.census.candidates(shape), shape));
+        Set<Thread> earlier = threadsOf(updating(holder.census.candidates(shape), shape).stream()
+                .filter(sighting -> !sighting.mayBeInLaterStep()).toList());
         return updatingNow(attributes, shape, candidates.stream().filter(sighting -> !earlier.contains(sighting.thread())
                 && (attributes.offspring.exists() || !sighting.worksForItsMaker(shape))
                 && !sighting.hasAskedSince(holder.startNanos - ASKING_LEAD_NANOS, held.value)).toList());
     }
 
     /** Notes the suspects with the object, so that other commits respect them too, and returns those that are still updating. */
-    private List<Sighting> suspects(List<Sighting> newcomers, Shape shape) {
+    private List<Sighting> suspects(List<Sighting> newcomers, Sample sample, Shape shape) {
         if (isOnlyOfJobs() && !isLentDuring(holder, held)) {
             suspectUnlessKnown(held, updatingNow(attributes, shape, attributes.workers.current().candidates(shape)));
         } else if (!newcomers.isEmpty() && attributes.workers.patience().waits(holder.page())) {
             suspect(held, newcomers);
         }
-        return attributes.workers.stillUpdating(held.strangers.isEmpty() ? newcomers : held.strangers, shape, Evidence.POSSIBLE);
+        List<Sighting> suspects = held.strangers.isEmpty() ? newcomers : held.strangers;
+        return attributes.workers.stillUpdating(held.postponed ? uncleared(suspects, sample, shape) : suspects, shape, Evidence.POSSIBLE);
+    }
+
+    /** Drops each suspect that has finished an update without changing the object. The threads of a busy pool never all rest at once. */
+    private List<Sighting> uncleared(List<Sighting> suspects, Sample sample, Shape shape) {
+        Cleared known = held.cleared;
+        Set<Thread> cleared = new HashSet<>(known != null && sample.agreesWith(known.sample()) ? known.threads() : Set.of());
+        List<Sighting> open = suspects.stream().filter(suspect -> !cleared.contains(suspect.thread())).toList();
+        Set<Thread> resting = threadsOf(attributes.workers.lookAgain(open).stream()
+                .filter(sighting -> !sighting.isUpdating(shape, Evidence.POSSIBLE)).toList());
+        if (cleared.addAll(resting) && sample.agreesWith(new Observer(attributes, change.entry, held).sample(List.of()))) {
+            held.cleared = new Cleared(sample, cleared);
+        }
+        return open;
     }
 
     /** For an object that cannot be held back, only a certain lock counts. A new value that a job publishes to is its status. */

@@ -1,6 +1,5 @@
 package io.github.sessnode.internal.locks;
 
-import java.lang.management.ManagementFactory;
 import java.lang.management.MonitorInfo;
 import java.lang.management.ThreadInfo;
 import java.util.ArrayList;
@@ -8,7 +7,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.IntStream;
 
 /**
  * Where a thread is in the application's code.
@@ -36,17 +34,10 @@ public record Place(List<Frame> frames, boolean isEnclosed, Evidence monitors, b
         if (thread == null) {
             return NOWHERE;
         }
-        return thread == Thread.currentThread() ? of(thread, null) : of(List.of(thread)).get(0);
+        return thread == Thread.currentThread() ? of(thread, null) : Stacks.placesOf(List.of(thread)).get(0);
     }
 
-    static List<Place> of(List<Thread> threads) {
-        long[] ids = threads.stream().mapToLong(Locks::idOf).toArray();
-        ThreadInfo[] infos = threads.stream().allMatch(VirtualThreads::isVirtual) ? new ThreadInfo[ids.length] // Those have none.
-                : ManagementFactory.getThreadMXBean().getThreadInfo(ids, true, false);
-        return IntStream.range(0, ids.length).mapToObj(i -> of(threads.get(i), infos[i])).toList();
-    }
-
-    private static Place of(Thread thread, ThreadInfo info) {
+    static Place of(Thread thread, ThreadInfo info) {
         StackTraceElement[] stack = info == null ? thread.getStackTrace() : info.getStackTrace();
         List<Frame> frames = new ArrayList<>();
         boolean isEnclosed = false;

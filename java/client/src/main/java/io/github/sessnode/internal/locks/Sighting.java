@@ -19,7 +19,7 @@ public final class Sighting {
         this.cpuNanos = cpuNanos;
         this.place = place;
         locking = isIdle ? Evidence.NONE : frames.lockingAt(place);
-        isLastLook = !isIdle && !worker.hasLooks();
+        isLastLook = !isIdle && !worker.looks.hasLeft();
         mayTakeWork = !VirtualThreads.isVirtual(worker.thread) || LockSupport.getBlocker(worker.thread) != null;
         writes = shape -> isIdle ? Writes.NONE : frames.writesAt(place, shape);
     }
@@ -65,9 +65,14 @@ public final class Sighting {
         return worker.hasAskedSince(nanos, likeValue);
     }
 
+    /** Reports whether the thread makes short updates and has run since, so that it may be in a later one. */
+    public boolean mayBeInLaterStep() {
+        return worker.worksInSteps() && !isCurrent();
+    }
+
     /** Tells that the thread seems to work on the objects of sessions, so that it is worth further looks. */
     public void keepWatching() {
-        worker.renewLooks();
+        worker.looks.renew();
     }
 
     Worker worker() {

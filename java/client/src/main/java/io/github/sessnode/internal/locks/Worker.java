@@ -1,22 +1,22 @@
 package io.github.sessnode.internal.locks;
 
+import java.time.Duration;
 import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 
 /** A thread that serves no request. A look at its stack is costly, so it is taken only if the thread has moved, and is rationed. */
 final class Worker {
-    private static final int LOOKS_SAVED_MAX = 32;
+    private static final long STEP_MAX_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     final Thread thread;
+    final Ration looks = new Ration(Duration.ofSeconds(1));
     private volatile Sighting last;
     /** The thread waits for its next task on the object with this identity hash. That is 0 while it is unknown. */
     private volatile int queue;
     private volatile Asking asking;
-    /** The thread has earned a look for each second since this one. All threads earn theirs together, and so share one stop. */
-    private final AtomicLong savingSinceSecond = new AtomicLong();
+    private volatile long steppingUntilNanos = System.nanoTime();
 
     private record Asking(String className, long nanos) {
     }
@@ -24,7 +24,6 @@ final class Worker {
     Worker(Thread thread) {
         this.thread = thread;
         last = Sighting.idle(this, -1);
-        renewLooks();
     }
 
     Sighting lastSighting() {
@@ -54,22 +53,17 @@ final class Worker {
             if (place.frames().isEmpty() && blocker != 0 && blocker == blocker()) {
                 queue = blocker;
             }
-            last = Sighting.at(this, cpuNanos, place, frames);
+            Sighting found = Sighting.at(this, cpuNanos, place, frames);
+            if (last.mayHoldLock() && !found.mayHoldLock() && !place.frames().isEmpty()) {
+                steppingUntilNanos = System.nanoTime() + STEP_MAX_NANOS;
+            }
+            last = found;
         };
     }
 
-    boolean hasLooks() {
-        return savingSinceSecond.get() < second();
-    }
-
-    /** Uses up one of the thread's looks, and reports whether it had one. */
-    boolean spendLook() {
-        long now = second();
-        return savingSinceSecond.getAndUpdate(since -> Math.min(now, Math.max(since, now - LOOKS_SAVED_MAX) + 1)) < now;
-    }
-
-    void renewLooks() {
-        savingSinceSecond.set(second() - LOOKS_SAVED_MAX);
+    /** Reports whether the thread has lately freed a lock in the course of a task. */
+    boolean worksInSteps() {
+        return System.nanoTime() - steppingUntilNanos < 0;
     }
 
     void noteAsking(Object value) {
@@ -79,10 +73,6 @@ final class Worker {
     boolean hasAskedSince(long nanos, Object likeValue) {
         Asking known = asking;
         return known != null && known.nanos - nanos >= 0 && known.className.equals(likeValue.getClass().getName());
-    }
-
-    private static long second() {
-        return TimeUnit.NANOSECONDS.toSeconds(System.nanoTime());
     }
 
     private int blocker() {

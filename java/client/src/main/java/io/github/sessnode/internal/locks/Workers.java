@@ -1,5 +1,6 @@
 package io.github.sessnode.internal.locks;
 
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +28,9 @@ public final class Workers {
     private final Consumer<String> warnings;
     private final Patience patience = new Patience(System::nanoTime);
     private final Map<Thread, Worker> known = new ConcurrentHashMap<>();
+    /** A census reads class files through the application's class loader, and so may need a lock of a caller that waits for it. */
+    private final Batcher<Boolean, Census> censuses =
+            new Batcher<>(Duration.ofSeconds(1), listsVirtual -> takeCensus(listsVirtual.contains(true)));
     private volatile Census last;
     private volatile long checkedNanos; // The last census was true at this time.
     private volatile VirtualThreads virtual; // This is null unless the JVM has run virtual threads, and we can list them.
@@ -73,12 +77,12 @@ public final class Workers {
 
     /** Returns what the workers are doing now, apart from those that have been examined too often. */
     public Census current() {
-        return takeCensus(true);
+        return censuses.run(true);
     }
 
     /** Like {@link #current}, but looks for new virtual threads only if a session can have made one. */
     public Census currentFor(Offspring ofSession) {
-        return takeCensus(ofSession.exists());
+        return censuses.run(ofSession.exists());
     }
 
     /** Returns what the threads of earlier sightings, apart from the caller's, are doing now. These looks are not rationed. */
@@ -122,7 +126,8 @@ public final class Workers {
         if (virtual != null && listsVirtual) {
             virtual.list().filter(thread -> known.size() < THREADS_MAX).forEach(this::add);
         }
-        List<Sighting> all = look(List.copyOf(known.values()), worker -> worker.hasLooks() && worker.hasMoved() && worker.spendLook());
+        List<Sighting> all = look(List.copyOf(known.values()),
+                worker -> worker.looks.hasLeft() && worker.hasMoved() && worker.looks.spend());
         Census census = noneStarted && all.equals(before.all()) ? before : new Census(all, threadsStarted);
         last = census;
         return census;
@@ -133,7 +138,7 @@ public final class Workers {
         List<Worker> moved = workers.stream().filter(needsLook).toList();
         if (!moved.isEmpty()) {
             List<BiConsumer<Place, LockFrames>> looks = moved.stream().map(Worker::beginLook).toList();
-            List<Place> places = Place.of(moved.stream().map(worker -> worker.thread).toList());
+            List<Place> places = Stacks.placesOf(moved.stream().map(worker -> worker.thread).toList());
             for (int i = 0; i < looks.size(); i++) {
                 looks.get(i).accept(places.get(i), frames);
             }
