@@ -14,6 +14,8 @@ const (
 	keyEventsFlags   = "gxKE"
 	// vacuousFlags are classes of events that cannot happen here: evictions, streams and modules.
 	vacuousFlags = "etd"
+	// listFlag asks for the events of lists, which are never sent. It is accepted with a warning, because v0.3 had no lists and accepted it.
+	listFlag = "l"
 	redisFlags   = "Ag$lshzxeKEtmdn"
 )
 
@@ -42,7 +44,7 @@ func keyEvents(n *replica.Notice) (messages []*message) {
 	return append(messages, &message{channel: "__keyevent" + at + event, payload: key})
 }
 
-// setConfig is CONFIG SET. It changes nothing, and succeeds if it asks only for notifications that are on.
+// setConfig is CONFIG SET. It changes nothing, and succeeds if it asks only for notifications that are on, apart from listFlag.
 func setConfig(c *conn, r *request) {
 	if len(r.args)%2 == 0 {
 		r.reply.fail(string(errSyntax))
@@ -59,11 +61,15 @@ func setConfig(c *conn, r *request) {
 		case strings.Trim(flags, redisFlags) != "":
 			r.reply.fail(failed + "Invalid event class character. Use '" + redisFlags + "'.")
 			return
-		case strings.Trim(flags, keyEventsFlags+vacuousFlags) != "":
+		case strings.Trim(flags, keyEventsFlags+vacuousFlags+listFlag) != "":
 			const remedy = "sessnode sends only the keyspace events del and expired, which are always on: ask for " + keyEventsFlags + ", or a part of it"
 			c.server.refused("config|set", RefusedUnknown, remedy)
 			r.reply.fail(failed + remedy)
 			return
+		case strings.Contains(flags, listFlag):
+			c.server.advise(keyEventsSetting, func() string {
+				return "a client set the flag l of " + keyEventsSetting + ", but sessnode sends no notifications for list commands: remove the flag"
+			})
 		}
 	}
 	r.reply.ok()

@@ -386,7 +386,7 @@ func TestKeyspaceEventsSetting(t *testing.T) {
 CONFIG SET NOTIFY-keyspace-events Ex → OK
 CONFIG GET notify-keyspace-events → [notify-keyspace-events gxKE]
 CONFIG SET notify-keyspace-events KEA → ERR CONFIG SET failed (possibly related to argument 'notify-keyspace-events') - sessnode sends only the keyspace events del and expired, which are always on: ask for gxKE, or a part of it
-CONFIG SET notify-keyspace-events Kl → ERR CONFIG SET failed (possibly related to argument 'notify-keyspace-events') - sessnode sends only the keyspace events del and expired, which are always on: ask for gxKE, or a part of it
+CONFIG SET notify-keyspace-events Kl → OK
 CONFIG SET notify-keyspace-events gxKE → OK
 CONFIG SET notify-keyspace-events Ex maxmemory 1 → ERR Unknown option or number of arguments for CONFIG SET - 'maxmemory' (settings are flags of sessnode serve)`)
 }

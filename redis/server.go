@@ -86,6 +86,7 @@ type Server struct {
 	creations creations
 	copies    copies
 	firstSeen firstSeen
+	advice    advice
 
 	scriptLoggedAt, slowLoggedAt atomic.Int64 // scriptLoggedAt and slowLoggedAt are in Unix nanoseconds.
 

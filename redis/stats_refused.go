@@ -143,7 +143,9 @@ func (s *Server) showWarnings() (stop func()) {
 	if n, ok := s.conf.Store.(interface {
 		ShowWarnings(func() []string) (stop func())
 	}); ok {
-		return n.ShowWarnings(func() []string { return append(s.warnings(), s.hub.following.warnings()...) })
+		return n.ShowWarnings(func() []string {
+			return slices.Concat(s.advice.warnings(time.Now()), s.warnings(), s.hub.following.warnings())
+		})
 	}
 	return func() {}
 }
