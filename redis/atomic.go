@@ -126,7 +126,7 @@ func (a *attempt) run(ctx context.Context, known, contended []name, giveUpAt tim
 		return err
 	}
 	for _, k := range stale {
-		a.server.dropped(k.name.key, a.by)
+		a.server.dropped(&k.found, a.by)
 	}
 	for _, k := range a.keys {
 		if err := a.writerOf(k).finish(ctx, &k.found, k.value); err != nil && len(changed) == 0 {

@@ -15,9 +15,14 @@ const (
 	lockPollInterval = 10 * time.Millisecond
 )
 
-// waitsForLock reports whether a request is a SET that may wait. One in a transaction does not.
+// waitsForLock reports whether a request is a SET that may wait.
 func (r *request) waitsForLock() bool {
-	if r.command.name != "set" || len(r.args) < 5 || r.inside != nil || r.space != nil || !r.conn.server.conf.Rules.of(string(r.args[0])).is(ruleLock) {
+	return r.triesLock() && r.conn.server.conf.Rules.of(string(r.args[0])).is(ruleLock)
+}
+
+// triesLock reports whether a request is a SET with NX and a TTL, outside any transaction.
+func (r *request) triesLock() bool {
+	if r.command.name != "set" || len(r.args) < 5 || r.inside != nil || r.space != nil {
 		return false
 	}
 	o, err := parseSetOptions(r.args[2:], true)
@@ -28,7 +33,11 @@ func (r *request) waitsForLock() bool {
 func setOrLock(ctx context.Context, r *request) error {
 	s, n, st := r.conn.server, r.name(r.args[0]), stepOf(r)
 	if !r.waitsForLock() {
-		return r.do(ctx, r.args[0], st)
+		err := r.do(ctx, r.args[0], st)
+		if err == nil && r.reply.isNull() && r.triesLock() {
+			s.noteRefusedLock(n.key)
+		}
+		return err
 	}
 	woken := s.locks.enter(n)
 	defer s.locks.leave(n, woken)

@@ -31,6 +31,8 @@ func (r *reply) fail(text string) { r.line('-', oneLine.Replace(text)) }
 
 func (r *reply) isError() bool { return len(r.buf) > 0 && r.buf[0] == '-' }
 
+func (r *reply) isNull() bool { return string(r.buf) == "_\r\n" || string(r.buf) == "$-1\r\n" }
+
 func (r *reply) int(n int64) { r.number(':', n) }
 
 func (r *reply) bool(b bool) {

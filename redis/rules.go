@@ -190,11 +190,16 @@ func (r Rules) String() string {
 
 // of returns the first rule that matches a key, or nil.
 func (r Rules) of(key string) *rule {
-	for _, list := range [][]*rule{r.own, defaultRules} {
-		for _, one := range list {
-			if one.glob.matches(key) {
-				return one
-			}
+	if own := firstMatch(r.own, key); own != nil {
+		return own
+	}
+	return firstMatch(defaultRules, key)
+}
+
+func firstMatch(rules []*rule, key string) *rule {
+	for _, one := range rules {
+		if one.glob.matches(key) {
+			return one
 		}
 	}
 	return nil

@@ -151,8 +151,9 @@ type droppedLog struct {
 }
 
 // dropped counts a stale write, and logs it at a limited rate. The key is a credential, and is not logged.
-func (s *Server) dropped(key string, by *request) {
-	rule := s.conf.Rules.guardOf(key)
+func (s *Server) dropped(f *found, by *request) {
+	rule := s.conf.Rules.guardOf(f.name.key)
+	s.noteDroppedReuse(rule, f, by)
 	s.staleWrites.Add(1)
 	s.mu.Lock()
 	l := s.droppedLogs[rule]

@@ -124,7 +124,7 @@ func (w *writer) try(ctx context.Context, f *found, isCached bool) error {
 		w.server.remember(*f)
 		return w.finish(ctx, f, v)
 	case stale:
-		w.server.dropped(w.name.key, w.steps[0].by)
+		w.server.dropped(f, w.steps[0].by)
 		return w.finish(ctx, f, v)
 	case hold == model.AttrRedisRename && w.failIfHeld:
 		return errHeld
@@ -213,6 +213,9 @@ func (w *writer) logsOut(f *found, v *value) bool {
 func (w *writer) finish(ctx context.Context, f *found, v *value) error {
 	if v.removed && w.rule.is(ruleLock) {
 		w.server.locks.freed(w.name)
+	}
+	if w.rule == nil && v.isChanged() {
+		w.server.noteUnprotected(w.name.key)
 	}
 	st := w.steps[0] // Under a rule that protects logouts, a batch has only one step.
 	err := w.server.noteRead(ctx, w.rule, st, f, v.existed)

@@ -1,0 +1,108 @@
+package redis
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/sessnode/sessnode/internal/redact"
+	"github.com/sessnode/sessnode/internal/usertext"
+)
+
+// Release v0.3 had wider default rules, and dropped fewer writes under new-ids. Its behavior cannot return, because it would harm programs
+// of later releases. So a server warns when a key is treated differently than it was in v0.3, and names the rules to add.
+
+// formerDefault is a default rule of v0.3 that matched more keys than today's.
+type formerDefault struct {
+	*rule
+	// exceptions match the keys with the same prefix that were not sessions. They must precede the rule, which would otherwise hide them.
+	exceptions []*rule
+}
+
+var formerSessions = []formerDefault{
+	parseFormer("off=sess:*[-_:][Ll][Oo][Cc][Kk], new-ids=sess:*"),
+	parseFormer("lock=PHPREDIS_SESSION:*_LOCK, same-id=PHPREDIS_SESSION:*"),
+	parseFormer(`off=spring:session:sessions:index:*, off=spring:session:sessions:*:idx, off=spring:session:sessions:expir*,
+		new-ids=spring:session:sessions:*`),
+	parseFormer("new-ids=*:django.contrib.sessions.cache*"),
+	parseFormer("new-ids=_session_id:*"),
+	parseFormer("new-ids=scs:session:*"),
+}
+
+var formerLocks = mustParseRules("lock=*_LOCK, lock=*:lock")
+
+// exampleRunesMax bounds the key that a warning gives as an example.
+const exampleRunesMax = 60
+
+func parseFormer(text string) formerDefault {
+	rules := mustParseRules(text)
+	last := len(rules) - 1
+	return formerDefault{rules[last], rules[:last]}
+}
+
+// formerSessionOf returns the rule under which v0.3 protected the logout of a key.
+func formerSessionOf(key string) (former formerDefault, ok bool) {
+	for _, former := range formerSessions {
+		if former.glob.matches(key) {
+			return former, firstMatch(former.exceptions, key) == nil && firstMatch(formerLocks, key) == nil
+		}
+	}
+	return formerDefault{}, false
+}
+
+// setting returns the flag that adds a rule for keys with the prefix of f.
+func (f formerDefault) setting(kind, pattern string) string {
+	var texts []string
+	for _, r := range f.exceptions {
+		texts = append(texts, r.String())
+	}
+	texts = append(texts, kind+"="+pattern)
+	return "-redis-rules '" + strings.Join(texts, ",") + "'"
+}
+
+// noteUnprotected warns if v0.3 protected a key that has just been changed, and that no rule matches.
+func (s *Server) noteUnprotected(key string) {
+	former, ok := formerSessionOf(key)
+	if !ok {
+		return
+	}
+	s.advise(former.String(), func() string {
+		return fmt.Sprintf("keys such as %s match no rule, so a stale write can undo their logout, which v0.3 prevented: "+
+			"if they are sessions, add %s; otherwise add a rule off=PATTERN that matches only them",
+			exampleOf(key), former.setting(former.kind, former.pattern))
+	})
+}
+
+// noteRefusedLock warns if v0.3 would have waited for a lock that SET NX has found held, and that no rule matches.
+func (s *Server) noteRefusedLock(key string) {
+	former := firstMatch(formerLocks, key)
+	if former == nil || s.conf.Rules.of(key) != nil {
+		return
+	}
+	s.advise(former.String(), func() string {
+		return fmt.Sprintf("locks such as %s match no rule, so SET NX fails at once as in Redis, where v0.3 waited: "+
+			"if their clients retry, add -redis-rules '%v'; otherwise add a rule off=PATTERN that matches only them", exampleOf(key), former)
+	})
+}
+
+// noteDroppedReuse warns if a default rule has dropped a write that v0.3 may have stored. Whoever has chosen new-ids needs no warning.
+func (s *Server) noteDroppedReuse(rule *rule, f *found, by *request) {
+	if !rule.is(ruleNewIDs) || slices.Contains(s.conf.Rules.own, rule) || f.isLoggedOut() || f.isRevoked() {
+		return
+	}
+	var last lastRead
+	by.conn.reads.update(f.name, func(r *lastRead) { last = *r })
+	if !last.lasting || last.current {
+		return
+	}
+	s.advise("reuse "+rule.pattern, func() string {
+		former, _ := formerSessionOf(f.name.key) // Without a former rule there are no exceptions.
+		return fmt.Sprintf("a default rule dropped a write to a logged-out key, which v0.3 may have taken for a new login: "+
+			"if your code reuses session ids, add %s; otherwise add the same with new-ids in place of pooled", former.setting(rulePooled, rule.pattern))
+	})
+}
+
+// exampleOf shortens a key, which may be a credential, for a warning.
+func exampleOf(key string) string {
+	return usertext.Printable(strings.ReplaceAll(redact.Key(key), redact.Ellipsis, "..."), exampleRunesMax)
+}
