@@ -139,3 +139,14 @@ func (n *Node) LongestPause(ask func()) (most time.Duration) {
 	probe.Wait()
 	return most
 }
+
+// SeeMemberOfV03 applies the settings of a cluster with or without a member of release v0.3, until the membership changes.
+func (n *Node) SeeMemberOfV03(isPresent bool) {
+	n.mu.Lock()
+	other := meta{name: "old", settings: n.settings()}
+	n.mu.Unlock()
+	if isPresent {
+		other.settings.features = featureEvents
+	}
+	n.applyLimits([]meta{other})
+}

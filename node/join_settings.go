@@ -188,6 +188,7 @@ func (n *Node) applyLimits(alive []meta) {
 		}
 	}
 	n.logDifferences(alive)
+	n.noteEarlyMembers(features&featureSlack == 0)
 	n.core.SetEventsSupported(features&featureEvents != 0)
 	n.core.SetUsersSupported(features&featureUsers != 0)
 	n.core.SetLargeSetsSupported(features&featureLargeSets != 0)

@@ -104,6 +104,7 @@ func (n *Node) status(parts statusParts) Status {
 	s.Unsent = n.unsentStatus()
 	s.Progress = progressStatus(n.core.Progress(n.cfg.Clock()))
 	s.Warnings = append(warnings(&s), parts.warnings...)
+	s.Warnings = append(s.Warnings, n.members.changedDefaults...)
 	s.Warnings = append(s.Warnings, n.externalWarnings.proxyRules.Warnings(n.members.rulesDigest, time.Now())...)
 	if s.Guard != nil && s.Guard.Linearizable { // Without this majority the guard has a warning of its own.
 		s.MinMembers = max(s.MinMembers, majority(len(s.Guard.Voters)-1))
