@@ -115,6 +115,9 @@ func printEvents(ctx context.Context, std *display.Streams, c *client.Client, gr
 		fmt.Fprintf(std.Err, "no trace of group %s was found, so it is taken to be new, without earlier events\n", group.Name)
 	}
 	fmt.Fprintf(std.Err, "listening to %s in group %s\n", display.Quote(c.App()), group.Name)
+	if !wholeIDs {
+		fmt.Fprintln(std.Err, "ids and Redis keys are shortened: add -whole-ids if a program needs them")
+	}
 	<-ctx.Done()
 	err = sub.Close()
 	if out.err != nil && !errors.Is(out.err, syscall.EPIPE) {
