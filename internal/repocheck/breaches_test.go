@@ -17,27 +17,27 @@ func TestBreachesAreSeen(t *testing.T) {
 		want             string // part of the only breach
 	}{
 		{"downwards", "failover/x.go", `import _ "` + ours + `ring"`, ""},
-		{"upwards", "ring/x.go", `import _ "` + ours + `failover"`, "lets ring import [] of ours"},
-		{"sideways", "replica/x.go", `import _ "` + ours + `ring"`, "lets replica import [internal/"},
-		{"the root", "client/x.go", `import _ "` + module + `"`, "lets client import"},
-		{"client to node", "client/x.go", `import _ "` + ours + `node"`, "lets client import"},
+		{"upwards", "ring/x.go", `import _ "` + ours + `failover"`, "failover is in no lower layer than ring"},
+		{"sideways", "replica/x.go", `import _ "` + ours + `ring"`, "ring is in no lower layer than replica"},
+		{"own directory", "store/archive/x.go", `import _ "` + ours + `store"`, ""},
+		{"client to node", "client/x.go", `import _ "` + ours + `node"`, "node is in no lower layer than client"},
 		{"client's test to node", "client/x_test.go", `import _ "` + ours + `node"`, ""},
-		{"client's test to chaos", "client/x_test.go", `import _ "` + ours + `chaos"`, "lets client import"},
 		{"the network in a test", "wire/x_test.go", `import _ "` + ours + `chaos/simnet"`, ""},
-		{"the network elsewhere", "wire/x.go", `import _ "` + ours + `chaos/simnet"`, "lets wire import"},
-		{"another operating system", "ring/x_windows.go", `import _ "` + ours + `wire"`, "lets ring import"},
+		{"the network elsewhere", "cmd/sessnode/x.go", `import _ "` + ours + `chaos/simnet"`, "only tests may"},
+		{"another operating system", "wire/x_windows.go", `import _ "` + ours + `node"`, "no lower layer"},
+		{"pure to impure", "failover/x.go", `import _ "` + ours + `udp"`, "imports only pure ones"},
+		{"the judge", "chaos/check/x.go", `import _ "` + ours + `replica"`, "nothing of what it judges"},
 		{"command", "cmd/sessnode/x.go", `import _ "` + ours + `chaos"`, ""},
 		{"example", "examples/shop/x.go", `import _ "` + ours + `client"`, ""},
-		{"unknown package", "client/redis/x.go", "", "client/redis: not in the diagram"},
-		{"unknown package of tests", "e2e/x_test.go", "", "e2e: not in the diagram"},
+		{"new internal package", "internal/fresh/x.go", `import _ "` + ours + `client"`, ""},
+		{"unknown directory", "e2e/x_test.go", "", "e2e: in no layer"},
 
 		{"module in its place", "wire/x.go", `import _ "github.com/quic-go/quic-go/quicvarint"`, ""},
 		{"module of another", "client/x.go", `import _ "github.com/quic-go/quic-go"`, "only wire may"},
 		{"module in a command", "cmd/sessnode/x.go", `import _ "github.com/hashicorp/memberlist"`, "only node may"},
-		{"module in a test", "ring/x_test.go", `import _ "github.com/quic-go/quic-go"`, "lets ring import the modules"},
-		{"similar module", "wire/x.go", `import _ "github.com/quic-go/quic-go-fork"`, "lets wire import the modules"},
+		{"similar module", "client/x.go", `import _ "github.com/quic-go/quic-go-fork"`, ""},
 		{"test tool in a test", "ring/x_test.go", `import _ "github.com/google/go-cmp/cmp"`, ""},
-		{"test tool elsewhere", "ring/x.go", `import _ "github.com/google/go-cmp/cmp"`, "lets ring import the modules"},
+		{"test tool elsewhere", "ring/x.go", `import _ "github.com/google/go-cmp/cmp"`, "only tests may"},
 		{"C", "node/x.go", `import "C"`, "the binary is static"},
 
 		{"goroutine", "ring/x.go", "func f() { go f() }", "start a goroutine"},
@@ -77,6 +77,18 @@ func TestBreachesAreSeen(t *testing.T) {
 				t.Errorf("%s with %q: breaches %q, want %q", tt.file, tt.code, got, tt.want)
 			}
 		})
+	}
+}
+
+func TestImportsThroughInternalCount(t *testing.T) {
+	got := importBreaches(parse(t, fstest.MapFS{
+		"client/x.go":     {Data: []byte(`package x; import _ "` + module + `/internal/a"`)},
+		"internal/a/x.go": {Data: []byte(`package x; import _ "` + module + `/internal/b"`)},
+		"internal/b/x.go": {Data: []byte(`package x; import _ "` + module + `/node"`)},
+	}))
+	want := []string{"client/x.go: imports " + module + "/internal/a: node is in no lower layer than client"}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("breaches (-want +got):\n%s", diff)
 	}
 }
 

@@ -43,7 +43,7 @@ func isDocumented(d directory) bool {
 		return true
 	}
 	return slices.ContainsFunc(d.files, func(f file) bool {
-		inPlace := path.Base(f.path) == "doc.go" || strings.HasPrefix(d.path, examples)
+		inPlace := path.Base(f.path) == "doc.go" || strings.HasPrefix(d.path, "examples/")
 		return inPlace && strings.TrimSpace(f.syntax.Doc.Text()) != ""
 	})
 }

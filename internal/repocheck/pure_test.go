@@ -41,7 +41,7 @@ func purityBreaches(tree []directory) []string {
 	var breaches []string
 	for _, d := range tree {
 		for _, f := range d.files {
-			if f.isTest || !diagram[d.path].pure {
+			if f.isTest || !slices.Contains(purePackages, d.path) {
 				continue
 			}
 			for _, what := range append(impureImports(f), impureCode(f)...) {
