@@ -25,10 +25,12 @@ func TestEverySuiteRuns(t *testing.T) {
 			called = append(called, strings.Fields(line)...)
 		}
 	}
-	suites := []string{"format", "vet", "modules", "lint", "cross", "test", "race-in-process", "race-processes", "fuzz", "vuln", "compat",
-		"chaos-ci", "chaos-guard", "chaos-mutants"}
+	suites := []string{"format", "vet", "modules", "lint", "cross", "test", "race-in-process", "race-processes", "fuzz", "vuln",
+		"compat-api", "compat-jars", "compat-charts", "stored-java-sessions", "chaos-ci", "chaos-guard", "chaos-mutants"}
 	for _, target := range regexp.MustCompile(`(?m)^([a-z-]+-test):`).FindAllStringSubmatch(string(makefile), -1) {
-		suites = append(suites, target[1])
+		if target[1] != "stored-data-test" { // CI runs its two parts.
+			suites = append(suites, target[1])
+		}
 	}
 	for _, suite := range suites {
 		if !slices.Contains(called, suite) {

@@ -33,10 +33,11 @@ func Missing(t testing.TB, format string, args ...any) {
 	}
 }
 
-// Slow marks a test that mostly waits for real processes. `make test` skips it, and `make process-test` runs it.
+// Slow marks a test that waits for real processes, or computes for more than about a second. `make test` and CI's run of the race detector
+// skip it, and `make process-test`, `make simulation-test` or `make slow-test` runs it.
 func Slow(t testing.TB) {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("it waits for real processes, so -short skips it")
+		t.Skip("it is slow, so -short skips it")
 	}
 }
