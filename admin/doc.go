@@ -6,5 +6,5 @@
 // limits the time, header size and number of connections. [Handler] serves the paths.
 //
 // All paths but /logout are read-only, and none returns session contents or full session IDs. On loopback without a token, every
-// local process has access, except to the lookup and logout of users.
+// local process has access, except to the lookup and logout of users. [Config.ReadToken] opens all paths but /logout.
 package admin

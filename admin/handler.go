@@ -27,10 +27,10 @@ const answerTimeout = 2 * time.Second
 //	/             the web page
 //	/status.json  the data of the page
 //	/events       the same data as server-sent events, whenever it changes, and the events of the cluster
-//	/lookup       POST: the sessions of a user, only with the token or a certificate; GET: whether that is allowed
-//	/logout       POST: ends one or all of those sessions, under the same condition, and only in the sessnode command
+//	/lookup       POST: the sessions of a user, only with a token or a certificate; GET: whether that is allowed
+//	/logout       POST: ends one or all of those sessions, only with the admin token or a certificate, and only in the sessnode command
 //
-// If conf has a token, requests without it get 401.
+// If conf has a token, requests without one get 401. Requests that the read-only token does not allow get 403.
 func Handler(node Source, conf Config) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) {
@@ -57,7 +57,7 @@ func Handler(node Source, conf Config) http.Handler {
 	if conf.Pprof {
 		addProfiles(all)
 	}
-	return requireToken(all, conf.Token)
+	return requireToken(all, conf)
 }
 
 // addProfiles adds Go's profiles. Package pprof extends the write deadline of the connection itself.

@@ -22,7 +22,7 @@ func secured(conf Config, handler http.HandlerFunc) http.Handler {
 		h.Set("Cross-Origin-Resource-Policy", "same-origin")
 		h.Set("Cross-Origin-Opener-Policy", "same-origin")
 		h.Set("Cache-Control", "no-store")
-		if conf.Token == "" && conf.TLS == nil && !isAddressOrLocalhost(r.Host) {
+		if !conf.HasToken() && conf.TLS == nil && !isAddressOrLocalhost(r.Host) {
 			http.Error(w, "the host must be an IP address or localhost: a proxy must set the Host header accordingly", http.StatusMisdirectedRequest)
 			return
 		}

@@ -23,9 +23,12 @@ var (
 
 // Listen opens a listener on host:port, or on unix:PATH, a socket that only the current user can open. Addresses beyond loopback
 // require a token or certificates; with certificates, the listener uses TLS there. It may share the TCP port of a node in
-// the same process: each gets only its own connections. The caller must close it. Errors: ErrAddress, ErrTaken, and those of the
-// network.
+// the same process: each gets only its own connections. The caller must close it. Errors: ErrAddress, ErrTaken, and those of
+// [Config.Validate] and the network.
 func Listen(addr string, conf Config) (net.Listener, error) {
+	if err := conf.Validate(); err != nil {
+		return nil, err
+	}
 	if path, ok := strings.CutPrefix(addr, unixsock.Prefix); ok {
 		return listenUnix(path)
 	}
@@ -33,7 +36,7 @@ func Listen(addr string, conf Config) (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !loopback && conf.Token == "" && conf.TLS == nil {
+	if !loopback && !conf.HasToken() && conf.TLS == nil {
 		return nil, fmt.Errorf("%w: %s could be reached from other machines, which would have access: choose 127.0.0.1 or "+
 			"unix:/path, or set a bearer token or certificates", ErrAddress, addr)
 	}

@@ -41,14 +41,18 @@ type userRequest struct {
 
 // addLookup adds the lookup to timed, and the logout, which has its own time limit, to untimed.
 func addLookup(timed, untimed *http.ServeMux, node Source, conf Config) {
-	l := &lookups{hasToken: conf.Token != "", inFlight: make(chan struct{}, lookupsMax)}
+	l := &lookups{hasToken: conf.HasToken(), inFlight: make(chan struct{}, lookupsMax)}
 	l.node, _ = node.(userFinder)
 	l.ender, _ = node.(userEnder)
 	untimed.Handle("POST /logout", secured(conf, func(w http.ResponseWriter, r *http.Request) { l.admit(w, r, l.logOut) }))
 	timed.Handle("POST /lookup", secured(conf, func(w http.ResponseWriter, r *http.Request) { l.admit(w, r, l.lookUp) }))
 	timed.Handle("GET /lookup", secured(conf, func(w http.ResponseWriter, r *http.Request) {
+		allowed := map[string]any{"refusal": l.refusal(r), "logs_out": l.ender != nil}
+		if l.ender != nil && conf.isReadOnly(r) {
+			allowed["logs_out"], allowed["logout_refusal"] = false, readOnlyRefusal
+		}
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(map[string]any{"refusal": l.refusal(r), "logs_out": l.ender != nil}) // the client may have disconnected
+		_ = json.NewEncoder(w).Encode(allowed) // the client may have disconnected
 	}))
 }
 

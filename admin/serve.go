@@ -24,6 +24,9 @@ const (
 // Serve handles requests on l until ctx is done. Then it closes the listener and all connections, and returns nil. It returns an
 // error if it ends for another reason.
 func Serve(ctx context.Context, l net.Listener, node Source, conf Config, log *slog.Logger) error {
+	if err := conf.Validate(); err != nil {
+		return errors.Join(err, l.Close())
+	}
 	limited := &limitedListener{Listener: l, open: make(chan struct{}, connsMax), closed: make(chan struct{}), idle: map[net.Conn]time.Time{}}
 	server := &http.Server{
 		ConnState:         limited.noteState,

@@ -14,8 +14,9 @@ const lease = "2s";
 
 const quota = "shop=1000:1GiB";
 
-// The admin token of the first node. The others have none.
+// The tokens of the first node. The others have none.
 export const token = "the token of the console's test";
+export const readToken = "the read-only token of the console's test";
 
 const binary = new URL("../../bin/sessnode", import.meta.url).pathname;
 
@@ -54,12 +55,13 @@ export class Cluster {
     this.directory = mkdtempSync(`${tmpdir()}/console-`);
     mkdirSync(`${this.directory}/archive`);
     writeFileSync(`${this.directory}/token`, token, { mode: 0o600 });
+    writeFileSync(`${this.directory}/read-token`, readToken, { mode: 0o600 });
     for (const [i, name] of names.entries()) {
       this.run("serve", "-name", name, "-zone", `rack-${i + 1}`, "-bind", this.addresses[i], "-join", this.addresses.join(), "-expect", String(names.length),
         "-admin", this.pages[i].slice("http://".length), "-state-dir", "none", "-settle", "2s", "-lease", lease,
         "-disk", `${this.directory}/${name}`, "-archive", `dir:${this.directory}/archive`, "-memory", "256MiB", "-quota", quota,
         "-redis", `127.0.0.1:${this.redisPorts[i]}`, "-redis-rules", "user:user=sess:*",
-        ...(i === 0 ? ["-admin-token-file", `${this.directory}/token`] : []));
+        ...(i === 0 ? ["-admin-token-file", `${this.directory}/token`, "-admin-read-token-file", `${this.directory}/read-token`] : []));
     }
     for (const [i, page] of this.pages.entries()) {
       await until(`${page} ready`, 60_000, async () => {

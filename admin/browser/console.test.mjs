@@ -5,7 +5,7 @@ import { mkdirSync } from "node:fs";
 import { createServer } from "node:http";
 import { after, before, test } from "node:test";
 import { chromium } from "playwright-core";
-import { Cluster, token, until, visitors } from "./cluster.mjs";
+import { Cluster, readToken, token, until, visitors } from "./cluster.mjs";
 
 const shots = new URL("../../bin/console/", import.meta.url).pathname;
 const timeout = 60_000; // ms, long enough for a busy machine
@@ -230,6 +230,16 @@ test("a page of another origin logs nobody out, although the browser has the tok
   await other.getByRole("button").click();
   await other.getByText("set the Content-Type").waitFor({ timeout });
   assert.match(await lookUp("ann"), /had 1 session/);
+});
+
+test("the read-only token looks a user up, and the page says why it logs nobody out", async (t) => {
+  const reader = await browser.newPage({ httpCredentials: { username: "", password: readToken } });
+  t.after(() => reader.close());
+  await reader.goto(cluster.pages[0]);
+  await reader.locator("#user").fill("ann");
+  await reader.locator("#user").press("Enter");
+  await reader.getByText(/had 1 session.*The read-only token cannot log users out/).waitFor({ timeout });
+  assert.equal(await reader.getByRole("button", { name: /^Log out/ }).count(), 0);
 });
 
 test("a node without a token shows the cluster, but looks nobody up", async () => {

@@ -3,6 +3,7 @@ import { byId, count, duration, integer, make, mark, nameSpan, parse, plain, row
 
 let latest = 0; // number of the last lookup, so that the answer to an earlier one is ignored
 let canLogOut = false;
+let logoutRefusal = ""; // why the page's token cannot log users out
 
 const quoted = (name) => `“${shortened(plain(name), 60)}”`;
 const sentence = (text) => `${text[0].toUpperCase()}${plain(text.slice(1))}.`;
@@ -15,8 +16,9 @@ export async function startLookup() {
   });
   byId("confirm-no").addEventListener("click", () => byId("confirm").close());
   // If the question fails, the form is shown: a lookup then gets the refusal itself.
-  const { refusal, logs_out: logsOut = true } = await ask("lookup").catch(() => ({}));
+  const { refusal, logs_out: logsOut = true, logout_refusal: why = "" } = await ask("lookup").catch(() => ({}));
   canLogOut = logsOut;
+  logoutRefusal = why;
   byId("lookup").hidden = Boolean(refusal);
   setText("lookup-note", refusal ? sentence(refusal) : "Searches all applications. Shows neither contents nor full IDs.");
 }
@@ -58,6 +60,7 @@ function show(user, found) {
   }
   if (found.total === 0 && !byId("logout-note").textContent) parts.push("Names must match exactly, and the application must record the user.");
   if (found.warning) parts.push(sentence(found.warning));
+  if (found.total && logoutRefusal) parts.push(sentence(logoutRefusal));
   setText("lookup-note", parts.join(" "));
 }
 

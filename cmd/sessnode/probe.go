@@ -40,7 +40,7 @@ func probeCommand(std *display.Streams) *ffcli.Command {
 	addr := flags.String("admin", node.ListenDefault, "`ADDRESS` of the node's admin listener: TCP, https://host:port, or unix:/path")
 	authorities := flags.String("tls-ca", "", "`FILE` with the PEM certificates of the CAs to trust, for an https:// address")
 	var access service.AdminFlags
-	access.DefineToken(flags)
+	access.DefineTokens(flags)
 	settings.DefineLocal(flags, func(local settings.Local) {
 		bind, _ := local.Node()
 		if local.Value("node") != "" { // the settings of a proxy
@@ -50,8 +50,8 @@ func probeCommand(std *display.Streams) *ffcli.Command {
 		if !cli.IsGiven(flags, "admin") || *addr == local.Value("admin") {
 			*addr = own
 		}
-		if *addr == own && !cli.IsGiven(flags, "admin-token-file") {
-			access.DefaultTokenFile(local.File("admin-token-file"))
+		if *addr == own {
+			access.DefaultTokenFiles(flags, local.File)
 		}
 	})
 	return &ffcli.Command{
@@ -61,6 +61,7 @@ func probeCommand(std *display.Streams) *ffcli.Command {
 		LongHelp: `The command requests /readyz or /livez from the admin listener, for health checks in containers without curl. It exits
 with 0 if the check passes, with 1 and the reason if it fails, and with 4 if there is no answer. A node with your own
 certificates uses TLS if its admin listener is reachable beyond loopback: then write https:// before the address.
+If the command has both tokens, it sends the read-only one.
 
 EXAMPLE
   sessnode probe ready
@@ -74,12 +75,12 @@ EXAMPLE
 			if *addr == service.NoAdmin {
 				return exit.Configf("-admin none: a node without an admin listener cannot be probed")
 			}
-			conf, err := access.Config(nil)
+			token, err := access.ProbeToken()
 			if err != nil {
 				return err
 			}
 			asked := std.Waiting("asking " + *addr)
-			answer, err := probe(ctx, *addr, "/"+args[0]+"z", conf.Token, *authorities)
+			answer, err := probe(ctx, *addr, "/"+args[0]+"z", token, *authorities)
 			if asked(); err != nil {
 				return err
 			}

@@ -67,8 +67,8 @@ func TestScripts(t *testing.T) {
 			return err
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"exits": exits, "get": get, "metric": metric, "need": need, "redis": redisReply, "session": session, "until": until,
-			"write": writeLines,
+			"exits": exits, "get": get, "metric": metric, "need": need, "post": post, "redis": redisReply, "session": session,
+			"until": until, "write": writeLines,
 		},
 	})
 }
@@ -120,6 +120,22 @@ func get(ts *testscript.TestScript, neg bool, args []string) {
 		<-time.After(50 * time.Millisecond)
 	}
 	ts.Fatalf("%s answers %s, want %s %s", args[1], last, args[0], args[2])
+}
+
+// post sends JSON once, and checks the status and the beginning of the response: post CODE URL JSON TEXT.
+func post(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 4 {
+		ts.Fatalf("usage: post CODE URL JSON TEXT")
+	}
+	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: 30 * time.Second}
+	resp, err := client.Post(args[1], "application/json", strings.NewReader(args[2]))
+	ts.Check(err)
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
+	ts.Check(err)
+	if got, want := fmt.Sprintf("%d %s", resp.StatusCode, body), args[0]+" "+args[3]; !strings.HasPrefix(got, want) {
+		ts.Fatalf("%s answers %s, want %s", args[1], got, want)
+	}
 }
 
 // redisReply sends a command to -redis, with words separated by spaces, until the reply is as wanted: redis ADDR COMMAND REPLY.

@@ -195,8 +195,14 @@ func serveAdmin(l net.Listener, n *lookup.ConsoleNode, redisServer *service.Redi
 		return func() {}
 	}
 	n.ShowAdmin(admin.Describe(l))
-	conf.Pages = []admin.Page{{Path: "/metrics", Handler: metrics.HandlerWithRedis(n.Node, log, redisServer.Servers()...)}}
-	return service.ServeAdmin(l, n, conf, log)
+	scrapes := &service.ScrapeWatch{Metrics: metrics.HandlerWithRedis(n.Node, log, redisServer.Servers()...), Access: conf, Log: log}
+	conf.Pages = []admin.Page{{Path: "/metrics", Handler: scrapes}}
+	stopWarning := n.ShowWarnings(scrapes.Warnings)
+	stopServing := service.ServeAdmin(l, n, conf, log)
+	return func() {
+		stopServing()
+		stopWarning()
+	}
 }
 
 // readyCommand is a shell command that queries readiness.

@@ -8,13 +8,11 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
-	"os"
 
 	"github.com/sessnode/sessnode/admin"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/hostport"
-	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
 	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -22,48 +20,54 @@ import (
 // NoAdmin is the value of -admin for no listener.
 const NoAdmin = flagvalue.None
 
-// tokenVariable is the environment variable that may hold the bearer token itself.
-const tokenVariable = "SESSNODE_ADMIN_TOKEN"
-
 // AdminFlags are the flags of the admin listener apart from its address.
 type AdminFlags struct {
-	tokenFile string
-	pprof     bool
+	tokenFile, readTokenFile string
+	pprof                    bool
 }
 
 // Define registers the flags.
 func (a *AdminFlags) Define(flags *flag.FlagSet) {
-	a.DefineToken(flags)
+	a.DefineTokens(flags)
 	flags.BoolVar(&a.pprof, "admin-pprof", false, "also serve /debug/pprof/ on -admin")
 }
 
-// DefineToken registers the flag of the token alone.
-func (a *AdminFlags) DefineToken(flags *flag.FlagSet) {
-	flags.StringVar(&a.tokenFile, "admin-token-file", "", "`FILE` with the bearer token that -admin requires, at least 16 characters; or put the "+
-		"token itself in "+tokenVariable)
+// DefineTokens registers the flags of the tokens alone.
+func (a *AdminFlags) DefineTokens(flags *flag.FlagSet) {
+	adminToken.define(flags, &a.tokenFile, "the bearer token that allows everything on -admin, such as logging users out of a node")
+	readToken.define(flags, &a.readTokenFile, "the bearer token that can only read from -admin, for Prometheus and probes")
 }
 
-// DefaultTokenFile names the file with the token, unless the environment has the token itself.
-func (a *AdminFlags) DefaultTokenFile(file string) {
-	if os.Getenv(tokenVariable) == "" {
-		a.tokenFile = file
+// DefaultTokenFiles takes the files of the tokens from fileOf, which gets the name of a setting, unless a token is already given.
+func (a *AdminFlags) DefaultTokenFiles(flags *flag.FlagSet, fileOf func(setting string) string) {
+	if !adminToken.isGiven(flags) && !readToken.isGiven(flags) {
+		a.tokenFile, a.readTokenFile = fileOf(adminToken.flag), fileOf(readToken.flag)
 	}
+}
+
+// ProbeToken returns the read-only token, or else the admin token, or "". With the former, the file of the latter need not be readable.
+func (a *AdminFlags) ProbeToken() (string, error) {
+	token, err := readToken.read(a.readTokenFile)
+	if err != nil || token != "" {
+		return token, err
+	}
+	return adminToken.read(a.tokenFile)
 }
 
 // Config returns the access rules of the admin listener.
-func (a *AdminFlags) Config(pki *wire.PKI) (admin.Config, error) {
-	conf := admin.Config{Token: os.Getenv(tokenVariable), Pprof: a.pprof}
-	if a.tokenFile != "" {
-		var err error
-		if conf.Token, err = secret.ReadFile("token file", a.tokenFile); err != nil {
-			return conf, err
-		}
+func (a *AdminFlags) Config(pki *wire.PKI) (conf admin.Config, err error) {
+	conf.Pprof = a.pprof
+	if conf.Token, err = adminToken.read(a.tokenFile); err != nil {
+		return conf, err
 	}
-	if (a.tokenFile != "" || conf.Token != "") && len(conf.Token) < 16 {
-		return conf, exit.Configf("the admin token is shorter than 16 characters: generate one with 'openssl rand -hex 16'")
+	if conf.ReadToken, err = readToken.read(a.readTokenFile); err != nil {
+		return conf, err
+	}
+	if err := conf.Validate(); err != nil {
+		return conf, exit.Configf("%w: generate another for -%s with 'openssl rand -hex 16', or set only one of them", err, adminToken.flag)
 	}
 	if pki != nil {
-		conf.TLS = pki.HTTPS(conf.Token != "")
+		conf.TLS = pki.HTTPS(conf.HasToken())
 	}
 	return conf, nil
 }
@@ -119,15 +123,15 @@ func CheckAdmin(given string) error {
 
 // CheckAdminAccess returns an error if other machines could use the admin listener without a token or certificate.
 func CheckAdminAccess(given string, conf admin.Config) error {
-	if given == "" || given == NoAdmin || conf.Token != "" || conf.TLS != nil {
+	if given == "" || given == NoAdmin || conf.HasToken() || conf.TLS != nil {
 		return nil
 	}
 	addr, local, err := parseListenAddress("-admin", given, wire.PortDefault)
 	if err != nil || local {
 		return err
 	}
-	return exit.Configf("-admin %s can be reached from other machines: name a token with -admin-token-file, or certificates with -tls-cert, "+
-		"-tls-key and -tls-ca, or write -admin 127.0.0.1:%s", given, hostport.Port(addr))
+	return exit.Configf("-admin %s can be reached from other machines: name a token with -admin-read-token-file or -admin-token-file, "+
+		"or certificates with -tls-cert, -tls-key and -tls-ca, or write -admin 127.0.0.1:%s", given, hostport.Port(addr))
 }
 
 // ServeAdmin serves the state of a node or proxy until stop is called. l may be nil.

@@ -56,6 +56,8 @@ var exampleValues = map[string]string{
 	"tls-cert":         `"/etc/sessnode/node.pem"`,
 	"tls-key":          `"/etc/sessnode/node.key"`,
 	"zone":             `"rack-a"`,
+
+	"admin-read-token-file": `"/etc/sessnode/read.token"`,
 }
 
 // Example returns a settings file that names every flag of serve that it may set.
