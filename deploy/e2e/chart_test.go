@@ -23,11 +23,12 @@ var update = flag.Bool("update", false, "write the manifests in deploy/kubernete
 // Two sets of values that together use every part of the chart.
 const (
 	withCertificates = imageValues + ",tls.secret=node-tls,redis.enabled=true,redis.tlsSecret=redis-tls,zones.enabled=true," +
-		"metrics.tokenSecret=token,metrics.serviceMonitor.enabled=true,metrics.serviceMonitor.labels.release=prometheus," +
+		"metrics.readTokenSecret=read,metrics.serviceMonitor.enabled=true,metrics.serviceMonitor.labels.release=prometheus," +
 		"persistence.enabled=false,archive.postgres.url=postgres://sessnode@db/postgres?sslmode=verify-full," +
 		"archive.postgres.passwordSecret=db,archive.postgres.caSecret=db"
 	withKeys = imageValues + ",key.secret=new,key.acceptSecret=old,redis.enabled=true,redis.plaintext=true," +
-		"metrics.tokenSecret=token,metrics.serviceMonitor.enabled=true,archive.directory.claim=shared,persistence.storageClass=fast," +
+		"metrics.tokenSecret=token,metrics.readTokenSecret=read,metrics.serviceMonitor.enabled=true," +
+		"archive.directory.claim=shared,persistence.storageClass=fast," +
 		"memory=512Mi,cpu=2,imagePullSecrets[0].name=registry,nodeSelector.pool=data,tolerations[0].operator=Exists," +
 		"affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].weight=1,priorityClassName=high," +
 		"podLabels.team=web,podLabels.app=other,podAnnotations.note=text,machineSpread=ScheduleAnyway"
@@ -144,11 +145,12 @@ func TestWrongValuesAreRefused(t *testing.T) {
 		"image.tag=":                          "set image.repository and image.tag",
 		"replicas=1,settings.split=guard":     "set expect to 1",
 		"redis.enabled=true":                  "either redis.tlsSecret or",
-		"metrics.serviceMonitor.enabled=true": "needs metrics.tokenSecret",
+		"metrics.serviceMonitor.enabled=true": "needs metrics.readTokenSecret",
 		"archive.postgres.caSecret=db":        "no url",
 
 		"fullnameOverride=" + strings.Repeat("a", 53):                    "at most 52",
 		"archive.directory.claim=a,archive.postgres.url=postgres://db/a": "choose one",
+		"metrics.tokenSecret=a,metrics.readTokenSecret=a":                "the same Secret",
 		"archive.postgres.url=postgres://a:b@db/a":                       "contains a password",
 		"archive.postgres.url=postgres://db/a?sslmode=verify-full":       "set archive.postgres.caSecret",
 
@@ -163,6 +165,9 @@ func TestWrongValuesAreRefused(t *testing.T) {
 		"sessnode-proxy.key.secert=a":                   "secert",
 		"sessnode-proxy.key.secret=":                    "set either",
 		"sessnode-proxy.key.secret=,sessnode-proxy.tls.secret=a,sessnode-proxy.metrics.tokenSecret=a": "cannot serve HTTPS",
+
+		"sessnode-proxy.key.secret=,sessnode-proxy.tls.secret=a,sessnode-proxy.metrics.readTokenSecret=a": "cannot serve HTTPS",
+		"sessnode-proxy.metrics.tokenSecret=a,sessnode-proxy.metrics.readTokenSecret=a":                   "the same Secret",
 	} {
 		dir, all := chart, []string{imageValues, values}
 		if strings.HasPrefix(values, "sessnode-proxy.") {

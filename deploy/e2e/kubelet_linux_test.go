@@ -29,12 +29,12 @@ type pod struct {
 	spec core.Container
 }
 
-// newKubelet returns one with the Secret token.
+// newKubelet returns one with the Secrets token and read.
 func newKubelet(t *testing.T) *kubelet {
 	t.Helper()
 	return &kubelet{
 		network: newNetwork(t), claims: map[string]string{}, pods: map[string]*pod{}, configMaps: map[string]map[string]string{},
-		secrets: map[string]map[string]string{"token": {"token": "0123456789abcdef0123"}},
+		secrets: map[string]map[string]string{"token": {"token": "0123456789abcdef0123"}, "read": {"token": "fedcba9876543210fedc"}},
 	}
 }
 

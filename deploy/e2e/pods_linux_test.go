@@ -77,9 +77,9 @@ func TestPodsWithKeys(t *testing.T) {
 	k.scrape(all, pods[1])
 	auth := "AUTH " + strings.TrimSpace(k.secret("shop-old", "sessnode-key"))
 	redis(t, k.hub, redisAddress(t, all, pods[0]), nil, auth+"\nSET sess:1 alice", "+OK\n+OK")
-	shop := k.sidecar("sessnode-proxy.key.acceptSecret=shop-old,sessnode-proxy.metrics.tokenSecret=token,sessnode-proxy.port=6380," +
+	shop := k.sidecar("sessnode-proxy.key.acceptSecret=shop-old,sessnode-proxy.metrics.readTokenSecret=read,sessnode-proxy.port=6380," +
 		"sessnode-proxy.settings.timeout=30s")
-	k.metrics("http://"+addressOf(t, shop, "proxy-admin")+"/metrics", nil, k.secret("token", "token"), "sessnode_proxy_ready")
+	k.metrics("http://"+addressOf(t, shop, "proxy-admin")+"/metrics", nil, k.secret("read", "token"), "sessnode_proxy_ready")
 
 	k.delete(pods[2])
 	awaitReady(k.apply(render(t, "sessnode", chart, withKeys, smallCluster, "replicas=4"))...)

@@ -154,7 +154,7 @@ func TestNullUnsetsOptionalValues(t *testing.T) {
 	values := []string{imageValues}
 	for path := range strings.FieldsSeq(`nodeSelector tolerations affinity podLabels podAnnotations imagePullSecrets settings priorityClassName
 		fullnameOverride key.secret key.acceptSecret tls.secret redis.tlsSecret metrics.tokenSecret metrics.serviceMonitor.labels
-		archive.directory.claim archive.postgres.caSecret persistence.storageClass resources.limits.cpu env.A global.labels.a`) {
+		metrics.readTokenSecret archive.directory.claim archive.postgres.caSecret persistence.storageClass resources.limits.cpu env.A global.labels.a`) {
 		values = append(values, path+"=null")
 	}
 	if diff := cmp.Diff(render(t, "a", chart, imageValues), render(t, "a", chart, values...)); diff != "" {

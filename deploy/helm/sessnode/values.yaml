@@ -69,7 +69,9 @@ archive:
     caSecret: "" # ca.crt, to verify the server: the image has no CA certificates
 
 metrics:
-  tokenSecret: "" # a token of at least 16 characters, as token. With it the pods serve metrics and the console on port 7947
+  # Each Secret has its own token of at least 16 characters, as token. With either, the pods serve metrics and the console on port 7947.
+  readTokenSecret: "" # This token can only read. The ServiceMonitor and the probes use it. Images up to v0.4 do not support it.
+  tokenSecret: "" # This is the admin token, which can also log users out.
   serviceMonitor:
     enabled: false
     interval: 15s
@@ -90,7 +92,7 @@ serviceAccount:
 networkPolicy:
   enabled: false
   clients: [] # These may use sessions. The default is all pods of this namespace.
-  monitoring: [] # These may reach port 7947, which needs the token. The default is all pods of all namespaces.
+  monitoring: [] # These may reach port 7947, which needs a token. The default is all pods of all namespaces.
   extraIngress: []
   extraEgress: []
 

@@ -12,8 +12,13 @@
 {{- if eq (empty $v.key.secret) (empty $v.tls.secret) -}}
 {{- fail "set either sessnode-proxy.key.secret or, if the nodes have your own certificates, sessnode-proxy.tls.secret" -}}
 {{- end -}}
-{{- if and $v.tls.secret $v.metrics.tokenSecret -}}
-{{- fail "sessnode-proxy.metrics.tokenSecret does not work with tls.secret, as a client's certificate cannot serve HTTPS: unset it" -}}
+{{- range list "readTokenSecret" "tokenSecret" -}}
+  {{- if and $v.tls.secret (get $v.metrics .) -}}
+    {{- fail (printf "sessnode-proxy.metrics.%s does not work with tls.secret, as a client's certificate cannot serve HTTPS: unset it" .) -}}
+  {{- end -}}
+{{- end -}}
+{{- if and $v.metrics.tokenSecret (eq (toString $v.metrics.tokenSecret) (toString $v.metrics.readTokenSecret)) -}}
+{{- fail "sessnode-proxy.metrics.tokenSecret and readTokenSecret name the same Secret: unset tokenSecret" -}}
 {{- end -}}
 {{- if not (and $v.image.repository $v.image.tag) -}}
 {{- fail "set sessnode-proxy.image.repository and sessnode-proxy.image.tag to where you have pushed the image" -}}
@@ -51,7 +56,7 @@
     - -tls-key=/etc/sessnode/tls.key
     - -tls-ca=/etc/sessnode/ca.crt
     {{- end }}
-    {{- if $v.metrics.tokenSecret }}
+    {{- if or $v.metrics.readTokenSecret $v.metrics.tokenSecret }}
     - -admin=:7945
     {{- end }}
     {{- range $setting, $value := $v.settings }}
@@ -64,6 +69,11 @@
     {{- end }}
   {{- if $v.metrics.tokenSecret }}
     - {name: SESSNODE_ADMIN_TOKEN_FILE, value: /etc/sessnode/token}
+  {{- end }}
+  {{- if $v.metrics.readTokenSecret }}
+    - {name: SESSNODE_ADMIN_READ_TOKEN_FILE, value: /etc/sessnode/read-token}
+  {{- end }}
+  {{- if or $v.metrics.readTokenSecret $v.metrics.tokenSecret }}
   ports:
     - {name: proxy-admin, containerPort: 7945, protocol: TCP}
   {{- end }}
@@ -106,6 +116,9 @@
       {{- end }}
       {{- with $v.metrics.tokenSecret }}
       - secret: {name: {{ quote . }}, items: [{key: token, path: token}]}
+      {{- end }}
+      {{- with $v.metrics.readTokenSecret }}
+      - secret: {name: {{ quote . }}, items: [{key: token, path: read-token}]}
       {{- end }}
 {{- end -}}
 

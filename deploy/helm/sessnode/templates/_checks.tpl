@@ -41,8 +41,11 @@
 {{- if and (contains "sslmode=verify-" $postgres.url) (not $postgres.caSecret) -}}
 {{- fail "archive.postgres.url verifies the server, and the image has no CA certificates: set archive.postgres.caSecret" -}}
 {{- end -}}
-{{- if and $v.metrics.serviceMonitor.enabled (not $v.metrics.tokenSecret) -}}
-{{- fail "metrics.serviceMonitor.enabled needs metrics.tokenSecret: without a token, nodes serve metrics only on loopback" -}}
+{{- if and $v.metrics.serviceMonitor.enabled (not (include "sessnode.scrapeSecret" .)) -}}
+{{- fail "metrics.serviceMonitor.enabled needs metrics.readTokenSecret: without a token, nodes serve metrics only on loopback" -}}
+{{- end -}}
+{{- if and $v.metrics.tokenSecret (eq (toString $v.metrics.tokenSecret) (toString $v.metrics.readTokenSecret)) -}}
+{{- fail "metrics.tokenSecret and metrics.readTokenSecret name the same Secret: give each its own token, or unset metrics.tokenSecret" -}}
 {{- end -}}
 {{- end -}}
 
@@ -74,8 +77,8 @@ share only .Release, so the names are recorded there.
 {{- end -}}
 
 {{/*
-This lists the values that have no effect. They are not refused, because one values file often turns off what another has configured, and
-because global values may be meant for other charts.
+This lists the values that are unsafe or have no effect. The latter are not refused, because one values file often turns off what another
+has configured, and because global values may be meant for other charts.
 */}}
 {{- define "sessnode.warnings" -}}
 {{- $v := .Values -}}
@@ -93,7 +96,7 @@ because global values may be meant for other charts.
   (list "metrics.serviceMonitor.interval" (ne $monitor.interval "15s") "metrics.serviceMonitor.enabled" $monitor.enabled)
   (list "serviceAccount.annotations" ($v.serviceAccount).annotations "serviceAccount.create" ($v.serviceAccount).create)
   (list "networkPolicy" (values $policy | compact) "networkPolicy.enabled" $policy.enabled)
-  (list "networkPolicy.monitoring" $policy.monitoring "metrics.tokenSecret" $v.metrics.tokenSecret)
+  (list "networkPolicy.monitoring" $policy.monitoring "metrics.readTokenSecret or metrics.tokenSecret" (include "sessnode.scrapeSecret" .))
   (list "enabled" (eq (toString $v.enabled) "false") "a condition in a parent chart" false)
 }}
 {{- if and (index . 1) (not (index . 3)) }}
@@ -104,6 +107,9 @@ because global values may be meant for other charts.
 {{- if ge (include "sessnode.thousandths" . | int64) (mul (include "sessnode.mebibytes" $) 1000 1024 1024) }}
 - settings.memory has no effect, because the pod is killed at its memory limit first.
 {{- end }}
+{{- end }}
+{{- if and $monitor.enabled (not $v.metrics.readTokenSecret) }}
+- Prometheus scrapes with the token of metrics.tokenSecret, which can log users out. Set metrics.readTokenSecret.
 {{- end }}
 {{- if and $v.nameOverride $v.fullnameOverride }}
 - nameOverride has no effect beside fullnameOverride.

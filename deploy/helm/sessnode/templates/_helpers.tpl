@@ -69,8 +69,13 @@ them, and many machines have no zone. So anti-affinity states the preference for
 {{- add1 (dig "backups" 1 (.Values.settings | default dict)) -}}
 {{- end -}}
 
+{{/* This is the Secret whose token Prometheus sends. Without one, the admin listener stays on loopback. */}}
+{{- define "sessnode.scrapeSecret" -}}
+{{- .Values.metrics.readTokenSecret | default .Values.metrics.tokenSecret | default "" -}}
+{{- end -}}
+
 {{/* The command of a probe, without its last word. */}}
 {{- define "sessnode.probe" -}}
 sessnode, probe
-{{- if .Values.metrics.tokenSecret }}, "-admin={{ if .Values.tls.secret }}https://{{ end }}127.0.0.1:7947"{{ end -}}
+{{- if include "sessnode.scrapeSecret" . }}, "-admin={{ if .Values.tls.secret }}https://{{ end }}127.0.0.1:7947"{{ end -}}
 {{- end -}}

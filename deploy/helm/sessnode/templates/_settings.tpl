@@ -24,7 +24,7 @@
 - -redis-tls-cert=/etc/sessnode/redis.crt
 - -redis-tls-key=/etc/sessnode/redis.key
 {{- end }}
-{{- if .Values.metrics.tokenSecret }}
+{{- if include "sessnode.scrapeSecret" . }}
 - -admin=:7947
 {{- end }}
 {{- if .Values.archive.directory.claim }}
@@ -75,6 +75,9 @@
 {{- end }}
 {{- if .Values.metrics.tokenSecret }}
 - {name: SESSNODE_ADMIN_TOKEN_FILE, value: /etc/sessnode/token}
+{{- end }}
+{{- if .Values.metrics.readTokenSecret }}
+- {name: SESSNODE_ADMIN_READ_TOKEN_FILE, value: /etc/sessnode/read-token} # the probes prefer this token
 {{- end }}
 {{- with $postgres.passwordSecret }}
 - name: PGPASSWORD

@@ -18,7 +18,7 @@ spec:
         {{- if .Values.redis.enabled }}
         - {port: 6379, protocol: TCP}
         {{- end }}
-    {{- if .Values.metrics.tokenSecret }}
+    {{- if include "sessnode.scrapeSecret" . }}
     - from: {{ $policy.monitoring | default (list (dict "namespaceSelector" dict)) | toJson }}
       ports: [{port: 7947, protocol: TCP}]
     {{- end }}

@@ -10,6 +10,6 @@ spec:
   ports:
     - {name: sessnode, port: 7946, targetPort: 7946, protocol: UDP, appProtocol: udp} # nodes, and clients without TCP
     - {name: clients, port: 7946, targetPort: 7946, protocol: TCP, appProtocol: tcp}
-    {{- if .Values.metrics.tokenSecret }}
+    {{- if include "sessnode.scrapeSecret" . }}
     - {name: admin, port: 7947, targetPort: 7947, protocol: TCP, appProtocol: http{{ if .Values.tls.secret }}s{{ end }}}
     {{- end }}

@@ -12,7 +12,7 @@ spec:
       path: /metrics
       interval: {{ .Values.metrics.serviceMonitor.interval }}
       authorization:
-        credentials: {name: {{ .Values.metrics.tokenSecret | quote }}, key: token}
+        credentials: {name: {{ include "sessnode.scrapeSecret" . | quote }}, key: token}
       {{- with .Values.tls.secret }}
       scheme: https
       tlsConfig:

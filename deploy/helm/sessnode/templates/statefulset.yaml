@@ -97,7 +97,7 @@ spec:
             {{- if .Values.redis.enabled }}
             - {name: redis, containerPort: 6379, protocol: TCP}
             {{- end }}
-            {{- if .Values.metrics.tokenSecret }}
+            {{- if include "sessnode.scrapeSecret" . }}
             - {name: admin, containerPort: 7947, protocol: TCP}
             {{- end }}
           # The probes run inside the pod: the admin listener is on loopback, or needs a token, which the kubelet cannot take from a secret.
@@ -153,6 +153,9 @@ spec:
               {{- end }}
               {{- with .Values.metrics.tokenSecret }}
               - secret: {name: {{ quote . }}, items: [{key: token, path: token}]}
+              {{- end }}
+              {{- with .Values.metrics.readTokenSecret }}
+              - secret: {name: {{ quote . }}, items: [{key: token, path: read-token}]}
               {{- end }}
               {{- with $postgres.caSecret }}
               - secret: {name: {{ quote . }}, items: [{key: ca.crt, path: postgres-ca.crt}]}
