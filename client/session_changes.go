@@ -108,7 +108,8 @@ func (c *changes) against(base *replica.Session) changes {
 	return differing
 }
 
-// committed returns base as it is after c was committed with the given timestamp.
+// committed returns base as it is after c was committed with the given timestamp. Like a loaded session it has no deleted attributes, which
+// would pile up in a session that is saved many times.
 func (c *changes) committed(base *replica.Session, key replica.Key, stamp replica.Stamp) *replica.Session {
-	return replica.Merge(base, replica.Written(key, c.list, stamp))
+	return replica.Merge(base, replica.Written(key, c.list, stamp)).Visible()
 }
