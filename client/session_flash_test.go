@@ -148,7 +148,7 @@ func TestFlashesAreLimited(t *testing.T) {
 	if got := flashes(t, &b, m); !slices.Equal(got, many[4:]) {
 		t.Errorf("messages = %q, want the 16 newest", got)
 	}
-	for range 1100 { // more than the 1,024 names that a session remembers
+	for range 1100 { // many more than the sixteen attributes that hold them
 		leave(t, &b, m, "again")
 		if got := flashes(t, &b, m); len(got) != 1 {
 			t.Fatalf("messages = %q", got)

@@ -32,3 +32,6 @@ func (c *Core) SetUsersSupported(all bool) { c.shared.UsersUnsupported = !all }
 
 // SetLargeSetsSupported tells the core whether all members can receive a Redis set that is larger than a session.
 func (c *Core) SetLargeSetsSupported(all bool) { c.shared.LargeSetsUnsupported = !all }
+
+// SetHorizonsSupported tells the core whether all members can forget the names of deleted attributes.
+func (c *Core) SetHorizonsSupported(all bool) { c.shared.HorizonsUnsupported = !all }

@@ -49,6 +49,7 @@ const (
 	featureUsers  = 1 << 2
 	// featureLargeSets includes the jumbo frames in which such sets travel.
 	featureLargeSets = 1 << 3
+	featureHorizons  = 1 << 4
 )
 
 // sessionLimits is the part of replica.Limits that all primaries must apply alike.
@@ -63,7 +64,8 @@ func (n *Node) settings() settings {
 		known: true, backups: n.cfg.backups(), lease: n.cfg.Lease, skew: l.ClockSkewMax,
 		guard: n.cfg.Split == SplitGuard, seeds: len(n.cfg.Join), expect: n.cfg.Expect, minMembers: n.members.minAlive, quotas: quotaDigest(n.cfg.Quotas),
 		limits: sessionLimits{l.SessionBytesMax, l.AttrsMax, l.NameBytesMax, l.LifetimeMax, l.LifetimeDefault, l.TouchInterval, l.AccessSlack},
-		join:   n.members.joinDigest, lastCluster: n.members.lastCluster, features: featureEvents | featureSlack | featureUsers | featureLargeSets,
+		join:   n.members.joinDigest, lastCluster: n.members.lastCluster,
+		features:     featureEvents | featureSlack | featureUsers | featureLargeSets | featureHorizons,
 		isMinDerived: n.cfg.MinMembers == 0, rules: n.members.rulesDigest,
 	}
 }
@@ -192,6 +194,7 @@ func (n *Node) applyLimits(alive []meta) {
 	n.core.SetEventsSupported(features&featureEvents != 0)
 	n.core.SetUsersSupported(features&featureUsers != 0)
 	n.core.SetLargeSetsSupported(features&featureLargeSets != 0)
+	n.core.SetHorizonsSupported(features&featureHorizons != 0)
 	n.core.SetSlidesSupported(features&featureSlack != 0)
 	if l.lifetime != n.watchers.lifetimeMax {
 		n.watchers.lifetimeMax, n.watchers.membersChanged = l.lifetime, true

@@ -14,11 +14,21 @@ import (
 )
 
 func TestHashUsesAnyNumberOfNames(t *testing.T) {
-	c := dial(t, serveTest(t, Config{}))
+	store := clienttest.NewStore()
+	c := dial(t, serveTest(t, Config{Store: store}))
 	c.transcript("HSET h stays 1 → 1")
 	for i := range 1500 { // a session remembers 1,024
 		c.transcript(fmt.Sprintf("HSET h f%d 1 → 1\nHDEL h f%d → 1", i, i))
 	}
+	c.transcript("HSET h late 1 → 1")
+	res, err := store.Load(t.Context(), &replica.Load{Key: replica.Key{App: "default", ID: "h"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, ok := res.Session.Get("late"); !ok {
+		t.Error("a new field of a small hash is hidden from Go programs")
+	}
+	c.transcript("HDEL h late → 1")
 	c.transcript("HSET h fresh 2 → 1\nHMGET h fresh stays f1 → [2 1 nil]\nHLEN h → 2\nSET h text → OK\nGET h → text\nDEL h → 1\nHSET h f1 3 → 1\nHGETALL h → [f1 3]")
 }
 

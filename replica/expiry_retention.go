@@ -63,9 +63,15 @@ func reborn(part, base *Session) *Session {
 }
 
 // Reconcile returns the version to store when two whole copies of a session meet. Unlike [Merge] it drops the attributes of an ended
-// session, and those of an earlier life of a Redis key. a may be nil.
+// session, those of an earlier life of a Redis key, and those whose deletion one copy has forgotten. a may be nil.
 func Reconcile(a, b *Session) *Session {
-	return model.Bare(Merge(maskEarlierLife(a, b), maskEarlierLife(b, a)))
+	return model.Bare(Merge(masked(a, b, 0), masked(b, a, 0)))
+}
+
+// masked returns s, which may be nil, with deletions for the attributes that another copy must not bring back. The copies share all writes
+// up to commonClock, which is zero if unknown.
+func masked(s, other *Session, commonClock uint64) *Session {
+	return maskEarlierLife(maskForgotten(s, other, commonClock), other)
 }
 
 // maskEarlierLife returns s, which may be nil, with deletions for those attributes of another copy that belong to an earlier

@@ -238,15 +238,17 @@ func (s *Slot) mergeSession(now Instant, o *inboundOffer, p *Part, fx *Effects) 
 		return false
 	}
 	hidHere, hidThere := o.overwritesHere[offer.Key], o.overwritesThere[offer.Key]
-	here, there := maskEarlierLife(known, offer), maskEarlierLife(offer, known)
+	here, there := masked(known, offer, o.commonClock), masked(offer, known, o.commonClock)
 	a, b := s.primary.duplicates.corrected(here, hidHere), s.primary.duplicates.corrected(there, hidThere)
 	m, requests := s.mergeDuplicates(now, here, there, a, b)
 	m = s.extendTombstone(now, m, known, offer)
 	for _, c := range conflicts(s.num, s.primary.duplicates.ownWrites(a, hidHere), s.primary.duplicates.ownWrites(b, hidThere), o.commonClock) {
-		if !s.isDuplicate(o, c) && !offer.Key.InQueue() {
+		if !s.isDuplicate(o, c) && !offer.Key.InQueue() && c.Attr != model.AttrHorizon {
 			fx.Conflicts = append(fx.Conflicts, c)
 		}
 	}
+	fx.Conflicts = append(fx.Conflicts, forgottenConflicts(s.num, known, offer, o.commonClock)...)
+	fx.Conflicts = append(fx.Conflicts, forgottenConflicts(s.num, offer, known, o.commonClock)...)
 	unreported := s.unreportedLogout(o, known, offer)
 	if !o.fromBackup { // no client has seen the versions of a backup
 		if known != nil && model.SameVersion(known, m) && unreported == nil {

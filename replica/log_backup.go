@@ -180,7 +180,7 @@ func (s *Slot) apply(now Instant, e Entry) {
 	records := item.recordRoom[:0]
 	for i := range e.Parts {
 		p := &e.Parts[i]
-		r := s.mergePart(now, p)
+		r := s.applyPart(now, p)
 		if s.role == Learner && p.Base.IsZero() {
 			s.backup.inboundSnapshot.noteWhole(p.Session.Key)
 		}

@@ -280,10 +280,12 @@ func (s *Slot) makeParts(now Instant, item *logEntry, r *record, c *Commit) erro
 			p.Session.Accessed = r.Accessed
 		}
 	}
-	next := Merge(base, p.Session)
-	if err := checkLimits(next, s.cfg, base, c.reserve().sessionBytes); err != nil {
+	merged := Merge(base, p.Session)
+	next, err := withinLimits(merged, s.cfg, base, c.reserve().sessionBytes)
+	if err != nil {
 		return err
 	}
+	hasForgotten := next != merged // Only the whole session can tell the backups what is gone.
 	if err := s.checkRoom(c, base, next); err != nil {
 		return err
 	}
@@ -291,9 +293,14 @@ func (s *Slot) makeParts(now Instant, item *logEntry, r *record, c *Commit) erro
 		renewed := *next
 		renewed.Key.ID, renewed.Born = c.Renew, stamp
 		p.Session.Key, p.Session.Born = renewed.Key, stamp
-		item.renewal = p
+		if !hasForgotten {
+			item.renewal = p
+		}
 		item.entry.Parts = []Part{{Session: &renewed}, {Session: endedBy(s.tombstone(now, next, c.Key, stamp), ReasonNewID, now.Wall)}}
 		return nil
+	}
+	if hasForgotten {
+		p = Part{Session: next}
 	}
 	item.entry.Parts = append(item.partRoom[:0], p)
 	item.versions = append(item.versionRoom[:0], next)

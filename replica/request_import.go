@@ -72,7 +72,11 @@ func (s *Slot) imported(now Instant, r *record, v *Session) (*Session, error) {
 	case !s.hasRoom([]Part{{Session: m}}):
 		return nil, fmt.Errorf("%w: slot %d holds %d sessions and tombstones"+raiseHint, ErrOverCapacity, s.num, s.Known(), "slot-sessions")
 	}
-	if err := cmp.Or(checkLimits(m, s.cfg, known, 0), s.checkImportRoom(known, m)); err != nil {
+	m, err := withinLimits(m, s.cfg, known, 0)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.checkImportRoom(known, m); err != nil {
 		return nil, err
 	}
 	s.cfg.Clock.Observe(m.Touched)

@@ -106,8 +106,8 @@ func (p *Part) isValid() bool {
 // namesPerAttr bounds the names that a session remembers, deleted ones included, as a multiple of AttrsMax.
 const namesPerAttr = 4
 
-// checkLimits returns an error if a session exceeds a limit. It was derived from base, which may be nil. Names cannot be
-// removed, so a session that a merge has given too many may keep them. Its size may exceed the limit by spareBytes.
+// checkLimits returns an error if a session exceeds a limit. It was derived from base, which may be nil. A session that a merge
+// has given too many names may keep them. Its size may exceed the limit by spareBytes.
 func checkLimits(s *Session, cfg *Config, base *Session, spareBytes int) error {
 	l := &cfg.Limits
 	attrs, bytes := s.Live()
@@ -136,7 +136,7 @@ func checkLimits(s *Session, cfg *Config, base *Session, spareBytes int) error {
 		if _, before := model.CountedAttrs(base); names <= before {
 			return nil
 		}
-		return fmt.Errorf("%w: %d attribute names, deleted ones included, limit %d"+raiseHint,
+		return fmt.Errorf("%w: %d attribute names, deleted ones included, limit %d until all nodes are upgraded"+raiseHint,
 			ErrTooMany, names, namesPerAttr*l.AttrsMax, "attributes")
 	}
 	return nil

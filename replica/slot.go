@@ -30,6 +30,8 @@ type Config struct {
 	UsersUnsupported bool
 	// LargeSetsUnsupported is set while a member cannot receive a Redis set that is larger than a session.
 	LargeSetsUnsupported bool
+	// HorizonsUnsupported is set while a member would keep the names of deleted attributes that its primary has forgotten.
+	HorizonsUnsupported bool
 
 	doubt Doubt
 	// doubtSince is the lowest Stamp.Clock that this node can have issued during the current doubt.

@@ -25,10 +25,19 @@ type Buffer = table.Buffer
 type Principals = table.Principals
 
 // mergePart merges a part that another node made into the session that it belongs to.
-func (s *Slot) mergePart(now Instant, p *Part) *record {
+func (s *Slot) mergePart(now Instant, p *Part) *record { return s.storePart(now, p, false) }
+
+// applyPart is mergePart for a part of a log entry, which may replace the session. A chunk of a snapshot must not, because a learner may
+// have applied later entries already.
+func (s *Slot) applyPart(now Instant, p *Part) *record { return s.storePart(now, p, p.replaces()) }
+
+func (s *Slot) storePart(now Instant, p *Part, replaces bool) *record {
 	r := s.table.Put(p.Session.Key)
 	before, base := r.Durable, r.Newest
 	if predates(base, p.Session) { // this node has kept the tombstone longer than its primary
+		base = nil
+	}
+	if replaces && model.IsLive(base) {
 		base = nil
 	}
 	r.SetDurable(model.Bare(Merge(base, p.Session)))

@@ -33,6 +33,7 @@ func TestReservedAttributesAreStable(t *testing.T) {
 		{AttrRedisPrefix + "ff", "sessnode:redis:ff", Uncounted},
 		{AttrRedisSortedSetPrefix + "ff", "sessnode:redis:zset:ff", Uncounted},
 		{AttrReborn, "sessnode:redis:born", Uncounted},
+		{AttrHorizon, "sessnode:redis:horizon", Uncounted},
 		{AttrGeneration, "login", 0},
 		{AttrFloor, "floor", 0},
 		{AttrOutcome, "outcome", 0},

@@ -8,7 +8,7 @@ import (
 )
 
 // Attr is one attribute of a session with the timestamp of the commit that set it. A deleted attribute keeps its name and
-// timestamp, without a value, while the session lives, so that a merge does not bring it back.
+// timestamp, without a value, so that a merge does not bring it back, until [ForgetDeletions] drops it.
 type Attr struct {
 	Name    string
 	Value   []byte // Value is immutable once it is in a Session.
