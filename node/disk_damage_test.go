@@ -42,7 +42,7 @@ func (d disks) useWith(backups int) func(*node.Config) {
 }
 
 // damageStructure changes the last list of the newest file, so that the store does not open.
-func damageStructure(disk *storetest.Memory) {
+func damageStructure(_ *testing.T, disk *storetest.Memory) {
 	numbers, _ := disk.Files()
 	disk.Change(numbers[len(numbers)-1], func(data []byte) []byte {
 		batches := batchesOf(data)
@@ -52,17 +52,23 @@ func damageStructure(disk *storetest.Memory) {
 }
 
 // damageSessions changes a body in each batch but the last, which the store finds only when it reads them.
-func damageSessions(disk *storetest.Memory) {
+func damageSessions(t *testing.T, disk *storetest.Memory) {
+	t.Helper()
 	numbers, _ := disk.Files()
+	isDamaged := false
 	disk.Change(numbers[len(numbers)-1], func(data []byte) []byte {
 		batches := batchesOf(data)
 		for _, b := range batches[:len(batches)-1] {
 			if b.end > b.bodies {
 				data[b.end-1] ^= 1
+				isDamaged = true
 			}
 		}
 		return data
 	})
+	if !isDamaged {
+		t.Fatal("nothing was damaged: the disk has no sessions before its last batch")
+	}
 }
 
 type batchAt struct{ list, bodies, end int }
@@ -75,19 +81,42 @@ func batchesOf(file []byte) (all []batchAt) {
 	return all
 }
 
-var damages = map[string]func(*storetest.Memory){"structure": damageStructure, "sessions": damageSessions}
+var damages = map[string]func(*testing.T, *storetest.Memory){"structure": damageStructure, "sessions": damageSessions}
 
-// fill writes 60 sessions, and then logs the last ten out.
+// fill writes 60 sessions and one more on each running node, and then logs all but the first 50 out. A logout is saved at once, so
+// every disk has its other sessions before its last batch, where damageSessions reaches them.
 func (c *cluster) fill(copies int) []string {
 	c.wait(20 * time.Second)
 	visitor := c.dial("10.0.1.1")
 	defer visitor.Close()
 	ids := writeCopies(c.t, visitor, 60, copies)
+	for i, m := range c.nodes {
+		if m.node != nil {
+			ids = append(ids, c.createOn(visitor, i))
+		}
+	}
 	time.Sleep(1100 * time.Millisecond)
 	for _, id := range ids[50:] {
 		destroy(c.t, visitor, id)
 	}
 	return ids
+}
+
+// createOn creates a session whose primary is the node at an index, and returns its id.
+func (c *cluster) createOn(s client.Store, i int) string {
+	c.t.Helper()
+	for n := range 1000 {
+		id := fmt.Sprint("placed-", n)
+		if c.primaryOf(id) != i {
+			continue
+		}
+		if _, err := s.Commit(context.Background(), &replica.Commit{Key: keyOf(id), Create: true}); err != nil {
+			c.t.Fatalf("create a session on node %d: %v", i+1, err)
+		}
+		return id
+	}
+	c.t.Fatalf("node %d is the primary of none of the ids", i+1)
+	return ""
 }
 
 func (c *cluster) wantFilled(ids []string) {
@@ -152,7 +181,7 @@ func TestDamagedDiskIsRefilled(t *testing.T) {
 						d["n3"] = d["n3"].PowerCut()
 						c.kill(2)
 					}
-					damage(d["n3"])
+					damage(c.t, d["n3"])
 					for i, m := range c.nodes {
 						if m.node == nil {
 							c.start(i, d.useWith(1))
@@ -210,7 +239,7 @@ func TestOnlyCopyIsDamaged(t *testing.T) {
 					ids := c.fill(1)
 					c.powerCut(d)
 					whole := d[lastName].Clone()
-					damage(d[lastName])
+					damage(c.t, d[lastName])
 					c.startAll(use)
 					err := c.ended(last, 20*time.Second)
 					if !errors.Is(err, store.ErrDamaged) || !strings.Contains(err.Error(), "file 1") || !strings.Contains(err.Error(), "sessnode disk repair") {
@@ -246,7 +275,7 @@ func TestDamagedDiskReturnsLate(t *testing.T) {
 				c.kill(1)
 				time.Sleep(time.Minute)
 				c.wait(time.Minute)
-				damage(d["n2"])
+				damage(c.t, d["n2"])
 				c.start(1, d.useWith(0))
 				if err := c.ended(1, 20*time.Second); !errors.Is(err, store.ErrDamaged) {
 					t.Errorf("Run: %v, want %v", err, store.ErrDamaged)
@@ -333,7 +362,7 @@ func TestColdSessionsAreDamaged(t *testing.T) {
 			visitor := c.dial("10.0.1.1")
 			defer visitor.Close()
 			cart := resting(t, visitor, count, 8<<10)
-			damageSessions(d["n1"])
+			damageSessions(c.t, d["n1"])
 			if nodes == 1 {
 				if err := c.ended(0, 2*time.Minute); !errors.Is(err, store.ErrDamaged) {
 					t.Errorf("Run: %v, want %v", err, store.ErrDamaged)
