@@ -49,9 +49,11 @@ func checkAPI(v *versions) error {
 		}
 		all, broken = append(all, breaks...), broken || len(left) > 0
 	}
-	// With -from, an unused exception may belong to another release.
-	if _, unused := allowed.apply(all); len(unused) > 0 && v.complete {
-		return fmt.Errorf("exceptions.txt excuses what does not differ: remove %q", unused)
+	if _, unused := allowed.apply(all); len(unused) > 0 {
+		if v.complete {
+			return fmt.Errorf("exceptions.txt excuses what does not differ: remove %q", unused)
+		}
+		fmt.Printf("these patterns of exceptions.txt match nothing, but may belong to other releases: %q\n", unused)
 	}
 	if broken {
 		return errBreak
@@ -77,7 +79,7 @@ func observe(v *versions) (map[*version]*surface, error) {
 		if err := one.build(); err != nil {
 			return err
 		}
-		if surfaces[one].packages, err = load(one.tree); err != nil {
+		if surfaces[one].packages, err = one.packages(); err != nil {
 			return err
 		}
 		if err := one.buildPrograms(one.apiPrograms()...); err != nil || one != v.today {
@@ -110,10 +112,13 @@ func (v *version) facts(scripts map[string]string) (facts, error) {
 		return b.clusterFacts(all)
 	}}
 	if v.hasStorage && scripts != nil {
-		questions = append(questions, func(all facts) error { return b.storageFacts(all, scripts) })
+		questions = append(questions, func(all facts) error { return b.storageFacts(all, scripts) }, v.changeFacts)
 	}
 	if v.hasEvents {
 		questions = append(questions, b.eventsFacts)
+	}
+	if v.hasUsers {
+		questions = append(questions, b.usersFacts)
 	}
 	answers := make([]facts, len(questions))
 	var tasks []task

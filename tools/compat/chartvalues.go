@@ -20,9 +20,10 @@ var valueSamples = map[string][]any{
 	"archive.postgres.url":            {"postgres://db/other", "postgresql://db/other"},
 	"cpu":                             {"500m", 1.5},
 	"expect":                          {1, 2},
-	"imagePullSecrets":                {[]object{{"name": "other"}}},
 	"memory":                          {"128Mi", "2Gi"},
 	"metrics.serviceMonitor.interval": {"1m"},
+	"resources.limits":                {object{"cpu": 2}},
+	"resources.requests":              {object{"cpu": "500m"}},
 	"persistence.size":                {"1T", "20Gi"},
 	"redis.plaintext":                 {true},
 	"tolerations":                     {[]object{{"key": "other"}}},
@@ -30,13 +31,16 @@ var valueSamples = map[string][]any{
 
 // companions has the values that others need to be accepted or to matter. Each key is a pattern for CHART/PATH.
 var companions = map[string]values{
-	"sessnode/archive.postgres.*":       {"archive.postgres.url": "postgres://db/sessions", "archive.postgres.passwordSecret": "password"},
-	"sessnode/metrics.serviceMonitor.*": {"metrics.tokenSecret": "token", "metrics.serviceMonitor.enabled": true},
-	"sessnode/redis.enabled":            {"redis.plaintext": true},
-	"sessnode/redis.plaintext":          {"redis.enabled": true},
-	"sessnode/redis.tlsSecret":          {"redis.enabled": true, "redis.tlsSecret": "certificate"},
-	"sessnode/replicas":                 {"expect": 1},
-	"sessnode-proxy/tls.secret":         {"key.secret": "", "tls.secret": "certificate"},
+	"sessnode/archive.postgres.*":         {"archive.postgres.url": "postgres://db/sessions", "archive.postgres.passwordSecret": "password"},
+	"sessnode/metrics.serviceMonitor.*":   {"metrics.tokenSecret": "token", "metrics.serviceMonitor.enabled": true},
+	"sessnode/networkPolicy.*":            {"networkPolicy.enabled": true, "metrics.tokenSecret": "token"},
+	"sessnode/redis.service.*":            {"redis.enabled": true, "redis.plaintext": true},
+	"sessnode/serviceAccount.annotations": {"serviceAccount.create": true},
+	"sessnode/redis.enabled":              {"redis.plaintext": true},
+	"sessnode/redis.plaintext":            {"redis.enabled": true},
+	"sessnode/redis.tlsSecret":            {"redis.enabled": true, "redis.tlsSecret": "certificate"},
+	"sessnode/replicas":                   {"expect": 1},
+	"sessnode-proxy/tls.secret":           {"key.secret": "", "tls.secret": "certificate"},
 }
 
 // forParents are the values that Helm itself reads, when a chart is a dependency of another. They must only be accepted.
@@ -113,6 +117,8 @@ func (s schema) samples() []any {
 		return []any{7}
 	case s.Type == "object":
 		return []any{object{"other": "other"}}
+	case s.Type == "array":
+		return []any{[]object{{"name": "other"}}}
 	default:
 		return []any{"other"}
 	}

@@ -35,7 +35,7 @@ func (b *binary) codeFacts(all facts, addr, id string) error {
 		"status -node NOBODY -timeout 500ms -key-file cluster.key", "status"+asks, "status -node ADDR", "status -node ADDR -key-file old.key",
 		"status -node ADDR -key-file client.key", "status -wait-safe -timeout 1s"+asks, "status -timeout nonsense",
 		"get"+asks+"-app shop ID", "get"+asks+"-app other ID", "get"+asks+"nonsense", "destroy -node ADDR -key-file client.key -app shop ID",
-		"get"+asks+"-app shop ID", "forget"+asks+"node-9", "forget"+asks+"node-1",
+		"get"+asks+"-app shop ID", "destroy"+asks+"-app other ID", "forget"+asks+"node-9", "forget"+asks+"node-1",
 		"keygen -o cluster.key", "keygen -client -from missing.key", "ring -members 0", "completion bash", "completion nonsense",
 		"chaos judge missing.jsonl", "bench nonsense",
 	)

@@ -60,11 +60,11 @@ func TestSourceBreaks(t *testing.T) {
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			was, err := load(writeModule(t, library, command))
+			was, err := load("off", writeModule(t, library, command))
 			if err != nil {
 				t.Fatal(err)
 			}
-			is, err := load(writeModule(t, test.library, test.command))
+			is, err := load("off", writeModule(t, test.library, test.command))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -81,7 +81,7 @@ func TestSourceBreaks(t *testing.T) {
 func TestMovedTypes(t *testing.T) {
 	const key = "type Key struct{ Size int }\n\nfunc (k Key) Next() Key { return k }\n"
 	const user = "package user\n\nimport \"example.org/m/lib\"\n\nfunc Open(lib.Key) {}\n"
-	was, err := load(writeFiles(t, map[string]string{"lib/lib.go": "package lib\n\n" + key, "user/user.go": user}))
+	was, err := load("off", writeFiles(t, map[string]string{"lib/lib.go": "package lib\n\n" + key, "user/user.go": user}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,7 +89,7 @@ func TestMovedTypes(t *testing.T) {
 		key:                   nil,
 		"type Key struct{}\n": {"example.org/m/lib: Key.Next: removed", "example.org/m/lib: Key.Size: removed"},
 	} {
-		is, err := load(writeFiles(t, map[string]string{
+		is, err := load("off", writeFiles(t, map[string]string{
 			"internal/keys/keys.go": "package keys\n\n" + moved, "user/user.go": user,
 			"lib/lib.go": "package lib\n\nimport \"example.org/m/internal/keys\"\n\ntype Key = keys.Key\n",
 		}))
@@ -114,7 +114,20 @@ func TestFactBreaks(t *testing.T) {
 }
 
 func TestExceptions(t *testing.T) {
-	all, err := parseExceptions("# why\nflag -b: gone\n\tit never worked\n\nexit code of *: was \"2\", is \"64\"\n\tcrashes end with 2\nnever seen\n\ta reason\n")
+	all, err := parseExceptions(`# why
+v0.2: -b is gone, and x ends with 64.
+	It never worked, and crashes end with 2.
+	check: flag -b: gone
+	check: exit code of *: was "2", is "64"
+
+v0.3: Something was changed back.
+	A reason.
+	check: never seen
+
+v0.3: Something else has changed.
+	A reason.
+	check: none
+`)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -125,10 +138,18 @@ func TestExceptions(t *testing.T) {
 	if diff := cmp.Diff([]string{"never seen"}, unused); diff != "" {
 		t.Errorf("unused, -want +got:\n%s", diff)
 	}
-	for _, text := range []string{"flag -b: gone\n", "flag -b: gone\nflag -c: gone\n\ta reason\n"} {
+	for lack, text := range map[string]string{
+		"release": "-b is gone.\n\tA reason.\n\tcheck: none\n",
+		"title":   "\tA reason.\n\tcheck: none\n",
+		"reason":  "v0.2: -b is gone.\n\tcheck: none\nv0.2: -c is gone.\n\tA reason.\n\tcheck: none\n",
+		"check":   "v0.2: -b is gone.\n\tA reason.\n",
+	} {
 		if _, err := parseExceptions(text); err == nil {
-			t.Errorf("%q has no reason, and is taken", text)
+			t.Errorf("%q has no %s, and is accepted", text, lack)
 		}
+	}
+	if _, err := readExceptions("exceptions.txt"); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -17,6 +17,8 @@ var (
 	storageConversation string
 	//go:embed conversation-events.txt
 	eventsConversation string
+	//go:embed conversation-users.txt
+	usersConversation string
 )
 
 // converse sends a conversation over one connection in a version of the protocol, 2 or 3, and records the replies. Each version
@@ -91,17 +93,27 @@ func (c *redisConn) view(view string, words []string) (string, error) {
 	case "milliseconds":
 		return roundedHours(r, time.Millisecond), nil
 	case "fields":
-		var picked []resp.Reply
-		for pair := range slices.Chunk(r.Items, 2) {
-			if slices.Contains(strings.Fields(fields), pair[0].Text) {
-				picked = append(picked, pair...)
-			}
+		return pickedFields(r, fields), nil
+	case "first":
+		if len(r.Items) == 0 {
+			return r.String(), nil
 		}
-		return string(r.Kind) + sortedGroups(picked, 2), nil
+		return fmt.Sprint(pickedFields(r.Items[0], fields), " of ", len(r.Items)), nil
 	case "has":
 		return fmt.Sprint(slices.DeleteFunc(strings.Fields(fields), func(f string) bool { return !strings.Contains(r.Text, f) })), nil
 	}
 	return "", fmt.Errorf("conversations have no view %q", name)
+}
+
+// pickedFields prints the entries of a map whose names are among the words of a text.
+func pickedFields(r resp.Reply, names string) string {
+	var picked []resp.Reply
+	for pair := range slices.Chunk(r.Items, 2) {
+		if slices.Contains(strings.Fields(names), pair[0].Text) {
+			picked = append(picked, pair...)
+		}
+	}
+	return string(r.Kind) + sortedGroups(picked, 2)
 }
 
 // sortedGroups prints a list in groups of so many elements, whose order does not count.

@@ -54,6 +54,9 @@ func checkData(v *versions) error {
 			add("rollback of a killed node to the build", 1, (*storedData).rollBackFromDisk)
 			add("rolling rollback to the build", 2, (*storedData).rollBackInTurn)
 		}
+		if release.hasUsers {
+			add("rolling upgrade after a crash", 2, (*storedData).upgradeInTurn)
+		}
 		add("disks", 2, (*storedData).openDisks)
 		add("directory archive", 1, (*storedData).openDirectoryArchive)
 		add("PostgreSQL archive", 1, (*storedData).openPostgresArchive)
@@ -68,11 +71,13 @@ type storedData struct {
 	goClient     *binary // tools/compat/program/sessions, with the release's library
 	interrupted  *binary // tools/compat/program/interrupted, likewise
 	hasEvents    bool    // The release has events. If it has none, interrupted is nil.
+	hasUsers     bool    // The release is usersRelease or later.
 	isExport     bool
 	nodes        []*node
 	entries      []*entry
-	ballast      []*entry // see makeCold
-	unfinished   []*entry // the keys of unfinished transactions, as they must be afterwards
+	ballast      []*entry          // see makeCold
+	unfinished   []*entry          // the keys of unfinished transactions, as they must be afterwards
+	devices      map[string]device // These are the devices of a user, by label, as the release has listed them.
 }
 
 func newStoredData(release, today *version, name string, nodes int) (*storedData, error) {
@@ -83,10 +88,14 @@ func newStoredData(release, today *version, name string, nodes int) (*storedData
 	old = old.with("PGPASSWORD=" + postgresPassword)
 	d := &storedData{
 		old: old, current: old.replacedBy(today.executable("sessnode")),
-		goClient: old.replacedBy(release.executable(path.Base(sessionsProgram))), entries: newEntries(), hasEvents: release.hasEvents,
+		goClient: old.replacedBy(release.executable(path.Base(sessionsProgram))), entries: newEntries(),
+		hasEvents: release.hasEvents, hasUsers: release.hasUsers,
 	}
 	if release.hasEvents {
 		d.interrupted, d.entries = old.replacedBy(release.executable(path.Base(interruptedProgram))), append(d.entries, newCollections()...)
+	}
+	if release.hasUsers {
+		d.entries = append(d.entries, newUsersEntries()...)
 	}
 	d.nodes, err = newNodes(nodes)
 	return d, err
@@ -226,7 +235,13 @@ func (d *storedData) write(flags func(*node) []string) error {
 	if !d.hasEvents {
 		return nil
 	}
-	return d.writeSinceEvents()
+	if err := d.writeSinceEvents(); err != nil || !d.hasUsers {
+		return err
+	}
+	if err := d.writeUsers(); err != nil {
+		return fmt.Errorf("storing users with the release: %w", err)
+	}
+	return d.useWithinSlack()
 }
 
 // reopen stops the release's nodes gracefully, and calls open.
@@ -269,6 +284,14 @@ func (d *storedData) verify() error {
 	}
 	if err := eachEntry(n.redisAddr, d.entries, (*entry).verify); err != nil {
 		return err
+	}
+	if d.hasUsers {
+		if _, err := d.goClient.must("verify-use", n.addr, "client.key", "sessions.json"); err != nil {
+			return err
+		}
+		if err := d.verifyUsers(n); err != nil {
+			return err
+		}
 	}
 	if _, err := d.goClient.must("verify", n.addr, "client.key", "sessions.json"); err != nil {
 		return err

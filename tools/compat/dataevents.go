@@ -31,7 +31,7 @@ func (d *storedData) writeSinceEvents() error {
 		}
 	}
 	for _, isCommitted := range []bool{false, true} {
-		entries, err := leaveUnfinished(d.interrupted, n, isCommitted)
+		entries, err := leaveUnfinished(d.interrupted, n, isCommitted, d.hasUsers)
 		if err != nil {
 			return err
 		}

@@ -13,21 +13,24 @@ import (
 
 // entry is a Redis key as a client has left it. Today's replies are compared with this model, not with a release's replies.
 type entry struct {
-	database int
-	key      string
-	kind     *collection       // nil for a string
-	value    string            // value is set for a string.
-	fields   map[string]string // It holds a hash's fields, a set's members without values, or a sorted set's members with scores.
-	ttl      time.Duration     // zero: none
-	reuses   int               // how often the key was set, deleted and read before
-	deleted  bool
-	isLogout bool // deleted, and a late write must be dropped
+	database  int
+	key       string
+	kind      *collection       // nil for a string or a list
+	elements  []string          // elements is set for a list.
+	value     string            // value is set for a string.
+	fields    map[string]string // It holds a hash's fields, a set's members without values, or a sorted set's members with scores.
+	ttl       time.Duration     // zero: none
+	reuses    int               // how often the key was set, deleted and read before
+	deleted   bool
+	isLogout  bool // deleted, and a late write must be dropped
+	isSession bool // The key matches a default session rule.
+	hasSlack  bool // Its TTL was stored with slack; see useWithinSlack.
 
-	earliest, latest time.Time // bounds of its expiry, noted by write
+	earliest, latest time.Time // bounds of its expiry, noted by setTTL
 }
 
-// expirySlack allows for rounding, and for stamps that are slightly ahead of the clock.
-const expirySlack = 250 * time.Millisecond
+// expiryTolerance allows for rounding, and for stamps that are slightly ahead of the clock.
+const expiryTolerance = 250 * time.Millisecond
 
 // databases are those that the entries use. Database 0 has a mapping from keys to sessions of its own.
 var databases = []int{0, 1, 15}
@@ -59,11 +62,14 @@ func newEntries() []*entry {
 				for _, length := range []int{90, 91, 128, 129, 1000} {
 					keys = append(keys, strings.Repeat("k", length-len(tag))+tag)
 				}
-				if !e.deleted {
-					keys = append(keys, expressKey(tag), fmt.Sprintf("PHPREDIS_SESSION:%.16x", sha256.Sum256([]byte(tag))))
-				}
 				for _, e.key = range keys {
 					add(e, isHash)
+				}
+				if !e.deleted {
+					e.isSession = true
+					for _, e.key = range []string{expressKey(tag), fmt.Sprintf("PHPREDIS_SESSION:%.16x", sha256.Sum256([]byte(tag)))} {
+						add(e, isHash)
+					}
 				}
 			}
 		}
@@ -105,19 +111,27 @@ func (e *entry) write(c *redisConn) error {
 		}
 	}
 	var err error
-	if e.kind == nil {
+	switch {
+	case e.elements != nil:
+		err = writeList(c, e.key, e.elements)
+	case e.kind == nil:
 		err = c.expect("+OK", "SET", e.key, e.value)
-	} else {
+	default:
 		err = e.kind.write(c, e.key, e.fields)
 	}
 	if err == nil && e.ttl > 0 {
-		e.earliest = time.Now().Add(e.ttl)
-		err = c.expect(":1", "PEXPIRE", e.key, strconv.FormatInt(e.ttl.Milliseconds(), 10))
-		e.latest = time.Now().Add(e.ttl)
+		err = e.setTTL(c)
 	}
 	if err == nil && e.deleted {
 		err = c.expect(":1", "DEL", e.key)
 	}
+	return err
+}
+
+func (e *entry) setTTL(c *redisConn) error {
+	e.earliest = time.Now().Add(e.ttl)
+	err := c.expect(":1", "PEXPIRE", e.key, strconv.FormatInt(e.ttl.Milliseconds(), 10))
+	e.latest = time.Now().Add(e.ttl)
 	return err
 }
 
@@ -128,6 +142,8 @@ func (e *entry) verify(c *redisConn) error {
 		return errors.Join(c.expect("+OK", "SET", e.key, "late", "EX", "3600"), c.expect("nil$", "GET", e.key))
 	case e.deleted:
 		return c.expect("+none", "TYPE", e.key)
+	case e.elements != nil:
+		return errors.Join(verifyList(c, e.key, e.elements), e.verifyTTL(c))
 	case e.kind == nil:
 		return errors.Join(c.expect("+string", "TYPE", e.key), c.expect("$"+e.value, "GET", e.key), e.verifyTTL(c))
 	}
@@ -138,12 +154,15 @@ func (e *entry) verifyTTL(c *redisConn) error {
 	if e.ttl == 0 {
 		return c.expect(":-1", "PTTL", e.key)
 	}
-	most := time.Until(e.latest) + expirySlack
+	most := time.Until(e.latest) + expiryTolerance
+	if e.hasSlack { // A node that takes the key over assumes that its TTL has just been restarted, as far as the slack allows.
+		most = min(time.Until(e.latest)+slackMax, e.ttl) + expiryTolerance
+	}
 	r, err := c.Do("PTTL", e.key)
 	if err != nil {
 		return err
 	}
-	least := time.Until(e.earliest) - expirySlack
+	least := time.Until(e.earliest) - expiryTolerance
 	if ms, err := strconv.ParseInt(r.Text, 10, 64); err != nil || ms < least.Milliseconds() || ms > most.Milliseconds() {
 		return fmt.Errorf("PTTL %.160q: got %s, want %d to %d", e.key, r, least.Milliseconds(), most.Milliseconds())
 	}

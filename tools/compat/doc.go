@@ -3,6 +3,7 @@
 //	go run . api       # make compat
 //	go run . upgrade   # make upgrade-test
 //	go run . data      # make stored-data-test
+//	go run . build     # build the releases into bin/released, which the checks otherwise do themselves
 //
 // With -from REV it checks against that revision alone, and with -from newest against the last release, as make upgrade-test does.
 //
@@ -19,5 +20,6 @@
 // groups, and rolls back with a backlog.
 //
 // data lets a release write a disk, a directory archive, a PostgreSQL archive, an export and members' files, and requires today's
-// build to open each with everything in it. One disk comes from a node that was killed. It needs PostgreSQL.
+// build to open each with everything in it, and with its effect: a block still blocks, and nothing expires early.
+// One disk comes from a node that was killed. It needs PostgreSQL.
 package main

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"regexp"
@@ -15,8 +16,13 @@ type exception struct {
 
 type exceptions []exception
 
-// readExceptions reads exceptions.txt. Each line that is not indented is a difference as compat prints it, where * matches
-// any text. The indented lines below it are the reason.
+// entryTitle matches the first line of an entry in exceptions.txt, which names the release that made the change.
+var entryTitle = regexp.MustCompile(`^v\d+(\.\d+)+: \S`)
+
+// unobserved takes the place of a pattern in an entry whose change no check observes.
+const unobserved = "none"
+
+// readExceptions returns the patterns in exceptions.txt, whose first lines describe its format.
 func readExceptions(file string) (exceptions, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -26,24 +32,51 @@ func readExceptions(file string) (exceptions, error) {
 }
 
 func parseExceptions(text string) (exceptions, error) {
-	var all exceptions
-	reasoned := true
+	var entries [][]string // Each has a title and its indented lines.
 	for line := range strings.Lines(text) {
-		line = strings.TrimRight(line, "\r\n")
+		trimmed := strings.TrimSpace(line)
 		switch {
-		case strings.TrimSpace(line) == "" || strings.HasPrefix(line, "#"):
-		case strings.HasPrefix(line, "\t") || strings.HasPrefix(line, " "):
-			reasoned = true
-		case !reasoned:
-			return nil, fmt.Errorf("exceptions.txt: no reason for %q: write it into an indented line below", all[len(all)-1].text)
+		case trimmed == "" || line[0] == '#':
+		case entryTitle.MatchString(line):
+			entries = append(entries, []string{trimmed})
+		case len(entries) > 0 && (line[0] == '\t' || line[0] == ' '):
+			entries[len(entries)-1] = append(entries[len(entries)-1], trimmed)
 		default:
-			quoted := strings.ReplaceAll(regexp.QuoteMeta(line), `\*`, ".*")
-			all = append(all, exception{line, regexp.MustCompile("^" + quoted + "$")})
-			reasoned = false
+			return nil, fmt.Errorf("exceptions.txt: %q begins no entry: write the release first, as in \"v0.4: What has changed.\"", trimmed)
 		}
 	}
-	if !reasoned {
-		return nil, fmt.Errorf("exceptions.txt: no reason for %q: write it into an indented line below", all[len(all)-1].text)
+	var all exceptions
+	for _, lines := range entries {
+		some, err := parseEntry(lines[1:])
+		if err != nil {
+			return nil, fmt.Errorf("exceptions.txt: %q: %w", lines[0], err)
+		}
+		all = append(all, some...)
+	}
+	return all, nil
+}
+
+// parseEntry returns the patterns in the indented lines of an entry.
+func parseEntry(lines []string) (exceptions, error) {
+	var all exceptions
+	hasReason, hasCheck := false, false
+	for _, line := range lines {
+		pattern, isCheck := strings.CutPrefix(line, "check: ")
+		if !isCheck {
+			hasReason = true
+			continue
+		}
+		hasCheck = true
+		if pattern != unobserved {
+			quoted := strings.ReplaceAll(regexp.QuoteMeta(pattern), `\*`, ".*")
+			all = append(all, exception{pattern, regexp.MustCompile("^" + quoted + "$")})
+		}
+	}
+	switch {
+	case !hasReason:
+		return nil, errors.New("it has no reason: write one into an indented line below")
+	case !hasCheck:
+		return nil, errors.New(`it does not say what make compat sees: add an indented line "check: PATTERN" or "check: none"`)
 	}
 	return all, nil
 }

@@ -83,15 +83,11 @@ type jarRelease struct {
 }
 
 // releasesWithJars builds the jars of each release that has some, as `make java` did at the time. They are kept in
-// bin/released/COMMIT, because Maven takes longer than the checks.
+// bin/released/COMMIT/java, because Maven takes longer than the checks.
 func releasesWithJars(v *versions) ([]jarRelease, error) {
 	var all []jarRelease
 	for _, release := range v.releasesWith("tools/jars") {
-		commit, err := output(v.today.tree, "git", "rev-parse", "--verify", "--end-of-options", release.name+"^{commit}")
-		if err != nil {
-			return nil, err
-		}
-		jars := filepath.Join(v.today.tree, "bin", "released", strings.TrimSpace(commit))
+		jars := filepath.Join(release.bin, "java")
 		if _, err := os.Stat(jars); err != nil {
 			if err := release.buildJars(jars); err != nil {
 				return nil, fmt.Errorf("%s: %w", release, err)

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/sessnode/sessnode/child"
 )
@@ -78,9 +79,17 @@ func (n *node) awaitCopies(b *binary, members int) error {
 
 // get returns a page of the admin listener. token may be empty.
 func (n *node) get(path, token string) (string, error) {
-	request, err := http.NewRequest(http.MethodGet, "http://"+n.addr+path, nil)
+	return n.request(http.MethodGet, path, token, "")
+}
+
+// request sends a request to the admin listener. token and document, a body in JSON, may be empty.
+func (n *node) request(method, path, token, document string) (string, error) {
+	request, err := http.NewRequest(method, "http://"+n.addr+path, strings.NewReader(document))
 	if err != nil {
 		return "", err
+	}
+	if document != "" {
+		request.Header.Set("Content-Type", "application/json")
 	}
 	if token != "" {
 		request.Header.Set("Authorization", "Bearer "+token)
@@ -105,6 +114,16 @@ func (n *node) expect(want string, words ...string) error {
 	}
 	defer c.Close()
 	return c.expect(want, words...)
+}
+
+// do sends one Redis command over a new connection, and returns its reply as resp.Reply.String prints it.
+func (n *node) do(words ...string) (string, error) {
+	c, err := dialRedis(n.redisAddr)
+	if err != nil {
+		return "", err
+	}
+	defer c.Close()
+	return c.view("", words)
 }
 
 // String returns the node's name.

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"os"
 	"path"
 	"path/filepath"
 	"strings"
@@ -25,39 +24,38 @@ func (v *version) apiPrograms() []string {
 	return []string{libraryProgram}
 }
 
-// dataPrograms returns the programs with which checkData fills a release that has storage.
+// dataPrograms returns the programs with which checkData fills a release.
 func (v *version) dataPrograms() []string {
-	if v.hasEvents {
+	switch {
+	case v.hasEvents:
 		return []string{sessionsProgram, interruptedProgram}
+	case v.hasStorage:
+		return []string{sessionsProgram}
 	}
-	return []string{sessionsProgram}
+	return nil
 }
 
-// buildPrograms builds programs with the version's library, in a copy of their module.
+// buildPrograms builds programs with the version's library.
 func (v *version) buildPrograms(programs ...string) error {
-	dir := filepath.Join(v.work, "program")
-	if err := os.CopyFS(dir, os.DirFS("program")); err != nil {
+	return v.goOnPrograms(append([]string{"build", quickLink, "-o", v.bin + string(filepath.Separator)}, programs...)...)
+}
+
+// testPrograms vets and tests all programs with the version's library.
+func (v *version) testPrograms() error {
+	if err := v.goOnPrograms("vet", "program/..."); err != nil {
 		return err
 	}
-	edit := []string{"mod", "edit"}
-	for _, module := range []string{"", "/client/scsstore", "/client/gorillastore", "/client/fiberstore"} {
-		edit = append(edit, "-replace=github.com/sessnode/sessnode"+module+"="+filepath.Join(v.tree, module))
+	return v.goOnPrograms("test", "-vet=off", quickLink, "program/...")
+}
+
+// goOnPrograms runs the go command in the version's workspace.
+func (v *version) goOnPrograms(args ...string) error {
+	workspace, err := v.workspace()
+	if err != nil {
+		return err
 	}
-	// -mod=mod adds the requirements in which this version differs from go.mod.
-	build := append([]string{"build", "-mod=mod", quickLink, "-o", v.executable("") + string(filepath.Separator)}, programs...)
-	return goInProgram(dir, edit, build)
-}
-
-// testPrograms vets and tests what buildPrograms has copied.
-func (v *version) testPrograms() error {
-	return goInProgram(filepath.Join(v.work, "program"), []string{"vet", "-mod=mod", "./..."}, []string{"test", "-mod=mod", "-vet=off", quickLink, "./..."})
-}
-
-func goInProgram(dir string, commands ...[]string) error {
-	for _, args := range commands {
-		if _, err := output(dir, "go", args...); err != nil {
-			return fmt.Errorf("tools/compat/program: %w", err)
-		}
+	if _, err := output(v.work, "env", append([]string{"GOWORK=" + workspace, "go"}, args...)...); err != nil {
+		return fmt.Errorf("tools/compat/program: %w", err)
 	}
 	return nil
 }

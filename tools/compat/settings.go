@@ -34,7 +34,7 @@ var secondNames = []string{"disk"}
 var limitSamples = []string{
 	"session=512KiB", "attributes=100", "name=100", "lifetime=48h", "touch=5s", "skew=1s", "request-age=30s", "lock-waiters=100",
 	"slot-sessions=1000", "slot-requests=1000", "tail=1000", "tail-bytes=4MiB", "chunk=32KiB", "conns=1000", "handshakes=100",
-	"requests=1000", "conn-requests=100",
+	"requests=1000", "conn-requests=100", "slack=1m",
 }
 
 // untried begins the fact that a setting has no sample. A setting of the release must have one; a new one may lack it.

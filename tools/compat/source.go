@@ -35,28 +35,39 @@ func sourceBreaks(was, is map[string]*types.Package) []string {
 	return append(breaks, documentBreaks(documents(was), documents(is))...)
 }
 
-// load type-checks the packages of a checkout and of its adapter modules, without tests, and returns them by import path.
-func load(tree string) (map[string]*types.Package, error) {
-	adapters, err := filepath.Glob(filepath.Join(tree, "client", "*", "go.mod"))
+// packages type-checks the packages of the version's modules, without tests, and returns them by import path.
+func (v *version) packages() (map[string]*types.Package, error) {
+	workspace, err := v.workspace()
+	if err != nil {
+		return nil, err
+	}
+	modules, err := v.modules()
+	if err != nil {
+		return nil, err
+	}
+	return load(workspace, modules...)
+}
+
+// load type-checks the modules in some directories. workspace is the value of GOWORK.
+func load(workspace string, modules ...string) (map[string]*types.Package, error) {
+	var patterns []string
+	for _, dir := range modules {
+		patterns = append(patterns, filepath.Join(dir, "..."))
+	}
+	loaded, err := packages.Load(&packages.Config{
+		Dir: modules[0], Env: append(toolEnv(), "GOWORK="+workspace),
+		Mode: packages.NeedName | packages.NeedFiles | packages.NeedCompiledGoFiles | packages.NeedImports |
+			packages.NeedExportFile | packages.NeedSyntax | packages.NeedTypes | packages.NeedTypesSizes,
+	}, patterns...)
 	if err != nil {
 		return nil, err
 	}
 	all := map[string]*types.Package{}
-	for _, dir := range append([]string{tree}, adapters...) {
-		loaded, err := packages.Load(&packages.Config{
-			Dir: strings.TrimSuffix(dir, "go.mod"), Env: toolEnv(),
-			Mode: packages.NeedName | packages.NeedFiles | packages.NeedCompiledGoFiles | packages.NeedImports |
-				packages.NeedExportFile | packages.NeedSyntax | packages.NeedTypes | packages.NeedTypesSizes,
-		}, "./...")
-		if err != nil {
+	for _, p := range loaded {
+		if err := packageError(p); err != nil {
 			return nil, err
 		}
-		for _, p := range loaded {
-			if err := packageError(p); err != nil {
-				return nil, err
-			}
-			all[p.PkgPath] = p.Types
-		}
+		all[p.PkgPath] = p.Types
 	}
 	return all, nil
 }

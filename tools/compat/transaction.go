@@ -16,7 +16,7 @@ type keyChange struct {
 }
 
 // newTransaction returns changes of every type, to keys whose names begin with a prefix.
-func newTransaction(prefix string) []keyChange {
+func newTransaction(prefix string, hasLists bool) []keyChange {
 	type fields = map[string]string
 	var all []keyChange
 	add := func(before, after entry, command string, args ...string) {
@@ -31,19 +31,22 @@ func newTransaction(prefix string) []keyChange {
 	add(entry{kind: hash, fields: fields{"a": "1", "b": "2"}}, entry{kind: hash, fields: fields{"a": "1"}}, "HDEL", "b")
 	add(entry{kind: set, fields: fields{"a": ""}}, entry{kind: set, fields: fields{"a": "", "b": ""}}, "SADD", "b")
 	add(entry{kind: sortedSet, fields: fields{"a": "1"}}, entry{kind: sortedSet, fields: fields{"a": "2.5"}}, "ZINCRBY", "1.5", "a")
+	if hasLists {
+		add(entry{elements: []string{"b", "c"}}, entry{elements: []string{"a", "b", "c"}}, "LPUSH", "a")
+	}
 	return all
 }
 
 // leaveUnfinished runs a transaction on a server that crashes before its commit point, or after it if isCommitted. interrupted is
 // the program of that name. The result has the keys as the next reader must find them: none changed, or all.
-func leaveUnfinished(interrupted *binary, n *node, isCommitted bool) ([]*entry, error) {
+func leaveUnfinished(interrupted *binary, n *node, isCommitted, hasLists bool) ([]*entry, error) {
 	mode, applied := "undecided", 0
 	if isCommitted {
 		mode, applied = "committed", 1
 	}
 	var before, after []*entry
 	var commands [][]string
-	for _, change := range newTransaction(mode) {
+	for _, change := range newTransaction(mode, hasLists) {
 		before, after, commands = append(before, change.before), append(after, change.after), append(commands, change.command)
 	}
 	if err := eachEntry(n.redisAddr, before, (*entry).write); err != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,10 +21,14 @@ const requestTimeout = 30 * time.Second
 // veteran is the user who logs in before the upgrade.
 const veteran = "veteran"
 
+// veteranLabel is the label of the session that the veteran keeps from one run to the next.
+const veteranLabel = "upgraded"
+
 // userCheck uses today's Go library on a cluster that is being upgraded.
 type userCheck struct {
-	site visit.Site
-	ids  []string // ids has the veteran's sessions.
+	site       visit.Site
+	ids        []string // ids has the veteran's sessions.
+	isEnforced bool     // An earlier run has left a label and a block.
 }
 
 // run checks the cluster in its present state. It first gives the veteran two sessions.
@@ -89,7 +94,7 @@ func (c *userCheck) checkRefused(ctx context.Context) (err error) {
 	return err
 }
 
-// checkEnforced checks that the veteran's sessions count, and leaves a label and a block for the rollback to open.
+// checkEnforced checks that the veteran's sessions count, and leaves a label and a block for the next replacement to keep.
 func (c *userCheck) checkEnforced(ctx context.Context) error {
 	var devices []client.Device
 	if err := await(func() (err error) { // The nodes learn by gossip that the last old member has gone.
@@ -98,7 +103,15 @@ func (c *userCheck) checkEnforced(ctx context.Context) error {
 	}); err != nil || len(devices) != len(c.ids) {
 		return errors.Join(fmt.Errorf("%d of %d sessions from before the upgrade are listed", len(devices), len(c.ids)), err)
 	}
-	login := client.Login{User: veteran, Label: "upgraded", Limit: &client.UserLimit{Sessions: len(c.ids), Refuse: true}}
+	if c.isEnforced {
+		if !slices.ContainsFunc(devices, func(d client.Device) bool { return d.Label == veteranLabel }) {
+			return fmt.Errorf("no device has the label from before the replacement: %+v", devices)
+		}
+		if err := c.expectBlocked(ctx); err != nil {
+			return fmt.Errorf("a block from before the replacement: %w", err)
+		}
+	}
+	login := client.Login{User: veteran, Label: veteranLabel, Limit: &client.UserLimit{Sessions: len(c.ids), Refuse: true}}
 	if _, err := c.site.LogIn(ctx, "", login); !errors.Is(err, client.ErrUserLimit) {
 		return errors.Join(errors.New("sessions from before the upgrade do not count towards a limit"), err)
 	}
@@ -111,6 +124,11 @@ func (c *userCheck) checkEnforced(ctx context.Context) error {
 	if _, err := c.site.LogOut(ctx, client.Logout{User: "blocked", Block: time.Hour}); err != nil {
 		return fmt.Errorf("block a user: %w", err)
 	}
+	c.isEnforced = true
+	return c.expectBlocked(ctx)
+}
+
+func (c *userCheck) expectBlocked(ctx context.Context) error {
 	if _, err := c.site.LogIn(ctx, "", client.Login{User: "blocked"}); !errors.Is(err, client.ErrUserBlocked) {
 		return errors.Join(errors.New("a blocked user is not refused"), err)
 	}

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -17,6 +16,8 @@ const (
 	storageRelease = "063ccd0cd3ae80c5067343e69fa931127ff20b15"
 	// eventsRelease is the first release with session events, a linearizable guard, the proxy, and Redis sets and atomic transactions.
 	eventsRelease = "c7ba9cacdfab69efc4f22fb0b6f95a87f40d9a89"
+	// usersRelease is the first release with devices, limits and blocks, Redis lists, sets over 1 MiB, and deadlines with slack.
+	usersRelease = "cdee3f02e141b2a51236b08bded77ed1ec86f6d5"
 )
 
 // The values of -from that choose from released.txt. Any other value is a revision.
@@ -36,10 +37,11 @@ type versions struct {
 type version struct {
 	name       string
 	tree       string // absolute; read-only
-	work       string // for what is built from it, and for its nodes
+	work       string // for its workspace and its nodes
+	bin        string // for what is built from it; it outlasts the check
 	hasStorage bool   // it is storageRelease or later
 	hasEvents  bool   // it is eventsRelease or later
-	hasUsers   bool   // it has limits, devices and blocks
+	hasUsers   bool   // it is usersRelease or later
 }
 
 // checkOut extracts into dir the releases of a repository that from, the value of -from, chooses.
@@ -52,7 +54,7 @@ func checkOut(repository, from, dir string) (*versions, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, rev := range append(slices.Clone(revs), storageRelease, eventsRelease) {
+	for _, rev := range append(slices.Clone(revs), storageRelease, eventsRelease, usersRelease) {
 		if _, err := output(repository, "git", "cat-file", "-e", "--end-of-options", rev+"^{commit}"); err != nil {
 			if _, exited := errors.AsType[*exec.ExitError](err); !exited {
 				return nil, err
@@ -60,7 +62,10 @@ func checkOut(repository, from, dir string) (*versions, error) {
 			return nil, fmt.Errorf("%s is not in this clone: get it with git fetch --unshallow --tags", rev)
 		}
 	}
-	today := &version{name: "today", tree: repository, work: filepath.Join(dir, "today"), hasStorage: true, hasEvents: true, hasUsers: true}
+	today := &version{
+		name: "today", tree: repository, work: filepath.Join(dir, "today"), bin: filepath.Join(repository, "bin", "compat"),
+		hasStorage: true, hasEvents: true, hasUsers: true,
+	}
 	v := &versions{today: today, complete: from == fromAll}
 	for i, rev := range revs {
 		release, err := extract(repository, rev, filepath.Join(dir, strconv.Itoa(i)))
@@ -107,6 +112,11 @@ func extract(repository, rev, work string) (*version, error) {
 	if len(rev) == len(storageRelease) {
 		v.name = rev[:7]
 	}
+	commit, err := output(repository, "git", "rev-parse", "--verify", "--end-of-options", rev+"^{commit}")
+	if err != nil {
+		return nil, err
+	}
+	v.bin = filepath.Join(repository, "bin", "released", strings.TrimSpace(commit))
 	if err := os.MkdirAll(v.tree, 0o700); err != nil {
 		return nil, err
 	}
@@ -118,29 +128,18 @@ func extract(repository, rev, work string) (*version, error) {
 	if _, err := output(v.tree, "tar", "-xf", archive); err != nil {
 		return nil, err
 	}
-	for release, has := range map[string]*bool{storageRelease: &v.hasStorage, eventsRelease: &v.hasEvents} {
+	for release, has := range map[string]*bool{storageRelease: &v.hasStorage, eventsRelease: &v.hasEvents, usersRelease: &v.hasUsers} {
 		lacking, err := output(repository, "git", "rev-list", "-1", release, "^"+rev)
 		if err != nil {
 			return nil, err
 		}
 		*has = lacking == ""
 	}
-	_, err := os.Stat(filepath.Join(v.tree, "client", "user_login.go"))
-	v.hasUsers = err == nil
 	return v, nil
 }
 
 // all returns the releases and, last, today's version.
 func (v *versions) all() []*version { return append(slices.Clone(v.releases), v.today) }
-
-// executable returns the path of a program that was built from the version.
-func (v *version) executable(name string) string { return filepath.Join(v.work, "bin", name) }
-
-// build builds sessnode, with the profile that PGO names as in the Makefile.
-func (v *version) build() error {
-	_, err := output(v.tree, "go", "build", "-pgo="+cmp.Or(os.Getenv("PGO"), "auto"), quickLink, "-o", v.executable("sessnode"), "./cmd/sessnode")
-	return err
-}
 
 // String returns the version's name.
 func (v *version) String() string { return v.name }

@@ -7,13 +7,13 @@ import (
 	"time"
 )
 
-// Today's primary tells neither its backups nor its disk of most accesses. These checks show that a release which takes over from it
-// would still expire nothing early.
+// From usersRelease on, a primary tells neither its backups nor its disk of most accesses. These checks show that another version which
+// takes over from it would still expire nothing early.
 
 // rollBackFromDisk opens the disk of a killed node with the release.
 func (d *storedData) rollBackFromDisk() error {
 	flags := func(*node) []string { return []string{"-state-dir", "members", "-disc", "disk"} }
-	return d.rollBack(flags, func() error {
+	return d.takeOver(d.current, flags, func() error {
 		if err := awaitSaved(d.nodes[0]); err != nil {
 			return err
 		}
@@ -22,23 +22,28 @@ func (d *storedData) rollBackFromDisk() error {
 	})
 }
 
-// rollBackInTurn replaces two nodes without disks by the release's: one after a crash, and one after a graceful stop.
-func (d *storedData) rollBackInTurn() error {
+func (d *storedData) rollBackInTurn() error { return d.replaceInTurn(d.current, d.old) }
+
+func (d *storedData) upgradeInTurn() error { return d.replaceInTurn(d.old, d.current) }
+
+// replaceInTurn replaces two nodes without disks by those of another version: one after a crash, and one after a graceful stop.
+func (d *storedData) replaceInTurn(from, to *binary) error {
 	flags := func(*node) []string { return append(joinFlags(d.nodes), "-state-dir", "members") }
-	return d.rollBack(flags, func() error {
+	return d.takeOver(from, flags, func() error {
 		d.nodes[0].kill()
-		if err := d.startNode(d.nodes[0], d.old, flags); err != nil {
+		if err := d.startNode(d.nodes[0], to, flags); err != nil {
 			return err
 		}
 		if err := d.nodes[1].stopGracefully(); err != nil {
 			return err
 		}
-		return d.startNode(d.nodes[1], d.old, flags)
+		return d.startNode(d.nodes[1], to, flags)
 	})
 }
 
-// rollBack uses sessions and Redis keys within their slack, calls replace, and asks the release when they end.
-func (d *storedData) rollBack(flags func(*node) []string, replace func() error) error {
+// takeOver starts the nodes with a binary, uses sessions and Redis keys within their slack, calls replace, and asks the new nodes when
+// they end.
+func (d *storedData) takeOver(from *binary, flags func(*node) []string, replace func() error) error {
 	n := d.nodes[0]
 	run := func(step string, redis func(key string) error) error {
 		_, err := d.goClient.must(step, n.addr, "client.key", "sessions.json")
@@ -47,7 +52,7 @@ func (d *storedData) rollBack(flags func(*node) []string, replace func() error) 
 		}
 		return err
 	}
-	if err := d.start(d.current, flags); err != nil {
+	if err := d.start(from, flags); err != nil {
 		return err
 	}
 	if err := run("write", func(key string) error { return n.expect("+OK", "SET", key, "x", "EX", "3600") }); err != nil {
