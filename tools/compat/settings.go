@@ -24,7 +24,7 @@ var samples = map[string]string{
 	"alone-after": "3m", "archive": "dir:/mnt/shared/sessions", "disc": "disk", "redis": "127.0.0.1:7997", "redis-tls-cert": "node.pem",
 	"redis-tls-key": "node-key.pem", "tls-ca": "ca.pem", "tls-cert": "node.pem", "tls-key": "node-key.pem",
 	"archive-cluster": "shop", "disk": "disk", "lost-after": "1h", "redis-rules": "pooled=shop:*,user:passport.user=sess:*",
-	"redis-socket-mode": "600", "require-zone": "true",
+	"redis-socket-mode": "600", "require-zone": "true", "admin-read-token-file": "read-token",
 }
 
 // secondNames are settings that also have an earlier name. They are tried apart from it, because either would hide that the other is ignored.
@@ -123,7 +123,9 @@ func (b *binary) makeFiles() error {
 	if err := writeCertificates(b.dir); err != nil {
 		return err
 	}
-	return createFiles(b.dir, map[string]string{"token": "0123456789abcdef0123456789abcdef\n", "clock": "0s 1\n"})
+	return createFiles(b.dir, map[string]string{
+		"token": "0123456789abcdef0123456789abcdef\n", "read-token": "fedcba9876543210fedcba9876543210\n", "clock": "0s 1\n",
+	})
 }
 
 // createFiles creates files in a directory. files has their contents by name.
