@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/chaos/check"
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 func TestInvalidOptions(t *testing.T) {
@@ -25,7 +26,7 @@ func TestInvalidOptions(t *testing.T) {
 
 func TestRandomFaultsOutlastAFailover(t *testing.T) {
 	for _, lease := range []time.Duration{leaseMin, leaseDefault, time.Second, 5 * time.Second} {
-		for seed := range uint64(20) {
+		for seed := range testenv.Seeds(t, 20) {
 			o := Options{Dir: "x", Guard: true, Lease: lease, Length: 5 * time.Minute, Seed: seed}.withDefaults()
 			var err error
 			if o.Schedule, err = o.drawSchedule(); err != nil || o.Validate() != nil {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/chaos/check"
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // TestGuardRun has clients on both sides of a partition that is long enough for a failover, and then a one-way partition.
@@ -29,7 +30,7 @@ func TestGuardRun(t *testing.T) {
 
 func TestDrawForGuard(t *testing.T) {
 	for _, o := range []Options{{}, {Discs: true}, {Archive: true}, {Redis: true}, {Redis: true, Discs: true}} {
-		for seed := range uint64(20) {
+		for seed := range testenv.Seeds(t, 20) {
 			o.Dir, o.Guard = ".", true
 			o.Schedule = o.drawForGuard(seed, nodesDefault, clientsDefault, 90*time.Second)
 			if err := o.Validate(); err != nil {

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 const everyKind = `
@@ -245,9 +247,9 @@ func TestDrawIsDeterministic(t *testing.T) {
 }
 
 func TestDrawnSchedulesAreValid(t *testing.T) {
-	for seed := range uint64(300) {
+	for seed := range testenv.Seeds(t, 300) {
 		nodes, clients := 2+int(seed%5), 1+int(seed%4)
-		length := time.Duration(10+seed) * time.Second
+		length := time.Duration(10+seed%300) * time.Second
 		draw := []func(uint64, int, int, time.Duration) Schedule{Draw, DrawWithDiscs, DrawWithArchive}[seed%3]
 		s := draw(seed, nodes, clients, length)
 		if err := s.Validate(nodes, clients); err != nil {
@@ -276,7 +278,7 @@ func TestDrawnSchedulesAreValid(t *testing.T) {
 }
 
 func TestDrawnSchedulesHaveEveryKind(t *testing.T) {
-	for seed := range uint64(100) {
+	for seed := range testenv.Seeds(t, 100) {
 		s := Draw(seed, 5, 4, 5*time.Minute)
 		for _, k := range slices.Concat(severe, mild, []Kind{Join}) {
 			if !slices.ContainsFunc(s, func(step Step) bool { return step.Kind == k }) {
@@ -296,7 +298,7 @@ func TestDrawnSchedulesHaveEveryKind(t *testing.T) {
 }
 
 func TestSchedulesDrawnWithDisksHaveEveryKind(t *testing.T) {
-	for seed := range uint64(100) {
+	for seed := range testenv.Seeds(t, 100) {
 		s := DrawWithDiscs(seed, 5, 4, 5*time.Minute)
 		for _, k := range slices.Concat(severeWithDisks, mild) {
 			if !slices.ContainsFunc(s, func(step Step) bool { return step.Kind == k }) {
@@ -307,7 +309,7 @@ func TestSchedulesDrawnWithDisksHaveEveryKind(t *testing.T) {
 }
 
 func TestSchedulesDrawnWithAnArchiveHaveEveryKind(t *testing.T) {
-	for seed := range uint64(100) {
+	for seed := range testenv.Seeds(t, 100) {
 		s := DrawWithArchive(seed, 3, 4, 2*time.Minute)
 		for _, k := range slices.Concat(severeWithArchive, mild) {
 			if !slices.ContainsFunc(s, func(step Step) bool { return step.Kind == k }) {
@@ -318,7 +320,7 @@ func TestSchedulesDrawnWithAnArchiveHaveEveryKind(t *testing.T) {
 }
 
 func TestDrawnSchedulesRepeatNoKindEarly(t *testing.T) {
-	for seed := range uint64(100) {
+	for seed := range testenv.Seeds(t, 100) {
 		for _, kinds := range [][]Kind{severe, mild} {
 			seen := make(map[Kind]bool)
 			for _, step := range Draw(seed, 5, 4, 5*time.Minute) {
@@ -335,7 +337,7 @@ func TestDrawnSchedulesRepeatNoKindEarly(t *testing.T) {
 }
 
 func TestShortScheduleHasNoRollingRestart(t *testing.T) {
-	for seed := range uint64(50) {
+	for seed := range testenv.Seeds(t, 50) {
 		s := Draw(seed, 5, 4, 18*time.Second)
 		if !slices.ContainsFunc(s, func(step Step) bool { return !isMild[step.Kind] }) {
 			t.Errorf("seed %d has no severe fault:\n%v", seed, s)

@@ -2,8 +2,6 @@ package chaos
 
 import (
 	"context"
-	"flag"
-	"fmt"
 	"math/rand/v2"
 	"sync"
 	"testing"
@@ -14,10 +12,11 @@ import (
 	"github.com/sessnode/sessnode/chaos/history"
 	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/testcluster"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
-var userSeeds = flag.Uint64("user-seeds", 1, "`number` of seeds for TestUsersInVirtualTime")
+func init() { testenv.SeedCountFlag("user-seeds") }
 
 // pausingStore is the store of an application server whose commits and lists are delayed, and which can be paused.
 type pausingStore struct {
@@ -53,32 +52,30 @@ func (p *pausingStore) List(ctx context.Context, l *replica.List) (replica.Resul
 // TestUsersInVirtualTime pauses application servers for long enough to lose their holds, and kills a node. The history has no faults, so
 // the checks excuse nothing. A seed fixes the choices, but not the order in which goroutines run.
 func TestUsersInVirtualTime(t *testing.T) {
-	for seed := range *userSeeds {
-		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			var h *history.History
-			synctest.Test(t, func(t *testing.T) { h = simulateUsers(t, seed) })
-			j, err := check.New(h, check.Limits{})
-			if err != nil {
-				t.Fatal(err)
+	testenv.EachSeed(t, 1, func(t *testing.T, seed uint64) {
+		var h *history.History
+		synctest.Test(t, func(t *testing.T) { h = simulateUsers(t, seed) })
+		j, err := check.New(h, check.Limits{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, v := range j.All() {
+			if (v.Guarantee == check.G14 || v.Guarantee == check.G15) && v.Result != check.OK {
+				t.Errorf("%v\n%+v", &v, v.Violations[:min(v.Found, 1)])
 			}
-			for _, v := range j.All() {
-				if (v.Guarantee == check.G14 || v.Guarantee == check.G15) && v.Result != check.OK {
-					t.Errorf("%v\n%+v", &v, v.Violations[:min(v.Found, 1)])
+		}
+		succeeded := map[history.Kind]int{}
+		for _, u := range h.Users {
+			for _, o := range u.Operations {
+				if o.Outcome == history.OK {
+					succeeded[o.Kind]++
 				}
 			}
-			succeeded := map[history.Kind]int{}
-			for _, u := range h.Users {
-				for _, o := range u.Operations {
-					if o.Outcome == history.OK {
-						succeeded[o.Kind]++
-					}
-				}
-			}
-			if t.Logf("successful operations: %v", succeeded); len(succeeded) != 5 {
-				t.Error("a kind of operation has never succeeded")
-			}
-		})
-	}
+		}
+		if t.Logf("successful operations: %v", succeeded); len(succeeded) != 5 {
+			t.Error("a kind of operation has never succeeded")
+		}
+	})
 }
 
 func simulateUsers(t *testing.T, seed uint64) *history.History {

@@ -5,13 +5,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
 // TestBootstrapKeepsTheOldID: all nodes stop, and some start without remembering their cluster. Whichever node
 // stands for the vote, the cluster keeps the id that any of them remembers.
 func TestBootstrapKeepsTheOldID(t *testing.T) {
-	for seed := range seedCount(30) {
+	for seed := range testenv.Seeds(t, 30) {
 		nodes := 3 + int(seed%3)
 		w := formed(t, worldConfig{seed: seed, nodes: nodes, slots: 8, backups: 1, expect: nodes/2 + 1, aloneAfter: time.Hour})
 		id := w.nodes["n1"].core.Cluster()
@@ -48,7 +49,7 @@ func TestBootstrapKeepsTheOldID(t *testing.T) {
 // TestSideThatBootstrapsAgainYields: two of five nodes restart while they are cut off, and bootstrap the remembered cluster
 // again. When they are back, slots stay with the nodes that lived on, and the writes of both sides are there.
 func TestSideThatBootstrapsAgainYields(t *testing.T) {
-	for seed := range seedCount(10) {
+	for seed := range testenv.Seeds(t, 10) {
 		w := formed(t, worldConfig{seed: seed, nodes: 5, slots: 32, backups: 1, expect: 3, aloneAfter: time.Second, settle: 300 * time.Millisecond})
 		id := w.nodes["n1"].core.Cluster()
 		alone := []string{"n4", "n5"}

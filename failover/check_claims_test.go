@@ -87,7 +87,7 @@ func (w *world) sample() {
 // checkCount fails if a node's counter of live sessions in a slot is wrong.
 func (w *world) checkCount(n *simNode, slot uint32) {
 	sessions, bytes := n.core.Sessions(slot)
-	for _, v := range n.core.Versions(slot) {
+	for _, v := range n.core.EachVersion(slot) {
 		if v.Ending == replica.Alive && !v.Key.InQueue() {
 			_, attrsBytes := v.Live()
 			sessions, bytes = sessions-1, bytes-attrsBytes

@@ -5,42 +5,43 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/ring"
 )
 
 // TestGuardDrainEndsAfterFaults drains a node that has just joined, amid partitions, pauses and false suspicions. The drain ends
 // soon after the faults do.
-func TestGuardDrainEndsAfterFaults(t *testing.T) {
-	forSeeds(t, 12, func(t *testing.T, seed uint64) {
-		w, rng := guardWorld(t, seed)
-		for i := range 3 {
-			w.register(i)
+func TestGuardDrainEndsAfterFaults(t *testing.T) { testenv.EachSeed(t, 12, drainAmidFaults) }
+
+func drainAmidFaults(t *testing.T, seed uint64) {
+	w, rng := guardWorld(t, seed)
+	for i := range 3 {
+		w.register(i)
+	}
+	w.leaveAndWait("n1")
+	w.run(2 * time.Second)
+	w.restart("n1")
+	spare, drainsIn := w.nodes["n1"], rng.IntN(3)
+	for round := range 3 {
+		if round == drainsIn {
+			w.after(w.upTo(2*time.Second), func() {
+				if spare.up && !spare.pause.active {
+					w.drain("n1")
+				}
+			})
 		}
-		w.leaveAndWait("n1")
-		w.run(2 * time.Second)
-		w.restart("n1")
-		spare, drainsIn := w.nodes["n1"], rng.IntN(3)
-		for round := range 3 {
-			if round == drainsIn {
-				w.after(w.upTo(2*time.Second), func() {
-					if spare.up && !spare.pause.active {
-						w.drain("n1")
-					}
-				})
-			}
-			w.randomPartition()
-			for range 3 {
-				w.run(w.upTo(time.Second))
-				w.startFault([]string{"pause", "lie", "reset", "mute", "pause", "lie", "quick restart"}[rng.IntN(7)])
-			}
-			w.heal()
+		w.randomPartition()
+		for range 3 {
 			w.run(w.upTo(time.Second))
+			w.startFault([]string{"pause", "lie", "reset", "mute", "pause", "lie", "quick restart"}[rng.IntN(7)])
 		}
-		w.endFaults()
-		if spare.up && spare.self.Draining {
-			w.drained("n1", 8*time.Second)
-		}
-	})
+		w.heal()
+		w.run(w.upTo(time.Second))
+	}
+	w.endFaults()
+	if spare.up && spare.self.Draining {
+		w.drained("n1", 8*time.Second)
+	}
 }
 
 // A drain that stands still says what it waits for.

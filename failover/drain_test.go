@@ -5,13 +5,14 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/failover"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
 // TestDrains: nodes drain under load, one or two at a time. Every claim has all its copies and no client waits long.
 // When the nodes have left, nothing is missing and no slot had to be promoted.
 func TestDrains(t *testing.T) {
-	forSeeds(t, 4, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 4, func(t *testing.T, seed uint64) {
 		backups := 1 + int(seed%2)
 		w := formed(t, worldConfig{seed: seed, nodes: 5, slots: 64, backups: backups, expect: 5, stalls: seed%3 == 2})
 		l := w.load(30, 6, 4)
@@ -52,7 +53,7 @@ func TestDrains(t *testing.T) {
 
 // TestRollingRestart drains and restarts every node in turn, each as a new incarnation.
 func TestRollingRestart(t *testing.T) {
-	forSeeds(t, 2, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 2, func(t *testing.T, seed uint64) {
 		w := formed(t, worldConfig{seed: seed, nodes: 5, slots: 32, backups: 1 + int(seed%2), expect: 5, stalls: seed%2 == 1})
 		l := w.load(16, 6, 4)
 		w.run(time.Second)
@@ -73,7 +74,7 @@ func TestRollingRestart(t *testing.T) {
 
 // TestDrainingNodeCrashes: a node fails at various moments of its drain.
 func TestDrainingNodeCrashes(t *testing.T) {
-	forSeeds(t, 4, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 4, func(t *testing.T, seed uint64) {
 		w := formed(t, worldConfig{seed: seed, nodes: 4, slots: 32, backups: 1 + int(seed%2), expect: 4, stalls: true})
 		l := w.load(16, 6, 4)
 		w.createSessions(100, 20<<10)
@@ -218,7 +219,7 @@ func TestDrainingNodeTakesNoHandOff(t *testing.T) {
 // TestDrainWhileIdle: long after the last change of membership a node drains. The members that take its slots learn of it later, and do not
 // hand them back.
 func TestDrainWhileIdle(t *testing.T) {
-	forSeeds(t, 8, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 8, func(t *testing.T, seed uint64) {
 		w := formed(t, worldConfig{seed: seed, nodes: 3, slots: 64, backups: 1, expect: 3, settle: 10 * time.Second})
 		w.run(11 * time.Second)
 		n3 := w.nodes["n3"]

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/failover"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -209,7 +210,7 @@ func TestHigherClaimEndsAnElection(t *testing.T) {
 
 // TestKilledPrimaryIsReplacedAtOnce: the backup asks while a lease of another member still holds, and asks again soon.
 func TestKilledPrimaryIsReplacedAtOnce(t *testing.T) {
-	for seed := range uint64(30) {
+	for seed := range testenv.Seeds(t, 30) {
 		r := newTrial(t, worldConfig{seed: seed, nodes: 5, slots: 8, backups: 1})
 		r.run(time.Second + r.upTo(time.Second))
 		r.kill(r.primary.name, time.Minute)

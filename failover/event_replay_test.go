@@ -3,14 +3,15 @@ package failover_test
 import (
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // TestEventReplay has sessions begin and end, and consumer groups take their events, through the faults of the other replays.
-// SIM_SEEDS sets the number of seeds.
 func TestEventReplay(t *testing.T) {
 	run := func(name string, seeds int, play func(t *testing.T, seed uint64) *shop) {
 		t.Run(name, func(t *testing.T) {
-			forSeeds(t, seeds, func(t *testing.T, seed uint64) {
+			testenv.EachSeed(t, seeds, func(t *testing.T, seed uint64) {
 				s := play(t, seed)
 				s.w.endFaults()
 				s.w.settled(settleIn)

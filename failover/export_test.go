@@ -2,6 +2,7 @@ package failover
 
 import (
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"time"
@@ -88,7 +89,12 @@ func (c *Core) Newest(slot uint32, key replica.Key) *replica.Session {
 
 // Versions returns the newest versions of all sessions that the node holds of a slot.
 func (c *Core) Versions(slot uint32) map[replica.Key]*replica.Session {
-	return maps.Collect(c.slots[slot].data.Versions())
+	return maps.Collect(c.EachVersion(slot))
+}
+
+// EachVersion is Versions without the cost of a map.
+func (c *Core) EachVersion(slot uint32) iter.Seq2[replica.Key, *replica.Session] {
+	return c.slots[slot].data.Versions()
 }
 
 // TakeAllChanged is TakeChanged without holding any claim back.

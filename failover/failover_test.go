@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/failover"
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 func TestFormsOneCluster(t *testing.T) {
@@ -20,7 +21,7 @@ func TestFormsOneCluster(t *testing.T) {
 }
 
 func TestPromotesAfterCrash(t *testing.T) {
-	forSeeds(t, 6, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 6, func(t *testing.T, seed uint64) {
 		w := formed(t, worldConfig{seed: seed, nodes: 3, slots: 32, backups: 1 + int(seed%2), expect: 3})
 		l := w.load(40, 0, 0)
 		w.run(time.Second)
@@ -47,7 +48,7 @@ func TestPromotesAfterCrash(t *testing.T) {
 // TestFaultsOneAtATime plays one fault after another, each when all copies are restored. No acknowledged commit may
 // be missing, no deposed primary serves, and the cluster settles.
 func TestFaultsOneAtATime(t *testing.T) {
-	forSeeds(t, 8, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 8, func(t *testing.T, seed uint64) {
 		w := formed(t, worldConfig{
 			seed: seed, nodes: 3 + int(seed%3), slots: 16, backups: 1 + int(seed%2), expect: 3,
 			loss: 0.02 * float64(seed%2), drift: 0.02, skew: 100 * time.Millisecond, stalls: seed%3 > 0,
@@ -66,7 +67,7 @@ func TestFaultsOneAtATime(t *testing.T) {
 // TestHealsPartitions partitions the cluster several times, for short and long times. Everything acknowledged on either side is
 // there in the end, no destroyed session is, and the sides merge.
 func TestHealsPartitions(t *testing.T) {
-	forSeeds(t, 8, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 8, func(t *testing.T, seed uint64) {
 		w := formed(t, worldConfig{
 			seed: seed, nodes: 2 + int(seed%4), slots: 16, backups: int(seed / 4 % 3), expect: 2,
 			drift: 0.02, skew: 100 * time.Millisecond, stalls: seed%2 == 0, gossipLag: 300 * time.Millisecond, settle: time.Duration(seed%5) * 300 * time.Millisecond,

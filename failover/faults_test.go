@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/failover"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -29,7 +30,7 @@ func TestLostSlotsAreClaimedForGood(t *testing.T) {
 // TestDeposedPrimaryReadsNothingStale: a primary is cut off, its backup takes over and changes the session, and the
 // network heals. No member that knows the higher claim may grant the old primary a lease.
 func TestDeposedPrimaryReadsNothingStale(t *testing.T) {
-	for seed := range seedCount(10) {
+	for seed := range testenv.Seeds(t, 10) {
 		w := formed(t, worldConfig{seed: seed, nodes: 3, slots: 4, backups: 1, expect: 3})
 		l := w.load(8, 0, 0)
 		w.run(time.Second)
@@ -99,7 +100,7 @@ func TestForgottenLearnersGiveWay(t *testing.T) {
 // Another backup takes over meanwhile. The late claim must not outrank the one under which the slot was served.
 func TestLateClaimLosesToItsSuccessor(t *testing.T) {
 	t.Parallel()
-	for seed := range seedCount(15) {
+	for seed := range testenv.Seeds(t, 15) {
 		w := formed(t, worldConfig{seed: seed, nodes: 4, slots: 4, backups: 2, expect: 4})
 		l := w.load(12, 0, 0)
 		w.run(time.Second)
@@ -143,7 +144,7 @@ func TestFreshNodeServesNothingItNeverHeld(t *testing.T) {
 // It must not evict the backup for a silence that was its own.
 func TestPausedPrimaryEvictsNoBackup(t *testing.T) {
 	t.Parallel()
-	for seed := range seedCount(42) {
+	for seed := range testenv.Seeds(t, 42) {
 		w := formed(t, worldConfig{seed: seed, nodes: 3, slots: 4, backups: 1 + int(seed%2), expect: 3})
 		w.load(20, 0, 0)
 		w.run(time.Second)
@@ -161,7 +162,7 @@ func TestPausedPrimaryEvictsNoBackup(t *testing.T) {
 // them alive. It is no side of its own, so it must not evict its backups to acknowledge commits.
 func TestCutOffPrimaryAcknowledgesNothing(t *testing.T) {
 	t.Parallel()
-	for seed := range seedCount(20) {
+	for seed := range testenv.Seeds(t, 20) {
 		w := formed(t, worldConfig{seed: seed, nodes: 3, slots: 4, backups: 1, expect: 3})
 		l := w.load(20, 0, 0)
 		w.run(time.Second)
@@ -176,7 +177,7 @@ func TestCutOffPrimaryAcknowledgesNothing(t *testing.T) {
 
 // TestBootstrapsOneClusterHoweverFewAreExpected: the cluster is bootstrapped once, even if fewer members suffice than there are.
 func TestBootstrapsOneClusterHoweverFewAreExpected(t *testing.T) {
-	forSeeds(t, 30, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 30, func(t *testing.T, seed uint64) {
 		w := newIdleWorld(t, worldConfig{seed: seed, nodes: 5, slots: 8, backups: 1, expect: 2, gossipLag: 500 * time.Millisecond})
 		w.check.strict = false
 		for _, name := range w.names {
@@ -200,7 +201,7 @@ func TestBootstrapsOneClusterHoweverFewAreExpected(t *testing.T) {
 
 // TestLeavesInOrder: one node after another leaves and returns. Nothing is lost, and the cluster settles.
 func TestLeavesInOrder(t *testing.T) {
-	forSeeds(t, 4, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 4, func(t *testing.T, seed uint64) {
 		w := formed(t, worldConfig{seed: seed, nodes: 3 + int(seed%3), slots: 16, backups: 1 + int(seed%2), expect: 3, stalls: true})
 		l := w.load(12, 6, 6)
 		for _, name := range w.names {
@@ -236,7 +237,7 @@ func TestManySlots(t *testing.T) {
 // TestShortPartitions cuts off two of five nodes for about the time that it takes to suspect them, so that both sides have just
 // issued claims at the heal.
 func TestShortPartitions(t *testing.T) {
-	forSeeds(t, 4, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 4, func(t *testing.T, seed uint64) {
 		w := formed(t, worldConfig{seed: seed, nodes: 5, slots: 16, backups: 2, expect: 3, stalls: seed%2 == 0, loss: 0.01, settle: time.Duration(seed%5) * 300 * time.Millisecond})
 		l := w.load(0, 24, 6)
 		for range 8 {
@@ -257,7 +258,7 @@ func TestShortPartitions(t *testing.T) {
 
 // TestHandOffsUnderFaults rebalances slots during single faults.
 func TestHandOffsUnderFaults(t *testing.T) {
-	forSeeds(t, 4, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 4, func(t *testing.T, seed uint64) {
 		w := formed(t, worldConfig{
 			seed: seed, nodes: 4, slots: 32, backups: 1 + int(seed%2), expect: 3, stalls: true, settle: 100 * time.Millisecond,
 		})
@@ -291,7 +292,7 @@ func TestHandOffsUnderFaults(t *testing.T) {
 // TestPausedPrimaryWithoutBackupsServesNothing: a primary without backups pauses long enough to be replaced. A
 // request that arrives before its next tick must not be served.
 func TestPausedPrimaryWithoutBackupsServesNothing(t *testing.T) {
-	for seed := range seedCount(10) {
+	for seed := range testenv.Seeds(t, 10) {
 		w := formed(t, worldConfig{seed: seed, nodes: 3, slots: 4, backups: 0, expect: 3})
 		w.check.strict = false // what n1 holds is lost
 		w.run(time.Second)

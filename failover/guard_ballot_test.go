@@ -90,7 +90,7 @@ func TestNewBackupHasEveryCommit(t *testing.T) {
 	w, ids := guarded(t, worldConfig{seed: 1, nodes: 3})
 	slots := w.onlyOn("n1", "n2")
 	slot := slots[slices.IndexFunc(slots, func(slot uint32) bool { return w.nodes["n1"].core.Role(slot) == replica.Primary })]
-	r := &register{w: w, id: ids[slot], writers: map[int]string{}, refused: map[string]bool{}}
+	r := newRegister(w, ids[slot])
 	w.cfg.clientPause = time.Millisecond
 	r.increment(&client{w: w, number: 100})
 	losesUntil := w.now + 3*time.Second

@@ -5,12 +5,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
 // A replica is cut off, and the other one crashes before the slot has a new backup. The session is not lost, so it must not be "not found".
 func TestGuardWaitsForTheReplicaThatWasLeftOut(t *testing.T) {
-	forSeeds(t, 4, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 4, func(t *testing.T, seed uint64) {
 		w, ids := guarded(t, worldConfig{seed: seed, nodes: 5})
 		slot := w.onlyOn("n1", "n2")[0]
 		isAlone := func() bool {

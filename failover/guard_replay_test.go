@@ -1,6 +1,7 @@
 package failover_test
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/failover"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -19,11 +21,20 @@ type register struct {
 	known   int            // the highest value that was acknowledged or read
 	writers map[int]string // by value
 	refused map[string]bool
+	flights map[string]*flight // of the writes that were not acknowledged, by writer
 	stopped bool
 }
 
+// flight is the time from a write to its answer. While there is no answer, end is zero.
+type flight struct{ start, end time.Duration }
+
+func newRegister(w *world, id string) *register {
+	return &register{w: w, id: id, writers: map[int]string{}, refused: map[string]bool{}, flights: map[string]*flight{}}
+}
+
+// register creates a session, and starts two clients that increment it.
 func (w *world) register(i int) *register {
-	r := &register{w: w, id: fmt.Sprintf("session-%d", i), writers: map[int]string{}, refused: map[string]bool{}}
+	r := newRegister(w, fmt.Sprintf("session-%d", i))
 	first := w.side(uint64(50+i), w.names...)
 	first.do(&replica.Request{Commit: first.commit(r.id, true)})
 	for k := range 2 {
@@ -37,6 +48,18 @@ func (r *register) isVoid() bool {
 	return r.stopped || r.w.check.crashed[replica.SlotOf(r.id, r.w.cfg.slots)]
 }
 
+// failFor fails the test because a write has taken effect that must not have. The manual allows that in one case: most voters have crashed,
+// and the write was in flight during a crash. The register then has no single history, and is no longer checked.
+func (r *register) failFor(writer, format string, args ...any) {
+	r.w.t.Helper()
+	f := r.flights[writer]
+	isInFlight := func(at time.Duration) bool { return f.start <= at && at <= cmp.Or(f.end, r.w.now) }
+	if f == nil || r.w.stats.events[failover.EventMajorityLost] == 0 || !slices.ContainsFunc(r.w.faults.deaths, isInFlight) {
+		r.w.fail(format, args...)
+	}
+	r.stopped = true
+}
+
 func (r *register) increment(c *client) {
 	least := r.known
 	c.ask(r.id, read(r.id), func(res replica.Result) {
@@ -48,21 +71,28 @@ func (r *register) increment(c *client) {
 		}
 		n, by := 0, ""
 		text, _ := res.Session.Get("n")
-		if fmt.Sscan(string(text), &n, &by); n < least || r.refused[by] {
-			r.w.fail("%s reads %q after %d, refused: %v", r.id, text, least, r.refused[by])
+		fmt.Sscan(string(text), &n, &by)
+		if n < least || r.refused[by] {
+			r.failFor(by, "%s reads %q after %d, refused: %v", r.id, text, least, r.refused[by])
+			return
 		}
 		r.note(n, by)
 		self := fmt.Sprint(c.number, "/", c.seq)
 		m := c.commit(r.id, false, replica.Change{Name: "n", Value: fmt.Append(nil, n+1, " ", self)})
 		m.If, m.Durability = res.Session.Stamp, replica.Durability(c.seq%3)
+		r.flights[self] = &flight{start: r.w.now}
 		c.ask(r.id, &replica.Request{Commit: m}, func(res replica.Result) {
+			r.flights[self].end = r.w.now
 			switch {
 			case r.isVoid():
 				return
 			case res.Status == replica.StatusOK:
+				delete(r.flights, self)
 				r.note(n+1, self)
 			case res.Status == replica.StatusChanged && r.writers[n+1] != self:
 				r.refused[self] = true
+			case res.Status == replica.StatusChanged:
+				r.failFor(self, "%s refuses the write of %d by %s, which has been read", r.id, n+1, self)
 			case res.Status != replica.StatusTooLate:
 				r.w.fail("%s answers %v to the write of %d by %s; that value is by %s", r.id, res.Err(), n+1, self, r.writers[n+1])
 			}
@@ -73,12 +103,13 @@ func (r *register) increment(c *client) {
 
 func (r *register) note(n int, by string) {
 	if first, ok := r.writers[n]; ok && first != by {
-		r.w.fail("%s became %d twice, by %s and %s", r.id, n, first, by)
+		r.failFor(by, "%s became %d twice, by %s and %s", r.id, n, first, by)
 	}
 	r.writers[n], r.known = by, max(r.known, n)
 }
 
 // checkGivenUp fails if a slot is opened empty or from a leftover while a replica of the claim under which it was last served is running.
+// A disk that has the whole log of the running replicas may be used, but excuses nothing: the registers must stay linearizable.
 func (w *world) checkGivenUp(n *simNode, e replica.Event) {
 	last := w.check.served[e.Slot].claim
 	for _, m := range w.boots { // it may have crashed before any request came
@@ -93,12 +124,20 @@ func (w *world) checkGivenUp(n *simNode, e replica.Event) {
 	if e.Kind != failover.EventLost && e.Kind != failover.EventRevived {
 		return
 	}
+	survives := false
 	for _, b := range last.Replicas() {
-		if m := w.boots[b]; m != nil && m != n && m.up && !m.leaving && m.core.Copies(e.Slot) {
+		m := w.boots[b]
+		if m == nil || m == n || !m.up || m.leaving || !m.core.Copies(e.Slot) {
+			continue
+		}
+		if e.Kind == failover.EventLost || n.core.Position(e.Slot).Seq < m.core.Position(e.Slot).Seq {
 			w.fail("%s gives up slot %d, and %s has it under %s", n.name, e.Slot, m.name, brief(last))
 		}
+		survives = true
 	}
-	w.check.crashed[e.Slot] = true
+	if !survives {
+		w.check.crashed[e.Slot] = true
+	}
 }
 
 // randomPartition cuts the network in some way, for a while: into two sides, in one direction, or at random links.
@@ -174,7 +213,7 @@ func (w *world) playPartitions(rng *rand.Rand, rounds int) {
 // TestGuardReplay runs three to five nodes with the guard policy through partitions that change while they last, and other faults meanwhile.
 // All checks stay as strict as they are without a partition.
 func TestGuardReplay(t *testing.T) {
-	forSeeds(t, 36, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 36, func(t *testing.T, seed uint64) {
 		w, rng := guardWorld(t, seed)
 		var registers []*register
 		for i := range 6 {

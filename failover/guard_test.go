@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/failover"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -75,7 +76,7 @@ var minority, majority = []string{"n1", "n2"}, []string{"n3", "n4", "n5"}
 
 // After a second the majority serves what it has a replica of. Everything else is refused with the cause, for as long as it takes.
 func TestGuardServesOnTheMajorityAlone(t *testing.T) {
-	forSeeds(t, 4, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 4, func(t *testing.T, seed uint64) {
 		w, ids := guarded(t, worldConfig{seed: seed, nodes: 5, stores: seed%2 == 1})
 		beyond := w.onlyOn(minority...)
 		w.partition(minority, cutDrop)

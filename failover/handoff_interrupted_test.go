@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/failover"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -70,7 +71,7 @@ func interrupt(t *testing.T, seed uint64, in interruption) {
 	w := formed(t, worldConfig{
 		seed: seed, nodes: 4, slots: 16, backups: 1 + int(seed%2), expect: 4, settle: 200 * time.Millisecond,
 	})
-	l := w.load(16, 3, 2)
+	l := w.load(orShort(16, 4), 3, 2)
 	w.kill("n4", time.Second)
 	w.run(3 * time.Second)
 	w.settled(settleIn)
@@ -119,7 +120,7 @@ func TestHandOffPauses(t *testing.T) {
 	t.Parallel()
 	w := formed(t, worldConfig{seed: 3, nodes: 4, slots: 48, backups: 2, expect: 4, settle: 200 * time.Millisecond})
 	l := w.load(0, 0, 0)
-	for i := range 300 {
+	for i := range orShort(300, 100) {
 		l.counters = append(l.counters, w.counter(i))
 		l.counters[i].next()
 	}
@@ -145,9 +146,9 @@ func TestHandOffPauses(t *testing.T) {
 // over again for a while. The eviction of that backup must not wait as long, because commits wait for it.
 func TestFailedMoveDelaysNoEviction(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(1) {
+	for seed := range testenv.Seeds(t, 1) {
 		w := formed(t, worldConfig{seed: seed, nodes: 4, slots: 16, backups: 2, expect: 4, settle: 5 * time.Second})
-		l := w.load(160, 0, 0)
+		l := w.load(orShort(160, 32), 0, 0)
 		w.kill("n4", time.Second)
 		w.run(3 * time.Second)
 		w.restart("n4")
@@ -181,7 +182,7 @@ func TestFailedMoveDelaysNoEviction(t *testing.T) {
 // TestIncompleteTransferIsNoCopy: the only copy of some slots fails while another node is being filled with them. That node
 // claims them as empty after the usual time.
 func TestIncompleteTransferIsNoCopy(t *testing.T) {
-	for seed := range seedCount(1) {
+	for seed := range testenv.Seeds(t, 1) {
 		w := formed(t, worldConfig{seed: seed, nodes: 2, slots: 8, backups: 1, expect: 2, bytesPerSecond: 64 << 10})
 		w.check.strict = false
 		w.createSessions(200, 4<<10)

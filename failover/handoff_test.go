@@ -1,11 +1,11 @@
 package failover_test
 
 import (
-	"fmt"
 	"testing"
 	"time"
 
 	"github.com/sessnode/sessnode/failover"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -13,31 +13,29 @@ import (
 // counter waits long, and nothing is lost.
 func TestSlotsAreRebalanced(t *testing.T) {
 	t.Parallel()
-	for seed := range seedCount(2) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			w := newWorld(t, worldConfig{seed: seed, nodes: 4, slots: 64, backups: 1 + int(seed%2), expect: 3})
-			w.kill("n4", time.Millisecond)
-			w.settled(8 * time.Second)
-			l := w.load(40, 0, 0)
-			w.run(time.Second)
-			w.restart("n4")
-			w.rebalanced(40 * time.Second)
-			for _, c := range l.counters {
-				if c.waitMax > 60*time.Millisecond {
-					t.Errorf("%s waited %v for a move", c.id, c.waitMax)
-				}
+	testenv.EachSeed(t, 2, func(t *testing.T, seed uint64) {
+		w := newWorld(t, worldConfig{seed: seed, nodes: 4, slots: 64, backups: 1 + int(seed%2), expect: 3})
+		w.kill("n4", time.Millisecond)
+		w.settled(8 * time.Second)
+		l := w.load(orShort(40, 10), 0, 0)
+		w.run(time.Second)
+		w.restart("n4")
+		w.rebalanced(40 * time.Second)
+		for _, c := range l.counters {
+			if c.waitMax > 60*time.Millisecond {
+				t.Errorf("%s waited %v for a move", c.id, c.waitMax)
 			}
-			w.kill("n2", time.Second)
-			w.run(2 * time.Second)
-			w.settled(5 * time.Second)
-			w.restart("n2")
-			w.rebalanced(60 * time.Second)
-			w.finish(l)
-			if w.stats.events[failover.EventMoved] == 0 || w.stats.events[failover.EventLost] > 0 {
-				t.Errorf("events: %v", w.stats.events)
-			}
-		})
-	}
+		}
+		w.kill("n2", time.Second)
+		w.run(2 * time.Second)
+		w.settled(5 * time.Second)
+		w.restart("n2")
+		w.rebalanced(60 * time.Second)
+		w.finish(l)
+		if w.stats.events[failover.EventMoved] == 0 || w.stats.events[failover.EventLost] > 0 {
+			t.Errorf("events: %v", w.stats.events)
+		}
+	})
 }
 
 // TestLocksTravelWithTheirSlots: slots are handed over while their sessions are locked and clients wait for the

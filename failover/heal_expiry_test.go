@@ -5,11 +5,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
 func TestSessionsSlidePastFormerEnds(t *testing.T) {
-	forSeeds(t, 6, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 6, func(t *testing.T, seed uint64) {
 		w := formed(t, worldConfig{
 			seed: seed, nodes: 3 + int(seed%2), slots: 8, backups: 1 + int(seed%2), expect: 3, skew: 200 * time.Millisecond, drift: 0.02,
 		})
@@ -37,7 +38,7 @@ func TestSessionsSlidePastFormerEnds(t *testing.T) {
 // long as the other side's copy may live, however many other tombstones are dropped meanwhile.
 func TestLogoutOutlivesTheOtherSidesCopy(t *testing.T) {
 	const life = 20 * time.Minute
-	for seed := range seedCount(6) {
+	for seed := range testenv.Seeds(t, 6) {
 		w := formed(t, worldConfig{seed: seed, nodes: 4, slots: 4, backups: 1, expect: 4, skew: 200 * time.Millisecond})
 		all := w.side(1, w.names...)
 		create := func(id string) {

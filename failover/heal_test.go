@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -24,7 +25,7 @@ func conflictKeys(all []replica.Conflict) []string {
 // TestPartitionListsItsConflicts: both sides write, to their own attributes and to the same ones. After the heal every
 // attribute has the later of the two last writes, and exactly the earlier ones are listed.
 func TestPartitionListsItsConflicts(t *testing.T) {
-	for seed := range seedCount(12) {
+	for seed := range testenv.Seeds(t, 12) {
 		w := formed(t, worldConfig{seed: seed, nodes: 5, slots: 8, backups: 1 + int(seed%2), expect: 5, skew: 200 * time.Millisecond})
 		all := w.side(1, w.names...)
 		for i := range 6 {
@@ -93,7 +94,7 @@ func (w *world) checkMerged(reader *sideClient, halves []*sideClient) {
 // TestClientsChangeSidesAfterAHeal: a client was served on one side until the sides met. From its first request on
 // the other side on it finds all its sessions, with everything that was acknowledged.
 func TestClientsChangeSidesAfterAHeal(t *testing.T) {
-	for seed := range seedCount(12) {
+	for seed := range testenv.Seeds(t, 12) {
 		w := formed(t, worldConfig{seed: seed, nodes: 5, slots: 4, backups: 1, expect: 5})
 		w.partition([]string{"n1", "n2"}, cutDrop)
 		w.run(6 * time.Second)
@@ -235,7 +236,7 @@ func (w *world) followReferral(id string, from, to *sideClient) (turned int) {
 // TestRetryAcrossTheHealTakesEffectOnce: a request took effect on the losing side, but the client got no answer and
 // tries again on the other. The counter must not rise twice.
 func TestRetryAcrossTheHealTakesEffectOnce(t *testing.T) {
-	for seed := range seedCount(8) {
+	for seed := range testenv.Seeds(t, 8) {
 		w := formed(t, worldConfig{seed: seed, nodes: 4, slots: 4, backups: 1, expect: 4})
 		all := w.side(1, w.names...)
 		for i := range 8 {
@@ -319,7 +320,7 @@ func TestGuardKeepsTheMinorityFromWriting(t *testing.T) {
 // TestCopiesNeverDiffer: anti-entropy finds no difference after any fault, because replication alone keeps copies
 // equal.
 func TestCopiesNeverDiffer(t *testing.T) {
-	forSeeds(t, 6, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 6, func(t *testing.T, seed uint64) {
 		w := formed(t, worldConfig{
 			seed: seed, nodes: 4, slots: 8, backups: 1 + int(seed%2), expect: 4, checkEvery: 500 * time.Millisecond, loss: 0.01,
 			duplicates: 0.01, skew: 100 * time.Millisecond, stalls: true,
@@ -345,7 +346,7 @@ func TestCopiesNeverDiffer(t *testing.T) {
 // TestRequestToBothSidesIsOneWrite: clients send one request to both sides of a network partition, as after a timeout. It
 // does not conflict with itself, and later writes stand.
 func TestRequestToBothSidesIsOneWrite(t *testing.T) {
-	for seed := range seedCount(12) {
+	for seed := range testenv.Seeds(t, 12) {
 		w := formed(t, worldConfig{seed: seed, nodes: 5, slots: 4, backups: 1 + int(seed%2), expect: 5, skew: 200 * time.Millisecond})
 		all := w.side(1, w.names...)
 		for i := range 8 {

@@ -208,7 +208,7 @@ func TestClockOff(t *testing.T) {
 				w := formed(t, worldConfig{
 					seed: 1, nodes: 3, slots: 64, backups: backups, expect: 3, settle: 3 * time.Second,
 				})
-				l := w.load(12, 4, 2)
+				l := w.load(orShort(12, 3), 4, 2)
 				w.run(5 * time.Second)
 				w.check.copiesMin = 1 + backups
 				led, copied := w.slotsServed("n2"), w.stats.events[failover.EventRestored]
@@ -258,7 +258,7 @@ func TestClockOff(t *testing.T) {
 func TestTwoClocksOff(t *testing.T) {
 	for backups := range 3 {
 		w := formed(t, worldConfig{seed: 1, nodes: 5, slots: 64, backups: backups, expect: 5, settle: 3 * time.Second})
-		l := w.load(12, 4, 2)
+		l := w.load(orShort(12, 3), 4, 2)
 		w.run(5 * time.Second)
 		w.check.copiesMin = 1 + backups
 		led := w.slotsServed("n2")

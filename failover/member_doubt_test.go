@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/failover"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -65,7 +66,7 @@ func troubledWorld(t *testing.T, seed uint64, nodes int) (*world, *sideClient) {
 
 // The clocks of any nodes jump and return, while sessions are created, used and left to expire. All of them end on time.
 func TestReplayOfClockJumps(t *testing.T) {
-	forSeeds(t, 20, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 20, func(t *testing.T, seed uint64) {
 		w, all := troubledWorld(t, seed, 1+int(seed%5))
 		w.sleeper(0).next()
 		all.setTTL("before", true, time.Hour)
@@ -86,7 +87,7 @@ func TestReplayOfClockJumps(t *testing.T) {
 
 // Some nodes are paused while sessions are extended. They resume as all others are paused, and are asked for those sessions.
 func TestReplayOfOverlappingPauses(t *testing.T) {
-	forSeeds(t, 24, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 24, func(t *testing.T, seed uint64) {
 		w, all := troubledWorld(t, seed, 2+int(seed%4))
 		w.check.strict = false
 		stale, current := w.someAndOthers(len(w.names) - 1)

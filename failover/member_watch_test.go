@@ -6,17 +6,16 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/failover"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
-// calmWorlds runs a test on clusters in which most members share no slot, and nothing has happened for a while.
-func calmWorlds(t *testing.T, test func(w *world, primary, backup *simNode)) {
-	for seed := range uint64(10) {
-		w := formed(t, worldConfig{seed: seed, nodes: 16, expect: 16, slots: 32, backups: 1, settle: 100 * time.Millisecond})
-		w.run(5*time.Second + w.upTo(time.Second))
-		claim := w.nodes["n1"].core.Claim(0)
-		test(w, w.boots[claim.Primary], w.boots[claim.Backups[0]])
-	}
+// calmWorld returns a cluster in which most members share no slot, and nothing has happened for a while, with the replicas of slot 0.
+func calmWorld(t *testing.T, seed uint64) (w *world, primary, backup *simNode) {
+	w = formed(t, worldConfig{seed: seed, nodes: 16, expect: 16, slots: 32, backups: 1, settle: 100 * time.Millisecond})
+	w.run(5*time.Second + w.upTo(time.Second))
+	claim := w.nodes["n1"].core.Claim(0)
+	return w, w.boots[claim.Primary], w.boots[claim.Backups[0]]
 }
 
 // checkSteadyState fails if a cluster without faults suspects a member, leaves a slot unserved, or sends heartbeats that no lease
@@ -68,7 +67,8 @@ func (w *world) runUndisturbed(d time.Duration) {
 
 // Members that were not watched get the time to answer, and no lease lapses when an alert begins or ends.
 func TestAlertComesAndGoes(t *testing.T) {
-	calmWorlds(t, func(w *world, primary, backup *simNode) {
+	testenv.EachSeed(t, 10, func(t *testing.T, seed uint64) {
+		w, primary, backup := calmWorld(t, seed)
 		w.checkSteadyState()
 		primary.core.Receive(primary.instant(w.now), backup.self.Boot, &replica.Released{}, &replica.Effects{})
 		w.tickAt(primary, w.now+time.Millisecond)
@@ -82,7 +82,8 @@ func TestAlertComesAndGoes(t *testing.T) {
 // them in turn.
 func TestFailuresInSteadyState(t *testing.T) {
 	for others, within := range map[int]time.Duration{0: 570 * time.Millisecond, 3: 800 * time.Millisecond} {
-		calmWorlds(t, func(w *world, primary, backup *simNode) {
+		testenv.EachSeed(t, 10, func(t *testing.T, seed uint64) {
+			w, primary, backup := calmWorld(t, seed)
 			w.kill(primary.name, time.Minute)
 			for _, name := range slices.DeleteFunc(slices.Clone(w.up()), func(n string) bool { return n == backup.name })[:others] {
 				w.kill(name, time.Minute)
@@ -96,7 +97,8 @@ func TestFailuresInSteadyState(t *testing.T) {
 
 // A primary that is cut off from all members that it watched gets leases from the others, and keeps its slots.
 func TestCutInSteadyState(t *testing.T) {
-	calmWorlds(t, func(w *world, primary, _ *simNode) {
+	testenv.EachSeed(t, 10, func(t *testing.T, seed uint64) {
+		w, primary, _ := calmWorld(t, seed)
 		var watched []string
 		w.hooks.onSend = func(from, to *simNode, m replica.Message) {
 			if _, ok := m.(*replica.Heartbeat); ok && from == primary {
@@ -117,7 +119,8 @@ func TestCutInSteadyState(t *testing.T) {
 
 // A backup that only listened to its primary takes a slot over when it has the lease to serve it.
 func TestHandOffInSteadyState(t *testing.T) {
-	calmWorlds(t, func(w *world, primary, _ *simNode) {
+	testenv.EachSeed(t, 10, func(t *testing.T, seed uint64) {
+		w, primary, _ := calmWorld(t, seed)
 		w.hooks.onEvent = func(n *simNode, e replica.Event) {
 			if e.Kind == failover.EventMoved && !n.core.Leased(n.instant(w.now), e.Slot) {
 				w.fail("%s takes slot %d without a lease", n.name, e.Slot)
@@ -133,7 +136,8 @@ func TestHandOffInSteadyState(t *testing.T) {
 
 // Members of the first release do not say which slots the sender leads, so their leases are kept.
 func TestEarlierMembersStayWatched(t *testing.T) {
-	calmWorlds(t, func(w *world, primary, backup *simNode) {
+	testenv.EachSeed(t, 10, func(t *testing.T, seed uint64) {
+		w, primary, backup := calmWorld(t, seed)
 		answering := map[*simNode]bool{}
 		w.hooks.onSend = func(from, to *simNode, m replica.Message) {
 			if reply, ok := m.(*replica.HeartbeatReply); ok && to == primary {

@@ -6,13 +6,14 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/failover"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/ring"
 )
 
 // TestSixthNodeJoins: a sixth node gets its share of slots with few copies moved, and no client waits long. The
 // world's checks limit how many slots a sender and a receiver move at a time.
 func TestSixthNodeJoins(t *testing.T) {
-	for seed := range uint64(1) {
+	for seed := range testenv.Seeds(t, 1) {
 		w := newIdleWorld(t, worldConfig{seed: seed, nodes: 6, slots: 128, backups: 1 + int(seed%2), expect: 5, movesMax: 3})
 		for _, name := range w.names[:5] {
 			w.start(name)
@@ -20,7 +21,7 @@ func TestSixthNodeJoins(t *testing.T) {
 		w.gossip(50 * time.Millisecond)
 		w.startGossip()
 		w.settled(5 * time.Second)
-		l := w.load(60, 0, 0)
+		l := w.load(orShort(60, 15), 0, 0)
 		w.createSessions(300, 4<<10)
 		w.run(3 * time.Second)
 		before := w.stats.events[failover.EventRestored]

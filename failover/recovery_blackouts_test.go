@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -137,7 +138,7 @@ func (w *world) listAll() {
 // permanently.
 func TestBlackouts(t *testing.T) {
 	t.Parallel()
-	forSeeds(t, 60, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 60, func(t *testing.T, seed uint64) {
 		w := formed(t, worldConfig{
 			seed: seed, nodes: 3 + int(seed%3), slots: 12 + 20*int(seed%3), backups: 1 + int(seed%2), expect: 3, settle: time.Second, stores: true, cold: seed%2 == 0,
 			stalls: seed%4 == 1, skew: time.Duration(seed%3) * 100 * time.Millisecond,
@@ -184,7 +185,7 @@ func TestBlackouts(t *testing.T) {
 // requests go on. All are back within the time that the others wait for them, so nothing is lost but the last second before a
 // stop.
 func TestStopsInAnyOrder(t *testing.T) {
-	forSeeds(t, 40, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 40, func(t *testing.T, seed uint64) {
 		w := formed(t, worldConfig{
 			seed: seed, nodes: 3 + int(seed%3), slots: 24, backups: 1 + int(seed/3%2), expect: 3, settle: time.Second, stores: true, cold: seed%4 == 0,
 			gossipLag: time.Duration(seed%2) * 200 * time.Millisecond,

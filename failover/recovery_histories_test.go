@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/failover"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -117,7 +118,7 @@ func TestMinorityOfTheLastViewWaits(t *testing.T) {
 // The backup is evicted, a session logs out, and everything stops before the others have saved the new claim. The evicted node and
 // another one come back first.
 func TestEvictedStoreUndoesNoLogout(t *testing.T) {
-	forSeeds(t, 30, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 30, func(t *testing.T, seed uint64) {
 		w := storing(t, seed)
 		id, backup, third := w.leading("n1")
 		w.commitAndWait(id, creates)
@@ -149,7 +150,7 @@ func TestEvictedStoreUndoesNoLogout(t *testing.T) {
 
 // Both sides of a network partition went on. After a full stop the slot waits for the side that does not open it.
 func TestBothSidesOfAPartitionComeBack(t *testing.T) {
-	forSeeds(t, 20, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 20, func(t *testing.T, seed uint64) {
 		w := storing(t, seed)
 		id, backup, _ := w.leading("n1")
 		w.commitAndWait(id, creates)
@@ -283,14 +284,14 @@ func TestExpiredAttributesStayGone(t *testing.T) {
 
 // A node returns after weeks. The others have forgotten that a session was logged out, and its copy must not bring it back.
 func TestStoreReturnsAfterWeeks(t *testing.T) {
-	w := storing(t, 7)
+	w, lifetime := storing(t, 7), orShort(time.Hour, 5*time.Minute)
 	id, backup, _ := w.leading("n1")
-	w.commitAndWait(id, func(c *replica.Commit) { creates(c); c.Lifetime = time.Hour })
+	w.commitAndWait(id, func(c *replica.Commit) { creates(c); c.Lifetime = lifetime })
 	w.run(time.Second)
 	w.kill(backup, time.Millisecond)
 	w.run(3 * time.Second)
 	w.commitAndWait(id, destroys)
-	w.run(3 * time.Hour)
+	w.run(3 * lifetime)
 	w.restart(backup)
 	w.run(10 * time.Second)
 	c := &client{w: w, number: 81}
@@ -396,7 +397,7 @@ func restartedWithAnOldStore(t *testing.T, seed uint64) (w *world, id string) {
 // A node crashes and returns, and then everything stops. What its disk has from before the crash was overwritten in order since: that is no
 // conflict.
 func TestOldStoreConflictsWithNothing(t *testing.T) {
-	forSeeds(t, 20, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 20, func(t *testing.T, seed uint64) {
 		w, id := restartedWithAnOldStore(t, seed)
 		w.hooks.drop = func(_, _ *simNode, m replica.Message) bool { // a read comes before them
 			_, offers := m.(*replica.Offer)
@@ -414,7 +415,7 @@ func TestOldStoreConflictsWithNothing(t *testing.T) {
 // After a full cluster restart the node that opens a slot fails at once. Its backup must not be one whose disk lacks the
 // latest writes, while another node has them.
 func TestNewestStoreBecomesTheBackup(t *testing.T) {
-	forSeeds(t, 40, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 40, func(t *testing.T, seed uint64) {
 		w, id := restartedWithAnOldStore(t, seed)
 		for w.stats.events[failover.EventRevived] == 0 {
 			w.run(time.Millisecond)
@@ -427,7 +428,7 @@ func TestNewestStoreBecomesTheBackup(t *testing.T) {
 // One node has crashed and returned shortly before everything stops, and the network is bad when all are back. Every slot can be listed as
 // soon as all copies are there again.
 func TestListsAfterACrashAndABlackout(t *testing.T) {
-	forSeeds(t, 30, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 30, func(t *testing.T, seed uint64) {
 		w := formed(t, worldConfig{seed: seed, nodes: 3, slots: 64, backups: 1, expect: 3, settle: time.Second, stores: true, stalls: seed%2 == 1})
 		w.createSessions(30, 100)
 		w.run(time.Second)
@@ -482,7 +483,7 @@ func unrepaired(t *testing.T, seed uint64) (w *world, id string) {
 
 // Everything stops again before the repair, and the node that has the last write is the last to return.
 func TestBlackoutBeforeTheRepair(t *testing.T) {
-	forSeeds(t, 20, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 20, func(t *testing.T, seed uint64) {
 		w, id := unrepaired(t, seed)
 		w.blackout()
 		w.hooks.drop = nil
@@ -500,7 +501,7 @@ func TestBlackoutBeforeTheRepair(t *testing.T) {
 
 // The node that has the last write fails before the repair, and returns when its backup leads the slot.
 func TestLastWriteReturnsWithItsStore(t *testing.T) {
-	forSeeds(t, 20, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 20, func(t *testing.T, seed uint64) {
 		w, id := unrepaired(t, seed)
 		w.kill("n1", time.Millisecond)
 		w.hooks.drop = nil
@@ -513,7 +514,7 @@ func TestLastWriteReturnsWithItsStore(t *testing.T) {
 
 // All nodes are stopped in order. The last one, which saw the others leave, is the first to start, and waits for them.
 func TestLastToStopStartsFirst(t *testing.T) {
-	forSeeds(t, 20, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 20, func(t *testing.T, seed uint64) {
 		w := formed(t, worldConfig{seed: seed, nodes: 5, slots: 32, backups: 1, expect: 3, settle: time.Second, stores: true})
 		w.createSessions(30, 100)
 		w.run(time.Second)

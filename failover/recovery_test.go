@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -55,7 +56,7 @@ func destroys(c *replica.Commit) { c.Destroy = true }
 // Every node is killed at once. Sessions that are a second old are there again, and a logout that was just answered stands. No session
 // travels.
 func TestBlackoutLosesNothing(t *testing.T) {
-	forSeeds(t, 20, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 20, func(t *testing.T, seed uint64) {
 		w := storing(t, seed)
 		const sessions = 40
 		for i := range sessions {

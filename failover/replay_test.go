@@ -11,23 +11,24 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/failover"
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 var (
-	replaySeeds = flag.Int("replay.seeds", 0, "how many seeds TestReplay runs; 0: a few")
 	replaySteps = flag.Int("replay.steps", 20_000, "steps of each")
-	replayFirst = flag.Uint64("replay.first", 1, "the first seed")
 	replayStop  = flag.Bool("replay.stop", false, "end at the first seed that fails")
 )
+
+func init() {
+	testenv.FirstSeedFlag("replay.first")
+	testenv.SeedCountFlag("replay.seeds")
+}
 
 // TestReplay runs the cores of a cluster under a seeded scheduler, through all kinds of faults, and checks the
 // invariants after each step. It runs a seed that fails again with a detailed log.
 func TestReplay(t *testing.T) {
-	seeds := *replaySeeds
-	if seeds == 0 {
-		seeds = int(seedCount(60))
-	}
-	total, failed := replayAll(t, seeds)
+	first, seeds := testenv.SeedRange(t, 60)
+	total, failed := replayAll(t, first, seeds)
 	for i, f := range failed {
 		if i >= 3 {
 			f.text, _, _ = strings.Cut(f.text, "\n") // the log of later ones is left out
@@ -51,7 +52,7 @@ func TestReplay(t *testing.T) {
 }
 
 // replayAll runs so many seeds, one on each processor at a time, and prints the totals.
-func replayAll(t *testing.T, seeds int) (total tally, failed []violation) {
+func replayAll(t *testing.T, first uint64, seeds int) (total tally, failed []violation) {
 	total = tally{events: map[string]int{}, faults: map[string]int{}}
 	var (
 		next, steps, done atomic.Int64
@@ -63,7 +64,7 @@ func replayAll(t *testing.T, seeds int) (total tally, failed []violation) {
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
 			for i := next.Add(1); i <= int64(seeds); i = next.Add(1) {
-				seed := *replayFirst + uint64(i) - 1
+				seed := first + uint64(i) - 1
 				r := replay(t, seed, *replaySteps, false)
 				if r.violation != nil {
 					r.violation = replay(t, seed, *replaySteps, true).violation

@@ -29,7 +29,7 @@ func (w *world) startGossip() {
 	var sample func()
 	sample = func() {
 		w.sample()
-		w.after(7*time.Millisecond, sample)
+		w.after(orShort(7*time.Millisecond, 29*time.Millisecond), sample)
 	}
 	sample()
 }

@@ -93,7 +93,7 @@ type worldConfig struct {
 	drift float64       // they run up to this share fast or slow
 	skew  time.Duration // they are up to this far off
 
-	clientPause    time.Duration // between two requests of a client, at most; default 20 ms
+	clientPause    time.Duration // between two requests of a client, at most; default 20 ms, and 100 ms under -short
 	multipleDeaths bool          // more nodes may crash at a time than there are spare copies
 	detectsSplits  bool          // the world detects partitions that no test asked for; see detectPartition
 }
@@ -101,10 +101,18 @@ type worldConfig struct {
 // began is the time at which every world begins.
 const began = time.Hour
 
+// orShort returns the usual size of something in a simulation, or the cheaper one under -short.
+func orShort[T any](usual, short T) T {
+	if testing.Short() {
+		return short
+	}
+	return usual
+}
+
 // newIdleWorld returns a world without nodes.
 func newIdleWorld(t testing.TB, cfg worldConfig) *world {
 	if cfg.clientPause == 0 {
-		cfg.clientPause = 20 * time.Millisecond
+		cfg.clientPause = orShort(20*time.Millisecond, 100*time.Millisecond)
 	}
 	w := &world{
 		t: t, cfg: cfg, rng: rand.New(rand.NewPCG(cfg.seed, 1)), now: began,

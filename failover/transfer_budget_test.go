@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -12,12 +13,12 @@ import (
 // sent.
 func TestBytesStayWithinTheBudget(t *testing.T) {
 	const budget, large = 200 << 10, 300 << 10
-	for seed := range seedCount(2) {
+	for seed := range testenv.Seeds(t, 2) {
 		w := formed(t, worldConfig{
 			seed: seed, nodes: 3, slots: 32, backups: 1, expect: 3, bytesPerSecond: budget, loss: 0.02, settle: 500 * time.Millisecond,
 		})
 		w.createSessions(400, 3<<10)
-		if seed == 1 {
+		if seed%2 == 1 {
 			w.createSession("huge", large)
 		}
 		w.run(2 * time.Second)
@@ -39,7 +40,7 @@ func TestBytesStayWithinTheBudget(t *testing.T) {
 		for name, chunks := range sent {
 			for i, c := range chunks {
 				total += c.sizeBytes
-				if got := within(chunks[:i+1], c.at-time.Second); got > budget*11/10 && (seed == 0 || got > budget*11/10+large) {
+				if got := within(chunks[:i+1], c.at-time.Second); got > budget*11/10 && (seed%2 == 0 || got > budget*11/10+large) {
 					t.Fatalf("%s sent %d bytes in the second before %v, the budget is %d", name, got, c.at-began, budget)
 				}
 			}

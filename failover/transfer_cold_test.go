@@ -48,7 +48,7 @@ func TestColdCopiesGiveWayToRequests(t *testing.T) {
 	const ms = time.Millisecond
 	// copyTime reports requests of three durations: earlier, just before a node fails, and from then on.
 	copyTime := func(earlier, before, after time.Duration) time.Duration {
-		w := coldCluster(t, 3200, 4<<10)
+		w := coldCluster(t, orShort(3200, 400), orShort(4<<10, 32<<10))
 		current := earlier
 		var observe func()
 		observe = func() {

@@ -7,17 +7,22 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // The default run takes a few seconds.
 const defaultSeeds, defaultEpisodes = 30, 150
 
 var (
-	firstSeed    = flag.Uint64("differential.seed", 1, "seed of the first random sequence")
-	seedCount    = flag.Uint64("differential.seeds", defaultSeeds, "number of random sequences")
 	episodeCount = flag.Int("differential.length", defaultEpisodes, "episodes in a sequence: commands, pipelines, transactions")
 	shrunkMax    = flag.Int("differential.shrink", 3, "number of differing sequences that are shortened and printed")
 )
+
+func init() {
+	testenv.FirstSeedFlag("differential.seed")
+	testenv.SeedCountFlag("differential.seeds")
+}
 
 // shrinkTimeout bounds the search for a shorter reproduction of one difference.
 const shrinkTimeout = 10 * time.Second
@@ -26,7 +31,7 @@ const shrinkTimeout = 10 * time.Second
 // differential_compare_test.go lists what may differ.
 func TestDifferential(t *testing.T) {
 	rig, differing := newComparison(t), 0
-	for seed := *firstSeed; seed < *firstSeed+*seedCount; seed++ {
+	for seed := range testenv.Seeds(t, defaultSeeds) {
 		steps := generate(seed, *episodeCount, time.Now())
 		found := rig.run(steps)
 		if found == nil {
@@ -37,10 +42,10 @@ func TestDifferential(t *testing.T) {
 			steps, found = rig.shrink(steps, found)
 			report = fmt.Sprintf("%s\nafter these commands:\n%s", found, listSteps(steps))
 		}
-		t.Errorf("go test ./redis -run 'TestDifferential$' -differential.seed %d -differential.seeds 1 -differential.length %d\n%s", seed, *episodeCount, report)
+		t.Errorf("seed %d with -differential.length %d:\n%s", seed, *episodeCount, report)
 	}
 	if differing > 0 {
-		t.Errorf("%d of %d sequences differ", differing, *seedCount)
+		t.Errorf("%d sequences differ", differing)
 	}
 }
 
@@ -48,7 +53,7 @@ func TestDifferential(t *testing.T) {
 func TestDifferentialGeneratesEverything(t *testing.T) {
 	sent := map[string]bool{}
 	for seed := range uint64(defaultSeeds) {
-		for _, s := range generate(1+seed, defaultEpisodes, time.Now()) {
+		for _, s := range generate(seed, defaultEpisodes, time.Now()) {
 			if sent[s.name()] = true; len(s.words) > 1 {
 				sent[s.name()+" "+strings.ToLower(s.words[1])] = true
 			}

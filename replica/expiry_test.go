@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
@@ -23,7 +24,7 @@ func expirations(r *rig) int {
 // and those that must have expired have.
 func TestExpiryAcrossFailovers(t *testing.T) {
 	const idle = 40 * time.Second
-	for seed := range uint64(40) {
+	for seed := range testenv.Seeds(t, 40) {
 		rng := rand.New(rand.NewPCG(seed, 3))
 		r := newRig(t, 2, nil)
 		used := map[string]time.Duration{}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // randomLocks sends random lock requests to a slot and checks the answers.
@@ -33,11 +34,9 @@ type grant struct {
 // that names a token has the newest, queues are bounded, and only live sessions have locks.
 func TestEveryRequestIsAnsweredOnce(t *testing.T) {
 	counted := map[string]int{}
-	for seed := range uint64(60) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { newRandomLocks(t, seed, counted).drive(600) })
-	}
+	testenv.EachSeed(t, 60, func(t *testing.T, seed uint64) { newRandomLocks(t, seed, counted).drive(600) })
 	for _, what := range []string{"granted", "kept", "committed under a lock", "moved", "taken over", "handed over"} {
-		if counted[what] < 20 {
+		if testenv.UsualSeeds() && counted[what] < 20 {
 			t.Errorf("only %d times: %s", counted[what], what)
 		}
 	}

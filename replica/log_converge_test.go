@@ -7,6 +7,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // acknowledged is an acknowledged commit with its timestamp.
@@ -127,7 +129,7 @@ func (c *chaos) act() {
 // they are given, requests take effect once, and in the end all replicas are equal.
 func TestReplicasConverge(t *testing.T) {
 	answered := 0
-	for seed := range uint64(150) {
+	for seed := range testenv.Seeds(t, 150) {
 		c := newChaos(t, seed)
 		for range 400 {
 			c.act()
@@ -160,14 +162,14 @@ func TestReplicasConverge(t *testing.T) {
 		}
 		answered += len(c.effects)
 	}
-	if answered < 2000 {
+	if testenv.UsualSeeds() && answered < 2000 {
 		t.Errorf("only %d commits took effect: the test has become idle", answered)
 	}
 }
 
 // TestAcknowledgedSurvivesPromotion kills the primary at random moments, and then reads every acknowledged commit.
 func TestAcknowledgedSurvivesPromotion(t *testing.T) {
-	for seed := range uint64(300) {
+	for seed := range testenv.Seeds(t, 300) {
 		c := newChaos(t, seed)
 		var acked []acknowledged
 		c.onAnswer = func(token Token, res Result) {

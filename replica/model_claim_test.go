@@ -3,6 +3,8 @@ package replica
 import (
 	mrand "math/rand/v2"
 	"testing"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 func TestParted(t *testing.T) {
@@ -56,7 +58,7 @@ func randomClaim(rng *mrand.Rand) Claim {
 }
 
 func TestClaimsAreInTotalOrder(t *testing.T) {
-	rng := mrand.New(mrand.NewPCG(1, 1))
+	rng := mrand.New(mrand.NewPCG(testenv.Seed(t), 1))
 	for range 50_000 {
 		a, b, c := randomClaim(rng), randomClaim(rng), randomClaim(rng)
 		switch {

@@ -5,6 +5,8 @@ import (
 	"reflect"
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // After a partition a merge may have the same timestamp as the version that a client has cached, and more content. The client
@@ -77,7 +79,7 @@ func BenchmarkDigest(b *testing.B) {
 
 // A client that knows every write up to a timestamp gets the later ones. Merged, they are the version that a whole load returns.
 func TestAnswerSince(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2))
+	random := rand.New(rand.NewPCG(testenv.Seed(t), 2))
 	clock := Clock{Boot: 1}
 	for round := range 200 {
 		s := &Session{Key: key("s"), Born: clock.Next(1), Settings: Settings{Deadline: 1, Stamp: clock.Next(1)}}

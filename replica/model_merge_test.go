@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // history makes versions of one session as slots do: on several sides, with timestamps that each identify one write.
@@ -66,7 +67,7 @@ func (h *history) step() {
 }
 
 func TestMergeIsASemilattice(t *testing.T) {
-	for seed := range uint64(5_000) {
+	for seed := range testenv.Seeds(t, 5_000) {
 		h := newHistory(seed)
 		a, b, c := h.sides[0], h.sides[1], h.sides[2]
 		for _, law := range []struct {
@@ -88,7 +89,7 @@ func TestMergeIsASemilattice(t *testing.T) {
 
 // With makes the same version as a merge of Written does, and keeps nothing of the commit's memory.
 func TestWithMergesWhatIsWritten(t *testing.T) {
-	for seed := range uint64(5_000) {
+	for seed := range testenv.Seeds(t, 5_000) {
 		h := newHistory(seed)
 		s, st := h.sides[0], h.stamp()
 		var changes, before []Change
@@ -107,7 +108,7 @@ func TestWithMergesWhatIsWritten(t *testing.T) {
 }
 
 func TestMergeKeepsEveryLatestWrite(t *testing.T) {
-	for seed := range uint64(5_000) {
+	for seed := range testenv.Seeds(t, 5_000) {
 		h := newHistory(seed)
 		a, b := h.sides[0], h.sides[1]
 		m := Merge(a, b)

@@ -7,11 +7,13 @@ import (
 	"reflect"
 	"slices"
 	"testing"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 func TestRequestLogSweeps(t *testing.T) {
 	limits := Limits{RequestsMax: 1000}.WithDefaults()
-	rng := rand.New(rand.NewPCG(5, 5))
+	rng := rand.New(rand.NewPCG(testenv.Seed(t), 5))
 	l := newRequestLog()
 	var model []RememberedRequest
 	wall := int64(testWall)

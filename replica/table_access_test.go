@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // site is a primary and a backup that get requests as a node passes them on, without the packing that a rig does between steps.
@@ -117,7 +119,7 @@ func TestBackupCopiesNoValuesForAnAccess(t *testing.T) {
 // The primary merges an access into an unpacked version, and the backup rewrites the packed one. Gaps of any length give heads of any length.
 func TestReplicasAgreeAfterAccessesOffHeap(t *testing.T) {
 	const sessions = 20
-	w, rng := newSite(t, sessions, 300, nil), rand.New(rand.NewPCG(1, 2))
+	w, rng := newSite(t, sessions, 300, nil), rand.New(rand.NewPCG(testenv.Seed(t), 2))
 	values := map[string]string{}
 	for i := range 2000 {
 		w.advance(time.Millisecond << rng.IntN(17))

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // Limits for a change by one member.
@@ -152,7 +154,7 @@ func TestCompare(t *testing.T) {
 
 // TestMovedIsNeverBelowTheMinimum changes several members at once, also with fewer members than copies.
 func TestMovedIsNeverBelowTheMinimum(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2))
+	random := rand.New(rand.NewPCG(testenv.Seed(t), 2))
 	for range 300 {
 		cfg := Config{Slots: 1 + random.IntN(200), Backups: random.IntN(4), VirtualNodes: 1 + random.IntN(20)}
 		before, after := someMembers(random), someMembers(random)

@@ -6,11 +6,13 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // TestOwnersAgreeWithLibrary compares circle.owners with the consistent library for random sets of excluded members.
 func TestOwnersAgreeWithLibrary(t *testing.T) {
-	r := rand.New(rand.NewPCG(3, 3))
+	r := rand.New(rand.NewPCG(testenv.Seed(t), 3))
 	for round := range 60 {
 		cfg := randomConfig(r).withDefaults()
 		list, err := sortMembers(members(1+r.IntN(25), 0))

@@ -12,6 +12,8 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // members returns count members as Scenario names them, in the given number of zones.
@@ -85,7 +87,7 @@ func checkTable(t *testing.T, cfg Config, list []Member, table *Table) {
 }
 
 func TestComputeForAnyMembers(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 1))
+	r := rand.New(rand.NewPCG(testenv.Seed(t), 1))
 	for count := 1; count <= 200; count++ {
 		cfg := randomConfig(r)
 		list := members(count, []int{0, 0, 1, 2, 3, 7}[r.IntN(6)])
@@ -99,7 +101,7 @@ func TestComputeForAnyMembers(t *testing.T) {
 }
 
 func TestComputeIgnoresOrder(t *testing.T) {
-	r := rand.New(rand.NewPCG(2, 2))
+	r := rand.New(rand.NewPCG(testenv.Seed(t), 2))
 	for round := range 30 {
 		cfg := randomConfig(r)
 		list := members(1+r.IntN(40), r.IntN(4))

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"io/fs"
 	"log/slog"
@@ -18,12 +17,13 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/pki"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store"
 	"github.com/sessnode/sessnode/store/storetest"
 )
 
-var damageSeeds = flag.Uint64("damage.seeds", 200, "TestDamageIsNeverSilent: histories to try")
+func init() { testenv.SeedCountFlag("damage.seeds") }
 
 var quiet = slog.New(slog.DiscardHandler)
 
@@ -308,30 +308,28 @@ func (d *disk) wantKept(h harm) {
 // A file is damaged in some way at some step, while the store runs, after a kill, or after a stop. Then nothing is lost, or the damage is
 // reported and the bytes are kept. A running store loses nothing, and a repair gives a store that is whole.
 func TestDamageIsNeverSilent(t *testing.T) {
-	for seed := range *damageSeeds {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			t.Parallel()
-			d := newDisk(t, seed)
-			d.write()
-			d.run(d.rng.IntN(120), true)
-			state := []string{"running", "killed", "stopped"}[seed%3]
-			switch state {
-			case "killed":
-				d.kill()
-			case "stopped":
-				d.stop()
-			}
-			h, ok := d.harm()
-			for ; !ok; h, ok = d.harm() {
-			}
-			t.Logf("%s: %s %s", state, h.kind, h.name)
-			if state == "running" {
-				d.wantRecovery(h)
-			} else {
-				d.wantReport(h)
-			}
-		})
-	}
+	testenv.EachSeed(t, 200, func(t *testing.T, seed uint64) {
+		t.Parallel()
+		d := newDisk(t, seed)
+		d.write()
+		d.run(d.rng.IntN(120), true)
+		state := []string{"running", "killed", "stopped"}[seed%3]
+		switch state {
+		case "killed":
+			d.kill()
+		case "stopped":
+			d.stop()
+		}
+		h, ok := d.harm()
+		for ; !ok; h, ok = d.harm() {
+		}
+		t.Logf("%s: %s %s", state, h.kind, h.name)
+		if state == "running" {
+			d.wantRecovery(h)
+		} else {
+			d.wantReport(h)
+		}
+	})
 }
 
 func (d *disk) wantRecovery(h harm) {

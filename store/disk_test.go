@@ -18,6 +18,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store"
 	"github.com/sessnode/sessnode/store/storetest"
@@ -37,101 +38,99 @@ func (m model) content(slot int) (all []string) {
 // Sessions are created, changed and dropped, copies start over and are removed, old files are compacted, and the disk and the power fail
 // now and then. Written data survives each time, and the files stay small.
 func TestNothingWrittenIsLost(t *testing.T) {
-	for seed := range uint64(20) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			t.Parallel()
-			const slots, fileBytes = 6, 4000
-			rng := rand.New(rand.NewPCG(1, seed))
-			disk, config := storetest.NewMemory(), store.Config{
-				Key: newKey(t), Node: "n1", Slots: slots, FileBytes: fileBytes, Log: slog.New(slog.DiscardHandler),
+	testenv.EachSeed(t, 20, func(t *testing.T, seed uint64) {
+		t.Parallel()
+		const slots, fileBytes = 6, 4000
+		rng := rand.New(rand.NewPCG(1, seed))
+		disk, config := storetest.NewMemory(), store.Config{
+			Key: newKey(t), Node: "n1", Slots: slots, FileBytes: fileBytes, Log: slog.New(slog.DiscardHandler),
+		}
+		s, _ := open(t, disk, config)
+		var asked []*replica.Save
+		want, clock := make(model, slots), uint64(1)
+		again := func(slot uint32) bool { // the node saves it again, or does not hold it
+			if rng.IntN(2) == 0 || want[slot] == nil {
+				return false
 			}
-			s, _ := open(t, disk, config)
-			var asked []*replica.Save
-			want, clock := make(model, slots), uint64(1)
-			again := func(slot uint32) bool { // the node saves it again, or does not hold it
-				if rng.IntN(2) == 0 || want[slot] == nil {
-					return false
-				}
-				m := save(slot)
-				m.Begins = true
-				for id, cart := range want[slot] {
+			m := save(slot)
+			m.Begins = true
+			for id, cart := range want[slot] {
+				m.Parts = append(m.Parts, replica.Part{Session: session(id, cart)})
+			}
+			asked = append(asked, m)
+			return true
+		}
+		for range 1000 {
+			clock++
+			n := rng.IntN(slots)
+			m := save(uint32(n))
+			if want[n] == nil || rng.IntN(50) == 0 { // a new copy
+				want[n], m.Begins = map[string]string{}, true
+			}
+			for range rng.IntN(4) {
+				clock++
+				id, cart := fmt.Sprint(rng.IntN(12)), strings.Repeat("x", rng.IntN(200))
+				_, isThere := want[n][id]
+				switch {
+				case isThere && rng.IntN(4) == 0:
+					m.Gone = append(m.Gone, replica.Key{App: "shop", ID: id})
+					delete(want[n], id)
+					continue
+				case isThere && rng.IntN(2) == 0:
+					v := replica.Written(replica.Key{App: "shop", ID: id}, []replica.Change{{Name: "cart", Value: []byte(cart)}}, replica.Stamp{Clock: clock << 40, Boot: 7})
+					m.Parts = append(m.Parts, replica.Part{Base: replica.Stamp{Clock: 1 << 40, Boot: 7}, Session: v})
+				default:
 					m.Parts = append(m.Parts, replica.Part{Session: session(id, cart)})
 				}
-				asked = append(asked, m)
-				return true
+				m.Gone = slices.DeleteFunc(m.Gone, func(k replica.Key) bool { return k.ID == id })
+				want[n][id] = cart
 			}
-			for range 1000 {
-				clock++
-				n := rng.IntN(slots)
-				m := save(uint32(n))
-				if want[n] == nil || rng.IntN(50) == 0 { // a new copy
-					want[n], m.Begins = map[string]string{}, true
-				}
-				for range rng.IntN(4) {
-					clock++
-					id, cart := fmt.Sprint(rng.IntN(12)), strings.Repeat("x", rng.IntN(200))
-					_, isThere := want[n][id]
-					switch {
-					case isThere && rng.IntN(4) == 0:
-						m.Gone = append(m.Gone, replica.Key{App: "shop", ID: id})
-						delete(want[n], id)
-						continue
-					case isThere && rng.IntN(2) == 0:
-						v := replica.Written(replica.Key{App: "shop", ID: id}, []replica.Change{{Name: "cart", Value: []byte(cart)}}, replica.Stamp{Clock: clock << 40, Boot: 7})
-						m.Parts = append(m.Parts, replica.Part{Base: replica.Stamp{Clock: 1 << 40, Boot: 7}, Session: v})
-					default:
-						m.Parts = append(m.Parts, replica.Part{Session: session(id, cart)})
-					}
-					m.Gone = slices.DeleteFunc(m.Gone, func(k replica.Key) bool { return k.ID == id })
-					want[n][id] = cart
-				}
-				if rng.IntN(100) == 0 {
-					m, want[n] = &replica.Save{Slot: uint32(n), Remove: true}, nil
-				}
-				if rng.IntN(20) == 0 {
-					disk.SetFault(storetest.Fault{Err: syscall.EIO})
-					go func() {
-						time.Sleep(time.Millisecond)
-						disk.SetFault(storetest.Fault{})
-					}()
-				}
-				if err := s.Write(now, append(asked, m)); err != nil {
+			if rng.IntN(100) == 0 {
+				m, want[n] = &replica.Save{Slot: uint32(n), Remove: true}, nil
+			}
+			if rng.IntN(20) == 0 {
+				disk.SetFault(storetest.Fault{Err: syscall.EIO})
+				go func() {
+					time.Sleep(time.Millisecond)
+					disk.SetFault(storetest.Fault{})
+				}()
+			}
+			if err := s.Write(now, append(asked, m)); err != nil {
+				t.Fatal(err)
+			}
+			asked = nil
+			for more := true; more && rng.IntN(10) > 0; {
+				var err error
+				if more, err = s.Clean(now, again, notMoved); err != nil {
 					t.Fatal(err)
 				}
-				asked = nil
-				for more := true; more && rng.IntN(10) > 0; {
-					var err error
-					if more, err = s.Clean(now, again, notMoved); err != nil {
-						t.Fatal(err)
-					}
-				}
-				if rng.IntN(40) > 0 {
-					continue
-				}
-				disk.SetFault(storetest.Fault{})
-				if used := s.Health().UsedBytes; used > 40*fileBytes {
-					t.Fatalf("the store takes %d bytes", used)
-				}
-				disk = disk.PowerCut()
-				if err := s.Close(); err != nil {
-					t.Fatal(err)
-				}
-				s, _ = open(t, disk, config)
-				for n := range slots {
-					got := carts(t, s, now, uint32(n))
-					for i := range got {
-						got[i], _, _ = strings.Cut(got[i], " ")
-					}
-					if diff := cmp.Diff(want.content(n), got); diff != "" {
-						t.Fatalf("slot %d (-want +got):\n%s", n, diff)
-					}
-				}
 			}
+			if rng.IntN(40) > 0 {
+				continue
+			}
+			disk.SetFault(storetest.Fault{})
+			if used := s.Health().UsedBytes; used > 40*fileBytes {
+				t.Fatalf("the store takes %d bytes", used)
+			}
+			disk = disk.PowerCut()
 			if err := s.Close(); err != nil {
-				t.Error(err)
+				t.Fatal(err)
 			}
-		})
-	}
+			s, _ = open(t, disk, config)
+			for n := range slots {
+				got := carts(t, s, now, uint32(n))
+				for i := range got {
+					got[i], _, _ = strings.Cut(got[i], " ")
+				}
+				if diff := cmp.Diff(want.content(n), got); diff != "" {
+					t.Fatalf("slot %d (-want +got):\n%s", n, diff)
+				}
+			}
+		}
+		if err := s.Close(); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 // A disk that fails for a while delays writes, and says so.

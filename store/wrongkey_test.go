@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/sessnode/sessnode/internal/pki"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/store"
 )
 
@@ -44,7 +45,7 @@ func blamesKey(err error) bool {
 
 func TestWrongKeyIsNotDamage(t *testing.T) {
 	for _, state := range []string{"never rotated", "being rewritten", "rewritten"} {
-		for seed := range uint64(4) {
+		for seed := range testenv.Seeds(t, 4) {
 			d := newDisk(t, seed)
 			d.run(60, false)
 			keys := []pki.Key{newKey(t)}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/sessnode/sessnode/chaos/history"
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // The number of simulated runs.
@@ -19,7 +20,7 @@ const (
 
 func TestValidHistoriesHaveNoViolations(t *testing.T) {
 	conflicts := 0
-	for seed := range uint64(validRuns) {
+	for seed := range testenv.Seeds(t, validRuns) {
 		h := simulate(seed)
 		conflicts += len(h.Conflicts)
 		for _, v := range judgeOf(t, h).All() {
@@ -28,7 +29,7 @@ func TestValidHistoriesHaveNoViolations(t *testing.T) {
 			}
 		}
 	}
-	if conflicts < validRuns {
+	if testenv.UsualSeeds() && conflicts < validRuns {
 		t.Errorf("only %d conflicts in %d runs: the partitions had no effect", conflicts, validRuns)
 	}
 }

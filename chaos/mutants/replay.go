@@ -38,7 +38,8 @@ func (r *runner) replay(ctx context.Context, overlay, dir string, m mutant) (fin
 			return f, err
 		}
 	}
-	return r.runTests(ctx, binary, pkg, "-test.run", "^TestReplay$", "-replay.seeds", strconv.Itoa(r.seeds), "-replay.stop")
+	return r.runTests(ctx, binary, pkg, "-test.run", "^TestReplay$",
+		"-replay.first", "1", "-replay.seeds", strconv.Itoa(r.seeds), "-replay.stop")
 }
 
 // runTests runs the test binary of a package until a test fails.
@@ -48,6 +49,7 @@ func (r *runner) runTests(ctx context.Context, binary, pkg string, args ...strin
 	defer cancel()
 	cmd := exec.CommandContext(limited, binary, append(args, "-test.count", "1", "-test.timeout", "0", "-test.failfast")...)
 	cmd.Dir = filepath.Join(r.root, pkg)
+	cmd.Env = append(cmd.Environ(), "SIM_FIRST=", "SIM_SEEDS=") // A trial is known to catch its mutant only with its usual seeds.
 	out, err := cmd.CombinedOutput()
 	f := readReplay(string(out))
 	f.took = time.Since(began)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -26,7 +27,7 @@ func TestCodecRandom(t *testing.T) {
 		}
 		done[s.messageName()] = true
 		t.Run(s.messageName(), func(t *testing.T) {
-			for seed := range uint64(100) {
+			for seed := range testenv.Seeds(t, 100) {
 				random := filler{rand.New(rand.NewPCG(seed, 1))}
 				want := reflect.New(reflect.TypeOf(s.message).Elem())
 				random.fill(want.Elem())

@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // A summary that was updated by merges equals a new one, and finds every attribute.
 func TestSummaryFollowsMerges(t *testing.T) {
-	for seed := range uint64(200) {
+	for seed := range testenv.Seeds(t, 200) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		var sides [3]*Session
 		for step := range uint64(50) {
@@ -50,7 +52,7 @@ func checkSummary(t *testing.T, s *Session) {
 
 // Attributes are found whatever their number, even if their hashes collide.
 func TestEveryAttributeIsFound(t *testing.T) {
-	random := rand.New(rand.NewPCG(3, 4))
+	random := rand.New(rand.NewPCG(testenv.Seed(t), 4))
 	for _, count := range []int{1, 2, 12, 13, 31, 255, 256, 300} {
 		var s *Session
 		for i := range count {

@@ -2,9 +2,12 @@ package offheap
 
 import (
 	"bytes"
+	"encoding/binary"
 	"math/rand/v2"
 	"runtime/debug"
 	"testing"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // pagesOf returns the pages that an arena holds for values.
@@ -20,7 +23,9 @@ func TestValuesStayWhileOthersComeAndGo(t *testing.T) {
 		ref   Ref
 		value []byte
 	}
-	source := rand.NewChaCha8([32]byte{})
+	var seed [32]byte
+	binary.LittleEndian.PutUint64(seed[:], testenv.Seed(t))
+	source := rand.NewChaCha8(seed)
 	random, a := rand.New(source), New()
 	sizes := []int{0, 1, 100, 1000, 1000, 1000, pageBytes - refBytes - 4, 2*pageBytes + 1}
 	var all []stored

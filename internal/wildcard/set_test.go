@@ -4,10 +4,12 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 func TestSetMatchesLikeEachOfItsPatterns(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2))
+	random := rand.New(rand.NewPCG(testenv.Seed(t), 2))
 	text := func(alphabet string) (s string) {
 		for range random.IntN(6) {
 			s += string(alphabet[random.IntN(len(alphabet))])

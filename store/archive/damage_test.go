@@ -16,6 +16,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/archivemodel"
 	"github.com/sessnode/sessnode/internal/pki"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/store"
 	"github.com/sessnode/sessnode/store/archive"
@@ -72,7 +73,7 @@ func damageFile(t *testing.T, rng *rand.Rand, dir string, earlier map[string][]b
 // Any file of the archive is damaged, while the nodes run or after they have ended, and then all disks are lost. Either no session is lost,
 // or the log is named in an error or warning, and keeps its bytes.
 func TestDamageIsNeverSilent(t *testing.T) {
-	eachSeed(t, 40, func(t *testing.T, seed uint64) {
+	testenv.EachSeed(t, 40, func(t *testing.T, seed uint64) {
 		synctest.Test(t, func(t *testing.T) { testDamage(t, rand.New(rand.NewPCG(5, seed))) })
 	})
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/pki"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store"
 	"github.com/sessnode/sessnode/store/archive"
@@ -125,11 +126,9 @@ type written struct {
 // A store is written and compacted while its archive fails now and then, before or after a change. Whenever the machine is lost, the next
 // one gets a state that the store had: the last one after a graceful stop, else one at most 15 s old if the archive worked.
 func TestArchiveIsAlwaysWhole(t *testing.T) {
-	for seed := range uint64(30) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { testCuts(t, rand.New(rand.NewPCG(2, seed))) })
-		})
-	}
+	testenv.EachSeed(t, 30, func(t *testing.T, seed uint64) {
+		synctest.Test(t, func(t *testing.T) { testCuts(t, rand.New(rand.NewPCG(2, seed))) })
+	})
 }
 
 func testCuts(t *testing.T, rng *rand.Rand) {

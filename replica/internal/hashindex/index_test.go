@@ -3,13 +3,15 @@ package hashindex
 import (
 	"math/rand/v2"
 	"testing"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // TestIndexIsAMap applies the same operations to an index and to a map, with few different hashes, which collide, and
 // with many.
 func TestIndexIsAMap(t *testing.T) {
 	for _, hashes := range []uint64{1, 3, 16, 1 << 40} {
-		for seed := range uint64(20) {
+		for seed := range testenv.Seeds(t, 20) {
 			random := rand.New(rand.NewPCG(seed, hashes))
 			hash := func(key uint32) uint64 { return uint64(key) * 0x9e3779b97f4a7c15 % hashes }
 			var x Index[uint32]

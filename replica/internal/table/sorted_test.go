@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // checkSorted compares the index of sessions with a search through all of them.
@@ -83,7 +84,7 @@ func (x *sortedIndex) from(group uint32, id string) []*Record {
 func TestSortedIndex(t *testing.T) {
 	for _, order := range []string{"random", "ascending", "descending"} {
 		t.Run(order, func(t *testing.T) {
-			random := rand.New(rand.NewPCG(1, 2))
+			random := rand.New(rand.NewPCG(testenv.Seed(t), 2))
 			x := sortedIndex{table: &recordTable{}}
 			listed := map[uint32][]*Record{}
 			for i := range 20_000 {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 const (
@@ -71,22 +72,20 @@ func countLive(v *model.Session) int {
 // No sequence of operations lets a caller tell the forms apart.
 func TestTableIsAMap(t *testing.T) {
 	seen := map[string]bool{}
-	for seed := range uint64(8) {
-		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			m := newMirror(t, seed)
-			for range 1500 {
-				m.step()
-				m.compare()
-				m.checkForms(seen)
-			}
-			if m.table.Drop(); m.pool != (Pool{arena: m.pool.arena}) || m.pool.arena.Len() != 0 {
-				t.Errorf("a dropped table leaves %+v and %d sessions in the arena", m.pool, m.pool.arena.Len())
-			}
-			if got := m.table.principals.Slots(testApp, "a"); got != nil {
-				t.Errorf("a dropped table leaves a principal in the slots %v", got)
-			}
-		})
-	}
+	testenv.EachSeed(t, 8, func(t *testing.T, seed uint64) {
+		m := newMirror(t, seed)
+		for range 1500 {
+			m.step()
+			m.compare()
+			m.checkForms(seen)
+		}
+		if m.table.Drop(); m.pool != (Pool{arena: m.pool.arena}) || m.pool.arena.Len() != 0 {
+			t.Errorf("a dropped table leaves %+v and %d sessions in the arena", m.pool, m.pool.arena.Len())
+		}
+		if got := m.table.principals.Slots(testApp, "a"); got != nil {
+			t.Errorf("a dropped table leaves a principal in the slots %v", got)
+		}
+	})
 	for _, form := range []string{"unpacked", "passing", "packed", "off-heap", "cold", "tombstone"} {
 		if !seen[form] {
 			t.Errorf("no session was ever %s", form)

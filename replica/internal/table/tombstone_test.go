@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // endedSession returns a session that was ended by a logout.
@@ -40,7 +41,7 @@ func (r bytesReader) Read(b []byte) (int, error) { return copy(b, r), nil }
 
 // The set contains the tombstones that were added, without those removed or expired since.
 func TestTombstonesAreAMap(t *testing.T) {
-	for seed := range uint64(20) {
+	for seed := range testenv.Seeds(t, 20) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		var tombs tombstones
 		plain, wall := map[model.Key]*model.Session{}, int64(testWall)/minuteMillis*minuteMillis

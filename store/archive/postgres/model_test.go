@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/sessnode/sessnode/internal/archivemodel"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/store/archive"
 	"github.com/sessnode/sessnode/store/archive/postgres"
 )
@@ -14,17 +15,15 @@ import (
 func TestModel(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
-	for seed := uint64(100); seed < 102; seed++ {
+	testenv.EachSeed(t, 2, func(t *testing.T, seed uint64) {
 		database := fmt.Sprint("model", seed)
 		s.run(t.Context(), "postgres", "CREATE DATABASE "+database)
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			archivemodel.Run(t, seed, 8, func() archive.Place {
-				p, err := postgres.Open(s.URL(database))
-				if err != nil {
-					t.Fatal(err)
-				}
-				return p
-			})
+		archivemodel.Run(t, seed, 8, func() archive.Place {
+			p, err := postgres.Open(s.URL(database))
+			if err != nil {
+				t.Fatal(err)
+			}
+			return p
 		})
-	}
+	})
 }
