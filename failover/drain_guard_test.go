@@ -13,6 +13,15 @@ import (
 // soon after the faults do.
 func TestGuardDrainEndsAfterFaults(t *testing.T) { testenv.EachSeed(t, 12, drainAmidFaults) }
 
+// These seeds reach rare cases, for as long as neither the protocol nor the simulation changes.
+func TestGuardDrainEndsInRareCases(t *testing.T) {
+	for name, seed := range map[string]uint64{
+		"a disk is as new as a running replica": 63, "most voters crash during a write": 196, "half of the voters crash during a write": 477,
+	} {
+		t.Run(name, func(t *testing.T) { drainAmidFaults(t, seed) })
+	}
+}
+
 func drainAmidFaults(t *testing.T, seed uint64) {
 	w, rng := guardWorld(t, seed)
 	for i := range 3 {

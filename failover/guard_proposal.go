@@ -77,12 +77,22 @@ func (c *Core) agreeOnRoster(now replica.Instant, from replica.Boot, m *replica.
 			c.sendProposal(now, fx)
 		}
 	case m.Step == replica.RosterAccepted && p.Step == replica.RosterAccept:
-		if c.takeRosterState(now, from, m, fx); c.hasAgreed(p, from) {
-			knew := c.countVoters(func(b replica.Boot) bool { return slices.Contains(p.agreed, b) || c.HasLeft(b) })
-			c.installRoster(now, p.Next, p.Voters, r.version != 0 && 2*knew <= len(r.voters), fx)
+		c.takeRosterState(now, from, m, fx)
+		if c.hasAgreed(p, from) {
+			c.installRoster(now, p.Next, p.Voters, c.mayLackClaims(p), fx)
 			c.sendAll(fx, c.rosterState(replica.RosterState))
 		}
 	}
+}
+
+// mayLackClaims reports whether a majority may have confirmed a claim that no acceptor of a proposal has passed on. Half of the voters
+// are enough to rule that out, because they overlap every majority. Voters that have left pass nothing on, so they count only towards
+// a majority, which shows that most voters have not crashed.
+func (c *Core) mayLackClaims(p *proposal) bool {
+	r := &c.guard.roster
+	accepted := c.countVoters(func(b replica.Boot) bool { return slices.Contains(p.agreed, b) })
+	acceptedOrLeft := c.countVoters(func(b replica.Boot) bool { return slices.Contains(p.agreed, b) || c.HasLeft(b) })
+	return r.version != 0 && 2*accepted < len(r.voters) && 2*acceptedOrLeft <= len(r.voters)
 }
 
 // hasAgreed counts an answer, and reports whether there are enough.

@@ -215,6 +215,49 @@ func TestCrashedMajorityReturnsWithItsDisks(t *testing.T) {
 	}
 }
 
+// Half of the voters overlap every majority, so the others still know every claim. A write that only the crashed primary had was never
+// acknowledged, and must not return from its disk after the slot has been served without it.
+func TestCrashOfHalfOfTheVotersRevivesNoWrite(t *testing.T) {
+	w, ids := guarded(t, worldConfig{seed: 1, nodes: 2, stores: true})
+	id := ids[slices.IndexFunc(ids, func(id string) bool { return w.primaryOf(id) == "n1" })]
+	all := w.side(2, w.names...)
+	all.set(id, "n", "old")
+	w.hooks.drop = func(_, _ *simNode, m replica.Message) bool {
+		_, isUpdate := m.(*replica.Update)
+		return isUpdate
+	}
+	m := all.commit(id, false, replica.Change{Name: "n", Value: []byte("unacknowledged")})
+	m.Durability = replica.DurableDisk
+	w.request("n1", &replica.Request{Commit: m}, func(replica.Result) {})
+	w.run(200 * time.Millisecond)
+	w.kill("n1", time.Second)
+	w.hooks.drop = nil
+	w.run(time.Second)
+	w.restart("n1")
+	w.settled(settleIn)
+	w.run(2 * time.Second)
+	if got, _ := all.do(read(id)).Session.Get("n"); string(got) != "old" {
+		t.Errorf("the session has %q, want %q", got, "old")
+	}
+	if w.stats.events[failover.EventMajorityLost] > 0 {
+		t.Error("the nodes report that most voters crashed")
+	}
+}
+
+// A voter that has left passes no claims on. So if half of the voters crash just then, the remaining one may lack some.
+func TestVoterThatLeftKnowsNoClaims(t *testing.T) {
+	w, _ := guarded(t, worldConfig{seed: 1, nodes: 4, stores: true})
+	w.leaveAndWait("n1")
+	w.kill("n2", time.Second)
+	w.kill("n3", time.Second)
+	w.restart("n2")
+	w.restart("n3")
+	w.run(5 * time.Second)
+	if w.stats.events[failover.EventMajorityLost] == 0 {
+		t.Errorf("the loss of the majority was not reported; the voters are %v", w.voters("n4"))
+	}
+}
+
 // Members that hear a primary without a majority do not keep its slots from the others.
 func TestGuardFailsOverAcrossABridge(t *testing.T) {
 	w, ids := guarded(t, worldConfig{seed: 1, nodes: 5})
