@@ -1,6 +1,7 @@
 package failover_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -280,6 +281,34 @@ func TestSuspectLearnerIsFilledAgain(t *testing.T) {
 	w.run(600 * time.Millisecond)
 	w.heal()
 	w.drained("n3", 3*time.Second)
+}
+
+// A backup misses the claim of a hand-off, and so cannot follow the next one. Its refusal is late. The draining member must keep its copy
+// until that backup has been replaced.
+func TestDrainDoesNotCountAStaleBackup(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 5, slots: 4, backups: 2})
+	r.check.copiesMin = 3
+	epoch := r.primary.core.Claim(r.slot).Epoch
+	isHandOff := func(c replica.Claim) bool { return c.Slot == r.slot && c.Epoch == epoch+1 }
+	r.fate = func(_, to *simNode, m replica.Message) fate {
+		switch m := m.(type) {
+		case *replica.Fenced:
+			return drop
+		case *replica.Claims:
+			if slices.Contains(r.backups, to) && slices.ContainsFunc(m.Claims, isHandOff) {
+				return drop
+			}
+		}
+		return pass
+	}
+	r.drain(r.primary.name)
+	r.await("a backup is stale", time.Second, func() bool {
+		return slices.ContainsFunc(r.backups, func(n *simNode) bool { return n.core.Role(r.slot) == replica.Holder })
+	})
+	r.run(300 * time.Millisecond)
+	r.fate = nil
+	r.drained(r.primary.name, 8*time.Second)
+	r.settled(settleIn)
 }
 
 // TestSparedBackupTakesOver: a primary replaces a draining backup and falls silent before any member hears of it.

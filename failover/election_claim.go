@@ -33,7 +33,7 @@ func (c *Core) claimAfterElection(now replica.Instant, r *election, q *slotElect
 	case evict, dropSurplus, reclaim:
 		next.Backups = c.backupsThatPromised(q)
 		positions = make([]uint64, len(next.Backups))
-		if !c.holdsLease(now, next) || q.purpose == dropSurplus && len(next.Backups) < len(q.known.Backups)-len(q.excluded) {
+		if !c.holdsLease(now, next) || q.purpose == dropSurplus && !q.stayingBackupsFollow() {
 			c.abandonElection(now, q, c.cfg.heartbeatEvery())
 			return next, false
 		}
@@ -132,6 +132,18 @@ func (c *Core) backupsThatPromised(q *slotElection) []replica.Boot {
 	return slices.DeleteFunc(without(q.known.Backups, q.excluded), func(b replica.Boot) bool {
 		return !slices.ContainsFunc(q.copies, func(h reportedCopy) bool { return h.boot == b })
 	})
+}
+
+// stayingBackupsFollow reports whether every backup that stays has promised, and follows the known claim. A backup that missed the claim
+// of a hand-off cannot follow later ones. It reports a stale copy from an older epoch, which must not replace the surplus one.
+func (q *slotElection) stayingBackupsFollow() bool {
+	for _, b := range without(q.known.Backups, q.excluded) {
+		follows := func(h reportedCopy) bool { return h.boot == b && h.position.Epoch >= q.known.Epoch }
+		if !slices.ContainsFunc(q.copies, follows) {
+			return false
+		}
+	}
+	return true
 }
 
 func without(all, out []replica.Boot) []replica.Boot {
