@@ -30,8 +30,8 @@ func (c *Core) noteBlocker(why cause, by blocker) {
 	}
 }
 
-// waiting describes, for operators, what blocks the next action; empty if nothing does.
-func (c *Core) waiting(now replica.Instant) string {
+// waiting describes, for operators, what blocks the next action; empty if nothing does. isMisplaced says that some slot is to be rebalanced.
+func (c *Core) waiting(now replica.Instant, isMisplaced bool) string {
 	if c.cfg.Self.Draining && !c.othersTakeSlots() {
 		return c.describeBlocker(now, forDrain, blockedByNoReceiver)
 	}
@@ -46,12 +46,8 @@ func (c *Core) waiting(now replica.Instant) string {
 	if c.cfg.Self.Draining {
 		return c.drainWaitsFor(now)
 	}
-	if wait, _ := c.settling.remaining(now, c.cfg.Settle); wait > 0 {
-		for i := range c.slots { // the last plan skipped idle slots
-			if c.slots[i].placement.misplacedVersion == c.placementVersion {
-				return c.describeBlocker(now, forRebalance, blockedBySettling)
-			}
-		}
+	if wait, _ := c.settling.remaining(now, c.cfg.Settle); wait > 0 && isMisplaced { // The last plan skipped idle slots.
+		return c.describeBlocker(now, forRebalance, blockedBySettling)
 	}
 	return ""
 }

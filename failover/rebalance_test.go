@@ -2,6 +2,7 @@ package failover_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -59,6 +60,19 @@ func TestSixthNodeJoins(t *testing.T) {
 		}
 		w.check.copiesMin = 0
 		w.finish(l)
+	}
+}
+
+// Gossip outdates the last plan. Until the next scan, the node must still say what its slots wait for.
+func TestSettlingIsReportedBetweenScans(t *testing.T) {
+	w := formed(t, worldConfig{seed: 1, nodes: 3, slots: 16, backups: 1, expect: 3})
+	w.kill("n3", time.Millisecond)
+	w.settledAfter(w.now + time.Second)
+	w.restart("n3")
+	w.run(3 * time.Second)
+	w.setMembers(w.nodes["n1"])
+	if got := w.progress("n1"); got.Left == 0 || !strings.Contains(got.Waiting, "settling") {
+		t.Errorf("got %+v, want slots that wait for membership to settle", got)
 	}
 }
 

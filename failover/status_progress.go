@@ -32,13 +32,13 @@ type Progress struct {
 func (c *Core) Progress(now replica.Instant) Progress {
 	p := Progress{
 		Restoring: c.inFlight(forCopy), Moving: c.inFlight(forDrain) + c.inFlight(forRebalance),
-		Waiting: c.waiting(now), SentBytes: c.budget.sentBytes, Pauses: c.handOffPauses.list(),
+		SentBytes: c.budget.sentBytes, Pauses: c.handOffPauses.list(),
 	}
 	for _, t := range c.transfers.active {
 		p.LeftBytes += c.slots[t.slot].data.RemainingBytes(t.learner)
 	}
 	p.Least = time.Duration(float64(p.LeftBytes) / float64(c.cfg.BytesPerSecond) * float64(time.Second))
-	gone := c.suspects(now)
+	gone, isMisplaced := c.suspects(now), false
 	for i := range c.slots {
 		s := &c.slots[i]
 		if s.data.Role() != replica.Primary {
@@ -52,7 +52,9 @@ func (c *Core) Progress(now replica.Instant) Progress {
 		if a.purpose != 0 || len(v.learners) > 0 || s.data.Surrendered() || c.cfg.Self.Draining {
 			p.Left++
 		}
+		isMisplaced = isMisplaced || a.purpose != 0 && a.cause == forRebalance
 	}
+	p.Waiting = c.waiting(now, isMisplaced)
 	return p
 }
 
