@@ -15,6 +15,8 @@ func (w *world) checkEvent(n *simNode, e replica.Event) {
 	switch e.Kind {
 	case failover.EventLost, failover.EventRevived:
 		w.check.lost[e.Slot] = true
+	case failover.EventRoster:
+		w.noteRoster(n)
 	case failover.EventClaimed:
 		w.checkBirth(e.Slot)
 	case failover.EventPromoted:

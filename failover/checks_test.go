@@ -29,6 +29,8 @@ type checks struct {
 	ended   map[replica.Key]uint64 // acknowledged logouts, with the log position from which a replica knows them
 	idle    map[replica.Key]*idleSession
 
+	mostVotersEnded bool // more than half of a roster had crashed or left when it was replaced
+
 	conflicts []replica.Conflict // reported by nodes, in order
 }
 

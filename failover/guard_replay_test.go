@@ -54,7 +54,7 @@ func (r *register) failFor(writer, format string, args ...any) {
 	r.w.t.Helper()
 	f := r.flights[writer]
 	isInFlight := func(at time.Duration) bool { return f.start <= at && at <= cmp.Or(f.end, r.w.now) }
-	if f == nil || r.w.stats.events[failover.EventMajorityLost] == 0 || !slices.ContainsFunc(r.w.faults.deaths, isInFlight) {
+	if f == nil || !r.w.check.mostVotersEnded || !slices.ContainsFunc(r.w.faults.deaths, isInFlight) {
 		r.w.fail(format, args...)
 	}
 	r.stopped = true
@@ -108,6 +108,21 @@ func (r *register) note(n int, by string) {
 	r.writers[n], r.known = by, max(r.known, n)
 }
 
+// noteRoster records whether most voters of the roster that a node has just replaced have ended. The checks do not take the nodes' word
+// for that, because it excuses losses.
+func (w *world) noteRoster(n *simNode) {
+	ended := 0
+	for _, v := range n.voters {
+		if m := w.boots[v.Boot]; !m.up || m.leaving {
+			ended++
+		}
+	}
+	if 2*ended > len(n.voters) {
+		w.check.mostVotersEnded = true
+	}
+	n.voters = n.core.Voters()
+}
+
 // checkGivenUp fails if a slot is opened empty or from a leftover while a replica of the claim under which it was last served is running.
 // A disk that has the whole log of the running replicas may be used, but excuses nothing: the registers must stay linearizable.
 func (w *world) checkGivenUp(n *simNode, e replica.Event) {
@@ -117,7 +132,7 @@ func (w *world) checkGivenUp(n *simNode, e replica.Event) {
 			last = claim
 		}
 	}
-	if e.Kind == failover.EventPromoted && w.stats.events[failover.EventMajorityLost] > 0 && !last.Holds(n.self.Boot) &&
+	if e.Kind == failover.EventPromoted && w.check.mostVotersEnded && !last.Holds(n.self.Boot) &&
 		!slices.ContainsFunc(last.Replicas(), func(b replica.Boot) bool { return w.boots[b] != nil && w.boots[b].up }) {
 		w.check.crashed[e.Slot] = true
 	}

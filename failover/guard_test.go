@@ -222,18 +222,17 @@ func TestCrashOfHalfOfTheVotersRevivesNoWrite(t *testing.T) {
 	id := ids[slices.IndexFunc(ids, func(id string) bool { return w.primaryOf(id) == "n1" })]
 	all := w.side(2, w.names...)
 	all.set(id, "n", "old")
-	w.hooks.drop = func(_, _ *simNode, m replica.Message) bool {
-		_, isUpdate := m.(*replica.Update)
-		return isUpdate
-	}
+	w.hooks.drop = func(_, _ *simNode, _ replica.Message) bool { return true }
 	m := all.commit(id, false, replica.Change{Name: "n", Value: []byte("unacknowledged")})
-	m.Durability = replica.DurableDisk
 	w.request("n1", &replica.Request{Commit: m}, func(replica.Result) {})
-	w.run(200 * time.Millisecond)
+	w.run(2 * time.Second)
+	if got, _ := w.storeOf("n1").copies[replica.SlotOf(id, w.cfg.slots)].sessions[m.Key].Get("n"); string(got) != "unacknowledged" {
+		t.Fatalf("the disk has %q, so the test shows nothing", got)
+	}
 	w.kill("n1", time.Second)
-	w.hooks.drop = nil
-	w.run(time.Second)
 	w.restart("n1")
+	w.run(2 * time.Second) // It hears no other replica, and so reads its disk.
+	w.hooks.drop = nil
 	w.settled(settleIn)
 	w.run(2 * time.Second)
 	if got, _ := all.do(read(id)).Session.Get("n"); string(got) != "old" {

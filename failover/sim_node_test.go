@@ -23,6 +23,8 @@ type simNode struct {
 	diedAt    time.Duration
 	gossipLag time.Duration // from its node failure until gossip reports it
 
+	voters []replica.Member // of the last roster that it has installed
+
 	clock simClock
 	tick  simTick
 	pause simPause
