@@ -52,6 +52,7 @@ func (p *pausingStore) List(ctx context.Context, l *replica.List) (replica.Resul
 // TestUsersInVirtualTime pauses application servers for long enough to lose their holds, and kills a node. The history has no faults, so
 // the checks excuse nothing. A seed fixes the choices, but not the order in which goroutines run.
 func TestUsersInVirtualTime(t *testing.T) {
+	testenv.Slow(t)
 	testenv.EachSeed(t, 1, func(t *testing.T, seed uint64) {
 		var h *history.History
 		synctest.Test(t, func(t *testing.T) { h = simulateUsers(t, seed) })

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store/storetest"
@@ -151,6 +152,7 @@ func TestClocksDiffer(t *testing.T) {
 
 // All nodes start from their disks, one of them with a wrong clock that is right at the next start. Then all clocks change.
 func TestRestartWithAWrongClock(t *testing.T) {
+	testenv.Slow(t)
 	for nodes := 2; nodes <= 3; nodes++ {
 		for _, ahead := range []time.Duration{8 * time.Hour, -8 * time.Hour} {
 			var clock, all offClock

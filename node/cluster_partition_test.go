@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -73,6 +74,7 @@ func hosts(i ...int) []string {
 // that all share. After each heal the cluster is one again, and every session holds at every node what was acknowledged.
 // Logouts that any node has acknowledged stay.
 func TestSplits(t *testing.T) {
+	testenv.Slow(t)
 	if underRace {
 		t.Skip("too slow under the race detector")
 	}

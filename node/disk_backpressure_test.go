@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store/storetest"
@@ -93,6 +94,7 @@ func (c *cluster) mostMemory() (usedBytes int) {
 
 // Several times the memory is written and read at once. Nothing is refused, and memory is exceeded by little more than the requests in flight.
 func TestBurstWaitsForTheDisk(t *testing.T) {
+	testenv.Slow(t)
 	const count, limit = 600, smallMemory * 23 / 20
 	for name, nodes := range map[string]int{"embedded node": 1, "client of a cluster": 3} {
 		t.Run(name, func(t *testing.T) {
@@ -176,6 +178,7 @@ func TestScansAndRestartsStayWithinMemory(t *testing.T) {
 
 // After a node failure the others copy several times their memory to each other.
 func TestCopiesOfMoreThanMemory(t *testing.T) {
+	testenv.Slow(t)
 	const count = 1500
 	withSmallMemory(t, 3, func(c *cluster, _ disks, _ func(*node.Config)) {
 		c.burst("create", count, 2*smallMemory, func(i int) error { return putCart(c.nodes[0].node, i, "cart") })

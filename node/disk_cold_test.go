@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -46,6 +47,7 @@ func wantCart(t *testing.T, s client.Store, i int, cart []byte, within time.Dura
 
 // TestLostDisk reads sessions that were on the disk of one node alone, whose files are damaged. Their values come from the other copies.
 func TestLostDisk(t *testing.T) {
+	testenv.Slow(t)
 	const count = 700
 	d := newDisks(3)
 	use := func(cfg *node.Config) {
@@ -78,6 +80,7 @@ func TestLostDisk(t *testing.T) {
 // TestMoreSessionsThanMemory keeps several times as much as the nodes' memory may hold. All of it is there when it is asked for, changed, and
 // asked for again, after a node failure, and after a restart of everything.
 func TestMoreSessionsThanMemory(t *testing.T) {
+	testenv.Slow(t)
 	const memory, value, count = 2 << 20, 8 << 10, 1200 // each node has 6 MiB of sessions
 	d := newDisks(3)
 	use := func(cfg *node.Config) {

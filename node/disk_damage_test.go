@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store"
@@ -169,6 +170,7 @@ func (c *cluster) wantDamageReported(i int) {
 
 // One node, or all of them, start again, and one disk is damaged. That node gets everything from the others, and saves it.
 func TestDamagedDiskIsRefilled(t *testing.T) {
+	testenv.Slow(t)
 	for name, damage := range damages {
 		for _, all := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, all restart: %v", name, all), func(t *testing.T) {
@@ -224,6 +226,7 @@ func TestFounderWithDamagedDiskIsFound(t *testing.T) {
 
 // A node with the only copy stops and keeps its files. The others wait for it as for a late disk: they serve no empty or older copy.
 func TestOnlyCopyIsDamaged(t *testing.T) {
+	testenv.Slow(t)
 	for name, damage := range damages {
 		for _, test := range []struct {
 			name           string
@@ -350,6 +353,7 @@ func TestFilesAreRemovedUnderANode(t *testing.T) {
 
 // Cold sessions are on the disk alone. A replica has those that are damaged, without any request for them; a single node stops.
 func TestColdSessionsAreDamaged(t *testing.T) {
+	testenv.Slow(t)
 	const count = 400
 	for nodes := 1; nodes <= 2; nodes++ {
 		d := newDisks(nodes)

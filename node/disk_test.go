@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/testcluster"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store"
@@ -48,6 +49,7 @@ func (c *cluster) startAll(change func(*node.Config)) {
 
 // The power fails everywhere. Sessions that are a second old are there again, and logouts that were just answered stand.
 func TestPowerCut(t *testing.T) {
+	testenv.Slow(t)
 	d := newDisks(3)
 	runCluster(t, 3, d.use, func(c *cluster) {
 		c.wait(20 * time.Second)

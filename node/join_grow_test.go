@@ -12,6 +12,7 @@ import (
 
 	"github.com/sessnode/sessnode/chaos/simnet"
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store/storetest"
@@ -106,6 +107,7 @@ func (g *growing) verify() {
 }
 
 func TestGrowFromOneNodeToThree(t *testing.T) {
+	testenv.Slow(t)
 	for name, start := range map[string]func(*growing){
 		"all at once":    func(g *growing) { g.up(1, 2, 0) },
 		"old node first": func(g *growing) { g.up(0); g.wait(10 * time.Second); g.up(1, 2) },
@@ -151,6 +153,7 @@ func TestGrowFromOneNodeToThree(t *testing.T) {
 
 // Nodes that join after the replicas of a slot have failed do not know that these had disks. They must not open the slot empty.
 func TestNewNodesWaitForTheDisksOfFailedMembers(t *testing.T) {
+	testenv.Slow(t)
 	runGrowing(t, 5, "", func(g *growing) {
 		g.up(0, 1, 2)
 		g.wait(30 * time.Second)
@@ -239,6 +242,7 @@ func (g *growing) refusal(i int, change func(*node.Config)) string {
 }
 
 func TestRemediesForAnotherCluster(t *testing.T) {
+	testenv.Slow(t)
 	for _, test := range []struct {
 		remedy  string
 		hasDisk bool
@@ -287,6 +291,7 @@ func (g *growing) joinWithoutStateFile(change func(*node.Config)) {
 
 // Two clusters of two nodes use the same names. One wrong -join does not mix them.
 func TestWrongJoinDoesNotMixClusters(t *testing.T) {
+	testenv.Slow(t)
 	for name, test := range map[string]func(c *cluster, right, wrong func(i int) func(*node.Config)){
 		"the other cluster runs": func(c *cluster, _, wrong func(int) func(*node.Config)) {
 			c.kill(2)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/testcluster"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 )
 
@@ -203,6 +204,7 @@ func TestKnownMembersBootstrappedAgain(t *testing.T) {
 
 // A former member's address now belongs to another cluster. No node stops because of it.
 func TestAddressOfAnotherCluster(t *testing.T) {
+	testenv.Slow(t)
 	dir := t.TempDir()
 	change := founderAndJoiner(dir, slog.New(slog.DiscardHandler))
 	runCluster(t, 2, change, func(c *cluster) {
@@ -246,6 +248,7 @@ func TestFirstNameServerIsSilent(t *testing.T) {
 
 // A name with an IPv4 and an IPv6 address counts as one node.
 func TestTwoAddressesAreOneNode(t *testing.T) {
+	testenv.Slow(t)
 	dns := &fakeDNS{hosts: map[string]string{"both.test": "127.0.0.1 ::1", "own.test": "127.0.1.1"}}
 	var conns []net.PacketConn
 	var join []string
@@ -292,6 +295,7 @@ func TestTwoAddressesAreOneNode(t *testing.T) {
 
 // A node is back under another address while the others still suspect its former incarnation: they refuse its name at first.
 func TestNodeIsBackSoonUnderAnotherAddress(t *testing.T) {
+	testenv.Slow(t)
 	runCluster(t, 3, nil, func(c *cluster) {
 		c.wait(10 * time.Second)
 		for i := range 10 {

@@ -7,11 +7,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 )
 
 // A connected socket delivers only the packets of its peer, which here sends none.
 func TestNodeThatReceivesNothingIsNotReady(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	silent, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {

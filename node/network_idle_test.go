@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 )
 
@@ -40,6 +41,7 @@ func (c counted) WriteTo(b []byte, to net.Addr) (int, error) {
 // Two idle members renew their leases five times a second, in three frames. Gossip does not probe a member that answers them, and copies are
 // compared together.
 func TestIdleNodesSendLittle(t *testing.T) {
+	testenv.Slow(t)
 	const nodes, pairs, span = 5, 10, 20
 	var packets sent
 	change := func(c *node.Config) {

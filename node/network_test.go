@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/sessnode/sessnode/chaos/simnet"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -147,6 +148,7 @@ func TestLinkTotalsSurviveReconnects(t *testing.T) {
 
 // Commits that wait for a distant backup are no overload, and the lease that the warning names ends the warning.
 func TestDistanceIsNotOverload(t *testing.T) {
+	testenv.Slow(t)
 	log := &networkLog{}
 	runCluster(t, 3, log.use, func(c *cluster) {
 		c.setRoundTrip(170 * time.Millisecond)
@@ -196,6 +198,7 @@ func TestLeaseWarningMatchesLapses(t *testing.T) {
 }
 
 func TestErrorsNameTheShortLease(t *testing.T) {
+	testenv.Slow(t)
 	runCluster(t, 3, nil, func(c *cluster) {
 		c.wait(20 * time.Second)
 		c.setRoundTrip(320 * time.Millisecond)
@@ -217,6 +220,7 @@ func TestErrorsNameTheShortLease(t *testing.T) {
 
 // The node with the wrong address has a connection to the members that it dials, and none to the others. Random incarnation ids decide that.
 func TestUnreachableAdvertisedAddress(t *testing.T) {
+	testenv.Slow(t)
 	for name, advertised := range map[string]string{"wrong port": "10.0.0.3:7999", "address inside a container": "172.17.0.2:7946"} {
 		t.Run(name, func(t *testing.T) {
 			runCluster(t, 3, func(cfg *node.Config) {
@@ -292,6 +296,7 @@ func TestWorkingNATGetsNoWarning(t *testing.T) {
 }
 
 func TestBlockedUDP(t *testing.T) {
+	testenv.Slow(t)
 	for _, test := range []struct {
 		name  string
 		block func(*simnet.Network)
@@ -350,6 +355,7 @@ func TestBlockedUDPAtJoin(t *testing.T) {
 
 // The loss that is shown is the network's, on a quiet link too. Reordering adds little.
 func TestHeavyLoss(t *testing.T) {
+	testenv.Slow(t)
 	runCluster(t, 3, nil, func(c *cluster) {
 		c.wait(20 * time.Second)
 		time.Sleep(15 * time.Second)
@@ -373,6 +379,7 @@ func TestHeavyLoss(t *testing.T) {
 }
 
 func TestOrdinaryEventsAreNoNetworkProblem(t *testing.T) {
+	testenv.Slow(t)
 	log := &networkLog{}
 	runCluster(t, 3, log.use, func(c *cluster) {
 		c.wait(20 * time.Second)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -35,6 +36,7 @@ func TestFormWriteKillPromoteRestore(t *testing.T) {
 
 // A killed node that returns within 100 ms, with empty memory, loses no session and serves no stale one.
 func TestBackWithin100Milliseconds(t *testing.T) {
+	testenv.Slow(t)
 	runCluster(t, 3, nil, func(c *cluster) {
 		c.wait(5 * time.Second)
 		cl := c.dial("10.0.1.1")
@@ -121,6 +123,7 @@ func TestLeaves(t *testing.T) {
 
 // Both sides of a network partition keep serving, and merge afterwards with the writes of both.
 func TestSplitAndHeal(t *testing.T) {
+	testenv.Slow(t)
 	runCluster(t, 3, nil, func(c *cluster) {
 		c.wait(5 * time.Second)
 		cl := c.dial("10.0.1.1")
@@ -221,6 +224,7 @@ func TestOtherCluster(t *testing.T) {
 
 // A new node takes over its share, a few slots at a time. No request fails or waits long.
 func TestJoinerTakesItsShare(t *testing.T) {
+	testenv.Slow(t)
 	runCluster(t, 3, nil, func(c *cluster) {
 		c.wait(5 * time.Second)
 		cl := c.dial("10.0.1.1")

@@ -8,11 +8,13 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
 // The replies to a burst are several times what a connection's queue holds, and take longer than an attempt's timeout.
 func TestBurstOfLargeReadsIsSentOnce(t *testing.T) {
+	testenv.Slow(t)
 	const reads, sizeBytes = 24, 800_000
 	runCluster(t, 2, nil, func(c *cluster) {
 		c.wait(5 * time.Second)

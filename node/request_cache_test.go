@@ -14,6 +14,7 @@ import (
 
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/internal/testcluster"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -178,6 +179,7 @@ func load(t *testing.T, s client.Store, id string) *replica.Session {
 // Caching clients count in shared sessions, each under its own names, while nodes die and return. Every read sees the writes
 // acknowledged before it, from the cache or not.
 func TestKeptIsLinearizable(t *testing.T) {
+	testenv.Slow(t)
 	runCluster(t, 3, nil, func(c *cluster) {
 		c.wait(10 * time.Second)
 		var clients []*client.Client

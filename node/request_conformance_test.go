@@ -8,6 +8,7 @@ import (
 
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // Two nodes in virtual time, seen by a client and from inside one of them.
@@ -36,6 +37,7 @@ func TestConforms(t *testing.T) {
 
 // The same over real sockets.
 func TestConformsOnLoopback(t *testing.T) {
+	testenv.Slow(t)
 	_, seeds := loopbackNodes(t, "127.0.0.1", 2)
 	cl, err := client.Dial(context.Background(), client.Config{Nodes: seeds, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {

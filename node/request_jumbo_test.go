@@ -4,11 +4,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
 )
 
 func TestLargeSetReachesOnlyClientsThatAcceptIt(t *testing.T) {
+	testenv.Slow(t)
 	runCluster(t, 1, nil, func(c *cluster) {
 		c.wait(5 * time.Second)
 		cl, key := c.dial("10.0.1.1"), sessionKey("tag")

@@ -7,11 +7,13 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
 // A commit in flight while its session is destroyed never brings the session back.
 func TestLogoutForGood(t *testing.T) {
+	testenv.Slow(t)
 	hosts := func(c *cluster, id string) (primary int, p, b string) {
 		primary = c.primaryOf(id)
 		where, _ := c.nodes[primary].node.Locate(context.Background(), id)

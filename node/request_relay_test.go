@@ -6,11 +6,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 )
 
 // Only the link between two nodes is broken. Each of them still serves all sessions to its own callers, such as the Redis API.
 func TestRequestsGoAroundABrokenLink(t *testing.T) {
+	testenv.Slow(t)
 	for _, split := range []string{node.SplitAvailable, node.SplitGuard} {
 		for _, isOneWay := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%v, one way %v", split, isOneWay), func(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -15,6 +16,7 @@ func guarded(cfg *node.Config) { cfg.Split = node.SplitGuard }
 
 // The policy is changed one node at a time, which looks to the others like an upgrade from 063ccd0.
 func TestGuardIsLinearizableOnceAllHaveIt(t *testing.T) {
+	testenv.Slow(t)
 	dir := t.TempDir()
 	remember := func(cfg *node.Config) { cfg.StateDir = dir }
 	runCluster(t, 3, remember, func(c *cluster) {
@@ -40,6 +42,7 @@ func TestGuardIsLinearizableOnceAllHaveIt(t *testing.T) {
 
 // Two of five nodes fail permanently. A node that joins later has never met them, and still names them for forget.
 func TestGuardWaitsUntilForgotten(t *testing.T) {
+	testenv.Slow(t)
 	runCluster(t, 6, func(cfg *node.Config) { guarded(cfg); cfg.Expect, cfg.MinMembers = 5, 3 }, func(c *cluster) {
 		c.wait(20 * time.Second)
 		c.nodes[5].stop()

@@ -37,6 +37,7 @@ func TestScriptsLoadOnlyTheNeededPartOfALargeKey(t *testing.T) {
 
 // Random transactions on a key that is loaded in parts get the same replies as from Redis.
 func TestDifferentialLargeKeys(t *testing.T) {
+	testenv.Slow(t)
 	rig, random, padding := newComparison(t), rand.New(rand.NewPCG(testenv.Seed(t), 0)), strings.Repeat("x", 200)
 	const rare = "EXISTS k,TYPE k,DEL k,SET k v,STRLEN k,GET k,RENAME k other,RENAME other k,SET other 1,PERSIST k"
 	for _, kind := range []struct{ fill, each, commands string }{

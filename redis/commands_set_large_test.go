@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // longMembers returns an SADD of members with 1,000 bytes each.
@@ -18,6 +20,7 @@ func longMembers(key string, from, to int) []string {
 }
 
 func TestSetsMayBeLargerThanSessions(t *testing.T) {
+	testenv.Slow(t)
 	c := dial(t, serveTest(t, Config{}))
 	c.patience = time.Minute
 	refused := func(want string, words ...string) {
@@ -46,6 +49,7 @@ func TestSetsMayBeLargerThanSessions(t *testing.T) {
 
 // The set exceeds an ordinary frame as a forwarded commit, a log entry, a snapshot and a reply.
 func TestLargeSetSurvivesFailovers(t *testing.T) {
+	testenv.Slow(t)
 	inCluster(t, func(t *testing.T, c *cluster) {
 		primary := func(asked int) int {
 			location, err := c.Nodes[asked].Locate(t.Context(), "tag")
@@ -69,6 +73,7 @@ func TestLargeSetSurvivesFailovers(t *testing.T) {
 
 // A cache tag that has stopped growing at its limit must still be invalidated. Symfony does that with RENAME in a script.
 func TestScriptsRenameAndShrinkAFullSet(t *testing.T) {
+	testenv.Slow(t)
 	c := dial(t, serveTest(t, Config{}))
 	c.patience = time.Minute
 	count := 0

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -71,6 +72,7 @@ func TestKeyWithUsedUpNamesTakesEveryType(t *testing.T) {
 
 // With a cost in proportion to the key for each command, this takes longer than the client waits.
 func TestLongTransactionOnALargeSet(t *testing.T) {
+	testenv.Slow(t)
 	for _, tt := range []struct{ fill, member, format, last string }{
 		{"ZADD k", "%d %[1]d", "ZADD k -%d m%[1]d\r\nZPOPMAX k\r\nZRANK k m0\r\n", " 1 [15000 15000] 5000]"},
 		{"SADD k", "%d", "SADD k m%d\r\nSPOP k\r\nSCARD k\r\n", " 20000]"},

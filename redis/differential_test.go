@@ -30,6 +30,7 @@ const shrinkTimeout = 10 * time.Second
 // Random sequences of commands get the same replies from three nodes in turn as from a real Redis, and leave the same keys.
 // differential_compare_test.go lists what may differ.
 func TestDifferential(t *testing.T) {
+	testenv.Slow(t)
 	rig, differing := newComparison(t), 0
 	for seed := range testenv.Seeds(t, defaultSeeds) {
 		steps := generate(seed, *episodeCount, time.Now())

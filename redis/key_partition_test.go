@@ -10,6 +10,7 @@ import (
 
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/testcluster"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store/storetest"
@@ -81,6 +82,7 @@ func (c *cluster) heal(t *testing.T) {
 }
 
 func TestLogoutOnEitherSideOfAPartition(t *testing.T) {
+	testenv.Slow(t)
 	inCluster(t, func(t *testing.T, c *cluster) {
 		c.play(t, partitionCases, func(tt partitionCase) string { return tt.before })
 		c.isolateFirst()
@@ -93,6 +95,7 @@ func TestLogoutOnEitherSideOfAPartition(t *testing.T) {
 
 // The partition outlasts brief tombstones, and the isolated node loses its power right after the logouts.
 func TestLogoutSurvivesARestartInThePartition(t *testing.T) {
+	testenv.Slow(t)
 	disks, dir := map[string]*storetest.Memory{}, t.TempDir()
 	inClusterWith(t, func(conf *node.Config) {
 		if disks[conf.Name] == nil {
@@ -145,6 +148,7 @@ func TestLogoutInAPartitionWaitsForTheDisks(t *testing.T) {
 }
 
 func TestLogoutsOfUnknownKeysLeaveNothingAfterTheHeal(t *testing.T) {
+	testenv.Slow(t)
 	inClusterWith(t, func(conf *node.Config) { conf.Slots = 8 }, func(t *testing.T, c *cluster) {
 		const count = 200
 		left := func() (sessions int) {

@@ -12,10 +12,12 @@ import (
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/pubsub"
 	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
 func TestHundredThousandSubscriptionsOnOneConnection(t *testing.T) {
+	testenv.Slow(t)
 	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
 		const pairs = 50_001
 		var requests atomic.Int64

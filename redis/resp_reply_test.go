@@ -10,11 +10,13 @@ import (
 	"testing/synctest"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
 // A client that does not read holds a bounded part of its replies in the server's memory, and gets all of them when it does.
 func TestLargeRepliesAreStreamed(t *testing.T) {
+	testenv.Slow(t)
 	const count = 100
 	text := strings.Repeat("x", 512<<10)
 	var keys, gets []string

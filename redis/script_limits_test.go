@@ -12,6 +12,7 @@ import (
 
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/lua"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -97,6 +98,7 @@ func TestScriptKillWorksAtEveryNode(t *testing.T) {
 }
 
 func TestScriptCacheCountsItsMemory(t *testing.T) {
+	testenv.Slow(t)
 	for source, count := range map[string]int{"": 2000, strings.Repeat("f(function() end)", 500): 8, strings.Repeat("a[b]=#c ", 2000): 16} {
 		var cache scriptCache
 		before := reachableBytes()
@@ -145,6 +147,7 @@ func reachableBytes() int {
 }
 
 func TestLargeKeysRaiseTheTimeLimitOnce(t *testing.T) {
+	testenv.Slow(t)
 	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
 		c := serve(Config{Store: laggingStore{clienttest.NewStore(), 10 * time.Millisecond}}).dial(t)
 		c.patience = time.Minute

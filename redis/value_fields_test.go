@@ -10,6 +10,7 @@ import (
 
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/collection"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -83,6 +84,7 @@ func TestOneFieldOfALargeHashCostsLittle(t *testing.T) {
 
 // With a cost in proportion to the hash for each command, this takes longer than the client waits.
 func TestLongTransactionOnALargeHash(t *testing.T) {
+	testenv.Slow(t)
 	const count = 5000
 	c := dial(t, serveTest(t, Config{}))
 	var commands strings.Builder

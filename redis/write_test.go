@@ -13,6 +13,7 @@ import (
 
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/testcluster"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -222,6 +223,7 @@ func TestAbsoluteDeadlineIsExact(t *testing.T) {
 
 // Only a logout leaves something behind.
 func TestDeletedOrdinaryKeysLeaveNoMemory(t *testing.T) {
+	testenv.Slow(t)
 	inCluster(t, func(t *testing.T, c *cluster) {
 		client := c.doors[0].dial(t)
 		for i := range 1000 {
@@ -282,6 +284,7 @@ func TestTransactionOnOneKeyIsOneCommit(t *testing.T) {
 
 // A primary that was cut off still has the keys that were deleted meanwhile. Their tombstones must wait for it, and go after its return.
 func TestDeletedKeysStayDeletedWhenAMemberReturns(t *testing.T) {
+	testenv.Slow(t)
 	inCluster(t, func(t *testing.T, c *cluster) {
 		const count = 60
 		client := c.doors[0].dial(t)

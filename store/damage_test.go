@@ -308,6 +308,7 @@ func (d *disk) wantKept(h harm) {
 // A file is damaged in some way at some step, while the store runs, after a kill, or after a stop. Then nothing is lost, or the damage is
 // reported and the bytes are kept. A running store loses nothing, and a repair gives a store that is whole.
 func TestDamageIsNeverSilent(t *testing.T) {
+	testenv.Slow(t)
 	testenv.EachSeed(t, 200, func(t *testing.T, seed uint64) {
 		t.Parallel()
 		d := newDisk(t, seed)
@@ -408,6 +409,7 @@ func (d *disk) wantReport(h harm) {
 
 // Every bit of the newest file matters, also in a copy of the numbered files alone, and in its last batch.
 func TestEveryBitIsChecked(t *testing.T) {
+	testenv.Slow(t)
 	d := newDisk(t, 1)
 	d.write()
 	d.write()

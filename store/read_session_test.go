@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store"
 	"github.com/sessnode/sessnode/store/storetest"
@@ -15,6 +16,7 @@ func notMoved(uint32, []*replica.Session, []replica.StoredAt) {}
 // TestFind reads single sessions at the positions that the store reported: after a save, after compaction, and after a restart. A stale
 // position costs only time.
 func TestFind(t *testing.T) {
+	testenv.Slow(t)
 	disk, config := storetest.NewMemory(), store.Config{Key: newKey(t), Node: "n1", Slots: 4, FileBytes: 64 << 10}
 	s, _ := open(t, disk, config)
 	const count = 200

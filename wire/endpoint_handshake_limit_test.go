@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 func TestFloodRefusesPastItsRate(t *testing.T) {
@@ -55,6 +57,7 @@ func TestHandshakesAreLimited(t *testing.T) {
 // 200 clients that connect at once, half of them with a wrong key, stay within the limits of connections and memory, and do not
 // disturb an established connection.
 func TestConnectionFlood(t *testing.T) {
+	testenv.Slow(t)
 	const sockets = 200
 	server := listen(t, EndpointConfig{ConnsMax: 10, HandshakesMax: 50, IdleTimeout: time.Minute})
 	got := newCollect()

@@ -19,6 +19,7 @@ const (
 )
 
 func TestValidHistoriesHaveNoViolations(t *testing.T) {
+	testenv.Slow(t)
 	conflicts := 0
 	for seed := range testenv.Seeds(t, validRuns) {
 		h := simulate(seed)

@@ -240,6 +240,7 @@ func primary(t testing.TB, b *browser, servers map[string]*appServer) replica.Me
 // After the login, requests reach the server whose node is the session's primary. When that server fails, another one answers
 // with the session's content, and soon the new primary's server does.
 func TestProxiesFollowTheHint(t *testing.T) {
+	testenv.Slow(t)
 	for _, p := range proxies {
 		t.Run(p.binary, func(t *testing.T) {
 			servers := startServers(t)

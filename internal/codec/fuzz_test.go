@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"slices"
 	"testing"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // allocatedMax is the number of bytes that Decode may allocate per byte of payload. The worst case is the zero claim, with one byte
@@ -32,6 +34,7 @@ func FuzzDecode(f *testing.F) {
 
 // An encoder that omits a zero field must not lose the fields that go with it. Random inputs rarely have such a zero.
 func TestZeroInAnyFieldSurvivesARoundTrip(t *testing.T) {
+	testenv.Slow(t)
 	for _, s := range samples() {
 		t.Run(s.name, func(t *testing.T) {
 			frame := encode(t, s.message, sampleNow)

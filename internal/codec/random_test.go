@@ -20,6 +20,7 @@ const randomNow = 40 * 365 * 24 * time.Hour
 // TestCodecRandom fills all fields of all messages by reflection, sometimes with extreme values. It detects fields of package
 // replica that the codec does not encode.
 func TestCodecRandom(t *testing.T) {
+	testenv.Slow(t)
 	done := map[string]bool{}
 	for _, s := range samples() {
 		if done[s.messageName()] {

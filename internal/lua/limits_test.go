@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/resp"
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 func mustCompile(t testing.TB, source string) *Script {
@@ -154,6 +155,7 @@ func TestTimeInCommandsCountsUnlessPaused(t *testing.T) {
 }
 
 func TestLimitsGrowWithTheCommands(t *testing.T) {
+	testenv.Slow(t)
 	synctest.Test(t, func(t *testing.T) {
 		call := Call{Keys: words(strings.Fields(strings.Repeat("key ", 100_000))...), Command: func([][]byte, int) ([]byte, error) {
 			time.Sleep(30 * time.Microsecond)

@@ -10,9 +10,11 @@ import (
 
 	"github.com/sessnode/sessnode/internal/resp"
 	"github.com/sessnode/sessnode/internal/testcluster/servers"
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 func TestScriptsReplyAsInRedis(t *testing.T) {
+	testenv.Slow(t)
 	allowTime(t, time.Minute)
 	socket := servers.StartRedis(t).Socket
 	peers := map[int]*peer{2: dial(t, socket, 2), 3: dial(t, socket, 3)}

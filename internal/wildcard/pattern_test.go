@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 func matches(pattern, text string) bool {
@@ -43,6 +45,7 @@ func TestMatches(t *testing.T) {
 }
 
 func TestNoPatternTakesLong(t *testing.T) {
+	testenv.Slow(t)
 	text := strings.Repeat("a", 1<<20)
 	for _, pattern := range []string{strings.Repeat("*a", 500) + "b", "*" + strings.Repeat("a", 1000) + "b", "*[" + strings.Repeat("a", 1000) + "]b"} {
 		started := time.Now()

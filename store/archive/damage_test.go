@@ -73,6 +73,7 @@ func damageFile(t *testing.T, rng *rand.Rand, dir string, earlier map[string][]b
 // Any file of the archive is damaged, while the nodes run or after they have ended, and then all disks are lost. Either no session is lost,
 // or the log is named in an error or warning, and keeps its bytes.
 func TestDamageIsNeverSilent(t *testing.T) {
+	testenv.Slow(t)
 	testenv.EachSeed(t, 40, func(t *testing.T, seed uint64) {
 		synctest.Test(t, func(t *testing.T) { testDamage(t, rand.New(rand.NewPCG(5, seed))) })
 	})

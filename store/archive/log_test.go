@@ -126,6 +126,7 @@ type written struct {
 // A store is written and compacted while its archive fails now and then, before or after a change. Whenever the machine is lost, the next
 // one gets a state that the store had: the last one after a graceful stop, else one at most 15 s old if the archive worked.
 func TestArchiveIsAlwaysWhole(t *testing.T) {
+	testenv.Slow(t)
 	testenv.EachSeed(t, 30, func(t *testing.T, seed uint64) {
 		synctest.Test(t, func(t *testing.T) { testCuts(t, rand.New(rand.NewPCG(2, seed))) })
 	})

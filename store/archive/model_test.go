@@ -25,5 +25,6 @@ func inDir(t *testing.T, dir string) func() archive.Place {
 }
 
 func TestModel(t *testing.T) {
+	testenv.Slow(t)
 	testenv.EachSeed(t, 4, func(t *testing.T, seed uint64) { archivemodel.Run(t, seed, 10, inDir(t, t.TempDir())) })
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/internal/directory"
 	"github.com/sessnode/sessnode/internal/sessions"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -220,6 +221,7 @@ func TestKeysInOtherDatabasesAndAfterLogouts(t *testing.T) {
 
 // A search that takes several pages and steps meets every session once, also after a member has fallen silent.
 func TestSearchCountsEachSessionOnce(t *testing.T) {
+	testenv.Slow(t)
 	const created, users = 3000, 2000 // the long names of their users fill more than a page
 	user := func(i int) string { return strings.Repeat("\xff", 240) + string(rune(1000+i%users)) }
 	inCluster(t, func(t *testing.T, c *cluster) {
