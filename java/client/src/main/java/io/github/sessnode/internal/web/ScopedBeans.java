@@ -12,9 +12,13 @@ public final class ScopedBeans {
     private ScopedBeans() {
     }
 
+    public static boolean isCallback(String name) {
+        return name.startsWith(CALLBACK);
+    }
+
     /** If the named attribute is such a callback, points it at the current bean. Call it before any attribute is removed. */
     public static void reconnect(String name, Function<String, Object> attributes) {
-        Object listener = name.startsWith(CALLBACK) ? attributes.apply(name) : null;
+        Object listener = isCallback(name) ? attributes.apply(name) : null;
         Object callback = listener == null ? null : Reflection.get(listener, "destructionCallback");
         if (!Reflection.isA(callback, "org.springframework.beans.factory.support.DisposableBeanAdapter")) {
             return;
