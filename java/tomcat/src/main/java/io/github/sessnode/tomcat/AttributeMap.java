@@ -39,17 +39,19 @@ final class AttributeMap extends AbstractMap<String, Object> implements Concurre
     @Override
     public Object get(Object key) {
         unbindReplaced();
-        return attributes.get(RequestScope.holderOf(session), (String) key);
+        Object value = attributes.get(CurrentRequest.holderOf(session), (String) key);
+        warnIfOnceShared((String) key, value);
+        return value;
     }
 
     @Override
     public Object put(String name, Object value) {
         unbindReplaced();
-        readable(name); // Listeners get the old value as an object.
+        warnIfOnceShared(name, readable(name)); // Listeners get the old value as an object.
         if (session.staysLocal(name, value)) {
             return locals.setLocal(name, value);
         }
-        return locals.setShared(RequestScope.holderOf(session), name, value);
+        return locals.setShared(CurrentRequest.holderOf(session), name, value);
     }
 
     @Override
@@ -57,7 +59,7 @@ final class AttributeMap extends AbstractMap<String, Object> implements Concurre
         String name = (String) key;
         unbindReplaced();
         readable(name);
-        return locals.setShared(RequestScope.holderOf(session), name, null);
+        return locals.setShared(CurrentRequest.holderOf(session), name, null);
     }
 
     @Override
@@ -99,6 +101,14 @@ final class AttributeMap extends AbstractMap<String, Object> implements Concurre
             return attributes.inspect(name);
         } catch (IllegalStateException unreadable) {
             return null;
+        }
+    }
+
+    /** Only v0.3 and earlier have stored values under the prefix of local ones, so such a value shows that the application shares it. */
+    private void warnIfOnceShared(String name, Object value) {
+        if (value != null && name.startsWith(LocalValues.PREFIX) && !locals.isPrivate(name)) {
+            store.warnOnce("v0.3 shared attribute \"" + name + "\" among servers, but a name that begins with " + LocalValues.PREFIX
+                    + " now keeps its value on one server; rename the attribute to share it", null);
         }
     }
 

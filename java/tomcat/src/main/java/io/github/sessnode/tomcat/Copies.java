@@ -70,7 +70,7 @@ final class Copies {
             return copy;
         }
         if (held != null && version.stamp().compareTo(held.stamp()) < 0) {
-            drop(storedId, SessnodeSession::drop); // the cluster has lost commits, or this is the other side of a partition
+            drop(storedId, Ending::drop); // the cluster has lost commits, or this is the other side of a partition
         }
         return apply(version);
     }
@@ -102,13 +102,13 @@ final class Copies {
 
     /** Drops the copy of a session that the cluster no longer has. */
     void ended(String storedId, SessionEndedException end) {
-        drop(storedId, copy -> copy.ended(end));
+        drop(storedId, ending -> ending.ended(end));
     }
 
-    private void drop(String storedId, Consumer<SessnodeSession> way) {
+    private void drop(String storedId, Consumer<Ending> way) {
         SessnodeSession copy = get(storedId);
         if (copy != null && copy.stored.version() != null) {
-            way.accept(copy);
+            way.accept(copy.ending);
         }
     }
 
@@ -146,7 +146,7 @@ final class Copies {
 
     /** Forgets all copies, and ends no session. */
     void clear() {
-        sessions.values().forEach(session -> ((SessnodeSession) session).forget());
+        sessions.values().forEach(session -> ((SessnodeSession) session).ending.forget());
         sessions.clear();
     }
 
@@ -172,8 +172,8 @@ final class Copies {
         long now = System.nanoTime();
         List<Candidate> candidates = new ArrayList<>();
         for (Session session : sessions.values()) {
-            if (session instanceof SessnodeSession copy && !copy.isInUse()) {
-                candidates.add(new Candidate(copy, copy.isWatched(), now - copy.usedNanos()));
+            if (session instanceof SessnodeSession copy && !copy.usage.isInUse()) {
+                candidates.add(new Candidate(copy, copy.ending.isWatched(), now - copy.usage.usedNanos()));
             }
         }
         return candidates;
@@ -181,7 +181,7 @@ final class Copies {
 
     private void evict(Candidate candidate) {
         SessnodeSession copy = candidate.session();
-        if (copy.isInUse()) {
+        if (copy.usage.isInUse()) {
             return;
         }
         evicted.remove(copy.getIdInternal()); // The map would keep the key of an earlier copy.
@@ -189,7 +189,7 @@ final class Copies {
         store.manager.remove(copy);
         if (candidate.watched()) {
             store.warnOnce("more than maxCopies sessions have WebSockets or local attributes, which are now closed and unbound", null);
-            copy.drop(); // nothing would close them at the logout
+            copy.ending.dropInBackground(); // nothing would close them at the logout
         }
     }
 }

@@ -30,7 +30,7 @@ final class EndWatch {
             stop();
             String id = version.id();
             watchedId = id;
-            watch = store.client.watch(id, end -> ended(id, end == Watch.End.EXPIRED));
+            watch = store.client.watch(id, end -> store.background.execute(() -> ended(id, end == Watch.End.EXPIRED)));
         }
     }
 
@@ -47,13 +47,14 @@ final class EndWatch {
         if (!hasTimedOut) {
             drop(id);
         } else if (awaitsEvent.compareAndSet(false, true)) {
-            store.timer.schedule(() -> drop(id), EVENT_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+            session.outside.timedOut();
+            store.background.schedule(() -> drop(id), EVENT_WAIT_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 
     private void drop(String id) {
         if (id.equals(session.stored.id())) {
-            session.drop();
+            session.ending.drop();
         }
     }
 }

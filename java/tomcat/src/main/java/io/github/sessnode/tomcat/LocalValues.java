@@ -19,6 +19,7 @@ final class LocalValues {
     /** An attribute whose name has this prefix belongs to one server, also in a distributable application. */
     static final String PREFIX = "sessnode.local.";
 
+    private static final String WEBSOCKET_PACKAGE = "org.apache.tomcat.websocket.";
     private static final String COUNTERS = "sessnode:tomcat:local";
     /** Further names get no counter, so their removal on another server goes unnoticed. */
     private static final int COUNTERS_MAX = 256;
@@ -36,6 +37,10 @@ final class LocalValues {
         this.attributes = attributes;
     }
 
+    static boolean isOfWebSockets(Object value) {
+        return value.getClass().getName().startsWith(WEBSOCKET_PACKAGE);
+    }
+
     boolean isEmpty() {
         return values.isEmpty();
     }
@@ -48,7 +53,7 @@ final class LocalValues {
 
     /** Sets a local value, and returns the object that it replaces. The local values of other servers stay. */
     synchronized Object setLocal(String name, Object value) {
-        boolean isPrivate = name.startsWith(PREFIX) || SessnodeSession.isOfWebSockets(value);
+        boolean isPrivate = name.startsWith(PREFIX) || isOfWebSockets(value);
         values.put(name, new Local(value, isPrivate ? UNCOUNTED : count(name, true)));
         return attributes.setLocal(name, value);
     }

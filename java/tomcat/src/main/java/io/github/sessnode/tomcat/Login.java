@@ -84,6 +84,8 @@ final class Login {
         if (found == null) {
             return;
         }
+        store.warnOnce("a session has a user's password, which an earlier release has stored; it is now removed, but stays in older "
+                + "exports and archives, so ask the users to change their passwords", null);
         try {
             SessionVersion newest = store.client.peek(storedId);
             Attribute stored = newest.attribute(PRINCIPAL);
@@ -110,14 +112,14 @@ final class Login {
     SavedRequest savedRequest() {
         Decoded decoded = decode(SAVED_REQUEST, savedRequest, SavedRequest.class, String[].class);
         savedRequest = decoded;
-        return decoded.value() == null ? null : store.savedRequests.restore(decoded.value(), RequestScope.currentRequest());
+        return decoded.value() == null ? null : store.savedRequests.restore(decoded.value(), CurrentRequest.request());
     }
 
     void setSavedRequest(SavedRequest value) {
-        Object storable = value == null ? null : store.savedRequests.storable(value, RequestScope.currentRequest());
+        Object storable = value == null ? null : store.savedRequests.storable(value, CurrentRequest.request());
         savedRequest = new Decoded(encode(SAVED_REQUEST, storable), storable);
         if (value == null) {
-            LoginSeal.removeCookie(RequestScope.currentRequest());
+            LoginSeal.removeCookie(CurrentRequest.request());
         }
     }
 

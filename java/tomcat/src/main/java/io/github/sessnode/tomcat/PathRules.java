@@ -96,7 +96,7 @@ final class PathRules implements Valve {
      * sessions up before any valve, to choose among several cookies or versions of a context.
      */
     boolean defersAccess() {
-        return pipeline != null && request() == null && RequestScope.current() == null;
+        return pipeline != null && request() == null && CurrentRequest.scope() == null;
     }
 
     /** Decides whether a lookup outside a scope counts as an access. If the host may rewrite the path, that is left to the scope. */

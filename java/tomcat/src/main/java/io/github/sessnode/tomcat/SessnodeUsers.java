@@ -58,7 +58,7 @@ public final class SessnodeUsers {
         user(user); // This checks the name before anything has changed.
         byte[] encoded = Labels.encode(label);
         SessnodeSession session = copyOf(request.getSession());
-        if (RequestScope.hasLoggedOut(session)) { // A page that changes the password logs out everywhere, and then in again.
+        if (CurrentRequest.hasLoggedOut(session)) { // A page that changes the password logs out everywhere, and then in again.
             session.expire();
             session = copyOf(request.getSession());
         }
@@ -68,7 +68,7 @@ public final class SessnodeUsers {
         request.changeSessionId();
         session.stored.logIn(user, limit, null);
         session.setLabel(encoded);
-        RequestScope.commitNow(session);
+        CurrentRequest.commitNow(session);
     }
 
     /** Describes the request's session in up to 256 bytes, for example after a FORM login. Without a session it does nothing. */
@@ -81,7 +81,7 @@ public final class SessnodeUsers {
 
     /** Returns the operations on a user's sessions in the context's application. */
     public User user(String name) {
-        return store.client.user(name).afterLogout(RequestScope::noteOwnLogout);
+        return store.client.user(name).afterLogout(CurrentRequest::noteOwnLogout);
     }
 
     /** Like {@link #user(String)}, with the request's session as the current one. Use the result only during that request. */
@@ -94,10 +94,13 @@ public final class SessnodeUsers {
 
     private SessnodeSession copyOf(HttpSession session) {
         String storedId = session == null ? null : CookieIds.stored(session.getId());
-        RequestScope scope = RequestScope.current();
+        RequestScope scope = CurrentRequest.scope();
         if (storedId == null) {
             return null;
         }
-        return scope != null && scope.find(store, copies, storedId) instanceof SessnodeSession used ? used : copies.get(storedId);
+        if (scope != null && scope.sessions.find(store, copies, storedId) instanceof SessnodeSession used) {
+            return used;
+        }
+        return copies.get(storedId);
     }
 }

@@ -4,16 +4,15 @@ import java.util.Arrays;
 import org.apache.catalina.Manager;
 import org.apache.catalina.util.ServerInfo;
 
-/** Refuses a Tomcat that is too old. It looks at the classes, because operators hide the version number and vendors backport changes. */
+/** Warns of a Tomcat before 9.0.30. It looks at the classes, because operators hide the version number and vendors backport changes. */
 final class TomcatVersion {
     private TomcatVersion() {
     }
 
-    /** Throws an {@link IllegalArgumentException} that names the supported versions. */
-    static void check() {
+    static void warnIfOld(Store store) {
         if (Arrays.stream(Manager.class.getMethods()).noneMatch(method -> method.getName().equals("rotateSessionId"))) {
-            throw new IllegalArgumentException(ServerInfo.getServerInfo() + " is too old, because it lacks Manager.rotateSessionId, "
-                    + "which logins need; use at least Tomcat 9.0.30, 10.1.0 or 11.0.0");
+            store.warnOnce("on " + ServerInfo.getServerInfo() + ", a FORM login works only if the request after j_security_check reaches "
+                    + "the same server, and otherwise shows the form again; use sticky routing, or Tomcat 9.0.30 or later", null);
         }
     }
 }

@@ -253,7 +253,7 @@ final class ContextsTest {
             assertTrue(status.toString().contains("Active sessions: 1"), status.toString());
 
             SessnodeSession copy = (SessnodeSession) site.manager(A).findSessions()[0];
-            Await.until("the request has ended", () -> !copy.isInUse());
+            Await.until("the request has ended", () -> !copy.usage.isInUse());
             copy.setCreationTime(System.currentTimeMillis() - Duration.ofDays(1).toMillis()); // as if only other servers had used it since
             assertTrue(get.apply("/text/expire?path=/managed&idle=20").startsWith("OK"));
             assertEquals("1", visitor.get(B, "x"));

@@ -344,7 +344,7 @@ final class ListenersTest {
         }
         assertEquals("[request, outside]", visitor.get(B, "cart"));
 
-        Await.until("no request uses the copy", () -> !(session instanceof SessnodeSession copy && copy.isInUse()));
+        Await.until("no request uses the copy", () -> !(session instanceof SessnodeSession copy && copy.usage.isInUse()));
         session.getSession().setAttribute("kept", "reference");
         assertEquals("reference", visitor.get(B, "kept"));
         session.getSession().invalidate();

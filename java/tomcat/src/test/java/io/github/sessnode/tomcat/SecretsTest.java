@@ -55,6 +55,7 @@ final class SecretsTest {
     private static final String PRINCIPAL = "sessnode:tomcat:principal";
     private static final Site SITE = Site.of("secrets", SecretsTest::setUp, "principalClasses=" + Badge.class.getName(),
             "principalAttributes=mail");
+    private static final Warnings WARNINGS = new Warnings("secrets");
 
     private record Account(String getName, String password) implements Principal, Serializable {
     }
@@ -65,6 +66,7 @@ final class SecretsTest {
     @AfterAll
     static void stop() {
         SITE.close();
+        WARNINGS.close();
     }
 
     @ParameterizedTest
@@ -91,6 +93,14 @@ final class SecretsTest {
     }
 
     @Test
+    void warningNamesTheSettingForWhatIsLeftOut() {
+        List.of("own", "own", "badge", "attributes", "attributes").forEach(SecretsTest::logIn);
+        assertEquals(1, WARNINGS.count("add it to principalClasses"), WARNINGS::toString);
+        boolean hasAttributes = Arrays.asList(longestConstructor().getParameterTypes()).contains(Map.class);
+        assertEquals(hasAttributes ? 1 : 0, WARNINGS.count("add it to principalAttributes"), WARNINGS::toString);
+    }
+
+    @Test
     void principalOfAnEarlierReleaseOpensAndLosesItsPassword() throws Exception {
         Visitor visitor = logIn("plain");
         byte[] whole = new Serializer(getClass().getClassLoader(), null, null).serialize(generic("earlier", null, null));
@@ -100,6 +110,7 @@ final class SecretsTest {
             return request.getRemoteUser() + " " + request.isUserInRole("buyer");
         }));
         assertStoresNoPassword(visitor);
+        assertEquals(new String(whole, ISO_8859_1).contains(PASSWORD) ? 1 : 0, WARNINGS.count("change their passwords"));
         assertEquals("earlier", visitor.run(A, (request, response) -> request.getRemoteUser()));
     }
 

@@ -1,0 +1,39 @@
+package io.github.sessnode.tomcat;
+
+import java.nio.charset.StandardCharsets;
+import java.security.Principal;
+import java.util.Objects;
+import org.apache.catalina.connector.Request;
+
+/** Knows the session whose login a request came with, by its cookie or by single sign-on. A login that continues it ends with it. */
+final class LoginOrigin {
+    private final Store store;
+    private volatile StoredSession session; // This is null if the request came without a login.
+    private volatile String user;
+
+    LoginOrigin(Store store) {
+        this.store = store;
+    }
+
+    /** Finds the origin at the start of a request, whose own session may be null. It asks the cluster unless the path is skipped. */
+    void find(Request request, SessnodeSession own, boolean skips) {
+        note(own == null ? null : own.stored);
+        SignOns.SignOn signOn = store.signOns.of(request);
+        if (signOn != null && (session == null || !own.belongsTo(signOn))) {
+            note(skips ? signOn.sessions().peekFirst() : SignOns.verify(signOn, request));
+        }
+    }
+
+    /** Returns the origin if it is a login of this user in this context, and otherwise null. */
+    StoredSession sessionOf(Store owner, Principal principal) {
+        return owner == store && Objects.equals(principal.getName(), user) ? session : null;
+    }
+
+    private void note(StoredSession candidate) {
+        byte[] name = candidate == null ? null : candidate.user();
+        if (name != null) {
+            session = candidate;
+            user = new String(name, StandardCharsets.UTF_8);
+        }
+    }
+}
