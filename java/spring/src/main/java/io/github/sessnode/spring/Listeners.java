@@ -21,12 +21,14 @@ final class Listeners {
     private Listeners() {
     }
 
-    /** Reports whether a listener asks for this event. Listeners to all events do not count: Boot and Spring Security have some. */
+    /** Reports whether a listener or a session-scoped bean needs this event. */
     static boolean want(ApplicationContext context, Class<? extends AbstractSessionEvent> event) {
+        return listenTo(context, event) || SessionDestroyedEvent.class.isAssignableFrom(event) && hasSessionBeans(context);
+    }
+
+    /** Reports whether a listener asks for this event. Listeners to all events do not count: Boot and Spring Security have some. */
+    static boolean listenTo(ApplicationContext context, Class<? extends AbstractSessionEvent> event) {
         if (context.getBeanNamesForType(HttpSessionListener.class).length > 0) {
-            return true;
-        }
-        if (SessionDestroyedEvent.class.isAssignableFrom(event) && hasSessionBeans(context)) {
             return true;
         }
         List<ApplicationListener<?>> listeners = new ArrayList<>();

@@ -2,36 +2,24 @@ package io.github.sessnode.spring;
 
 import io.github.sessnode.RequestStatistics;
 import io.github.sessnode.SessnodeClient;
-import io.github.sessnode.SessnodeException;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.FunctionTimer;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.TimeGauge;
 import io.micrometer.core.instrument.binder.MeterBinder;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.Environment;
 
 /** Adds a health indicator and metrics if the application has Actuator or Micrometer. Boot 3 and 4 have different health classes. */
 @AutoConfiguration(after = SessnodeAutoConfiguration.class)
 @ConditionalOnBean(SessnodeSessionRepository.class)
 final class MonitoringAutoConfiguration {
-    /** Checks the cluster, and builds the result from a status code and details. */
-    private static <T> T health(SessnodeClient client, BiFunction<String, Map<String, String>, T> build) {
-        try {
-            client.checkHealth();
-            return build.apply("UP", Map.of("application", client.application()));
-        } catch (SessnodeException e) {
-            return build.apply("DOWN", Map.of("application", client.application(), "error", e.getMessage()));
-        }
-    }
-
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(name = "org.springframework.boot.actuate.autoconfigure.health.ConditionalOnEnabledHealthIndicator")
     @ConditionalOnBean(SessnodeSessionRepository.class)
@@ -39,8 +27,10 @@ final class MonitoringAutoConfiguration {
         @Bean
         @ConditionalOnMissingBean(name = {"sessnodeHealthIndicator", "sessnodeHealthContributor"})
         @org.springframework.boot.actuate.autoconfigure.health.ConditionalOnEnabledHealthIndicator("sessnode")
-        org.springframework.boot.actuate.health.HealthIndicator sessnodeHealthIndicator(SessnodeClient client) {
-            return () -> health(client,
+        org.springframework.boot.actuate.health.HealthIndicator sessnodeHealthIndicator(SessnodeClient client,
+                Environment environment) {
+            HealthCheck check = new HealthCheck(client, environment);
+            return () -> check.run(
                     (status, details) -> org.springframework.boot.actuate.health.Health.status(status).withDetails(details).build());
         }
     }
@@ -52,8 +42,10 @@ final class MonitoringAutoConfiguration {
         @Bean
         @ConditionalOnMissingBean(name = {"sessnodeHealthIndicator", "sessnodeHealthContributor"})
         @org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator("sessnode")
-        org.springframework.boot.health.contributor.HealthIndicator sessnodeHealthIndicator(SessnodeClient client) {
-            return () -> health(client,
+        org.springframework.boot.health.contributor.HealthIndicator sessnodeHealthIndicator(SessnodeClient client,
+                Environment environment) {
+            HealthCheck check = new HealthCheck(client, environment);
+            return () -> check.run(
                     (status, details) -> org.springframework.boot.health.contributor.Health.status(status).withDetails(details).build());
         }
     }

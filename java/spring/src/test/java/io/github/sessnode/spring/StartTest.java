@@ -6,9 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.sessnode.SessnodeClient;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
@@ -37,15 +35,11 @@ class StartTest {
 
     @Test
     void bootReportsAMissingPropertyWithoutAStackTrace() {
-        var log = new ByteArrayOutputStream();
-        PrintStream out = System.out;
-        System.setOut(new PrintStream(log, true, StandardCharsets.UTF_8));
-        try {
+        String said;
+        try (Console console = new Console()) {
             assertThrows(RuntimeException.class, () -> Server.start(new SpringApplicationBuilder(Plain.class)));
-        } finally {
-            System.setOut(out);
+            said = console.toString();
         }
-        String said = log.toString(StandardCharsets.UTF_8);
         assertTrue(Pattern.compile("Description:\\s+sessnode.nodes is not set.\\s+Action:\\s+Set it to").matcher(said).find(), said);
     }
 
