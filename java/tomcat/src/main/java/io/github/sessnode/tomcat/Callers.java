@@ -20,7 +20,7 @@ final class Callers {
 
     private static Class<?> caller() {
         return STACK.walk(frames -> frames.<Class<?>>map(StackWalker.StackFrame::getDeclaringClass)
-                .filter(type -> type != Callers.class && !HttpSession.class.isAssignableFrom(type))
+                .filter(type -> type != Callers.class && type != OutsideAccess.class && !HttpSession.class.isAssignableFrom(type))
                 .filter(type -> !type.getName().startsWith("java.")) // A comparator or a stream calls on behalf of its user.
                 .findFirst().orElse(Callers.class));
     }

@@ -20,6 +20,7 @@ import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -75,6 +76,7 @@ final class OtherSessionsTest {
     }
 
     @Test
+    @Tag("slow")
     void unrelatedThreadsCauseNoThreadDumps(@TempDir Path directory) throws IOException {
         Path file = directory.resolve("operations.jfr");
         try (Recording recording = new Recording()) {
