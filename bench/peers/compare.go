@@ -32,6 +32,7 @@ type options struct {
 	figure                        string
 	out, add, dir, binary         string
 	profiles, from, java          string
+	servlet                       stand.Servlet
 }
 
 func parse(args []string) (o options, err error) {
@@ -50,6 +51,9 @@ func parse(args []string) (o options, err error) {
 	flags.DurationVar(&o.span, "span", 0, "how long a workload is measured for; twice that in the part site (default 4s; with -quick 1.5s)")
 	flags.DurationVar(&o.warm, "warm", 0, "time per Tomcat to start and warm up, in the part managers (default 40s; with -quick 6s);\n"+
 		"warm-up in the part site, which must exceed the nodes' slack for true figures (default 5m30s; with -quick 10s)")
+	flags.IntVar(&o.servlet.Threads, "tomcat-threads", 0, "`number` of unrelated threads in each Tomcat, in the part managers")
+	flags.BoolVar(&o.servlet.InPlace, "tomcat-in-place", false, "change attributes without setAttribute, in the part managers;\n"+
+		"use it with -only tomcat-sessnode, because the other managers lose such changes")
 	flags.IntVar(&o.sessions, "sessions", 10_000, "`number` of sessions")
 	flags.IntVar(&o.siteSessions, "site-sessions", 0, "`number` of sessions in the part site; site-large has ten times that (default 200000)")
 	flags.IntVar(&o.memorySessions, "memory-sessions", 0, "`number` of sessions in the part memory (default 1000000)")
@@ -191,6 +195,10 @@ func (o options) plan() (p rounds.Plan, skipped []string, err error) {
 	}
 	p.Rounds, p.Span, p.Sessions = cmp.Or(o.rounds, p.Rounds), cmp.Or(o.span, p.Span), o.sessions
 	p.TomcatWarm = cmp.Or(o.warm, p.TomcatWarm)
+	p.Servlet = o.servlet
+	if p.Servlet.Threads < 0 {
+		return p, nil, fmt.Errorf("-tomcat-threads %d: give a positive number", p.Servlet.Threads)
+	}
 	p.SiteSessions, p.SiteWarm = cmp.Or(o.siteSessions, p.SiteSessions), cmp.Or(o.warm, p.SiteWarm)
 	if p.SiteSessions < 0 {
 		return p, nil, fmt.Errorf("-site-sessions %d: give a positive number", p.SiteSessions)

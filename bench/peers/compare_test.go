@@ -28,6 +28,7 @@ func TestSelection(t *testing.T) {
 		{"-only sessnode -workloads cart-64", "rounds: remote,front,embedded,http", ""},
 		{"-only sessnode -parts managers", "managers: ", "SessnodeManager"},
 		{"-only tomcat-redisson -alone -workloads tomcats-4-sticky", ": ", "make bench-java"},
+		{"-tomcat-threads -1", "-tomcat-threads -1: give a positive number", ""},
 		{"-workloads tomcats-3", "-workloads tomcats-3: choose from", ""},
 	} {
 		selected, skipped := planOf(t, c.flags)

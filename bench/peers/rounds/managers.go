@@ -112,7 +112,7 @@ func (p Plan) managersOn(ctx context.Context, group []managerSetup, count int, k
 	for _, setup := range group {
 		p, product := setup.plan, setup.product
 		p.Say("  starting %d × %s", count, product.Title)
-		all, end, err := p.begin(ctx, product, stand.Options{Tomcats: count})
+		all, end, err := p.begin(ctx, product, stand.Options{Tomcats: count, Servlet: p.Servlet})
 		defer end()
 		if err != nil {
 			return err

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sessnode/sessnode/bench/peers/load"
 	"github.com/sessnode/sessnode/bench/peers/report"
+	"github.com/sessnode/sessnode/bench/peers/stand"
 )
 
 // Mode is a way in which a product is used.
@@ -98,6 +99,7 @@ type Plan struct {
 	Span       time.Duration // how long a workload is measured
 	FirstWarm  time.Duration // warm-up before a product's first workload, for JIT compilers
 	TomcatWarm time.Duration // in PartManagers, the time for each Tomcat to start, get its sessions and warm up
+	Servlet    stand.Servlet // in PartManagers
 	Sessions   int
 
 	MemorySessions int // MemorySessions is the number of sessions in PartMemory; zero means a million.

@@ -22,7 +22,14 @@ type Options struct {
 	Storage  Storage       // for sessnode's daemons, Redis and Valkey
 	Java     string        // absolute path of what `make bench-java` gathers: tomcat, and the directories sessnode and redisson with jars
 	Tomcats  int           // number of servers, for Managers
+	Servlet  Servlet       // what the application in Tomcat does differently
 	Variant
+}
+
+// Servlet varies the application in Tomcat. The zero value is the usual one.
+type Servlet struct {
+	Threads int  // Threads is the number of further threads in each JVM, which wake twice a second and use no session.
+	InPlace bool // InPlace makes a request change its attribute without setAttribute, which only sessnode's manager stores.
 }
 
 // Variant holds the options in which the setups of the site workloads differ.

@@ -96,7 +96,11 @@ type memberElement struct {
 
 // files returns the configuration files of the i-th server, by path.
 func (s *tomcats) files(i int) (map[string]string, error) {
-	files := map[string]string{"webapps/ROOT/WEB-INF/web.xml": tomcatWeb}
+	var webXML strings.Builder
+	if err := template.Must(template.New("web.xml").Parse(tomcatWeb)).Execute(&webXML, s.opt.Servlet); err != nil {
+		return nil, err
+	}
+	files := map[string]string{"webapps/ROOT/WEB-INF/web.xml": webXML.String()}
 	var store []string
 	if s.store != nil {
 		store = s.store.Generator(0).Addrs
