@@ -52,11 +52,13 @@ final class OtherSessionsTest {
 
     @Test
     void anotherUsersJobLosesNoWrite() {
-        ann.change(A, session -> {
-            Cart cart = cartOf(session);
+        String addJam = "/add" + Site.query((request, response) -> {
+            Cart cart = cartOf(request.getSession());
             startBobsCheckout();
             cart.add("jam");
+            return cart;
         });
+        assertEquals("[jam]", ann.send(ann.request(A, addJam)).join().body());
         ann.change(B, session -> cartOf(session).add("milk"));
         assertEquals("[jam, milk] [jam, milk]", ann.get(A, "cart") + " " + ann.get(B, "cart"));
     }
