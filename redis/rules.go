@@ -13,9 +13,12 @@ import (
 
 // Rules says which keys are sessions, whose logouts are protected from stale writes, and which are locks. All other keys behave as in
 // Redis. The first matching rule applies. The zero value has the default rules, which cover the default key formats of common session
-// libraries; [ParseRules] puts others before them. All nodes of a cluster need the same rules.
+// libraries; [ParseRules] and [Rules.WithLibraries] put others before them.
+// All nodes of a cluster need the same rules.
 type Rules struct {
 	own    []*rule
+	named  []*rule // named has the rules of WithLibraries.
+	rest   []*rule // rest has the one rule of ParseRules that matches every key, if there is one. It hides the defaults.
 	users  []*userRule
 	limits []*limitRule
 }
@@ -29,6 +32,7 @@ type rule struct {
 
 // The kinds of rules; see ParseRules.
 const (
+	ruleFinal  = "final"
 	ruleNewIDs = "new-ids"
 	ruleSameID = "same-id"
 	rulePooled = "pooled"
@@ -36,9 +40,11 @@ const (
 	ruleOff    = "off"
 )
 
-var ruleKinds = []string{ruleNewIDs, ruleSameID, rulePooled, ruleLock, ruleOff}
+var ruleKinds = []string{ruleFinal, ruleNewIDs, ruleSameID, rulePooled, ruleLock, ruleOff}
 
-// defaultRules match the form of a library's ids as well as its prefix, because applications keep counters, indexes and locks under the
+// defaultRules are released behavior, so they never change: other libraries and forms belong into package libraries.
+//
+// They match the form of a library's ids as well as its prefix, because applications keep counters, indexes and locks under the
 // same prefixes. Express and Spring Session let an application make the ids, so any that is long enough to be a secret matches. PHP's ids
 // have at least 22 characters.
 var defaultRules = mustParseRules(`
@@ -61,7 +67,7 @@ func mustParseRules(text string) []*rule {
 	if err != nil {
 		panic("redis: BUG: " + err.Error())
 	}
-	return rules.own
+	return slices.Concat(rules.own, rules.rest)
 }
 
 // rulesMax bounds the rules of ParseRules: each is tried for each command.
@@ -70,9 +76,9 @@ const rulesMax = 64
 // ParseRules parses rules of the form KIND=PATTERN, separated by commas or lines, such as "same-id=laravel_cache:*, off=sess:*". A
 // pattern is one of KEYS, in which {N} after ? or [...] repeats that N times, and {N+} at least N times. The kinds are:
 //
-//   - new-ids: the library never uses the id of a deleted session again. Writes to a deleted key are dropped until a read has reported it
-//     missing, and after that if their connection had read the deleted session. A key that a limit or a SESSION command has
-//     revoked accepts no write at all.
+//   - final: the library never uses the id of a deleted session again. All writes to a deleted key are dropped.
+//   - new-ids: like final, but some programs can reuse an id. Writes to a deleted key are dropped until a read has reported it missing, and
+//     after that if their connection had read the deleted session. A key that a limit or a SESSION command has revoked accepts no write at all.
 //   - same-id: the library may use the id again, and a request keeps to one connection. A write is dropped if its connection read the
 //     session before another connection deleted it, and has not read it since.
 //   - pooled: the library may use the id again, and a request may use any connection. Writes to a deleted key are dropped until a read has
@@ -100,13 +106,12 @@ func ParseRules(text string) (Rules, error) {
 		if err := rules.add(one); err != nil {
 			return Rules{}, fmt.Errorf("rule %.80q: %w", one, err)
 		}
-		if len(rules.own)+len(rules.users)+len(rules.limits) > rulesMax {
+		if len(rules.own)+len(rules.rest)+len(rules.users)+len(rules.limits) > rulesMax {
 			return Rules{}, fmt.Errorf("more than %d rules: join some with * or [...]", rulesMax)
 		}
 	}
-	if noDefaults {
-		all, err := parseRule(ruleOff + "=*")
-		rules.own = append(rules.own, all)
+	if noDefaults && rules.rest == nil {
+		err := rules.add(ruleOff + "=*")
 		return rules, err
 	}
 	return rules, nil
@@ -133,11 +138,17 @@ func (r *Rules) add(text string) error {
 		return err
 	}
 	one, err := parseRule(text)
-	if n := len(r.own); err == nil && n > 0 && r.own[n-1].pattern == "*" {
-		err = fmt.Errorf("%v before it matches every key: put that last", r.own[n-1])
+	switch {
+	case err != nil:
+		return err
+	case r.rest != nil:
+		return fmt.Errorf("%v before it matches every key: put that last", r.rest[0])
+	case one.pattern == "*":
+		r.rest = []*rule{one}
+	default:
+		r.own = append(r.own, one)
 	}
-	r.own = append(r.own, one)
-	return err
+	return nil
 }
 
 // checkAfter refuses a rule that an earlier one hides.
@@ -180,7 +191,7 @@ func (r Rules) String() string {
 	for _, l := range r.limits {
 		texts = append(texts, l.String())
 	}
-	for _, one := range slices.Concat(r.own, defaultRules) {
+	for _, one := range slices.Concat(r.own, r.named, r.rest, defaultRules) {
 		if !slices.Contains(patterns, one.pattern) && !slices.Contains(patterns, "*") {
 			texts, patterns = append(texts, one.String()), append(patterns, one.pattern)
 		}
@@ -190,10 +201,12 @@ func (r Rules) String() string {
 
 // of returns the first rule that matches a key, or nil.
 func (r Rules) of(key string) *rule {
-	if own := firstMatch(r.own, key); own != nil {
-		return own
+	for _, rules := range [...][]*rule{r.own, r.named, r.rest, defaultRules} {
+		if match := firstMatch(rules, key); match != nil {
+			return match
+		}
 	}
-	return firstMatch(defaultRules, key)
+	return nil
 }
 
 func firstMatch(rules []*rule, key string) *rule {
@@ -211,7 +224,9 @@ func (r *rule) String() string { return r.kind + "=" + r.pattern }
 func (r *rule) is(kind string) bool { return r != nil && r.kind == kind }
 
 // protects reports whether deleting a key under the rule is a logout.
-func (r *rule) protects() bool { return r.is(ruleNewIDs) || r.is(ruleSameID) || r.is(rulePooled) }
+func (r *rule) protects() bool {
+	return r.is(ruleFinal) || r.is(ruleNewIDs) || r.is(ruleSameID) || r.is(rulePooled)
+}
 
 // showRules lets the nodes compare the server's rules with those of others, if the store is a node or a proxy's cluster, until stop is called.
 func (s *Server) showRules() (stop func()) {

@@ -87,7 +87,7 @@ func (s *Server) noteRefusedLock(key string) {
 
 // noteDroppedReuse warns if a default rule has dropped a write that v0.3 may have stored. Whoever has chosen new-ids needs no warning.
 func (s *Server) noteDroppedReuse(rule *rule, f *found, by *request) {
-	if !rule.is(ruleNewIDs) || slices.Contains(s.conf.Rules.own, rule) || f.isLoggedOut() || f.isRevoked() {
+	if !rule.is(ruleNewIDs) || !slices.Contains(defaultRules, rule) || f.isLoggedOut() || f.isRevoked() {
 		return
 	}
 	var last lastRead

@@ -80,6 +80,9 @@ func (m *connReads) close() { m.total.Add(-int64(len(m.young) + len(m.old))) }
 // noteRead records what a step has told its client about a key.
 func (s *Server) noteRead(ctx context.Context, rule *rule, st *step, f *found, exists bool) error {
 	s.traffic.noteLookup(st, exists)
+	if rule.is(ruleFinal) { // No read lets a client use the key again.
+		return nil
+	}
 	if f.isRevoked() && st.access&looks != 0 {
 		return s.noteRevokedRead(ctx, rule, st.by, f)
 	}
@@ -115,6 +118,8 @@ func (s *Server) allowReuse(ctx context.Context, f *found) error {
 // isStaleWrite reports whether changing f into v is a stale write. Deleting a key or changing its TTL never is.
 func (r *request) isStaleWrite(rule *rule, f *found, v *value) (stale bool) {
 	switch {
+	case rule.is(ruleFinal): // Only a logout ends a generation. A read under an earlier rule may have begun the next, which does not count.
+		return f.session == nil && f.generation > 0 && v.exists()
 	case f.isRevoked() && v.exists():
 		return r.undoesRevocation(rule, f, v)
 	case !rule.protects() || !v.written || !v.exists() || rule.kind == ruleSameID && v.removed:
@@ -128,7 +133,7 @@ func (r *request) isStaleWrite(rule *rule, f *found, v *value) (stale bool) {
 
 // noteWrite records that a request has written or deleted a key, or has tried to. Deleting a revoked key tells the request nothing.
 func (r *request) noteWrite(rule *rule, f *found, v *value) {
-	if !rule.protects() || f.isRevoked() || !v.written && !v.removed {
+	if !rule.protects() || rule.is(ruleFinal) || f.isRevoked() || !v.written && !v.removed {
 		return
 	}
 	r.conn.reads.update(f.name, func(last *lastRead) {

@@ -51,8 +51,10 @@ func (r *RedisFlags) Define(flags *flag.FlagSet, addr string) {
 	flags.StringVar(&r.Addr, "redis", addr, usage)
 	r.mode = 0o660
 	flags.Var(&r.mode, "redis-socket-mode", "`MODE` of the Unix socket of -redis, in octal; users with write permission need no password")
-	flags.Var(&r.rules, "redis-rules", "`RULES` that mark Redis keys as sessions or locks, applied before the default rules, the same on all nodes: "+
-		"KIND=PATTERN,... with the kinds new-ids, same-id, pooled, lock and off, or none; "+
+	flags.Var(r.rules.Libraries(), "redis-sessions", "session `LIBRARIES` whose logouts are protected, the same on all nodes: NAME or NAME=PREFIX, "+
+		"separated by commas, such as flask-session,express=myapp:; 'sessnode check' finds them in a running Redis")
+	flags.Var(&r.rules, "redis-rules", "`RULES` that mark Redis keys as sessions or locks, applied before all others, the same on all nodes: "+
+		"KIND=PATTERN,... with the kinds final, new-ids, same-id, pooled, lock and off, or none; "+
 		"user:PATH=PATTERN says where a session has its user, and limit:N=PATTERN or limit:N:refuse=PATTERN limits a user's sessions; "+
 		"'sessnode config show' lists those in effect")
 	flags.StringVar(&r.cert, "redis-tls-cert", "", "`FILE` with the PEM certificate for -redis, valid for the name that applications connect to (default that of -tls-cert)")

@@ -48,6 +48,7 @@ var exampleValues = map[string]string{
 	"name":             `"node-1"`,
 	"quota":            `"shop=100000:1GiB,*=1000:8MiB"`,
 	"redis":            `"127.0.0.1:6379"`,
+	"redis-sessions":   `["flask-session", "express=myapp:"]`,
 	"redis-rules":      `["same-id=myapp:session:*", "off=sess:*"]`,
 	"redis-tls-cert":   `"/etc/sessnode/redis.pem"`,
 	"redis-tls-key":    `"/etc/sessnode/redis.key"`,

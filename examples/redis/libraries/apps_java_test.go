@@ -1,0 +1,3 @@
+package libraries_test
+
+var javaApplications []*application

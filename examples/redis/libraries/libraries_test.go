@@ -1,0 +1,112 @@
+// The applications in this directory prove the rows of internal/libraries with the real libraries. `make libraries-test` installs them and
+// runs this test, which plays the same races on Redis and on sessnode. The table in docs/reference/libraries.md is made from its results.
+package libraries_test
+
+import (
+	"flag"
+	"regexp"
+	"slices"
+	"testing"
+
+	"github.com/sessnode/sessnode/internal/libraries"
+	"github.com/sessnode/sessnode/internal/testcluster/servers"
+)
+
+var (
+	sessnode = flag.String("sessnode", "", "`file` of the command whose nodes keep the sessions; without it the libraries are not run")
+	only     = flag.String("only", "", "`regexp` of the names of the applications to run")
+	rounds   = flag.Int("rounds", 4, "`number` of visitors who play each race at once")
+	update   = flag.Bool("update", false, "write the results into the manual")
+)
+
+// application is a small site on one library. It has these pages, and each answers with the user's name or with "nobody":
+//
+//	GET  /        only reads the session.
+//	POST /login   logs in the user in the field "user", in the framework's usual way.
+//	POST /slow    reads the session, calls $BACKEND_URL/work?job=JOB with the field "job", and then changes the session.
+//	POST /logout  logs out in a way that deletes the session. That is the framework's usual way, or else the row's DeletingLogout.
+//
+// If the row has a DeletingLogout, then POST /usual-logout logs out without it.
+//
+// The server listens on 127.0.0.1:$PORT and answers several requests at once. It finds Redis at $REDIS_URL, or at $REDIS_HOST and
+// $REDIS_PORT. If $PREFIX is not empty, it is the prefix of the keys. The server may write files into $DATA.
+type application struct {
+	name    string // name is unique, and is the name of the subtest.
+	title   string // title names the setup in the manual, with the versions that it runs.
+	library string // library is the name of a row.
+	dir     string
+	command string // command is for a shell in dir.
+
+	// prefixed returns the value for -redis-sessions after the application has been given a prefix. Nil stands for NAME=PREFIX.
+	prefixed func(prefix string) string
+}
+
+var applications = slices.Concat(nodeApplications, phpApplications, pythonApplications, rubyApplications, javaApplications, goApplications)
+
+func (a *application) row() *libraries.Library { return libraries.Named(a.library) }
+
+func TestEveryLibraryHasAnApplication(t *testing.T) {
+	for _, l := range libraries.All {
+		if !slices.ContainsFunc(applications, func(a *application) bool { return a.library == l.Name }) {
+			t.Errorf("no application runs %s", l.Name)
+		}
+	}
+	for _, a := range applications {
+		if a.row() == nil {
+			t.Errorf("the application %s names the unknown library %s", a.name, a.library)
+		}
+	}
+}
+
+func TestLibraries(t *testing.T) {
+	if *sessnode == "" {
+		t.Skip("make libraries-test installs what this test needs, and runs it")
+	}
+	chosen, err := regexp.Compile(*only)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ran := 0
+	for _, a := range applications {
+		if chosen.MatchString(a.name) {
+			ran++
+			t.Run(a.name, a.test)
+		}
+	}
+	if ran == 0 {
+		t.Errorf("no application matches %q", *only)
+	}
+}
+
+func (a *application) test(t *testing.T) {
+	var r results
+	t.Run("Redis", func(t *testing.T) {
+		redis := servers.StartRedis(t).Addr
+		s := startSite(t, a, redis, "")
+		r.onRedis = s.playRaces(t)
+		s.checkProposal(t, redis, a.library)
+	})
+	t.Run("sessnode", func(t *testing.T) {
+		c := startCluster(t, a.library)
+		s := startSite(t, a, c.redis, "")
+		s.checkOrdinaryUse(t, c)
+		r.onSessnode = s.playRaces(t)
+		r.checkPromises(t, a.row())
+	})
+	t.Run("prefix", func(t *testing.T) {
+		const prefix = "myapp:"
+		setting := a.library + "=" + prefix
+		if a.prefixed != nil {
+			setting = a.prefixed(prefix)
+		}
+		c := startCluster(t, setting)
+		s := startSite(t, a, c.redis, prefix)
+		s.checkOrdinaryUse(t, c)
+		if s.undoesLogouts(t, alone) {
+			t.Errorf("with -redis-sessions %s, a slow request undid a logout", setting)
+		}
+	})
+	if !t.Failed() && r.onRedis != nil && r.onSessnode != nil {
+		checkManual(t, a, r)
+	}
+}

@@ -1,0 +1,104 @@
+package libraries_test
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/sessnode/sessnode/internal/libraries"
+)
+
+const manualPage = "../../../docs/reference/libraries.md"
+
+// The generated tables of the page begin with these lines.
+const (
+	resultsHeader = "| Setup | Name | On Redis | On sessnode | What the application must add |\n|---|---|---|---|---|\n"
+	rowsHeader    = "| Name | Default prefix | Where the application changes it | Path of the user |\n|---|---|---|---|\n"
+)
+
+// TestManualListsTheLibraries needs no library. Only TestLibraries can check the results in the manual.
+func TestManualListsTheLibraries(t *testing.T) {
+	var want []string
+	for _, l := range libraries.All {
+		want = append(want, tableRow(code(l.Name), cmp.Or(code(l.Prefix), "none"), l.PrefixSetting, code(l.User)))
+	}
+	checkTable(t, rowsHeader, func([]string) []string { return want })
+	checkTable(t, resultsHeader, func(rows []string) []string { return withResult(t, rows, nil, "") })
+}
+
+func checkManual(t *testing.T, a *application, r results) {
+	t.Helper()
+	advice := ""
+	if line := a.row().DeletingLogout; line != "" {
+		advice = code(line) + " at the logout"
+	}
+	row := tableRow(a.title, code(a.library), verdict(r.onRedis), verdict(r.onSessnode), advice)
+	checkTable(t, resultsHeader, func(rows []string) []string { return withResult(t, rows, a, row) })
+}
+
+// verdict describes the races with a logout that deletes the session.
+func verdict(undone map[race]bool) string {
+	switch {
+	case undone[alone]:
+		return "undone"
+	case undone[withTab]:
+		return "undone only with a tab"
+	}
+	return "holds"
+}
+
+// withResult returns the rows of results in the order of the applications, with a new row for one of them. changed may be nil.
+func withResult(t *testing.T, rows []string, changed *application, row string) (all []string) {
+	for _, a := range applications {
+		i := slices.IndexFunc(rows, func(r string) bool { return strings.HasPrefix(r, "| "+a.title+" | "+code(a.library)+" |") })
+		switch {
+		case a == changed:
+			all = append(all, row)
+		case i >= 0:
+			all = append(all, rows[i])
+		case changed == nil && !*update:
+			t.Errorf("the manual has no result for %s: run make libraries-test ONLY=%[1]s ARGS=-update", a.name)
+		}
+	}
+	return all
+}
+
+// checkTable compares the rows after a header in the manual with what change makes of them. With -update it replaces them.
+func checkTable(t *testing.T, header string, change func(rows []string) []string) {
+	t.Helper()
+	page, err := os.ReadFile(manualPage)
+	if err != nil {
+		t.Fatal(err)
+	}
+	before, after, ok := strings.Cut(string(page), header)
+	if !ok {
+		t.Fatalf("%s has no table that begins with\n%s", manualPage, header)
+	}
+	lines := strings.SplitAfter(after, "\n")
+	count := slices.IndexFunc(lines, func(line string) bool { return !strings.HasPrefix(line, "|") })
+	got := lines[:count]
+	want := change(got)
+	switch {
+	case slices.Equal(got, want):
+	case *update:
+		text := before + header + strings.Join(slices.Concat(want, lines[count:]), "")
+		if err := os.WriteFile(manualPage, []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	default:
+		t.Errorf("%s has\n%swant\n%sTo write that, run make libraries-test ARGS=-update", manualPage, strings.Join(got, ""), strings.Join(want, ""))
+	}
+}
+
+func tableRow(cells ...string) string { return fmt.Sprintf("| %s |\n", strings.Join(cells, " | ")) }
+
+// code returns a text as Markdown code, or "" for "".
+func code(text string) string {
+	if text == "" {
+		return ""
+	}
+	return "`" + text + "`"
+}

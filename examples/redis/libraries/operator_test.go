@@ -1,0 +1,83 @@
+package libraries_test
+
+import (
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/sessnode/sessnode/child/localcluster"
+	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/libraries"
+	"github.com/sessnode/sessnode/internal/testcluster"
+)
+
+// cluster is three nodes, of which the first serves Redis clients.
+type cluster struct {
+	*localcluster.Cluster
+	redis string
+}
+
+// startCluster starts nodes with a value for -redis-sessions. The default rules are off, so that only the library's row protects it.
+func startCluster(t *testing.T, sessions string) *cluster {
+	t.Helper()
+	nodes := testcluster.NewProcesses(t, localcluster.Config{
+		Binary: *sessnode,
+		Flags:  []string{"-lease", "5s", "-slots", "16", "-redis-sessions", sessions, "-redis-rules", "none"},
+	})
+	c := &cluster{nodes, freeAddr(t)}
+	c.Nodes[0].Args = append(c.Nodes[0].Args, "-redis", c.redis)
+	testcluster.StartProcesses(t, c.Cluster, client.Config{})
+	return c
+}
+
+// checkOrdinaryUse checks that logins and logouts without a race work, and that an operator can find a session by its cookie.
+func (s *site) checkOrdinaryUse(t *testing.T, c *cluster) {
+	t.Helper()
+	v := s.newVisitor(t)
+	for range 3 {
+		v.logIn()
+		v.want(v.name, "POST", "/slow")
+		old := v.copy()
+		v.want(nobody, "POST", "/logout")
+		v.want(nobody, "GET", "/")
+		old.want(nobody, "GET", "/")
+		old.logIn()
+	}
+	v.logIn()
+	if cookie := s.row().Cookie; cookie != libraries.UnreadableCookie && cookie != libraries.LaravelCookie {
+		c.run(t, "destroy", cookieHeader(v))
+		v.want(nobody, "GET", "/")
+		v.logIn()
+	}
+	if warning := regexp.MustCompile(`WARNING.*(Redis|rule|redis-sessions).*`).FindString(c.run(t, "status")); warning != "" {
+		t.Errorf("the status says: %s", warning)
+	}
+}
+
+// checkProposal checks that `sessnode check` names the library for the keys that it has written to Redis.
+func (s *site) checkProposal(t *testing.T, redis, library string) {
+	t.Helper()
+	report, _ := exec.Command(*sessnode, "check", "redis://"+redis).CombinedOutput() // The exit code says whether all keys can move.
+	if !regexp.MustCompile(`-redis-sessions '?([^\s']+,)?` + regexp.QuoteMeta(library) + `([\s',=]|$)`).Match(report) {
+		t.Errorf("sessnode check does not propose %s:\n%s", library, report)
+	}
+}
+
+// run runs a command of sessnode on the first node, and returns its output.
+func (c *cluster) run(t *testing.T, command string, args ...string) string {
+	t.Helper()
+	out, err := exec.Command(*sessnode, append([]string{command, "-config", "none", "-node", c.Nodes[0].Addr}, args...)...).CombinedOutput()
+	if err != nil {
+		t.Errorf("sessnode %s: %v\n%s", command, err, out)
+	}
+	return string(out)
+}
+
+func cookieHeader(v *visitor) string {
+	var pairs []string
+	for _, cookie := range v.jar.Cookies(cookieOrigin) {
+		pairs = append(pairs, cookie.String())
+	}
+	return "Cookie: " + strings.Join(pairs, "; ")
+}

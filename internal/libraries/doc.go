@@ -1,0 +1,7 @@
+// Package libraries has the table of session libraries for Redis: the form of each library's keys, whether it reuses ids, how its cookie
+// leads to its key, and where it keeps the user. The session rules, `sessnode check`, the lookup of cookies, redaction and the manual's
+// table all derive from it.
+//
+// To add a library, read its source code, add a row to the file of its language, and add an application to examples/redis/libraries.
+// The package does not apply rules, which is the job of package redis.
+package libraries

@@ -1,0 +1,84 @@
+package libraries
+
+import "slices"
+
+// Library is one row of the table. Its patterns have the syntax of session rules.
+type Library struct {
+	Name  string // Name is the library's word in -redis-sessions. It is released, so it never changes.
+	Title string // Title is what its users call it.
+
+	// Prefix is the pattern for the beginning of its keys, unless the application has changed that. It may be empty.
+	Prefix string
+	// PrefixSetting says where an application changes the prefix, in Markdown.
+	PrefixSetting string
+	// Sessions has the patterns for what follows the prefix in the key of a session. They match only ids of the forms that the library
+	// makes, because applications keep other keys under the same prefix.
+	Sessions []string
+	// Locks has the patterns for what follows the prefix in the key of a session's lock, if clients retry SET NX until they get it.
+	Locks []string
+	// Others has the patterns for what follows the prefix in keys that are no sessions, although Sessions matches them.
+	Others []string
+
+	IDs    IDs
+	Cookie Cookie
+	// User is the path to the user in a session, as in a user: rule. It is empty if the framework has no usual login.
+	User string
+	// DeletingLogout is the code that an application must add to its logout, if the framework's usual logout rewrites the session
+	// instead of deleting it. No store can protect such a logout.
+	DeletingLogout string
+}
+
+// IDs says whether a library writes under the id of a deleted session again.
+type IDs int
+
+// The values of IDs.
+const (
+	// NeverReused means that the library makes a new id when it finds no session under the one in the cookie.
+	NeverReused IDs = iota + 1
+	// ReusedPerConnection means that it may keep the id in the cookie, and that each request has a connection of its own.
+	ReusedPerConnection
+	// ReusedOverPool means that it may keep the id in the cookie, and that a request may use any connection.
+	ReusedOverPool
+)
+
+// Cookie says how the value of a library's cookie leads to the end of its key.
+type Cookie int
+
+// The values of Cookie.
+const (
+	PlainCookie      Cookie = iota + 1 // PlainCookie is the id, which a dot and a signature or route may follow.
+	ExpressCookie                      // ExpressCookie is "s:", the id, a dot and a signature.
+	Base64Cookie                       // Base64Cookie is the id in Base64.
+	RackCookie                         // RackCookie is an id whose SHA-256 hash follows "2::" in the key.
+	GorillaCookie                      // GorillaCookie is the id in gob, encoded by gorilla/securecookie.
+	LaravelCookie                      // LaravelCookie is the id, encrypted with the application's key.
+	UnreadableCookie                   // UnreadableCookie is encrypted in a way that sessnode does not open.
+)
+
+// Forms of ids that several libraries use.
+const (
+	uuid = "[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}"
+)
+
+// All is the table, in the order of the manual.
+var All = slices.Concat(nodeLibraries, phpLibraries, pythonLibraries, rubyLibraries, javaLibraries, goLibraries)
+
+// Named returns the library with a name, or nil.
+func Named(name string) *Library {
+	for i := range All {
+		if All[i].Name == name {
+			return &All[i]
+		}
+	}
+	return nil
+}
+
+// Names returns the names of all libraries in alphabetical order.
+func Names() []string {
+	var names []string
+	for i := range All {
+		names = append(names, All[i].Name)
+	}
+	slices.Sort(names)
+	return names
+}

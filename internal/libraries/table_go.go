@@ -1,0 +1,3 @@
+package libraries
+
+var goLibraries = []Library{}

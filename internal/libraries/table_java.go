@@ -1,0 +1,3 @@
+package libraries
+
+var javaLibraries = []Library{}

@@ -1,0 +1,48 @@
+package redis
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/sessnode/sessnode/internal/libraries"
+)
+
+// librariesMax bounds the libraries of Rules.WithLibraries, because each of their rules is tried for each command.
+const librariesMax = 64
+
+// kindFor is the strictest kind of rule under which a library can still log its users in.
+var kindFor = map[libraries.IDs]string{
+	libraries.NeverReused: ruleFinal, libraries.ReusedPerConnection: ruleSameID, libraries.ReusedOverPool: rulePooled,
+}
+
+// WithLibraries returns r with the rules for a list of session libraries, in place of any libraries that it had. Each item is NAME or
+// NAME=PREFIX, as in "flask-session, express=myapp:". The error for an unknown name lists the known ones.
+//
+// The libraries' rules come after those of [ParseRules] and before the default ones. Rules that turn the defaults off leave them in effect.
+func (r Rules) WithLibraries(text string) (Rules, error) {
+	uses, err := libraries.Parse(text)
+	if err != nil {
+		return Rules{}, err
+	}
+	if len(uses) > librariesMax {
+		return Rules{}, fmt.Errorf("more than %d libraries: join prefixes with * or [...], as in express=shop-*:sess:", librariesMax)
+	}
+	var exceptions, sessions []*rule // No library's sessions may hide the locks or other keys of a library with the same prefix.
+	for _, use := range uses {
+		for _, group := range []struct {
+			into     *[]*rule
+			kind     string
+			patterns []string
+		}{{&exceptions, ruleLock, use.Locks}, {&exceptions, ruleOff, use.Others}, {&sessions, kindFor[use.IDs], use.Sessions}} {
+			for _, pattern := range group.patterns {
+				one, err := parseRule(group.kind + "=" + use.Prefix + pattern)
+				if err != nil {
+					return Rules{}, fmt.Errorf("library %.80q: %w", use, err)
+				}
+				*group.into = append(*group.into, one)
+			}
+		}
+	}
+	r.named = slices.Concat(exceptions, sessions)
+	return r, nil
+}
