@@ -161,7 +161,7 @@ func (s settings) differing(other settings) []string {
 		comparison{"-limits session", a.sessionBytes != b.sessionBytes}, comparison{"-limits attributes", a.attrs != b.attrs},
 		comparison{"-limits name", a.nameBytes != b.nameBytes}, comparison{"-limits touch", a.touch != b.touch},
 		comparison{"-limits lifetime", a.lifetime != b.lifetime || a.lifetimeDefault != b.lifetimeDefault},
-		comparison{"-redis-rules", s.rules != other.rules && s.rules != 0 && other.rules != 0},
+		comparison{"-redis-rules or -redis-sessions", s.rules != other.rules && s.rules != 0 && other.rules != 0},
 		comparison{"-limits slack", a.slack != b.slack && s.features&other.features&featureSlack != 0},
 	)...)
 }

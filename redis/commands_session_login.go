@@ -14,7 +14,7 @@ import (
 
 const (
 	errUnprotected replyError = "ERR no session rule matches the key, so a request in flight could undo its logout: give the whole key " +
-		"with its prefix, or add a rule such as -redis-rules 'new-ids=PREFIX*'"
+		"with its prefix, name your library in -redis-sessions, or add a rule such as -redis-rules 'new-ids=PREFIX*'"
 	errFromEnded  replyError = "ENDED the key after FROM is no live session of this user, so the new key was ended too"
 	errFromItself replyError = "ERR FROM must name another key"
 )

@@ -15,8 +15,8 @@ const (
 	// vacuousFlags are classes of events that cannot happen here: evictions, streams and modules.
 	vacuousFlags = "etd"
 	// listFlag asks for the events of lists, which are never sent. It is accepted with a warning, because v0.3 had no lists and accepted it.
-	listFlag = "l"
-	redisFlags   = "Ag$lshzxeKEtmdn"
+	listFlag   = "l"
+	redisFlags = "Ag$lshzxeKEtmdn"
 )
 
 // wantsKeyEvents reports whether a subscription gets keyspace notifications. A pattern such as "*" does not: its subscriber expects what a

@@ -92,7 +92,7 @@ func TestRulesAsPeopleTypeThem(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"sess:*":                             "write KIND=PATTERN",
-		"sameid=a":                           "the kinds are new-ids, same-id, pooled, lock, off",
+		"sameid=a":                           "the kinds are final, new-ids, same-id, pooled, lock, off",
 		"off=*,lock=a":                       "put that last",
 		"user=sess:*":                        "write user:PATH=PATTERN",
 		"limit=a":                            "write limit:N=PATTERN",

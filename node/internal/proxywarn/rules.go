@@ -51,8 +51,8 @@ func (r *Rules) warningsFor(app string, own uint32) (all []string) {
 	}
 	for _, p := range reports {
 		if p.digest != own {
-			all = append(all, fmt.Sprintf("a proxy of application %q at %s and %s differ in -redis-rules, so a stale write can undo a logout: "+
-				"restart them with the same value", app, p.host, other))
+			all = append(all, fmt.Sprintf("a proxy of application %q at %s and %s differ in -redis-rules or -redis-sessions, so a stale write "+
+				"can undo a logout: restart them with the same value", app, p.host, other))
 		}
 	}
 	return all

@@ -25,6 +25,12 @@ func (r *RedisRules) IsList() {}
 // Libraries returns the value of -redis-sessions, which may be repeated too.
 func (r *RedisRules) Libraries() flag.Value { return redisLibraries{r} }
 
+// WithoutLibraries returns the rules that would be in effect without -redis-sessions.
+func (r *RedisRules) WithoutLibraries() redis.Rules {
+	rules, _ := r.WithLibraries("") // An empty list is valid.
+	return rules
+}
+
 func (r *RedisRules) parse(given, libraries string) error {
 	rules, err := redis.ParseRules(given)
 	if err != nil {

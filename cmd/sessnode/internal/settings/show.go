@@ -25,7 +25,7 @@ type Setting struct {
 	// Computed describes the default if the node computes it at startup; Value is then empty or 0.
 	Computed string `json:"computed,omitempty"`
 	unit     string // printed after a value without a unit
-	isRules  bool   // the value is printed one rule a line
+	ownRules string // ownRules is the Value of redis-rules without the rules of redis-sessions, and empty for other settings.
 	isFormer bool   // an earlier spelling, which only JSON lists
 }
 
@@ -47,7 +47,7 @@ func List(flags *flag.FlagSet, from Origins) []Setting {
 			s.unit = " bytes"
 		}
 		if rules, ok := f.Value.(*flagvalue.RedisRules); ok {
-			s.Value, s.isRules = rules.Rules.String(), true
+			s.Value, s.ownRules = rules.Rules.String(), rules.WithoutLibraries().String()
 		}
 		if secret.IsKey(s.Value) || secret.HasPassword(s.Value) || redact.Secrets(s.Value) != s.Value {
 			s.Value = hidden
@@ -79,14 +79,17 @@ func Print(w io.Writer, all []Setting) error {
 		if s.Computed != "" {
 			value, from = "-", from+": "+s.Computed
 		}
-		if !s.isRules {
+		if s.ownRules == "" {
 			t.Row(s.Name, value, from)
 			continue
 		}
 		for rule := range strings.SplitSeq(value, ",") {
-			if slices.Contains(strings.Split(redis.Rules{}.String(), ","), rule) {
+			switch {
+			case slices.Contains(strings.Split(redis.Rules{}.String(), ","), rule):
 				t.Row(s.Name, rule, "default")
-			} else {
+			case !slices.Contains(strings.Split(s.ownRules, ","), rule):
+				t.Row(s.Name, rule, "redis-sessions")
+			default:
 				t.Row(s.Name, rule, from)
 			}
 		}
