@@ -48,6 +48,7 @@ type Cookie int
 const (
 	PlainCookie      Cookie = iota + 1 // PlainCookie is the id, which a dot and a signature or route may follow.
 	ExpressCookie                      // ExpressCookie is "s:", the id, a dot and a signature.
+	FastifyCookie                      // FastifyCookie is a PlainCookie, or "@fastify/session:v1." and the JSON [id, generation] in Base64.
 	Base64Cookie                       // Base64Cookie is the id in Base64.
 	RackCookie                         // RackCookie is an id whose SHA-256 hash follows "2::" in the key.
 	GorillaCookie                      // GorillaCookie is the id in gob, encoded by gorilla/securecookie.
