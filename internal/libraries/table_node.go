@@ -1,8 +1,38 @@
 package libraries
 
+// uidSafe is the form of 24 random bytes from uid-safe, which @fastify/session imitates. Applications that replace it mostly use UUIDs.
+const uidSafe = "[-A-Za-z0-9_]{32}"
+
 var nodeLibraries = []Library{{
-	Name: "express", Title: "connect-redis",
+	// Passport's SessionManager.logOut deletes the session since version 0.6. Earlier versions only remove the user from it.
+	Name: "express", Title: "connect-redis with Express",
 	Prefix: "sess:", PrefixSetting: "`prefix` of `RedisStore`",
-	Sessions: []string{"[-A-Za-z0-9_]{32}", uuid},
+	Sessions: []string{uidSafe, uuid},
 	IDs:      NeverReused, Cookie: ExpressCookie, User: "passport.user",
+}, {
+	// Since version 11.2, Session.regenerate keeps the key and changes a generation in it, but never deletes the key to do so.
+	Name: "fastify", Title: "connect-redis with Fastify",
+	Prefix: "sess:", PrefixSetting: "`prefix` of `RedisStore`",
+	Sessions: []string{uidSafe, uuid},
+	IDs:      NeverReused, Cookie: FastifyCookie,
+}, {
+	// formatOptions makes the prefix a part of the id, so the cookie has it too.
+	Name: "koa-session", Title: "koa-session",
+	PrefixSetting: "the option `prefix`",
+	Sessions:      []string{uuid},
+	IDs:           NeverReused, Cookie: PlainCookie,
+}, {
+	// With the option defer, deferSession writes under the cookie's id if a request assigns ctx.session without reading it. That cannot
+	// serve as a login, because a visitor without a cookie then has no id. The next read of a deleted session gives the browser a new id.
+	Name: "koa-generic-session", Title: "koa-generic-session",
+	Prefix: "koa:sess:", PrefixSetting: "the option `prefix`",
+	Sessions: []string{uidSafe, uuid},
+	IDs:      NeverReused, Cookie: PlainCookie,
+}, {
+	// Yar._initialize keeps the cookie's id after a miss, and all requests share one connection. The cookie is sealed with iron.
+	// catbox-redis joins an optional partition, the segment and the id. The default segment is "!@hapi/yar", in URL encoding.
+	Name: "hapi", Title: "hapi's yar",
+	Prefix: "*!%40hapi%2Fyar:", PrefixSetting: "`cache.segment` of yar, which makes the prefix `hapi-cache:SEGMENT:`",
+	Sessions: []string{uuid},
+	IDs:      ReusedOverPool, Cookie: UnreadableCookie,
 }}

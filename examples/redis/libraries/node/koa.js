@@ -1,0 +1,27 @@
+// Koa with koa-redis. The argument is the session library to run: koa-session or koa-generic-session.
+import { text } from 'node:stream/consumers';
+import Koa from 'koa';
+import redisStore from 'koa-redis';
+import { address, prefix, secret, work } from './site.js';
+
+const { default: session } = await import(process.argv[2]);
+
+const app = new Koa({ keys: [secret] });
+app.use(session({ store: redisStore({ url: process.env.REDIS_URL }), prefix }, app)); // koa-generic-session ignores app.
+app.use(async (ctx) => {
+  const form = new URLSearchParams(await text(ctx.req));
+  switch (ctx.path) {
+    case '/login':
+      ctx.session.user = form.get('user');
+      break;
+    case '/slow':
+      await work(form.get('job'));
+      ctx.session.count = (ctx.session.count ?? 0) + 1;
+      break;
+    case '/logout':
+      ctx.session = null;
+      break;
+  }
+  ctx.body = ctx.session?.user ?? 'nobody';
+});
+app.listen(address);
