@@ -39,6 +39,8 @@ type application struct {
 
 	// prefixed returns the value for -redis-sessions after the application has been given a prefix. Nil stands for NAME=PREFIX.
 	prefixed func(prefix string) string
+	// isCache means that the application restores a missing key from its database, so that only its own logout ends a session.
+	isCache bool
 }
 
 var applications = slices.Concat(nodeApplications, phpApplications, pythonApplications, rubyApplications, javaApplications, goApplications)

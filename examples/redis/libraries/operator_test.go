@@ -46,13 +46,27 @@ func (s *site) checkOrdinaryUse(t *testing.T, c *cluster) {
 	}
 	v.logIn()
 	if cookie := s.row().Cookie; cookie != libraries.UnreadableCookie && cookie != libraries.LaravelCookie {
-		c.run(t, "destroy", cookieHeader(v))
-		v.want(nobody, "GET", "/")
+		s.checkDestroy(t, c, v)
 		v.logIn()
 	}
 	if warning := regexp.MustCompile(`WARNING.*(Redis|rule|redis-sessions).*`).FindString(c.run(t, "status")); warning != "" {
 		t.Errorf("the status says: %s", warning)
 	}
+}
+
+// checkDestroy checks that `sessnode destroy` logs a visitor out, or else says that it cannot.
+func (s *site) checkDestroy(t *testing.T, c *cluster, v *visitor) {
+	t.Helper()
+	if !s.isCache {
+		c.run(t, "destroy", cookieHeader(v))
+		v.want(nobody, "GET", "/")
+		return
+	}
+	out, err := c.command("destroy", cookieHeader(v)).CombinedOutput()
+	if err == nil || !strings.Contains(string(out), "stays logged in") {
+		t.Errorf("sessnode destroy does not fail with a warning that the user stays logged in: %v\n%s", err, out)
+	}
+	v.want(v.name, "GET", "/")
 }
 
 // checkProposal checks that `sessnode check` names the library for the keys that it has written to Redis.
@@ -67,11 +81,15 @@ func (s *site) checkProposal(t *testing.T, redis, library string) {
 // run runs a command of sessnode on the first node, and returns its output.
 func (c *cluster) run(t *testing.T, command string, args ...string) string {
 	t.Helper()
-	out, err := exec.Command(*sessnode, append([]string{command, "-config", "none", "-node", c.Nodes[0].Addr}, args...)...).CombinedOutput()
+	out, err := c.command(command, args...).CombinedOutput()
 	if err != nil {
 		t.Errorf("sessnode %s: %v\n%s", command, err, out)
 	}
 	return string(out)
+}
+
+func (c *cluster) command(name string, args ...string) *exec.Cmd {
+	return exec.Command(*sessnode, append([]string{name, "-config", "none", "-node", c.Nodes[0].Addr}, args...)...)
 }
 
 func cookieHeader(v *visitor) string {
