@@ -1,8 +1,58 @@
 package libraries
 
+const (
+	djangoID       = "[a-z0-9]{32}"
+	flaskSessionID = "[-A-Za-z0-9_]{43}"
+)
+
 var pythonLibraries = []Library{{
-	Name: "flask-session", Title: "Flask-Session",
+	// The cache backend's keys have the id right after the prefix. After a miss, SessionStore.load of cached_db copies the session from the
+	// database under the same id. A logout has deleted that row too, and dropping any other such write only costs further queries.
+	Name: "django", Title: "Django",
+	Prefix: "*:django.contrib.sessions.cache", PrefixSetting: "`KEY_PREFIX` of the cache, which the star already covers",
+	Sessions: []string{djangoID, "_db" + djangoID},
+	IDs:      NeverReused, Cookie: PlainCookie,
+}, {
+	// SessionStore.load means to forget the id after a miss, but waits for an exception that Django's decode does not raise.
+	// Without a prefix, any MD5 hash would look like an id. Fewer than one id in 10^11 has only hexadecimal digits.
+	Name: "django-redis-sessions", Title: "django-redis-sessions",
+	PrefixSetting: "`prefix` in `SESSION_REDIS`, followed by a colon",
+	Sessions:      []string{djangoID},
+	Others:        []string{"[0-9a-f]{32}"},
+	IDs:           ReusedOverPool, Cookie: PlainCookie,
+}, {
+	// Flask-Login's logout_user leaves the rest of the session, which is then saved. Unlike session.clear, regenerate also deletes the key
+	// if a flashed message follows, and keeps the entry that makes Flask-Login remove its remember-me cookie.
+	// The user can be read only with SESSION_SERIALIZATION_FORMAT = "json".
+	Name: "flask-session", Title: "Flask-Session 0.7 or later",
 	Prefix: "session:", PrefixSetting: "`SESSION_KEY_PREFIX`",
-	Sessions: []string{"[-A-Za-z0-9_]{43}"},
-	IDs:      NeverReused, Cookie: PlainCookie, User: "_user_id", DeletingLogout: "session.clear()",
+	Sessions: []string{flaskSessionID},
+	IDs:      NeverReused, Cookie: PlainCookie, User: "_user_id", DeletingLogout: "app.session_interface.regenerate(session)",
+}, {
+	// These releases keep the id of the cookie, in open_session or fetch_session. The ids of 0.6 look like those of later releases, and
+	// earlier ones are UUIDs.
+	Name: "flask-session-0.6", Title: "Flask-Session 0.6 or earlier",
+	Prefix: "session:", PrefixSetting: "`SESSION_KEY_PREFIX`",
+	Sessions: []string{flaskSessionID, uuid},
+	IDs:      ReusedOverPool, Cookie: PlainCookie, DeletingLogout: "session.clear(); logout_user()",
+}, {
+	// open_session puts _permanent and _addr into a new session, so removing the user does not empty it.
+	Name: "quart-session", Title: "Quart-Session",
+	Prefix: "session:", PrefixSetting: "`SESSION_KEY_PREFIX`",
+	Sessions: []string{uuid},
+	IDs:      NeverReused, Cookie: PlainCookie, DeletingLogout: "session.clear()",
+}, {
+	// SessionHandler.load keeps the id of the cookie after a miss.
+	Name: "starsessions", Title: "starsessions",
+	Prefix: "starsessions.", PrefixSetting: "`prefix` of `RedisStore`",
+	Sessions: []string{"[0-9a-f]{32}"},
+	IDs:      ReusedOverPool, Cookie: PlainCookie,
+}, {
+	// RedisStorage never deletes a key. Its save_session writes {} for an emptied session, which load_session treats like a missing one, so
+	// that write may be dropped. The user is where aiohttp-security puts it.
+	Name: "aiohttp-session", Title: "aiohttp-session",
+	Prefix: "AIOHTTP_SESSION_", PrefixSetting: "`cookie_name` of `RedisStorage`, followed by `_`",
+	Sessions: []string{"[0-9a-f]{32}"},
+	IDs:      NeverReused, Cookie: PlainCookie, User: "session.AIOHTTP_SECURITY",
+	DeletingLogout: `await redis.delete(f"{storage.cookie_name}_{session.identity}")`,
 }}

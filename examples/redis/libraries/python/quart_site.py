@@ -1,0 +1,44 @@
+# Quart with Quart-Session.
+import os
+
+from markupsafe import escape
+from quart import Quart, request, session
+from quart_session import Session
+
+import backend
+
+app = Quart(__name__)
+app.config.update(SESSION_TYPE="redis", SESSION_URI=os.environ["REDIS_URL"])
+if os.environ["PREFIX"]:
+    app.config["SESSION_KEY_PREFIX"] = os.environ["PREFIX"]
+Session(app)
+
+
+@app.get("/")
+async def page() -> str:
+    return escape(session.get("user", "nobody"))
+
+
+@app.post("/login")
+async def login() -> str:
+    session["user"] = (await request.form)["user"]
+    return await page()
+
+
+@app.post("/slow")
+async def slow() -> str:
+    await backend.work_async((await request.form).get("job", ""))
+    session["count"] = session.get("count", 0) + 1
+    return await page()
+
+
+@app.post("/usual-logout")
+async def usual_logout() -> str:
+    session.pop("user", None)
+    return await page()
+
+
+@app.post("/logout")
+async def logout() -> str:
+    session.clear()
+    return await page()
