@@ -1,3 +1,11 @@
 package libraries
 
-var javaLibraries = []Library{}
+var javaLibraries = []Library{{
+	// The deleteById of RedisIndexedSessionRepository keeps the hash for five more minutes, with maxInactiveInterval set to zero. That
+	// logout needs no protection, because saveDelta writes only the fields that a request has changed.
+	// Spring Security stores the user inside a serialized object, which no user: rule reads.
+	Name: "spring-session", Title: "Spring Session",
+	Prefix: "spring:session:sessions:", PrefixSetting: "the Redis namespace, followed by `:sessions:`",
+	Sessions: []string{uuid},
+	IDs:      NeverReused, Cookie: Base64Cookie,
+}}
