@@ -1,3 +1,15 @@
 package libraries
 
-var goLibraries = []Library{}
+var goLibraries = []Library{{
+	// With HashTokenInStore, the key has the same form, but ends with a hash of the cookie.
+	Name: "scs", Title: "scs",
+	Prefix: "scs:session:", PrefixSetting: "`NewWithPrefix` of the store",
+	Sessions: []string{"[-A-Za-z0-9_]{43}"},
+	IDs:      NeverReused, Cookie: PlainCookie,
+}, {
+	// RediStore.New keeps the cookie's id when the key is missing. Save deletes the key only if MaxAge is not positive.
+	Name: "redistore", Title: "redistore, with gin or gorilla",
+	Prefix: "session_", PrefixSetting: "`SetKeyPrefix`",
+	Sessions: []string{"[A-Z2-7]{52}"},
+	IDs:      ReusedOverPool, Cookie: GorillaCookie, DeletingLogout: "sessions.Options{MaxAge: -1}",
+}}
