@@ -5,13 +5,14 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"strconv"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/redistls"
 )
 
 // Source is a connection to a Redis server whose sessions are imported; see [Server.TakeOver]. Only one goroutine may use it.
@@ -44,6 +45,10 @@ const (
 //   - cluster=node: import the keys of one primary of a Redis Cluster, which is refused otherwise
 //   - same-as=ADDRESS: an earlier import reached this Redis at that HOST:PORT or socket; may be repeated
 //   - same-as=none: earlier imports that [Server.TakeOver] does not recognize were from another Redis
+//   - ssl_ca_certs=FILE: trust these certificate authorities as well as the system's
+//   - ssl_certfile=FILE and ssl_keyfile=FILE: present this client certificate; the first file may have the key too
+//   - ssl_check_hostname=false: accept a trusted certificate for any name
+//   - ssl_cert_reqs=none or skip_verify=true: accept any certificate
 //
 // A server that is loading its data is refused, and so is a replica that is not in sync.
 func DialSource(ctx context.Context, address, password string) (*Source, error) {
@@ -51,12 +56,19 @@ func DialSource(ctx context.Context, address, password string) (*Source, error) 
 	if err != nil {
 		return nil, err
 	}
+	var secure *redistls.Client
+	if u.scheme == "rediss" {
+		host, _, _ := net.SplitHostPort(u.address) // parseSourceURL has joined them.
+		if secure, err = redistls.NewClient(u.tls, host); err != nil {
+			return nil, fmt.Errorf("redis: %w", err)
+		}
+	}
 	s := &Source{origin: &origin{sourceURL: u}}
-	if err := s.dial(ctx); err != nil {
+	if err := s.dial(ctx, secure); err != nil {
 		return nil, err
 	}
 	s.in, s.out = newReader(s.conn), bufio.NewWriter(s.conn)
-	if err = s.login(ctx, u.user, cmp.Or(password, u.password)); err == nil {
+	if err = s.login(ctx, cmp.Or(password, u.password), secure); err == nil {
 		s.about, err = s.inspect(ctx)
 	}
 	if err != nil {
@@ -66,31 +78,46 @@ func DialSource(ctx context.Context, address, password string) (*Source, error) 
 	return s, nil
 }
 
-func (s *Source) dial(ctx context.Context) (err error) {
-	d := &net.Dialer{Timeout: sourceDialTimeout}
-	switch s.scheme {
-	case "rediss":
-		s.conn, err = (&tls.Dialer{NetDialer: d}).DialContext(ctx, "tcp", s.address)
-	case "unix":
-		s.conn, err = d.DialContext(ctx, "unix", s.address)
-	default:
-		s.conn, err = d.DialContext(ctx, "tcp", s.address)
+// dial makes the connection. secure is nil unless it has TLS.
+func (s *Source) dial(ctx context.Context, secure *redistls.Client) error {
+	ctx, cancel := context.WithTimeout(ctx, sourceDialTimeout)
+	defer cancel()
+	network := "tcp"
+	if s.scheme == "unix" {
+		network = "unix"
 	}
+	conn, err := new(net.Dialer).DialContext(ctx, network, s.address)
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = fmt.Errorf("redis at %s does not answer: %w", s.address, err)
+		return fmt.Errorf("redis at %s does not answer: %w", s.address, err)
 	}
-	return err
+	if err != nil || secure == nil {
+		s.conn = conn
+		return err
+	}
+	if s.conn, err = secure.Handshake(ctx, conn); err != nil {
+		_ = conn.Close()
+		return s.failed(err)
+	}
+	return nil
 }
 
-func (s *Source) login(ctx context.Context, user, password string) error {
+// login makes the first exchange, which is also where a disagreement about TLS shows.
+func (s *Source) login(ctx context.Context, password string, secure *redistls.Client) error {
 	first := [][]string{{"SELECT", strconv.Itoa(s.database)}}
 	switch {
-	case user != "": // a user without a password accepts any
-		first = append([][]string{{"AUTH", user, password}}, first...)
+	case s.user != "": // a user without a password accepts any
+		first = append([][]string{{"AUTH", s.user, password}}, first...)
 	case password != "":
 		first = append([][]string{{"AUTH", password}}, first...)
 	}
 	replies, err := s.roundTrip(ctx, first...)
+	switch {
+	case err == nil || ctx.Err() != nil:
+	case secure != nil:
+		return secure.Explain(err)
+	case s.scheme == "redis":
+		return fmt.Errorf("%w; if this port has TLS, write rediss:// instead of redis://", err)
+	}
 	for _, r := range replies {
 		err = cmp.Or(err, r.err)
 	}

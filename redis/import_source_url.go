@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/sessnode/sessnode/internal/redistls"
 )
 
 // sourceURL is the parsed URL of a [Source].
@@ -21,6 +23,7 @@ type sourceURL struct {
 	clusterNode    bool     // clusterNode means that the caller knows that the server has only a part of the keys.
 	sameAs         []string // sameAs lists the addresses that the same Redis had in earlier imports.
 	sameAsNone     bool     // sameAsNone means that all other earlier imports were from another Redis.
+	tls            redistls.Options
 }
 
 // errNoURL quotes nothing, because part of a password may appear anywhere in a malformed URL.
@@ -57,6 +60,9 @@ func parseSourceURL(text string) (s sourceURL, err error) {
 			return s, err
 		}
 	}
+	if s.tls, err = redistls.Parse(u); err != nil {
+		return s, fmt.Errorf("redis: %w", err)
+	}
 	return s, nil
 }
 
@@ -83,7 +89,10 @@ func (s *sourceURL) setParameter(name string, values []string) (err error) {
 		s.sameAsNone = slices.Contains(values, "none")
 		s.sameAs = slices.DeleteFunc(values, func(v string) bool { return v == "none" })
 	default:
-		return fmt.Errorf("redis: the URL has the unknown parameter %q: remove it; the parameters are db, cluster and same-as", name)
+		if !slices.Contains(redistls.Parameters, name) {
+			return fmt.Errorf("redis: the URL has the unknown parameter %q: remove it; the parameters are db, cluster, same-as, and for TLS %s",
+				name, strings.Join(redistls.Parameters, ", "))
+		}
 	}
 	return nil
 }

@@ -130,6 +130,7 @@ func TestImportFromRedis(t *testing.T) {
 		"address":  importOtherAddress,
 		"failover": importAfterFailover,
 		"another":  importAnotherRedis,
+		"TLS":      importOverTLS,
 		"063ccd0":  importAfterRelease,
 	} {
 		t.Run(name, func(t *testing.T) {

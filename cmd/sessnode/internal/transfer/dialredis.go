@@ -7,6 +7,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
+	"github.com/sessnode/sessnode/internal/redistls"
 	"github.com/sessnode/sessnode/redis"
 )
 
@@ -17,6 +18,9 @@ func (s RedisSource) dial(ctx context.Context, std *display.Streams, givenAs str
 		if password, err = secret.ReadFile("password file", s.PasswordFile); err != nil {
 			return nil, err
 		}
+	}
+	if warning := redistls.Warning(s.URL); warning != "" {
+		fmt.Fprintf(std.Err, "WARNING: %s\n", warning)
 	}
 	dialed := std.Waiting("connecting to the Redis server of " + givenAs)
 	from, err = redis.DialSource(ctx, s.URL, password)
