@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/libraries"
 	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/redact"
 	"github.com/sessnode/sessnode/replica"
@@ -66,9 +67,6 @@ const (
 	gluedTokenBytesMin = 40 // gluedTokenBytesMin is the shortest token that may follow any prefix without a separator.
 )
 
-// sessionPrefixes are those of libraries whose ids the application may choose, and so may be short.
-var sessionPrefixes = []string{"sess:", "PHPREDIS_SESSION:"}
-
 // endsWithToken reports whether a key is a prefix and a token. The shorter the token, the more is asked of the prefix, so that a
 // number or a word is not taken for a cookie.
 func endsWithToken(key, token string) bool {
@@ -77,12 +75,10 @@ func endsWithToken(key, token string) bool {
 	case !ok || token == "":
 		return false
 	case len(token) < redact.TokenBytesMin:
-		return slices.Contains(sessionPrefixes, prefix)
+		return libraries.IsSessionPrefix(prefix)
 	case prefix == "":
 		return len(token) >= bareTokenBytesMin
 	}
-	last := prefix[len(prefix)-1]
-	isAlphanumeric := '0' <= last && last <= '9' || 'a' <= last && last <= 'z' || 'A' <= last && last <= 'Z'
-	return !isAlphanumeric || len(token) >= gluedTokenBytesMin ||
-		slices.ContainsFunc(redact.GluedPrefixes, func(glued string) bool { return strings.HasSuffix(prefix, glued) })
+	return !libraries.IsGlued(prefix) || len(token) >= gluedTokenBytesMin ||
+		slices.ContainsFunc(libraries.GluedPrefixes, func(glued string) bool { return strings.HasSuffix(prefix, glued) })
 }

@@ -3,6 +3,8 @@ package redact
 import (
 	"strings"
 	"unicode/utf8"
+
+	"github.com/sessnode/sessnode/internal/libraries"
 )
 
 // Ellipsis stands for what is hidden.
@@ -66,12 +68,9 @@ func isWords(text string) bool {
 
 func isSeparator(c rune) bool { return c == '_' || c == '-' || c == '.' || c == '/' }
 
-// GluedPrefixes are the key prefixes that end without a separator: Django's two, and Symfony's.
-var GluedPrefixes = []string{"django.contrib.sessions.cached_db", "django.contrib.sessions.cache", "sf_s"}
-
 // labelLen returns the length of the words before the random end of a part, as in "laravel_cache_".
 func labelLen(part string) (n int) {
-	for _, prefix := range GluedPrefixes {
+	for _, prefix := range libraries.GluedPrefixes {
 		if strings.HasPrefix(part, prefix) {
 			return len(prefix)
 		}

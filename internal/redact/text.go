@@ -37,7 +37,7 @@ var secretForms = []*regexp.Regexp{
 	// redis-cli takes a user without a password for the password.
 	regexp.MustCompile(`(?i)(rediss?://)[^\s:/@]+(@)`),
 	// A parameter of a URL, of a connection string of PostgreSQL, or of the save path of phpredis.
-	regexp.MustCompile(`(?i)((?:\b|ssl)password ?= ?|[?&]auth(?:\[\w*\])?=)(?:'(?:[^'\\]|\\.)*'|[^\s&]*[^\s&":,])`),
+	regexp.MustCompile(`(?i)((?:\b|ssl_?)password ?= ?|[?&]auth(?:\[\w*\])?=)(?:'(?:[^'\\]|\\.)*'|[^\s&]*[^\s&":,])`),
 	// A key of sessnode.
 	regexp.MustCompile(`(?i)(sessnode-(?:cluster|client|app)-)[a-z0-9-]{32,}`),
 }

@@ -41,6 +41,7 @@ func TestSecrets(t *testing.T) {
 		`invalid "postgres://u:two words@h/d" for -x`:    `invalid "postgres://u:…@h/d" for -x`,
 		"tcp://h:6379?auth=hunter2&database=1":           "tcp://h:6379?auth=…&database=1",
 		"tcp://h?auth[]=ann&auth[]=hunter2":              "tcp://h?auth[]=…&auth[]=…",
+		"rediss://h?ssl_password=hunter2":                "rediss://h?ssl_password=…",
 		"rediss://hunter2@h":                             "rediss://…@h",
 		"unix:///s?password=hunter2&db=1":                "unix:///s?password=…&db=1",
 		`-archive host=h password='a \' b' user=u: no`:   "-archive host=h password=… user=u: no",

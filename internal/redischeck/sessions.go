@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	table "github.com/sessnode/sessnode/internal/libraries"
 	"github.com/sessnode/sessnode/internal/redact"
 )
 
@@ -119,7 +120,7 @@ func splitKey(key string) (prefix, id string) {
 		prefix += part + ":"
 	}
 	id = parts[len(parts)-1]
-	for _, glued := range redact.GluedPrefixes {
+	for _, glued := range table.GluedPrefixes {
 		if rest, ok := strings.CutPrefix(id, glued); ok {
 			return prefix + glued, rest
 		}

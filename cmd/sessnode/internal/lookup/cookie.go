@@ -3,13 +3,12 @@ package lookup
 import (
 	"bytes"
 	"crypto/sha256"
-	"encoding/base64"
-	"encoding/hex"
 	"net/url"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/sessnode/sessnode/internal/libraries"
 	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/redact"
 	"github.com/sessnode/sessnode/replica"
@@ -28,7 +27,8 @@ type cookie struct {
 	hashed []string // the ids that the adapters for scs and fiber would make of the tokens
 	tokens []string // what a Redis key may end with
 
-	encrypted []laravelCookie
+	encrypted  []*libraries.LaravelPayload
+	unreadable bool // unreadable means that the cookie is encrypted in another way than Laravel's.
 }
 
 // cluesOf reads an id, a key, a name from a list, a cookie's value, NAME=VALUE, or a whole header.
@@ -76,10 +76,6 @@ var (
 	header = regexp.MustCompile(`(?im)^((set-)?cookie:\s*|(authorization:\s*)?bearer\s+)`)
 	// separator matches what stands between cookies, also in a header that has several lines or was joined from them.
 	separator = regexp.MustCompile(`[;\n]|,\s`)
-	// token matches the session ids of all libraries, with a route or a signature after a dot.
-	token = regexp.MustCompile(`^([-\w,]{16,256})(\.|$)`)
-	// gorillaID matches the id of redistore within its gob encoding.
-	gorillaID = regexp.MustCompile(`[A-Z2-7]{52}$`)
 )
 
 func unquote(text string) string {
@@ -98,56 +94,35 @@ func (c *cookie) addValue(value string) {
 	if decoded, err := url.PathUnescape(value); err == nil { // Express, PHP and Laravel encode it
 		value = unquote(decoded)
 	}
-	if signed, ok := strings.CutPrefix(value, "s:"); ok { // express-session: s:ID.SIGNATURE
-		if dot := strings.LastIndexByte(signed, '.'); dot > 0 {
-			signed = signed[:dot]
-		}
-		add(&c.tokens, signed)
-		return
+	reading := libraries.ReadCookie(value)
+	for _, ending := range reading.Endings {
+		add(&c.tokens, ending)
 	}
+	if reading.Laravel != nil {
+		c.encrypted = append(c.encrypted, reading.Laravel)
+	}
+	c.unreadable = c.unreadable || reading.Unreadable
 	c.addID(value)
-	decoded, ok := decodeBase64(value)
-	if !ok {
-		return
-	}
-	c.addID(string(decoded)) // Spring Session
-	if sealed, ok := parseLaravel(decoded); ok {
-		c.encrypted = append(c.encrypted, sealed)
-	}
-	if parts := bytes.SplitN(decoded, []byte("|"), 3); len(parts) == 3 { // gorilla's securecookie: DATE|VALUE|MAC
-		gob, _ := decodeBase64(string(parts[1])) // an encrypted value has no id to find
-		add(&c.tokens, string(gorillaID.Find(gob)))
-	}
+	c.addID(string(libraries.DecodeBase64(value))) // our repository for Spring Session
 }
 
-// addID adds the readings of a library's session id, which may be followed by a dot and a jvmRoute or a signature.
+// addID adds the readings of a text as an id of our own clients, which may be followed by a dot and a jvmRoute or a signature.
 func (c *cookie) addID(id string) {
 	if len(id) >= model.IDLen && replica.WellFormedID(id[:model.IDLen]) && (len(id) == model.IDLen || id[model.IDLen] == '.') {
 		add(&c.ids, id[:model.IDLen])
 		return
 	}
-	m := token.FindStringSubmatch(id)
-	if m == nil {
+	plain := libraries.PlainID(id)
+	if plain == "" {
 		return
 	}
-	plain := m[1]
 	if dotted := plain[:model.TagLen] + "." + plain[model.TagLen:]; replica.WellFormedID(dotted) { // our Tomcat manager leaves the dot out
 		add(&c.ids, dotted)
 	}
-	add(&c.tokens, id) // Redisson's keys have the route
-	add(&c.tokens, plain)
 	sum := sha256.Sum256([]byte(plain))
-	add(&c.tokens, "2::"+hex.EncodeToString(sum[:])) // Rack::Session::SessionId#private_id
 	if adapted, err := replica.NewID(bytes.NewReader(sum[:])); err == nil {
 		add(&c.hashed, adapted)
 	}
-}
-
-// decodeBase64 accepts both alphabets, with or without padding.
-func decodeBase64(text string) ([]byte, bool) {
-	text = strings.NewReplacer("-", "+", "_", "/").Replace(strings.TrimRight(text, "="))
-	decoded, err := base64.RawStdEncoding.DecodeString(text)
-	return decoded, err == nil
 }
 
 // add adds a reading to a list, unless it is empty or there already.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/internal/directory"
+	"github.com/sessnode/sessnode/internal/libraries"
 	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/redis"
 	"github.com/sessnode/sessnode/replica"
@@ -27,7 +28,7 @@ func (f *Finder) End(ctx context.Context, m Match) (copies int, err error) {
 
 // Survivor returns an error if a session has a copy outside the cluster that keeps its user logged in.
 func Survivor(m Match) error {
-	if strings.Contains(m.RedisKey, "django.contrib.sessions.cached_db") {
+	if strings.Contains(m.RedisKey, libraries.CachedDBPrefix) {
 		return errors.New("the user stays logged in: Django's cached_db backend restores the session from its database; delete it in the " +
 			"table django_session, then repeat this command")
 	}

@@ -74,7 +74,8 @@ type Found struct {
 	// Unsearched says why other sessions may match too; nil if none can.
 	Unsearched error
 
-	isHeader bool // the text has several cookies, so that none of their sessions goes before the others
+	isHeader      bool // the text has several cookies, so that none of their sessions goes before the others
+	hasUnreadable bool // hasUnreadable means that a cookie is encrypted, so that its session could not be looked for.
 }
 
 // matchesMax bounds the sessions that a search loads.
@@ -93,6 +94,7 @@ func (f *Finder) Find(ctx context.Context, text string) (*Found, error) {
 	asked := f.literal(c)
 	found := &Found{Asked: asked[0], AlsoAsked: asked[1:], OnlyApp: f.App}
 	found.isHeader = len(c.cookies) > 1
+	found.hasUnreadable = slices.ContainsFunc(c.cookies, func(k *cookie) bool { return k.unreadable })
 	if found.Asked.RedisKey == "" && !found.isHeader { // the usual case needs only the session's primary
 		if err := f.load(ctx, found, []Match{found.Asked}); err != nil || len(found.Live) > 0 {
 			return found, err
@@ -312,6 +314,9 @@ func (r *Found) NotFound() error {
 	case r.Partial:
 		return exit.Explain(replica.ErrUnavailable, "no such session in %s on the members that answer, but one is unreachable and may hold it: "+
 			"see 'sessnode status'", where)
+	case r.hasUnreadable:
+		return fmt.Errorf("%w: a cookie in the text seems to be encrypted in a way that sessnode cannot open, so its session may be live: name the "+
+			"session's key, which ends with the id that the application sees", replica.ErrNotFound)
 	case r.OnlyApp != "":
 		return fmt.Errorf("%w: nothing in %s has this id, key or cookie; see -app for others", replica.ErrNotFound, where)
 	}

@@ -173,7 +173,7 @@ func FuzzClues(f *testing.F) {
 				}
 			}
 			for _, sealed := range k.encrypted {
-				sealed.open([]byte("a secret of thirty-two letters.."))
+				sealed.Open([]byte("a secret of thirty-two letters.."))
 			}
 		}
 	})

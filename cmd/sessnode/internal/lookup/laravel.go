@@ -1,13 +1,6 @@
 package lookup
 
 import (
-	"crypto/aes"
-	"crypto/cipher"
-	"crypto/hmac"
-	"crypto/sha256"
-	"encoding/base64"
-	"encoding/hex"
-	"encoding/json"
 	"io"
 	"os"
 	"regexp"
@@ -15,21 +8,11 @@ import (
 	"strings"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/internal/libraries"
 	"github.com/sessnode/sessnode/internal/usertext"
 )
 
-// laravelCookie is the payload of Illuminate\Encryption\Encrypter. MAC is hexadecimal, and the other fields are Base64.
-type laravelCookie struct{ IV, Value, MAC, Tag string }
-
-func parseLaravel(payload []byte) (c laravelCookie, ok bool) {
-	return c, json.Unmarshal(payload, &c) == nil && c.IV != "" && c.Value != ""
-}
-
-var (
-	appKeyLine = regexp.MustCompile(`(?m)^\s*(?:export\s+)?APP_KEY\s*=\s*("[^"]*"|'[^']*'|\S+)`)
-	// laravelPlaintext matches the id after the hash of the cookie's name, which releases before 6.18 leave out.
-	laravelPlaintext = regexp.MustCompile(`^(?:[0-9a-f]{40}\|)?([A-Za-z0-9]{40})$`)
-)
+var appKeyLine = regexp.MustCompile(`(?m)^\s*(?:export\s+)?APP_KEY\s*=\s*("[^"]*"|'[^']*'|\S+)`)
 
 // envBytesMax bounds what is read of a .env file.
 const envBytesMax = 1 << 20
@@ -49,12 +32,10 @@ func (c *clues) decrypt(envFile string) error {
 	hasID, hasUnopened := false, false
 	for _, k := range c.cookies {
 		for _, sealed := range k.encrypted {
-			plain := sealed.open(key)
-			hasUnopened = hasUnopened || plain == nil
-			if m := laravelPlaintext.FindSubmatch(plain); m != nil {
-				add(&k.tokens, string(m[1]))
-				hasID = true
-			}
+			id, opened := sealed.Open(key)
+			add(&k.tokens, id)
+			hasID = hasID || id != ""
+			hasUnopened = hasUnopened || !opened
 		}
 	}
 	switch {
@@ -82,36 +63,7 @@ func readAppKey(envFile string) ([]byte, error) {
 	}
 	key := unquote(string(m[1]))
 	if encoded, ok := strings.CutPrefix(key, "base64:"); ok {
-		decoded, _ := decodeBase64(encoded) // a damaged key opens nothing
-		return decoded, nil
+		return libraries.DecodeBase64(encoded), nil // a damaged key opens nothing
 	}
 	return []byte(key), nil
-}
-
-// open returns the plaintext, or nil if the key is wrong or the cookie is damaged. A cookie with a tag is in GCM mode, others in CBC mode.
-func (c *laravelCookie) open(key []byte) []byte {
-	decode := func(text string) []byte {
-		b, _ := base64.StdEncoding.DecodeString(text) // what is damaged fails the checks below
-		return b
-	}
-	iv, sealed := decode(c.IV), decode(c.Value)
-	block, err := aes.NewCipher(key)
-	if err != nil {
-		return nil
-	}
-	if c.Tag != "" {
-		gcm, err := cipher.NewGCM(block)
-		if err != nil || len(iv) != gcm.NonceSize() {
-			return nil
-		}
-		plain, _ := gcm.Open(nil, iv, append(sealed, decode(c.Tag)...), nil) // nil after an error
-		return plain
-	}
-	mac := hmac.New(sha256.New, key)
-	mac.Write([]byte(c.IV + c.Value))
-	if hex.EncodeToString(mac.Sum(nil)) != c.MAC || len(iv) != aes.BlockSize || len(sealed) == 0 || len(sealed)%aes.BlockSize != 0 {
-		return nil
-	}
-	cipher.NewCBCDecrypter(block, iv).CryptBlocks(sealed, sealed)
-	return sealed[:max(0, len(sealed)-int(sealed[len(sealed)-1]))]
 }

@@ -71,6 +71,9 @@ func describeEnd(v *replica.Session, isRedisKey bool) string {
 // WhyMissing returns the error for a search that has found no session, live or ended. It names the ways to end without a trace.
 func (f *Finder) WhyMissing(ctx context.Context, found *Found) error {
 	const forgotten = "a session that reached its lifetime or TTL is forgotten within 3 minutes"
+	if found.hasUnreadable {
+		return found.NotFound()
+	}
 	slots, err := f.slotsOf(ctx, found.Asked)
 	if err != nil {
 		return err
