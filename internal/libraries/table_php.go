@@ -41,4 +41,8 @@ var phpLibraries = []Library{{
 	Sessions: []string{"[0-9a-v]{32}"},
 	// SessionBackend::unpersist deletes the key but keeps the id, under which SessionBackend::persist saves the session again.
 	IDs: ReusedPerConnection, Cookie: PlainCookie, User: "metadata.userName",
+}, {
+	Name: "roundcube", Title: "Roundcube",
+	Sessions: []string{"[0-9a-v]{26}"},
+	IDs:      ReusedPerConnection, Cookie: PlainCookie,
 }}

@@ -25,6 +25,10 @@ var phpApplications = []*application{{
 	name: "mediawiki", title: "MediaWiki 1.39", library: "mediawiki",
 	dir: "php/mediawiki", command: "./start.sh",
 	prefixed: func(prefix string) string { return "mediawiki=" + prefix + "MWSession:" },
+}, {
+	name: "roundcube", title: "Roundcube 1.6", library: "roundcube",
+	dir: "php/roundcube", command: "RCUBE_CONFIG_PATH=/etc/roundcube ROUNDCUBE_CONFIG_DIR=$PWD ../serve.sh index.php",
+	prefixed: func(string) string { return "roundcube" },
 }}
 
 // Debian has one version of PHP and of Laravel, so the applications cannot show the keys of the others.

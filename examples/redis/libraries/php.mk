@@ -7,4 +7,4 @@ libraries-php:
 
 # With php-cgi and nginx-light, MediaWiki's dependencies do not install Apache.
 libraries-php-sites: libraries-php
-	.ci/debian-packages php-symfony-framework-bundle php-symfony-security-bundle php-cgi php-sqlite3 nginx-light mediawiki
+	.ci/debian-packages php-symfony-framework-bundle php-symfony-security-bundle php-cgi php-sqlite3 nginx-light mediawiki roundcube-core roundcube-sqlite3
