@@ -19,6 +19,9 @@ type Library struct {
 	// Others has the patterns for what follows the prefix in keys that are no sessions, although Sessions matches them.
 	Others []string
 
+	// MayHaveShortIDs means that applications often make ids of their own, so that commands take any text after Prefix for an id.
+	MayHaveShortIDs bool
+
 	IDs    IDs
 	Cookie Cookie
 	// User is the path to the user in a session, as in a user: rule. It is empty if the framework has no usual login.
@@ -26,6 +29,8 @@ type Library struct {
 	// DeletingLogout is the code that an application must add to its logout, if the framework's usual logout rewrites the session
 	// instead of deleting it. No store can protect such a logout.
 	DeletingLogout string
+	// Gap says when a slow request still undoes a logout, if that is so for a reason which no line in the application removes.
+	Gap string
 }
 
 // IDs says whether a library writes under the id of a deleted session again.

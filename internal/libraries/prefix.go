@@ -14,11 +14,9 @@ const CachedDBPrefix = "django.contrib.sessions.cached_db"
 // The longest comes first, because one may begin with another.
 var GluedPrefixes = gluedPrefixes(All)
 
-// IsSessionPrefix reports whether a text is the whole default prefix of a library, and ends with a separator. Whatever follows such a
-// prefix is taken for an id, because applications may choose their own, even short ones. A prefix with a wildcard does not count, since
-// it is one that the sessions share with the application's other keys.
+// IsSessionPrefix reports whether a text is the whole default prefix of a library whose ids may be short. Whatever follows it is an id.
 func IsSessionPrefix(text string) bool {
-	return text != "" && !IsGlued(text) && slices.ContainsFunc(All, func(l Library) bool { return l.Prefix == text })
+	return slices.ContainsFunc(All, func(l Library) bool { return l.MayHaveShortIDs && l.Prefix == text })
 }
 
 // IsGlued reports whether a prefix ends with a letter or digit, so that nothing shows where the id begins.

@@ -7,8 +7,8 @@ var nodeLibraries = []Library{{
 	// Passport's SessionManager.logOut deletes the session since version 0.6. Earlier versions only remove the user from it.
 	Name: "express", Title: "connect-redis with Express",
 	Prefix: "sess:", PrefixSetting: "`prefix` of `RedisStore`",
-	Sessions: []string{uidSafe, uuid},
-	IDs:      NeverReused, Cookie: ExpressCookie, User: "passport.user",
+	Sessions: []string{uidSafe, uuid}, MayHaveShortIDs: true,
+	IDs: NeverReused, Cookie: ExpressCookie, User: "passport.user",
 }, {
 	// Since version 11.2, Session.regenerate keeps the key and changes a generation in it, but never deletes the key to do so.
 	Name: "fastify", Title: "connect-redis with Fastify",

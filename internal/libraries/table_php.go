@@ -14,8 +14,8 @@ const (
 var phpLibraries = []Library{{
 	Name: "phpredis", Title: "phpredis",
 	Prefix: "PHPREDIS_SESSION:", PrefixSetting: "`prefix` in `session.save_path`",
-	Sessions: []string{phpID},
-	Locks:    []string{phpID + "_LOCK"},
+	Sessions: []string{phpID}, MayHaveShortIDs: true,
+	Locks: []string{phpID + "_LOCK"},
 	// session_start keeps the id in the cookie unless session.use_strict_mode is on.
 	IDs: ReusedPerConnection, Cookie: PlainCookie,
 }, {
@@ -42,7 +42,11 @@ var phpLibraries = []Library{{
 	// SessionBackend::unpersist deletes the key but keeps the id, under which SessionBackend::persist saves the session again.
 	IDs: ReusedPerConnection, Cookie: PlainCookie, User: "metadata.userName",
 }, {
+	// The logout saves the login form's token under the id that it has just deleted. After half a second, rcube_session::get_cache reads
+	// the key again before it saves, and merges its stale variables into that. So the late save looks like a request of the new session.
 	Name: "roundcube", Title: "Roundcube",
-	Sessions: []string{"[0-9a-v]{26}"},
-	IDs:      ReusedPerConnection, Cookie: PlainCookie,
+	PrefixSetting: "nowhere",
+	Sessions:      []string{"[0-9a-v]{26}"}, // This is the form under Debian's php.ini.
+	IDs:           ReusedPerConnection, Cookie: PlainCookie,
+	Gap: "a request that takes over half a second reads the session again, and can undo the logout",
 }}

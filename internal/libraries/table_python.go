@@ -6,11 +6,11 @@ const (
 )
 
 var pythonLibraries = []Library{{
-	// The cache backend's keys have the id right after the prefix. After a miss, SessionStore.load of cached_db copies the session from the
+	// The prefix of cached_db continues that of cache. After a miss, SessionStore.load of cached_db copies the session from the
 	// database under the same id. A logout has deleted that row too, and dropping any other such write only costs further queries.
 	Name: "django", Title: "Django",
 	Prefix: "*:django.contrib.sessions.cache", PrefixSetting: "`KEY_PREFIX` of the cache, which the star already covers",
-	Sessions: []string{djangoID, "_db" + djangoID},
+	Sessions: []string{djangoID, "d_db" + djangoID},
 	IDs:      NeverReused, Cookie: PlainCookie,
 }, {
 	// SessionStore.load means to forget the id after a miss, but waits for an exception that Django's decode does not raise.

@@ -21,7 +21,7 @@ type application struct {
 	command   string // for a shell in that directory; see startSites for the variables
 	servers   int
 	requests  int        // that a server answers at once
-	rules     string     // what docs/guide/redis-rules.md recommends for -redis-rules
+	library   string     // its name in -redis-sessions, or empty if the default rules must do
 	scenarios []scenario // they run side by side
 }
 

@@ -34,7 +34,7 @@ func startCluster(t *testing.T) *cluster {
 	nodes := testcluster.NewProcesses(t, localcluster.Config{
 		Binary: *sessnode,
 		Flags: []string{
-			"-lease", testenv.FailoverLease.String(), "-redis-rules", rules(),
+			"-lease", testenv.FailoverLease.String(), "-redis-sessions", libraries(),
 			"-settle", "1s", // so that a restarted node is soon a primary again
 		},
 	})
@@ -46,11 +46,11 @@ func startCluster(t *testing.T) *cluster {
 	return c
 }
 
-// rules returns the session rules of all applications.
-func rules() string {
+// libraries returns the value of -redis-sessions for all applications.
+func libraries() string {
 	var all []string
 	for _, a := range applications {
-		all = append(all, a.rules)
+		all = append(all, a.library)
 	}
 	return strings.Join(all, ",")
 }
@@ -61,7 +61,7 @@ func (c *cluster) startProxy(t *testing.T) (redis, admin string) {
 	addrs := freeAddrs(t, 2)
 	redis, admin = addrs[0], addrs[1]
 	p := &child.Process{Name: "proxy", Binary: *sessnode, Dir: testenv.LogDir(t), Args: []string{
-		"proxy", "-node", strings.Join(c.Nodes.Addrs(), ","), "-redis", redis, "-admin", admin, "-redis-rules", rules(),
+		"proxy", "-node", strings.Join(c.Nodes.Addrs(), ","), "-redis", redis, "-admin", admin, "-redis-sessions", libraries(),
 	}}
 	start(t, p, func() error { return responds("http://" + admin + "/readyz") })
 	return redis, admin

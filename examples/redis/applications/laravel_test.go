@@ -4,7 +4,7 @@ import "fmt"
 
 var laravel = &application{
 	name: "laravel", command: "php -S 127.0.0.1:$PORT index.php", servers: 3, requests: 1,
-	rules: "off=laravel_database_laravel_cache:[0-9a-f]{40},same-id=laravel_database_laravel_cache:[A-Za-z0-9]{40}",
+	library: "laravel",
 	scenarios: []scenario{{
 		name: "sessions and locks", lateWrite: logoutDuringCount,
 		visit: func(v *visitor) {

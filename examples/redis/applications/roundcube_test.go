@@ -7,7 +7,7 @@ import (
 
 var roundcube = &application{
 	name: "roundcube", command: "RCUBE_CONFIG_PATH=/etc/roundcube ROUNDCUBE_CONFIG_DIR=$PWD php -S 127.0.0.1:$PORT -t /var/lib/roundcube/public_html", servers: 2, requests: 1,
-	rules: "same-id=[0-9a-v]{26}",
+	library: "roundcube",
 	scenarios: []scenario{{
 		name: "sessions",
 		visit: func(v *visitor) {

@@ -3,6 +3,7 @@
 package libraries_test
 
 import (
+	"cmp"
 	"flag"
 	"regexp"
 	"slices"
@@ -14,7 +15,7 @@ import (
 
 var (
 	sessnode = flag.String("sessnode", "", "`file` of the command whose nodes keep the sessions; without it the libraries are not run")
-	only     = flag.String("only", "", "`regexp` of the names of the applications to run")
+	only     = flag.String("only", "", "`regexp` for the whole names of the applications to run")
 	rounds   = flag.Int("rounds", 4, "`number` of visitors who play each race at once")
 	update   = flag.Bool("update", false, "write the results into the manual")
 )
@@ -64,7 +65,7 @@ func TestLibraries(t *testing.T) {
 	if *sessnode == "" {
 		t.Skip("make libraries-test installs what this test needs, and runs it")
 	}
-	chosen, err := regexp.Compile(*only)
+	chosen, err := regexp.Compile("^(" + cmp.Or(*only, ".*") + ")$")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,7 +105,7 @@ func (a *application) test(t *testing.T) {
 		c := startCluster(t, setting)
 		s := startSite(t, a, c.redis, prefix)
 		s.checkOrdinaryUse(t, c)
-		if s.undoesLogouts(t, alone) {
+		if a.row().Gap == "" && s.undoesLogouts(t, alone) {
 			t.Errorf("with -redis-sessions %s, a slow request undid a logout", setting)
 		}
 	})

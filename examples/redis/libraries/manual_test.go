@@ -35,6 +35,9 @@ func checkManual(t *testing.T, a *application, r results) {
 	if line := a.row().DeletingLogout; line != "" {
 		advice = code(line) + " at the logout"
 	}
+	if gap := a.row().Gap; gap != "" {
+		advice = "Nothing helps: " + gap + "."
+	}
 	row := tableRow(a.title, code(a.library), verdict(r.onRedis), verdict(r.onSessnode), advice)
 	checkTable(t, resultsHeader, func(rows []string) []string { return withResult(t, rows, a, row) })
 }

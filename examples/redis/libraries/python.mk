@@ -1,4 +1,4 @@
-# The Flask application has few packages and a set of its own, so that `make libraries-test SETS=flask ONLY='^flask-session$'` is quick.
+# The Flask application has few packages and a set of its own, so that `make libraries-test SETS=flask ONLY=flask-session` is quick.
 LIBRARY_SETS += flask python
 
 PYTHON_LIBRARIES := bin/libraries/python

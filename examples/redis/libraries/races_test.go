@@ -27,6 +27,12 @@ type results struct{ onRedis, onSessnode map[race]bool }
 // checkPromises compares the results on sessnode with what the manual and `sessnode check` derive from the library's row.
 func (r results) checkPromises(t *testing.T, row *libraries.Library) {
 	t.Helper()
+	if row.Gap != "" {
+		if !r.onSessnode[alone] {
+			t.Errorf("the logout held, although the row says that %s", row.Gap)
+		}
+		return
+	}
 	if r.onSessnode[alone] {
 		t.Error("a slow request undid a logout")
 	}
