@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/sessnode/sessnode/internal/libraries"
 )
 
 // In Redis, a request that is in flight during a logout can save the session again. Dropping such writes is right for sessions but wrong
@@ -17,8 +19,9 @@ import (
 // All nodes of a cluster need the same rules.
 type Rules struct {
 	own    []*rule
-	named  []*rule // named has the rules of WithLibraries.
-	rest   []*rule // rest has the one rule of ParseRules that matches every key, if there is one. It hides the defaults.
+	named  []*rule         // named has the rules of WithLibraries.
+	uses   []libraries.Use // uses has the libraries of WithLibraries.
+	rest   []*rule         // rest has the one rule of ParseRules that matches every key, if there is one. It hides the defaults.
 	users  []*userRule
 	limits []*limitRule
 }

@@ -43,6 +43,6 @@ func (r Rules) WithLibraries(text string) (Rules, error) {
 			}
 		}
 	}
-	r.named = slices.Concat(exceptions, sessions)
+	r.named, r.uses = slices.Concat(exceptions, sessions), uses
 	return r, nil
 }
