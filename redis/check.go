@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sessnode/sessnode/internal/event"
 	"github.com/sessnode/sessnode/internal/redischeck"
 )
 
@@ -24,13 +25,30 @@ func (s *Source) Check(ctx context.Context, rules Rules, options redischeck.Opti
 	return redischeck.Run(ctx, source, redischeck.Target{
 		Command: supportOf, StoredBytes: importedBytes, Databases: databases, KeyEvents: keyEventsFlags + vacuousFlags,
 		HasType: func(kind string) bool { return readCommands[kind] != "" },
-		Rule: func(key string) (string, bool) {
-			if r := rules.of(key); r != nil {
-				return r.String(), r.protects()
-			}
-			return "", false
-		},
+		Rule:    rules.describe, Named: rules.uses, KindFor: kindFor,
+		ItemsMax: sourceListMax, KeyBytesMax: event.KeyLenMax,
 	}, options)
+}
+
+// describe is [redischeck.Target.Rule].
+func (r Rules) describe(key string) redischeck.Rule {
+	match := r.of(key)
+	if match == nil {
+		return redischeck.Rule{}
+	}
+	described := redischeck.Rule{Kind: match.kind, Pattern: match.pattern, Source: redischeck.FromRules}
+	switch {
+	case slices.Contains(defaultRules, match):
+		described.Source = redischeck.FromDefaults
+	case slices.Contains(r.named, match):
+		described.Source = redischeck.FromLibrary
+		for _, use := range slices.Backward(r.uses) { // The first library with the pattern wins.
+			if rest, ok := strings.CutPrefix(match.pattern, use.Prefix); ok && slices.Contains(use.Sessions, rest) {
+				described.Use = use
+			}
+		}
+	}
+	return described
 }
 
 func checkReplies(replies []sourceReply) []redischeck.Reply {

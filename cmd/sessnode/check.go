@@ -35,10 +35,10 @@ func checkCommand(std *display.Streams) *ffcli.Command {
 		ShortHelp:  "examine a running Redis, and report what can move to sessnode",
 		LongHelp: `The command reads the command statistics of a Redis server and samples the keys of all its databases. It writes nothing,
 and needs no sessnode cluster. It reports the commands, types, sizes and settings that will not work on sessnode, what
-probably uses them, which keys look like sessions, and the rule to set for those.
+probably uses them, which keys look like sessions, and the value of -redis-sessions that protects their logouts.
 
-The exit code is 0 if everything can move, 5 if something cannot, and 1 if something could not be checked. See
-docs/operations/migrating-from-redis.md.
+The exit code is 0 if everything can move, 5 if something cannot, and 1 if the command cannot tell, as with a key that is
+near the size limit. See docs/operations/migrating-from-redis.md.
 
 EXAMPLES
   sessnode check redis://10.0.0.9:6379

@@ -2,6 +2,8 @@ package main
 
 import (
 	"cmp"
+	"crypto/sha512"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"regexp"
@@ -26,29 +28,40 @@ func TestCheckJudgesRealRedis(t *testing.T) {
 		code            int
 		want            string
 	}{
-		{"SLOWLOG GET;CLIENT LIST;SAVE", "", exit.OK, `new-ids=sess:\S+ \(in effect\)(?s:.*)can move`},
+		{"SLOWLOG GET;CLIENT LIST;SAVE", "", exit.OK, `sess:\S+ .*\n.*Only a default rule(?s:.*)can move`},
 		{"BRPOP jobs 0.01", "", exit.Refused, `BRPOP \(calls: 1\), probably from Sidekiq`},
 		{"XGROUP CREATE s g $ MKSTREAM;DEL s", "", exit.Refused, `XGROUP`},
 		{"CLIENT TRACKING ON", "", exit.Refused, `client-side caching`},
 		{"SELECT 3;XADD events:" + checkedID + ":log * a 1;CONFIG RESETSTAT", "", exit.Refused, `events:\*:\* .*\n.*type stream`},
 		{"SELECT 17;SET k v", "", exit.Refused, `database 17`},
 		{"ZADD shop_database_queues:default:delayed 1 job", "", exit.Refused, `Laravel's queue`},
-		{"SETRANGE page:1 1048000 x", "", exit.OK, `without a TTL ends 90 days`},
+		{"RPUSH shop:queue:default job", "", exit.Refused, `no job queue`},
+		{"SET shop:bull:mails:id 7", "", exit.Refused, `BullMQ`},
+		{"SET celery-task-meta-1 done", "", exit.Refused, `Celery`},
+		{"SET queue:position:7 3 EX 600", "", exit.OK, `can move`},
+		{"RPUSH mails job;LPOP mails", "", exit.Failed, `LPOP .*\n.*job queues`},
+		{"SETRANGE page:1 700000 x", "", exit.OK, `without a TTL ends 90 days(?s:.*)beyond its limits`},
+		{"SETRANGE page:1 1048000 x", "", exit.Failed, `three quarters of the limit`},
+		{fillRedis(9000, "'HSET', 'cart:a', i, "+long), "", exit.Failed, `a hash has over three quarters`},
+		{fillRedis(9000, "'SADD', 'tag:a', "+long), "-limits session=64KiB", exit.Failed, `a set has over three quarters`},
+		{fillRedis(400_000, "'ZADD', 'rank:a', i, i"), "", exit.Failed, `three quarters of the 1048576 members`},
+		{"SET k v EX 7000000", "", exit.OK, `near 90 days(?s:.*)beyond its limits`},
+		{"SET " + strings.Repeat("k", 1000) + " v EX 600", "", exit.OK, `longer than 1024 bytes(?s:.*)beyond its limits`},
 		{"SETRANGE page:1 1048570 x", "", exit.Refused, `such as page:1\)\n.*larger than the limit`},
-		{"SETRANGE page:1 1048570 x", "-limits session=1500KiB", exit.OK, `can move`},
+		{"SETRANGE page:1 1048570 x", "-limits session=1500KiB", exit.OK, `would refuse nothing`},
 		{"SETRANGE page:1 3000000 x", "-limits session=4MiB", exit.Config, `^$`},
 		{`SETRANGE "\x1b[2J:\xff" 3000000 x`, "", exit.Refused, `"\\x1b\[2J:\\xff"`},
-		{fillRedis(30_000, "'SADD', 'tag:a', "+long), "", exit.OK, `can move`},
+		{fillRedis(30_000, "'SADD', 'tag:a', "+long), "", exit.OK, `would refuse nothing`},
 		{fillRedis(11_000, "'ZADD', 'tag:a', i, "+long), "-limits session=64KiB", exit.Refused, `a zset is larger`},
 		{fillRedis(12_000, "'RPUSH', 'log:a', "+long), "-limits session=64KiB", exit.Refused, `a list (is larger|of this size)`},
-		{fillRedis(1000, "'RPUSH', 'log:a', "+long), "", exit.OK, `can move`},
+		{fillRedis(1000, "'RPUSH', 'log:a', "+long), "", exit.OK, `would refuse nothing`},
 		{"SET k v EX 31536000", "", exit.OK, `cut to 90 days`},
 		{"CONFIG SET maxmemory 1gb maxmemory-policy allkeys-lru;" + deny + "-config", "", exit.Refused, `allkeys-lru`},
 		{"CONFIG SET maxmemory 1gb maxmemory-policy volatile-lru", "", exit.OK, `evicted nothing`},
 		{"CONFIG SET notify-keyspace-events KEA;UNSUBSCRIBE", "", exit.Refused, `notify-keyspace-events`},
 		{"UNSUBSCRIBE;" + deny + "-config", "", exit.Failed, `refuses CONFIG GET`},
 		{"CONFIG RESETSTAT", "", exit.Failed, `they were reset`},
-		{deny + "-@dangerous", "", exit.Failed, `INFO commandstats(?s:.*)INFO keyspace(?s:.*)new-ids=sess`},
+		{deny + "-@dangerous", "", exit.Failed, `INFO commandstats(?s:.*)INFO keyspace(?s:.*)default rule`},
 		{deny + "-scan", "", exit.Failed, `allow SELECT and SCAN`},
 		{deny + "resetkeys ~other:*", "", exit.Failed, `refuses TYPE`},
 		{deny + "-memory -client", "", exit.Failed, `-read-keys`},
@@ -73,21 +86,21 @@ func TestCheckProposesRules(t *testing.T) {
 	const uuid, sha = "abcdefab-1c2d-4e5f-8a9b-0c1d2e3f4a5b", "da39a3ee5e6b4b0d3255bfef95601890afd80709"
 	r := startRealRedis(t, t.TempDir(), "r")
 	for key, want := range map[string]string{
-		"my_app2_database_my_app2_cache:" + checkedID: "off=my_app2_database_my_app2_cache:[0-9a-f]{40},same-id=my_app2_database_my_app2_cache:[A-Za-z0-9]{40}",
-		"shop-database-shop-cache-" + checkedID:       "off=shop-database-shop-cache-[0-9a-f]{40},same-id=shop-database-shop-cache-[A-Za-z0-9]{40}",
-		"shop:sessions:" + uuid:                       "new-ids=shop:sessions:[-0-9a-f]{36}",
-		"shop:_session_id:2::" + sha:                  "new-ids=shop:_session_id:*::*",
+		"my_app2_database_my_app2_cache:" + checkedID: "off=my_app2_database_my_app2_cache:[0-9a-f]{40},same-id=my_app2_database_my_app2_cache:[^:]{40}",
+		"shop-database-shop-cache-" + checkedID:       "off=shop-database-shop-cache-[0-9a-f]{40},same-id=shop-database-shop-cache-[^:]{40}",
+		"shop:sessions:" + uuid:                       "pooled=shop:sessions:[^:]{36}",
+		"shop:_session_id:2::" + sha + sha[:24]:       "new-ids=shop:_session_id:*::[0-9a-f]{64}",
 		"sess:lock:" + checkedID[:32]:                 "",
-		"sess:shop:" + checkedID[:32]:                 "new-ids=sess:shop:[^:]{32}",
-		"sf_s" + sha:                                  "same-id=sf_s[^:]{40}",
-		"0123456789abcdefghijklmnop":                  "same-id=[0-9a-v]{26}",
+		"sess:shop:" + checkedID[:32]:                 "pooled=sess:shop:[^:]{32}",
+		"sf_s" + sha:                                  "same-id=sf_s[0-9a-f]{40}",
+		"0123456789abcdefghijklmnop":                  "same-id=[+-/=A-Za-z0-9_]{26}",
 		"MyShop:sess:word-" + checkedID:               "pooled=MyShop:sess:[^:]{45}",
 		"bücher:session_" + uuid:                      "pooled=bücher:session_[^:]{36}",
-		"it's:42:sid:" + checkedID:                    "pooled=*:*:sid:[^:]{40}",
+		"it's:42:sid:" + checkedID:                    "off=*:*:sid:[0-9a-f]{40},pooled=*:*:sid:[^:]{40}",
 		"shop-database-shop-cache-" + sha:             "",
 		"shop:sessions:expires:" + uuid:               "",
 		"shop:sess:" + checkedID + ".lock":            "",
-		"assess:" + checkedID:                         "",
+		"cache:" + checkedID:                          "",
 		"session:count":                               "",
 	} {
 		r.do("FLUSHALL", `SET "`+key+`" v EX 600`)
@@ -97,7 +110,7 @@ func TestCheckProposesRules(t *testing.T) {
 			if err := json.Unmarshal([]byte(out), &report); err != nil || !report.CanMove {
 				t.Fatalf("%s: %v\n%s%s", key, err, out, errOut)
 			}
-			for _, s := range report.Sessions {
+			for _, s := range append(report.Sessions, report.PossibleSessions...) {
 				missing, inEffect = s.Rule, s.InEffect
 			}
 			return missing, inEffect
@@ -108,6 +121,41 @@ func TestCheckProposesRules(t *testing.T) {
 			t.Errorf("%s: the rule %q does not protect it", key, got)
 		}
 	}
+}
+
+func TestCheckProposesLibraries(t *testing.T) {
+	r := startRealRedis(t, t.TempDir(), "r")
+	for _, c := range []struct {
+		prefix      string
+		randomBytes int
+		flags, want string
+	}{
+		{"myapp:", 24, "", `\nSESSIONS\n  myapp:\* \(keys: 50(?s:.*)nothing protects(?s:.*)-redis-sessions express=myapp: `},
+		{"myapp:", 24, "-redis-sessions express=myapp:", `You have named(?s:.*)is final`},
+		{"myapp:", 33, "-redis-sessions express=myapp:", `prefix of express=myapp:, (?s:.*)-redis-rules 'pooled=myapp:\[\^:\]\{44\}'`},
+		{"it's:7:sess:", 24, "", `-redis-sessions express=\\\*:\\\*:sess: `},
+		{"session:", 32, "", `Only a default rule(?s:.*)Which one(?s:.*)-redis-sessions flask-session .*\n.*\n.*NOT protected.*add this to your logout: \S+`},
+		{"session:", 32, "-redis-sessions flask-session-0.6", `only until somebody asks for the old key`},
+		{"reset:", 24, "", `No key looks like a session`},
+		{"page:", 15, "", `No key looks like a session`},
+	} {
+		commands, id := []string{"FLUSHALL"}, ""
+		for i := range 50 {
+			id = testID(i, c.randomBytes)
+			commands = append(commands, `SET "`+c.prefix+id+`" v EX 86400`)
+		}
+		r.do(commands...)
+		code, out, errOut := run(t, append(strings.Fields("check "+c.flags), r.url())...)
+		if code != exit.OK || !regexp.MustCompile(c.want).MatchString(out) || strings.Contains(out, id[:8]) || strings.Contains(out, "in effect") {
+			t.Errorf("%s with %q: exit code %d, want %s\n%s%s", c.prefix, c.flags, code, c.want, out, errOut)
+		}
+	}
+}
+
+// testID returns the i-th id of a library that encodes random bytes in Base64.
+func testID(i, randomBytes int) string {
+	sum := sha512.Sum512([]byte{byte(i)})
+	return base64.RawURLEncoding.EncodeToString(sum[:randomBytes])
 }
 
 // With this policy and factor, Redis counts each access to a key.

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/libraries"
 )
 
 // Source is the Redis server to examine.
@@ -39,11 +41,25 @@ type Target struct {
 	// StoredBytes returns how much of the session limit a key takes. items has a collection's elements as Redis lists them. For a string it
 	// is empty, and the result excludes the text. An error means that the key cannot be stored under any limit.
 	StoredBytes func(database int, key, kind string, items []string) (int, error)
-	// Rule returns the rule that applies to a key, or "", and whether that is a rule for sessions.
-	Rule      func(key string) (rule string, isSession bool)
-	Databases int
+	// Rule returns the rule that applies to a key, or the zero value.
+	Rule func(key string) Rule
+	// Named has the libraries of -redis-sessions, and KindFor the kind of rule that a library gets.
+	Named   []libraries.Use
+	KindFor map[libraries.IDs]string
+	// ItemsMax is the most members, values and scores that an import reads from one key.
+	ItemsMax int
+	// KeyBytesMax is the length of the longest key that an event can name.
+	KeyBytesMax int
+	Databases   int
 	// KeyEvents has the accepted flags of notify-keyspace-events.
 	KeyEvents string
+}
+
+// Rule is a session rule.
+type Rule struct {
+	Kind, Pattern string
+	Source        RuleSource
+	Use           libraries.Use // Use is the library whose sessions the rule matches, if Source is FromLibrary.
 }
 
 // Command says how sessnode treats a command.
@@ -78,14 +94,15 @@ type checker struct {
 	readBytes      int  // readBytes counts the values that were read to measure them.
 	keyFindings    map[keyTopic]*Finding
 	patterns       map[Level]int // patterns counts keyFindings by level.
-	sessions       map[string]*sessionGroup
+	sessions       sessions
 }
 
 // Run examines all databases of a server. It returns an error only if the connection fails or ctx ends.
 func Run(ctx context.Context, source Source, target Target, options Options) (*Report, error) {
 	c := &checker{Source: source, Options: options, target: target}
-	c.keyFindings, c.patterns, c.sessions = map[keyTopic]*Finding{}, map[Level]int{}, map[string]*sessionGroup{}
-	c.report = Report{Version: c.Info["redis_version"], UptimeSeconds: number(c.Info["uptime_in_seconds"]), Findings: []Finding{}, Sessions: []Sessions{}}
+	c.keyFindings, c.patterns, c.sessions = map[keyTopic]*Finding{}, map[Level]int{}, newSessions(target.Named)
+	c.report = Report{Version: c.Info["redis_version"], UptimeSeconds: number(c.Info["uptime_in_seconds"])}
+	c.report.Findings, c.report.Sessions, c.report.PossibleSessions = []Finding{}, []Sessions{}, []Sessions{}
 	for _, keys := range c.databases() {
 		c.report.Keys += keys
 	}

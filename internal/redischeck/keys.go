@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/libraries"
 	"github.com/sessnode/sessnode/internal/redact"
 	"github.com/sessnode/sessnode/internal/sleep"
 )
@@ -127,10 +128,11 @@ func (c *checker) checkBatch(ctx context.Context, database int, names []Reply) e
 		case k.kind == "none": // It has ended since SCAN.
 		case !c.target.HasType(k.kind):
 			c.note(k, Problem, "type", "sessnode has no keys of type "+k.kind+": keep them on Redis")
-		case k.kind != "string" && queueUsers.of(k.name) != "":
+		case queueOf(k) != "":
 			c.note(k, Problem, "queue", "sessnode is no job queue: keep the queue on Redis")
 		default:
 			c.checkTTL(k)
+			c.checkName(k)
 			c.countSession(k)
 			err = c.checkSize(ctx, k, usage)
 		}
@@ -146,12 +148,21 @@ func (c *checker) checkTTL(k key) {
 		c.note(k, Warning, "ttl", fmt.Sprintf("a key without a TTL ends %.4g days after its last write: keep lasting data on Redis, or raise -limits lifetime=", days))
 	case k.ttlMillis > c.LifetimeMax.Milliseconds():
 		c.note(k, Warning, "ttl", fmt.Sprintf("the TTL will be cut to %.4g days, unless you raise -limits lifetime=", days))
+	case k.ttlMillis > near(c.LifetimeMax.Milliseconds()):
+		c.note(k, Warning, "ttl", fmt.Sprintf("the TTL is near %.4g days, to which a longer one is cut: raise -limits lifetime= if new keys get more", days))
+	}
+}
+
+func (c *checker) checkName(k key) {
+	if len(k.name) > near(c.target.KeyBytesMax) {
+		c.note(k, Warning, TopicLimit, fmt.Sprintf("an event lacks the name of a key that is longer than %d bytes: shorten the keys if you use events",
+			c.target.KeyBytesMax))
 	}
 }
 
 // note counts a key in the finding for its pattern.
 func (c *checker) note(k key, level Level, topic, advice string) {
-	prefix, _ := splitKey(k.name)
+	prefix, _ := libraries.Split(k.name)
 	t := keyTopic{level, topic, advice, prefix + "*"}
 	if c.keyFindings[t] == nil && c.patterns[level] >= patternsMax {
 		t.pattern = "*"
@@ -160,7 +171,7 @@ func (c *checker) note(k key, level Level, topic, advice string) {
 		c.patterns[level]++
 		c.keyFindings[t] = &Finding{
 			Level: level, Topic: topic, Subject: t.pattern, Advice: advice, Example: redact.Key(k.name[:min(len(k.name), exampleBytesMax)]),
-			UsedBy: cmp.Or(queueUsers.of(k.name), keyUsers.of(k.name), typeUsers.of(k.kind)),
+			UsedBy: cmp.Or(queueOf(k), libraries.TitleOf(k.name), keyUsers.of(k.name), typeUsers.of(k.kind)),
 		}
 	}
 	c.keyFindings[t].Keys++

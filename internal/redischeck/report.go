@@ -8,7 +8,9 @@ import (
 // Report is the result of a check.
 type Report struct {
 	// CanMove means that there is no finding of the level Problem or Unknown.
-	CanMove       bool   `json:"can_move"`
+	CanMove bool `json:"can_move"`
+	// NearLimits means that there is a finding of the topic limit or ttl, so not everything moves unchanged even if CanMove is true.
+	NearLimits    bool   `json:"near_limits"`
 	Version       string `json:"version"`
 	UptimeSeconds int64  `json:"uptime_seconds"`
 	Keys          int64  `json:"keys"`
@@ -17,6 +19,8 @@ type Report struct {
 	KeysTouched int        `json:"keys_touched"`
 	Findings    []Finding  `json:"findings"`
 	Sessions    []Sessions `json:"sessions"`
+	// PossibleSessions have ids like those of a library, but may as well be tokens or the entries of a cache.
+	PossibleSessions []Sessions `json:"possible_sessions"`
 }
 
 // Level says what a finding means for the move.
@@ -25,14 +29,17 @@ type Level string
 // The levels of findings.
 const (
 	Problem Level = "problem" // Problem means that something will not work.
-	Unknown Level = "unknown" // Unknown means that something could not be checked.
+	Unknown Level = "unknown" // Unknown means that something could not be checked, or may not work.
 	Warning Level = "warning" // Warning means that something differs in a way that most applications do not notice.
 )
+
+// TopicLimit is the topic of keys that are near a limit.
+const TopicLimit = "limit"
 
 // Finding is one difference between the server and sessnode, or one gap in the check.
 type Finding struct {
 	Level Level `json:"level"`
-	// Topic is command, type, size, ttl, queue, database, eviction, setting or sample.
+	// Topic is command, type, size, limit, ttl, queue, database, eviction, setting or sample.
 	Topic string `json:"topic"`
 	// Subject is a command, a setting or a pattern of keys.
 	Subject string `json:"subject"`
@@ -53,6 +60,42 @@ type Sessions struct {
 	Rule      string `json:"rule"`
 	// InEffect means that Rule is a default or was given, and need not be added.
 	InEffect bool `json:"rule_in_effect"`
+	// RuleSource says where Rule comes from, if it is in effect.
+	RuleSource RuleSource `json:"rule_source,omitempty"`
+	// Protection says what Rule does.
+	Protection string `json:"protection"`
+	// Candidates has the libraries that may have written the keys. Naming the right one is better than adding Rule.
+	Candidates []Candidate `json:"candidates"`
+	// NamedLibrary is the item of -redis-sessions whose prefix the keys have, although it does not match their ids.
+	NamedLibrary string `json:"named_library,omitempty"`
+	// Unlisted is for a library that is none of the candidates. It is nil if Rule is in effect.
+	Unlisted *Proposal `json:"for_unlisted_library,omitempty"`
+}
+
+// Proposal is a rule, and what it does.
+type Proposal struct {
+	Rule       string `json:"rule"`
+	Protection string `json:"protection"`
+}
+
+// RuleSource says where a rule comes from.
+type RuleSource string
+
+// The sources of rules.
+const (
+	FromDefaults RuleSource = "default"
+	FromLibrary  RuleSource = "redis-sessions"
+	FromRules    RuleSource = "redis-rules"
+)
+
+// Candidate is a library that may have written some keys.
+type Candidate struct {
+	Library string `json:"library"`
+	// Setting is the item for -redis-sessions, without quotes.
+	Setting    string `json:"setting"`
+	Protection string `json:"protection"`
+	// DeletingLogout is the code that the application must add, because the library's usual logout cannot be protected.
+	DeletingLogout string `json:"deleting_logout,omitempty"`
 }
 
 // Count returns the number of findings of a level.
@@ -67,6 +110,7 @@ func (r *Report) Count(level Level) (count int) {
 
 func (r *Report) conclude() {
 	r.CanMove = r.Count(Problem)+r.Count(Unknown) == 0
+	r.NearLimits = slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Topic == TopicLimit || f.Topic == "ttl" })
 	slices.SortFunc(r.Findings, func(a, b Finding) int {
 		return cmp.Or(cmp.Compare(a.Level, b.Level), cmp.Compare(a.Topic, b.Topic), cmp.Compare(b.Calls, a.Calls), cmp.Compare(b.Keys, a.Keys),
 			cmp.Compare(a.Subject, b.Subject), cmp.Compare(a.Advice, b.Advice))

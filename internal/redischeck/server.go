@@ -22,6 +22,11 @@ func (c *checker) checkCommands(stats string) {
 		hasAny, hasWrites = true, hasWrites || command.Writes
 		c.hasSubscribers = c.hasSubscribers || strings.HasSuffix(name, "subscribe")
 		switch {
+		case command.Supported && queueCommands.MatchString(name):
+			c.report.Findings = append(c.report.Findings, Finding{
+				Level: Unknown, Topic: "queue", Subject: shown, Calls: calls,
+				Advice: "this command works, but mostly serves job queues, whose keys vanish while they are empty: if it does here, keep the queue on Redis",
+			})
 		case command.Supported || command.IsProbe:
 		case operatorCommands.MatchString(name):
 			ofOperators = append(ofOperators, shown)

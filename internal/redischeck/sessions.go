@@ -3,148 +3,124 @@ package redischeck
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+	"time"
 
-	table "github.com/sessnode/sessnode/internal/libraries"
-	"github.com/sessnode/sessnode/internal/redact"
+	"github.com/sessnode/sessnode/internal/libraries"
 )
 
-// libraries has the forms of session keys that no default rule covers. In a rule, PREFIX stands for the prefix of the keys, and ID for a
-// pattern of their ids. A form without a rule is no session. The first match counts.
-var libraries = []struct {
-	form       *regexp.Regexp
-	name, rule string
-}{
-	{regexp.MustCompile(`(?i:[_:.-]lock$|:locks?:)|:sessions:(expir|index:)|redisson:tomcat`), "", ""},
-	{regexp.MustCompile(`:sessions:` + uuid + `$`), "Spring Session", "new-ids=PREFIX[-0-9a-f]{36}"},
-	{regexp.MustCompile(`_session_id:`), "Rails", "new-ids=PREFIX*"},
-	{regexp.MustCompile(`^sess:.+:[\w-]{32}$`), "connect-redis", "new-ids=PREFIXID"},
-	{regexp.MustCompile(`ci_session:`), "CodeIgniter", "same-id=PREFIXID"},
-	{regexp.MustCompile(`(^|:)sf_s[\w,-]{22,}$`), "Symfony", "same-id=PREFIXID"},
-	{regexp.MustCompile(`PHPREDIS_SESSION:|^sess_[\w,-]{22,}$|^[0-9a-v]{26}$`), "PHP", "same-id=PREFIXID"},
-	{regexp.MustCompile(laravelPrefix + `[0-9a-f]{40}$`), "", ""}, // These are the counters of the throttle middleware.
-	{regexp.MustCompile(laravelPrefix + `[A-Za-z0-9]{40}$`), "Laravel", "off=PREFIX[0-9a-f]{40},same-id=PREFIX[A-Za-z0-9]{40}"},
-	{regexp.MustCompile(`(?i)((^|[^a-z])(sess|sid)|sessions?)([_-]?id)?[:_.-]+(2::)?[\w,.=+/-]{16,}$`), "", "pooled=PREFIXID"},
-}
+// shapesMax bounds the shapes of keys that are judged, of which the report shows the patternsMax most frequent.
+const shapesMax = 1000
 
+// The kinds of rule that the check proposes for a library that it does not know.
 const (
-	uuid          = `[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`
-	laravelPrefix = `(laravel|[_-]database|[_-]cache)([\w:-]*)[_:-]`
+	safeKind   = "pooled" // safeKind lets every library log its users in.
+	strictKind = "final"
 )
 
-// sessionGroup counts the sessions that need the same rule.
-type sessionGroup struct {
-	Sessions
-	idBytes int // idBytes is the length of all ids, or 0 if they differ.
+// protectionOfKind says what each kind of rule for sessions does.
+var protectionOfKind = map[string]string{
+	strictKind: "A logout that deletes the session is final.",
+	"new-ids": "A logout that deletes the session holds until somebody asks for the old key. After that, it holds only against connections " +
+		"that had read the session.",
+	"same-id": "A logout that deletes the session holds against requests that had read it, if each request has its own connection.",
+	safeKind:  "A logout that deletes the session holds only until somebody asks for the old key, as a second browser tab does.",
 }
 
-// countSession counts a key if it looks like a session. Only names are judged, because reading a value would reset its idle time.
+// sessions collects the keys that may be sessions. Only names, types and TTLs are judged, because reading a value would reset its idle time.
+type sessions struct {
+	unprotected *libraries.Survey
+	protected   map[Rule]*libraries.Group
+	databases   map[*libraries.Group][]int
+}
+
+func newSessions(named []libraries.Use) sessions {
+	return sessions{libraries.NewSurvey(named, shapesMax), map[Rule]*libraries.Group{}, map[*libraries.Group][]int{}}
+}
+
+// countSession counts a key if it may be a session.
 func (c *checker) countSession(k key) {
-	rule, inEffect := c.target.Rule(k.name)
-	if k.kind != "string" && k.kind != "hash" || rule != "" && !inEffect {
+	if k.kind != "string" && k.kind != "hash" {
 		return
 	}
-	var library, id string
-	_, pattern, _ := strings.Cut(rule, "=")
-	if !inEffect {
-		if library, rule = libraryOf(k.name); rule == "" {
-			return
-		}
-		pattern, id = splitKey(k.name)
-		if pattern += "*"; library == "" && strings.Trim(pattern, "*:") == "" {
-			return // The rule would match all keys of this length.
-		}
+	var g *libraries.Group
+	switch rule := c.target.Rule(k.name); {
+	case rule == Rule{}:
+		g = c.sessions.unprotected.Add(k.name, time.Duration(max(k.ttlMillis, 0))*time.Millisecond)
+	case protectionOfKind[rule.Kind] != "":
+		g = cmp.Or(c.sessions.protected[rule], new(libraries.Group))
+		c.sessions.protected[rule] = g
+		g.Add(k.name)
 	}
-	g := c.sessions[pattern+" "+rule]
-	if g == nil && len(c.sessions) == patternsMax {
-		c.note(key{}, Warning, "sample", "further keys look like sessions, under too many prefixes to list")
-		return
-	}
-	if g == nil {
-		g = &sessionGroup{Sessions{Pattern: pattern, Library: cmp.Or(library, keyUsers.of(k.name)), Rule: rule, InEffect: inEffect}, len(id)}
-		c.sessions[pattern+" "+rule] = g
-	}
-	if g.Keys++; g.idBytes != len(id) {
-		g.idBytes = 0
-	}
-	if i, found := slices.BinarySearch(g.Databases, k.database); !found {
-		g.Databases = slices.Insert(g.Databases, i, k.database)
+	if i, found := slices.BinarySearch(c.sessions.databases[g], k.database); g != nil && !found {
+		c.sessions.databases[g] = slices.Insert(c.sessions.databases[g], i, k.database)
 	}
 }
 
-func libraryOf(key string) (name, rule string) {
-	for _, l := range libraries {
-		if len(key) <= exampleBytesMax && l.form.MatchString(key) {
-			return l.name, l.rule
-		}
-	}
-	return "", ""
-}
-
-// reportSessions completes the rules. They name the length of the ids if they can, so that they match no other keys with the same prefix.
 func (c *checker) reportSessions() {
-	for _, g := range c.sessions {
-		prefix, id := strings.TrimSuffix(g.Pattern, "*"), "*"
-		if prefix == "" {
-			id = fmt.Sprintf("[0-9a-v]{%d}", g.idBytes) // Only PHP's ids are recognized without a prefix.
-		} else if g.idBytes > 0 {
-			id = fmt.Sprintf("[^:]{%d}", g.idBytes)
+	for rule, g := range c.sessions.protected {
+		c.report.Sessions = append(c.report.Sessions, c.describeProtected(rule, g))
+	}
+	isCut := c.sessions.unprotected.IsCut()
+	for _, g := range c.sessions.unprotected.Groups() {
+		switch confidence := g.Confidence(); {
+		case confidence == libraries.Likely && len(c.report.Sessions) >= patternsMax:
+			isCut = true
+		case confidence == libraries.Likely:
+			c.report.Sessions = append(c.report.Sessions, c.describeUnprotected(g))
+		case confidence == libraries.Possible && len(c.report.PossibleSessions) < patternsMax:
+			c.report.PossibleSessions = append(c.report.PossibleSessions, c.describeUnprotected(g))
 		}
-		if !g.InEffect {
-			g.Rule = strings.NewReplacer("PREFIX", prefix, "ID", id).Replace(g.Rule)
-		}
-		c.report.Sessions = append(c.report.Sessions, g.Sessions)
+	}
+	if isCut {
+		c.add(Warning, "sample", "*", "further keys look like sessions, under too many prefixes to list")
 	}
 }
 
-var (
-	// word matches a word in lower case, upper case or camel case, which may end in a small number.
-	word = regexp.MustCompile(`^(\p{Lu}?[\p{Ll}\p{Lo}]*(\p{Lu}\p{Ll}{2,})*|\p{Lu}+)\d{0,3}$`)
-	// labelEnd matches the end of a label that is glued to an id. An id rarely begins like that.
-	labelEnd   = regexp.MustCompile(`(\pL\p{Ll}{3}|\p{Lu}{4}|sid|_id)\d?[_.-]$`)
-	endsInUUID = regexp.MustCompile(uuid + `$`)
-	// namesSessions matches a prefix after which the id begins at once.
-	namesSessions = regexp.MustCompile(`(?i)(sess|sid|sessions?)[:_.-]$`)
-)
-
-// splitKey returns a pattern for the beginning of a key, and the rest. The pattern has only words, and a star for any other part between
-// two colons, so it contains no id and nothing that a shell or a rule would misread.
-func splitKey(key string) (prefix, id string) {
-	parts := strings.Split(key[:min(len(key), exampleBytesMax)], ":")
-	for _, part := range parts[:len(parts)-1] {
-		if part != "" && (!isLabel(part) || strings.Trim(part, "0123456789") == "") {
-			part = "*"
-		}
-		prefix += part + ":"
+func (c *checker) describeProtected(rule Rule, g *libraries.Group) Sessions {
+	s := c.describe(g, g.Candidates())
+	if rule.Use.Library != nil {
+		s = c.describe(g, []libraries.Use{rule.Use})
 	}
-	id = parts[len(parts)-1]
-	for _, glued := range table.GluedPrefixes {
-		if rest, ok := strings.CutPrefix(id, glued); ok {
-			return prefix + glued, rest
-		}
-	}
-	idBytesMin, end := redact.TokenBytesMin, 0
-	if endsInUUID.MatchString(id) {
-		idBytesMin = 36
-	}
-	for i := 1; i <= len(id)-idBytesMin; i++ {
-		if isSeparator(rune(id[i-1])) && !namesSessions.MatchString(prefix+id[:end]) && labelEnd.MatchString(id[:i]) && isLabel(id[:i]) {
-			end = i
-		}
-	}
-	return prefix + id[:end], id[end:]
+	s.Pattern, s.Rule, s.InEffect = rule.Pattern, rule.Kind+"="+rule.Pattern, true
+	s.RuleSource, s.Protection = rule.Source, protectionOfKind[rule.Kind]
+	return s
 }
 
-// isLabel reports whether a text consists of words that are too short to be ids.
-func isLabel(text string) bool {
-	for w := range strings.FieldsFuncSeq(text, isSeparator) {
-		if len(w) >= redact.TokenBytesMin || !word.MatchString(w) {
-			return false
-		}
+func (c *checker) describeUnprotected(g *libraries.Group) Sessions {
+	candidates := g.Candidates()
+	s := c.describe(g, candidates)
+	s.Pattern = g.Prefix + "*" + g.Suffix
+	s.Rule, s.Protection = safeKind+"="+g.Pattern(), protectionOfKind[safeKind]
+	s.Unlisted = &Proposal{s.Rule, fmt.Sprintf("%s If the library never uses the id of a deleted session again, write %s in place of %s.",
+		s.Protection, strictKind, safeKind)}
+	if !g.FitsOnlyByIDs() && !slices.ContainsFunc(candidates, func(u libraries.Use) bool { return u.IDs != candidates[0].IDs }) {
+		// A program may apply Rule without asking anybody, so it gets no kind that a wrong guess would turn against logins.
+		kind := strings.Replace(c.target.KindFor[candidates[0].IDs], strictKind, "new-ids", 1)
+		s.Rule, s.Protection = kind+"="+g.Pattern(), protectionOfKind[kind]
 	}
-	return true
+	if hashes := (libraries.Shape{Prefix: g.Prefix, IDBytes: g.IDBytes, IsHex: true}); !g.IsHex && slices.ContainsFunc(candidates, hasOthers) {
+		s.Rule = "off=" + hashes.Pattern() + "," + s.Rule
+	}
+	if g.Named != nil {
+		s.NamedLibrary = g.Named.String()
+	}
+	return s
 }
 
-func isSeparator(c rune) bool { return c == '_' || c == '-' || c == '.' || c == '/' }
+// hasOthers reports whether a library keeps other keys, which are hashes, under names like those of its sessions.
+func hasOthers(use libraries.Use) bool { return len(use.Others) > 0 }
+
+func (c *checker) describe(g *libraries.Group, candidates []libraries.Use) Sessions {
+	s := Sessions{Databases: c.sessions.databases[g], Keys: g.Keys, Candidates: []Candidate{}}
+	var titles []string
+	for _, use := range candidates {
+		titles = append(titles, use.Title)
+		s.Candidates = append(s.Candidates, Candidate{
+			Library: use.Title, Setting: use.String(), Protection: protectionOfKind[c.target.KindFor[use.IDs]], DeletingLogout: use.DeletingLogout,
+		})
+	}
+	s.Library = strings.Join(titles, " or ")
+	return s
+}

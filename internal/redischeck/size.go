@@ -28,6 +28,9 @@ const (
 
 var scanCommands = map[string]string{"hash": "HSCAN", "set": "SSCAN", "zset": "ZSCAN"}
 
+// near returns the amount above which a key is near a limit.
+func near[N int | int64](limit N) N { return limit / 4 * 3 }
+
 // checkSize judges a key of a supported type. usage is the reply to MEMORY USAGE.
 func (c *checker) checkSize(ctx context.Context, k key, usage Reply) error {
 	limit, used := int64(c.bytesMax(k)), number(usage.Text)
@@ -41,7 +44,7 @@ func (c *checker) checkSize(ctx context.Context, k key, usage Reply) error {
 	switch {
 	case usage.Refused && !c.ReadKeys && !c.keepsIdleTimes:
 		c.note(k, Unknown, "size", "the server refuses MEMORY USAGE: allow it, or pass -read-keys, which resets the idle times of the keys")
-	case !usage.Refused && used < low:
+	case !usage.Refused && used < near(low):
 	case used > high:
 		c.noteTooLarge(k)
 	case c.readBytes > readBytesMax:
@@ -96,12 +99,25 @@ func (c *checker) measure(ctx context.Context, k key) error {
 			items, itemBytes, c.readBytes = append(items, item.Text), itemBytes+len(item.Text)+1, c.readBytes+len(item.Text)+1
 		}
 	}
-	if size, err := c.target.StoredBytes(k.database, k.name, k.kind, items); err != nil {
-		c.note(k, Problem, "size", "sessnode cannot store a "+k.kind+" of this size: keep it on Redis")
-	} else if size+textBytes > c.bytesMax(k) {
-		c.noteTooLarge(k)
-	}
+	c.judgeSize(k, items, textBytes)
 	return nil
+}
+
+// judgeSize judges the items of a collection, or the length of a string.
+func (c *checker) judgeSize(k key, items []string, textBytes int) {
+	const remedy = "make sure that it cannot grow, or keep it on Redis"
+	switch size, err := c.target.StoredBytes(k.database, k.name, k.kind, items); {
+	case err != nil:
+		c.note(k, Problem, "size", "sessnode cannot store a "+k.kind+" of this size: keep it on Redis")
+	case size+textBytes > c.bytesMax(k):
+		c.noteTooLarge(k)
+	case len(items) > c.target.ItemsMax:
+		c.note(k, Problem, "size", fmt.Sprintf("an import reads at most %d members and scores of a %s: keep it on Redis, or split it", c.target.ItemsMax, k.kind))
+	case size+textBytes > near(c.bytesMax(k)):
+		c.note(k, Unknown, TopicLimit, fmt.Sprintf("a %s has over three quarters of the limit of %d bytes, beyond which writes fail: %s", k.kind, c.bytesMax(k), remedy))
+	case len(items) > near(c.target.ItemsMax):
+		c.note(k, Unknown, TopicLimit, fmt.Sprintf("a %s has over three quarters of the %d members and scores that an import reads: %s", k.kind, c.target.ItemsMax, remedy))
+	}
 }
 
 // readCommand returns the command for the page after a cursor or, in a list, after some elements.

@@ -1,6 +1,9 @@
 package redischeck
 
-import "regexp"
+import (
+	"cmp"
+	"regexp"
+)
 
 // users says which programs are known for a command, a type or a key. The first match counts.
 type users []struct {
@@ -45,27 +48,54 @@ var typeUsers = users{
 	{regexp.MustCompile(`^.{9}$`), "a Redis module"}, // Redis requires this length for the names of their types.
 }
 
-// queueUsers matches the keys of job queues. Some need no unsupported command, but all outgrow a key when their workers fall behind.
-var queueUsers = users{
-	{regexp.MustCompile(`^bull:`), "Bull or BullMQ"},
-	{regexp.MustCompile(`^rq:`), "RQ"},
-	{regexp.MustCompile(`^resque:`), "Resque"},
-	{regexp.MustCompile(`^asynq:`), "Asynq"},
-	{regexp.MustCompile(`^(celery$|_kombu\.)`), "Celery"},
-	{regexp.MustCompile(`^queue(s$|:)`), "Sidekiq"},
-	{regexp.MustCompile(`^([\w-]*[_-])?(queues|horizon):`), "Laravel's queue or Horizon"},
+// queueCommands matches the supported commands with which workers take jobs.
+var queueCommands = regexp.MustCompile(`^([lr]pop|lmpop|lmove|rpoplpush|zpopmin)$`)
+
+// queueOf returns the job queue that a key belongs to, or "". Some queues need no unsupported command, but all outgrow a key when their
+// workers fall behind.
+func queueOf(k key) string {
+	name := k.name[:min(len(k.name), exampleBytesMax)]
+	who := queueUsers.of(name)
+	if k.kind != "string" {
+		who = cmp.Or(who, queueCollectionUsers.of(name))
+	}
+	if k.kind == "list" || k.kind == "zset" {
+		who = cmp.Or(who, jobListUsers.of(name))
+	}
+	return who
 }
 
+// queueUsers matches keys of any type that only a job queue has, after any prefix.
+var queueUsers = users{
+	{regexp.MustCompile(`(^|[:_{-])bull(mq)?\}?:.+:(id|meta|wait|delayed|completed|failed|repeat|\d+)$|:stalled-check$`), "Bull or BullMQ"},
+	{regexp.MustCompile(`(^|:)bq:.+:(id|jobs|waiting|stallBlock)$`), "Bee-Queue"},
+	{regexp.MustCompile(`(^|:)rq:(queues?|jobs?|workers?|scheduler|finished|failed)\b`), "RQ"},
+	{regexp.MustCompile(`(^|:)resque:`), "Resque"},
+	{regexp.MustCompile(`(^|:)asynq:`), "Asynq"},
+	{regexp.MustCompile(`(^|:)(dramatiq:|arq:(queue|job|result)|huey\.)`), "Dramatiq, arq or Huey"},
+	{regexp.MustCompile(`_kombu\.|celery-task(set)?-meta-|(^|[:_])unacked_(mutex|index)$`), "Celery"},
+	{regexp.MustCompile(`(^|:)stat:(processed|failed)($|:)`), "Sidekiq or Resque"},
+	{regexp.MustCompile(`(^|[:_-])horizon:(job_id|master|supervisor|monitor|recent_|failed_|pending_|completed_|last_)|illuminate:queue:restart$`),
+		"Laravel's queue or Horizon"},
+	{regexp.MustCompile(`(^|:)\{?hangfire\}?:`), "Hangfire"},
+}
+
+// queueCollectionUsers matches the collections of job queues. A string of such a name may be anything.
+var queueCollectionUsers = users{
+	{regexp.MustCompile(`(^|:)\{?bull(mq)?\}?:`), "Bull or BullMQ"},
+	{regexp.MustCompile(`^rq:`), "RQ"},
+	{regexp.MustCompile(`(^|[:_])celery$`), "Celery"},
+	{regexp.MustCompile(`^queue:|(^|:)queues$`), "Sidekiq"},
+	{regexp.MustCompile(`(^|[:_-])(queues|horizon):`), "Laravel's queue or Horizon"},
+}
+
+// jobListUsers matches the lists and sorted sets in which jobs wait.
+var jobListUsers = users{
+	{regexp.MustCompile(`(?i)(^|[^a-z])(queues?|jobs)([^a-z]|$)|:(wait|delayed)$`), "a job queue"},
+}
+
+// keyUsers matches keys that are no sessions. Package libraries knows those that are.
 var keyUsers = users{
-	{regexp.MustCompile(`^sess:`), "connect-redis"},
-	{regexp.MustCompile(`^koa:sess:`), "koa-redis"},
-	{regexp.MustCompile(`^PHPREDIS_SESSION:`), "phpredis"},
-	{regexp.MustCompile(`^spring:session:`), "Spring Session"},
-	{regexp.MustCompile(`django\.contrib\.sessions`), "Django"},
-	{regexp.MustCompile(`_session_id:`), "Rails"},
-	{regexp.MustCompile(`^scs:session:`), "scs"},
-	{regexp.MustCompile(`^session:[\w-]{43}$`), "Flask-Session"},
-	{regexp.MustCompile(`^session_[A-Z2-7]{52}$`), "redistore"},
 	{regexp.MustCompile(`^DataProtection-Keys$`), "ASP.NET Core"},
 	{regexp.MustCompile(`^laravel|[_-]database[_-]`), "Laravel"},
 	{regexp.MustCompile(`^:\d+:`), "Django's cache"},

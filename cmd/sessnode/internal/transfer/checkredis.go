@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -36,7 +35,7 @@ func CheckRedis(ctx context.Context, std *display.Streams, source RedisSource, o
 	case report.Count(redischeck.Problem) > 0:
 		return fmt.Errorf("%w: docs/guide/redis.md shows how to move only the sessions", exit.ErrCannotMove)
 	}
-	return errors.New("cannot tell whether everything can move: no problem was found, but not everything could be checked")
+	return errors.New("cannot tell whether everything can move: no problem was found, but not everything could be checked or is sure to work")
 }
 
 // keysOf leaves out a total that is unknown or outdated.
@@ -48,7 +47,7 @@ func keysOf(examined int, total int64) string {
 }
 
 var levelTitles = map[redischeck.Level]string{
-	redischeck.Problem: "WILL NOT WORK", redischeck.Unknown: "COULD NOT BE CHECKED", redischeck.Warning: "WORKS DIFFERENTLY",
+	redischeck.Problem: "WILL NOT WORK", redischeck.Unknown: "COULD NOT BE CHECKED, OR MAY NOT WORK", redischeck.Warning: "WORKS DIFFERENTLY",
 }
 
 func printCheck(w io.Writer, r *redischeck.Report) error {
@@ -68,12 +67,15 @@ func printCheck(w io.Writer, r *redischeck.Report) error {
 			fmt.Fprintf(w, "      %s\n", display.Escape(f.Advice))
 		}
 	}
-	t := display.NewTable(w)
-	addSessions(t, r.Sessions)
-	if r.CanMove {
-		t.Note("Everything that this Redis has shown can move to sessnode.")
+	printSessions(w, r)
+	var err error
+	switch {
+	case r.CanMove && r.NearLimits:
+		_, err = fmt.Fprintln(w, "\nsessnode would refuse nothing that this Redis has shown, but some keys are near or beyond its limits: see WORKS DIFFERENTLY.")
+	case r.CanMove:
+		_, err = fmt.Fprintln(w, "\nEverything that this Redis has shown can move to sessnode.")
 	}
-	return t.Flush()
+	return err
 }
 
 func findingLine(f redischeck.Finding) string {
@@ -88,24 +90,4 @@ func findingLine(f redischeck.Finding) string {
 		line += ", probably from " + f.UsedBy
 	}
 	return line
-}
-
-func addSessions(t display.Table, all []redischeck.Sessions) {
-	if len(all) == 0 {
-		t.Note("No key has a name like that of a session. If some are sessions, give them a rule: see docs/guide/redis-rules.md.")
-		return
-	}
-	t.Section("SESSIONS", "DATABASE", "KEYS", "PROBABLY FROM", "RULE")
-	var missing []string
-	for _, s := range all {
-		if s.InEffect {
-			s.Rule += " (in effect)"
-		} else {
-			missing = append(missing, s.Rule)
-		}
-		t.Row(s.Pattern, strings.Trim(fmt.Sprint(s.Databases), "[]"), s.Keys, display.OrDash(s.Library), s.Rule)
-	}
-	if len(missing) > 0 {
-		t.Note("If these keys are sessions, protect their logouts on all nodes and proxies with:\n  -redis-rules '%s'", strings.Join(missing, ","))
-	}
 }

@@ -1,0 +1,89 @@
+package transfer
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
+	"github.com/sessnode/sessnode/internal/redischeck"
+	"github.com/sessnode/sessnode/internal/usertext"
+)
+
+// questionsMax bounds the groups of possible sessions in the text of a report. Its JSON has more.
+const questionsMax = 5
+
+// printSessions prints the part of a check's report that is about sessions.
+func printSessions(w io.Writer, r *redischeck.Report) {
+	if len(r.Sessions) > 0 {
+		fmt.Fprintln(w, "\nSESSIONS")
+	}
+	for _, s := range r.Sessions {
+		printGroup(w, s, "These keys look like sessions, and nothing protects their logouts.")
+	}
+	if len(r.PossibleSessions) > 0 {
+		fmt.Fprintln(w, "\nARE THESE SESSIONS?")
+	}
+	for _, s := range r.PossibleSessions[:min(len(r.PossibleSessions), questionsMax)] {
+		printGroup(w, s, "Are these keys sessions? If they are tokens or belong to a cache, add nothing.")
+	}
+	if more := len(r.PossibleSessions) - questionsMax; more > 0 {
+		fmt.Fprintf(w, "  and %d more, which -json lists\n", more)
+	}
+	if len(r.Sessions)+len(r.PossibleSessions) == 0 {
+		fmt.Fprintln(w, "\nNo key looks like a session. If some are sessions, name their library with -redis-sessions: see docs/reference/libraries.md.")
+		return
+	}
+	fmt.Fprintln(w, "\nGive the settings to all nodes and proxies, and to 'sessnode import'. Name only a library that you use, because a wrong one can")
+	fmt.Fprintln(w, "block logins. A logout that rewrites the session instead of deleting it is never protected.")
+}
+
+// printGroup prints what protects some keys, and what would. It says unprotected if no rule is in effect.
+func printGroup(w io.Writer, s redischeck.Sessions, unprotected string) {
+	say := func(format string, args ...any) { fmt.Fprintf(w, "      "+format+"\n", args...) }
+	fmt.Fprintf(w, "  %s (keys: %d, database %s)\n", display.Escape(s.Pattern), s.Keys, strings.Trim(fmt.Sprint(s.Databases), "[]"))
+	switch s.RuleSource {
+	case redischeck.FromLibrary:
+		say("You have named their library:")
+		printCandidates(w, s.Candidates)
+		return
+	case redischeck.FromDefaults:
+		say("Only a default rule of the kind %s covers these keys.", strings.Split(s.Rule, "=")[0])
+		say("%s", s.Protection)
+	case redischeck.FromRules:
+		say("Your rule %s covers these keys. It takes precedence over -redis-sessions.", display.Escape(s.Rule))
+		say("%s", s.Protection)
+	default:
+		say("%s", unprotected)
+	}
+	if s.NamedLibrary != "" {
+		say("They have the prefix of %s, which you have named, but ids of another form.", display.Escape(s.NamedLibrary))
+	}
+	switch len(s.Candidates) {
+	case 0:
+	case 1:
+		say("If you use this library, name it:")
+	default:
+		say("Several libraries fit. Which one do you use? Choose its setting:")
+	}
+	printCandidates(w, s.Candidates)
+	if s.Unlisted != nil {
+		say("For a library that is not listed, add a rule:")
+		say("  -redis-rules '%s'", s.Unlisted.Rule) // A pattern has no quote.
+		say("      %s", s.Unlisted.Protection)
+	}
+}
+
+// printCandidates prints what several libraries have in common only once.
+func printCandidates(w io.Writer, all []redischeck.Candidate) {
+	for i, c := range all {
+		fmt.Fprintf(w, "        -redis-sessions %s    # %s\n", usertext.ShellWord(c.Setting), c.Library)
+		if i+1 < len(all) && all[i+1].Protection == c.Protection && all[i+1].DeletingLogout == c.DeletingLogout {
+			continue
+		}
+		fmt.Fprintf(w, "            %s\n", c.Protection)
+		if c.DeletingLogout != "" {
+			fmt.Fprintf(w, "            Its usual logout rewrites the session, and is NOT protected. To delete it, add this to your logout: %s\n", c.DeletingLogout)
+		}
+	}
+}
