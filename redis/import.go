@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/collection"
+	"github.com/sessnode/sessnode/internal/libraries"
 	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -75,6 +76,8 @@ type TakenOver struct {
 // Redis lacks came from that server; see same-as at [DialSource].
 func (s *Server) TakeOver(ctx context.Context, from *Source, match string, done func(TakenOver) error) error {
 	t := &importer{server: s, from: from, match: match, done: done, stamp: importStamp(time.Now(), from.mark()), marks: map[replica.Boot]*marked{}}
+	t.survey = libraries.NewSurvey(s.conf.Rules.uses, surveyGroupsMax)
+	defer t.adviseOfUnprotected()
 	if err := t.run(ctx, t.scan); err != nil {
 		return err
 	}
@@ -88,6 +91,7 @@ type importer struct {
 	match  string
 	stamp  replica.Stamp // stamp dates everything that is imported. Its incarnation is the source server's mark.
 	done   func(TakenOver) error
+	survey *libraries.Survey // survey has the keys that match no rule. Only the goroutine that reads from Redis uses it.
 
 	mu    sync.Mutex // mu guards marks and what it points to while goroutines run.
 	marks map[replica.Boot]*marked
@@ -219,9 +223,23 @@ func (t *importer) read(ctx context.Context, keys []sourceReply, pass func(entry
 		if t.isLock(&e) {
 			e.err = errHeldLock
 		}
+		if mayBeSession(&e.value) && t.server.conf.Rules.of(e.key) == nil {
+			t.survey.Add(e.key, ttlUntil(e.until, time.Now().UnixMilli()))
+		}
 		pass(e)
 	}
 	return nil
+}
+
+// adviseOfUnprotected warns of the largest groups of keys that look like sessions and match no rule.
+func (t *importer) adviseOfUnprotected() {
+	now, advice := time.Now(), &t.server.advice
+	for _, g := range t.survey.Groups() {
+		topic := unprotectedTopic + g.Prefix
+		if g.Confidence() == libraries.Likely && advice.hasRoom(topic, unprotectedTopic, unprotectedWarningsMax, now) {
+			advice.add(topic, func() string { return unprotectedWarning(t.server.conf.Rules, g) }, now)
+		}
+	}
 }
 
 // isLock reports whether an entry is a held lock, which is not a session and will expire soon.

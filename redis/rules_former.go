@@ -60,17 +60,18 @@ func (f formerDefault) setting(kind, pattern string) string {
 	return "-redis-rules '" + strings.Join(texts, ",") + "'"
 }
 
-// noteUnprotected warns if v0.3 protected a key that has just been changed, and that no rule matches.
-func (s *Server) noteUnprotected(key string) {
+// noteFormerSession warns if v0.3 protected a key that has just been changed, and that no rule matches. It reports whether that is so.
+func (s *Server) noteFormerSession(key string) bool {
 	former, ok := formerSessionOf(key)
 	if !ok {
-		return
+		return false
 	}
 	s.advise(former.String(), func() string {
 		return fmt.Sprintf("keys such as %s match no rule, so a stale write can undo their logout, which v0.3 prevented: "+
 			"if they are sessions, add %s; otherwise add a rule off=PATTERN that matches only them",
 			exampleOf(key), former.setting(former.kind, former.pattern))
 	})
+	return true
 }
 
 // noteRefusedLock warns if v0.3 would have waited for a lock that SET NX has found held, and that no rule matches.

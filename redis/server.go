@@ -88,6 +88,8 @@ type Server struct {
 	firstSeen firstSeen
 	advice    advice
 
+	unprotected unprotected
+
 	scriptLoggedAt, slowLoggedAt atomic.Int64 // scriptLoggedAt and slowLoggedAt are in Unix nanoseconds.
 
 	// Stats reports the fields below.

@@ -2,6 +2,7 @@ package redis
 
 import (
 	"slices"
+	"strings"
 	"sync"
 	"time"
 )
@@ -10,7 +11,7 @@ import (
 // each lasts for refusalWarnPeriod after its last cause.
 type advice struct {
 	mu sync.Mutex // mu guards byTopic.
-	// byTopic is small, because the topics come from the source code and never from a client.
+	// byTopic is small, because the topics come from the source code, or are admitted by hasRoom.
 	byTopic map[string]adviceEntry
 }
 
@@ -18,6 +19,10 @@ type adviceEntry struct {
 	text string
 	last time.Time
 }
+
+// Advice returns the current warnings about keys and commands that work, but may not do what the application expects. After
+// [Server.TakeOver], they name the imported keys that look like sessions and match no rule.
+func (s *Server) Advice() []string { return s.advice.warnings(time.Now()) }
 
 // advise begins or renews the warning about a topic. It calls text and logs the result only when the warning begins.
 func (s *Server) advise(topic string, text func() string) {
@@ -40,6 +45,24 @@ func (a *advice) add(topic string, text func() string, now time.Time) (warning s
 	entry.last = now
 	a.byTopic[topic] = entry
 	return entry.text, isNew
+}
+
+// hasRoom reports whether a topic has a warning, or fewer than limit topics of its family have one. It forgets those that have ended.
+func (a *advice) hasRoom(topic, family string, limit int, now time.Time) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	others := 0
+	for other, entry := range a.byTopic {
+		switch {
+		case now.Sub(entry.last) >= refusalWarnPeriod:
+			delete(a.byTopic, other)
+		case other == topic:
+			return true
+		case strings.HasPrefix(other, family):
+			others++
+		}
+	}
+	return others < limit
 }
 
 // warnings returns the warnings that have not ended, in sorted order.

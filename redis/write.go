@@ -215,7 +215,7 @@ func (w *writer) finish(ctx context.Context, f *found, v *value) error {
 		w.server.locks.freed(w.name)
 	}
 	if w.rule == nil && v.isChanged() {
-		w.server.noteUnprotected(w.name.key)
+		w.server.noteUnprotected(w.name.key, v)
 	}
 	st := w.steps[0] // Under a rule that protects logouts, a batch has only one step.
 	err := w.server.noteRead(ctx, w.rule, st, f, v.existed)

@@ -125,6 +125,7 @@ func TestImportFromRedis(t *testing.T) {
 		"flushed":  importFlushed,
 		"long TTL": importLongTTL,
 		"sets":     importSets,
+		"no rule":  importUnprotected,
 		"users":    importUsers,
 		"logouts":  importUserLogouts,
 		"address":  importOtherAddress,
@@ -138,6 +139,21 @@ func TestImportFromRedis(t *testing.T) {
 			r.do("SET a 1 EX 600", "HSET b field 2")
 			test(t, r, importTarget{t, cluster.Founders.Addrs()[0], fmt.Sprint("app", apps.Add(1)), c})
 		})
+	}
+}
+
+func importUnprotected(t *testing.T, r *realRedis, to importTarget) {
+	var logins []string
+	for i := range 50 {
+		logins = append(logins, "SET myapp:"+testID(i, 24)+" ann EX 86400")
+	}
+	r.do(logins...)
+	for flags, want := range map[string]bool{"": true, "-redis-sessions express=myapp:": false, "-redis-rules off=myapp:[^:]{32}": false} {
+		code, _, errOut := run(t, append([]string{"import", "-node", to.node, "-app", to.app, "-from", r.url()}, strings.Fields(flags)...)...)
+		warns := strings.Contains(errOut, "-redis-sessions express=myapp: ") && strings.Contains(errOut, "'off=myapp:[^:]{32}'")
+		if code != exit.OK || warns != want || !want && strings.Contains(errOut, "match no rule") {
+			t.Errorf("with %q: exit code %d, want a warning: %v\n%s", flags, code, want, errOut)
+		}
 	}
 }
 

@@ -52,6 +52,7 @@ func ImportRedis(ctx context.Context, std *display.Streams, conn remote.Flags, s
 		return tally.count(s, database, k.Err)
 	})
 	done()
+	tally.caveats.Unprotected = server.Advice()
 	tally.caveats.warn(std.Err, c.LifetimeMax())
 	const whereElse = "the database is the number at the end of the URL, and 'redis-cli info keyspace' lists those with keys"
 	switch {

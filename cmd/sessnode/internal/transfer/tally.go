@@ -56,6 +56,8 @@ type caveats struct {
 	Shortened int `json:"ttl_shortened,omitempty"`
 	NoUser    int `json:"without_user,omitempty"`
 	Renewed   int `json:"logouts_of_renewed,omitempty"`
+	// Unprotected has the warnings about keys that look like sessions and match no rule.
+	Unprotected []string `json:"unprotected_sessions,omitempty"`
 }
 
 // note counts the caveats of one key.
@@ -75,6 +77,9 @@ func (t *importTally) note(k redis.TakenOver) {
 
 // warn explains the caveats that have occurred.
 func (c caveats) warn(w io.Writer, lifetimeMax time.Duration) {
+	for _, warning := range c.Unprotected {
+		fmt.Fprintf(w, "WARNING: %s. The nodes, the proxies and this command all need that setting\n", warning)
+	}
 	if c.Shortened > 0 {
 		fmt.Fprintf(w, "WARNING: keys whose TTL was cut to %s, the cluster's longest lifetime: %d. To keep their TTL, raise the nodes' "+
 			"-limits lifetime= and import again\n", lifetimeMax, c.Shortened)

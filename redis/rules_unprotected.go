@@ -1,0 +1,140 @@
+package redis
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/libraries"
+	"github.com/sessnode/sessnode/internal/usertext"
+)
+
+// A server and an import warn of keys that look like sessions and match no rule. They never protect such keys on their own.
+
+const (
+	// examinedPerSecond bounds the written keys that a server compares with the table of libraries.
+	examinedPerSecond = 8
+	// surveyGroupsMax bounds the shapes of keys that are judged at a time.
+	surveyGroupsMax = 256
+	// unprotectedWarningsMax bounds the prefixes that have a warning at a time.
+	unprotectedWarningsMax = 3
+	// warningBytesMax is the length at which a node cuts the warning of a proxy.
+	warningBytesMax = 400
+	// counterBytesMax is the length of the longest value of a counter.
+	counterBytesMax = 20
+)
+
+// unprotectedTopic begins the topics of these warnings. The prefix of the keys follows it.
+const unprotectedTopic = "unprotected "
+
+// unprotected examines a few of the keys that a server writes without a rule.
+type unprotected struct {
+	second   atomic.Int64 // second is the Unix time to which examined refers.
+	examined atomic.Int64
+
+	mu     sync.Mutex // mu guards the fields below. A writer that finds it held skips its key.
+	survey *libraries.Survey
+	begun  time.Time // begun is when the survey was last emptied, which makes room for new shapes.
+}
+
+// noteUnprotected may warn of a key that has just been changed, and that no rule matches.
+func (s *Server) noteUnprotected(key string, v *value) {
+	if s.noteFormerSession(key) || !mayBeSession(v) || !s.unprotected.admits(v.now/1000) {
+		return
+	}
+	now := time.Now()
+	topic, text := s.unprotected.examine(s.conf.Rules, key, ttlUntil(v.deadline, v.now), now)
+	if topic != "" && s.advice.hasRoom(topic, unprotectedTopic, unprotectedWarningsMax, now) {
+		s.advise(topic, func() string { return text })
+	}
+}
+
+// mayBeSession reports whether a value has the type of a session, and is no counter.
+func mayBeSession(v *value) bool {
+	isCounter := len(v.text) > 0 && len(v.text) <= counterBytesMax && !slices.ContainsFunc(v.text, func(c byte) bool { return c < '0' || c > '9' })
+	return v.kind == typeHash || v.kind == typeString && !isCounter
+}
+
+// ttlUntil returns 0 for a key without a deadline. Both times are in Unix milliseconds.
+func ttlUntil(deadline, now int64) time.Duration {
+	return time.Duration(max(deadline-now, 0)) * time.Millisecond
+}
+
+// admits reports whether another key may be examined in a second. Once none may, it only reads.
+func (u *unprotected) admits(second int64) bool {
+	// A command that began in the previous second must not begin that second again.
+	if last := u.second.Load(); last != second && last != second+1 && u.second.CompareAndSwap(last, second) {
+		u.examined.Store(0)
+	}
+	return u.examined.Load() < examinedPerSecond && u.examined.Add(1) <= examinedPerSecond
+}
+
+// examine returns a warning and its topic if the key is probably a session.
+func (u *unprotected) examine(rules Rules, key string, ttl time.Duration, now time.Time) (topic, text string) {
+	if !u.mu.TryLock() {
+		return "", ""
+	}
+	defer u.mu.Unlock()
+	if now.Sub(u.begun) >= refusalWarnPeriod {
+		u.survey, u.begun = libraries.NewSurvey(rules.uses, surveyGroupsMax), now
+	}
+	g := u.survey.Add(key, ttl)
+	if g == nil || g.Confidence() != libraries.Likely {
+		return "", ""
+	}
+	return unprotectedTopic + g.Prefix, unprotectedWarning(rules, g)
+}
+
+// unprotectedWarning names as many of the settings that would protect a group as fit into warningBytesMax.
+func unprotectedWarning(rules Rules, g *libraries.Group) string {
+	cause := "look like sessions, but match no rule"
+	if g.Named != nil {
+		cause = fmt.Sprintf("have the prefix of %s, but other ids, and match no rule", g.Named.Name)
+	}
+	rule, off := fmt.Sprintf("-redis-rules '%s=%s'", rulePooled, g.Pattern()), fmt.Sprintf("-redis-rules 'off=%s'", g.Pattern())
+	const anyRule, anyOff = "a rule for them", "a rule off=PATTERN that matches only them"
+	if hidesSessions(rules, g.Shape) {
+		rule, off = anyRule, anyOff
+	}
+	warning := func(keys, remedy, off string) string {
+		return fmt.Sprintf("keys like %s %s, so a stale write can undo a logout: add %s; if they are no sessions, add %s", keys, cause, remedy, off)
+	}
+	keys := g.Prefix + "ID" + g.Suffix
+	var settings []string
+	for _, use := range g.Candidates() {
+		settings = append(settings, usertext.ShellWord(use.String()))
+	}
+	var texts []string
+	for count := len(settings); count > 0; count-- {
+		remedy := "-redis-sessions " + strings.Join(settings[:count], " or ")
+		if count < len(settings) {
+			remedy += " or another"
+		}
+		if len(settings) > 1 {
+			remedy += ", whichever is your library"
+		} else {
+			remedy += " if that is your library"
+		}
+		texts = append(texts, warning(keys, remedy, off))
+	}
+	for _, text := range append(texts, warning(keys, rule, off)) {
+		if len(text) <= warningBytesMax {
+			return text
+		}
+	}
+	return warning(strings.ToValidUTF8(keys[:min(len(keys), exampleRunesMax)], "")+"...", "your library to -redis-sessions", anyOff)
+}
+
+// hidesSessions reports whether a rule for a shape would also match keys that are protected now, and so take precedence over their rule.
+func hidesSessions(rules Rules, shape libraries.Shape) bool {
+	for _, id := range []string{strings.Repeat("a", shape.IDBytes), strings.Repeat("A", shape.IDBytes), "00000000-0000-4000-8000-000000000000"} {
+		isOfShape := len(id) == shape.IDBytes && (!shape.IsHex || id[0] == 'a')
+		if isOfShape && rules.of(shape.Prefix+id+shape.Suffix).protects() {
+			return true
+		}
+	}
+	return false
+}
