@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/internal/libraries"
 	"github.com/sessnode/sessnode/internal/redischeck"
 )
 
@@ -148,6 +149,17 @@ func TestCheckProposesLibraries(t *testing.T) {
 		code, out, errOut := run(t, append(strings.Fields("check "+c.flags), r.url())...)
 		if code != exit.OK || !regexp.MustCompile(c.want).MatchString(out) || strings.Contains(out, id[:8]) || strings.Contains(out, "in effect") {
 			t.Errorf("%s with %q: exit code %d, want %s\n%s%s", c.prefix, c.flags, code, c.want, out, errOut)
+		}
+	}
+}
+
+func TestCheckNamesTheGapOfALibrary(t *testing.T) {
+	r := startRealRedis(t, t.TempDir(), "r")
+	r.do("SET 0123456789abcdefghijklmnop v EX 1200")
+	for _, flags := range []string{"", "-redis-sessions roundcube"} {
+		_, out, _ := run(t, append(strings.Fields("check "+flags), r.url())...)
+		if !strings.Contains(out, "NOT protected: "+libraries.Named("roundcube").Gap) {
+			t.Errorf("with %q the report is:\n%s", flags, out)
 		}
 	}
 }

@@ -3,7 +3,6 @@ package libraries
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 )
 
@@ -44,22 +43,7 @@ var (
 	// idFollows matches a prefix after which the id begins at once.
 	idFollows = regexp.MustCompile(`(?i)(sess|sid|sessions?)[:_.-]$`)
 	token     = regexp.MustCompile(`^[\w,.=+/-]+$`)
-	// gluedLabel finds the text between the last colon of a pattern and the first id.
-	gluedLabel = regexp.MustCompile(`(?:^|:)([\w.-]+)\[`)
 )
-
-// gluedLabels has the labels that libraries put directly before their ids, such as "sf_s". The longest come first.
-var gluedLabels = func() (labels []string) {
-	for _, library := range All {
-		for _, pattern := range library.Sessions {
-			if match := gluedLabel.FindStringSubmatch(library.Prefix + pattern); match != nil {
-				labels = append(labels, match[1])
-			}
-		}
-	}
-	slices.SortFunc(labels, func(a, b string) int { return len(b) - len(a) })
-	return labels
-}()
 
 // Split returns a pattern for the beginning of a key, and the rest. The pattern has only words, and a star for any other part between two
 // colons, so it contains no id and nothing that a rule would misread. Only the first 200 bytes of the key count.
@@ -72,7 +56,7 @@ func Split(key string) (prefix, id string) {
 // idStart returns the offset of what follows the labels of a key.
 func idStart(key string) int {
 	last := strings.LastIndexByte(key, ':') + 1
-	for _, label := range gluedLabels {
+	for _, label := range GluedPrefixes {
 		if strings.HasPrefix(key[last:], label) {
 			return last + len(label)
 		}

@@ -96,6 +96,8 @@ type Candidate struct {
 	Protection string `json:"protection"`
 	// DeletingLogout is the code that the application must add, because the library's usual logout cannot be protected.
 	DeletingLogout string `json:"deleting_logout,omitempty"`
+	// Gap says when a slow request undoes a logout in spite of Protection.
+	Gap string `json:"gap,omitempty"`
 }
 
 // Count returns the number of findings of a level.

@@ -118,7 +118,8 @@ func (c *checker) describe(g *libraries.Group, candidates []libraries.Use) Sessi
 	for _, use := range candidates {
 		titles = append(titles, use.Title)
 		s.Candidates = append(s.Candidates, Candidate{
-			Library: use.Title, Setting: use.String(), Protection: protectionOfKind[c.target.KindFor[use.IDs]], DeletingLogout: use.DeletingLogout,
+			Library: use.Title, Setting: use.String(), Protection: protectionOfKind[c.target.KindFor[use.IDs]],
+			DeletingLogout: use.DeletingLogout, Gap: use.Gap,
 		})
 	}
 	s.Library = strings.Join(titles, " or ")

@@ -78,10 +78,13 @@ func printGroup(w io.Writer, s redischeck.Sessions, unprotected string) {
 func printCandidates(w io.Writer, all []redischeck.Candidate) {
 	for i, c := range all {
 		fmt.Fprintf(w, "        -redis-sessions %s    # %s\n", usertext.ShellWord(c.Setting), c.Library)
-		if i+1 < len(all) && all[i+1].Protection == c.Protection && all[i+1].DeletingLogout == c.DeletingLogout {
+		if i+1 < len(all) && all[i+1].Protection == c.Protection && all[i+1].DeletingLogout == c.DeletingLogout && all[i+1].Gap == c.Gap {
 			continue
 		}
 		fmt.Fprintf(w, "            %s\n", c.Protection)
+		if c.Gap != "" {
+			fmt.Fprintf(w, "            This is NOT protected: %s.\n", c.Gap)
+		}
 		if c.DeletingLogout != "" {
 			fmt.Fprintf(w, "            Its usual logout rewrites the session, and is NOT protected. To delete it, add this to your logout: %s\n", c.DeletingLogout)
 		}
