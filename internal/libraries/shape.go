@@ -38,7 +38,7 @@ var (
 	// word matches a word in lower case, upper case or camel case, which may end in a small number, or one like "b2b" or "MWSession".
 	word = regexp.MustCompile(`^((\p{Lu}?[\p{Ll}\p{Lo}]*(\p{Lu}\p{Ll}{2,})*|\p{Lu}+)\d{0,3}|[a-z]\d[a-z]|\p{Lu}{2,3}\p{Ll}{4,})$`)
 	// labelEnd matches the end of a label that is glued to an id. An id rarely begins like that.
-	labelEnd   = regexp.MustCompile(`(\pL\p{Ll}{3}|\p{Lu}{4}|sid|_id)\d?[_.-]$`)
+	labelEnd   = regexp.MustCompile(`(\p{Ll}{3}|\p{Lu}{4}|_id)\d?[_.-]$`)
 	endsInUUID = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 	// idFollows matches a prefix after which the id begins at once.
 	idFollows = regexp.MustCompile(`(?i)(sess|sid|sessions?)[:_.-]$`)

@@ -41,7 +41,7 @@ var (
 		`(active|user)[-_]?sessions|redisson)([^a-z]|$)`)
 	// otherWord matches the labels of keys that are no sessions, unless a later label or a library says so.
 	otherWord = regexp.MustCompile(`(?i)cache|token|(^|[^a-z])(reset|verif[a-z]*|confirm[a-z]*|invit[a-z]*|magic|otp|codes?|state|refresh|access|` +
-		`idempoten[a-z]*|jobs?|tasks?|tags?|uploads?|downloads?)([^a-z]|$)`)
+		`api[-_]?keys?|idempoten[a-z]*|jobs?|tasks?|tags?|uploads?|downloads?)([^a-z]|$)`)
 	lockEnd = regexp.MustCompile(`(?i)[_.-]lock$`)
 )
 
@@ -78,13 +78,7 @@ func (s *Survey) Add(key string, ttl time.Duration) *Group {
 	if !ok || foreignWord.MatchString(shape.Prefix) || lockEnd.MatchString(key) || isCompanion(key) {
 		return nil
 	}
-	if last := strings.LastIndexByte(key[:start], ':') + 1; last < start && !sessionWord.MatchString(key[last:start]) {
-		// Some ids begin like a label by chance. They belong to the group that the others have formed.
-		whole := Shape{Prefix: patternOf(key[:last]), Suffix: shape.Suffix, IDBytes: shape.IDBytes + start - last}
-		if s.groups[whole] != nil && s.groups[shape] == nil {
-			shape, start = whole, last
-		}
-	}
+	shape, start = s.rejoin(key, shape, start)
 	g := s.groups[shape]
 	if g == nil {
 		g = &Group{Shape: shape}
@@ -103,6 +97,25 @@ func (s *Survey) Add(key string, ttl time.Duration) *Group {
 	}
 	g.add(key, start, ttl)
 	return g
+}
+
+// rejoin returns the shape and the offset of an id that begins like a label by chance, if other keys have formed its group. Otherwise it
+// returns those that it was given.
+func (s *Survey) rejoin(key string, shape Shape, start int) (Shape, int) {
+	if s.groups[shape] != nil {
+		return shape, start
+	}
+	last := strings.LastIndexByte(key[:start], ':') + 1
+	for i := start - 1; i >= last; i-- {
+		if i > last && !isSeparator(rune(key[i-1])) || sessionWord.MatchString(key[i:start]) {
+			continue
+		}
+		whole := Shape{Prefix: patternOf(key[:i]), Suffix: shape.Suffix, IDBytes: shape.IDBytes + start - i}
+		if s.groups[whole] != nil {
+			return whole, i
+		}
+	}
+	return shape, start
 }
 
 // Groups returns the groups, beginning with the largest.

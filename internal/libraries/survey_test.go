@@ -89,6 +89,8 @@ func TestGroupsAreJudged(t *testing.T) {
 	}{
 		{"myapp:" + base64ID, time.Hour, Likely, "express=myapp:", "phpredis=myapp:"},
 		{"myapp_" + base64ID, time.Hour, Likely, "express=myapp_", ""},
+		{"app_" + base64ID, time.Hour, Likely, "express=app_", ""},
+		{"acme:prod:web-" + base64ID, time.Hour, Likely, "express=acme:prod:web-", ""},
 		{"shop:sess:" + base64ID, time.Hour, Likely, "express=shop:sess:", ""},
 		{"sess:shop:" + base64ID, time.Hour, Likely, "express=sess:shop:", ""},
 		{"session:" + uuid, time.Hour, Likely, "express=session:", "phpredis=session:"},
@@ -101,6 +103,7 @@ func TestGroupsAreJudged(t *testing.T) {
 		{"myapp:" + base64ID, time.Minute, Unlikely, "", ""},
 		{md5Hash + ":" + base64ID, time.Hour, Unlikely, "", "express=*:"},
 		{"password-reset:" + base64ID, time.Hour, Unlikely, "", ""},
+		{"apikey:" + base64ID, time.Hour, Unlikely, "", ""},
 		{"cache:" + md5Hash, time.Hour, Unlikely, "", ""},
 		{"lock:session:" + base64ID, time.Hour, Unlikely, "", ""},
 		{"session:token:" + base64ID, time.Hour, Unlikely, "", ""},
@@ -119,6 +122,18 @@ func TestGroupsAreJudged(t *testing.T) {
 		}
 		if c.want != Unlikely && !compile(g.Pattern()).Matches(keys[0]) {
 			t.Errorf("%s does not match %s", g.Pattern(), keys[0])
+		}
+	}
+}
+
+func TestIDsThatBeginLikeALabelJoinTheirGroup(t *testing.T) {
+	for _, prefix := range []string{"myapp:", "myapp_", "acme:web-"} {
+		random, survey := rand.New(rand.NewPCG(1, 2)), NewSurvey(nil, 100)
+		for range 2000 {
+			survey.Add(randomKey(random, prefix+base64ID), time.Hour)
+		}
+		if got := survey.Groups(); len(got) != 1 {
+			t.Errorf("keys with the prefix %s form %d groups, such as %s", prefix, len(got), got[len(got)-1].Prefix)
 		}
 	}
 }
