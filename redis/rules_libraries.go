@@ -27,6 +27,9 @@ func (r Rules) WithLibraries(text string) (Rules, error) {
 	if len(uses) > librariesMax {
 		return Rules{}, fmt.Errorf("more than %d libraries: join prefixes with * or [...], as in express=shop-*:sess:", librariesMax)
 	}
+	if err := checkReuse(uses); err != nil {
+		return Rules{}, err
+	}
 	var exceptions, sessions []*rule // No library's sessions may hide the locks or other keys of a library with the same prefix.
 	for _, use := range uses {
 		for _, group := range []struct {
@@ -45,4 +48,20 @@ func (r Rules) WithLibraries(text string) (Rules, error) {
 	}
 	r.named, r.uses = slices.Concat(exceptions, sessions), uses
 	return r, nil
+}
+
+// checkReuse refuses two libraries with the same keys if only one of them reuses ids, because final logouts would block its logins.
+func checkReuse(uses []libraries.Use) error {
+	for _, final := range uses {
+		for _, reusing := range uses {
+			if final.IDs != libraries.NeverReused || reusing.IDs == libraries.NeverReused || final.Prefix != reusing.Prefix {
+				continue
+			}
+			if slices.ContainsFunc(final.Sessions, func(pattern string) bool { return slices.Contains(reusing.Sessions, pattern) }) {
+				return fmt.Errorf("%.80s and %.80s have the same keys, but only the second reuses ids: give them different prefixes, or name only %.80s",
+					final, reusing, reusing)
+			}
+		}
+	}
+	return nil
 }

@@ -38,6 +38,8 @@ func TestLibrariesComeBetweenRulesAndDefaults(t *testing.T) {
 		{"none", "express=myapp:", "myapp:reset:" + longID, ruleOff},
 		{"none", "express=", longID, ruleFinal},
 		{"none", "express=a:,express=shop-*:sess:", "shop-7:sess:" + longID, ruleFinal},
+		{"none", "hapi=a:,express=b:", "b:" + longID, ruleFinal},
+		{"none", "express,fastify", "sess:" + longID, ruleFinal},
 		{"none", "phpredis=shop:", "shop:" + phpID, ruleSameID},
 		{"none", "express=shop:,phpredis=shop:", "shop:" + phpID + "a_LOCK", ruleLock}, // This also has the form of an id of Express.
 	} {
@@ -49,12 +51,14 @@ func TestLibrariesComeBetweenRulesAndDefaults(t *testing.T) {
 
 func TestWrongLibrariesAreExplained(t *testing.T) {
 	for text, want := range map[string]string{
-		"expres":                               strings.Join(libraries.Names(), ", "),
-		"sess:*":                               "write NAME or NAME=PREFIX",
-		"express django":                       "write NAME or NAME=PREFIX",
-		"express=myapp:*":                      "only the text that comes before the session id",
-		"express='myapp:'":                     "has a space or a quote",
-		"express=" + strings.Repeat("x", 2000): "the limit is 1024 bytes",
+		"expres":                                   strings.Join(libraries.Names(), ", "),
+		"sess:*":                                   "write NAME or NAME=PREFIX",
+		"express django":                           "write NAME or NAME=PREFIX",
+		"express=myapp:*":                          "only the text that comes before the session id",
+		"express='myapp:'":                         "has a space or a quote",
+		"flask-session,flask-session-0.6":          "name only flask-session-0.6",
+		"hapi=a:,express=a:":                       "name only hapi=a:",
+		"express=" + strings.Repeat("x", 2000):     "the limit is 1024 bytes",
 		strings.Repeat("express,", librariesMax+1): "more than 64 libraries",
 	} {
 		if _, err := (Rules{}).WithLibraries(text); err == nil || !strings.Contains(err.Error(), want) {
