@@ -23,11 +23,12 @@ var pythonLibraries = []Library{{
 }, {
 	// Flask-Login's logout_user leaves the rest of the session, which is then saved. Unlike session.clear, regenerate also deletes the key
 	// if a flashed message follows, and keeps the entry that makes Flask-Login remove its remember-me cookie.
+	// It does nothing to an empty session, so it must come before logout_user.
 	// The user can be read only with SESSION_SERIALIZATION_FORMAT = "json".
 	Name: "flask-session", Title: "Flask-Session 0.7 or later",
 	Prefix: "session:", PrefixSetting: "`SESSION_KEY_PREFIX`",
 	Sessions: []string{flaskSessionID},
-	IDs:      NeverReused, Cookie: PlainCookie, User: "_user_id", DeletingLogout: "app.session_interface.regenerate(session)",
+	IDs:      NeverReused, Cookie: PlainCookie, User: "_user_id", DeletingLogout: "app.session_interface.regenerate(session); logout_user()",
 }, {
 	// These releases keep the id of the cookie, in open_session or fetch_session. The ids of 0.6 look like those of later releases, and
 	// earlier ones are UUIDs.

@@ -32,7 +32,6 @@ def page() -> str:
 
 @app.post("/login")
 def login() -> str:
-    session["csrf_token"] = secrets.token_hex()  # The login form leaves this in the session of a site with Flask-WTF.
     login_user(User(request.form["user"]))
     return page()
 
@@ -47,14 +46,15 @@ def slow() -> str:
 @app.post("/usual-logout")
 def usual_logout() -> str:
     logout_user()
+    flash("You are logged out.")  # Anything that is left in the session has this effect, such as the CSRF token of Flask-WTF.
     return page()
 
 
 @app.post("/logout")
 def logout() -> str:
     if hasattr(app.session_interface, "regenerate"):  # It came with 0.7.
-        logout_user()
         app.session_interface.regenerate(session)
+        logout_user()
         flash("You are logged out.")
     else:
         session.clear()
