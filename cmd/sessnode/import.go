@@ -40,8 +40,8 @@ FILE, the command reads standard input. Flags may also be given as SESSNODE_NODE
 With -from, it imports strings, hashes, sets, sorted sets and lists from Redis, with their TTL, for 'sessnode serve -redis'.
 Import once while the application still uses Redis, and again after it has switched to sessnode. The second import
 brings the changes and logouts in between. Give -app the application that the proxy or the clients use, because they read
-no other. Give -redis-rules the rules of the nodes or proxies, or the sessions get no user and 'sessnode logout' misses
-them. If -match matches no key, the command exits with 6. See docs/operations/migrating-from-redis.md.
+no other. Give -redis-sessions and -redis-rules as on the nodes or proxies. Without their user: rule, 'sessnode logout'
+misses the sessions. If -match matches no key, the command exits with 6. See docs/operations/migrating-from-redis.md.
 
 Append ?cluster=node to the URL to import from one primary of a Redis Cluster. Append ?same-as=HOST:PORT or
 ?same-as=none if the command cannot tell whether an earlier import came from the same Redis server.
@@ -50,7 +50,7 @@ EXAMPLES
   sessnode import -key-file cluster.key sessions.export
   sessnode import -key-file new.key -from-key-file old.key sessions.export
   sessnode import -key-file cluster.key -app shop -from redis://10.0.0.9:6379/0 -match 'sess:*' \
-    -redis-rules 'user:passport.user=sess:*'`,
+    -redis-sessions express -redis-rules 'user:passport.user=sess:*'`,
 		FlagSet: flags,
 		Options: []ff.Option{cli.FromEnvironment()},
 		Exec: func(ctx context.Context, args []string) error {
