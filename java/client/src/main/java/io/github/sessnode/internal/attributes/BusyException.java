@@ -2,11 +2,19 @@ package io.github.sessnode.internal.attributes;
 
 import java.io.IOException;
 
-/** Another thread has changed a value during every attempt to serialize it. A later attempt may succeed. */
+/** Another thread has changed or locked a value during every attempt to serialize it. A later attempt may succeed. */
 public final class BusyException extends IOException {
     private static final long serialVersionUID = 1;
 
-    BusyException() {
-        super("another thread changes the value without pause; use a thread-safe collection, or set a copy");
+    private BusyException(String message) {
+        super(message);
+    }
+
+    static BusyException changing() {
+        return new BusyException("another thread changes the value without pause; use a thread-safe collection, or set a copy");
+    }
+
+    static BusyException locked() {
+        return new BusyException("another thread waits for a lock in a value of this session; do not flush while you hold such a lock");
     }
 }
