@@ -4,7 +4,8 @@ import io.github.sessnode.internal.attributes.Attributes;
 import io.github.sessnode.internal.attributes.Holder;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -21,7 +22,7 @@ final class LocalValues {
 
     private static final String WEBSOCKET_PACKAGE = "org.apache.tomcat.websocket.";
     private static final String COUNTERS = "sessnode:tomcat:local";
-    /** Further names get no counter, so their removal on another server goes unnoticed. */
+    /** A further name takes the place of the one that was removed longest ago. If all names have values, it gets no counter. */
     private static final int COUNTERS_MAX = 256;
     private static final int COUNTER_BYTES = 2 * Long.BYTES;
     private static final long UNCOUNTED = Long.MAX_VALUE;
@@ -110,8 +111,9 @@ final class LocalValues {
         if (isLocal == (counter % 2 == 1)) {
             return counter;
         }
+        counters.remove(hash(name)); // The counter that changed last comes last.
         counters.put(hash(name), counter + 1);
-        if (counters.size() > COUNTERS_MAX) {
+        if (counters.size() > COUNTERS_MAX && !forgetOldestRemoved(counters)) {
             return UNCOUNTED;
         }
         ByteBuffer encoded = ByteBuffer.allocate(counters.size() * COUNTER_BYTES);
@@ -120,8 +122,20 @@ final class LocalValues {
         return counter + 1;
     }
 
+    /** Removes the first even counter, and reports whether there was one. A server that has not seen it yet keeps its value. */
+    private static boolean forgetOldestRemoved(Map<Long, Long> counters) {
+        Iterator<Long> all = counters.values().iterator();
+        while (all.hasNext()) {
+            if (all.next() % 2 == 0) {
+                all.remove();
+                return true;
+            }
+        }
+        return false;
+    }
+
     private Map<Long, Long> counters() {
-        Map<Long, Long> counters = new HashMap<>();
+        Map<Long, Long> counters = new LinkedHashMap<>();
         byte[] stored = attributes.getReserved(COUNTERS);
         if (stored != null) {
             ByteBuffer encoded = ByteBuffer.wrap(stored);

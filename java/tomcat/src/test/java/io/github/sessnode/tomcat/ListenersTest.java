@@ -206,6 +206,22 @@ final class ListenersTest {
         }
     }
 
+    @ParameterizedTest(autoCloseArguments = false)
+    @MethodSource("both")
+    void localValueIsUnboundAlsoAfterManyOthersHaveComeAndGone(Site site) {
+        AtomicInteger unbound = new AtomicInteger();
+        Visitor visitor = site.visitor().set(A, "first", new Cleanup(unbound::incrementAndGet)).change(A, session -> {
+            for (int i = 0; i < 300; i++) {
+                session.setAttribute("upload" + i, new Object());
+                session.removeAttribute("upload" + i);
+            }
+            session.setAttribute("last", new Cleanup(unbound::incrementAndGet));
+        });
+        assertEquals(0, unbound.get());
+        visitor.set(B, "first", null).set(B, "last", null);
+        assertEquals("null null 2", visitor.get(A, "first") + " " + visitor.get(A, "last") + " " + unbound.get());
+    }
+
     @Test
     void eachServerOfADistributableApplicationCleansItsOwnMap() {
         Set<String> online = ConcurrentHashMap.newKeySet();
