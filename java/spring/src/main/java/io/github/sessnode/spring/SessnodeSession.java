@@ -239,7 +239,9 @@ public final class SessnodeSession implements Session {
 
     /** Applies a version that was just read. Changes that are not saved yet stay. */
     synchronized void refreshed(SessionVersion version) {
-        if (version != stored && version.id().equals(stored.id()) && version.stamp().compareTo(stored.stamp()) >= 0) {
+        if (version == stored) {
+            attributes.unchanged(version);
+        } else if (version.id().equals(stored.id()) && version.stamp().compareTo(stored.stamp()) >= 0) {
             attributes.loaded(version);
             if (!version.idleTimeout().equals(stored.idleTimeout())) {
                 timeout = timeoutOf(version);

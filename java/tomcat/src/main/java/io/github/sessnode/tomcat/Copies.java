@@ -67,6 +67,7 @@ final class Copies {
             return null;
         }
         if (version == held) {
+            copy.stored.attributes.unchanged(version);
             return copy;
         }
         if (held != null && version.stamp().compareTo(held.stamp()) < 0) {

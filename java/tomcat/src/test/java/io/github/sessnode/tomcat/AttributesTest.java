@@ -17,6 +17,7 @@ import jakarta.servlet.http.HttpSessionEvent;
 import java.io.IOException;
 import java.io.ObjectInputStream;
 import java.io.Serializable;
+import java.lang.ref.WeakReference;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,6 +28,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.catalina.session.ManagerBase;
@@ -114,6 +116,23 @@ final class AttributesTest {
                     new TreeSet<>(Collections.list(session.getAttributeNames())) + " " + session.getMaxInactiveInterval() + " "
                             + session.isNew() + " " + session.getCreationTime()));
         }
+    }
+
+    @Test
+    void serverThatGetsAllRequestsForgetsRemovedNames() {
+        Visitor visitor = SITE.visitor().set(A, "cart", new ArrayList<>());
+        List<WeakReference<String>> names = new CopyOnWriteArrayList<>();
+        visitor.change(A, session -> {
+            for (int i = 0; i < 100; i++) {
+                String name = "conversation" + i;
+                names.add(new WeakReference<>(name));
+                session.setAttribute(name, i);
+            }
+        });
+        visitor.change(A, session -> names.forEach(name -> session.removeAttribute(name.get())));
+        assertEquals("[tea]", visitor.change(A, session -> Site.cart(session).add("tea")).get(A, "cart"));
+        System.gc();
+        assertEquals(0, names.stream().filter(name -> name.get() != null).count());
     }
 
     @Test
