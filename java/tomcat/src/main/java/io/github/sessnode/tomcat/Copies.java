@@ -66,7 +66,9 @@ final class Copies {
             ended(storedId, e);
             return null;
         }
-        if (version == held) {
+        if (copy != null && copy.stored.isAbandoned()) { // A parallel request has failed during the load.
+            copy.ending.drop();
+        } else if (version == held) {
             copy.stored.attributes.unchanged(version);
             return copy;
         }

@@ -100,7 +100,9 @@ final class RequestSessions {
             onLoadFailure.accept(unavailable.cause);
         } else if (session instanceof SessnodeSession copy && holderOf(copy) == null) {
             copy.usage.retain();
-            uses.add(new Use(copy, new Holder(), copy.stored.lastFailure()));
+            SessnodeException earlierFailure = copy.stored.lastFailure();
+            // An abandoned copy commits nothing, so its failure is also that of this request.
+            uses.add(new Use(copy, new Holder(), copy.stored.isAbandoned() ? null : earlierFailure));
         }
     }
 

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.sessnode.Commit;
+import io.github.sessnode.LimitException;
 import io.github.sessnode.SessionVersion;
 import jakarta.servlet.http.HttpSession;
 import jakarta.servlet.http.HttpSessionActivationListener;
@@ -133,6 +134,19 @@ final class AttributesTest {
         assertEquals("[tea]", visitor.change(A, session -> Site.cart(session).add("tea")).get(A, "cart"));
         System.gc();
         assertEquals(0, names.stream().filter(name -> name.get() != null).count());
+    }
+
+    @Test
+    void requestThatArrivesWhileAnotherAbandonsTheCopyStoresItsWrite() {
+        Visitor visitor = SITE.visitor().set(A, "note", "old");
+        visitor.start(A, (request, response) -> {
+            request.getSession().setAttribute("upload", new byte[3 << 20]);
+            SessnodeSession copy = (SessnodeSession) SITE.manager(A).findSession(visitor.cookie);
+            var caller = new StoredSession.Caller(CurrentRequest.holderOf(copy), false, null, false);
+            assertThrows(LimitException.class, () -> copy.stored.commit(caller)); // This stops before the copy is dropped.
+            return visitor.set(A, "note", "new");
+        }).join();
+        assertEquals("new new", visitor.get(A, "note") + " " + visitor.get(B, "note"));
     }
 
     @Test
