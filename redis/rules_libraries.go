@@ -25,7 +25,7 @@ func (r Rules) WithLibraries(text string) (Rules, error) {
 		return Rules{}, err
 	}
 	if len(uses) > librariesMax {
-		return Rules{}, fmt.Errorf("more than %d libraries: join prefixes with * or [...], as in express=shop-*:sess:", librariesMax)
+		return Rules{}, fmt.Errorf("more than %d libraries: join prefixes, as in express=shop-*:sess:, with * or [...]", librariesMax)
 	}
 	if err := checkReuse(uses); err != nil {
 		return Rules{}, err
