@@ -2,6 +2,7 @@ package libraries
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 	"unicode"
 )
@@ -43,18 +44,28 @@ func parseUse(item string) (Use, error) {
 	library := Named(strings.ReplaceAll(strings.ToLower(name), "_", "-"))
 	switch {
 	case library == nil:
-		return Use{}, fmt.Errorf("%.40q is no known session library: write NAME or NAME=PREFIX with one of %s, or add a rule to -redis-rules",
-			name, strings.Join(Names(), ", "))
+		return Use{}, fmt.Errorf("%s is no known session library: write NAME or NAME=PREFIX with one of %s, or add a rule to -redis-rules",
+			quoted(name), strings.Join(Names(), ", "))
 	case !hasPrefix:
 		return Use{library, library.Prefix}, nil
 	case strings.ContainsFunc(prefix, isSpaceOrQuote):
-		return Use{}, fmt.Errorf("the prefix %.80q has a space or a quote: separate libraries by commas, and write ? for a space, comma or "+
-			"quote in a key", prefix)
+		return Use{}, fmt.Errorf("the prefix %s has a space or a quote: separate libraries by commas, and write ? for a space, comma or "+
+			"quote in a key", quoted(prefix))
 	case strings.HasSuffix(prefix, "*"):
 		// The star would let the rule match other keys that end like an id, such as myapp:reset:ID.
-		return Use{}, fmt.Errorf("the prefix %.80q ends with a star: write only the text that comes before the session id", prefix)
+		return Use{}, fmt.Errorf("the prefix %s ends with a star: write only the text that comes before the session id", quoted(prefix))
 	}
 	return Use{library, prefix}, nil
+}
+
+// quoted returns a text for an error. It cuts none, because the beginning of a URL that was pasted by mistake would no longer be recognized
+// as holding a password.
+func quoted(text string) string {
+	const shownBytesMax = 200
+	if len(text) > shownBytesMax {
+		return fmt.Sprintf("(%d bytes)", len(text))
+	}
+	return strconv.Quote(text)
 }
 
 func isListSeparator(c rune) bool { return c == ',' || c == ';' || c == '\n' }
