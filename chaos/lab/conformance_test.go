@@ -258,15 +258,30 @@ func TestFaultsAreIndependentAndHealTogether(t *testing.T) {
 	})
 }
 
+// cutInFlight delays some packets from a to b, and cuts the link before they arrive. On a busy machine the cut may come too late, so it then
+// starts over with a longer delay.
+func cutInFlight(t *testing.T, l *Lab, a, b *host, count int) (slow, cut *Fault) {
+	t.Helper()
+	for delay := 50 * time.Millisecond; ; delay *= 3 {
+		slow = begin(t, l, Damage{Kind: Delay, Links: Both(a.Name(), b.Name()), Delay: delay})
+		sentAt := time.Now()
+		a.send(t, b, count)
+		awaitAffected(t, slow, uint64(count))
+		cut, err := l.Cut([]string{a.Name()}, []string{b.Name()}, false)
+		must(t, err)
+		if time.Since(sentAt) < delay {
+			return slow, cut
+		}
+		must(t, l.Heal())
+		b.receive(t, count, delay)
+	}
+}
+
 // A cut drops packets in flight and later ones, also after the delay has ended.
 func TestCutDropsDelayedPackets(t *testing.T) {
 	onEach(t, func(t *testing.T, l *Lab) {
 		h := hosts(t, l, "a", "b", "c")
-		slow := begin(t, l, Damage{Kind: Delay, Links: Both("a", "b"), Delay: 30 * time.Millisecond})
-		h[0].send(t, h[1], 5)
-		awaitAffected(t, slow, 5)
-		cut, err := l.Cut([]string{"a"}, []string{"b"}, false)
-		must(t, err)
+		slow, cut := cutInFlight(t, l, h[0], h[1], 5)
 		awaitAffected(t, cut, 5)
 		wantDropped(t, cut, h[1], h[0])
 		if got := affected(t, slow); got != 5 {
