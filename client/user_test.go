@@ -18,6 +18,7 @@ import (
 	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/sessions"
 	"github.com/sessnode/sessnode/internal/testcluster"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -255,6 +256,7 @@ func TestHandleFollowsItsDevice(t *testing.T) {
 }
 
 func TestUserWithManySessions(t *testing.T) {
+	testenv.Slow(t)
 	const count = 10_000
 	store := newSpyStore().Store
 	for i := range count {

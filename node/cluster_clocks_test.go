@@ -51,6 +51,7 @@ func commits(s client.Store, ids []string) (failed int, last error) {
 
 // A node whose clock is off still serves requests, reports the fault, and is primary of no slot until the clock is right.
 func TestClockOff(t *testing.T) {
+	testenv.Slow(t)
 	for _, ahead := range []time.Duration{8 * time.Second, -70 * time.Second} {
 		t.Run(ahead.String(), func(t *testing.T) {
 			var clock offClock
@@ -205,6 +206,7 @@ func TestRestartWithAWrongClock(t *testing.T) {
 
 // A node restarts from its disk with a clock that is ahead, and continues alone. It refuses its sessions until it meets the other member.
 func TestAloneWithAWrongClock(t *testing.T) {
+	testenv.Slow(t)
 	var clock offClock
 	disks, stateDir := map[string]*storetest.Memory{}, t.TempDir()
 	change := func(cfg *node.Config) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/internal/testcluster"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -125,6 +126,7 @@ func TestEventsSurviveFailureAndHandOff(t *testing.T) {
 
 // A group whose consumers are away is told when slots have lost all their replicas, by at most one event from each node.
 func TestEventsReportLostSlots(t *testing.T) {
+	testenv.Slow(t)
 	runCluster(t, 3, nil, func(c *cluster) {
 		t, in := c.t, newInbox(c.t)
 		c.wait(10 * time.Second)
@@ -178,6 +180,7 @@ func TestEventsSurviveRestart(t *testing.T) {
 
 // Sessions whose values are only on disk end with their contents.
 func TestEventsOfColdSessions(t *testing.T) {
+	testenv.Slow(t)
 	const count, memory = 600, 2 << 20
 	d := newDisks(1)
 	use := func(cfg *node.Config) { cfg.Store, cfg.MemoryBytes, cfg.Slots = d[cfg.Name], memory, 1 }

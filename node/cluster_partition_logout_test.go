@@ -8,11 +8,13 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
 // On an isolated node, which holds only some of the sessions, handlers end them or say that they could not.
 func TestHandlersEndSessionsThatTheirSideLacks(t *testing.T) {
+	testenv.Slow(t)
 	runCluster(t, 3, nil, func(c *cluster) {
 		t := c.t
 		c.wait(10 * time.Second)

@@ -6,11 +6,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
 // Sessions are read within their slack, and then their primaries leave or crash.
 func TestExpiryAfterThePrimaryHasGone(t *testing.T) {
+	testenv.Slow(t)
 	const sessions, idle = 30, 40 * time.Second
 	for name, gone := range map[string]struct {
 		do   func(c *cluster)

@@ -123,6 +123,7 @@ func TestBurstWaitsForTheDisk(t *testing.T) {
 
 // Waiting for a slow disk takes more retries than a client's budget has.
 func TestClientOutwaitsASlowDisk(t *testing.T) {
+	testenv.Slow(t)
 	withSmallMemory(t, 1, func(c *cluster, d disks, _ func(*node.Config)) {
 		d["n1"].SetFault(storetest.Fault{Delay: 250 * time.Millisecond})
 		visitor := c.dial("10.0.1.1")
@@ -140,6 +141,7 @@ func TestClientOutwaitsASlowDisk(t *testing.T) {
 
 // The last commit of every slot is on a backup, and together they are more than its memory.
 func TestBackupsDropCommittedEntries(t *testing.T) {
+	testenv.Slow(t)
 	withSmallMemory(t, 2, func(c *cluster, _ disks, _ func(*node.Config)) {
 		for i := range 30 {
 			commit := &replica.Commit{Key: visitorKey(i), Create: true, Changes: []replica.Change{{Name: "cart", Value: make([]byte, smallMemory/8)}}}
@@ -158,6 +160,7 @@ func TestBackupsDropCommittedEntries(t *testing.T) {
 
 // An export, and SCAN with TYPE, leave cold sessions cold. So does a restart with more sessions than memory.
 func TestScansAndRestartsStayWithinMemory(t *testing.T) {
+	testenv.Slow(t)
 	const count = 1000
 	withSmallMemory(t, 1, func(c *cluster, _ disks, use func(*node.Config)) {
 		c.burst("create", count, 2*smallMemory, func(i int) error { return putCart(c.nodes[0].node, i, "cart") })
@@ -198,6 +201,7 @@ func TestCopiesOfMoreThanMemory(t *testing.T) {
 
 // A node that cannot make room says why, and only the first request waits for that.
 func TestNodeWithoutRoomRefuses(t *testing.T) {
+	testenv.Slow(t)
 	for name, tt := range map[string]struct {
 		fault      storetest.Fault
 		valueBytes int

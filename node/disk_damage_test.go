@@ -207,6 +207,7 @@ func TestDamagedDiskIsRefilled(t *testing.T) {
 
 // The node that bootstrapped the cluster has no seeds, and its disk is unreadable. It learns of the others when they look for it.
 func TestFounderWithDamagedDiskIsFound(t *testing.T) {
+	testenv.Slow(t)
 	d := newDisks(3)
 	runCluster(t, 3, d.useWith(1), func(c *cluster) {
 		ids := c.fill(2)
@@ -269,6 +270,7 @@ func TestOnlyCopyIsDamaged(t *testing.T) {
 
 // The others have given the slots of a node up. That they serve every slot does not mean that they have its sessions.
 func TestDamagedDiskReturnsLate(t *testing.T) {
+	testenv.Slow(t)
 	for name, damage := range damages {
 		t.Run(name, func(t *testing.T) {
 			d := newDisks(2)
@@ -422,6 +424,7 @@ func (s small) Free() uint64 {
 }
 
 func TestFullDiskRecoversWhenSessionsExpire(t *testing.T) {
+	testenv.Slow(t)
 	d := newDisks(1)
 	use := func(cfg *node.Config) { cfg.Store = small{d["n1"]} }
 	runCluster(t, 1, use, func(c *cluster) {

@@ -4,11 +4,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 )
 
 // Gossip declares no member dead before the core may suspect it, and not long after.
 func TestGossipFollowsTheLease(t *testing.T) {
+	testenv.Slow(t)
 	for _, test := range []struct {
 		lease, silence time.Duration
 		dead           time.Duration

@@ -176,6 +176,7 @@ func TestNewNodesWaitForTheDisksOfFailedMembers(t *testing.T) {
 
 // The old node and the new ones start in a network partition, and each side bootstraps a cluster. They merge when it heals.
 func TestGrowInAPartition(t *testing.T) {
+	testenv.Slow(t)
 	runGrowing(t, 3, t.TempDir(), func(g *growing) {
 		g.net.Partition([]string{"10.0.0.1", "10.0.1.1"}, []string{"10.0.0.2", "10.0.0.3"})
 		g.up(0, 1, 2)

@@ -8,12 +8,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 )
 
 // Session limits change with a rolling restart. Meanwhile the strictest apply, and the status shows the difference.
 func TestLimitsChangeOneByOne(t *testing.T) {
+	testenv.Slow(t)
 	short := func(cfg *node.Config) { cfg.Limits.LifetimeMax = 48 * time.Hour }
 	runCluster(t, 3, short, func(c *cluster) {
 		c.wait(10 * time.Second)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -55,6 +56,7 @@ func TestClusterGrows(t *testing.T) {
 // Returning members may have new settings, so that a cluster changes them in turn. Meanwhile every status shows which members
 // differ.
 func TestMembersChangeSettingsInTurn(t *testing.T) {
+	testenv.Slow(t)
 	dir := t.TempDir()
 	runCluster(t, 3, func(c *node.Config) { c.StateDir = dir }, func(c *cluster) {
 		c.wait(5 * time.Second)

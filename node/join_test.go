@@ -49,6 +49,7 @@ func (c *cluster) leave(i int) {
 // A cluster was stopped, node by node. The first node to restart reports which members it waits for, continues without them
 // after a while, and merges with them when they return.
 func TestStartsTheNextDay(t *testing.T) {
+	testenv.Slow(t)
 	dir, log := t.TempDir(), &lines{}
 	change := founderAndJoiner(dir, slog.New(slog.DiscardHandler))
 	runCluster(t, 2, change, func(c *cluster) {
@@ -87,6 +88,7 @@ func TestStartsTheNextDay(t *testing.T) {
 
 // Two nodes that restart apart are two sides of one cluster: it keeps the sessions of both when they meet.
 func TestSidesThatStartedApartMerge(t *testing.T) {
+	testenv.Slow(t)
 	dir := t.TempDir()
 	change := func(cfg *node.Config) { cfg.StateDir = dir }
 	runCluster(t, 3, change, func(c *cluster) {
@@ -311,6 +313,7 @@ func TestNodeIsBackSoonUnderAnotherAddress(t *testing.T) {
 
 // With a long lease a healthy member is silent for seconds between its heartbeats. A second node with its name must not replace it then.
 func TestNameStaysTakenWithALongLease(t *testing.T) {
+	testenv.Slow(t)
 	long := func(cfg *node.Config) { cfg.Lease, cfg.Expect = 3*time.Second, 2 }
 	runCluster(t, 2, long, func(c *cluster) {
 		c.wait(time.Minute)

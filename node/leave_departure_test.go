@@ -7,11 +7,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 )
 
 // A node that leaves says what became of its sessions, and Drain fails unless they are safe.
 func TestDeparture(t *testing.T) {
+	testenv.Slow(t)
 	others := func(c *cluster, do func(i int)) {
 		for i := 1; i < len(c.nodes); i++ {
 			do(i)

@@ -9,12 +9,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 )
 
 // A dead member is listed as missing, with the time it was last seen, until it is forgotten. Then no member searches for it,
 // even after a restart, unless it returns.
 func TestForget(t *testing.T) {
+	testenv.Slow(t)
 	dir := t.TempDir()
 	change := func(cfg *node.Config) { cfg.StateDir = dir }
 	runCluster(t, 3, change, func(c *cluster) {
@@ -53,6 +55,7 @@ func TestForget(t *testing.T) {
 
 // After a stop of everything some members never return. What only they had on their disks is waited for until they are forgotten.
 func TestForgetEndsTheWaitForDisks(t *testing.T) {
+	testenv.Slow(t)
 	for _, c := range []struct{ nodes, back int }{{5, 3}, {3, 1}} {
 		t.Run(fmt.Sprintf("%d of %d return", c.back, c.nodes), func(t *testing.T) {
 			d, dir := newDisks(c.nodes), t.TempDir()
@@ -90,6 +93,7 @@ func TestForgetEndsTheWaitForDisks(t *testing.T) {
 
 // The time at which a missing member was last seen survives a restart of the node that misses it.
 func TestMissingSinceIsRemembered(t *testing.T) {
+	testenv.Slow(t)
 	dir := t.TempDir()
 	change := func(cfg *node.Config) { cfg.StateDir = dir }
 	runCluster(t, 3, change, func(c *cluster) {

@@ -72,6 +72,7 @@ func TestIdleNodesSendLittle(t *testing.T) {
 
 // Connections between members outlast a long rest, but not a long outage: QUIC would wait ever longer before it tries again.
 func TestConnectionReturnsSoonAfterACut(t *testing.T) {
+	testenv.Slow(t)
 	runCluster(t, 3, nil, func(c *cluster) {
 		c.wait(5 * time.Second)
 		c.net.Cut("10.0.0.1", "10.0.0.2") // gossip goes on through the third
@@ -89,6 +90,7 @@ func TestConnectionReturnsSoonAfterACut(t *testing.T) {
 
 // Two members that are cut off from each other stay alive in gossip, because a third probes each for the other.
 func TestThirdMemberProbesForOthers(t *testing.T) {
+	testenv.Slow(t)
 	var suspicions suspicionCount
 	change := func(c *node.Config) {
 		c.Log = slog.New(slog.NewTextHandler(&suspicions, &slog.HandlerOptions{Level: slog.LevelDebug}))

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/linkhealth"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -72,6 +73,7 @@ func openPort(t *testing.T) net.PacketConn {
 
 // A missing member whose process has ended is no network problem. One whose packets vanish may be.
 func TestKilledMemberIsNotSilent(t *testing.T) {
+	testenv.Slow(t)
 	dropping, killed := openPort(t), openPort(t)
 	defer dropping.Close()
 	if err := killed.Close(); err != nil {

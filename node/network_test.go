@@ -122,6 +122,7 @@ func (l *networkLog) String() string {
 }
 
 func TestLinkTotalsSurviveReconnects(t *testing.T) {
+	testenv.Slow(t)
 	runCluster(t, 3, nil, func(c *cluster) {
 		c.net.SetLatency("10.0.0.1", "10.0.0.2", 20*time.Millisecond, 0)
 		c.wait(20 * time.Second)
@@ -176,6 +177,7 @@ func TestDistanceIsNotOverload(t *testing.T) {
 // The warning follows the lapses of the lease, also if the route changes under a connection. Between half and two thirds of the lease,
 // lapses depend on the phase of the heartbeats.
 func TestLeaseWarningMatchesLapses(t *testing.T) {
+	testenv.Slow(t)
 	runCluster(t, 2, nil, func(c *cluster) {
 		c.wait(20 * time.Second)
 		for _, step := range []struct {
@@ -272,6 +274,7 @@ func (c twoAddresses) ReadFrom(b []byte) (int, net.Addr, error) {
 }
 
 func TestWorkingNATGetsNoWarning(t *testing.T) {
+	testenv.Slow(t)
 	log := &networkLog{}
 	runCluster(t, 3, log.use, func(c *cluster) {
 		c.wait(20 * time.Second)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -42,6 +43,7 @@ func commitLarge(t *testing.T, n *node.Node) {
 
 // A route vanishes for 200 ms, again and again, at every phase of the heartbeats. Commits fill the congestion windows meanwhile.
 func TestVanishingRouteCausesNoFailover(t *testing.T) {
+	testenv.Slow(t)
 	var gone atomic.Bool
 	runCluster(t, 3, func(cfg *node.Config) {
 		if cfg.Name == "n2" {

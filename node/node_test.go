@@ -174,6 +174,7 @@ func TestFounderRemembers(t *testing.T) {
 }
 
 func TestRefusals(t *testing.T) {
+	testenv.Slow(t)
 	tests := []struct {
 		name   string
 		change func(*node.Config)

@@ -67,6 +67,7 @@ func TestBurstOfLargeReadsIsSentOnce(t *testing.T) {
 
 // Large commits arrive faster than the link to the backup carries them. They wait at the entrance, so no log entry is dropped and resent.
 func TestBurstOfLargeCommitsIsReplicatedOnce(t *testing.T) {
+	testenv.Slow(t)
 	const commits, sizeBytes = 32, 800_000
 	runCluster(t, 2, nil, func(c *cluster) {
 		c.wait(5 * time.Second)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/internal/feed"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -63,6 +64,7 @@ func (w *watching) expect(when string, ended int, within time.Duration) {
 }
 
 func TestWatchesThroughFailures(t *testing.T) {
+	testenv.Slow(t)
 	runCluster(t, 3, nil, func(c *cluster) {
 		t := c.t
 		c.wait(10 * time.Second)

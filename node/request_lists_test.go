@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -67,6 +68,7 @@ func TestEachNodeIsAskedOnce(t *testing.T) {
 // The sessions of a tenant share one primary, even after their ids have changed, and one request lists them. Sessions whose
 // tenant is known only at login move there then.
 func TestTenantsLieTogether(t *testing.T) {
+	testenv.Slow(t)
 	runCluster(t, 3, nil, func(c *cluster) {
 		c.wait(10 * time.Second)
 		a := c.dial("10.0.1.1")

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/pki/pkitest"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -38,6 +39,7 @@ func TestFailoverWithBlockedLogs(t *testing.T) {
 
 // The certificate of n3 expires. It warns before, both sides name the cause when a new connection is needed, and a new file mends that.
 func TestCertificateExpires(t *testing.T) {
+	testenv.Slow(t)
 	synctest.Test(t, func(t *testing.T) {
 		ca := pkitest.NewCA(t)
 		var shortLived *pkitest.CA
@@ -80,6 +82,7 @@ func TestCertificateExpires(t *testing.T) {
 
 // The Join list of the new node has three others, of which one has left. Two of the three voters are a majority all the same.
 func TestGuardCountsVotersAfterAReplacement(t *testing.T) {
+	testenv.Slow(t)
 	guarded := func(cfg *node.Config) { cfg.Split, cfg.Join, cfg.Expect = node.SplitGuard, cfg.Join[:3], 3 }
 	runCluster(t, 3, guarded, func(c *cluster) {
 		c.wait(10 * time.Second)

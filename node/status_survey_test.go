@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -45,6 +46,7 @@ func (p clusterPart) states() string {
 
 // The first view has all members, and each session once. While a member is failing, no view passes a wrong total off as complete.
 func TestConsoleCountsTheWholeCluster(t *testing.T) {
+	testenv.Slow(t)
 	runCluster(t, 3, nil, func(c *cluster) {
 		c.wait(10 * time.Second)
 		write(t, c.nodes[1].node, 90)

@@ -6,10 +6,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 )
 
 func TestUpgradeNamesChangedDefaults(t *testing.T) {
+	testenv.Slow(t)
 	const slack, minMembers = "set -limits slack=10s", "set -min-members"
 	for name, test := range map[string]struct {
 		change func(*node.Config)

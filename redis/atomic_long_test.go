@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -56,6 +57,7 @@ const (
 )
 
 func TestManyKeysTakeFewRoundTrips(t *testing.T) {
+	testenv.Slow(t)
 	const keys = 2000
 	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
 		c := serve(Config{Store: delayedStore{clienttest.NewStore(), time.Millisecond}}).dial(t)
@@ -197,6 +199,7 @@ func TestLongAttemptIsAllOrNothing(t *testing.T) {
 }
 
 func TestDeletingWorksAtEveryLimit(t *testing.T) {
+	testenv.Slow(t)
 	for name, change := range map[string]func(*node.Config){
 		"memory":            func(c *node.Config) { c.MemoryBytes = 1 << 20 },
 		"quota of bytes":    func(c *node.Config) { c.Quotas = map[string]replica.Quota{"*": {Bytes: 300 << 10}} },

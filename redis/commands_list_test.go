@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -42,6 +43,7 @@ func TestBusyListsMatchRedis(t *testing.T) {
 
 // A list has the limit of a sorted set, which is 16 MiB.
 func TestListLimit(t *testing.T) {
+	testenv.Slow(t)
 	element, count := strings.Repeat("k", 2000), 8000
 	c := dial(t, serveTest(t, Config{}))
 	push := append([]string{"RPUSH", "l"}, slices.Repeat([]string{element}, count/5)...)

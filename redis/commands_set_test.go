@@ -163,6 +163,7 @@ func TestUnionHasALimit(t *testing.T) {
 }
 
 func TestSetsMergeAfterAPartition(t *testing.T) {
+	testenv.Slow(t)
 	cases := []partitionCase{
 		{"added:", "", "1 SADD # a\n2 SADD # b", "3 SMEMBERS # → [a b]"},
 		{"scored:", "", "1 ZADD # 1 a 1 b\n2 ZADD # 2 b 3 c", "3 ZRANGE # 0 -1 WITHSCORES → [a 1 b 2 c 3]"},

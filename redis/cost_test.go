@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -117,6 +118,7 @@ func TestCostOfCommands(t *testing.T) {
 
 // Once the tombstone of a key's first generation has gone, only the pointer keeps a write from starting that generation again.
 func TestGuessedCreationFindsALaterGeneration(t *testing.T) {
+	testenv.Slow(t)
 	inCluster(t, func(t *testing.T, c *cluster) {
 		here, there := c.doors[0].dial(t), c.doors[1].dial(t)
 		here.transcript("GET sess:k → nil")

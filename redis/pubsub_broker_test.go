@@ -12,6 +12,7 @@ import (
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/pubsub"
 	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -123,6 +124,7 @@ func TestPublishWaitsForAnUnconfirmedSubscription(t *testing.T) {
 
 // Each node fails in one run, so that the broker does in one, and its backup in another.
 func TestCountsAndOrderOutliveANode(t *testing.T) {
+	testenv.Slow(t)
 	for victim := range 3 {
 		inCluster(t, func(t *testing.T, c *cluster) {
 			doors := slices.Delete(slices.Clone(c.doors), victim, victim+1)

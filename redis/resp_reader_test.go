@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/sessnode/sessnode/internal/testcluster/servers"
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // onBoth runs a test against a server of this package and against a real Redis. password is "" or one that authenticate knows.
@@ -127,6 +128,7 @@ func TestBodyOfAnHTTPRequestDoesNotRun(t *testing.T) {
 }
 
 func TestCommandOverALimitIsReadPast(t *testing.T) {
+	testenv.Slow(t)
 	c := dial(t, serveTest(t, Config{CommandBytesMax: 1000}))
 	echo := func(words int) []string { return append([]string{"ECHO"}, slices.Repeat([]string{""}, words-1)...) }
 	for _, test := range []struct {

@@ -33,6 +33,7 @@ func (s laggingStore) Slots(ctx context.Context) (int, error) {
 }
 
 func TestWorkOfCommandsCountsAsScriptTime(t *testing.T) {
+	testenv.Slow(t)
 	addr := serveTest(t, Config{})
 	add := []string{"SADD", "online"}
 	for i := range 20_000 {

@@ -10,9 +10,12 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 func TestBytesOfAnyKindAndLength(t *testing.T) {
+	testenv.Slow(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	bytesOf := func(n int) string {
 		b := make([]byte, n)

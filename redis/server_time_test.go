@@ -7,12 +7,14 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 )
 
 // All clocks were eight hours ahead, and are set back. Timestamps stay ahead, and the nodes keep their time for a minute.
 func TestClocksAreSetBack(t *testing.T) {
+	testenv.Slow(t)
 	var aheadMillis atomic.Int64
 	aheadMillis.Store((8 * time.Hour).Milliseconds())
 	ahead := func(cfg *node.Config) {

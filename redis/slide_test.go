@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // One server has read or watched a key, and ten seconds later another one restarts its TTL without a commit.
@@ -33,6 +34,7 @@ func TestCommandsSeeATTLThatHasSlid(t *testing.T) {
 }
 
 func TestSlidingTTLIsExactAndSurvivesAFailover(t *testing.T) {
+	testenv.Slow(t)
 	inCluster(t, func(t *testing.T, c *cluster) {
 		each := func(lines string) {
 			client := c.doors[0].dial(t)

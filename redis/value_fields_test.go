@@ -15,6 +15,7 @@ import (
 )
 
 func TestHashUsesAnyNumberOfNames(t *testing.T) {
+	testenv.Slow(t)
 	store := clienttest.NewStore()
 	c := dial(t, serveTest(t, Config{Store: store}))
 	c.transcript("HSET h stays 1 → 1")
@@ -56,6 +57,7 @@ func (s *meteredStore) Commit(ctx context.Context, c *replica.Commit) (replica.R
 }
 
 func TestOneFieldOfALargeHashCostsLittle(t *testing.T) {
+	testenv.Slow(t)
 	const fields, perCommand = 10_000, 100
 	store := &meteredStore{Store: clienttest.NewStore()}
 	c := dial(t, serveTest(t, Config{Store: store}))

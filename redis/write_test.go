@@ -253,6 +253,7 @@ func TestKeyThatAnEarlierReleaseDeletedCanBeSet(t *testing.T) {
 
 // A member that returns has an earlier life of keys that were deleted and set again meanwhile. None of that may show.
 func TestKeysSetAgainKeepNothingOfTheirEarlierLife(t *testing.T) {
+	testenv.Slow(t)
 	inCluster(t, func(t *testing.T, c *cluster) {
 		each := func(lines string) {
 			client := c.doors[0].dial(t)

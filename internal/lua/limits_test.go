@@ -47,6 +47,7 @@ func checkLimit(t *testing.T, source string, want error) {
 }
 
 func TestMemoryLimits(t *testing.T) {
+	testenv.Slow(t)
 	allowTime(t, time.Minute)
 	usual := memoryMax
 	defer func() { memoryMax = usual }()
@@ -89,6 +90,7 @@ func TestMemoryLimits(t *testing.T) {
 func repeated(word string, count int) string { return word + strings.Repeat(", "+word, count-1) }
 
 func TestRecursionLimits(t *testing.T) {
+	testenv.Slow(t)
 	allowTime(t, time.Minute)
 	for source, want := range map[string]error{
 		"local function f() f() end f()":                                        errFrames,

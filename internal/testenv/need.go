@@ -33,7 +33,7 @@ func Missing(t testing.TB, format string, args ...any) {
 	}
 }
 
-// Slow marks a test that waits for real processes, or computes for more than about a second. `make test` and CI's run of the race detector
+// Slow marks a test that waits for real processes, or computes for more than half a second. `make test` and CI's run of the race detector
 // skip it, and `make process-test`, `make simulation-test` or `make slow-test` runs it.
 func Slow(t testing.TB) {
 	t.Helper()
