@@ -39,6 +39,7 @@ var moduleOwners = map[string]string{
 	"github.com/hashicorp/memberlist":     "node",
 	"github.com/hashicorp/go-msgpack/v2":  "node/internal/probefilter",
 	"github.com/prometheus/client_golang": "metrics",
+	"github.com/tinylib/msgp":             "internal/userpath",
 	"github.com/yuin/gopher-lua":          "internal/lua",
 	"github.com/jackc/pgx/v5":             "store/archive/postgres",
 	"github.com/vishvananda/netlink":      "chaos/lab",

@@ -5,13 +5,23 @@ import (
 	"encoding/binary"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/tinylib/msgp/msgp"
 )
 
 // Find returns the string or number at a path, or nil. The path has the names of nested members, joined by dots; a name may contain dots
 // itself. The result may share the memory of session.
 func Find(session []byte, path string) []byte {
-	if text := trimSpace(session); len(text) > 0 && text[0] == '{' {
+	text := trimSpace(session)
+	switch {
+	case len(text) == 0:
+		return nil
+	case text[0] == '{':
 		return findInJSON(text, path)
+	case session[0] == pickleProto: // In MessagePack, this is an empty map.
+		return findInPickle(session, path)
+	case msgp.NextType(session) == msgp.MapType:
+		return findInMsgpack(session, path, 0)
 	}
 	return findInPHP(session, path)
 }

@@ -19,6 +19,14 @@ const (
 	phpTwice = `s:53:"a:2:{s:6:"_token";s:1:"x";s:14:"login_web_59ba";i:9;}";`
 )
 
+// Written by msgspec 0.23 as in Flask-Session, and by pickle of Python 3.11 as in Django.
+const (
+	flaskSession  = "\x86\xaa_permanent\xc3\xa8_flashes\x91\x92\xa7message\xa5Hello\xa4cart\x82\xa2id\xf9\xa5price\xcb?\xf8\x00" +
+		"\x00\x00\x00\x00\x00\xa3big\xcf\xff\xff\xff\xff\xff\xff\xff\xff\xa6_fresh\xc3\xa8_user_id\xa3ann"
+	djangoSession = "\x80\x05\x95x\x00\x00\x00\x00\x00\x00\x00}\x94(\x8c\x0d_auth_user_id\x94\x8c\x0242\x94\x8c" +
+		"\x12_auth_user_backend\x94\x8c)django.contrib.auth.backends.ModelBackend\x94\x8c\x0f_auth_user_hash\x94\x8c\x089f86d081\x94u."
+)
+
 type example struct{ session, path, want string }
 
 func examples() []example {
@@ -42,6 +50,14 @@ func examples() []example {
 		{`{}`, "u", ""},
 		{``, "u", ""},
 		{"\x80\x04\x95pickle", "u", ""},
+		{"\x80", "u", ""},
+		{flaskSession, "_user_id", "ann"},
+		{flaskSession, "cart.id", "-7"},
+		{flaskSession, "big", "18446744073709551615"},
+		{flaskSession, "_fresh", ""},
+		{flaskSession, "cart", ""},
+		{flaskSession[:20], "_user_id", ""},
+		{djangoSession, "_auth_user_id", "42"},
 		{phpTwice, "login_web_59ba", "9"},
 		{`s:7:"{"u":3}";`, "u", "3"},
 		{`a:b|i:1;`, "a:b", "1"},
@@ -114,5 +130,17 @@ func BenchmarkFind(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		Find(session, "passport.user")
+	}
+}
+
+func BenchmarkFindInPython(b *testing.B) {
+	for path, session := range map[string]string{"_user_id": flaskSession, "_auth_user_id": djangoSession} {
+		b.Run(path, func(b *testing.B) {
+			session := []byte(session)
+			b.ReportAllocs()
+			for b.Loop() {
+				Find(session, path)
+			}
+		})
 	}
 }

@@ -1,0 +1,209 @@
+package userpath
+
+import (
+	"encoding/binary"
+	"math/big"
+	"slices"
+	"strconv"
+	"sync"
+)
+
+// A pickle is a program for a stack machine; see Lib/pickletools.py of CPython. The machine here follows only where values go. It imports
+// and calls nothing, and keeps the entries of dictionaries whose keys are names in the path. The unpicklers for Go do not fit, because they
+// build every object, and fail on a session that holds an instance of an unknown class.
+
+const (
+	// pickleValuesMax bounds the stack, the marks, the memo and the entries together. A session that needs more has no user.
+	pickleValuesMax = 1 << 19
+	// pickleValuesPooledMax is the capacity beyond which a machine's memory is not reused.
+	pickleValuesPooledMax = 1 << 14
+	// pickleLongBytesMax bounds an integer. It admits 128 bits and a sign.
+	pickleLongBytesMax = 17
+)
+
+// pickled is a value on the stack, given by the instruction that made it. So it also identifies a dictionary.
+type pickled struct {
+	opcode   byte
+	from, to uint32 // from and to delimit the instruction's argument in the pickle.
+}
+
+// pickleEntry is an entry of a dictionary.
+type pickleEntry struct{ dictionary, key, value pickled }
+
+type pickleMachine struct {
+	pickle []byte
+	path   string
+
+	stack   []pickled
+	marks   []int // marks has the height of the stack at each mark.
+	memo    []pickled
+	entries []pickleEntry
+}
+
+var pickleMachines = sync.Pool{New: func() any { return new(pickleMachine) }}
+
+// findInPickle returns the string or integer at a path in a pickle of protocol 2 to 5.
+func findInPickle(b []byte, path string) (user []byte) {
+	m := pickleMachines.Get().(*pickleMachine)
+	*m = pickleMachine{pickle: b, path: path, stack: m.stack[:0], marks: m.marks[:0], memo: m.memo[:0], entries: m.entries[:0]}
+	if m.run() {
+		user = m.find(m.stack[0], path)
+	}
+	if cap(m.stack)+cap(m.marks)+cap(m.memo)+cap(m.entries) <= pickleValuesPooledMax {
+		m.pickle = nil
+		pickleMachines.Put(m)
+	}
+	return user
+}
+
+// run reports whether the pickle is well formed. If so, its value is alone on the stack.
+func (m *pickleMachine) run() bool {
+	for at := 0; at < len(m.pickle); {
+		opcode := m.pickle[at]
+		in := &pickleInstructions[opcode]
+		if in.effect == pickleStop {
+			return len(m.stack) == 1
+		}
+		from, to, ok := in.locateArgument(m.pickle, at+1)
+		if !ok || !m.execute(in, pickled{opcode, uint32(from), uint32(to)}) {
+			return false
+		}
+		if len(m.stack)+len(m.marks)+len(m.memo)+len(m.entries) > pickleValuesMax {
+			return false
+		}
+		at = to
+	}
+	return false
+}
+
+// execute runs an instruction whose own value would be v, and reports whether that was possible.
+func (m *pickleMachine) execute(in *pickleInstruction, v pickled) bool {
+	height := len(m.stack) - int(in.pops)
+	if in.pops == pickleToMark {
+		if len(m.marks) == 0 {
+			return false
+		}
+		height = m.marks[len(m.marks)-1]
+		m.marks = m.marks[:len(m.marks)-1]
+	}
+	if height < 0 || height > len(m.stack) {
+		return false
+	}
+	popped := m.stack[height:]
+	m.stack = m.stack[:height]
+	switch in.effect {
+	case picklePush:
+		m.stack = append(m.stack, v)
+	case pickleMark:
+		m.marks = append(m.marks, height)
+	case pickleSetItems:
+		return m.setItems(popped)
+	case pickleMemoize:
+		return m.remember(uint64(len(m.memo)))
+	case picklePut:
+		return m.remember(littleEndian(m.argument(v)))
+	case pickleGet:
+		index := littleEndian(m.argument(v))
+		if index >= uint64(len(m.memo)) {
+			return false
+		}
+		m.stack = append(m.stack, m.memo[index])
+	case pickleUnknown:
+		return false
+	}
+	return true
+}
+
+// setItems gives keys and values to the dictionary on top of the stack.
+func (m *pickleMachine) setItems(items []pickled) bool {
+	if len(m.stack) == 0 || len(items)%2 != 0 {
+		return false
+	}
+	for i := 0; i < len(items); i += 2 {
+		if isInPath(m.path, m.scalar(items[i])) {
+			m.entries = append(m.entries, pickleEntry{m.stack[len(m.stack)-1], items[i], items[i+1]})
+		}
+	}
+	return true
+}
+
+// remember puts the top of the stack into the memo. Python 3 numbers the memo from 0, and Python 2's cPickle from 1.
+func (m *pickleMachine) remember(index uint64) bool {
+	if len(m.stack) == 0 || index > uint64(len(m.memo))+1 {
+		return false
+	}
+	for uint64(len(m.memo)) <= index {
+		m.memo = append(m.memo, pickled{})
+	}
+	m.memo[index] = m.stack[len(m.stack)-1]
+	return true
+}
+
+// find returns the scalar at a path below a value. It follows only one entry on each level, because dictionaries may contain each other.
+func (m *pickleMachine) find(v pickled, path string) []byte {
+	for path != "" {
+		isFound := false
+		for _, e := range slices.Backward(m.entries) { // A later entry replaces an earlier one with the same key.
+			if e.dictionary != v {
+				continue
+			}
+			if rest, ok := below(path, m.scalar(e.key)); ok {
+				v, path, isFound = e.value, rest, true
+				break
+			}
+		}
+		if !isFound {
+			return nil
+		}
+	}
+	return m.scalar(v)
+}
+
+// scalar returns the content of a string, or an integer in decimal. Other values give nil.
+func (m *pickleMachine) scalar(v pickled) []byte {
+	b := m.argument(v)
+	switch pickleInstructions[v.opcode].scalar {
+	case pickleText:
+		return b
+	case pickleUnsigned:
+		return strconv.AppendUint(nil, littleEndian(b), 10)
+	case pickleSigned:
+		if len(b) <= pickleLongBytesMax {
+			return twosComplement(b).Append(nil, 10)
+		}
+	}
+	return nil
+}
+
+func (m *pickleMachine) argument(v pickled) []byte { return m.pickle[v.from:v.to] }
+
+// isInPath reports whether a name can be the next one at some level of a path.
+func isInPath(path string, name []byte) bool {
+	for start := 0; len(name) > 0 && start+len(name) <= len(path); start++ {
+		if start > 0 && path[start-1] != '.' {
+			continue
+		}
+		if _, ok := below(path[start:], name); ok {
+			return true
+		}
+	}
+	return false
+}
+
+// littleEndian decodes an unsigned number of up to eight bytes.
+func littleEndian(b []byte) uint64 {
+	var padded [8]byte
+	copy(padded[:], b)
+	return binary.LittleEndian.Uint64(padded[:])
+}
+
+// twosComplement decodes a signed number in little-endian order.
+func twosComplement(b []byte) *big.Int {
+	bigEndian := slices.Clone(b)
+	slices.Reverse(bigEndian)
+	n := new(big.Int).SetBytes(bigEndian)
+	if len(b) > 0 && bigEndian[0] >= 0x80 {
+		n.Sub(n, new(big.Int).Lsh(big.NewInt(1), uint(8*len(b))))
+	}
+	return n
+}
