@@ -10,6 +10,7 @@ import (
 
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/client/internal/adapter"
+	"github.com/sessnode/sessnode/internal/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -43,6 +44,7 @@ func whileANodeDies(t *testing.T, id string, visits func(t *testing.T, store cli
 }
 
 func TestAdaptersWriteWhileANodeDies(t *testing.T) {
+	testenv.Slow(t)
 	whileANodeDies(t, adapter.ID("0 0"), func(t *testing.T, store client.Store) (visit func(int), end func()) {
 		to, err := adapter.Target{Store: store}.Checked()
 		must(t, err)
@@ -62,6 +64,7 @@ func TestAdaptersWriteWhileANodeDies(t *testing.T) {
 
 // Parallel requests increment a counter in one session: none fails, and each counts once.
 func TestUpdatesWhileANodeDies(t *testing.T) {
+	testenv.Slow(t)
 	const id, visits = "AAAAAA.AAAAAAAAAAAAAAAAAAAAAA", 40
 	whileANodeDies(t, id, func(t *testing.T, store client.Store) (visit func(int), end func()) {
 		_, err := store.Commit(t.Context(), &replica.Commit{Key: replica.Key{App: client.AppDefault, ID: id}, Create: true})

@@ -6,11 +6,13 @@ import (
 	"testing"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/testenv"
 )
 
 // Each request replaces an attribute by one with a new name, as frameworks do for conversations. One server is left with a cached
 // version from before the deletions that the nodes have forgotten.
 func TestSmallSessionUsesAnyNumberOfNames(t *testing.T) {
+	testenv.Slow(t)
 	const names = 1600 // The nodes forget names twice.
 	inCluster(t, func(t *testing.T, c *cluster) {
 		busy, c1 := c.server("10.0.1.1")

@@ -88,7 +88,11 @@ func (m *Manager) allOfPlace(ctx context.Context, name string) (sessions.Listing
 // with [ErrChanged] if new ones keep appearing. Other errors are as for [Manager.LogOut].
 func (m *Manager) DestroyByPlace(ctx context.Context, name string, keep *Session) (int, error) {
 	logout := sessions.Logout{Store: m.store, App: m.app, Reason: replica.ReasonRevoked, Keep: keep.exemptFromLogout}
-	return outcomeOf(logout.Listed(ctx, func() (sessions.Listing, error) { return m.allOfPlace(ctx, name) }))
+	done, err := logout.Listed(ctx, func() (sessions.Listing, error) { return m.allOfPlace(ctx, name) })
+	if err == nil && done.Partial {
+		err = ErrPartial
+	}
+	return done.Ended, err
 }
 
 // findPlace calls ManagerConfig.PlaceBy if the next commit begins a session or renews its id.

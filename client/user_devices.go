@@ -63,14 +63,15 @@ type Logout struct {
 // LogOut ends the sessions of a user, and returns their number. After a success none of them lives, and no request in flight can bring one
 // back, not even under a new id. A new login is possible at once, so change the credentials first.
 //
-// After an error some sessions may remain, and the call can be repeated. The error is [ErrPartial] if a member of the cluster is
-// unreachable, and [ErrChanged] if programs of an earlier release kept logging the user in.
+// After an error some sessions may remain, and the call can be repeated. The error is [ErrPartial] if this side of the cluster has no
+// majority or has lost all copies of a slot, and [ErrChanged] if programs of an earlier release kept logging the user in. A majority does
+// not see the logins that a cut-off minority has accepted since the cut.
 func (m *Manager) LogOut(ctx context.Context, l Logout) (int, error) {
 	return outcomeOf(m.user(l.User).LogOut(ctx, sessions.LogoutOptions{Keep: l.Keep.exemptFromLogout, Block: l.Block}))
 }
 
 func outcomeOf(done sessions.Outcome, err error) (ended int, _ error) {
-	if err == nil && done.Partial {
+	if err == nil && done.Minority {
 		err = ErrPartial
 	}
 	return done.Ended, err

@@ -31,7 +31,7 @@ var (
 // Login is the argument of [Session.LogIn].
 type Login struct {
 	User  string     // User becomes the session's principal.
-	Label string     // Label describes the session in [Manager.Devices], in up to 256 bytes.
+	Label string     // Label describes the session in [Manager.Devices]. It is shortened to 256 bytes.
 	Limit *UserLimit // Limit replaces ManagerConfig.UserLimit for this login, unless it is nil.
 }
 
@@ -41,7 +41,7 @@ type Login struct {
 // ManagerConfig.OnError, or call [Session.Commit] and then [Session.Discard].
 func (s *Session) LogIn(l Login) error {
 	limit := *cmp.Or(l.Limit, &UserLimit{})
-	if err := cmp.Or(sessions.User{Name: l.User}.Validate(), sessions.ValidateLabel(l.Label), sessions.Limit(limit).Validate()); err != nil {
+	if err := cmp.Or(sessions.User{Name: l.User}.Validate(), sessions.Limit(limit).Validate()); err != nil {
 		return err
 	}
 	if err := s.RenewID(); err != nil {
@@ -49,7 +49,7 @@ func (s *Session) LogIn(l Login) error {
 	}
 	label := replica.Change{Name: model.AttrLabel, Delete: true}
 	if l.Label != "" {
-		label = replica.Change{Name: model.AttrLabel, Value: []byte(l.Label)}
+		label = replica.Change{Name: model.AttrLabel, Value: []byte(model.ShortLabel(l.Label))}
 	}
 	s.mu.Lock()
 	if s.state.limit = &s.manager.userLimit; l.Limit != nil {

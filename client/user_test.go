@@ -264,7 +264,7 @@ func TestUserWithManySessions(t *testing.T) {
 	}
 	m := manager(t, client.ManagerConfig{Store: store, UserLimit: client.UserLimit{Sessions: count}, Timeout: 30 * time.Second})
 	label := strings.Repeat("l", 256)
-	new(browser).logIn(t, m, label)
+	new(browser).logIn(t, m, label+" and more")
 	if got := devicesOfAnn(t, m); len(got) != count || got[0].Label != label {
 		t.Errorf("%d devices, want %d with the new one first", len(got), count)
 	}

@@ -22,7 +22,9 @@ type missing struct {
 	dropped []*peer   // dropped has, for each name without a live incarnation, the one that gossip dropped last.
 	any     lingering // any holds while a member is missing that has not left gracefully.
 	serving lingering // serving holds while such a member may be running.
-	ticked  bool      // ticked is false before the first tick, when the node may still have to merge its disk.
+	// minority holds while those that may be running are at least as many as the members that this node reaches.
+	minority lingering
+	ticked   bool // ticked is false before the first tick, when the node may still have to merge its disk.
 }
 
 // lingering is a condition that holds for a while after its cause has ended.
@@ -57,14 +59,21 @@ func (c *Core) noteMissing(now time.Duration) {
 // tickMissing tracks the unreachable members, whether gossip has dropped them yet or not.
 func (c *Core) tickMissing(now replica.Instant) {
 	m := &c.missing
-	found, serving := len(m.unmet) > 0, len(m.unmet) > 0
-	note := func(p *peer) { found, serving = found || !p.left, serving || !p.left && !p.portRefused }
+	found, serving, reached := len(m.unmet) > 0, len(m.unmet), 1
+	note := func(p *peer) {
+		found = found || !p.left
+		if !p.left && !p.portRefused {
+			serving++
+		}
+	}
 	for _, p := range m.dropped {
 		note(p)
 	}
 	for _, b := range c.alive {
 		if c.suspect(now, b) {
 			note(c.peers[b])
+		} else {
+			reached++
 		}
 	}
 	if found || m.any.caused || !m.ticked {
@@ -72,7 +81,8 @@ func (c *Core) tickMissing(now replica.Instant) {
 	}
 	until := now.Mono + 2*c.cfg.LostAfter // gossip reunites two sides before they have compared their claims
 	m.any.set(found, until)
-	m.serving.set(serving, until)
+	m.serving.set(serving > 0, until)
+	m.minority.set(serving >= reached, until)
 	m.ticked = true
 }
 
@@ -82,7 +92,7 @@ func (c *Core) isPartial(now replica.Instant, slot uint32) bool {
 	return c.missing.serving.holds(now.Mono) || len(c.slots[slot].claim.Emptied) > 0
 }
 
-// markPartial sets Result.Partial and Result.Emptied in the answer to a load or a list, if that is the last of the effects. Under
+// markPartial sets Result.Partial, Emptied and Majority in the answer to a load or a list, if that is the last of the effects. Under
 // guard no other side serves.
 func (c *Core) markPartial(now replica.Instant, slot uint32, q request, fx *replica.Effects) {
 	if !c.missing.any.holds(now.Mono) || q.Load == nil && q.List == nil || c.guardActive() {
@@ -92,9 +102,12 @@ func (c *Core) markPartial(now replica.Instant, slot uint32, q request, fx *repl
 		res := &fx.Done[last].Result
 		res.Partial = c.isPartial(now, slot)
 		res.Emptied = c.missing.serving.holds(now.Mono) && len(c.slots[slot].claim.Emptied) > 0
+		isEmptied := len(c.slots[slot].claim.Emptied) > 0
 		for _, more := range res.Slots {
 			res.Partial = res.Partial || c.isPartial(now, more)
+			isEmptied = isEmptied || len(c.slots[more].claim.Emptied) > 0
 		}
+		res.Majority = res.Partial && !isEmptied && !c.missing.minority.holds(now.Mono)
 	}
 }
 

@@ -2,6 +2,7 @@ package node_test
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"testing"
@@ -66,4 +67,54 @@ func TestHandlersEndSessionsThatTheirSideLacks(t *testing.T) {
 			t.Errorf("logout everywhere after the heal: %v", err)
 		}
 	})
+}
+
+// A logout is complete on a side with the majority and with every slot, and on no other.
+func TestLogoutOfAUserNeedsAMajority(t *testing.T) {
+	for name, test := range map[string]struct {
+		nodes, cutOff int
+		want          error
+	}{
+		"one host of five is silent": {5, 1, nil},
+		"half are cut off":           {2, 1, client.ErrPartial},
+		"a slot has no copy here":    {5, 2, client.ErrPartial},
+	} {
+		t.Run(name, func(t *testing.T) {
+			runCluster(t, test.nodes, nil, func(c *cluster) {
+				t := c.t
+				c.wait(30 * time.Second)
+				m, err := client.ManagerConfig{Store: c.nodes[test.nodes-1].node, App: "test"}.Build()
+				if err != nil {
+					t.Fatal(err)
+				}
+				var ann []replica.Key
+				for i := range 20 {
+					create := replica.Commit{Key: keyOf(fmt.Sprint("session", i)), Create: true, Changes: []replica.Change{{Name: replica.AttrPrincipal, Value: []byte("ann")}}}
+					if _, err := c.nodes[0].node.Commit(t.Context(), &create); err != nil {
+						t.Fatal(err)
+					}
+					ann = append(ann, create.Key)
+				}
+				for i := range test.cutOff {
+					c.net.Isolate(host(1 + i))
+				}
+				time.Sleep(30 * time.Second)
+				ended, err := m.LogOut(t.Context(), client.Logout{User: "ann"})
+				if !errors.Is(err, test.want) || err == nil && ended != len(ann) {
+					t.Fatalf("got %d, %v, want %v", ended, err, test.want)
+				}
+				if err != nil {
+					return
+				}
+				c.net.Heal()
+				c.wait(30 * time.Second)
+				time.Sleep(5 * time.Second)
+				for _, key := range ann {
+					if _, err := c.nodes[0].node.Load(t.Context(), &replica.Load{Key: key}); !errors.Is(err, replica.ErrDestroyed) {
+						t.Errorf("a session on the host that has returned: %v, want ErrDestroyed", err)
+					}
+				}
+			})
+		})
+	}
 }

@@ -136,8 +136,10 @@ func (v *value) mayGrow() bool {
 func (a *attempt) storeIntent(ctx context.Context, k *workingKey, token []byte) error {
 	s, in := a.server, intent{token: token, change: *k.value}
 	v, now := &in.change, s.now().UnixMilli()
-	if user, _ := s.conf.Rules.userRuleOf(k.name.key).userOf(v); len(user) > 0 {
-		in.spareBytes = len(replica.AttrPrincipal) + len(user) + attrPaddingBytes
+	if o, isSet := s.conf.Rules.ownerAfter(k.name.key, v); isSet {
+		for _, c := range o.addTo(nil, nil) {
+			in.spareBytes += len(c.Name) + len(c.Value) + attrPaddingBytes
+		}
 	}
 	if v.expiry == expiryRelative && v.deadline != 0 { // The TTL counts from the commit, as it does for a single key.
 		v.deadline += now - v.now

@@ -165,7 +165,7 @@ func logOut(ctx context.Context, r *request, u sessions.User) error {
 
 // logoutError returns nil only if a logout is known to be complete.
 func logoutError(done sessions.Outcome, err error) error {
-	if err == nil && done.Partial {
+	if err == nil && done.Minority {
 		return errLogoutPartial
 	}
 	if err != nil && (done.Ended > 0 || errors.Is(err, replica.ErrOutcomeUnknown)) {

@@ -44,8 +44,8 @@ func logIn(ctx context.Context, r *request, u sessions.User) error {
 	}
 	n := naming{login: login{sessions.Login{ID: f.session.Key.ID, Limit: limit, Stored: true}, u}, by: r, key: f}
 	n.owner = owner{user: u.Name, identity: model.IdentityOf(f.session), isNamed: true}
-	if before := f.owner(); before.isNamed && before.user == u.Name {
-		n.owner.label, n.Returning = before.label, true
+	if before := f.owner(); before.user == u.Name {
+		n.owner.label, n.Returning = before.label, before.isNamed
 	}
 	if o.has("from") {
 		if err := n.continueFrom(ctx, o["from"], o.has("deleted")); err != nil {
@@ -53,7 +53,7 @@ func logIn(ctx context.Context, r *request, u sessions.User) error {
 		}
 	}
 	if o.has("label") {
-		n.owner.label = string(o["label"])
+		n.owner.label = model.ShortLabel(string(o["label"]))
 	}
 	if _, err := admit(ctx, []login{n.login}, func() error { return n.store(ctx) }); err != nil {
 		if !n.Returning && err != userError(sessions.ErrOldMembers) {
@@ -76,7 +76,8 @@ func parseLogin(r *request) (sessionOptions, sessions.Limit, error) {
 	rules, key := r.conn.server.conf.Rules, string(r.args[0])
 	o, err := parseSessionOptions(r.args[2:], "label", "limit", "refuse", "from", "deleted")
 	count, badLimit := o.number("limit", 1, sessions.DevicesMax)
-	switch err = cmp.Or(err, badLimit, sessions.ValidateLabel(string(o["label"]))); {
+	err = cmp.Or(err, badLimit)
+	switch {
 	case err != nil:
 	case o.has("refuse") && count == 0, o.has("deleted") && !o.has("from"):
 		err = errSyntax
@@ -131,6 +132,7 @@ func (n *naming) store(ctx context.Context) error {
 	s, isSame := n.by.conn.server, false
 	st := &step{by: n.by, access: writes, partial: true, loaded: new(n.key), giveUpAt: time.Now().Add(writeTimeout), apply: func(v *value) {
 		if isSame = v.exists() && v.stored.Key.ID == n.ID; isSame {
+			n.owner.shown = v.ownerBefore().shown
 			v.extra = n.owner.addTo(nil, nil)
 		}
 	}}

@@ -14,7 +14,7 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-const testUserRules = "user:u=sess:u*, user:u=bare:*, limit:2=sess:ul*, limit:1:refuse=sess:ur*, pooled=pool:*"
+const testUserRules = "user:u=sess:u*, user:u=bare:*, label:l=*, limit:2=sess:ul*, limit:1:refuse=sess:ur*, pooled=pool:*"
 
 func testRules(t *testing.T) Rules {
 	rules, err := ParseRules(testUserRules)
@@ -114,7 +114,6 @@ func TestSessionCommands(t *testing.T) {
 			SESSION.LOGIN sess:1 ann LIMIT 0 → ERR the limit must…
 			SESSION.LOGIN sess:1 ann REFUSE → ERR syntax error
 			SESSION.LOGIN sess:1 ann FROM sess:1 → ERR FROM must…
-			SESSION.LOGIN sess:1 ann LABEL LONG → ERR…
 			SESSION.LOGIN sess:1 LONG → ERR…
 			SESSION.LOGOUT ann KEEP → ERR syntax error
 			SESSION.LOGOUT ann BLOCK 86401 → ERR the block must…
@@ -315,23 +314,6 @@ func TestReadCountsAsUse(t *testing.T) {
 		SET sess:3 c
 		SESSION.LOGIN sess:3 ann LIMIT 2
 		MGET sess:1 sess:2 → [nil b]`})
-}
-
-func TestLogoutEventNamesAClearedUser(t *testing.T) {
-	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
-		c := serve(Config{Store: clienttest.NewStore(), Rules: testRules(t)}).dial(t)
-		c.transcript(`
-			SET sess:u1 {"u":"ann"} → OK
-			XGROUP CREATE sessnode:events audit $ → OK
-			SET sess:u1 {}          → OK
-			SET sess:u1 {"n":1}     → OK
-			SESSION.DEVICES ann     → []
-			DEL sess:u1             → 1`)
-		got := c.do(strings.Fields("XREADGROUP GROUP audit worker BLOCK 5000 STREAMS sessnode:events >")...)
-		if !strings.Contains(got, "kind destroyed") || !strings.Contains(got, "user ann") {
-			t.Errorf("got %s, want the end of a session of ann", got)
-		}
-	})
 }
 
 func TestSecondSaveAfterAnOperatorsLogout(t *testing.T) {

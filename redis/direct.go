@@ -71,7 +71,7 @@ func (r *request) runOnKey(ctx context.Context) error {
 		r.reply.buf = r.reply.buf[:0]
 		r.reply.fail(errorText(err))
 	}
-	return s.noteRead(ctx, rule, &st, &f, v.existed)
+	return s.noteRead(ctx, rule, &st, &f, v)
 }
 
 // release returns the memory of a command whose reply has been sent.

@@ -22,8 +22,11 @@ type Rules struct {
 	named  []*rule         // named has the rules of WithLibraries.
 	uses   []libraries.Use // uses has the libraries of WithLibraries.
 	rest   []*rule         // rest has the one rule of ParseRules that matches every key, if there is one. It hides the defaults.
-	users  []*userRule
+	users  pathRules
+	labels pathRules
 	limits []*limitRule
+
+	namedUsers pathRules // namedUsers has the user rules of WithLibraries, which come after those in users.
 }
 
 // rule gives the keys that match a pattern a kind.
@@ -90,8 +93,9 @@ const rulesMax = 64
 //   - off: the keys behave as in Redis. "off=*" as the last rule, or the word "none", turns all default rules off.
 //
 // A rule of the form user:PATH=PATTERN, such as "user:passport.user=sess:*", applies in addition to those. Each write makes the string or
-// number at PATH the session's principal; see [replica.AttrPrincipal]. In a string, which holds JSON or a PHP session, PATH has names
-// joined by dots. In a hash it is the name of a field.
+// number at PATH the session's principal; see [replica.AttrPrincipal]. In a string, which holds JSON, a PHP session, MessagePack or a
+// pickle, PATH has names joined by dots. In a hash it is the name of a field. A rule of the form label:PATH=PATTERN finds the label for the
+// list of the user's devices in the same way.
 //
 // A rule of the form limit:N=PATTERN also applies in addition. When a matching key gets a user who has N other sessions, the least recently
 // used one ends. With limit:N:refuse=PATTERN the login fails instead.
@@ -109,7 +113,7 @@ func ParseRules(text string) (Rules, error) {
 		if err := rules.add(one); err != nil {
 			return Rules{}, fmt.Errorf("rule %.80q: %w", one, err)
 		}
-		if len(rules.own)+len(rules.rest)+len(rules.users)+len(rules.limits) > rulesMax {
+		if len(rules.own)+len(rules.rest)+len(rules.users)+len(rules.labels)+len(rules.limits) > rulesMax {
 			return Rules{}, fmt.Errorf("more than %d rules: join some with * or [...]", rulesMax)
 		}
 	}
@@ -126,12 +130,9 @@ func (r *Rules) add(text string) error {
 	kind, _, _ = strings.Cut(kind, ":")
 	switch strings.ToLower(strings.TrimSpace(kind)) + ":" {
 	case userRulePrefix:
-		u, err := parseUserRule(text)
-		for i := 0; err == nil && i < len(r.users); i++ {
-			err = u.checkAfter(&r.users[i].rule)
-		}
-		r.users = append(r.users, u)
-		return err
+		return r.users.add(userRulePrefix, text)
+	case labelRulePrefix:
+		return r.labels.add(labelRulePrefix, text)
 	case limitRulePrefix:
 		l, err := parseLimitRule(text)
 		for i := 0; err == nil && i < len(r.limits); i++ {
@@ -167,7 +168,7 @@ func parseRule(text string) (*rule, error) {
 	kind = strings.NewReplacer("_", "-", " ", "-").Replace(strings.ToLower(strings.TrimSpace(kind)))
 	r := &rule{kind: kind, pattern: strings.TrimSpace(pattern)}
 	if !slices.Contains(ruleKinds, r.kind) || r.pattern == "" {
-		return nil, fmt.Errorf("write KIND=PATTERN, such as same-id=myapp:session:*; the kinds are %s, limit:N and user:PATH",
+		return nil, fmt.Errorf("write KIND=PATTERN, such as same-id=myapp:session:*; the kinds are %s, limit:N, label:PATH and user:PATH",
 			strings.Join(ruleKinds, ", "))
 	}
 	var err error
@@ -187,9 +188,14 @@ func isSpaceOrQuote(c rune) bool { return unicode.IsSpace(c) || unicode.Is(unico
 
 // String returns the rules that are in effect, the default ones included, as ParseRules takes them.
 func (r Rules) String() string {
-	var texts, patterns []string
-	for _, u := range r.users {
-		texts = append(texts, u.String())
+	var texts, patterns, userPatterns []string
+	for _, u := range slices.Concat(r.users, r.namedUsers) {
+		if u.path != "" && !slices.Contains(userPatterns, u.pattern) && !slices.Contains(userPatterns, "*") {
+			texts, userPatterns = append(texts, u.String()), append(userPatterns, u.pattern)
+		}
+	}
+	for _, l := range r.labels {
+		texts = append(texts, l.String())
 	}
 	for _, l := range r.limits {
 		texts = append(texts, l.String())

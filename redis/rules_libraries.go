@@ -16,7 +16,8 @@ var kindFor = map[libraries.IDs]string{
 }
 
 // WithLibraries returns r with the rules for a list of session libraries, in place of any libraries that it had. Each item is NAME or
-// NAME=PREFIX, as in "flask-session, express=myapp:". The error for an unknown name lists the known ones.
+// NAME=PREFIX, as in "flask-session, express=myapp:". The error for an unknown name lists the known ones. If a library's framework has a
+// usual login, there is also a user rule.
 //
 // The libraries' rules come after those of [ParseRules] and before the default ones. Rules that turn the defaults off leave them in effect.
 func (r Rules) WithLibraries(text string) (Rules, error) {
@@ -31,6 +32,7 @@ func (r Rules) WithLibraries(text string) (Rules, error) {
 		return Rules{}, err
 	}
 	var exceptions, sessions []*rule // No library's sessions may hide the locks or other keys of a library with the same prefix.
+	var withoutUser, withUser pathRules
 	for _, use := range uses {
 		for _, group := range []struct {
 			into     *[]*rule
@@ -43,10 +45,18 @@ func (r Rules) WithLibraries(text string) (Rules, error) {
 					return Rules{}, fmt.Errorf("library %.80q: %w", use, err)
 				}
 				*group.into = append(*group.into, one)
+				switch {
+				case use.User == "":
+				case one.protects():
+					withUser = append(withUser, &pathRule{rule{userRulePrefix + use.User, one.pattern, one.glob}, use.User})
+				default:
+					withoutUser = append(withoutUser, &pathRule{rule: *one})
+				}
 			}
 		}
 	}
 	r.named, r.uses = slices.Concat(exceptions, sessions), uses
+	r.namedUsers = slices.Concat(withoutUser, withUser)
 	return r, nil
 }
 

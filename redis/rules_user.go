@@ -1,7 +1,6 @@
 package redis
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 
@@ -11,61 +10,102 @@ import (
 
 // Session libraries keep the user inside the value, where the cluster cannot find a user's sessions to log them out. A user rule copies the
 // user out of a key's value into the session's principal, in the commit that writes the value. Lists and events then know the user as they
-// do for a Go session.
+// do for a Go session. A label rule copies the description of the device in the same way.
 
-// userRulePrefix begins a user rule: user:PATH=PATTERN.
-const userRulePrefix = "user:"
+// These begin the rules user:PATH=PATTERN and label:PATH=PATTERN.
+const (
+	userRulePrefix  = "user:"
+	labelRulePrefix = "label:"
+)
 
-// userRule says where the keys that match a pattern have their user. It is independent of their other rule.
-type userRule struct {
+// pathRule says where the keys that match a pattern have their user, or their label. It is independent of their other rules.
+type pathRule struct {
 	rule
-	path string // path leads to the user in a string, or names a field of a hash.
+	// path leads to the text in a string, or names a field of a hash. It is empty for those keys of a library that are no sessions.
+	path string
 }
 
-func parseUserRule(text string) (*userRule, error) {
+// pathRules are rules with the same prefix, of which the first match counts.
+type pathRules []*pathRule
+
+// add parses a rule with a prefix, and appends it.
+func (rules *pathRules) add(prefix, text string) error {
 	kind, pattern, _ := strings.Cut(text, "=")
 	_, path, _ := strings.Cut(kind, ":")
-	path = strings.TrimSpace(path)
-	u := &userRule{rule{kind: userRulePrefix + path, pattern: strings.TrimSpace(pattern)}, path}
-	if u.path == "" || u.pattern == "" {
-		return nil, errors.New("write user:PATH=PATTERN, such as user:passport.user=sess:*")
+	path, pattern = strings.TrimSpace(path), strings.TrimSpace(pattern)
+	if path == "" || pattern == "" {
+		example := map[string]string{userRulePrefix: "passport.user", labelRulePrefix: "device"}[prefix]
+		return fmt.Errorf("write %sPATH=PATTERN, such as %s%s=sess:*", prefix, prefix, example)
 	}
-	if strings.ContainsFunc(u.path, isSpaceOrQuote) || strings.HasPrefix(u.path, "$") || strings.Contains(u.path, "[") {
-		return nil, fmt.Errorf("the path is %.80q: write only names joined by dots, such as passport.user, or the name of a hash field",
-			u.path)
+	if strings.ContainsFunc(path, isSpaceOrQuote) || strings.HasPrefix(path, "$") || strings.Contains(path, "[") {
+		return fmt.Errorf("the path is %.80q: write only names joined by dots, such as passport.user, or the name of a hash field", path)
 	}
-	var err error
-	u.glob, err = compilePattern(u.pattern)
-	return u, err
+	glob, err := compilePattern(pattern)
+	if err != nil {
+		return err
+	}
+	p := &pathRule{rule{prefix + path, pattern, glob}, path}
+	for _, earlier := range *rules {
+		if err := p.checkAfter(&earlier.rule); err != nil {
+			return err
+		}
+	}
+	*rules = append(*rules, p)
+	return nil
 }
 
-// userRuleOf returns the first user rule that matches a key, or nil.
-func (r Rules) userRuleOf(key string) *userRule {
-	for _, u := range r.users {
-		if u.glob.matches(key) {
-			return u
+// of returns the first rule that matches a key, or nil.
+func (rules pathRules) of(key string) *pathRule {
+	for _, p := range rules {
+		if p.glob.matches(key) {
+			return p
 		}
+	}
+	return nil
+}
+
+// userRuleOf returns the rule that says where a key has its user, or nil.
+func (r Rules) userRuleOf(key string) *pathRule {
+	if p := r.users.of(key); p != nil {
+		return p
+	}
+	if p := r.namedUsers.of(key); p != nil && p.path != "" {
+		return p
 	}
 	return nil
 }
 
 // userOf returns the user that a value names, which may be empty. known is false if the commands have not changed the place of the user, which
 // may not even be loaded.
-func (u *userRule) userOf(v *value) (user []byte, known bool) {
-	switch {
-	case u == nil || !v.exists() || !v.written:
+func (p *pathRule) userOf(v *value) (user []byte, known bool) {
+	if p == nil || !v.exists() || !v.written {
 		return nil, false
+	}
+	if _, isEdited := v.edits[p.path]; v.kind == typeHash && !isEdited && !v.cleared {
+		return nil, false
+	}
+	return p.loadedUser(v), true
+}
+
+// loadedUser returns the user in what has been loaded or set of a value.
+func (p *pathRule) loadedUser(v *value) []byte {
+	user := p.loadedText(v)
+	if len(user) > replica.PrincipalLenMax { // A part of it could be another user's name.
+		return nil
+	}
+	return user
+}
+
+// loadedText returns the text at the path, in what has been loaded or set of a value. It returns nil if p is nil.
+func (p *pathRule) loadedText(v *value) []byte {
+	switch {
+	case p == nil:
+		return nil
 	case v.kind == typeString:
-		user = userpath.Find(v.text, u.path)
+		return userpath.Find(v.text, p.path)
 	case v.kind == typeHash:
-		field, edited := v.edits[u.path]
-		if !edited && !v.cleared {
-			return nil, false
-		}
-		user = userpath.Field(field)
+		field, _ := v.field(p.path)
+		return userpath.Field(field)
 	}
-	if len(user) > replica.PrincipalLenMax { // a part of it could be another user's name
-		return nil, true
-	}
-	return user, true
+	return nil
 }

@@ -78,8 +78,10 @@ func (m *connReads) update(n name, change func(r *lastRead)) {
 func (m *connReads) close() { m.total.Add(-int64(len(m.young) + len(m.old))) }
 
 // noteRead records what a step has told its client about a key.
-func (s *Server) noteRead(ctx context.Context, rule *rule, st *step, f *found, exists bool) error {
+func (s *Server) noteRead(ctx context.Context, rule *rule, st *step, f *found, v *value) error {
+	exists := v.existed
 	s.traffic.noteLookup(st, exists)
+	s.countUser(ctx, st, f.name, v)
 	if rule.is(ruleFinal) { // No read lets a client use the key again.
 		return nil
 	}

@@ -46,13 +46,13 @@ func (w *writer) needsAdmission(v *value) bool {
 	if w.isAdmitted {
 		return false
 	}
-	o, _ := w.server.conf.Rules.ownerAfter(w.name.key, v)
+	o, _ := w.ownerAfter(v)
 	return o.user != "" && (o.user != v.ownerBefore().user || w.triedLogin && w.inDoubt != nil)
 }
 
 // commitLogin is commit for a write that needs admission.
 func (w *writer) commitLogin(ctx context.Context, f *found, v *value, now time.Time) error {
-	o, _ := w.server.conf.Rules.ownerAfter(w.name.key, v)
+	o, _ := w.ownerAfter(v)
 	l := w.server.loginOf(f, o.user)
 	if w.triedLogin = true; w.source != nil && w.source.ownerBefore().user == o.user {
 		l.From = []string{w.source.stored.Key.ID}

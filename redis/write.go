@@ -23,6 +23,8 @@ type writer struct {
 	token      []byte // token is the value of this writer's holds, and nil until it needs one.
 	failIfHeld bool   // failIfHeld makes the writer fail with errHeld where others wait for a RENAME.
 
+	decided decidedOwner
+
 	source     *value // source is the key whose value a RENAME moves, or nil.
 	isAdmitted bool   // isAdmitted means that the caller has admitted the user whom the steps give the key.
 	triedLogin bool   // triedLogin means that an attempt has needed admission.
@@ -218,7 +220,7 @@ func (w *writer) finish(ctx context.Context, f *found, v *value) error {
 		w.server.noteUnprotected(w.name.key, v)
 	}
 	st := w.steps[0] // Under a rule that protects logouts, a batch has only one step.
-	err := w.server.noteRead(ctx, w.rule, st, f, v.existed)
+	err := w.server.noteRead(ctx, w.rule, st, f, v)
 	st.by.noteWrite(w.rule, f, v)
 	return err
 }

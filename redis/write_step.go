@@ -72,7 +72,7 @@ func (s *Server) do(ctx context.Context, n name, st *step) error {
 	s.remember(f)
 	v := s.valueOf(&f, time.Now())
 	st.apply(v)
-	return s.noteRead(ctx, rule, st, &f, v.existed)
+	return s.noteRead(ctx, rule, st, &f, v)
 }
 
 // remember caches the result of a load, for the next command on the key.

@@ -54,6 +54,8 @@ func (s *Slot) addCommitEvent(now Instant, item *logEntry, r *record, c *Commit)
 	switch {
 	case model.IsLive(base) && (next.Ending == LoggedOut || model.IsLive(next) && model.IsDeletion(next)):
 		s.addEndEvent(now, item, event.Destroyed, cmp.Or(c.Reason, ReasonLogout), base, r.Accessed)
+	case model.IsLive(base) && model.HasLoggedOut(base, next):
+		s.addLogoutEvents(now, item, c, base, next, r.Accessed)
 	case c.Renew == "" && !c.Create || !s.isSelected(next):
 	case c.Renew != "":
 		e := newEvent(now, event.Renewed, next, r.Accessed)
@@ -68,6 +70,22 @@ func (s *Slot) addCommitEvent(now Instant, item *logEntry, r *record, c *Commit)
 		e.ID = event.NewID(c.Key.App, c.Key.ID, e.Kind, c.Request.Client, c.Request.Seq) // also if it takes effect on both sides of a partition
 		s.addEvent(now, item, &e, next)
 	}
+}
+
+// addLogoutEvents adds the events of a logout that keeps the session's id. To consumers, the user's session ends and another begins, as
+// if the library had deleted its key and used it again.
+func (s *Slot) addLogoutEvents(now Instant, item *logEntry, c *Commit, base, next *Session, accessed time.Duration) {
+	if !s.isSelected(base) {
+		return
+	}
+	ended := newEvent(now, event.Destroyed, base, accessed)
+	ended.Reason = ReasonLogout
+	ended.ID = event.NewID(c.Key.App, c.Key.ID, ended.Kind, c.Request.Client, c.Request.Seq)
+	s.addEvent(now, item, &ended, base)
+
+	begun := newEvent(now, event.Created, next, now.Mono)
+	begun.ID = event.NewID(c.Key.App, c.Key.ID, begun.Kind, c.Request.Client, c.Request.Seq)
+	s.addEvent(now, item, &begun, next)
 }
 
 // addExpiryEvent adds the event that the expiry of a record causes, if any, to its entry.
@@ -111,9 +129,6 @@ func (s *Slot) isSelected(v *Session) bool {
 
 func newEvent(now Instant, kind event.Kind, v *Session, accessed time.Duration) event.Event {
 	principal := model.Principal(v)
-	if len(principal) == 0 && kind == event.Destroyed {
-		principal, _ = v.Get(model.AttrLastPrincipal)
-	}
 	e := event.Event{
 		Kind: kind, SessionID: v.Key.ID, Principal: string(principal[:min(len(principal), PrincipalLenMax)]),
 		TimeMillis: now.Wall, CreatedMillis: v.Born.Wall(), AccessedMillis: max(0, now.wallAt(accessed)),

@@ -17,6 +17,9 @@ type Result struct {
 	Partial bool
 	// Emptied, with Partial, means that the slot was claimed without its replicas, which may still be running.
 	Emptied bool
+	// Majority, with Partial, means that the node reaches more than half of the members that may be running, and that the answer's slots
+	// were taken over from their replicas. So the answer lacks only what a cut-off minority has accepted.
+	Majority bool
 	// RetryAfter, with StatusOverloaded, is how long to wait before the next attempt. If it is zero, the requester chooses.
 	RetryAfter time.Duration
 	Stamp      Stamp // Stamp is the session's timestamp after the request, or the fencing token of a granted lock.

@@ -35,6 +35,7 @@ const (
 	replyHasSlack     = 1 << 2
 	replyDescribed    = 1 << 3
 	replyDevices      = 1 << 4
+	replyMajority     = 1 << 5
 )
 
 func replyFlags(m *replica.Reply) byte {
@@ -80,7 +81,8 @@ func appendReply(b []byte, m *replica.Reply, now time.Duration) []byte {
 		bitIf(m.Result.Partial, replyPartial) | bitIf(m.Result.Emptied, replyEmptied) | bitIf(len(m.Result.Counts) > 0, replyCounts) |
 		bitIf(m.Result.Consumed != nil, replyConsumed) | bitIf(m.Result.Heard != nil, replyHeard)
 	third := bitIf(m.Result.Slid, replySlid) | bitIf(m.Result.OmittedBytes > 0, replyOmittedBytes) |
-		bitIf(m.Result.HasSlack, replyHasSlack) | bitIf(m.Result.Described, replyDescribed) | bitIf(len(m.Result.Devices) > 0, replyDevices)
+		bitIf(m.Result.HasSlack, replyHasSlack) | bitIf(m.Result.Described, replyDescribed) | bitIf(len(m.Result.Devices) > 0, replyDevices) |
+		bitIf(m.Result.Majority, replyMajority)
 	if more|third != 0 {
 		b = append(b, more)
 	}
@@ -167,6 +169,7 @@ func readReply(r *reader, m *replica.Reply) {
 	if r.more() {
 		third := r.byte("third flags")
 		m.Result.Slid, m.Result.HasSlack = third&replySlid != 0, third&replyHasSlack != 0
+		m.Result.Majority = third&replyMajority != 0
 		if third&replyOmittedBytes != 0 {
 			m.Result.OmittedBytes = readSmallNumber(r, "omitted bytes")
 		}

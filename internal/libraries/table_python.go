@@ -11,7 +11,7 @@ var pythonLibraries = []Library{{
 	Name: "django", Title: "Django",
 	Prefix: "*:django.contrib.sessions.cache", PrefixSetting: "`KEY_PREFIX` of the cache, which the star already covers",
 	Sessions: []string{djangoID, "d_db" + djangoID},
-	IDs:      NeverReused, Cookie: PlainCookie,
+	IDs:      NeverReused, Cookie: PlainCookie, User: "_auth_user_id",
 }, {
 	// SessionStore.load means to forget the id after a miss, but waits for an exception that Django's decode does not raise.
 	// Without a prefix, any MD5 hash would look like an id. Fewer than one id in 10^11 has only hexadecimal digits.
@@ -24,7 +24,6 @@ var pythonLibraries = []Library{{
 	// Flask-Login's logout_user leaves the rest of the session, which is then saved. Unlike session.clear, regenerate also deletes the key
 	// if a flashed message follows, and keeps the entry that makes Flask-Login remove its remember-me cookie.
 	// It does nothing to an empty session, so it must come before logout_user.
-	// The user can be read only with SESSION_SERIALIZATION_FORMAT = "json".
 	Name: "flask-session", Title: "Flask-Session 0.7 or later",
 	Prefix: "session:", PrefixSetting: "`SESSION_KEY_PREFIX`",
 	Sessions: []string{flaskSessionID},
@@ -35,7 +34,7 @@ var pythonLibraries = []Library{{
 	Name: "flask-session-0.6", Title: "Flask-Session 0.6 or earlier",
 	Prefix: "session:", PrefixSetting: "`SESSION_KEY_PREFIX`",
 	Sessions: []string{flaskSessionID, uuid},
-	IDs:      ReusedOverPool, Cookie: PlainCookie, DeletingLogout: "session.clear(); logout_user()",
+	IDs:      ReusedOverPool, Cookie: PlainCookie, User: "_user_id", DeletingLogout: "session.clear(); logout_user()",
 }, {
 	// open_session puts _permanent and _addr into a new session, so removing the user does not empty it.
 	Name: "quart-session", Title: "Quart-Session",

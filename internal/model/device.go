@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 )
 
 // Device describes a session for a list that its user may see.
@@ -22,6 +23,18 @@ const (
 	// LabelLenMax bounds a label in bytes.
 	LabelLenMax = 256
 )
+
+// ShortLabel returns as much of a label as may be stored. It splits no character of UTF-8.
+func ShortLabel(label string) string {
+	if len(label) <= LabelLenMax {
+		return label
+	}
+	end := LabelLenMax
+	for end > LabelLenMax-utf8.UTFMax+1 && !utf8.RuneStart(label[end]) {
+		end--
+	}
+	return label[:end]
+}
 
 // DeviceOf describes a session that has a principal, apart from its last use, which only the primary knows. The result shares no memory
 // with the session.

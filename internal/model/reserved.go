@@ -9,8 +9,11 @@ const (
 	AttrPrincipal = AttrReserved + "principal" // AttrPrincipal names the session's user.
 	AttrLabel     = AttrReserved + "label"     // AttrLabel describes the session in the list of the user's devices.
 	AttrDevice    = AttrReserved + "device"    // AttrDevice holds the identity of the session that this one continues; see [DeviceOf].
-	// AttrLastPrincipal names the user whom a Redis library has removed from the session, for the event of the logout that follows.
+	// AttrLastPrincipal names the user whom a Redis library has removed from the session, or replaced; see [HasLoggedOut].
 	AttrLastPrincipal = AttrReserved + "last-user"
+	// AttrShownUser names the user in the value of a Redis key whose principal the application has named. It is empty in a key that has a
+	// label although its principal comes from its value.
+	AttrShownUser = AttrReserved + "shown-user"
 
 	AttrSent       = AttrReserved + "sent"        // AttrSent holds the time of the last cookie refresh, in Unix milliseconds.
 	AttrKept       = AttrReserved + "kept"        // AttrKept marks a session whose cookie lasts as long as the session.
@@ -87,7 +90,7 @@ func IsReserved(name string) bool { return strings.HasPrefix(name, AttrReserved)
 // traitsOf is the table of the reserved attributes. It is a switch because every commit consults it.
 func traitsOf(name string) Trait {
 	switch name {
-	case AttrPrincipal, AttrLabel, AttrDevice, AttrEvent, AttrGroup:
+	case AttrPrincipal, AttrLabel, AttrShownUser, AttrDevice, AttrEvent, AttrGroup:
 		return Carried | Resident
 	case AttrFormer, AttrUndo, AttrMovedFrom, AttrMoved:
 		return Carried | Link

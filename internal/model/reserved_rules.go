@@ -1,6 +1,7 @@
 package model
 
 import (
+	"bytes"
 	"slices"
 	"strconv"
 	"strings"
@@ -127,6 +128,12 @@ func IsProvisional(s *Session) bool {
 func CausesEvents(s *Session) bool {
 	_, isQuiet := Find(s, AttrQuiet)
 	return !isQuiet && ParseID(s.Key.ID).IsVisitor()
+}
+
+// HasLoggedOut reports whether the commit that made next from base has ended a user's login, although the session lives on.
+func HasLoggedOut(base, next *Session) bool {
+	last, _ := next.Get(AttrLastPrincipal)
+	return len(last) > 0 && bytes.Equal(last, Principal(base)) && !bytes.Equal(last, Principal(next))
 }
 
 // IsSingleValue reports whether a session holds one value in place of attributes, as a Redis string does.

@@ -16,8 +16,21 @@ import (
 // Listing has the ids of live sessions, and of the copies that renewals have left under former ids. It includes every session that kept
 // its id throughout the listing, but it is no snapshot.
 type Listing struct {
-	IDs     []string
+	IDs []string
+	Reach
+}
+
+// Reach says what some answers may lack.
+type Reach struct {
 	Partial bool // Partial means that a member is unreachable, and may hold other sessions.
+	// Minority, with Partial, means that an answer was not that of a majority with all its slots; see [replica.Result.Majority].
+	Minority bool
+}
+
+func reachOf(res *replica.Result) Reach { return Reach{res.Partial, res.Partial && !res.Majority} }
+
+func (r Reach) join(other Reach) Reach {
+	return Reach{r.Partial || other.Partial, r.Minority || other.Minority}
 }
 
 // OfApp lists an application's sessions in the order of their ids. If principal is not empty, it lists only those with that principal.
@@ -31,7 +44,7 @@ func OfApp(ctx context.Context, store Store, app, principal string) (Listing, er
 		return Listing{}, fmt.Errorf("list sessions: %w", err)
 	}
 	slices.Sort(all.IDs)
-	return Listing{slices.DeleteFunc(all.IDs, model.IsUserID), p.Partial()}, nil // Nodes of earlier releases list the records of users.
+	return Listing{slices.DeleteFunc(all.IDs, model.IsUserID), p.reach}, nil // Nodes of earlier releases list the records of users.
 }
 
 // OfUser lists the sessions of a user, whose name may be stored in any of its forms.
@@ -57,7 +70,7 @@ func ofEach[T any](parts []T, list func(T) (Listing, error)) (all Listing, err e
 		if err != nil {
 			return Listing{}, err
 		}
-		all = Listing{append(all.IDs, found.IDs...), all.Partial || found.Partial}
+		all = Listing{append(all.IDs, found.IDs...), all.join(found.Reach)}
 	}
 	return all, nil
 }
@@ -85,7 +98,7 @@ func withPrefix(ctx context.Context, store Store, app, prefix string, most int) 
 		if res, err = answer(l.List(ctx, &replica.List{Slot: replica.SlotOf(tag, slots), App: app, Prefix: prefix, After: after})); err != nil {
 			break
 		}
-		found.Partial = found.Partial || res.Partial
+		found.Reach = found.join(reachOf(&res))
 		for _, after = range res.IDs {
 			if len(found.IDs) == most || !strings.HasPrefix(after, prefix) { // Nodes of the first release ignore the prefix.
 				return found, nil

@@ -26,8 +26,10 @@ type Ender func(ctx context.Context, key replica.Key, reason replica.Reason) (wa
 
 // Outcome is what a logout has done. It is valid beside an error.
 type Outcome struct {
-	Ended   int  // Ended is the number of sessions that this logout has ended.
-	Partial bool // Partial means that a member is unreachable, and may hold other sessions.
+	Ended int // Ended is the number of sessions that this logout has ended.
+	// Reach says whether other sessions may be left. The logout of a user counts as complete unless Minority is set, because otherwise one
+	// silent host would make every logout fail until an operator steps in.
+	Reach
 }
 
 // Listed ends sessions until the listing stays empty, so it also catches one that gets a new id meanwhile. It fails with [ErrUnsettled] if
@@ -44,7 +46,7 @@ func (l Logout) Listed(ctx context.Context, list func() (Listing, error)) (done 
 			kept := l.Keep()
 			ids = slices.DeleteFunc(ids, func(id string) bool { return id == kept })
 		}
-		done.Partial = done.Partial || found.Partial
+		done.Reach = done.join(found.Reach)
 		return len(ids) == 0, Each(len(ids), func(i int) error {
 			wasLive, err := l.end(ctx, ids[i])
 			if err != nil {

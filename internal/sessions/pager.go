@@ -17,7 +17,7 @@ type Pager struct {
 
 	mu       sync.Mutex // mu guards the fields below.
 	answered []bool
-	partial  bool
+	reach    Reach
 }
 
 // Page is one reply. It has Counts if the query asks for them and the node keeps them, and IDs otherwise.
@@ -38,7 +38,7 @@ func NewPager(ctx context.Context, store Store, query replica.List) (*Pager, err
 func (p *Pager) Slots() int { return len(p.answered) }
 
 // Partial reports whether a reply has said that a member is unreachable, and may hold other sessions.
-func (p *Pager) Partial() bool { return p.partial }
+func (p *Pager) Partial() bool { return p.reach.Partial }
 
 // All passes on the pages of all slots, with one request at a time.
 func (p *Pager) All(ctx context.Context, pass func(Page)) (err error) {
@@ -104,7 +104,8 @@ func (p *Pager) accept(slot int, res *replica.Result, isLast bool) Page {
 			p.answered[other] = true
 		}
 	}
-	p.answered[slot], p.partial = isLast, p.partial || res.Partial
+	p.answered[slot] = isLast
+	p.reach = p.reach.join(reachOf(res))
 	return page
 }
 

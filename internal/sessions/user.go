@@ -47,14 +47,6 @@ func (u User) Validate() error {
 	return nil
 }
 
-// ValidateLabel refuses a label that is too long.
-func ValidateLabel(label string) error {
-	if len(label) > model.LabelLenMax {
-		return fmt.Errorf("%w: the label has %d bytes, and the limit is %d", replica.ErrTooLarge, len(label), model.LabelLenMax)
-	}
-	return nil
-}
-
 // CheckMembers fails with [ErrOldMembers] unless all members know limits, devices and blocks.
 func (u User) CheckMembers(ctx context.Context) error {
 	l, slots, err := listerOf(ctx, u.Store)
@@ -76,27 +68,27 @@ func (u User) Devices(ctx context.Context) (devices []Device, partial bool, err 
 	if err := u.Validate(); err != nil {
 		return nil, false, err
 	}
-	first, partial, err := u.listDevices(ctx)
+	first, reach, err := u.listDevices(ctx)
 	if err != nil || len(first) < 2 {
-		return first, partial, err
+		return first, reach.Partial, err
 	}
 	seen := make(map[string]bool, len(first))
 	for _, d := range first {
 		seen[d.Handle] = true
 	}
-	devices, partialAgain, err := u.listDevices(ctx)
-	return slices.DeleteFunc(devices, func(d Device) bool { return !seen[d.Handle] }), partial || partialAgain, err
+	devices, reachAgain, err := u.listDevices(ctx)
+	return slices.DeleteFunc(devices, func(d Device) bool { return !seen[d.Handle] }), reach.Partial || reachAgain.Partial, err
 }
 
 // listDevices lists the devices once. Each slot answers atomically, so a session that renews its id meanwhile appears exactly once.
-func (u User) listDevices(ctx context.Context) (devices []Device, partial bool, err error) {
+func (u User) listDevices(ctx context.Context) (devices []Device, reach Reach, err error) {
 	p, err := NewPager(ctx, u.Store, replica.List{App: u.App, Principal: u.Name, Describe: true})
 	if err != nil {
-		return nil, false, err
+		return nil, reach, err
 	}
 	found, err := p.collect(ctx, 2*DevicesMax) // Each may have a copy under its former id.
 	if err != nil {
-		return nil, false, err
+		return nil, reach, err
 	}
 	byHandle := make(map[string]int, len(found.IDs))
 	for i, d := range found.Devices {
@@ -109,12 +101,12 @@ func (u User) listDevices(ctx context.Context) (devices []Device, partial bool, 
 		}
 	}
 	if len(devices) > DevicesMax || len(found.IDs) > 2*DevicesMax {
-		return nil, false, fmt.Errorf("%w: the user has more than %d sessions: log the user out", replica.ErrTooLarge, DevicesMax)
+		return nil, reach, fmt.Errorf("%w: the user has more than %d sessions: log the user out", replica.ErrTooLarge, DevicesMax)
 	}
 	slices.SortFunc(devices, func(a, b Device) int {
 		return cmp.Or(cmp.Compare(b.UsedMillis, a.UsedMillis), cmp.Compare(b.CreatedMillis, a.CreatedMillis), cmp.Compare(a.Handle, b.Handle))
 	})
-	return devices, p.Partial(), nil
+	return devices, p.reach, nil
 }
 
 func (u User) key(id string) replica.Key { return replica.Key{App: u.App, ID: id} }

@@ -56,11 +56,11 @@ func (u User) EndDevice(ctx context.Context, handle string) (Outcome, error) {
 		return Outcome{}, err
 	}
 	return u.endListed(ctx, LogoutOptions{}, func() (Listing, error) {
-		devices, partial, err := u.listDevices(ctx)
+		devices, reach, err := u.listDevices(ctx)
 		if i := slices.IndexFunc(devices, func(d Device) bool { return d.Handle == handle }); i >= 0 {
-			return Listing{devices[i].IDs, partial}, nil
+			return Listing{devices[i].IDs, reach}, nil
 		}
-		return Listing{Partial: partial}, err
+		return Listing{Reach: reach}, err
 	})
 }
 

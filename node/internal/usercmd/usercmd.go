@@ -176,7 +176,7 @@ func answerOf(done sessions.Outcome, err error) (answer, error) {
 	if err != nil && done.Ended > 0 && !errors.Is(err, sessions.ErrUnsettled) {
 		return answer{Ended: done.Ended, More: true}, nil
 	}
-	return answer{Ended: done.Ended, Partial: done.Partial}, err
+	return answer{Ended: done.Ended, Partial: done.Minority}, err
 }
 
 func marshal(v any) []byte {

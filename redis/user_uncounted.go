@@ -1,0 +1,46 @@
+package redis
+
+import (
+	"context"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// A session that was stored before its user rule existed has no principal, and its visitor may browse for weeks without a write. So a read
+// that finds a user in such a session stores the principal. That is no login: it ends no other session, and is never refused. The user's
+// next login applies the limit.
+
+// countingTimeout is how long a read retries that commit. After a failure, the next read tries again.
+const countingTimeout = 200 * time.Millisecond
+
+// countUser stores the user that a step has read in v, if no write has done so.
+func (s *Server) countUser(ctx context.Context, st *step, n name, v *value) {
+	if st.access&readsContent == 0 || !v.existed || v.written || !hasShownNoUser(v.stored) {
+		return
+	}
+	rules := &s.conf.Rules
+	rule := rules.userRuleOf(n.key)
+	if len(rule.loadedUser(v)) == 0 {
+		return
+	}
+	count := &step{by: st.by, access: writes, giveUpAt: time.Now().Add(countingTimeout), apply: func(v *value) {
+		if user := rule.loadedUser(v); len(user) > 0 && hasShownNoUser(v.stored) {
+			v.extra = rules.withLabel(v.ownerBefore().showing(string(user)), n.key, v).addTo(nil, nil)
+		}
+	}}
+	// The writer does not queue, because the step that has read the key may itself be the first in the queue.
+	w := &writer{server: s, name: n, rule: rules.of(n.key), steps: []*step{count}, isAdmitted: true}
+	_ = w.run(ctx) // The read must also succeed on a full node.
+}
+
+// hasShownNoUser reports whether owner.shown is empty. Every read asks, so it allocates nothing.
+func hasShownNoUser(s *replica.Session) bool {
+	if len(model.Principal(s)) == 0 {
+		return true
+	}
+	_, hasLabel := s.Get(model.AttrLabel)
+	_, hasShown := s.Get(model.AttrShownUser)
+	return hasLabel && !hasShown
+}
