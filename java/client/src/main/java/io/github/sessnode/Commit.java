@@ -96,7 +96,7 @@ public final class Commit {
         return set(SessnodeClient.PRINCIPAL, UserCommand.checkName(name));
     }
 
-    /** Describes the session in {@link User#devices}, in up to 256 bytes. Null removes the label. */
+    /** Describes the session in {@link User#devices}. The label is shortened to 256 bytes. Null removes the label. */
     public Commit label(String label) {
         changes.put(Labels.ATTRIBUTE, Labels.encode(label));
         return this;

@@ -49,7 +49,7 @@ public final class SessnodeUsers {
      * Gives the request's session a user, a label and a new id, and commits it. Call it only in the request that has checked the user's
      * credentials. It does not set {@link HttpServletRequest#getUserPrincipal}.
      *
-     * @param label up to 256 bytes, or null
+     * @param label a text that is shortened to 256 bytes, or null
      * @param limit replaces the limit of the context for this login, unless it is null
      * @throws LoginRefusedException if the user is blocked or at the limit. None of the request's changes to the session is stored, and
      *     its response is replaced by a 403 unless the application sets that status itself

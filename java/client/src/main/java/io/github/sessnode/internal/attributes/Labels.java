@@ -1,6 +1,10 @@
 package io.github.sessnode.internal.attributes;
 
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 /** The stored form of the label that describes a session in the list of its user's devices. */
 public final class Labels {
@@ -12,12 +16,13 @@ public final class Labels {
     private Labels() {
     }
 
-    /** Returns the value of the attribute. It is null for a label that is null or empty. */
+    /** Returns the value of the attribute, which has the whole characters that fit. It is null for a label that is null or empty. */
     public static byte[] encode(String label) {
-        byte[] bytes = label == null || label.isEmpty() ? null : label.getBytes(StandardCharsets.UTF_8);
-        if (bytes != null && bytes.length > BYTES_MAX) {
-            throw new IllegalArgumentException("the label has " + bytes.length + " bytes; use at most " + BYTES_MAX);
+        if (label == null || label.isEmpty()) {
+            return null;
         }
-        return bytes;
+        ByteBuffer bytes = ByteBuffer.allocate(BYTES_MAX);
+        StandardCharsets.UTF_8.newEncoder().onMalformedInput(CodingErrorAction.REPLACE).encode(CharBuffer.wrap(label), bytes, true);
+        return Arrays.copyOf(bytes.array(), bytes.position());
     }
 }
