@@ -13,6 +13,7 @@ import (
 // commands, so each may arrive on any connection and at any node.
 
 const (
+	// streamKey is the stream's name. Any text may precede it, because clients put their key prefix before it.
 	streamKey    = "sessnode:events"
 	streamRemedy = "the only stream is " + streamKey + ", which is read with XGROUP CREATE, XREADGROUP and XACK: " +
 		"use a separate connection to Redis for other streams"
@@ -25,6 +26,10 @@ var streamCommands = []command{
 	{name: "xgroup", arity: -2, run: manageGroup},
 	{name: "xreadgroup", arity: -7, run: readGroup},
 	{name: "xack", arity: -4, run: acknowledgeEntries},
+	{name: "xpending", arity: -3, run: listPending},
+	{name: "xclaim", arity: -6, run: claimEntries},
+	{name: "xautoclaim", arity: -6, run: claimIdleEntries},
+	{name: "xinfo", arity: -2, run: describeStream},
 }
 
 // manageGroup is XGROUP. The table of subcommands admits only CREATE and DESTROY.
@@ -115,14 +120,18 @@ func readGroup(ctx context.Context, r *request) error {
 		r.reply.array(1)
 	}
 	r.reply.pairs(1)
-	r.reply.text(streamKey)
+	r.reply.bulk(read.key)
+	r.replyEntries(entries)
+	return nil
+}
+
+func (r *request) replyEntries(entries []streamEntry) {
 	r.reply.array(len(entries))
 	for _, e := range entries {
 		r.reply.array(2)
 		r.reply.text(e.id.String())
 		r.reply.texts(e.fields())
 	}
-	return nil
 }
 
 func parseStreamRead(args [][]byte) (*streamRead, error) {

@@ -1,9 +1,11 @@
 package redis
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/hex"
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 	"sync"
@@ -40,6 +42,52 @@ func parseEntryID(text []byte) (id entryID, err error) {
 		return id, replyError("ERR Invalid stream ID specified as stream command argument")
 	}
 	return id, nil
+}
+
+var entryIDMax = entryID{math.MaxUint64, math.MaxUint64}
+
+// parseFirstEntryID parses the start of a range, which may also be "-", "+", or an id after "(" that is excluded.
+func parseFirstEntryID(text []byte) (entryID, error) {
+	id, isExcluded, err := parseBoundEntryID(text, 0)
+	switch {
+	case err != nil || !isExcluded:
+		return id, err
+	case id == entryIDMax:
+		return id, replyError("ERR invalid start ID for the interval")
+	case id.sequence == math.MaxUint64:
+		return entryID{id.millis + 1, 0}, nil
+	}
+	return entryID{id.millis, id.sequence + 1}, nil
+}
+
+// parseLastEntryID is parseFirstEntryID for the end of a range.
+func parseLastEntryID(text []byte) (entryID, error) {
+	id, isExcluded, err := parseBoundEntryID(text, math.MaxUint64)
+	switch {
+	case err != nil || !isExcluded:
+		return id, err
+	case id == entryID{}:
+		return id, replyError("ERR invalid end ID for the interval")
+	case id.sequence == 0:
+		return entryID{id.millis - 1, math.MaxUint64}, nil
+	}
+	return entryID{id.millis, id.sequence - 1}, nil
+}
+
+// parseBoundEntryID parses either end of a range. An id without a sequence number gets the given one.
+func parseBoundEntryID(text []byte, sequence uint64) (id entryID, isExcluded bool, err error) {
+	switch string(text) {
+	case "-":
+		return entryID{}, false, nil
+	case "+":
+		return entryIDMax, false, nil
+	}
+	text, isExcluded = bytes.CutPrefix(text, []byte("("))
+	id, err = parseEntryID(text)
+	if !bytes.Contains(text, []byte("-")) {
+		id.sequence = sequence
+	}
+	return id, isExcluded, err
 }
 
 func (id entryID) String() string { return fmt.Sprint(id.millis, "-", id.sequence) }

@@ -1,10 +1,10 @@
 package redis
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -22,6 +22,7 @@ import (
 type streamGroup struct {
 	consumer.Group
 	server  *Server
+	key     string        // key is the stream's name as the client has sent it.
 	timeout time.Duration // timeout is how long the client has to acknowledge an entry.
 }
 
@@ -36,11 +37,11 @@ const (
 // and ignore acknowledgements.
 func (r *request) streamGroup(ctx context.Context, key, name []byte) (*streamGroup, error) {
 	s := r.conn.server
-	if string(key) != streamKey {
+	if !bytes.HasSuffix(key, []byte(streamKey)) {
 		s.refused(r.command.name, RefusedUnknown, streamRemedy)
 		return nil, replyError("ERR " + streamRemedy)
 	}
-	g := &streamGroup{server: s, Group: consumer.Group{Store: s.conf.Store, App: r.app, MayPass: isTemporary}}
+	g := &streamGroup{server: s, key: string(key), Group: consumer.Group{Store: s.conf.Store, App: r.app, MayPass: isTemporary}}
 	g.Warn = func(message string, err error) {
 		s.conf.Log.Debug(message, "app", g.App, "group", g.Name, "error", err)
 	}
@@ -91,7 +92,7 @@ func (g *streamGroup) sweep(ctx context.Context, c *replica.Consume, add func([]
 			return nil, false
 		}
 		if res.Consumed.Missing {
-			err = replyError(fmt.Sprintf("NOGROUP No such key '%s' or consumer group '%s' in XREADGROUP with GROUP option", streamKey, g.Name))
+			err = g.errMissing() + " in XREADGROUP with GROUP option"
 		}
 		entries := make([]streamEntry, len(res.Consumed.Events))
 		for i, d := range res.Consumed.Events {

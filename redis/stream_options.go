@@ -72,3 +72,30 @@ func parseKinds(list string) (set event.Kinds, err error) {
 	}
 	return set, nil
 }
+
+// groupText returns a group's name with the options that are stored, as [streamGroup.parse] reads them.
+func groupText(g *event.Group) string {
+	words := []string{g.Name}
+	if g.Kinds != 0 {
+		var kinds []string
+		for kind := event.Created; kind <= event.Dropped; kind++ {
+			if g.Kinds.Has(kind) {
+				kinds = append(kinds, kind.String())
+			}
+		}
+		words = append(words, "kinds="+strings.Join(kinds, ","))
+	}
+	if g.Pattern != "" {
+		words = append(words, "pattern="+strings.ReplaceAll(g.Pattern, " ", "?"))
+	}
+	if g.Attempts != 0 {
+		words = append(words, "attempts="+strconv.Itoa(g.Attempts))
+	}
+	if g.Contents {
+		words = append(words, "contents")
+	}
+	if g.Retention != event.RetentionDefault {
+		words = append(words, "retention="+strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(g.Retention.String()))
+	}
+	return strings.Join(words, " ")
+}

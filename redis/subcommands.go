@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// subcommand is selected by the second word of CLIENT, COMMAND, CONFIG, PUBSUB, SCRIPT or XGROUP.
+// subcommand is selected by the second word of CLIENT, COMMAND, CONFIG, PUBSUB, SCRIPT, XGROUP or XINFO.
 type subcommand struct {
 	arity int                       // arity is like command.arity, and counts both names.
 	run   func(c *conn, r *request) // run finds the name of the subcommand in r.args[0]. It is nil if command.run does the work.
@@ -33,6 +33,7 @@ var subcommands = map[string]map[string]subcommand{
 		"load":   {3, loadScript},
 	},
 	"xgroup": {"create": {arity: -5}, "destroy": {arity: 4}},
+	"xinfo":  {"consumers": {arity: 4}, "groups": {arity: 3}},
 }
 
 func init() { // these refer to the table

@@ -15,12 +15,12 @@ var missingFeatures = []struct{ commands, remedy string }{
 		"sessnode has no blocking pops, because it is not a job queue: use a separate connection to Redis, or a database",
 	},
 	{
-		"xadd xread xdel xinfo xlen xrange xrevrange xsetid xtrim xgroup|setid",
+		"xadd xread xdel xinfo|stream xlen xrange xrevrange xsetid xtrim xgroup|setid",
 		streamRemedy,
 	},
 	{
-		"xclaim xautoclaim xpending xgroup|createconsumer xgroup|delconsumer",
-		"the only stream is " + streamKey + ", whose consumers need no upkeep: XREADGROUP with > delivers unacknowledged entries again",
+		"xgroup|createconsumer xgroup|delconsumer",
+		"the only stream is " + streamKey + ", whose consumers need no upkeep: each exists while it has pending entries",
 	},
 	{"spublish ssubscribe sunsubscribe", "sessnode has no sharded channels: use PUBLISH and SUBSCRIBE"},
 	{

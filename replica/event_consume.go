@@ -39,6 +39,16 @@ type Consume struct {
 	Existing bool   // Existing asks for Consumed.Missing instead of registering a group that the node lacks, or that was deleted.
 	Name     string // Name is the consumer to which the events are leased.
 	Pending  bool   // Pending asks for the events that are leased to Name instead of new ones, and changes no lease.
+
+	// The fields below need Existing. Nodes of cdee3f02 and before ignore them; see Consumed.KnowsLeases.
+
+	// Survey changes nothing, and asks for Consumed.Groups, Leased and Queued of the slots from FromSlot up to Consumed.NextSlot.
+	Survey bool
+	// Claim is the id of a record in the list's slot, which may be abbreviated. If its last delivery or claim was at least IdleMin ago, it is
+	// leased to Name, and appears in Consumed.Leased and Events.
+	Claim   string
+	IdleMin time.Duration
+	Quietly bool // Quietly makes a claim no delivery: it uses no attempt, and returns no event.
 }
 
 // Consumed answers a Consume.
@@ -55,6 +65,11 @@ type Consumed struct {
 
 	Missing bool // Missing answers Existing: some of the slots do not have the group.
 	Ended   int  // Ended counts the events in Done that had not been acknowledged before.
+
+	KnowsLeases bool // KnowsLeases means that the node has understood Survey or Claim.
+	Leased      []Leased
+	Queued      int           // Queued counts the events that are not acknowledged, leased or not.
+	Groups      []event.Group // Groups has the application's groups, apart from observers.
 }
 
 // Delivery is an event that a consumer has taken.
@@ -99,7 +114,7 @@ func (c *Consume) validate(app string) error {
 		return fmt.Errorf("%w: a request takes or reports at most %d events", ErrTooMany, ConsumeMax)
 	case len(c.Name) > consumerNameLenMax:
 		return fmt.Errorf("%w: consumer name of %d bytes, limit %d", ErrBadRequest, len(c.Name), consumerNameLenMax)
-	case c.Lease < 0 || c.Lease > ConsumeLeaseMax || c.Max > 0 && c.Lease == 0:
+	case c.Lease < 0 || c.Lease > ConsumeLeaseMax || (c.Max > 0 || c.Claim != "") && c.Lease == 0:
 		return fmt.Errorf("%w: lease of %v on an event, use up to %v", ErrBadRequest, c.Lease, ConsumeLeaseMax)
 	}
 	return nil
@@ -115,6 +130,7 @@ type delivery struct {
 // lease keeps an event from being delivered again.
 type lease struct {
 	until     time.Duration // until is an Instant.Mono.
+	since     time.Duration // since is the Instant.Mono of the last delivery or claim.
 	attempts  int
 	holder    string    // holder is the Consume.Name of the last attempt.
 	sessions  [2]string // sessions holds the ids that the event names.
@@ -144,8 +160,9 @@ type Consumer struct {
 	request   *Consume
 	group     event.Group
 	queue     string
-	steps     int // steps is what is left of consumeStepsMax.
-	sizeBytes int // sizeBytes is the size of Answer.Events.
+	slot      uint32 // slot is that of the list.
+	steps     int    // steps is what is left of consumeStepsMax.
+	sizeBytes int    // sizeBytes is the size of Answer.Events.
 
 	hasToldLoss bool // hasToldLoss means that a slot has reported the loss of the group, which stands for the others too.
 }
@@ -153,7 +170,11 @@ type Consumer struct {
 // NewConsumer begins to serve a valid list with a Consume. It fails if that would register one group too many.
 func (g *Groups) NewConsumer(l *List) (*Consumer, error) {
 	c := &Consumer{request: l.Consume, group: l.Consume.group(l.App), queue: model.QueueName(l.App, l.Consume.Group), steps: consumeStepsMax}
-	c.Answer.NextSlot = l.Consume.FromSlot
+	c.slot = l.Slot
+	c.Answer.NextSlot, c.Answer.KnowsLeases = l.Consume.FromSlot, l.Consume.usesLeases()
+	if l.Consume.Survey {
+		c.beginSurvey(g.of(l.App))
+	}
 	known, isObserver := g.byQueue[c.queue], c.group.Observer
 	if l.Consume.Delete || l.Consume.Inspect || l.Consume.Existing ||
 		known != nil && known.registered > 0 && latestGroup(known.Group, c.group).Observer == known.Observer {
@@ -179,6 +200,10 @@ func (s *Slot) Consume(now Instant, c *Consumer, fx *Effects) (wrote bool) {
 		s.deleteGroup(now, c, q, fx)
 	case c.request.Existing && s.lacksGroup(c.queue):
 		c.Answer.Missing = true
+	case c.request.Survey:
+		s.survey(now, c, q)
+	case c.request.Claim != "":
+		s.claimEvent(now, c, q, fx)
 	case c.request.Pending:
 		s.repeatLeased(now, c)
 	default:
@@ -254,7 +279,7 @@ func (s *Slot) take(now Instant, c *Consumer, g *group, fx *Effects) (spent []st
 			c.sizeBytes = consumeBytesMax
 			return spent
 		default:
-			l.holder = c.request.Name
+			l.holder, l.since = c.request.Name, now.Mono
 			l.until, l.attempts = now.Mono+c.request.Lease, l.attempts+1
 			d.leases[strings.Clone(key.ID)], idleUntil = l, min(idleUntil, l.until)
 			c.Answer.Events, c.sizeBytes = append(c.Answer.Events, Delivery{v, l.attempts}), c.sizeBytes+size

@@ -17,10 +17,15 @@ const (
 	consumeExisting    = 1 << 5
 	consumePending     = 1 << 6
 
+	// The optional second flags follow the consumer's name.
+	consumeSurvey  = 1 << 0
+	consumeQuietly = 1 << 1
+
 	consumedUnsupported = 1 << 0
 	consumedEstablished = 1 << 1
 	consumedGroup       = 1 << 2
 	consumedMissing     = 1 << 3
+	consumedKnowsLeases = 1 << 4
 )
 
 func appendConsume(b []byte, c *replica.Consume) []byte {
@@ -32,11 +37,16 @@ func appendConsume(b []byte, c *replica.Consume) []byte {
 	b = appendInt64(appendDuration(appendText(b, c.Group), c.Options.Retention), c.SinceMillis)
 	b = appendUint32(appendDuration(appendCount(b, c.Max), c.Lease), c.FromSlot)
 	b = appendTexts(appendTexts(b, c.Done), c.Failed)
-	if c.Options.Pattern != "" || c.Options.Attempts != 0 || c.Name != "" {
+	more := bitIf(c.Survey, consumeSurvey) | bitIf(c.Quietly, consumeQuietly)
+	hasMore := more != 0 || c.Claim != "" || c.IdleMin != 0
+	if c.Options.Pattern != "" || c.Options.Attempts != 0 || c.Name != "" || hasMore {
 		b = appendCount(appendText(b, c.Options.Pattern), c.Options.Attempts)
 	}
-	if c.Name != "" {
+	if c.Name != "" || hasMore {
 		b = appendText(b, c.Name)
+	}
+	if hasMore {
+		b = appendDuration(appendText(append(b, more), c.Claim), c.IdleMin)
 	}
 	return endRecord(b, mark)
 }
@@ -56,13 +66,18 @@ func readConsume(r *reader) *replica.Consume {
 	if r.more() {
 		c.Name = r.text("consumer")
 	}
+	if r.more() {
+		more := r.byte("more consume flags")
+		c.Survey, c.Quietly = more&consumeSurvey != 0, more&consumeQuietly != 0
+		c.Claim, c.IdleMin = r.text("claim"), r.duration("idle")
+	}
 	return c
 }
 
 func appendConsumed(b []byte, c *replica.Consumed, now time.Duration) []byte {
 	b, mark := beginRecord(b)
 	flags := bitIf(c.Unsupported, consumedUnsupported) | bitIf(c.Established, consumedEstablished) | bitIf(c.Group != nil, consumedGroup) |
-		bitIf(c.Missing, consumedMissing)
+		bitIf(c.Missing, consumedMissing) | bitIf(c.KnowsLeases, consumedKnowsLeases)
 	b = appendCount(appendUint32(append(b, flags), c.NextSlot), c.Unfinished)
 	b = appendCount(b, len(c.Events))
 	for _, e := range c.Events {
@@ -71,17 +86,55 @@ func appendConsumed(b []byte, c *replica.Consumed, now time.Duration) []byte {
 	if c.Group != nil {
 		b = appendText(b, string(c.Group.Encode()))
 	}
-	if c.Ended > 0 {
+	hasSurvey := c.Queued > 0 || len(c.Leased) > 0 || len(c.Groups) > 0
+	if c.Ended > 0 || hasSurvey {
 		b = appendCount(b, c.Ended)
 	}
+	if hasSurvey {
+		b = appendSurvey(b, c)
+	}
 	return endRecord(b, mark)
+}
+
+func appendSurvey(b []byte, c *replica.Consumed) []byte {
+	b = appendCount(appendCount(b, c.Queued), len(c.Leased))
+	for _, l := range c.Leased {
+		b = appendText(appendText(b, l.RecordID), l.Consumer)
+		b = appendCount(appendDuration(b, l.Idle), l.Attempts)
+	}
+	b = appendCount(b, len(c.Groups))
+	for _, g := range c.Groups {
+		b = appendText(b, string(g.Encode()))
+	}
+	return b
+}
+
+func readSurvey(r *reader, c *replica.Consumed) {
+	const leasedSizeMin = 4
+	c.Queued = readSmallNumber(r, "queued")
+	for range r.count("leased", replica.LeasedMax, leasedSizeMin) {
+		l := replica.Leased{RecordID: r.text("record"), Consumer: r.text("consumer")}
+		l.Idle, l.Attempts = r.duration("idle"), readSmallNumber(r, "attempts")
+		c.Leased = append(c.Leased, l)
+	}
+	for range r.count("groups", event.GroupsMax, 1) {
+		c.Groups = append(c.Groups, readGroup(r))
+	}
+}
+
+func readGroup(r *reader) event.Group {
+	g, err := event.DecodeGroup([]byte(r.text("registration")))
+	if err != nil {
+		r.fail("registration", "malformed")
+	}
+	return g
 }
 
 func readConsumed(r *reader) *replica.Consumed {
 	defer r.leave(r.enter("consumed"))
 	flags := r.byte("consumed flags")
 	c := &replica.Consumed{Unsupported: flags&consumedUnsupported != 0, Established: flags&consumedEstablished != 0}
-	c.Missing = flags&consumedMissing != 0
+	c.Missing, c.KnowsLeases = flags&consumedMissing != 0, flags&consumedKnowsLeases != 0
 	c.NextSlot, c.Unfinished = r.uint32("next slot"), readSmallNumber(r, "unfinished")
 	for range r.count("events", replica.ConsumeMax, sessionSizeMin) {
 		c.Events = append(c.Events, replica.Delivery{Attempt: readSmallNumber(r, "attempt"), Record: readPart(r).Session})
@@ -90,13 +143,13 @@ func readConsumed(r *reader) *replica.Consumed {
 		}
 	}
 	if flags&consumedGroup != 0 {
-		g, err := event.DecodeGroup([]byte(r.text("registration")))
-		if c.Group = &g; err != nil {
-			r.fail("registration", "malformed")
-		}
+		c.Group = new(readGroup(r))
 	}
 	if r.more() {
 		c.Ended = readSmallNumber(r, "ended")
+	}
+	if r.more() {
+		readSurvey(r, c)
 	}
 	return c
 }

@@ -1,0 +1,160 @@
+package redis
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// claimEntries is XCLAIM.
+func claimEntries(ctx context.Context, r *request) error {
+	c := replica.Consume{Name: string(r.args[2])}
+	var ok bool
+	if c.IdleMin, ok = parseIdle(r.args[3]); !ok {
+		return replyError("ERR Invalid min-idle-time argument for XCLAIM")
+	}
+	var ids []entryID
+	options := r.args[4:]
+	for ; len(options) > 0; options = options[1:] {
+		id, err := parseEntryID(options[0])
+		if err != nil {
+			break
+		}
+		ids = append(ids, id)
+	}
+	for _, option := range options {
+		switch lower(option) {
+		case "justid":
+			c.Quietly = true
+		case "idle", "time", "retrycount", "force", "lastid":
+			return replyError("ERR XCLAIM has no option but JUSTID here")
+		default:
+			return replyError(fmt.Sprintf("ERR Unrecognized XCLAIM option '%s'", shownWord(option, wordShownMax)))
+		}
+	}
+	if len(ids) > replica.ConsumeMax {
+		return replyError(fmt.Sprintf("ERR the limit is %d entries for one XCLAIM", replica.ConsumeMax))
+	}
+	g, err := r.streamGroup(ctx, r.args[0], r.args[1])
+	if err != nil {
+		return err
+	}
+	entries, _, err := g.claim(ctx, c, ids)
+	if err == nil && len(entries) == 0 {
+		_, err = g.surveyExisting(ctx) // No id may have led to a node.
+	}
+	r.replyClaimed(entries, c.Quietly)
+	return err
+}
+
+// claimIdleEntries is XAUTOCLAIM.
+func claimIdleEntries(ctx context.Context, r *request) error {
+	c, filter, err := parseAutoClaim(r.args[2:])
+	if err != nil {
+		return err
+	}
+	g, err := r.streamGroup(ctx, r.args[0], r.args[1])
+	if err != nil {
+		return err
+	}
+	found, err := g.surveyExisting(ctx)
+	if err != nil {
+		return err
+	}
+	count := int(filter.count)
+	filter.count++ // The entry after the last one is the cursor.
+	var ids []entryID
+	for _, e := range filter.apply(found.pending) {
+		ids = append(ids, e.id)
+	}
+	entries, tried, err := g.claim(ctx, c, ids[:min(len(ids), count)])
+	if err != nil {
+		return err
+	}
+	var cursor entryID
+	if tried < len(ids) {
+		cursor = ids[tried]
+	}
+	r.reply.array(3)
+	r.reply.text(cursor.String())
+	r.replyClaimed(entries, c.Quietly)
+	r.reply.array(0) // No pending entry has been deleted from the stream.
+	return nil
+}
+
+// parseAutoClaim parses CONSUMER MIN-IDLE START [COUNT N] [JUSTID].
+func parseAutoClaim(args [][]byte) (c replica.Consume, f pendingFilter, err error) {
+	var ok bool
+	if c.IdleMin, ok = parseIdle(args[1]); !ok {
+		return c, f, replyError("ERR Invalid min-idle-time argument for XAUTOCLAIM")
+	}
+	c.Name = string(args[0])
+	f = pendingFilter{idleMin: c.IdleMin, last: entryIDMax, count: entriesDefault}
+	if f.first, err = parseFirstEntryID(args[2]); err != nil {
+		return c, f, err
+	}
+	for rest := args[3:]; len(rest) > 0; rest = rest[1:] {
+		switch option := lower(rest[0]); {
+		case option == "justid":
+			c.Quietly = true
+		case option == "count" && len(rest) > 1:
+			rest = rest[1:]
+			count, ok := parseInt(rest[0])
+			if !ok || count < 1 {
+				return c, f, replyError("ERR COUNT must be > 0")
+			}
+			f.count = min(count, replica.ConsumeMax)
+		default:
+			return c, f, errSyntax
+		}
+	}
+	return c, f, nil
+}
+
+// claim leases pending entries to the consumer of c, in the order of ids. It stops when the entries fill a reply, and returns how many of
+// the ids it has tried.
+func (g *streamGroup) claim(ctx context.Context, c replica.Consume, ids []entryID) (entries []streamEntry, tried int, err error) {
+	slots, err := g.Store.Slots(ctx)
+	if err != nil {
+		return nil, 0, err
+	}
+	c.Lease = g.timeout
+	for sizeBytes := 0; tried < len(ids) && sizeBytes < entriesBytesMax; tried++ {
+		slot, recordID, ok := g.server.recordIDs.find(ids[tried], slots)
+		if !ok || slices.Contains(ids[:tried], ids[tried]) {
+			continue
+		}
+		c.Claim = recordID
+		var res replica.Result
+		err := keepTrying(ctx, func() (err error) {
+			res, err = g.askAboutLeases(ctx, slot, c)
+			return err
+		})
+		switch {
+		case err != nil && len(entries) > 0: // Their time is running. The next claim meets the error again.
+			return entries, tried, nil
+		case err != nil:
+			return nil, tried, streamError(err)
+		case len(res.Consumed.Events) > 0:
+			e := streamEntry{ids[tried], res.Consumed.Events[0]}
+			entries = append(entries, e)
+			sizeBytes += e.sizeBytes()
+		case len(res.Consumed.Leased) > 0:
+			entries = append(entries, streamEntry{id: ids[tried]})
+		}
+	}
+	return entries, tried, nil
+}
+
+func (r *request) replyClaimed(entries []streamEntry, onlyIDs bool) {
+	if !onlyIDs {
+		r.replyEntries(entries)
+		return
+	}
+	r.reply.array(len(entries))
+	for _, e := range entries {
+		r.reply.text(e.id.String())
+	}
+}

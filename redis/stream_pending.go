@@ -1,0 +1,301 @@
+package redis
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/consumer"
+	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// An entry is pending from its delivery until its acknowledgement, as in Redis. XPENDING and XINFO ask every primary for its leases.
+
+// pendingEntry is an entry that has been delivered and not acknowledged.
+type pendingEntry struct {
+	id entryID
+	replica.Leased
+}
+
+// groupSurvey is what the primaries know of a group.
+type groupSurvey struct {
+	isMissing bool
+	pending   []pendingEntry // pending is sorted by id. Each slot has at most a few hundred.
+	queued    int            // queued counts all entries that are not acknowledged, the pending ones included.
+	groups    []event.Group  // groups has the application's groups, as the first node knows them.
+}
+
+// survey asks the primaries of all slots about the group, until one lacks it.
+func (g *streamGroup) survey(ctx context.Context) (found groupSurvey, err error) {
+	err = keepTrying(ctx, func() error {
+		found, err = g.surveyOnce(ctx)
+		return err
+	})
+	slices.SortFunc(found.pending, func(a, b pendingEntry) int { return a.id.compare(b.id) })
+	return found, streamError(err)
+}
+
+func (g *streamGroup) surveyOnce(ctx context.Context) (found groupSurvey, err error) {
+	slots, err := g.Store.Slots(ctx)
+	if err != nil {
+		return found, err
+	}
+	isCovered := make([]bool, slots)
+	for anchor := range uint32(slots) {
+		if isCovered[anchor] {
+			continue
+		}
+		res, err := g.askAboutLeases(ctx, anchor, replica.Consume{Survey: true, FromSlot: anchor})
+		if err != nil {
+			return found, err
+		}
+		if anchor == 0 {
+			found.groups = res.Consumed.Groups
+		}
+		if res.Consumed.Missing {
+			found.isMissing = true
+			return found, nil
+		}
+		found.queued += res.Consumed.Queued
+		for _, l := range res.Consumed.Leased {
+			found.pending = append(found.pending, pendingEntry{entryIDOf(l.RecordID, slots), l})
+		}
+		for _, slot := range res.Slots {
+			if slot < anchor || slot >= res.Consumed.NextSlot || int(slot) >= slots {
+				continue
+			}
+			if isCovered[slot] { // Its entries would count twice.
+				return found, fmt.Errorf("%w: slots have moved meanwhile", replica.ErrUnavailable)
+			}
+			isCovered[slot] = true
+		}
+	}
+	return found, nil
+}
+
+// askAboutLeases sends a survey or a claim to the primary of a slot.
+func (g *streamGroup) askAboutLeases(ctx context.Context, slot uint32, c replica.Consume) (replica.Result, error) {
+	ctx, cancel := context.WithTimeout(ctx, consumer.PollTimeout(g.timeout))
+	defer cancel()
+	c.Existing = true
+	res, err := g.Ask(ctx, slot, c)
+	if err == nil && !res.Consumed.KnowsLeases {
+		err = replyError("ERR a member runs an older release: upgrade all nodes before you use this command")
+	}
+	return res, err
+}
+
+// surveyExisting is survey for a command that needs the group.
+func (g *streamGroup) surveyExisting(ctx context.Context) (groupSurvey, error) {
+	found, err := g.survey(ctx)
+	if err == nil && found.isMissing {
+		err = g.errMissing()
+	}
+	return found, err
+}
+
+func (g *streamGroup) errMissing() replyError {
+	return replyError(fmt.Sprintf("NOGROUP No such key '%s' or consumer group '%s'", g.key, g.Name))
+}
+
+// byConsumer returns the pending entries of each consumer, and the sorted names.
+func (s *groupSurvey) byConsumer() (entries map[string][]pendingEntry, names []string) {
+	entries = map[string][]pendingEntry{}
+	for _, e := range s.pending {
+		entries[e.Consumer] = append(entries[e.Consumer], e)
+	}
+	return entries, slices.Sorted(maps.Keys(entries))
+}
+
+// pendingFilter selects pending entries.
+type pendingFilter struct {
+	idleMin     time.Duration
+	first, last entryID
+	count       int64
+	consumer    []byte // consumer is nil for all.
+}
+
+func (f *pendingFilter) apply(all []pendingEntry) []pendingEntry {
+	all = slices.DeleteFunc(all, func(e pendingEntry) bool {
+		isInRange := f.first.compare(e.id) <= 0 && e.id.compare(f.last) <= 0
+		return !isInRange || e.Idle < f.idleMin || f.consumer != nil && e.Consumer != string(f.consumer)
+	})
+	return all[:min(int64(len(all)), max(f.count, 0))]
+}
+
+// listPending is XPENDING.
+func listPending(ctx context.Context, r *request) error {
+	filter, err := parsePendingFilter(r.args[2:])
+	if err != nil {
+		return err
+	}
+	g, err := r.streamGroup(ctx, r.args[0], r.args[1])
+	if err != nil {
+		return err
+	}
+	found, err := g.surveyExisting(ctx)
+	if err != nil {
+		return err
+	}
+	if filter == nil {
+		r.replyPendingSummary(&found)
+		return nil
+	}
+	entries := filter.apply(found.pending)
+	r.reply.array(len(entries))
+	for _, e := range entries {
+		r.reply.array(4)
+		r.reply.text(e.id.String())
+		r.reply.text(e.Consumer)
+		r.reply.int(e.Idle.Milliseconds())
+		r.reply.int(int64(e.Attempts))
+		if err := r.stream(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// parsePendingFilter parses [IDLE MILLISECONDS] START END COUNT [CONSUMER]. Without any argument it returns nil.
+func parsePendingFilter(args [][]byte) (*pendingFilter, error) {
+	if len(args) == 0 {
+		return nil, nil
+	}
+	f, isInt := &pendingFilter{}, true
+	if len(args) >= 3 && lower(args[0]) == "idle" {
+		f.idleMin, isInt = parseIdle(args[1])
+		args = args[2:]
+	}
+	if !isInt {
+		return nil, errNotInt
+	}
+	if len(args) < 3 || len(args) > 4 {
+		return nil, errSyntax
+	}
+	if len(args) == 4 {
+		f.consumer = append([]byte{}, args[3]...)
+	}
+	if f.count, isInt = parseInt(args[2]); !isInt {
+		return nil, errNotInt
+	}
+	var err error
+	if f.first, err = parseFirstEntryID(args[0]); err != nil {
+		return nil, err
+	}
+	f.last, err = parseLastEntryID(args[1])
+	return f, err
+}
+
+// parseIdle parses a number of milliseconds. A negative one counts as zero.
+func parseIdle(text []byte) (idle time.Duration, ok bool) {
+	millis, ok := parseInt(text)
+	return time.Duration(min(max(millis, 0), math.MaxInt64/int64(time.Millisecond))) * time.Millisecond, ok
+}
+
+func (r *request) replyPendingSummary(found *groupSurvey) {
+	r.reply.array(4)
+	r.reply.int(int64(len(found.pending)))
+	if len(found.pending) == 0 {
+		r.reply.null()
+		r.reply.null()
+		r.reply.nullArray()
+		return
+	}
+	r.reply.text(found.pending[0].id.String())
+	r.reply.text(found.pending[len(found.pending)-1].id.String())
+	entries, names := found.byConsumer()
+	r.reply.array(len(names))
+	for _, name := range names {
+		r.reply.texts([]string{name, strconv.Itoa(len(entries[name]))})
+	}
+}
+
+// describeStream is XINFO. The table of subcommands admits only GROUPS and CONSUMERS.
+func describeStream(ctx context.Context, r *request) error {
+	if lower(r.args[0]) == "groups" {
+		return listGroups(ctx, r)
+	}
+	g, err := r.streamGroup(ctx, r.args[1], r.args[2])
+	if err != nil {
+		return err
+	}
+	found, err := g.surveyExisting(ctx)
+	if errors.Is(err, g.errMissing()) {
+		return replyError(fmt.Sprintf("NOGROUP No such consumer group '%s' for key name '%s'", g.Name, g.key))
+	} else if err != nil {
+		return err
+	}
+	entries, names := found.byConsumer()
+	r.reply.array(len(names))
+	for _, name := range names {
+		idle := entries[name][0].Idle
+		for _, e := range entries[name] {
+			idle = min(idle, e.Idle)
+		}
+		r.reply.pairs(3)
+		r.reply.text("name")
+		r.reply.text(name)
+		r.reply.text("pending")
+		r.reply.int(int64(len(entries[name])))
+		r.reply.text("idle")
+		r.reply.int(idle.Milliseconds())
+	}
+	return nil
+}
+
+// listGroups is XINFO GROUPS.
+func listGroups(ctx context.Context, r *request) error {
+	g, err := r.streamGroup(ctx, r.args[1], []byte("-")) // The survey of any name has the list of groups.
+	if err != nil {
+		return err
+	}
+	first, err := g.survey(ctx)
+	if err != nil {
+		return err
+	}
+	slices.SortFunc(first.groups, func(a, b event.Group) int { return strings.Compare(a.Name, b.Name) })
+	described, count := reply{resp: r.reply.resp}, 0
+	for _, group := range first.groups {
+		g.Name = group.Name
+		found, err := g.survey(ctx)
+		if err != nil {
+			return err
+		}
+		if !found.isMissing { // A backup may still have a group that was deleted.
+			found.describe(&described, groupText(&group))
+			count++
+		}
+	}
+	r.reply.array(count)
+	r.reply.buf = append(r.reply.buf, described.buf...)
+	return nil
+}
+
+// describe writes a group's element of XINFO GROUPS. A group has no cursor, so the last pending entry stands for it.
+func (s *groupSurvey) describe(to *reply, name string) {
+	_, consumers := s.byConsumer()
+	var last entryID
+	if len(s.pending) > 0 {
+		last = s.pending[len(s.pending)-1].id
+	}
+	to.pairs(6)
+	to.text("name")
+	to.text(name)
+	to.text("consumers")
+	to.int(int64(len(consumers)))
+	to.text("pending")
+	to.int(int64(len(s.pending)))
+	to.text("last-delivered-id")
+	to.text(last.String())
+	to.text("entries-read")
+	to.null()
+	to.text("lag")
+	to.int(int64(max(s.queued-len(s.pending), 0)))
+}
