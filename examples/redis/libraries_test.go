@@ -20,7 +20,7 @@ var (
 type library struct {
 	name    string
 	dir     string
-	command string // for a shell in dir, with REDIS, REDIS_URL and PORT set
+	command string // for a shell in dir, with REDIS, REDIS_URL, PORT and a directory in DATA set
 	single  bool   // a process answers one request at a time
 	locks   bool   // the requests of a visitor run one after the other, so that no count is lost
 	merges  bool   // requests write only what they have changed, so that no count is lost
@@ -45,7 +45,7 @@ func TestLibraries(t *testing.T) {
 	case *redisServer != "":
 		keeper = redis{servers.StartRedisAt(t, *redisServer, filepath.Join(t.TempDir(), "r"))}
 	case *sessnode != "":
-		keeper = startNodes(t, *sessnode)
+		keeper = startNodes(t, *sessnode, userRules...)
 	default:
 		t.Skip("make redis-test installs what this test needs, and runs it")
 	}

@@ -13,7 +13,7 @@ func TestMove(t *testing.T) {
 	if *sessnode == "" {
 		t.Skip("make redis-test installs what this test needs, and runs it")
 	}
-	nodes := startNodes(t, *sessnode)
+	nodes := startNodes(t, *sessnode, userRules...)
 	for _, l := range libraries {
 		t.Run(l.name, func(t *testing.T) {
 			redis := servers.StartRedis(t)

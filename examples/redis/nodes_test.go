@@ -25,16 +25,18 @@ type nodes struct {
 // startLimit is how long processes may take to start, and nodes until every session has its copies.
 const startLimit = time.Minute
 
-func startNodes(t *testing.T, binary string) *nodes {
+// userRules are the flags with which nodes find the users of the sites that have library.named.
+var userRules = []string{"-redis-rules", "user:user=sess:*,user:user=PHPREDIS_SESSION:*"}
+
+func startNodes(t *testing.T, binary string, flags ...string) *nodes {
 	t.Helper()
 	n := &nodes{}
 	n.cluster = testcluster.NewProcesses(t, localcluster.Config{
 		Binary: binary,
-		Flags: []string{
+		Flags: append([]string{
 			"-lease", testenv.FailoverLease.String(),
-			"-redis-rules", "user:user=sess:*,user:user=PHPREDIS_SESSION:*",
 			"-settle", "1s", // so that a restarted node is soon a primary again, and can be killed
-		},
+		}, flags...),
 	})
 	addrs, err := child.FreeAddrs(len(n.cluster.Nodes))
 	if err != nil {

@@ -43,7 +43,8 @@ func startSite(t *testing.T, l library, redis string) []string {
 		}
 		servers = append(servers, &child.Process{
 			Name: fmt.Sprint("server-", i+1), Dir: dir, Binary: env, Addr: addr,
-			Args: []string{"-C", l.dir, "REDIS=" + redis, "REDIS_URL=redis://" + redis, "PORT=" + port, "sh", "-c", "exec " + l.command},
+			Args: []string{"-C", l.dir, "REDIS=" + redis, "REDIS_URL=redis://" + redis, "PORT=" + port, "DATA=" + t.TempDir(),
+				"sh", "-c", "exec " + l.command},
 		})
 		urls = append(urls, "http://"+addr)
 	}

@@ -6,14 +6,13 @@ import express from 'express';
 import session from 'express-session';
 import { createClient } from 'redis';
 
-export const client = await createClient({ url: process.env.REDIS_URL }).on('error', console.error).connect();
+const client = await createClient({ url: process.env.REDIS_URL }).on('error', console.error).connect();
 const store = new RedisStore({ client });
 const page = ({ session: s }, res) => res.send(s.user ? `${s.user} ${s.count}` : 'nobody');
 // express-session would answer 200 though its own save fails, and this client repeats no command.
 const savedPage = (req, res, next) => req.session.save((err) => err ? next(err) : page(req, res));
-export const routes = express.Router(); // devices.js adds its pages here.
 const app = express();
-app.use(session({ store, secret: 'a secret', resave: false, saveUninitialized: false }), routes);
+app.use(session({ store, secret: 'a secret', resave: false, saveUninitialized: false }));
 app.get('/', page);
 app.post('/login', express.urlencoded(), (req, res, next) => req.session.regenerate((err) => {
   if (err) return next(err);

@@ -3,6 +3,7 @@ package libraries_test
 import (
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/internal/libraries"
 	"github.com/sessnode/sessnode/internal/testcluster"
+	"github.com/sessnode/sessnode/replica"
 )
 
 // cluster is three nodes, of which the first serves Redis clients.
@@ -45,6 +47,9 @@ func (s *site) checkOrdinaryUse(t *testing.T, c *cluster) {
 		old.logIn()
 	}
 	v.logIn()
+	if s.row().User != "" {
+		s.checkUser(t, c)
+	}
 	if cookie := s.row().Cookie; cookie != libraries.UnreadableCookie && cookie != libraries.LaravelCookie {
 		s.checkDestroy(t, c, v)
 		v.logIn()
@@ -52,6 +57,40 @@ func (s *site) checkOrdinaryUse(t *testing.T, c *cluster) {
 	if warning := regexp.MustCompile(`WARNING.*(Redis|rule|redis-sessions).*`).FindString(c.run(t, "status")); warning != "" {
 		t.Errorf("the status says: %s", warning)
 	}
+}
+
+// checkUser checks that the row's path finds a new visitor's user, whose id may not be the name, and that its logout ends the session.
+func (s *site) checkUser(t *testing.T, c *cluster) {
+	t.Helper()
+	before := c.users(t)
+	v := s.newVisitor(t)
+	v.logIn()
+	added := slices.DeleteFunc(c.users(t), func(user string) bool { return slices.Contains(before, user) })
+	if len(added) != 1 {
+		t.Errorf("a login has added the users %q, want one", added)
+	} else if !s.isCache {
+		c.run(t, "logout", added[0])
+		v.want(nobody, "GET", "/")
+	}
+}
+
+// users returns the user of each session that has one.
+func (c *cluster) users(t *testing.T) (users []string) {
+	t.Helper()
+	ids, err := client.Sessions(t.Context(), c.Control, client.AppDefault, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, id := range ids {
+		res, err := c.Control.Load(t.Context(), &replica.Load{Key: replica.Key{App: client.AppDefault, ID: id}, Peek: true})
+		if err != nil {
+			continue // The session has ended meanwhile.
+		}
+		if user, ok := res.Session.Get(replica.AttrPrincipal); ok {
+			users = append(users, string(user))
+		}
+	}
+	return users
 }
 
 // checkDestroy checks that `sessnode destroy` logs a visitor out, or else says that it cannot.

@@ -8,7 +8,7 @@ if ($page === 'POST /login') {
     session_regenerate_id(true);
     $_SESSION = ['count' => 0];
     session_write_close();
-    $send('SESSION.LOGIN', $key(), $_POST['user'], 'LABEL', substr($_SERVER['HTTP_USER_AGENT'] ?? '', 0, 128), 'LIMIT', 2);
+    $send('SESSION.LOGIN', $key(), $_POST['user'], 'LABEL', $_SERVER['HTTP_USER_AGENT'] ?? '', 'LIMIT', 2);
     session_start();
     $_SESSION['user'] = $_POST['user']; // This comes last, so that an error logs nobody in.
 }
