@@ -124,6 +124,9 @@ final class OutsideAccess {
         try {
             session.commit(StoredSession.Caller.OUTSIDE);
         } catch (SessionEndedException e) {
+            if (e.reason() == SessionEndedException.Reason.EXPIRED) {
+                timedOut(); // The failed commit has dropped the copy, so no event will find it.
+            }
             throw new IllegalStateException("the session has ended", e);
         }
     }

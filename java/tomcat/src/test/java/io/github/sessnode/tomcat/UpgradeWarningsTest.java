@@ -60,7 +60,7 @@ final class UpgradeWarningsTest {
             kept.setAttribute("seen", System.nanoTime());
             return false;
         }));
-        assertEquals(1, WARNINGS.count("only requests reset the idle timeout"), WARNINGS::toString);
+        Await.until("one warning is logged", () -> WARNINGS.count("only requests reset the idle timeout") == 1);
     }
 
     private static HttpSession keep(Visitor visitor) {
