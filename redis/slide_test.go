@@ -1,13 +1,18 @@
 package redis
 
 import (
+	"context"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/testcluster"
 	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/node"
+	"github.com/sessnode/sessnode/replica"
 )
 
 // One server has read or watched a key, and ten seconds later another one restarts its TTL without a commit.
@@ -84,5 +89,42 @@ func TestHashCommandsLoadNoValueThatTheyReplace(t *testing.T) {
 			t.Errorf("loaded %d bytes, want no value of %d", got, sizeBytes)
 		}
 		c.transcript("HMGET h a b c d → [" + text + " x nil y]")
+	})
+}
+
+// sessionCounter counts the loads that return a session.
+type sessionCounter struct {
+	*node.Node
+	sessions atomic.Int64
+}
+
+func (s *sessionCounter) LoadInto(ctx context.Context, l *replica.Load, into *replica.Buffer) (replica.Result, bool, error) {
+	res, borrowed, err := s.Node.LoadInto(ctx, l, into)
+	if res.Session != nil {
+		s.sessions.Add(1)
+	}
+	return res, borrowed, err
+}
+
+// The keys have their primaries on this node and on others. A session that was not used for a while is packed, and stays so.
+func TestExpireSendsNoSession(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		store, door := &sessionCounter{Node: c.Nodes[0].Node}, newPipes()
+		server := New(Config{Store: store, Log: testcluster.Logger(t)})
+		c.runs.Go(func() { _ = server.Serve(t.Context(), door) }) // A server that fails shows in the replies.
+		each := func(door *pipes, lines string) {
+			client := door.dial(t)
+			for i := range 20 {
+				client.transcript(strings.ReplaceAll(lines, "#", fmt.Sprint("sess:", i)))
+			}
+		}
+		each(c.doors[1], "SET # v EX 3600 → OK")
+		time.Sleep(40 * time.Second)
+		each(door, "EXPIRE # 3600 → 1\nPEXPIRE # 3600000 → 1")
+		if got := store.sessions.Load(); got != 0 {
+			t.Errorf("%d loads returned a session, want none", got)
+		}
+		each(c.doors[2], "TTL # → 3600")
+		each(door, "SETNX # w → 0\nAPPEND # w → 2\nTTL # → 3600\nDEL # → 1\nEXPIRE # 3600 → 0")
 	})
 }

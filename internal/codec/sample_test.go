@@ -236,6 +236,9 @@ func clientSamples() []sample {
 		{"Request-describe", &replica.Request{Token: 4712, List: &replica.List{Slot: 3, App: "shop", Principal: "ann", Describe: true}}},
 		{"Reply-devices", &replica.Reply{Token: 4712, Result: replica.Result{IDs: []string{"a"}, Described: true,
 			Devices: []replica.Device{{Handle: "0a1b", Label: "Firefox", CreatedMillis: 1_700_000_000_000, UsedMillis: 1_700_000_060_000}}}}},
+		{"Request-slide-only", &replica.Request{Token: 4712, Load: &replica.Load{
+			Key: sampleKey, Peek: true, Only: &replica.Selection{Names: []string{"cart"}}, SlideMillis: 60_000, SlideOnly: true,
+		}}},
 		{"Request-slide", &replica.Request{Token: 4712, Load: &replica.Load{Key: sampleKey, Peek: true, NamesOnly: true, SlideMillis: 60_000}}},
 		{"Request-reload", &replica.Request{Token: 4712, Load: &replica.Load{
 			Key: sampleKey, Known: sampleStamp, KnownDigest: 0xf1f2f3f4f5f6f7f8,
