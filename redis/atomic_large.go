@@ -52,5 +52,8 @@ func (a *attempt) selectionFor(n name, l *loadedKey, st *step) *selection {
 func (l *loadedKey) lacks(st *step) bool {
 	isMissing := func(attr []byte) bool { return !slices.Contains(l.only.Names, string(attr)) }
 	isPart := l.only != nil && l.only != namesOnly && (l.omitted > 0 || l.lacksValues)
-	return l.lacksValues && st.needsValues() || isPart && (!st.partial || slices.ContainsFunc(st.fields, isMissing))
+	if l.lacksValues && st.needsValues() {
+		return true
+	}
+	return isPart && (!st.partial || slices.ContainsFunc(st.fields, isMissing) || !l.only.query.Covers(st.query))
 }

@@ -139,6 +139,7 @@ func (a *attempt) fetchMore(ctx context.Context, l *loadedKey, only *selection) 
 	beforeBytes := liveBytes(l.session)
 	l.session, l.only = model.WithAttrs(l.session, f.session.Attrs), only
 	l.omitted, l.omittedBytes, l.lacksValues = f.omitted, f.omittedBytes, f.lacksValues
+	l.survey = f.survey
 	return a.keep(l, beforeBytes)
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/lua"
+	"github.com/sessnode/sessnode/replica"
 )
 
 // A script or transaction may be repeated after a conflict, or stopped at a limit, and no client may see its partial result. So its
@@ -42,8 +43,9 @@ type workingKey struct {
 	access access // access combines what all commands do to the key.
 	// needsAll means that a command has needed all fields.
 	needsAll bool
-	// allowedBy is the clock of the last script whose limits were raised for the size of the key.
-	allowedBy *lua.Clock
+	// allowedBy is the clock of the last script whose limits were raised for the size of the key, of which allowedFor was loaded then.
+	allowedBy  *lua.Clock
+	allowedFor *replica.Session
 
 	loaded      *loadedKey // loaded is nil if a dry run takes the key for missing.
 	wantsValues bool       // wantsValues means that a dry run has needed the values.
@@ -86,14 +88,24 @@ func (w *workspace) do(ctx context.Context, n name, st *step) error {
 	if err != nil {
 		return err
 	}
-	if !st.partial && w.clock != nil && k.allowedBy != w.clock {
-		k.allowedBy = w.clock
-		w.clock.AllowFor(liveBytes(k.value.stored))
+	if w.clock != nil && (!st.partial || st.query != nil) {
+		k.allow(w.clock)
 	}
 	st.apply(k.value)
 	k.access |= st.access
 	k.needsAll = k.needsAll || !st.partial
 	return nil
+}
+
+// allow raises the limits of a script for as much of the key as has been loaded.
+func (k *workingKey) allow(clock *lua.Clock) {
+	if k.allowedBy != clock {
+		k.allowedBy, k.allowedFor = clock, nil
+	}
+	if stored := k.value.stored; stored != k.allowedFor {
+		clock.AllowFor(max(liveBytes(stored)-liveBytes(k.allowedFor), 0))
+		k.allowedFor = stored
+	}
 }
 
 // key returns the working copy of a key, with what a step needs of it.
@@ -151,7 +163,8 @@ func (w *workspace) addMissing(ctx context.Context, k *workingKey, st *step) {
 func (w *workspace) refresh(k *workingKey) {
 	k.found = k.loaded.found
 	v := k.value
-	if v.stored, v.omitted = k.session, k.omitted; !v.cleared {
+	v.stored, v.omitted, v.survey = k.session, k.omitted, k.survey
+	if !v.cleared {
 		v.text, v.omittedBytes, v.counted, v.ranked = w.attempt.server.valueOf(&k.found, w.now).text, k.omittedBytes, nil, nil
 	}
 }
@@ -167,7 +180,7 @@ func (w *workspace) load(ctx context.Context, k *workingKey, st *step) bool {
 	defer w.clock.Resume()
 	k.loaded, w.err = w.attempt.fetch(ctx, k.name, k.loaded, w.attempt.selectionFor(k.name, k.loaded, st))
 	if k.loaded.omitted > 0 {
-		k.loaded.parts = append(k.loaded.parts, &step{partial: true, fields: st.fields})
+		k.loaded.parts = append(k.loaded.parts, &step{partial: true, fields: st.fields, query: st.query})
 	}
 	return w.err == nil
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"strings"
+
+	"github.com/sessnode/sessnode/internal/collection"
 )
 
 // command is an entry in the command table.
@@ -20,6 +22,8 @@ type command struct {
 	access access
 	// fields returns the attributes that onKey needs: those of fields, or model.AttrRedisString. If it is nil, the whole key is loaded.
 	fields func(args [][]byte) [][]byte
+	// query returns what onKey needs to know of the other fields, in place of fields. If it returns nil, the whole key is loaded.
+	query func(args [][]byte) *collection.Query
 	// namesOnly means that onKey needs the names of fields or the length of the string, but no value.
 	namesOnly bool
 	// slides returns the TTL that the command sets, if it changes nothing else and has no condition. Otherwise it returns 0.

@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"math"
 	"strconv"
 
 	"github.com/sessnode/sessnode/internal/collection"
@@ -8,7 +9,10 @@ import (
 
 // The commands that hashes, sets and sorted sets have in common.
 
-// countFields is HLEN, SCARD and ZCARD.
+// countQuery is command.query for countFields.
+func countQuery([][]byte) *collection.Query { return &collection.Query{} }
+
+// countFields is HLEN, SCARD, ZCARD and LLEN.
 func countFields(r *request, v *value) error {
 	r.reply.int(int64(v.fieldCount()))
 	return nil
@@ -47,7 +51,11 @@ func scanFields(kind string) keyCommand {
 				return err
 			}
 		}
-		first, end, next := v.pageAt(cursor, count)
+		asked := pageOf(cursor, count)
+		first, end, next := int(asked.Start), v.pageEnd(asked), 0
+		if end < collection.Buckets {
+			next = fieldCursorBase + end
+		}
 		var page []string
 		for name, text := range v.fields() {
 			switch bucket := collection.BucketOf(name); {
@@ -68,29 +76,40 @@ func scanFields(kind string) keyCommand {
 }
 
 const (
-	// fieldPageLeast replaces a smaller COUNT, because each page loads the whole key.
+	// fieldPageLeast replaces a smaller COUNT, because each page takes a round trip to the key's primary.
 	fieldPageLeast = 1000
 	// fieldCursorBase plus the number of a bucket is a cursor. Any other cursor starts from the beginning, as in Redis for a small key.
 	fieldCursorBase = 1 << 20
 )
 
-// pageAt returns the buckets [first, end) whose fields make up a page, and the next cursor. A page keeps to count unless a single bucket has
-// more, because scripts pass it to unpack, which takes 8,000 values.
-func (v *value) pageAt(cursor uint64, count int64) (first, end, next int) {
+// pageOf returns the page that a cursor and a COUNT ask for. A page keeps to count unless a single bucket has more, because scripts pass it
+// to unpack, which takes 8,000 values.
+func pageOf(cursor uint64, count int64) collection.Page {
+	page := collection.Page{FieldsMax: uint32(min(max(count, fieldPageLeast), math.MaxUint32))}
 	if cursor >= fieldCursorBase && cursor < fieldCursorBase+collection.Buckets {
-		first = int(cursor - fieldCursorBase)
+		page.Start = uint8(cursor - fieldCursorBase)
 	}
-	var sizes [collection.Buckets]int64
+	return page
+}
+
+// pageQuery is command.query for HSCAN, SSCAN and ZSCAN. The command itself reports wrong arguments.
+func pageQuery(args [][]byte) *collection.Query {
+	cursor, _ := parseCursor(string(args[1]))
+	count, _ := new(keyList).parseOptions(args[2:])
+	return &collection.Query{Page: pageOf(cursor, count)}
+}
+
+// pageEnd returns the first bucket after a page.
+func (v *value) pageEnd(page collection.Page) int {
+	var sizes [collection.Buckets]int
 	for name := range v.fields() {
 		sizes[collection.BucketOf(name)]++
 	}
-	room := max(count, fieldPageLeast)
-	for end = first; end < len(sizes); end++ {
-		if room -= sizes[end]; room < 0 && end > first {
-			return first, end, fieldCursorBase + end
-		}
+	end := page.End(&sizes)
+	if v.survey != nil && !v.cleared { // The later buckets were not loaded.
+		return min(end, v.survey.PageEnd)
 	}
-	return first, end, 0
+	return end
 }
 
 // parsePopCount parses the arguments of SPOP, ZPOPMIN and ZPOPMAX.

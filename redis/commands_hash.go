@@ -11,7 +11,7 @@ var hashCommands = []command{
 	{name: "hgetall", arity: 2, access: reads, onKey: on(typeHash, hashList(true, true))},
 	{name: "hkeys", arity: 2, access: reads, namesOnly: true, onKey: on(typeHash, hashList(true, false))},
 	{name: "hvals", arity: 2, access: reads, onKey: on(typeHash, hashList(false, true))},
-	{name: "hlen", arity: 2, access: looks, namesOnly: true, onKey: on(typeHash, countFields)},
+	{name: "hlen", arity: 2, access: looks, query: countQuery, namesOnly: true, onKey: on(typeHash, countFields)},
 	{name: "hexists", arity: 3, access: looks, fields: everyField(typeHash, 1), namesOnly: true, onKey: on(typeHash, hasField)},
 	{name: "hset", arity: -4, access: writes, fields: everyField(typeHash, 2), namesOnly: true, onKey: hashSet},
 	{name: "hmset", arity: -4, access: writes, fields: everyField(typeHash, 2), namesOnly: true, onKey: hashSet},
@@ -20,7 +20,7 @@ var hashCommands = []command{
 	{name: "hincrby", arity: 4, access: writes, fields: everyField(typeHash, 2), onKey: hashCount},
 	{name: "hincrbyfloat", arity: 4, access: writes, fields: everyField(typeHash, 2), onKey: hashCountFloat},
 	{name: "hstrlen", arity: 3, access: looks, fields: everyField(typeHash, 1), onKey: on(typeHash, hashFieldLength)},
-	{name: "hscan", arity: -3, access: reads, onKey: scanFields(typeHash)},
+	{name: "hscan", arity: -3, access: reads, query: pageQuery, onKey: scanFields(typeHash)},
 }
 
 func hashGet(r *request, v *value) error {

@@ -3,6 +3,8 @@ package redis
 import (
 	"cmp"
 	"context"
+
+	"github.com/sessnode/sessnode/internal/collection"
 )
 
 var listCommands = []command{
@@ -12,8 +14,8 @@ var listCommands = []command{
 	{name: "rpushx", arity: -3, access: writes, onKey: on(typeList, pushIfExists(listTail))},
 	{name: "lpop", arity: -2, access: reads | writes, onKey: popElements(listHead)},
 	{name: "rpop", arity: -2, access: reads | writes, onKey: popElements(listTail)},
-	{name: "llen", arity: 2, access: looks, onKey: on(typeList, countFields)},
-	{name: "lindex", arity: 3, access: reads, onKey: on(typeList, getElement)},
+	{name: "llen", arity: 2, access: looks, query: countQuery, onKey: on(typeList, countFields)},
+	{name: "lindex", arity: 3, access: reads, query: endQuery, onKey: on(typeList, getElement)},
 	{name: "lset", arity: 4, access: writes, onKey: on(typeList, setElement)},
 	{name: "lrange", arity: 4, access: reads, onKey: listElements},
 	{name: "ltrim", arity: 4, access: writes, onKey: trimList},
@@ -86,6 +88,14 @@ func getElement(r *request, v *value) error {
 		r.reply.null()
 	default:
 		return err
+	}
+	return nil
+}
+
+// endQuery is command.query for LINDEX. The first and the last of the loaded elements are then those of the list.
+func endQuery(args [][]byte) *collection.Query {
+	if index, ok := parseInt(args[1]); ok && (index == 0 || index == -1) {
+		return &collection.Query{Ends: true}
 	}
 	return nil
 }

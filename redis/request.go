@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/collection"
 )
 
 // request is a command in flight.
@@ -89,11 +91,23 @@ func needsOf(group ...*request) step {
 			st.by = r
 		}
 		st.access |= r.command.access
-		if st.partial = st.partial && r.command.fields != nil; st.partial {
-			st.fields = append(st.fields, r.command.fields(r.args)...)
-		}
+		st.partial = st.partial && st.addNeeds(r)
 	}
 	return st
+}
+
+// addNeeds adds the part of the key that a command needs to a step. It reports false if the step then needs the whole key.
+func (st *step) addNeeds(r *request) (isPart bool) {
+	switch c := r.command; {
+	case c.fields != nil:
+		st.fields = append(st.fields, c.fields(r.args)...)
+		return true
+	case c.query != nil:
+		q := c.query(r.args)
+		st.query, isPart = collection.Join(st.query, q)
+		return isPart && q != nil
+	}
+	return false
 }
 
 // stepOf returns the step that runs some commands on their common key.

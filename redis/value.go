@@ -23,12 +23,13 @@ const (
 // value is the working copy of a key. Commands read and change it without any I/O, and commit turns the result into one conditional
 // commit. A command that fails must not have changed it.
 type value struct {
-	stored       *replica.Session // stored is nil if the key has no session.
-	index        collection.Index // index finds fields in the buckets of stored.
-	omitted      int              // omitted counts the attributes that stored lacks. The commands need none of them.
-	omittedBytes int              // omittedBytes is the length of a text that was not loaded; see namesOnly.
-	now          int64            // now is the cluster's time, in Unix milliseconds.
-	setBack      time.Duration    // setBack is as in timedStore.
+	stored       *replica.Session   // stored is nil if the key has no session.
+	index        collection.Index   // index finds fields in the buckets of stored.
+	omitted      int                // omitted counts the attributes that stored lacks. The commands need none of them.
+	survey       *collection.Survey // survey describes all fields if stored lacks some and the load has had a query.
+	omittedBytes int                // omittedBytes is the length of a text that was not loaded; see namesOnly.
+	now          int64              // now is the cluster's time, in Unix milliseconds.
+	setBack      time.Duration      // setBack is as in timedStore.
 	lifetimeMax  time.Duration
 
 	kind     string
@@ -73,7 +74,7 @@ func (s *Server) fillValue(v *value, f *found, now time.Time) *value {
 		v.kind, v.cleared = typeNone, true
 		return v
 	}
-	v.existed = true
+	v.existed, v.survey = true, f.survey
 	set := v.stored.Settings
 	if !model.Expires(v.stored, v.lifetimeMax) {
 		return v

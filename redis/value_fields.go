@@ -87,10 +87,23 @@ func (v *value) hasFields() bool {
 // includes one member that no command named, if there is one; see replica.Selection.
 func (v *value) hasOmittedFields() bool { return v.kind == typeHash && v.omitted > 0 && !v.cleared }
 
-// fieldCount returns the number of fields that were loaded or set. It counts once, because a transaction may ask thousands of times.
+// omittedFieldCount returns the number of fields that were not loaded, if the load has had a query. Otherwise it returns 0.
+func (v *value) omittedFieldCount() int {
+	if v.survey == nil || v.cleared {
+		return 0
+	}
+	count := v.survey.Fields
+	for range layoutOf(v.kind).Fields(v.stored) {
+		count--
+	}
+	return count
+}
+
+// fieldCount returns the number of fields. Of a key that was loaded in part and without a query, it counts only those that were loaded or
+// set. It counts once, because a transaction may ask thousands of times.
 func (v *value) fieldCount() int {
 	if v.counted == nil {
-		v.counted = new(0)
+		v.counted = new(v.omittedFieldCount())
 		for range v.fields() {
 			*v.counted++
 		}
@@ -203,7 +216,8 @@ const selectionBytesMax = 16 << 10
 // selection says which attributes of a key to load. A nil selection loads all.
 type selection struct {
 	replica.Selection
-	noValues bool // noValues is [replica.Load.NamesOnly].
+	noValues bool              // noValues is [replica.Load.NamesOnly].
+	query    *collection.Query // query is [replica.Load.Query].
 }
 
 // holdsOnly selects a key's type, TTL and holds, and none of its content.
@@ -214,7 +228,7 @@ var namesOnly = &selection{noValues: true}
 
 // hasValues reports whether a selection, which may be nil, includes the text of a string or the value of a field.
 func (s *selection) hasValues() bool {
-	return s == nil || !s.noValues && len(s.Names) > len(holdsOnly.Names)
+	return s == nil || !s.noValues && (len(s.Names) > len(holdsOnly.Names) || s.query != nil)
 }
 
 // allAttrsFor selects all attributes, with their values only if a step needs some.
@@ -231,7 +245,13 @@ func selectionOf(steps ...*step) *selection {
 		return allAttrsFor(steps...)
 	}
 	names, sizeBytes := slices.Clip(holdsOnly.Names), 0
+	var query *collection.Query
 	for _, st := range steps {
+		joined, ok := collection.Join(query, st.query)
+		if !ok {
+			return nil
+		}
+		query = joined
 		for _, attr := range st.fields {
 			if sizeBytes += len(attr); sizeBytes > selectionBytesMax || len(names) == replica.SelectionMax {
 				return nil
@@ -239,8 +259,8 @@ func selectionOf(steps ...*step) *selection {
 			names = append(names, string(attr))
 		}
 	}
-	if len(names) == len(holdsOnly.Names) {
+	if len(names) == len(holdsOnly.Names) && query == nil {
 		return holdsOnly
 	}
-	return &selection{replica.Selection{Names: names}, allAttrsFor(steps...) == namesOnly}
+	return &selection{replica.Selection{Names: names}, allAttrsFor(steps...) == namesOnly, query}
 }

@@ -114,7 +114,7 @@ func TestFieldInTwoPlacesCountsOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dial(t, serveTest(t, Config{Store: store})).transcript("HGETALL h → [f attr g 1]\nHDEL h f → 1\nHGETALL h → [g 1]")
+	dial(t, serveTest(t, Config{Store: store})).transcript("HGETALL h → [f attr g 1]\nHLEN h → 2\nHDEL h f → 1\nHGETALL h → [g 1]")
 }
 
 // Where a field is stored is part of the format of disks and archives.

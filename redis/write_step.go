@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/collection"
 	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -17,9 +18,10 @@ type step struct {
 	access access
 	// apply runs the commands, and replaces their replies. It runs again after each conflict with another writer.
 	apply func(v *value)
-	// partial means that the commands need no fields but those in these attributes.
+	// partial means that the commands need no fields but those in these attributes, and those that query asks for.
 	partial bool
 	fields  [][]byte
+	query   *collection.Query // query may be nil.
 	// namesOnly means that the commands need the names of fields, but no value.
 	namesOnly bool
 	// loaded is the key as a failed attempt to slide has just found it, or nil.
@@ -36,7 +38,9 @@ type step struct {
 }
 
 // needsValues reports whether the step's commands use the text of a string or the value of a field.
-func (st *step) needsValues() bool { return !st.namesOnly && (!st.partial || len(st.fields) > 0) }
+func (st *step) needsValues() bool {
+	return !st.namesOnly && (!st.partial || len(st.fields) > 0 || st.query != nil)
+}
 
 // access says what a command does to its key.
 type access uint8

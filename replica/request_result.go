@@ -3,6 +3,8 @@ package replica
 import (
 	"strings"
 	"time"
+
+	"github.com/sessnode/sessnode/internal/collection"
 )
 
 // Result answers a Load, a Commit, a Lock or a List.
@@ -35,6 +37,8 @@ type Result struct {
 	Omitted int
 	// OmittedBytes is the length of the Redis string whose text Session lacks because of Load.NamesOnly.
 	OmittedBytes int
+	// Survey answers Load.Query. It is nil if a node of an earlier release has served or forwarded the load.
+	Survey *collection.Survey
 	// Slid means that the load has restarted the session's TTL; see Load.SlideMillis.
 	Slid bool
 	// HasSlack means that a load could restart the TTL now. Otherwise the requester can save that attempt, and commit.

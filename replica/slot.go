@@ -3,6 +3,7 @@ package replica
 import (
 	"time"
 
+	"github.com/sessnode/sessnode/internal/collection"
 	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
@@ -32,6 +33,8 @@ type Config struct {
 	LargeSetsUnsupported bool
 	// HorizonsUnsupported is set while a member would keep the names of deleted attributes that its primary has forgotten.
 	HorizonsUnsupported bool
+
+	surveyor *collection.Surveyor // surveyor is nil until a load has a query.
 
 	doubt Doubt
 	// doubtSince is the lowest Stamp.Clock that this node can have issued during the current doubt.

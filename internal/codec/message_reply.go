@@ -4,6 +4,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/collection"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -36,6 +37,7 @@ const (
 	replyDescribed    = 1 << 3
 	replyDevices      = 1 << 4
 	replyMajority     = 1 << 5
+	replySurvey       = 1 << 6
 )
 
 func replyFlags(m *replica.Reply) byte {
@@ -82,7 +84,7 @@ func appendReply(b []byte, m *replica.Reply, now time.Duration) []byte {
 		bitIf(m.Result.Consumed != nil, replyConsumed) | bitIf(m.Result.Heard != nil, replyHeard)
 	third := bitIf(m.Result.Slid, replySlid) | bitIf(m.Result.OmittedBytes > 0, replyOmittedBytes) |
 		bitIf(m.Result.HasSlack, replyHasSlack) | bitIf(m.Result.Described, replyDescribed) | bitIf(len(m.Result.Devices) > 0, replyDevices) |
-		bitIf(m.Result.Majority, replyMajority)
+		bitIf(m.Result.Majority, replyMajority) | bitIf(m.Result.Survey != nil, replySurvey)
 	if more|third != 0 {
 		b = append(b, more)
 	}
@@ -112,6 +114,10 @@ func appendReply(b []byte, m *replica.Reply, now time.Duration) []byte {
 	}
 	if third&replyDevices != 0 {
 		b = appendDevices(b, m.Result.Devices)
+	}
+	if third&replySurvey != 0 {
+		b = appendCount(b, m.Result.Survey.Fields)
+		b = appendCount(b, m.Result.Survey.PageEnd)
 	}
 	return b
 }
@@ -175,6 +181,9 @@ func readReply(r *reader, m *replica.Reply) {
 		}
 		if m.Result.Described = third&replyDescribed != 0; third&replyDevices != 0 {
 			m.Result.Devices = readDevices(r)
+		}
+		if third&replySurvey != 0 {
+			m.Result.Survey = &collection.Survey{Fields: readSmallNumber(r, "fields"), PageEnd: readSmallNumber(r, "page end")}
 		}
 	}
 }

@@ -290,6 +290,7 @@ func TestDecodeSkipsTrailingFieldsOfRecords(t *testing.T) {
 // endsEarlier has the payload sizes that older versions send, without the fields that were appended later.
 var endsEarlier = map[string][]int{
 	"Reply-devices":      {8, 9},
+	"Reply-survey":       {5, 6},
 	"Reply-counts":       {4},
 	"Reply-consumed":     {4},
 	"Reply-heard-broker": {4},

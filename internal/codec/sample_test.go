@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/collection"
 	"github.com/sessnode/sessnode/internal/event"
 	"github.com/sessnode/sessnode/internal/model"
 	"github.com/sessnode/sessnode/internal/pubsub"
@@ -239,6 +240,10 @@ func clientSamples() []sample {
 		{"Request-slide-only", &replica.Request{Token: 4712, Load: &replica.Load{
 			Key: sampleKey, Peek: true, Only: &replica.Selection{Names: []string{"cart"}}, SlideMillis: 60_000, SlideOnly: true,
 		}}},
+		{"Request-query", &replica.Request{Token: 4712, Load: &replica.Load{
+			Key: sampleKey, Peek: true, Only: &replica.Selection{Names: []string{"cart"}},
+			Query: &collection.Query{Ends: true, Page: collection.Page{Start: 200, FieldsMax: 1000}},
+		}}},
 		{"Request-slide", &replica.Request{Token: 4712, Load: &replica.Load{Key: sampleKey, Peek: true, NamesOnly: true, SlideMillis: 60_000}}},
 		{"Request-reload", &replica.Request{Token: 4712, Load: &replica.Load{
 			Key: sampleKey, Known: sampleStamp, KnownDigest: 0xf1f2f3f4f5f6f7f8,
@@ -303,6 +308,7 @@ func clientSamples() []sample {
 		{"Reply-counts", &replica.Reply{Token: 4, Result: replica.Result{Counts: []replica.SlotCount{
 			{Slot: 700, Backups: 1, Keys: []replica.KeyCount{{Keys: 300, Expiring: 299}, {Database: 15, Keys: 1}}}, {Slot: 703},
 		}}}},
+		{"Reply-survey", &replica.Reply{Token: 4712, Result: replica.Result{Survey: &collection.Survey{Fields: 50_000, PageEnd: 256}}}},
 		{"Reply-omitted", &replica.Reply{Token: 4712, Result: replica.Result{Stamp: sampleStamp, Session: sampleSession(), Omitted: 300}}},
 		{"Reply", &replica.Reply{Token: 4711, Result: replica.Result{Stamp: sampleStamp, Copies: 3}}},
 		{"Reply-session", &replica.Reply{Token: 4712, Result: replica.Result{Stamp: sampleStamp, Session: sampleSession()}}},

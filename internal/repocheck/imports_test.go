@@ -23,7 +23,7 @@ var layers = [][]string{
 // purePackages may import only each other; see also pure_test.go.
 var purePackages = []string{
 	"ring", "replica", "replica/internal/table", "replica/internal/hashindex", "failover", "chaos/check",
-	"internal/event", "internal/histogram", "internal/libraries", "internal/linkhealth",
+	"internal/collection", "internal/event", "internal/histogram", "internal/libraries", "internal/linkhealth",
 	"internal/model", "internal/pubsub", "internal/redact", "internal/wildcard",
 }
 
