@@ -42,16 +42,17 @@ type conn struct {
 
 // client is the state of a connection. It belongs to the goroutine that reads commands, which lends it to that of the inbox.
 type client struct {
-	app        string // app is the application whose sessions the client sees.
-	authorized bool
-	database   int
-	resp       int // resp is the RESP version.
-	name       string
-	library    string           // library is the name that CLIENT SETINFO has given.
-	batch      *transaction     // batch has the commands since MULTI, and is nil outside a transaction.
-	channels   map[channel]bool // channels has the client's subscriptions, at most channelsMax.
-	sharedFor  int              // sharedFor is the number of commands for which conn.isShared stays true.
-	quit       bool             // quit means that no further command is read.
+	app          string // app is the application whose sessions the client sees.
+	authorized   bool
+	database     int
+	resp         int // resp is the RESP version.
+	name         string
+	library      string           // library is the name that CLIENT SETINFO has given.
+	batch        *transaction     // batch has the commands since MULTI, and is nil outside a transaction.
+	channels     map[channel]bool // channels has the client's subscriptions, at most channelsMax.
+	sharedFor    int              // sharedFor is the number of commands for which conn.isShared stays true.
+	isPublishing bool             // isPublishing means that the last command was a PUBLISH, which may still be in flight.
+	quit         bool             // quit means that no further command is read.
 
 	watches watches
 }
@@ -112,6 +113,11 @@ func (c *conn) take(args [][]byte) {
 		c.refuse(refusal)
 		return
 	}
+	if cmd.name == "publish" && c.client.batch == nil {
+		c.queueMessage(r)
+		return
+	}
+	c.awaitMessages()
 	if c.inbox != nil && cmd.whileSubscribed && cmd.atOnce != nil {
 		c.queueWaitingMessages()
 	}

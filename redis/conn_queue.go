@@ -176,18 +176,32 @@ func (q *queue) isFull() bool {
 		len(q.list) > 0 && q.replyBytes > uncountedReplyBytes && q.server.replies.isScarce()
 }
 
-// finish notes that a command has its reply, sends what can be sent, and returns the next command on the same key, which the caller
-// must run.
-func (q *queue) finish(r *request) (next *request) {
+// withFollowers returns a command, and those that are queued behind it on the same key.
+func (q *queue) withFollowers(r *request) (all []*request) {
 	q.mu.Lock()
-	r.done = true
-	q.countReply(r)
-	q.bytes += r.resultBytes()
-	if q.running--; q.running == unfinishedMax-1 {
+	defer q.mu.Unlock()
+	for ; r != nil; r = r.next {
+		all = append(all, r)
+	}
+	return all
+}
+
+// finish notes that consecutive commands on a key have their replies, and sends what can be sent. It returns the next command on that key,
+// which the caller must run.
+func (q *queue) finish(commands ...*request) (next *request) {
+	q.mu.Lock()
+	if q.running >= unfinishedMax {
 		q.changed.Signal()
 	}
-	if next = r.next; next == nil && q.last[r.busyKey] == r {
-		delete(q.last, r.busyKey)
+	for _, r := range commands {
+		r.done = true
+		q.countReply(r)
+		q.bytes += r.resultBytes()
+		q.running--
+		next = r.next
+		if next == nil && q.last[r.busyKey] == r {
+			delete(q.last, r.busyKey)
+		}
 	}
 	q.mu.Unlock()
 	q.send()

@@ -44,6 +44,47 @@ func TestMessagesKeepTheirOrderAcrossChannels(t *testing.T) {
 	})
 }
 
+// A round trip to the broker takes 1 ms. The messages stay between the writes around them, and one that is refused fails alone.
+func TestPipelinedMessagesShareRoundTrips(t *testing.T) {
+	const count = 3000
+	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+		base := clienttest.NewStore()
+		var early atomic.Int64
+		door := serve(Config{Store: &hookedStore{Store: base, listen: func(ctx context.Context, l *replica.List) error {
+			if b := l.Listen.Broker; b != nil && b.Kind == pubsub.KindPublish {
+				if _, err := base.Load(ctx, &replica.Load{Key: name{app: "default", key: "k"}.session(0), Peek: true}); err != nil {
+					early.Add(1)
+				}
+				sleep.For(ctx, time.Millisecond)
+			}
+			return nil
+		}}})
+		subscriber, publisher := door.dial(t), door.dial(t)
+		subscriber.transcript("SUBSCRIBE c → [subscribe c 1]")
+		var pipeline strings.Builder
+		var want []string
+		for i := range count {
+			fmt.Fprintf(&pipeline, "PUBLISH c %d\r\n", i)
+			want = append(want, fmt.Sprintf("[message c %d]", i))
+		}
+		tooLong := "PUBLISH " + strings.Repeat("c", replica.ChannelLenMax+1) + " x\r\n"
+		started := time.Now()
+		publisher.writeAside("SET k v\r\n" + pipeline.String() + tooLong + "PUBLISH c last\r\nDEL k\r\n")
+		publisher.receives(slices.Concat([]string{"OK"}, slices.Repeat([]string{"1"}, count)))
+		if took, limit := time.Since(started), count*time.Millisecond/10; took > limit {
+			t.Errorf("%d messages took %v, want at most %v", count, took, limit)
+		}
+		if got := publisher.receive(); !strings.Contains(got, "too long") {
+			t.Errorf("got %.100q for a long channel name, want an error", got)
+		}
+		publisher.receives([]string{"1", "1"})
+		subscriber.receives(append(want, "[message c last]"))
+		if got := early.Load(); got > 0 {
+			t.Errorf("%d requests to the broker overlapped with the writes around them", got)
+		}
+	})
+}
+
 // As in Redis, a subscriber that lags gets the earlier messages before the reply to its command.
 func TestRepliesDoNotOvertakeWaitingMessages(t *testing.T) {
 	for command, reply := range map[string]string{"UNSUBSCRIBE": "[unsubscribe a 0]", "PING x": "[pong x]", "QUIT": "OK"} {

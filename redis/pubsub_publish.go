@@ -33,13 +33,11 @@ const (
 
 // publish is PUBLISH. In a workspace the message waits for the commit, because the attempt may be repeated or fail.
 func publish(ctx context.Context, r *request) error {
-	switch {
-	case len(r.args[0]) > replica.ChannelLenMax:
-		return replyError(fmt.Sprintf("ERR the channel name is too long: the limit is %d bytes", replica.ChannelLenMax))
-	case len(r.args[1]) > replica.MessageBytesMax:
-		return replyError(fmt.Sprintf("ERR the message is too large: the limit is %d bytes", replica.MessageBytesMax))
+	m, err := messageOf(r)
+	if err != nil {
+		return err
 	}
-	m, w := pubsub.Message{Channel: string(r.args[0]), Payload: bytes.Clone(r.args[1])}, r.space
+	w := r.space
 	if w == nil {
 		counts, err := r.send(ctx, []pubsub.Message{m})
 		if err == nil {
@@ -56,6 +54,17 @@ func publish(ctx context.Context, r *request) error {
 	o.list, o.commands = append(o.list, m), append(o.commands, unanswered)
 	w.grow(outgoingBytes + len(m.Channel) + len(m.Payload))
 	return w.err
+}
+
+// messageOf returns the message of a PUBLISH.
+func messageOf(r *request) (pubsub.Message, error) {
+	switch {
+	case len(r.args[0]) > replica.ChannelLenMax:
+		return pubsub.Message{}, replyError(fmt.Sprintf("ERR the channel name is too long: the limit is %d bytes", replica.ChannelLenMax))
+	case len(r.args[1]) > replica.MessageBytesMax:
+		return pubsub.Message{}, replyError(fmt.Sprintf("ERR the message is too large: the limit is %d bytes", replica.MessageBytesMax))
+	}
+	return pubsub.Message{Channel: string(r.args[0]), Payload: bytes.Clone(r.args[1])}, nil
 }
 
 // countReceivers returns the number of subscriptions that a script's message would reach.
