@@ -56,6 +56,8 @@ func TestCheckJudgesRealRedis(t *testing.T) {
 		{fillRedis(11_000, "'ZADD', 'tag:a', i, "+long), "-limits session=64KiB", exit.Refused, `a zset is larger`},
 		{fillRedis(12_000, "'RPUSH', 'log:a', "+long), "-limits session=64KiB", exit.Refused, `a list (is larger|of this size)`},
 		{fillRedis(1000, "'RPUSH', 'log:a', "+long), "", exit.OK, `would refuse nothing`},
+		{fillRedis(20_000, "'ZADD', 'online', i, i"), "", exit.OK, `such as online\)\n.*ZRANGE(?s:.*)would refuse nothing`},
+		{fillRedis(20_000, "'RPUSH', 'log:a', i"), "", exit.OK, `such as log:a\)\n.*push, pop`},
 		{"SET k v EX 31536000", "", exit.OK, `cut to 90 days`},
 		{"CONFIG SET maxmemory 1gb maxmemory-policy allkeys-lru;" + deny + "-config", "", exit.Refused, `allkeys-lru`},
 		{"CONFIG SET maxmemory 1gb maxmemory-policy volatile-lru", "", exit.OK, `evicted nothing`},

@@ -133,6 +133,7 @@ func (c *checker) checkBatch(ctx context.Context, database int, names []Reply) e
 		default:
 			c.checkTTL(k)
 			c.checkName(k)
+			c.checkCost(k, usage)
 			c.countSession(k)
 			err = c.checkSize(ctx, k, usage)
 		}

@@ -39,7 +39,7 @@ const TopicLimit = "limit"
 // Finding is one difference between the server and sessnode, or one gap in the check.
 type Finding struct {
 	Level Level `json:"level"`
-	// Topic is command, type, size, limit, ttl, queue, database, eviction, setting or sample.
+	// Topic is command, type, size, limit, cost, ttl, queue, database, eviction, setting or sample.
 	Topic string `json:"topic"`
 	// Subject is a command, a setting or a pattern of keys.
 	Subject string `json:"subject"`
