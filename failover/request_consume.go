@@ -17,7 +17,8 @@ func (c *Core) consume(now replica.Instant, t replica.Token, l *replica.List, fx
 		fx.Done = append(fx.Done, replica.Done{Token: t, Result: replica.Result{Status: replica.StatusTooLate}})
 		return
 	}
-	if consumer.Answer.Unsupported {
+	// A consumer first inspects all slots, and gets no further while an old member leads one of them.
+	if consumer.Answer.Unsupported || c.groups.Unsupported && l.Consume.Inspect {
 		c.groupWaitsUntil = now.Mono + groupWaitsFor
 	}
 	served, first := c.servedSlots(now), 0
