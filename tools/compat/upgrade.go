@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 )
@@ -21,7 +22,7 @@ func checkUpgrade(v *versions) error {
 	if err := each(v.all(), (*version).build); err != nil {
 		return err
 	}
-	var tasks []task
+	var withGo, tasks []task
 	running := make(chan struct{}, max(upgradeRateMax/max(upgradeSlots, 1), 1))
 	for _, release := range v.releases {
 		for policy := range strings.FieldsFuncSeq(upgradePolicies, func(r rune) bool { return r == ',' }) {
@@ -29,7 +30,7 @@ func checkUpgrade(v *versions) error {
 				continue
 			}
 			name := "upgrade from " + release.name + " under -split " + policy
-			tasks = append(tasks, task{name + " with Go clients", func() error {
+			withGo = append(withGo, task{name + " with Go clients", func() error {
 				running <- struct{}{}
 				defer func() { <-running }()
 				return upgradeWithGo(release, v.today, policy)
@@ -42,10 +43,13 @@ func checkUpgrade(v *versions) error {
 			tasks = append(tasks, task{"upgrade from " + release.name + " with consumer groups", func() error { return upgradeWithGroups(release, v.today) }})
 		}
 	}
-	if len(tasks) == 0 {
+	if len(withGo)+len(tasks) == 0 {
 		fmt.Println("nothing to upgrade under -split", upgradePolicies)
 	}
-	return runTasks(tasks)
+	if upgradeSlots >= upgradeRateMax { // One upgrade with Go clients leaves no room for anything else.
+		return errors.Join(runTasks(tasks), runTasks(withGo))
+	}
+	return runTasks(append(withGo, tasks...))
 }
 
 // upgradeWithGo replaces the nodes of a release by today's while Go clients use them. policy is the value of -split.
