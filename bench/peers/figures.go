@@ -8,24 +8,28 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/sessnode/sessnode/bench"
 	"github.com/sessnode/sessnode/bench/peers/internal/page"
+	"github.com/sessnode/sessnode/bench/peers/pages"
 )
 
-// recipe says how a part of the performance page is measured: by a comparison with flags, or by a scenario with options.
+// recipe says how a part of the performance page is measured: by a comparison with flags, by a scenario with options, or by applications.
 type recipe struct {
 	flags    string
 	scenario string
 	options  bench.Options
+	pages    pages.Plan
 	// timeout is at least one and a half times what the part takes on two cores. It keeps a stuck part from holding up the others.
 	timeout time.Duration
 }
 
 var recipes = map[string]recipe{
+	page.Pages:    {pages: pages.Plan{Sessions: 2000, Warm: 3 * time.Second, Turns: 5, Span: time.Second}, timeout: 5 * time.Minute},
 	page.Failover: {scenario: "death", options: bench.Options{Quick: true}, timeout: 3 * time.Minute},
 	page.Site: {
 		flags:   "-only redis,remote,front -workloads site -modes redis,redis-getex,remote,front,proxy -rounds 1 -span 5s",
@@ -47,6 +51,9 @@ var recipes = map[string]recipe{
 func (r recipe) trial() recipe {
 	r.flags += " -rounds 1 -span 500ms -warm 1s -sessions 500 -site-sessions 2000 -memory-sessions 2000"
 	r.options = bench.Options{Quick: true, Sessions: 2000, Cell: 300 * time.Millisecond}
+	if r.pages.Turns > 0 {
+		r.pages = pages.Plan{Sessions: 100, Warm: time.Second, Turns: 1, Span: time.Second}
+	}
 	return r
 }
 
@@ -66,9 +73,12 @@ func measureFigure(ctx context.Context, o options, note string) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
 	began := time.Now()
-	if r.scenario != "" {
+	switch {
+	case r.scenario != "":
 		err = r.runScenario(ctx, o, &part)
-	} else {
+	case r.pages.Turns > 0:
+		err = r.runPages(ctx, o, &part)
+	default:
 		err = r.runComparison(ctx, o, note, &part)
 	}
 	say("%s took %v", o.figure, time.Since(began).Round(time.Second))
@@ -100,6 +110,21 @@ func (r recipe) runScenario(ctx context.Context, o options, part *page.Part) (er
 	scenario := all[slices.IndexFunc(all, func(s bench.Scenario) bool { return s.Name == r.scenario })]
 	part.Scenario, err = bench.Run(ctx, scenario, r.options)
 	return errors.Join(err, part.Scenario.Print(os.Stdout))
+}
+
+func (r recipe) runPages(ctx context.Context, o options, part *page.Part) (err error) {
+	if r.pages.Sessnode, err = filepath.Abs(o.binary); err != nil {
+		return err
+	}
+	if r.pages.Dir, err = os.MkdirTemp(o.dir, "sessnode-bench-"); err != nil {
+		return err
+	}
+	if o.dir == "" {
+		defer os.RemoveAll(r.pages.Dir)
+	}
+	r.pages.Say = say
+	part.Comparison.Versions = append(pages.Versions(ctx), runtime.Version(), firstLine(ctx, "redis-server", "--version"))
+	return r.pages.Run(ctx, &part.Comparison)
 }
 
 func (r recipe) runComparison(ctx context.Context, o options, note string, part *page.Part) error {

@@ -40,7 +40,11 @@ func newRedisAPI(opt Options) (Stand, error) {
 		return nil, err
 	}
 	for i, p := range listeners {
-		if p.Args = append(p.Args, "-redis", f.addrs[i]); opt.SessionRule {
+		p.Args = append(p.Args, "-redis", f.addrs[i])
+		if opt.Libraries != "" {
+			p.Args = append(p.Args, "-redis-sessions", opt.Libraries)
+		}
+		if opt.SessionRule {
 			p.Args = append(p.Args, "-redis-rules", "new-ids=[A-Z2-7]{26}") // The keys come from crypto/rand.Text.
 		}
 	}

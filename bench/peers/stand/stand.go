@@ -36,6 +36,8 @@ type Servlet struct {
 type Variant struct {
 	// SessionRule puts the generators' Redis keys under a session rule, as those of a session library are.
 	SessionRule bool
+	// Libraries is the value of -redis-sessions, or empty.
+	Libraries string
 	// Proxy gives each generator a sessnode proxy.
 	Proxy bool
 	// GetEx makes the generators send GETEX in place of GET and EXPIRE.

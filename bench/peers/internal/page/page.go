@@ -65,10 +65,10 @@ func replace(text, name, block string) (string, error) {
 }
 
 // shownVersion matches the versions that the page names, without the details of their builds.
-var shownVersion = regexp.MustCompile(`^(go|Redis server v=|Apache Tomcat/|openjdk )\d[\d.]*`)
+var shownVersion = regexp.MustCompile(`^(go|Redis server v=|Apache Tomcat/|openjdk |Node\.js |PHP |Django )\d[\d.]*`)
 
 func describeRun(parts map[string]Part) string {
-	names := strings.NewReplacer("go", "Go ", "server v=", "", "Apache Tomcat/", "Tomcat ", "openjdk", "OpenJDK")
+	names := strings.NewReplacer("go1", "Go 1", "server v=", "", "Apache Tomcat/", "Tomcat ", "openjdk", "OpenJDK")
 	var text string
 	var versions []string
 	for _, p := range parts {

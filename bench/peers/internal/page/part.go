@@ -13,6 +13,7 @@ import (
 
 // The names of the parts. Each has a results file and a table on the page.
 const (
+	Pages    = "pages"
 	Failover = "failover"
 	Site     = "site"
 	Requests = "requests"

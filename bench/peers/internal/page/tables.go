@@ -2,6 +2,7 @@ package page
 
 import (
 	"github.com/sessnode/sessnode/bench/peers/internal/format"
+	"github.com/sessnode/sessnode/bench/peers/pages"
 	"github.com/sessnode/sessnode/bench/peers/report"
 )
 
@@ -10,7 +11,7 @@ var tables = []struct {
 	part  string
 	write func(*sheet)
 }{
-	{Failover, failover}, {Site, site}, {Requests, requests}, {Memory, memory}, {Disks, disks}, {Blackout, blackout},
+	{Pages, applications}, {Failover, failover}, {Site, site}, {Requests, requests}, {Memory, memory}, {Disks, disks}, {Blackout, blackout},
 	{Limit, limit}, {Scripts, scripts}, {Tomcat, tomcat},
 }
 
@@ -23,6 +24,23 @@ var (
 		goClient, redisAPI, {Name: "proxy", Text: "sessnode, Redis API through the proxy"}, redis, {Name: "redis-getex", Text: "Redis with GETEX"},
 	}
 )
+
+func applications(s *sheet) {
+	s.head("Application", "Pages/s on Redis", "Pages/s on sessnode", "Relative to Redis",
+		"Median on Redis", "Median on sessnode", "p99 on Redis", "p99 on sessnode")
+	for _, app := range pages.Apps() {
+		row := []string{
+			app.Text, format.Whole(s.compared(pages.Redis, app.Name, report.Rate)), format.Whole(s.compared(pages.Sessnode, app.Name, report.Rate)),
+			s.overRedis(pages.Sessnode, app.Name, report.Rate),
+		}
+		for _, figure := range []string{report.P50, report.P99} {
+			for _, store := range []string{pages.Redis, pages.Sessnode} {
+				row = append(row, format.Duration(s.compared(store, pages.HalfLoad(app.Name), figure)))
+			}
+		}
+		s.row(row...)
+	}
+}
 
 func failover(s *sheet) {
 	s.head("", "A process is killed", "A host goes silent")

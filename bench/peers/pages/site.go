@@ -1,0 +1,119 @@
+package pages
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/sessnode/sessnode/bench/internal/loadgen"
+	"github.com/sessnode/sessnode/bench/internal/meter"
+	"github.com/sessnode/sessnode/bench/peers/report"
+	"github.com/sessnode/sessnode/bench/peers/stand"
+	"github.com/sessnode/sessnode/child"
+)
+
+const (
+	callers = 32
+	// changeEvery is the number of requests of which one changes its session.
+	changeEvery  = 5
+	startTimeout = 30 * time.Second
+)
+
+// site is one application on one store, with its visitors.
+type site struct {
+	store    stand.Stand
+	servers  child.Group
+	shop     shop
+	visitors []visitor
+}
+
+// open starts an application, and logs its visitors in. The caller must close the site, also after an error.
+func (s *site) open(ctx context.Context, p Plan, a app) (err error) {
+	if s.shop, err = s.startShop(p, a); err != nil {
+		return err
+	}
+	if err := s.servers.Await(ctx, startTimeout, func() error { return s.shop.login(ctx, &visitor{user: "first"}) }); err != nil {
+		return fmt.Errorf("%w\n%s", err, s.servers.LogTails())
+	}
+	s.visitors = make([]visitor, p.Sessions)
+	return loadgen.Each(ctx, p.Sessions, callers, func(ctx context.Context, i int) error {
+		s.visitors[i].user = fmt.Sprint("user-", i)
+		return s.shop.login(ctx, &s.visitors[i])
+	})
+}
+
+func (s *site) startShop(p Plan, a app) (shop, error) {
+	store := s.store.Generator(0).Addrs[0]
+	if a.commands == nil {
+		return newMultiplexed(store)
+	}
+	dir, err := os.MkdirTemp(p.Dir, a.Name)
+	if err != nil {
+		return nil, err
+	}
+	listen, err := child.FreeAddrs(1)
+	if err != nil {
+		return nil, err
+	}
+	s.servers, err = a.start(dir, store, listen[0])
+	return newWebShop(listen[0]), err
+}
+
+func (s *site) close(ctx context.Context) {
+	if s.shop != nil {
+		s.shop.close()
+	}
+	stop(ctx, s.servers)
+}
+
+// turn sends requests for a while. With a rate, they follow a schedule, and their time counts from when they were due. With 0, each caller
+// sends its next request as soon as it has an answer.
+func (s *site) turn(ctx context.Context, span time.Duration, rate float64) (report.Figures, error) {
+	running, cancel := context.WithTimeout(ctx, span)
+	defer cancel()
+	next := func() (due time.Time, ok bool) { return time.Now(), true }
+	if rate > 0 {
+		pace, err := loadgen.NewPace(rate)
+		if err != nil {
+			return nil, err
+		}
+		context.AfterFunc(running, pace.Stop)
+		next = pace.Next
+	}
+
+	var errs loadgen.Errors
+	times := make([][]time.Duration, callers)
+	began, cpuBefore := time.Now(), meter.CPUSeconds(s.store.Processes()...)
+	loadgen.Closed(running, callers, func(caller int) func(int) {
+		return func(int) {
+			due, ok := next()
+			if !ok {
+				return
+			}
+			if err := s.visitors[rand.N(len(s.visitors))].visit(ctx, s.shop, rand.N(changeEvery) == 0); err != nil {
+				errs.Add(err)
+				return
+			}
+			times[caller] = append(times[caller], time.Since(due))
+		}
+	})
+	seconds, cpuSeconds := time.Since(began).Seconds(), meter.CPUSeconds(s.store.Processes()...)-cpuBefore
+
+	all, counts := slices.Sorted(slices.Values(slices.Concat(times...))), errs.Counts()
+	if counts.Failed+counts.Wrong > 0 {
+		return nil, fmt.Errorf("%d requests failed and %d got a wrong answer: %s", counts.Failed, counts.Wrong, counts.Faults[0])
+	}
+	if len(all) == 0 {
+		return nil, errors.New("no request was answered")
+	}
+	return report.Figures{
+		report.Rate:      float64(len(all)) / seconds,
+		report.P50:       float64(all[len(all)/2].Microseconds()),
+		report.P99:       float64(all[len(all)*99/100].Microseconds()),
+		report.ServerCPU: cpuSeconds * 1e6 / float64(len(all)),
+	}, s.store.Processes().Died()
+}
