@@ -26,6 +26,8 @@ type Library struct {
 	Cookie Cookie
 	// User is the path to the user in a session, as in a user: rule. It is empty if the framework has no usual login.
 	User string
+	// GetEx says how to make the library read a session and restart its TTL with one GETEX, in Markdown. It is empty if it cannot.
+	GetEx string
 	// DeletingLogout is the code that an application must add to its logout, if the framework's usual logout rewrites the session
 	// instead of deleting it. No store can protect such a logout.
 	DeletingLogout string

@@ -18,6 +18,7 @@ var phpLibraries = []Library{{
 	Locks: []string{phpID + "_LOCK"},
 	// session_start keeps the id in the cookie unless session.use_strict_mode is on.
 	IDs: ReusedPerConnection, Cookie: PlainCookie,
+	GetEx: "`redis.session.early_refresh = 1`, with phpredis 6.1 or later",
 }, {
 	Name: "laravel", Title: "Laravel",
 	Prefix: "*[-_]database[-_]", PrefixSetting: "`REDIS_PREFIX`, then your own `CACHE_PREFIX` if any, which a colon follows before Laravel 11",

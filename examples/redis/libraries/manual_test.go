@@ -16,14 +16,14 @@ const manualPage = "../../../docs/reference/libraries.md"
 // The generated tables of the page begin with these lines.
 const (
 	resultsHeader = "| Setup | Name | On Redis | On sessnode | What the application must add |\n|---|---|---|---|---|\n"
-	rowsHeader    = "| Name | Default prefix | Where the application changes it | Path of the user |\n|---|---|---|---|\n"
+	rowsHeader    = "| Name | Default prefix | Where the application changes it | Path of the user | How to use `GETEX` |\n|---|---|---|---|---|\n"
 )
 
 // TestManualListsTheLibraries needs no library. Only TestLibraries can check the results in the manual.
 func TestManualListsTheLibraries(t *testing.T) {
 	var want []string
 	for _, l := range libraries.All {
-		want = append(want, tableRow(code(l.Name), cmp.Or(code(l.Prefix), "none"), l.PrefixSetting, code(l.User)))
+		want = append(want, tableRow(code(l.Name), cmp.Or(code(l.Prefix), "none"), l.PrefixSetting, code(l.User), l.GetEx))
 	}
 	checkTable(t, rowsHeader, func([]string) []string { return want })
 	checkTable(t, resultsHeader, func(rows []string) []string { return withResult(t, rows, nil, "") })
