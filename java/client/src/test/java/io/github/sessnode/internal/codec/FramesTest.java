@@ -115,8 +115,8 @@ class FramesTest {
         for (String name : names("Reply")) {
             Reader in = new Reader(payload(name));
             new Reply(in);
-            // This client gets devices through the user command, so it never asks for them in a list, and leaves that field unread.
-            assertEquals(name.equals("Reply-devices"), in.hasMore(), name);
+            // This client never asks for devices in a list, nor about the fields of a Redis key, and leaves those answers unread.
+            assertEquals(List.of("Reply-devices", "Reply-survey").contains(name), in.hasMore(), name);
         }
     }
 
