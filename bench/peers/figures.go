@@ -122,7 +122,12 @@ func (r recipe) runPages(ctx context.Context, o options, part *page.Part) (err e
 	if o.dir == "" {
 		defer os.RemoveAll(r.pages.Dir)
 	}
-	r.pages.Say = say
+	if o.profiles != "" {
+		if err := os.MkdirAll(o.profiles, 0o755); err != nil {
+			return err
+		}
+	}
+	r.pages.Profiles, r.pages.Say = o.profiles, say
 	part.Comparison.Versions = append(pages.Versions(ctx), runtime.Version(), firstLine(ctx, "redis-server", "--version"))
 	return r.pages.Run(ctx, &part.Comparison)
 }

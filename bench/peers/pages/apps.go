@@ -72,7 +72,7 @@ func phpFPM() (string, error) {
 }
 
 func django(dir, listen string) ([][]string, error) {
-	return [][]string{{"/usr/bin/gunicorn", "--chdir", dir, "--workers", "2", "--threads", "4", "--bind", listen, "shop"}}, nil
+	return [][]string{{"/usr/bin/gunicorn", "--chdir", dir, "--workers", "2", "--threads", "4", "--keep-alive", "600", "--bind", listen, "shop"}}, nil
 }
 
 // Versions returns the versions of the applications' platforms, as the performance page names them.

@@ -2,8 +2,10 @@ package pages
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -33,6 +35,7 @@ func HalfLoad(app string) string { return app + "-half" }
 type Plan struct {
 	Dir      string // Dir is for logs and sockets, and must exist.
 	Sessnode string // Sessnode is the absolute path of the binary.
+	Profiles string // Profiles is a directory for the CPU profiles of sessnode, or empty.
 	Sessions int
 	Warm     time.Duration // Warm is how long each site has the load before it is measured.
 	Turns    int
@@ -50,7 +53,9 @@ func (p Plan) Run(ctx context.Context, results *report.Results) error {
 		}
 		products := stand.Products()
 		product := products[slices.IndexFunc(products, func(p stand.Product) bool { return p.Name == store.product })]
-		s, err := product.Stand(stand.Options{Dir: dir, Sessnode: p.Sessnode, Storage: stand.InMemory, Variant: store.variant})
+		s, err := product.Stand(stand.Options{
+			Dir: dir, Sessnode: p.Sessnode, Storage: stand.InMemory, Variant: store.variant, Profiles: p.Profiles != "",
+		})
 		if err != nil {
 			return err
 		}
@@ -89,7 +94,26 @@ func (p Plan) compare(ctx context.Context, a app, stands []stand.Stand, results 
 		return err
 	}
 	slower := min(results.Modes[Redis][a.Name][report.Rate], results.Modes[Sessnode][a.Name][report.Rate])
-	return p.alternate(ctx, sites, HalfLoad(a.Name), slower/2, results)
+	if err := p.alternate(ctx, sites, HalfLoad(a.Name), slower/2, results); err != nil {
+		return err
+	}
+	return p.profile(ctx, sites, a.Name)
+}
+
+// profileSpan is the length of the turn in which a store is profiled.
+const profileSpan = 5 * time.Second
+
+// profile takes the CPU profiles that the plan asks for, in a turn of their own.
+func (p Plan) profile(ctx context.Context, sites []site, name string) (err error) {
+	for i := range sites {
+		if servers, ok := sites[i].store.(stand.Profiler); ok && p.Profiles != "" {
+			profiled := make(chan error, 1)
+			go func() { profiled <- servers.Profile(ctx, filepath.Join(p.Profiles, name), profileSpan) }()
+			_, failed := sites[i].turn(ctx, profileSpan, 0)
+			err = errors.Join(err, failed, <-profiled)
+		}
+	}
+	return err
 }
 
 // alternate measures one workload on all sites.

@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/sessnode/sessnode/bench/internal/loadgen"
+	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/internal/fetch"
 )
 
@@ -18,11 +20,21 @@ type Profiler interface {
 
 // Profile implements Profiler.
 func (s *sessnode) Profile(ctx context.Context, prefix string, span time.Duration) error {
-	return loadgen.Each(ctx, len(s.admins), len(s.admins), func(ctx context.Context, i int) error {
-		profile, err := fetch.Page(ctx, fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%d", s.admins[i], max(1, span/time.Second)), 0)
+	return profile(ctx, s.Nodes, s.admins, prefix, span)
+}
+
+// Profile implements Profiler. It includes the proxies.
+func (f *redisAPI) Profile(ctx context.Context, prefix string, span time.Duration) error {
+	return profile(ctx, f.Processes(), slices.Concat(f.admins, f.proxyAdmins), prefix, span)
+}
+
+// profile writes the profiles of servers, whose admin listeners are given in the same order.
+func profile(ctx context.Context, servers child.Group, admins []string, prefix string, span time.Duration) error {
+	return loadgen.Each(ctx, len(admins), len(admins), func(ctx context.Context, i int) error {
+		profile, err := fetch.Page(ctx, fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%d", admins[i], max(1, span/time.Second)), 0)
 		if err != nil {
 			return err
 		}
-		return os.WriteFile(prefix+"-"+s.Nodes[i].Name+".pprof", profile, 0o666)
+		return os.WriteFile(prefix+"-"+servers[i].Name+".pprof", profile, 0o666)
 	})
 }

@@ -18,6 +18,8 @@ type redisAPI struct {
 	*sessnode
 	addrs   []string // addrs are the Redis listeners, by node or by proxy.
 	proxies child.Group
+	// proxyAdmins has the addresses of the proxies' admin listeners, with Options.Profiles.
+	proxyAdmins []string
 }
 
 // proxyCount is the number of generators, because a proxy runs beside each application server.
@@ -30,9 +32,8 @@ func newRedisAPI(opt Options) (Stand, error) {
 	}
 	f, listeners := &redisAPI{sessnode: s}, s.Nodes
 	if opt.Proxy {
-		for i := range proxyCount {
-			args := []string{"proxy", "-node", strings.Join(s.Nodes.Addrs(), ","), "-admin", "none"}
-			f.proxies = append(f.proxies, &child.Process{Name: fmt.Sprint("proxy-", i+1), Dir: opt.Dir, Binary: opt.Sessnode, Args: args})
+		if err := f.addProxies(); err != nil {
+			return nil, err
 		}
 		listeners = f.proxies
 	}
@@ -49,6 +50,23 @@ func newRedisAPI(opt Options) (Stand, error) {
 		}
 	}
 	return f, nil
+}
+
+func (f *redisAPI) addProxies() (err error) {
+	if f.opt.Profiles {
+		if f.proxyAdmins, err = child.FreeAddrs(proxyCount); err != nil {
+			return err
+		}
+	}
+	for i := range proxyCount {
+		admin := []string{"-admin", "none"}
+		if f.opt.Profiles {
+			admin = []string{"-admin", f.proxyAdmins[i], "-admin-pprof"}
+		}
+		args := append([]string{"proxy", "-node", strings.Join(f.Nodes.Addrs(), ",")}, admin...)
+		f.proxies = append(f.proxies, &child.Process{Name: fmt.Sprint("proxy-", i+1), Dir: f.opt.Dir, Binary: f.opt.Sessnode, Args: args})
+	}
+	return nil
 }
 
 // Begin implements Stand.
