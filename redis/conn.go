@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -63,6 +64,7 @@ func (c *conn) serve() {
 	defer c.ahead.close()
 	defer c.client.endTransaction()
 	defer c.closeInbox()
+	growStack() // PHP opens a connection for each request.
 	for !c.client.quit {
 		args, err := c.readCommand()
 		refusal, refused := errors.AsType[replyError](err)
@@ -167,10 +169,20 @@ func (c *conn) nextCanOverlap(key []byte) bool {
 
 // run runs a command, and then those that queued behind it on the same key.
 func (c *conn) run(r *request) {
+	growStack()
 	for r != nil {
 		r.run(c.ctx)
 		r = c.out.finish(r)
 	}
+}
+
+// growStack gives a new goroutine the stack that a command needs. Growing it later, step by step, adjusts every frame each time, which can
+// take a fifth of a proxy's CPU time.
+//
+//go:noinline
+func growStack() {
+	var room [12 << 10]byte
+	runtime.KeepAlive(&room)
 }
 
 // authorize gives the client access to the sessions of an application.
