@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"path"
 
-	"github.com/sessnode/sessnode/internal/exactjson"
+	"github.com/sessnode/sessnode/internal/text/exactjson"
 )
 
 // Teller is a node that provides the data of the console, such as a *node.Node.

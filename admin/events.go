@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/exactjson"
 	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/internal/text/exactjson"
 )
 
 const (

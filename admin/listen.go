@@ -9,8 +9,8 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/sessnode/sessnode/internal/tcpport"
-	"github.com/sessnode/sessnode/internal/unixsock"
+	"github.com/sessnode/sessnode/internal/host/tcpport"
+	"github.com/sessnode/sessnode/internal/host/unixsock"
 )
 
 // Errors of Listen, in addition to those of the network.

@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/exactjson"
+	"github.com/sessnode/sessnode/internal/text/exactjson"
 )
 
 const (

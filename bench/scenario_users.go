@@ -9,7 +9,7 @@ import (
 
 	"github.com/sessnode/sessnode/bench/internal/loadgen"
 	"github.com/sessnode/sessnode/client"
-	"github.com/sessnode/sessnode/internal/visit"
+	"github.com/sessnode/sessnode/internal/harness/visit"
 )
 
 // Parameters of the scenario.

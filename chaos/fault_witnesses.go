@@ -10,7 +10,7 @@ import (
 
 	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/client"
-	"github.com/sessnode/sessnode/internal/resp"
+	"github.com/sessnode/sessnode/internal/harness/resp"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/chaos/check"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 func TestInvalidOptions(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/sessnode/sessnode/chaos/history"
 	"github.com/sessnode/sessnode/client"
-	"github.com/sessnode/sessnode/internal/guard"
+	"github.com/sessnode/sessnode/internal/cluster/guard"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/chaos/history"
-	"github.com/sessnode/sessnode/internal/resp"
+	"github.com/sessnode/sessnode/internal/harness/resp"
 )
 
 // Limits of the connections to the Redis listeners.

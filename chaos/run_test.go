@@ -14,7 +14,7 @@ import (
 	"github.com/sessnode/sessnode/chaos/check"
 	"github.com/sessnode/sessnode/chaos/disc"
 	"github.com/sessnode/sessnode/chaos/history"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/chaos/check"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 // TestGuardRun has clients on both sides of a partition that is long enough for a failover, and then a one-way partition.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/sessnode/sessnode/chaos/history"
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/harness/visit"
 	"github.com/sessnode/sessnode/internal/sleep"
-	"github.com/sessnode/sessnode/internal/visit"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/sessnode/sessnode/chaos/check"
 	"github.com/sessnode/sessnode/chaos/history"
 	"github.com/sessnode/sessnode/internal/background"
-	"github.com/sessnode/sessnode/internal/testcluster"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testcluster"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 

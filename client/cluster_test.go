@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client"
-	"github.com/sessnode/sessnode/internal/testcluster"
+	"github.com/sessnode/sessnode/internal/harness/testcluster"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/collection"
-	"github.com/sessnode/sessnode/internal/event"
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/events/event"
+	"github.com/sessnode/sessnode/internal/session/collection"
+	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/consumer"
-	"github.com/sessnode/sessnode/internal/event"
-	"github.com/sessnode/sessnode/internal/sessions"
+	"github.com/sessnode/sessnode/internal/events/consumer"
+	"github.com/sessnode/sessnode/internal/events/event"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )

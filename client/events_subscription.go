@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/consumer"
-	"github.com/sessnode/sessnode/internal/cover"
+	"github.com/sessnode/sessnode/internal/events/consumer"
+	"github.com/sessnode/sessnode/internal/events/cover"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )

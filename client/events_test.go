@@ -17,9 +17,9 @@ import (
 
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/client/clienttest"
-	"github.com/sessnode/sessnode/internal/collection"
-	stored "github.com/sessnode/sessnode/internal/event"
-	"github.com/sessnode/sessnode/internal/model"
+	stored "github.com/sessnode/sessnode/internal/events/event"
+	"github.com/sessnode/sessnode/internal/session/collection"
+	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/replica"
 )
 

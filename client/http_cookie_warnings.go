@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/sessnode/sessnode/internal/redact"
+	"github.com/sessnode/sessnode/internal/text/redact"
 )
 
 // Browsers silently drop a cookie or attribute that they do not accept (RFC 6265, sections 5.2 and 5.3), so the manager logs it.

@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/sessions"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 

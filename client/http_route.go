@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/redact"
+	"github.com/sessnode/sessnode/internal/text/redact"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/redact"
-	"github.com/sessnode/sessnode/internal/sessions"
+	"github.com/sessnode/sessnode/internal/session/sessions"
+	"github.com/sessnode/sessnode/internal/text/redact"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -9,8 +9,8 @@ import (
 	mathrand "math/rand/v2"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/model"
-	"github.com/sessnode/sessnode/internal/sessions"
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -8,7 +8,7 @@ import (
 	"reflect"
 	"sync"
 
-	"github.com/sessnode/sessnode/internal/feed"
+	"github.com/sessnode/sessnode/internal/events/feed"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/sessions"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 )
 
 // Device describes one session of a user. It holds no secret, so a page may show all of it.

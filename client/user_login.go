@@ -6,8 +6,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/sessnode/sessnode/internal/model"
-	"github.com/sessnode/sessnode/internal/sessions"
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/failover"
-	sessionevent "github.com/sessnode/sessnode/internal/event"
-	"github.com/sessnode/sessnode/internal/model"
+	sessionevent "github.com/sessnode/sessnode/internal/events/event"
+	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/replica"
 )
 

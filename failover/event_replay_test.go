@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 // TestEventReplay has sessions begin and end, and consumer groups take their events, through the faults of the other replays.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/failover"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 func TestFormsOneCluster(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/failover"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 

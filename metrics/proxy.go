@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/sessnode/sessnode/client"
-	"github.com/sessnode/sessnode/internal/logqueue"
+	"github.com/sessnode/sessnode/internal/host/logqueue"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/redis"
 )

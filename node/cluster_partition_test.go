@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/sessnode/sessnode/internal/archivelink"
+	"github.com/sessnode/sessnode/internal/cluster/archivelink"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )

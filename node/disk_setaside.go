@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/failover"
-	"github.com/sessnode/sessnode/internal/exactjson"
 	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/internal/text/exactjson"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store"
 	"github.com/sessnode/sessnode/wire"

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/background"
-	"github.com/sessnode/sessnode/internal/durable"
+	"github.com/sessnode/sessnode/internal/host/durable"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )

@@ -10,8 +10,8 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"github.com/sessnode/sessnode/internal/linkhealth"
 	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/node/internal/linkhealth"
 	"github.com/sessnode/sessnode/node/internal/probefilter"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"

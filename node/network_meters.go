@@ -3,7 +3,7 @@ package node
 import (
 	"time"
 
-	"github.com/sessnode/sessnode/internal/linkhealth"
+	"github.com/sessnode/sessnode/node/internal/linkhealth"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
 )

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/linkhealth"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
+	"github.com/sessnode/sessnode/node/internal/linkhealth"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/linkhealth"
+	"github.com/sessnode/sessnode/node/internal/linkhealth"
 )
 
 // NetworkProblem describes one kind of network fault between this node and others.

@@ -16,8 +16,8 @@ import (
 
 	"github.com/sessnode/sessnode/cache"
 	"github.com/sessnode/sessnode/failover"
-	"github.com/sessnode/sessnode/internal/logqueue"
-	"github.com/sessnode/sessnode/internal/pki"
+	"github.com/sessnode/sessnode/internal/cluster/pki"
+	"github.com/sessnode/sessnode/internal/host/logqueue"
 	"github.com/sessnode/sessnode/node/internal/seeds"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"

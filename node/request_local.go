@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/sessnode/sessnode/cache"
-	"github.com/sessnode/sessnode/internal/sessions"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 

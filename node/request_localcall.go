@@ -7,7 +7,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/guard"
+	"github.com/sessnode/sessnode/internal/cluster/guard"
 	"github.com/sessnode/sessnode/replica"
 )
 

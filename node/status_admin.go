@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/directory"
-	"github.com/sessnode/sessnode/internal/exactjson"
+	"github.com/sessnode/sessnode/internal/session/directory"
+	"github.com/sessnode/sessnode/internal/text/exactjson"
 	"github.com/sessnode/sessnode/node/internal/usercmd"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/logqueue"
-	"github.com/sessnode/sessnode/internal/openfiles"
-	"github.com/sessnode/sessnode/internal/pki"
+	"github.com/sessnode/sessnode/internal/cluster/pki"
+	"github.com/sessnode/sessnode/internal/host/logqueue"
+	"github.com/sessnode/sessnode/internal/host/openfiles"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
 )

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/sessnode/sessnode/internal/directory"
+	"github.com/sessnode/sessnode/internal/session/directory"
 )
 
 // lookupShownMax bounds the sessions that a lookup describes. Further ones are only counted.

@@ -3,7 +3,7 @@ package node
 import (
 	"runtime"
 
-	"github.com/sessnode/sessnode/internal/directory"
+	"github.com/sessnode/sessnode/internal/session/directory"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -3,7 +3,7 @@ package node
 import (
 	"time"
 
-	"github.com/sessnode/sessnode/internal/exactjson"
+	"github.com/sessnode/sessnode/internal/text/exactjson"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/directory"
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/directory"
+	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -1,6 +1,6 @@
 package redis
 
-import "github.com/sessnode/sessnode/internal/wildcard"
+import "github.com/sessnode/sessnode/internal/text/wildcard"
 
 // glob is a pattern in a command or a rule.
 type glob struct{ *wildcard.Pattern }

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/collection"
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/collection"
+	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )

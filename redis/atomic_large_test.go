@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/sessnode/sessnode/client/clienttest"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 func TestScriptsLoadOnlyTheNeededPartOfALargeKey(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/lua"
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/lua"
 	"github.com/sessnode/sessnode/replica"
 )
 

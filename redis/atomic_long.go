@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/background"
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sessnode/sessnode/internal/event"
-	"github.com/sessnode/sessnode/internal/redischeck"
+	"github.com/sessnode/sessnode/internal/events/event"
+	"github.com/sessnode/sessnode/internal/redis/redischeck"
 )
 
 // Check reports what of the source would not work on a server with the given rules, and changes nothing. It serves the command

@@ -4,7 +4,7 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/sessnode/sessnode/internal/collection"
+	"github.com/sessnode/sessnode/internal/session/collection"
 )
 
 // The commands that hashes, sets and sorted sets have in common.

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/sessnode/sessnode/client/clienttest"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 

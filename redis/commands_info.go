@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/offheap"
+	"github.com/sessnode/sessnode/internal/host/offheap"
 )
 
 // redisVersion is the version reported to clients, which use it to decide what commands are available.

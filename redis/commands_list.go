@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/sessnode/sessnode/internal/collection"
+	"github.com/sessnode/sessnode/internal/session/collection"
 )
 
 var listCommands = []command{

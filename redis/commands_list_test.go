@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/sessnode/sessnode/internal/pubsub"
+	"github.com/sessnode/sessnode/internal/events/pubsub"
 )
 
 var subscriptionCommands = []command{

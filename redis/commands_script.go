@@ -8,8 +8,8 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/lua"
-	"github.com/sessnode/sessnode/internal/redact"
+	"github.com/sessnode/sessnode/internal/text/redact"
+	"github.com/sessnode/sessnode/redis/internal/lua"
 )
 
 var scriptCommands = []command{

@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // SUNION, SINTER, SDIFF and their STORE forms.

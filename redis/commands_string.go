@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"sync/atomic"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 var stringCommands = []command{

@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/sessnode/sessnode/internal/collection"
+	"github.com/sessnode/sessnode/internal/session/collection"
 )
 
 var sortedSetCommands = []command{

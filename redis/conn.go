@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/feed"
+	"github.com/sessnode/sessnode/internal/events/feed"
 )
 
 // conn is the connection of one client.

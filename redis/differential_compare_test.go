@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/resp"
+	"github.com/sessnode/sessnode/internal/harness/resp"
 )
 
 // tolerated lists the commands whose replies may differ from Redis's, and how. Each entry is a difference listed in

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/resp"
-	"github.com/sessnode/sessnode/internal/testcluster"
-	"github.com/sessnode/sessnode/internal/testcluster/servers"
+	"github.com/sessnode/sessnode/internal/harness/resp"
+	"github.com/sessnode/sessnode/internal/harness/testcluster"
+	"github.com/sessnode/sessnode/internal/harness/testcluster/servers"
 	"github.com/sessnode/sessnode/node"
 )
 

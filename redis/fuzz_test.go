@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
-	"github.com/sessnode/sessnode/internal/resp"
+	"github.com/sessnode/sessnode/internal/harness/resp"
 )
 
 // FuzzReader reads commands from any text: none exceeds the limits, and each, written again, is read as the same.

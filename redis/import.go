@@ -12,9 +12,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/collection"
-	"github.com/sessnode/sessnode/internal/libraries"
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/redis/libraries"
+	"github.com/sessnode/sessnode/internal/session/collection"
+	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/replica"
 )
 

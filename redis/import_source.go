@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/redistls"
+	"github.com/sessnode/sessnode/internal/redis/redistls"
 )
 
 // Source is a connection to a Redis server whose sessions are imported; see [Server.TakeOver]. Only one goroutine may use it.

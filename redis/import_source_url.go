@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sessnode/sessnode/internal/redistls"
+	"github.com/sessnode/sessnode/internal/redis/redistls"
 )
 
 // sourceURL is the parsed URL of a [Source].

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/sessnode/sessnode/internal/feed"
-	"github.com/sessnode/sessnode/internal/pubsub"
+	"github.com/sessnode/sessnode/internal/events/feed"
+	"github.com/sessnode/sessnode/internal/events/pubsub"
 )
 
 // Libraries use the number of subscribers to know how many answers to wait for, so it must be that of all servers. The application's broker

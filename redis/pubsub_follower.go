@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/background"
-	"github.com/sessnode/sessnode/internal/feed"
-	"github.com/sessnode/sessnode/internal/pubsub"
-	"github.com/sessnode/sessnode/internal/usertext"
+	"github.com/sessnode/sessnode/internal/events/feed"
+	"github.com/sessnode/sessnode/internal/events/pubsub"
+	"github.com/sessnode/sessnode/internal/text/usertext"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/sessnode/sessnode/internal/pubsub"
+	"github.com/sessnode/sessnode/internal/events/pubsub"
 )
 
 // Many clients of a server subscribe to the same channels. They share their followers, so that the traffic between nodes does not grow with

@@ -3,8 +3,8 @@ package redis
 import (
 	"time"
 
-	"github.com/sessnode/sessnode/internal/feed"
-	"github.com/sessnode/sessnode/internal/pubsub"
+	"github.com/sessnode/sessnode/internal/events/feed"
+	"github.com/sessnode/sessnode/internal/events/pubsub"
 )
 
 // A connection has one request to the broker in flight, which keeps its messages in order. The PUBLISH commands that arrive meanwhile share

@@ -7,9 +7,9 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/sessnode/sessnode/internal/feed"
-	"github.com/sessnode/sessnode/internal/guard"
-	"github.com/sessnode/sessnode/internal/pubsub"
+	"github.com/sessnode/sessnode/internal/cluster/guard"
+	"github.com/sessnode/sessnode/internal/events/feed"
+	"github.com/sessnode/sessnode/internal/events/pubsub"
 	"github.com/sessnode/sessnode/replica"
 )
 

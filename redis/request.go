@@ -5,7 +5,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/collection"
+	"github.com/sessnode/sessnode/internal/session/collection"
 )
 
 // request is a command in flight.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/sessnode/sessnode/internal/guard"
+	"github.com/sessnode/sessnode/internal/cluster/guard"
 	"github.com/sessnode/sessnode/replica"
 )
 

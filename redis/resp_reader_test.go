@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sessnode/sessnode/internal/testcluster/servers"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testcluster/servers"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 // onBoth runs a test against a server of this package and against a real Redis. password is "" or one that authenticate knows.

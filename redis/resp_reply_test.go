@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 
 	"github.com/sessnode/sessnode/client/clienttest"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 

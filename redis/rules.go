@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/sessnode/sessnode/internal/libraries"
+	"github.com/sessnode/sessnode/internal/redis/libraries"
 )
 
 // In Redis, a request that is in flight during a logout can save the session again. Dropping such writes is right for sessions but wrong

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sessnode/sessnode/internal/redact"
-	"github.com/sessnode/sessnode/internal/usertext"
+	"github.com/sessnode/sessnode/internal/text/redact"
+	"github.com/sessnode/sessnode/internal/text/usertext"
 )
 
 // Release v0.3 had wider default rules, and dropped fewer writes under new-ids. Its behavior cannot return, because it would harm programs

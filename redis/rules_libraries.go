@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/sessnode/sessnode/internal/libraries"
+	"github.com/sessnode/sessnode/internal/redis/libraries"
 )
 
 // librariesMax bounds the libraries of Rules.WithLibraries, because each of their rules is tried for each command.

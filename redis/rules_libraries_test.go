@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/sessnode/sessnode/client/clienttest"
-	"github.com/sessnode/sessnode/internal/libraries"
-	"github.com/sessnode/sessnode/internal/testcluster"
+	"github.com/sessnode/sessnode/internal/harness/testcluster"
+	"github.com/sessnode/sessnode/internal/redis/libraries"
 )
 
 func rulesFor(t *testing.T, rulesText, librariesText string) Rules {

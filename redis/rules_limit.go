@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sessnode/sessnode/internal/sessions"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 )
 
 // limitRulePrefix begins a limit rule: limit:N=PATTERN or limit:N:refuse=PATTERN.

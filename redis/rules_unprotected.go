@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/libraries"
-	"github.com/sessnode/sessnode/internal/usertext"
+	"github.com/sessnode/sessnode/internal/redis/libraries"
+	"github.com/sessnode/sessnode/internal/text/usertext"
 )
 
 // A server and an import warn of keys that look like sessions and match no rule. They never protect such keys on their own.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/sessnode/sessnode/internal/userpath"
+	"github.com/sessnode/sessnode/redis/internal/userpath"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/background"
-	"github.com/sessnode/sessnode/internal/feed"
-	"github.com/sessnode/sessnode/internal/lua"
-	"github.com/sessnode/sessnode/internal/pubsub"
+	"github.com/sessnode/sessnode/internal/events/feed"
+	"github.com/sessnode/sessnode/internal/events/pubsub"
 	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/redis/internal/lua"
 )
 
 // SCRIPT KILL may reach another node or proxy than the script did. So it leaves an order with the application's broker. A server that has a

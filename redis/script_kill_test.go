@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
-	"github.com/sessnode/sessnode/internal/lua"
+	"github.com/sessnode/sessnode/redis/internal/lua"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
-	"github.com/sessnode/sessnode/internal/lua"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
+	"github.com/sessnode/sessnode/redis/internal/lua"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/background"
-	"github.com/sessnode/sessnode/internal/logqueue"
-	"github.com/sessnode/sessnode/internal/openfiles"
-	"github.com/sessnode/sessnode/internal/quicktcp"
-	"github.com/sessnode/sessnode/internal/sessions"
+	"github.com/sessnode/sessnode/internal/host/logqueue"
+	"github.com/sessnode/sessnode/internal/host/openfiles"
+	"github.com/sessnode/sessnode/internal/host/quicktcp"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )

@@ -3,7 +3,7 @@ package redis
 import (
 	"strings"
 
-	"github.com/sessnode/sessnode/internal/guard"
+	"github.com/sessnode/sessnode/internal/cluster/guard"
 	"github.com/sessnode/sessnode/replica"
 )
 

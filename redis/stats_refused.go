@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/redact"
-	"github.com/sessnode/sessnode/internal/usertext"
+	"github.com/sessnode/sessnode/internal/text/redact"
+	"github.com/sessnode/sessnode/internal/text/usertext"
 )
 
 // Some clients hide errors: phpredis returns false, and Laravel's login throttle then admits every attempt. So operators are warned about

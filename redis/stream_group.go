@@ -11,9 +11,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/sessnode/sessnode/internal/consumer"
-	"github.com/sessnode/sessnode/internal/cover"
-	"github.com/sessnode/sessnode/internal/sessions"
+	"github.com/sessnode/sessnode/internal/events/consumer"
+	"github.com/sessnode/sessnode/internal/events/cover"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/consumer"
-	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/events/consumer"
+	"github.com/sessnode/sessnode/internal/events/event"
 	"github.com/sessnode/sessnode/replica"
 )
 

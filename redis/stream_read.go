@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/consumer"
+	"github.com/sessnode/sessnode/internal/events/consumer"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -4,8 +4,8 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/sessnode/sessnode/internal/collection"
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/collection"
+	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"math/rand/v2"
 
-	"github.com/sessnode/sessnode/internal/collection"
+	"github.com/sessnode/sessnode/internal/session/collection"
 )
 
 // The elements of a list are fields, and their order is the ranking by position. Their names are random and a push takes its position from

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sessnode/sessnode/internal/collection"
+	"github.com/sessnode/sessnode/internal/session/collection"
 )
 
 // Members are stored without an order. The first command that needs one sorts the working copy, and edits keep it sorted, because a

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"unsafe"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // The store answers late to a save of one copy, when the node has gone back to an earlier copy. The places in that answer are not those of

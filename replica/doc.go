@@ -30,7 +30,7 @@
 //
 // Package replica/internal/table keeps the sessions in memory. The files of this package are:
 //
-//	model*      claims and clocks, and aliases for the sessions of internal/model
+//	model*      claims and clocks, and aliases for the sessions of internal/session/model
 //	message*    the messages between nodes and clients
 //	slot*       the Slot, its roles and its background work; effects has its output
 //	request*    loads, commits, lists and imports: validation, deduplication, results

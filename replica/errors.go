@@ -3,7 +3,7 @@ package replica
 import (
 	"errors"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // Status is the outcome of a request. Every Status but StatusOK is an error, for use with [errors.Is]. Its other methods:

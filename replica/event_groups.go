@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sessnode/sessnode/internal/event"
-	"github.com/sessnode/sessnode/internal/model"
-	"github.com/sessnode/sessnode/internal/wildcard"
+	"github.com/sessnode/sessnode/internal/events/event"
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/internal/text/wildcard"
 )
 
 // Groups knows the consumer groups that are registered in any slot of a node. A slot produces events for all of them, so one that was

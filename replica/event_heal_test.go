@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/events/event"
 )
 
 // subscribeOnBothSides registers a group on each side of a split, and returns the consumer of the winning one.

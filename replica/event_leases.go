@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/events/event"
 	"github.com/sessnode/sessnode/replica/internal/table"
 )
 

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/event"
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/events/event"
+	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/replica/internal/table"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/event"
+	"github.com/sessnode/sessnode/internal/events/event"
 )
 
 func TestEstablishedGroupIsToldOfItsLoss(t *testing.T) {

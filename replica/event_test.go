@@ -8,8 +8,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/sessnode/sessnode/internal/event"
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/events/event"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // subscriber is a consumer of a group in a rig.

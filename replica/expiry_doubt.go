@@ -1,6 +1,6 @@
 package replica
 
-import "github.com/sessnode/sessnode/internal/model"
+import "github.com/sessnode/sessnode/internal/session/model"
 
 // Doubt says why a node cannot be sure that an overdue session has ended. Each level has the effects of the lower ones too.
 type Doubt uint8

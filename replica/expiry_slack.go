@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // Most requests only read their session, and that restarts its idle timeout. Replicating each of these accesses would cost more than all

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // timeout is a way to keep the session "s" alive for siteIdle: an idle timeout, or a TTL that slides.

@@ -3,7 +3,7 @@ package replica
 import (
 	"time"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // When a clock is corrected forwards, no real time passes. Each session that was alive before the correction therefore keeps the

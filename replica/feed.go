@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/pubsub"
+	"github.com/sessnode/sessnode/internal/events/pubsub"
 )
 
 // Watches and Redis subscribers need to hear of an ended session or a message at once, but do not need the durable delivery of consumer

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/pubsub"
+	"github.com/sessnode/sessnode/internal/events/pubsub"
 )
 
 // The primary of the slot that an application's name hashes to is the broker of its Redis messages. They all enter this node's feed, so

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/model"
-	"github.com/sessnode/sessnode/internal/pubsub"
+	"github.com/sessnode/sessnode/internal/events/pubsub"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // Listen makes a [List] a request to the [Feed] of the slot's primary. With Publish, Check or Broker it is about that slot. Otherwise it asks

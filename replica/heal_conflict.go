@@ -3,7 +3,7 @@ package replica
 import (
 	"math"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // Conflict is an acknowledged write that was discarded when a network partition healed, because both sides had written the

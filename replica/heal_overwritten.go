@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // A delayed duplicate of a request may arrive when a partition heals, long after the request took effect on the other side, and overwrite

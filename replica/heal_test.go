@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // split is one slot on two sides of a network: incarnation 2 leads with incarnation 3 as its backup, and incarnation 1, the

@@ -3,7 +3,7 @@ package replica
 import (
 	"slices"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // A primary that steps down keeps the pending commits that its backup may have answered directly: if the backup fails, this

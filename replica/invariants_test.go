@@ -6,7 +6,7 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/replica/internal/table"
 )
 

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"math"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // When a commit would take a session past a limit, the primary first forgets the session's older deletions; see [model.ForgetDeletions]. A

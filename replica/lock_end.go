@@ -3,7 +3,7 @@ package replica
 import (
 	"slices"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 func anyLock(*lock) bool { return true }

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/model"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // randomLocks sends random lock requests to a slot and checks the answers.

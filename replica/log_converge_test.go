@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 // acknowledged is an acknowledged commit with its timestamp.

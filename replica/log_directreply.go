@@ -1,6 +1,6 @@
 package replica
 
-import "github.com/sessnode/sessnode/internal/model"
+import "github.com/sessnode/sessnode/internal/session/model"
 
 // Asker identifies the requester of a commit, and its request. If a slot has exactly one backup, that backup replies to the
 // requester directly, because it is the last node that the commit must reach.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // retransmitAfter is how long a follower may lack entries without progress before they are sent again.

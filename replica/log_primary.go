@@ -3,7 +3,7 @@ package replica
 import (
 	"time"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/replica/internal/table"
 )
 

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // TestRenewalSendsTheChange: a login gives the session a new id, and the backup has everything else. One that has lost it gets the whole

@@ -9,7 +9,7 @@ import (
 	"time"
 	"unsafe"
 
-	"github.com/sessnode/sessnode/internal/offheap"
+	"github.com/sessnode/sessnode/internal/host/offheap"
 )
 
 // The sessions whose memory is measured are those of bench/peers: ten attributes, of 8 and nine times 112 bytes.

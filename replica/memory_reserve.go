@@ -3,7 +3,7 @@ package replica
 import (
 	"slices"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // Deleting must work at every limit, also in a transaction, which first stores intents and a record; see [model.ReserveMark].

@@ -1,8 +1,8 @@
 package replica
 
-import "github.com/sessnode/sessnode/internal/model"
+import "github.com/sessnode/sessnode/internal/session/model"
 
-// This file re-exports the data model, which package internal/model implements and documents field by field.
+// This file re-exports the data model, which package internal/session/model implements and documents field by field.
 
 // Key names a session by its fields App and ID, which are both required. Its methods:
 //

@@ -4,7 +4,7 @@ import (
 	mrand "math/rand/v2"
 	"testing"
 
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 func TestParted(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 // After a partition a merge may have the same timestamp as the version that a client has cached, and more content. The client

@@ -3,8 +3,8 @@ package replica
 import (
 	"io"
 
-	"github.com/sessnode/sessnode/internal/model"
-	"github.com/sessnode/sessnode/internal/redact"
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/internal/text/redact"
 )
 
 // Limits on the parts of a [Key], in bytes.

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/model"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // history makes versions of one session as slots do: on several sides, with timestamps that each identify one write.

@@ -3,7 +3,7 @@ package replica
 import (
 	"cmp"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // A tombstone says why and when its session ended, for operators. No stored data depends on that, and anti-entropy ignores it, because nodes

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // wantEnd checks why a session has ended, and how long after the start of the test.

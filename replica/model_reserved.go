@@ -1,6 +1,6 @@
 package replica
 
-import "github.com/sessnode/sessnode/internal/model"
+import "github.com/sessnode/sessnode/internal/session/model"
 
 // The attributes in which the Redis API stores a key.
 const (

@@ -4,7 +4,7 @@ import (
 	"iter"
 	"strings"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // Each replica counts sessions and the keys of the Redis API as it indexes them, so that INFO and metrics visit no session.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 func TestRequestLogSweeps(t *testing.T) {

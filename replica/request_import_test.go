@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // exported returns what a cluster of another key or number of slots gets of a slot: every session whole, last used that long ago.

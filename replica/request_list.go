@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // AttrPrincipal is the attribute that names the principal of a session, for [List].

@@ -3,7 +3,7 @@ package replica
 import (
 	"fmt"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // listAllMax bounds the sessions in one answer to a List with All, so that it fits a frame.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // Whoever logs a user out lists the user's sessions and then destroys them. A stolen session that renews its id without pause would always

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/collection"
+	"github.com/sessnode/sessnode/internal/session/collection"
 )
 
 // Result answers a Load, a Commit, a Lock or a List.

@@ -3,7 +3,7 @@ package replica
 import (
 	"time"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // Many Redis libraries only read their session in a request. That must not extend it, but the list of a user's devices and the limit of

@@ -3,7 +3,7 @@ package replica
 import (
 	"time"
 
-	"github.com/sessnode/sessnode/internal/collection"
+	"github.com/sessnode/sessnode/internal/session/collection"
 	"github.com/sessnode/sessnode/replica/internal/table"
 )
 

@@ -1,6 +1,6 @@
 package replica
 
-import "github.com/sessnode/sessnode/internal/model"
+import "github.com/sessnode/sessnode/internal/session/model"
 
 // Role says what a node does for a slot.
 type Role uint8

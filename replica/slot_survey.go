@@ -4,7 +4,7 @@ import (
 	"iter"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // Survey visits the newest versions of the slot's sessions from a position on, for a bounded time or until visit returns false. It returns

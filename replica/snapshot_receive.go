@@ -1,6 +1,6 @@
 package replica
 
-import "github.com/sessnode/sessnode/internal/model"
+import "github.com/sessnode/sessnode/internal/session/model"
 
 // inboundSnapshot is the learner's side of a snapshot transfer.
 type inboundSnapshot struct {

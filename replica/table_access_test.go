@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 // site is a primary and a backup that get requests as a node passes them on, without the packing that a rig does between steps.

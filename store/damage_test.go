@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/pki"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/cluster/pki"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store"
 	"github.com/sessnode/sessnode/store/storetest"

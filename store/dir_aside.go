@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/durable"
+	"github.com/sessnode/sessnode/internal/host/durable"
 )
 
 // SetAside moves all files to a new subdirectory, and returns its path; "" if there were none. The backend is empty afterwards.

@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/sessnode/sessnode/internal/durable"
+	"github.com/sessnode/sessnode/internal/host/durable"
 )
 
 // mark is the sync marker: it records how far the newest file of a directory was synced. The log alone cannot show that its end was lost,

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/sessnode/sessnode/internal/pki"
+	"github.com/sessnode/sessnode/internal/cluster/pki"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/codec"
+	"github.com/sessnode/sessnode/internal/cluster/codec"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/sessnode/sessnode/internal/pki"
+	"github.com/sessnode/sessnode/internal/cluster/pki"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store"
 	"github.com/sessnode/sessnode/store/storetest"

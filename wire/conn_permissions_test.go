@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/codec"
+	"github.com/sessnode/sessnode/internal/cluster/codec"
 )
 
 var roles = []Role{RoleNode, RoleClient, RoleAdmin}

@@ -5,7 +5,7 @@
 // TCP. A [Link] is a connection that reconnects. Gossip shares the endpoint's UDP socket. The package does not interpret messages.
 //
 // Files are named by job: endpoint*, dial*, conn*, lane* and link are common to both transports; quic_* and tcp_* implement one
-// each; udp_* diagnose the socket. codec.go and pki.go re-export the packages internal/codec and internal/pki.
+// each; udp_* diagnose the socket. codec.go and pki.go re-export the packages internal/cluster/codec and internal/cluster/pki.
 //
 // docs/reference/protocol.md specifies the bytes on the wire.
 package wire

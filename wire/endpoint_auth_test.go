@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/codec"
-	"github.com/sessnode/sessnode/internal/pki/pkitest"
+	"github.com/sessnode/sessnode/internal/cluster/codec"
+	"github.com/sessnode/sessnode/internal/cluster/pki/pkitest"
 )
 
 // refused checks that a dial fails with want and that no connection is accepted.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/quic-go/quic-go"
 
-	"github.com/sessnode/sessnode/internal/quicsock"
+	"github.com/sessnode/sessnode/wire/internal/quicsock"
 )
 
 // dialQUIC connects over QUIC and returns when the node has admitted the connection.

@@ -10,9 +10,9 @@ import (
 
 	"github.com/quic-go/quic-go"
 
-	"github.com/sessnode/sessnode/internal/quicsock"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/udp"
+	"github.com/sessnode/sessnode/wire/internal/quicsock"
 )
 
 // probeAfter is how long a QUIC handshake may take before the dialer asks whether the port is closed. Each further wait is twice as long.

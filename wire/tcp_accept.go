@@ -10,8 +10,8 @@ import (
 	"net"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/openfiles"
-	"github.com/sessnode/sessnode/internal/tcpport"
+	"github.com/sessnode/sessnode/internal/host/openfiles"
+	"github.com/sessnode/sessnode/internal/host/tcpport"
 )
 
 // portTries limits the search for a port number that is free for both UDP and TCP.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/pki"
+	"github.com/sessnode/sessnode/internal/cluster/pki"
 )
 
 // connectTimeout limits one attempt to open a TCP socket. It is when the kernel would send its first SYN again (RFC 6298).

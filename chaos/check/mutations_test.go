@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/sessnode/sessnode/chaos/history"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 // The number of simulated runs.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/child"
-	"github.com/sessnode/sessnode/internal/fetch"
+	"github.com/sessnode/sessnode/internal/harness/fetch"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/transfer"
-	"github.com/sessnode/sessnode/internal/redischeck"
+	"github.com/sessnode/sessnode/internal/redis/redischeck"
 	"github.com/sessnode/sessnode/node"
 )
 

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
-	"github.com/sessnode/sessnode/internal/libraries"
-	"github.com/sessnode/sessnode/internal/redischeck"
+	"github.com/sessnode/sessnode/internal/redis/libraries"
+	"github.com/sessnode/sessnode/internal/redis/redischeck"
 )
 
 const checkedID = "Zq3xK9vB7mWc2LpT8rYd5HsN1fGj6AeU4oXi0bVk"

@@ -15,7 +15,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/serve"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/settings"
-	"github.com/sessnode/sessnode/internal/redact"
+	"github.com/sessnode/sessnode/internal/text/redact"
 )
 
 func configCommand(std *display.Streams) *ffcli.Command {

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 // inGVisor starts three nodes, waits until each is ready, and has a client write and read through them.

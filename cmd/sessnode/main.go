@@ -16,7 +16,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
-	"github.com/sessnode/sessnode/internal/logqueue"
+	"github.com/sessnode/sessnode/internal/host/logqueue"
 )
 
 func main() { os.Exit(mainCode()) }

@@ -24,7 +24,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/service"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/settings"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/sidecar"
-	"github.com/sessnode/sessnode/internal/usertext"
+	"github.com/sessnode/sessnode/internal/text/usertext"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/wire"
 )

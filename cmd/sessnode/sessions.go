@@ -17,8 +17,8 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/lookup"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/report"
-	"github.com/sessnode/sessnode/internal/directory"
-	"github.com/sessnode/sessnode/internal/redact"
+	"github.com/sessnode/sessnode/internal/session/directory"
+	"github.com/sessnode/sessnode/internal/text/redact"
 	"github.com/sessnode/sessnode/replica"
 )
 

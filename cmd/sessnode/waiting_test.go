@@ -10,7 +10,7 @@ import (
 
 	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 // interruptingWriter keeps the first text that it gets, and then interrupts the command.

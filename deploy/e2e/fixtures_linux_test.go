@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/testcluster/servers"
+	"github.com/sessnode/sessnode/internal/harness/testcluster/servers"
 )
 
 // keygen returns a Secret with a new cluster key or, for a Secret with one, with the key of the application shop.

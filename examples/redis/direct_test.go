@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/child"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 var direct = flag.Bool("direct", false, "test the lines of docs/guide/redis-libraries.md for direct connections")

@@ -3,7 +3,7 @@ package redis_test
 import (
 	"testing"
 
-	"github.com/sessnode/sessnode/internal/testcluster/servers"
+	"github.com/sessnode/sessnode/internal/harness/testcluster/servers"
 )
 
 // keeper is what keeps the sessions of the sites.

@@ -4,7 +4,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"github.com/sessnode/sessnode/internal/testcluster/servers"
+	"github.com/sessnode/sessnode/internal/harness/testcluster/servers"
 )
 
 // TestMove moves each site from Redis to sessnode while its visitors go on, as docs/operations/migrating-from-redis.md says. Nobody is logged out, and nobody who has

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/child"
-	"github.com/sessnode/sessnode/internal/resp"
+	"github.com/sessnode/sessnode/internal/harness/resp"
 )
 
 var alone = flag.Bool("alone", false, "run the tests that need an idle machine: their nodes have the default lease")

@@ -9,8 +9,8 @@ import (
 	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/child/localcluster"
 	"github.com/sessnode/sessnode/client"
-	"github.com/sessnode/sessnode/internal/resp"
-	"github.com/sessnode/sessnode/internal/testcluster"
+	"github.com/sessnode/sessnode/internal/harness/resp"
+	"github.com/sessnode/sessnode/internal/harness/testcluster"
 )
 
 // Hundreds of scripts pass the limits on time, memory and recursion at one node. Each ends with an error, and the node keeps its leases.

@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"github.com/sessnode/sessnode/child"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 // jvmFlags make a JVM start sooner.

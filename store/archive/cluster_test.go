@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/archivemodel"
+	"github.com/sessnode/sessnode/internal/harness/archivemodel"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/store"
 	"github.com/sessnode/sessnode/store/archive"

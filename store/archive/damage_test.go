@@ -14,9 +14,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/archivemodel"
-	"github.com/sessnode/sessnode/internal/pki"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/cluster/pki"
+	"github.com/sessnode/sessnode/internal/harness/archivemodel"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/store"
 	"github.com/sessnode/sessnode/store/archive"

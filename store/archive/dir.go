@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/durable"
+	"github.com/sessnode/sessnode/internal/host/durable"
 )
 
 // dir is the backend for a directory on a shared file system. Each log has a subdirectory.

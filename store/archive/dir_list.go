@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/durable"
+	"github.com/sessnode/sessnode/internal/host/durable"
 )
 
 // The files in a log's directory, beside its data.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/durable"
+	"github.com/sessnode/sessnode/internal/host/durable"
 )
 
 // removedPrefix begins the name of a log's directory while it is being deleted. Logs does not list it.

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/archivelink"
-	"github.com/sessnode/sessnode/internal/logqueue"
+	"github.com/sessnode/sessnode/internal/cluster/archivelink"
+	"github.com/sessnode/sessnode/internal/host/logqueue"
 	"github.com/sessnode/sessnode/store"
 )
 

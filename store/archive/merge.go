@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/archivelink"
+	"github.com/sessnode/sessnode/internal/cluster/archivelink"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/replica"
 )

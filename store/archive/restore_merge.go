@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/sessnode/sessnode/internal/codec"
+	"github.com/sessnode/sessnode/internal/cluster/codec"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store"
 )

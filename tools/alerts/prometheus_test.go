@@ -17,8 +17,8 @@ import (
 
 	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/client"
-	"github.com/sessnode/sessnode/internal/fetch"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/fetch"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 

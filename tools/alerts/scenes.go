@@ -13,7 +13,7 @@ import (
 
 	"github.com/sessnode/sessnode/chaos/lab"
 	"github.com/sessnode/sessnode/client"
-	"github.com/sessnode/sessnode/internal/pki/pkitest"
+	"github.com/sessnode/sessnode/internal/cluster/pki/pkitest"
 )
 
 // scene is one failure, or the normal state, that is recorded.

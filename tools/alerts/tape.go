@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/fetch"
+	"github.com/sessnode/sessnode/internal/harness/fetch"
 )
 
 const (

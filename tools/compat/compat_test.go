@@ -1,6 +1,7 @@
 package main
 
 import (
+	"go/types"
 	"os"
 	"path/filepath"
 	"slices"
@@ -101,6 +102,23 @@ func TestMovedTypes(t *testing.T) {
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("%s-want +got:\n%s", moved, diff)
 		}
+	}
+}
+
+// An internal package may move, although the API mentions its types.
+func TestMovedInternalPackage(t *testing.T) {
+	versionWith := func(dir string) map[string]*types.Package {
+		packages, err := load("off", writeFiles(t, map[string]string{
+			dir + "/keys.go": "package keys\n\ntype Key struct{}\n",
+			"lib/lib.go":     "package lib\n\nimport \"example.org/m/" + dir + "\"\n\ntype Key = keys.Key\n\nfunc Open(*keys.Key) {}\n",
+		}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return packages
+	}
+	if got := sourceBreaks(versionWith("internal/keys"), versionWith("internal/store/keys")); len(got) > 0 {
+		t.Errorf("got the breaks %q, want none", got)
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/resp"
+	"github.com/sessnode/sessnode/internal/harness/resp"
 )
 
 var (

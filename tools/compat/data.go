@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/testcluster/servers"
+	"github.com/sessnode/sessnode/internal/harness/testcluster/servers"
 )
 
 const postgresPassword = "only for this test"

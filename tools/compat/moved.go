@@ -34,7 +34,28 @@ func movedTypes(was, is map[string]*types.Package) map[typeName][]typeName {
 			}
 		}
 	}
+	addMovedPackages(moved, was, is)
 	return moved
+}
+
+// addMovedPackages maps the other types of each internal package that has moved to another directory to their former names. Programs
+// cannot name those types, so their path is no part of the API.
+func addMovedPackages(moved map[typeName][]typeName, was, is map[string]*types.Package) {
+	for _, from := range sorted(was) {
+		if is[from] != nil || isImportable(from, was[from]) {
+			continue
+		}
+		for _, to := range sorted(is) {
+			if was[to] != nil || isImportable(to, is[to]) || is[to].Name() != was[from].Name() {
+				continue
+			}
+			for _, name := range is[to].Scope().Names() {
+				if key := (typeName{to, name}); moved[key] == nil {
+					moved[key] = []typeName{{from, name}}
+				}
+			}
+		}
+	}
 }
 
 // changes compares two versions of a package. apidiff reports a type from another package as changed, without looking inside, so

@@ -3,7 +3,7 @@ package main
 import (
 	"fmt"
 
-	"github.com/sessnode/sessnode/internal/resp"
+	"github.com/sessnode/sessnode/internal/harness/resp"
 )
 
 // redisConn is a Redis connection with the checks that several comparisons share.

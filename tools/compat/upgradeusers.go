@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client"
-	"github.com/sessnode/sessnode/internal/visit"
+	"github.com/sessnode/sessnode/internal/harness/visit"
 	"github.com/sessnode/sessnode/wire"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/bench/internal/loadgen"
-	"github.com/sessnode/sessnode/internal/offheap"
+	"github.com/sessnode/sessnode/internal/host/offheap"
 	"github.com/sessnode/sessnode/internal/sleep"
 )
 

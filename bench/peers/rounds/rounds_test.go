@@ -14,7 +14,7 @@ import (
 	"github.com/sessnode/sessnode/bench/peers/load"
 	"github.com/sessnode/sessnode/bench/peers/product"
 	"github.com/sessnode/sessnode/bench/peers/report"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 // TestMain is also a generator, as the program is.

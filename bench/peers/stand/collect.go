@@ -12,7 +12,7 @@ import (
 
 	"github.com/sessnode/sessnode/bench/peers/load"
 	"github.com/sessnode/sessnode/child"
-	"github.com/sessnode/sessnode/internal/fetch"
+	"github.com/sessnode/sessnode/internal/harness/fetch"
 )
 
 // Collector is a Stand whose servers collect garbage on request, if it was made with Options.Profiles.

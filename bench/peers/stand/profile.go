@@ -9,7 +9,7 @@ import (
 
 	"github.com/sessnode/sessnode/bench/internal/loadgen"
 	"github.com/sessnode/sessnode/child"
-	"github.com/sessnode/sessnode/internal/fetch"
+	"github.com/sessnode/sessnode/internal/harness/fetch"
 )
 
 // Profiler is a Stand whose servers profile themselves on request, if it was made with Options.Profiles.

@@ -14,7 +14,7 @@ import (
 	"github.com/sessnode/sessnode/bench/peers/load"
 	"github.com/sessnode/sessnode/bench/peers/product"
 	"github.com/sessnode/sessnode/child"
-	"github.com/sessnode/sessnode/internal/pki/pkitest"
+	"github.com/sessnode/sessnode/internal/cluster/pki/pkitest"
 )
 
 // redisPair is a primary and its replica.

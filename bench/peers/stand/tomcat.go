@@ -10,7 +10,7 @@ import (
 
 	"github.com/sessnode/sessnode/bench/peers/load"
 	"github.com/sessnode/sessnode/child"
-	"github.com/sessnode/sessnode/internal/fetch"
+	"github.com/sessnode/sessnode/internal/harness/fetch"
 )
 
 // Tomcats is a Stand of Tomcat servers with one session manager. A server runs the application once for sticky routing and once for any

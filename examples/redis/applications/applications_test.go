@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/sessnode/sessnode/internal/testcluster/servers"
+	"github.com/sessnode/sessnode/internal/harness/testcluster/servers"
 )
 
 var sessnode = flag.String("sessnode", "", "`file` of the command whose nodes keep the data; without it the test is skipped")

@@ -9,9 +9,9 @@ import (
 	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/child/localcluster"
 	"github.com/sessnode/sessnode/client"
-	"github.com/sessnode/sessnode/internal/resp"
-	"github.com/sessnode/sessnode/internal/testcluster"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/resp"
+	"github.com/sessnode/sessnode/internal/harness/testcluster"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 func start(t *testing.T, p *child.Process, ready func() error) {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/child"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 // site is an application that runs.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/sessnode/sessnode/internal/libraries"
-	"github.com/sessnode/sessnode/internal/wildcard"
+	"github.com/sessnode/sessnode/internal/redis/libraries"
+	"github.com/sessnode/sessnode/internal/text/wildcard"
 )
 
 var phpApplications = []*application{{

@@ -1,4 +1,4 @@
-// The applications in this directory prove the rows of internal/libraries with the real libraries. `make libraries-test` installs them and
+// The applications in this directory prove the rows of internal/redis/libraries with the real libraries. `make libraries-test` installs them and
 // runs this test, which plays the same races on Redis and on sessnode. The table in docs/reference/libraries.md is made from its results.
 package libraries_test
 
@@ -9,8 +9,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/sessnode/sessnode/internal/libraries"
-	"github.com/sessnode/sessnode/internal/testcluster/servers"
+	"github.com/sessnode/sessnode/internal/harness/testcluster/servers"
+	"github.com/sessnode/sessnode/internal/redis/libraries"
 )
 
 var (

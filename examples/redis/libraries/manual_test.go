@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sessnode/sessnode/internal/libraries"
+	"github.com/sessnode/sessnode/internal/redis/libraries"
 )
 
 const manualPage = "../../../docs/reference/libraries.md"

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/sessnode/sessnode/internal/libraries"
+	"github.com/sessnode/sessnode/internal/redis/libraries"
 )
 
 // race is a logout during a slow request, which saves the session afterwards.

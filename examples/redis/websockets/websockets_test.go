@@ -15,9 +15,9 @@ import (
 	"github.com/sessnode/sessnode/child"
 	"github.com/sessnode/sessnode/child/localcluster"
 	"github.com/sessnode/sessnode/client"
-	"github.com/sessnode/sessnode/internal/testcluster"
-	"github.com/sessnode/sessnode/internal/testcluster/servers"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testcluster"
+	"github.com/sessnode/sessnode/internal/harness/testcluster/servers"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 var sessnode = flag.String("sessnode", "", "`file` of the command whose nodes carry the messages; without it the test is skipped")

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/usertext"
+	"github.com/sessnode/sessnode/internal/text/usertext"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/sessions"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // When memory runs short, the least recently used sessions become cold: their values are evicted, and exist only on disk. The slot decides

@@ -4,7 +4,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // An unpacked session takes about twice the memory of a packed one, and packing costs about as much as a commit. So a

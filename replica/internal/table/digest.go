@@ -1,6 +1,6 @@
 package table
 
-import "github.com/sessnode/sessnode/internal/model"
+import "github.com/sessnode/sessnode/internal/session/model"
 
 // Anti-entropy compares two replicas by one number, the XOR of the fingerprints of their sessions. The compact forms store their
 // fingerprints, so that computing it decodes few sessions.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // The table does no I/O, but each form of a session carries what the slot must know about its copy on disk: whether it has yet to be

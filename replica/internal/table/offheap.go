@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/model"
-	"github.com/sessnode/sessnode/internal/offheap"
+	"github.com/sessnode/sessnode/internal/host/offheap"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // recordTable numbers the records of a slot. Indexes and lists hold numbers in place of pointers: with millions of sessions,

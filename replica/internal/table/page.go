@@ -5,7 +5,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // An export reads all keys of a slot, ended ones included, in pages. No index has them all, so each page is selected anew from the records

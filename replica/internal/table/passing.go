@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // Packing a session right after a request costs a fraction of what it would a second later, because the session is still in the CPU cache

@@ -1,6 +1,6 @@
 package table
 
-import "github.com/sessnode/sessnode/internal/model"
+import "github.com/sessnode/sessnode/internal/session/model"
 
 // Probe brings one session into the CPU cache, one pointer at a time, so that a caller can overlap the cache misses of many probes. It
 // changes nothing. Go has no prefetch instruction, so each step returns a word that it has read, which the caller must use.

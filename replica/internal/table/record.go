@@ -3,7 +3,7 @@ package table
 import (
 	"time"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // Record is what a table keeps for one key. Its methods always work, but the fields Durable, Newest, Pending and InStore exist only while

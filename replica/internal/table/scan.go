@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // List yields the live sessions of an application, or of one of its principals, in order from an id on. The records are for reading, and

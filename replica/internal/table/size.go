@@ -1,6 +1,6 @@
 package table
 
-import "github.com/sessnode/sessnode/internal/model"
+import "github.com/sessnode/sessnode/internal/session/model"
 
 // A node refuses writes at its memory limit, so it must know its usage after every commit without visiting any session. Each record
 // therefore remembers what it was charged, and a change adds only the difference.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/model"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // tombstones is the compact form of ended sessions that are not in use: a fixed number of bytes each, without pointers, where

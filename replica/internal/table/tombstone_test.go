@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/sessnode/sessnode/internal/model"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
+	"github.com/sessnode/sessnode/internal/session/model"
 )
 
 // endedSession returns a session that was ended by a logout.

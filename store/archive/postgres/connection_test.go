@@ -17,9 +17,9 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/sessnode/sessnode/child"
-	"github.com/sessnode/sessnode/internal/archivemodel"
-	"github.com/sessnode/sessnode/internal/testcluster/servers"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/archivemodel"
+	"github.com/sessnode/sessnode/internal/harness/testcluster/servers"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/store/archive"
 	"github.com/sessnode/sessnode/store/archive/archivetest"
 	"github.com/sessnode/sessnode/store/archive/postgres"

@@ -15,8 +15,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/sessnode/sessnode/internal/testcluster/servers"
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testcluster/servers"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 // server is a PostgreSQL of its own, on loopback.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
-	"github.com/sessnode/sessnode/internal/redact"
-	"github.com/sessnode/sessnode/internal/usertext"
+	"github.com/sessnode/sessnode/internal/text/redact"
+	"github.com/sessnode/sessnode/internal/text/usertext"
 )
 
 // SessionID returns the session id from the command line or, if that is "-", from the first line of standard input. Other

@@ -13,7 +13,7 @@ import (
 
 	"github.com/rivo/uniseg"
 
-	"github.com/sessnode/sessnode/internal/redact"
+	"github.com/sessnode/sessnode/internal/text/redact"
 )
 
 // Quote returns the text unchanged if a terminal can show it, otherwise quoted as in Go.

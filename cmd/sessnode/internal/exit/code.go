@@ -9,7 +9,7 @@ import (
 	"github.com/sessnode/sessnode/admin"
 	"github.com/sessnode/sessnode/chaos"
 	"github.com/sessnode/sessnode/client"
-	"github.com/sessnode/sessnode/internal/unixsock"
+	"github.com/sessnode/sessnode/internal/host/unixsock"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/ring"

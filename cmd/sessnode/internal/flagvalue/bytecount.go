@@ -3,7 +3,7 @@ package flagvalue
 import (
 	"strconv"
 
-	"github.com/sessnode/sessnode/internal/usertext"
+	"github.com/sessnode/sessnode/internal/text/usertext"
 )
 
 // ByteCount is the value of a flag that takes a size in bytes: 4096, 64KiB, 1.5GiB or 2GB. Zero prints as "".

@@ -4,7 +4,7 @@ import (
 	"flag"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/usertext"
+	"github.com/sessnode/sessnode/internal/text/usertext"
 )
 
 // duration is the value of a flag that takes a time: 500ms, 30 min, 7d.

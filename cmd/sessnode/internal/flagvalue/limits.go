@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/usertext"
+	"github.com/sessnode/sessnode/internal/text/usertext"
 	"github.com/sessnode/sessnode/node"
 )
 

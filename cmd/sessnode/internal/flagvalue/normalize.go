@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sessnode/sessnode/internal/unixsock"
+	"github.com/sessnode/sessnode/internal/host/unixsock"
 )
 
 // None turns a setting off.

@@ -5,8 +5,8 @@ import (
 	"context"
 	"log/slog"
 
-	"github.com/sessnode/sessnode/internal/directory"
-	"github.com/sessnode/sessnode/internal/exactjson"
+	"github.com/sessnode/sessnode/internal/session/directory"
+	"github.com/sessnode/sessnode/internal/text/exactjson"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/redis"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/exactjson"
+	"github.com/sessnode/sessnode/internal/text/exactjson"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 )

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sessnode/sessnode/internal/libraries"
-	"github.com/sessnode/sessnode/internal/model"
-	"github.com/sessnode/sessnode/internal/redact"
+	"github.com/sessnode/sessnode/internal/redis/libraries"
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/internal/text/redact"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
-	"github.com/sessnode/sessnode/internal/libraries"
-	"github.com/sessnode/sessnode/internal/usertext"
+	"github.com/sessnode/sessnode/internal/redis/libraries"
+	"github.com/sessnode/sessnode/internal/text/usertext"
 )
 
 var appKeyLine = regexp.MustCompile(`(?m)^\s*(?:export\s+)?APP_KEY\s*=\s*("[^"]*"|'[^']*'|\S+)`)

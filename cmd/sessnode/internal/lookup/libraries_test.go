@@ -16,9 +16,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sessnode/sessnode/internal/libraries"
-	"github.com/sessnode/sessnode/internal/redact"
-	"github.com/sessnode/sessnode/internal/wildcard"
+	"github.com/sessnode/sessnode/internal/redis/libraries"
+	"github.com/sessnode/sessnode/internal/text/redact"
+	"github.com/sessnode/sessnode/internal/text/wildcard"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
-	"github.com/sessnode/sessnode/internal/exactjson"
+	"github.com/sessnode/sessnode/internal/text/exactjson"
 	"github.com/sessnode/sessnode/node"
 )
 

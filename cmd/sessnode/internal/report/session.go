@@ -13,9 +13,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
-	"github.com/sessnode/sessnode/internal/directory"
-	"github.com/sessnode/sessnode/internal/model"
-	"github.com/sessnode/sessnode/internal/redact"
+	"github.com/sessnode/sessnode/internal/session/directory"
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/internal/text/redact"
 	"github.com/sessnode/sessnode/replica"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
-	"github.com/sessnode/sessnode/internal/directory"
+	"github.com/sessnode/sessnode/internal/session/directory"
 	"github.com/sessnode/sessnode/replica"
 )
 

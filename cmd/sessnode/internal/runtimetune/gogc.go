@@ -5,7 +5,7 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 
-	"github.com/sessnode/sessnode/internal/offheap"
+	"github.com/sessnode/sessnode/internal/host/offheap"
 )
 
 // How much serve may allocate between two garbage collections.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/testenv"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 func TestGOMAXPROCSFollowsLoad(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
-	"github.com/sessnode/sessnode/internal/usertext"
+	"github.com/sessnode/sessnode/internal/text/usertext"
 )
 
 // sizeMax limits the size of files with a key, token or password.

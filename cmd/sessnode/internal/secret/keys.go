@@ -10,7 +10,7 @@ import (
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
-	"github.com/sessnode/sessnode/internal/usertext"
+	"github.com/sessnode/sessnode/internal/text/usertext"
 	"github.com/sessnode/sessnode/wire"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/service"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/storage"
-	"github.com/sessnode/sessnode/internal/logqueue"
+	"github.com/sessnode/sessnode/internal/host/logqueue"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/wire"
 )

@@ -18,7 +18,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/sdnotify"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/service"
 	"github.com/sessnode/sessnode/internal/background"
-	"github.com/sessnode/sessnode/internal/logqueue"
+	"github.com/sessnode/sessnode/internal/host/logqueue"
 	"github.com/sessnode/sessnode/metrics"
 	"github.com/sessnode/sessnode/node"
 )

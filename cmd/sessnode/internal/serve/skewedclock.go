@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/background"
-	"github.com/sessnode/sessnode/internal/usertext"
+	"github.com/sessnode/sessnode/internal/text/usertext"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
 )

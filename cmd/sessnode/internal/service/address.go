@@ -6,7 +6,7 @@ import (
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/hostport"
-	"github.com/sessnode/sessnode/internal/unixsock"
+	"github.com/sessnode/sessnode/internal/host/unixsock"
 )
 
 // parseListenAddress returns the address of a flag in full, with port if it has none, and whether only this machine can reach it.

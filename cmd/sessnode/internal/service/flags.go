@@ -8,8 +8,8 @@ import (
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
-	"github.com/sessnode/sessnode/internal/exactjson"
-	"github.com/sessnode/sessnode/internal/redact"
+	"github.com/sessnode/sessnode/internal/text/exactjson"
+	"github.com/sessnode/sessnode/internal/text/redact"
 )
 
 // ConfigFlag is the flag for the settings file. The file itself cannot set it.

@@ -22,7 +22,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/hostport"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
 	"github.com/sessnode/sessnode/internal/background"
-	"github.com/sessnode/sessnode/internal/unixsock"
+	"github.com/sessnode/sessnode/internal/host/unixsock"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/redis"
 	"github.com/sessnode/sessnode/replica"

@@ -1,3 +1,3 @@
-// Package sidecar implements sessnode proxy: it serves the Redis protocol next to an application. The module's internal/proxy keeps the
+// Package sidecar implements sessnode proxy: it serves the Redis protocol next to an application. The module's cmd/sessnode/internal/proxy keeps the
 // connection to the cluster.
 package sidecar

@@ -11,7 +11,7 @@ import (
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
-	"github.com/sessnode/sessnode/internal/redischeck"
+	"github.com/sessnode/sessnode/internal/redis/redischeck"
 )
 
 // CheckRedis prints what of a Redis server can move to sessnode. It returns nil only if everything can.

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
-	"github.com/sessnode/sessnode/internal/redischeck"
-	"github.com/sessnode/sessnode/internal/usertext"
+	"github.com/sessnode/sessnode/internal/redis/redischeck"
+	"github.com/sessnode/sessnode/internal/text/usertext"
 )
 
 // questionsMax bounds the groups of possible sessions in the text of a report. Its JSON has more.

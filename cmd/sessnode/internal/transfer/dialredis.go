@@ -7,7 +7,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
-	"github.com/sessnode/sessnode/internal/redistls"
+	"github.com/sessnode/sessnode/internal/redis/redistls"
 	"github.com/sessnode/sessnode/redis"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
-	"github.com/sessnode/sessnode/internal/durable"
+	"github.com/sessnode/sessnode/internal/host/durable"
 )
 
 // exportFile is the output of an export. It has a temporary name until it is complete, so that a failed export does not replace an

@@ -13,7 +13,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/remote"
-	"github.com/sessnode/sessnode/internal/directory"
+	"github.com/sessnode/sessnode/internal/session/directory"
 	"github.com/sessnode/sessnode/redis"
 	"github.com/sessnode/sessnode/replica"
 )

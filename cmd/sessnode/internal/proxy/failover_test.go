@@ -1,0 +1,66 @@
+package proxy_test
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/harness/testcluster"
+	"github.com/sessnode/sessnode/node"
+	"github.com/sessnode/sessnode/redis"
+)
+
+// Visitors send the commands of PHP sessions and of a counter while a node's machine goes silent. Virtual time makes the limit on their
+// waits independent of this machine's load.
+func TestSilentMachine(t *testing.T) {
+	const visitors, waitMax = 32, 600 * time.Millisecond
+	inWorld(t, func(t *testing.T, w *world) {
+		for i := 1; i <= 3; i++ {
+			w.start(i, node.Config{})
+		}
+		w.wantReady(true, 10*time.Second)
+		time.Sleep(5 * time.Second)
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		listener := testcluster.NewPipes()
+		w.runs.Go(func() { _ = redis.New(redis.Config{Store: w, Ready: w.Ready, Log: discard}).Serve(ctx, listener) })
+
+		var visits sync.WaitGroup
+		end := time.Now().Add(4 * time.Second)
+		for i := range visitors {
+			conn := listener.Dial()
+			visits.Go(func() {
+				defer conn.Close()
+				replies := bufio.NewReader(conn)
+				time.Sleep(time.Duration(i) * 7 * time.Millisecond)
+				for count := 1; time.Now().Before(end); count++ {
+					key, began := fmt.Sprintf("PHPREDIS_SESSION:%016d%016d", i, count), time.Now()
+					for _, step := range [][2]string{
+						{"PING", "+PONG"}, {"SET " + key + "_LOCK me NX PX 10000", "+OK"}, {"GET " + key, "$-1"}, {"SETEX " + key + " 60 ann", "+OK"},
+						{fmt.Sprint("INCR counter-", i), fmt.Sprint(":", count)}, {"DEL " + key, ":1"}, {"DEL " + key + "_LOCK", ":1"},
+					} {
+						fmt.Fprintf(conn, "%s\r\n", step[0])
+						if got, err := replies.ReadString('\n'); strings.TrimSpace(got) != step[1] {
+							t.Errorf("%s: got %q, %v, want %s", step[0], got, err, step[1])
+							return
+						}
+					}
+					if took := time.Since(began); took > waitMax {
+						t.Errorf("the commands on %s took %v, want at most %v", key, took, waitMax)
+					}
+					time.Sleep(200 * time.Millisecond)
+				}
+			})
+		}
+		time.Sleep(time.Second)
+		w.network.Isolate(host(1))
+		visits.Wait()
+		if w.Client().Stats().Retries == 0 {
+			t.Error("no request was repeated: this shows nothing")
+		}
+	})
+}

@@ -1,0 +1,198 @@
+package codec
+
+import (
+	"math"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/session/collection"
+	"github.com/sessnode/sessnode/replica"
+)
+
+const (
+	replyDetail  = 1 << 0
+	replyStamp   = 1 << 1
+	replySession = 1 << 2
+	replyClaim   = 1 << 3
+	replyIDs     = 1 << 4
+	// replyNoEffect, with a retryable status, means that this copy of the request had no effect. Without the bit, which older
+	// nodes never set, the outcome is unknown.
+	replyNoEffect   = 1 << 5
+	replyWhole      = 1 << 6
+	replyRetryAfter = 1 << 7
+
+	// The optional second flags, at the end.
+	replySlots    = 1 << 0
+	replySessions = 1 << 1
+	replyOmitted  = 1 << 2
+	replyPartial  = 1 << 3
+	replyEmptied  = 1 << 4
+	replyCounts   = 1 << 5
+	replyConsumed = 1 << 6
+	replyHeard    = 1 << 7
+
+	// The optional third flags follow the fields of the second.
+	replySlid         = 1 << 0
+	replyOmittedBytes = 1 << 1
+	replyHasSlack     = 1 << 2
+	replyDescribed    = 1 << 3
+	replyDevices      = 1 << 4
+	replyMajority     = 1 << 5
+	replySurvey       = 1 << 6
+)
+
+func replyFlags(m *replica.Reply) byte {
+	return bitIf(m.Result.Detail != "", replyDetail) |
+		bitIf(!m.Result.Stamp.IsZero(), replyStamp) |
+		bitIf(m.Result.Session != nil, replySession) |
+		bitIf(!isZeroClaim(&m.Claim), replyClaim) |
+		bitIf(len(m.Result.IDs) > 0, replyIDs) |
+		bitIf(m.Result.Status.Retryable() && !m.Result.Unsure, replyNoEffect) |
+		bitIf(m.Result.Whole != 0, replyWhole) |
+		bitIf(m.Result.RetryAfter != 0, replyRetryAfter)
+}
+
+func appendReply(b []byte, m *replica.Reply, now time.Duration) []byte {
+	flags := replyFlags(m)
+	b = appendUvarint(b, m.Token)
+	b = append(b, byte(m.Result.Status), flags)
+	b = appendCount(b, max(m.Result.Copies, 0))
+	if flags&replyDetail != 0 {
+		b = appendText(b, m.Result.Detail)
+	}
+	if flags&replyStamp != 0 {
+		b = appendStamp(b, m.Result.Stamp)
+	}
+	if flags&replySession != 0 {
+		b = appendPart(b, &replica.Part{Session: m.Result.Session}, now)
+	}
+	if flags&replyClaim != 0 {
+		var space [1 + backupsMax + replica.LineageMax]replica.Boot
+		boots := addBoots(space[:0], &m.Claim)
+		b = appendClaim(appendBoots(b, boots), &m.Claim, boots)
+	}
+	if flags&replyIDs != 0 {
+		b = appendTexts(b, m.Result.IDs)
+	}
+	if flags&replyWhole != 0 {
+		b = appendFixed64(b, m.Result.Whole)
+	}
+	if flags&replyRetryAfter != 0 {
+		b = appendDuration(b, m.Result.RetryAfter)
+	}
+	more := bitIf(len(m.Result.Slots) > 0, replySlots) | bitIf(len(m.Result.Sessions) > 0, replySessions) | bitIf(m.Result.Omitted > 0, replyOmitted) |
+		bitIf(m.Result.Partial, replyPartial) | bitIf(m.Result.Emptied, replyEmptied) | bitIf(len(m.Result.Counts) > 0, replyCounts) |
+		bitIf(m.Result.Consumed != nil, replyConsumed) | bitIf(m.Result.Heard != nil, replyHeard)
+	third := bitIf(m.Result.Slid, replySlid) | bitIf(m.Result.OmittedBytes > 0, replyOmittedBytes) |
+		bitIf(m.Result.HasSlack, replyHasSlack) | bitIf(m.Result.Described, replyDescribed) | bitIf(len(m.Result.Devices) > 0, replyDevices) |
+		bitIf(m.Result.Majority, replyMajority) | bitIf(m.Result.Survey != nil, replySurvey)
+	if more|third != 0 {
+		b = append(b, more)
+	}
+	if more&replySlots != 0 {
+		b = appendSlots(b, m.Result.Slots)
+	}
+	if more&replySessions != 0 {
+		b = appendListed(b, m.Result.Sessions, now)
+	}
+	if more&replyOmitted != 0 {
+		b = appendCount(b, m.Result.Omitted)
+	}
+	if more&replyCounts != 0 {
+		b = appendCounts(b, m.Result.Counts)
+	}
+	if more&replyConsumed != 0 {
+		b = appendConsumed(b, m.Result.Consumed, now)
+	}
+	if more&replyHeard != 0 {
+		b = appendHeard(b, m.Result.Heard)
+	}
+	if third != 0 {
+		b = append(b, third)
+	}
+	if third&replyOmittedBytes != 0 {
+		b = appendCount(b, m.Result.OmittedBytes)
+	}
+	if third&replyDevices != 0 {
+		b = appendDevices(b, m.Result.Devices)
+	}
+	if third&replySurvey != 0 {
+		b = appendCount(b, m.Result.Survey.Fields)
+		b = appendCount(b, m.Result.Survey.PageEnd)
+	}
+	return b
+}
+
+func readReply(r *reader, m *replica.Reply) {
+	*m = replica.Reply{Token: r.uvarint("token")}
+	m.Result.Status = replica.Status(r.byte("status"))
+	flags := r.byte("flags")
+	m.Result.Unsure = m.Result.Status.Retryable() && flags&replyNoEffect == 0
+	m.Result.Copies = readSmallNumber(r, "copies")
+	if flags&replyDetail != 0 {
+		m.Result.Detail = r.text("detail")
+	}
+	if flags&replyStamp != 0 {
+		m.Result.Stamp = r.stamp("stamp")
+	}
+	if flags&replySession != 0 {
+		m.Result.Session = readPart(r).Session
+	}
+	if flags&replyClaim != 0 {
+		boots := readBoots(r)
+		m.Claim = readClaim(r, boots)
+	}
+	if flags&replyIDs != 0 {
+		m.Result.IDs = readTexts(r, "ids", replica.ListMax)
+	}
+	if flags&replyWhole != 0 {
+		m.Result.Whole = r.fixed64("whole")
+	}
+	if flags&replyRetryAfter != 0 {
+		m.Result.RetryAfter = r.duration("retry after")
+	}
+	if r.more() {
+		more := r.byte("more flags")
+		m.Result.Partial, m.Result.Emptied = more&replyPartial != 0, more&replyEmptied != 0
+		if more&replySlots != 0 {
+			m.Result.Slots = readSlots(r)
+		}
+		if more&replySessions != 0 {
+			m.Result.Sessions = readListed(r)
+		}
+		if more&replyOmitted != 0 {
+			m.Result.Omitted = readSmallNumber(r, "omitted")
+		}
+		if more&replyCounts != 0 {
+			m.Result.Counts = readCounts(r)
+		}
+		if more&replyConsumed != 0 {
+			m.Result.Consumed = readConsumed(r)
+		}
+		if more&replyHeard != 0 {
+			m.Result.Heard = readHeard(r)
+		}
+	}
+	if r.more() {
+		third := r.byte("third flags")
+		m.Result.Slid, m.Result.HasSlack = third&replySlid != 0, third&replyHasSlack != 0
+		m.Result.Majority = third&replyMajority != 0
+		if third&replyOmittedBytes != 0 {
+			m.Result.OmittedBytes = readSmallNumber(r, "omitted bytes")
+		}
+		if m.Result.Described = third&replyDescribed != 0; third&replyDevices != 0 {
+			m.Result.Devices = readDevices(r)
+		}
+		if third&replySurvey != 0 {
+			m.Result.Survey = &collection.Survey{Fields: readSmallNumber(r, "fields"), PageEnd: readSmallNumber(r, "page end")}
+		}
+	}
+}
+
+func readSmallNumber(r *reader, field string) int {
+	n := r.uvarint(field)
+	if n > math.MaxInt32 {
+		r.fail(field, "beyond 31 bits")
+		return 0
+	}
+	return int(n)
+}

@@ -1,0 +1,173 @@
+package codec
+
+import (
+	"time"
+
+	"github.com/sessnode/sessnode/internal/session/collection"
+	"github.com/sessnode/sessnode/replica"
+)
+
+const (
+	requestLoad   = 1 << 0
+	requestCommit = 1 << 1
+	requestLock   = 1 << 2
+	requestList   = 1 << 3
+
+	requestKinds = requestLoad | requestCommit | requestLock | requestList
+)
+
+func appendRequest(b []byte, m *replica.Request, now time.Duration) []byte {
+	b = appendUvarint(b, m.Token)
+	switch {
+	case m.Load != nil:
+		return appendLoad(append(b, m.Hops, requestLoad), m.Load)
+	case m.Commit != nil:
+		return appendCommit(append(b, m.Hops, requestCommit), m.Commit, now)
+	case m.Lock != nil:
+		return appendLock(append(b, m.Hops, requestLock), m.Lock)
+	case m.List != nil:
+		return appendList(append(b, m.Hops, requestList), m.List)
+	}
+	return append(b, m.Hops, 0) // the receiver refuses it
+}
+
+// These types hold a request and its operation in one allocation, because both have the same lifetime.
+type (
+	loadRequest struct {
+		replica.Request
+		load replica.Load
+	}
+	commitRequest struct {
+		replica.Request
+		commit replica.Commit
+	}
+	lockRequest struct {
+		replica.Request
+		lock replica.Lock
+	}
+)
+
+func readRequest(r *reader) *replica.Request {
+	token, hops := r.uvarint("token"), r.byte("hops")
+	switch flags := r.byte("flags"); flags & requestKinds {
+	case requestLoad:
+		m := &loadRequest{}
+		readLoad(r, &m.load)
+		m.Token, m.Hops, m.Load = token, hops, &m.load
+		return &m.Request
+	case requestCommit:
+		m := &commitRequest{}
+		readCommit(r, &m.commit)
+		m.Token, m.Hops, m.Commit = token, hops, &m.commit
+		return &m.Request
+	case requestLock:
+		m := &lockRequest{}
+		readLock(r, &m.lock)
+		m.Token, m.Hops, m.Lock = token, hops, &m.lock
+		return &m.Request
+	case requestList:
+		return &replica.Request{Token: token, Hops: hops, List: readList(r)}
+	}
+	r.fail("flags", "not one of load, commit, lock and list")
+	return nil
+}
+
+const (
+	loadPeek  = 1 << 0
+	loadKnown = 1 << 1 // the known stamp follows
+	// loadDigest means that the known stamp and its digest follow. It excludes loadKnown, so that a node that does not check
+	// digests sends the session.
+	loadDigest     = 1 << 2
+	loadNotAfter   = 1 << 3
+	loadSince      = 1 << 4 // the since stamp follows
+	loadSinceKnown = 1 << 5 // the since stamp equals the known stamp
+	loadDeleted    = 1 << 6
+	loadOnly       = 1 << 7 // the selected names follow
+
+	// The optional second flags come at the end.
+	loadSlide     = 1 << 0
+	loadNamesOnly = 1 << 1
+	loadUse       = 1 << 2
+	loadSlideOnly = 1 << 3
+	loadQuery     = 1 << 4
+
+	// The flags of a query.
+	queryEnds = 1 << 0
+)
+
+func appendLoad(b []byte, l *replica.Load) []byte {
+	b, mark := beginRecord(b)
+	digest := l.KnownDigest != 0
+	known := !digest && !l.Known.IsZero()
+	since, same := !l.Since.IsZero(), (known || digest) && l.Since == l.Known
+	b = append(b, bitIf(l.Peek, loadPeek)|bitIf(known, loadKnown)|bitIf(digest, loadDigest)|bitIf(l.NotAfter != 0, loadNotAfter)|
+		bitIf(since && !same, loadSince)|bitIf(since && same, loadSinceKnown)|bitIf(l.Deleted, loadDeleted)|bitIf(l.Only != nil, loadOnly))
+	b = appendKey(b, l.Key)
+	if known || digest {
+		b = appendStamp(b, l.Known)
+	}
+	if digest {
+		b = appendFixed64(b, l.KnownDigest)
+	}
+	if l.NotAfter != 0 {
+		b = appendInt64(b, l.NotAfter)
+	}
+	if since && !same {
+		b = appendStamp(b, l.Since)
+	}
+	if l.Only != nil {
+		b = appendTexts(b, l.Only.Names)
+	}
+	more := bitIf(l.SlideMillis != 0, loadSlide) | bitIf(l.NamesOnly, loadNamesOnly) | bitIf(l.Use, loadUse) |
+		bitIf(l.SlideOnly, loadSlideOnly) | bitIf(l.Query != nil, loadQuery)
+	if more != 0 {
+		b = append(b, more)
+	}
+	if l.SlideMillis != 0 {
+		b = appendUint32(b, l.SlideMillis)
+	}
+	if q := l.Query; q != nil {
+		b = append(b, bitIf(q.Ends, queryEnds), q.Page.Start)
+		b = appendUint32(b, q.Page.FieldsMax)
+	}
+	return endRecord(b, mark)
+}
+
+func readLoad(r *reader, l *replica.Load) {
+	after := r.enter("load")
+	flags := r.byte("load flags")
+	l.Peek, l.Deleted = flags&loadPeek != 0, flags&loadDeleted != 0
+	l.Key = cloneKey(r.viewKey())
+	if flags&(loadKnown|loadDigest) != 0 {
+		l.Known = r.stamp("known")
+	}
+	if flags&loadDigest != 0 {
+		l.KnownDigest = r.fixed64("known digest")
+	}
+	if flags&loadNotAfter != 0 {
+		l.NotAfter = r.int64("not after")
+	}
+	switch {
+	case flags&loadSince != 0:
+		l.Since = r.stamp("since")
+	case flags&loadSinceKnown != 0:
+		l.Since = l.Known
+	}
+	if flags&loadOnly != 0 {
+		l.Only = &replica.Selection{Names: readTexts(r, "only", replica.SelectionMax)}
+	}
+	if r.more() {
+		more := r.byte("load flags")
+		l.Use = more&loadUse != 0
+		l.SlideOnly = more&loadSlideOnly != 0
+		l.NamesOnly = more&loadNamesOnly != 0
+		if more&loadSlide != 0 {
+			l.SlideMillis = r.uint32("slide")
+		}
+		if more&loadQuery != 0 {
+			l.Query = &collection.Query{Ends: r.byte("query flags")&queryEnds != 0}
+			l.Query.Page = collection.Page{Start: r.byte("page start"), FieldsMax: r.uint32("page size")}
+		}
+	}
+	r.leave(after)
+}

@@ -1,0 +1,224 @@
+package archivemodel
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/harness/testcluster"
+	"github.com/sessnode/sessnode/node"
+	"github.com/sessnode/sessnode/store"
+	"github.com/sessnode/sessnode/store/archive"
+	"github.com/sessnode/sessnode/store/storetest"
+	"github.com/sessnode/sessnode/wire"
+)
+
+// World is one cluster on a network of its own, and what its clients were told. It must be made and used in a synctest bubble.
+type World struct {
+	// Settings of the nodes that start next.
+	Key     wire.Key
+	Accept  []wire.Key
+	Cluster string // archive.Config.Cluster
+	Slots   int
+	Backups int
+
+	Running []*Machine
+
+	t        *testing.T
+	archive  *Shared
+	net      *testcluster.Network
+	hosts    int
+	sessions []*session
+}
+
+// Machine is a node's name and disk, from run to run.
+type Machine struct {
+	Name string
+	Disk *storetest.Memory
+
+	addr       string
+	stop, kill context.CancelFunc
+	ended      chan struct{}
+
+	mu   sync.Mutex // guards the fields below
+	node *node.Node // nil while it restores
+	err  error      // why it has ended
+}
+
+// NewMachine returns a machine with an empty disk.
+func NewMachine(name string) *Machine { return &Machine{Name: name, Disk: storetest.NewMemory()} }
+
+// NewWorld returns a world without nodes. The end of the test kills those that are running.
+func NewWorld(t *testing.T, a *Shared, key wire.Key) *World {
+	w := &World{t: t, archive: a, Key: key, Slots: 16, Backups: 1, net: testcluster.NewNetwork(t)}
+	t.Cleanup(func() { w.Kill(w.Running...) })
+	return w
+}
+
+// Start starts machines, one after each pause. They join the running ones, or found a cluster together.
+func (w *World) Start(pause time.Duration, machines ...*Machine) {
+	for _, m := range machines {
+		w.hosts++
+		m.addr = fmt.Sprintf("10.0.%d.%d:7946", w.hosts/250, 1+w.hosts%250)
+	}
+	var join []string
+	for _, m := range slices.Concat(w.Running, machines) {
+		join = append(join, m.addr)
+	}
+	for _, m := range machines {
+		m.start(w.archive, archive.Config{Cluster: w.Cluster, Expect: len(join)/2 + 1, Wait: aloneAfter}, node.Config{
+			Name: m.Name, Key: w.Key, Accept: w.Accept, Slots: w.Slots, Backups: w.Backups, Join: join, AloneAfter: aloneAfter, Lease: lease,
+			PacketConn: w.net.Socket(m.addr), Resolve: testcluster.Resolve, Clock: node.SteadyClock(), Log: testcluster.Logger(w.t).With("machine", m.Name),
+		})
+		w.Running = append(w.Running, m)
+		time.Sleep(pause)
+	}
+}
+
+// Virtual time costs real time too, most of it for heartbeats. So waits are shorter than by default, and heartbeats rarer.
+const (
+	aloneAfter = 40 * time.Second
+	lease      = time.Second
+)
+
+func (m *Machine) start(a *Shared, archived archive.Config, cfg node.Config) {
+	process, kill := context.WithCancel(context.Background())
+	running, stop := context.WithCancel(context.Background())
+	m.stop, m.ended, m.node, m.err = stop, make(chan struct{}), nil, nil
+	m.kill = func() {
+		_ = cfg.PacketConn.Close() // first, so that no last word gets out
+		kill()
+	}
+	archived.Store = store.Config{Key: cfg.Key, Accept: cfg.Accept, Node: cfg.Name, Slots: cfg.Slots, Log: cfg.Log}
+	disk := m.Disk
+	go func() { // Kill and Stop join it
+		defer close(m.ended)
+		defer m.kill()
+		defer stop()
+		log, err := archive.Open(process, disk, a.connect(process), archived)
+		if err == nil {
+			cfg.Store = log
+			err = m.run(process, running, cfg)
+			last, cancel := context.WithTimeout(process, 10*time.Second)
+			defer cancel()
+			err = errors.Join(err, log.Finish(last))
+		}
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.err = err
+	}()
+}
+
+func (m *Machine) run(process, running context.Context, cfg node.Config) error {
+	n, err := node.New(cfg)
+	if err != nil {
+		return err
+	}
+	defer context.AfterFunc(process, func() { _ = n.Close() })()
+	m.mu.Lock()
+	m.node = n
+	m.mu.Unlock()
+	return n.Run(running)
+}
+
+// Node returns the machine's node; nil while it restores. err is why it has ended.
+func (m *Machine) Node() (n *node.Node, err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.node, m.err
+}
+
+// Kill cuts the power of machines, all at once.
+func (w *World) Kill(machines ...*Machine) {
+	for _, m := range machines {
+		m.Disk = m.Disk.PowerCut()
+		m.kill()
+	}
+	_ = w.await(machines) // killed nodes end with errors
+}
+
+// Stop stops machines gracefully, all at once, and returns their errors.
+func (w *World) Stop(machines ...*Machine) error {
+	for _, m := range machines {
+		m.stop()
+	}
+	return w.await(machines)
+}
+
+func (w *World) await(machines []*Machine) (all error) {
+	for _, m := range slices.Clone(machines) {
+		<-m.ended
+		_, err := m.Node()
+		all = errors.Join(all, err)
+		w.Running = slices.DeleteFunc(slices.Clone(w.Running), func(other *Machine) bool { return other == m })
+	}
+	return all
+}
+
+// Ready waits until some node is ready, and returns it. It returns the error of a node that ends first.
+func (w *World) Ready() (ready *node.Node, failure error) {
+	w.Await("a node is ready", func() bool {
+		for _, m := range w.Running {
+			n, err := m.Node()
+			if failure = err; err != nil {
+				return true
+			}
+			if n != nil && n.Status().Ready {
+				ready = n
+			}
+		}
+		return ready != nil
+	})
+	return ready, failure
+}
+
+// Settle waits until all nodes are ready and all slots have their copies.
+func (w *World) Settle() {
+	w.t.Helper()
+	w.AwaitStatus("all copies are made", func(s node.Status) bool {
+		return s.Ready && len(s.Members) == len(w.Running) && s.Slots.Short+s.Slots.Dead+s.Slots.Unclaimed+s.Held.Holder+s.Store.Unread == 0
+	})
+}
+
+// Archived waits until the archive has all that has changed.
+func (w *World) Archived() {
+	w.t.Helper()
+	time.Sleep(2 * time.Second) // the disks have it after one
+	w.AwaitStatus("the archive has everything", func(s node.Status) bool { return s.Store.Archive.LagSeconds == 0 })
+}
+
+// AwaitStatus waits until something holds for the status of every node.
+func (w *World) AwaitStatus(what string, holds func(node.Status) bool) {
+	w.t.Helper()
+	w.Await(what, func() bool {
+		return !slices.ContainsFunc(w.Running, func(m *Machine) bool {
+			n, err := m.Node()
+			if err != nil {
+				w.t.Fatalf("waiting until %s: %s has ended: %v", what, m.Name, err)
+			}
+			return n == nil || !holds(n.Status())
+		})
+	})
+}
+
+// Await fails the test if something does not come true within five minutes.
+func (w *World) Await(what string, isTrue func() bool) {
+	w.t.Helper()
+	for deadline := time.Now().Add(5 * time.Minute); !isTrue(); time.Sleep(50 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			w.t.Fatalf("waiting in vain until %s; the archive has %+v", what, w.Logs())
+		}
+	}
+}
+
+// Logs returns what the archive has; nothing during an outage.
+func (w *World) Logs() []archive.Summary {
+	p := w.archive.Open()
+	defer p.Close()
+	logs, _ := archive.List(w.t.Context(), p)
+	return logs
+}

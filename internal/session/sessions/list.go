@@ -1,0 +1,113 @@
+package sessions
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// Listing has the ids of live sessions, and of the copies that renewals have left under former ids. It includes every session that kept
+// its id throughout the listing, but it is no snapshot.
+type Listing struct {
+	IDs []string
+	Reach
+}
+
+// Reach says what some answers may lack.
+type Reach struct {
+	Partial bool // Partial means that a member is unreachable, and may hold other sessions.
+	// Minority, with Partial, means that an answer was not that of a majority with all its slots; see [replica.Result.Majority].
+	Minority bool
+}
+
+func reachOf(res *replica.Result) Reach { return Reach{res.Partial, res.Partial && !res.Majority} }
+
+func (r Reach) join(other Reach) Reach {
+	return Reach{r.Partial || other.Partial, r.Minority || other.Minority}
+}
+
+// OfApp lists an application's sessions in the order of their ids. If principal is not empty, it lists only those with that principal.
+func OfApp(ctx context.Context, store Store, app, principal string) (Listing, error) {
+	var all Page
+	p, err := NewPager(ctx, store, replica.List{App: app, Principal: principal})
+	if err == nil {
+		all, err = p.collect(ctx, math.MaxInt)
+	}
+	if err != nil {
+		return Listing{}, fmt.Errorf("list sessions: %w", err)
+	}
+	slices.Sort(all.IDs)
+	return Listing{slices.DeleteFunc(all.IDs, model.IsUserID), p.reach}, nil // Nodes of earlier releases list the records of users.
+}
+
+// OfUser lists the sessions of a user, whose name may be stored in any of its forms.
+func OfUser(ctx context.Context, store Store, app, user string) (Listing, error) {
+	if user == "" {
+		return Listing{}, fmt.Errorf("%w: the user's name is empty", replica.ErrBadRequest)
+	}
+	return ofEach(PrincipalsOf(user), func(principal string) (Listing, error) { return OfApp(ctx, store, app, principal) })
+}
+
+// OfPlaces lists the sessions that were made in some places.
+func OfPlaces(ctx context.Context, store Store, app string, places []replica.Place) (Listing, error) {
+	return ofEach(places, func(place replica.Place) (Listing, error) {
+		found, err := withPrefix(ctx, store, app, string(place), math.MaxInt)
+		found.IDs = slices.DeleteFunc(found.IDs, func(id string) bool { return !place.Has(id) })
+		return found, err
+	})
+}
+
+func ofEach[T any](parts []T, list func(T) (Listing, error)) (all Listing, err error) {
+	for _, part := range parts {
+		found, err := list(part)
+		if err != nil {
+			return Listing{}, err
+		}
+		all = Listing{append(all.IDs, found.IDs...), all.join(found.Reach)}
+	}
+	return all, nil
+}
+
+// PrincipalsOf returns the forms in which a user's name may be stored. The Java libraries store the hash of a name that is too long, or
+// that looks like a hash.
+func PrincipalsOf(user string) (forms []string) {
+	const hashed = "sha256:"
+	if len(user) <= replica.PrincipalLenMax {
+		forms = append(forms, user)
+	}
+	if len(forms) == 0 || strings.HasPrefix(user, hashed) {
+		sum := sha256.Sum256([]byte(user))
+		forms = append(forms, hashed+hex.EncodeToString(sum[:]))
+	}
+	return forms
+}
+
+// withPrefix lists up to most ids with a prefix. The prefix begins with a placement tag and a dot, so they are all in one slot.
+func withPrefix(ctx context.Context, store Store, app, prefix string, most int) (found Listing, err error) {
+	l, slots, err := listerOf(ctx, store)
+	tag, _, _ := strings.Cut(prefix, ".")
+	for after := prefix; err == nil; {
+		var res replica.Result
+		if res, err = answer(l.List(ctx, &replica.List{Slot: replica.SlotOf(tag, slots), App: app, Prefix: prefix, After: after})); err != nil {
+			break
+		}
+		found.Reach = found.join(reachOf(&res))
+		for _, after = range res.IDs {
+			if len(found.IDs) == most || !strings.HasPrefix(after, prefix) { // Nodes of the first release ignore the prefix.
+				return found, nil
+			}
+			found.IDs = append(found.IDs, after)
+		}
+		if len(res.IDs) < replica.ListMax {
+			return found, nil
+		}
+	}
+	return Listing{}, fmt.Errorf("list sessions: %w", err)
+}

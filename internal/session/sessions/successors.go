@@ -1,0 +1,72 @@
+package sessions
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// A login in the Go client replaces a session's id. Until a browser uses the new id, the former one still leads to this successor, so a
+// logout under the former id must find it. client/session_renew_copy.go describes the links between them.
+
+// siblingsMax is how many sessions with the tag of a former id are searched for its successors.
+const siblingsMax = 32
+
+// Successors returns the live successors of an id that no request has carried yet.
+func Successors(ctx context.Context, store Store, key replica.Key) ([]*replica.Session, error) {
+	if model.HasFormerPrefix(key.ID) { // No login has replaced the id of a copy.
+		return nil, nil
+	}
+	siblings, err := withPrefix(ctx, store, key.App, replica.Tag(key.ID)+".", siblingsMax)
+	if err != nil {
+		return nil, err
+	}
+	kept, err := Peek(ctx, store, replica.Key{App: key.App, ID: model.FormerID(key.ID)})
+	if err != nil {
+		return nil, err
+	}
+	if kept != nil {
+		siblings.IDs = append(siblings.IDs, SuccessorsIn(kept)...)
+		slices.Sort(siblings.IDs)
+	}
+	return linkedTo(ctx, store, key, slices.Compact(siblings.IDs))
+}
+
+// SuccessorsByTag is like [Successors], but searches only the sessions that share the id's tag. isCut means that there may be others,
+// because too many sessions have that tag.
+func SuccessorsByTag(ctx context.Context, store Store, key replica.Key) (found []*replica.Session, isCut bool, err error) {
+	siblings, err := withPrefix(ctx, store, key.App, replica.Tag(key.ID)+".", siblingsMax+1)
+	if err == nil {
+		found, err = linkedTo(ctx, store, key, siblings.IDs)
+	}
+	return found, len(siblings.IDs) > siblingsMax, err
+}
+
+// SuccessorsIn returns the ids that the copy under a former id names as its successors.
+func SuccessorsIn(kept *replica.Session) (ids []string) {
+	for _, a := range kept.Attrs {
+		if id, ok := strings.CutPrefix(a.Name, model.AttrSuccessor); ok && !a.Deleted {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// linkedTo loads those of some sessions that still link to the copy under a former id.
+func linkedTo(ctx context.Context, store Store, former replica.Key, ids []string) (found []*replica.Session, err error) {
+	for _, id := range ids {
+		res, err := answer(store.Load(ctx, &replica.Load{Key: replica.Key{App: former.App, ID: id}, Peek: true}))
+		if replica.Gone(err) {
+			continue
+		} else if err != nil {
+			return nil, err
+		}
+		if link, _ := res.Session.Get(model.AttrFormer); string(link) == model.FormerID(former.ID) {
+			found = append(found, res.Session)
+		}
+	}
+	return found, nil
+}

@@ -1,0 +1,112 @@
+package sessions
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// User is one user of an application. Its methods are the operations that all libraries offer.
+type User struct {
+	Store Store
+	App   string
+	Name  string // Name is the principal as sessions store it; see [PrincipalsOf].
+	// End may be nil. Otherwise it ends a session in place of [End], as is necessary for the keys of the Redis API.
+	End   Ender
+	Queue *Queue
+}
+
+// Device is one login of a user.
+type Device struct {
+	replica.Device
+	// IDs are credentials, and must not be shown. There is more than one only while a session moves to another id, or if a browser has
+	// repeated its login without receiving the first answer.
+	IDs []string
+}
+
+// DevicesMax is the highest limit of sessions for a user, and the longest list of devices.
+const DevicesMax = 100_000
+
+// ErrOldMembers is the refusal of limits, devices and blocked logins by a cluster that cannot enforce them yet.
+var ErrOldMembers = fmt.Errorf("%w: a member runs an older release: upgrade all nodes before you use limits, devices or blocks",
+	errors.ErrUnsupported)
+
+// Validate refuses a name that no session can have.
+func (u User) Validate() error {
+	switch {
+	case u.Name == "":
+		return fmt.Errorf("%w: the user's name is empty", replica.ErrBadRequest)
+	case len(u.Name) > replica.PrincipalLenMax:
+		return fmt.Errorf("%w: the user's name has %d bytes, and the limit is %d", replica.ErrTooLarge, len(u.Name), replica.PrincipalLenMax)
+	}
+	return nil
+}
+
+// CheckMembers fails with [ErrOldMembers] unless all members know limits, devices and blocks.
+func (u User) CheckMembers(ctx context.Context) error {
+	l, slots, err := listerOf(ctx, u.Store)
+	if err != nil {
+		return err
+	}
+	res, err := answer(l.List(ctx, &replica.List{Slot: replica.SlotOf(u.record().ID, slots), App: u.App, Principal: u.Name, Describe: true}))
+	if err == nil && !res.Described {
+		return ErrOldMembers
+	}
+	return err
+}
+
+// Devices returns the user's devices, beginning with the one that was used last. It extends no session. partial is as in [Listing].
+//
+// A single listing could show both a new session and the one that made room for it. The result is what two listings have in common, so all
+// of it was alive at one moment.
+func (u User) Devices(ctx context.Context) (devices []Device, partial bool, err error) {
+	if err := u.Validate(); err != nil {
+		return nil, false, err
+	}
+	first, reach, err := u.listDevices(ctx)
+	if err != nil || len(first) < 2 {
+		return first, reach.Partial, err
+	}
+	seen := make(map[string]bool, len(first))
+	for _, d := range first {
+		seen[d.Handle] = true
+	}
+	devices, reachAgain, err := u.listDevices(ctx)
+	return slices.DeleteFunc(devices, func(d Device) bool { return !seen[d.Handle] }), reach.Partial || reachAgain.Partial, err
+}
+
+// listDevices lists the devices once. Each slot answers atomically, so a session that renews its id meanwhile appears exactly once.
+func (u User) listDevices(ctx context.Context) (devices []Device, reach Reach, err error) {
+	p, err := NewPager(ctx, u.Store, replica.List{App: u.App, Principal: u.Name, Describe: true})
+	if err != nil {
+		return nil, reach, err
+	}
+	found, err := p.collect(ctx, 2*DevicesMax) // Each may have a copy under its former id.
+	if err != nil {
+		return nil, reach, err
+	}
+	byHandle := make(map[string]int, len(found.IDs))
+	for i, d := range found.Devices {
+		switch at, known := byHandle[d.Handle]; {
+		case model.HasFormerPrefix(found.IDs[i]):
+		case known:
+			devices[at].IDs, devices[at].UsedMillis = append(devices[at].IDs, found.IDs[i]), max(devices[at].UsedMillis, d.UsedMillis)
+		default:
+			byHandle[d.Handle], devices = len(devices), append(devices, Device{d, found.IDs[i : i+1 : i+1]})
+		}
+	}
+	if len(devices) > DevicesMax || len(found.IDs) > 2*DevicesMax {
+		return nil, reach, fmt.Errorf("%w: the user has more than %d sessions: log the user out", replica.ErrTooLarge, DevicesMax)
+	}
+	slices.SortFunc(devices, func(a, b Device) int {
+		return cmp.Or(cmp.Compare(b.UsedMillis, a.UsedMillis), cmp.Compare(b.CreatedMillis, a.CreatedMillis), cmp.Compare(a.Handle, b.Handle))
+	})
+	return devices, p.reach, nil
+}
+
+func (u User) key(id string) replica.Key { return replica.Key{App: u.App, ID: id} }

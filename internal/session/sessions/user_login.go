@@ -1,0 +1,238 @@
+package sessions
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// Every commit that gives a user a session stands between [User.Admit] and [User.Confirm].
+//
+// An ordinary login only reads the user's record, before and after its commit. A logout writes the record before it lists, so either the
+// logout sees the session or the login sees the logout. A login with a limit holds the record from its count until after its commit, and it
+// ends other sessions before it adds its own. So does a session that continues another under a new id, which a listing could miss.
+
+// Limit bounds the number of a user's sessions. The zero value is no limit.
+type Limit struct {
+	Sessions int
+	Refuse   bool // Refuse makes a login fail at the limit. Otherwise it ends the least recently used session.
+}
+
+// Validate refuses a limit that is out of range.
+func (l Limit) Validate() error {
+	if l.Sessions < 0 || l.Sessions > DevicesMax || l.Refuse && l.Sessions == 0 {
+		return fmt.Errorf("%w: the limit is %d sessions for a user, and must be from 1 to %d", replica.ErrBadRequest, l.Sessions, DevicesMax)
+	}
+	return nil
+}
+
+// The refusals of a login.
+var (
+	ErrLimit   = errors.New("the user has reached the limit of sessions")
+	ErrBlocked = errors.New("the user was logged out, and may not log in again yet")
+)
+
+// Login describes a commit that gives a user a session.
+type Login struct {
+	ID    string // ID is the session's id before the commit. The session need not exist yet.
+	NewID string // NewID is its id afterwards, if the commit renews it.
+	// From has the ids of other sessions that this one continues. If one of them was destroyed, the login fails with replica.ErrDestroyed.
+	// If one is the user's, both count as one device.
+	From  []string
+	Limit Limit
+	// Returning means that the session has been admitted for this user before, so that it is not refused now.
+	Returning bool
+	// Stored means that the application has saved its login in the session already, so that a refusal must end the session.
+	Stored bool
+	// Fresh means that the commit creates the session, and that no browser can reach it unless the login succeeds.
+	Fresh bool
+}
+
+// Ticket is an admission. It survives being encoded in JSON.
+type Ticket struct {
+	// Identity, if it is not empty, is the value that the commit must give to model.AttrDevice.
+	Identity string
+	Held     record // Held is zero unless the login holds the record.
+}
+
+// LogIn runs commit between [User.Admit] and [User.Confirm]. It passes on [Ticket.Identity].
+func (u User) LogIn(ctx context.Context, l Login, commit func(identity string) error) error {
+	t, err := u.Admit(ctx, l)
+	if err != nil {
+		return err
+	}
+	if h := (&hold{record: t.Held, user: u}); h.holder == "" {
+		err = commit(t.Identity)
+	} else {
+		err = h.during(ctx, func() error { return commit(t.Identity) })
+		t.Held = h.record
+	}
+	if l.Fresh && l.Limit.Sessions > 0 && (errors.Is(err, replica.ErrOutcomeUnknown) || errors.Is(err, replica.ErrNotEnoughCopies)) {
+		_ = u.withdraw(ctx, l.ID, err) // If this fails too, the session may count towards the limit until it expires.
+	}
+	if err != nil {
+		u.Cancel(ctx, t)
+		return err
+	}
+	if err = u.Confirm(ctx, l, t); err != nil && !isRefusal(err) && !l.Returning {
+		return errors.Join(err, u.withdraw(ctx, cmp.Or(l.NewID, l.ID), err))
+	}
+	return err
+}
+
+// Admit decides whether a login may commit, and makes room for it. It fails with [ErrLimit], [ErrBlocked], [ErrOldMembers] or an error of
+// the store. After a success the caller commits at once, and then calls [User.Confirm] or [User.Cancel]. ctx must have a deadline.
+func (u User) Admit(ctx context.Context, l Login) (t Ticket, err error) {
+	if err := cmp.Or(u.Validate(), l.Limit.Validate()); err != nil {
+		return t, err
+	}
+	w := &waiter{purpose: forLogin}
+	if l.Limit.Sessions == 0 && len(l.From) == 0 {
+		if isOpen, err := u.awaitLogout(ctx, w); isOpen || err != nil {
+			return t, err
+		}
+	}
+	h, err := u.takeInLine(ctx, w)
+	if err != nil {
+		return t, err
+	}
+	blocked := h.Blocked
+	err = h.during(ctx, func() (err error) {
+		if t.Identity, err = u.decide(ctx, l, blocked); l.Stored && isRefusal(err) {
+			return errors.Join(err, u.withdraw(ctx, l.ID, err))
+		}
+		return err
+	})
+	if t.Held = h.record; err != nil {
+		u.Cancel(ctx, t)
+		return Ticket{}, err
+	}
+	return t, nil
+}
+
+func (u User) takeInLine(ctx context.Context, w *waiter) (*hold, error) {
+	leave, err := u.Queue.enter(ctx, u.record())
+	defer leave()
+	if err != nil {
+		return nil, err
+	}
+	return u.take(ctx, w, 0)
+}
+
+// Confirm completes a login whose commit has succeeded. If another operation may have come between, it decides again. A refusal ends the
+// session. After any other error the caller must call again or end the session, because only the caller knows whether another call succeeded.
+func (u User) Confirm(ctx context.Context, l Login, t Ticket) error {
+	isKept := func(t Ticket) bool { return (&hold{record: t.Held, user: u}).release(ctx) == nil }
+	if !t.Held.Stamp.IsZero() && isKept(t) && !u.mayBeRevoked(ctx, l.From) {
+		return nil
+	}
+	l.ID, l.Stored = cmp.Or(l.NewID, l.ID), true
+	for range passesMax {
+		if again, failure := u.Admit(ctx, l); failure != nil || again.Held.Stamp.IsZero() || isKept(again) {
+			return failure
+		}
+	}
+	return ErrUnsettled
+}
+
+// mayBeRevoked reports whether a logout may have ended one of some sessions. That can happen during a hold, because a logout goes ahead
+// if it does not get the record in time.
+func (u User) mayBeRevoked(ctx context.Context, ids []string) bool {
+	return slices.ContainsFunc(ids, func(id string) bool {
+		res, err := answer(u.Store.Load(ctx, &replica.Load{Key: u.key(id), Peek: true, Deleted: true}))
+		return err != nil && !replica.Gone(err) || res.Session != nil && model.IsImposed(res.Session.Reason)
+	})
+}
+
+// Cancel gives up an admission whose commit has failed.
+func (u User) Cancel(ctx context.Context, t Ticket) {
+	if !t.Held.Stamp.IsZero() {
+		_ = (&hold{record: t.Held, user: u}).release(ctx) // After a failure, the next waiter takes the record over.
+	}
+}
+
+func isRefusal(err error) bool {
+	return errors.Is(err, ErrLimit) || errors.Is(err, ErrBlocked) || errors.Is(err, replica.ErrDestroyed)
+}
+
+// withdraw ends the session of a login that has failed.
+func (u User) withdraw(ctx context.Context, id string, cause error) error {
+	reason := replica.ReasonRevoked
+	if errors.Is(cause, ErrLimit) {
+		reason = replica.ReasonLimit
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	defer cancel()
+	_, err := u.logout(reason, nil).end(ctx, id)
+	return err
+}
+
+// decide is the part of Admit that runs while the record is held.
+func (u User) decide(ctx context.Context, l Login, blocked bool) (identity string, err error) {
+	for _, id := range l.From {
+		s, err := u.peekUnlessDestroyed(ctx, id)
+		if err != nil {
+			return "", err
+		}
+		if name, _ := s.Get(model.AttrPrincipal); string(name) == u.Name {
+			identity, l.Returning = model.IdentityOf(s), true
+		}
+	}
+	switch {
+	case blocked && !l.Returning:
+		return "", ErrBlocked
+	case l.Limit.Sessions == 0:
+		return identity, nil
+	}
+	for range passesMax {
+		if hasRoom, err := u.makeRoom(ctx, l); hasRoom || err != nil {
+			return identity, err
+		}
+	}
+	return "", ErrUnsettled
+}
+
+// makeRoom ends the sessions that exceed a login's limit. hasRoom is false if one of them may have got a new id first.
+func (u User) makeRoom(ctx context.Context, l Login) (hasRoom bool, err error) {
+	others, _, err := u.listDevices(ctx) // In a partition, each side enforces the limit on the sessions that it has.
+	isOwn := func(id string) bool { return id == l.ID || slices.Contains(l.From, id) }
+	others = slices.DeleteFunc(others, func(d Device) bool { return slices.ContainsFunc(d.IDs, isOwn) })
+	if err != nil || len(others) < l.Limit.Sessions || l.Limit.Refuse && l.Returning {
+		return true, err
+	}
+	// After a double click, the session at the limit is this browser's own, under the id that its first login made.
+	if _, err := u.peekUnlessDestroyed(ctx, l.ID); err != nil {
+		return false, err
+	}
+	if l.Limit.Refuse {
+		return false, fmt.Errorf("%w, which is %d", ErrLimit, l.Limit.Sessions)
+	}
+	var ids []string
+	for _, d := range others[l.Limit.Sessions-1:] {
+		ids = append(ids, d.IDs...)
+	}
+	var escaped atomic.Bool
+	err = Each(len(ids), func(i int) error {
+		wasLive, err := u.logout(replica.ReasonLimit, nil).end(ctx, ids[i])
+		if !wasLive {
+			escaped.Store(true)
+		}
+		return err
+	})
+	return !escaped.Load(), err
+}
+
+// peekUnlessDestroyed loads the reserved attributes of a session. One that has expired or never existed has none.
+func (u User) peekUnlessDestroyed(ctx context.Context, id string) (*replica.Session, error) {
+	res, err := answer(u.Store.Load(ctx, &replica.Load{Key: u.key(id), Peek: true, Only: &replica.Selection{}}))
+	if errors.Is(err, replica.ErrNotFound) {
+		return &replica.Session{}, nil
+	}
+	return res.Session, err
+}

@@ -1,0 +1,191 @@
+package sessions
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	mathrand "math/rand/v2"
+	"strings"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/background"
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// A user's sessions lie in many slots, so no single commit can count or end them all. The user's record puts such operations in order: one
+// at a time holds it. The record is an ordinary session that changes only by conditional commits, so it survives a failover like any other.
+//
+// It exists only while it is held or blocks logins. It does not name the user's sessions. The index of principals does, and so that
+// knowledge cannot go stale after an expiry, an import or a merge.
+
+const (
+	// A holder writes the record once in every holdRefresh. A waiter takes it over after it has seen no change for holdPatience. Both use
+	// their own monotonic clocks.
+	holdRefresh  = 500 * time.Millisecond
+	holdPatience = 2 * time.Second
+	// holdLife is the time after which an abandoned record expires.
+	holdLife = 10 * time.Second
+	// cleanupTimeout bounds a commit that must be sent even if the caller has given up.
+	cleanupTimeout = 5 * time.Second
+)
+
+// A purpose begins the name of a holder.
+type purpose string
+
+const (
+	forLogin  purpose = "login "
+	forLogout purpose = "logout "
+)
+
+// record is what a load has shown of a user's record. The zero value stands for a record that does not exist.
+type record struct {
+	Stamp   replica.Stamp
+	Blocked bool
+	holder  string
+}
+
+// hold is a record that this caller holds.
+type hold struct {
+	record
+	user  User
+	block time.Duration // block is for how long logins are refused after the release. Zero leaves an earlier block as it is.
+}
+
+func (u User) record() replica.Key { return u.key(model.UserID(u.Name)) }
+
+func (u User) loadRecord(ctx context.Context) (record, error) {
+	res, err := answer(u.Store.Load(ctx, &replica.Load{Key: u.record(), Peek: true}))
+	if replica.Gone(err) {
+		return record{}, nil
+	} else if err != nil {
+		return record{}, err
+	}
+	holder, _ := res.Session.Get(model.AttrHolder)
+	_, blocked := res.Session.Get(model.AttrBlocked)
+	return record{res.Stamp, blocked, string(holder)}, nil
+}
+
+// awaitLogout waits while a logout holds the record. isOpen is false if logins are blocked, or if the logout seems to have died.
+func (u User) awaitLogout(ctx context.Context, w *waiter) (isOpen bool, err error) {
+	for {
+		r, err := u.loadRecord(ctx)
+		if err != nil || r.Blocked || !strings.HasPrefix(r.holder, string(forLogout)) {
+			return err == nil && !r.Blocked, err
+		}
+		if w.isAbandoned(r) {
+			return false, nil
+		}
+		if err := w.pause(ctx); err != nil {
+			return false, err
+		}
+	}
+}
+
+// take waits until it holds the record. It first tries to create it, because it rarely exists. After that it waits with loads, which are
+// cheaper than refused commits and do not queue up at the primary.
+func (u User) take(ctx context.Context, w *waiter, block time.Duration) (h *hold, err error) {
+	name := string(w.purpose) + rand.Text()
+	h = &hold{user: u, block: block}
+	for h.holder != name { // A commit with an unknown outcome may have taken effect.
+		if h.holder == "" || w.isAbandoned(h.record) {
+			if err := h.write(ctx, name); !isConflict(err) {
+				return h, err
+			}
+		} else if err := w.pause(ctx); err != nil {
+			return nil, err
+		}
+		if h.record, err = u.loadRecord(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return h, nil
+}
+
+// write sets the record's holder, on the condition that the record is unchanged. An empty name releases it.
+func (h *hold) write(ctx context.Context, holder string) error {
+	c := replica.Commit{Key: h.user.record(), Create: h.Stamp.IsZero(), If: h.Stamp,
+		Changes: []replica.Change{{Name: model.AttrHolder, Delete: true}}}
+	life := h.block
+	if holder != "" {
+		c.Changes[0], life = replica.Change{Name: model.AttrHolder, Value: []byte(holder)}, life+holdLife
+	}
+	if h.block > 0 {
+		c.Changes = append(c.Changes, replica.Change{Name: model.AttrBlocked, Value: []byte{1}})
+	}
+	if c.Configure = h.block > 0 || !h.Blocked; c.Configure { // A block ends when the record expires.
+		if c.Lifetime = max(life, time.Millisecond); life == 0 {
+			c.Deadline = 1
+		}
+	}
+	res, err := answer(h.user.Store.Commit(ctx, &c))
+	if err == nil {
+		h.Stamp, h.holder = res.Stamp, holder
+	}
+	return err
+}
+
+// during keeps the hold alive while work runs. If that fails, so does the release.
+func (h *hold) during(ctx context.Context, work func() error) error {
+	stop := background.Go(ctx, func(working context.Context) {
+		for isHeld := true; isHeld && sleep.For(working, holdRefresh); {
+			isHeld = h.write(ctx, h.holder) == nil
+		}
+	})
+	defer stop()
+	return work()
+}
+
+// release ends the hold. It succeeds only if nobody else has held the record meanwhile.
+func (h *hold) release(ctx context.Context) error {
+	if err := ctx.Err(); errors.Is(err, context.DeadlineExceeded) {
+		return err // The store is slow, and the next waiter takes the record over.
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	defer cancel()
+	return h.write(ctx, "")
+}
+
+// isConflict reports whether a commit was refused because the record had changed.
+func isConflict(err error) bool {
+	for _, kind := range []error{replica.ErrNotFound, replica.ErrExists, replica.ErrChanged} {
+		if errors.Is(err, kind) || replica.RefusedInDoubt(err, kind) {
+			return true
+		}
+	}
+	return false
+}
+
+// waiter paces the attempts of one operation to get past the record.
+type waiter struct {
+	purpose purpose
+	pauses  int
+	seen    replica.Stamp
+	seenAt  time.Time // seenAt is when the record first had the timestamp seen.
+}
+
+func (w *waiter) isAbandoned(r record) bool {
+	if r.Stamp != w.seen {
+		w.seen, w.seenAt = r.Stamp, time.Now()
+	}
+	return time.Since(w.seenAt) >= holdPatience
+}
+
+// pause sleeps for a random time. Logins back off much further than logouts, so that a crowd of them cannot keep a logout waiting.
+func (w *waiter) pause(ctx context.Context) error {
+	doublings := 6
+	if w.pauses++; w.purpose == forLogout {
+		doublings = 2
+	}
+	if !sleep.For(ctx, mathrand.N(time.Millisecond<<min(w.pauses, doublings))) {
+		return busyError(ctx)
+	}
+	return nil
+}
+
+// ErrBusy means that an operation gave up waiting for others of the same user. It matches replica.ErrOverloaded.
+var ErrBusy = fmt.Errorf("%w: other logins or logouts of this user are in progress", replica.ErrOverloaded)
+
+func busyError(ctx context.Context) error { return fmt.Errorf("%w: %w", ErrBusy, ctx.Err()) }
