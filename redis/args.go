@@ -3,19 +3,9 @@ package redis
 import (
 	"fmt"
 	"math"
-	"strconv"
-	"strings"
-)
 
-// parseInt parses an integer as Redis does: only in the form in which it is printed, so without a plus sign, leading zeros or "-0".
-func parseInt(text []byte) (int64, bool) {
-	if len(text) > len("-9223372036854775808") {
-		return 0, false
-	}
-	n, err := strconv.ParseInt(string(text), 10, 64)
-	var room [20]byte
-	return n, err == nil && string(strconv.AppendInt(room[:0], n, 10)) == string(text)
-}
+	"github.com/sessnode/sessnode/redis/internal/protocol"
+)
 
 // timeForm is how a command gives a time.
 type timeForm struct {
@@ -34,15 +24,15 @@ var (
 
 // deadline parses a time of at least least units, and returns it in Unix milliseconds. Errors name the command.
 func (f timeForm) deadline(text []byte, least, now int64, command string) (int64, error) {
-	n, ok := parseInt(text)
+	n, ok := protocol.ParseInt(text)
 	if !ok {
-		return 0, errNotInt
+		return 0, protocol.ErrNotInt
 	}
 	if f.expiry == expiryAbsolute {
 		now = 0
 	}
 	if n < max(least, math.MinInt64/f.unitMillis) || n > (math.MaxInt64-now)/f.unitMillis {
-		return 0, replyError(fmt.Sprintf("ERR invalid expire time in '%s' command", command))
+		return 0, protocol.Error(fmt.Sprintf("ERR invalid expire time in '%s' command", command))
 	}
 	return now + n*f.unitMillis, nil
 }
@@ -58,7 +48,7 @@ type setOptions struct {
 // parseSetOptions parses the options of SET or, without isSet, of GETEX. An option may be repeated, and excludes its alternatives.
 func parseSetOptions(words [][]byte, isSet bool) (o setOptions, err error) {
 	for i := 0; i < len(words); i++ {
-		option := lower(words[i])
+		option := protocol.Lower(words[i])
 		_, isTime := timeOptions[option]
 		switch {
 		case isSet && option == "get":
@@ -66,14 +56,14 @@ func parseSetOptions(words [][]byte, isSet bool) (o setOptions, err error) {
 		case isSet && (option == "nx" || option == "xx") && (o.condition == "" || o.condition == option):
 			o.condition = option
 		case o.ttl != "" && o.ttl != option:
-			return o, errSyntax
+			return o, protocol.ErrSyntax
 		case isSet && option == "keepttl", !isSet && option == "persist":
 			o.ttl = option
 		case isTime && i+1 < len(words):
 			i++
 			o.ttl, o.time = option, words[i]
 		default:
-			return o, errSyntax
+			return o, protocol.ErrSyntax
 		}
 	}
 	return o, nil
@@ -87,17 +77,4 @@ func (o *setOptions) deadline(now int64, command string) (int64, expiry, error) 
 	}
 	deadline, err := form.deadline(o.time, 1, now, command)
 	return deadline, form.expiry, err
-}
-
-// lower returns a word with its ASCII letters in lower case. Other bytes stay, as in Redis.
-func lower(word []byte) string {
-	var b strings.Builder
-	b.Grow(len(word))
-	for _, c := range word {
-		if 'A' <= c && c <= 'Z' {
-			c += 'a' - 'A'
-		}
-		b.WriteByte(c)
-	}
-	return b.String()
 }

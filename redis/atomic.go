@@ -12,6 +12,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -185,7 +186,7 @@ func (a *attempt) commit(ctx context.Context, changed, read []*workingKey) error
 		return err
 	}
 	err := a.decide(ctx, recordOf(a.by.app, token), begun)
-	if _, unknown := errors.AsType[unknownOutcome](err); err == nil || unknown { // From now on, only the record says what becomes of the intents.
+	if _, unknown := errors.AsType[protocol.UnknownOutcome](err); err == nil || unknown { // From now on, only the record says what becomes of the intents.
 		for _, k := range changed {
 			k.loaded.needsRelease = false
 		}
@@ -233,7 +234,7 @@ func (a *attempt) commitAlone(ctx context.Context, k *workingKey) error {
 		err = w.commit(ctx, &k.found, k.value, a.now)
 	}
 	if err == errAgain && w.inDoubt != nil {
-		return unknownOutcome{replica.ErrOutcomeUnknown}
+		return protocol.UnknownOutcome{Cause: replica.ErrOutcomeUnknown}
 	}
 	if err == nil {
 		a.held = slices.DeleteFunc(a.held, func(n name) bool { return n == k.name }) // a commit ends every hold
@@ -276,9 +277,9 @@ func (a *attempt) decide(ctx context.Context, record replica.Key, begun time.Tim
 		return errAgain
 	}
 	outcome, err := a.server.decide(ctx, record, committed, now)
-	if _, unknown := errors.AsType[unknownOutcome](err); unknown {
+	if _, unknown := errors.AsType[protocol.UnknownOutcome](err); unknown {
 		if outcome, err = a.server.decide(ctx, record, aborted, time.Now()); err != nil {
-			return unknownOutcome{err}
+			return protocol.UnknownOutcome{Cause: err}
 		}
 	}
 	if err == nil && outcome == aborted {

@@ -12,6 +12,7 @@ import (
 	"github.com/sessnode/sessnode/internal/session/collection"
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -236,8 +237,8 @@ func (s *Server) awaitIntent(ctx context.Context, n name, only *selection, onlyR
 		} else {
 			sleep.For(ctx, d)
 		}
-		if unknown, ok := errors.AsType[unknownOutcome](err); ok {
-			return f, unknown.cause // the command that waits has changed nothing
+		if unknown, ok := errors.AsType[protocol.UnknownOutcome](err); ok {
+			return f, unknown.Cause // the command that waits has changed nothing
 		} else if err != nil {
 			return f, err
 		}
@@ -280,12 +281,12 @@ func (s *Server) decide(ctx context.Context, record replica.Key, outcome string,
 	case !isConflict(err) && !mayHaveTakenEffect(&res, err):
 		return "", err
 	case !isConflict(err):
-		return "", unknownOutcome{err}
+		return "", protocol.UnknownOutcome{Cause: err}
 	}
 	if outcome, err = s.outcome(ctx, record); replica.Gone(err) {
 		return aborted, nil // it was deleted, so no intent is left
 	} else if err != nil {
-		return "", unknownOutcome{err}
+		return "", protocol.UnknownOutcome{Cause: err}
 	}
 	return outcome, nil
 }

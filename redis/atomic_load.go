@@ -7,6 +7,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/redis/internal/lua"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -39,7 +40,7 @@ func liveBytes(s *replica.Session) (sizeBytes int) {
 	return sizeBytes
 }
 
-var errKilled = replyError(lua.ErrKilled.Error())
+var errKilled = protocol.Error(lua.ErrKilled.Error())
 
 // evaluate runs body until a run has had all its keys. That run's workspace is then the attempt's.
 func (a *attempt) evaluate(ctx context.Context, known []name, body func(w *workspace) error) error {

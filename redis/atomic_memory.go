@@ -1,6 +1,10 @@
 package redis
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+
+	"github.com/sessnode/sessnode/redis/internal/protocol"
+)
 
 // One transaction may be large, but not those of all connections at once.
 
@@ -19,7 +23,7 @@ const (
 	loadedKeyBytes     = 1000
 )
 
-const errSharedMemory replyError = "TRYAGAIN all scripts and transactions together have reached the limit of 1 GiB; nothing was changed"
+const errSharedMemory protocol.Error = "TRYAGAIN all scripts and transactions together have reached the limit of 1 GiB; nothing was changed"
 
 // sharedBytes is the sum of all shares.
 var sharedBytes atomic.Int64

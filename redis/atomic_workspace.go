@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/redis/internal/lua"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -58,13 +59,15 @@ const atomicKeysMax = 250_000
 var errOtherKey = errors.New("redis: the script needs a second key")
 
 // tooBig is the error of an attempt that has exceeded a workspace limit.
-type tooBig struct{ replyError }
+type tooBig struct{ reply protocol.Error }
 
-func (e tooBig) Unwrap() error { return e.replyError }
+func (e tooBig) Error() string { return e.reply.Error() }
+
+func (e tooBig) Unwrap() error { return e.reply }
 
 // run runs a command on the working copies, and leaves its reply in q. An error ends the attempt.
 func (w *workspace) run(ctx context.Context, q *request) error {
-	q.space, q.reply.buf, q.gotValue = w, q.reply.buf[:0], false
+	q.space, q.reply.Buf, q.gotValue = w, q.reply.Buf[:0], false
 	defer func() { q.space = nil }()
 	if q.command.access&writes != 0 {
 		w.grow(q.size)
@@ -73,8 +76,8 @@ func (w *workspace) run(ctx context.Context, q *request) error {
 		return w.err
 	}
 	if err := q.execute(ctx); err != nil && w.err == nil {
-		q.reply.buf = q.reply.buf[:0]
-		q.reply.fail(errorText(err))
+		q.reply.Buf = q.reply.Buf[:0]
+		q.reply.Fail(protocol.ErrorText(err))
 	}
 	return w.err
 }
@@ -118,7 +121,7 @@ func (w *workspace) key(ctx context.Context, n name, st *step) (*workingKey, err
 	case w.closed:
 		w.err = errOtherKey
 	case len(w.keys) == atomicKeysMax:
-		w.err = tooBig{replyError(fmt.Sprintf("ERR too many keys: the limit is %d in one script or watched transaction; nothing was changed", atomicKeysMax))}
+		w.err = tooBig{protocol.Error(fmt.Sprintf("ERR too many keys: the limit is %d in one script or watched transaction; nothing was changed", atomicKeysMax))}
 	default:
 		k = w.add(ctx, n, st)
 	}
@@ -217,7 +220,7 @@ func (w *workspace) checkRoom(sizeBytes int) error {
 	switch {
 	case sizeBytes > bytesMax:
 		const text = "ERR too much data: the limit is %d bytes of keys, writes and replies in one script or watched transaction; nothing was changed"
-		return tooBig{replyError(fmt.Sprintf(text, bytesMax))}
+		return tooBig{protocol.Error(fmt.Sprintf(text, bytesMax))}
 	case a == nil:
 		return nil
 	}

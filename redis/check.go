@@ -9,6 +9,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/events/event"
 	"github.com/sessnode/sessnode/internal/redis/redischeck"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 // Check reports what of the source would not work on a server with the given rules, and changes nothing. It serves the command
@@ -26,7 +27,7 @@ func (s *Source) Check(ctx context.Context, rules Rules, options redischeck.Opti
 		Command: supportOf, StoredBytes: importedBytes, Databases: databases, KeyEvents: keyEventsFlags + vacuousFlags,
 		HasType: func(kind string) bool { return readCommands[kind] != "" },
 		Rule:    rules.describe, Named: rules.uses, KindFor: kindFor,
-		ItemsMax: sourceListMax, KeyBytesMax: event.KeyLenMax,
+		ItemsMax: protocol.ReceivedListMax, KeyBytesMax: event.KeyLenMax,
 	}, options)
 }
 
@@ -51,11 +52,11 @@ func (r Rules) describe(key string) redischeck.Rule {
 	return described
 }
 
-func checkReplies(replies []sourceReply) []redischeck.Reply {
+func checkReplies(replies []protocol.Received) []redischeck.Reply {
 	all := make([]redischeck.Reply, len(replies))
 	for i, r := range replies {
-		tooLong := errors.Is(r.err, errTooLong)
-		all[i] = redischeck.Reply{Text: string(r.text), List: checkReplies(r.list), Refused: r.err != nil && !tooLong, TooLong: tooLong}
+		tooLong := errors.Is(r.Err, protocol.ErrTooLong)
+		all[i] = redischeck.Reply{Text: string(r.Text), List: checkReplies(r.List), Refused: r.Err != nil && !tooLong, TooLong: tooLong}
 	}
 	return all
 }
@@ -78,12 +79,12 @@ func supportOf(fullName string) redischeck.Command {
 
 // importedBytes is [redischeck.Target.StoredBytes]. It encodes a key as an import does.
 func importedBytes(database int, key, kind string, items []string) (size int, err error) {
-	e, reply := entry{key: key, value: value{kind: kind}}, sourceReply{}
+	e, reply := entry{key: key, value: value{kind: kind}}, protocol.Received{}
 	if kind == typeString {
-		reply.text = []byte{}
+		reply.Text = []byte{}
 	}
 	for _, item := range items {
-		reply.list = append(reply.list, sourceReply{text: []byte(item)})
+		reply.List = append(reply.List, protocol.Received{Text: []byte(item)})
 	}
 	if e.take(reply, -1); e.err != nil {
 		return 0, e.err

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/sessnode/sessnode/internal/session/collection"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 // command is an entry in the command table.
@@ -100,11 +101,11 @@ func (c *conn) refusal(args [][]byte, cmd *command) string {
 // whyRefused makes the checks of refusal, in the same order as Redis.
 func (c *conn) whyRefused(args [][]byte, cmd *command) string {
 	if cmd == nil {
-		c.noteUnknown(lower(args[0]), args)
+		c.noteUnknown(protocol.Lower(args[0]), args)
 		return unknownCommand(args)
 	}
 	if !hasArity(args, cmd.arity) {
-		return string(wrongArity(cmd.name))
+		return string(protocol.WrongArity(cmd.name))
 	}
 	name, refusal := c.fullName(cmd, args)
 	switch {

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/sessnode/sessnode/internal/session/collection"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 // The commands that hashes, sets and sorted sets have in common.
@@ -14,29 +15,29 @@ func countQuery([][]byte) *collection.Query { return &collection.Query{} }
 
 // countFields is HLEN, SCARD, ZCARD and LLEN.
 func countFields(r *request, v *value) error {
-	r.reply.int(int64(v.fieldCount()))
+	r.reply.Int(int64(v.fieldCount()))
 	return nil
 }
 
 // hasField is HEXISTS and SISMEMBER.
 func hasField(r *request, v *value) error {
 	_, ok := v.field(string(r.args[1]))
-	r.reply.bool(ok)
+	r.reply.Bool(ok)
 	return nil
 }
 
 // deleteFields is HDEL, SREM and ZREM.
 func deleteFields(r *request, v *value) error {
-	r.reply.int(v.deleteFields(r.args[1:]))
+	r.reply.Int(v.deleteFields(r.args[1:]))
 	return nil
 }
 
 // scanFields returns HSCAN, SSCAN or ZSCAN.
 func scanFields(kind string) keyCommand {
 	return func(r *request, v *value) error {
-		cursor, ok := parseCursor(string(r.args[1]))
+		cursor, ok := protocol.ParseCursor(string(r.args[1]))
 		if !ok {
-			return replyError("ERR invalid cursor")
+			return protocol.Error("ERR invalid cursor")
 		}
 		if err := v.must(kind); err != nil {
 			return err
@@ -46,7 +47,7 @@ func scanFields(kind string) keyCommand {
 		if v.exists() { // Redis ignores the options otherwise
 			var err error
 			if count, err = filter.parseOptions(r.args[2:]); filter.kind != nil {
-				return errSyntax
+				return protocol.ErrSyntax
 			} else if err != nil {
 				return err
 			}
@@ -63,14 +64,14 @@ func scanFields(kind string) keyCommand {
 			case kind == typeHash:
 				page = append(page, name, string(text))
 			case kind == typeSortedSet:
-				page = append(page, name, formatDouble(collection.Score(text)))
+				page = append(page, name, protocol.FormatDouble(collection.Score(text)))
 			default:
 				page = append(page, name)
 			}
 		}
-		r.reply.array(2)
-		r.reply.text(strconv.Itoa(next))
-		r.reply.texts(page)
+		r.reply.Array(2)
+		r.reply.Text(strconv.Itoa(next))
+		r.reply.Texts(page)
 		return nil
 	}
 }
@@ -94,7 +95,7 @@ func pageOf(cursor uint64, count int64) collection.Page {
 
 // pageQuery is command.query for HSCAN, SSCAN and ZSCAN. The command itself reports wrong arguments.
 func pageQuery(args [][]byte) *collection.Query {
-	cursor, _ := parseCursor(string(args[1]))
+	cursor, _ := protocol.ParseCursor(string(args[1]))
 	count, _ := new(keyList).parseOptions(args[2:])
 	return &collection.Query{Page: pageOf(cursor, count)}
 }
@@ -118,11 +119,11 @@ func parsePopCount(args [][]byte) (count int64, err error) {
 	case len(args) == 1:
 		return 1, nil
 	case len(args) > 2:
-		return 0, errSyntax
+		return 0, protocol.ErrSyntax
 	}
-	count, ok := parseInt(args[1])
+	count, ok := protocol.ParseInt(args[1])
 	if !ok || count < 0 {
-		return 0, replyError("ERR value is out of range, must be positive")
+		return 0, protocol.Error("ERR value is out of range, must be positive")
 	}
 	return count, nil
 }

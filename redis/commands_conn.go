@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -18,7 +19,7 @@ var connectionCommands = []command{
 	{name: "auth", arity: -2, atOnce: auth, beforeAuth: true},
 	{name: "quit", arity: -1, atOnce: quit, beforeAuth: true, whileSubscribed: true, notQueued: true},
 	{name: "ping", arity: -1, atOnce: ping, whileSubscribed: true},
-	{name: "echo", arity: 2, atOnce: func(_ *conn, r *request) { r.reply.bulk(r.args[0]) }},
+	{name: "echo", arity: 2, atOnce: func(_ *conn, r *request) { r.reply.Bulk(r.args[0]) }},
 	{name: "select", arity: 2, atOnce: selectDatabase},
 	{name: "client", arity: -2, atOnce: runSubcommand},
 	{name: "command", arity: -1, atOnce: commandCommand},
@@ -31,62 +32,62 @@ var connectionCommands = []command{
 func hello(c *conn, r *request) {
 	version, words := c.client.resp, r.args
 	if len(words) > 0 {
-		n, ok := parseInt(words[0])
+		n, ok := protocol.ParseInt(words[0])
 		if !ok {
-			r.reply.fail("ERR Protocol version is not an integer or out of range")
+			r.reply.Fail("ERR Protocol version is not an integer or out of range")
 			return
 		}
 		if n != 2 && n != 3 {
-			r.reply.fail("NOPROTO unsupported protocol version")
+			r.reply.Fail("NOPROTO unsupported protocol version")
 			return
 		}
 		version, words = int(n), words[1:]
 	}
 	for len(words) > 0 {
 		var refusal string
-		switch option := lower(words[0]); {
+		switch option := protocol.Lower(words[0]); {
 		case option == "auth" && len(words) >= 3:
 			refusal, words = c.authenticateAs(string(words[1]), string(words[2])), words[3:]
 		case option == "setname" && len(words) >= 2:
 			refusal, words = c.setName(words[1]), words[2:]
 		default:
-			refusal = "ERR Syntax error in HELLO option '" + shownWord(words[0], len(words[0])) + "'"
+			refusal = "ERR Syntax error in HELLO option '" + protocol.ShownWord(words[0], len(words[0])) + "'"
 		}
 		if refusal != "" {
-			r.reply.fail(refusal)
+			r.reply.Fail(refusal)
 			return
 		}
 	}
 	if !c.client.authorized {
-		r.reply.fail("NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time")
+		r.reply.Fail("NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time")
 		return
 	}
-	c.client.resp, r.reply.resp = version, version
-	r.reply.pairs(7)
-	r.reply.text("server")
-	r.reply.text("redis")
-	r.reply.text("version")
-	r.reply.text(redisVersion)
-	r.reply.text("proto")
-	r.reply.int(int64(version))
-	r.reply.text("id")
-	r.reply.int(c.id)
-	r.reply.text("mode")
-	r.reply.text("standalone")
-	r.reply.text("role")
-	r.reply.text("master")
-	r.reply.text("modules")
-	r.reply.array(0)
+	c.client.resp, r.reply.RESP = version, version
+	r.reply.Pairs(7)
+	r.reply.Text("server")
+	r.reply.Text("redis")
+	r.reply.Text("version")
+	r.reply.Text(redisVersion)
+	r.reply.Text("proto")
+	r.reply.Int(int64(version))
+	r.reply.Text("id")
+	r.reply.Int(c.id)
+	r.reply.Text("mode")
+	r.reply.Text("standalone")
+	r.reply.Text("role")
+	r.reply.Text("master")
+	r.reply.Text("modules")
+	r.reply.Array(0)
 }
 
 func auth(c *conn, r *request) {
 	switch len(r.args) {
 	case 1:
-		r.reply.okUnless(c.authenticate("", string(r.args[0])))
+		replyOKUnless(&r.reply, c.authenticate("", string(r.args[0])))
 	case 2:
-		r.reply.okUnless(c.authenticateAs(string(r.args[0]), string(r.args[1])))
+		replyOKUnless(&r.reply, c.authenticateAs(string(r.args[0]), string(r.args[1])))
 	default:
-		r.reply.fail(string(errSyntax))
+		r.reply.Fail(string(protocol.ErrSyntax))
 	}
 }
 
@@ -101,47 +102,47 @@ func (c *conn) authenticateAs(user, password string) (refusal string) {
 	return "WRONGPASS invalid username-password pair or user is disabled."
 }
 
-// okUnless writes refusal as an error, or OK if it is empty.
-func (r *reply) okUnless(refusal string) {
+// replyOKUnless writes refusal as an error, or OK if it is empty.
+func replyOKUnless(r *protocol.Reply, refusal string) {
 	if refusal != "" {
-		r.fail(refusal)
+		r.Fail(refusal)
 	} else {
-		r.ok()
+		r.OK()
 	}
 }
 
 func quit(c *conn, r *request) {
 	c.client.quit = true
-	r.reply.ok()
+	r.reply.OK()
 }
 
 func ping(c *conn, r *request) {
 	switch err := c.server.conf.Ready(); {
 	case len(r.args) > 1:
-		r.reply.fail(string(wrongArity("ping")))
+		r.reply.Fail(string(protocol.WrongArity("ping")))
 	case err != nil:
-		r.reply.fail(notReadyText(err))
-	case len(c.client.channels) > 0 && r.reply.resp == 2:
-		r.reply.texts([]string{"pong", string(bytes.Join(r.args, nil))})
+		r.reply.Fail(notReadyText(err))
+	case len(c.client.channels) > 0 && r.reply.RESP == 2:
+		r.reply.Texts([]string{"pong", string(bytes.Join(r.args, nil))})
 	case len(r.args) == 1:
-		r.reply.bulk(r.args[0])
+		r.reply.Bulk(r.args[0])
 	default:
-		r.reply.simple("PONG")
+		r.reply.Simple("PONG")
 	}
 }
 
 func selectDatabase(c *conn, r *request) {
-	n, ok := parseInt(r.args[0])
+	n, ok := protocol.ParseInt(r.args[0])
 	switch {
 	case !ok:
-		r.reply.fail(string(errNotInt))
+		r.reply.Fail(string(protocol.ErrNotInt))
 	case n < math.MinInt32 || n > math.MaxInt32:
-		r.reply.fail(fmt.Sprintf("ERR value is out of range, value must between %d and %d", math.MinInt32, math.MaxInt32))
+		r.reply.Fail(fmt.Sprintf("ERR value is out of range, value must between %d and %d", math.MinInt32, math.MaxInt32))
 	case n < 0 || n >= databases:
-		r.reply.fail("ERR DB index is out of range")
+		r.reply.Fail("ERR DB index is out of range")
 	default:
 		c.client.database = int(n)
-		r.reply.ok()
+		r.reply.OK()
 	}
 }
 
@@ -169,20 +170,20 @@ func nameRefusal(subject string, name []byte) string {
 
 // setClientInfo is CLIENT SETINFO, which Redis has since 7.2. Nothing shows the version of the library, so it is not kept.
 func setClientInfo(c *conn, r *request) {
-	attribute, value := lower(r.args[1]), r.args[2]
+	attribute, value := protocol.Lower(r.args[1]), r.args[2]
 	if attribute != "lib-name" && attribute != "lib-ver" {
-		r.reply.fail("ERR Unrecognized option '" + shownWord(r.args[1], wordShownMax) + "'")
+		r.reply.Fail("ERR Unrecognized option '" + protocol.ShownWord(r.args[1], wordShownMax) + "'")
 		return
 	}
 	refusal := nameRefusal(string(r.args[1]), value)
 	if refusal == "" && attribute == "lib-name" {
 		c.client.library = string(value)
 	}
-	r.reply.okUnless(refusal)
+	replyOKUnless(&r.reply, refusal)
 }
 
 func clientInfo(c *conn, r *request) {
-	r.reply.verbatim(fmt.Sprintf("id=%d addr=%s name=%s db=%d resp=%d lib-name=%s\n", c.id, c.socket.RemoteAddr(), c.client.name,
+	r.reply.Verbatim(fmt.Sprintf("id=%d addr=%s name=%s db=%d resp=%d lib-name=%s\n", c.id, c.socket.RemoteAddr(), c.client.name,
 		c.client.database, c.client.resp, c.client.library))
 }
 
@@ -199,7 +200,7 @@ func (s *Server) settings() [][2]string {
 // clock is TIME.
 func clock(_ *conn, r *request) {
 	now := r.conn.server.now()
-	r.reply.texts([]string{strconv.FormatInt(now.Unix(), 10), strconv.Itoa(now.Nanosecond() / 1000)})
+	r.reply.Texts([]string{strconv.FormatInt(now.Unix(), 10), strconv.Itoa(now.Nanosecond() / 1000)})
 }
 
 // getConfig is CONFIG GET. A setting that is asked for without wildcards comes back in the client's spelling, as in Redis.
@@ -208,18 +209,18 @@ func getConfig(c *conn, r *request) {
 	for _, setting := range c.server.settings() {
 		for _, pattern := range r.args[1:] {
 			name, isPattern := setting[0], bytes.ContainsAny(pattern, "*?[")
-			if isPattern && matches(lower(pattern), name) {
+			if isPattern && protocol.Matches(protocol.Lower(pattern), name) {
 				found = append(found, name, setting[1])
 				break
 			}
-			if !isPattern && lower(pattern) == name {
+			if !isPattern && protocol.Lower(pattern) == name {
 				found = append(found, string(pattern), setting[1])
 				break
 			}
 		}
 	}
-	r.reply.pairs(len(found) / 2)
+	r.reply.Pairs(len(found) / 2)
 	for _, text := range found {
-		r.reply.text(text)
+		r.reply.Text(text)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/session/sessions"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -22,15 +23,15 @@ const flushWorkers = 64
 
 // The errors of a flush that cannot tell whether it has deleted all keys.
 const (
-	errFlushPartial   replyError = "ERR a member is unreachable and may hold keys: flush again when 'sessnode status' shows none missing"
-	errFlushUnsettled replyError = "TRYAGAIN sessions kept getting new ids during the flush"
+	errFlushPartial   protocol.Error = "ERR a member is unreachable and may hold keys: flush again when 'sessnode status' shows none missing"
+	errFlushUnsettled protocol.Error = "TRYAGAIN sessions kept getting new ids during the flush"
 )
 
 // flush deletes the application's keys in the databases [first, end), each as DEL does. ASYNC waits too, because in Redis the keys are gone
 // for all clients once it has replied.
 func flush(ctx context.Context, r *request, first, end int) error {
-	if len(r.args) > 1 || len(r.args) == 1 && lower(r.args[0]) != "sync" && lower(r.args[0]) != "async" {
-		return errSyntax
+	if len(r.args) > 1 || len(r.args) == 1 && protocol.Lower(r.args[0]) != "sync" && protocol.Lower(r.args[0]) != "async" {
+		return protocol.ErrSyntax
 	}
 	f := &flusher{by: r, listing: r.listing()}
 	// It lists all sessions, because nodes of c7ba9cac take fewer of them for keys, and a failed transaction may have yet to create a key.
@@ -43,9 +44,9 @@ func flush(ctx context.Context, r *request, first, end int) error {
 		err = errFlushPartial
 	}
 	if deleted := f.deleted.Load(); err != nil && deleted > 0 {
-		return unknownOutcome{fmt.Errorf("%d keys were deleted and others may be left, repeat the command: %w", deleted, err)}
+		return protocol.UnknownOutcome{Cause: fmt.Errorf("%d keys were deleted and others may be left, repeat the command: %w", deleted, err)}
 	}
-	r.reply.ok()
+	r.reply.OK()
 	return err
 }
 

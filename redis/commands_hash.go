@@ -3,6 +3,8 @@ package redis
 import (
 	"slices"
 	"strconv"
+
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 var hashCommands = []command{
@@ -24,14 +26,14 @@ var hashCommands = []command{
 }
 
 func hashGet(r *request, v *value) error {
-	r.reply.valueOrNull(v.field(string(r.args[1])))
+	r.reply.ValueOrNull(v.field(string(r.args[1])))
 	return nil
 }
 
 func hashGetSeveral(r *request, v *value) error {
-	r.reply.array(len(r.args) - 1)
+	r.reply.Array(len(r.args) - 1)
 	for _, name := range r.args[1:] {
-		if r.reply.valueOrNull(v.field(string(name))); len(r.reply.buf) > r.conn.server.conf.CommandBytesMax {
+		if r.reply.ValueOrNull(v.field(string(name))); len(r.reply.Buf) > r.conn.server.conf.CommandBytesMax {
 			return r.replyTooLarge()
 		}
 	}
@@ -42,16 +44,16 @@ func hashGetSeveral(r *request, v *value) error {
 func hashList(names, texts bool) keyCommand {
 	return func(r *request, v *value) error {
 		if names && texts {
-			r.reply.pairs(v.fieldCount())
+			r.reply.Pairs(v.fieldCount())
 		} else {
-			r.reply.array(v.fieldCount())
+			r.reply.Array(v.fieldCount())
 		}
 		for name, text := range v.fields() {
 			if names {
-				r.reply.text(name)
+				r.reply.Text(name)
 			}
 			if texts {
-				r.reply.bulk(text)
+				r.reply.Bulk(text)
 			}
 		}
 		return nil
@@ -60,14 +62,14 @@ func hashList(names, texts bool) keyCommand {
 
 func hashFieldLength(r *request, v *value) error {
 	text, _ := v.field(string(r.args[1]))
-	r.reply.int(int64(len(text)))
+	r.reply.Int(int64(len(text)))
 	return nil
 }
 
 // hashSet is HSET and HMSET.
 func hashSet(r *request, v *value) error {
 	if len(r.args)%2 == 0 {
-		return wrongArity(r.command.name)
+		return protocol.WrongArity(r.command.name)
 	}
 	if err := v.must(typeHash); err != nil {
 		return err
@@ -81,56 +83,56 @@ func hashSet(r *request, v *value) error {
 		v.setField(name, pair[1])
 	}
 	if r.command.name == "hmset" {
-		r.reply.ok()
+		r.reply.OK()
 	} else {
-		r.reply.int(added)
+		r.reply.Int(added)
 	}
 	return nil
 }
 
 func hashSetNew(r *request, v *value) error {
 	_, had := v.field(string(r.args[1]))
-	if r.reply.bool(!had); !had {
+	if r.reply.Bool(!had); !had {
 		v.setField(string(r.args[1]), r.args[2])
 	}
 	return nil
 }
 
 func hashCount(r *request, v *value) error {
-	by, ok := parseInt(r.args[2])
+	by, ok := protocol.ParseInt(r.args[2])
 	if !ok {
-		return errNotInt
+		return protocol.ErrNotInt
 	}
 	if err := v.must(typeHash); err != nil {
 		return err
 	}
 	text, had := v.field(string(r.args[1]))
-	sum, err := addTo(text, had, by, replyError("ERR hash value is not an integer"))
+	sum, err := addTo(text, had, by, protocol.Error("ERR hash value is not an integer"))
 	if err != nil {
 		return err
 	}
 	v.setField(string(r.args[1]), strconv.AppendInt(nil, sum, 10))
-	r.reply.int(sum)
+	r.reply.Int(sum)
 	return nil
 }
 
 func hashCountFloat(r *request, v *value) error {
-	by, ok := parseLongDouble(r.args[2])
+	by, ok := protocol.ParseLongDouble(r.args[2])
 	switch {
 	case !ok:
-		return errNotFloat
+		return protocol.ErrNotFloat
 	case by.IsInf():
-		return replyError("ERR value is NaN or Infinity")
+		return protocol.Error("ERR value is NaN or Infinity")
 	}
 	if err := v.must(typeHash); err != nil {
 		return err
 	}
 	text, had := v.field(string(r.args[1]))
-	sum, err := addFloatTo(text, had, by, replyError("ERR hash value is not a float"))
+	sum, err := addFloatTo(text, had, by, protocol.Error("ERR hash value is not a float"))
 	if err != nil {
 		return err
 	}
 	v.setField(string(r.args[1]), sum)
-	r.reply.bulk(sum)
+	r.reply.Bulk(sum)
 	return nil
 }

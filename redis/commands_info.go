@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/host/offheap"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 // redisVersion is the version reported to clients, which use it to decide what commands are available.
@@ -44,7 +45,7 @@ var infoSections = []struct {
 func info(ctx context.Context, r *request) error {
 	asked := map[string]bool{"default": len(r.args) == 0}
 	for _, a := range r.args {
-		asked[lower(a)] = true
+		asked[protocol.Lower(a)] = true
 	}
 	var text infoText
 	for _, section := range infoSections {
@@ -56,7 +57,7 @@ func info(ctx context.Context, r *request) error {
 			section.write(ctx, r, &text)
 		}
 	}
-	r.reply.verbatim(text.String())
+	r.reply.Verbatim(text.String())
 	return nil
 }
 
@@ -68,16 +69,6 @@ func (t *infoText) fields(all ...any) {
 	for pair := range slices.Chunk(all, 2) {
 		fmt.Fprintf(t, "%v:%v\r\n", pair...)
 	}
-}
-
-// verbatim writes human-readable text, as a verbatim string in RESP3.
-func (r *reply) verbatim(text string) {
-	if r.resp != 3 {
-		r.text(text)
-		return
-	}
-	text = "txt:" + text
-	r.line('=', strconv.Itoa(len(text))+"\r\n"+text)
 }
 
 func infoServer(_ context.Context, r *request, to *infoText) {

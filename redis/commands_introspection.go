@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 // description is a command's metadata for COMMAND, apart from the arity, which is in the command table.
@@ -63,7 +65,7 @@ func (d description) categories() (all []string) {
 // commandCommand is COMMAND.
 func commandCommand(c *conn, r *request) {
 	if len(r.args) == 0 {
-		r.reply.describe(slices.Sorted(maps.Keys(commands)))
+		replyDescription(&r.reply, slices.Sorted(maps.Keys(commands)))
 		return
 	}
 	runSubcommand(c, r)
@@ -76,51 +78,51 @@ func requestedNames(r *request) (names []string, ok bool) {
 		return slices.Sorted(maps.Keys(commands)), true
 	}
 	if len(r.args)-1 > requestedNamesMax {
-		r.reply.fail(string(errTooManyNames))
+		r.reply.Fail(string(errTooManyNames))
 		return nil, false
 	}
 	for _, name := range r.args[1:] {
-		names = append(names, lower(name))
+		names = append(names, protocol.Lower(name))
 	}
 	return names, true
 }
 
 const (
-	requestedNamesMax            = 1024
-	errTooManyNames   replyError = "ERR the limit is 1024 names: ask for fewer at a time, or for all without a name"
+	requestedNamesMax                = 1024
+	errTooManyNames   protocol.Error = "ERR the limit is 1024 names: ask for fewer at a time, or for all without a name"
 )
 
 // commandInfo is COMMAND INFO.
 func commandInfo(_ *conn, r *request) {
 	if names, ok := requestedNames(r); ok {
-		r.reply.describe(names)
+		replyDescription(&r.reply, names)
 	}
 }
 
-// describe writes the entries of COMMAND, with a null for an unknown command. Tips and key specifications serve only Redis Cluster clients,
+// replyDescription writes the entries of COMMAND, with a null for an unknown command. Tips and key specifications serve only Redis Cluster clients,
 // and stay empty.
-func (r *reply) describe(names []string) {
-	r.array(len(names))
+func replyDescription(r *protocol.Reply, names []string) {
+	r.Array(len(names))
 	for _, name := range names {
 		if arityOf(name) == 0 {
-			r.null()
+			r.Null()
 			continue
 		}
 		d := descriptions[name]
-		r.array(10)
-		r.text(name)
-		r.int(int64(arityOf(name)))
-		r.statuses(strings.Fields(d.flags))
-		r.int(int64(d.keys.first))
-		r.int(int64(d.keys.last))
-		r.int(int64(d.keys.step))
-		r.statuses(d.categories())
-		r.statuses(nil)
-		r.statuses(nil)
+		r.Array(10)
+		r.Text(name)
+		r.Int(int64(arityOf(name)))
+		replyStatuses(r, strings.Fields(d.flags))
+		r.Int(int64(d.keys.first))
+		r.Int(int64(d.keys.last))
+		r.Int(int64(d.keys.step))
+		replyStatuses(r, d.categories())
+		replyStatuses(r, nil)
+		replyStatuses(r, nil)
 		if subs := subcommandNames(name); len(subs) > 0 {
-			r.describe(subs)
+			replyDescription(r, subs)
 		} else {
-			r.statuses(nil)
+			replyStatuses(r, nil)
 		}
 	}
 }
@@ -132,38 +134,38 @@ func subcommandNames(name string) (all []string) {
 	return all
 }
 
-// statuses writes a set of simple strings.
-func (r *reply) statuses(all []string) {
-	r.set(len(all))
+// replyStatuses writes a set of simple strings.
+func replyStatuses(r *protocol.Reply, all []string) {
+	r.Set(len(all))
 	for _, text := range all {
-		r.simple(text)
+		r.Simple(text)
 	}
 }
 
 // commandDocs is COMMAND DOCS, from which redis-cli completes names.
 func commandDocs(_ *conn, r *request) {
 	if names, ok := requestedNames(r); ok {
-		r.reply.document(slices.DeleteFunc(names, func(name string) bool { return arityOf(name) == 0 }))
+		replyDocument(&r.reply, slices.DeleteFunc(names, func(name string) bool { return arityOf(name) == 0 }))
 	}
 }
 
-func (r *reply) document(names []string) {
-	r.pairs(len(names))
+func replyDocument(r *protocol.Reply, names []string) {
+	r.Pairs(len(names))
 	for _, name := range names {
 		subs := subcommandNames(name)
-		r.text(name)
-		r.pairs(2 + min(len(subs), 1))
-		r.text("summary")
+		r.Text(name)
+		r.Pairs(2 + min(len(subs), 1))
+		r.Text("summary")
 		if c := commands[name]; c != nil && c.summary != "" {
-			r.text(c.summary)
+			r.Text(c.summary)
 		} else {
-			r.text("As in Redis, except as listed in docs/reference/redis-commands.md")
+			r.Text("As in Redis, except as listed in docs/reference/redis-commands.md")
 		}
-		r.text("group")
-		r.text(descriptions[name].group)
+		r.Text("group")
+		r.Text(descriptions[name].group)
 		if len(subs) > 0 {
-			r.text("subcommands")
-			r.document(subs)
+			r.Text("subcommands")
+			replyDocument(r, subs)
 		}
 	}
 }
@@ -172,47 +174,47 @@ func (r *reply) document(names []string) {
 func commandList(_ *conn, r *request) {
 	names := describedNames()
 	if len(r.args) == 1 {
-		r.reply.texts(names)
+		r.reply.Texts(names)
 		return
 	}
-	if len(r.args) != 4 || lower(r.args[1]) != "filterby" {
-		r.reply.fail(string(errSyntax))
+	if len(r.args) != 4 || protocol.Lower(r.args[1]) != "filterby" {
+		r.reply.Fail(string(protocol.ErrSyntax))
 		return
 	}
-	switch text := lower(r.args[3]); lower(r.args[2]) {
+	switch text := protocol.Lower(r.args[3]); protocol.Lower(r.args[2]) {
 	case "module":
-		r.reply.array(0)
+		r.reply.Array(0)
 	case "aclcat":
-		r.reply.texts(slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(descriptions[name].categories(), "@"+text) }))
+		r.reply.Texts(slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(descriptions[name].categories(), "@"+text) }))
 	case "pattern":
-		r.reply.texts(slices.DeleteFunc(names, func(name string) bool { return !matches(text, name) }))
+		r.reply.Texts(slices.DeleteFunc(names, func(name string) bool { return !protocol.Matches(text, name) }))
 	default:
-		r.reply.fail(string(errSyntax))
+		r.reply.Fail(string(protocol.ErrSyntax))
 	}
 }
 
 // commandKeys is COMMAND GETKEYS.
 func commandKeys(_ *conn, r *request) {
 	words := r.args[1:]
-	name := lower(words[0])
+	name := protocol.Lower(words[0])
 	if subcommands[name] != nil && len(words) > 1 {
-		name += "|" + lower(words[1])
+		name += "|" + protocol.Lower(words[1])
 	}
 	d := descriptions[name]
 	switch at := d.keys; {
 	case arityOf(name) == 0:
-		r.reply.fail("ERR Invalid command specified")
+		r.reply.Fail("ERR Invalid command specified")
 	case at.first == 0 && !d.has("movablekeys"):
-		r.reply.fail("ERR The command has no key arguments")
+		r.reply.Fail("ERR The command has no key arguments")
 	case !hasArity(words, arityOf(name)):
-		r.reply.fail("ERR Invalid number of arguments specified for command")
+		r.reply.Fail("ERR Invalid number of arguments specified for command")
 	default:
 		keys := d.keysOf(words)
 		if len(keys) == 0 && !d.has("no_mandatory_keys") {
-			r.reply.fail("ERR Invalid arguments specified for command")
+			r.reply.Fail("ERR Invalid arguments specified for command")
 			return
 		}
-		r.reply.texts(keys)
+		r.reply.Texts(keys)
 	}
 }
 
@@ -235,7 +237,7 @@ func (d description) keysOf(words [][]byte) (keys []string) {
 	if d.group == "scripting" {
 		countAt = 2
 	}
-	count, ok := parseInt(words[countAt])
+	count, ok := protocol.ParseInt(words[countAt])
 	if !ok || count < 1 || count >= int64(len(words)-countAt) {
 		return nil
 	}

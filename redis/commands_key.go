@@ -5,6 +5,8 @@ import (
 	"math"
 	"strings"
 	"sync/atomic"
+
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 var keyCommands = []command{
@@ -51,7 +53,7 @@ func countingKeys(c command, counts func(v *value) bool) command {
 	c.arity = -2
 	c.key = keyIfAlone(1)
 	c.onKey = func(r *request, v *value) error {
-		r.reply.bool(counts(v))
+		r.reply.Bool(counts(v))
 		return nil
 	}
 	c.run = func(ctx context.Context, r *request) error {
@@ -65,18 +67,18 @@ func countingKeys(c command, counts func(v *value) bool) command {
 			return err
 		})
 		if err != nil && c.access == writes {
-			return partly(err, int(total.Load()), len(r.args))
+			return protocol.Partly(err, int(total.Load()), len(r.args))
 		} else if err != nil {
 			return err
 		}
-		r.reply.int(total.Load())
+		r.reply.Int(total.Load())
 		return nil
 	}
 	return c
 }
 
 func typeOf(r *request, v *value) error {
-	r.reply.simple(v.kind)
+	r.reply.Simple(v.kind)
 	return nil
 }
 
@@ -92,7 +94,7 @@ func expire(form timeForm) keyCommand {
 			return err
 		}
 		sets := v.exists() && when.hold(v.deadline, deadline)
-		if r.reply.bool(sets); sets || !v.exists() && deadline <= v.now && !when.nx && !when.gt { // the key may exist on an unreachable member
+		if r.reply.Bool(sets); sets || !v.exists() && deadline <= v.now && !when.nx && !when.gt { // the key may exist on an unreachable member
 			v.expire(deadline, form.expiry)
 		}
 		return nil
@@ -104,7 +106,7 @@ type expireConditions struct{ nx, xx, gt, lt bool }
 
 func parseExpireConditions(words [][]byte) (c expireConditions, err error) {
 	for _, word := range words {
-		switch lower(word) {
+		switch protocol.Lower(word) {
 		case "nx":
 			c.nx = true
 		case "xx":
@@ -114,14 +116,14 @@ func parseExpireConditions(words [][]byte) (c expireConditions, err error) {
 		case "lt":
 			c.lt = true
 		default:
-			return c, replyError(strings.TrimRight("ERR Unsupported option "+shownWord(word, len(word)), "\r\n"))
+			return c, protocol.Error(strings.TrimRight("ERR Unsupported option "+protocol.ShownWord(word, len(word)), "\r\n"))
 		}
 	}
 	switch {
 	case c.nx && (c.xx || c.gt || c.lt):
-		return c, replyError("ERR NX and XX, GT or LT options at the same time are not compatible")
+		return c, protocol.Error("ERR NX and XX, GT or LT options at the same time are not compatible")
 	case c.gt && c.lt:
-		return c, replyError("ERR GT and LT options at the same time are not compatible")
+		return c, protocol.Error("ERR GT and LT options at the same time are not compatible")
 	}
 	return c, nil
 }
@@ -135,14 +137,14 @@ func (c expireConditions) hold(deadline, next int64) bool {
 }
 
 func persist(r *request, v *value) error {
-	r.reply.bool(v.persist())
+	r.reply.Bool(v.persist())
 	return nil
 }
 
 // timeToLive returns TTL or PTTL.
 func timeToLive(unitMillis int64) keyCommand {
 	return func(r *request, v *value) error {
-		r.reply.int(v.timeToLive(unitMillis))
+		r.reply.Int(v.timeToLive(unitMillis))
 		return nil
 	}
 }
@@ -151,9 +153,9 @@ func timeToLive(unitMillis int64) keyCommand {
 func expiryTime(unitMillis int64) keyCommand {
 	return func(r *request, v *value) error {
 		if ttl := v.timeToLive(1); ttl < 0 {
-			r.reply.int(ttl)
+			r.reply.Int(ttl)
 		} else {
-			r.reply.int((v.deadline + unitMillis/2) / unitMillis)
+			r.reply.Int((v.deadline + unitMillis/2) / unitMillis)
 		}
 		return nil
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/sessnode/sessnode/internal/session/collection"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 var listCommands = []command{
@@ -52,7 +53,7 @@ func pushIfExists(end listEnd) keyCommand {
 func popElements(end listEnd) keyCommand {
 	return func(r *request, v *value) error {
 		if len(r.args) > 2 {
-			return wrongArity(r.command.name)
+			return protocol.WrongArity(r.command.name)
 		}
 		count, err := parsePopCount(r.args)
 		if err := cmp.Or(err, v.must(typeList)); err != nil {
@@ -60,22 +61,22 @@ func popElements(end listEnd) keyCommand {
 		}
 		switch hasCount := len(r.args) == 2; {
 		case hasCount && v.exists():
-			r.reply.elements(v.pop(end, count))
+			replyElements(&r.reply, v.pop(end, count))
 		case hasCount:
-			r.reply.nullArray()
+			r.reply.NullArray()
 		case v.exists():
-			r.reply.bulk(v.pop(end, 1)[0])
+			r.reply.Bulk(v.pop(end, 1)[0])
 		default:
-			r.reply.null()
+			r.reply.Null()
 		}
 		return nil
 	}
 }
 
-func (r *reply) elements(texts [][]byte) {
-	r.array(len(texts))
+func replyElements(r *protocol.Reply, texts [][]byte) {
+	r.Array(len(texts))
 	for _, text := range texts {
-		r.bulk(text)
+		r.Bulk(text)
 	}
 }
 
@@ -83,9 +84,9 @@ func (r *reply) elements(texts [][]byte) {
 func getElement(r *request, v *value) error {
 	switch index, err := v.parseListIndex(r.args[1]); err {
 	case nil:
-		r.reply.bulk(v.element(index))
-	case errNoKey, errListIndex:
-		r.reply.null()
+		r.reply.Bulk(v.element(index))
+	case protocol.ErrNoKey, errListIndex:
+		r.reply.Null()
 	default:
 		return err
 	}
@@ -94,7 +95,7 @@ func getElement(r *request, v *value) error {
 
 // endQuery is command.query for LINDEX. The first and the last of the loaded elements are then those of the list.
 func endQuery(args [][]byte) *collection.Query {
-	if index, ok := parseInt(args[1]); ok && (index == 0 || index == -1) {
+	if index, ok := protocol.ParseInt(args[1]); ok && (index == 0 || index == -1) {
 		return &collection.Query{Ends: true}
 	}
 	return nil
@@ -108,21 +109,21 @@ func setElement(r *request, v *value) error {
 	}
 	e := v.ranking()[index]
 	v.putElement(e.member, e.score, r.args[2])
-	r.reply.ok()
+	r.reply.OK()
 	return nil
 }
 
-const errListIndex replyError = "ERR index out of range"
+const errListIndex protocol.Error = "ERR index out of range"
 
 // parseListIndex parses the index of an element. A negative one counts from the tail.
 func (v *value) parseListIndex(word []byte) (int, error) {
-	index, ok := parseInt(word)
+	index, ok := protocol.ParseInt(word)
 	length := int64(len(v.ranking()))
 	switch {
 	case !v.exists():
-		return 0, errNoKey
+		return 0, protocol.ErrNoKey
 	case !ok:
-		return 0, errNotInt
+		return 0, protocol.ErrNotInt
 	case index < -length || index >= length:
 		return 0, errListIndex
 	}
@@ -135,9 +136,9 @@ func listElements(r *request, v *value) error {
 	if err != nil {
 		return err
 	}
-	r.reply.array(to - from)
+	r.reply.Array(to - from)
 	for i := from; i < to; i++ {
-		r.reply.bulk(v.element(i))
+		r.reply.Bulk(v.element(i))
 	}
 	return nil
 }
@@ -153,16 +154,16 @@ func trimList(r *request, v *value) error {
 		v.deleteRanks(to, len(v.ranking()))
 		v.deleteRanks(0, from)
 	}
-	r.reply.ok()
+	r.reply.OK()
 	return nil
 }
 
 // parseListRange parses two inclusive indexes, and returns the bounds of a slice of the ranking.
 func (v *value) parseListRange(first, last []byte) (from, to int, err error) {
-	start, isStart := parseInt(first)
-	stop, isStop := parseInt(last)
+	start, isStart := protocol.ParseInt(first)
+	stop, isStop := protocol.ParseInt(last)
 	if !isStart || !isStop {
-		return 0, 0, errNotInt
+		return 0, 0, protocol.ErrNotInt
 	}
 	if err := v.must(typeList); err != nil {
 		return 0, 0, err
@@ -184,8 +185,8 @@ func (v *value) parseListRange(first, last []byte) (from, to int, err error) {
 func moveElement(ctx context.Context, r *request) error {
 	from, to := listTail, listHead
 	if len(r.args) > 2 {
-		if from, to = listEnds[lower(r.args[2])], listEnds[lower(r.args[3])]; from == 0 || to == 0 {
-			return errSyntax
+		if from, to = listEnds[protocol.Lower(r.args[2])], listEnds[protocol.Lower(r.args[3])]; from == 0 || to == 0 {
+			return protocol.ErrSyntax
 		}
 	}
 	source, err := r.workingList(ctx, r.args[0], reads|writes)
@@ -193,7 +194,7 @@ func moveElement(ctx context.Context, r *request) error {
 		return err
 	}
 	if !source.exists() {
-		r.reply.null()
+		r.reply.Null()
 		return nil
 	}
 	target, err := r.workingList(ctx, r.args[1], writes)
@@ -204,28 +205,28 @@ func moveElement(ctx context.Context, r *request) error {
 	name, text := source.ranking()[index].member, source.element(index)
 	target.push(to, text) // The push comes first, so that rotating a list of one element does not delete the key and its TTL.
 	source.deleteFields([][]byte{[]byte(name)})
-	r.reply.bulk(text)
+	r.reply.Bulk(text)
 	return nil
 }
 
 // popFromFirstList is LMPOP. It runs in a workspace.
 func popFromFirstList(ctx context.Context, r *request) error {
-	keyCount, ok := parseInt(r.args[0])
+	keyCount, ok := protocol.ParseInt(r.args[0])
 	if !ok || keyCount < 1 {
-		return replyError("ERR numkeys should be greater than 0")
+		return protocol.Error("ERR numkeys should be greater than 0")
 	}
 	if keyCount > int64(len(r.args)-2) {
-		return errSyntax
+		return protocol.ErrSyntax
 	}
-	end, options, count := listEnds[lower(r.args[keyCount+1])], r.args[keyCount+2:], int64(1)
-	if end != 0 && len(options) >= 2 && lower(options[0]) == "count" {
-		if count, ok = parseInt(options[1]); !ok || count < 1 {
-			return replyError("ERR count should be greater than 0")
+	end, options, count := listEnds[protocol.Lower(r.args[keyCount+1])], r.args[keyCount+2:], int64(1)
+	if end != 0 && len(options) >= 2 && protocol.Lower(options[0]) == "count" {
+		if count, ok = protocol.ParseInt(options[1]); !ok || count < 1 {
+			return protocol.Error("ERR count should be greater than 0")
 		}
 		options = options[2:]
 	}
 	if end == 0 || len(options) > 0 {
-		return errSyntax
+		return protocol.ErrSyntax
 	}
 	for _, key := range r.args[1 : keyCount+1] {
 		v, err := r.workingList(ctx, key, reads|writes)
@@ -233,13 +234,13 @@ func popFromFirstList(ctx context.Context, r *request) error {
 			return err
 		}
 		if v.exists() {
-			r.reply.array(2)
-			r.reply.bulk(key)
-			r.reply.elements(v.pop(end, count))
+			r.reply.Array(2)
+			r.reply.Bulk(key)
+			replyElements(&r.reply, v.pop(end, count))
 			return nil
 		}
 	}
-	r.reply.nullArray()
+	r.reply.NullArray()
 	return nil
 }
 

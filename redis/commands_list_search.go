@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 // The commands that find the elements of a list by their text.
@@ -43,9 +45,9 @@ func endAndAmount(n int64) (listEnd, int64) {
 
 // insertElement is LINSERT.
 func insertElement(r *request, v *value) error {
-	offset := slices.Index([]string{"before", "after"}, lower(r.args[1]))
+	offset := slices.Index([]string{"before", "after"}, protocol.Lower(r.args[1]))
 	if offset < 0 {
-		return errSyntax
+		return protocol.ErrSyntax
 	}
 	if err := v.must(typeList); err != nil {
 		return err
@@ -53,7 +55,7 @@ func insertElement(r *request, v *value) error {
 	if pivot := v.search(r.args[2], listSearch{from: listHead, count: 1}); len(pivot) > 0 {
 		v.insert(pivot[0]+offset, r.args[3])
 	} else if v.exists() {
-		r.reply.int(-1)
+		r.reply.Int(-1)
 		return nil
 	}
 	return countFields(r, v)
@@ -61,9 +63,9 @@ func insertElement(r *request, v *value) error {
 
 // removeElements is LREM.
 func removeElements(r *request, v *value) error {
-	n, ok := parseInt(r.args[1])
+	n, ok := protocol.ParseInt(r.args[1])
 	if !ok {
-		return errNotInt
+		return protocol.ErrNotInt
 	}
 	if err := v.must(typeList); err != nil {
 		return err
@@ -73,7 +75,7 @@ func removeElements(r *request, v *value) error {
 	for _, index := range v.search(r.args[2], listSearch{from: from, count: count}) {
 		names = append(names, []byte(v.ranking()[index].member))
 	}
-	r.reply.int(v.deleteFields(names))
+	r.reply.Int(v.deleteFields(names))
 	return nil
 }
 
@@ -85,17 +87,17 @@ func locateElements(r *request, v *value) error {
 	}
 	indexes := v.search(r.args[1], s)
 	if hasCount {
-		r.reply.array(len(indexes))
+		r.reply.Array(len(indexes))
 	} else if len(indexes) == 0 {
-		r.reply.null()
+		r.reply.Null()
 	}
 	for _, index := range indexes {
-		r.reply.int(int64(index))
+		r.reply.Int(int64(index))
 	}
 	return nil
 }
 
-const errRankZero replyError = "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... " +
+const errRankZero protocol.Error = "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... " +
 	"or use negative to start from the end of the list"
 
 // parseListSearch parses the options of LPOS.
@@ -103,13 +105,13 @@ func parseListSearch(words [][]byte) (s listSearch, hasCount bool, err error) {
 	s = listSearch{from: listHead, count: 1}
 	for option := range slices.Chunk(words, 2) {
 		if len(option) < 2 {
-			return s, false, errSyntax
+			return s, false, protocol.ErrSyntax
 		}
-		n, ok := parseInt(option[1])
-		switch lower(option[0]) {
+		n, ok := protocol.ParseInt(option[1])
+		switch protocol.Lower(option[0]) {
 		case "rank":
 			if !ok {
-				return s, false, errNotInt
+				return s, false, protocol.ErrNotInt
 			}
 			if n == 0 {
 				return s, false, errRankZero
@@ -118,16 +120,16 @@ func parseListSearch(words [][]byte) (s listSearch, hasCount bool, err error) {
 			s.skip = n - 1
 		case "count":
 			if !ok || n < 0 {
-				return s, false, replyError("ERR COUNT can't be negative")
+				return s, false, protocol.Error("ERR COUNT can't be negative")
 			}
 			s.count, hasCount = n, true
 		case "maxlen":
 			if !ok || n < 0 {
-				return s, false, replyError("ERR MAXLEN can't be negative")
+				return s, false, protocol.Error("ERR MAXLEN can't be negative")
 			}
 			s.compared = n
 		default:
-			return s, false, errSyntax
+			return s, false, protocol.ErrSyntax
 		}
 	}
 	return s, hasCount, nil

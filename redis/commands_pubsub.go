@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/sessnode/sessnode/internal/events/pubsub"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 var subscriptionCommands = []command{
@@ -56,7 +57,7 @@ func newChannels(held map[channel]bool, names [][]byte, isPattern bool) (added [
 	isAdded := map[channel]bool{}
 	for _, name := range names {
 		if len(name) > pubsub.NameBytesMax {
-			return nil, replyError(fmt.Sprintf("ERR the name of the subscription is too long: the limit is %d bytes", pubsub.NameBytesMax))
+			return nil, protocol.Error(fmt.Sprintf("ERR the name of the subscription is too long: the limit is %d bytes", pubsub.NameBytesMax))
 		}
 		if ch := (channel{Name: string(name), IsPattern: isPattern}); !held[ch] && !isAdded[ch] {
 			added, isAdded[ch] = append(added, ch), true
@@ -95,10 +96,10 @@ func unsubscribe(c *conn, r *request) {
 
 // subscription confirms a change to one channel, with the client's number of subscriptions.
 func (r *request) subscription(name []byte) {
-	r.reply.push(3)
-	r.reply.text(r.command.name)
-	r.reply.valueOrNull(name, name != nil)
-	r.reply.int(int64(len(r.conn.client.channels)))
+	r.reply.Push(3)
+	r.reply.Text(r.command.name)
+	r.reply.ValueOrNull(name, name != nil)
+	r.reply.Int(int64(len(r.conn.client.channels)))
 }
 
 // whileSubscribed returns Redis's error for a command that a subscribed RESP2 client may not send.

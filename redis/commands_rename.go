@@ -9,6 +9,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -23,9 +24,9 @@ func rename(ctx context.Context, r *request) error {
 		exists := false
 		err := r.conn.server.do(ctx, from, &step{by: r, partial: true, apply: func(v *value) { exists = v.exists() }})
 		if err == nil && !exists {
-			return errNoKey
+			return protocol.ErrNoKey
 		}
-		r.reply.ok()
+		r.reply.OK()
 		return err
 	}
 	giveUpAt := time.Now().Add(writeTimeout)
@@ -34,7 +35,7 @@ func rename(ctx context.Context, r *request) error {
 		sleep.For(ctx, rand.N(10*time.Millisecond)) // jitter, so that two RENAMEs that swap their keys do not collide again
 		err = r.move(ctx, from, to)
 	}
-	r.reply.ok()
+	r.reply.OK()
 	return err
 }
 
@@ -45,7 +46,7 @@ func renameInWorkspace(ctx context.Context, r *request) error {
 		return err
 	}
 	if !source.exists() {
-		return errNoKey
+		return protocol.ErrNoKey
 	}
 	if err := r.do(ctx, r.args[1], &step{by: r, access: writes, partial: true, apply: func(v *value) { target = v }}); err != nil {
 		return err
@@ -57,15 +58,15 @@ func renameInWorkspace(ctx context.Context, r *request) error {
 		source.remove()
 	}
 	if onlyNew {
-		r.reply.bool(moves)
+		r.reply.Bool(moves)
 	} else {
-		r.reply.ok()
+		r.reply.OK()
 	}
 	return nil
 }
 
 // errHoldLapsed is the cause of an unknown outcome of RENAME.
-var errHoldLapsed = errors.New("the target has the value, but RENAME took more than 3 s and another command changed the source meanwhile")
+const errHoldLapsed protocol.Error = "the target has the value, but RENAME took more than 3 s and another command changed the source meanwhile"
 
 // move is one attempt of RENAME. It does not wait for a target that another RENAME holds, which could be waiting for this one.
 func (r *request) move(ctx context.Context, from, to name) error {
@@ -85,14 +86,14 @@ func (r *request) move(ctx context.Context, from, to name) error {
 			v.extra = []replica.Change{{Name: model.AttrRedisRename, Value: token}}
 		}
 	})
-	if unknown, ok := errors.AsType[unknownOutcome](err); ok {
-		return unknown.cause // a hold changes nothing that clients see
+	if unknown, ok := errors.AsType[protocol.UnknownOutcome](err); ok {
+		return unknown.Cause // a hold changes nothing that clients see
 	}
 	if err != nil {
 		return err
 	}
 	if !source.exists() {
-		return errNoKey
+		return protocol.ErrNoKey
 	}
 	if err := write(to, func(v *value) { s.conf.Rules.moveValue(v, source, to.key, from.key) }); err != nil {
 		_ = write(from, func(*value) {}) // ends the hold before it expires
@@ -110,7 +111,7 @@ func (r *request) move(ctx context.Context, from, to name) error {
 		err = errHoldLapsed
 	}
 	if err != nil {
-		return unknownOutcome{err}
+		return protocol.UnknownOutcome{Cause: err}
 	}
 	return nil
 }

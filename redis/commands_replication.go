@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 // Every node reports itself as a primary without replicas, because clients would connect to any replica that it listed.
@@ -14,15 +15,15 @@ var replicationCommands = []command{
 	{name: "role", arity: 1, atOnce: role},
 	{name: "wait", arity: 3, run: waitForBackups, isBrief: true},
 	// Clients that are configured to read from replicas send these when they connect. Reads go to the primary in any case.
-	{name: "readonly", arity: 1, atOnce: func(_ *conn, r *request) { r.reply.ok() }},
-	{name: "readwrite", arity: 1, atOnce: func(_ *conn, r *request) { r.reply.ok() }},
+	{name: "readonly", arity: 1, atOnce: func(_ *conn, r *request) { r.reply.OK() }},
+	{name: "readwrite", arity: 1, atOnce: func(_ *conn, r *request) { r.reply.OK() }},
 }
 
 func role(_ *conn, r *request) {
-	r.reply.array(3)
-	r.reply.text("master")
-	r.reply.int(0)
-	r.reply.array(0)
+	r.reply.Array(3)
+	r.reply.Text("master")
+	r.reply.Int(0)
+	r.reply.Array(0)
 }
 
 const (
@@ -34,9 +35,9 @@ const (
 // waitForBackups is WAIT. A write is acknowledged when all backups of its slot hold it, and a new backup counts once it holds the whole
 // slot. So every earlier write has at least as many backups as the slot with the fewest.
 func waitForBackups(ctx context.Context, r *request) error {
-	wanted, isNumber := parseInt(r.args[0])
+	wanted, isNumber := protocol.ParseInt(r.args[0])
 	if !isNumber {
-		return errNotInt
+		return protocol.ErrNotInt
 	}
 	timeout, err := parseTimeout(r.args[1], waitMax)
 	if err != nil {
@@ -44,7 +45,7 @@ func waitForBackups(ctx context.Context, r *request) error {
 	}
 	s := r.conn.server
 	if backups, ok := s.recentBackups(r.app); ok && int64(backups) >= wanted {
-		r.reply.int(int64(backups))
+		r.reply.Int(int64(backups))
 		return nil
 	}
 	r.conn.out.send()
@@ -62,20 +63,20 @@ func waitForBackups(ctx context.Context, r *request) error {
 		}
 		sleep.For(ctx, waitPoll)
 	}
-	r.reply.int(int64(backups))
+	r.reply.Int(int64(backups))
 	return nil
 }
 
 // parseTimeout parses the milliseconds for which a command may block. Zero stands for the longest time.
 func parseTimeout(text []byte, longest time.Duration) (time.Duration, error) {
-	millis, ok := parseInt(text)
+	millis, ok := protocol.ParseInt(text)
 	switch {
 	case !ok:
-		return 0, replyError("ERR timeout is not an integer or out of range")
+		return 0, protocol.Error("ERR timeout is not an integer or out of range")
 	case millis < 0:
-		return 0, replyError("ERR timeout is negative")
+		return 0, protocol.Error("ERR timeout is negative")
 	case millis > math.MaxInt64-time.Now().UnixMilli():
-		return 0, replyError("ERR timeout is out of range")
+		return 0, protocol.Error("ERR timeout is out of range")
 	case millis == 0 || millis > longest.Milliseconds():
 		return longest, nil
 	}

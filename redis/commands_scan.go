@@ -4,11 +4,12 @@ import (
 	"context"
 	"fmt"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/session/sessions"
+	"github.com/sessnode/sessnode/internal/text/wildcard"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -28,12 +29,12 @@ const (
 	pageKeysMax = 100_000
 )
 
-var errTooManyKeys = replyError(fmt.Sprintf("ERR the reply is too large: the limit is %d keys and %d bytes; use SCAN", keysMax, keysBytesMax))
+var errTooManyKeys = protocol.Error(fmt.Sprintf("ERR the reply is too large: the limit is %d keys and %d bytes; use SCAN", keysMax, keysBytesMax))
 
 // keyList gathers the keys that match a pattern and are of a kind.
 type keyList struct {
-	glob      *glob   // glob is nil if any name matches.
-	kind      *string // kind is nil if any type matches.
+	glob      *wildcard.Pattern // glob is nil if any name matches.
+	kind      *string           // kind is nil if any type matches.
 	keys      []string
 	sizeBytes int
 }
@@ -54,9 +55,9 @@ func (r *request) listing() *listing {
 
 // scan lists whole slots, so that the cursor is the next slot and any node can continue from it.
 func scan(ctx context.Context, r *request) error {
-	cursor, ok := parseCursor(string(r.args[0]))
+	cursor, ok := protocol.ParseCursor(string(r.args[0]))
 	if !ok {
-		return replyError("ERR invalid cursor")
+		return protocol.Error("ERR invalid cursor")
 	}
 	var l keyList
 	count, err := l.parseOptions(r.args[1:])
@@ -70,8 +71,8 @@ func scan(ctx context.Context, r *request) error {
 	if err != nil {
 		return err
 	}
-	r.reply.array(2)
-	r.reply.text(strconv.FormatUint(cursor, 10))
+	r.reply.Array(2)
+	r.reply.Text(strconv.FormatUint(cursor, 10))
 	return r.streamTexts(l.keys)
 }
 
@@ -87,39 +88,26 @@ func (l *keyList) addPage(ctx context.Context, r *request, cursor uint64, least 
 	return next, err
 }
 
-// parseCursor parses a cursor as C's strtoul does, which Redis uses: it may be empty, and have a sign.
-func parseCursor(text string) (cursor uint64, ok bool) {
-	digits, negative := strings.CutPrefix(text, "-")
-	if !negative {
-		digits = strings.TrimPrefix(text, "+")
-	}
-	cursor, err := strconv.ParseUint(digits, 10, 64)
-	if negative {
-		cursor = -cursor
-	}
-	return cursor, err == nil || text == ""
-}
-
 // parseOptions parses the options of SCAN, and returns COUNT.
 func (l *keyList) parseOptions(options [][]byte) (count int64, err error) {
 	for ; len(options) > 0 && err == nil; options = options[2:] {
 		if len(options) == 1 {
-			return 0, errSyntax
+			return 0, protocol.ErrSyntax
 		}
-		switch argument := options[1]; lower(options[0]) {
+		switch argument := options[1]; protocol.Lower(options[0]) {
 		case "match":
-			l.glob, err = compileGlob(string(argument), false)
+			l.glob, err = protocol.CompileGlob(string(argument), false)
 		case "type":
-			l.kind = new(lower(argument))
+			l.kind = new(protocol.Lower(argument))
 		case "count":
 			var ok bool
-			if count, ok = parseInt(argument); !ok {
-				err = errNotInt
+			if count, ok = protocol.ParseInt(argument); !ok {
+				err = protocol.ErrNotInt
 			} else if count < 1 {
-				err = errSyntax
+				err = protocol.ErrSyntax
 			}
 		default:
-			err = errSyntax
+			err = protocol.ErrSyntax
 		}
 	}
 	return count, err
@@ -127,7 +115,7 @@ func (l *keyList) parseOptions(options [][]byte) (count int64, err error) {
 
 func keys(ctx context.Context, r *request) (err error) {
 	var l keyList
-	if l.glob, err = compileGlob(string(r.args[0]), false); err != nil {
+	if l.glob, err = protocol.CompileGlob(string(r.args[0]), false); err != nil {
 		return err
 	}
 	err = r.listSlots(ctx, func(ids []string) error {
@@ -155,9 +143,9 @@ func (r *request) streamTexts(all []string) error {
 	}
 	r.keep(sizeBytes)
 	defer r.keep(-sizeBytes)
-	r.reply.array(len(all))
+	r.reply.Array(len(all))
 	for _, text := range all {
-		r.reply.text(text)
+		r.reply.Text(text)
 		if err := r.stream(); err != nil {
 			return err
 		}
@@ -172,7 +160,7 @@ func databaseSize(ctx context.Context, r *request) error {
 		count += len(ids)
 		return nil
 	})
-	r.reply.int(int64(count))
+	r.reply.Int(int64(count))
 	return err
 }
 
@@ -241,7 +229,7 @@ func (l *keyList) loadKey(ctx context.Context, r *request, id string) (key strin
 	return key, true, nil
 }
 
-func (l *keyList) matches(key string) bool { return l.glob == nil || l.glob.matches(key) }
+func (l *keyList) matches(key string) bool { return l.glob == nil || l.glob.Matches(key) }
 
 // page returns the listed ids by slot, starting at from, and the next slot, which is 0 after the last. It adds slots until it
 // has least ids.

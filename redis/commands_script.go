@@ -10,6 +10,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/text/redact"
 	"github.com/sessnode/sessnode/redis/internal/lua"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 var scriptCommands = []command{
@@ -20,7 +21,7 @@ var scriptCommands = []command{
 	{name: "script", arity: -2, run: scriptCommand},
 }
 
-const errNoScript replyError = "NOSCRIPT No matching script. Please use EVAL."
+const errNoScript protocol.Error = "NOSCRIPT No matching script. Please use EVAL."
 
 // scriptKey returns the key of a script that declares one.
 func scriptKey(args [][]byte) (key []byte, isOnly bool) {
@@ -36,15 +37,15 @@ func (r *request) namesScriptByHash() bool {
 
 // declaredKeys returns KEYS of a script.
 func (r *request) declaredKeys() ([][]byte, error) {
-	switch count, ok := parseInt(r.args[1]); {
+	switch count, ok := protocol.ParseInt(r.args[1]); {
 	case r.namesScriptByHash() && len(r.args[0]) != 2*sha1.Size:
 		return nil, errNoScript
 	case !ok:
-		return nil, errNotInt
+		return nil, protocol.ErrNotInt
 	case count > int64(len(r.args)-2):
-		return nil, replyError("ERR Number of keys can't be greater than number of args")
+		return nil, protocol.Error("ERR Number of keys can't be greater than number of args")
 	case count < 0:
-		return nil, replyError("ERR Number of keys can't be negative")
+		return nil, protocol.Error("ERR Number of keys can't be negative")
 	default:
 		return r.args[2 : 2+count], nil
 	}
@@ -90,7 +91,7 @@ func evalOnKey(r *request, v *value) error {
 		*v, r.gotValue = *k.value, k.access&readsContent != 0 || k.access&looks != 0 && !v.existed
 		r.scriptWrote = r.scriptWrote || k.access&writes != 0 && v.isChanged()
 	} else if r.scriptWrote { // The commit of the earlier run may be in doubt.
-		err = unknownOutcome{err}
+		err = protocol.UnknownOutcome{Cause: err}
 	}
 	r.scriptErr = err
 	return err
@@ -107,19 +108,19 @@ func (r *request) runScript(ctx context.Context, w *workspace) error {
 	calls := scriptCalls{ctx: ctx, by: r, space: w, database: r.database}
 	w.clock = &run.clock
 	s.scriptRuns.add(run)
-	reply, err := r.script.Run(r.reply.buf[:0], lua.Call{
-		App: r.app, Keys: keys, Args: r.args[2+len(keys):], RESP: r.reply.resp, Command: calls.command, Clock: w.clock, Log: s.scriptLog,
+	reply, err := r.script.Run(r.reply.Buf[:0], lua.Call{
+		App: r.app, Keys: keys, Args: r.args[2+len(keys):], RESP: r.reply.RESP, Command: calls.command, Clock: w.clock, Log: s.scriptLog,
 	})
 	s.scriptRuns.remove(run)
 	if w.clock = nil; run.clock.IsKilled() { // SCRIPT KILL reports success, even if the script was about to end.
 		err = lua.ErrKilled
 	}
 	if limit, ok := errors.AsType[*lua.LimitError](err); ok {
-		w.err = replyError(limit.Error())
+		w.err = protocol.Error(limit.Error())
 		return w.err
 	}
 	if err == nil {
-		r.reply.buf = reply
+		r.reply.Buf = reply
 	}
 	return err
 }
@@ -139,11 +140,11 @@ type scriptCalls struct {
 // command is redis.call.
 func (s *scriptCalls) command(args [][]byte, resp int) ([]byte, error) {
 	q := &request{conn: s.by.conn, command: commandOf(args[0]), args: args[1:], app: s.by.app, database: s.database, size: sizeOf(args)}
-	q.reply = reply{buf: s.room[:0], resp: resp}
+	q.reply = protocol.Reply{Buf: s.room[:0], RESP: resp}
 	var err error
 	switch refusal := s.refusal(q.command, args); {
 	case refusal != "":
-		q.reply.fail(refusal)
+		q.reply.Fail(refusal)
 	case q.command.atOnce != nil: // other commands of the connection may be running, so it gets a private conn
 		own := &conn{server: q.conn.server, client: client{app: q.app, authorized: true, database: s.database, resp: resp}}
 		q.command.atOnce(own, q)
@@ -158,8 +159,8 @@ func (s *scriptCalls) command(args [][]byte, resp int) ([]byte, error) {
 	default:
 		err = s.space.run(s.ctx, q)
 	}
-	s.room = q.reply.buf
-	return q.reply.buf, err
+	s.room = q.reply.Buf
+	return q.reply.Buf, err
 }
 
 // freeListings is the number of passes over the keys that do not count as a script's time. A pass takes many round trips, but it also makes
@@ -178,7 +179,7 @@ func (s *scriptCalls) list(q *request) error {
 	}
 	err := s.space.run(s.ctx, q)
 	s.cursor = ""
-	if lines := bytes.SplitN(q.reply.buf, []byte("\r\n"), 4); isScan && len(lines) == 4 && string(lines[2]) != "0" {
+	if lines := bytes.SplitN(q.reply.Buf, []byte("\r\n"), 4); isScan && len(lines) == 4 && string(lines[2]) != "0" {
 		s.cursor = string(lines[2]) // It follows the length of the array and its own.
 	}
 	return err
@@ -191,15 +192,15 @@ var listsKeys = map[string]bool{"keys": true, "scan": true, "dbsize": true}
 func (s *scriptCalls) refusal(cmd *command, args [][]byte) string {
 	switch {
 	case cmd == nil:
-		s.by.conn.noteUnknown(lower(args[0]), args)
-		if name := lower(args[0]); remedies[name] != "" {
+		s.by.conn.noteUnknown(protocol.Lower(args[0]), args)
+		if name := protocol.Lower(args[0]); remedies[name] != "" {
 			return "ERR Unknown Redis command called from script: " + name + remedyOf(name)
 		}
 		return "ERR Unknown Redis command called from script"
-	case cmd.name == "pubsub" && len(args) > 1 && arityOf("pubsub|"+lower(args[1])) == 0:
-		s.by.conn.noteUnknown("pubsub|"+lower(args[1]), args)
+	case cmd.name == "pubsub" && len(args) > 1 && arityOf("pubsub|"+protocol.Lower(args[1])) == 0:
+		s.by.conn.noteUnknown("pubsub|"+protocol.Lower(args[1]), args)
 		return "ERR Unknown Redis command called from script"
-	case !hasArity(args, cmd.arity), cmd.name == "pubsub" && !hasArity(args, arityOf("pubsub|"+lower(args[1]))):
+	case !hasArity(args, cmd.arity), cmd.name == "pubsub" && !hasArity(args, arityOf("pubsub|"+protocol.Lower(args[1]))):
 		return "ERR Wrong number of args calling Redis command from script"
 	case cmd.notInMulti:
 		return "ERR '" + cmd.name + "' is not allowed from script: send it as a separate command"

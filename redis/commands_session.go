@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/session/sessions"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -29,9 +30,9 @@ var sessionCommands = []command{
 const sessionCommandTimeout = 30 * time.Second
 
 const (
-	errNoSession replyError = "ERR no such key: save the session first, and give its whole key, with any prefix that your client adds " +
+	errNoSession protocol.Error = "ERR no such key: save the session first, and give its whole key, with any prefix that your client adds " +
 		"to other commands"
-	errLogoutPartial replyError = "ERR a member is unreachable and may hold sessions of the user: repeat the command when " +
+	errLogoutPartial protocol.Error = "ERR a member is unreachable and may hold sessions of the user: repeat the command when " +
 		"'sessnode status' shows none missing"
 )
 
@@ -55,13 +56,13 @@ type sessionOptions map[string][]byte
 func parseSessionOptions(words [][]byte, names ...string) (sessionOptions, error) {
 	o := sessionOptions{}
 	for len(words) > 0 {
-		switch name := lower(words[0]); {
+		switch name := protocol.Lower(words[0]); {
 		case o.has(name) || !slices.Contains(names, name):
-			return nil, errSyntax
+			return nil, protocol.ErrSyntax
 		case name == "refuse" || name == "deleted":
 			o[name], words = nil, words[1:]
 		case len(words) == 1:
-			return nil, errSyntax
+			return nil, protocol.ErrSyntax
 		default:
 			o[name], words = words[1], words[2:]
 		}
@@ -76,9 +77,9 @@ func (o sessionOptions) has(name string) bool {
 
 // number returns the argument of an option, or 0 without the option.
 func (o sessionOptions) number(name string, least, most int64) (int64, error) {
-	n, ok := parseInt(o[name])
+	n, ok := protocol.ParseInt(o[name])
 	if o.has(name) && (!ok || n < least || n > most) {
-		return 0, replyError(fmt.Sprintf("ERR the %s must be an integer from %d to %d", name, least, most))
+		return 0, protocol.Error(fmt.Sprintf("ERR the %s must be an integer from %d to %d", name, least, most))
 	}
 	return n, nil
 }
@@ -119,17 +120,17 @@ func listDevices(ctx context.Context, r *request, u sessions.User) error {
 	if err != nil {
 		return err
 	}
-	r.reply.array(len(devices))
+	r.reply.Array(len(devices))
 	for _, d := range devices {
-		r.reply.pairs(5)
+		r.reply.Pairs(5)
 		for _, text := range []string{"handle", d.Handle, "label", d.Label, "created"} {
-			r.reply.text(text)
+			r.reply.Text(text)
 		}
-		r.reply.int(d.CreatedMillis)
-		r.reply.text("used")
-		r.reply.int(d.UsedMillis)
-		r.reply.text("current")
-		r.reply.bool(slices.Contains(d.IDs, current))
+		r.reply.Int(d.CreatedMillis)
+		r.reply.Text("used")
+		r.reply.Int(d.UsedMillis)
+		r.reply.Text("current")
+		r.reply.Bool(slices.Contains(d.IDs, current))
 		if err := r.stream(); err != nil {
 			return err
 		}
@@ -140,7 +141,7 @@ func listDevices(ctx context.Context, r *request, u sessions.User) error {
 // endDevice is SESSION.END.
 func endDevice(ctx context.Context, r *request, u sessions.User) error {
 	done, err := u.EndDevice(ctx, string(r.args[1]))
-	r.reply.bool(done.Ended > 0)
+	r.reply.Bool(done.Ended > 0)
 	return logoutError(done, err)
 }
 
@@ -159,7 +160,7 @@ func logOut(ctx context.Context, r *request, u sessions.User) error {
 		return err
 	}
 	done, err := u.LogOut(ctx, sessions.LogoutOptions{Keep: func() string { return kept }, Block: time.Duration(seconds) * time.Second})
-	r.reply.int(int64(done.Ended))
+	r.reply.Int(int64(done.Ended))
 	return logoutError(done, err)
 }
 
@@ -169,7 +170,7 @@ func logoutError(done sessions.Outcome, err error) error {
 		return errLogoutPartial
 	}
 	if err != nil && (done.Ended > 0 || errors.Is(err, replica.ErrOutcomeUnknown)) {
-		return unknownOutcome{fmt.Errorf("%d sessions have ended and others may be left: %w", done.Ended, err)}
+		return protocol.UnknownOutcome{Cause: fmt.Errorf("%d sessions have ended and others may be left: %w", done.Ended, err)}
 	}
 	return err
 }

@@ -9,14 +9,15 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/session/sessions"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
 const (
-	errUnprotected replyError = "ERR no session rule matches the key, so a request in flight could undo its logout: give the whole key " +
+	errUnprotected protocol.Error = "ERR no session rule matches the key, so a request in flight could undo its logout: give the whole key " +
 		"with its prefix, name your library in -redis-sessions, or add a rule such as -redis-rules 'new-ids=PREFIX*'"
-	errFromEnded  replyError = "ENDED the key after FROM is no live session of this user, so the new key was ended too"
-	errFromItself replyError = "ERR FROM must name another key"
+	errFromEnded  protocol.Error = "ENDED the key after FROM is no live session of this user, so the new key was ended too"
+	errFromItself protocol.Error = "ERR FROM must name another key"
 )
 
 // naming is one SESSION.LOGIN while it runs.
@@ -64,10 +65,10 @@ func logIn(ctx context.Context, r *request, u sessions.User) error {
 	}
 	for _, id := range n.From {
 		if _, err := u.End(ctx, replica.Key{App: r.app, ID: id}, replica.ReasonNewID); err != nil {
-			return unknownOutcome{fmt.Errorf("the old key may be left, repeat the command: %w", err)}
+			return protocol.UnknownOutcome{Cause: fmt.Errorf("the old key may be left, repeat the command: %w", err)}
 		}
 	}
-	r.reply.text(n.owner.identity[:model.HandleLen])
+	r.reply.Text(n.owner.identity[:model.HandleLen])
 	return nil
 }
 
@@ -80,7 +81,7 @@ func parseLogin(r *request) (sessionOptions, sessions.Limit, error) {
 	switch {
 	case err != nil:
 	case o.has("refuse") && count == 0, o.has("deleted") && !o.has("from"):
-		err = errSyntax
+		err = protocol.ErrSyntax
 	case !rules.of(key).protects():
 		err = errUnprotected
 	case o.has("from") && bytes.Equal(o["from"], r.args[0]):

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 var setCommands = []command{
@@ -44,23 +46,23 @@ func addMembers(r *request, v *value) error {
 			added++
 		}
 	}
-	r.reply.int(added)
+	r.reply.Int(added)
 	return nil
 }
 
 func hasMembers(r *request, v *value) error {
-	r.reply.array(len(r.args) - 1)
+	r.reply.Array(len(r.args) - 1)
 	for _, member := range r.args[1:] {
 		_, ok := v.field(string(member))
-		r.reply.bool(ok)
+		r.reply.Bool(ok)
 	}
 	return nil
 }
 
 func listMembers(r *request, v *value) error {
-	r.reply.set(v.fieldCount())
+	r.reply.Set(v.fieldCount())
 	for member := range v.fields() {
-		r.reply.text(member)
+		r.reply.Text(member)
 	}
 	return nil
 }
@@ -72,12 +74,12 @@ func popMembers(r *request, v *value) error {
 	}
 	popped := v.deleteRanks(0, int(min(count, int64(v.fieldCount()))))
 	if len(r.args) > 1 {
-		r.reply.set(len(popped))
+		r.reply.Set(len(popped))
 	} else if len(popped) == 0 {
-		r.reply.null()
+		r.reply.Null()
 	}
 	for _, s := range popped {
-		r.reply.text(s.member)
+		r.reply.Text(s.member)
 	}
 	return nil
 }
@@ -86,15 +88,15 @@ func popMembers(r *request, v *value) error {
 func randomMembers(r *request, v *value) error {
 	count, ok := int64(-1), true
 	if len(r.args) > 1 {
-		count, ok = parseInt(r.args[1])
+		count, ok = protocol.ParseInt(r.args[1])
 	}
 	switch {
 	case len(r.args) > 2:
-		return errSyntax
+		return protocol.ErrSyntax
 	case !ok:
-		return errNotInt
+		return protocol.ErrNotInt
 	case count == math.MinInt64:
-		return replyError(fmt.Sprintf("ERR value is out of range, value must between %d and %d", count+1, -(count + 1)))
+		return protocol.Error(fmt.Sprintf("ERR value is out of range, value must between %d and %d", count+1, -(count + 1)))
 	}
 	if err := v.must(typeSet); err != nil {
 		return err
@@ -104,9 +106,9 @@ func randomMembers(r *request, v *value) error {
 		count = min(count, int64(len(all)))
 	}
 	if len(r.args) > 1 {
-		r.reply.number('*', count)
+		r.reply.Number('*', count)
 	} else if count == 0 {
-		r.reply.null()
+		r.reply.Null()
 	}
 	taken := map[int]bool{}
 	for ; count > 0; count-- {
@@ -118,7 +120,7 @@ func randomMembers(r *request, v *value) error {
 			}
 			taken[i] = true
 		}
-		if r.reply.text(all[i].member); len(r.reply.buf) > r.conn.server.conf.CommandBytesMax && repeats {
+		if r.reply.Text(all[i].member); len(r.reply.Buf) > r.conn.server.conf.CommandBytesMax && repeats {
 			return r.replyTooLarge()
 		}
 	}
@@ -129,7 +131,7 @@ func randomMembers(r *request, v *value) error {
 func moveMember(ctx context.Context, r *request) error {
 	var source, target *value
 	if err := r.do(ctx, r.args[0], &step{by: r, access: writes, apply: func(v *value) { source = v }}); err != nil || !source.exists() {
-		r.reply.int(0)
+		r.reply.Int(0)
 		return err
 	}
 	if err := r.do(ctx, r.args[1], &step{by: r, access: writes, apply: func(v *value) { target = v }}); err != nil {
@@ -139,7 +141,7 @@ func moveMember(ctx context.Context, r *request) error {
 		return err
 	}
 	_, isMember := source.field(string(r.args[2]))
-	if r.reply.bool(isMember); isMember && source != target {
+	if r.reply.Bool(isMember); isMember && source != target {
 		source.deleteFields(r.args[2:])
 		target.addMember(string(r.args[2]))
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 // SUNION, SINTER, SDIFF and their STORE forms.
@@ -71,7 +72,7 @@ func (r *request) combine(ctx context.Context, keys [][]byte, how access, operat
 		r.keep(sizeBytes - keptBytes)
 		keptBytes = sizeBytes
 		if most := r.conn.server.setReplyBytesMax(); c.sizeBytes > most {
-			return nil, replyError(fmt.Sprintf("ERR the union is too large: the limit is %d bytes; ask for less at a time", most))
+			return nil, protocol.Error(fmt.Sprintf("ERR the union is too large: the limit is %d bytes; ask for less at a time", most))
 		}
 		next = operation
 	}
@@ -81,9 +82,9 @@ func (r *request) combine(ctx context.Context, keys [][]byte, how access, operat
 func listCombined(operation setOperation) func(context.Context, *request) error {
 	return func(ctx context.Context, r *request) error {
 		members, err := r.combine(ctx, r.args, reads, operation)
-		r.reply.set(len(members))
+		r.reply.Set(len(members))
 		for _, m := range members {
-			r.reply.text(m)
+			r.reply.Text(m)
 		}
 		return err
 	}
@@ -95,7 +96,7 @@ func storeCombined(operation setOperation) func(context.Context, *request) error
 		if err != nil {
 			return err
 		}
-		r.reply.int(int64(len(members)))
+		r.reply.Int(int64(len(members)))
 		return r.do(ctx, r.args[0], &step{by: r, access: writes, namesOnly: true, apply: func(v *value) {
 			if len(members) == 0 {
 				v.remove()

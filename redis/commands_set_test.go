@@ -11,6 +11,7 @@ import (
 
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -43,7 +44,7 @@ ZADD z CH 1 %036[1]d → 1
 ZINCRBY z 2 %036[1]d → 3
 ZREM z %036[1]d → 1
 SADD z m → %[2]s
-TYPE z → zset`, 12345, errWrongType)) {
+TYPE z → zset`, 12345, protocol.ErrWrongType)) {
 		before := store.bytes.Load()
 		if c.transcript(line); store.bytes.Load()-before > 16<<10 {
 			t.Errorf("%s moved %d bytes", line, store.bytes.Load()-before)

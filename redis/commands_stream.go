@@ -6,6 +6,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -38,9 +39,9 @@ func manageGroup(ctx context.Context, r *request) error {
 	if err != nil {
 		return err
 	}
-	if lower(r.args[0]) == "destroy" {
+	if protocol.Lower(r.args[0]) == "destroy" {
 		existed, err := g.destroy(ctx)
-		r.reply.bool(existed)
+		r.reply.Bool(existed)
 		return err
 	}
 	if err := checkGroupStart(r.args); err != nil {
@@ -48,9 +49,9 @@ func manageGroup(ctx context.Context, r *request) error {
 	}
 	existed, err := g.create(ctx)
 	if err == nil && existed {
-		return replyError("BUSYGROUP Consumer Group name already exists")
+		return protocol.Error("BUSYGROUP Consumer Group name already exists")
 	}
-	r.reply.ok()
+	r.reply.OK()
 	return err
 }
 
@@ -58,16 +59,16 @@ func manageGroup(ctx context.Context, r *request) error {
 // before a group, so its beginning is also its end, and the options change nothing.
 func checkGroupStart(args [][]byte) error {
 	for rest := args[4:]; len(rest) > 0; rest = rest[1:] {
-		switch option := lower(rest[0]); {
+		switch option := protocol.Lower(rest[0]); {
 		case option == "entriesread" && len(rest) > 1:
 			rest = rest[1:]
-			if n, ok := parseInt(rest[0]); !ok {
-				return errNotInt
+			if n, ok := protocol.ParseInt(rest[0]); !ok {
+				return protocol.ErrNotInt
 			} else if n < -1 {
-				return replyError("ERR value for ENTRIESREAD must be positive or -1")
+				return protocol.Error("ERR value for ENTRIESREAD must be positive or -1")
 			}
 		case option != "mkstream":
-			return replyError(fmt.Sprintf("ERR unknown subcommand or wrong number of arguments for '%s'. Try XGROUP HELP.", args[0]))
+			return protocol.Error(fmt.Sprintf("ERR unknown subcommand or wrong number of arguments for '%s'. Try XGROUP HELP.", args[0]))
 		}
 	}
 	if string(args[3]) == "$" {
@@ -75,7 +76,7 @@ func checkGroupStart(args [][]byte) error {
 	}
 	id, err := parseEntryID(args[3])
 	if err == nil && id != (entryID{}) {
-		return replyError("ERR a group gets the events that follow its creation, and cannot start at an entry: use the ID $")
+		return protocol.Error("ERR a group gets the events that follow its creation, and cannot start at an entry: use the ID $")
 	}
 	return err
 }
@@ -114,38 +115,38 @@ func readGroup(ctx context.Context, r *request) error {
 	case err != nil:
 		return err
 	case len(entries) == 0 && read.pendingAfter == nil:
-		r.reply.nullArray()
+		r.reply.NullArray()
 		return nil
-	case r.reply.resp == 2:
-		r.reply.array(1)
+	case r.reply.RESP == 2:
+		r.reply.Array(1)
 	}
-	r.reply.pairs(1)
-	r.reply.bulk(read.key)
+	r.reply.Pairs(1)
+	r.reply.Bulk(read.key)
 	r.replyEntries(entries)
 	return nil
 }
 
 func (r *request) replyEntries(entries []streamEntry) {
-	r.reply.array(len(entries))
+	r.reply.Array(len(entries))
 	for _, e := range entries {
-		r.reply.array(2)
-		r.reply.text(e.id.String())
-		r.reply.texts(e.fields())
+		r.reply.Array(2)
+		r.reply.Text(e.id.String())
+		r.reply.Texts(e.fields())
 	}
 }
 
 func parseStreamRead(args [][]byte) (*streamRead, error) {
 	read, hasGroup := &streamRead{count: entriesDefault}, false
 	for len(args) > 1 {
-		switch n, isNumber := parseInt(args[1]); lower(args[0]) {
+		switch n, isNumber := protocol.ParseInt(args[1]); protocol.Lower(args[0]) {
 		case "group":
 			if len(args) < 3 {
-				return nil, errSyntax
+				return nil, protocol.ErrSyntax
 			}
 			read.group, read.consumer, hasGroup, args = args[1], args[2], true, args[3:]
 		case "count":
 			if !isNumber {
-				return nil, errNotInt
+				return nil, protocol.ErrNotInt
 			}
 			if args = args[2:]; n > 0 {
 				read.count = int(min(n, replica.ConsumeMax))
@@ -160,27 +161,27 @@ func parseStreamRead(args [][]byte) (*streamRead, error) {
 			read.noAck, args = true, args[1:]
 		case "streams":
 			if !hasGroup {
-				return nil, replyError("ERR Missing GROUP option for XREADGROUP")
+				return nil, protocol.Error("ERR Missing GROUP option for XREADGROUP")
 			}
 			return read, read.parseStreams(args[1:])
 		default:
-			return nil, errSyntax
+			return nil, protocol.ErrSyntax
 		}
 	}
-	return nil, errSyntax
+	return nil, protocol.ErrSyntax
 }
 
 // parseStreams parses the keys and ids that follow STREAMS.
 func (read *streamRead) parseStreams(args [][]byte) error {
 	switch read.key = args[0]; {
 	case len(args)%2 != 0:
-		return replyError("ERR Unbalanced 'xreadgroup' list of streams: for each stream key an ID or '>' must be specified.")
+		return protocol.Error("ERR Unbalanced 'xreadgroup' list of streams: for each stream key an ID or '>' must be specified.")
 	case len(args) > 2:
-		return replyError("ERR " + streamRemedy)
+		return protocol.Error("ERR " + streamRemedy)
 	case string(args[1]) == ">":
 		return nil
 	case string(args[1]) == "$":
-		return replyError("ERR The $ ID is meaningless in the context of XREADGROUP: use > for new entries, or 0 for pending ones")
+		return protocol.Error("ERR The $ ID is meaningless in the context of XREADGROUP: use > for new entries, or 0 for pending ones")
 	}
 	id, err := parseEntryID(args[1])
 	read.pendingAfter = &id
@@ -190,7 +191,7 @@ func (read *streamRead) parseStreams(args [][]byte) error {
 // streamKeysOf returns the keys among the words of an XREADGROUP, for COMMAND GETKEYS.
 func streamKeysOf(words [][]byte) (keys []string) {
 	for i := 4; i < len(words); i++ {
-		if rest := words[i+1:]; lower(words[i]) == "streams" {
+		if rest := words[i+1:]; protocol.Lower(words[i]) == "streams" {
 			for _, key := range rest[:len(rest)/2] {
 				keys = append(keys, string(key))
 			}
@@ -213,6 +214,6 @@ func acknowledgeEntries(ctx context.Context, r *request) error {
 		}
 	}
 	ended, err := g.acknowledge(ctx, ids)
-	r.reply.int(ended)
+	r.reply.Int(ended)
 	return err
 }

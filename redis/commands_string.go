@@ -5,11 +5,14 @@ import (
 	"cmp"
 	"context"
 	"math"
+	"math/big"
 	"slices"
 	"strconv"
+	"strings"
 	"sync/atomic"
 
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 var stringCommands = []command{
@@ -36,20 +39,20 @@ var stringCommands = []command{
 }
 
 func get(r *request, v *value) error {
-	r.reply.valueOrNull(v.text, v.exists())
+	r.reply.ValueOrNull(v.text, v.exists())
 	return v.must(typeString)
 }
 
 // getOne is MGET of one key.
 func getOne(r *request, v *value) error {
-	r.reply.array(1)
-	r.reply.valueOrNull(v.text, v.kind == typeString)
+	r.reply.Array(1)
+	r.reply.ValueOrNull(v.text, v.kind == typeString)
 	return nil
 }
 
 // getSeveral is MGET. It streams its reply between keys.
 func getSeveral(ctx context.Context, r *request) error {
-	r.reply.array(len(r.args))
+	r.reply.Array(len(r.args))
 	for rest, count := r.args, 1; len(rest) > 0; {
 		keys := rest[:min(count, len(rest))]
 		rest, count = rest[len(keys):], min(8*count, parallelMax)
@@ -60,7 +63,7 @@ func getSeveral(ctx context.Context, r *request) error {
 			return err
 		})
 		for i := 0; i < len(keys) && err == nil; i++ {
-			r.reply.valueOrNull(texts[i], isString[i])
+			r.reply.ValueOrNull(texts[i], isString[i])
 			if err = r.stream(); len(texts[i]) > batchBytes { // Large values are loaded only as fast as the client reads them.
 				count = 1
 			}
@@ -76,7 +79,7 @@ func getSeveral(ctx context.Context, r *request) error {
 }
 
 func stringLength(r *request, v *value) error {
-	r.reply.int(int64(len(v.text) + v.omittedBytes))
+	r.reply.Int(int64(len(v.text) + v.omittedBytes))
 	return v.must(typeString)
 }
 
@@ -110,9 +113,9 @@ func (r *request) set(v *value, text []byte, o setOptions) error {
 		}
 		r.gotValue = v.exists()
 	case refused:
-		r.reply.null()
+		r.reply.Null()
 	default:
-		r.reply.ok()
+		r.reply.OK()
 	}
 	if refused {
 		return nil
@@ -131,25 +134,25 @@ func setOne(r *request, v *value) error { return r.set(v, r.args[1], setOptions{
 // setSeveral is MSET.
 func setSeveral(ctx context.Context, r *request) error {
 	if len(r.args)%2 != 0 {
-		return wrongArity("mset")
+		return protocol.WrongArity("mset")
 	}
-	r.reply.ok()
+	r.reply.OK()
 	return r.setPairs(ctx)
 }
 
 // setSeveralNew is MSETNX.
 func setSeveralNew(ctx context.Context, r *request) error {
 	if len(r.args)%2 != 0 {
-		return wrongArity("msetnx")
+		return protocol.WrongArity("msetnx")
 	}
 	for pair := range slices.Chunk(r.args, 2) {
 		exists := false
 		if err := r.do(ctx, pair[0], &step{by: r, access: peeks, partial: true, apply: func(v *value) { exists = v.exists() }}); err != nil || exists {
-			r.reply.int(0)
+			r.reply.Int(0)
 			return err
 		}
 	}
-	r.reply.int(1)
+	r.reply.Int(1)
 	return r.setPairs(ctx)
 }
 
@@ -176,7 +179,7 @@ func (r *request) setPairs(ctx context.Context) error {
 		return err
 	})
 	if err != nil {
-		return partly(err, int(done.Load()), len(pairs))
+		return protocol.Partly(err, int(done.Load()), len(pairs))
 	}
 	return nil
 }
@@ -187,7 +190,7 @@ func setFor(option string) keyCommand {
 }
 
 func setNew(r *request, v *value) error {
-	if r.reply.bool(!v.exists()); !v.exists() {
+	if r.reply.Bool(!v.exists()); !v.exists() {
 		v.setString(r.args[1])
 	}
 	return nil
@@ -225,35 +228,35 @@ func count(sign int64) keyCommand {
 	return func(r *request, v *value) error {
 		by, ok := int64(1), true
 		if len(r.args) > 1 {
-			by, ok = parseInt(r.args[1])
+			by, ok = protocol.ParseInt(r.args[1])
 		}
 		switch {
 		case !ok:
-			return errNotInt
+			return protocol.ErrNotInt
 		case sign < 0 && by == math.MinInt64:
-			return replyError("ERR decrement would overflow")
+			return protocol.Error("ERR decrement would overflow")
 		}
-		sum, err := addTo(v.text, v.exists(), sign*by, errNotInt)
+		sum, err := addTo(v.text, v.exists(), sign*by, protocol.ErrNotInt)
 		if err = cmp.Or(v.must(typeString), err); err != nil {
 			return err
 		}
 		v.setString(strconv.AppendInt(nil, sum, 10))
-		r.reply.int(sum)
+		r.reply.Int(sum)
 		return nil
 	}
 }
 
 func countFloat(r *request, v *value) error {
-	by, ok := parseLongDouble(r.args[1])
+	by, ok := protocol.ParseLongDouble(r.args[1])
 	if !ok {
-		return errNotFloat
+		return protocol.ErrNotFloat
 	}
-	sum, err := addFloatTo(v.text, v.exists(), by, errNotFloat)
+	sum, err := addFloatTo(v.text, v.exists(), by, protocol.ErrNotFloat)
 	if err != nil {
 		return err
 	}
 	v.setString(sum)
-	r.reply.bulk(sum)
+	r.reply.Bulk(sum)
 	return nil
 }
 
@@ -261,13 +264,33 @@ func countFloat(r *request, v *value) error {
 func addTo(text []byte, had bool, by int64, notInt error) (int64, error) {
 	n, ok := int64(0), true
 	if had {
-		n, ok = parseInt(text)
+		n, ok = protocol.ParseInt(text)
 	}
 	if !ok {
 		return 0, notInt
 	}
 	if by > 0 && n > math.MaxInt64-by || by < 0 && n < math.MinInt64-by {
-		return 0, replyError("ERR increment or decrement would overflow")
+		return 0, protocol.Error("ERR increment or decrement would overflow")
 	}
 	return n + by, nil
+}
+
+// addFloatTo is addTo for long doubles. It returns the sum as Redis prints it.
+func addFloatTo(text []byte, had bool, by *big.Float, notFloat error) ([]byte, error) {
+	const errInfinite protocol.Error = "ERR increment would produce NaN or Infinity"
+	if !had {
+		text = []byte("0")
+	}
+	sum, ok := protocol.ParseLongDouble(text)
+	switch {
+	case !ok:
+		return nil, notFloat
+	case sum.IsInf() || by.IsInf() || sum.Add(sum, by).MantExp(nil) > protocol.LongDoubleExpMax:
+		return nil, errInfinite
+	}
+	printed := strings.TrimSuffix(strings.TrimRight(sum.Text('f', 17), "0"), ".")
+	if printed == "-0" {
+		printed = "0"
+	}
+	return []byte(printed), nil
 }

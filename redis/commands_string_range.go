@@ -1,6 +1,10 @@
 package redis
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/sessnode/sessnode/redis/internal/protocol"
+)
 
 // The commands on a part of a string.
 
@@ -11,9 +15,9 @@ const redisStringBytesMax = 512 << 20
 func (r *request) checkStringSize(offset int64, addedBytes int) error {
 	switch most := r.conn.server.conf.CommandBytesMax; {
 	case offset > redisStringBytesMax-int64(addedBytes):
-		return replyError("ERR string exceeds maximum allowed size (proto-max-bulk-len)")
+		return protocol.Error("ERR string exceeds maximum allowed size (proto-max-bulk-len)")
 	case int(offset)+addedBytes > most:
-		return replyError(fmt.Sprintf("ERR a string of %d bytes is larger than a session may be; see -limits session=", int(offset)+addedBytes))
+		return protocol.Error(fmt.Sprintf("ERR a string of %d bytes is larger than a session may be; see -limits session=", int(offset)+addedBytes))
 	}
 	return nil
 }
@@ -25,7 +29,7 @@ func appendText(r *request, v *value) error {
 	text := append(v.text, r.args[1]...)
 	v.setString(text)
 	v.text = text // with its spare capacity, so that a transaction does not copy the string for each APPEND
-	r.reply.int(int64(len(text)))
+	r.reply.Int(int64(len(text)))
 	return nil
 }
 
@@ -41,17 +45,17 @@ func getRange(r *request, v *value) error {
 		last = 0
 	}
 	from, to := spanOfIndexes(first, last, int(size))
-	r.reply.bulk(v.text[from:to])
+	r.reply.Bulk(v.text[from:to])
 	return v.must(typeString)
 }
 
 func setRange(r *request, v *value) error {
-	offset, ok := parseInt(r.args[1])
+	offset, ok := protocol.ParseInt(r.args[1])
 	switch {
 	case !ok:
-		return errNotInt
+		return protocol.ErrNotInt
 	case offset < 0:
-		return replyError("ERR offset is out of range")
+		return protocol.Error("ERR offset is out of range")
 	}
 	if err := v.must(typeString); err != nil {
 		return err
@@ -66,16 +70,16 @@ func setRange(r *request, v *value) error {
 		copy(text[offset:], part)
 		v.setString(text)
 	}
-	r.reply.int(int64(len(v.text)))
+	r.reply.Int(int64(len(v.text)))
 	return nil
 }
 
 // parseIndexes parses the first and the last index of a range.
 func parseIndexes(firstText, lastText []byte) (first, last int64, err error) {
-	first, firstOK := parseInt(firstText)
-	last, lastOK := parseInt(lastText)
+	first, firstOK := protocol.ParseInt(firstText)
+	last, lastOK := protocol.ParseInt(lastText)
 	if !firstOK || !lastOK {
-		return 0, 0, errNotInt
+		return 0, 0, protocol.ErrNotInt
 	}
 	return first, last, nil
 }

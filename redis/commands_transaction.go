@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -29,20 +30,20 @@ type transaction struct {
 
 func multi(c *conn, r *request) {
 	if c.client.batch != nil {
-		r.reply.fail("ERR MULTI calls can not be nested")
+		r.reply.Fail("ERR MULTI calls can not be nested")
 		return
 	}
 	c.client.batch = &transaction{}
-	r.reply.ok()
+	r.reply.OK()
 }
 
 func discard(c *conn, r *request) {
 	if c.client.batch == nil {
-		r.reply.fail("ERR DISCARD without MULTI")
+		r.reply.Fail("ERR DISCARD without MULTI")
 		return
 	}
 	c.client.endTransaction()
-	r.reply.ok()
+	r.reply.OK()
 }
 
 // queue answers a command that waits for EXEC.
@@ -57,8 +58,8 @@ func (t *transaction) queue(c *conn, r *request) {
 		return
 	}
 	t.list, t.sizeBytes = append(t.list, r), sizeBytes
-	queued := &request{reply: reply{resp: c.client.resp}}
-	queued.reply.simple("QUEUED")
+	queued := &request{reply: protocol.Reply{RESP: c.client.resp}}
+	queued.reply.Simple("QUEUED")
 	c.out.answer(queued)
 }
 
@@ -76,26 +77,26 @@ func runTransaction(ctx context.Context, r *request) error {
 	c := &r.conn.client // no other command is running: the reading goroutine waits for this one
 	t, watched, watchFailed := c.batch, c.watches.keys, c.watches.failed
 	if t == nil {
-		return replyError("ERR EXEC without MULTI")
+		return protocol.Error("ERR EXEC without MULTI")
 	}
 	c.batch = nil
 	defer t.memory.release()
 	defer c.unwatch()
 	if t.broken || watchFailed {
-		return replyError("EXECABORT Transaction discarded because of previous errors.")
+		return protocol.Error("EXECABORT Transaction discarded because of previous errors.")
 	}
 	rest := t.list
-	r.reply.array(len(rest))
+	r.reply.Array(len(rest))
 	if len(watched) > 0 {
 		part := rest[:repeatable(rest)]
 		if rest = rest[len(part):]; slices.ContainsFunc(rest, func(q *request) bool { return q.command.access&writes != 0 }) {
 			remedy := fmt.Sprintf("after WATCH, '%s' must come after all writes", rest[0].command.name)
 			r.conn.server.refused(r.command.name, RefusedLimit, remedy)
-			return replyError("EXECABORT Transaction discarded because of: " + remedy)
+			return protocol.Error("EXECABORT Transaction discarded because of: " + remedy)
 		}
 		if err := r.runAtomically(ctx, part, watched); err == errWatchedChanged {
-			r.reply.buf = r.reply.buf[:0]
-			r.reply.nullArray()
+			r.reply.Buf = r.reply.Buf[:0]
+			r.reply.NullArray()
 			return nil
 		} else if err != nil {
 			return err
@@ -134,7 +135,7 @@ func (r *request) runPart(ctx context.Context, part []*request) error {
 			r.collect(part, nil)
 			return nil
 		}
-		_, unknown := errors.AsType[unknownOutcome](err)
+		_, unknown := errors.AsType[protocol.UnknownOutcome](err)
 		_, big := errors.AsType[tooBig](err)
 		if unknown || !big && !errors.Is(err, replica.ErrTooLarge) && !errors.Is(err, replica.ErrOverCapacity) {
 			return err
@@ -155,7 +156,7 @@ func (r *request) runPart(ctx context.Context, part []*request) error {
 // adopt prepares a command of the transaction. An earlier one may have changed the connection.
 func (r *request) adopt(q *request) {
 	c := &r.conn.client
-	q.inside, q.app, q.database, q.reply = r, c.app, c.database, reply{resp: c.resp}
+	q.inside, q.app, q.database, q.reply = r, c.app, c.database, protocol.Reply{RESP: c.resp}
 }
 
 // runAtomically runs repeatable commands so that all or none take effect.
@@ -181,14 +182,14 @@ func (r *request) runAtomically(ctx context.Context, part []*request, watched []
 			if err := w.run(ctx, q); err != nil {
 				return err
 			}
-			w.grow(len(q.reply.buf))
+			w.grow(len(q.reply.Buf))
 		}
 		return nil
 	})
 	if err != nil {
 		c.database = database
 		for _, q := range part {
-			q.reply.buf = nil
+			q.reply.Buf = nil
 		}
 	}
 	return err
@@ -208,7 +209,7 @@ func (r *request) appendReplies(list []*request) {
 	}
 	for _, q := range list {
 		r.keep(-q.resultBytes())
-		r.reply.buf, q.reply.buf = append(r.reply.buf, q.reply.buf...), nil
+		r.reply.Buf, q.reply.Buf = append(r.reply.Buf, q.reply.Buf...), nil
 		q.scratch = nil
 		_ = r.stream() // the rest runs even if the client is gone, as in Redis
 	}

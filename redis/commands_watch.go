@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -44,13 +45,13 @@ var errWatchedChanged = errors.New("redis: a watched key has changed")
 func watch(ctx context.Context, r *request) error {
 	c := &r.conn.client
 	if c.batch != nil {
-		return replyError("ERR WATCH inside MULTI is not allowed")
+		return protocol.Error("ERR WATCH inside MULTI is not allowed")
 	}
 	if err := c.watches.add(ctx, r); err != nil {
 		c.watches.failed = true // some clients hide the error, and EXEC must not run unguarded
 		return err
 	}
-	r.reply.ok()
+	r.reply.OK()
 	return nil
 }
 
@@ -75,7 +76,7 @@ func (w *watches) add(ctx context.Context, r *request) error {
 			continue
 		}
 		if w.sizeBytes += len(key); len(w.keys) == atomicKeysMax || w.sizeBytes > s.atomicBytesMax() {
-			return replyError(fmt.Sprintf("ERR too many watched keys: the limit is %d, with names of %d bytes together", atomicKeysMax, s.atomicBytesMax()))
+			return protocol.Error(fmt.Sprintf("ERR too many watched keys: the limit is %d, with names of %d bytes together", atomicKeysMax, s.atomicBytesMax()))
 		}
 		if err := w.memory.cover(w.sizeBytes + len(w.keys)*watchedKeyBytes); err != nil {
 			return err
@@ -92,7 +93,7 @@ func (w *watches) add(ctx context.Context, r *request) error {
 
 func unwatch(c *conn, r *request) {
 	c.client.unwatch()
-	r.reply.ok()
+	r.reply.OK()
 }
 
 func (c *client) unwatch() {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/sessnode/sessnode/internal/session/collection"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 var sortedSetCommands = []command{
@@ -35,7 +36,7 @@ type scoreOptions struct{ nx, xx, gt, lt, ch, incr bool }
 // parseScoreOptions returns the options of ZADD, and the score and member pairs that follow them.
 func parseScoreOptions(words [][]byte) (o scoreOptions, pairs [][]byte) {
 	for i, word := range words {
-		switch lower(word) {
+		switch protocol.Lower(word) {
 		case "nx":
 			o.nx = true
 		case "xx":
@@ -65,18 +66,18 @@ func scoredMembers(args [][]byte) [][]byte {
 func (o scoreOptions) parseScores(pairs [][]byte) (all []scored, err error) {
 	switch {
 	case len(pairs) == 0 || len(pairs)%2 != 0:
-		return nil, errSyntax
+		return nil, protocol.ErrSyntax
 	case o.nx && o.xx:
-		return nil, replyError("ERR XX and NX options at the same time are not compatible")
+		return nil, protocol.Error("ERR XX and NX options at the same time are not compatible")
 	case o.nx && (o.gt || o.lt) || o.gt && o.lt:
-		return nil, replyError("ERR GT, LT, and/or NX options at the same time are not compatible")
+		return nil, protocol.Error("ERR GT, LT, and/or NX options at the same time are not compatible")
 	case o.incr && len(pairs) > 2:
-		return nil, replyError("ERR INCR option supports a single increment-element pair")
+		return nil, protocol.Error("ERR INCR option supports a single increment-element pair")
 	}
 	for pair := range slices.Chunk(pairs, 2) {
-		score, ok := parseDouble(pair[0])
+		score, ok := protocol.ParseDouble(pair[0])
 		if !ok {
-			return nil, errNotFloat
+			return nil, protocol.ErrNotFloat
 		}
 		all = append(all, scored{string(pair[1]), score})
 	}
@@ -98,7 +99,7 @@ func addScores(r *request, v *value) error {
 		old := collection.Score(text)
 		if o.incr && had && !o.nx {
 			if s.score += old; math.IsNaN(s.score) {
-				return replyError("ERR resulting score is not a number (NaN)")
+				return protocol.Error("ERR resulting score is not a number (NaN)")
 			}
 		}
 		refused := !had && o.xx || had && (o.nx || o.gt && s.score <= old || o.lt && s.score >= old)
@@ -109,13 +110,13 @@ func addScores(r *request, v *value) error {
 			}
 		}
 		if o.incr && refused {
-			r.reply.null()
+			r.reply.Null()
 		} else if o.incr {
-			r.reply.double(s.score)
+			r.reply.Double(s.score)
 		}
 	}
 	if !o.incr {
-		r.reply.int(counted)
+		r.reply.Int(counted)
 	}
 	return nil
 }
@@ -131,13 +132,13 @@ func withoutNegativeZero(score float64) float64 {
 // getScores is ZSCORE and ZMSCORE.
 func getScores(r *request, v *value) error {
 	if r.command.name == "zmscore" {
-		r.reply.array(len(r.args) - 1)
+		r.reply.Array(len(r.args) - 1)
 	}
 	for _, member := range r.args[1:] {
 		if text, ok := v.field(string(member)); ok {
-			r.reply.double(collection.Score(text))
+			r.reply.Double(collection.Score(text))
 		} else {
-			r.reply.null()
+			r.reply.Null()
 		}
 	}
 	return nil
@@ -148,9 +149,9 @@ func getRank(order direction) keyCommand {
 	return func(r *request, v *value) error {
 		if i, ok := v.rank(string(r.args[1])); ok {
 			rank, _ := order.span(i, i+1, v.fieldCount())
-			r.reply.int(int64(rank))
+			r.reply.Int(int64(rank))
 		} else {
-			r.reply.null()
+			r.reply.Null()
 		}
 		return nil
 	}
@@ -165,17 +166,17 @@ func popScores(order direction) keyCommand {
 		}
 		size := v.fieldCount()
 		popped := v.deleteRanks(order.span(0, int(min(count, int64(size))), size))
-		r.reply.scoredList(popped, order, true, len(r.args) > 1)
+		replyScored(&r.reply, popped, order, true, len(r.args) > 1)
 		return nil
 	}
 }
 
-// scoredList writes part of a ranking. In RESP3, nested puts each member and its score in their own array.
-func (r *reply) scoredList(all []scored, order direction, withScores, nested bool) {
-	if nested = nested && withScores && r.resp == 3; withScores && !nested {
-		r.array(2 * len(all))
+// replyScored writes part of a ranking. In RESP3, nested puts each member and its score in their own array.
+func replyScored(r *protocol.Reply, all []scored, order direction, withScores, nested bool) {
+	if nested = nested && withScores && r.RESP == 3; withScores && !nested {
+		r.Array(2 * len(all))
 	} else {
-		r.array(len(all))
+		r.Array(len(all))
 	}
 	each := slices.All(all)
 	if order == descending {
@@ -183,10 +184,10 @@ func (r *reply) scoredList(all []scored, order direction, withScores, nested boo
 	}
 	for _, s := range each {
 		if nested {
-			r.array(2)
+			r.Array(2)
 		}
-		if r.text(s.member); withScores {
-			r.double(s.score)
+		if r.Text(s.member); withScores {
+			r.Double(s.score)
 		}
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"sort"
 	"strings"
+
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 // The commands on a range of a sorted set.
@@ -57,7 +59,7 @@ func listRange(form rangeQuery) keyCommand {
 		if q.by != byRank {
 			found = q.limit(found)
 		}
-		r.reply.scoredList(found, q.order, q.withScores, true)
+		replyScored(&r.reply, found, q.order, q.withScores, true)
 		return nil
 	}
 }
@@ -65,7 +67,7 @@ func listRange(form rangeQuery) keyCommand {
 // countRange is ZCOUNT.
 func countRange(r *request, v *value) error {
 	from, to, err := rangeQuery{by: byScore}.find(v, r.args[1], r.args[2])
-	r.reply.int(int64(to - from))
+	r.reply.Int(int64(to - from))
 	return err
 }
 
@@ -76,14 +78,14 @@ func deleteRange(by rangeKind) keyCommand {
 		if err != nil {
 			return err
 		}
-		r.reply.int(int64(len(v.deleteRanks(from, to))))
+		r.reply.Int(int64(len(v.deleteRanks(from, to))))
 		return nil
 	}
 }
 
 func (q *rangeQuery) parseOptions(words [][]byte) (err error) {
 	for q.count = -1; len(words) > 0; words = words[1:] {
-		switch option := lower(words[0]); {
+		switch option := protocol.Lower(words[0]); {
 		case option == "withscores":
 			q.withScores = true
 		case option == "limit" && len(words) > 2:
@@ -98,14 +100,14 @@ func (q *rangeQuery) parseOptions(words [][]byte) (err error) {
 		case option == "bylex" && q.by == 0:
 			q.by = byName
 		default:
-			return errSyntax
+			return protocol.ErrSyntax
 		}
 	}
 	switch q.by = cmp.Or(q.by, byRank); {
 	case q.by == byRank && q.count != -1:
-		return replyError("ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX")
+		return protocol.Error("ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX")
 	case q.by == byName && q.withScores:
-		return replyError("ERR syntax error, WITHSCORES not supported in combination with BYLEX")
+		return protocol.Error("ERR syntax error, WITHSCORES not supported in combination with BYLEX")
 	}
 	return nil
 }
@@ -166,14 +168,14 @@ func (e rangeEnd) search(all []scored, beyond bool) int {
 	})
 }
 
-// parseScoreEnd accepts more than parseDouble, as Redis does: nothing, leading white space, and numbers that are out of range.
+// parseScoreEnd accepts more than protocol.ParseDouble, as Redis does: nothing, leading white space, and numbers that are out of range.
 func parseScoreEnd(word []byte) (rangeEnd, error) {
 	word, exclusive := bytes.CutPrefix(word, []byte("("))
-	n, ok := parseCNumber(bytes.TrimLeft(word, " \t\n\v\f\r"))
+	n, ok := protocol.ParseCNumber(bytes.TrimLeft(word, " \t\n\v\f\r"))
 	if !ok && len(word) > 0 {
-		return rangeEnd{}, replyError("ERR min or max is not a float")
+		return rangeEnd{}, protocol.Error("ERR min or max is not a float")
 	}
-	return rangeEnd{func(s scored) int { return cmp.Compare(s.score, n.double) }, exclusive}, nil
+	return rangeEnd{func(s scored) int { return cmp.Compare(s.score, n.Double) }, exclusive}, nil
 }
 
 func parseNameEnd(word []byte) (rangeEnd, error) {
@@ -185,5 +187,5 @@ func parseNameEnd(word []byte) (rangeEnd, error) {
 	case strings.HasPrefix(text, "[") || strings.HasPrefix(text, "("):
 		return rangeEnd{func(s scored) int { return strings.Compare(s.member, text[1:]) }, text[0] == '('}, nil
 	}
-	return rangeEnd{}, replyError("ERR min or max not valid string range item")
+	return rangeEnd{}, protocol.Error("ERR min or max not valid string range item")
 }

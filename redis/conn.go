@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/events/feed"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 // conn is the connection of one client.
@@ -19,7 +20,7 @@ type conn struct {
 	socket net.Conn
 	id     int64
 	host   string // host is the address of the client.
-	in     *reader
+	in     *protocol.Reader
 	ahead  readAhead
 	out    *queue
 	client client
@@ -67,8 +68,8 @@ func (c *conn) serve() {
 	growStack() // PHP opens a connection for each request.
 	for !c.client.quit {
 		args, err := c.readCommand()
-		refusal, refused := errors.AsType[replyError](err)
-		switch wrong := protocolError(""); {
+		refusal, refused := errors.AsType[protocol.Error](err)
+		switch wrong := protocol.SyntaxError(""); {
 		case refused:
 			c.refuse(string(refusal))
 		case errors.As(err, &wrong):
@@ -86,13 +87,21 @@ func (c *conn) serve() {
 
 // refuse answers a command that cannot run with an error.
 func (c *conn) refuse(text string) {
-	r := &request{reply: reply{resp: c.client.resp}}
-	r.reply.fail(text)
-	c.server.noteError(c.in.name(), text)
+	r := &request{reply: protocol.Reply{RESP: c.client.resp}}
+	r.reply.Fail(text)
+	c.server.noteError(c.lastCommand(), text)
 	if c.client.batch != nil {
 		c.client.batch.broken = true
 	}
 	c.out.answer(r)
+}
+
+// lastCommand returns the name of the last command that was read; "" for an unknown one.
+func (c *conn) lastCommand() string {
+	if cmd := commandOf(c.in.FirstWord()); cmd != nil {
+		return cmd.name
+	}
+	return ""
 }
 
 // wordBytes is the memory overhead of one word of a command.
@@ -109,7 +118,7 @@ func sizeOf(args [][]byte) (sizeBytes int) {
 // take runs a command, or starts it in the background.
 func (c *conn) take(args [][]byte) {
 	cmd := commandOf(args[0])
-	r := &request{conn: c, command: cmd, args: args[1:], app: c.client.app, database: c.client.database, reply: reply{resp: c.client.resp}}
+	r := &request{conn: c, command: cmd, args: args[1:], app: c.client.app, database: c.client.database, reply: protocol.Reply{RESP: c.client.resp}}
 	r.size = sizeOf(args)
 	if refusal := c.refusal(args, cmd); refusal != "" {
 		c.refuse(refusal)
@@ -159,10 +168,10 @@ func (c *conn) isShared(key []byte) bool {
 
 // nextCanOverlap reports whether another command has arrived that need not wait for one on the given key.
 func (c *conn) nextCanOverlap(key []byte) bool {
-	if c.in.in.Buffered() == 0 {
+	if !c.in.HasInput() {
 		return false
 	}
-	name, first := c.in.peek()
+	name, first := c.in.Peek()
 	next := commandOf(name)
 	return next == nil || !next.isBrief && !bytes.Equal(first, key)
 }
@@ -189,7 +198,7 @@ func growStack() {
 func (c *conn) authorize(app string) {
 	c.client.app, c.client.authorized = app, true
 	c.isAuthorized.Store(true)
-	c.in.argsMax, c.in.bytesMax = argsMax, c.server.conf.CommandBytesMax
+	c.in.RaiseLimits(c.server.conf.CommandBytesMax)
 }
 
 // authenticate checks a password, and returns the error for the client if it is wrong.
@@ -219,7 +228,7 @@ func (c *conn) hangUp() {
 // Read reads from the client for c.in. It first sends the pending replies, because the read may block.
 func (c *conn) Read(p []byte) (int, error) {
 	c.out.send()
-	if c.in.isInside() {
+	if c.in.IsInside() {
 		c.readingSince.Store(c.ageAt(time.Now()))
 		defer c.readingSince.Store(0)
 	}

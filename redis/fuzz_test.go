@@ -7,48 +7,14 @@ import (
 	"io"
 	"log/slog"
 	"net"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/harness/resp"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
-
-// FuzzReader reads commands from any text: none exceeds the limits, and each, written again, is read as the same.
-func FuzzReader(f *testing.F) {
-	for _, text := range []string{
-		"*2\r\n$3\r\nGET\r\n$1\r\na\r\n", "PING\r\n", `SET "a\x00\n" b'c\' d'` + "\n", "*1\r\n$9223372036854775807\r\n", "*3\r\n$3\r\nSET\r\n$0\r\n\r\n$2\r\n\r\n\r\n", "*0\r\n*-1\r\n\r\nGET a b\n",
-		"*2\r\n$3\r\nGET\r\n$2000\r\n" + strings.Repeat("x", 2000) + "\r\nPING\r\n",
-	} {
-		f.Add([]byte(text))
-	}
-	const bytesAllowed = 1000
-	f.Fuzz(func(t *testing.T, text []byte) {
-		r := newReader(bytes.NewReader(text))
-		r.argsMax, r.bytesMax = 20, bytesAllowed
-		for {
-			args, err := r.read()
-			if _, refused := errors.AsType[replyError](err); refused {
-				continue
-			}
-			if err != nil {
-				return
-			}
-			size := len(bytes.Join(args, nil))
-			if len(args) == 0 || len(args) > r.argsMax || size > bytesAllowed {
-				t.Fatalf("a command of %d words and %d bytes", len(args), size)
-			}
-			again := newReader(strings.NewReader(written(args)))
-			again.argsMax, again.bytesMax = lineMax, lineMax
-			got, err := again.read()
-			if err != nil || !slices.EqualFunc(got, args, bytes.Equal) {
-				t.Fatalf("%q written and read again: %q, %v", args, got, err)
-			}
-		}
-	})
-}
 
 // written returns a command as clients send it.
 func written(args [][]byte) string {
@@ -87,7 +53,7 @@ func FuzzCommands(f *testing.F) {
 	f.Fuzz(func(t *testing.T, lines string) {
 		var text strings.Builder
 		for line := range strings.Lines(lines) {
-			if words := bytes.Fields([]byte(line)); len(words) > 0 && len(words) <= argsMax {
+			if words := bytes.Fields([]byte(line)); len(words) > 0 && len(words) <= protocol.ArgsMax {
 				text.WriteString(written(words))
 			}
 		}

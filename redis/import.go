@@ -15,6 +15,7 @@ import (
 	"github.com/sessnode/sessnode/internal/redis/libraries"
 	"github.com/sessnode/sessnode/internal/session/collection"
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -145,8 +146,8 @@ func (t *importer) run(ctx context.Context, find func(context.Context, func(entr
 
 // matches reports whether a key matches the import's pattern. All keys match one that only Redis understands.
 func (t *importer) matches(key string) bool {
-	pattern, err := compileGlob(cmp.Or(t.match, "*"), false)
-	return err != nil || pattern.matches(key)
+	pattern, err := protocol.CompileGlob(cmp.Or(t.match, "*"), false)
+	return err != nil || pattern.Matches(key)
 }
 
 // scan passes on all keys that match.
@@ -161,15 +162,15 @@ func (t *importer) scan(ctx context.Context, pass func(entry)) error {
 			return t.from.failed(err)
 		}
 		page := replies[0]
-		if page.err != nil || len(page.list) != 2 {
-			return t.from.failedCommand(command, cmp.Or(page.err, error(protocolError("no list of keys"))))
+		if page.Err != nil || len(page.List) != 2 {
+			return t.from.failedCommand(command, cmp.Or(page.Err, error(protocol.SyntaxError("no list of keys"))))
 		}
-		for some := range slices.Chunk(page.list[1].list, importValues) {
+		for some := range slices.Chunk(page.List[1].List, importValues) {
 			if err := t.read(ctx, some, pass); err != nil {
 				return err
 			}
 		}
-		if command[1] = string(page.list[0].text); command[1] == "0" {
+		if command[1] = string(page.List[0].Text); command[1] == "0" {
 			return nil
 		}
 	}
@@ -181,10 +182,10 @@ var readCommands = map[string]string{
 }
 
 // read passes on the values of some keys.
-func (t *importer) read(ctx context.Context, keys []sourceReply, pass func(entry)) error {
+func (t *importer) read(ctx context.Context, keys []protocol.Received, pass func(entry)) error {
 	var types, values [][]string
 	for _, k := range keys {
-		types = append(types, []string{"TYPE", string(k.text)})
+		types = append(types, []string{"TYPE", string(k.Text)})
 	}
 	kinds, err := t.from.roundTrip(ctx, types...)
 	if err != nil {
@@ -192,11 +193,11 @@ func (t *importer) read(ctx context.Context, keys []sourceReply, pass func(entry
 	}
 	var entries []entry
 	for i, kind := range kinds {
-		key := string(keys[i].text)
-		if kind.err != nil {
-			return t.from.failedCommand(types[i], kind.err)
+		key := string(keys[i].Text)
+		if kind.Err != nil {
+			return t.from.failedCommand(types[i], kind.Err)
 		}
-		e := entry{key: key, value: value{kind: string(kind.text)}}
+		e := entry{key: key, value: value{kind: string(kind.Text)}}
 		if read, ok := readCommands[e.value.kind]; ok {
 			values = append(values, slices.Insert(strings.Fields(read), 1, key), []string{"PTTL", key})
 			entries = append(entries, e)
@@ -210,10 +211,10 @@ func (t *importer) read(ctx context.Context, keys []sourceReply, pass func(entry
 	}
 	for i, e := range entries {
 		value := replies[2*i]
-		if value.err != nil && !errors.Is(value.err, errTooLong) {
-			return t.from.failedCommand(values[2*i], value.err)
+		if value.Err != nil && !errors.Is(value.Err, protocol.ErrTooLong) {
+			return t.from.failedCommand(values[2*i], value.Err)
 		}
-		millis, err := replies[2*i+1].number()
+		millis, err := replies[2*i+1].Number()
 		if err != nil {
 			return t.from.failedCommand(values[2*i+1], err)
 		}
@@ -248,30 +249,30 @@ func (t *importer) isLock(e *entry) bool {
 }
 
 // take gives e its value, and its TTL as PTTL has it. It returns false if the key has ended meanwhile.
-func (e *entry) take(value sourceReply, millis int64) bool {
+func (e *entry) take(value protocol.Received, millis int64) bool {
 	e.until = time.Now().UnixMilli() + millis
 	switch {
-	case errors.Is(value.err, errTooLong):
-		e.err = fmt.Errorf("%w: its value takes more than %d MiB, or has more than %d items", replica.ErrTooLarge, sourceBytesMax>>20, sourceListMax)
+	case errors.Is(value.Err, protocol.ErrTooLong):
+		e.err = fmt.Errorf("%w: its value takes more than %d MiB, or has more than %d items", replica.ErrTooLarge, protocol.ReceivedBytesMax>>20, protocol.ReceivedListMax)
 	case millis == -1:
 		e.until = 0
 	case millis <= 0:
 		return false
 	}
-	if value.text != nil {
-		e.value.setString(value.text)
+	if value.Text != nil {
+		e.value.setString(value.Text)
 	}
 	if e.err == nil {
-		e.err = e.takeFields(value.list)
+		e.err = e.takeFields(value.List)
 	}
 	return e.err != nil || e.value.written
 }
 
 // takeFields gives e the fields in the reply to its read command.
-func (e *entry) takeFields(list []sourceReply) error {
+func (e *entry) takeFields(list []protocol.Received) error {
 	if e.value.kind == typeList {
 		for i, element := range list { // The names are not random, so that a repeated import finds the list unchanged.
-			e.value.putElement(elementName(uint64(i)), float64(i), element.text)
+			e.value.putElement(elementName(uint64(i)), float64(i), element.Text)
 		}
 		return nil
 	}
@@ -280,18 +281,18 @@ func (e *entry) takeFields(list []sourceReply) error {
 		size = 1
 	}
 	for group := range slices.Chunk(list, size) {
-		text := group[len(group)-1].text
+		text := group[len(group)-1].Text
 		switch kind {
 		case typeSet:
 			text = nil
 		case typeSortedSet:
-			score, ok := parseDouble(text)
+			score, ok := protocol.ParseDouble(text)
 			if !ok {
-				return protocolError(fmt.Sprintf("the score %.20q is not a number", text))
+				return protocol.SyntaxError(fmt.Sprintf("the score %.20q is not a number", text))
 			}
 			text = collection.EncodeScore(withoutNegativeZero(score))
 		}
-		e.value.put(kind, string(group[0].text), text)
+		e.value.put(kind, string(group[0].Text), text)
 	}
 	return nil
 }

@@ -180,10 +180,10 @@ func (t *importer) check(ctx context.Context, sessions []*replica.Session) error
 		return t.from.failed(err)
 	}
 	for i, r := range replies {
-		if r.err != nil && t.from.about.isCluster() && strings.HasPrefix(r.err.Error(), "MOVED ") {
+		if r.Err != nil && t.from.about.isCluster() && strings.HasPrefix(r.Err.Error(), "MOVED ") {
 			continue // the import from the node that has the key decides
 		}
-		count, err := r.number()
+		count, err := r.Number()
 		switch m := t.markedBy(imported[i].mark); {
 		case err != nil:
 			return t.from.failedCommand(commands[i], err)

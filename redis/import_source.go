@@ -2,24 +2,23 @@ package redis
 
 import (
 	"bufio"
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"strconv"
 	"time"
 
 	"github.com/sessnode/sessnode/internal/redis/redistls"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 // Source is a connection to a Redis server whose sessions are imported; see [Server.TakeOver]. Only one goroutine may use it.
 type Source struct {
 	*origin // origin is a pointer, so that Source is comparable.
 	conn    net.Conn
-	in      *reader
+	in      *protocol.Reader
 	out     *bufio.Writer
 }
 
@@ -32,10 +31,6 @@ type origin struct {
 const (
 	sourceDialTimeout = 10 * time.Second
 	sourceTimeout     = 30 * time.Second // sourceTimeout bounds one exchange.
-	// sourceBytesMax and sourceListMax bound how much of a reply is kept. The rest is skipped.
-	sourceBytesMax = 4 << 20
-	sourceListMax  = 1 << 20
-	sourceDepthMax = 4 // sourceDepthMax bounds the nesting of arrays, as in the reply to HELLO.
 )
 
 // DialSource connects to redis://[USER[:PASSWORD]@]HOST[:PORT][/DATABASE], rediss:// for TLS, or unix://PATH. A non-empty password
@@ -67,7 +62,7 @@ func DialSource(ctx context.Context, address, password string) (*Source, error) 
 	if err := s.dial(ctx, secure); err != nil {
 		return nil, err
 	}
-	s.in, s.out = newReader(s.conn), bufio.NewWriter(s.conn)
+	s.in, s.out = protocol.NewReader(s.conn), bufio.NewWriter(s.conn)
 	if err = s.login(ctx, cmp.Or(password, u.password), secure); err == nil {
 		s.about, err = s.inspect(ctx)
 	}
@@ -119,7 +114,7 @@ func (s *Source) login(ctx context.Context, password string, secure *redistls.Cl
 		return fmt.Errorf("%w; if this port has TLS, write rediss:// instead of redis://", err)
 	}
 	for _, r := range replies {
-		err = cmp.Or(err, r.err)
+		err = cmp.Or(err, r.Err)
 	}
 	return err
 }
@@ -135,24 +130,8 @@ func (s *Source) failedCommand(command []string, err error) error {
 	return s.failed(fmt.Errorf("%s %.64q: %w", command[0], command[1], err))
 }
 
-// sourceReply is a reply from Redis. A null has neither text nor list.
-type sourceReply struct {
-	text []byte
-	list []sourceReply
-	err  error // err is a replyError, or errTooLong if the reply is larger than any session.
-}
-
-// number returns an integer reply.
-func (r sourceReply) number() (int64, error) {
-	n, ok := parseInt(r.text)
-	if r.err == nil && !ok {
-		return 0, protocolError(fmt.Sprintf("the reply %.20q is not a number", r.text))
-	}
-	return n, r.err
-}
-
 // roundTrip sends commands as one pipeline, and returns their replies.
-func (s *Source) roundTrip(ctx context.Context, commands ...[]string) ([]sourceReply, error) {
+func (s *Source) roundTrip(ctx context.Context, commands ...[]string) ([]protocol.Received, error) {
 	_ = s.conn.SetDeadline(time.Now().Add(sourceTimeout))
 	defer context.AfterFunc(ctx, func() { _ = s.conn.SetDeadline(time.Unix(1, 0)) })()
 	for _, words := range commands {
@@ -162,69 +141,14 @@ func (s *Source) roundTrip(ctx context.Context, commands ...[]string) ([]sourceR
 		}
 	}
 	err := s.out.Flush()
-	replies := make([]sourceReply, len(commands))
+	replies := make([]protocol.Received, len(commands))
 	for i := range replies {
 		if err == nil {
-			replies[i], err = s.in.reply(sourceDepthMax)
+			replies[i], err = s.in.ReadReply()
 		}
 	}
 	if err != nil {
 		return nil, cmp.Or(ctx.Err(), err)
 	}
 	return replies, nil
-}
-
-// reply reads a RESP2 reply, with arrays nested at most depth deep.
-func (r *reader) reply(depth int) (reply sourceReply, err error) {
-	line, err := r.line()
-	if err != nil {
-		return reply, err
-	}
-	kind, rest := byte(0), []byte(nil)
-	if len(line) > 0 {
-		kind, rest = line[0], line[1:]
-	}
-	switch kind {
-	case '+', ':':
-		reply.text = bytes.Clone(rest)
-		return reply, nil
-	case '-':
-		reply.err = replyError(rest)
-		return reply, nil
-	}
-	size, ok := parseLength(rest)
-	switch {
-	case !ok || kind != '$' && (kind != '*' || depth == 0):
-		return reply, protocolError(fmt.Sprintf("a reply begins with %.20q: is this a Redis server?", line))
-	case size < 0:
-		return reply, nil
-	case kind == '*':
-		return r.replies(size, depth-1)
-	case size > sourceBytesMax:
-		reply.err = errTooLong
-		_, err = io.CopyN(io.Discard, r.in, int64(size))
-	default:
-		reply.text, err = r.appendBody([]byte{}, size)
-	}
-	if err == nil {
-		err = r.lineEnd()
-	}
-	return reply, err
-}
-
-// replies reads the elements of an array. An error among them becomes the error of the whole reply.
-func (r *reader) replies(count, depth int) (reply sourceReply, err error) {
-	for i := range count {
-		element, err := r.reply(depth)
-		switch {
-		case err != nil:
-			return reply, err
-		case i < sourceListMax:
-			reply.list = append(reply.list, element)
-			reply.err = cmp.Or(reply.err, element.err)
-		default:
-			reply.err = errTooLong
-		}
-	}
-	return reply, nil
 }

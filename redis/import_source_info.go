@@ -34,19 +34,19 @@ func (s *Source) info(ctx context.Context) (sourceInfo, error) {
 	if err != nil {
 		return nil, err
 	}
-	for line := range strings.Lines(string(replies[0].text)) {
+	for line := range strings.Lines(string(replies[0].Text)) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
 		info[name] = value
 	}
-	refusal := replies[0].err
+	refusal := replies[0].Err
 	if refusal == nil {
 		return info, nil
 	}
 	if replies, err = s.roundTrip(ctx, []string{"HELLO", "2"}); err != nil {
 		return nil, err
 	}
-	for pair := range slices.Chunk(replies[0].list, 2) {
-		info[string(pair[0].text)] = string(pair[len(pair)-1].text)
+	for pair := range slices.Chunk(replies[0].List, 2) {
+		info[string(pair[0].Text)] = string(pair[len(pair)-1].Text)
 	}
 	if info["role"] != "master" {
 		return nil, fmt.Errorf("INFO: %w; allow it, because it tells whether the server has all keys", refusal)

@@ -34,7 +34,7 @@ func setOrLock(ctx context.Context, r *request) error {
 	s, n, st := r.conn.server, r.name(r.args[0]), stepOf(r)
 	if !r.waitsForLock() {
 		err := r.do(ctx, r.args[0], st)
-		if err == nil && r.reply.isNull() && r.triesLock() {
+		if err == nil && r.reply.IsNull() && r.triesLock() {
 			s.noteRefusedLock(n.key)
 		}
 		return err
@@ -52,7 +52,7 @@ func setOrLock(ctx context.Context, r *request) error {
 				held = v.kind == typeString && v.deadline != 0
 				st.apply(v)
 			}})
-			if err != nil || last || !held || r.reply.isError() {
+			if err != nil || last || !held || r.reply.IsError() {
 				return err
 			}
 		}

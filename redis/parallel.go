@@ -5,6 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 // Each key costs a round trip to its primary, so a command with many keys works on several at a time.
@@ -77,13 +79,13 @@ func (r *request) eachKey(count int, visit func(i int) error) error {
 	var isUnknown atomic.Bool
 	err := inParallel(count-inOrder, func(i int) error {
 		err := visit(inOrder + i)
-		if _, ok := errors.AsType[unknownOutcome](err); ok {
+		if _, ok := errors.AsType[protocol.UnknownOutcome](err); ok {
 			isUnknown.Store(true)
 		}
 		return err
 	})
 	if isUnknown.Load() {
-		return unknownOutcome{err}
+		return protocol.UnknownOutcome{Cause: err}
 	}
 	return err
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/sessnode/sessnode/internal/events/feed"
 	"github.com/sessnode/sessnode/internal/events/pubsub"
+	"github.com/sessnode/sessnode/internal/text/wildcard"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 // Libraries use the number of subscribers to know how many answers to wait for, so it must be that of all servers. The application's broker
@@ -14,37 +16,37 @@ import (
 
 // inspectSubscriptions is PUBSUB.
 func inspectSubscriptions(ctx context.Context, r *request) error {
-	switch lower(r.args[0]) {
+	switch protocol.Lower(r.args[0]) {
 	case "channels":
 		return listChannels(ctx, r)
 	case "numsub":
 		return countSubscribers(ctx, r)
 	}
 	count, err := r.askNumber(ctx, pubsub.Request{Kind: pubsub.KindPatterns})
-	r.reply.int(int64(count))
+	r.reply.Int(int64(count))
 	return err
 }
 
 // listChannels is PUBSUB CHANNELS [PATTERN].
 func listChannels(ctx context.Context, r *request) (err error) {
-	var pattern *glob
+	var pattern *wildcard.Pattern
 	if len(r.args) > 2 {
-		return replyError("ERR unknown subcommand or wrong number of arguments for '" + shownWord(r.args[0], wordShownMax) + "'. Try PUBSUB HELP.")
+		return protocol.Error("ERR unknown subcommand or wrong number of arguments for '" + protocol.ShownWord(r.args[0], wordShownMax) + "'. Try PUBSUB HELP.")
 	} else if len(r.args) == 2 {
-		if pattern, err = compileGlob(string(r.args[1]), false); err != nil {
+		if pattern, err = protocol.CompileGlob(string(r.args[1]), false); err != nil {
 			return err
 		}
 	}
 	var names []string
 	err = r.eachTopic(ctx, func(c pubsub.Count) error {
 		// In Redis, "*" does not match the empty channel name.
-		if !c.IsPattern && (pattern == nil || pattern.matches(c.Name) && (c.Name != "" || len(r.args[1]) == 0)) {
+		if !c.IsPattern && (pattern == nil || pattern.Matches(c.Name) && (c.Name != "" || len(r.args[1]) == 0)) {
 			names = append(names, c.Name)
 		}
 		return nil
 	})
 	slices.Sort(names)
-	r.reply.texts(slices.Compact(names))
+	r.reply.Texts(slices.Compact(names))
 	return err
 }
 
@@ -55,15 +57,15 @@ func countSubscribers(ctx context.Context, r *request) error {
 	for i, name := range names {
 		asked[i].Channel = string(name[:min(len(name), pubsub.NameBytesMax+1)]) // A name that is too long has no subscribers either way.
 	}
-	r.reply.array(2 * len(names))
+	r.reply.Array(2 * len(names))
 	for batch := range feed.Batches(asked) {
 		a, err := r.askBroker(ctx, pubsub.Request{Kind: pubsub.KindSubscribers, Messages: batch})
 		if err != nil {
 			return err
 		}
 		for i := range batch {
-			r.reply.bulk(names[i])
-			r.reply.int(int64(a.Counts[i].Subscribers))
+			r.reply.Bulk(names[i])
+			r.reply.Int(int64(a.Counts[i].Subscribers))
 		}
 		names = names[len(batch):]
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/sessnode/sessnode/internal/events/feed"
 	"github.com/sessnode/sessnode/internal/events/pubsub"
 	"github.com/sessnode/sessnode/internal/text/usertext"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -43,7 +44,7 @@ const (
 	troubleWarnPeriod = time.Minute
 )
 
-const errNotListening replyError = "LOADING the subscription cannot reach the cluster at the moment, connect again"
+const errNotListening protocol.Error = "LOADING the subscription cannot reach the cluster at the moment, connect again"
 
 // following is what the followers of a server share.
 type following struct {

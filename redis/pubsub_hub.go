@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/sessnode/sessnode/internal/events/pubsub"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 // Many clients of a server subscribe to the same channels. They share their followers, so that the traffic between nodes does not grow with
@@ -57,7 +58,7 @@ func (h *hub) add(app string, in *inbox, channels []channel) (needed []*follower
 			for _, linked := range channels[:i] {
 				h.unlink(a, in, linked)
 			}
-			return nil, replyError("ERR " + err.Error())
+			return nil, protocol.Error("ERR " + err.Error())
 		}
 	}
 	h.apps[app] = a

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/background"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 // A subscriber that reads slowly must not delay the others. So a follower never writes to a connection, but leaves each message in a
@@ -83,7 +84,7 @@ func (c *conn) readCommand() ([][]byte, error) {
 		in.mutex <- struct{}{}
 		defer func() { <-in.mutex }()
 	}
-	return c.in.read()
+	return c.in.Read()
 }
 
 // sendMessages sends the messages of the inbox until it is closed.
@@ -108,10 +109,10 @@ func (c *conn) queueWaitingMessages() {
 
 // queueMessages moves the oldest messages from the inbox to the replies, and returns their size. The caller holds the mutex.
 func (c *conn) queueMessages() (sizeBytes int) {
-	r := &request{reply: reply{resp: c.client.resp}}
+	r := &request{reply: protocol.Reply{RESP: c.client.resp}}
 	for _, d := range c.inbox.take() {
 		if sizeBytes += d.sizeBytes(); c.client.channels[d.to] {
-			r.reply.message(d)
+			d.writeTo(&r.reply)
 		}
 	}
 	c.out.answer(r)
@@ -128,17 +129,18 @@ func (in *inbox) await(from <-chan struct{}) bool {
 	}
 }
 
-func (r *reply) message(d delivery) {
+// writeTo encodes the message.
+func (d delivery) writeTo(r *protocol.Reply) {
 	if d.to.IsPattern {
-		r.push(4)
-		r.text("pmessage")
-		r.text(d.to.Name)
+		r.Push(4)
+		r.Text("pmessage")
+		r.Text(d.to.Name)
 	} else {
-		r.push(3)
-		r.text("message")
+		r.Push(3)
+		r.Text("message")
 	}
-	r.text(d.channel)
-	r.text(d.payload)
+	r.Text(d.channel)
+	r.Text(d.payload)
 }
 
 // put adds a message, or disconnects a client that has too many waiting.

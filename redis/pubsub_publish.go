@@ -10,6 +10,7 @@ import (
 	"github.com/sessnode/sessnode/internal/cluster/guard"
 	"github.com/sessnode/sessnode/internal/events/feed"
 	"github.com/sessnode/sessnode/internal/events/pubsub"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -41,14 +42,14 @@ func publish(ctx context.Context, r *request) error {
 	if w == nil {
 		counts, err := r.send(ctx, []pubsub.Message{m})
 		if err == nil {
-			r.reply.int(int64(counts[0].Subscribers))
+			r.reply.Int(int64(counts[0].Subscribers))
 		}
 		return err
 	}
 	o, unanswered := &w.messages, r
 	if r.inside == nil {
 		count, err := o.countReceivers(ctx, r, m.Channel)
-		r.reply.int(int64(count))
+		r.reply.Int(int64(count))
 		w.err, unanswered = cmp.Or(w.err, err), nil
 	}
 	o.list, o.commands = append(o.list, m), append(o.commands, unanswered)
@@ -60,9 +61,9 @@ func publish(ctx context.Context, r *request) error {
 func messageOf(r *request) (pubsub.Message, error) {
 	switch {
 	case len(r.args[0]) > replica.ChannelLenMax:
-		return pubsub.Message{}, replyError(fmt.Sprintf("ERR the channel name is too long: the limit is %d bytes", replica.ChannelLenMax))
+		return pubsub.Message{}, protocol.Error(fmt.Sprintf("ERR the channel name is too long: the limit is %d bytes", replica.ChannelLenMax))
 	case len(r.args[1]) > replica.MessageBytesMax:
-		return pubsub.Message{}, replyError(fmt.Sprintf("ERR the message is too large: the limit is %d bytes", replica.MessageBytesMax))
+		return pubsub.Message{}, protocol.Error(fmt.Sprintf("ERR the message is too large: the limit is %d bytes", replica.MessageBytesMax))
 	}
 	return pubsub.Message{Channel: string(r.args[0]), Payload: bytes.Clone(r.args[1])}, nil
 }
@@ -97,13 +98,13 @@ func (a *attempt) sendMessages(ctx context.Context, hasChanged bool) error {
 	for batch := range feed.Batches(o.list) {
 		counts, err := a.by.send(ctx, batch)
 		if err != nil && (hasChanged || len(o.list) > 1) {
-			return unknownOutcome{fmt.Errorf("all writes took effect, but publishing failed after %d of %d messages: %w", sent, len(o.list), err)}
+			return protocol.UnknownOutcome{Cause: fmt.Errorf("all writes took effect, but publishing failed after %d of %d messages: %w", sent, len(o.list), err)}
 		} else if err != nil {
 			return err
 		}
 		for i, q := range o.commands[sent : sent+len(batch)] {
 			if q != nil {
-				q.reply.int(int64(counts[i].Subscribers))
+				q.reply.Int(int64(counts[i].Subscribers))
 			}
 		}
 		sent += len(batch)
@@ -122,11 +123,11 @@ func (r *request) send(ctx context.Context, batch []pubsub.Message) ([]pubsub.Co
 	case err == nil:
 		return a.Counts, nil
 	case lacksFeed(err):
-		return nil, replyError("ERR the message was not published: " + err.Error())
+		return nil, protocol.Error("ERR the message was not published: " + err.Error())
 	case errors.Is(err, replica.ErrForbidden), guard.Cause(err) != "":
 		return nil, err
 	default: // a try whose answer was lost may have published it
-		return nil, unknownOutcome{err}
+		return nil, protocol.UnknownOutcome{Cause: err}
 	}
 }
 

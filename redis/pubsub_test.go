@@ -17,6 +17,7 @@ import (
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/events/pubsub"
 	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -377,7 +378,7 @@ func TestMessagesAndPatternsAreBounded(t *testing.T) {
 		c, longest := door.dial(t), strings.Repeat("c", replica.ChannelLenMax)
 		c.transcript("PUBLISH " + longest + " x → 0\nPUBLISH c" + longest + " x → ERR the channel name is too long: the limit is 1024 bytes")
 		c.transcript("PUBLISH c " + strings.Repeat("m", replica.MessageBytesMax+1) + " → ERR the message is too large: the limit is 524288 bytes")
-		c.transcript("PSUBSCRIBE a c" + longest + " → " + string(errPatternTooLong) + "\nPUBSUB NUMPAT → 0")
+		c.transcript("PSUBSCRIBE a c" + longest + " → " + string(protocol.ErrPatternTooLong) + "\nPUBSUB NUMPAT → 0")
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/session/collection"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 // request is a command in flight.
@@ -15,7 +16,7 @@ type request struct {
 	args     [][]byte // args has the words after the command's name.
 	app      string
 	database int
-	reply    reply
+	reply    protocol.Reply
 	size     int      // size is the number of bytes that the arguments take.
 	inside   *request // inside is the EXEC that runs the command, or nil.
 	gotValue bool     // gotValue means that the command is a write whose reply has the former value.
@@ -68,18 +69,18 @@ func (r *request) do(ctx context.Context, key []byte, st *step) error {
 // finish counts a command, and replaces its reply if it has failed.
 func (r *request) finish(err error, took time.Duration) {
 	if err != nil {
-		r.reply.buf = r.reply.buf[:0]
-		r.reply.fail(errorText(err))
-		if r.streamed || isClosed(err) { // an error cannot follow half a reply
+		r.reply.Buf = r.reply.Buf[:0]
+		r.reply.Fail(protocol.ErrorText(err))
+		if r.streamed || protocol.IsClosed(err) { // an error cannot follow half a reply
 			r.conn.hangUp()
 		}
 	}
-	if cap(r.reply.buf) > batchBytes { // The scratch will not be reused, and has a second copy of the value.
+	if cap(r.reply.Buf) > batchBytes { // The scratch will not be reused, and has a second copy of the value.
 		r.scratch = nil
 	}
-	failed := err != nil || !r.streamed && r.reply.isError()
+	failed := err != nil || !r.streamed && r.reply.IsError()
 	if r.conn.server.tallies[r.command.index].add(failed, took); failed {
-		r.conn.server.noteError(r.command.name, string(r.reply.buf[1:len(r.reply.buf)-2]))
+		r.conn.server.noteError(r.command.name, string(r.reply.Buf[1:len(r.reply.Buf)-2]))
 	}
 }
 
@@ -122,19 +123,19 @@ func stepOf(group ...*request) *step {
 		}
 		room := most
 		for _, r := range group {
-			r.reply.buf, r.gotValue = r.reply.buf[:0], false
+			r.reply.Buf, r.gotValue = r.reply.Buf[:0], false
 			var err error
 			if room < 0 && r.command.access&readsContent != 0 {
-				err = replyExceeds(most)
+				err = protocol.ReplyExceeds(most)
 			} else {
 				err = r.command.onKey(r, v)
 			}
 			if err != nil {
-				r.reply.buf = nil
-				r.reply.fail(errorText(err))
+				r.reply.Buf = nil
+				r.reply.Fail(protocol.ErrorText(err))
 			}
 			st.replyBytes += r.resultBytes()
-			if room -= len(r.reply.buf); r.gotValue {
+			if room -= len(r.reply.Buf); r.gotValue {
 				st.access |= reads
 			}
 		}
@@ -145,17 +146,17 @@ func stepOf(group ...*request) *step {
 // stream sends the reply so far if it is large, so that memory does not grow with it. It is for commands that run alone on their connection.
 func (r *request) stream() error {
 	if w := r.space; w != nil { // the reply waits for the commit
-		w.err = cmp.Or(w.err, w.checkRoom(len(r.reply.buf)))
+		w.err = cmp.Or(w.err, w.checkRoom(len(r.reply.Buf)))
 		return w.err
 	}
-	if len(r.reply.buf) < batchBytes {
+	if len(r.reply.Buf) < batchBytes {
 		return nil
 	}
 	var err error
 	for _, part := range []*request{r.inside, r} {
 		if part != nil {
-			err = r.conn.out.stream(part.reply.buf)
-			part.reply.buf, part.streamed = part.reply.buf[:0], true
+			err = r.conn.out.stream(part.reply.Buf)
+			part.reply.Buf, part.streamed = part.reply.Buf[:0], true
 		}
 	}
 	return err
@@ -181,4 +182,8 @@ func (r *request) onlyKey() (key []byte, ok bool) {
 		return r.command.key(r.args)
 	}
 	return r.args[0], true
+}
+
+func (r *request) replyTooLarge() protocol.Error {
+	return protocol.ReplyExceeds(r.conn.server.conf.CommandBytesMax)
 }

@@ -8,6 +8,8 @@ import (
 	"unicode"
 
 	"github.com/sessnode/sessnode/internal/redis/libraries"
+	"github.com/sessnode/sessnode/internal/text/wildcard"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 // In Redis, a request that is in flight during a logout can save the session again. Dropping such writes is right for sessions but wrong
@@ -33,7 +35,7 @@ type Rules struct {
 type rule struct {
 	kind    string
 	pattern string
-	glob    *glob
+	glob    *wildcard.Pattern
 }
 
 // The kinds of rules; see ParseRules.
@@ -176,12 +178,12 @@ func parseRule(text string) (*rule, error) {
 	return r, err
 }
 
-func compilePattern(pattern string) (*glob, error) {
+func compilePattern(pattern string) (*wildcard.Pattern, error) {
 	if i := strings.IndexFunc(pattern, isSpaceOrQuote); i >= 0 {
 		return nil, fmt.Errorf("the pattern has %.1q in it: separate rules by commas, and write ? for a space, comma or quote in a key",
 			pattern[i:])
 	}
-	return compileGlob(pattern, true)
+	return protocol.CompileGlob(pattern, true)
 }
 
 func isSpaceOrQuote(c rune) bool { return unicode.IsSpace(c) || unicode.Is(unicode.Quotation_Mark, c) }
@@ -220,7 +222,7 @@ func (r Rules) of(key string) *rule {
 
 func firstMatch(rules []*rule, key string) *rule {
 	for _, one := range rules {
-		if one.glob.matches(key) {
+		if one.glob.Matches(key) {
 			return one
 		}
 	}

@@ -43,7 +43,7 @@ func parseFormer(text string) formerDefault {
 // formerSessionOf returns the rule under which v0.3 protected the logout of a key.
 func formerSessionOf(key string) (former formerDefault, ok bool) {
 	for _, former := range formerSessions {
-		if former.glob.matches(key) {
+		if former.glob.Matches(key) {
 			return former, firstMatch(former.exceptions, key) == nil && firstMatch(formerLocks, key) == nil
 		}
 	}

@@ -33,7 +33,7 @@ func parseLimitRule(text string) (*limitRule, error) {
 // limitOf returns the limit of the first limit rule that matches a key, or no limit.
 func (r Rules) limitOf(key string) sessions.Limit {
 	for _, l := range r.limits {
-		if l.glob.matches(key) {
+		if l.glob.Matches(key) {
 			return l.limit
 		}
 	}

@@ -57,7 +57,7 @@ func (rules *pathRules) add(prefix, text string) error {
 // of returns the first rule that matches a key, or nil.
 func (rules pathRules) of(key string) *pathRule {
 	for _, p := range rules {
-		if p.glob.matches(key) {
+		if p.glob.Matches(key) {
 			return p
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/redis/internal/lua"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -53,7 +54,7 @@ func (c *scriptCache) compile(app string, source []byte) (*script, error) {
 	}
 	compiled, err := lua.Compile(source)
 	if err != nil {
-		return nil, replyError(err.Error())
+		return nil, protocol.Error(err.Error())
 	}
 	s := &script{Script: compiled, sizeBytes: compiled.SizeBytes() + scriptOverheadBytes}
 	c.mu.Lock()
@@ -95,7 +96,7 @@ func (c *scriptCache) flush(app string) {
 // script of an EVAL, so that a later EVALSHA in the same pipeline finds it.
 func (r *request) isScriptOnOneKey() bool {
 	if cache := &r.conn.server.scripts; r.namesScriptByHash() {
-		r.script = cache.find(scriptName{r.app, lower(r.args[0])})
+		r.script = cache.find(scriptName{r.app, protocol.Lower(r.args[0])})
 	} else {
 		r.script, _ = cache.compile(r.app, r.args[0]) // findScript reports the error
 	}
@@ -107,7 +108,7 @@ func (r *request) findScript(ctx context.Context) (err error) {
 	switch {
 	case r.script != nil:
 	case r.namesScriptByHash():
-		r.script, err = r.scriptByHash(ctx, lower(r.args[0]))
+		r.script, err = r.scriptByHash(ctx, protocol.Lower(r.args[0]))
 	default:
 		r.script, err = r.conn.server.scripts.compile(r.app, r.args[0])
 	}
@@ -145,7 +146,7 @@ func loadScript(c *conn, r *request) {
 	source := r.args[1]
 	s, err := c.server.scripts.compile(r.app, source)
 	if err != nil {
-		r.reply.fail(errorText(err))
+		r.reply.Fail(protocol.ErrorText(err))
 		return
 	}
 	store := func(v *value) {
@@ -160,26 +161,26 @@ func loadScript(c *conn, r *request) {
 			store(v)
 		})
 	}
-	r.reply.text(s.SHA())
+	r.reply.Text(s.SHA())
 }
 
 func scriptExists(c *conn, r *request) {
-	r.reply.array(len(r.args) - 1)
+	r.reply.Array(len(r.args) - 1)
 	for _, hash := range r.args[1:] {
-		s, _ := r.scriptByHash(c.ctx, lower(hash)) // nil if there is none
-		r.reply.bool(s != nil)
+		s, _ := r.scriptByHash(c.ctx, protocol.Lower(hash)) // nil if there is none
+		r.reply.Bool(s != nil)
 	}
 }
 
 func flushScripts(c *conn, r *request) {
-	if modes := r.args[1:]; len(modes) > 1 || len(modes) == 1 && lower(modes[0]) != "sync" && lower(modes[0]) != "async" {
-		r.reply.fail("ERR SCRIPT FLUSH only support SYNC|ASYNC option")
+	if modes := r.args[1:]; len(modes) > 1 || len(modes) == 1 && protocol.Lower(modes[0]) != "sync" && protocol.Lower(modes[0]) != "async" {
+		r.reply.Fail("ERR SCRIPT FLUSH only support SYNC|ASYNC option")
 		return
 	}
 	if err := r.onScripts(c.ctx, writes, "", func(v *value) { v.remove() }); err != nil {
-		r.reply.fail(errorText(err))
+		r.reply.Fail(protocol.ErrorText(err))
 		return
 	}
 	c.server.scripts.flush(r.app)
-	r.reply.ok()
+	r.reply.OK()
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/sessnode/sessnode/internal/host/quicktcp"
 	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -189,7 +190,7 @@ func (s *Server) lifetimeMax() time.Duration {
 func (s *Server) serve(ctx, working context.Context, socket net.Conn) {
 	defer socket.Close()
 	c := &conn{server: s, socket: quicktcp.Wrap(socket), id: s.lastID.Add(1), host: hostOf(socket.RemoteAddr()), openedAt: time.Now(), ctx: working}
-	c.in, c.out = newReader(c), newQueue(c, s)
+	c.in, c.out = protocol.NewReader(c), newQueue(c, s)
 	c.client = client{app: s.conf.App, resp: 2}
 	if s.conf.Open || s.conf.Authenticate == nil {
 		c.authorize(s.conf.App)

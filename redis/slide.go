@@ -1,6 +1,10 @@
 package redis
 
-import "math"
+import (
+	"math"
+
+	"github.com/sessnode/sessnode/redis/internal/protocol"
+)
 
 // Session libraries restart a key's TTL in every request, with EXPIRE or GETEX. Under a session rule, the commit that sets a TTL leaves
 // the backups some slack, and within that slack the primary restarts the same TTL as part of a load; see [replica.Slide]. Such a restart
@@ -11,7 +15,7 @@ func (f timeForm) slideTTL(args [][]byte) (ttlMillis uint32) {
 	if len(args) != 2 || f.expiry != expiryRelative {
 		return 0
 	}
-	if n, ok := parseInt(args[1]); ok && n > 0 && n <= math.MaxUint32/f.unitMillis {
+	if n, ok := protocol.ParseInt(args[1]); ok && n > 0 && n <= math.MaxUint32/f.unitMillis {
 		return uint32(n * f.unitMillis)
 	}
 	return 0
@@ -22,7 +26,7 @@ func slideTTLOfOption(args [][]byte) (ttlMillis uint32) {
 	if len(args) != 3 {
 		return 0
 	}
-	return timeOptions[lower(args[1])].slideTTL(args[1:])
+	return timeOptions[protocol.Lower(args[1])].slideTTL(args[1:])
 }
 
 // slidingDeadline returns the key's deadline if that can change without a commit, and otherwise 0.

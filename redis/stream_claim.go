@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -13,7 +14,7 @@ func claimEntries(ctx context.Context, r *request) error {
 	c := replica.Consume{Name: string(r.args[2])}
 	var ok bool
 	if c.IdleMin, ok = parseIdle(r.args[3]); !ok {
-		return replyError("ERR Invalid min-idle-time argument for XCLAIM")
+		return protocol.Error("ERR Invalid min-idle-time argument for XCLAIM")
 	}
 	var ids []entryID
 	options := r.args[4:]
@@ -25,17 +26,17 @@ func claimEntries(ctx context.Context, r *request) error {
 		ids = append(ids, id)
 	}
 	for _, option := range options {
-		switch lower(option) {
+		switch protocol.Lower(option) {
 		case "justid":
 			c.Quietly = true
 		case "idle", "time", "retrycount", "force", "lastid":
-			return replyError("ERR XCLAIM has no option but JUSTID here")
+			return protocol.Error("ERR XCLAIM has no option but JUSTID here")
 		default:
-			return replyError(fmt.Sprintf("ERR Unrecognized XCLAIM option '%s'", shownWord(option, wordShownMax)))
+			return protocol.Error(fmt.Sprintf("ERR Unrecognized XCLAIM option '%s'", protocol.ShownWord(option, wordShownMax)))
 		}
 	}
 	if len(ids) > replica.ConsumeMax {
-		return replyError(fmt.Sprintf("ERR the limit is %d entries for one XCLAIM", replica.ConsumeMax))
+		return protocol.Error(fmt.Sprintf("ERR the limit is %d entries for one XCLAIM", replica.ConsumeMax))
 	}
 	g, err := r.streamGroup(ctx, r.args[0], r.args[1])
 	if err != nil {
@@ -77,10 +78,10 @@ func claimIdleEntries(ctx context.Context, r *request) error {
 	if tried < len(ids) {
 		cursor = ids[tried]
 	}
-	r.reply.array(3)
-	r.reply.text(cursor.String())
+	r.reply.Array(3)
+	r.reply.Text(cursor.String())
 	r.replyClaimed(entries, c.Quietly)
-	r.reply.array(0) // No pending entry has been deleted from the stream.
+	r.reply.Array(0) // No pending entry has been deleted from the stream.
 	return nil
 }
 
@@ -88,7 +89,7 @@ func claimIdleEntries(ctx context.Context, r *request) error {
 func parseAutoClaim(args [][]byte) (c replica.Consume, f pendingFilter, err error) {
 	var ok bool
 	if c.IdleMin, ok = parseIdle(args[1]); !ok {
-		return c, f, replyError("ERR Invalid min-idle-time argument for XAUTOCLAIM")
+		return c, f, protocol.Error("ERR Invalid min-idle-time argument for XAUTOCLAIM")
 	}
 	c.Name = string(args[0])
 	f = pendingFilter{idleMin: c.IdleMin, last: entryIDMax, count: entriesDefault}
@@ -96,18 +97,18 @@ func parseAutoClaim(args [][]byte) (c replica.Consume, f pendingFilter, err erro
 		return c, f, err
 	}
 	for rest := args[3:]; len(rest) > 0; rest = rest[1:] {
-		switch option := lower(rest[0]); {
+		switch option := protocol.Lower(rest[0]); {
 		case option == "justid":
 			c.Quietly = true
 		case option == "count" && len(rest) > 1:
 			rest = rest[1:]
-			count, ok := parseInt(rest[0])
+			count, ok := protocol.ParseInt(rest[0])
 			if !ok || count < 1 {
-				return c, f, replyError("ERR COUNT must be > 0")
+				return c, f, protocol.Error("ERR COUNT must be > 0")
 			}
 			f.count = min(count, replica.ConsumeMax)
 		default:
-			return c, f, errSyntax
+			return c, f, protocol.ErrSyntax
 		}
 	}
 	return c, f, nil
@@ -153,8 +154,8 @@ func (r *request) replyClaimed(entries []streamEntry, onlyIDs bool) {
 		r.replyEntries(entries)
 		return
 	}
-	r.reply.array(len(entries))
+	r.reply.Array(len(entries))
 	for _, e := range entries {
-		r.reply.text(e.id.String())
+		r.reply.Text(e.id.String())
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/sessnode/sessnode/internal/events/event"
 	"github.com/sessnode/sessnode/internal/session/collection"
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -39,7 +40,7 @@ func parseEntryID(text []byte) (id entryID, err error) {
 		id.sequence, err = strconv.ParseUint(sequence, 10, 64)
 	}
 	if err != nil {
-		return id, replyError("ERR Invalid stream ID specified as stream command argument")
+		return id, protocol.Error("ERR Invalid stream ID specified as stream command argument")
 	}
 	return id, nil
 }
@@ -53,7 +54,7 @@ func parseFirstEntryID(text []byte) (entryID, error) {
 	case err != nil || !isExcluded:
 		return id, err
 	case id == entryIDMax:
-		return id, replyError("ERR invalid start ID for the interval")
+		return id, protocol.Error("ERR invalid start ID for the interval")
 	case id.sequence == math.MaxUint64:
 		return entryID{id.millis + 1, 0}, nil
 	}
@@ -67,7 +68,7 @@ func parseLastEntryID(text []byte) (entryID, error) {
 	case err != nil || !isExcluded:
 		return id, err
 	case id == entryID{}:
-		return id, replyError("ERR invalid end ID for the interval")
+		return id, protocol.Error("ERR invalid end ID for the interval")
 	case id.sequence == 0:
 		return entryID{id.millis - 1, math.MaxUint64}, nil
 	}
@@ -172,7 +173,7 @@ func (e streamEntry) contents() []string {
 	for name, value := range layout.Fields(e.Record) {
 		text := string(value)
 		if layout == collection.SortedSet {
-			text = formatDouble(collection.Score(value))
+			text = protocol.FormatDouble(collection.Score(value))
 		}
 		all = append(all, "field:"+name, text)
 	}

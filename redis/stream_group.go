@@ -15,6 +15,7 @@ import (
 	"github.com/sessnode/sessnode/internal/events/cover"
 	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -39,14 +40,14 @@ func (r *request) streamGroup(ctx context.Context, key, name []byte) (*streamGro
 	s := r.conn.server
 	if !bytes.HasSuffix(key, []byte(streamKey)) {
 		s.refused(r.command.name, RefusedUnknown, streamRemedy)
-		return nil, replyError("ERR " + streamRemedy)
+		return nil, protocol.Error("ERR " + streamRemedy)
 	}
 	g := &streamGroup{server: s, key: string(key), Group: consumer.Group{Store: s.conf.Store, App: r.app, MayPass: isTemporary}}
 	g.Warn = func(message string, err error) {
 		s.conf.Log.Debug(message, "app", g.App, "group", g.Name, "error", err)
 	}
 	if err := g.parse(string(name)); err != nil {
-		return nil, replyError("ERR " + err.Error())
+		return nil, protocol.Error("ERR " + err.Error())
 	}
 	return g, streamError(keepTrying(ctx, func() error {
 		return sessions.User{Store: s.conf.Store, App: r.app, Name: rand.Text()}.CheckMembers(ctx) // A random name depends on no one slot.
@@ -72,7 +73,7 @@ func (g *streamGroup) destroy(ctx context.Context) (existed bool, err error) {
 	}
 	after, err := g.Settle(ctx, replica.Consume{Delete: true})
 	if err == nil && after.Partial {
-		return false, unknownOutcome{replyError("an unreachable member may still hold the group: try again when 'sessnode status' shows none missing")}
+		return false, protocol.UnknownOutcome{Cause: protocol.Error("an unreachable member may still hold the group: try again when 'sessnode status' shows none missing")}
 	}
 	return before.Registered, streamWriteError(err)
 }
@@ -146,17 +147,17 @@ func keepTrying(ctx context.Context, attempt func() error) error {
 
 // isTemporary reports whether the request of a group may succeed if it is repeated.
 func isTemporary(err error) bool {
-	_, isRefusal := errors.AsType[replyError](streamError(err))
-	return !isRefusal && !isClosed(err) && !errors.Is(err, replica.ErrBadRequest) && !errors.Is(err, replica.ErrForbidden)
+	_, isRefusal := errors.AsType[protocol.Error](streamError(err))
+	return !isRefusal && !protocol.IsClosed(err) && !errors.Is(err, replica.ErrBadRequest) && !errors.Is(err, replica.ErrForbidden)
 }
 
 // streamError turns the refusals that only groups meet into replies.
 func streamError(err error) error {
 	switch {
 	case errors.Is(err, errors.ErrUnsupported):
-		return replyError("ERR a member runs an older release: upgrade all nodes before you use " + streamKey)
+		return protocol.Error("ERR a member runs an older release: upgrade all nodes before you use " + streamKey)
 	case errors.Is(err, replica.ErrTooMany):
-		return replyError("ERR " + err.Error())
+		return protocol.Error("ERR " + err.Error())
 	}
 	return err
 }
@@ -164,7 +165,7 @@ func streamError(err error) error {
 // streamWriteError is streamError for a change that may have reached some of its slots.
 func streamWriteError(err error) error {
 	if err != nil && isTemporary(err) {
-		return unknownOutcome{err}
+		return protocol.UnknownOutcome{Cause: err}
 	}
 	return streamError(err)
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/events/consumer"
 	"github.com/sessnode/sessnode/internal/events/event"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -87,7 +88,7 @@ func (g *streamGroup) askAboutLeases(ctx context.Context, slot uint32, c replica
 	c.Existing = true
 	res, err := g.Ask(ctx, slot, c)
 	if err == nil && !res.Consumed.KnowsLeases {
-		err = replyError("ERR a member runs an older release: upgrade all nodes before you use this command")
+		err = protocol.Error("ERR a member runs an older release: upgrade all nodes before you use this command")
 	}
 	return res, err
 }
@@ -101,8 +102,8 @@ func (g *streamGroup) surveyExisting(ctx context.Context) (groupSurvey, error) {
 	return found, err
 }
 
-func (g *streamGroup) errMissing() replyError {
-	return replyError(fmt.Sprintf("NOGROUP No such key '%s' or consumer group '%s'", g.key, g.Name))
+func (g *streamGroup) errMissing() protocol.Error {
+	return protocol.Error(fmt.Sprintf("NOGROUP No such key '%s' or consumer group '%s'", g.key, g.Name))
 }
 
 // byConsumer returns the pending entries of each consumer, and the sorted names.
@@ -149,13 +150,13 @@ func listPending(ctx context.Context, r *request) error {
 		return nil
 	}
 	entries := filter.apply(found.pending)
-	r.reply.array(len(entries))
+	r.reply.Array(len(entries))
 	for _, e := range entries {
-		r.reply.array(4)
-		r.reply.text(e.id.String())
-		r.reply.text(e.Consumer)
-		r.reply.int(e.Idle.Milliseconds())
-		r.reply.int(int64(e.Attempts))
+		r.reply.Array(4)
+		r.reply.Text(e.id.String())
+		r.reply.Text(e.Consumer)
+		r.reply.Int(e.Idle.Milliseconds())
+		r.reply.Int(int64(e.Attempts))
 		if err := r.stream(); err != nil {
 			return err
 		}
@@ -169,21 +170,21 @@ func parsePendingFilter(args [][]byte) (*pendingFilter, error) {
 		return nil, nil
 	}
 	f, isInt := &pendingFilter{}, true
-	if len(args) >= 3 && lower(args[0]) == "idle" {
+	if len(args) >= 3 && protocol.Lower(args[0]) == "idle" {
 		f.idleMin, isInt = parseIdle(args[1])
 		args = args[2:]
 	}
 	if !isInt {
-		return nil, errNotInt
+		return nil, protocol.ErrNotInt
 	}
 	if len(args) < 3 || len(args) > 4 {
-		return nil, errSyntax
+		return nil, protocol.ErrSyntax
 	}
 	if len(args) == 4 {
 		f.consumer = append([]byte{}, args[3]...)
 	}
-	if f.count, isInt = parseInt(args[2]); !isInt {
-		return nil, errNotInt
+	if f.count, isInt = protocol.ParseInt(args[2]); !isInt {
+		return nil, protocol.ErrNotInt
 	}
 	var err error
 	if f.first, err = parseFirstEntryID(args[0]); err != nil {
@@ -195,31 +196,31 @@ func parsePendingFilter(args [][]byte) (*pendingFilter, error) {
 
 // parseIdle parses a number of milliseconds. A negative one counts as zero.
 func parseIdle(text []byte) (idle time.Duration, ok bool) {
-	millis, ok := parseInt(text)
+	millis, ok := protocol.ParseInt(text)
 	return time.Duration(min(max(millis, 0), math.MaxInt64/int64(time.Millisecond))) * time.Millisecond, ok
 }
 
 func (r *request) replyPendingSummary(found *groupSurvey) {
-	r.reply.array(4)
-	r.reply.int(int64(len(found.pending)))
+	r.reply.Array(4)
+	r.reply.Int(int64(len(found.pending)))
 	if len(found.pending) == 0 {
-		r.reply.null()
-		r.reply.null()
-		r.reply.nullArray()
+		r.reply.Null()
+		r.reply.Null()
+		r.reply.NullArray()
 		return
 	}
-	r.reply.text(found.pending[0].id.String())
-	r.reply.text(found.pending[len(found.pending)-1].id.String())
+	r.reply.Text(found.pending[0].id.String())
+	r.reply.Text(found.pending[len(found.pending)-1].id.String())
 	entries, names := found.byConsumer()
-	r.reply.array(len(names))
+	r.reply.Array(len(names))
 	for _, name := range names {
-		r.reply.texts([]string{name, strconv.Itoa(len(entries[name]))})
+		r.reply.Texts([]string{name, strconv.Itoa(len(entries[name]))})
 	}
 }
 
 // describeStream is XINFO. The table of subcommands admits only GROUPS and CONSUMERS.
 func describeStream(ctx context.Context, r *request) error {
-	if lower(r.args[0]) == "groups" {
+	if protocol.Lower(r.args[0]) == "groups" {
 		return listGroups(ctx, r)
 	}
 	g, err := r.streamGroup(ctx, r.args[1], r.args[2])
@@ -228,24 +229,24 @@ func describeStream(ctx context.Context, r *request) error {
 	}
 	found, err := g.surveyExisting(ctx)
 	if errors.Is(err, g.errMissing()) {
-		return replyError(fmt.Sprintf("NOGROUP No such consumer group '%s' for key name '%s'", g.Name, g.key))
+		return protocol.Error(fmt.Sprintf("NOGROUP No such consumer group '%s' for key name '%s'", g.Name, g.key))
 	} else if err != nil {
 		return err
 	}
 	entries, names := found.byConsumer()
-	r.reply.array(len(names))
+	r.reply.Array(len(names))
 	for _, name := range names {
 		idle := entries[name][0].Idle
 		for _, e := range entries[name] {
 			idle = min(idle, e.Idle)
 		}
-		r.reply.pairs(3)
-		r.reply.text("name")
-		r.reply.text(name)
-		r.reply.text("pending")
-		r.reply.int(int64(len(entries[name])))
-		r.reply.text("idle")
-		r.reply.int(idle.Milliseconds())
+		r.reply.Pairs(3)
+		r.reply.Text("name")
+		r.reply.Text(name)
+		r.reply.Text("pending")
+		r.reply.Int(int64(len(entries[name])))
+		r.reply.Text("idle")
+		r.reply.Int(idle.Milliseconds())
 	}
 	return nil
 }
@@ -261,7 +262,7 @@ func listGroups(ctx context.Context, r *request) error {
 		return err
 	}
 	slices.SortFunc(first.groups, func(a, b event.Group) int { return strings.Compare(a.Name, b.Name) })
-	described, count := reply{resp: r.reply.resp}, 0
+	described, count := protocol.Reply{RESP: r.reply.RESP}, 0
 	for _, group := range first.groups {
 		g.Name = group.Name
 		found, err := g.survey(ctx)
@@ -273,29 +274,29 @@ func listGroups(ctx context.Context, r *request) error {
 			count++
 		}
 	}
-	r.reply.array(count)
-	r.reply.buf = append(r.reply.buf, described.buf...)
+	r.reply.Array(count)
+	r.reply.Buf = append(r.reply.Buf, described.Buf...)
 	return nil
 }
 
 // describe writes a group's element of XINFO GROUPS. A group has no cursor, so the last pending entry stands for it.
-func (s *groupSurvey) describe(to *reply, name string) {
+func (s *groupSurvey) describe(to *protocol.Reply, name string) {
 	_, consumers := s.byConsumer()
 	var last entryID
 	if len(s.pending) > 0 {
 		last = s.pending[len(s.pending)-1].id
 	}
-	to.pairs(6)
-	to.text("name")
-	to.text(name)
-	to.text("consumers")
-	to.int(int64(len(consumers)))
-	to.text("pending")
-	to.int(int64(len(s.pending)))
-	to.text("last-delivered-id")
-	to.text(last.String())
-	to.text("entries-read")
-	to.null()
-	to.text("lag")
-	to.int(int64(max(s.queued-len(s.pending), 0)))
+	to.Pairs(6)
+	to.Text("name")
+	to.Text(name)
+	to.Text("consumers")
+	to.Int(int64(len(consumers)))
+	to.Text("pending")
+	to.Int(int64(len(s.pending)))
+	to.Text("last-delivered-id")
+	to.Text(last.String())
+	to.Text("entries-read")
+	to.Null()
+	to.Text("lag")
+	to.Int(int64(max(s.queued-len(s.pending), 0)))
 }

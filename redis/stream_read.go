@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/events/consumer"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -31,7 +32,7 @@ func (g *streamGroup) await(ctx context.Context, c *conn, read *streamRead) ([]s
 	s := c.server
 	defer s.blockedReads.Add(-1)
 	if s.blockedReads.Add(1) > blockedReadsMax {
-		return nil, replyError(fmt.Sprintf("ERR the limit is %d blocked reads for each node or proxy: use fewer workers", blockedReadsMax))
+		return nil, protocol.Error(fmt.Sprintf("ERR the limit is %d blocked reads for each node or proxy: use fewer workers", blockedReadsMax))
 	}
 	s.traffic.blocked.Add(1)
 	defer s.traffic.blocked.Add(-1)
@@ -99,7 +100,7 @@ func sortEntries(entries []streamEntry) {
 func (c *conn) keepsWaiting(pause time.Duration) bool {
 	err := c.socket.SetReadDeadline(time.Now().Add(pause))
 	if err == nil {
-		_, err = c.in.in.Peek(bufferBytes)
+		err = c.in.Fill()
 	}
 	_ = c.socket.SetReadDeadline(time.Time{}) // If the socket is closed, the next read fails anyway.
 	// The server ends a connection with a deadline, which the calls above may have replaced.

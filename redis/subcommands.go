@@ -1,9 +1,10 @@
 package redis
 
 import (
-	"bytes"
 	"fmt"
 	"strings"
+
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 // subcommand is selected by the second word of CLIENT, COMMAND, CONFIG, PUBSUB, SCRIPT, XGROUP or XINFO.
@@ -15,11 +16,11 @@ type subcommand struct {
 // subcommands maps lower-case command and subcommand names to subcommands.
 var subcommands = map[string]map[string]subcommand{
 	"client": {
-		"getname": {2, func(c *conn, r *request) { r.reply.valueOrNull([]byte(c.client.name), c.client.name != "") }},
-		"id":      {2, func(c *conn, r *request) { r.reply.int(c.id) }},
+		"getname": {2, func(c *conn, r *request) { r.reply.ValueOrNull([]byte(c.client.name), c.client.name != "") }},
+		"id":      {2, func(c *conn, r *request) { r.reply.Int(c.id) }},
 		"info":    {2, clientInfo},
 		"setinfo": {4, setClientInfo},
-		"setname": {3, func(c *conn, r *request) { r.reply.okUnless(c.setName(r.args[1])) }},
+		"setname": {3, func(c *conn, r *request) { replyOKUnless(&r.reply, c.setName(r.args[1])) }},
 	},
 	"config": {
 		"get": {-3, getConfig},
@@ -38,7 +39,7 @@ var subcommands = map[string]map[string]subcommand{
 
 func init() { // these refer to the table
 	subcommands["command"] = map[string]subcommand{
-		"count":   {2, func(_ *conn, r *request) { r.reply.int(int64(len(commands))) }},
+		"count":   {2, func(_ *conn, r *request) { r.reply.Int(int64(len(commands))) }},
 		"docs":    {-2, commandDocs},
 		"getkeys": {-4, commandKeys},
 		"list":    {-2, commandList},
@@ -47,7 +48,9 @@ func init() { // these refer to the table
 }
 
 // runSubcommand runs a subcommand that fullName has found.
-func runSubcommand(c *conn, r *request) { subcommands[r.command.name][lower(r.args[0])].run(c, r) }
+func runSubcommand(c *conn, r *request) {
+	subcommands[r.command.name][protocol.Lower(r.args[0])].run(c, r)
+}
 
 // fullName returns the name of a command with that of its subcommand, as in "client|id", or the error for an unknown subcommand or for
 // its wrong number of arguments.
@@ -56,23 +59,17 @@ func (c *conn) fullName(cmd *command, args [][]byte) (name, refusal string) {
 	if table == nil || len(args) == 1 {
 		return cmd.name, ""
 	}
-	name = lower(args[1])
+	name = protocol.Lower(args[1])
 	switch sub, known := table[name]; {
 	case !known:
 		c.noteUnknown(cmd.name+"|"+name, args)
-		refusal = fmt.Sprintf("ERR unknown subcommand '%s'. Try %s HELP.", shownWord(args[1], wordShownMax), strings.ToUpper(cmd.name)) +
+		refusal = fmt.Sprintf("ERR unknown subcommand '%s'. Try %s HELP.", protocol.ShownWord(args[1], wordShownMax), strings.ToUpper(cmd.name)) +
 			remedyOf(cmd.name+"|"+name)
 	case !hasArity(args, sub.arity):
-		refusal = string(wrongArity(cmd.name + "|" + name))
+		refusal = string(protocol.WrongArity(cmd.name + "|" + name))
 	}
 	return cmd.name + "|" + name, refusal
 }
 
 // wordShownMax is how many bytes of a client's word an error repeats.
 const wordShownMax = 128
-
-// shownWord returns a word as Redis quotes it in errors: up to the first zero byte, and at most bytesMax bytes.
-func shownWord(word []byte, bytesMax int) string {
-	word, _, _ = bytes.Cut(word[:min(len(word), bytesMax)], []byte{0})
-	return string(word)
-}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 const defaultRemedy = "docs/reference/redis-commands.md lists the supported commands"
@@ -54,28 +56,28 @@ var probes = strings.Fields(`client|maint_notifications client|capa client|no-ev
 
 // isProbe reports whether an unsupported command is a probe, which raises no warning.
 func isProbe(args [][]byte) bool {
-	name := lower(args[0][:min(len(args[0]), wordShownMax)])
+	name := protocol.Lower(args[0][:min(len(args[0]), wordShownMax)])
 	if slices.Contains(probes, name) {
 		return true
 	}
 	if len(args) == 1 {
 		return false
 	}
-	second := lower(args[1][:min(len(args[1]), wordShownMax)])
+	second := protocol.Lower(args[1][:min(len(args[1]), wordShownMax)])
 	return slices.Contains(probes, name+"|"+second) || second == "help" && subcommands[name] != nil
 }
 
 // unknownCommand returns the error for an unsupported command. It begins with Redis's wording, which clients match to detect features.
 func unknownCommand(args [][]byte) string {
-	name := lower(args[0])
+	name := protocol.Lower(args[0])
 	if name == "cluster" {
 		return "ERR This instance has cluster support disabled" + remedyOf(name)
 	}
 	shown := ""
 	for i := 1; i < len(args) && len(shown) < wordShownMax; i++ {
-		shown += "'" + shownWord(args[i], wordShownMax-len(shown)) + "' "
+		shown += "'" + protocol.ShownWord(args[i], wordShownMax-len(shown)) + "' "
 	}
-	text := fmt.Sprintf("ERR unknown command '%s', with args beginning with: %s", shownWord(args[0], wordShownMax), shown)
+	text := fmt.Sprintf("ERR unknown command '%s', with args beginning with: %s", protocol.ShownWord(args[0], wordShownMax), shown)
 	return text + strings.TrimPrefix(remedyOf(name), " ")
 }
 

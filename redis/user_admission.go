@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/session/sessions"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -21,9 +22,9 @@ const loginTimeout = 2 * writeTimeout
 const atomicLoginsMax = 1024
 
 const (
-	errTooManyLogins replyError = "ERR too many logins: the limit is 1024 keys that get a user in one script or watched transaction; nothing was changed"
-	errEnded         replyError = "ENDED the session was logged out"
-	errSeveralLogins replyError = "ERR a limit: rule allows a script or transaction to give each user only one new key; nothing was changed"
+	errTooManyLogins protocol.Error = "ERR too many logins: the limit is 1024 keys that get a user in one script or watched transaction; nothing was changed"
+	errEnded         protocol.Error = "ENDED the session was logged out"
+	errSeveralLogins protocol.Error = "ERR a limit: rule allows a script or transaction to give each user only one new key; nothing was changed"
 )
 
 // login is a write that gives a key a user.
@@ -58,14 +59,14 @@ func (w *writer) commitLogin(ctx context.Context, f *found, v *value, now time.T
 		l.From = []string{w.source.stored.Key.ID}
 	}
 	stored, err := admit(ctx, []login{l}, func() error { return w.commit(ctx, f, v, now) })
-	_, isRefusal := errors.AsType[replyError](err)
+	_, isRefusal := errors.AsType[protocol.Error](err)
 	switch {
 	case err == errEnded && l.From != nil:
-		return errNoKey
+		return protocol.ErrNoKey
 	case err == errEnded && !stored:
 		return errAgain
 	case err != nil && stored && !isRefusal:
-		return unknownOutcome{err}
+		return protocol.UnknownOutcome{Cause: err}
 	}
 	return err
 }
@@ -79,7 +80,7 @@ func (a *attempt) commitLogins(ctx context.Context, changed, read []*workingKey)
 	stored, err := admit(ctx, logins, func() error { return a.commit(ctx, changed, read) })
 	switch {
 	case err != nil && stored:
-		return unknownOutcome{err}
+		return protocol.UnknownOutcome{Cause: err}
 	case err == errEnded:
 		return errAgain
 	}
@@ -138,17 +139,17 @@ func admit(ctx context.Context, logins []login, commit func() error) (stored boo
 func userError(err error) error {
 	switch {
 	case errors.Is(err, sessions.ErrLimit):
-		return replyError("LIMIT " + err.Error())
+		return protocol.Error("LIMIT " + err.Error())
 	case errors.Is(err, sessions.ErrBlocked):
-		return replyError("BLOCKED " + err.Error())
+		return protocol.Error("BLOCKED " + err.Error())
 	case errors.Is(err, replica.ErrDestroyed):
 		return errEnded
 	case errors.Is(err, sessions.ErrBusy):
-		return replyError("TRYAGAIN other logins or logouts of this user are in progress")
+		return protocol.Error("TRYAGAIN other logins or logouts of this user are in progress")
 	case errors.Is(err, sessions.ErrUnsettled):
-		return replyError("TRYAGAIN the user kept getting new sessions")
+		return protocol.Error("TRYAGAIN the user kept getting new sessions")
 	case errors.Is(err, errors.ErrUnsupported):
-		return replyError("ERR " + err.Error())
+		return protocol.Error("ERR " + err.Error())
 	}
 	return err
 }

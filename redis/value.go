@@ -7,6 +7,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/collection"
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -88,10 +89,10 @@ func (s *Server) fillValue(v *value, f *found, now time.Time) *value {
 
 func (v *value) exists() bool { return v.kind != typeNone }
 
-// must returns errWrongType if the key exists and is of another kind.
+// must returns protocol.ErrWrongType if the key exists and is of another kind.
 func (v *value) must(kind string) error {
 	if v.exists() && v.kind != kind {
-		return errWrongType
+		return protocol.ErrWrongType
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -41,7 +42,7 @@ type writer struct {
 var errAgain = errors.New("redis: try again")
 
 // errBusy is the reply to a write that other writers have kept from its key for writeTimeout.
-const errBusy replyError = "TRYAGAIN the key was busy for 5 s; nothing was changed"
+const errBusy protocol.Error = "TRYAGAIN the key was busy for 5 s; nothing was changed"
 
 func (w *writer) run(ctx context.Context) error {
 	s := w.server
@@ -59,7 +60,7 @@ func (w *writer) run(ctx context.Context) error {
 	for time.Now().Before(w.steps[len(w.steps)-1].giveUpAt) {
 		f, err := s.findSettled(ctx, w.name, w.only)
 		if err != nil && w.inDoubt != nil {
-			return unknownOutcome{err}
+			return protocol.UnknownOutcome{Cause: err}
 		} else if err != nil {
 			return err
 		}
@@ -71,7 +72,7 @@ func (w *writer) run(ctx context.Context) error {
 		}
 	}
 	if w.inDoubt != nil {
-		return unknownOutcome{replica.ErrOutcomeUnknown}
+		return protocol.UnknownOutcome{Cause: replica.ErrOutcomeUnknown}
 	}
 	return errBusy
 }
@@ -185,7 +186,7 @@ func (w *writer) commit(ctx context.Context, f *found, v *value, now time.Time) 
 		}
 		if logout && w.rule.protects() {
 			if err := s.endUnreachable(ctx, *f, w.steps[0].giveUpAt); err != nil {
-				return unknownOutcome{err}
+				return protocol.UnknownOutcome{Cause: err}
 			}
 		}
 		return nil
@@ -198,7 +199,7 @@ func (w *writer) commit(ctx context.Context, f *found, v *value, now time.Time) 
 		}
 		return errAgain
 	case mayHaveTakenEffect(&res, err):
-		return unknownOutcome{err}
+		return protocol.UnknownOutcome{Cause: err}
 	case errors.Is(err, replica.ErrTooLarge) && len(v.edits) > 0 && !w.overflow:
 		w.overflow = true
 		return errAgain

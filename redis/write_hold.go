@@ -10,6 +10,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -26,7 +27,7 @@ const (
 )
 
 // errHeld means that a RENAME holds the key.
-const errHeld replyError = "TRYAGAIN another RENAME holds the key; nothing was changed"
+const errHeld protocol.Error = "TRYAGAIN another RENAME holds the key; nothing was changed"
 
 func newToken() []byte { return []byte(rand.Text()[:13]) }
 

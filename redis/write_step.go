@@ -9,6 +9,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/collection"
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -108,7 +109,7 @@ func (s *Server) write(ctx context.Context, n name, rule *rule, st *step) error 
 	defer func() { s.writers.leave(n, len(w.steps)) }()
 	err := w.run(ctx)
 	batch := w.steps
-	_, unknown := errors.AsType[unknownOutcome](err)
+	_, unknown := errors.AsType[protocol.UnknownOutcome](err)
 	oneIsTooLarge := len(batch) > 1 && !unknown && (errors.Is(err, replica.ErrTooLarge) || errors.Is(err, replica.ErrOverCapacity))
 	for _, each := range batch {
 		if each.done, each.err = true, err; oneIsTooLarge {

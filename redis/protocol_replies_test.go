@@ -11,6 +11,7 @@ import (
 
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
+	"github.com/sessnode/sessnode/internal/text/wildcard"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -101,7 +102,7 @@ func TestLimitsNameThemselves(t *testing.T) {
 		}
 	}
 	want(c.do(append([]string{"HMGET", "h"}, slices.Repeat([]string{"f"}, 300)...)...), "4194304 bytes")
-	want(c.do("KEYS", strings.Repeat("?", patternBytesMax+1)), "1024 bytes")
+	want(c.do("KEYS", strings.Repeat("?", wildcard.BytesMax+1)), "1024 bytes")
 	c.do("MULTI")
 	for range 20 {
 		c.do("HGETALL", "h")

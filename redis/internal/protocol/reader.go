@@ -1,4 +1,4 @@
-package redis
+package protocol
 
 import (
 	"bufio"
@@ -11,17 +11,17 @@ import (
 
 // Limits on a command. The smaller ones apply before authentication, as in Redis.
 const (
-	argsMax            = 1 << 19
+	ArgsMax            = 1 << 19
 	argsMaxBeforeAuth  = 10
-	bytesMaxBeforeAuth = 16 << 10
+	BytesMaxBeforeAuth = 16 << 10
 	// Each word beyond manyWords lets a command be longer by manyWordsBytes, for commands with many keys.
 	manyWords      = 1024
 	manyWordsBytes = 128
 	// skippedMax is the largest oversized argument that is skipped so that the connection can stay open. It is the largest that Redis
 	// accepts.
 	skippedMax = 512 << 20
-	// lineMax bounds a line, as in Redis: an inline command, or a length.
-	lineMax = 64 << 10
+	// LineMax bounds a line, as in Redis: an inline command, or a length.
+	LineMax = 64 << 10
 	// bufferBytes is the read buffer that every connection holds.
 	bufferBytes = 8 << 10
 	// shortBytes fits the arguments of most read commands.
@@ -30,14 +30,11 @@ const (
 	stepBytes = 64 << 10
 )
 
-// protocolError means that the input is not valid RESP. No further command can be read after it.
-type protocolError string
+// SyntaxError means that the input is not valid RESP. No further command can be read after it.
+type SyntaxError string
 
 // Error returns Redis's wording.
-func (e protocolError) Error() string { return "Protocol error: " + string(e) }
-
-// errTooLong means that a reply from a Source exceeded the limit and was skipped.
-var errTooLong = errors.New("the reply is too long")
+func (e SyntaxError) Error() string { return "Protocol error: " + string(e) }
 
 // errHTTP ends a connection without a reply, as Redis does. A web page can make a browser post to a loopback port, and the lines of
 // the body would run as inline commands.
@@ -47,8 +44,8 @@ var errHTTP = errors.New("the client speaks HTTP")
 // commands.
 var tlsHandshake = []byte{22, 3}
 
-// reader reads commands.
-type reader struct {
+// Reader reads commands.
+type Reader struct {
 	in       *bufio.Reader
 	argsMax  int
 	bytesMax int    // bytesMax bounds the total size of a command's arguments.
@@ -56,13 +53,13 @@ type reader struct {
 	first    []byte // first is the first word of the last command, even if that was over a limit.
 }
 
-func newReader(in io.Reader) *reader {
-	return &reader{in: bufio.NewReaderSize(in, bufferBytes), argsMax: argsMaxBeforeAuth, bytesMax: bytesMaxBeforeAuth}
+func NewReader(in io.Reader) *Reader {
+	return &Reader{in: bufio.NewReaderSize(in, bufferBytes), argsMax: argsMaxBeforeAuth, bytesMax: BytesMaxBeforeAuth}
 }
 
-// read returns the next command's name and arguments in newly allocated memory. After a replyError, for a command over a limit, reading can
-// continue. A protocolError, errHTTP or I/O error ends the connection.
-func (r *reader) read() (args [][]byte, err error) {
+// Read returns the next command's name and arguments in newly allocated memory. After a replyError, for a command over a limit, reading can
+// continue. A SyntaxError, errHTTP or I/O error ends the connection.
+func (r *Reader) Read() (args [][]byte, err error) {
 	for len(args) == 0 {
 		r.inside, r.first = false, nil
 		line, err := r.line()
@@ -73,7 +70,7 @@ func (r *reader) read() (args [][]byte, err error) {
 		case len(line) > 0 && line[0] == '*':
 			args, err = r.multibulk(line[1:])
 		case bytes.HasPrefix(line, tlsHandshake):
-			err = protocolError("this port does not use TLS")
+			err = SyntaxError("this port does not use TLS")
 		default:
 			args, err = r.inline(line)
 		}
@@ -87,17 +84,24 @@ func (r *reader) read() (args [][]byte, err error) {
 	return args, nil
 }
 
-// name returns the name of the last command; "" for an unknown one.
-func (r *reader) name() string {
-	if c := commandOf(r.first); c != nil {
-		return c.name
-	}
-	return ""
+// RaiseLimits ends the smaller limits that apply before authentication.
+func (r *Reader) RaiseLimits(commandBytesMax int) { r.argsMax, r.bytesMax = ArgsMax, commandBytesMax }
+
+// FirstWord returns the first word of the last command, even if that was over a limit.
+func (r *Reader) FirstWord() []byte { return r.first }
+
+// HasInput reports whether a part of the next command has arrived.
+func (r *Reader) HasInput() bool { return r.in.Buffered() > 0 }
+
+// Fill reads ahead until the buffer is full, or the input fails.
+func (r *Reader) Fill() error {
+	_, err := r.in.Peek(bufferBytes)
+	return err
 }
 
-// peek returns the name and the first argument of the next command, as far as they have arrived. They are a hint: it checks no syntax, and
+// Peek returns the name and the first argument of the next command, as far as they have arrived. They are a hint: it checks no syntax, and
 // an argument with a line break is cut. They are valid until the next read.
-func (r *reader) peek() (name, first []byte) {
+func (r *Reader) Peek() (name, first []byte) {
 	rest, _ := r.in.Peek(r.in.Buffered()) // it reads nothing, and so cannot fail
 	var lines [5][]byte                   // the number of words, then the length and the text of two
 	for i := range lines {
@@ -106,33 +110,33 @@ func (r *reader) peek() (name, first []byte) {
 	return lines[2], lines[4]
 }
 
-// isInside reports whether a part of a command has arrived, and not all of it.
-func (r *reader) isInside() bool { return r.inside || r.in.Buffered() > 0 }
+// IsInside reports whether a part of a command has arrived, and not all of it.
+func (r *Reader) IsInside() bool { return r.inside || r.in.Buffered() > 0 }
 
 // isBeforeAuth reports whether the smaller limits apply. Exceeding those closes the connection.
-func (r *reader) isBeforeAuth() bool { return r.argsMax == argsMaxBeforeAuth }
+func (r *Reader) isBeforeAuth() bool { return r.argsMax == argsMaxBeforeAuth }
 
 // overLimit returns the error for a command of the given size, or nil if it is within the limits.
-func (r *reader) overLimit(words, sizeBytes int) error {
+func (r *Reader) overLimit(words, sizeBytes int) error {
 	bytesMax := r.bytesMax + max(words-manyWords, 0)*manyWordsBytes
 	switch {
 	case words > r.argsMax && r.isBeforeAuth():
-		return protocolError("unauthenticated multibulk length")
+		return SyntaxError("unauthenticated multibulk length")
 	case words > r.argsMax:
-		return replyError(fmt.Sprintf("ERR the command has %d words, and the limit is %d words: split it into several commands", words, r.argsMax))
+		return Error(fmt.Sprintf("ERR the command has %d words, and the limit is %d words: split it into several commands", words, r.argsMax))
 	case sizeBytes > r.bytesMax && r.isBeforeAuth():
-		return protocolError("unauthenticated bulk length")
+		return SyntaxError("unauthenticated bulk length")
 	case sizeBytes > bytesMax:
-		return replyError(fmt.Sprintf("ERR the command is longer than the limit of %d bytes: split it, or raise -limits session= of sessnode serve", bytesMax))
+		return Error(fmt.Sprintf("ERR the command is longer than the limit of %d bytes: split it, or raise -limits session= of sessnode serve", bytesMax))
 	}
 	return nil
 }
 
 // inline returns the words of a command that is typed as one line.
-func (r *reader) inline(line []byte) ([][]byte, error) {
+func (r *Reader) inline(line []byte) ([][]byte, error) {
 	args, ok := splitInline(line)
 	if !ok {
-		return nil, protocolError("unbalanced quotes in request")
+		return nil, SyntaxError("unbalanced quotes in request")
 	}
 	sizeBytes := 0
 	for _, a := range args {
@@ -145,10 +149,10 @@ func (r *reader) inline(line []byte) ([][]byte, error) {
 }
 
 // multibulk reads the words of a command, whose number is given in digits.
-func (r *reader) multibulk(digits []byte) ([][]byte, error) {
+func (r *Reader) multibulk(digits []byte) ([][]byte, error) {
 	count, ok := parseLength(digits)
 	if !ok {
-		return nil, protocolError("invalid multibulk length")
+		return nil, SyntaxError("invalid multibulk length")
 	}
 	r.inside = true
 	body := make([]byte, 0, shortBytes)
@@ -196,25 +200,25 @@ func (r *reader) multibulk(digits []byte) ([][]byte, error) {
 }
 
 // bulkLength reads the line that gives the length of the next word.
-func (r *reader) bulkLength() (int, error) {
+func (r *Reader) bulkLength() (int, error) {
 	line, err := r.line()
 	switch {
 	case err != nil:
 		return 0, err
 	case len(line) == 0:
-		return 0, protocolError("expected '$', got ' '") // an error cannot hold the line break
+		return 0, SyntaxError("expected '$', got ' '") // an error cannot hold the line break
 	case line[0] != '$':
-		return 0, protocolError("expected '$', got '" + string(line[:1]) + "'")
+		return 0, SyntaxError("expected '$', got '" + string(line[:1]) + "'")
 	}
 	size, ok := parseLength(line[1:])
 	if !ok || size < 0 || size > skippedMax {
-		return 0, protocolError("invalid bulk length")
+		return 0, SyntaxError("invalid bulk length")
 	}
 	return size, nil
 }
 
 // appendBody appends the next size bytes to body. Memory for a long argument is taken as it arrives.
-func (r *reader) appendBody(body []byte, size int) ([]byte, error) {
+func (r *Reader) appendBody(body []byte, size int) ([]byte, error) {
 	for size > 0 {
 		n := min(size, max(stepBytes, len(body)))
 		if free := cap(body) - len(body); free < n {
@@ -231,7 +235,7 @@ func (r *reader) appendBody(body []byte, size int) ([]byte, error) {
 }
 
 // line returns the next line without its end. It is valid until the next read.
-func (r *reader) line() ([]byte, error) {
+func (r *Reader) line() ([]byte, error) {
 	line, err := r.in.ReadSlice('\n')
 	if errors.Is(err, bufio.ErrBufferFull) {
 		line, err = r.longLine(bytes.Clone(line))
@@ -240,11 +244,11 @@ func (r *reader) line() ([]byte, error) {
 }
 
 // longLine reads the rest of a line that does not fit into the buffer.
-func (r *reader) longLine(line []byte) ([]byte, error) {
+func (r *Reader) longLine(line []byte) ([]byte, error) {
 	r.inside = true
-	limit := lineMax
+	limit := LineMax
 	if r.isBeforeAuth() {
-		limit = bytesMaxBeforeAuth
+		limit = BytesMaxBeforeAuth
 	}
 	for len(line) <= limit {
 		b, err := r.in.ReadByte()
@@ -255,21 +259,21 @@ func (r *reader) longLine(line []byte) ([]byte, error) {
 	}
 	switch line[0] {
 	case '*':
-		return nil, protocolError("too big mbulk count string")
+		return nil, SyntaxError("too big mbulk count string")
 	case '$':
-		return nil, protocolError("too big bulk count string")
+		return nil, SyntaxError("too big bulk count string")
 	}
-	return nil, protocolError("too big inline request")
+	return nil, SyntaxError("too big inline request")
 }
 
 // lineEnd reads the end of an argument.
-func (r *reader) lineEnd() error {
+func (r *Reader) lineEnd() error {
 	end, err := r.in.Peek(2)
 	if err != nil {
 		return err
 	}
 	if string(end) != "\r\n" {
-		return protocolError("an argument is longer than its length says")
+		return SyntaxError("an argument is longer than its length says")
 	}
 	_, err = r.in.Discard(len(end))
 	return err
