@@ -12,6 +12,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -113,7 +114,7 @@ func (a *attempt) run(ctx context.Context, known, contended []name, giveUpAt tim
 	for _, k := range a.keys {
 		a.server.large.note(k)
 		switch {
-		case !k.value.isChanged() && !k.deletesUnseen(k.value):
+		case !k.value.IsChanged() && !k.deletesUnseen(k.value):
 			read = append(read, k)
 		case a.by.isStaleWrite(a.server.conf.Rules.of(k.name.key), &k.found, k.value):
 			read, stale = append(read, k), append(stale, k)
@@ -143,7 +144,7 @@ func (a *attempt) acquireHold(ctx context.Context, n name, giveUpAt time.Time) e
 	for time.Now().Before(giveUpAt) {
 		f, err := a.server.findSettled(ctx, n, selectionOf())
 		switch {
-		case err != nil || f.session == nil || f.hasHold(model.AttrRedisHold, a.token):
+		case err != nil || f.Session == nil || f.hasHold(model.AttrRedisHold, a.token):
 			return err
 		case a.server.foreignHold(&f, a.token, time.Now()) != "":
 			waited += awaitHold(ctx, waited)
@@ -200,7 +201,7 @@ func (a *attempt) commit(ctx context.Context, changed, read []*workingKey) error
 
 // intentToken returns the token of the attempt's intents.
 func (a *attempt) intentToken(changed []*workingKey) (token []byte) {
-	if !slices.ContainsFunc(changed, func(k *workingKey) bool { return k.value.mayGrow() }) {
+	if !slices.ContainsFunc(changed, func(k *workingKey) bool { return k.value.MayGrow() }) {
 		token = append(token, model.ReserveMark...)
 	}
 	if a.isLong() {
@@ -256,9 +257,9 @@ func (a *attempt) validate(ctx context.Context, keys []*workingKey) error {
 // validateIntents returns errAgain if a key has expired together with its intent, because other commands may then have found it missing
 // before the last intent was stored. It loads only keys that were about to expire.
 func (a *attempt) validateIntents(ctx context.Context, changed []*workingKey) error {
-	soon := a.server.now().Add(clockMargin).UnixMilli()
+	soon := a.server.now().Add(datatype.ClockMargin).UnixMilli()
 	expiring := slices.DeleteFunc(slices.Clone(changed), func(k *workingKey) bool {
-		deadline := a.server.valueOf(&k.found, a.now).deadline
+		deadline := a.server.valueOf(&k.found, a.now).Deadline
 		return deadline == 0 || deadline > soon
 	})
 	return forAll(expiring, func(k *workingKey) error {

@@ -5,13 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/session/collection"
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -27,9 +25,6 @@ const (
 	// An attempt can commit until decideMax after it began to store intents. A record that aborts it is kept much longer.
 	decideMax   = 20 * time.Second
 	abortedLife = 10 * time.Minute
-
-	// clockMargin far exceeds the clock skew allowed between nodes.
-	clockMargin = 5 * time.Second
 )
 
 // The values of model.AttrOutcome.
@@ -46,46 +41,25 @@ func recordOf(app string, token []byte) replica.Key {
 type intent struct {
 	token  []byte
 	before replica.Settings
-	change value // change uses only the fields kind, text, edits, extra, cleared, deadline and expiry.
+	change datatype.Value // change uses only the fields kind, text, edits, extra, cleared, deadline and expiry.
 	// spareBytes is room for what the commit of the change adds to it. It is encoded as padding.
 	spareBytes int
 }
 
-// attrPaddingBytes is the room that an intent reserves for each attribute that it may add: the name of a bucket, and the store's overhead.
-const attrPaddingBytes = 32
-
-func (in *intent) encode() []byte {
-	v, paddingBytes := &in.change, in.spareBytes
-	if v.mayGrow() {
-		paddingBytes += attrPaddingBytes * (min(len(v.edited), collection.Buckets) + len(v.extra))
-	}
-	stored := model.Intent{
-		Token: in.token, Kind: v.storedKind(), Before: in.before, Deadline: v.deadline, Expiry: int64(v.expiry),
-		Cleared: v.cleared, Written: v.written, Text: v.text, Extra: v.extra,
-	}
-	b := stored.Encode(paddingBytes)
-	for _, field := range v.edited {
-		b = model.AppendEdit(b, field, v.edits[field])
-	}
-	return b
-}
-
 var errBadIntent = fmt.Errorf("%w: the key has an unfinished transaction in a format that this release cannot read", replica.ErrBadRequest)
+
+func (in *intent) encode() []byte { return in.change.EncodeIntent(in.token, in.before, in.spareBytes) }
 
 func decodeIntent(b []byte) (*intent, error) {
 	stored, ok := model.DecodeIntent(b)
-	v := value{
-		kind: stored.Kind, deadline: stored.Deadline, expiry: expiry(stored.Expiry), cleared: stored.Cleared, written: stored.Written,
-		text: stored.Text, extra: stored.Extra, edits: map[string][]byte{},
-	}
-	addEdit := func(field, text []byte) {
-		name := string(field)
-		v.edited, v.edits[name] = append(v.edited, name), text
-	}
-	if !ok || !stored.EachEdit(addEdit) {
+	if !ok {
 		return nil, errBadIntent
 	}
-	return &intent{token: stored.Token, before: stored.Before, change: v}, nil
+	change, ok := datatype.ChangeOf(&stored)
+	if !ok {
+		return nil, errBadIntent
+	}
+	return &intent{token: stored.Token, before: stored.Before, change: change}, nil
 }
 
 // intent returns the intent in a key, or nil.
@@ -96,42 +70,6 @@ func (f *found) intent() (*intent, error) {
 	return nil, nil
 }
 
-// applyTo makes the change in a working copy of the key that has the intent.
-func (in *intent) applyTo(v *value) {
-	c := &in.change
-	if !c.exists() {
-		v.remove()
-		return
-	}
-	if c.cleared {
-		v.clear()
-	}
-	if c.written {
-		v.kind, v.text, v.edits, v.edited, v.written = c.kind, c.text, c.edits, c.edited, true
-	}
-	v.extra = c.extra
-	switch {
-	case c.deadline == 0:
-		v.deadline, v.expiry = 0, c.expiry
-	case c.expiry != expiryKept:
-		v.expire(c.deadline, c.expiry)
-	}
-}
-
-// clone returns a copy that commands can change without changing v.
-func (v *value) clone() *value {
-	c := *v
-	c.text, c.edits, c.edited, c.extra = slices.Clip(v.text), maps.Clone(v.edits), slices.Clip(v.edited), slices.Clip(v.extra)
-	c.counted, c.ranked, c.index = nil, nil, collection.Index{}
-	return &c
-}
-
-// mayGrow reports whether the commands have done more than delete the key or some fields, or change its TTL.
-func (v *value) mayGrow() bool {
-	isSet := func(field string) bool { return v.edits[field] != nil }
-	return v.exists() && (v.cleared || len(v.extra) > 0 || v.written && len(v.edited) == 0 || slices.ContainsFunc(v.edited, isSet))
-}
-
 // storeIntent stores a key's change beside its content. That takes more space than the result does with its new fields in buckets, so no
 // limit can refuse the change later. The key's lifetime is extended to at least what it will be afterwards.
 func (a *attempt) storeIntent(ctx context.Context, k *workingKey, token []byte) error {
@@ -139,23 +77,23 @@ func (a *attempt) storeIntent(ctx context.Context, k *workingKey, token []byte) 
 	v, now := &in.change, s.now().UnixMilli()
 	if o, isSet := s.conf.Rules.ownerAfter(k.name.key, v); isSet {
 		for _, c := range o.addTo(nil, nil) {
-			in.spareBytes += len(c.Name) + len(c.Value) + attrPaddingBytes
+			in.spareBytes += len(c.Name) + len(c.Value) + datatype.AttrPaddingBytes
 		}
 	}
-	if v.expiry == expiryRelative && v.deadline != 0 { // The TTL counts from the commit, as it does for a single key.
-		v.deadline += now - v.now
+	if v.Expiry == datatype.ExpiryRelative && v.Deadline != 0 { // The TTL counts from the commit, as it does for a single key.
+		v.Deadline += now - v.Now
 	}
-	if k.loaded.isExtended && v.expiry == expiryKept && v.deadline != 0 {
-		v.expiry = expiryAbsolute
+	if k.loaded.isExtended && v.Expiry == datatype.ExpiryKept && v.Deadline != 0 {
+		v.Expiry = datatype.ExpiryAbsolute
 	}
 	life := s.lifetimeMax()
-	if v.deadline != 0 {
-		life = time.Duration(max(v.deadline-now, 1)) * time.Millisecond
+	if v.Deadline != 0 {
+		life = time.Duration(max(v.Deadline-now, 1)) * time.Millisecond
 	}
 	switch old := s.valueOf(&k.found, a.now); {
-	case k.session == nil, k.loaded.isExtended && v.exists():
+	case k.Session == nil, k.loaded.isExtended && v.Exists():
 		life = max(life, a.timeMax())
-	case !v.exists() || old.deadline == 0 || v.deadline != 0 && v.deadline <= old.deadline:
+	case !v.Exists() || old.Deadline == 0 || v.Deadline != 0 && v.Deadline <= old.Deadline:
 		life = 0
 	}
 	if err := a.putIntent(ctx, k.loaded, &in, life); !isConflict(err) {
@@ -167,17 +105,17 @@ func (a *attempt) storeIntent(ctx context.Context, k *workingKey, token []byte) 
 // putIntent commits an intent, on the condition that no other command has changed the key. Unless life is 0, the key then lives so long.
 func (a *attempt) putIntent(ctx context.Context, l *loadedKey, in *intent, life time.Duration) error {
 	s, f := a.server, *l.current()
-	c := replica.Commit{Key: f.name.session(f.generation), Create: f.session == nil, IfDeadline: f.slidingDeadline()}
+	c := replica.Commit{Key: f.name.session(f.generation), Create: f.Session == nil, IfDeadline: f.slidingDeadline()}
 	c.Configure, c.Lifetime = life > 0, min(life, s.lifetimeMax())
 	if c.Create {
 		c.Changes = s.firstChanges(f.name, c.Key)
 	} else {
-		c.If = f.session.Stamp
+		c.If = f.Session.Stamp
 	}
-	if l.session == nil {
+	if l.Session == nil {
 		in.before.Deadline = 1
 	} else if c.Configure || l.isExtended {
-		in.before = l.session.Settings
+		in.before = l.Session.Settings
 	}
 	c.Changes = append(c.Changes, replica.Change{Name: model.AttrRedisIntent, Value: in.encode()})
 	defer s.recent.forget(f.name)
@@ -192,10 +130,10 @@ func (a *attempt) putIntent(ctx context.Context, l *loadedKey, in *intent, life 
 		return err
 	}
 	if c.Create {
-		f.session = &replica.Session{Key: c.Key, Born: res.Stamp}
+		f.Session = &replica.Session{Key: c.Key, Born: res.Stamp}
 	}
-	if f.session, f.stamp = f.session.With(c.Changes, res.Stamp).Visible(), res.Stamp; c.Configure {
-		f.session.Settings = replica.Settings{Deadline: res.Stamp.Wall() + c.Lifetime.Milliseconds(), Stamp: res.Stamp}
+	if f.Session, f.stamp = f.Session.With(c.Changes, res.Stamp).Visible(), res.Stamp; c.Configure {
+		f.Session.Settings = replica.Settings{Deadline: res.Stamp.Wall() + c.Lifetime.Milliseconds(), Stamp: res.Stamp}
 	}
 	l.written, l.isExtended = &f, in.before.Deadline > 1
 	return nil
@@ -258,7 +196,7 @@ func (s *Server) settle(ctx context.Context, n name, token []byte, age time.Dura
 		limit = longDecideMax
 	}
 	switch {
-	case errors.Is(err, replica.ErrOverCapacity) && age > limit+writeTimeout+clockMargin: // there is no record, and it is too late for one
+	case errors.Is(err, replica.ErrOverCapacity) && age > limit+writeTimeout+datatype.ClockMargin: // there is no record, and it is too late for one
 	case err != nil:
 		return err
 	case outcome == committed:
@@ -323,8 +261,8 @@ func (s *Server) applyIntent(ctx context.Context, n name, token []byte, likely *
 		}
 		now := time.Now()
 		v := s.valueOf(&f, now)
-		if in.applyTo(v); in.change.exists() && !v.exists() { // its TTL has passed meanwhile, which is no logout
-			v.existed, v.removed = false, false
+		if v.ApplyChange(&in.change); in.change.Exists() && !v.Exists() { // its TTL has passed meanwhile, which is no logout
+			v.Existed, v.Removed = false, false
 		}
 		switch err := w.commit(ctx, &f, v, now); {
 		case errors.Is(err, replica.ErrOverCapacity) && !w.overflow:
@@ -340,10 +278,10 @@ func (s *Server) applyIntent(ctx context.Context, n name, token []byte, likely *
 func (s *Server) release(ctx context.Context, n name, token []byte, isAborted func(token []byte) bool) error {
 	for giveUpAt := time.Now().Add(writeTimeout); time.Now().Before(giveUpAt); {
 		f, err := s.find(ctx, n, selectionOf())
-		if err != nil || f.session == nil {
+		if err != nil || f.Session == nil {
 			return err
 		}
-		c := replica.Commit{Key: f.session.Key, If: f.session.Stamp}
+		c := replica.Commit{Key: f.Session.Key, If: f.Session.Stamp}
 		if f.hasHold(model.AttrRedisHold, token) {
 			c.Changes = append(c.Changes, replica.Change{Name: model.AttrRedisHold, Delete: true})
 		}

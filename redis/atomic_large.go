@@ -3,6 +3,8 @@ package redis
 import (
 	"slices"
 	"sync/atomic"
+
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 )
 
 // A workspace normally loads a key whole, because it cannot know what later commands will need. But a script that adds one member to a
@@ -28,7 +30,7 @@ func (t *largeKeys) has(n name) bool {
 func (t *largeKeys) note(k *workingKey) {
 	hash := k.name.hash()
 	entry := &t[hash%uint64(len(t))]
-	if v := k.value; k.needsAll || v.cleared || v.kind == typeString || v.omitted == 0 && liveBytes(v.stored) < largeKeyBytes {
+	if v := k.value; k.needsAll || v.Cleared || v.Kind == datatype.String || v.Omitted == 0 && liveBytes(v.Stored) < largeKeyBytes {
 		entry.CompareAndSwap(hash, 0)
 	} else {
 		entry.Store(hash)
@@ -42,7 +44,7 @@ func (a *attempt) selectionFor(n name, l *loadedKey, st *step) *selection {
 		return allAttrsFor(st)
 	case l == nil:
 		return selectionOf(st)
-	case l.omitted == 0 || !st.partial || len(l.parts) == partsMax:
+	case l.Omitted == 0 || !st.partial || len(l.parts) == partsMax:
 		return nil
 	}
 	return selectionOf(append(slices.Clip(l.parts), st)...)
@@ -51,7 +53,7 @@ func (a *attempt) selectionFor(n name, l *loadedKey, st *step) *selection {
 // lacks reports whether a step needs more of the key than was loaded.
 func (l *loadedKey) lacks(st *step) bool {
 	isMissing := func(attr []byte) bool { return !slices.Contains(l.only.Names, string(attr)) }
-	isPart := l.only != nil && l.only != namesOnly && (l.omitted > 0 || l.lacksValues)
+	isPart := l.only != nil && l.only != namesOnly && (l.Omitted > 0 || l.lacksValues)
 	if l.lacksValues && st.needsValues() {
 		return true
 	}

@@ -67,7 +67,7 @@ func (a *attempt) evaluate(ctx context.Context, known []name, body func(w *works
 // completeCleared loads the attribute names of the keys that were loaded in parts and then cleared, because the commit must delete each.
 func (a *attempt) completeCleared(ctx context.Context) error {
 	for _, k := range a.keys {
-		if k.value.cleared && k.omitted > 0 {
+		if k.value.Cleared && k.Omitted > 0 {
 			if err := a.fetchMore(ctx, k.loaded, namesOnly); err != nil {
 				return err
 			}
@@ -137,10 +137,10 @@ func (a *attempt) fetchMore(ctx context.Context, l *loadedKey, only *selection) 
 	if f.version() != l.current().version() {
 		return errAgain
 	}
-	beforeBytes := liveBytes(l.session)
-	l.session, l.only = model.WithAttrs(l.session, f.session.Attrs), only
-	l.omitted, l.omittedBytes, l.lacksValues = f.omitted, f.omittedBytes, f.lacksValues
-	l.survey = f.survey
+	beforeBytes := liveBytes(l.Session)
+	l.Session, l.only = model.WithAttrs(l.Session, f.Session.Attrs), only
+	l.Omitted, l.OmittedBytes, l.lacksValues = f.Omitted, f.OmittedBytes, f.lacksValues
+	l.Survey = f.Survey
 	return a.keep(l, beforeBytes)
 }
 
@@ -149,6 +149,6 @@ func (a *attempt) keep(l *loadedKey, countedBytes int) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.loaded[l.name] = l
-	a.loadedBytes += liveBytes(l.session) - countedBytes
+	a.loadedBytes += liveBytes(l.Session) - countedBytes
 	return a.checkRoom(0)
 }

@@ -122,7 +122,7 @@ func (a *attempt) pin(ctx context.Context, l *loadedKey, only *selection) (err e
 			return err
 		}
 		// Creating a session could let a stale write undo a logout, and removing it could delete the key beyond a network partition.
-		if l.session == nil && (!l.isNew() || l.partial || replica.WellFormedID(l.name.key)) {
+		if l.Session == nil && (!l.isNew() || l.partial || replica.WellFormedID(l.name.key)) {
 			return nil
 		}
 		if s.foreignHold(&l.found, a.token, time.Now()) != "" {
@@ -130,7 +130,7 @@ func (a *attempt) pin(ctx context.Context, l *loadedKey, only *selection) (err e
 			continue
 		}
 		var life time.Duration
-		if l.session == nil || l.session.Settings.Idle == 0 && s.until(l.session.Settings.Deadline) < longDecideMax {
+		if l.Session == nil || l.Session.Settings.Idle == 0 && s.until(l.Session.Settings.Deadline) < longDecideMax {
 			life = longDecideMax
 		}
 		switch err := a.putIntent(ctx, l, &intent{token: token}, life); {
@@ -145,7 +145,7 @@ func (a *attempt) pin(ctx context.Context, l *loadedKey, only *selection) (err e
 			return err
 		case errors.Is(err, replica.ErrOutcomeUnknown): // The attempt would wait for its own pin.
 			return errAgain
-		case conflicts >= conflictsBeforeHold && l.session != nil:
+		case conflicts >= conflictsBeforeHold && l.Session != nil:
 			s.putHold(ctx, &l.found, a.token)
 		}
 	}
@@ -160,12 +160,12 @@ func (s *Server) seeThrough(f *found, in *intent) bool {
 		return false
 	case deadline == 0:
 	case deadline == 1:
-		f.session = nil
+		f.Session = nil
 	case s.until(deadline) <= 0:
 		return false
 	default:
-		f.session = model.WithAttrs(f.session, f.session.Attrs)
-		f.session.Settings.Deadline = deadline
+		f.Session = model.WithAttrs(f.Session, f.Session.Attrs)
+		f.Session.Settings.Deadline = deadline
 	}
 	return true
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -241,9 +242,9 @@ func TestAtomicLimits(t *testing.T) {
 }
 
 func TestIntentFormat(t *testing.T) {
-	in := intent{token: []byte("token"), before: replica.Settings{Idle: time.Minute, Deadline: 7}, change: value{
-		kind: typeHash, text: []byte{}, edits: map[string][]byte{"set": []byte("1"), "empty": {}, "deleted": nil}, edited: []string{"set", "empty", "deleted"},
-		extra: []replica.Change{{Name: "sessnode:x", Value: []byte("2")}}, deadline: 9, expiry: expiryAbsolute, cleared: true, written: true,
+	in := intent{token: []byte("token"), before: replica.Settings{Idle: time.Minute, Deadline: 7}, change: datatype.Value{
+		Kind: datatype.Hash, Text: []byte{}, Edits: map[string][]byte{"set": []byte("1"), "empty": {}, "deleted": nil}, Edited: []string{"set", "empty", "deleted"},
+		Extra: []replica.Change{{Name: "sessnode:x", Value: []byte("2")}}, Deadline: 9, Expiry: datatype.ExpiryAbsolute, Cleared: true, Written: true,
 	}}
 	encoded := in.encode()
 	if got, err := decodeIntent(encoded); err != nil || !reflect.DeepEqual(*got, in) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/lua"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
@@ -40,8 +41,8 @@ type workspace struct {
 // workingKey is a key in a workspace.
 type workingKey struct {
 	found
-	value  *value
-	access access // access combines what all commands do to the key.
+	value  *datatype.Value
+	access datatype.Access // access combines what all commands do to the key.
 	// needsAll means that a command has needed all fields.
 	needsAll bool
 	// allowedBy is the clock of the last script whose limits were raised for the size of the key, of which allowedFor was loaded then.
@@ -67,17 +68,17 @@ func (e tooBig) Unwrap() error { return e.reply }
 
 // run runs a command on the working copies, and leaves its reply in q. An error ends the attempt.
 func (w *workspace) run(ctx context.Context, q *request) error {
-	q.space, q.reply.Buf, q.gotValue = w, q.reply.Buf[:0], false
+	q.space, q.Reply.Buf, q.GotValue = w, q.Reply.Buf[:0], false
 	defer func() { q.space = nil }()
-	if q.command.access&writes != 0 {
+	if q.command.access&datatype.Writes != 0 {
 		w.grow(q.size)
 	}
 	if w.err != nil {
 		return w.err
 	}
 	if err := q.execute(ctx); err != nil && w.err == nil {
-		q.reply.Buf = q.reply.Buf[:0]
-		q.reply.Fail(protocol.ErrorText(err))
+		q.Reply.Buf = q.Reply.Buf[:0]
+		q.Reply.Fail(protocol.ErrorText(err))
 	}
 	return w.err
 }
@@ -105,7 +106,7 @@ func (k *workingKey) allow(clock *lua.Clock) {
 	if k.allowedBy != clock {
 		k.allowedBy, k.allowedFor = clock, nil
 	}
-	if stored := k.value.stored; stored != k.allowedFor {
+	if stored := k.value.Stored; stored != k.allowedFor {
 		clock.AllowFor(max(liveBytes(stored)-liveBytes(k.allowedFor), 0))
 		k.allowedFor = stored
 	}
@@ -125,7 +126,7 @@ func (w *workspace) key(ctx context.Context, n name, st *step) (*workingKey, err
 	default:
 		k = w.add(ctx, n, st)
 	}
-	if w.err == nil && !k.value.cleared && !k.wantsValues {
+	if w.err == nil && !k.value.Cleared && !k.wantsValues {
 		w.addMissing(ctx, k, st)
 	}
 	return k, w.err
@@ -165,11 +166,7 @@ func (w *workspace) addMissing(ctx context.Context, k *workingKey, st *step) {
 // refresh puts what has been loaded of a key under the edits of its working copy.
 func (w *workspace) refresh(k *workingKey) {
 	k.found = k.loaded.found
-	v := k.value
-	v.stored, v.omitted, v.survey = k.session, k.omitted, k.survey
-	if !v.cleared {
-		v.text, v.omittedBytes, v.counted, v.ranked = w.attempt.server.valueOf(&k.found, w.now).text, k.omittedBytes, nil, nil
-	}
+	k.value.Extend(k.found.Part)
 }
 
 // load sets or completes k.loaded, and reports whether it has. A dry run only notes the key.
@@ -182,7 +179,7 @@ func (w *workspace) load(ctx context.Context, k *workingKey, st *step) bool {
 	w.clock.Pause()
 	defer w.clock.Resume()
 	k.loaded, w.err = w.attempt.fetch(ctx, k.name, k.loaded, w.attempt.selectionFor(k.name, k.loaded, st))
-	if k.loaded.omitted > 0 {
+	if k.loaded.Omitted > 0 {
 		k.loaded.parts = append(k.loaded.parts, &step{partial: true, fields: st.fields, query: st.query})
 	}
 	return w.err == nil
@@ -194,7 +191,7 @@ func (r *request) hasDeleted(key string) bool {
 		return false
 	}
 	k := r.space.byName[name{r.app, r.database, key}]
-	return k != nil && k.value.removed && !k.value.exists()
+	return k != nil && k.value.Removed && !k.value.Exists()
 }
 
 // grow counts memory that the attempt keeps.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/events/event"
 	"github.com/sessnode/sessnode/internal/redis/redischeck"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
@@ -79,8 +80,8 @@ func supportOf(fullName string) redischeck.Command {
 
 // importedBytes is [redischeck.Target.StoredBytes]. It encodes a key as an import does.
 func importedBytes(database int, key, kind string, items []string) (size int, err error) {
-	e, reply := entry{key: key, value: value{kind: kind}}, protocol.Received{}
-	if kind == typeString {
+	e, reply := entry{key: key, value: datatype.Value{Kind: kind}}, protocol.Received{}
+	if kind == datatype.String {
 		reply.Text = []byte{}
 	}
 	for _, item := range items {
@@ -90,7 +91,7 @@ func importedBytes(database int, key, kind string, items []string) (size int, er
 		return 0, e.err
 	}
 	n := name{database: database, key: key}
-	for _, c := range append(e.value.changes(true), n.keyChanges(n.session(0))...) {
+	for _, c := range append(e.value.Changes(true), n.keyChanges(n.session(0))...) {
 		size += len(c.Name) + len(c.Value)
 	}
 	return size, nil

@@ -2,10 +2,11 @@ package redis
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
-	"github.com/sessnode/sessnode/internal/session/collection"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
@@ -18,17 +19,11 @@ type command struct {
 	summary string
 
 	// onKey runs the command on the working copy of its only key. That is the first argument, unless key says otherwise.
-	onKey  keyCommand
+	onKey  func(r *request, v *datatype.Value) error
 	key    func(args [][]byte) (key []byte, isOnly bool)
-	access access
-	// fields returns the attributes that onKey needs: those of fields, or model.AttrRedisString. If it is nil, the whole key is loaded.
-	fields func(args [][]byte) [][]byte
-	// query returns what onKey needs to know of the other fields, in place of fields. If it returns nil, the whole key is loaded.
-	query func(args [][]byte) *collection.Query
-	// namesOnly means that onKey needs the names of fields or the length of the string, but no value.
-	namesOnly bool
-	// slides returns the TTL that the command sets, if it changes nothing else and has no condition. Otherwise it returns 0.
-	slides func(args [][]byte) (ttlMillis uint32)
+	access datatype.Access
+	// data says what a command of package datatype needs of its key. It is zero for the others, which need all of it.
+	data datatype.Command
 	// run implements a command that is more than one step on one key. It writes the reply to r, or returns an error to reply with.
 	run func(ctx context.Context, r *request) error
 
@@ -52,22 +47,35 @@ func (c *command) isRepeatable() bool {
 	return c.access != 0 || c.atomic || slices.Contains([]string{"ping", "echo", "time", "select", "unwatch", "publish", "pubsub"}, c.name)
 }
 
-// keyCommand writes the reply to r, or returns an error to reply with. It does no I/O, and may be called again with another value.
-type keyCommand func(r *request, v *value) error
-
 // commands maps lower-case names to commands.
 var commands = map[string]*command{}
 
 func init() {
-	for _, list := range [][]command{
-		connectionCommands, stringCommands, hashCommands, setCommands, sortedSetCommands, listCommands, keyCommands, scanCommands, flushCommands,
-		replicationCommands, scriptCommands, transactionCommands, subscriptionCommands, streamCommands, sessionCommands,
-	} {
-		for i := range list {
-			list[i].index = len(commands)
-			commands[list[i].name] = &list[i]
-		}
+	for _, d := range datatype.Commands {
+		commands[d.Name] = new(onOneKeyOr(d.Name, command{}))
 	}
+	for _, c := range slices.Concat(
+		connectionCommands, multiKeyCommands, lockCommands, scanCommands, flushCommands, replicationCommands, scriptCommands, transactionCommands,
+		subscriptionCommands, streamCommands, sessionCommands,
+	) {
+		commands[c.name] = &c
+	}
+	for i, name := range slices.Sorted(maps.Keys(commands)) {
+		commands[name].index = i
+	}
+}
+
+// onOneKeyOr returns a command of package datatype. c may add what it does beyond one step on one key.
+func onOneKeyOr(name string, c command) command {
+	d := datatype.Commands[slices.IndexFunc(datatype.Commands, func(d datatype.Command) bool { return d.Name == name })]
+	c.name, c.arity, c.access, c.data = d.Name, d.Arity, d.Access, d
+	c.onKey = func(r *request, v *datatype.Value) error {
+		r.GrownBytes = 0
+		err := d.Run(&r.Call, v)
+		r.grow(r.GrownBytes)
+		return err
+	}
+	return c
 }
 
 // commandOf returns a command by its name in any case, or nil.

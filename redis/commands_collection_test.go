@@ -10,6 +10,7 @@ import (
 
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -67,7 +68,7 @@ func TestCountsPagesAndEndsLoadLittleOfALargeKey(t *testing.T) {
 
 			store.reset()
 			got, pages := c.scanAll(kind.scan)
-			if loaded := store.reset().LoadedBytes; loaded > wholeBytes*5/4 || pages < members/fieldPageLeast {
+			if loaded := store.reset().LoadedBytes; loaded > wholeBytes*5/4 || pages < members/datatype.FieldPageLeast {
 				t.Errorf("a scan loaded %d bytes in %d pages, of a key that has %d", loaded, pages, wholeBytes)
 			}
 			want, _ := earlier.scanAll(kind.scan)

@@ -19,26 +19,26 @@ var connectionCommands = []command{
 	{name: "auth", arity: -2, atOnce: auth, beforeAuth: true},
 	{name: "quit", arity: -1, atOnce: quit, beforeAuth: true, whileSubscribed: true, notQueued: true},
 	{name: "ping", arity: -1, atOnce: ping, whileSubscribed: true},
-	{name: "echo", arity: 2, atOnce: func(_ *conn, r *request) { r.reply.Bulk(r.args[0]) }},
+	{name: "echo", arity: 2, atOnce: func(_ *conn, r *request) { r.Reply.Bulk(r.Args[0]) }},
 	{name: "select", arity: 2, atOnce: selectDatabase},
 	{name: "client", arity: -2, atOnce: runSubcommand},
 	{name: "command", arity: -1, atOnce: commandCommand},
 	{name: "config", arity: -2, atOnce: runSubcommand},
 	{name: "info", arity: -1, run: info},
-	{name: "time", arity: 1, atOnce: clock},
+	{name: "time", arity: 1, atOnce: serverTime},
 }
 
 // hello is HELLO [VERSION [AUTH USER PASSWORD] [SETNAME NAME]].
 func hello(c *conn, r *request) {
-	version, words := c.client.resp, r.args
+	version, words := c.client.resp, r.Args
 	if len(words) > 0 {
 		n, ok := protocol.ParseInt(words[0])
 		if !ok {
-			r.reply.Fail("ERR Protocol version is not an integer or out of range")
+			r.Reply.Fail("ERR Protocol version is not an integer or out of range")
 			return
 		}
 		if n != 2 && n != 3 {
-			r.reply.Fail("NOPROTO unsupported protocol version")
+			r.Reply.Fail("NOPROTO unsupported protocol version")
 			return
 		}
 		version, words = int(n), words[1:]
@@ -54,40 +54,40 @@ func hello(c *conn, r *request) {
 			refusal = "ERR Syntax error in HELLO option '" + protocol.ShownWord(words[0], len(words[0])) + "'"
 		}
 		if refusal != "" {
-			r.reply.Fail(refusal)
+			r.Reply.Fail(refusal)
 			return
 		}
 	}
 	if !c.client.authorized {
-		r.reply.Fail("NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time")
+		r.Reply.Fail("NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time")
 		return
 	}
-	c.client.resp, r.reply.RESP = version, version
-	r.reply.Pairs(7)
-	r.reply.Text("server")
-	r.reply.Text("redis")
-	r.reply.Text("version")
-	r.reply.Text(redisVersion)
-	r.reply.Text("proto")
-	r.reply.Int(int64(version))
-	r.reply.Text("id")
-	r.reply.Int(c.id)
-	r.reply.Text("mode")
-	r.reply.Text("standalone")
-	r.reply.Text("role")
-	r.reply.Text("master")
-	r.reply.Text("modules")
-	r.reply.Array(0)
+	c.client.resp, r.Reply.RESP = version, version
+	r.Reply.Pairs(7)
+	r.Reply.Text("server")
+	r.Reply.Text("redis")
+	r.Reply.Text("version")
+	r.Reply.Text(redisVersion)
+	r.Reply.Text("proto")
+	r.Reply.Int(int64(version))
+	r.Reply.Text("id")
+	r.Reply.Int(c.id)
+	r.Reply.Text("mode")
+	r.Reply.Text("standalone")
+	r.Reply.Text("role")
+	r.Reply.Text("master")
+	r.Reply.Text("modules")
+	r.Reply.Array(0)
 }
 
 func auth(c *conn, r *request) {
-	switch len(r.args) {
+	switch len(r.Args) {
 	case 1:
-		replyOKUnless(&r.reply, c.authenticate("", string(r.args[0])))
+		replyOKUnless(&r.Reply, c.authenticate("", string(r.Args[0])))
 	case 2:
-		replyOKUnless(&r.reply, c.authenticateAs(string(r.args[0]), string(r.args[1])))
+		replyOKUnless(&r.Reply, c.authenticateAs(string(r.Args[0]), string(r.Args[1])))
 	default:
-		r.reply.Fail(string(protocol.ErrSyntax))
+		r.Reply.Fail(string(protocol.ErrSyntax))
 	}
 }
 
@@ -113,36 +113,36 @@ func replyOKUnless(r *protocol.Reply, refusal string) {
 
 func quit(c *conn, r *request) {
 	c.client.quit = true
-	r.reply.OK()
+	r.Reply.OK()
 }
 
 func ping(c *conn, r *request) {
 	switch err := c.server.conf.Ready(); {
-	case len(r.args) > 1:
-		r.reply.Fail(string(protocol.WrongArity("ping")))
+	case len(r.Args) > 1:
+		r.Reply.Fail(string(protocol.WrongArity("ping")))
 	case err != nil:
-		r.reply.Fail(notReadyText(err))
-	case len(c.client.channels) > 0 && r.reply.RESP == 2:
-		r.reply.Texts([]string{"pong", string(bytes.Join(r.args, nil))})
-	case len(r.args) == 1:
-		r.reply.Bulk(r.args[0])
+		r.Reply.Fail(notReadyText(err))
+	case len(c.client.channels) > 0 && r.Reply.RESP == 2:
+		r.Reply.Texts([]string{"pong", string(bytes.Join(r.Args, nil))})
+	case len(r.Args) == 1:
+		r.Reply.Bulk(r.Args[0])
 	default:
-		r.reply.Simple("PONG")
+		r.Reply.Simple("PONG")
 	}
 }
 
 func selectDatabase(c *conn, r *request) {
-	n, ok := protocol.ParseInt(r.args[0])
+	n, ok := protocol.ParseInt(r.Args[0])
 	switch {
 	case !ok:
-		r.reply.Fail(string(protocol.ErrNotInt))
+		r.Reply.Fail(string(protocol.ErrNotInt))
 	case n < math.MinInt32 || n > math.MaxInt32:
-		r.reply.Fail(fmt.Sprintf("ERR value is out of range, value must between %d and %d", math.MinInt32, math.MaxInt32))
+		r.Reply.Fail(fmt.Sprintf("ERR value is out of range, value must between %d and %d", math.MinInt32, math.MaxInt32))
 	case n < 0 || n >= databases:
-		r.reply.Fail("ERR DB index is out of range")
+		r.Reply.Fail("ERR DB index is out of range")
 	default:
 		c.client.database = int(n)
-		r.reply.OK()
+		r.Reply.OK()
 	}
 }
 
@@ -170,20 +170,20 @@ func nameRefusal(subject string, name []byte) string {
 
 // setClientInfo is CLIENT SETINFO, which Redis has since 7.2. Nothing shows the version of the library, so it is not kept.
 func setClientInfo(c *conn, r *request) {
-	attribute, value := protocol.Lower(r.args[1]), r.args[2]
+	attribute, value := protocol.Lower(r.Args[1]), r.Args[2]
 	if attribute != "lib-name" && attribute != "lib-ver" {
-		r.reply.Fail("ERR Unrecognized option '" + protocol.ShownWord(r.args[1], wordShownMax) + "'")
+		r.Reply.Fail("ERR Unrecognized option '" + protocol.ShownWord(r.Args[1], wordShownMax) + "'")
 		return
 	}
-	refusal := nameRefusal(string(r.args[1]), value)
+	refusal := nameRefusal(string(r.Args[1]), value)
 	if refusal == "" && attribute == "lib-name" {
 		c.client.library = string(value)
 	}
-	replyOKUnless(&r.reply, refusal)
+	replyOKUnless(&r.Reply, refusal)
 }
 
 func clientInfo(c *conn, r *request) {
-	r.reply.Verbatim(fmt.Sprintf("id=%d addr=%s name=%s db=%d resp=%d lib-name=%s\n", c.id, c.socket.RemoteAddr(), c.client.name,
+	r.Reply.Verbatim(fmt.Sprintf("id=%d addr=%s name=%s db=%d resp=%d lib-name=%s\n", c.id, c.socket.RemoteAddr(), c.client.name,
 		c.client.database, c.client.resp, c.client.library))
 }
 
@@ -197,17 +197,17 @@ func (s *Server) settings() [][2]string {
 	}
 }
 
-// clock is TIME.
-func clock(_ *conn, r *request) {
+// serverTime is TIME.
+func serverTime(_ *conn, r *request) {
 	now := r.conn.server.now()
-	r.reply.Texts([]string{strconv.FormatInt(now.Unix(), 10), strconv.Itoa(now.Nanosecond() / 1000)})
+	r.Reply.Texts([]string{strconv.FormatInt(now.Unix(), 10), strconv.Itoa(now.Nanosecond() / 1000)})
 }
 
 // getConfig is CONFIG GET. A setting that is asked for without wildcards comes back in the client's spelling, as in Redis.
 func getConfig(c *conn, r *request) {
 	var found []string
 	for _, setting := range c.server.settings() {
-		for _, pattern := range r.args[1:] {
+		for _, pattern := range r.Args[1:] {
 			name, isPattern := setting[0], bytes.ContainsAny(pattern, "*?[")
 			if isPattern && protocol.Matches(protocol.Lower(pattern), name) {
 				found = append(found, name, setting[1])
@@ -219,8 +219,8 @@ func getConfig(c *conn, r *request) {
 			}
 		}
 	}
-	r.reply.Pairs(len(found) / 2)
+	r.Reply.Pairs(len(found) / 2)
 	for _, text := range found {
-		r.reply.Text(text)
+		r.Reply.Text(text)
 	}
 }

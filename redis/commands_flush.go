@@ -9,6 +9,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/session/sessions"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -30,7 +31,7 @@ const (
 // flush deletes the application's keys in the databases [first, end), each as DEL does. ASYNC waits too, because in Redis the keys are gone
 // for all clients once it has replied.
 func flush(ctx context.Context, r *request, first, end int) error {
-	if len(r.args) > 1 || len(r.args) == 1 && protocol.Lower(r.args[0]) != "sync" && protocol.Lower(r.args[0]) != "async" {
+	if len(r.Args) > 1 || len(r.Args) == 1 && protocol.Lower(r.Args[0]) != "sync" && protocol.Lower(r.Args[0]) != "async" {
 		return protocol.ErrSyntax
 	}
 	f := &flusher{by: r, listing: r.listing()}
@@ -46,7 +47,7 @@ func flush(ctx context.Context, r *request, first, end int) error {
 	if deleted := f.deleted.Load(); err != nil && deleted > 0 {
 		return protocol.UnknownOutcome{Cause: fmt.Errorf("%d keys were deleted and others may be left, repeat the command: %w", deleted, err)}
 	}
-	r.reply.OK()
+	r.Reply.OK()
 	return err
 }
 
@@ -91,7 +92,7 @@ func (f *flusher) deleteID(ctx context.Context, id string) error {
 	err := l.add(ctx, r, []string{id})
 	existed := false
 	if err == nil && len(l.keys) > 0 {
-		st := &step{by: r, access: writes, namesOnly: true, apply: func(v *value) { existed = v.remove() }}
+		st := &step{by: r, access: datatype.Writes, namesOnly: true, apply: func(v *datatype.Value) { existed = v.Remove() }}
 		err = r.conn.server.do(ctx, r.name([]byte(l.keys[0])), st)
 	}
 	if err != nil {

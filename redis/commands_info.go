@@ -43,8 +43,8 @@ var infoSections = []struct {
 
 // info is INFO with the fields that clients and tools read. It never fails: ioredis connects only if it succeeds.
 func info(ctx context.Context, r *request) error {
-	asked := map[string]bool{"default": len(r.args) == 0}
-	for _, a := range r.args {
+	asked := map[string]bool{"default": len(r.Args) == 0}
+	for _, a := range r.Args {
 		asked[protocol.Lower(a)] = true
 	}
 	var text infoText
@@ -57,7 +57,7 @@ func info(ctx context.Context, r *request) error {
 			section.write(ctx, r, &text)
 		}
 	}
-	r.reply.Verbatim(text.String())
+	r.Reply.Verbatim(text.String())
 	return nil
 }
 

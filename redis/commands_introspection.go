@@ -64,8 +64,8 @@ func (d description) categories() (all []string) {
 
 // commandCommand is COMMAND.
 func commandCommand(c *conn, r *request) {
-	if len(r.args) == 0 {
-		replyDescription(&r.reply, slices.Sorted(maps.Keys(commands)))
+	if len(r.Args) == 0 {
+		replyDescription(&r.Reply, slices.Sorted(maps.Keys(commands)))
 		return
 	}
 	runSubcommand(c, r)
@@ -74,14 +74,14 @@ func commandCommand(c *conn, r *request) {
 // requestedNames returns the arguments of COMMAND INFO or DOCS, or without any, the names of all commands. Their number is bounded, because
 // the reply cannot be streamed.
 func requestedNames(r *request) (names []string, ok bool) {
-	if len(r.args) == 1 {
+	if len(r.Args) == 1 {
 		return slices.Sorted(maps.Keys(commands)), true
 	}
-	if len(r.args)-1 > requestedNamesMax {
-		r.reply.Fail(string(errTooManyNames))
+	if len(r.Args)-1 > requestedNamesMax {
+		r.Reply.Fail(string(errTooManyNames))
 		return nil, false
 	}
-	for _, name := range r.args[1:] {
+	for _, name := range r.Args[1:] {
 		names = append(names, protocol.Lower(name))
 	}
 	return names, true
@@ -95,7 +95,7 @@ const (
 // commandInfo is COMMAND INFO.
 func commandInfo(_ *conn, r *request) {
 	if names, ok := requestedNames(r); ok {
-		replyDescription(&r.reply, names)
+		replyDescription(&r.Reply, names)
 	}
 }
 
@@ -145,7 +145,7 @@ func replyStatuses(r *protocol.Reply, all []string) {
 // commandDocs is COMMAND DOCS, from which redis-cli completes names.
 func commandDocs(_ *conn, r *request) {
 	if names, ok := requestedNames(r); ok {
-		replyDocument(&r.reply, slices.DeleteFunc(names, func(name string) bool { return arityOf(name) == 0 }))
+		replyDocument(&r.Reply, slices.DeleteFunc(names, func(name string) bool { return arityOf(name) == 0 }))
 	}
 }
 
@@ -173,29 +173,29 @@ func replyDocument(r *protocol.Reply, names []string) {
 // commandList is COMMAND LIST [FILTERBY MODULE|ACLCAT|PATTERN TEXT].
 func commandList(_ *conn, r *request) {
 	names := describedNames()
-	if len(r.args) == 1 {
-		r.reply.Texts(names)
+	if len(r.Args) == 1 {
+		r.Reply.Texts(names)
 		return
 	}
-	if len(r.args) != 4 || protocol.Lower(r.args[1]) != "filterby" {
-		r.reply.Fail(string(protocol.ErrSyntax))
+	if len(r.Args) != 4 || protocol.Lower(r.Args[1]) != "filterby" {
+		r.Reply.Fail(string(protocol.ErrSyntax))
 		return
 	}
-	switch text := protocol.Lower(r.args[3]); protocol.Lower(r.args[2]) {
+	switch text := protocol.Lower(r.Args[3]); protocol.Lower(r.Args[2]) {
 	case "module":
-		r.reply.Array(0)
+		r.Reply.Array(0)
 	case "aclcat":
-		r.reply.Texts(slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(descriptions[name].categories(), "@"+text) }))
+		r.Reply.Texts(slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(descriptions[name].categories(), "@"+text) }))
 	case "pattern":
-		r.reply.Texts(slices.DeleteFunc(names, func(name string) bool { return !protocol.Matches(text, name) }))
+		r.Reply.Texts(slices.DeleteFunc(names, func(name string) bool { return !protocol.Matches(text, name) }))
 	default:
-		r.reply.Fail(string(protocol.ErrSyntax))
+		r.Reply.Fail(string(protocol.ErrSyntax))
 	}
 }
 
 // commandKeys is COMMAND GETKEYS.
 func commandKeys(_ *conn, r *request) {
-	words := r.args[1:]
+	words := r.Args[1:]
 	name := protocol.Lower(words[0])
 	if subcommands[name] != nil && len(words) > 1 {
 		name += "|" + protocol.Lower(words[1])
@@ -203,18 +203,18 @@ func commandKeys(_ *conn, r *request) {
 	d := descriptions[name]
 	switch at := d.keys; {
 	case arityOf(name) == 0:
-		r.reply.Fail("ERR Invalid command specified")
+		r.Reply.Fail("ERR Invalid command specified")
 	case at.first == 0 && !d.has("movablekeys"):
-		r.reply.Fail("ERR The command has no key arguments")
+		r.Reply.Fail("ERR The command has no key arguments")
 	case !hasArity(words, arityOf(name)):
-		r.reply.Fail("ERR Invalid number of arguments specified for command")
+		r.Reply.Fail("ERR Invalid number of arguments specified for command")
 	default:
 		keys := d.keysOf(words)
 		if len(keys) == 0 && !d.has("no_mandatory_keys") {
-			r.reply.Fail("ERR Invalid arguments specified for command")
+			r.Reply.Fail("ERR Invalid arguments specified for command")
 			return
 		}
-		r.reply.Texts(keys)
+		r.Reply.Texts(keys)
 	}
 }
 

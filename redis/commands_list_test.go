@@ -9,6 +9,7 @@ import (
 
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -97,9 +98,9 @@ func TestListFormat(t *testing.T) {
 
 // Release c7ba9cac would store the fields of an intent with an unknown type as those of a hash.
 func TestIntentOfAListNamesAReleasedType(t *testing.T) {
-	in := intent{change: value{kind: typeNone}}
-	in.change.push(listTail, []byte("a"))
-	if got, err := decodeIntent(in.encode()); err != nil || got.change.kind != "zset" {
+	in := intent{change: datatype.Value{Kind: datatype.None}}
+	in.change.Push(datatype.ListTail, []byte("a"))
+	if got, err := decodeIntent(in.encode()); err != nil || got.change.Kind != "zset" {
 		t.Errorf("got %+v, %v, want the type zset", got, err)
 	}
 }

@@ -23,7 +23,7 @@ type channel = pubsub.Topic
 // subscribe is SUBSCRIBE and PSUBSCRIBE. It takes all names or none, and confirms them once the server listens to the cluster.
 func subscribe(ctx context.Context, r *request) error {
 	c, isPattern := r.conn, r.command.name == "psubscribe"
-	added, err := newChannels(c.client.channels, r.args, isPattern)
+	added, err := newChannels(c.client.channels, r.Args, isPattern)
 	if err != nil {
 		return err
 	}
@@ -45,7 +45,7 @@ func subscribe(ctx context.Context, r *request) error {
 		}
 	}
 	c.confirmOnceCounted()
-	for _, name := range r.args {
+	for _, name := range r.Args {
 		c.client.channels[channel{Name: string(name), IsPattern: isPattern}] = true
 		r.subscription(name)
 	}
@@ -68,7 +68,7 @@ func newChannels(held map[channel]bool, names [][]byte, isPattern bool) (added [
 
 // unsubscribe is UNSUBSCRIBE and PUNSUBSCRIBE.
 func unsubscribe(c *conn, r *request) {
-	isPattern, names := r.command.name == "punsubscribe", r.args
+	isPattern, names := r.command.name == "punsubscribe", r.Args
 	if len(names) == 0 {
 		for ch := range c.client.channels {
 			if ch.IsPattern == isPattern {
@@ -96,10 +96,10 @@ func unsubscribe(c *conn, r *request) {
 
 // subscription confirms a change to one channel, with the client's number of subscriptions.
 func (r *request) subscription(name []byte) {
-	r.reply.Push(3)
-	r.reply.Text(r.command.name)
-	r.reply.ValueOrNull(name, name != nil)
-	r.reply.Int(int64(len(r.conn.client.channels)))
+	r.Reply.Push(3)
+	r.Reply.Text(r.command.name)
+	r.Reply.ValueOrNull(name, name != nil)
+	r.Reply.Int(int64(len(r.conn.client.channels)))
 }
 
 // whileSubscribed returns Redis's error for a command that a subscribed RESP2 client may not send.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -19,14 +20,14 @@ func rename(ctx context.Context, r *request) error {
 	if r.space != nil {
 		return renameInWorkspace(ctx, r)
 	}
-	from, to := r.name(r.args[0]), r.name(r.args[1])
+	from, to := r.name(r.Args[0]), r.name(r.Args[1])
 	if from == to {
 		exists := false
-		err := r.conn.server.do(ctx, from, &step{by: r, partial: true, apply: func(v *value) { exists = v.exists() }})
+		err := r.conn.server.do(ctx, from, &step{by: r, partial: true, apply: func(v *datatype.Value) { exists = v.Exists() }})
 		if err == nil && !exists {
 			return protocol.ErrNoKey
 		}
-		r.reply.OK()
+		r.Reply.OK()
 		return err
 	}
 	giveUpAt := time.Now().Add(writeTimeout)
@@ -35,32 +36,32 @@ func rename(ctx context.Context, r *request) error {
 		sleep.For(ctx, rand.N(10*time.Millisecond)) // jitter, so that two RENAMEs that swap their keys do not collide again
 		err = r.move(ctx, from, to)
 	}
-	r.reply.OK()
+	r.Reply.OK()
 	return err
 }
 
 // renameInWorkspace is RENAMENX, and RENAME in a script or transaction.
 func renameInWorkspace(ctx context.Context, r *request) error {
-	var source, target *value
-	if err := r.do(ctx, r.args[0], &step{by: r, access: writes, apply: func(v *value) { source = v }}); err != nil {
+	var source, target *datatype.Value
+	if err := r.do(ctx, r.Args[0], &step{by: r, access: datatype.Writes, apply: func(v *datatype.Value) { source = v }}); err != nil {
 		return err
 	}
-	if !source.exists() {
+	if !source.Exists() {
 		return protocol.ErrNoKey
 	}
-	if err := r.do(ctx, r.args[1], &step{by: r, access: writes, partial: true, apply: func(v *value) { target = v }}); err != nil {
+	if err := r.do(ctx, r.Args[1], &step{by: r, access: datatype.Writes, partial: true, apply: func(v *datatype.Value) { target = v }}); err != nil {
 		return err
 	}
 	onlyNew := r.command.name == "renamenx"
-	moves := source != target && !(onlyNew && target.exists())
+	moves := source != target && !(onlyNew && target.Exists())
 	if moves {
-		r.conn.server.conf.Rules.moveValue(target, source, string(r.args[1]), string(r.args[0]))
-		source.remove()
+		r.conn.server.conf.Rules.moveValue(target, source, string(r.Args[1]), string(r.Args[0]))
+		source.Remove()
 	}
 	if onlyNew {
-		r.reply.Bool(moves)
+		r.Reply.Bool(moves)
 	} else {
-		r.reply.OK()
+		r.Reply.OK()
 	}
 	return nil
 }
@@ -71,19 +72,19 @@ const errHoldLapsed protocol.Error = "the target has the value, but RENAME took 
 // move is one attempt of RENAME. It does not wait for a target that another RENAME holds, which could be waiting for this one.
 func (r *request) move(ctx context.Context, from, to name) error {
 	s, token := r.conn.server, newToken()
-	var source *value
+	var source *datatype.Value
 	// These writers do not queue: the first in a queue may be waiting for this hold.
-	write := func(n name, apply func(v *value)) error {
-		st := &step{by: r, access: writes, partial: n == to, apply: apply, giveUpAt: time.Now().Add(writeTimeout)}
+	write := func(n name, apply func(v *datatype.Value)) error {
+		st := &step{by: r, access: datatype.Writes, partial: n == to, apply: apply, giveUpAt: time.Now().Add(writeTimeout)}
 		if n == to {
-			st.access |= creates
+			st.access |= datatype.Creates
 		}
 		w := &writer{server: s, name: n, rule: s.conf.Rules.of(n.key), steps: []*step{st}, token: token, failIfHeld: n == to, source: source}
 		return w.run(ctx)
 	}
-	err := write(from, func(v *value) {
-		if source = v; v.exists() {
-			v.extra = []replica.Change{{Name: model.AttrRedisRename, Value: token}}
+	err := write(from, func(v *datatype.Value) {
+		if source = v; v.Exists() {
+			v.Extra = []replica.Change{{Name: model.AttrRedisRename, Value: token}}
 		}
 	})
 	if unknown, ok := errors.AsType[protocol.UnknownOutcome](err); ok {
@@ -92,22 +93,22 @@ func (r *request) move(ctx context.Context, from, to name) error {
 	if err != nil {
 		return err
 	}
-	if !source.exists() {
+	if !source.Exists() {
 		return protocol.ErrNoKey
 	}
-	if err := write(to, func(v *value) { s.conf.Rules.moveValue(v, source, to.key, from.key) }); err != nil {
-		_ = write(from, func(*value) {}) // ends the hold before it expires
+	if err := write(to, func(v *datatype.Value) { s.conf.Rules.moveValue(v, source, to.key, from.key) }); err != nil {
+		_ = write(from, func(*datatype.Value) {}) // ends the hold before it expires
 		return err
 	}
 	held := false
-	err = write(from, func(v *value) {
-		hold, _ := v.attr(model.AttrRedisRename)
+	err = write(from, func(v *datatype.Value) {
+		hold, _ := v.Attr(model.AttrRedisRename)
 		if held = bytes.Equal(hold, token); held {
-			v.remove()
-			v.reason = replica.ReasonNewID
+			v.Remove()
+			v.Reason = replica.ReasonNewID
 		}
 	})
-	if expired := source.deadline != 0 && r.conn.server.until(source.deadline) <= 0; err == nil && !held && !expired {
+	if expired := source.Deadline != 0 && r.conn.server.until(source.Deadline) <= 0; err == nil && !held && !expired {
 		err = errHoldLapsed
 	}
 	if err != nil {

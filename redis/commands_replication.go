@@ -15,15 +15,15 @@ var replicationCommands = []command{
 	{name: "role", arity: 1, atOnce: role},
 	{name: "wait", arity: 3, run: waitForBackups, isBrief: true},
 	// Clients that are configured to read from replicas send these when they connect. Reads go to the primary in any case.
-	{name: "readonly", arity: 1, atOnce: func(_ *conn, r *request) { r.reply.OK() }},
-	{name: "readwrite", arity: 1, atOnce: func(_ *conn, r *request) { r.reply.OK() }},
+	{name: "readonly", arity: 1, atOnce: func(_ *conn, r *request) { r.Reply.OK() }},
+	{name: "readwrite", arity: 1, atOnce: func(_ *conn, r *request) { r.Reply.OK() }},
 }
 
 func role(_ *conn, r *request) {
-	r.reply.Array(3)
-	r.reply.Text("master")
-	r.reply.Int(0)
-	r.reply.Array(0)
+	r.Reply.Array(3)
+	r.Reply.Text("master")
+	r.Reply.Int(0)
+	r.Reply.Array(0)
 }
 
 const (
@@ -35,17 +35,17 @@ const (
 // waitForBackups is WAIT. A write is acknowledged when all backups of its slot hold it, and a new backup counts once it holds the whole
 // slot. So every earlier write has at least as many backups as the slot with the fewest.
 func waitForBackups(ctx context.Context, r *request) error {
-	wanted, isNumber := protocol.ParseInt(r.args[0])
+	wanted, isNumber := protocol.ParseInt(r.Args[0])
 	if !isNumber {
 		return protocol.ErrNotInt
 	}
-	timeout, err := parseTimeout(r.args[1], waitMax)
+	timeout, err := parseTimeout(r.Args[1], waitMax)
 	if err != nil {
 		return err
 	}
 	s := r.conn.server
 	if backups, ok := s.recentBackups(r.app); ok && int64(backups) >= wanted {
-		r.reply.Int(int64(backups))
+		r.Reply.Int(int64(backups))
 		return nil
 	}
 	r.conn.out.send()
@@ -63,7 +63,7 @@ func waitForBackups(ctx context.Context, r *request) error {
 		}
 		sleep.For(ctx, waitPoll)
 	}
-	r.reply.Int(int64(backups))
+	r.Reply.Int(int64(backups))
 	return nil
 }
 

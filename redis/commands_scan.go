@@ -8,7 +8,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/session/sessions"
-	"github.com/sessnode/sessnode/internal/text/wildcard"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -33,8 +33,7 @@ var errTooManyKeys = protocol.Error(fmt.Sprintf("ERR the reply is too large: the
 
 // keyList gathers the keys that match a pattern and are of a kind.
 type keyList struct {
-	glob      *wildcard.Pattern // glob is nil if any name matches.
-	kind      *string           // kind is nil if any type matches.
+	datatype.ScanFilter
 	keys      []string
 	sizeBytes int
 }
@@ -55,12 +54,12 @@ func (r *request) listing() *listing {
 
 // scan lists whole slots, so that the cursor is the next slot and any node can continue from it.
 func scan(ctx context.Context, r *request) error {
-	cursor, ok := protocol.ParseCursor(string(r.args[0]))
+	cursor, ok := protocol.ParseCursor(string(r.Args[0]))
 	if !ok {
 		return protocol.Error("ERR invalid cursor")
 	}
 	var l keyList
-	count, err := l.parseOptions(r.args[1:])
+	count, err := l.ParseOptions(r.Args[1:])
 	if err != nil {
 		return err
 	}
@@ -71,8 +70,8 @@ func scan(ctx context.Context, r *request) error {
 	if err != nil {
 		return err
 	}
-	r.reply.Array(2)
-	r.reply.Text(strconv.FormatUint(cursor, 10))
+	r.Reply.Array(2)
+	r.Reply.Text(strconv.FormatUint(cursor, 10))
 	return r.streamTexts(l.keys)
 }
 
@@ -88,34 +87,9 @@ func (l *keyList) addPage(ctx context.Context, r *request, cursor uint64, least 
 	return next, err
 }
 
-// parseOptions parses the options of SCAN, and returns COUNT.
-func (l *keyList) parseOptions(options [][]byte) (count int64, err error) {
-	for ; len(options) > 0 && err == nil; options = options[2:] {
-		if len(options) == 1 {
-			return 0, protocol.ErrSyntax
-		}
-		switch argument := options[1]; protocol.Lower(options[0]) {
-		case "match":
-			l.glob, err = protocol.CompileGlob(string(argument), false)
-		case "type":
-			l.kind = new(protocol.Lower(argument))
-		case "count":
-			var ok bool
-			if count, ok = protocol.ParseInt(argument); !ok {
-				err = protocol.ErrNotInt
-			} else if count < 1 {
-				err = protocol.ErrSyntax
-			}
-		default:
-			err = protocol.ErrSyntax
-		}
-	}
-	return count, err
-}
-
 func keys(ctx context.Context, r *request) (err error) {
 	var l keyList
-	if l.glob, err = protocol.CompileGlob(string(r.args[0]), false); err != nil {
+	if l.Glob, err = protocol.CompileGlob(string(r.Args[0]), false); err != nil {
 		return err
 	}
 	err = r.listSlots(ctx, func(ids []string) error {
@@ -143,9 +117,9 @@ func (r *request) streamTexts(all []string) error {
 	}
 	r.keep(sizeBytes)
 	defer r.keep(-sizeBytes)
-	r.reply.Array(len(all))
+	r.Reply.Array(len(all))
 	for _, text := range all {
-		r.reply.Text(text)
+		r.Reply.Text(text)
 		if err := r.stream(); err != nil {
 			return err
 		}
@@ -160,7 +134,7 @@ func databaseSize(ctx context.Context, r *request) error {
 		count += len(ids)
 		return nil
 	})
-	r.reply.Int(int64(count))
+	r.Reply.Int(int64(count))
 	return err
 }
 
@@ -184,8 +158,8 @@ func (l *keyList) add(ctx context.Context, r *request, ids []string) error {
 	var unclear []int // unclear has the indexes of the ids that need a load.
 	for i, id := range ids {
 		switch parsed := model.ParseID(id); {
-		case !parsed.Hashed && !l.matches(parsed.Name):
-		case parsed.Hashed || l.kind != nil || id != r.name([]byte(parsed.Name)).session(0).ID:
+		case !parsed.Hashed && !l.Matches(parsed.Name):
+		case parsed.Hashed || l.Kind != nil || id != r.name([]byte(parsed.Name)).session(0).ID:
 			unclear = append(unclear, i)
 		default:
 			keys[i], isListed[i] = parsed.Name, true
@@ -206,7 +180,7 @@ func (l *keyList) add(ctx context.Context, r *request, ids []string) error {
 // loadKey returns the key behind an id, and whether it belongs in the list.
 func (l *keyList) loadKey(ctx context.Context, r *request, id string) (key string, isListed bool, err error) {
 	s, parsed := r.conn.server, model.ParseID(id)
-	if key = parsed.Name; parsed.Hashed || l.kind != nil {
+	if key = parsed.Name; parsed.Hashed || l.Kind != nil {
 		res, err := s.conf.Store.Load(ctx, &replica.Load{Key: replica.Key{App: r.app, ID: id}, Peek: true, Only: &replica.Selection{}})
 		if replica.Gone(err) {
 			return "", false, nil // it ended meanwhile
@@ -218,18 +192,16 @@ func (l *keyList) loadKey(ctx context.Context, r *request, id string) (key strin
 			own, _ := res.Session.Get(model.AttrRedisKey)
 			key = string(own)
 		}
-		if !l.matches(key) || l.kind != nil && *l.kind != s.valueOf(&found{session: res.Session, omitted: res.Omitted}, time.Now()).kind {
+		if !l.Matches(key) || l.Kind != nil && *l.Kind != s.valueOf(&found{Part: datatype.Part{Session: res.Session, Omitted: res.Omitted}}, time.Now()).Kind {
 			return "", false, nil
 		}
 	}
 	if n := r.name([]byte(key)); id != n.session(0).ID { // a logout in a network partition may have ended this generation
 		f, err := s.find(ctx, n, &selection{})
-		return key, err == nil && f.session != nil && n.session(f.generation).ID == id, err
+		return key, err == nil && f.Session != nil && n.session(f.generation).ID == id, err
 	}
 	return key, true, nil
 }
-
-func (l *keyList) matches(key string) bool { return l.glob == nil || l.glob.Matches(key) }
 
 // page returns the listed ids by slot, starting at from, and the next slot, which is 0 after the last. It adds slots until it
 // has least ids.

@@ -9,15 +9,16 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/text/redact"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/lua"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 var scriptCommands = []command{
-	{name: "eval", arity: -3, access: writes, key: scriptKey, onKey: evalOnKey, run: eval, isScript: true},
-	{name: "evalsha", arity: -3, access: writes, key: scriptKey, onKey: evalOnKey, run: eval, isScript: true},
-	{name: "eval_ro", arity: -3, access: looks, key: scriptKey, onKey: evalOnKey, run: eval, isScript: true},
-	{name: "evalsha_ro", arity: -3, access: looks, key: scriptKey, onKey: evalOnKey, run: eval, isScript: true},
+	{name: "eval", arity: -3, access: datatype.Writes, key: scriptKey, onKey: evalOnKey, run: eval, isScript: true},
+	{name: "evalsha", arity: -3, access: datatype.Writes, key: scriptKey, onKey: evalOnKey, run: eval, isScript: true},
+	{name: "eval_ro", arity: -3, access: datatype.Looks, key: scriptKey, onKey: evalOnKey, run: eval, isScript: true},
+	{name: "evalsha_ro", arity: -3, access: datatype.Looks, key: scriptKey, onKey: evalOnKey, run: eval, isScript: true},
 	{name: "script", arity: -2, run: scriptCommand},
 }
 
@@ -37,17 +38,17 @@ func (r *request) namesScriptByHash() bool {
 
 // declaredKeys returns KEYS of a script.
 func (r *request) declaredKeys() ([][]byte, error) {
-	switch count, ok := protocol.ParseInt(r.args[1]); {
-	case r.namesScriptByHash() && len(r.args[0]) != 2*sha1.Size:
+	switch count, ok := protocol.ParseInt(r.Args[1]); {
+	case r.namesScriptByHash() && len(r.Args[0]) != 2*sha1.Size:
 		return nil, errNoScript
 	case !ok:
 		return nil, protocol.ErrNotInt
-	case count > int64(len(r.args)-2):
+	case count > int64(len(r.Args)-2):
 		return nil, protocol.Error("ERR Number of keys can't be greater than number of args")
 	case count < 0:
 		return nil, protocol.Error("ERR Number of keys can't be negative")
 	default:
-		return r.args[2 : 2+count], nil
+		return r.Args[2 : 2+count], nil
 	}
 }
 
@@ -77,19 +78,19 @@ func eval(ctx context.Context, r *request) error {
 
 // evalOnKey runs a script on its only key. v changes only if the script uses no other key and stays within the limits. A writer
 // repeats its steps after a conflict, but a script that was stopped stays stopped.
-func evalOnKey(r *request, v *value) error {
+func evalOnKey(r *request, v *datatype.Value) error {
 	if r.scriptErr != nil {
 		return r.scriptErr
 	}
-	k := &workingKey{found: found{name: r.name(r.args[2])}, value: v.clone()}
+	k := &workingKey{found: found{name: r.name(r.Args[2])}, value: v.Clone()}
 	err := r.runScript(r.conn.ctx, &workspace{by: r, closed: true, keys: []*workingKey{k}})
 	if r.needsOtherKeys = err == errOtherKey; r.needsOtherKeys {
 		return nil
 	}
 	if err == nil {
 		r.conn.server.large.note(k)
-		*v, r.gotValue = *k.value, k.access&readsContent != 0 || k.access&looks != 0 && !v.existed
-		r.scriptWrote = r.scriptWrote || k.access&writes != 0 && v.isChanged()
+		*v, r.GotValue = *k.value, k.access&datatype.ReadsContent != 0 || k.access&datatype.Looks != 0 && !v.Existed
+		r.scriptWrote = r.scriptWrote || k.access&datatype.Writes != 0 && v.IsChanged()
 	} else if r.scriptWrote { // The commit of the earlier run may be in doubt.
 		err = protocol.UnknownOutcome{Cause: err}
 	}
@@ -108,8 +109,8 @@ func (r *request) runScript(ctx context.Context, w *workspace) error {
 	calls := scriptCalls{ctx: ctx, by: r, space: w, database: r.database}
 	w.clock = &run.clock
 	s.scriptRuns.add(run)
-	reply, err := r.script.Run(r.reply.Buf[:0], lua.Call{
-		App: r.app, Keys: keys, Args: r.args[2+len(keys):], RESP: r.reply.RESP, Command: calls.command, Clock: w.clock, Log: s.scriptLog,
+	reply, err := r.script.Run(r.Reply.Buf[:0], lua.Call{
+		App: r.app, Keys: keys, Args: r.Args[2+len(keys):], RESP: r.Reply.RESP, Command: calls.command, Clock: w.clock, Log: s.scriptLog,
 	})
 	s.scriptRuns.remove(run)
 	if w.clock = nil; run.clock.IsKilled() { // SCRIPT KILL reports success, even if the script was about to end.
@@ -120,7 +121,7 @@ func (r *request) runScript(ctx context.Context, w *workspace) error {
 		return w.err
 	}
 	if err == nil {
-		r.reply.Buf = reply
+		r.Reply.Buf = reply
 	}
 	return err
 }
@@ -139,12 +140,12 @@ type scriptCalls struct {
 
 // command is redis.call.
 func (s *scriptCalls) command(args [][]byte, resp int) ([]byte, error) {
-	q := &request{conn: s.by.conn, command: commandOf(args[0]), args: args[1:], app: s.by.app, database: s.database, size: sizeOf(args)}
-	q.reply = protocol.Reply{Buf: s.room[:0], RESP: resp}
+	q := s.by.conn.newRequest(s.by.app, s.database, commandOf(args[0]), args)
+	q.Reply = protocol.Reply{Buf: s.room[:0], RESP: resp}
 	var err error
 	switch refusal := s.refusal(q.command, args); {
 	case refusal != "":
-		q.reply.Fail(refusal)
+		q.Reply.Fail(refusal)
 	case q.command.atOnce != nil: // other commands of the connection may be running, so it gets a private conn
 		own := &conn{server: q.conn.server, client: client{app: q.app, authorized: true, database: s.database, resp: resp}}
 		q.command.atOnce(own, q)
@@ -159,8 +160,8 @@ func (s *scriptCalls) command(args [][]byte, resp int) ([]byte, error) {
 	default:
 		err = s.space.run(s.ctx, q)
 	}
-	s.room = q.reply.Buf
-	return q.reply.Buf, err
+	s.room = q.Reply.Buf
+	return q.Reply.Buf, err
 }
 
 // freeListings is the number of passes over the keys that do not count as a script's time. A pass takes many round trips, but it also makes
@@ -170,7 +171,7 @@ const freeListings = 8
 // list runs one of listsKeys.
 func (s *scriptCalls) list(q *request) error {
 	isScan := q.command.name == "scan"
-	if !isScan || s.cursor == "" || string(q.args[0]) != s.cursor {
+	if !isScan || s.cursor == "" || string(q.Args[0]) != s.cursor {
 		s.listings++
 	}
 	if s.space.clock.LeaveTurn(); s.listings <= freeListings {
@@ -179,7 +180,7 @@ func (s *scriptCalls) list(q *request) error {
 	}
 	err := s.space.run(s.ctx, q)
 	s.cursor = ""
-	if lines := bytes.SplitN(q.reply.Buf, []byte("\r\n"), 4); isScan && len(lines) == 4 && string(lines[2]) != "0" {
+	if lines := bytes.SplitN(q.Reply.Buf, []byte("\r\n"), 4); isScan && len(lines) == 4 && string(lines[2]) != "0" {
 		s.cursor = string(lines[2]) // It follows the length of the array and its own.
 	}
 	return err
@@ -207,7 +208,7 @@ func (s *scriptCalls) refusal(cmd *command, args [][]byte) string {
 	case cmd.isScript || cmd.name == "unwatch" || !cmd.isRepeatable() && !listsKeys[cmd.name]:
 		s.by.conn.server.noteNotInScripts(cmd.name)
 		return "ERR This Redis command is not allowed from script"
-	case (cmd.access&writes != 0 || cmd.atomic || cmd.name == "publish") && (s.by.command.access&writes == 0 || s.by.script.ReadOnly()):
+	case (cmd.access&datatype.Writes != 0 || cmd.atomic || cmd.name == "publish") && (s.by.command.access&datatype.Writes == 0 || s.by.script.ReadOnly()):
 		return "ERR Write commands are not allowed from read-only scripts."
 	}
 	return ""

@@ -39,7 +39,7 @@ const (
 // forUser returns command.run for a command whose argument at a position is a user.
 func forUser(position int, run func(ctx context.Context, r *request, u sessions.User) error) func(context.Context, *request) error {
 	return func(ctx context.Context, r *request) error {
-		u := r.conn.server.user(r.app, string(r.args[position]))
+		u := r.conn.server.user(r.app, string(r.Args[position]))
 		if err := u.Validate(); err != nil {
 			return err
 		}
@@ -98,7 +98,7 @@ func (o sessionOptions) sessionID(ctx context.Context, r *request, name string) 
 func (r *request) findLive(ctx context.Context, key []byte) (found, error) {
 	f, err := r.conn.server.findSettled(ctx, r.name(key), holdsOnly)
 	switch {
-	case err != nil || r.conn.server.valueOf(&f, time.Now()).exists():
+	case err != nil || r.conn.server.valueOf(&f, time.Now()).Exists():
 		return f, err
 	case f.generation > 0:
 		return f, errEnded
@@ -108,7 +108,7 @@ func (r *request) findLive(ctx context.Context, key []byte) (found, error) {
 
 // listDevices is SESSION.DEVICES.
 func listDevices(ctx context.Context, r *request, u sessions.User) error {
-	o, err := parseSessionOptions(r.args[1:], "current")
+	o, err := parseSessionOptions(r.Args[1:], "current")
 	if err != nil {
 		return err
 	}
@@ -120,17 +120,17 @@ func listDevices(ctx context.Context, r *request, u sessions.User) error {
 	if err != nil {
 		return err
 	}
-	r.reply.Array(len(devices))
+	r.Reply.Array(len(devices))
 	for _, d := range devices {
-		r.reply.Pairs(5)
+		r.Reply.Pairs(5)
 		for _, text := range []string{"handle", d.Handle, "label", d.Label, "created"} {
-			r.reply.Text(text)
+			r.Reply.Text(text)
 		}
-		r.reply.Int(d.CreatedMillis)
-		r.reply.Text("used")
-		r.reply.Int(d.UsedMillis)
-		r.reply.Text("current")
-		r.reply.Bool(slices.Contains(d.IDs, current))
+		r.Reply.Int(d.CreatedMillis)
+		r.Reply.Text("used")
+		r.Reply.Int(d.UsedMillis)
+		r.Reply.Text("current")
+		r.Reply.Bool(slices.Contains(d.IDs, current))
 		if err := r.stream(); err != nil {
 			return err
 		}
@@ -140,14 +140,14 @@ func listDevices(ctx context.Context, r *request, u sessions.User) error {
 
 // endDevice is SESSION.END.
 func endDevice(ctx context.Context, r *request, u sessions.User) error {
-	done, err := u.EndDevice(ctx, string(r.args[1]))
-	r.reply.Bool(done.Ended > 0)
+	done, err := u.EndDevice(ctx, string(r.Args[1]))
+	r.Reply.Bool(done.Ended > 0)
 	return logoutError(done, err)
 }
 
 // logOut is SESSION.LOGOUT.
 func logOut(ctx context.Context, r *request, u sessions.User) error {
-	o, err := parseSessionOptions(r.args[1:], "keep", "block")
+	o, err := parseSessionOptions(r.Args[1:], "keep", "block")
 	seconds, badBlock := o.number("block", 0, int64(sessions.BlockMax/time.Second))
 	if err = cmp.Or(err, badBlock); err != nil {
 		return err
@@ -160,7 +160,7 @@ func logOut(ctx context.Context, r *request, u sessions.User) error {
 		return err
 	}
 	done, err := u.LogOut(ctx, sessions.LogoutOptions{Keep: func() string { return kept }, Block: time.Duration(seconds) * time.Second})
-	r.reply.Int(int64(done.Ended))
+	r.Reply.Int(int64(done.Ended))
 	return logoutError(done, err)
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/session/sessions"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -39,12 +40,12 @@ func logIn(ctx context.Context, r *request, u sessions.User) error {
 			return err
 		}
 	}
-	f, err := r.findLive(ctx, r.args[0])
+	f, err := r.findLive(ctx, r.Args[0])
 	if err != nil {
 		return err
 	}
-	n := naming{login: login{sessions.Login{ID: f.session.Key.ID, Limit: limit, Stored: true}, u}, by: r, key: f}
-	n.owner = owner{user: u.Name, identity: model.IdentityOf(f.session), isNamed: true}
+	n := naming{login: login{sessions.Login{ID: f.Session.Key.ID, Limit: limit, Stored: true}, u}, by: r, key: f}
+	n.owner = owner{user: u.Name, identity: model.IdentityOf(f.Session), isNamed: true}
 	if before := f.owner(); before.user == u.Name {
 		n.owner.label, n.Returning = before.label, before.isNamed
 	}
@@ -59,7 +60,7 @@ func logIn(ctx context.Context, r *request, u sessions.User) error {
 	if _, err := admit(ctx, []login{n.login}, func() error { return n.store(ctx) }); err != nil {
 		if !n.Returning && err != userError(sessions.ErrOldMembers) {
 			// The key may hold a login that no logout would find. If this fails too, the error tells the application to delete it.
-			_, _ = sessions.End(ctx, u.Store, f.session.Key, replica.ReasonRevoked)
+			_, _ = sessions.End(ctx, u.Store, f.Session.Key, replica.ReasonRevoked)
 		}
 		return err
 	}
@@ -68,14 +69,14 @@ func logIn(ctx context.Context, r *request, u sessions.User) error {
 			return protocol.UnknownOutcome{Cause: fmt.Errorf("the old key may be left, repeat the command: %w", err)}
 		}
 	}
-	r.reply.Text(n.owner.identity[:model.HandleLen])
+	r.Reply.Text(n.owner.identity[:model.HandleLen])
 	return nil
 }
 
 // parseLogin checks the arguments of SESSION.LOGIN, and returns its options and the limit that applies.
 func parseLogin(r *request) (sessionOptions, sessions.Limit, error) {
-	rules, key := r.conn.server.conf.Rules, string(r.args[0])
-	o, err := parseSessionOptions(r.args[2:], "label", "limit", "refuse", "from", "deleted")
+	rules, key := r.conn.server.conf.Rules, string(r.Args[0])
+	o, err := parseSessionOptions(r.Args[2:], "label", "limit", "refuse", "from", "deleted")
 	count, badLimit := o.number("limit", 1, sessions.DevicesMax)
 	err = cmp.Or(err, badLimit)
 	switch {
@@ -84,7 +85,7 @@ func parseLogin(r *request) (sessionOptions, sessions.Limit, error) {
 		err = protocol.ErrSyntax
 	case !rules.of(key).protects():
 		err = errUnprotected
-	case o.has("from") && bytes.Equal(o["from"], r.args[0]):
+	case o.has("from") && bytes.Equal(o["from"], r.Args[0]):
 		err = errFromItself
 	}
 	return o, cmp.Or(sessions.Limit{Sessions: int(count), Refuse: o.has("refuse")}, rules.limitOf(key)), err
@@ -98,8 +99,8 @@ func (n *naming) continueFrom(ctx context.Context, oldKey []byte, mayBeDeleted b
 	case err != nil:
 		return err
 	case old.owner().user == n.user.Name:
-		n.From = []string{old.session.Key.ID}
-		n.owner.label, n.owner.identity = old.owner().label, model.IdentityOf(old.session)
+		n.From = []string{old.Session.Key.ID}
+		n.owner.label, n.owner.identity = old.owner().label, model.IdentityOf(old.Session)
 		return nil
 	case n.Returning && old.generation > 0: // The client repeats a command whose reply it has not received.
 		return nil
@@ -108,7 +109,7 @@ func (n *naming) continueFrom(ctx context.Context, oldKey []byte, mayBeDeleted b
 			return err
 		}
 	}
-	_, err = n.user.End(ctx, n.key.session.Key, replica.ReasonRevoked)
+	_, err = n.user.End(ctx, n.key.Session.Key, replica.ReasonRevoked)
 	return cmp.Or[error](err, errFromEnded)
 }
 
@@ -131,10 +132,10 @@ func (n *naming) wasDeletedByItsLibrary(ctx context.Context, old *found) (bool, 
 // store writes the owner into the key. Its writer does not queue, because the first in the queue may be waiting for the user's record.
 func (n *naming) store(ctx context.Context) error {
 	s, isSame := n.by.conn.server, false
-	st := &step{by: n.by, access: writes, partial: true, loaded: new(n.key), giveUpAt: time.Now().Add(writeTimeout), apply: func(v *value) {
-		if isSame = v.exists() && v.stored.Key.ID == n.ID; isSame {
-			n.owner.shown = v.ownerBefore().shown
-			v.extra = n.owner.addTo(nil, nil)
+	st := &step{by: n.by, access: datatype.Writes, partial: true, loaded: new(n.key), giveUpAt: time.Now().Add(writeTimeout), apply: func(v *datatype.Value) {
+		if isSame = v.Exists() && v.Stored.Key.ID == n.ID; isSame {
+			n.owner.shown = ownerBefore(v).shown
+			v.Extra = n.owner.addTo(nil, nil)
 		}
 	}}
 	w := &writer{server: s, name: n.key.name, rule: s.conf.Rules.of(n.key.name.key), steps: []*step{st}, isAdmitted: true}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -127,11 +128,11 @@ func TestRandomMembers(t *testing.T) {
 // A transaction that is replayed must pop the same member, in whatever order the set is stored.
 func TestPopDependsOnTheTimeAndTheMembers(t *testing.T) {
 	pop := func(now int64, members ...string) string {
-		v := &value{now: now, kind: typeNone}
+		v := &datatype.Value{Clock: datatype.Clock{Now: now}, Kind: datatype.None}
 		for _, m := range members {
-			v.addMember(m)
+			v.AddMember(m)
 		}
-		return v.deleteRanks(0, 1)[0].member
+		return v.DeleteRanks(0, 1)[0].Member
 	}
 	counts := map[string]int{}
 	for now := range int64(3000) {

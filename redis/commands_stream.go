@@ -35,23 +35,23 @@ var streamCommands = []command{
 
 // manageGroup is XGROUP. The table of subcommands admits only CREATE and DESTROY.
 func manageGroup(ctx context.Context, r *request) error {
-	g, err := r.streamGroup(ctx, r.args[1], r.args[2])
+	g, err := r.streamGroup(ctx, r.Args[1], r.Args[2])
 	if err != nil {
 		return err
 	}
-	if protocol.Lower(r.args[0]) == "destroy" {
+	if protocol.Lower(r.Args[0]) == "destroy" {
 		existed, err := g.destroy(ctx)
-		r.reply.Bool(existed)
+		r.Reply.Bool(existed)
 		return err
 	}
-	if err := checkGroupStart(r.args); err != nil {
+	if err := checkGroupStart(r.Args); err != nil {
 		return err
 	}
 	existed, err := g.create(ctx)
 	if err == nil && existed {
 		return protocol.Error("BUSYGROUP Consumer Group name already exists")
 	}
-	r.reply.OK()
+	r.Reply.OK()
 	return err
 }
 
@@ -94,7 +94,7 @@ type streamRead struct {
 
 // readGroup is XREADGROUP.
 func readGroup(ctx context.Context, r *request) error {
-	read, err := parseStreamRead(r.args)
+	read, err := parseStreamRead(r.Args)
 	if err != nil {
 		return err
 	}
@@ -115,23 +115,23 @@ func readGroup(ctx context.Context, r *request) error {
 	case err != nil:
 		return err
 	case len(entries) == 0 && read.pendingAfter == nil:
-		r.reply.NullArray()
+		r.Reply.NullArray()
 		return nil
-	case r.reply.RESP == 2:
-		r.reply.Array(1)
+	case r.Reply.RESP == 2:
+		r.Reply.Array(1)
 	}
-	r.reply.Pairs(1)
-	r.reply.Bulk(read.key)
+	r.Reply.Pairs(1)
+	r.Reply.Bulk(read.key)
 	r.replyEntries(entries)
 	return nil
 }
 
 func (r *request) replyEntries(entries []streamEntry) {
-	r.reply.Array(len(entries))
+	r.Reply.Array(len(entries))
 	for _, e := range entries {
-		r.reply.Array(2)
-		r.reply.Text(e.id.String())
-		r.reply.Texts(e.fields())
+		r.Reply.Array(2)
+		r.Reply.Text(e.id.String())
+		r.Reply.Texts(e.fields())
 	}
 }
 
@@ -203,17 +203,17 @@ func streamKeysOf(words [][]byte) (keys []string) {
 
 // acknowledgeEntries is XACK.
 func acknowledgeEntries(ctx context.Context, r *request) error {
-	g, err := r.streamGroup(ctx, r.args[0], r.args[1])
+	g, err := r.streamGroup(ctx, r.Args[0], r.Args[1])
 	if err != nil {
 		return err
 	}
-	ids := make([]entryID, len(r.args)-2)
+	ids := make([]entryID, len(r.Args)-2)
 	for i := range ids {
-		if ids[i], err = parseEntryID(r.args[2+i]); err != nil {
+		if ids[i], err = parseEntryID(r.Args[2+i]); err != nil {
 			return err
 		}
 	}
 	ended, err := g.acknowledge(ctx, ids)
-	r.reply.Int(ended)
+	r.Reply.Int(ended)
 	return err
 }

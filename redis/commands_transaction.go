@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -30,20 +31,20 @@ type transaction struct {
 
 func multi(c *conn, r *request) {
 	if c.client.batch != nil {
-		r.reply.Fail("ERR MULTI calls can not be nested")
+		r.Reply.Fail("ERR MULTI calls can not be nested")
 		return
 	}
 	c.client.batch = &transaction{}
-	r.reply.OK()
+	r.Reply.OK()
 }
 
 func discard(c *conn, r *request) {
 	if c.client.batch == nil {
-		r.reply.Fail("ERR DISCARD without MULTI")
+		r.Reply.Fail("ERR DISCARD without MULTI")
 		return
 	}
 	c.client.endTransaction()
-	r.reply.OK()
+	r.Reply.OK()
 }
 
 // queue answers a command that waits for EXEC.
@@ -58,8 +59,8 @@ func (t *transaction) queue(c *conn, r *request) {
 		return
 	}
 	t.list, t.sizeBytes = append(t.list, r), sizeBytes
-	queued := &request{reply: protocol.Reply{RESP: c.client.resp}}
-	queued.reply.Simple("QUEUED")
+	queued := c.newReply()
+	queued.Reply.Simple("QUEUED")
 	c.out.answer(queued)
 }
 
@@ -86,17 +87,17 @@ func runTransaction(ctx context.Context, r *request) error {
 		return protocol.Error("EXECABORT Transaction discarded because of previous errors.")
 	}
 	rest := t.list
-	r.reply.Array(len(rest))
+	r.Reply.Array(len(rest))
 	if len(watched) > 0 {
 		part := rest[:repeatable(rest)]
-		if rest = rest[len(part):]; slices.ContainsFunc(rest, func(q *request) bool { return q.command.access&writes != 0 }) {
+		if rest = rest[len(part):]; slices.ContainsFunc(rest, func(q *request) bool { return q.command.access&datatype.Writes != 0 }) {
 			remedy := fmt.Sprintf("after WATCH, '%s' must come after all writes", rest[0].command.name)
 			r.conn.server.refused(r.command.name, RefusedLimit, remedy)
 			return protocol.Error("EXECABORT Transaction discarded because of: " + remedy)
 		}
 		if err := r.runAtomically(ctx, part, watched); err == errWatchedChanged {
-			r.reply.Buf = r.reply.Buf[:0]
-			r.reply.NullArray()
+			r.Reply.Buf = r.Reply.Buf[:0]
+			r.Reply.NullArray()
 			return nil
 		} else if err != nil {
 			return err
@@ -156,7 +157,7 @@ func (r *request) runPart(ctx context.Context, part []*request) error {
 // adopt prepares a command of the transaction. An earlier one may have changed the connection.
 func (r *request) adopt(q *request) {
 	c := &r.conn.client
-	q.inside, q.app, q.database, q.reply = r, c.app, c.database, protocol.Reply{RESP: c.resp}
+	q.inside, q.app, q.database, q.Reply = r, c.app, c.database, protocol.Reply{RESP: c.resp}
 }
 
 // runAtomically runs repeatable commands so that all or none take effect.
@@ -182,14 +183,14 @@ func (r *request) runAtomically(ctx context.Context, part []*request, watched []
 			if err := w.run(ctx, q); err != nil {
 				return err
 			}
-			w.grow(len(q.reply.Buf))
+			w.grow(len(q.Reply.Buf))
 		}
 		return nil
 	})
 	if err != nil {
 		c.database = database
 		for _, q := range part {
-			q.reply.Buf = nil
+			q.Reply.Buf = nil
 		}
 	}
 	return err
@@ -209,7 +210,7 @@ func (r *request) appendReplies(list []*request) {
 	}
 	for _, q := range list {
 		r.keep(-q.resultBytes())
-		r.reply.Buf, q.reply.Buf = append(r.reply.Buf, q.reply.Buf...), nil
+		r.Reply.Buf, q.Reply.Buf = append(r.Reply.Buf, q.Reply.Buf...), nil
 		q.scratch = nil
 		_ = r.stream() // the rest runs even if the client is gone, as in Redis
 	}

@@ -23,7 +23,7 @@ type version struct {
 }
 
 func (f *found) version() version {
-	return version{f.generation, f.session != nil, f.stamp, f.slidingDeadline()}
+	return version{f.generation, f.Session != nil, f.stamp, f.slidingDeadline()}
 }
 
 // follows reports whether nothing was written since an earlier version. A tombstone may have gone.
@@ -51,7 +51,7 @@ func watch(ctx context.Context, r *request) error {
 		c.watches.failed = true // some clients hide the error, and EXEC must not run unguarded
 		return err
 	}
-	r.reply.OK()
+	r.Reply.OK()
 	return nil
 }
 
@@ -70,7 +70,7 @@ func (w *watches) add(ctx context.Context, r *request) error {
 	if w.names == nil {
 		w.names = map[name]bool{}
 	}
-	for _, key := range r.args {
+	for _, key := range r.Args {
 		n := r.name(key)
 		if w.names[n] {
 			continue
@@ -93,7 +93,7 @@ func (w *watches) add(ctx context.Context, r *request) error {
 
 func unwatch(c *conn, r *request) {
 	c.client.unwatch()
-	r.reply.OK()
+	r.Reply.OK()
 }
 
 func (c *client) unwatch() {
@@ -117,7 +117,7 @@ func (w *watchedKey) check(ctx context.Context, space *workspace) error {
 
 // hasSameContent reports whether two whole versions of a key differ at most in their holds.
 func (f *found) hasSameContent(other *found) bool {
-	a, b := f.session, other.session
+	a, b := f.Session, other.Session
 	if f.generation != other.generation || a == nil || b == nil {
 		return f.generation == other.generation && a == b
 	}

@@ -87,8 +87,8 @@ func (c *conn) serve() {
 
 // refuse answers a command that cannot run with an error.
 func (c *conn) refuse(text string) {
-	r := &request{reply: protocol.Reply{RESP: c.client.resp}}
-	r.reply.Fail(text)
+	r := c.newReply()
+	r.Reply.Fail(text)
 	c.server.noteError(c.lastCommand(), text)
 	if c.client.batch != nil {
 		c.client.batch.broken = true
@@ -118,8 +118,8 @@ func sizeOf(args [][]byte) (sizeBytes int) {
 // take runs a command, or starts it in the background.
 func (c *conn) take(args [][]byte) {
 	cmd := commandOf(args[0])
-	r := &request{conn: c, command: cmd, args: args[1:], app: c.client.app, database: c.client.database, reply: protocol.Reply{RESP: c.client.resp}}
-	r.size = sizeOf(args)
+	r := c.newRequest(c.client.app, c.client.database, cmd, args)
+	r.Reply.RESP = c.client.resp
 	if refusal := c.refusal(args, cmd); refusal != "" {
 		c.refuse(refusal)
 		return

@@ -83,10 +83,10 @@ func (t turns) do(ctx context.Context, work func() error) error {
 
 // isLarge reports whether the loaded part of a key exceeds largeReadBytes.
 func (f *found) isLarge() bool {
-	if f.session == nil {
+	if f.Session == nil {
 		return false
 	}
-	attrs := f.session.Attrs
+	attrs := f.Session.Attrs
 	sizeBytes := len(attrs) * itemBytes
 	for i := 0; i < len(attrs) && sizeBytes <= largeReadBytes; i++ {
 		sizeBytes += len(attrs[i].Name) + len(attrs[i].Value)

@@ -75,7 +75,7 @@ func (q *queue) answer(r *request) {
 // countReply counts a finished reply, or frees it if it will not be sent. Called with mu held.
 func (q *queue) countReply(r *request) {
 	if q.err != nil {
-		r.reply.Buf = nil
+		r.Reply.Buf = nil
 	}
 	q.count(r.resultBytes())
 }
@@ -141,7 +141,7 @@ func (r *request) commandBytes() int {
 }
 
 // resultBytes returns the memory that a finished command keeps in addition.
-func (r *request) resultBytes() int { return cap(r.reply.Buf) }
+func (r *request) resultBytes() int { return cap(r.Reply.Buf) }
 
 // hold keeps all later replies back until release is called. Later commands still run.
 func (q *queue) hold() (release func()) {
@@ -275,7 +275,7 @@ func (q *queue) drop(err error) {
 	for _, r := range q.list { // They may be waiting behind a slow command.
 		if r.done {
 			freedBytes += r.resultBytes()
-			r.reply.Buf = nil
+			r.Reply.Buf = nil
 		}
 	}
 	q.bytes -= freedBytes
@@ -285,16 +285,16 @@ func (q *queue) drop(err error) {
 // batch returns the replies that can be sent now, and their number. Called with mu held.
 func (q *queue) batch(room *[]byte) (batch []byte, count int) {
 	for _, r := range q.list {
-		if !r.done || count > 0 && len(batch)+len(r.reply.Buf) > batchBytes {
+		if !r.done || count > 0 && len(batch)+len(r.Reply.Buf) > batchBytes {
 			break
 		}
 		if count == 0 {
-			batch = r.reply.Buf // a single reply needs no copy
+			batch = r.Reply.Buf // a single reply needs no copy
 		} else {
 			if count == 1 {
 				*room = append((*room)[:0], batch...)
 			}
-			*room = append(*room, r.reply.Buf...)
+			*room = append(*room, r.Reply.Buf...)
 			batch = *room
 		}
 		count++

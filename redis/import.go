@@ -15,6 +15,7 @@ import (
 	"github.com/sessnode/sessnode/internal/redis/libraries"
 	"github.com/sessnode/sessnode/internal/session/collection"
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -101,7 +102,7 @@ type importer struct {
 // entry is one Redis key.
 type entry struct {
 	key   string
-	value value
+	value datatype.Value
 	until int64 // until is when the key expires, in Unix milliseconds, or 0 if it has no TTL.
 	ended bool  // ended means that the key is gone from Redis.
 	used  bool  // used means that the key is gone, and its session has had a commit here.
@@ -178,7 +179,7 @@ func (t *importer) scan(ctx context.Context, pass func(entry)) error {
 
 // readCommands has the command that reads a whole key, without the key, for each type that can be imported.
 var readCommands = map[string]string{
-	typeString: "GET", typeHash: "HGETALL", typeSet: "SMEMBERS", typeSortedSet: "ZRANGE 0 -1 WITHSCORES", typeList: "LRANGE 0 -1",
+	datatype.String: "GET", datatype.Hash: "HGETALL", datatype.Set: "SMEMBERS", datatype.SortedSet: "ZRANGE 0 -1 WITHSCORES", datatype.List: "LRANGE 0 -1",
 }
 
 // read passes on the values of some keys.
@@ -197,12 +198,12 @@ func (t *importer) read(ctx context.Context, keys []protocol.Received, pass func
 		if kind.Err != nil {
 			return t.from.failedCommand(types[i], kind.Err)
 		}
-		e := entry{key: key, value: value{kind: string(kind.Text)}}
-		if read, ok := readCommands[e.value.kind]; ok {
+		e := entry{key: key, value: datatype.Value{Kind: string(kind.Text)}}
+		if read, ok := readCommands[e.value.Kind]; ok {
 			values = append(values, slices.Insert(strings.Fields(read), 1, key), []string{"PTTL", key})
 			entries = append(entries, e)
-		} else if e.value.exists() {
-			pass(entry{key: key, err: fmt.Errorf("%w but a %s", ErrNoSession, e.value.kind)})
+		} else if e.value.Exists() {
+			pass(entry{key: key, err: fmt.Errorf("%w but a %s", ErrNoSession, e.value.Kind)})
 		}
 	}
 	replies, err := t.from.roundTrip(ctx, values...)
@@ -245,7 +246,7 @@ func (t *importer) adviseOfUnprotected() {
 
 // isLock reports whether an entry is a held lock, which is not a session and will expire soon.
 func (t *importer) isLock(e *entry) bool {
-	return e.value.kind == typeString && e.until != 0 && t.server.conf.Rules.of(e.key).is(ruleLock)
+	return e.value.Kind == datatype.String && e.until != 0 && t.server.conf.Rules.of(e.key).is(ruleLock)
 }
 
 // take gives e its value, and its TTL as PTTL has it. It returns false if the key has ended meanwhile.
@@ -260,39 +261,39 @@ func (e *entry) take(value protocol.Received, millis int64) bool {
 		return false
 	}
 	if value.Text != nil {
-		e.value.setString(value.Text)
+		e.value.SetString(value.Text)
 	}
 	if e.err == nil {
 		e.err = e.takeFields(value.List)
 	}
-	return e.err != nil || e.value.written
+	return e.err != nil || e.value.Written
 }
 
 // takeFields gives e the fields in the reply to its read command.
 func (e *entry) takeFields(list []protocol.Received) error {
-	if e.value.kind == typeList {
+	if e.value.Kind == datatype.List {
 		for i, element := range list { // The names are not random, so that a repeated import finds the list unchanged.
-			e.value.putElement(elementName(uint64(i)), float64(i), element.Text)
+			e.value.PutElement(datatype.ElementName(uint64(i)), float64(i), element.Text)
 		}
 		return nil
 	}
-	kind, size := e.value.kind, 2
-	if kind == typeSet {
+	kind, size := e.value.Kind, 2
+	if kind == datatype.Set {
 		size = 1
 	}
 	for group := range slices.Chunk(list, size) {
 		text := group[len(group)-1].Text
 		switch kind {
-		case typeSet:
+		case datatype.Set:
 			text = nil
-		case typeSortedSet:
+		case datatype.SortedSet:
 			score, ok := protocol.ParseDouble(text)
 			if !ok {
 				return protocol.SyntaxError(fmt.Sprintf("the score %.20q is not a number", text))
 			}
-			text = collection.EncodeScore(withoutNegativeZero(score))
+			text = collection.EncodeScore(datatype.WithoutNegativeZero(score))
 		}
-		e.value.put(kind, string(group[0].Text), text)
+		e.value.Put(kind, string(group[0].Text), text)
 	}
 	return nil
 }
@@ -305,14 +306,14 @@ func (t *importer) put(ctx context.Context, e entry, result *TakenOver) error {
 		return err
 	}
 	if !e.ended {
-		t.noteLeft(f.session)
+		t.noteLeft(f.Session)
 	}
 	if f.generation > 0 {
 		return replica.ErrDestroyed
 	}
 	user := t.userOf(&f, &e)
 	err = t.merge(ctx, t.version(&f, e, user, false))
-	if errors.Is(err, replica.ErrTooLarge) && e.value.kind != typeString {
+	if errors.Is(err, replica.ErrTooLarge) && e.value.Kind != datatype.String {
 		err = t.merge(ctx, t.version(&f, e, user, true))
 	}
 	if errors.Is(err, replica.ErrTooLarge) && len(user) > 0 {
@@ -329,15 +330,15 @@ func (t *importer) put(ctx context.Context, e entry, result *TakenOver) error {
 	if e.ended || err != nil && !unchanged {
 		return err
 	}
-	if unchanged && !f.stamp.IsZero() && !t.server.valueOf(&f, now).exists() {
+	if unchanged && !f.stamp.IsZero() && !t.server.valueOf(&f, now).Exists() {
 		return ErrDeletedHere
 	}
-	hasOwnTTL := f.session != nil && t.stamp.Less(f.session.Settings.Stamp)
+	hasOwnTTL := f.Session != nil && t.stamp.Less(f.Session.Settings.Stamp)
 	result.Shortened = !hasOwnTTL && e.until > now.Add(t.server.lifetimeMax()).UnixMilli()
-	if f.session != nil {
+	if f.Session != nil {
 		isPrincipal := func(a *replica.Attr) bool { return a.Name == replica.AttrPrincipal }
-		if i := slices.IndexFunc(f.session.Attrs, isPrincipal); i >= 0 && t.stamp.Less(f.session.Attrs[i].Stamp) {
-			user = f.session.Attrs[i].Value // it was written here, and wins
+		if i := slices.IndexFunc(f.Session.Attrs, isPrincipal); i >= 0 && t.stamp.Less(f.Session.Attrs[i].Stamp) {
+			user = f.Session.Attrs[i].Value // it was written here, and wins
 		}
 	}
 	result.NoUser = len(user) == 0
@@ -350,13 +351,13 @@ func (t *importer) userOf(f *found, e *entry) []byte {
 		return []byte(o.user)
 	}
 	rule := t.server.conf.Rules.userRuleOf(e.key)
-	if rule != nil || f.session == nil {
+	if rule != nil || f.Session == nil {
 		user, _ := rule.userOf(&e.value)
 		return user
 	}
-	user, has := f.session.Get(replica.AttrPrincipal)
+	user, has := f.Session.Get(replica.AttrPrincipal)
 	changesValue := func(c replica.Change) bool { return c.Name != model.AttrPrincipal && c.Name != model.AttrRedisKey }
-	if !has || slices.ContainsFunc(differing(e.value.changes(false), f.session), changesValue) {
+	if !has || slices.ContainsFunc(differing(e.value.Changes(false), f.Session), changesValue) {
 		return nil
 	}
 	return user
@@ -377,7 +378,7 @@ func (t *importer) version(f *found, e entry, user []byte, overflow bool) *repli
 	if e.ended { // it ends as if expired, so that writes made here since win
 		return &replica.Session{Key: key, Stamp: t.stamp, Touched: t.stamp, Ending: replica.Expired, Until: until - until%60_000}
 	}
-	changes := append(e.value.changes(overflow), f.name.keyChanges(key)...)
+	changes := append(e.value.Changes(overflow), f.name.keyChanges(key)...)
 	if o := f.owner(); len(user) > 0 && o.user == string(user) {
 		changes = o.addTo(changes, nil)
 	} else if len(user) > 0 {
@@ -389,9 +390,9 @@ func (t *importer) version(f *found, e entry, user []byte, overflow bool) *repli
 	} else {
 		settings.Deadline = min(e.until, until)
 	}
-	if f.session != nil {
-		changes = differing(changes, f.session)
-		if sameExpiry(settings, f.session.Settings) {
+	if f.Session != nil {
+		changes = differing(changes, f.Session)
+		if sameExpiry(settings, f.Session.Settings) {
 			settings = replica.Settings{}
 		}
 	}

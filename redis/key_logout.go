@@ -15,7 +15,7 @@ import (
 // exist. It changes nothing, and the server need not be serving.
 func (s *Server) SessionOf(ctx context.Context, app string, database int, key string) (replica.Key, error) {
 	f, err := s.find(ctx, name{app, database, key}, &selection{})
-	if err == nil && f.session == nil && f.stamp.IsZero() && f.generation > 0 {
+	if err == nil && f.Session == nil && f.stamp.IsZero() && f.generation > 0 {
 		f.generation--
 	}
 	return f.name.session(f.generation), err
@@ -36,7 +36,7 @@ func (s *Server) Logout(ctx context.Context, app string, database int, key strin
 		}
 		// The logout of a live session has no condition, so that a busy writer cannot put the logout off.
 		c := replica.Commit{Key: n.session(f.generation), Destroy: true, Reason: replica.ReasonOperator}
-		if f.session == nil {
+		if f.Session == nil {
 			c.DestroyIf = replica.NoSession
 		}
 		res, err := s.conf.Store.Commit(ctx, &c)

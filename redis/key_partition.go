@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -15,16 +16,16 @@ import (
 // that the other side may have started.
 
 // deletesUnseen reports whether v has deleted a key that is missing here, and may exist on the other side.
-func (f *found) deletesUnseen(v *value) bool {
-	return f.partial && v.removed && !v.exists() && !v.existed
+func (f *found) deletesUnseen(v *datatype.Value) bool {
+	return f.partial && v.Removed && !v.Exists() && !v.Existed
 }
 
 // destroyCommit returns the commit, without its key, that destroys the generation of f on the condition that it is still as it was found.
 func (f *found) destroyCommit() replica.Commit {
-	if f.session == nil {
+	if f.Session == nil {
 		return replica.Commit{Destroy: true, DestroyIf: replica.NoSession}
 	}
-	return replica.Commit{Destroy: true, DestroyIf: f.session.Stamp}
+	return replica.Commit{Destroy: true, DestroyIf: f.Session.Stamp}
 }
 
 // endOtherGenerations runs after the generation of f was destroyed, and ends those on the other side. It stops at a session that was
@@ -40,7 +41,7 @@ func (s *Server) endOtherGenerations(ctx context.Context, f found, giveUpAt time
 		if time.Now().After(giveUpAt) {
 			return errors.New("other commands kept the key busy")
 		}
-		if f, err = s.find(ctx, f.name, &selection{}); err != nil || f.session != nil {
+		if f, err = s.find(ctx, f.name, &selection{}); err != nil || f.Session != nil {
 			return err
 		}
 		if err = s.destroyVacant(ctx, f.name.session(f.generation)); err == nil {

@@ -3,10 +3,14 @@ package redis
 import (
 	"context"
 	"time"
+
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 )
 
 // Session libraries lock a session with a separate key, and retry SET key token NX PX ttl until it succeeds. Under a lock rule that SET
 // queues while the key is taken, which saves most of the retries.
+
+var lockCommands = []command{onOneKeyOr("set", command{run: setOrLock})}
 
 const (
 	// lockWaitMax is how long a SET waits for a lock. After that the library retries.
@@ -17,24 +21,20 @@ const (
 
 // waitsForLock reports whether a request is a SET that may wait.
 func (r *request) waitsForLock() bool {
-	return r.triesLock() && r.conn.server.conf.Rules.of(string(r.args[0])).is(ruleLock)
+	return r.triesLock() && r.conn.server.conf.Rules.of(string(r.Args[0])).is(ruleLock)
 }
 
 // triesLock reports whether a request is a SET with NX and a TTL, outside any transaction.
 func (r *request) triesLock() bool {
-	if r.command.name != "set" || len(r.args) < 5 || r.inside != nil || r.space != nil {
-		return false
-	}
-	o, err := parseSetOptions(r.args[2:], true)
-	return err == nil && o.condition == "nx" && !o.get && o.time != nil
+	return r.command.name == "set" && r.inside == nil && r.space == nil && datatype.TakesLock(r.Args)
 }
 
 // setOrLock is SET. Each attempt to take a lock is an ordinary SET, and the last one gives the reply.
 func setOrLock(ctx context.Context, r *request) error {
-	s, n, st := r.conn.server, r.name(r.args[0]), stepOf(r)
+	s, n, st := r.conn.server, r.name(r.Args[0]), stepOf(r)
 	if !r.waitsForLock() {
-		err := r.do(ctx, r.args[0], st)
-		if err == nil && r.reply.IsNull() && r.triesLock() {
+		err := r.do(ctx, r.Args[0], st)
+		if err == nil && r.Reply.IsNull() && r.triesLock() {
 			s.noteRefusedLock(n.key)
 		}
 		return err
@@ -48,11 +48,11 @@ func setOrLock(ctx context.Context, r *request) error {
 		last := !time.Now().Before(giveUpAt) || !r.conn.out.isLast(r) // later replies over this connection would have to wait too
 		if last || s.locks.isFirst(n, woken) {
 			held := false // by another client, as a lock is
-			err := s.do(ctx, n, &step{by: r, access: writes, apply: func(v *value) {
-				held = v.kind == typeString && v.deadline != 0
+			err := s.do(ctx, n, &step{by: r, access: datatype.Writes, apply: func(v *datatype.Value) {
+				held = v.Kind == datatype.String && v.Deadline != 0
 				st.apply(v)
 			}})
-			if err != nil || last || !held || r.reply.IsError() {
+			if err != nil || last || !held || r.Reply.IsError() {
 				return err
 			}
 		}

@@ -16,56 +16,56 @@ import (
 
 // inspectSubscriptions is PUBSUB.
 func inspectSubscriptions(ctx context.Context, r *request) error {
-	switch protocol.Lower(r.args[0]) {
+	switch protocol.Lower(r.Args[0]) {
 	case "channels":
 		return listChannels(ctx, r)
 	case "numsub":
 		return countSubscribers(ctx, r)
 	}
 	count, err := r.askNumber(ctx, pubsub.Request{Kind: pubsub.KindPatterns})
-	r.reply.Int(int64(count))
+	r.Reply.Int(int64(count))
 	return err
 }
 
 // listChannels is PUBSUB CHANNELS [PATTERN].
 func listChannels(ctx context.Context, r *request) (err error) {
 	var pattern *wildcard.Pattern
-	if len(r.args) > 2 {
-		return protocol.Error("ERR unknown subcommand or wrong number of arguments for '" + protocol.ShownWord(r.args[0], wordShownMax) + "'. Try PUBSUB HELP.")
-	} else if len(r.args) == 2 {
-		if pattern, err = protocol.CompileGlob(string(r.args[1]), false); err != nil {
+	if len(r.Args) > 2 {
+		return protocol.Error("ERR unknown subcommand or wrong number of arguments for '" + protocol.ShownWord(r.Args[0], wordShownMax) + "'. Try PUBSUB HELP.")
+	} else if len(r.Args) == 2 {
+		if pattern, err = protocol.CompileGlob(string(r.Args[1]), false); err != nil {
 			return err
 		}
 	}
 	var names []string
 	err = r.eachTopic(ctx, func(c pubsub.Count) error {
 		// In Redis, "*" does not match the empty channel name.
-		if !c.IsPattern && (pattern == nil || pattern.Matches(c.Name) && (c.Name != "" || len(r.args[1]) == 0)) {
+		if !c.IsPattern && (pattern == nil || pattern.Matches(c.Name) && (c.Name != "" || len(r.Args[1]) == 0)) {
 			names = append(names, c.Name)
 		}
 		return nil
 	})
 	slices.Sort(names)
-	r.reply.Texts(slices.Compact(names))
+	r.Reply.Texts(slices.Compact(names))
 	return err
 }
 
 // countSubscribers is PUBSUB NUMSUB.
 func countSubscribers(ctx context.Context, r *request) error {
-	names := r.args[1:]
+	names := r.Args[1:]
 	asked := make([]pubsub.Message, len(names))
 	for i, name := range names {
 		asked[i].Channel = string(name[:min(len(name), pubsub.NameBytesMax+1)]) // A name that is too long has no subscribers either way.
 	}
-	r.reply.Array(2 * len(names))
+	r.Reply.Array(2 * len(names))
 	for batch := range feed.Batches(asked) {
 		a, err := r.askBroker(ctx, pubsub.Request{Kind: pubsub.KindSubscribers, Messages: batch})
 		if err != nil {
 			return err
 		}
 		for i := range batch {
-			r.reply.Bulk(names[i])
-			r.reply.Int(int64(a.Counts[i].Subscribers))
+			r.Reply.Bulk(names[i])
+			r.Reply.Int(int64(a.Counts[i].Subscribers))
 		}
 		names = names[len(batch):]
 	}

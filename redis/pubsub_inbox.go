@@ -109,10 +109,10 @@ func (c *conn) queueWaitingMessages() {
 
 // queueMessages moves the oldest messages from the inbox to the replies, and returns their size. The caller holds the mutex.
 func (c *conn) queueMessages() (sizeBytes int) {
-	r := &request{reply: protocol.Reply{RESP: c.client.resp}}
+	r := c.newReply()
 	for _, d := range c.inbox.take() {
 		if sizeBytes += d.sizeBytes(); c.client.channels[d.to] {
-			d.writeTo(&r.reply)
+			d.writeTo(&r.Reply)
 		}
 	}
 	c.out.answer(r)

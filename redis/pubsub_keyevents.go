@@ -47,25 +47,25 @@ func keyEvents(n *replica.Notice) (messages []*message) {
 
 // setConfig is CONFIG SET. It changes nothing, and succeeds if it asks only for notifications that are on, apart from listFlag.
 func setConfig(c *conn, r *request) {
-	if len(r.args)%2 == 0 {
-		r.reply.Fail(string(protocol.ErrSyntax))
+	if len(r.Args)%2 == 0 {
+		r.Reply.Fail(string(protocol.ErrSyntax))
 		return
 	}
-	for i := 1; i < len(r.args); i += 2 {
+	for i := 1; i < len(r.Args); i += 2 {
 		const failed = "ERR CONFIG SET failed (possibly related to argument '" + keyEventsSetting + "') - "
-		switch flags := string(r.args[i+1]); {
-		case protocol.Lower(r.args[i]) != keyEventsSetting:
+		switch flags := string(r.Args[i+1]); {
+		case protocol.Lower(r.Args[i]) != keyEventsSetting:
 			const remedy = "settings are flags of sessnode serve"
 			c.server.refused("config|set", RefusedUnknown, remedy)
-			r.reply.Fail("ERR Unknown option or number of arguments for CONFIG SET - '" + protocol.ShownWord(r.args[i], wordShownMax) + "' (" + remedy + ")")
+			r.Reply.Fail("ERR Unknown option or number of arguments for CONFIG SET - '" + protocol.ShownWord(r.Args[i], wordShownMax) + "' (" + remedy + ")")
 			return
 		case strings.Trim(flags, redisFlags) != "":
-			r.reply.Fail(failed + "Invalid event class character. Use '" + redisFlags + "'.")
+			r.Reply.Fail(failed + "Invalid event class character. Use '" + redisFlags + "'.")
 			return
 		case strings.Trim(flags, keyEventsFlags+vacuousFlags+listFlag) != "":
 			const remedy = "sessnode sends only the keyspace events del and expired, which are always on: ask for " + keyEventsFlags + ", or a part of it"
 			c.server.refused("config|set", RefusedUnknown, remedy)
-			r.reply.Fail(failed + remedy)
+			r.Reply.Fail(failed + remedy)
 			return
 		case strings.Contains(flags, listFlag):
 			c.server.advise(keyEventsSetting, func() string {
@@ -73,5 +73,5 @@ func setConfig(c *conn, r *request) {
 			})
 		}
 	}
-	r.reply.OK()
+	r.Reply.OK()
 }

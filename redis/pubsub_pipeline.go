@@ -56,7 +56,7 @@ func (c *conn) publishAll(commands []*request) {
 		took := time.Since(started)
 		for i, r := range senders[:len(batch)] {
 			if err == nil {
-				r.reply.Int(int64(counts[i].Subscribers))
+				r.Reply.Int(int64(counts[i].Subscribers))
 			}
 			r.finish(err, took)
 		}

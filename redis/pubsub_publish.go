@@ -42,14 +42,14 @@ func publish(ctx context.Context, r *request) error {
 	if w == nil {
 		counts, err := r.send(ctx, []pubsub.Message{m})
 		if err == nil {
-			r.reply.Int(int64(counts[0].Subscribers))
+			r.Reply.Int(int64(counts[0].Subscribers))
 		}
 		return err
 	}
 	o, unanswered := &w.messages, r
 	if r.inside == nil {
 		count, err := o.countReceivers(ctx, r, m.Channel)
-		r.reply.Int(int64(count))
+		r.Reply.Int(int64(count))
 		w.err, unanswered = cmp.Or(w.err, err), nil
 	}
 	o.list, o.commands = append(o.list, m), append(o.commands, unanswered)
@@ -60,12 +60,12 @@ func publish(ctx context.Context, r *request) error {
 // messageOf returns the message of a PUBLISH.
 func messageOf(r *request) (pubsub.Message, error) {
 	switch {
-	case len(r.args[0]) > replica.ChannelLenMax:
+	case len(r.Args[0]) > replica.ChannelLenMax:
 		return pubsub.Message{}, protocol.Error(fmt.Sprintf("ERR the channel name is too long: the limit is %d bytes", replica.ChannelLenMax))
-	case len(r.args[1]) > replica.MessageBytesMax:
+	case len(r.Args[1]) > replica.MessageBytesMax:
 		return pubsub.Message{}, protocol.Error(fmt.Sprintf("ERR the message is too large: the limit is %d bytes", replica.MessageBytesMax))
 	}
-	return pubsub.Message{Channel: string(r.args[0]), Payload: bytes.Clone(r.args[1])}, nil
+	return pubsub.Message{Channel: string(r.Args[0]), Payload: bytes.Clone(r.Args[1])}, nil
 }
 
 // countReceivers returns the number of subscriptions that a script's message would reach.
@@ -104,7 +104,7 @@ func (a *attempt) sendMessages(ctx context.Context, hasChanged bool) error {
 		}
 		for i, q := range o.commands[sent : sent+len(batch)] {
 			if q != nil {
-				q.reply.Int(int64(counts[i].Subscribers))
+				q.Reply.Int(int64(counts[i].Subscribers))
 			}
 		}
 		sent += len(batch)

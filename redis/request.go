@@ -6,20 +6,19 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/session/collection"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 // request is a command in flight.
 type request struct {
+	datatype.Call
 	conn     *conn
 	command  *command
-	args     [][]byte // args has the words after the command's name.
 	app      string
 	database int
-	reply    protocol.Reply
 	size     int      // size is the number of bytes that the arguments take.
 	inside   *request // inside is the EXEC that runs the command, or nil.
-	gotValue bool     // gotValue means that the command is a write whose reply has the former value.
 	streamed bool     // streamed means that a part of the reply has been sent.
 	scratch  *scratch // scratch holds the reply of a command that ran directly.
 
@@ -33,6 +32,24 @@ type request struct {
 	busyKey string
 	next    *request // next is the following command on the same key.
 	done    bool
+}
+
+// newRequest returns the request for the words of a command. cmd is nil if that is unknown. It does not read c.client, which belongs to
+// another goroutine while a script runs.
+func (c *conn) newRequest(app string, database int, cmd *command, words [][]byte) *request {
+	r := &request{conn: c, command: cmd, app: app, database: database, size: sizeOf(words)}
+	r.Args, r.BytesMax = words[1:], c.server.conf.CommandBytesMax
+	if cmd != nil {
+		r.Call.Name = cmd.name
+	}
+	return r
+}
+
+// newReply returns a request that stands only for a reply or a message.
+func (c *conn) newReply() *request {
+	r := new(request)
+	r.Reply.RESP = c.client.resp
+	return r
 }
 
 // run runs the command and makes sure that it has a reply.
@@ -55,7 +72,7 @@ func (r *request) execute(ctx context.Context) error {
 	case r.space == nil:
 		return r.runOnKey(ctx)
 	}
-	return r.do(ctx, r.args[0], stepOf(r))
+	return r.do(ctx, r.Args[0], stepOf(r))
 }
 
 // do runs a step of the command on a key.
@@ -69,26 +86,26 @@ func (r *request) do(ctx context.Context, key []byte, st *step) error {
 // finish counts a command, and replaces its reply if it has failed.
 func (r *request) finish(err error, took time.Duration) {
 	if err != nil {
-		r.reply.Buf = r.reply.Buf[:0]
-		r.reply.Fail(protocol.ErrorText(err))
+		r.Reply.Buf = r.Reply.Buf[:0]
+		r.Reply.Fail(protocol.ErrorText(err))
 		if r.streamed || protocol.IsClosed(err) { // an error cannot follow half a reply
 			r.conn.hangUp()
 		}
 	}
-	if cap(r.reply.Buf) > batchBytes { // The scratch will not be reused, and has a second copy of the value.
+	if cap(r.Reply.Buf) > batchBytes { // The scratch will not be reused, and has a second copy of the value.
 		r.scratch = nil
 	}
-	failed := err != nil || !r.streamed && r.reply.IsError()
+	failed := err != nil || !r.streamed && r.Reply.IsError()
 	if r.conn.server.tallies[r.command.index].add(failed, took); failed {
-		r.conn.server.noteError(r.command.name, string(r.reply.Buf[1:len(r.reply.Buf)-2]))
+		r.conn.server.noteError(r.command.name, string(r.Reply.Buf[1:len(r.Reply.Buf)-2]))
 	}
 }
 
 // needsOf returns a step without apply, which says what some commands need of their common key.
 func needsOf(group ...*request) step {
-	st := step{by: group[0], partial: true, namesOnly: len(group) == 1 && group[0].command.namesOnly}
+	st := step{by: group[0], partial: true, namesOnly: len(group) == 1 && group[0].command.data.NamesOnly}
 	for _, r := range group {
-		if r.command.access&writes != 0 {
+		if r.command.access&datatype.Writes != 0 {
 			st.by = r
 		}
 		st.access |= r.command.access
@@ -99,12 +116,12 @@ func needsOf(group ...*request) step {
 
 // addNeeds adds the part of the key that a command needs to a step. It reports false if the step then needs the whole key.
 func (st *step) addNeeds(r *request) (isPart bool) {
-	switch c := r.command; {
-	case c.fields != nil:
-		st.fields = append(st.fields, c.fields(r.args)...)
+	switch c := &r.command.data; {
+	case c.Fields != nil:
+		st.fields = append(st.fields, c.Fields(r.Args)...)
 		return true
-	case c.query != nil:
-		q := c.query(r.args)
+	case c.Query != nil:
+		q := c.Query(r.Args)
 		st.query, isPart = collection.Join(st.query, q)
 		return isPart && q != nil
 	}
@@ -115,28 +132,28 @@ func (st *step) addNeeds(r *request) (isPart bool) {
 func stepOf(group ...*request) *step {
 	st := new(needsOf(group...))
 	access := st.access
-	st.apply = func(v *value) {
+	st.apply = func(v *datatype.Value) {
 		st.access, st.replyBytes = access, 0
 		most := st.by.conn.server.conf.CommandBytesMax // the replies wait for the commit, and cannot be streamed
-		if v.kind == typeSet || v.storedKind() == typeSortedSet {
+		if v.Kind == datatype.Set || v.StoredKind() == datatype.SortedSet {
 			most = st.by.conn.server.setReplyBytesMax()
 		}
 		room := most
 		for _, r := range group {
-			r.reply.Buf, r.gotValue = r.reply.Buf[:0], false
+			r.Reply.Buf, r.GotValue = r.Reply.Buf[:0], false
 			var err error
-			if room < 0 && r.command.access&readsContent != 0 {
+			if room < 0 && r.command.access&datatype.ReadsContent != 0 {
 				err = protocol.ReplyExceeds(most)
 			} else {
 				err = r.command.onKey(r, v)
 			}
 			if err != nil {
-				r.reply.Buf = nil
-				r.reply.Fail(protocol.ErrorText(err))
+				r.Reply.Buf = nil
+				r.Reply.Fail(protocol.ErrorText(err))
 			}
 			st.replyBytes += r.resultBytes()
-			if room -= len(r.reply.Buf); r.gotValue {
-				st.access |= reads
+			if room -= len(r.Reply.Buf); r.GotValue {
+				st.access |= datatype.Reads
 			}
 		}
 	}
@@ -146,17 +163,17 @@ func stepOf(group ...*request) *step {
 // stream sends the reply so far if it is large, so that memory does not grow with it. It is for commands that run alone on their connection.
 func (r *request) stream() error {
 	if w := r.space; w != nil { // the reply waits for the commit
-		w.err = cmp.Or(w.err, w.checkRoom(len(r.reply.Buf)))
+		w.err = cmp.Or(w.err, w.checkRoom(len(r.Reply.Buf)))
 		return w.err
 	}
-	if len(r.reply.Buf) < batchBytes {
+	if len(r.Reply.Buf) < batchBytes {
 		return nil
 	}
 	var err error
 	for _, part := range []*request{r.inside, r} {
 		if part != nil {
-			err = r.conn.out.stream(part.reply.Buf)
-			part.reply.Buf, part.streamed = part.reply.Buf[:0], true
+			err = r.conn.out.stream(part.Reply.Buf)
+			part.Reply.Buf, part.streamed = part.Reply.Buf[:0], true
 		}
 	}
 	return err
@@ -179,11 +196,7 @@ func (r *request) onlyKey() (key []byte, ok bool) {
 	case r.command.onKey == nil:
 		return nil, false
 	case r.command.key != nil:
-		return r.command.key(r.args)
+		return r.command.key(r.Args)
 	}
-	return r.args[0], true
-}
-
-func (r *request) replyTooLarge() protocol.Error {
-	return protocol.ReplyExceeds(r.conn.server.conf.CommandBytesMax)
+	return r.Args[0], true
 }

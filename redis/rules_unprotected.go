@@ -10,6 +10,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/redis/libraries"
 	"github.com/sessnode/sessnode/internal/text/usertext"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 )
 
 // A server and an import warn of keys that look like sessions and match no rule. They never protect such keys on their own.
@@ -41,21 +42,21 @@ type unprotected struct {
 }
 
 // noteUnprotected may warn of a key that has just been changed, and that no rule matches.
-func (s *Server) noteUnprotected(key string, v *value) {
-	if s.noteFormerSession(key) || !mayBeSession(v) || !s.unprotected.admits(v.now/1000) {
+func (s *Server) noteUnprotected(key string, v *datatype.Value) {
+	if s.noteFormerSession(key) || !mayBeSession(v) || !s.unprotected.admits(v.Now/1000) {
 		return
 	}
 	now := time.Now()
-	topic, text := s.unprotected.examine(s.conf.Rules, key, ttlUntil(v.deadline, v.now), now)
+	topic, text := s.unprotected.examine(s.conf.Rules, key, ttlUntil(v.Deadline, v.Now), now)
 	if topic != "" && s.advice.hasRoom(topic, unprotectedTopic, unprotectedWarningsMax, now) {
 		s.advise(topic, func() string { return text })
 	}
 }
 
 // mayBeSession reports whether a value has the type of a session, and is no counter.
-func mayBeSession(v *value) bool {
-	isCounter := len(v.text) > 0 && len(v.text) <= counterBytesMax && !slices.ContainsFunc(v.text, func(c byte) bool { return c < '0' || c > '9' })
-	return v.kind == typeHash || v.kind == typeString && !isCounter
+func mayBeSession(v *datatype.Value) bool {
+	isCounter := len(v.Text) > 0 && len(v.Text) <= counterBytesMax && !slices.ContainsFunc(v.Text, func(c byte) bool { return c < '0' || c > '9' })
+	return v.Kind == datatype.Hash || v.Kind == datatype.String && !isCounter
 }
 
 // ttlUntil returns 0 for a key without a deadline. Both times are in Unix milliseconds.

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 )
 
 // adviceAfter returns the warnings of a server after 50 writes, one a second. In the key, B64, ALNUM, MD5 and SHA stand for ids.
@@ -30,7 +31,7 @@ func adviceAfter(t *testing.T, libraries, rulesText string, keys ...string) []st
 		letters := strings.NewReplacer("-", "", "_", "").Replace(text)
 		key := strings.NewReplacer("B64", text[:32], "ALNUM", letters[:32], "MD5", digits[:32], "SHA", digits[:40]).Replace(keys[i%len(keys)])
 		if now := int64(i+2) * 1000; rules.of(key) == nil {
-			s.noteUnprotected(key, &value{kind: typeString, text: []byte("{}"), now: now, deadline: now + 86_400_000})
+			s.noteUnprotected(key, &datatype.Value{Kind: datatype.String, Text: []byte("{}"), Clock: datatype.Clock{Now: now}, Deadline: now + 86_400_000})
 		}
 	}
 	return s.Advice()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/userpath"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -77,18 +78,18 @@ func (r Rules) userRuleOf(key string) *pathRule {
 
 // userOf returns the user that a value names, which may be empty. known is false if the commands have not changed the place of the user, which
 // may not even be loaded.
-func (p *pathRule) userOf(v *value) (user []byte, known bool) {
-	if p == nil || !v.exists() || !v.written {
+func (p *pathRule) userOf(v *datatype.Value) (user []byte, known bool) {
+	if p == nil || !v.Exists() || !v.Written {
 		return nil, false
 	}
-	if _, isEdited := v.edits[p.path]; v.kind == typeHash && !isEdited && !v.cleared {
+	if _, isEdited := v.Edits[p.path]; v.Kind == datatype.Hash && !isEdited && !v.Cleared {
 		return nil, false
 	}
 	return p.loadedUser(v), true
 }
 
 // loadedUser returns the user in what has been loaded or set of a value.
-func (p *pathRule) loadedUser(v *value) []byte {
+func (p *pathRule) loadedUser(v *datatype.Value) []byte {
 	user := p.loadedText(v)
 	if len(user) > replica.PrincipalLenMax { // A part of it could be another user's name.
 		return nil
@@ -97,14 +98,14 @@ func (p *pathRule) loadedUser(v *value) []byte {
 }
 
 // loadedText returns the text at the path, in what has been loaded or set of a value. It returns nil if p is nil.
-func (p *pathRule) loadedText(v *value) []byte {
+func (p *pathRule) loadedText(v *datatype.Value) []byte {
 	switch {
 	case p == nil:
 		return nil
-	case v.kind == typeString:
-		return userpath.Find(v.text, p.path)
-	case v.kind == typeHash:
-		field, _ := v.field(p.path)
+	case v.Kind == datatype.String:
+		return userpath.Find(v.Text, p.path)
+	case v.Kind == datatype.Hash:
+		field, _ := v.Field(p.path)
 		return userpath.Field(field)
 	}
 	return nil

@@ -95,11 +95,11 @@ func (s *scriptRuns) kill(app string, at time.Time) (killed bool) {
 func killScript(c *conn, r *request) {
 	switch killed, err := c.server.orderKill(c.ctx, r.app); {
 	case killed:
-		r.reply.OK()
+		r.Reply.OK()
 	case err != nil && !errors.Is(err, feed.ErrOldBroker) && !lacksFeed(err):
-		r.reply.Fail("ERR no script is busy on this server, and the other nodes and proxies could not be asked: " + err.Error())
+		r.Reply.Fail("ERR no script is busy on this server, and the other nodes and proxies could not be asked: " + err.Error())
 	default:
-		r.reply.Fail("NOTBUSY No scripts in execution right now.")
+		r.Reply.Fail("NOTBUSY No scripts in execution right now.")
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/lua"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
@@ -118,7 +119,7 @@ func TestScriptCacheCountsItsMemory(t *testing.T) {
 // An error can replace a large reply, and then keeps its buffer.
 func TestQueueCountsTheBuffersOfReplies(t *testing.T) {
 	q := newQueue(io.Discard, New(Config{Store: clienttest.NewStore()}))
-	q.answer(&request{reply: protocol.Reply{Buf: make([]byte, 10, inFlightBytesMax+1)}})
+	q.answer(&request{Call: datatype.Call{Reply: protocol.Reply{Buf: make([]byte, 10, inFlightBytesMax+1)}}})
 	if !q.isFull() {
 		t.Errorf("the queue counts %d bytes", q.bytes)
 	}

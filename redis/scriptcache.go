@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/lua"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
@@ -96,9 +97,9 @@ func (c *scriptCache) flush(app string) {
 // script of an EVAL, so that a later EVALSHA in the same pipeline finds it.
 func (r *request) isScriptOnOneKey() bool {
 	if cache := &r.conn.server.scripts; r.namesScriptByHash() {
-		r.script = cache.find(scriptName{r.app, protocol.Lower(r.args[0])})
+		r.script = cache.find(scriptName{r.app, protocol.Lower(r.Args[0])})
 	} else {
-		r.script, _ = cache.compile(r.app, r.args[0]) // findScript reports the error
+		r.script, _ = cache.compile(r.app, r.Args[0]) // findScript reports the error
 	}
 	return r.script != nil && !r.script.usesOtherKeys.Load()
 }
@@ -108,9 +109,9 @@ func (r *request) findScript(ctx context.Context) (err error) {
 	switch {
 	case r.script != nil:
 	case r.namesScriptByHash():
-		r.script, err = r.scriptByHash(ctx, protocol.Lower(r.args[0]))
+		r.script, err = r.scriptByHash(ctx, protocol.Lower(r.Args[0]))
 	default:
-		r.script, err = r.conn.server.scripts.compile(r.app, r.args[0])
+		r.script, err = r.conn.server.scripts.compile(r.app, r.Args[0])
 	}
 	return err
 }
@@ -124,14 +125,14 @@ func (r *request) scriptByHash(ctx context.Context, hash string) (*script, error
 	var source []byte
 	var stored bool
 	// If the cluster does not answer, NOSCRIPT makes the client send the source.
-	if len(hash) != 2*sha1.Size || r.onScripts(ctx, looks, hash, func(v *value) { source, stored = v.field(hash) }) != nil || !stored {
+	if len(hash) != 2*sha1.Size || r.onScripts(ctx, datatype.Looks, hash, func(v *datatype.Value) { source, stored = v.Field(hash) }) != nil || !stored {
 		return nil, errNoScript
 	}
 	return cache.compile(r.app, source)
 }
 
 // onScripts runs a step on the application's stored scripts. hash names the one that the step needs.
-func (r *request) onScripts(ctx context.Context, how access, hash string, apply func(v *value)) error {
+func (r *request) onScripts(ctx context.Context, how datatype.Access, hash string, apply func(v *datatype.Value)) error {
 	st := &step{by: r, access: how, partial: true, fields: [][]byte{[]byte(hash)}, apply: apply}
 	return r.conn.server.do(ctx, name{r.app, model.RecordDatabase, model.ScriptsKey}, st)
 }
@@ -143,44 +144,44 @@ func scriptCommand(_ context.Context, r *request) error {
 }
 
 func loadScript(c *conn, r *request) {
-	source := r.args[1]
+	source := r.Args[1]
 	s, err := c.server.scripts.compile(r.app, source)
 	if err != nil {
-		r.reply.Fail(protocol.ErrorText(err))
+		r.Reply.Fail(protocol.ErrorText(err))
 		return
 	}
-	store := func(v *value) {
-		if _, stored := v.field(s.SHA()); !stored {
-			v.setField(s.SHA(), source)
+	store := func(v *datatype.Value) {
+		if _, stored := v.Field(s.SHA()); !stored {
+			v.SetField(s.SHA(), source)
 		}
 	}
 	// The stored scripts are a cache too: when it is full it is cleared, and if storing fails, other nodes reply NOSCRIPT.
-	if errors.Is(r.onScripts(c.ctx, writes, s.SHA(), store), replica.ErrTooLarge) {
-		_ = r.onScripts(c.ctx, writes, s.SHA(), func(v *value) {
-			v.remove()
+	if errors.Is(r.onScripts(c.ctx, datatype.Writes, s.SHA(), store), replica.ErrTooLarge) {
+		_ = r.onScripts(c.ctx, datatype.Writes, s.SHA(), func(v *datatype.Value) {
+			v.Remove()
 			store(v)
 		})
 	}
-	r.reply.Text(s.SHA())
+	r.Reply.Text(s.SHA())
 }
 
 func scriptExists(c *conn, r *request) {
-	r.reply.Array(len(r.args) - 1)
-	for _, hash := range r.args[1:] {
+	r.Reply.Array(len(r.Args) - 1)
+	for _, hash := range r.Args[1:] {
 		s, _ := r.scriptByHash(c.ctx, protocol.Lower(hash)) // nil if there is none
-		r.reply.Bool(s != nil)
+		r.Reply.Bool(s != nil)
 	}
 }
 
 func flushScripts(c *conn, r *request) {
-	if modes := r.args[1:]; len(modes) > 1 || len(modes) == 1 && protocol.Lower(modes[0]) != "sync" && protocol.Lower(modes[0]) != "async" {
-		r.reply.Fail("ERR SCRIPT FLUSH only support SYNC|ASYNC option")
+	if modes := r.Args[1:]; len(modes) > 1 || len(modes) == 1 && protocol.Lower(modes[0]) != "sync" && protocol.Lower(modes[0]) != "async" {
+		r.Reply.Fail("ERR SCRIPT FLUSH only support SYNC|ASYNC option")
 		return
 	}
-	if err := r.onScripts(c.ctx, writes, "", func(v *value) { v.remove() }); err != nil {
-		r.reply.Fail(protocol.ErrorText(err))
+	if err := r.onScripts(c.ctx, datatype.Writes, "", func(v *datatype.Value) { v.Remove() }); err != nil {
+		r.Reply.Fail(protocol.ErrorText(err))
 		return
 	}
 	c.server.scripts.flush(r.app)
-	r.reply.OK()
+	r.Reply.OK()
 }

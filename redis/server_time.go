@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -16,7 +17,7 @@ type timedStore interface {
 }
 
 // clusterTime converts a recent result of time.Now to the time in which deadlines are stored, in Unix milliseconds. Clients may use a clock
-// that is earlier by setBack.
+// that is earlier by SetBack.
 func (s *Server) clusterTime(at time.Time) (millis int64, setBack time.Duration) {
 	const noise = 250 * time.Millisecond
 	if store, ok := s.conf.Store.(timedStore); ok {
@@ -64,4 +65,10 @@ func (s *Server) ageOf(stamp replica.Stamp, now time.Time) time.Duration {
 		seen.at[stamp] = now
 	}
 	return max(age, 0)
+}
+
+// clockAt returns the times for the commands that run at a recent result of time.Now.
+func (s *Server) clockAt(at time.Time) datatype.Clock {
+	now, setBack := s.clusterTime(at)
+	return datatype.Clock{Now: now, SetBack: setBack, LifetimeMax: s.lifetimeMax()}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -78,17 +79,17 @@ func (m *connReads) update(n name, change func(r *lastRead)) {
 func (m *connReads) close() { m.total.Add(-int64(len(m.young) + len(m.old))) }
 
 // noteRead records what a step has told its client about a key.
-func (s *Server) noteRead(ctx context.Context, rule *rule, st *step, f *found, v *value) error {
-	exists := v.existed
+func (s *Server) noteRead(ctx context.Context, rule *rule, st *step, f *found, v *datatype.Value) error {
+	exists := v.Existed
 	s.traffic.noteLookup(st, exists)
 	s.countUser(ctx, st, f.name, v)
 	if rule.is(ruleFinal) { // No read lets a client use the key again.
 		return nil
 	}
-	if f.isRevoked() && st.access&looks != 0 {
+	if f.isRevoked() && st.access&datatype.Looks != 0 {
 		return s.noteRevokedRead(ctx, rule, st.by, f)
 	}
-	if !rule.protects() || st.access&looks == 0 || exists && st.access&readsContent == 0 {
+	if !rule.protects() || st.access&datatype.Looks == 0 || exists && st.access&datatype.ReadsContent == 0 {
 		return nil
 	}
 	if rule.tracksConnections() {
@@ -98,7 +99,7 @@ func (s *Server) noteRead(ctx context.Context, rule *rule, st *step, f *found, v
 			}
 			if r.current = exists; exists && rule.kind == ruleNewIDs {
 				r.requests++
-				r.lasting = r.lasting || r.requests > 1 || f.session != nil && len(model.Principal(f.session)) > 0
+				r.lasting = r.lasting || r.requests > 1 || f.Session != nil && len(model.Principal(f.Session)) > 0
 			}
 		})
 	}
@@ -118,13 +119,13 @@ func (s *Server) allowReuse(ctx context.Context, f *found) error {
 }
 
 // isStaleWrite reports whether changing f into v is a stale write. Deleting a key or changing its TTL never is.
-func (r *request) isStaleWrite(rule *rule, f *found, v *value) (stale bool) {
+func (r *request) isStaleWrite(rule *rule, f *found, v *datatype.Value) (stale bool) {
 	switch {
 	case rule.is(ruleFinal): // Only a logout ends a generation. A read under an earlier rule may have begun the next, which does not count.
-		return f.session == nil && f.generation > 0 && v.exists()
-	case f.isRevoked() && v.exists():
+		return f.Session == nil && f.generation > 0 && v.Exists()
+	case f.isRevoked() && v.Exists():
 		return r.undoesRevocation(rule, f, v)
-	case !rule.protects() || !v.written || !v.exists() || rule.kind == ruleSameID && v.removed:
+	case !rule.protects() || !v.Written || !v.Exists() || rule.kind == ruleSameID && v.Removed:
 		return false
 	case rule.kind != ruleSameID && f.isLoggedOut():
 		return true
@@ -134,15 +135,15 @@ func (r *request) isStaleWrite(rule *rule, f *found, v *value) (stale bool) {
 }
 
 // noteWrite records that a request has written or deleted a key, or has tried to. Deleting a revoked key tells the request nothing.
-func (r *request) noteWrite(rule *rule, f *found, v *value) {
-	if !rule.protects() || rule.is(ruleFinal) || f.isRevoked() || !v.written && !v.removed {
+func (r *request) noteWrite(rule *rule, f *found, v *datatype.Value) {
+	if !rule.protects() || rule.is(ruleFinal) || f.isRevoked() || !v.Written && !v.Removed {
 		return
 	}
 	r.conn.reads.update(f.name, func(last *lastRead) {
-		if last.requests > 0 && !last.lasting && v.isChanged() {
+		if last.requests > 0 && !last.lasting && v.IsChanged() {
 			last.requests--
 		}
-		if v.removed && (!v.exists() || rule.kind == ruleSameID) {
+		if v.Removed && (!v.Exists() || rule.kind == ruleSameID) {
 			last.current = false
 		}
 	})

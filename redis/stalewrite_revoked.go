@@ -5,6 +5,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/session/sessions"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -65,7 +66,7 @@ func (s *Server) noteRevokedRead(ctx context.Context, rule *rule, by *request, f
 func (r *rule) tracksConnections() bool { return r.is(ruleNewIDs) || r.is(ruleSameID) }
 
 // undoesRevocation reports whether creating a revoked key with the value v is a stale write.
-func (r *request) undoesRevocation(rule *rule, f *found, v *value) (stale bool) {
+func (r *request) undoesRevocation(rule *rule, f *found, v *datatype.Value) (stale bool) {
 	switch {
 	case rule.tracksConnections():
 		r.conn.reads.update(f.name, func(last *lastRead) { stale = last.generation != f.generation })

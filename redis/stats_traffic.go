@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 )
 
 // traffic has the counters of INFO.
@@ -45,7 +47,7 @@ func (s *Server) processed() (calls uint64) {
 // noteLookup counts a hit or a miss. As in Redis, a write counts only if it returns the former value.
 func (t *traffic) noteLookup(st *step, exists bool) {
 	switch {
-	case st.access&looks == 0 || st.access&writes != 0 && !st.by.gotValue && !strings.HasPrefix(st.by.command.name, "get"):
+	case st.access&datatype.Looks == 0 || st.access&datatype.Writes != 0 && !st.by.GotValue && !strings.HasPrefix(st.by.command.name, "get"):
 	case exists:
 		t.hits.Add(1)
 	default:

@@ -11,13 +11,13 @@ import (
 
 // claimEntries is XCLAIM.
 func claimEntries(ctx context.Context, r *request) error {
-	c := replica.Consume{Name: string(r.args[2])}
+	c := replica.Consume{Name: string(r.Args[2])}
 	var ok bool
-	if c.IdleMin, ok = parseIdle(r.args[3]); !ok {
+	if c.IdleMin, ok = parseIdle(r.Args[3]); !ok {
 		return protocol.Error("ERR Invalid min-idle-time argument for XCLAIM")
 	}
 	var ids []entryID
-	options := r.args[4:]
+	options := r.Args[4:]
 	for ; len(options) > 0; options = options[1:] {
 		id, err := parseEntryID(options[0])
 		if err != nil {
@@ -38,7 +38,7 @@ func claimEntries(ctx context.Context, r *request) error {
 	if len(ids) > replica.ConsumeMax {
 		return protocol.Error(fmt.Sprintf("ERR the limit is %d entries for one XCLAIM", replica.ConsumeMax))
 	}
-	g, err := r.streamGroup(ctx, r.args[0], r.args[1])
+	g, err := r.streamGroup(ctx, r.Args[0], r.Args[1])
 	if err != nil {
 		return err
 	}
@@ -52,11 +52,11 @@ func claimEntries(ctx context.Context, r *request) error {
 
 // claimIdleEntries is XAUTOCLAIM.
 func claimIdleEntries(ctx context.Context, r *request) error {
-	c, filter, err := parseAutoClaim(r.args[2:])
+	c, filter, err := parseAutoClaim(r.Args[2:])
 	if err != nil {
 		return err
 	}
-	g, err := r.streamGroup(ctx, r.args[0], r.args[1])
+	g, err := r.streamGroup(ctx, r.Args[0], r.Args[1])
 	if err != nil {
 		return err
 	}
@@ -78,10 +78,10 @@ func claimIdleEntries(ctx context.Context, r *request) error {
 	if tried < len(ids) {
 		cursor = ids[tried]
 	}
-	r.reply.Array(3)
-	r.reply.Text(cursor.String())
+	r.Reply.Array(3)
+	r.Reply.Text(cursor.String())
 	r.replyClaimed(entries, c.Quietly)
-	r.reply.Array(0) // No pending entry has been deleted from the stream.
+	r.Reply.Array(0) // No pending entry has been deleted from the stream.
 	return nil
 }
 
@@ -154,8 +154,8 @@ func (r *request) replyClaimed(entries []streamEntry, onlyIDs bool) {
 		r.replyEntries(entries)
 		return
 	}
-	r.reply.Array(len(entries))
+	r.Reply.Array(len(entries))
 	for _, e := range entries {
-		r.reply.Text(e.id.String())
+		r.Reply.Text(e.id.String())
 	}
 }

@@ -133,11 +133,11 @@ func (f *pendingFilter) apply(all []pendingEntry) []pendingEntry {
 
 // listPending is XPENDING.
 func listPending(ctx context.Context, r *request) error {
-	filter, err := parsePendingFilter(r.args[2:])
+	filter, err := parsePendingFilter(r.Args[2:])
 	if err != nil {
 		return err
 	}
-	g, err := r.streamGroup(ctx, r.args[0], r.args[1])
+	g, err := r.streamGroup(ctx, r.Args[0], r.Args[1])
 	if err != nil {
 		return err
 	}
@@ -150,13 +150,13 @@ func listPending(ctx context.Context, r *request) error {
 		return nil
 	}
 	entries := filter.apply(found.pending)
-	r.reply.Array(len(entries))
+	r.Reply.Array(len(entries))
 	for _, e := range entries {
-		r.reply.Array(4)
-		r.reply.Text(e.id.String())
-		r.reply.Text(e.Consumer)
-		r.reply.Int(e.Idle.Milliseconds())
-		r.reply.Int(int64(e.Attempts))
+		r.Reply.Array(4)
+		r.Reply.Text(e.id.String())
+		r.Reply.Text(e.Consumer)
+		r.Reply.Int(e.Idle.Milliseconds())
+		r.Reply.Int(int64(e.Attempts))
 		if err := r.stream(); err != nil {
 			return err
 		}
@@ -201,29 +201,29 @@ func parseIdle(text []byte) (idle time.Duration, ok bool) {
 }
 
 func (r *request) replyPendingSummary(found *groupSurvey) {
-	r.reply.Array(4)
-	r.reply.Int(int64(len(found.pending)))
+	r.Reply.Array(4)
+	r.Reply.Int(int64(len(found.pending)))
 	if len(found.pending) == 0 {
-		r.reply.Null()
-		r.reply.Null()
-		r.reply.NullArray()
+		r.Reply.Null()
+		r.Reply.Null()
+		r.Reply.NullArray()
 		return
 	}
-	r.reply.Text(found.pending[0].id.String())
-	r.reply.Text(found.pending[len(found.pending)-1].id.String())
+	r.Reply.Text(found.pending[0].id.String())
+	r.Reply.Text(found.pending[len(found.pending)-1].id.String())
 	entries, names := found.byConsumer()
-	r.reply.Array(len(names))
+	r.Reply.Array(len(names))
 	for _, name := range names {
-		r.reply.Texts([]string{name, strconv.Itoa(len(entries[name]))})
+		r.Reply.Texts([]string{name, strconv.Itoa(len(entries[name]))})
 	}
 }
 
 // describeStream is XINFO. The table of subcommands admits only GROUPS and CONSUMERS.
 func describeStream(ctx context.Context, r *request) error {
-	if protocol.Lower(r.args[0]) == "groups" {
+	if protocol.Lower(r.Args[0]) == "groups" {
 		return listGroups(ctx, r)
 	}
-	g, err := r.streamGroup(ctx, r.args[1], r.args[2])
+	g, err := r.streamGroup(ctx, r.Args[1], r.Args[2])
 	if err != nil {
 		return err
 	}
@@ -234,26 +234,26 @@ func describeStream(ctx context.Context, r *request) error {
 		return err
 	}
 	entries, names := found.byConsumer()
-	r.reply.Array(len(names))
+	r.Reply.Array(len(names))
 	for _, name := range names {
 		idle := entries[name][0].Idle
 		for _, e := range entries[name] {
 			idle = min(idle, e.Idle)
 		}
-		r.reply.Pairs(3)
-		r.reply.Text("name")
-		r.reply.Text(name)
-		r.reply.Text("pending")
-		r.reply.Int(int64(len(entries[name])))
-		r.reply.Text("idle")
-		r.reply.Int(idle.Milliseconds())
+		r.Reply.Pairs(3)
+		r.Reply.Text("name")
+		r.Reply.Text(name)
+		r.Reply.Text("pending")
+		r.Reply.Int(int64(len(entries[name])))
+		r.Reply.Text("idle")
+		r.Reply.Int(idle.Milliseconds())
 	}
 	return nil
 }
 
 // listGroups is XINFO GROUPS.
 func listGroups(ctx context.Context, r *request) error {
-	g, err := r.streamGroup(ctx, r.args[1], []byte("-")) // The survey of any name has the list of groups.
+	g, err := r.streamGroup(ctx, r.Args[1], []byte("-")) // The survey of any name has the list of groups.
 	if err != nil {
 		return err
 	}
@@ -262,7 +262,7 @@ func listGroups(ctx context.Context, r *request) error {
 		return err
 	}
 	slices.SortFunc(first.groups, func(a, b event.Group) int { return strings.Compare(a.Name, b.Name) })
-	described, count := protocol.Reply{RESP: r.reply.RESP}, 0
+	described, count := protocol.Reply{RESP: r.Reply.RESP}, 0
 	for _, group := range first.groups {
 		g.Name = group.Name
 		found, err := g.survey(ctx)
@@ -274,8 +274,8 @@ func listGroups(ctx context.Context, r *request) error {
 			count++
 		}
 	}
-	r.reply.Array(count)
-	r.reply.Buf = append(r.reply.Buf, described.Buf...)
+	r.Reply.Array(count)
+	r.Reply.Buf = append(r.Reply.Buf, described.Buf...)
 	return nil
 }
 

@@ -16,11 +16,11 @@ type subcommand struct {
 // subcommands maps lower-case command and subcommand names to subcommands.
 var subcommands = map[string]map[string]subcommand{
 	"client": {
-		"getname": {2, func(c *conn, r *request) { r.reply.ValueOrNull([]byte(c.client.name), c.client.name != "") }},
-		"id":      {2, func(c *conn, r *request) { r.reply.Int(c.id) }},
+		"getname": {2, func(c *conn, r *request) { r.Reply.ValueOrNull([]byte(c.client.name), c.client.name != "") }},
+		"id":      {2, func(c *conn, r *request) { r.Reply.Int(c.id) }},
 		"info":    {2, clientInfo},
 		"setinfo": {4, setClientInfo},
-		"setname": {3, func(c *conn, r *request) { replyOKUnless(&r.reply, c.setName(r.args[1])) }},
+		"setname": {3, func(c *conn, r *request) { replyOKUnless(&r.Reply, c.setName(r.Args[1])) }},
 	},
 	"config": {
 		"get": {-3, getConfig},
@@ -39,7 +39,7 @@ var subcommands = map[string]map[string]subcommand{
 
 func init() { // these refer to the table
 	subcommands["command"] = map[string]subcommand{
-		"count":   {2, func(_ *conn, r *request) { r.reply.Int(int64(len(commands))) }},
+		"count":   {2, func(_ *conn, r *request) { r.Reply.Int(int64(len(commands))) }},
 		"docs":    {-2, commandDocs},
 		"getkeys": {-4, commandKeys},
 		"list":    {-2, commandList},
@@ -49,7 +49,7 @@ func init() { // these refer to the table
 
 // runSubcommand runs a subcommand that fullName has found.
 func runSubcommand(c *conn, r *request) {
-	subcommands[r.command.name][protocol.Lower(r.args[0])].run(c, r)
+	subcommands[r.command.name][protocol.Lower(r.Args[0])].run(c, r)
 }
 
 // fullName returns the name of a command with that of its subcommand, as in "client|id", or the error for an unknown subcommand or for

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/session/sessions"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -43,20 +44,20 @@ func (s *Server) loginOf(f *found, user string) login {
 
 // needsAdmission reports whether storing v is a login. After an attempt that may have taken effect, the stored user may be this writer's
 // own, and that login has not been confirmed.
-func (w *writer) needsAdmission(v *value) bool {
+func (w *writer) needsAdmission(v *datatype.Value) bool {
 	if w.isAdmitted {
 		return false
 	}
 	o, _ := w.ownerAfter(v)
-	return o.user != "" && (o.user != v.ownerBefore().user || w.triedLogin && w.inDoubt != nil)
+	return o.user != "" && (o.user != ownerBefore(v).user || w.triedLogin && w.inDoubt != nil)
 }
 
 // commitLogin is commit for a write that needs admission.
-func (w *writer) commitLogin(ctx context.Context, f *found, v *value, now time.Time) error {
+func (w *writer) commitLogin(ctx context.Context, f *found, v *datatype.Value, now time.Time) error {
 	o, _ := w.ownerAfter(v)
 	l := w.server.loginOf(f, o.user)
-	if w.triedLogin = true; w.source != nil && w.source.ownerBefore().user == o.user {
-		l.From = []string{w.source.stored.Key.ID}
+	if w.triedLogin = true; w.source != nil && ownerBefore(w.source).user == o.user {
+		l.From = []string{w.source.Stored.Key.ID}
 	}
 	stored, err := admit(ctx, []login{l}, func() error { return w.commit(ctx, f, v, now) })
 	_, isRefusal := errors.AsType[protocol.Error](err)
@@ -93,7 +94,7 @@ func (a *attempt) logins(changed []*workingKey) (logins []login, err error) {
 	count := 0
 	for _, k := range changed {
 		o, _ := a.server.conf.Rules.ownerAfter(k.name.key, k.value)
-		if o.user == "" || o.user == k.value.ownerBefore().user {
+		if o.user == "" || o.user == ownerBefore(k.value).user {
 			continue
 		}
 		if count++; count > atomicLoginsMax {
@@ -101,8 +102,8 @@ func (a *attempt) logins(changed []*workingKey) (logins []login, err error) {
 		}
 		l := a.server.loginOf(&k.found, o.user)
 		for _, old := range changed {
-			if !old.value.exists() && old.value.ownerBefore().user == o.user {
-				l.From = append(l.From, old.session.Key.ID)
+			if !old.value.Exists() && ownerBefore(old.value).user == o.user {
+				l.From = append(l.From, old.Session.Key.ID)
 			}
 		}
 		switch i := slices.IndexFunc(logins, func(other login) bool { return other.user.Name == o.user }); {

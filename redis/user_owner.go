@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -44,35 +45,27 @@ func ownerIn(get func(name string) ([]byte, bool)) owner {
 }
 
 func (f *found) owner() owner {
-	if f.session == nil {
+	if f.Session == nil {
 		return owner{}
 	}
-	return ownerIn(f.session.Get)
+	return ownerIn(f.Session.Get)
 }
 
 // ownerBefore returns the key's owner before the commands.
-func (v *value) ownerBefore() owner {
-	if !v.existed {
+func ownerBefore(v *datatype.Value) owner {
+	if !v.Existed {
 		return owner{}
 	}
-	return ownerIn(v.stored.Get)
-}
-
-// extraAttr returns a reserved attribute that a command has set.
-func (v *value) extraAttr(name string) ([]byte, bool) {
-	if i := slices.IndexFunc(v.extra, func(c replica.Change) bool { return c.Name == name }); i >= 0 {
-		return v.extra[i].Value, true
-	}
-	return nil, false
+	return ownerIn(v.Stored.Get)
 }
 
 // ownerAfter returns the owner with which v is to be stored. isSet is false if the commit is right without [owner.addTo].
-func (r Rules) ownerAfter(key string, v *value) (after owner, isSet bool) {
-	if !v.exists() {
+func (r Rules) ownerAfter(key string, v *datatype.Value) (after owner, isSet bool) {
+	if !v.Exists() {
 		return owner{}, false
 	}
 	after, isSet = r.userAfter(key, v)
-	if !v.written {
+	if !v.Written {
 		return after, isSet
 	}
 	labeled := r.withLabel(after, key, v)
@@ -80,8 +73,8 @@ func (r Rules) ownerAfter(key string, v *value) (after owner, isSet bool) {
 }
 
 // userAfter is ownerAfter without the label rules.
-func (r Rules) userAfter(key string, v *value) (after owner, isSet bool) {
-	before, given := v.ownerBefore(), ownerIn(v.extraAttr)
+func (r Rules) userAfter(key string, v *datatype.Value) (after owner, isSet bool) {
+	before, given := ownerBefore(v), ownerIn(v.ExtraAttr)
 	if given.isNamed {
 		return given, true
 	}
@@ -92,8 +85,8 @@ func (r Rules) userAfter(key string, v *value) (after owner, isSet bool) {
 	case known:
 		return before.showing(string(user)), true
 	case before.isNamed && given.user == "":
-		return before, v.cleared
-	case v.cleared:
+		return before, v.Cleared
+	case v.Cleared:
 		return given, false
 	}
 	return before, false
@@ -112,7 +105,7 @@ func (o owner) showing(user string) owner {
 }
 
 // withLabel returns o with the label that a rule finds in v, if there is one.
-func (r Rules) withLabel(o owner, key string, v *value) owner {
+func (r Rules) withLabel(o owner, key string, v *datatype.Value) owner {
 	if o.user == "" {
 		return o
 	}
@@ -157,13 +150,13 @@ func (o owner) addTo(changes []replica.Change, stored *replica.Session) []replic
 
 // decidedOwner is a result of [Rules.ownerAfter].
 type decidedOwner struct {
-	of *value
+	of *datatype.Value
 	owner
 	isSet bool
 }
 
 // ownerAfter is [Rules.ownerAfter] for the writer's key. It parses each value only once.
-func (w *writer) ownerAfter(v *value) (after owner, isSet bool) {
+func (w *writer) ownerAfter(v *datatype.Value) (after owner, isSet bool) {
 	if w.decided.of != v {
 		after, isSet = w.server.conf.Rules.ownerAfter(w.name.key, v)
 		w.decided = decidedOwner{v, after, isSet}
@@ -172,18 +165,18 @@ func (w *writer) ownerAfter(v *value) (after owner, isSet bool) {
 }
 
 // commitWithOwner sends the commit that stores v. A session that fits its limits only without what rules have found in it goes without.
-func (w *writer) commitWithOwner(ctx context.Context, c *replica.Commit, v *value) (replica.Result, error) {
+func (w *writer) commitWithOwner(ctx context.Context, c *replica.Commit, v *datatype.Value) (replica.Result, error) {
 	o, isSet := w.ownerAfter(v)
 	if isSet {
-		c.Changes = o.addTo(c.Changes, v.stored)
+		c.Changes = o.addTo(c.Changes, v.Stored)
 	}
 	res, err := w.server.commit(ctx, c)
 	var least owner
 	if o.isNamed {
 		least = owner{user: o.user, label: o.label, identity: o.identity, isNamed: true}
 	}
-	if isSet && o != least && errors.Is(err, replica.ErrTooLarge) && !mayHaveTakenEffect(&res, err) && (w.overflow || len(v.edits) == 0) {
-		c.Changes = least.addTo(c.Changes, v.stored)
+	if isSet && o != least && errors.Is(err, replica.ErrTooLarge) && !mayHaveTakenEffect(&res, err) && (w.overflow || len(v.Edits) == 0) {
+		c.Changes = least.addTo(c.Changes, v.Stored)
 		return w.server.commit(ctx, c)
 	}
 	return res, err
@@ -191,17 +184,17 @@ func (w *writer) commitWithOwner(ctx context.Context, c *replica.Commit, v *valu
 
 // moveValue gives the target of a RENAME the value of the source, and its user and handle. A user that a rule gave the source stays behind
 // unless the target has such a rule too, because nothing would keep it current.
-func (r Rules) moveValue(target, source *value, targetKey, sourceKey string) {
+func (r Rules) moveValue(target, source *datatype.Value, targetKey, sourceKey string) {
 	o, _ := r.ownerAfter(sourceKey, source)
-	target.replace(source)
+	target.Replace(source)
 	switch {
 	case !o.isNamed && r.userRuleOf(sourceKey) == nil:
 		return
 	case o.user == "" || !o.isNamed && r.userRuleOf(targetKey) == nil:
 		o = owner{}
-	case o.identity == "" && o.user == source.ownerBefore().user:
-		o.identity = model.IdentityOf(source.stored)
+	case o.identity == "" && o.user == ownerBefore(source).user:
+		o.identity = model.IdentityOf(source.Stored)
 	}
 	o.lastUser = ""
-	target.extra = o.addTo(target.extra, nil)
+	target.Extra = o.addTo(target.Extra, nil)
 }

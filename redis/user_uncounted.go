@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -16,8 +17,8 @@ import (
 const countingTimeout = 200 * time.Millisecond
 
 // countUser stores the user that a step has read in v, if no write has done so.
-func (s *Server) countUser(ctx context.Context, st *step, n name, v *value) {
-	if st.access&readsContent == 0 || !v.existed || v.written || !hasShownNoUser(v.stored) {
+func (s *Server) countUser(ctx context.Context, st *step, n name, v *datatype.Value) {
+	if st.access&datatype.ReadsContent == 0 || !v.Existed || v.Written || !hasShownNoUser(v.Stored) {
 		return
 	}
 	rules := &s.conf.Rules
@@ -25,9 +26,9 @@ func (s *Server) countUser(ctx context.Context, st *step, n name, v *value) {
 	if len(rule.loadedUser(v)) == 0 {
 		return
 	}
-	count := &step{by: st.by, access: writes, giveUpAt: time.Now().Add(countingTimeout), apply: func(v *value) {
-		if user := rule.loadedUser(v); len(user) > 0 && hasShownNoUser(v.stored) {
-			v.extra = rules.withLabel(v.ownerBefore().showing(string(user)), n.key, v).addTo(nil, nil)
+	count := &step{by: st.by, access: datatype.Writes, giveUpAt: time.Now().Add(countingTimeout), apply: func(v *datatype.Value) {
+		if user := rule.loadedUser(v); len(user) > 0 && hasShownNoUser(v.Stored) {
+			v.Extra = rules.withLabel(ownerBefore(v).showing(string(user)), n.key, v).addTo(nil, nil)
 		}
 	}}
 	// The writer does not queue, because the step that has read the key may itself be the first in the queue.

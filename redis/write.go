@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -26,9 +27,9 @@ type writer struct {
 
 	decided decidedOwner
 
-	source     *value // source is the key whose value a RENAME moves, or nil.
-	isAdmitted bool   // isAdmitted means that the caller has admitted the user whom the steps give the key.
-	triedLogin bool   // triedLogin means that an attempt has needed admission.
+	source     *datatype.Value // source is the key whose value a RENAME moves, or nil.
+	isAdmitted bool            // isAdmitted means that the caller has admitted the user whom the steps give the key.
+	triedLogin bool            // triedLogin means that an attempt has needed admission.
 
 	only      *selection
 	overflow  bool              // overflow puts new fields into buckets; see value.commit.
@@ -64,7 +65,7 @@ func (w *writer) run(ctx context.Context) error {
 		} else if err != nil {
 			return err
 		}
-		if w.steps[0].access&creates != 0 {
+		if w.steps[0].access&datatype.Creates != 0 {
 			s.creations.note(f.isNew())
 		}
 		if err := w.try(ctx, &f, false); err != errAgain {
@@ -84,18 +85,18 @@ func (s *Server) newRequestID() replica.RequestID {
 // apply runs the steps on a working copy of f. Events come from commits, so a step that deletes the key shares its commit with no other
 // change: the steps end before or with it. They also end once their replies are large, because those are not counted before the commit.
 // They stay as they are once an attempt with all of them may have taken effect.
-func (w *writer) apply(f *found, now time.Time) *value {
+func (w *writer) apply(f *found, now time.Time) *datatype.Value {
 	v, replyBytes := w.server.valueOf(f, now), 0
 	for i, st := range w.steps {
 		if replyBytes > batchReplyBytes && w.inDoubt == nil {
 			w.steps = w.steps[:i]
 			break
 		}
-		existed, changed := v.exists(), v.isChanged()
+		existed, changed := v.Exists(), v.IsChanged()
 		st.apply(v)
 		replyBytes += st.replyBytes
 		switch {
-		case !existed || v.exists() || w.inDoubt != nil:
+		case !existed || v.Exists() || w.inDoubt != nil:
 		case changed && i > 0:
 			w.steps = w.steps[:i]
 			return w.apply(f, now)
@@ -111,15 +112,15 @@ func (w *writer) apply(f *found, now time.Time) *value {
 func (w *writer) try(ctx context.Context, f *found, isCached bool) error {
 	now := time.Now()
 	v := w.apply(f, now)
-	changed := v.isChanged() || f.deletesUnseen(v) || f.hasHold(model.AttrRedisRename, w.token) || f.hasHold(model.AttrRedisHold, w.token)
+	changed := v.IsChanged() || f.deletesUnseen(v) || f.hasHold(model.AttrRedisRename, w.token) || f.hasHold(model.AttrRedisHold, w.token)
 	stale := changed && w.steps[0].by.isStaleWrite(w.rule, f, v)
 	hold := w.server.foreignHold(f, w.token, now)
 	isLogin := changed && w.needsAdmission(v)
 	switch {
-	case v.cleared && f.omitted > 0 && !w.logsOut(f, v): // every attribute is to be deleted
+	case v.Cleared && f.Omitted > 0 && !w.logsOut(f, v): // every attribute is to be deleted
 		w.only = allAttrsFor(w.steps...)
 		return errAgain
-	case isCached && (!changed || stale || hold != "" || w.rule.protects() && !v.exists()): // a logout must know whether f is partial
+	case isCached && (!changed || stale || hold != "" || w.rule.protects() && !v.Exists()): // a logout must know whether f is partial
 		return errAgain
 	case isCached && isLogin: // No other session may end because of a wrong guess.
 		return errAgain
@@ -134,7 +135,7 @@ func (w *writer) try(ctx context.Context, f *found, isCached bool) error {
 	case hold != "":
 		w.waited += awaitHold(ctx, w.waited)
 		return errAgain
-	case w.conflicts >= conflictsBeforeHold && v.existed:
+	case w.conflicts >= conflictsBeforeHold && v.Existed:
 		if w.conflicts = 0; w.token == nil {
 			w.token = newToken()
 		}
@@ -154,20 +155,20 @@ func (w *writer) try(ctx context.Context, f *found, isCached bool) error {
 }
 
 // commit stores v, which was derived from f at the given time.
-func (w *writer) commit(ctx context.Context, f *found, v *value, now time.Time) error {
+func (w *writer) commit(ctx context.Context, f *found, v *datatype.Value, now time.Time) error {
 	s := w.server
-	c := v.commit(w.overflow)
+	c := v.Commit(w.overflow)
 	unseen, logout := f.deletesUnseen(v), w.logsOut(f, v)
 	if logout {
 		c = f.destroyCommit()
-		c.Reason = v.reason
+		c.Reason = v.Reason
 	}
 	c.Key, c.Request = f.name.session(f.generation), w.request
 	c.IfDeadline, c.Slack = f.slidingDeadline(), c.Configure && w.rule.protects()
 	if c.Create {
 		c.Changes = append(c.Changes, s.firstChanges(f.name, c.Key)...)
 	}
-	if c.Configure && v.exists() {
+	if c.Configure && v.Exists() {
 		if err := s.point(ctx, f, c.Lifetime); isConflict(err) {
 			s.recent.forget(f.name)
 			return errAgain
@@ -178,7 +179,7 @@ func (w *writer) commit(ctx context.Context, f *found, v *value, now time.Time) 
 	res, err := w.commitWithOwner(ctx, &c, v)
 	switch {
 	case err == nil:
-		if w.inDoubt != nil && f.session != nil && !f.session.Stamp.Less(res.Stamp) { // an earlier attempt is the one that took effect
+		if w.inDoubt != nil && f.Session != nil && !f.Session.Stamp.Less(res.Stamp) { // an earlier attempt is the one that took effect
 			w.inDoubt()
 		}
 		if w.inDoubt == nil {
@@ -200,7 +201,7 @@ func (w *writer) commit(ctx context.Context, f *found, v *value, now time.Time) 
 		return errAgain
 	case mayHaveTakenEffect(&res, err):
 		return protocol.UnknownOutcome{Cause: err}
-	case errors.Is(err, replica.ErrTooLarge) && len(v.edits) > 0 && !w.overflow:
+	case errors.Is(err, replica.ErrTooLarge) && len(v.Edits) > 0 && !w.overflow:
 		w.overflow = true
 		return errAgain
 	}
@@ -208,16 +209,16 @@ func (w *writer) commit(ctx context.Context, f *found, v *value, now time.Time) 
 }
 
 // logsOut reports whether storing v destroys the session of f.
-func (w *writer) logsOut(f *found, v *value) bool {
-	return !v.exists() && (v.existed || f.deletesUnseen(v)) && (w.rule.protects() || v.isGoSession(w.name.key))
+func (w *writer) logsOut(f *found, v *datatype.Value) bool {
+	return !v.Exists() && (v.Existed || f.deletesUnseen(v)) && (w.rule.protects() || v.IsGoSession(w.name.key))
 }
 
 // finish records, for the key's rule, what the steps have read and written.
-func (w *writer) finish(ctx context.Context, f *found, v *value) error {
-	if v.removed && w.rule.is(ruleLock) {
+func (w *writer) finish(ctx context.Context, f *found, v *datatype.Value) error {
+	if v.Removed && w.rule.is(ruleLock) {
 		w.server.locks.freed(w.name)
 	}
-	if w.rule == nil && v.isChanged() {
+	if w.rule == nil && v.IsChanged() {
 		w.server.noteUnprotected(w.name.key, v)
 	}
 	st := w.steps[0] // Under a rule that protects logouts, a batch has only one step.

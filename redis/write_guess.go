@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -17,7 +18,7 @@ func (w *writer) guess(ctx context.Context) (f found, ok bool) {
 	if f, ok := s.recent.take(w.name); ok {
 		return f, true
 	}
-	if w.steps[0].access&creates == 0 || !s.creations.areLikely() {
+	if w.steps[0].access&datatype.Creates == 0 || !s.creations.areLikely() {
 		return found{}, false
 	}
 	// The commit checks the first generation, but only the pointer shows that there is no later one. An existing key does not depend on
@@ -51,13 +52,13 @@ func (s *Server) rememberCommit(f found, c *replica.Commit, stamp replica.Stamp)
 	case f.generation > 0 || c.ChangedBytes() > recentSessionBytesMax:
 		return
 	case c.Create && (c.Idle > 0 || c.Deadline > 1): // only the primary knows when a relative TTL ends
-		f.session = (&replica.Session{Key: c.Key}).With(c.Changes, stamp).Visible()
-		f.session.Settings = replica.Settings{Idle: c.Idle, Deadline: c.Deadline, Stamp: stamp}
+		f.Session = (&replica.Session{Key: c.Key}).With(c.Changes, stamp).Visible()
+		f.Session.Settings = replica.Settings{Idle: c.Idle, Deadline: c.Deadline, Stamp: stamp}
 		if c.Deadline == 0 { // see model.IsUnlimited
-			f.session.Settings.Deadline = time.UnixMilli(stamp.Wall()).Add(c.Lifetime).UnixMilli()
+			f.Session.Settings.Deadline = time.UnixMilli(stamp.Wall()).Add(c.Lifetime).UnixMilli()
 		}
 	case isRenameHold(c):
-		f.session = f.session.With(c.Changes, stamp).Visible()
+		f.Session = f.Session.With(c.Changes, stamp).Visible()
 	default:
 		return
 	}

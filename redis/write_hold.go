@@ -33,14 +33,14 @@ func newToken() []byte { return []byte(rand.Text()[:13]) }
 
 // hold returns a hold or the intent, or nil.
 func (f *found) hold(attr string) *replica.Attr {
-	if f.session == nil {
+	if f.Session == nil {
 		return nil
 	}
-	i, ok := slices.BinarySearchFunc(f.session.Attrs, attr, func(a *replica.Attr, name string) int { return strings.Compare(a.Name, name) })
+	i, ok := slices.BinarySearchFunc(f.Session.Attrs, attr, func(a *replica.Attr, name string) int { return strings.Compare(a.Name, name) })
 	if !ok {
 		return nil
 	}
-	return f.session.Attrs[i]
+	return f.Session.Attrs[i]
 }
 
 func (f *found) hasHold(attr string, token []byte) bool {
@@ -80,5 +80,5 @@ func awaitHold(ctx context.Context, waited time.Duration) time.Duration {
 // putHold puts a hold on a key. The commit is unconditional, so it cannot lose to other writers.
 func (s *Server) putHold(ctx context.Context, f *found, token []byte) {
 	// If this fails, the next attempt runs without a hold, and reports whatever is wrong with the store.
-	_, _ = s.commit(ctx, &replica.Commit{Key: f.session.Key, Changes: []replica.Change{{Name: model.AttrRedisHold, Value: token}}})
+	_, _ = s.commit(ctx, &replica.Commit{Key: f.Session.Key, Changes: []replica.Change{{Name: model.AttrRedisHold, Value: token}}})
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/collection"
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -16,9 +17,9 @@ import (
 // step is what one client does to one key, atomically: a command, or several between MULTI and EXEC.
 type step struct {
 	by     *request
-	access access
+	access datatype.Access
 	// apply runs the commands, and replaces their replies. It runs again after each conflict with another writer.
-	apply func(v *value)
+	apply func(v *datatype.Value)
 	// partial means that the commands need no fields but those in these attributes, and those that query asks for.
 	partial bool
 	fields  [][]byte
@@ -43,32 +44,20 @@ func (st *step) needsValues() bool {
 	return !st.namesOnly && (!st.partial || len(st.fields) > 0 || st.query != nil)
 }
 
-// access says what a command does to its key.
-type access uint8
-
-const (
-	writes       access = 1 << iota // writes means that the command may change the key.
-	looks                           // looks means that its reply tells whether the key exists.
-	readsContent                    // readsContent means that its reply has the value, or a part of it.
-	creates                         // creates means that it is often the first write of a key.
-
-	reads = looks | readsContent
-)
-
 // writeTimeout is how long a write may wait for other writers and retry. It exceeds the longest hold.
 const writeTimeout = 5 * time.Second
 
 // do runs a step on a key.
 func (s *Server) do(ctx context.Context, n name, st *step) error {
 	rule := s.conf.Rules.of(n.key)
-	if st.access&writes != 0 {
+	if st.access&datatype.Writes != 0 {
 		return s.write(ctx, n, rule, st)
 	}
 	f, err := s.awaitIntent(ctx, n, selectionOf(st), true)
 	if err != nil {
 		return err
 	}
-	if st.access&readsContent != 0 && f.isLarge() {
+	if st.access&datatype.ReadsContent != 0 && f.isLarge() {
 		if err := st.by.conn.takeReadTurn(ctx, &f, selectionOf(st)); err != nil {
 			return err
 		}
@@ -82,7 +71,7 @@ func (s *Server) do(ctx context.Context, n name, st *step) error {
 
 // remember caches the result of a load, for the next command on the key.
 func (s *Server) remember(f found) {
-	if f.session != nil && f.hold(model.AttrRedisIntent) == nil || f.isNew() {
+	if f.Session != nil && f.hold(model.AttrRedisIntent) == nil || f.isNew() {
 		s.recent.put(f)
 	} else {
 		s.recent.forget(f.name)

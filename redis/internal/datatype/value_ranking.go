@@ -1,4 +1,4 @@
-package redis
+package datatype
 
 import (
 	"cmp"
@@ -15,7 +15,7 @@ import (
 
 // scored is a member with its score.
 type scored struct {
-	member string
+	Member string
 	score  float64
 }
 
@@ -23,22 +23,22 @@ func compareScored(a, b scored) int {
 	if a.score != b.score {
 		return cmp.Compare(a.score, b.score)
 	}
-	return strings.Compare(a.member, b.member)
+	return strings.Compare(a.Member, b.Member)
 }
 
 // scoredOf returns a field with its score. A set's member gets a pseudo-random score that depends only on the member and v.now, because a
 // transaction that is replayed on another node must pop the same members.
-func (v *value) scoredOf(name string, text []byte) scored {
-	if v.kind == typeSet {
-		return scored{name, float64(rand.NewPCG(uint64(v.now), uint64(crc32.ChecksumIEEE([]byte(name)))).Uint64())}
+func (v *Value) scoredOf(name string, text []byte) scored {
+	if v.Kind == Set {
+		return scored{name, float64(rand.NewPCG(uint64(v.Now), uint64(crc32.ChecksumIEEE([]byte(name)))).Uint64())}
 	}
 	return scored{name, collection.Score(text)}
 }
 
-// ranking returns the members of a key that was loaded whole, by score and then by name. It is valid until the next edit.
-func (v *value) ranking() []scored {
+// Ranking returns the members of a key that was loaded whole, by score and then by name. It is valid until the next edit.
+func (v *Value) Ranking() []scored {
 	if v.ranked == nil {
-		for name, text := range v.fields() {
+		for name, text := range v.Fields() {
 			v.ranked = append(v.ranked, v.scoredOf(name, text))
 		}
 		slices.SortFunc(v.ranked, compareScored)
@@ -47,16 +47,16 @@ func (v *value) ranking() []scored {
 }
 
 // rank returns the index of a member in the ranking.
-func (v *value) rank(name string) (int, bool) {
-	text, ok := v.field(name)
+func (v *Value) rank(name string) (int, bool) {
+	text, ok := v.Field(name)
 	if !ok {
 		return 0, false
 	}
-	return slices.BinarySearchFunc(v.ranking(), v.scoredOf(name, text), compareScored)
+	return slices.BinarySearchFunc(v.Ranking(), v.scoredOf(name, text), compareScored)
 }
 
 // rerank updates the ranking, if there is one, for an edit that is about to be made.
-func (v *value) rerank(name string, text []byte) {
+func (v *Value) rerank(name string, text []byte) {
 	if v.ranked == nil {
 		return
 	}
@@ -74,19 +74,19 @@ func (v *value) rerank(name string, text []byte) {
 const rerankedMax = 256
 
 // expectEdits drops the ranking if rebuilding it is cheaper than count updates.
-func (v *value) expectEdits(count int) {
+func (v *Value) expectEdits(count int) {
 	if count > rerankedMax {
 		v.ranked = nil
 	}
 }
 
-// deleteRanks deletes a part of the ranking, and returns its members.
-func (v *value) deleteRanks(from, to int) []scored {
-	deleted := slices.Clone(v.ranking()[from:to])
+// DeleteRanks deletes a part of the ranking, and returns its members.
+func (v *Value) DeleteRanks(from, to int) []scored {
+	deleted := slices.Clone(v.Ranking()[from:to])
 	names := make([][]byte, len(deleted))
 	for i, s := range deleted {
-		names[i] = []byte(s.member)
+		names[i] = []byte(s.Member)
 	}
-	v.deleteFields(names)
+	v.DeleteFields(names)
 	return deleted
 }

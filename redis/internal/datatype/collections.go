@@ -1,4 +1,4 @@
-package redis
+package datatype
 
 import (
 	"math"
@@ -10,43 +10,43 @@ import (
 
 // The commands that hashes, sets and sorted sets have in common.
 
-// countQuery is command.query for countFields.
+// countQuery is dataCommand.query for countFields.
 func countQuery([][]byte) *collection.Query { return &collection.Query{} }
 
 // countFields is HLEN, SCARD, ZCARD and LLEN.
-func countFields(r *request, v *value) error {
-	r.reply.Int(int64(v.fieldCount()))
+func countFields(c *Call, v *Value) error {
+	c.Reply.Int(int64(v.fieldCount()))
 	return nil
 }
 
 // hasField is HEXISTS and SISMEMBER.
-func hasField(r *request, v *value) error {
-	_, ok := v.field(string(r.args[1]))
-	r.reply.Bool(ok)
+func hasField(c *Call, v *Value) error {
+	_, ok := v.Field(string(c.Args[1]))
+	c.Reply.Bool(ok)
 	return nil
 }
 
 // deleteFields is HDEL, SREM and ZREM.
-func deleteFields(r *request, v *value) error {
-	r.reply.Int(v.deleteFields(r.args[1:]))
+func deleteFields(c *Call, v *Value) error {
+	c.Reply.Int(v.DeleteFields(c.Args[1:]))
 	return nil
 }
 
 // scanFields returns HSCAN, SSCAN or ZSCAN.
-func scanFields(kind string) keyCommand {
-	return func(r *request, v *value) error {
-		cursor, ok := protocol.ParseCursor(string(r.args[1]))
+func scanFields(kind string) Handler {
+	return func(c *Call, v *Value) error {
+		cursor, ok := protocol.ParseCursor(string(c.Args[1]))
 		if !ok {
 			return protocol.Error("ERR invalid cursor")
 		}
-		if err := v.must(kind); err != nil {
+		if err := v.Must(kind); err != nil {
 			return err
 		}
-		var filter keyList
+		var filter ScanFilter
 		var count int64
-		if v.exists() { // Redis ignores the options otherwise
+		if v.Exists() { // Redis ignores the options otherwise
 			var err error
-			if count, err = filter.parseOptions(r.args[2:]); filter.kind != nil {
+			if count, err = filter.ParseOptions(c.Args[2:]); filter.Kind != nil {
 				return protocol.ErrSyntax
 			} else if err != nil {
 				return err
@@ -58,27 +58,27 @@ func scanFields(kind string) keyCommand {
 			next = fieldCursorBase + end
 		}
 		var page []string
-		for name, text := range v.fields() {
+		for name, text := range v.Fields() {
 			switch bucket := collection.BucketOf(name); {
-			case bucket < first || bucket >= end || !filter.matches(name):
-			case kind == typeHash:
+			case bucket < first || bucket >= end || !filter.Matches(name):
+			case kind == Hash:
 				page = append(page, name, string(text))
-			case kind == typeSortedSet:
+			case kind == SortedSet:
 				page = append(page, name, protocol.FormatDouble(collection.Score(text)))
 			default:
 				page = append(page, name)
 			}
 		}
-		r.reply.Array(2)
-		r.reply.Text(strconv.Itoa(next))
-		r.reply.Texts(page)
+		c.Reply.Array(2)
+		c.Reply.Text(strconv.Itoa(next))
+		c.Reply.Texts(page)
 		return nil
 	}
 }
 
 const (
-	// fieldPageLeast replaces a smaller COUNT, because each page takes a round trip to the key's primary.
-	fieldPageLeast = 1000
+	// FieldPageLeast replaces a smaller COUNT, because each page takes a round trip to the key's primary.
+	FieldPageLeast = 1000
 	// fieldCursorBase plus the number of a bucket is a cursor. Any other cursor starts from the beginning, as in Redis for a small key.
 	fieldCursorBase = 1 << 20
 )
@@ -86,28 +86,28 @@ const (
 // pageOf returns the page that a cursor and a COUNT ask for. A page keeps to count unless a single bucket has more, because scripts pass it
 // to unpack, which takes 8,000 values.
 func pageOf(cursor uint64, count int64) collection.Page {
-	page := collection.Page{FieldsMax: uint32(min(max(count, fieldPageLeast), math.MaxUint32))}
+	page := collection.Page{FieldsMax: uint32(min(max(count, FieldPageLeast), math.MaxUint32))}
 	if cursor >= fieldCursorBase && cursor < fieldCursorBase+collection.Buckets {
 		page.Start = uint8(cursor - fieldCursorBase)
 	}
 	return page
 }
 
-// pageQuery is command.query for HSCAN, SSCAN and ZSCAN. The command itself reports wrong arguments.
+// pageQuery is dataCommand.query for HSCAN, SSCAN and ZSCAN. The command itself reports wrong arguments.
 func pageQuery(args [][]byte) *collection.Query {
 	cursor, _ := protocol.ParseCursor(string(args[1]))
-	count, _ := new(keyList).parseOptions(args[2:])
+	count, _ := new(ScanFilter).ParseOptions(args[2:])
 	return &collection.Query{Page: pageOf(cursor, count)}
 }
 
 // pageEnd returns the first bucket after a page.
-func (v *value) pageEnd(page collection.Page) int {
+func (v *Value) pageEnd(page collection.Page) int {
 	var sizes [collection.Buckets]int
-	for name := range v.fields() {
+	for name := range v.Fields() {
 		sizes[collection.BucketOf(name)]++
 	}
 	end := page.End(&sizes)
-	if v.survey != nil && !v.cleared { // The later buckets were not loaded.
+	if v.survey != nil && !v.Cleared { // The later buckets were not loaded.
 		return min(end, v.survey.PageEnd)
 	}
 	return end

@@ -1,4 +1,4 @@
-package redis
+package datatype
 
 import (
 	"fmt"
@@ -12,8 +12,8 @@ import (
 const redisStringBytesMax = 512 << 20
 
 // checkStringSize refuses a string that no session can hold, before it takes memory. The store checks the exact limit.
-func (r *request) checkStringSize(offset int64, addedBytes int) error {
-	switch most := r.conn.server.conf.CommandBytesMax; {
+func (c *Call) checkStringSize(offset int64, addedBytes int) error {
+	switch most := c.BytesMax; {
 	case offset > redisStringBytesMax-int64(addedBytes):
 		return protocol.Error("ERR string exceeds maximum allowed size (proto-max-bulk-len)")
 	case int(offset)+addedBytes > most:
@@ -22,55 +22,55 @@ func (r *request) checkStringSize(offset int64, addedBytes int) error {
 	return nil
 }
 
-func appendText(r *request, v *value) error {
-	if err := r.checkStringSize(int64(len(v.text)), len(r.args[1])); err != nil {
+func appendText(c *Call, v *Value) error {
+	if err := c.checkStringSize(int64(len(v.Text)), len(c.Args[1])); err != nil {
 		return err
 	}
-	text := append(v.text, r.args[1]...)
-	v.setString(text)
-	v.text = text // with its spare capacity, so that a transaction does not copy the string for each APPEND
-	r.reply.Int(int64(len(text)))
+	text := append(v.Text, c.Args[1]...)
+	v.SetString(text)
+	v.Text = text // with its spare capacity, so that a transaction does not copy the string for each APPEND
+	c.Reply.Int(int64(len(text)))
 	return nil
 }
 
-func getRange(r *request, v *value) error {
-	first, last, err := parseIndexes(r.args[1], r.args[2])
+func getRange(c *Call, v *Value) error {
+	first, last, err := parseIndexes(c.Args[1], c.Args[2])
 	if err != nil {
 		return err
 	}
-	size := int64(len(v.text))
+	size := int64(len(v.Text))
 	if first > last && first < 0 {
 		size = 0
 	} else if last < -size { // unlike a rank, an end before the string counts as its first byte
 		last = 0
 	}
 	from, to := spanOfIndexes(first, last, int(size))
-	r.reply.Bulk(v.text[from:to])
-	return v.must(typeString)
+	c.Reply.Bulk(v.Text[from:to])
+	return v.Must(String)
 }
 
-func setRange(r *request, v *value) error {
-	offset, ok := protocol.ParseInt(r.args[1])
+func setRange(c *Call, v *Value) error {
+	offset, ok := protocol.ParseInt(c.Args[1])
 	switch {
 	case !ok:
 		return protocol.ErrNotInt
 	case offset < 0:
 		return protocol.Error("ERR offset is out of range")
 	}
-	if err := v.must(typeString); err != nil {
+	if err := v.Must(String); err != nil {
 		return err
 	}
-	if part := r.args[2]; len(part) > 0 {
-		if err := r.checkStringSize(offset, len(part)); err != nil {
+	if part := c.Args[2]; len(part) > 0 {
+		if err := c.checkStringSize(offset, len(part)); err != nil {
 			return err
 		}
-		r.grow(int(offset) - len(v.text))
-		text := make([]byte, max(len(v.text), int(offset)+len(part)))
-		copy(text, v.text)
+		c.GrownBytes = int(offset) - len(v.Text)
+		text := make([]byte, max(len(v.Text), int(offset)+len(part)))
+		copy(text, v.Text)
 		copy(text[offset:], part)
-		v.setString(text)
+		v.SetString(text)
 	}
-	r.reply.Int(int64(len(v.text)))
+	c.Reply.Int(int64(len(v.Text)))
 	return nil
 }
 

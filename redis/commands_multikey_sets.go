@@ -8,8 +8,30 @@ import (
 	"slices"
 
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
+
+// moveMember is SMOVE. It runs in a workspace, whose steps change only working copies.
+func moveMember(ctx context.Context, r *request) error {
+	var source, target *datatype.Value
+	if err := r.do(ctx, r.Args[0], &step{by: r, access: datatype.Writes, apply: func(v *datatype.Value) { source = v }}); err != nil || !source.Exists() {
+		r.Reply.Int(0)
+		return err
+	}
+	if err := r.do(ctx, r.Args[1], &step{by: r, access: datatype.Writes, apply: func(v *datatype.Value) { target = v }}); err != nil {
+		return err
+	}
+	if err := cmp.Or(source.Must(datatype.Set), target.Must(datatype.Set)); err != nil {
+		return err
+	}
+	_, isMember := source.Field(string(r.Args[2]))
+	if r.Reply.Bool(isMember); isMember && source != target {
+		source.DeleteFields(r.Args[2:])
+		target.AddMember(string(r.Args[2]))
+	}
+	return nil
+}
 
 // SUNION, SINTER, SDIFF and their STORE forms.
 
@@ -50,16 +72,16 @@ func subtraction(c *combination, members []string) {
 func (s *Server) setReplyBytesMax() int { return model.SetSizeFactor * s.conf.CommandBytesMax }
 
 // combine reads the sets one after another, and returns the sorted result of the operation.
-func (r *request) combine(ctx context.Context, keys [][]byte, how access, operation setOperation) ([]string, error) {
+func (r *request) combine(ctx context.Context, keys [][]byte, how datatype.Access, operation setOperation) ([]string, error) {
 	c, next := combination{members: map[string]bool{}}, union
 	keptBytes := 0
 	defer func() { r.keep(-keptBytes) }()
 	for _, key := range keys {
 		var members []string
 		var wrongType error
-		err := r.do(ctx, key, &step{by: r, access: how, apply: func(v *value) {
-			if members, wrongType = nil, v.must(typeSet); wrongType == nil {
-				for m := range v.fields() {
+		err := r.do(ctx, key, &step{by: r, access: how, apply: func(v *datatype.Value) {
+			if members, wrongType = nil, v.Must(datatype.Set); wrongType == nil {
+				for m := range v.Fields() {
 					members = append(members, m)
 				}
 				next(&c, members)
@@ -81,10 +103,10 @@ func (r *request) combine(ctx context.Context, keys [][]byte, how access, operat
 
 func listCombined(operation setOperation) func(context.Context, *request) error {
 	return func(ctx context.Context, r *request) error {
-		members, err := r.combine(ctx, r.args, reads, operation)
-		r.reply.Set(len(members))
+		members, err := r.combine(ctx, r.Args, datatype.Reads, operation)
+		r.Reply.Set(len(members))
 		for _, m := range members {
-			r.reply.Text(m)
+			r.Reply.Text(m)
 		}
 		return err
 	}
@@ -92,20 +114,20 @@ func listCombined(operation setOperation) func(context.Context, *request) error 
 
 func storeCombined(operation setOperation) func(context.Context, *request) error {
 	return func(ctx context.Context, r *request) error {
-		members, err := r.combine(ctx, r.args[1:], peeks, operation)
+		members, err := r.combine(ctx, r.Args[1:], datatype.Peeks, operation)
 		if err != nil {
 			return err
 		}
-		r.reply.Int(int64(len(members)))
-		return r.do(ctx, r.args[0], &step{by: r, access: writes, namesOnly: true, apply: func(v *value) {
+		r.Reply.Int(int64(len(members)))
+		return r.do(ctx, r.Args[0], &step{by: r, access: datatype.Writes, namesOnly: true, apply: func(v *datatype.Value) {
 			if len(members) == 0 {
-				v.remove()
+				v.Remove()
 				return
 			}
-			v.clear()
-			v.persist()
+			v.Clear()
+			v.Persist()
 			for _, m := range members {
-				v.put(typeSet, m, nil)
+				v.Put(datatype.Set, m, nil)
 				r.grow(len(m))
 			}
 		}})

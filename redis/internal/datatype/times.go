@@ -1,4 +1,4 @@
-package redis
+package datatype
 
 import (
 	"fmt"
@@ -14,10 +14,10 @@ type timeForm struct {
 }
 
 var (
-	inSeconds = timeForm{1000, expiryRelative}
-	inMillis  = timeForm{1, expiryRelative}
-	atSecond  = timeForm{1000, expiryAbsolute}
-	atMilli   = timeForm{1, expiryAbsolute}
+	inSeconds = timeForm{1000, ExpiryRelative}
+	inMillis  = timeForm{1, ExpiryRelative}
+	atSecond  = timeForm{1000, ExpiryAbsolute}
+	atMilli   = timeForm{1, ExpiryAbsolute}
 
 	timeOptions = map[string]timeForm{"ex": inSeconds, "px": inMillis, "exat": atSecond, "pxat": atMilli}
 )
@@ -28,7 +28,7 @@ func (f timeForm) deadline(text []byte, least, now int64, command string) (int64
 	if !ok {
 		return 0, protocol.ErrNotInt
 	}
-	if f.expiry == expiryAbsolute {
+	if f.expiry == ExpiryAbsolute {
 		now = 0
 	}
 	if n < max(least, math.MinInt64/f.unitMillis) || n > (math.MaxInt64-now)/f.unitMillis {
@@ -69,12 +69,31 @@ func parseSetOptions(words [][]byte, isSet bool) (o setOptions, err error) {
 	return o, nil
 }
 
-// deadline returns the deadline that the options give; expiryKept if they give none.
+// deadline returns the deadline that the options give; ExpiryKept if they give none.
 func (o *setOptions) deadline(now int64, command string) (int64, expiry, error) {
 	form, ok := timeOptions[o.ttl]
 	if !ok {
-		return 0, expiryKept, nil
+		return 0, ExpiryKept, nil
 	}
 	deadline, err := form.deadline(o.time, 1, now, command)
 	return deadline, form.expiry, err
+}
+
+// slideTTL is dataCommand.slides for EXPIRE and PEXPIRE.
+func (f timeForm) slideTTL(args [][]byte) (ttlMillis uint32) {
+	if len(args) != 2 || f.expiry != ExpiryRelative {
+		return 0
+	}
+	if n, ok := protocol.ParseInt(args[1]); ok && n > 0 && n <= math.MaxUint32/f.unitMillis {
+		return uint32(n * f.unitMillis)
+	}
+	return 0
+}
+
+// slideTTLOfOption is dataCommand.slides for GETEX.
+func slideTTLOfOption(args [][]byte) (ttlMillis uint32) {
+	if len(args) != 3 {
+		return 0
+	}
+	return timeOptions[protocol.Lower(args[1])].slideTTL(args[1:])
 }

@@ -1,4 +1,4 @@
-package redis
+package datatype
 
 import (
 	"bytes"
@@ -45,40 +45,40 @@ type rangeQuery struct {
 }
 
 // listRange returns ZRANGE, or one of the older commands whose name has some of its options.
-func listRange(form rangeQuery) keyCommand {
-	return func(r *request, v *value) error {
+func listRange(form rangeQuery) Handler {
+	return func(c *Call, v *Value) error {
 		q := form
-		if err := q.parseOptions(r.args[3:]); err != nil {
+		if err := q.parseOptions(c.Args[3:]); err != nil {
 			return err
 		}
-		from, to, err := q.find(v, r.args[1], r.args[2])
+		from, to, err := q.find(v, c.Args[1], c.Args[2])
 		if err != nil {
 			return err
 		}
-		found := v.ranking()[from:to]
+		found := v.Ranking()[from:to]
 		if q.by != byRank {
 			found = q.limit(found)
 		}
-		replyScored(&r.reply, found, q.order, q.withScores, true)
+		replyScored(&c.Reply, found, q.order, q.withScores, true)
 		return nil
 	}
 }
 
 // countRange is ZCOUNT.
-func countRange(r *request, v *value) error {
-	from, to, err := rangeQuery{by: byScore}.find(v, r.args[1], r.args[2])
-	r.reply.Int(int64(to - from))
+func countRange(c *Call, v *Value) error {
+	from, to, err := rangeQuery{by: byScore}.find(v, c.Args[1], c.Args[2])
+	c.Reply.Int(int64(to - from))
 	return err
 }
 
 // deleteRange returns ZREMRANGEBYRANK or ZREMRANGEBYSCORE.
-func deleteRange(by rangeKind) keyCommand {
-	return func(r *request, v *value) error {
-		from, to, err := rangeQuery{by: by}.find(v, r.args[1], r.args[2])
+func deleteRange(by rangeKind) Handler {
+	return func(c *Call, v *Value) error {
+		from, to, err := rangeQuery{by: by}.find(v, c.Args[1], c.Args[2])
 		if err != nil {
 			return err
 		}
-		r.reply.Int(int64(len(v.deleteRanks(from, to))))
+		c.Reply.Int(int64(len(v.DeleteRanks(from, to))))
 		return nil
 	}
 }
@@ -113,10 +113,10 @@ func (q *rangeQuery) parseOptions(words [][]byte) (err error) {
 }
 
 // find returns the bounds in the ranking of the range between two ends, which are given in the order of the query.
-func (q rangeQuery) find(v *value, start, stop []byte) (from, to int, err error) {
+func (q rangeQuery) find(v *Value, start, stop []byte) (from, to int, err error) {
 	if q.by == byRank {
 		first, last, err := parseIndexes(start, stop)
-		if err := cmp.Or(err, v.must(typeSortedSet)); err != nil {
+		if err := cmp.Or(err, v.Must(SortedSet)); err != nil {
 			return 0, 0, err
 		}
 		from, to = spanOfIndexes(first, last, v.fieldCount())
@@ -132,10 +132,10 @@ func (q rangeQuery) find(v *value, start, stop []byte) (from, to int, err error)
 	}
 	low, lowErr := parse(start)
 	high, highErr := parse(stop)
-	if err := cmp.Or(lowErr, highErr, v.must(typeSortedSet)); err != nil {
+	if err := cmp.Or(lowErr, highErr, v.Must(SortedSet)); err != nil {
 		return 0, 0, err
 	}
-	all := v.ranking()
+	all := v.Ranking()
 	from, to = low.search(all, low.exclusive), high.search(all, !high.exclusive)
 	return from, max(from, to), nil
 }
@@ -185,7 +185,7 @@ func parseNameEnd(word []byte) (rangeEnd, error) {
 	case text == "+":
 		return rangeEnd{compare: func(scored) int { return -1 }}, nil
 	case strings.HasPrefix(text, "[") || strings.HasPrefix(text, "("):
-		return rangeEnd{func(s scored) int { return strings.Compare(s.member, text[1:]) }, text[0] == '('}, nil
+		return rangeEnd{func(s scored) int { return strings.Compare(s.Member, text[1:]) }, text[0] == '('}, nil
 	}
 	return rangeEnd{}, protocol.Error("ERR min or max not valid string range item")
 }

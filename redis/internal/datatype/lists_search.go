@@ -1,4 +1,4 @@
-package redis
+package datatype
 
 import (
 	"bytes"
@@ -13,17 +13,17 @@ import (
 
 // listSearch says which of the matching elements a command wants.
 type listSearch struct {
-	from     listEnd
+	from     ListEnd
 	skip     int64 // skip is the number of matches to pass over.
 	count    int64 // count limits the results, unless it is 0.
 	compared int64 // compared limits the elements that are looked at, unless it is 0.
 }
 
 // search returns the indexes of the elements that equal a text.
-func (v *value) search(text []byte, s listSearch) (indexes []int) {
-	for distance := range int(min(int64(len(v.ranking())), cmp.Or(s.compared, math.MaxInt64))) {
-		index := v.indexFrom(s.from, distance)
-		if !bytes.Equal(v.element(index), text) {
+func (v *Value) search(text []byte, s listSearch) (indexes []int) {
+	for distance := range int(min(int64(len(v.Ranking())), cmp.Or(s.compared, math.MaxInt64))) {
+		index := v.IndexFrom(s.from, distance)
+		if !bytes.Equal(v.Element(index), text) {
 			continue
 		}
 		if s.skip > 0 {
@@ -36,63 +36,63 @@ func (v *value) search(text []byte, s listSearch) (indexes []int) {
 }
 
 // endAndAmount splits a number whose sign says where a search begins.
-func endAndAmount(n int64) (listEnd, int64) {
+func endAndAmount(n int64) (ListEnd, int64) {
 	if n < 0 {
-		return listTail, -max(n, -math.MaxInt64)
+		return ListTail, -max(n, -math.MaxInt64)
 	}
-	return listHead, n
+	return ListHead, n
 }
 
 // insertElement is LINSERT.
-func insertElement(r *request, v *value) error {
-	offset := slices.Index([]string{"before", "after"}, protocol.Lower(r.args[1]))
+func insertElement(c *Call, v *Value) error {
+	offset := slices.Index([]string{"before", "after"}, protocol.Lower(c.Args[1]))
 	if offset < 0 {
 		return protocol.ErrSyntax
 	}
-	if err := v.must(typeList); err != nil {
+	if err := v.Must(List); err != nil {
 		return err
 	}
-	if pivot := v.search(r.args[2], listSearch{from: listHead, count: 1}); len(pivot) > 0 {
-		v.insert(pivot[0]+offset, r.args[3])
-	} else if v.exists() {
-		r.reply.Int(-1)
+	if pivot := v.search(c.Args[2], listSearch{from: ListHead, count: 1}); len(pivot) > 0 {
+		v.insert(pivot[0]+offset, c.Args[3])
+	} else if v.Exists() {
+		c.Reply.Int(-1)
 		return nil
 	}
-	return countFields(r, v)
+	return countFields(c, v)
 }
 
 // removeElements is LREM.
-func removeElements(r *request, v *value) error {
-	n, ok := protocol.ParseInt(r.args[1])
+func removeElements(c *Call, v *Value) error {
+	n, ok := protocol.ParseInt(c.Args[1])
 	if !ok {
 		return protocol.ErrNotInt
 	}
-	if err := v.must(typeList); err != nil {
+	if err := v.Must(List); err != nil {
 		return err
 	}
 	from, count := endAndAmount(n)
 	var names [][]byte
-	for _, index := range v.search(r.args[2], listSearch{from: from, count: count}) {
-		names = append(names, []byte(v.ranking()[index].member))
+	for _, index := range v.search(c.Args[2], listSearch{from: from, count: count}) {
+		names = append(names, []byte(v.Ranking()[index].Member))
 	}
-	r.reply.Int(v.deleteFields(names))
+	c.Reply.Int(v.DeleteFields(names))
 	return nil
 }
 
 // locateElements is LPOS.
-func locateElements(r *request, v *value) error {
-	s, hasCount, err := parseListSearch(r.args[2:])
-	if err := cmp.Or(err, v.must(typeList)); err != nil {
+func locateElements(c *Call, v *Value) error {
+	s, hasCount, err := parseListSearch(c.Args[2:])
+	if err := cmp.Or(err, v.Must(List)); err != nil {
 		return err
 	}
-	indexes := v.search(r.args[1], s)
+	indexes := v.search(c.Args[1], s)
 	if hasCount {
-		r.reply.Array(len(indexes))
+		c.Reply.Array(len(indexes))
 	} else if len(indexes) == 0 {
-		r.reply.Null()
+		c.Reply.Null()
 	}
 	for _, index := range indexes {
-		r.reply.Int(int64(index))
+		c.Reply.Int(int64(index))
 	}
 	return nil
 }
@@ -102,7 +102,7 @@ const errRankZero protocol.Error = "ERR RANK can't be zero: use 1 to start from 
 
 // parseListSearch parses the options of LPOS.
 func parseListSearch(words [][]byte) (s listSearch, hasCount bool, err error) {
-	s = listSearch{from: listHead, count: 1}
+	s = listSearch{from: ListHead, count: 1}
 	for option := range slices.Chunk(words, 2) {
 		if len(option) < 2 {
 			return s, false, protocol.ErrSyntax

@@ -1,0 +1,222 @@
+package datatype
+
+import (
+	"bytes"
+	"cmp"
+	"math"
+	"math/big"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
+)
+
+var stringCommands = []Command{
+	{Name: "get", Arity: 2, Access: Reads, Run: get},
+	{Name: "set", Arity: -3, Access: Writes | Creates, Fields: textForGetOption, Run: set},
+	{Name: "setex", Arity: 4, Access: Writes | Creates, Fields: noFields, Run: setFor("ex")},
+	{Name: "psetex", Arity: 4, Access: Writes | Creates, Fields: noFields, Run: setFor("px")},
+	{Name: "setnx", Arity: 3, Access: Writes | Creates, Fields: noFields, Run: setNew},
+	{Name: "getset", Arity: 3, Access: Writes, Run: getSet},
+	{Name: "getex", Arity: -2, Access: Reads | Writes, Slides: slideTTLOfOption, Run: getAndExpire},
+	{Name: "getdel", Arity: 2, Access: Reads | Writes, Run: getAndDelete},
+	{Name: "strlen", Arity: 2, Access: Looks, NamesOnly: true, Run: stringLength},
+	{Name: "mget", Arity: -2, Access: Reads, Run: getOne},
+	{Name: "mset", Arity: -3, Access: Writes, Fields: noFields, Run: setOne},
+	{Name: "msetnx", Arity: -3, Access: Writes, Fields: noFields, Run: setNew},
+	{Name: "append", Arity: 3, Access: Writes, Run: on(String, appendText)},
+	{Name: "getrange", Arity: 4, Access: Reads, Run: getRange},
+	{Name: "setrange", Arity: 4, Access: Writes, Run: setRange},
+	{Name: "incrbyfloat", Arity: 3, Access: Writes, Run: on(String, countFloat)},
+	{Name: "incr", Arity: 2, Access: Writes, Run: count(1)},
+	{Name: "decr", Arity: 2, Access: Writes, Run: count(-1)},
+	{Name: "incrby", Arity: 3, Access: Writes, Run: count(1)},
+	{Name: "decrby", Arity: 3, Access: Writes, Run: count(-1)},
+}
+
+func get(c *Call, v *Value) error {
+	c.Reply.ValueOrNull(v.Text, v.Exists())
+	return v.Must(String)
+}
+
+// getOne is MGET of one key.
+func getOne(c *Call, v *Value) error {
+	c.Reply.Array(1)
+	c.Reply.ValueOrNull(v.Text, v.Kind == String)
+	return nil
+}
+
+func stringLength(c *Call, v *Value) error {
+	c.Reply.Int(int64(len(v.Text) + v.omittedBytes))
+	return v.Must(String)
+}
+
+func set(c *Call, v *Value) error {
+	o, err := parseSetOptions(c.Args[2:], true)
+	if err != nil {
+		return err
+	}
+	return c.set(v, c.Args[1], o)
+}
+
+// textForGetOption is dataCommand.fields for SET.
+func textForGetOption(args [][]byte) [][]byte {
+	if slices.ContainsFunc(args[2:], func(option []byte) bool { return bytes.EqualFold(option, []byte("get")) }) {
+		return [][]byte{[]byte(model.AttrRedisString)}
+	}
+	return nil
+}
+
+// set changes a string as SET does, and answers as it does.
+func (c *Call) set(v *Value, text []byte, o setOptions) error {
+	deadline, how, err := o.deadline(v.Now, c.Name)
+	if err != nil {
+		return err
+	}
+	refused := o.condition == "nx" && v.Exists() || o.condition == "xx" && !v.Exists()
+	switch {
+	case o.get:
+		if err := get(c, v); err != nil {
+			return err
+		}
+		c.GotValue = v.Exists()
+	case refused:
+		c.Reply.Null()
+	default:
+		c.Reply.OK()
+	}
+	if refused {
+		return nil
+	}
+	if v.SetString(text); how != ExpiryKept {
+		v.expire(deadline, how)
+	} else if o.ttl != "keepttl" {
+		v.Persist()
+	}
+	return nil
+}
+
+// setOne is MSET of one key.
+func setOne(c *Call, v *Value) error { return c.set(v, c.Args[1], setOptions{}) }
+
+// setFor returns SETEX or PSETEX, which are SET with an option.
+func setFor(option string) Handler {
+	return func(c *Call, v *Value) error { return c.set(v, c.Args[2], setOptions{ttl: option, time: c.Args[1]}) }
+}
+
+func setNew(c *Call, v *Value) error {
+	if c.Reply.Bool(!v.Exists()); !v.Exists() {
+		v.SetString(c.Args[1])
+	}
+	return nil
+}
+
+func getSet(c *Call, v *Value) error { return c.set(v, c.Args[1], setOptions{get: true}) }
+
+func getAndDelete(c *Call, v *Value) error {
+	if err := get(c, v); err != nil {
+		return err
+	}
+	v.Remove()
+	return nil
+}
+
+func getAndExpire(c *Call, v *Value) error {
+	o, err := parseSetOptions(c.Args[1:], false)
+	if err = cmp.Or(err, get(c, v)); err != nil {
+		return err
+	}
+	switch deadline, how, err := o.deadline(v.Now, c.Name); {
+	case !v.Exists() && (err != nil || deadline > v.Now): // a time in the past deletes a key that may exist on an unreachable member
+	case err != nil:
+		return err
+	case how != ExpiryKept:
+		v.expire(deadline, how)
+	case o.ttl == "persist":
+		v.Persist()
+	}
+	return nil
+}
+
+// count returns INCR, DECR, INCRBY or DECRBY.
+func count(sign int64) Handler {
+	return func(c *Call, v *Value) error {
+		by, ok := int64(1), true
+		if len(c.Args) > 1 {
+			by, ok = protocol.ParseInt(c.Args[1])
+		}
+		switch {
+		case !ok:
+			return protocol.ErrNotInt
+		case sign < 0 && by == math.MinInt64:
+			return protocol.Error("ERR decrement would overflow")
+		}
+		sum, err := addTo(v.Text, v.Exists(), sign*by, protocol.ErrNotInt)
+		if err = cmp.Or(v.Must(String), err); err != nil {
+			return err
+		}
+		v.SetString(strconv.AppendInt(nil, sum, 10))
+		c.Reply.Int(sum)
+		return nil
+	}
+}
+
+func countFloat(c *Call, v *Value) error {
+	by, ok := protocol.ParseLongDouble(c.Args[1])
+	if !ok {
+		return protocol.ErrNotFloat
+	}
+	sum, err := addFloatTo(v.Text, v.Exists(), by, protocol.ErrNotFloat)
+	if err != nil {
+		return err
+	}
+	v.SetString(sum)
+	c.Reply.Bulk(sum)
+	return nil
+}
+
+// addTo adds to a number in decimal, or to 0 if there was none. notInt is the error for other text.
+func addTo(text []byte, had bool, by int64, notInt error) (int64, error) {
+	n, ok := int64(0), true
+	if had {
+		n, ok = protocol.ParseInt(text)
+	}
+	if !ok {
+		return 0, notInt
+	}
+	if by > 0 && n > math.MaxInt64-by || by < 0 && n < math.MinInt64-by {
+		return 0, protocol.Error("ERR increment or decrement would overflow")
+	}
+	return n + by, nil
+}
+
+// addFloatTo is addTo for long doubles. It returns the sum as Redis prints it.
+func addFloatTo(text []byte, had bool, by *big.Float, notFloat error) ([]byte, error) {
+	const errInfinite protocol.Error = "ERR increment would produce NaN or Infinity"
+	if !had {
+		text = []byte("0")
+	}
+	sum, ok := protocol.ParseLongDouble(text)
+	switch {
+	case !ok:
+		return nil, notFloat
+	case sum.IsInf() || by.IsInf() || sum.Add(sum, by).MantExp(nil) > protocol.LongDoubleExpMax:
+		return nil, errInfinite
+	}
+	printed := strings.TrimSuffix(strings.TrimRight(sum.Text('f', 17), "0"), ".")
+	if printed == "-0" {
+		printed = "0"
+	}
+	return []byte(printed), nil
+}
+
+// TakesLock reports whether the arguments of a SET have NX and a TTL, and do not ask for the former value.
+func TakesLock(args [][]byte) bool {
+	if len(args) < 5 {
+		return false
+	}
+	o, err := parseSetOptions(args[2:], true)
+	return err == nil && o.condition == "nx" && !o.get && o.time != nil
+}

@@ -1,0 +1,260 @@
+package datatype
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/session/collection"
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// The replies to TYPE.
+const (
+	None      = "none"
+	String    = "string"
+	Hash      = "hash"
+	Set       = "set"
+	SortedSet = "zset"
+	List      = "list"
+)
+
+// ClockMargin far exceeds the clock skew allowed between nodes.
+const ClockMargin = 5 * time.Second
+
+// Value is the working copy of a key. Commands read and change it without any I/O, and commit turns the result into one conditional
+// commit. A command that fails must not have changed it.
+type Value struct {
+	Stored       *replica.Session   // Stored is nil if the key has no session.
+	index        collection.Index   // index finds fields in the buckets of stored.
+	Omitted      int                // Omitted counts the attributes that stored lacks. The commands need none of them.
+	survey       *collection.Survey // survey describes all fields if stored lacks some and the load has had a query.
+	omittedBytes int                // omittedBytes is the length of a text that was not loaded; see namesOnly.
+	Clock
+
+	Kind     string
+	Text     []byte            // Text is the value of a string. APPEND may use its spare capacity.
+	Edits    map[string][]byte // Edits has the fields that differ from stored, with nil for deleted ones.
+	Edited   []string          // Edited lists the names in edits, in the order of their first edit.
+	counted  *int              // counted caches the result of fieldCount, and is nil until a command needs it.
+	ranked   []scored          // ranked caches the result of ranking, and is nil until a command needs it.
+	Deadline int64             // Deadline is in Unix milliseconds, and 0 if the key has no TTL.
+
+	Existed bool             // Existed means that the key existed before the commands.
+	Written bool             // Written means that text or edits were set.
+	Cleared bool             // Cleared means that nothing of stored is left.
+	Removed bool             // Removed means that a command has deleted the key, or would have if it existed.
+	Expiry  expiry           // Expiry says how deadline was set.
+	Extra   []replica.Change // Extra has the reserved attributes to set.
+	Reason  replica.Reason   // Reason is set for a logout that is not an ordinary one.
+}
+
+// expiry says how a command has set the deadline.
+type expiry uint8
+
+const (
+	ExpiryKept     expiry = iota
+	ExpiryRelative        // ExpiryRelative counts by the primary's clock, so this node's clock skew does not matter.
+	ExpiryAbsolute
+)
+
+// Part is what a load has returned of a key.
+type Part struct {
+	Session      *replica.Session   // Session is nil if the key has none.
+	Omitted      int                // Omitted counts the attributes that were not loaded.
+	OmittedBytes int                // OmittedBytes is replica.Result.OmittedBytes.
+	Survey       *collection.Survey // Survey is nil if nothing was omitted, or the load has had no query.
+}
+
+// Clock has the times that commands work with.
+type Clock struct {
+	Now int64 // Now is the cluster's time, in Unix milliseconds.
+	// SetBack is how much earlier the clock of a client may be, after the clocks of the machines have jumped.
+	SetBack     time.Duration
+	LifetimeMax time.Duration
+}
+
+// Reset makes v the working copy of a key, and returns it.
+func (v *Value) Reset(key Part, at Clock) *Value {
+	*v = Value{Stored: key.Session, Omitted: key.Omitted, omittedBytes: key.OmittedBytes, Clock: at, Kind: None}
+	if v.Stored == nil {
+		return v
+	}
+	if layout := collection.Of(v.Stored); layout == nil {
+		text, _ := v.Stored.Get(model.AttrRedisString)
+		v.Kind, v.Text = String, slices.Clip(text)
+	} else if v.Kind = layout.Type; !v.hasOmittedFields() && !v.Stored.IsRedisKey() {
+		v.Kind, v.Cleared = None, true
+		return v
+	}
+	v.Existed, v.survey = true, key.Survey
+	set := v.Stored.Settings
+	if !model.Expires(v.Stored, v.LifetimeMax) {
+		return v
+	}
+	v.Deadline = max(set.Deadline, v.Now+1) // the primary has not expired it
+	if set.Idle > 0 {
+		v.Deadline = min(v.Deadline, v.Now+set.Idle.Milliseconds())
+	}
+	return v
+}
+
+// Extend puts more of the same version of the key under the edits.
+func (v *Value) Extend(key Part) {
+	v.Stored, v.Omitted, v.survey = key.Session, key.Omitted, key.Survey
+	if !v.Cleared {
+		v.Text, v.omittedBytes = new(Value).Reset(key, v.Clock).Text, key.OmittedBytes
+		v.counted, v.ranked = nil, nil
+	}
+}
+
+// Exists reports whether the key exists after the commands so far.
+func (v *Value) Exists() bool { return v.Kind != None }
+
+// Must returns protocol.ErrWrongType if the key exists and is of another kind.
+func (v *Value) Must(kind string) error {
+	if v.Exists() && v.Kind != kind {
+		return protocol.ErrWrongType
+	}
+	return nil
+}
+
+// SetString makes the key a string, and keeps its TTL.
+func (v *Value) SetString(text []byte) {
+	v.Clear()
+	v.Kind, v.Text, v.Written = String, slices.Clip(text), true
+}
+
+func (v *Value) Clear() {
+	v.Text, v.Edits, v.Edited, v.counted, v.ranked, v.Extra, v.Cleared = nil, nil, nil, nil, nil, nil, true
+	v.omittedBytes = 0
+}
+
+// Remove deletes the key, and reports whether it existed.
+func (v *Value) Remove() (existed bool) {
+	existed = v.Exists()
+	v.Clear()
+	v.Kind, v.Deadline, v.Removed = None, 0, true
+	return existed
+}
+
+// expire sets the deadline. One that has passed deletes the key.
+func (v *Value) expire(deadline int64, how expiry) {
+	if how == ExpiryAbsolute && deadline < v.Now-ClockMargin.Milliseconds() { // On the client's clock it may not have passed.
+		deadline += v.SetBack.Milliseconds()
+	}
+	if deadline <= v.Now {
+		v.Remove()
+		return
+	}
+	v.Deadline, v.Expiry = min(deadline, v.Now+v.LifetimeMax.Milliseconds()), how
+}
+
+// Persist removes the TTL, and reports whether there was one.
+func (v *Value) Persist() (had bool) {
+	if had = v.Deadline != 0; had {
+		v.Deadline, v.Expiry = 0, ExpiryRelative
+	}
+	return had
+}
+
+// Replace gives the key the content and the TTL of another, which was loaded whole.
+func (v *Value) Replace(source *Value) {
+	v.SetString(source.Text)
+	if v.Kind = source.Kind; v.Kind != String {
+		for name, text := range source.Fields() {
+			v.Put(source.Kind, name, text)
+		}
+	}
+	var attrs []*replica.Attr
+	if source.Stored != nil && !source.Cleared {
+		attrs = source.Stored.Attrs
+	}
+	v.Extra = slices.DeleteFunc(slices.Clone(source.Extra), func(c replica.Change) bool { return model.Has(c.Name, model.Hold) })
+	for _, a := range attrs { // what the client library keeps in a session of a Go program
+		if model.Has(a.Name, model.Carried) {
+			v.Extra = append(v.Extra, replica.Change{Name: a.Name, Value: a.Value})
+		}
+	}
+	isMark := func(c replica.Change) bool { return c.Name == model.AttrRedisFieldless }
+	if v.Kind == Hash && !v.hasFields() && !slices.ContainsFunc(v.Extra, isMark) {
+		v.Extra = append(v.Extra, replica.Change{Name: model.AttrRedisFieldless, Value: []byte{1}})
+	}
+	if v.Persist(); source.Deadline != 0 {
+		v.expire(source.Deadline, ExpiryAbsolute)
+	}
+}
+
+// IsChanged reports whether there is anything to commit.
+func (v *Value) IsChanged() bool {
+	if !v.Exists() {
+		return v.Existed
+	}
+	return v.Written || v.Expiry != ExpiryKept || len(v.Extra) > 0
+}
+
+// Commit returns the commit that stores v, without its key. With overflow, new fields go into buckets.
+func (v *Value) Commit(overflow bool) replica.Commit {
+	c := replica.Commit{Create: v.Stored == nil, Changes: v.Changes(overflow), Configure: true}
+	if !c.Create {
+		c.If = v.Stored.Stamp
+	}
+	switch {
+	case !v.Exists(): // it expires at once, and is forgotten within minutes
+		c.Lifetime, c.Deadline = time.Millisecond, 1
+	case v.Deadline == 0:
+		c.Idle, c.Lifetime = v.LifetimeMax, v.LifetimeMax
+	case v.Expiry == ExpiryKept:
+		c.Configure = false
+	case v.Expiry == ExpiryAbsolute:
+		c.Deadline = v.Deadline
+		fallthrough
+	default:
+		c.Lifetime = time.Duration(v.Deadline-v.Now) * time.Millisecond
+	}
+	return c
+}
+
+// Changes returns the changes that turn the stored session into v. They also end every hold on the key.
+func (v *Value) Changes(overflow bool) []replica.Change {
+	changes := slices.Clip(v.Extra)
+	switch {
+	case v.Kind == String && v.Written:
+		changes = append(changes, replica.Change{Name: model.AttrRedisString, Value: v.Text})
+	case len(v.Edits) > 0:
+		changes = v.appendFieldChanges(changes, overflow)
+	}
+	if v.Stored == nil {
+		return changes
+	}
+	slices.SortFunc(changes, func(a, b replica.Change) int { return strings.Compare(a.Name, b.Name) })
+	set := changes
+	for _, a := range v.Stored.Attrs {
+		if v.Cleared && a.Name != model.AttrRedisKey || model.Has(a.Name, model.Hold) {
+			if _, isSet := slices.BinarySearchFunc(set, a.Name, func(c replica.Change, name string) int { return strings.Compare(c.Name, name) }); !isSet {
+				changes = append(changes, replica.Change{Name: a.Name, Delete: true})
+			}
+		}
+	}
+	return changes
+}
+
+// IsGoSession reports whether the Go client created a key's session, judging by the form of its id or its idle timeout.
+func (v *Value) IsGoSession(key string) bool {
+	if v.Stored == nil {
+		return replica.WellFormedID(key)
+	}
+	id, set := v.Stored.Key.ID, v.Stored.Settings
+	isFormerCopy := !replica.IsVisitorSession(id)
+	return collection.Of(v.Stored) == collection.Hash && (replica.WellFormedID(id) || isFormerCopy || set.Idle > 0 && !model.IsUnlimited(set))
+}
+
+// ExtraAttr returns a reserved attribute that a command has set.
+func (v *Value) ExtraAttr(name string) ([]byte, bool) {
+	if i := slices.IndexFunc(v.Extra, func(c replica.Change) bool { return c.Name == name }); i >= 0 {
+		return v.Extra[i].Value, true
+	}
+	return nil, false
+}

@@ -1,0 +1,80 @@
+package datatype
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/sessnode/sessnode/internal/session/collection"
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// A transaction on several keys stores the changes to each in an intent, and applies them once it has committed.
+
+// AttrPaddingBytes is the room that an intent reserves for each attribute that it may add: the name of a bucket, and the store's overhead.
+const AttrPaddingBytes = 32
+
+// EncodeIntent returns the intent to make the changes in v. paddingBytes is room for what their commit adds to them.
+func (v *Value) EncodeIntent(token []byte, before replica.Settings, paddingBytes int) []byte {
+	if v.MayGrow() {
+		paddingBytes += AttrPaddingBytes * (min(len(v.Edited), collection.Buckets) + len(v.Extra))
+	}
+	stored := model.Intent{
+		Token: token, Kind: v.StoredKind(), Before: before, Deadline: v.Deadline, Expiry: int64(v.Expiry),
+		Cleared: v.Cleared, Written: v.Written, Text: v.Text, Extra: v.Extra,
+	}
+	b := stored.Encode(paddingBytes)
+	for _, field := range v.Edited {
+		b = model.AppendEdit(b, field, v.Edits[field])
+	}
+	return b
+}
+
+// ChangeOf returns the changes in an intent, which only [value.ApplyChange] can use. It reports false if they are malformed.
+func ChangeOf(stored *model.Intent) (Value, bool) {
+	v := Value{
+		Kind: stored.Kind, Deadline: stored.Deadline, Expiry: expiry(stored.Expiry), Cleared: stored.Cleared, Written: stored.Written,
+		Text: stored.Text, Extra: stored.Extra, Edits: map[string][]byte{},
+	}
+	addEdit := func(field, text []byte) {
+		name := string(field)
+		v.Edited, v.Edits[name] = append(v.Edited, name), text
+	}
+	ok := stored.EachEdit(addEdit)
+	return v, ok
+}
+
+// ApplyChange makes the changes of an intent in a working copy of the key that has it.
+func (v *Value) ApplyChange(c *Value) {
+	if !c.Exists() {
+		v.Remove()
+		return
+	}
+	if c.Cleared {
+		v.Clear()
+	}
+	if c.Written {
+		v.Kind, v.Text, v.Edits, v.Edited, v.Written = c.Kind, c.Text, c.Edits, c.Edited, true
+	}
+	v.Extra = c.Extra
+	switch {
+	case c.Deadline == 0:
+		v.Deadline, v.Expiry = 0, c.Expiry
+	case c.Expiry != ExpiryKept:
+		v.expire(c.Deadline, c.Expiry)
+	}
+}
+
+// Clone returns a copy that commands can change without changing v.
+func (v *Value) Clone() *Value {
+	c := *v
+	c.Text, c.Edits, c.Edited, c.Extra = slices.Clip(v.Text), maps.Clone(v.Edits), slices.Clip(v.Edited), slices.Clip(v.Extra)
+	c.counted, c.ranked, c.index = nil, nil, collection.Index{}
+	return &c
+}
+
+// MayGrow reports whether the commands have done more than delete the key or some fields, or change its TTL.
+func (v *Value) MayGrow() bool {
+	isSet := func(field string) bool { return v.Edits[field] != nil }
+	return v.Exists() && (v.Cleared || len(v.Extra) > 0 || v.Written && len(v.Edited) == 0 || slices.ContainsFunc(v.Edited, isSet))
+}
