@@ -116,7 +116,7 @@ func (a *attempt) run(ctx context.Context, known, contended []name, giveUpAt tim
 		switch {
 		case !k.value.IsChanged() && !k.deletesUnseen(k.value):
 			read = append(read, k)
-		case a.by.isStaleWrite(a.server.conf.Rules.of(k.name.key), &k.found, k.value):
+		case a.by.isStaleWrite(a.server.conf.Rules.set.Of(k.name.key), &k.found, k.value):
 			read, stale = append(read, k), append(stale, k)
 		case a.server.foreignHold(&k.found, a.token, time.Now()) != "":
 			return errAgain
@@ -159,7 +159,7 @@ func (a *attempt) acquireHold(ctx context.Context, n name, giveUpAt time.Time) e
 
 func (a *attempt) writerOf(k *workingKey) *writer {
 	st := &step{by: a.by, access: k.access, giveUpAt: time.Now().Add(writeTimeout)}
-	return &writer{server: a.server, name: k.name, rule: a.server.conf.Rules.of(k.name.key), steps: []*step{st}, request: a.server.newRequestID()}
+	return &writer{server: a.server, name: k.name, rule: a.server.conf.Rules.set.Of(k.name.key), steps: []*step{st}, request: a.server.newRequestID()}
 }
 
 // commit performs steps 2 to 5.

@@ -75,8 +75,8 @@ func (f *found) intent() (*intent, error) {
 func (a *attempt) storeIntent(ctx context.Context, k *workingKey, token []byte) error {
 	s, in := a.server, intent{token: token, change: *k.value}
 	v, now := &in.change, s.now().UnixMilli()
-	if o, isSet := s.conf.Rules.ownerAfter(k.name.key, v); isSet {
-		for _, c := range o.addTo(nil, nil) {
+	if o, isSet := s.conf.Rules.set.OwnerAfter(k.name.key, v); isSet {
+		for _, c := range o.AddTo(nil, nil) {
 			in.spareBytes += len(c.Name) + len(c.Value) + datatype.AttrPaddingBytes
 		}
 	}
@@ -247,7 +247,7 @@ func (s *Server) deleteRecord(ctx context.Context, record replica.Key) {
 // applyIntent replaces an intent by its change, unless another command already has. likely is the key with the intent, or nil.
 func (s *Server) applyIntent(ctx context.Context, n name, token []byte, likely *found) (err error) {
 	giveUpAt := time.Now().Add(writeTimeout)
-	w := &writer{server: s, name: n, rule: s.conf.Rules.of(n.key), steps: []*step{{giveUpAt: giveUpAt}}, request: s.newRequestID()}
+	w := &writer{server: s, name: n, rule: s.conf.Rules.set.Of(n.key), steps: []*step{{giveUpAt: giveUpAt}}, request: s.newRequestID()}
 	for time.Now().Before(giveUpAt) {
 		var f found
 		if likely != nil {

@@ -11,11 +11,12 @@ import (
 	"github.com/sessnode/sessnode/internal/redis/redischeck"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
+	"github.com/sessnode/sessnode/redis/internal/rules"
 )
 
 // Check reports what of the source would not work on a server with the given rules, and changes nothing. It serves the command
 // `sessnode check`; other programs should read that command's JSON. Afterwards the source can only be closed.
-func (s *Source) Check(ctx context.Context, rules Rules, options redischeck.Options) (*redischeck.Report, error) {
+func (s *Source) Check(ctx context.Context, with Rules, options redischeck.Options) (*redischeck.Report, error) {
 	source := redischeck.Source{Info: s.about, IsCluster: s.about.isCluster(), Database: s.database}
 	source.RoundTrip = func(ctx context.Context, commands ...[]string) ([]redischeck.Reply, error) {
 		replies, err := s.roundTrip(ctx, commands...)
@@ -27,30 +28,9 @@ func (s *Source) Check(ctx context.Context, rules Rules, options redischeck.Opti
 	return redischeck.Run(ctx, source, redischeck.Target{
 		Command: supportOf, StoredBytes: importedBytes, Databases: databases, KeyEvents: keyEventsFlags + vacuousFlags,
 		HasType: func(kind string) bool { return readCommands[kind] != "" },
-		Rule:    rules.describe, Named: rules.uses, KindFor: kindFor,
+		Rule:    with.set.Describe, Named: with.set.Uses, KindFor: rules.KindFor,
 		ItemsMax: protocol.ReceivedListMax, KeyBytesMax: event.KeyLenMax,
 	}, options)
-}
-
-// describe is [redischeck.Target.Rule].
-func (r Rules) describe(key string) redischeck.Rule {
-	match := r.of(key)
-	if match == nil {
-		return redischeck.Rule{}
-	}
-	described := redischeck.Rule{Kind: match.kind, Pattern: match.pattern, Source: redischeck.FromRules}
-	switch {
-	case slices.Contains(defaultRules, match):
-		described.Source = redischeck.FromDefaults
-	case slices.Contains(r.named, match):
-		described.Source = redischeck.FromLibrary
-		for _, use := range slices.Backward(r.uses) { // The first library with the pattern wins.
-			if rest, ok := strings.CutPrefix(match.pattern, use.Prefix); ok && slices.Contains(use.Sessions, rest) {
-				described.Use = use
-			}
-		}
-	}
-	return described
 }
 
 func checkReplies(replies []protocol.Received) []redischeck.Reply {

@@ -55,7 +55,7 @@ func renameInWorkspace(ctx context.Context, r *request) error {
 	onlyNew := r.command.name == "renamenx"
 	moves := source != target && !(onlyNew && target.Exists())
 	if moves {
-		r.conn.server.conf.Rules.moveValue(target, source, string(r.Args[1]), string(r.Args[0]))
+		r.conn.server.conf.Rules.set.MoveValue(target, source, string(r.Args[1]), string(r.Args[0]))
 		source.Remove()
 	}
 	if onlyNew {
@@ -79,7 +79,7 @@ func (r *request) move(ctx context.Context, from, to name) error {
 		if n == to {
 			st.access |= datatype.Creates
 		}
-		w := &writer{server: s, name: n, rule: s.conf.Rules.of(n.key), steps: []*step{st}, token: token, failIfHeld: n == to, source: source}
+		w := &writer{server: s, name: n, rule: s.conf.Rules.set.Of(n.key), steps: []*step{st}, token: token, failIfHeld: n == to, source: source}
 		return w.run(ctx)
 	}
 	err := write(from, func(v *datatype.Value) {
@@ -96,7 +96,7 @@ func (r *request) move(ctx context.Context, from, to name) error {
 	if !source.Exists() {
 		return protocol.ErrNoKey
 	}
-	if err := write(to, func(v *datatype.Value) { s.conf.Rules.moveValue(v, source, to.key, from.key) }); err != nil {
+	if err := write(to, func(v *datatype.Value) { s.conf.Rules.set.MoveValue(v, source, to.key, from.key) }); err != nil {
 		_ = write(from, func(*datatype.Value) {}) // ends the hold before it expires
 		return err
 	}

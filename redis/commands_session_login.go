@@ -11,6 +11,7 @@ import (
 	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
+	"github.com/sessnode/sessnode/redis/internal/rules"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -26,7 +27,7 @@ type naming struct {
 	login
 	by    *request
 	key   found
-	owner owner // owner is what the command stores in the key.
+	owner rules.Owner // owner is what the command stores in the key.
 }
 
 // logIn is SESSION.LOGIN.
@@ -45,9 +46,9 @@ func logIn(ctx context.Context, r *request, u sessions.User) error {
 		return err
 	}
 	n := naming{login: login{sessions.Login{ID: f.Session.Key.ID, Limit: limit, Stored: true}, u}, by: r, key: f}
-	n.owner = owner{user: u.Name, identity: model.IdentityOf(f.Session), isNamed: true}
-	if before := f.owner(); before.user == u.Name {
-		n.owner.label, n.Returning = before.label, before.isNamed
+	n.owner = rules.Owner{User: u.Name, Identity: model.IdentityOf(f.Session), IsNamed: true}
+	if before := f.owner(); before.User == u.Name {
+		n.owner.Label, n.Returning = before.Label, before.IsNamed
 	}
 	if o.has("from") {
 		if err := n.continueFrom(ctx, o["from"], o.has("deleted")); err != nil {
@@ -55,7 +56,7 @@ func logIn(ctx context.Context, r *request, u sessions.User) error {
 		}
 	}
 	if o.has("label") {
-		n.owner.label = model.ShortLabel(string(o["label"]))
+		n.owner.Label = model.ShortLabel(string(o["label"]))
 	}
 	if _, err := admit(ctx, []login{n.login}, func() error { return n.store(ctx) }); err != nil {
 		if !n.Returning && err != userError(sessions.ErrOldMembers) {
@@ -69,13 +70,13 @@ func logIn(ctx context.Context, r *request, u sessions.User) error {
 			return protocol.UnknownOutcome{Cause: fmt.Errorf("the old key may be left, repeat the command: %w", err)}
 		}
 	}
-	r.Reply.Text(n.owner.identity[:model.HandleLen])
+	r.Reply.Text(n.owner.Identity[:model.HandleLen])
 	return nil
 }
 
 // parseLogin checks the arguments of SESSION.LOGIN, and returns its options and the limit that applies.
 func parseLogin(r *request) (sessionOptions, sessions.Limit, error) {
-	rules, key := r.conn.server.conf.Rules, string(r.Args[0])
+	set, key := &r.conn.server.conf.Rules.set, string(r.Args[0])
 	o, err := parseSessionOptions(r.Args[2:], "label", "limit", "refuse", "from", "deleted")
 	count, badLimit := o.number("limit", 1, sessions.DevicesMax)
 	err = cmp.Or(err, badLimit)
@@ -83,12 +84,12 @@ func parseLogin(r *request) (sessionOptions, sessions.Limit, error) {
 	case err != nil:
 	case o.has("refuse") && count == 0, o.has("deleted") && !o.has("from"):
 		err = protocol.ErrSyntax
-	case !rules.of(key).protects():
+	case !set.Of(key).Protects():
 		err = errUnprotected
 	case o.has("from") && bytes.Equal(o["from"], r.Args[0]):
 		err = errFromItself
 	}
-	return o, cmp.Or(sessions.Limit{Sessions: int(count), Refuse: o.has("refuse")}, rules.limitOf(key)), err
+	return o, cmp.Or(sessions.Limit{Sessions: int(count), Refuse: o.has("refuse")}, set.LimitOf(key)), err
 }
 
 // continueFrom takes the handle and the label from the old key. It is not enough that this key exists, because after a logout the browser
@@ -98,9 +99,9 @@ func (n *naming) continueFrom(ctx context.Context, oldKey []byte, mayBeDeleted b
 	switch {
 	case err != nil:
 		return err
-	case old.owner().user == n.user.Name:
+	case old.owner().User == n.user.Name:
 		n.From = []string{old.Session.Key.ID}
-		n.owner.label, n.owner.identity = old.owner().label, model.IdentityOf(old.Session)
+		n.owner.Label, n.owner.Identity = old.owner().Label, model.IdentityOf(old.Session)
 		return nil
 	case n.Returning && old.generation > 0: // The client repeats a command whose reply it has not received.
 		return nil
@@ -134,11 +135,11 @@ func (n *naming) store(ctx context.Context) error {
 	s, isSame := n.by.conn.server, false
 	st := &step{by: n.by, access: datatype.Writes, partial: true, loaded: new(n.key), giveUpAt: time.Now().Add(writeTimeout), apply: func(v *datatype.Value) {
 		if isSame = v.Exists() && v.Stored.Key.ID == n.ID; isSame {
-			n.owner.shown = ownerBefore(v).shown
-			v.Extra = n.owner.addTo(nil, nil)
+			n.owner.Shown = rules.OwnerBefore(v).Shown
+			v.Extra = n.owner.AddTo(nil, nil)
 		}
 	}}
-	w := &writer{server: s, name: n.key.name, rule: s.conf.Rules.of(n.key.name.key), steps: []*step{st}, isAdmitted: true}
+	w := &writer{server: s, name: n.key.name, rule: s.conf.Rules.set.Of(n.key.name.key), steps: []*step{st}, isAdmitted: true}
 	if err := w.run(ctx); err != nil || isSame {
 		return err
 	}

@@ -12,11 +12,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/redis/libraries"
 	"github.com/sessnode/sessnode/internal/session/collection"
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
+	"github.com/sessnode/sessnode/redis/internal/rules"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -78,8 +78,8 @@ type TakenOver struct {
 // Redis lacks came from that server; see same-as at [DialSource].
 func (s *Server) TakeOver(ctx context.Context, from *Source, match string, done func(TakenOver) error) error {
 	t := &importer{server: s, from: from, match: match, done: done, stamp: importStamp(time.Now(), from.mark()), marks: map[replica.Boot]*marked{}}
-	t.survey = libraries.NewSurvey(s.conf.Rules.uses, surveyGroupsMax)
-	defer t.adviseOfUnprotected()
+	t.survey = s.advisor.NewImportSurvey()
+	defer t.survey.Conclude()
 	if err := t.run(ctx, t.scan); err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ type importer struct {
 	match  string
 	stamp  replica.Stamp // stamp dates everything that is imported. Its incarnation is the source server's mark.
 	done   func(TakenOver) error
-	survey *libraries.Survey // survey has the keys that match no rule. Only the goroutine that reads from Redis uses it.
+	survey rules.ImportSurvey // survey has the keys that match no rule. Only the goroutine that reads from Redis uses it.
 
 	mu    sync.Mutex // mu guards marks and what it points to while goroutines run.
 	marks map[replica.Boot]*marked
@@ -225,28 +225,15 @@ func (t *importer) read(ctx context.Context, keys []protocol.Received, pass func
 		if t.isLock(&e) {
 			e.err = errHeldLock
 		}
-		if mayBeSession(&e.value) && t.server.conf.Rules.of(e.key) == nil {
-			t.survey.Add(e.key, ttlUntil(e.until, time.Now().UnixMilli()))
-		}
+		t.survey.Add(e.key, &e.value, e.until)
 		pass(e)
 	}
 	return nil
 }
 
-// adviseOfUnprotected warns of the largest groups of keys that look like sessions and match no rule.
-func (t *importer) adviseOfUnprotected() {
-	now, advice := time.Now(), &t.server.advice
-	for _, g := range t.survey.Groups() {
-		topic := unprotectedTopic + g.Prefix
-		if g.Confidence() == libraries.Likely && advice.hasRoom(topic, unprotectedTopic, unprotectedWarningsMax, now) {
-			advice.add(topic, func() string { return unprotectedWarning(t.server.conf.Rules, g) }, now)
-		}
-	}
-}
-
 // isLock reports whether an entry is a held lock, which is not a session and will expire soon.
 func (t *importer) isLock(e *entry) bool {
-	return e.value.Kind == datatype.String && e.until != 0 && t.server.conf.Rules.of(e.key).is(ruleLock)
+	return e.value.Kind == datatype.String && e.until != 0 && t.server.conf.Rules.set.Of(e.key).Is(rules.Lock)
 }
 
 // take gives e its value, and its TTL as PTTL has it. It returns false if the key has ended meanwhile.
@@ -321,7 +308,7 @@ func (t *importer) put(ctx context.Context, e entry, result *TakenOver) error {
 		err = t.merge(ctx, t.version(&f, e, nil, true))
 	}
 	now, unchanged := time.Now(), errors.Is(err, replica.ErrExists)
-	if e.ended && (err == nil || unchanged) && f.owner().user != "" {
+	if e.ended && (err == nil || unchanged) && f.owner().User != "" {
 		// A read of a session that has a user counts as a use, which wins over the expiry that was just merged.
 		if endErr := t.endUsed(ctx, e.key); !errors.Is(endErr, ErrDeletedHere) {
 			return endErr
@@ -347,12 +334,12 @@ func (t *importer) put(ctx context.Context, e entry, result *TakenOver) error {
 
 // userOf returns the user of an entry. Without a user rule, a session whose value is unchanged keeps the user that it has.
 func (t *importer) userOf(f *found, e *entry) []byte {
-	if o := f.owner(); o.isNamed {
-		return []byte(o.user)
+	if o := f.owner(); o.IsNamed {
+		return []byte(o.User)
 	}
-	rule := t.server.conf.Rules.userRuleOf(e.key)
+	rule := t.server.conf.Rules.set.UserRuleOf(e.key)
 	if rule != nil || f.Session == nil {
-		user, _ := rule.userOf(&e.value)
+		user, _ := rule.UserOf(&e.value)
 		return user
 	}
 	user, has := f.Session.Get(replica.AttrPrincipal)
@@ -379,10 +366,10 @@ func (t *importer) version(f *found, e entry, user []byte, overflow bool) *repli
 		return &replica.Session{Key: key, Stamp: t.stamp, Touched: t.stamp, Ending: replica.Expired, Until: until - until%60_000}
 	}
 	changes := append(e.value.Changes(overflow), f.name.keyChanges(key)...)
-	if o := f.owner(); len(user) > 0 && o.user == string(user) {
-		changes = o.addTo(changes, nil)
+	if o := f.owner(); len(user) > 0 && o.User == string(user) {
+		changes = o.AddTo(changes, nil)
 	} else if len(user) > 0 {
-		changes = owner{user: string(user)}.addTo(changes, nil)
+		changes = rules.Owner{User: string(user)}.AddTo(changes, nil)
 	}
 	settings := replica.Settings{Deadline: until, Stamp: t.stamp}
 	if e.until == 0 { // see model.IsUnlimited

@@ -2,6 +2,7 @@ package redis
 
 import (
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/rules"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -34,7 +35,7 @@ func (n name) keyChanges(session replica.Key) []replica.Change {
 // it expires on a node that knows no rules.
 func (s *Server) firstChanges(n name, session replica.Key) []replica.Change {
 	changes := n.keyChanges(session)
-	if s.conf.Rules.of(n.key).is(ruleLock) {
+	if s.conf.Rules.set.Of(n.key).Is(rules.Lock) {
 		changes = append(changes, replica.Change{Name: model.AttrQuiet, Delete: true})
 	}
 	return changes

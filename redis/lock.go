@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/rules"
 )
 
 // Session libraries lock a session with a separate key, and retry SET key token NX PX ttl until it succeeds. Under a lock rule that SET
@@ -21,7 +22,7 @@ const (
 
 // waitsForLock reports whether a request is a SET that may wait.
 func (r *request) waitsForLock() bool {
-	return r.triesLock() && r.conn.server.conf.Rules.of(string(r.Args[0])).is(ruleLock)
+	return r.triesLock() && r.conn.server.conf.Rules.set.Of(string(r.Args[0])).Is(rules.Lock)
 }
 
 // triesLock reports whether a request is a SET with NX and a TTL, outside any transaction.
@@ -35,7 +36,7 @@ func setOrLock(ctx context.Context, r *request) error {
 	if !r.waitsForLock() {
 		err := r.do(ctx, r.Args[0], st)
 		if err == nil && r.Reply.IsNull() && r.triesLock() {
-			s.noteRefusedLock(n.key)
+			s.advisor.NoteRefusedLock(n.key)
 		}
 		return err
 	}

@@ -68,7 +68,7 @@ func setConfig(c *conn, r *request) {
 			r.Reply.Fail(failed + remedy)
 			return
 		case strings.Contains(flags, listFlag):
-			c.server.advise(keyEventsSetting, func() string {
+			c.server.advisor.Advise(keyEventsSetting, func() string {
 				return "a client set the flag l of " + keyEventsSetting + ", but sessnode sends no notifications for list commands: remove the flag"
 			})
 		}

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/redis/internal/rules"
 )
 
 // warnedStore is a store with a status, as a node has one.
@@ -34,9 +34,9 @@ func (w *warnedStore) warnings() string {
 
 // withShippedRules removes the defaults that other tests add. Its test must not be parallel.
 func withShippedRules(t *testing.T) {
-	before := defaultRules
-	defaultRules = shippedRules
-	t.Cleanup(func() { defaultRules = before })
+	before := rules.Defaults
+	rules.Defaults = shippedRules
+	t.Cleanup(func() { rules.Defaults = before })
 }
 
 // warningsAfter plays a transcript on a new server, and returns the warnings of its status. The log must have the same ones.
@@ -87,14 +87,14 @@ func TestKeysThatLostTheirRuleAreReported(t *testing.T) {
 			}
 			proposed := proposedRules(t, warning)
 			rules, err := ParseRules(proposed)
-			if err != nil || !rules.of(key).protects() {
+			if err != nil || !rules.set.Of(key).Protects() {
 				t.Errorf("%s does not protect the key: %v", proposed, err)
 			}
 			for _, other := range []string{
 				"sess:" + longID + "-lock", "sess:" + longID + ":lock", "PHPREDIS_SESSION:" + longID + "_LOCK",
 				"spring:session:sessions:expires:" + longID, "spring:session:sessions:index:a:ann", "spring:session:sessions:" + longID + ":idx",
 			} {
-				if rules.of(other).protects() {
+				if rules.set.Of(other).Protects() {
 					t.Errorf("%s takes %s for a session", proposed, other)
 				}
 			}
@@ -134,7 +134,7 @@ func TestLocksThatLostTheirRuleAreReported(t *testing.T) {
 	for _, key := range []string{"shop:" + longID + "_LOCK", "shop:" + longID + ":lock"} {
 		contend := "SET " + key + " a NX PX 60000 → OK\nSET " + key + " b NX PX 60000 → nil"
 		proposed := proposedRules(t, warningsAfter(t, "", contend))
-		if rules, err := ParseRules(proposed); err != nil || !rules.of(key).is(ruleLock) {
+		if parsed, err := ParseRules(proposed); err != nil || !parsed.set.Of(key).Is(rules.Lock) {
 			t.Errorf("%s does not make %s a lock: %v", proposed, key, err)
 		}
 		if got := warningsAfter(t, "off=shop:*", contend); got != "" {
@@ -159,7 +159,7 @@ SET K bob EX 600 → OK
 GET K → `, " K ", " sess:"+longID+" ") + result
 	}
 	proposed := proposedRules(t, warningsAfter(t, "", reuse("nil")))
-	for rules, result := range map[string]string{proposed: "bob", strings.Replace(proposed, rulePooled, ruleNewIDs, 1): "nil"} {
+	for rules, result := range map[string]string{proposed: "bob", strings.Replace(proposed, rules.Pooled, rules.NewIDs, 1): "nil"} {
 		if got := warningsAfter(t, rules, reuse(result)); got != "" {
 			t.Errorf("with %s the status says %q", rules, got)
 		}
@@ -169,18 +169,5 @@ GET K → `, " K ", " sess:"+longID+" ") + result
 func TestListNotificationsAreAcceptedWithAWarning(t *testing.T) {
 	if got := warningsAfter(t, "", "CONFIG SET notify-keyspace-events Egxl → OK"); !strings.Contains(got, "no notifications for list commands") {
 		t.Errorf("the status says %q", got)
-	}
-}
-
-func TestAdviceEndsAfterItsLastCause(t *testing.T) {
-	var a advice
-	start, text := time.Now(), func() string { return "text" }
-	a.add("topic", text, start)
-	last := start.Add(refusalWarnPeriod - 1)
-	if _, isNew := a.add("topic", text, last); isNew {
-		t.Error("a warning that lasts began again")
-	}
-	if before, after := a.warnings(last.Add(refusalWarnPeriod-1)), a.warnings(last.Add(refusalWarnPeriod)); len(before) != 1 || len(after) != 0 {
-		t.Errorf("before its end the warnings are %q, and afterwards %q", before, after)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/harness/testcluster"
 	"github.com/sessnode/sessnode/internal/redis/libraries"
+	"github.com/sessnode/sessnode/redis/internal/rules"
 )
 
 func rulesFor(t *testing.T, rulesText, librariesText string) Rules {
@@ -26,24 +27,24 @@ func rulesFor(t *testing.T, rulesText, librariesText string) Rules {
 func TestLibrariesComeBetweenRulesAndDefaults(t *testing.T) {
 	const phpID = "u6ibe73hem0j0c1b0e4f6a8r2s"
 	for _, test := range []struct{ rules, libraries, key, want string }{
-		{"", "", "sess:" + longID, ruleNewIDs},
-		{"", "none", "sess:" + longID, ruleNewIDs},
-		{"", "express", "sess:" + longID, ruleFinal},
-		{"none", "express", "sess:" + longID, ruleFinal},
-		{"pooled=*", "express", "sess:" + longID, ruleFinal},
-		{"pooled=sess:*", "express", "sess:" + longID, rulePooled},
-		{"", "express=myapp:", "sess:" + longID, ruleNewIDs},
-		{"none", " Express = myapp: ;\r\n flask_session,", "myapp:" + longID, ruleFinal},
-		{"none", "express=myapp:", "myapp:unread_notifications", ruleOff},
-		{"none", "express=myapp:", "myapp:reset:" + longID, ruleOff},
-		{"none", "express=", longID, ruleFinal},
-		{"none", "express=a:,express=shop-*:sess:", "shop-7:sess:" + longID, ruleFinal},
-		{"none", "hapi=a:,express=b:", "b:" + longID, ruleFinal},
-		{"none", "express,fastify", "sess:" + longID, ruleFinal},
-		{"none", "phpredis=shop:", "shop:" + phpID, ruleSameID},
-		{"none", "express=shop:,phpredis=shop:", "shop:" + phpID + "a_LOCK", ruleLock}, // This also has the form of an id of Express.
+		{"", "", "sess:" + longID, rules.NewIDs},
+		{"", "none", "sess:" + longID, rules.NewIDs},
+		{"", "express", "sess:" + longID, rules.Final},
+		{"none", "express", "sess:" + longID, rules.Final},
+		{"pooled=*", "express", "sess:" + longID, rules.Final},
+		{"pooled=sess:*", "express", "sess:" + longID, rules.Pooled},
+		{"", "express=myapp:", "sess:" + longID, rules.NewIDs},
+		{"none", " Express = myapp: ;\r\n flask_session,", "myapp:" + longID, rules.Final},
+		{"none", "express=myapp:", "myapp:unread_notifications", rules.Off},
+		{"none", "express=myapp:", "myapp:reset:" + longID, rules.Off},
+		{"none", "express=", longID, rules.Final},
+		{"none", "express=a:,express=shop-*:sess:", "shop-7:sess:" + longID, rules.Final},
+		{"none", "hapi=a:,express=b:", "b:" + longID, rules.Final},
+		{"none", "express,fastify", "sess:" + longID, rules.Final},
+		{"none", "phpredis=shop:", "shop:" + phpID, rules.SameID},
+		{"none", "express=shop:,phpredis=shop:", "shop:" + phpID + "a_LOCK", rules.Lock}, // This also has the form of an id of Express.
 	} {
-		if got := rulesFor(t, test.rules, test.libraries).of(test.key); !got.is(test.want) {
+		if got := rulesFor(t, test.rules, test.libraries).set.Of(test.key); !got.Is(test.want) {
 			t.Errorf("with the rules %q and the libraries %q, %s is under %v, want %s", test.rules, test.libraries, test.key, got, test.want)
 		}
 	}
@@ -51,15 +52,15 @@ func TestLibrariesComeBetweenRulesAndDefaults(t *testing.T) {
 
 func TestWrongLibrariesAreExplained(t *testing.T) {
 	for text, want := range map[string]string{
-		"expres":                                   strings.Join(libraries.Names(), ", "),
-		"sess:*":                                   "write NAME or NAME=PREFIX",
-		"express django":                           "write NAME or NAME=PREFIX",
-		"express=myapp:*":                          "only the text that comes before the session id",
-		"express='myapp:'":                         "has a space or a quote",
-		"flask-session,flask-session-0.6":          "name only flask-session-0.6",
-		"hapi=a:,express=a:":                       "name only hapi=a:",
-		"express=" + strings.Repeat("x", 2000):     "the limit is 1024 bytes",
-		strings.Repeat("express,", librariesMax+1): "more than 64 libraries",
+		"expres":                               strings.Join(libraries.Names(), ", "),
+		"sess:*":                               "write NAME or NAME=PREFIX",
+		"express django":                       "write NAME or NAME=PREFIX",
+		"express=myapp:*":                      "only the text that comes before the session id",
+		"express='myapp:'":                     "has a space or a quote",
+		"flask-session,flask-session-0.6":      "name only flask-session-0.6",
+		"hapi=a:,express=a:":                   "name only hapi=a:",
+		"express=" + strings.Repeat("x", 2000): "the limit is 1024 bytes",
+		strings.Repeat("express,", rules.LibrariesMax+1): "more than 64 libraries",
 	} {
 		if _, err := (Rules{}).WithLibraries(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.20q: got %v, want an error with %q", text, err, want)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/rules"
 )
 
 // adviceAfter returns the warnings of a server after 50 writes, one a second. In the key, B64, ALNUM, MD5 and SHA stand for ids.
@@ -30,8 +31,8 @@ func adviceAfter(t *testing.T, libraries, rulesText string, keys ...string) []st
 		text, digits := base64.RawURLEncoding.EncodeToString(sum[:]), hex.EncodeToString(sum[:])
 		letters := strings.NewReplacer("-", "", "_", "").Replace(text)
 		key := strings.NewReplacer("B64", text[:32], "ALNUM", letters[:32], "MD5", digits[:32], "SHA", digits[:40]).Replace(keys[i%len(keys)])
-		if now := int64(i+2) * 1000; rules.of(key) == nil {
-			s.noteUnprotected(key, &datatype.Value{Kind: datatype.String, Text: []byte("{}"), Clock: datatype.Clock{Now: now}, Deadline: now + 86_400_000})
+		if now := int64(i+2) * 1000; rules.set.Of(key) == nil {
+			s.advisor.NoteUnprotected(key, &datatype.Value{Kind: datatype.String, Text: []byte("{}"), Clock: datatype.Clock{Now: now}, Deadline: now + 86_400_000})
 		}
 	}
 	return s.Advice()
@@ -45,7 +46,7 @@ func TestUnprotectedSessionsAreReported(t *testing.T) {
 		{"express=myapp:", "myapp:SHA", "the prefix of express, but other ids"},
 	} {
 		got := adviceAfter(t, c.libraries, "", c.key)
-		if len(got) != 1 || !strings.Contains(got[0], c.want) || len(got[0]) > warningBytesMax {
+		if len(got) != 1 || !strings.Contains(got[0], c.want) || len(got[0]) > rules.WarningBytesMax {
 			t.Fatalf("%s: the warnings are %q, want one with %q", c.key, got, c.want)
 		}
 		remedies := regexp.MustCompile(`-redis-sessions ([^ ]+)|-redis-rules '([^']+)'`).FindAllStringSubmatch(got[0], -1)
@@ -88,18 +89,8 @@ func TestWarningsOfUnprotectedSessionsAreBounded(t *testing.T) {
 		keys = append(keys, fmt.Sprintf("shop%d:%ssession:B64", i, strings.Repeat("bücher:*:", 14)))
 	}
 	got := adviceAfter(t, "", "", keys...)
-	if len(got) != unprotectedWarningsMax || len(got[0]) > warningBytesMax {
+	if len(got) != rules.UnprotectedWarningsMax || len(got[0]) > rules.WarningBytesMax {
 		t.Errorf("the warnings are %q", got)
-	}
-	var u unprotected
-	admitted := 0
-	for i := range int64(3000) {
-		if u.admits(100 + i/1000) {
-			admitted++
-		}
-	}
-	if admitted != 3*examinedPerSecond {
-		t.Errorf("%d keys were examined in three seconds", admitted)
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
+	"github.com/sessnode/sessnode/redis/internal/rules"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -87,9 +88,7 @@ type Server struct {
 	creations creations
 	copies    copies
 	firstSeen firstSeen
-	advice    advice
-
-	unprotected unprotected
+	advisor   *rules.Advisor
 
 	scriptLoggedAt, slowLoggedAt atomic.Int64 // scriptLoggedAt and slowLoggedAt are in Unix nanoseconds.
 
@@ -106,20 +105,22 @@ type Server struct {
 	mu    sync.Mutex // mu guards the fields below.
 	conns map[*conn]struct{}
 
-	droppedLogs   map[*rule]droppedLog
+	droppedLogs   map[*rules.Rule]droppedLog
 	wrongLoggedAt time.Time // wrongLoggedAt is when a wrong password was last logged.
 }
 
 // New returns a server. Serve runs it.
 func New(conf Config) *Server {
 	conf = conf.withDefaults()
-	return &Server{
+	s := &Server{
 		conf: conf, started: time.Now(), client: rand.Uint64(), tallies: make([]tally, len(commands)),
-		conns: map[*conn]struct{}{}, droppedLogs: map[*rule]droppedLog{}, scriptRuns: newScriptRuns(), replies: newReplyMemory(conf),
+		conns: map[*conn]struct{}{}, droppedLogs: map[*rules.Rule]droppedLog{}, scriptRuns: newScriptRuns(), replies: newReplyMemory(conf),
 		traffic: traffic{sampledAt: time.Now()}, errorReplies: errorReplies{counts: map[string]uint64{}},
 		censuses: censuses{due: make(chan *appCensus), apps: map[string]*appCensus{}},
 		hub:      hub{following: following{store: conf.Store, log: conf.Log}, apps: map[string]*audience{}},
 	}
+	s.advisor = rules.NewAdvisor(&s.conf.Rules.set, conf.Log)
+	return s
 }
 
 // stopTimeout is how long commands in flight may run, and clients may read the replies, after the server stops.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/rules"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -28,7 +29,7 @@ const (
 type lastRead struct {
 	generation uint64
 	current    bool   // current means that the connection has neither deleted the key since, nor found it missing.
-	requests   uint32 // requests counts those that have read the session and not written since. Under ruleNewIDs several share a connection.
+	requests   uint32 // requests counts those that have read the session and not written since. Under rules.NewIDs several share a connection.
 	// lasting means that writes do not lower requests, because one request may write twice, as Passport's logout does. Only a session that
 	// has neither a user nor overlapping requests is exempt, so that simple programs can reuse an id.
 	lasting bool
@@ -79,31 +80,31 @@ func (m *connReads) update(n name, change func(r *lastRead)) {
 func (m *connReads) close() { m.total.Add(-int64(len(m.young) + len(m.old))) }
 
 // noteRead records what a step has told its client about a key.
-func (s *Server) noteRead(ctx context.Context, rule *rule, st *step, f *found, v *datatype.Value) error {
+func (s *Server) noteRead(ctx context.Context, rule *rules.Rule, st *step, f *found, v *datatype.Value) error {
 	exists := v.Existed
 	s.traffic.noteLookup(st, exists)
 	s.countUser(ctx, st, f.name, v)
-	if rule.is(ruleFinal) { // No read lets a client use the key again.
+	if rule.Is(rules.Final) { // No read lets a client use the key again.
 		return nil
 	}
 	if f.isRevoked() && st.access&datatype.Looks != 0 {
 		return s.noteRevokedRead(ctx, rule, st.by, f)
 	}
-	if !rule.protects() || st.access&datatype.Looks == 0 || exists && st.access&datatype.ReadsContent == 0 {
+	if !rule.Protects() || st.access&datatype.Looks == 0 || exists && st.access&datatype.ReadsContent == 0 {
 		return nil
 	}
-	if rule.tracksConnections() {
+	if rule.TracksConnections() {
 		st.by.conn.reads.update(f.name, func(r *lastRead) {
 			if exists && r.generation != f.generation {
 				*r = lastRead{generation: f.generation}
 			}
-			if r.current = exists; exists && rule.kind == ruleNewIDs {
+			if r.current = exists; exists && rule.Kind == rules.NewIDs {
 				r.requests++
 				r.lasting = r.lasting || r.requests > 1 || f.Session != nil && len(model.Principal(f.Session)) > 0
 			}
 		})
 	}
-	if rule.kind == ruleSameID || !f.isLoggedOut() {
+	if rule.Kind == rules.SameID || !f.isLoggedOut() {
 		return nil
 	}
 	return s.allowReuse(ctx, f)
@@ -119,15 +120,15 @@ func (s *Server) allowReuse(ctx context.Context, f *found) error {
 }
 
 // isStaleWrite reports whether changing f into v is a stale write. Deleting a key or changing its TTL never is.
-func (r *request) isStaleWrite(rule *rule, f *found, v *datatype.Value) (stale bool) {
+func (r *request) isStaleWrite(rule *rules.Rule, f *found, v *datatype.Value) (stale bool) {
 	switch {
-	case rule.is(ruleFinal): // Only a logout ends a generation. A read under an earlier rule may have begun the next, which does not count.
+	case rule.Is(rules.Final): // Only a logout ends a generation. A read under an earlier rule may have begun the next, which does not count.
 		return f.Session == nil && f.generation > 0 && v.Exists()
 	case f.isRevoked() && v.Exists():
 		return r.undoesRevocation(rule, f, v)
-	case !rule.protects() || !v.Written || !v.Exists() || rule.kind == ruleSameID && v.Removed:
+	case !rule.Protects() || !v.Written || !v.Exists() || rule.Kind == rules.SameID && v.Removed:
 		return false
-	case rule.kind != ruleSameID && f.isLoggedOut():
+	case rule.Kind != rules.SameID && f.isLoggedOut():
 		return true
 	}
 	r.conn.reads.update(f.name, func(last *lastRead) { stale = last.mayWrite() && last.generation < f.generation })
@@ -135,15 +136,15 @@ func (r *request) isStaleWrite(rule *rule, f *found, v *datatype.Value) (stale b
 }
 
 // noteWrite records that a request has written or deleted a key, or has tried to. Deleting a revoked key tells the request nothing.
-func (r *request) noteWrite(rule *rule, f *found, v *datatype.Value) {
-	if !rule.protects() || rule.is(ruleFinal) || f.isRevoked() || !v.Written && !v.Removed {
+func (r *request) noteWrite(rule *rules.Rule, f *found, v *datatype.Value) {
+	if !rule.Protects() || rule.Is(rules.Final) || f.isRevoked() || !v.Written && !v.Removed {
 		return
 	}
 	r.conn.reads.update(f.name, func(last *lastRead) {
 		if last.requests > 0 && !last.lasting && v.IsChanged() {
 			last.requests--
 		}
-		if v.Removed && (!v.Exists() || rule.kind == ruleSameID) {
+		if v.Removed && (!v.Exists() || rule.Kind == rules.SameID) {
 			last.current = false
 		}
 	})
@@ -160,8 +161,14 @@ type droppedLog struct {
 
 // dropped counts a stale write, and logs it at a limited rate. The key is a credential, and is not logged.
 func (s *Server) dropped(f *found, by *request) {
-	rule := s.conf.Rules.guardOf(f.name.key)
-	s.noteDroppedReuse(rule, f, by)
+	rule := s.conf.Rules.set.GuardOf(f.name.key)
+	if rule.Is(rules.NewIDs) && !f.isLoggedOut() && !f.isRevoked() {
+		var last lastRead
+		by.conn.reads.update(f.name, func(r *lastRead) { last = *r })
+		if last.lasting && !last.current {
+			s.advisor.NoteDroppedReuse(rule, f.name.key)
+		}
+	}
 	s.staleWrites.Add(1)
 	s.mu.Lock()
 	l := s.droppedLogs[rule]
@@ -173,8 +180,8 @@ func (s *Server) dropped(f *found, by *request) {
 	s.droppedLogs[rule] = l
 	s.mu.Unlock()
 	if due {
-		remedy := "none if these keys are sessions; otherwise -redis-rules 'off=" + rule.pattern + "'"
-		if !rule.protects() {
+		remedy := "none if these keys are sessions; otherwise -redis-rules 'off=" + rule.Pattern + "'"
+		if !rule.Protects() {
 			remedy = "none if these keys are sessions; otherwise remove the rule"
 		}
 		s.conf.Log.Warn("redis: dropped a write to a logged-out session", "rule", rule.String(), "command", by.command.name,

@@ -6,6 +6,7 @@ import (
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/rules"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -13,20 +14,9 @@ import (
 // saving, and whoever has stolen its cookie can cause reads at will. So such a key accepts only the writes that its rule says a library
 // needs for a new login. The evidence is the tombstone, which all nodes see for as long as the session could have lived.
 
-// guardOf returns the rule under which writes to a key may be dropped: its session rule, or else its user rule, or nil.
-func (r Rules) guardOf(key string) *rule {
-	if own := r.of(key); own.protects() {
-		return own
-	}
-	if u := r.userRuleOf(key); u != nil {
-		return &u.rule
-	}
-	return nil
-}
-
 // loadReason sets the reason of a missing key, if it is logged out and a rule needs to know why.
 func (s *Server) loadReason(ctx context.Context, f *found) error {
-	if !f.isLoggedOut() || s.conf.Rules.guardOf(f.name.key) == nil {
+	if !f.isLoggedOut() || s.conf.Rules.set.GuardOf(f.name.key) == nil {
 		return nil
 	}
 	res, err := s.conf.Store.Load(ctx, &replica.Load{Key: f.name.session(f.ended), Peek: true, Deleted: true})
@@ -42,38 +32,35 @@ func (s *Server) loadReason(ctx context.Context, f *found) error {
 func (f *found) isRevoked() bool { return model.IsImposed(f.reason) }
 
 // noteRevokedRead records that a client has found a revoked key missing, if that allows a new login under it.
-func (s *Server) noteRevokedRead(ctx context.Context, rule *rule, by *request, f *found) error {
+func (s *Server) noteRevokedRead(ctx context.Context, rule *rules.Rule, by *request, f *found) error {
 	switch {
-	case rule.is(ruleNewIDs) && f.reason != replica.ReasonOperator:
+	case rule.Is(rules.NewIDs) && f.reason != replica.ReasonOperator:
 		return nil // An operator may end the key of any application, also of one that reuses ids under a default rule.
-	case rule.is(ruleNewIDs), rule.is(rulePooled):
+	case rule.Is(rules.NewIDs), rule.Is(rules.Pooled):
 		if blocked, err := sessions.IsBlockedID(ctx, s.conf.Store, f.name.session(f.ended)); blocked || err != nil {
 			return err
 		}
 	}
-	if !rule.tracksConnections() {
+	if !rule.TracksConnections() {
 		return s.allowReuse(ctx, f)
 	}
 	by.conn.reads.update(f.name, func(r *lastRead) {
-		if rule.is(ruleSameID) || !r.mayWrite() { // Under ruleNewIDs, the request that has read the session may share this connection.
+		if rule.Is(rules.SameID) || !r.mayWrite() { // Under rules.NewIDs, the request that has read the session may share this connection.
 			*r = lastRead{generation: f.generation, current: true}
 		}
 	})
 	return nil
 }
 
-// tracksConnections reports whether a write is judged by what its connection has read.
-func (r *rule) tracksConnections() bool { return r.is(ruleNewIDs) || r.is(ruleSameID) }
-
 // undoesRevocation reports whether creating a revoked key with the value v is a stale write.
-func (r *request) undoesRevocation(rule *rule, f *found, v *datatype.Value) (stale bool) {
+func (r *request) undoesRevocation(rule *rules.Rule, f *found, v *datatype.Value) (stale bool) {
 	switch {
-	case rule.tracksConnections():
+	case rule.TracksConnections():
 		r.conn.reads.update(f.name, func(last *lastRead) { stale = last.generation != f.generation })
 		return stale
-	case rule.protects():
+	case rule.Protects():
 		return true
 	}
-	o, _ := r.conn.server.conf.Rules.ownerAfter(f.name.key, v)
-	return o.user != ""
+	o, _ := r.conn.server.conf.Rules.set.OwnerAfter(f.name.key, v)
+	return o.User != ""
 }

@@ -312,7 +312,7 @@ B1   GET k → 2
 }
 
 func TestLogoutStaysLogout(t *testing.T) {
-	rules := Rules{own: mustParseRules("pooled=pool:*")}
+	rules := rulesFor(t, "pooled=pool:*", "")
 	for name, lines := range logouts {
 		t.Run(name, func(t *testing.T) {
 			addr := serveTest(t, Config{Rules: rules})
@@ -439,7 +439,7 @@ func (s *countingStore) Load(ctx context.Context, l *replica.Load) (replica.Resu
 // A session that reuses a logged-out id costs no more loads than others, once its generation is cached.
 func TestKeyThatWasUsedAgainTakesOneLoad(t *testing.T) {
 	store := &countingStore{Store: clienttest.NewStore()}
-	c := dial(t, serveTest(t, Config{Store: store, Rules: Rules{own: mustParseRules("same-id=k")}}))
+	c := dial(t, serveTest(t, Config{Store: store, Rules: rulesFor(t, "same-id=k", "")}))
 	c.transcript("SETEX k 1000 1 → OK\nDEL k → 1\nSETEX k 1000 2 → OK\nGET k → 2")
 	before := store.loads.Load()
 	c.transcript("GET k → 2\nGET k → 2\nGET k → 2")

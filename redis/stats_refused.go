@@ -11,6 +11,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/text/redact"
 	"github.com/sessnode/sessnode/internal/text/usertext"
+	"github.com/sessnode/sessnode/redis/internal/rules"
 )
 
 // Some clients hide errors: phpredis returns false, and Laravel's login throttle then admits every attempt. So operators are warned about
@@ -33,7 +34,7 @@ const (
 
 const (
 	// refusalWarnPeriod is how long a refusal is shown as a warning. The first refusal after such a pause is logged.
-	refusalWarnPeriod = 15 * time.Minute
+	refusalWarnPeriod = rules.WarnPeriod
 	// refusalsMax bounds the commands that are counted separately. At the limit, those whose warning has ended are evicted.
 	refusalsMax        = 100
 	refusalWarningsMax = 5
@@ -144,7 +145,7 @@ func (s *Server) showWarnings() (stop func()) {
 		ShowWarnings(func() []string) (stop func())
 	}); ok {
 		return n.ShowWarnings(func() []string {
-			return slices.Concat(s.advice.warnings(time.Now()), s.warnings(), s.hub.following.warnings())
+			return slices.Concat(s.advisor.Warnings(), s.warnings(), s.hub.following.warnings())
 		})
 	}
 	return func() {}

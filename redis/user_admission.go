@@ -10,6 +10,7 @@ import (
 	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
+	"github.com/sessnode/sessnode/redis/internal/rules"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -39,7 +40,7 @@ func (s *Server) user(app, name string) sessions.User {
 }
 
 func (s *Server) loginOf(f *found, user string) login {
-	return login{sessions.Login{ID: f.name.session(f.generation).ID, Limit: s.conf.Rules.limitOf(f.name.key)}, s.user(f.name.app, user)}
+	return login{sessions.Login{ID: f.name.session(f.generation).ID, Limit: s.conf.Rules.set.LimitOf(f.name.key)}, s.user(f.name.app, user)}
 }
 
 // needsAdmission reports whether storing v is a login. After an attempt that may have taken effect, the stored user may be this writer's
@@ -49,14 +50,14 @@ func (w *writer) needsAdmission(v *datatype.Value) bool {
 		return false
 	}
 	o, _ := w.ownerAfter(v)
-	return o.user != "" && (o.user != ownerBefore(v).user || w.triedLogin && w.inDoubt != nil)
+	return o.User != "" && (o.User != rules.OwnerBefore(v).User || w.triedLogin && w.inDoubt != nil)
 }
 
 // commitLogin is commit for a write that needs admission.
 func (w *writer) commitLogin(ctx context.Context, f *found, v *datatype.Value, now time.Time) error {
 	o, _ := w.ownerAfter(v)
-	l := w.server.loginOf(f, o.user)
-	if w.triedLogin = true; w.source != nil && ownerBefore(w.source).user == o.user {
+	l := w.server.loginOf(f, o.User)
+	if w.triedLogin = true; w.source != nil && rules.OwnerBefore(w.source).User == o.User {
 		l.From = []string{w.source.Stored.Key.ID}
 	}
 	stored, err := admit(ctx, []login{l}, func() error { return w.commit(ctx, f, v, now) })
@@ -93,20 +94,20 @@ func (a *attempt) commitLogins(ctx context.Context, changed, read []*workingKey)
 func (a *attempt) logins(changed []*workingKey) (logins []login, err error) {
 	count := 0
 	for _, k := range changed {
-		o, _ := a.server.conf.Rules.ownerAfter(k.name.key, k.value)
-		if o.user == "" || o.user == ownerBefore(k.value).user {
+		o, _ := a.server.conf.Rules.set.OwnerAfter(k.name.key, k.value)
+		if o.User == "" || o.User == rules.OwnerBefore(k.value).User {
 			continue
 		}
 		if count++; count > atomicLoginsMax {
 			return nil, tooBig{errTooManyLogins}
 		}
-		l := a.server.loginOf(&k.found, o.user)
+		l := a.server.loginOf(&k.found, o.User)
 		for _, old := range changed {
-			if !old.value.Exists() && ownerBefore(old.value).user == o.user {
+			if !old.value.Exists() && rules.OwnerBefore(old.value).User == o.User {
 				l.From = append(l.From, old.Session.Key.ID)
 			}
 		}
-		switch i := slices.IndexFunc(logins, func(other login) bool { return other.user.Name == o.user }); {
+		switch i := slices.IndexFunc(logins, func(other login) bool { return other.user.Name == o.User }); {
 		case i >= 0 && (l.Limit.Sessions > 0 || logins[i].Limit.Sessions > 0):
 			return nil, errSeveralLogins
 		case i < 0 || l.From == nil: // Otherwise the first login holds the user's record for both.

@@ -157,8 +157,8 @@ func TestNamedLibraryKnowsItsUsers(t *testing.T) {
 		{rules, "laravel_database_laravel_cache:" + strings.Repeat("f", 40), ""}, // This is the counter of a throttle.
 	} {
 		got := ""
-		if rule := test.rules.userRuleOf(test.key); rule != nil {
-			got = rule.path
+		if rule := test.rules.set.UserRuleOf(test.key); rule != nil {
+			got = rule.Path
 		}
 		if got != test.want {
 			t.Errorf("%s: got the path %q, want %q", test.key, got, test.want)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/rules"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -21,18 +22,18 @@ func (s *Server) countUser(ctx context.Context, st *step, n name, v *datatype.Va
 	if st.access&datatype.ReadsContent == 0 || !v.Existed || v.Written || !hasShownNoUser(v.Stored) {
 		return
 	}
-	rules := &s.conf.Rules
-	rule := rules.userRuleOf(n.key)
-	if len(rule.loadedUser(v)) == 0 {
+	set := &s.conf.Rules.set
+	rule := set.UserRuleOf(n.key)
+	if len(rule.LoadedUser(v)) == 0 {
 		return
 	}
 	count := &step{by: st.by, access: datatype.Writes, giveUpAt: time.Now().Add(countingTimeout), apply: func(v *datatype.Value) {
-		if user := rule.loadedUser(v); len(user) > 0 && hasShownNoUser(v.Stored) {
-			v.Extra = rules.withLabel(ownerBefore(v).showing(string(user)), n.key, v).addTo(nil, nil)
+		if user := rule.LoadedUser(v); len(user) > 0 && hasShownNoUser(v.Stored) {
+			v.Extra = set.WithLabel(rules.OwnerBefore(v).Showing(string(user)), n.key, v).AddTo(nil, nil)
 		}
 	}}
 	// The writer does not queue, because the step that has read the key may itself be the first in the queue.
-	w := &writer{server: s, name: n, rule: rules.of(n.key), steps: []*step{count}, isAdmitted: true}
+	w := &writer{server: s, name: n, rule: set.Of(n.key), steps: []*step{count}, isAdmitted: true}
 	_ = w.run(ctx) // The read must also succeed on a full node.
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
+	"github.com/sessnode/sessnode/redis/internal/rules"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -19,7 +20,7 @@ import (
 type writer struct {
 	server *Server
 	name   name
-	rule   *rule
+	rule   *rules.Rule
 	steps  []*step // steps may be shortened by apply, which leaves the rest to the next writer.
 
 	token      []byte // token is the value of this writer's holds, and nil until it needs one.
@@ -120,7 +121,7 @@ func (w *writer) try(ctx context.Context, f *found, isCached bool) error {
 	case v.Cleared && f.Omitted > 0 && !w.logsOut(f, v): // every attribute is to be deleted
 		w.only = allAttrsFor(w.steps...)
 		return errAgain
-	case isCached && (!changed || stale || hold != "" || w.rule.protects() && !v.Exists()): // a logout must know whether f is partial
+	case isCached && (!changed || stale || hold != "" || w.rule.Protects() && !v.Exists()): // a logout must know whether f is partial
 		return errAgain
 	case isCached && isLogin: // No other session may end because of a wrong guess.
 		return errAgain
@@ -164,7 +165,7 @@ func (w *writer) commit(ctx context.Context, f *found, v *datatype.Value, now ti
 		c.Reason = v.Reason
 	}
 	c.Key, c.Request = f.name.session(f.generation), w.request
-	c.IfDeadline, c.Slack = f.slidingDeadline(), c.Configure && w.rule.protects()
+	c.IfDeadline, c.Slack = f.slidingDeadline(), c.Configure && w.rule.Protects()
 	if c.Create {
 		c.Changes = append(c.Changes, s.firstChanges(f.name, c.Key)...)
 	}
@@ -185,7 +186,7 @@ func (w *writer) commit(ctx context.Context, f *found, v *datatype.Value, now ti
 		if w.inDoubt == nil {
 			s.rememberCommit(*f, &c, res.Stamp)
 		}
-		if logout && w.rule.protects() {
+		if logout && w.rule.Protects() {
 			if err := s.endUnreachable(ctx, *f, w.steps[0].giveUpAt); err != nil {
 				return protocol.UnknownOutcome{Cause: err}
 			}
@@ -210,16 +211,16 @@ func (w *writer) commit(ctx context.Context, f *found, v *datatype.Value, now ti
 
 // logsOut reports whether storing v destroys the session of f.
 func (w *writer) logsOut(f *found, v *datatype.Value) bool {
-	return !v.Exists() && (v.Existed || f.deletesUnseen(v)) && (w.rule.protects() || v.IsGoSession(w.name.key))
+	return !v.Exists() && (v.Existed || f.deletesUnseen(v)) && (w.rule.Protects() || v.IsGoSession(w.name.key))
 }
 
 // finish records, for the key's rule, what the steps have read and written.
 func (w *writer) finish(ctx context.Context, f *found, v *datatype.Value) error {
-	if v.Removed && w.rule.is(ruleLock) {
+	if v.Removed && w.rule.Is(rules.Lock) {
 		w.server.locks.freed(w.name)
 	}
 	if w.rule == nil && v.IsChanged() {
-		w.server.noteUnprotected(w.name.key, v)
+		w.server.advisor.NoteUnprotected(w.name.key, v)
 	}
 	st := w.steps[0] // Under a rule that protects logouts, a batch has only one step.
 	err := w.server.noteRead(ctx, w.rule, st, f, v)

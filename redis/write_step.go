@@ -11,6 +11,7 @@ import (
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
+	"github.com/sessnode/sessnode/redis/internal/rules"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -49,7 +50,7 @@ const writeTimeout = 5 * time.Second
 
 // do runs a step on a key.
 func (s *Server) do(ctx context.Context, n name, st *step) error {
-	rule := s.conf.Rules.of(n.key)
+	rule := s.conf.Rules.set.Of(n.key)
 	if st.access&datatype.Writes != 0 {
 		return s.write(ctx, n, rule, st)
 	}
@@ -83,7 +84,7 @@ const batchMax = 64
 
 // write runs a step that may change its key. A node has one commit in flight for each key. The steps that arrive meanwhile share the next
 // one, so that a busy key costs few conflicts.
-func (s *Server) write(ctx context.Context, n name, rule *rule, st *step) error {
+func (s *Server) write(ctx context.Context, n name, rule *rules.Rule, st *step) error {
 	st.giveUpAt = time.Now().Add(writeTimeout)
 	if !s.writers.enter(n, st) {
 		if <-st.woken; st.done { // This wait is bounded, because each earlier batch has a time limit.
@@ -91,7 +92,7 @@ func (s *Server) write(ctx context.Context, n name, rule *rule, st *step) error 
 		}
 	}
 	most := batchMax
-	if rule.protects() || s.conf.Rules.userRuleOf(n.key) != nil {
+	if rule.Protects() || s.conf.Rules.set.UserRuleOf(n.key) != nil {
 		most = 1 // Each write is checked for staleness and admitted separately, and each logout commits.
 	}
 	w := &writer{server: s, name: n, rule: rule, steps: s.writers.first(n, most)}

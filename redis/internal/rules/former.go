@@ -1,4 +1,4 @@
-package redis
+package rules
 
 import (
 	"fmt"
@@ -14,9 +14,9 @@ import (
 
 // formerDefault is a default rule of v0.3 that matched more keys than today's.
 type formerDefault struct {
-	*rule
+	*Rule
 	// exceptions match the keys with the same prefix that were not sessions. They must precede the rule, which would otherwise hide them.
-	exceptions []*rule
+	exceptions []*Rule
 }
 
 var formerSessions = []formerDefault{
@@ -29,13 +29,13 @@ var formerSessions = []formerDefault{
 	parseFormer("new-ids=scs:session:*"),
 }
 
-var formerLocks = mustParseRules("lock=*_LOCK, lock=*:lock")
+var formerLocks = MustParse("lock=*_LOCK, lock=*:lock")
 
 // exampleRunesMax bounds the key that a warning gives as an example.
 const exampleRunesMax = 60
 
 func parseFormer(text string) formerDefault {
-	rules := mustParseRules(text)
+	rules := MustParse(text)
 	last := len(rules) - 1
 	return formerDefault{rules[last], rules[:last]}
 }
@@ -61,45 +61,40 @@ func (f formerDefault) setting(kind, pattern string) string {
 }
 
 // noteFormerSession warns if v0.3 protected a key that has just been changed, and that no rule matches. It reports whether that is so.
-func (s *Server) noteFormerSession(key string) bool {
+func (a *Advisor) noteFormerSession(key string) bool {
 	former, ok := formerSessionOf(key)
 	if !ok {
 		return false
 	}
-	s.advise(former.String(), func() string {
+	a.Advise(former.String(), func() string {
 		return fmt.Sprintf("keys such as %s match no rule, so a stale write can undo their logout, which v0.3 prevented: "+
 			"if they are sessions, add %s; otherwise add a rule off=PATTERN that matches only them",
-			exampleOf(key), former.setting(former.kind, former.pattern))
+			exampleOf(key), former.setting(former.Kind, former.Pattern))
 	})
 	return true
 }
 
-// noteRefusedLock warns if v0.3 would have waited for a lock that SET NX has found held, and that no rule matches.
-func (s *Server) noteRefusedLock(key string) {
+// NoteRefusedLock warns if v0.3 would have waited for a lock that SET NX has found held, and that no rule matches.
+func (a *Advisor) NoteRefusedLock(key string) {
 	former := firstMatch(formerLocks, key)
-	if former == nil || s.conf.Rules.of(key) != nil {
+	if former == nil || a.rules.Of(key) != nil {
 		return
 	}
-	s.advise(former.String(), func() string {
+	a.Advise(former.String(), func() string {
 		return fmt.Sprintf("locks such as %s match no rule, so SET NX fails at once as in Redis, where v0.3 waited: "+
 			"if their clients retry, add -redis-rules '%v'; otherwise add a rule off=PATTERN that matches only them", exampleOf(key), former)
 	})
 }
 
-// noteDroppedReuse warns if a default rule has dropped a write that v0.3 may have stored. Whoever has chosen new-ids needs no warning.
-func (s *Server) noteDroppedReuse(rule *rule, f *found, by *request) {
-	if !rule.is(ruleNewIDs) || !slices.Contains(defaultRules, rule) || f.isLoggedOut() || f.isRevoked() {
+// NoteDroppedReuse warns if a default rule has dropped a write that v0.3 may have stored. Whoever has chosen new-ids needs no warning.
+func (a *Advisor) NoteDroppedReuse(rule *Rule, key string) {
+	if !slices.Contains(Defaults, rule) {
 		return
 	}
-	var last lastRead
-	by.conn.reads.update(f.name, func(r *lastRead) { last = *r })
-	if !last.lasting || last.current {
-		return
-	}
-	s.advise("reuse "+rule.pattern, func() string {
-		former, _ := formerSessionOf(f.name.key) // Without a former rule there are no exceptions.
+	a.Advise("reuse "+rule.Pattern, func() string {
+		former, _ := formerSessionOf(key) // Without a former rule there are no exceptions.
 		return fmt.Sprintf("a default rule dropped a write to a logged-out key, which v0.3 may have taken for a new login: "+
-			"if your code reuses session ids, add %s; otherwise add the same with new-ids in place of pooled", former.setting(rulePooled, rule.pattern))
+			"if your code reuses session ids, add %s; otherwise add the same with new-ids in place of pooled", former.setting(Pooled, rule.Pattern))
 	})
 }
 

@@ -1,14 +1,32 @@
-package redis
+package rules
 
 import (
+	"log/slog"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 )
 
-// advice has the warnings about commands that succeeded, but may not have done what the application expects. Like those about refusals,
-// each lasts for refusalWarnPeriod after its last cause.
+// WarnPeriod is how long a warning lasts after its last cause.
+const WarnPeriod = 15 * time.Minute
+
+// Advisor warns of commands that succeeded, but may not have done what the application expects. It is safe for concurrent use.
+type Advisor struct {
+	rules *Set
+	log   *slog.Logger
+
+	advice      advice
+	unprotected unprotected
+}
+
+// NewAdvisor returns an advisor for the keys under some rules.
+func NewAdvisor(rules *Set, log *slog.Logger) *Advisor { return &Advisor{rules: rules, log: log} }
+
+// Warnings returns the warnings that have not ended, in sorted order.
+func (a *Advisor) Warnings() []string { return a.advice.warnings(time.Now()) }
+
+// advice has the current warnings.
 type advice struct {
 	mu sync.Mutex // mu guards byTopic.
 	// byTopic is small, because the topics come from the source code, or are admitted by hasRoom.
@@ -20,14 +38,10 @@ type adviceEntry struct {
 	last time.Time
 }
 
-// Advice returns the current warnings about keys and commands that work, but may not do what the application expects. After
-// [Server.TakeOver], they name the imported keys that look like sessions and match no rule.
-func (s *Server) Advice() []string { return s.advice.warnings(time.Now()) }
-
-// advise begins or renews the warning about a topic. It calls text and logs the result only when the warning begins.
-func (s *Server) advise(topic string, text func() string) {
-	if warning, isNew := s.advice.add(topic, text, time.Now()); isNew {
-		s.conf.Log.Warn("redis: commands may not do what the application expects", "warning", warning)
+// Advise begins or renews the warning about a topic. It calls text and logs the result only when the warning begins.
+func (a *Advisor) Advise(topic string, text func() string) {
+	if warning, isNew := a.advice.add(topic, text, time.Now()); isNew {
+		a.log.Warn("redis: commands may not do what the application expects", "warning", warning)
 	}
 }
 
@@ -38,7 +52,7 @@ func (a *advice) add(topic string, text func() string, now time.Time) (warning s
 		a.byTopic = map[string]adviceEntry{}
 	}
 	entry := a.byTopic[topic]
-	isNew = now.Sub(entry.last) >= refusalWarnPeriod
+	isNew = now.Sub(entry.last) >= WarnPeriod
 	if isNew {
 		entry.text = text()
 	}
@@ -54,7 +68,7 @@ func (a *advice) hasRoom(topic, family string, limit int, now time.Time) bool {
 	others := 0
 	for other, entry := range a.byTopic {
 		switch {
-		case now.Sub(entry.last) >= refusalWarnPeriod:
+		case now.Sub(entry.last) >= WarnPeriod:
 			delete(a.byTopic, other)
 		case other == topic:
 			return true
@@ -70,7 +84,7 @@ func (a *advice) warnings(now time.Time) (all []string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, entry := range a.byTopic {
-		if now.Sub(entry.last) < refusalWarnPeriod {
+		if now.Sub(entry.last) < WarnPeriod {
 			all = append(all, entry.text)
 		}
 	}

@@ -1,4 +1,4 @@
-package redis
+package rules
 
 import (
 	"fmt"
@@ -20,10 +20,10 @@ const (
 	examinedPerSecond = 8
 	// surveyGroupsMax bounds the shapes of keys that are judged at a time.
 	surveyGroupsMax = 256
-	// unprotectedWarningsMax bounds the prefixes that have a warning at a time.
-	unprotectedWarningsMax = 3
-	// warningBytesMax is the length at which a node cuts the warning of a proxy.
-	warningBytesMax = 400
+	// UnprotectedWarningsMax bounds the prefixes that have a warning at a time.
+	UnprotectedWarningsMax = 3
+	// WarningBytesMax is the length at which a node cuts the warning of a proxy.
+	WarningBytesMax = 400
 	// counterBytesMax is the length of the longest value of a counter.
 	counterBytesMax = 20
 )
@@ -41,15 +41,15 @@ type unprotected struct {
 	begun  time.Time // begun is when the survey was last emptied, which makes room for new shapes.
 }
 
-// noteUnprotected may warn of a key that has just been changed, and that no rule matches.
-func (s *Server) noteUnprotected(key string, v *datatype.Value) {
-	if s.noteFormerSession(key) || !mayBeSession(v) || !s.unprotected.admits(v.Now/1000) {
+// NoteUnprotected may warn of a key that has just been changed, and that no rule matches.
+func (a *Advisor) NoteUnprotected(key string, v *datatype.Value) {
+	if a.noteFormerSession(key) || !mayBeSession(v) || !a.unprotected.admits(v.Now/1000) {
 		return
 	}
 	now := time.Now()
-	topic, text := s.unprotected.examine(s.conf.Rules, key, ttlUntil(v.Deadline, v.Now), now)
-	if topic != "" && s.advice.hasRoom(topic, unprotectedTopic, unprotectedWarningsMax, now) {
-		s.advise(topic, func() string { return text })
+	topic, text := a.unprotected.examine(a.rules, key, ttlUntil(v.Deadline, v.Now), now)
+	if topic != "" && a.advice.hasRoom(topic, unprotectedTopic, UnprotectedWarningsMax, now) {
+		a.Advise(topic, func() string { return text })
 	}
 }
 
@@ -74,13 +74,13 @@ func (u *unprotected) admits(second int64) bool {
 }
 
 // examine returns a warning and its topic if the key is probably a session.
-func (u *unprotected) examine(rules Rules, key string, ttl time.Duration, now time.Time) (topic, text string) {
+func (u *unprotected) examine(rules *Set, key string, ttl time.Duration, now time.Time) (topic, text string) {
 	if !u.mu.TryLock() {
 		return "", ""
 	}
 	defer u.mu.Unlock()
-	if now.Sub(u.begun) >= refusalWarnPeriod {
-		u.survey, u.begun = libraries.NewSurvey(rules.uses, surveyGroupsMax), now
+	if now.Sub(u.begun) >= WarnPeriod {
+		u.survey, u.begun = libraries.NewSurvey(rules.Uses, surveyGroupsMax), now
 	}
 	g := u.survey.Add(key, ttl)
 	if g == nil || g.Confidence() != libraries.Likely {
@@ -89,13 +89,13 @@ func (u *unprotected) examine(rules Rules, key string, ttl time.Duration, now ti
 	return unprotectedTopic + g.Prefix, unprotectedWarning(rules, g)
 }
 
-// unprotectedWarning names as many of the settings that would protect a group as fit into warningBytesMax.
-func unprotectedWarning(rules Rules, g *libraries.Group) string {
+// unprotectedWarning names as many of the settings that would protect a group as fit into WarningBytesMax.
+func unprotectedWarning(rules *Set, g *libraries.Group) string {
 	cause := "look like sessions, but match no rule"
 	if g.Named != nil {
 		cause = fmt.Sprintf("have the prefix of %s, but other ids, and match no rule", g.Named.Name)
 	}
-	rule, off := fmt.Sprintf("-redis-rules '%s=%s'", rulePooled, g.Pattern()), fmt.Sprintf("-redis-rules 'off=%s'", g.Pattern())
+	rule, off := fmt.Sprintf("-redis-rules '%s=%s'", Pooled, g.Pattern()), fmt.Sprintf("-redis-rules 'off=%s'", g.Pattern())
 	const anyRule, anyOff = "a rule for them", "a rule off=PATTERN that matches only them"
 	if hidesSessions(rules, g.Shape) {
 		rule, off = anyRule, anyOff
@@ -122,7 +122,7 @@ func unprotectedWarning(rules Rules, g *libraries.Group) string {
 		texts = append(texts, warning(keys, remedy, off))
 	}
 	for _, text := range append(texts, warning(keys, rule, off)) {
-		if len(text) <= warningBytesMax {
+		if len(text) <= WarningBytesMax {
 			return text
 		}
 	}
@@ -130,12 +130,41 @@ func unprotectedWarning(rules Rules, g *libraries.Group) string {
 }
 
 // hidesSessions reports whether a rule for a shape would also match keys that are protected now, and so take precedence over their rule.
-func hidesSessions(rules Rules, shape libraries.Shape) bool {
+func hidesSessions(rules *Set, shape libraries.Shape) bool {
 	for _, id := range []string{strings.Repeat("a", shape.IDBytes), strings.Repeat("A", shape.IDBytes), "00000000-0000-4000-8000-000000000000"} {
 		isOfShape := len(id) == shape.IDBytes && (!shape.IsHex || id[0] == 'a')
-		if isOfShape && rules.of(shape.Prefix+id+shape.Suffix).protects() {
+		if isOfShape && rules.Of(shape.Prefix+id+shape.Suffix).Protects() {
 			return true
 		}
 	}
 	return false
+}
+
+// ImportSurvey has the imported keys that may be sessions and match no rule. It is not safe for concurrent use.
+type ImportSurvey struct {
+	advisor *Advisor
+	keys    *libraries.Survey
+}
+
+// NewImportSurvey returns an empty survey.
+func (a *Advisor) NewImportSurvey() ImportSurvey {
+	return ImportSurvey{a, libraries.NewSurvey(a.rules.Uses, surveyGroupsMax)}
+}
+
+// Add takes a key that expires at a time in Unix milliseconds, or never if that is 0.
+func (s ImportSurvey) Add(key string, v *datatype.Value, deadline int64) {
+	if mayBeSession(v) && s.advisor.rules.Of(key) == nil {
+		s.keys.Add(key, ttlUntil(deadline, time.Now().UnixMilli()))
+	}
+}
+
+// Conclude warns of the largest groups of keys that look like sessions.
+func (s ImportSurvey) Conclude() {
+	now, advice := time.Now(), &s.advisor.advice
+	for _, g := range s.keys.Groups() {
+		topic := unprotectedTopic + g.Prefix
+		if g.Confidence() == libraries.Likely && advice.hasRoom(topic, unprotectedTopic, UnprotectedWarningsMax, now) {
+			advice.add(topic, func() string { return unprotectedWarning(s.advisor.rules, g) }, now)
+		}
+	}
 }

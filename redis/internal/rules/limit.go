@@ -1,4 +1,4 @@
-package redis
+package rules
 
 import (
 	"fmt"
@@ -13,25 +13,25 @@ const limitRulePrefix = "limit:"
 
 // limitRule limits the sessions of a user who gets a key that matches a pattern. It is independent of the key's other rules.
 type limitRule struct {
-	rule
+	Rule
 	limit sessions.Limit
 }
 
 func parseLimitRule(text string) (*limitRule, error) {
 	kind, pattern, _ := strings.Cut(text, "=")
-	l := &limitRule{rule: rule{kind: strings.ToLower(strings.TrimSpace(kind)), pattern: strings.TrimSpace(pattern)}}
-	number, refuse := strings.CutSuffix(strings.TrimPrefix(l.kind, limitRulePrefix), ":refuse")
+	l := &limitRule{Rule: Rule{Kind: strings.ToLower(strings.TrimSpace(kind)), Pattern: strings.TrimSpace(pattern)}}
+	number, refuse := strings.CutSuffix(strings.TrimPrefix(l.Kind, limitRulePrefix), ":refuse")
 	count, err := strconv.Atoi(number)
-	if err != nil || count < 1 || count > sessions.DevicesMax || l.pattern == "" {
+	if err != nil || count < 1 || count > sessions.DevicesMax || l.Pattern == "" {
 		return nil, fmt.Errorf("write limit:N=PATTERN or limit:N:refuse=PATTERN with N from 1 to %d, such as limit:3=sess:*", sessions.DevicesMax)
 	}
 	l.limit = sessions.Limit{Sessions: count, Refuse: refuse}
-	l.glob, err = compilePattern(l.pattern)
+	l.glob, err = compilePattern(l.Pattern)
 	return l, err
 }
 
-// limitOf returns the limit of the first limit rule that matches a key, or no limit.
-func (r Rules) limitOf(key string) sessions.Limit {
+// LimitOf returns the limit of the first limit rule that matches a key, or no limit.
+func (r Set) LimitOf(key string) sessions.Limit {
 	for _, l := range r.limits {
 		if l.glob.Matches(key) {
 			return l.limit

@@ -1,4 +1,4 @@
-package redis
+package rules
 
 import (
 	"fmt"
@@ -19,15 +19,15 @@ const (
 	labelRulePrefix = "label:"
 )
 
-// pathRule says where the keys that match a pattern have their user, or their label. It is independent of their other rules.
-type pathRule struct {
-	rule
-	// path leads to the text in a string, or names a field of a hash. It is empty for those keys of a library that are no sessions.
-	path string
+// PathRule says where the keys that match a pattern have their user, or their label. It is independent of their other rules.
+type PathRule struct {
+	Rule
+	// Path leads to the text in a string, or names a field of a hash. It is empty for those keys of a library that are no sessions.
+	Path string
 }
 
 // pathRules are rules with the same prefix, of which the first match counts.
-type pathRules []*pathRule
+type pathRules []*PathRule
 
 // add parses a rule with a prefix, and appends it.
 func (rules *pathRules) add(prefix, text string) error {
@@ -45,9 +45,9 @@ func (rules *pathRules) add(prefix, text string) error {
 	if err != nil {
 		return err
 	}
-	p := &pathRule{rule{prefix + path, pattern, glob}, path}
+	p := &PathRule{Rule{prefix + path, pattern, glob}, path}
 	for _, earlier := range *rules {
-		if err := p.checkAfter(&earlier.rule); err != nil {
+		if err := p.checkAfter(&earlier.Rule); err != nil {
 			return err
 		}
 	}
@@ -56,7 +56,7 @@ func (rules *pathRules) add(prefix, text string) error {
 }
 
 // of returns the first rule that matches a key, or nil.
-func (rules pathRules) of(key string) *pathRule {
+func (rules pathRules) of(key string) *PathRule {
 	for _, p := range rules {
 		if p.glob.Matches(key) {
 			return p
@@ -65,31 +65,31 @@ func (rules pathRules) of(key string) *pathRule {
 	return nil
 }
 
-// userRuleOf returns the rule that says where a key has its user, or nil.
-func (r Rules) userRuleOf(key string) *pathRule {
+// UserRuleOf returns the rule that says where a key has its user, or nil.
+func (r Set) UserRuleOf(key string) *PathRule {
 	if p := r.users.of(key); p != nil {
 		return p
 	}
-	if p := r.namedUsers.of(key); p != nil && p.path != "" {
+	if p := r.namedUsers.of(key); p != nil && p.Path != "" {
 		return p
 	}
 	return nil
 }
 
-// userOf returns the user that a value names, which may be empty. known is false if the commands have not changed the place of the user, which
+// UserOf returns the user that a value names, which may be empty. known is false if the commands have not changed the place of the user, which
 // may not even be loaded.
-func (p *pathRule) userOf(v *datatype.Value) (user []byte, known bool) {
+func (p *PathRule) UserOf(v *datatype.Value) (user []byte, known bool) {
 	if p == nil || !v.Exists() || !v.Written {
 		return nil, false
 	}
-	if _, isEdited := v.Edits[p.path]; v.Kind == datatype.Hash && !isEdited && !v.Cleared {
+	if _, isEdited := v.Edits[p.Path]; v.Kind == datatype.Hash && !isEdited && !v.Cleared {
 		return nil, false
 	}
-	return p.loadedUser(v), true
+	return p.LoadedUser(v), true
 }
 
-// loadedUser returns the user in what has been loaded or set of a value.
-func (p *pathRule) loadedUser(v *datatype.Value) []byte {
+// LoadedUser returns the user in what has been loaded or set of a value.
+func (p *PathRule) LoadedUser(v *datatype.Value) []byte {
 	user := p.loadedText(v)
 	if len(user) > replica.PrincipalLenMax { // A part of it could be another user's name.
 		return nil
@@ -98,14 +98,14 @@ func (p *pathRule) loadedUser(v *datatype.Value) []byte {
 }
 
 // loadedText returns the text at the path, in what has been loaded or set of a value. It returns nil if p is nil.
-func (p *pathRule) loadedText(v *datatype.Value) []byte {
+func (p *PathRule) loadedText(v *datatype.Value) []byte {
 	switch {
 	case p == nil:
 		return nil
 	case v.Kind == datatype.String:
-		return userpath.Find(v.Text, p.path)
+		return userpath.Find(v.Text, p.Path)
 	case v.Kind == datatype.Hash:
-		field, _ := v.Field(p.path)
+		field, _ := v.Field(p.Path)
 		return userpath.Field(field)
 	}
 	return nil

@@ -1,0 +1,157 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// A key gets its user from a user rule or from SESSION.LOGIN. The user is no part of the value, which most libraries replace with every
+// write, so this file decides what each commit keeps of it. The value decides: a name that SESSION.LOGIN has given holds only until the
+// user in the value is removed or replaced.
+
+// Owner is what the reserved attributes of a key say about its user.
+type Owner struct {
+	User, Label string
+	Identity    string // Identity is the value of model.AttrDevice.
+	lastUser    string // lastUser is the user whom the library has removed from the value, or replaced.
+	IsNamed     bool   // IsNamed means that SESSION.LOGIN has given the user.
+	// Shown is the user that a rule has last found in the value. It differs from user only if IsNamed, as when an application stores a
+	// number but names its users by their addresses.
+	Shown string
+}
+
+// OwnerIn reads an owner from attributes. A named owner always has a label, which may be empty. Any other that has a label also has an
+// empty model.AttrShownUser.
+func OwnerIn(get func(name string) ([]byte, bool)) Owner {
+	user, _ := get(model.AttrPrincipal)
+	identity, _ := get(model.AttrDevice)
+	if len(user) == 0 {
+		last, _ := get(model.AttrLastPrincipal)
+		return Owner{lastUser: string(last), Identity: string(identity)}
+	}
+	label, hasLabel := get(model.AttrLabel)
+	shown, hasShown := get(model.AttrShownUser)
+	o := Owner{User: string(user), Label: string(label), Identity: string(identity), Shown: string(shown)}
+	o.IsNamed = hasLabel && (!hasShown || len(shown) > 0)
+	if !o.IsNamed {
+		o.Shown = o.User
+	}
+	return o
+}
+
+// OwnerBefore returns the key's owner before the commands.
+func OwnerBefore(v *datatype.Value) Owner {
+	if !v.Existed {
+		return Owner{}
+	}
+	return OwnerIn(v.Stored.Get)
+}
+
+// OwnerAfter returns the owner with which v is to be stored. isSet is false if the commit is right without [owner.AddTo].
+func (r Set) OwnerAfter(key string, v *datatype.Value) (after Owner, isSet bool) {
+	if !v.Exists() {
+		return Owner{}, false
+	}
+	after, isSet = r.userAfter(key, v)
+	if !v.Written {
+		return after, isSet
+	}
+	labeled := r.WithLabel(after, key, v)
+	return labeled, isSet || labeled != after
+}
+
+// userAfter is ownerAfter without the label rules.
+func (r Set) userAfter(key string, v *datatype.Value) (after Owner, isSet bool) {
+	before, given := OwnerBefore(v), OwnerIn(v.ExtraAttr)
+	if given.IsNamed {
+		return given, true
+	}
+	user, known := r.UserRuleOf(key).UserOf(v)
+	switch {
+	case known && len(user) > 0 && string(user) == given.User && given.User != before.User:
+		return given, true
+	case known:
+		return before.Showing(string(user)), true
+	case before.IsNamed && given.User == "":
+		return before, v.Cleared
+	case v.Cleared:
+		return given, false
+	}
+	return before, false
+}
+
+// Showing returns the owner of a key whose value now shows a user, which may be empty.
+func (o Owner) Showing(user string) Owner {
+	switch {
+	case user == o.Shown:
+		return o
+	case o.IsNamed && (o.Shown == "" || user == o.User):
+		o.Shown = user
+		return o
+	}
+	return Owner{User: user, Shown: user, lastUser: o.User}
+}
+
+// WithLabel returns o with the label that a rule finds in v, if there is one.
+func (r Set) WithLabel(o Owner, key string, v *datatype.Value) Owner {
+	if o.User == "" {
+		return o
+	}
+	if text := r.labels.of(key).loadedText(v); len(text) > 0 {
+		o.Label = model.ShortLabel(string(text))
+	}
+	return o
+}
+
+// AddTo returns a copy of the changes to a session, which may be nil, that also give it this owner. An unchanged principal is written
+// again, so that a merge after a network partition takes it from the same write as the value.
+func (o Owner) AddTo(changes []replica.Change, stored *replica.Session) []replica.Change {
+	changes = append(make([]replica.Change, 0, len(changes)+1), changes...)
+	shown, hasShown := "", o.Label != ""
+	if o.IsNamed {
+		shown, hasShown = o.Shown, o.Shown != ""
+	}
+	for _, a := range [...]struct {
+		name, text string
+		has        bool
+	}{
+		{model.AttrPrincipal, o.User, o.User != ""},
+		{model.AttrLabel, o.Label, o.Label != "" || o.IsNamed},
+		{model.AttrShownUser, shown, hasShown},
+		{model.AttrDevice, o.Identity, o.Identity != ""},
+		{model.AttrLastPrincipal, o.lastUser, o.lastUser != ""},
+	} {
+		changes = slices.DeleteFunc(changes, func(c replica.Change) bool { return c.Name == a.name })
+		old, had := []byte(nil), false
+		if stored != nil {
+			old, had = stored.Get(a.name)
+		}
+		switch {
+		case a.has && (!had || string(old) != a.text || a.name == model.AttrPrincipal):
+			changes = append(changes, replica.Change{Name: a.name, Value: []byte(a.text)})
+		case had && !a.has:
+			changes = append(changes, replica.Change{Name: a.name, Delete: true})
+		}
+	}
+	return changes
+}
+
+// MoveValue gives the target of a RENAME the value of the source, and its user and handle. A user that a rule gave the source stays behind
+// unless the target has such a rule too, because nothing would keep it current.
+func (r Set) MoveValue(target, source *datatype.Value, targetKey, sourceKey string) {
+	o, _ := r.OwnerAfter(sourceKey, source)
+	target.Replace(source)
+	switch {
+	case !o.IsNamed && r.UserRuleOf(sourceKey) == nil:
+		return
+	case o.User == "" || !o.IsNamed && r.UserRuleOf(targetKey) == nil:
+		o = Owner{}
+	case o.Identity == "" && o.User == OwnerBefore(source).User:
+		o.Identity = model.IdentityOf(source.Stored)
+	}
+	o.lastUser = ""
+	target.Extra = o.AddTo(target.Extra, nil)
+}

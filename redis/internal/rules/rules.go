@@ -1,0 +1,231 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/sessnode/sessnode/internal/redis/libraries"
+	"github.com/sessnode/sessnode/internal/text/wildcard"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
+)
+
+// In Redis, a request that is in flight during a logout can save the session again. Dropping such writes is right for sessions but wrong
+// for counters and caches, and the protocol does not say which a key is. Rules tell them apart by their names.
+
+// Set is the content of redis.Rules. The first matching rule applies. The zero value has the default rules.
+type Set struct {
+	own    []*Rule
+	named  []*Rule         // named has the rules of WithLibraries.
+	Uses   []libraries.Use // Uses has the libraries of WithLibraries.
+	rest   []*Rule         // rest has the one rule of Parse that matches every key, if there is one. It hides the defaults.
+	users  pathRules
+	labels pathRules
+	limits []*limitRule
+
+	namedUsers pathRules // namedUsers has the user rules of WithLibraries, which come after those in users.
+}
+
+// Rule gives the keys that match a pattern a kind.
+type Rule struct {
+	Kind    string
+	Pattern string
+	glob    *wildcard.Pattern
+}
+
+// The kinds of rules; see Parse.
+const (
+	Final  = "final"
+	NewIDs = "new-ids"
+	SameID = "same-id"
+	Pooled = "pooled"
+	Lock   = "lock"
+	Off    = "off"
+)
+
+var ruleKinds = []string{Final, NewIDs, SameID, Pooled, Lock, Off}
+
+// Defaults are released behavior, so they never change: other libraries and forms belong into package libraries.
+//
+// They match the form of a library's ids as well as its prefix, because applications keep counters, indexes and locks under the
+// same prefixes. Express and Spring Session let an application make the ids, so any that is long enough to be a secret matches. PHP's ids
+// have at least 22 characters.
+var Defaults = MustParse(`
+	lock=PHPREDIS_SESSION:*_LOCK
+	lock=ci_session:*:lock
+	off=sess:*[-_][Ll][Oo][Cc][Kk]
+	new-ids=sess:[-A-Za-z0-9_+/=]{20+}
+	same-id=PHPREDIS_SESSION:*[^:._]{22}
+	new-ids=spring:session:sessions:[-A-Za-z0-9]{20+}
+	new-ids=*:django.contrib.sessions.cache[a-z0-9]{32}
+	new-ids=*:django.contrib.sessions.cached_db[a-z0-9]{32}
+	new-ids=_session_id:2::[0-9a-f]{64}
+	new-ids=_session_id:[0-9a-f]{32}
+	new-ids=scs:session:[-A-Za-z0-9_]{43}
+	new-ids=session:[-A-Za-z0-9_]{43}
+	pooled=session_[A-Z2-7]{52}`)
+
+func MustParse(text string) []*Rule {
+	rules, err := Parse(text)
+	if err != nil {
+		panic("redis: BUG: " + err.Error())
+	}
+	return slices.Concat(rules.own, rules.rest)
+}
+
+// RulesMax bounds the rules of Parse: each is tried for each command.
+const RulesMax = 64
+
+// Parse implements redis.ParseRules, whose comment explains the syntax and the kinds.
+func Parse(text string) (Set, error) {
+	var rules Set
+	noDefaults := false
+	for one := range strings.FieldsFuncSeq(text, func(c rune) bool { return c == ',' || c == ';' || c == '\n' }) {
+		if one = strings.TrimSpace(one); one == "" {
+			continue
+		}
+		if strings.EqualFold(one, "none") || strings.EqualFold(one, Off) {
+			noDefaults = true
+			continue
+		}
+		if err := rules.add(one); err != nil {
+			return Set{}, fmt.Errorf("rule %.80q: %w", one, err)
+		}
+		if len(rules.own)+len(rules.rest)+len(rules.users)+len(rules.labels)+len(rules.limits) > RulesMax {
+			return Set{}, fmt.Errorf("more than %d rules: join some with * or [...]", RulesMax)
+		}
+	}
+	if noDefaults && rules.rest == nil {
+		err := rules.add(Off + "=*")
+		return rules, err
+	}
+	return rules, nil
+}
+
+// add parses one rule and appends it. After an error r must not be used.
+func (r *Set) add(text string) error {
+	kind, _, _ := strings.Cut(text, "=")
+	kind, _, _ = strings.Cut(kind, ":")
+	switch strings.ToLower(strings.TrimSpace(kind)) + ":" {
+	case userRulePrefix:
+		return r.users.add(userRulePrefix, text)
+	case labelRulePrefix:
+		return r.labels.add(labelRulePrefix, text)
+	case limitRulePrefix:
+		l, err := parseLimitRule(text)
+		for i := 0; err == nil && i < len(r.limits); i++ {
+			err = l.checkAfter(&r.limits[i].Rule)
+		}
+		r.limits = append(r.limits, l)
+		return err
+	}
+	one, err := parseRule(text)
+	switch {
+	case err != nil:
+		return err
+	case r.rest != nil:
+		return fmt.Errorf("%v before it matches every key: put that last", r.rest[0])
+	case one.Pattern == "*":
+		r.rest = []*Rule{one}
+	default:
+		r.own = append(r.own, one)
+	}
+	return nil
+}
+
+// checkAfter refuses a rule that an earlier one hides.
+func (r *Rule) checkAfter(earlier *Rule) error {
+	if (earlier.Pattern == "*" || earlier.Pattern == r.Pattern) && earlier.String() != r.String() {
+		return fmt.Errorf("%v before it matches the same keys, and only the first match counts", earlier)
+	}
+	return nil
+}
+
+func parseRule(text string) (*Rule, error) {
+	kind, pattern, _ := strings.Cut(text, "=")
+	kind = strings.NewReplacer("_", "-", " ", "-").Replace(strings.ToLower(strings.TrimSpace(kind)))
+	r := &Rule{Kind: kind, Pattern: strings.TrimSpace(pattern)}
+	if !slices.Contains(ruleKinds, r.Kind) || r.Pattern == "" {
+		return nil, fmt.Errorf("write KIND=PATTERN, such as same-id=myapp:session:*; the kinds are %s, limit:N, label:PATH and user:PATH",
+			strings.Join(ruleKinds, ", "))
+	}
+	var err error
+	r.glob, err = compilePattern(r.Pattern)
+	return r, err
+}
+
+func compilePattern(pattern string) (*wildcard.Pattern, error) {
+	if i := strings.IndexFunc(pattern, isSpaceOrQuote); i >= 0 {
+		return nil, fmt.Errorf("the pattern has %.1q in it: separate rules by commas, and write ? for a space, comma or quote in a key",
+			pattern[i:])
+	}
+	return protocol.CompileGlob(pattern, true)
+}
+
+func isSpaceOrQuote(c rune) bool { return unicode.IsSpace(c) || unicode.Is(unicode.Quotation_Mark, c) }
+
+// String returns the rules that are in effect, the default ones included, as Parse takes them.
+func (r Set) String() string {
+	var texts, patterns, userPatterns []string
+	for _, u := range slices.Concat(r.users, r.namedUsers) {
+		if u.Path != "" && !slices.Contains(userPatterns, u.Pattern) && !slices.Contains(userPatterns, "*") {
+			texts, userPatterns = append(texts, u.String()), append(userPatterns, u.Pattern)
+		}
+	}
+	for _, l := range r.labels {
+		texts = append(texts, l.String())
+	}
+	for _, l := range r.limits {
+		texts = append(texts, l.String())
+	}
+	for _, one := range slices.Concat(r.own, r.named, r.rest, Defaults) {
+		if !slices.Contains(patterns, one.Pattern) && !slices.Contains(patterns, "*") {
+			texts, patterns = append(texts, one.String()), append(patterns, one.Pattern)
+		}
+	}
+	return strings.Join(texts, ",")
+}
+
+// Of returns the first rule that matches a key, or nil.
+func (r Set) Of(key string) *Rule {
+	for _, rules := range [...][]*Rule{r.own, r.named, r.rest, Defaults} {
+		if match := firstMatch(rules, key); match != nil {
+			return match
+		}
+	}
+	return nil
+}
+
+func firstMatch(rules []*Rule, key string) *Rule {
+	for _, one := range rules {
+		if one.glob.Matches(key) {
+			return one
+		}
+	}
+	return nil
+}
+
+func (r *Rule) String() string { return r.Kind + "=" + r.Pattern }
+
+// Is reports whether r is not nil and has the given kind.
+func (r *Rule) Is(kind string) bool { return r != nil && r.Kind == kind }
+
+// Protects reports whether deleting a key under the rule is a logout.
+func (r *Rule) Protects() bool {
+	return r.Is(Final) || r.Is(NewIDs) || r.Is(SameID) || r.Is(Pooled)
+}
+
+// GuardOf returns the rule under which writes to a key may be dropped: its session rule, or else its user rule, or nil.
+func (r Set) GuardOf(key string) *Rule {
+	if own := r.Of(key); own.Protects() {
+		return own
+	}
+	if u := r.UserRuleOf(key); u != nil {
+		return &u.Rule
+	}
+	return nil
+}
+
+// TracksConnections reports whether a write is judged by what its connection has read.
+func (r *Rule) TracksConnections() bool { return r.Is(NewIDs) || r.Is(SameID) }

@@ -1,0 +1,66 @@
+package rules
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestDefaultRules(t *testing.T) {
+	const hex, uuid = "3f9a1c0b7e5d2468ace013579bdf2468", "b7e1d2c3-4f56-4a8b-9c0d-e1f2a3b4c5d6"
+	const token = "8Wx0QZ3rVbYkq2Lt-f7pHdJm5sGc9a_u"
+	rules := Set{own: slices.Concat(Defaults, MustParse("off=*"))}
+	for kind, keys := range map[string][]string{
+		NewIDs: {
+			"sess:" + token, "sess:" + token[:20], "sess:" + uuid, "sess:" + hex + hex, "spring:session:sessions:" + uuid,
+			":1:django.contrib.sessions.cache" + hex, "shop:2:django.contrib.sessions.cached_db" + hex,
+			"_session_id:2::" + hex + hex, "_session_id:" + hex, "scs:session:" + token + token[:11], "session:" + token + token[:11],
+		},
+		SameID: {"PHPREDIS_SESSION:" + hex, "PHPREDIS_SESSION:shop:" + hex, "PHPREDIS_SESSION:u6ibe73hem,j0c1b-E4f6a"},
+		Pooled: {"session_" + strings.Repeat("QZ3R", 13)},
+		Lock:   {"PHPREDIS_SESSION:" + hex + "_LOCK", "ci_session:" + hex + ":lock", "ci_session:ci_session:::1:" + hex + ":lock"},
+		Off: {
+			"invoice:7:lock", "CRON_LOCK", "sess:count", "sess:42", "sess:" + token[:19], "sess:user:" + uuid, "sess:lock:" + token,
+			"PHPREDIS_SESSION:count", "spring:session:sessions:expirations", "spring:session:sessions:expires:" + uuid,
+			"spring:session:sessions:index:PRINCIPAL_NAME_INDEX_NAME:ann", ":1:django.contrib.sessions.cache_hits", "_session_id:count",
+			"scs:session:count", "session_count", "session:42", "assessment:1", "otp:" + uuid, "laravel_cache:" + token, "",
+		},
+	} {
+		for _, key := range keys {
+			if got := rules.Of(key); !got.Is(kind) {
+				t.Errorf("%q is under the rule %v, want %s", key, got, kind)
+			}
+			for _, suffix := range []string{":lock", ".lock", "_LOCK", ":idx", ":cart"} {
+				if got := rules.Of(key + suffix); got.Protects() {
+					t.Errorf("%q is under the rule %v, but is not a session", key+suffix, got)
+				}
+			}
+		}
+	}
+}
+
+func TestManualListsDefaultRules(t *testing.T) {
+	manual, err := os.ReadFile("../../../docs/guide/redis-rules.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range Defaults {
+		if !strings.Contains(string(manual), "| `"+r.String()+"` |") {
+			t.Errorf("docs/guide/redis-rules.md does not list %v", r)
+		}
+	}
+}
+
+// The rule that the guide gives for another namespace of Spring Session matches its sessions, and none of its other keys.
+func TestRuleForASpringNamespace(t *testing.T) {
+	const id = "b7e1d2c3-4f56-4a8b-9c0d-e1f2a3b4c5d6"
+	rules := Set{own: MustParse("new-ids=shop:sessions:[-0-9a-f]{36}")}
+	for suffix, want := range map[string]bool{
+		id: true, id + ":idx": false, "expires:" + id: false, "expirations": false, "index:PRINCIPAL_NAME_INDEX_NAME:anna": false,
+	} {
+		if got := rules.Of("shop:sessions:" + suffix).Protects(); got != want {
+			t.Errorf("%s: protected is %v, want %v", suffix, got, want)
+		}
+	}
+}
