@@ -13,6 +13,7 @@ import (
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/parallel"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -28,10 +29,24 @@ import (
 // After a conflict in step 2 or 3 it removes its intents and starts over. atomic_intent.go describes what other commands do when they find
 // an intent, atomic_load.go how keys are loaded, and atomic_long.go what an attempt with many keys adds.
 
+// atomicWork is a script or transaction.
+type atomicWork struct {
+	by *caller
+	// known has the keys that body is expected to use.
+	known []name
+	// body runs the commands on working copies. It runs again after a conflict. If it returns an error, nothing is changed.
+	body func(w *workspace) error
+	// committed is called once the last run of body has taken effect, and before other transactions of this server go on with its keys.
+	committed func(hasChanged bool) error
+	// asScript is nil unless the body is a script. It must call load, which loads the keys that a run has lacked, and may cancel it.
+	asScript func(ctx context.Context, started time.Time, load func(context.Context) error) error
+}
+
 // attempt is one attempt of atomically.
 type attempt struct {
 	workspace
-	server    *Server
+	work      *atomicWork
+	space     *keySpace
 	token     []byte // token identifies the attempt's holds. With marks, it identifies its intents and names its record.
 	held      []name // held lists the keys in which the attempt may have a hold.
 	pins      bool   // pins means that the attempt pins the keys that it loads.
@@ -48,11 +63,10 @@ type attempt struct {
 // attemptsBeforeHolds is how many attempts may fail before the next one asks other writers to wait.
 const attemptsBeforeHolds = 2
 
-// atomically runs body, as often as necessary, and stores what its last run has changed. known has the keys that body is expected to use.
-// An error of body is returned, and nothing is changed.
-func (r *request) atomically(ctx context.Context, known []name, body func(w *workspace) error) error {
-	s, giveUpAt := r.conn.server, time.Now().Add(writeTimeout)
-	if known = sortedNames(known); len(known) > shortKeysMax {
+// atomically runs a script or transaction, as often as necessary, and stores what its last run has changed.
+func (s *keySpace) atomically(ctx context.Context, t *atomicWork) error {
+	known, giveUpAt := sortedNames(t.known), time.Now().Add(writeTimeout)
+	if len(known) > shortKeysMax {
 		known = nil // Other requests must not queue behind a long attempt before it has reached their keys.
 	}
 	leave, err := s.attempts.await(known, giveUpAt)
@@ -62,10 +76,8 @@ func (r *request) atomically(ctx context.Context, known []name, body func(w *wor
 	}
 	var contended []name
 	for conflicts, longConflicts := 0, 0; longConflicts <= pinningAttemptsMax && (longConflicts > 0 || time.Now().Before(giveUpAt)); conflicts++ {
-		a := &attempt{
-			workspace: workspace{by: r}, server: s, token: newToken(), pins: longConflicts > 0, leaveQueues: leave, loaded: map[name]*loadedKey{},
-		}
-		err := a.run(ctx, known, contended, giveUpAt, body)
+		a := &attempt{work: t, space: s, token: newToken(), pins: longConflicts > 0, leaveQueues: leave, loaded: map[name]*loadedKey{}}
+		err := a.run(ctx, known, contended, giveUpAt)
 		if err != errAgain {
 			return err
 		}
@@ -90,7 +102,7 @@ func sortedNames(names []name) []name {
 	return slices.Compact(names)
 }
 
-func (a *attempt) run(ctx context.Context, known, contended []name, giveUpAt time.Time, body func(w *workspace) error) error {
+func (a *attempt) run(ctx context.Context, known, contended []name, giveUpAt time.Time) error {
 	defer a.end(ctx)
 	for _, n := range contended {
 		if err := a.acquireHold(ctx, n, giveUpAt); err != nil {
@@ -104,7 +116,7 @@ func (a *attempt) run(ctx context.Context, known, contended []name, giveUpAt tim
 			}
 		}
 	}
-	if err := a.evaluate(ctx, known, body); err != nil {
+	if err := a.evaluate(ctx, known); err != nil {
 		return err
 	}
 	if err := a.completeCleared(ctx); err != nil {
@@ -112,13 +124,13 @@ func (a *attempt) run(ctx context.Context, known, contended []name, giveUpAt tim
 	}
 	var changed, read, stale []*workingKey
 	for _, k := range a.keys {
-		a.server.large.note(k)
+		a.space.large.note(k)
 		switch {
 		case !k.value.IsChanged() && !k.deletesUnseen(k.value):
 			read = append(read, k)
-		case a.by.isStaleWrite(a.server.conf.Rules.set.Of(k.name.key), &k.found, k.value):
+		case a.space.isStaleWrite(a.work.by, a.space.rules.Of(k.name.key), &k.found, k.value):
 			read, stale = append(read, k), append(stale, k)
-		case a.server.foreignHold(&k.found, a.token, time.Now()) != "":
+		case a.space.foreignHold(&k.found, a.token, time.Now()) != "":
 			return errAgain
 		default:
 			changed = append(changed, k)
@@ -128,29 +140,29 @@ func (a *attempt) run(ctx context.Context, known, contended []name, giveUpAt tim
 		return err
 	}
 	for _, k := range stale {
-		a.server.dropped(&k.found, a.by)
+		a.space.dropped(&k.found, a.work.by)
 	}
 	for _, k := range a.keys {
 		if err := a.writerOf(k).finish(ctx, &k.found, k.value); err != nil && len(changed) == 0 {
 			return err
 		}
 	}
-	return a.sendMessages(ctx, len(changed) > 0)
+	return a.work.committed(len(changed) > 0)
 }
 
 // acquireHold waits until no other writer holds a key, and then holds it. A missing key cannot be held.
 func (a *attempt) acquireHold(ctx context.Context, n name, giveUpAt time.Time) error {
 	var waited time.Duration
 	for time.Now().Before(giveUpAt) {
-		f, err := a.server.findSettled(ctx, n, selectionOf())
+		f, err := a.space.findSettled(ctx, n, selectionOf())
 		switch {
 		case err != nil || f.Session == nil || f.hasHold(model.AttrRedisHold, a.token):
 			return err
-		case a.server.foreignHold(&f, a.token, time.Now()) != "":
+		case a.space.foreignHold(&f, a.token, time.Now()) != "":
 			waited += awaitHold(ctx, waited)
 		default:
 			a.held = append(a.held, n)
-			a.server.putHold(ctx, &f, a.token)
+			a.space.putHold(ctx, &f, a.token)
 			return nil
 		}
 	}
@@ -158,8 +170,8 @@ func (a *attempt) acquireHold(ctx context.Context, n name, giveUpAt time.Time) e
 }
 
 func (a *attempt) writerOf(k *workingKey) *writer {
-	st := &step{by: a.by, access: k.access, giveUpAt: time.Now().Add(writeTimeout)}
-	return &writer{server: a.server, name: k.name, rule: a.server.conf.Rules.set.Of(k.name.key), steps: []*step{st}, request: a.server.newRequestID()}
+	st := &step{by: a.work.by, access: k.access, giveUpAt: time.Now().Add(writeTimeout)}
+	return &writer{space: a.space, name: k.name, rule: a.space.rules.Of(k.name.key), steps: []*step{st}, request: a.space.newRequestID()}
 }
 
 // commit performs steps 2 to 5.
@@ -177,7 +189,7 @@ func (a *attempt) commit(ctx context.Context, changed, read []*workingKey) error
 		}
 	}
 	token, begun := a.intentToken(changed), time.Now()
-	if err := forAll(changed, func(k *workingKey) error { return a.storeIntent(ctx, k, token) }); err != nil {
+	if err := parallel.ForAll(changed, func(k *workingKey) error { return a.storeIntent(ctx, k, token) }); err != nil {
 		return err
 	}
 	if err := a.validate(ctx, read); err != nil {
@@ -186,7 +198,7 @@ func (a *attempt) commit(ctx context.Context, changed, read []*workingKey) error
 	if err := a.validateIntents(ctx, changed); err != nil {
 		return err
 	}
-	err := a.decide(ctx, recordOf(a.by.app, token), begun)
+	err := a.decide(ctx, recordOf(a.work.by.app, token), begun)
 	if _, unknown := errors.AsType[protocol.UnknownOutcome](err); err == nil || unknown { // From now on, only the record says what becomes of the intents.
 		for _, k := range changed {
 			k.loaded.needsRelease = false
@@ -211,19 +223,12 @@ func (a *attempt) intentToken(changed []*workingKey) (token []byte) {
 }
 
 // applyIntents performs step 5. An intent that it cannot reach is applied by the next command on its key. The reply does not wait for
-// the deletion of the record, unless that of the connection's previous one is still in flight.
+// the deletion of the record, unless that of the client's previous one is still in flight.
 func (a *attempt) applyIntents(ctx context.Context, changed []*workingKey, token []byte) {
-	s, c, record := a.server, a.by.conn, recordOf(a.by.app, token)
+	s, record := a.space, recordOf(a.work.by.app, token)
 	apply := func(k *workingKey) error { return s.applyIntent(ctx, k.name, token, k.loaded.written) }
-	switch {
-	case !tryAll(changed, time.Now().Add(a.timeMax()), apply):
-	case c.isDeletingRecord.CompareAndSwap(false, true):
-		c.runs.Go(func() {
-			defer c.isDeletingRecord.Store(false)
-			s.deleteRecord(c.ctx, record)
-		})
-	default:
-		s.deleteRecord(ctx, record)
+	if parallel.TryAll(changed, time.Now().Add(a.timeMax()), apply) {
+		a.work.by.client.Pacer.Later(ctx, func(ctx context.Context) { s.deleteRecord(ctx, record) })
 	}
 }
 
@@ -245,8 +250,8 @@ func (a *attempt) commitAlone(ctx context.Context, k *workingKey) error {
 
 // validate returns errAgain unless the keys are as they were loaded. An intent counts as a change.
 func (a *attempt) validate(ctx context.Context, keys []*workingKey) error {
-	return forAll(keys, func(k *workingKey) error {
-		f, err := a.server.find(ctx, k.name, selectionOf())
+	return parallel.ForAll(keys, func(k *workingKey) error {
+		f, err := a.space.find(ctx, k.name, selectionOf())
 		if err == nil && !f.version().follows(k.loaded.current().version()) {
 			return errAgain
 		}
@@ -257,13 +262,13 @@ func (a *attempt) validate(ctx context.Context, keys []*workingKey) error {
 // validateIntents returns errAgain if a key has expired together with its intent, because other commands may then have found it missing
 // before the last intent was stored. It loads only keys that were about to expire.
 func (a *attempt) validateIntents(ctx context.Context, changed []*workingKey) error {
-	soon := a.server.now().Add(datatype.ClockMargin).UnixMilli()
+	soon := a.space.now().Add(datatype.ClockMargin).UnixMilli()
 	expiring := slices.DeleteFunc(slices.Clone(changed), func(k *workingKey) bool {
-		deadline := a.server.valueOf(&k.found, a.now).Deadline
+		deadline := a.space.valueOf(&k.found, a.now).Deadline
 		return deadline == 0 || deadline > soon
 	})
-	return forAll(expiring, func(k *workingKey) error {
-		f, err := a.server.find(ctx, k.name, selectionOf())
+	return parallel.ForAll(expiring, func(k *workingKey) error {
+		f, err := a.space.find(ctx, k.name, selectionOf())
 		if in, _ := f.intent(); err == nil && (in == nil || !bytes.Equal(attemptOf(in.token), a.token)) { // An unreadable intent is not this attempt's.
 			return errAgain
 		}
@@ -277,9 +282,9 @@ func (a *attempt) decide(ctx context.Context, record replica.Key, begun time.Tim
 	if now.UnixMilli()-begun.UnixMilli() > a.timeMax().Milliseconds() { // by the wall clock, which keeps running while a machine is suspended
 		return errAgain
 	}
-	outcome, err := a.server.decide(ctx, record, committed, now)
+	outcome, err := a.space.decide(ctx, record, committed, now)
 	if _, unknown := errors.AsType[protocol.UnknownOutcome](err); unknown {
-		if outcome, err = a.server.decide(ctx, record, aborted, time.Now()); err != nil {
+		if outcome, err = a.space.decide(ctx, record, aborted, time.Now()); err != nil {
 			return protocol.UnknownOutcome{Cause: err}
 		}
 	}
@@ -310,5 +315,5 @@ func (a *attempt) end(ctx context.Context) {
 	ctx, cancel := context.WithDeadline(ctx, giveUpAt)
 	defer cancel()
 	isOwn := func(token []byte) bool { return bytes.Equal(attemptOf(token), a.token) }
-	tryAll(sortedNames(a.held), giveUpAt, func(n name) error { return a.server.release(ctx, n, a.token, isOwn) })
+	parallel.TryAll(sortedNames(a.held), giveUpAt, func(n name) error { return a.space.release(ctx, n, a.token, isOwn) })
 }

@@ -73,9 +73,9 @@ func (f *found) intent() (*intent, error) {
 // storeIntent stores a key's change beside its content. That takes more space than the result does with its new fields in buckets, so no
 // limit can refuse the change later. The key's lifetime is extended to at least what it will be afterwards.
 func (a *attempt) storeIntent(ctx context.Context, k *workingKey, token []byte) error {
-	s, in := a.server, intent{token: token, change: *k.value}
+	s, in := a.space, intent{token: token, change: *k.value}
 	v, now := &in.change, s.now().UnixMilli()
-	if o, isSet := s.conf.Rules.set.OwnerAfter(k.name.key, v); isSet {
+	if o, isSet := s.rules.OwnerAfter(k.name.key, v); isSet {
 		for _, c := range o.AddTo(nil, nil) {
 			in.spareBytes += len(c.Name) + len(c.Value) + datatype.AttrPaddingBytes
 		}
@@ -104,7 +104,7 @@ func (a *attempt) storeIntent(ctx context.Context, k *workingKey, token []byte) 
 
 // putIntent commits an intent, on the condition that no other command has changed the key. Unless life is 0, the key then lives so long.
 func (a *attempt) putIntent(ctx context.Context, l *loadedKey, in *intent, life time.Duration) error {
-	s, f := a.server, *l.current()
+	s, f := a.space, *l.current()
 	c := replica.Commit{Key: f.name.session(f.generation), Create: f.Session == nil, IfDeadline: f.slidingDeadline()}
 	c.Configure, c.Lifetime = life > 0, min(life, s.lifetimeMax())
 	if c.Create {
@@ -140,12 +140,12 @@ func (a *attempt) putIntent(ctx context.Context, l *loadedKey, in *intent, life 
 }
 
 // findSettled is find for commands: it waits for or settles an intent, so that the result has none.
-func (s *Server) findSettled(ctx context.Context, n name, only *selection) (found, error) {
+func (s *keySpace) findSettled(ctx context.Context, n name, only *selection) (found, error) {
 	return s.awaitIntent(ctx, n, only, false)
 }
 
 // awaitIntent implements findSettled. A caller that only reads does not wait for a pin.
-func (s *Server) awaitIntent(ctx context.Context, n name, only *selection, onlyReads bool) (found, error) {
+func (s *keySpace) awaitIntent(ctx context.Context, n name, only *selection, onlyReads bool) (found, error) {
 	var waited, forThis, forLong time.Duration
 	var token []byte
 	for {
@@ -185,7 +185,7 @@ func (s *Server) awaitIntent(ctx context.Context, n name, only *selection, onlyR
 }
 
 // settle applies or removes an intent whose attempt seems to have failed.
-func (s *Server) settle(ctx context.Context, n name, token []byte, age time.Duration) error {
+func (s *keySpace) settle(ctx context.Context, n name, token []byte, age time.Duration) error {
 	record := recordOf(n.app, token)
 	outcome, err := s.outcome(ctx, record)
 	if replica.Gone(err) {
@@ -206,7 +206,7 @@ func (s *Server) settle(ctx context.Context, n name, token []byte, age time.Dura
 }
 
 // decide creates a record unless it exists, and returns the outcome that won. Its commit takes effect soon after now, or never.
-func (s *Server) decide(ctx context.Context, record replica.Key, outcome string, now time.Time) (string, error) {
+func (s *keySpace) decide(ctx context.Context, record replica.Key, outcome string, now time.Time) (string, error) {
 	c := replica.Commit{Key: record, Create: true, Changes: []replica.Change{{Name: model.AttrOutcome, Value: []byte(outcome)}}, Configure: true}
 	if c.Lifetime = s.lifetimeMax(); outcome == aborted { // a commit is remembered for as long as an intent can live
 		c.Lifetime = min(abortedLife, c.Lifetime)
@@ -229,8 +229,8 @@ func (s *Server) decide(ctx context.Context, record replica.Key, outcome string,
 	return outcome, nil
 }
 
-func (s *Server) outcome(ctx context.Context, record replica.Key) (string, error) {
-	res, err := s.conf.Store.Load(ctx, &replica.Load{Key: record, Peek: true})
+func (s *keySpace) outcome(ctx context.Context, record replica.Key) (string, error) {
+	res, err := s.store.Load(ctx, &replica.Load{Key: record, Peek: true})
 	if err != nil {
 		return "", err
 	}
@@ -239,15 +239,15 @@ func (s *Server) outcome(ctx context.Context, record replica.Key) (string, error
 }
 
 // deleteRecord deletes the record of an attempt that has no intents left. If that fails, the record expires.
-func (s *Server) deleteRecord(ctx context.Context, record replica.Key) {
+func (s *keySpace) deleteRecord(ctx context.Context, record replica.Key) {
 	deletion := []replica.Change{{Name: model.AttrOutcome, Delete: true}}
 	_, _ = s.commit(ctx, &replica.Commit{Key: record, Changes: deletion, Configure: true, Lifetime: time.Millisecond, Deadline: 1})
 }
 
 // applyIntent replaces an intent by its change, unless another command already has. likely is the key with the intent, or nil.
-func (s *Server) applyIntent(ctx context.Context, n name, token []byte, likely *found) (err error) {
+func (s *keySpace) applyIntent(ctx context.Context, n name, token []byte, likely *found) (err error) {
 	giveUpAt := time.Now().Add(writeTimeout)
-	w := &writer{server: s, name: n, rule: s.conf.Rules.set.Of(n.key), steps: []*step{{giveUpAt: giveUpAt}}, request: s.newRequestID()}
+	w := &writer{space: s, name: n, rule: s.rules.Of(n.key), steps: []*step{{giveUpAt: giveUpAt}}, request: s.newRequestID()}
 	for time.Now().Before(giveUpAt) {
 		var f found
 		if likely != nil {
@@ -275,7 +275,7 @@ func (s *Server) applyIntent(ctx context.Context, n name, token []byte, likely *
 }
 
 // release removes the hold of an attempt from a key, and an intent whose token is aborted. It changes nothing else.
-func (s *Server) release(ctx context.Context, n name, token []byte, isAborted func(token []byte) bool) error {
+func (s *keySpace) release(ctx context.Context, n name, token []byte, isAborted func(token []byte) bool) error {
 	for giveUpAt := time.Now().Add(writeTimeout); time.Now().Before(giveUpAt); {
 		f, err := s.find(ctx, n, selectionOf())
 		if err != nil || f.Session == nil {

@@ -40,7 +40,7 @@ func (t *largeKeys) note(k *workingKey) {
 // selectionFor returns what to load of a key for a step, in addition to the parts that earlier steps have needed. l may be nil.
 func (a *attempt) selectionFor(n name, l *loadedKey, st *step) *selection {
 	switch {
-	case l == nil && (a.pins || !a.server.large.has(n)):
+	case l == nil && (a.pins || !a.space.large.has(n)):
 		return allAttrsFor(st)
 	case l == nil:
 		return selectionOf(st)

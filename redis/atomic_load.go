@@ -7,6 +7,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/redis/internal/lua"
+	"github.com/sessnode/sessnode/redis/internal/parallel"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -42,15 +43,15 @@ func liveBytes(s *replica.Session) (sizeBytes int) {
 
 var errKilled = protocol.Error(lua.ErrKilled.Error())
 
-// evaluate runs body until a run has had all its keys. That run's workspace is then the attempt's.
-func (a *attempt) evaluate(ctx context.Context, known []name, body func(w *workspace) error) error {
+// evaluate runs the body until a run has had all its keys. That run's workspace is then the attempt's.
+func (a *attempt) evaluate(ctx context.Context, known []name) error {
 	a.now = time.Now()
-	if a.by.command.isScript && !a.pins && len(known) > 1 && len(known) <= fewKeys {
+	if a.work.asScript != nil && !a.pins && len(known) > 1 && len(known) <= parallel.Few {
 		a.loadDeclared(ctx, known)
 	}
-	for loads := fewKeys; ; loads *= 4 {
-		a.workspace = workspace{by: a.by, now: a.now, attempt: a, byName: map[name]*workingKey{}, loadsLeft: loads}
-		err := cmp.Or(body(&a.workspace), a.err)
+	for loads := parallel.Few; ; loads *= 4 {
+		a.workspace = workspace{now: a.now, bytesMax: a.space.bytesMax, attempt: a, byName: map[name]*workingKey{}, loadsLeft: loads}
+		err := cmp.Or(a.work.body(&a.workspace), a.err)
 		if len(a.wanted) == 0 || err == errKilled || err == errSharedMemory {
 			return err
 		}
@@ -58,7 +59,12 @@ func (a *attempt) evaluate(ctx context.Context, known []name, body func(w *works
 			loads = atomicKeysMax
 		}
 		a.sizeBytes = 0 // The writes and replies of the dry run are discarded.
-		if err := a.loadWanted(ctx); err != nil {
+		if a.work.asScript != nil {
+			err = a.work.asScript(ctx, a.now, a.loadWanted)
+		} else {
+			err = a.loadWanted(ctx)
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -80,11 +86,11 @@ func (a *attempt) completeCleared(ctx context.Context) error {
 // loadDeclared loads the keys of a script ahead. It waits for none, because the script may not use it.
 func (a *attempt) loadDeclared(ctx context.Context, names []name) {
 	ctx = replica.WithoutWaiting(ctx)
-	_ = forAll(names, func(n name) error { // The run loads what is missing, and reports the error.
-		if a.server.large.has(n) {
+	_ = parallel.ForAll(names, func(n name) error { // The run loads what is missing, and reports the error.
+		if a.space.large.has(n) {
 			return nil
 		}
-		f, err := a.server.find(ctx, n, nil)
+		f, err := a.space.find(ctx, n, nil)
 		if err != nil || f.hold(model.AttrRedisIntent) != nil {
 			return err
 		}
@@ -92,20 +98,9 @@ func (a *attempt) loadDeclared(ctx context.Context, names []name) {
 	})
 }
 
-// loadWanted loads what a dry run has lacked. For SCRIPT KILL, a script is still running meanwhile.
-func (a *attempt) loadWanted(ctx context.Context) (err error) {
-	run := &scriptRun{app: a.by.app, started: a.now}
-	if a.by.command.isScript {
-		ctx, run.cancel = context.WithCancel(ctx)
-		defer run.cancel()
-		a.server.scriptRuns.add(run)
-		defer func() {
-			if a.server.scriptRuns.remove(run); run.clock.IsKilled() {
-				err = errKilled
-			}
-		}()
-	}
-	return forAll(a.wanted, func(k *workingKey) error {
+// loadWanted loads what a dry run has lacked.
+func (a *attempt) loadWanted(ctx context.Context) error {
+	return parallel.ForAll(a.wanted, func(k *workingKey) error {
 		only := namesOnly
 		if k.wantsValues {
 			only = nil
@@ -123,14 +118,14 @@ func (a *attempt) fetch(ctx context.Context, n name, l *loadedKey, only *selecti
 	if l = (&loadedKey{found: found{name: n}, only: only}); a.pins {
 		err = a.pin(ctx, l, only)
 	} else {
-		l.found, err = a.server.findSettled(ctx, n, only)
+		l.found, err = a.space.findSettled(ctx, n, only)
 	}
 	return l, cmp.Or(err, a.keep(l, 0))
 }
 
 // fetchMore loads a key again with a wider selection. If the key has changed since, the attempt starts over.
 func (a *attempt) fetchMore(ctx context.Context, l *loadedKey, only *selection) error {
-	f, err := a.server.find(ctx, l.name, only)
+	f, err := a.space.find(ctx, l.name, only)
 	if err != nil {
 		return err
 	}

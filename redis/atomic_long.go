@@ -54,7 +54,7 @@ func leaseOf(app, name string) replica.Key {
 const pinningLease = "pins"
 
 // takeLease waits until it can create a lease, and renews it until end is called.
-func (s *Server) takeLease(ctx context.Context, lease replica.Key) (end func(), err error) {
+func (s *keySpace) takeLease(ctx context.Context, lease replica.Key) (end func(), err error) {
 	write := func(ctx context.Context, create bool) error {
 		changes := []replica.Change{{Name: model.AttrOutcome, Value: []byte("running")}}
 		_, err := s.commit(ctx, &replica.Commit{Key: lease, Create: create, Changes: changes, Configure: true, Lifetime: min(leaseLife, s.lifetimeMax())})
@@ -86,7 +86,7 @@ func (s *Server) takeLease(ctx context.Context, lease replica.Key) (end func(), 
 }
 
 // isUndecided reports whether an intent belongs to a long attempt that is still running, and has no outcome yet.
-func (s *Server) isUndecided(ctx context.Context, app string, token []byte) bool {
+func (s *keySpace) isUndecided(ctx context.Context, app string, token []byte) bool {
 	if !hasMark(token, longMark) {
 		return false
 	}
@@ -99,7 +99,7 @@ func (s *Server) isUndecided(ctx context.Context, app string, token []byte) bool
 
 // lease takes a lease until the attempt ends.
 func (a *attempt) lease(ctx context.Context, name string) error {
-	end, err := a.server.takeLease(ctx, leaseOf(a.by.app, name))
+	end, err := a.space.takeLease(ctx, leaseOf(a.work.by.app, name))
 	if err == nil {
 		a.endLeases = append(a.endLeases, end)
 	}
@@ -115,7 +115,7 @@ func (a *attempt) timeMax() time.Duration {
 
 // pin loads a key and pins it. A key that has no room for a pin, or must not get one, is only loaded.
 func (a *attempt) pin(ctx context.Context, l *loadedKey, only *selection) (err error) {
-	s, token := a.server, slices.Concat([]byte(model.ReserveMark+longMark+pinMark), a.token)
+	s, token := a.space, slices.Concat([]byte(model.ReserveMark+longMark+pinMark), a.token)
 	const conflictsMax = 100
 	for conflicts := range conflictsMax {
 		if l.found, err = s.findSettled(ctx, l.name, only); err != nil {
@@ -154,7 +154,7 @@ func (a *attempt) pin(ctx context.Context, l *loadedKey, only *selection) (err e
 
 // seeThrough makes f the key as it is without an intent, if that is a pin and the key has not outlived its TTL. The result is only for
 // reading.
-func (s *Server) seeThrough(f *found, in *intent) bool {
+func (s *keySpace) seeThrough(f *found, in *intent) bool {
 	switch deadline := in.before.Deadline; {
 	case !hasMark(in.token, pinMark):
 		return false

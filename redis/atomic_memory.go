@@ -17,10 +17,8 @@ const (
 
 // Estimates of the memory that an item takes beside its names and values.
 const (
-	queuedCommandBytes = 400
-	watchedKeyBytes    = 200
-	workingKeyBytes    = 600
-	loadedKeyBytes     = 1000
+	workingKeyBytes = 600
+	loadedKeyBytes  = 1000
 )
 
 const errSharedMemory protocol.Error = "TRYAGAIN all scripts and transactions together have reached the limit of 1 GiB; nothing was changed"
@@ -51,6 +49,3 @@ func (s *share) release() {
 		s.sizeBytes = 0
 	}
 }
-
-// atomicBytesMax bounds the commands of one transaction, the names that it watches, the data of one attempt, and a readAhead.
-func (s *Server) atomicBytesMax() int { return 64 * s.conf.CommandBytesMax }

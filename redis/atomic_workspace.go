@@ -18,8 +18,9 @@ import (
 // workspace has the working copies of the keys that one attempt of a script or transaction has used. It loads a key at its first use, and
 // stores nothing: see atomic.go.
 type workspace struct {
-	by  *request
 	now time.Time // now is the same for all keys, so that none expires halfway.
+	// bytesMax bounds the keys, writes and replies that the workspace keeps.
+	bytesMax int
 	// closed means that the workspace has one key, supplied by a writer, and must not load another.
 	closed bool
 	// attempt loads the keys. It is nil if the workspace is closed.
@@ -29,7 +30,6 @@ type workspace struct {
 
 	keys      []*workingKey // keys has at most atomicKeysMax keys, in the order of their first use.
 	byName    map[name]*workingKey
-	messages  outbox
 	sizeBytes int   // sizeBytes counts the names of the keys, the written arguments and the kept replies.
 	err       error // err says why the attempt cannot go on.
 
@@ -66,21 +66,25 @@ func (e tooBig) Error() string { return e.reply.Error() }
 
 func (e tooBig) Unwrap() error { return e.reply }
 
-// run runs a command on the working copies, and leaves its reply in q. An error ends the attempt.
-func (w *workspace) run(ctx context.Context, q *request) error {
-	q.space, q.Reply.Buf, q.GotValue = w, q.Reply.Buf[:0], false
-	defer func() { q.space = nil }()
-	if q.command.access&datatype.Writes != 0 {
-		w.grow(q.size)
+// onCopy runs body in a closed workspace, which has only a copy of one key. If body succeeds, the copy replaces v, and onCopy returns what
+// the commands have done to it.
+func (s *keySpace) onCopy(n name, v *datatype.Value, body func(w *workspace) error) (datatype.Access, error) {
+	k := &workingKey{found: found{name: n}, value: v.Clone()}
+	if err := body(&workspace{bytesMax: s.bytesMax, closed: true, keys: []*workingKey{k}}); err != nil {
+		return 0, err
 	}
-	if w.err != nil {
-		return w.err
-	}
-	if err := q.execute(ctx); err != nil && w.err == nil {
-		q.Reply.Buf = q.Reply.Buf[:0]
-		q.Reply.Fail(protocol.ErrorText(err))
-	}
-	return w.err
+	s.large.note(k)
+	*v = *k.value
+	return k.access, nil
+}
+
+// isLarge reports whether scripts and transactions had better load a key in parts.
+func (s *keySpace) isLarge(n name) bool { return s.large.has(n) }
+
+// hasDeleted reports whether a command has deleted a key.
+func (w *workspace) hasDeleted(n name) bool {
+	k := w.byName[n]
+	return k != nil && k.value.Removed && !k.value.Exists()
 }
 
 // do applies a step to the working copy of a key.
@@ -141,7 +145,7 @@ func (w *workspace) add(ctx context.Context, n name, st *step) *workingKey {
 	if k.loaded != nil {
 		k.found = k.loaded.found
 	}
-	k.value = w.attempt.server.valueOf(&k.found, w.now)
+	k.value = w.attempt.space.valueOf(&k.found, w.now)
 	w.keys, w.byName[n] = append(w.keys, k), k
 	if w.attempt.isLong() { // Requests in the queues would time out, although they may need none of these keys.
 		w.attempt.leaveQueues()
@@ -185,15 +189,6 @@ func (w *workspace) load(ctx context.Context, k *workingKey, st *step) bool {
 	return w.err == nil
 }
 
-// hasDeleted reports whether the command runs in a workspace in which a key has been deleted.
-func (r *request) hasDeleted(key string) bool {
-	if r.space == nil {
-		return false
-	}
-	k := r.space.byName[name{r.app, r.database, key}]
-	return k != nil && k.value.Removed && !k.value.Exists()
-}
-
 // grow counts memory that the attempt keeps.
 func (w *workspace) grow(sizeBytes int) {
 	if w.sizeBytes += sizeBytes; w.err == nil {
@@ -201,16 +196,9 @@ func (w *workspace) grow(sizeBytes int) {
 	}
 }
 
-// grow counts what a command adds to a key beyond its arguments, if it runs in a workspace.
-func (r *request) grow(sizeBytes int) {
-	if r.space != nil && sizeBytes > 0 {
-		r.space.grow(sizeBytes)
-	}
-}
-
 // checkRoom returns an error if the attempt has no room for sizeBytes more.
 func (w *workspace) checkRoom(sizeBytes int) error {
-	a, bytesMax := w.attempt, w.by.conn.server.atomicBytesMax()
+	a, bytesMax := w.attempt, w.bytesMax
 	if sizeBytes += w.sizeBytes; a != nil {
 		sizeBytes += a.loadedBytes
 	}

@@ -87,13 +87,13 @@ func (f *flusher) pass(ctx context.Context) (settled bool, err error) {
 // deleteID deletes the key whose session has an id. If the id has ended meanwhile, it notes whether the session has a new one.
 func (f *flusher) deleteID(ctx context.Context, id string) error {
 	database := model.ParseID(id).Database // the listing has checked the id
-	r := &request{conn: f.by.conn, command: f.by.command, app: f.by.app, database: database}
+	r := &request{caller: f.by.caller, conn: f.by.conn, command: f.by.command, database: database}
 	var l keyList
 	err := l.add(ctx, r, []string{id})
 	existed := false
 	if err == nil && len(l.keys) > 0 {
-		st := &step{by: r, access: datatype.Writes, namesOnly: true, apply: func(v *datatype.Value) { existed = v.Remove() }}
-		err = r.conn.server.do(ctx, r.name([]byte(l.keys[0])), st)
+		st := &step{by: &r.caller, access: datatype.Writes, namesOnly: true, apply: func(v *datatype.Value) { existed = v.Remove() }}
+		err = r.conn.server.keys.do(ctx, r.name([]byte(l.keys[0])), st)
 	}
 	if err != nil {
 		return err

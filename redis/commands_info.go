@@ -126,9 +126,10 @@ func infoStats(_ context.Context, r *request, to *infoText) {
 	for _, count := range s.errorReplies.byPrefix() {
 		errors += count
 	}
+	counts := s.keys.counts()
 	to.fields("total_connections_received", s.lastID.Load(), "total_commands_processed", s.processed(),
 		"instantaneous_ops_per_sec", t.perSecond.Load(), "total_net_input_bytes", t.inputBytes.Load(), "total_net_output_bytes", t.outputBytes.Load(),
-		"rejected_connections", t.rejectedConns.Load(), "evicted_keys", 0, "keyspace_hits", t.hits.Load(), "keyspace_misses", t.misses.Load(),
+		"rejected_connections", t.rejectedConns.Load(), "evicted_keys", 0, "keyspace_hits", counts.hits, "keyspace_misses", counts.misses,
 		"total_error_replies", errors)
 	channels, patterns := s.hub.topics(r.app)
 	to.fields("pubsub_channels", channels, "pubsub_patterns", patterns, "client_output_buffer_limit_disconnections", t.slowSubscribers.Load(),

@@ -3,10 +3,12 @@ package redis
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"sync/atomic"
 
 	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/parallel"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
@@ -46,7 +48,7 @@ func countingKeys(name string, counts func(v *datatype.Value) bool) command {
 		var total atomic.Int64
 		err := r.eachKey(len(r.Args), func(i int) error {
 			counted := false
-			err := r.do(ctx, r.Args[i], &step{by: r, access: c.access, partial: true, apply: func(v *datatype.Value) { counted = counts(v) }})
+			err := r.do(ctx, r.Args[i], &step{by: &r.caller, access: c.access, partial: true, apply: func(v *datatype.Value) { counted = counts(v) }})
 			if err == nil && counted {
 				total.Add(1)
 			}
@@ -68,10 +70,10 @@ func getSeveral(ctx context.Context, r *request) error {
 	r.Reply.Array(len(r.Args))
 	for rest, count := r.Args, 1; len(rest) > 0; {
 		keys := rest[:min(count, len(rest))]
-		rest, count = rest[len(keys):], min(8*count, parallelMax)
+		rest, count = rest[len(keys):], min(8*count, parallel.Max)
 		texts, isString := make([][]byte, len(keys)), make([]bool, len(keys))
 		err := r.eachKey(len(keys), func(i int) error {
-			err := r.do(ctx, keys[i], &step{by: r, access: datatype.Reads, apply: func(v *datatype.Value) { texts[i], isString[i] = v.Text, v.Kind == datatype.String }})
+			err := r.do(ctx, keys[i], &step{by: &r.caller, access: datatype.Reads, apply: func(v *datatype.Value) { texts[i], isString[i] = v.Text, v.Kind == datatype.String }})
 			r.keep(len(texts[i]))
 			return err
 		})
@@ -107,7 +109,7 @@ func setSeveralNew(ctx context.Context, r *request) error {
 	}
 	for pair := range slices.Chunk(r.Args, 2) {
 		exists := false
-		if err := r.do(ctx, pair[0], &step{by: r, access: datatype.Peeks, partial: true, apply: func(v *datatype.Value) { exists = v.Exists() }}); err != nil || exists {
+		if err := r.do(ctx, pair[0], &step{by: &r.caller, access: datatype.Peeks, partial: true, apply: func(v *datatype.Value) { exists = v.Exists() }}); err != nil || exists {
 			r.Reply.Int(0)
 			return err
 		}
@@ -129,7 +131,7 @@ func (r *request) setPairs(ctx context.Context) error {
 	slices.SortStableFunc(pairs, func(a, b [][]byte) int { return cmp.Compare(sizeOf(b), sizeOf(a)) })
 	var done atomic.Int64
 	err := r.eachKey(len(pairs), func(i int) error {
-		err := r.do(ctx, pairs[i][0], &step{by: r, access: datatype.Writes, partial: true, apply: func(v *datatype.Value) {
+		err := r.do(ctx, pairs[i][0], &step{by: &r.caller, access: datatype.Writes, partial: true, apply: func(v *datatype.Value) {
 			v.SetString(pairs[i][1])
 			v.Persist()
 		}})
@@ -142,4 +144,33 @@ func (r *request) setPairs(ctx context.Context) error {
 		return protocol.Partly(err, int(done.Load()), len(pairs))
 	}
 	return nil
+}
+
+// eachKey calls visit for the index of each of a command's keys, until one fails. The first call ends before any other begins. If the
+// outcome of any call is unknown, so is that of the command.
+func (r *request) eachKey(count int, visit func(i int) error) error {
+	inOrder := count
+	if r.space == nil && count > parallel.Few {
+		inOrder = 1
+	}
+	for i := range inOrder {
+		if err := visit(i); err != nil {
+			return err
+		}
+	}
+	if inOrder == count {
+		return nil
+	}
+	var isUnknown atomic.Bool
+	err := parallel.Do(count-inOrder, func(i int) error {
+		err := visit(inOrder + i)
+		if _, ok := errors.AsType[protocol.UnknownOutcome](err); ok {
+			isUnknown.Store(true)
+		}
+		return err
+	})
+	if isUnknown.Load() {
+		return protocol.UnknownOutcome{Cause: err}
+	}
+	return err
 }

@@ -72,7 +72,7 @@ func popFromFirstList(ctx context.Context, r *request) error {
 
 // workingList returns the workspace's copy of a key that is a list or does not exist.
 func (r *request) workingList(ctx context.Context, key []byte, a datatype.Access) (list *datatype.Value, err error) {
-	if err := r.do(ctx, key, &step{by: r, access: a, apply: func(v *datatype.Value) { list = v }}); err != nil {
+	if err := r.do(ctx, key, &step{by: &r.caller, access: a, apply: func(v *datatype.Value) { list = v }}); err != nil {
 		return nil, err
 	}
 	return list, list.Must(datatype.List)

@@ -15,11 +15,11 @@ import (
 // moveMember is SMOVE. It runs in a workspace, whose steps change only working copies.
 func moveMember(ctx context.Context, r *request) error {
 	var source, target *datatype.Value
-	if err := r.do(ctx, r.Args[0], &step{by: r, access: datatype.Writes, apply: func(v *datatype.Value) { source = v }}); err != nil || !source.Exists() {
+	if err := r.do(ctx, r.Args[0], &step{by: &r.caller, access: datatype.Writes, apply: func(v *datatype.Value) { source = v }}); err != nil || !source.Exists() {
 		r.Reply.Int(0)
 		return err
 	}
-	if err := r.do(ctx, r.Args[1], &step{by: r, access: datatype.Writes, apply: func(v *datatype.Value) { target = v }}); err != nil {
+	if err := r.do(ctx, r.Args[1], &step{by: &r.caller, access: datatype.Writes, apply: func(v *datatype.Value) { target = v }}); err != nil {
 		return err
 	}
 	if err := cmp.Or(source.Must(datatype.Set), target.Must(datatype.Set)); err != nil {
@@ -79,7 +79,7 @@ func (r *request) combine(ctx context.Context, keys [][]byte, how datatype.Acces
 	for _, key := range keys {
 		var members []string
 		var wrongType error
-		err := r.do(ctx, key, &step{by: r, access: how, apply: func(v *datatype.Value) {
+		err := r.do(ctx, key, &step{by: &r.caller, access: how, apply: func(v *datatype.Value) {
 			if members, wrongType = nil, v.Must(datatype.Set); wrongType == nil {
 				for m := range v.Fields() {
 					members = append(members, m)
@@ -119,7 +119,7 @@ func storeCombined(operation setOperation) func(context.Context, *request) error
 			return err
 		}
 		r.Reply.Int(int64(len(members)))
-		return r.do(ctx, r.Args[0], &step{by: r, access: datatype.Writes, namesOnly: true, apply: func(v *datatype.Value) {
+		return r.do(ctx, r.Args[0], &step{by: &r.caller, access: datatype.Writes, namesOnly: true, apply: func(v *datatype.Value) {
 			if len(members) == 0 {
 				v.Remove()
 				return

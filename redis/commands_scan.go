@@ -4,13 +4,11 @@ import (
 	"context"
 	"fmt"
 	"strconv"
-	"time"
 
 	"github.com/sessnode/sessnode/internal/session/model"
-	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/parallel"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
-	"github.com/sessnode/sessnode/replica"
 )
 
 var scanCommands = []command{
@@ -25,8 +23,6 @@ const (
 	// keysMax and keysBytesMax bound the reply to KEYS. SCAN ends its page with the slot in which it exceeds them.
 	keysMax      = 1_000_000
 	keysBytesMax = 64 << 20
-	// pageKeysMax is the number of ids at which a page of a listing ends.
-	pageKeysMax = 100_000
 )
 
 var errTooManyKeys = protocol.Error(fmt.Sprintf("ERR the reply is too large: the limit is %d keys and %d bytes; use SCAN", keysMax, keysBytesMax))
@@ -36,15 +32,6 @@ type keyList struct {
 	datatype.ScanFilter
 	keys      []string
 	sizeBytes int
-}
-
-// listing lists the session ids of an application's keys, by slot.
-type listing struct {
-	store      Store
-	app        string
-	first, end int  // first and end select the databases [first, end).
-	all        bool // all includes the sessions that are no keys.
-	partial    bool // partial means that an answer had replica.Result.Partial.
 }
 
 // listing returns a listing of the keys in the request's database.
@@ -138,20 +125,6 @@ func databaseSize(ctx context.Context, r *request) error {
 	return err
 }
 
-// slots calls do with the listed ids, slot by slot.
-func (l *listing) slots(ctx context.Context, do func(ids []string) error) error {
-	for at := uint64(0); ; {
-		bySlot, next, err := l.page(ctx, at, pageKeysMax)
-		for i := 0; i < len(bySlot) && err == nil; i++ {
-			err = do(bySlot[i])
-		}
-		if err != nil || next == 0 {
-			return err
-		}
-		at = next
-	}
-}
-
 // add adds the keys behind some ids, if they belong in the list.
 func (l *keyList) add(ctx context.Context, r *request, ids []string) error {
 	keys, isListed := make([]string, len(ids)), make([]bool, len(ids))
@@ -165,8 +138,8 @@ func (l *keyList) add(ctx context.Context, r *request, ids []string) error {
 			keys[i], isListed[i] = parsed.Name, true
 		}
 	}
-	err := forAll(unclear, func(i int) (err error) {
-		keys[i], isListed[i], err = l.loadKey(ctx, r, ids[i])
+	err := parallel.ForAll(unclear, func(i int) (err error) {
+		keys[i], isListed[i], err = r.conn.server.keys.listedKey(ctx, r.app, r.database, ids[i], &l.ScanFilter)
 		return err
 	})
 	for i, key := range keys {
@@ -175,57 +148,4 @@ func (l *keyList) add(ctx context.Context, r *request, ids []string) error {
 		}
 	}
 	return err
-}
-
-// loadKey returns the key behind an id, and whether it belongs in the list.
-func (l *keyList) loadKey(ctx context.Context, r *request, id string) (key string, isListed bool, err error) {
-	s, parsed := r.conn.server, model.ParseID(id)
-	if key = parsed.Name; parsed.Hashed || l.Kind != nil {
-		res, err := s.conf.Store.Load(ctx, &replica.Load{Key: replica.Key{App: r.app, ID: id}, Peek: true, Only: &replica.Selection{}})
-		if replica.Gone(err) {
-			return "", false, nil // it ended meanwhile
-		}
-		if err != nil {
-			return "", false, err
-		}
-		if parsed.Hashed {
-			own, _ := res.Session.Get(model.AttrRedisKey)
-			key = string(own)
-		}
-		if !l.Matches(key) || l.Kind != nil && *l.Kind != s.valueOf(&found{Part: datatype.Part{Session: res.Session, Omitted: res.Omitted}}, time.Now()).Kind {
-			return "", false, nil
-		}
-	}
-	if n := r.name([]byte(key)); id != n.session(0).ID { // a logout in a network partition may have ended this generation
-		f, err := s.find(ctx, n, &selection{})
-		return key, err == nil && f.Session != nil && n.session(f.generation).ID == id, err
-	}
-	return key, true, nil
-}
-
-// page returns the listed ids by slot, starting at from, and the next slot, which is 0 after the last. It adds slots until it
-// has least ids.
-func (l *listing) page(ctx context.Context, from uint64, least int) (bySlot [][]string, next uint64, err error) {
-	pager, err := sessions.NewPager(ctx, l.store, replica.List{App: l.app, NonEmpty: !l.all})
-	slots := pager.Slots()
-	if err != nil || from >= uint64(slots) {
-		return nil, 0, err
-	}
-	bySlot = make([][]string, slots)
-	add := func(page sessions.Page) {
-		for _, id := range page.IDs {
-			if parsed := model.ParseID(id); parsed.IsKey() && l.first <= parsed.Database && parsed.Database < l.end {
-				at := replica.SlotOf(id, slots)
-				bySlot[at] = append(bySlot[at], id)
-			}
-		}
-	}
-	for next = from; next < uint64(slots) && least > 0; next++ {
-		if err := pager.Slot(ctx, int(next), add); err != nil {
-			return nil, 0, err
-		}
-		least -= len(bySlot[next])
-	}
-	l.partial = l.partial || pager.Partial()
-	return bySlot[from:next], next % uint64(slots), nil
 }

@@ -67,13 +67,13 @@ func eval(ctx context.Context, r *request) error {
 		}
 		r.space.err = err // A limit has stopped the script, and the transaction has only some of its writes.
 		return err
-	case len(keys) == 1 && !r.script.usesOtherKeys.Load() && !r.conn.server.large.has(r.name(keys[0])):
+	case len(keys) == 1 && !r.script.usesOtherKeys.Load() && !r.conn.server.keys.isLarge(r.name(keys[0])):
 		if err := r.do(ctx, keys[0], stepOf(r)); err != nil || !r.needsOtherKeys {
 			return err
 		}
 		r.script.usesOtherKeys.Store(true)
 	}
-	return r.atomically(ctx, r.names(keys), func(w *workspace) error { return r.runScript(ctx, w) })
+	return r.atomically(ctx, r.names(keys), func(w *txSpace) error { return r.runScript(ctx, w) })
 }
 
 // evalOnKey runs a script on its only key. v changes only if the script uses no other key and stays within the limits. A writer
@@ -82,15 +82,16 @@ func evalOnKey(r *request, v *datatype.Value) error {
 	if r.scriptErr != nil {
 		return r.scriptErr
 	}
-	k := &workingKey{found: found{name: r.name(r.Args[2])}, value: v.Clone()}
-	err := r.runScript(r.conn.ctx, &workspace{by: r, closed: true, keys: []*workingKey{k}})
-	if r.needsOtherKeys = err == errOtherKey; r.needsOtherKeys {
+	access, err := r.conn.server.keys.onCopy(r.name(r.Args[2]), v, func(w *workspace) error {
+		return r.runScript(r.conn.ctx, &txSpace{workspace: w})
+	})
+	r.needsOtherKeys = err == errOtherKey
+	if r.needsOtherKeys {
 		return nil
 	}
 	if err == nil {
-		r.conn.server.large.note(k)
-		*v, r.GotValue = *k.value, k.access&datatype.ReadsContent != 0 || k.access&datatype.Looks != 0 && !v.Existed
-		r.scriptWrote = r.scriptWrote || k.access&datatype.Writes != 0 && v.IsChanged()
+		r.GotValue = access&datatype.ReadsContent != 0 || access&datatype.Looks != 0 && !v.Existed
+		r.scriptWrote = r.scriptWrote || access&datatype.Writes != 0 && v.IsChanged()
 	} else if r.scriptWrote { // The commit of the earlier run may be in doubt.
 		err = protocol.UnknownOutcome{Cause: err}
 	}
@@ -99,7 +100,7 @@ func evalOnKey(r *request, v *datatype.Value) error {
 }
 
 // runScript runs the script of r on working copies, and sets the reply. After an error the copies must be discarded.
-func (r *request) runScript(ctx context.Context, w *workspace) error {
+func (r *request) runScript(ctx context.Context, w *txSpace) error {
 	keys, _ := r.declaredKeys() // eval has checked them
 	s, run := r.conn.server, &scriptRun{app: r.app, started: time.Now()}
 	if !w.closed {
@@ -130,7 +131,7 @@ func (r *request) runScript(ctx context.Context, w *workspace) error {
 type scriptCalls struct {
 	ctx      context.Context
 	by       *request
-	space    *workspace
+	space    *txSpace
 	database int    // database is the selected database. A SELECT lasts until the script ends.
 	room     []byte // room is reused for replies.
 

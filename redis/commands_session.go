@@ -29,17 +29,13 @@ var sessionCommands = []command{
 // sessionCommandTimeout bounds a command, which may have thousands of sessions to end.
 const sessionCommandTimeout = 30 * time.Second
 
-const (
-	errNoSession protocol.Error = "ERR no such key: save the session first, and give its whole key, with any prefix that your client adds " +
-		"to other commands"
-	errLogoutPartial protocol.Error = "ERR a member is unreachable and may hold sessions of the user: repeat the command when " +
-		"'sessnode status' shows none missing"
-)
+const errLogoutPartial protocol.Error = "ERR a member is unreachable and may hold sessions of the user: repeat the command when " +
+	"'sessnode status' shows none missing"
 
 // forUser returns command.run for a command whose argument at a position is a user.
 func forUser(position int, run func(ctx context.Context, r *request, u sessions.User) error) func(context.Context, *request) error {
 	return func(ctx context.Context, r *request) error {
-		u := r.conn.server.user(r.app, string(r.Args[position]))
+		u := r.conn.server.keys.user(r.app, string(r.Args[position]))
 		if err := u.Validate(); err != nil {
 			return err
 		}
@@ -89,21 +85,7 @@ func (o sessionOptions) sessionID(ctx context.Context, r *request, name string) 
 	if !o.has(name) {
 		return "", nil
 	}
-	f, err := r.findLive(ctx, o[name])
-	return f.name.session(f.generation).ID, err
-}
-
-// findLive finds a key that must exist. Clients do not add their key prefix to commands that they do not know, and a logout that ignored
-// such a mistake would end the session that it was asked to keep.
-func (r *request) findLive(ctx context.Context, key []byte) (found, error) {
-	f, err := r.conn.server.findSettled(ctx, r.name(key), holdsOnly)
-	switch {
-	case err != nil || r.conn.server.valueOf(&f, time.Now()).Exists():
-		return f, err
-	case f.generation > 0:
-		return f, errEnded
-	}
-	return f, errNoSession
+	return r.conn.server.keys.liveID(ctx, r.name(o[name]))
 }
 
 // listDevices is SESSION.DEVICES.

@@ -21,6 +21,12 @@ var transactionCommands = []command{
 	{name: "unwatch", arity: 1, atOnce: unwatch},
 }
 
+// Estimates of the memory that an item takes beside its names and values.
+const (
+	queuedCommandBytes = 400
+	watchedKeyBytes    = 200
+)
+
 // transaction has the commands between MULTI and EXEC.
 type transaction struct {
 	list      []*request
@@ -171,10 +177,10 @@ func (r *request) runAtomically(ctx context.Context, part []*request, watched []
 			known = append(known, name{c.app, database, string(key)})
 		}
 	}
-	err := r.atomically(ctx, known, func(w *workspace) error {
+	err := r.atomically(ctx, known, func(w *txSpace) error {
 		c.database = database
 		for i := range watched {
-			if err := watched[i].check(ctx, w); err != nil {
+			if err := watched[i].check(ctx, w.workspace); err != nil {
 				return err
 			}
 		}
@@ -245,7 +251,7 @@ func runTogether(ctx context.Context, group []*request) {
 	}
 	started := time.Now()
 	key, _ := first.onlyKey()
-	err := first.conn.server.do(ctx, first.name(key), stepOf(group...))
+	err := first.conn.server.keys.do(ctx, first.name(key), stepOf(group...))
 	for _, q := range group {
 		q.finish(err, time.Since(started)/time.Duration(len(group)))
 	}

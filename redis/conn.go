@@ -24,16 +24,16 @@ type conn struct {
 	ahead  readAhead
 	out    *queue
 	client client
-	inbox  *inbox // inbox is nil until the first subscription.
-	reads  connReads
+	inbox  *inbox          // inbox is nil until the first subscription.
+	keys   *keyClient      // keys is the connection as the key space knows it.
 	ctx    context.Context // ctx outlives the server's stop, so that commands in flight can finish.
 	runs   sync.WaitGroup  // runs counts the goroutines of run and sendMessages.
 
 	// publisher is nil before the first message and while a command uses it, so that commands which overlap never share one.
 	publisher atomic.Pointer[feed.Publisher]
 
-	isStopping       atomic.Bool // isStopping is set before the server ends the reading of commands.
-	isDeletingRecord atomic.Bool // isDeletingRecord is set while a goroutine in runs deletes the record of a transaction.
+	isStopping     atomic.Bool // isStopping is set before the server ends the reading of commands.
+	isWorkingLater atomic.Bool // isWorkingLater is set while a goroutine in runs does work for Later.
 
 	// Server.watch uses the fields below to find stalled connections.
 	openedAt     time.Time
@@ -192,6 +192,18 @@ func (c *conn) run(r *request) {
 func growStack() {
 	var room [12 << 10]byte
 	runtime.KeepAlive(&room)
+}
+
+// Later implements pacer. A connection has one such goroutine at a time.
+func (c *conn) Later(ctx context.Context, work func(context.Context)) {
+	if !c.isWorkingLater.CompareAndSwap(false, true) {
+		work(ctx)
+		return
+	}
+	c.runs.Go(func() {
+		defer c.isWorkingLater.Store(false)
+		work(c.ctx)
+	})
 }
 
 // authorize gives the client access to the sessions of an application.

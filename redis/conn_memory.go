@@ -19,13 +19,7 @@ import (
 const (
 	// uncountedReplyBytes is the part of each connection's replies that does not count towards the limit.
 	uncountedReplyBytes = 64 << 10
-	// largeReadBytes is the memory of a loaded key above which its reader needs a turn.
-	largeReadBytes = 256 << 10
-	// batchReplyBytes is the memory of replies at which no further command shares a commit.
-	batchReplyBytes = 1 << 20
-	// itemBytes is the memory of a field or key name in a list, besides its text.
-	itemBytes = 48
-	turnsMax  = 8
+	turnsMax            = 8
 )
 
 var errReplyMemory = errors.New("redis: the replies of all clients have reached their limit")
@@ -81,27 +75,12 @@ func (t turns) do(ctx context.Context, work func() error) error {
 	return work()
 }
 
-// isLarge reports whether the loaded part of a key exceeds largeReadBytes.
-func (f *found) isLarge() bool {
-	if f.Session == nil {
-		return false
-	}
-	attrs := f.Session.Attrs
-	sizeBytes := len(attrs) * itemBytes
-	for i := 0; i < len(attrs) && sizeBytes <= largeReadBytes; i++ {
-		sizeBytes += len(attrs[i].Name) + len(attrs[i].Value)
-	}
-	return sizeBytes > largeReadBytes
-}
+// TryTurn implements pacer.
+func (c *conn) TryTurn() bool { return !c.out.isBehind() && c.server.replies.reads.tryTake() }
 
-// takeReadTurn takes a turn to build a reply from a large key, which the caller must release unless there is an error. If it has to wait,
-// it frees the key meanwhile and loads it again.
-func (c *conn) takeReadTurn(ctx context.Context, f *found, only *selection) (err error) {
+// AwaitTurn implements pacer. No turn is held while the client is behind with reading.
+func (c *conn) AwaitTurn(ctx context.Context) error {
 	reads := c.server.replies.reads
-	if !c.out.isBehind() && reads.tryTake() {
-		return nil
-	}
-	*f = found{name: f.name}
 	for {
 		if err := c.out.catchUp(); err != nil {
 			return err
@@ -110,15 +89,14 @@ func (c *conn) takeReadTurn(ctx context.Context, f *found, only *selection) (err
 			return err
 		}
 		if !c.out.isBehind() {
-			break
+			return nil
 		}
 		reads.release()
 	}
-	if *f, err = c.server.awaitIntent(ctx, f.name, only, true); err != nil {
-		reads.release()
-	}
-	return err
 }
+
+// EndTurn implements pacer.
+func (c *conn) EndTurn() { c.server.replies.reads.release() }
 
 // keep counts the data from which a command is building its reply. The command takes it back with a negative size. A workspace has its
 // own limit.

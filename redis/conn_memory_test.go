@@ -72,10 +72,11 @@ func TestLateReadersGetAllTheirReplies(t *testing.T) {
 }
 
 func TestFewLargeRepliesShareACommit(t *testing.T) {
-	w := &writer{server: New(Config{Store: clienttest.NewStore()})}
+	server := New(Config{Store: clienttest.NewStore()})
+	w := &writer{space: server.keys}
 	args := [][]byte{[]byte("k"), make([]byte, batchReplyBytes*2/3)}
 	for range batchMax {
-		w.steps = append(w.steps, stepOf((&conn{server: w.server}).newRequest("", 0, commands["getset"], append([][]byte{[]byte("getset")}, args...))))
+		w.steps = append(w.steps, stepOf((&conn{server: server}).newRequest("", 0, commands["getset"], append([][]byte{[]byte("getset")}, args...))))
 	}
 	if w.apply(&found{}, time.Now()); len(w.steps) != 3 { // The first reply is null.
 		t.Errorf("%d commands share the commit, want 3", len(w.steps))

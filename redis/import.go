@@ -288,7 +288,7 @@ func (e *entry) takeFields(list []protocol.Received) error {
 // put merges an entry into the session of its key. One that was logged out here, or is a later generation, stays as it is. put notes in
 // result where the session differs from what the operator may expect.
 func (t *importer) put(ctx context.Context, e entry, result *TakenOver) error {
-	f, err := t.server.lookUp(ctx, name{t.server.conf.App, t.from.database, e.key}, query{passive: true})
+	f, err := t.server.keys.lookUp(ctx, name{t.server.conf.App, t.from.database, e.key}, query{passive: true})
 	if err != nil {
 		return err
 	}
@@ -317,7 +317,7 @@ func (t *importer) put(ctx context.Context, e entry, result *TakenOver) error {
 	if e.ended || err != nil && !unchanged {
 		return err
 	}
-	if unchanged && !f.stamp.IsZero() && !t.server.valueOf(&f, now).Exists() {
+	if unchanged && !f.stamp.IsZero() && !t.server.keys.valueOf(&f, now).Exists() {
 		return ErrDeletedHere
 	}
 	hasOwnTTL := f.Session != nil && t.stamp.Less(f.Session.Settings.Stamp)

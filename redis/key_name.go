@@ -33,9 +33,9 @@ func (n name) keyChanges(session replica.Key) []replica.Change {
 
 // firstChanges returns what a command adds to the session that it creates for a key. A lock is marked, so that it causes no events even if
 // it expires on a node that knows no rules.
-func (s *Server) firstChanges(n name, session replica.Key) []replica.Change {
+func (s *keySpace) firstChanges(n name, session replica.Key) []replica.Change {
 	changes := n.keyChanges(session)
-	if s.conf.Rules.set.Of(n.key).Is(rules.Lock) {
+	if s.rules.Of(n.key).Is(rules.Lock) {
 		changes = append(changes, replica.Change{Name: model.AttrQuiet, Delete: true})
 	}
 	return changes

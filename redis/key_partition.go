@@ -30,7 +30,7 @@ func (f *found) destroyCommit() replica.Commit {
 
 // endOtherGenerations runs after the generation of f was destroyed, and ends those on the other side. It stops at a session that was
 // created since.
-func (s *Server) endOtherGenerations(ctx context.Context, f found, giveUpAt time.Time) error {
+func (s *keySpace) endOtherGenerations(ctx context.Context, f found, giveUpAt time.Time) error {
 	if f.generation > 0 { // a side without the pointer begins with generation 0, which no floor ends
 		if err := s.destroyVacant(ctx, f.name.session(0)); err != nil && !isConflict(err) {
 			return err
@@ -52,7 +52,7 @@ func (s *Server) endOtherGenerations(ctx context.Context, f found, giveUpAt time
 }
 
 // destroyVacant destroys an id unless it has a live session.
-func (s *Server) destroyVacant(ctx context.Context, key replica.Key) error {
+func (s *keySpace) destroyVacant(ctx context.Context, key replica.Key) error {
 	_, err := s.commit(ctx, &replica.Commit{Key: key, Destroy: true, DestroyIf: replica.NoSession})
 	return err
 }
@@ -60,7 +60,7 @@ func (s *Server) destroyVacant(ctx context.Context, key replica.Key) error {
 // raiseFloor advances the key to a generation above all that any side has started. The generation of f must have been destroyed, so that no
 // writer can create a session without a commit to the pointer. The floor is the wall clock in microseconds, which rises faster than
 // generations do.
-func (s *Server) raiseFloor(ctx context.Context, f *found) error {
+func (s *keySpace) raiseFloor(ctx context.Context, f *found) error {
 	floor := strconv.AppendUint(nil, max(uint64(s.now().UnixMicro()), f.generation+1), 10)
 	c := f.pointerCommit(s.lifetimeMax()) // the other side's session may live so long
 	c.Changes = []replica.Change{{Name: model.AttrGeneration, Value: floor}, {Name: model.AttrFloor, Value: floor}}

@@ -92,11 +92,11 @@ func (o *outbox) countReceivers(ctx context.Context, r *request, name string) (c
 	return o.topics.Receivers(name), err
 }
 
-// sendMessages publishes the messages of an attempt that has committed, in order. It stops at the first error.
-func (a *attempt) sendMessages(ctx context.Context, hasChanged bool) error {
-	o, sent := &a.messages, 0
+// publish publishes the messages of an attempt that has committed, in order. It stops at the first error.
+func (o *outbox) publish(ctx context.Context, by *request, hasChanged bool) error {
+	sent := 0
 	for batch := range feed.Batches(o.list) {
-		counts, err := a.by.send(ctx, batch)
+		counts, err := by.send(ctx, batch)
 		if err != nil && (hasChanged || len(o.list) > 1) {
 			return protocol.UnknownOutcome{Cause: fmt.Errorf("all writes took effect, but publishing failed after %d of %d messages: %w", sent, len(o.list), err)}
 		} else if err != nil {

@@ -13,20 +13,20 @@ import (
 // request is a command in flight.
 type request struct {
 	datatype.Call
+	caller
 	conn     *conn
 	command  *command
-	app      string
 	database int
-	size     int      // size is the number of bytes that the arguments take.
-	inside   *request // inside is the EXEC that runs the command, or nil.
-	streamed bool     // streamed means that a part of the reply has been sent.
-	scratch  *scratch // scratch holds the reply of a command that ran directly.
+	size     int             // size is the number of bytes that the arguments take.
+	inside   *request        // inside is the EXEC that runs the command, or nil.
+	streamed bool            // streamed means that a part of the reply has been sent.
+	scratch  *requestScratch // scratch holds the reply of a command that ran directly.
 
-	space          *workspace // space has the command's keys while it runs in a script or transaction.
-	script         *script    // script is the script that the command runs.
-	needsOtherKeys bool       // needsOtherKeys means that the script used a key other than its only declared one.
-	scriptWrote    bool       // scriptWrote means that a run of the script on its only key has changed that.
-	scriptErr      error      // scriptErr says why the script on its only key was stopped.
+	space          *txSpace // space has the command's keys while it runs in a script or transaction.
+	script         *script  // script is the script that the command runs.
+	needsOtherKeys bool     // needsOtherKeys means that the script used a key other than its only declared one.
+	scriptWrote    bool     // scriptWrote means that a run of the script on its only key has changed that.
+	scriptErr      error    // scriptErr says why the script on its only key was stopped.
 
 	// The connection's queue owns and guards the fields below.
 	busyKey string
@@ -37,10 +37,10 @@ type request struct {
 // newRequest returns the request for the words of a command. cmd is nil if that is unknown. It does not read c.client, which belongs to
 // another goroutine while a script runs.
 func (c *conn) newRequest(app string, database int, cmd *command, words [][]byte) *request {
-	r := &request{conn: c, command: cmd, app: app, database: database, size: sizeOf(words)}
+	r := &request{conn: c, caller: caller{app: app, client: c.keys}, command: cmd, database: database, size: sizeOf(words)}
 	r.Args, r.BytesMax = words[1:], c.server.conf.CommandBytesMax
 	if cmd != nil {
-		r.Call.Name = cmd.name
+		r.Call.Name, r.caller.command = cmd.name, cmd.name
 	}
 	return r
 }
@@ -66,7 +66,7 @@ func (r *request) execute(ctx context.Context) error {
 		c.atOnce(r.conn, r)
 		return nil
 	case c.atomic && r.space == nil:
-		return r.atomically(ctx, nil, func(w *workspace) error { return w.run(ctx, r) })
+		return r.atomically(ctx, nil, func(w *txSpace) error { return w.run(ctx, r) })
 	case c.run != nil:
 		return c.run(ctx, r)
 	case r.space == nil:
@@ -80,7 +80,7 @@ func (r *request) do(ctx context.Context, key []byte, st *step) error {
 	if r.space != nil {
 		return r.space.do(ctx, r.name(key), st)
 	}
-	return r.conn.server.do(ctx, r.name(key), st)
+	return r.conn.server.keys.do(ctx, r.name(key), st)
 }
 
 // finish counts a command, and replaces its reply if it has failed.
@@ -103,19 +103,19 @@ func (r *request) finish(err error, took time.Duration) {
 
 // needsOf returns a step without apply, which says what some commands need of their common key.
 func needsOf(group ...*request) step {
-	st := step{by: group[0], partial: true, namesOnly: len(group) == 1 && group[0].command.data.NamesOnly}
+	st := step{by: &group[0].caller, partial: true, namesOnly: len(group) == 1 && group[0].command.data.NamesOnly}
 	for _, r := range group {
 		if r.command.access&datatype.Writes != 0 {
-			st.by = r
+			st.by = &r.caller
 		}
 		st.access |= r.command.access
-		st.partial = st.partial && st.addNeeds(r)
+		st.partial = st.partial && addNeeds(&st, r)
 	}
 	return st
 }
 
 // addNeeds adds the part of the key that a command needs to a step. It reports false if the step then needs the whole key.
-func (st *step) addNeeds(r *request) (isPart bool) {
+func addNeeds(st *step, r *request) (isPart bool) {
 	switch c := &r.command.data; {
 	case c.Fields != nil:
 		st.fields = append(st.fields, c.Fields(r.Args)...)
@@ -131,12 +131,12 @@ func (st *step) addNeeds(r *request) (isPart bool) {
 // stepOf returns the step that runs some commands on their common key.
 func stepOf(group ...*request) *step {
 	st := new(needsOf(group...))
-	access := st.access
+	access, s := st.access, group[0].conn.server
 	st.apply = func(v *datatype.Value) {
 		st.access, st.replyBytes = access, 0
-		most := st.by.conn.server.conf.CommandBytesMax // the replies wait for the commit, and cannot be streamed
+		most := s.conf.CommandBytesMax // the replies wait for the commit, and cannot be streamed
 		if v.Kind == datatype.Set || v.StoredKind() == datatype.SortedSet {
-			most = st.by.conn.server.setReplyBytesMax()
+			most = s.setReplyBytesMax()
 		}
 		room := most
 		for _, r := range group {
@@ -152,6 +152,9 @@ func stepOf(group ...*request) *step {
 				r.Reply.Fail(protocol.ErrorText(err))
 			}
 			st.replyBytes += r.resultBytes()
+			if st.by == &r.caller {
+				st.gotValue = r.GotValue
+			}
 			if room -= len(r.Reply.Buf); r.GotValue {
 				st.access |= datatype.Reads
 			}

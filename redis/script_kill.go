@@ -12,6 +12,7 @@ import (
 	"github.com/sessnode/sessnode/internal/events/pubsub"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/redis/internal/lua"
+	"github.com/sessnode/sessnode/redis/internal/parallel"
 )
 
 // SCRIPT KILL may reach another node or proxy than the script did. So it leaves an order with the application's broker. A server that has a
@@ -131,7 +132,7 @@ func (s *Server) followKillOrders(ctx context.Context) {
 		sleep.For(ctx, killPoll)
 		apps, isRunning := s.scriptRuns.busyApps()
 		// After an error the next round tries again.
-		_ = forAll(apps, func(app string) error { return s.killIfOrdered(ctx, app) })
+		_ = parallel.ForAll(apps, func(app string) error { return s.killIfOrdered(ctx, app) })
 		if isRunning {
 			background.Signal(s.scriptRuns.due)
 		}
@@ -154,4 +155,18 @@ func (s *Server) askAboutKill(ctx context.Context, app string, kind pubsub.Kind)
 	ctx, cancel := context.WithTimeout(ctx, killTimeout)
 	defer cancel()
 	return feed.AskBroker(ctx, s.conf.Store, app, pubsub.Request{Kind: kind})
+}
+
+// whileScriptWaits calls load, which loads keys between two runs of a script. For SCRIPT KILL, the script is still running meanwhile.
+func (r *request) whileScriptWaits(ctx context.Context, started time.Time, load func(context.Context) error) error {
+	runs, run := r.conn.server.scriptRuns, &scriptRun{app: r.app, started: started}
+	ctx, run.cancel = context.WithCancel(ctx)
+	defer run.cancel()
+	runs.add(run)
+	err := load(ctx)
+	runs.remove(run)
+	if run.clock.IsKilled() {
+		return errKilled
+	}
+	return err
 }

@@ -133,8 +133,8 @@ func (r *request) scriptByHash(ctx context.Context, hash string) (*script, error
 
 // onScripts runs a step on the application's stored scripts. hash names the one that the step needs.
 func (r *request) onScripts(ctx context.Context, how datatype.Access, hash string, apply func(v *datatype.Value)) error {
-	st := &step{by: r, access: how, partial: true, fields: [][]byte{[]byte(hash)}, apply: apply}
-	return r.conn.server.do(ctx, name{r.app, model.RecordDatabase, model.ScriptsKey}, st)
+	st := &step{by: &r.caller, access: how, partial: true, fields: [][]byte{[]byte(hash)}, apply: apply}
+	return r.conn.server.keys.do(ctx, name{r.app, model.RecordDatabase, model.ScriptsKey}, st)
 }
 
 // scriptCommand is SCRIPT. It does not run at once, because it waits for the cluster.

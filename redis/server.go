@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"math/rand/v2"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -15,7 +14,6 @@ import (
 	"github.com/sessnode/sessnode/internal/host/logqueue"
 	"github.com/sessnode/sessnode/internal/host/openfiles"
 	"github.com/sessnode/sessnode/internal/host/quicktcp"
-	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/redis/internal/rules"
@@ -63,21 +61,12 @@ func (c Config) withDefaults() Config {
 
 // Server serves Redis clients.
 type Server struct {
-	conf     Config
-	started  time.Time
-	lastID   atomic.Int64 // lastID is the id of the newest connection.
-	scripts  scriptCache
-	attempts keyQueues // attempts queues the scripts and transactions on several keys.
-	locks    keyQueues // locks queues the requests that wait for a lock.
-	logins   sessions.Queue
-	writers  writers
-	recent   recent
-	large    largeKeys
-	hub      hub
-	reads    atomic.Int64 // reads counts the entries in the connReads of all connections.
-
-	client      uint64        // client identifies the server in the request ids of its commits.
-	lastRequest atomic.Uint64 // lastRequest is the sequence number of the newest request id.
+	conf    Config
+	started time.Time
+	lastID  atomic.Int64 // lastID is the id of the newest connection.
+	scripts scriptCache
+	keys    *keySpace
+	hub     hub
 
 	recordIDs    recordIDs
 	blockedReads atomic.Int64 // blockedReads counts the XREADGROUP commands that wait for events.
@@ -85,17 +74,14 @@ type Server struct {
 	scriptRuns *scriptRuns
 	replies    *replyMemory
 
-	creations creations
-	copies    copies
-	firstSeen firstSeen
-	advisor   *rules.Advisor
+	advisor *rules.Advisor
 
 	scriptLoggedAt, slowLoggedAt atomic.Int64 // scriptLoggedAt and slowLoggedAt are in Unix nanoseconds.
 
 	// Stats reports the fields below.
-	tallies                      []tally // tallies is indexed by command.index.
-	staleWrites, unknownCommands atomic.Uint64
-	refusals                     refusals
+	tallies         []tally // tallies is indexed by command.index.
+	unknownCommands atomic.Uint64
+	refusals        refusals
 
 	// INFO reports the fields below.
 	traffic      traffic
@@ -105,7 +91,6 @@ type Server struct {
 	mu    sync.Mutex // mu guards the fields below.
 	conns map[*conn]struct{}
 
-	droppedLogs   map[*rules.Rule]droppedLog
 	wrongLoggedAt time.Time // wrongLoggedAt is when a wrong password was last logged.
 }
 
@@ -113,13 +98,16 @@ type Server struct {
 func New(conf Config) *Server {
 	conf = conf.withDefaults()
 	s := &Server{
-		conf: conf, started: time.Now(), client: rand.Uint64(), tallies: make([]tally, len(commands)),
-		conns: map[*conn]struct{}{}, droppedLogs: map[*rules.Rule]droppedLog{}, scriptRuns: newScriptRuns(), replies: newReplyMemory(conf),
+		conf: conf, started: time.Now(), tallies: make([]tally, len(commands)),
+		conns: map[*conn]struct{}{}, scriptRuns: newScriptRuns(), replies: newReplyMemory(conf),
 		traffic: traffic{sampledAt: time.Now()}, errorReplies: errorReplies{counts: map[string]uint64{}},
 		censuses: censuses{due: make(chan *appCensus), apps: map[string]*appCensus{}},
 		hub:      hub{following: following{store: conf.Store, log: conf.Log}, apps: map[string]*audience{}},
 	}
 	s.advisor = rules.NewAdvisor(&s.conf.Rules.set, conf.Log)
+	s.keys = newKeySpace(spaceConfig{
+		Store: conf.Store, Rules: &s.conf.Rules.set, Advisor: s.advisor, LifetimeMax: s.lifetimeMax, BytesMax: s.atomicBytesMax(), Log: conf.Log,
+	})
 	return s
 }
 
@@ -201,8 +189,8 @@ func (s *Server) serve(ctx, working context.Context, socket net.Conn) {
 		return
 	}
 	defer s.remove(c)
-	c.reads.total = &s.reads
-	defer c.reads.close()
+	c.keys = s.keys.newClient(c.host, c)
+	defer c.keys.close()
 	c.serve()
 }
 
@@ -296,3 +284,6 @@ func (s *Server) connections() int {
 }
 
 func (s *Server) uptime() time.Duration { return time.Since(s.started) }
+
+// atomicBytesMax bounds the commands of one transaction, the names that it watches, the data of one attempt, and a readAhead.
+func (s *Server) atomicBytesMax() int { return 64 * s.conf.CommandBytesMax }

@@ -11,16 +11,16 @@ import (
 // Deadlines are stored in the cluster's time, which differs from this machine's after its clock has jumped. The server converts between the
 // two, so that a jump neither shortens a TTL nor prolongs a hold.
 
-// timedStore is a Store that keeps the cluster's time when the machine's clock jumps, as a node does.
+// timedStore is a keyStore that keeps the cluster's time when the machine's clock jumps, as a node does.
 type timedStore interface {
 	Time() (now time.Time, setBack time.Duration)
 }
 
 // clusterTime converts a recent result of time.Now to the time in which deadlines are stored, in Unix milliseconds. Clients may use a clock
 // that is earlier by SetBack.
-func (s *Server) clusterTime(at time.Time) (millis int64, setBack time.Duration) {
+func (s *keySpace) clusterTime(at time.Time) (millis int64, setBack time.Duration) {
 	const noise = 250 * time.Millisecond
-	if store, ok := s.conf.Store.(timedStore); ok {
+	if store, ok := s.store.(timedStore); ok {
 		now, back := store.Time()
 		if setBack = back; now.Sub(at).Abs() > noise {
 			if then := now.Add(-time.Since(at)); then.Sub(at).Abs() > noise {
@@ -32,14 +32,14 @@ func (s *Server) clusterTime(at time.Time) (millis int64, setBack time.Duration)
 }
 
 // now returns the cluster's time.
-func (s *Server) now() time.Time {
+func (s *keySpace) now() time.Time {
 	now := time.Now().Round(0)
 	millis, _ := s.clusterTime(now)
 	return now.Add(time.Duration(millis-now.UnixMilli()) * time.Millisecond)
 }
 
 // until returns the time until a stored deadline.
-func (s *Server) until(deadline int64) time.Duration { return time.UnixMilli(deadline).Sub(s.now()) }
+func (s *keySpace) until(deadline int64) time.Duration { return time.UnixMilli(deadline).Sub(s.now()) }
 
 // firstSeen records when this server first saw timestamps that lie in the future, as all do after a clock was set back.
 type firstSeen struct {
@@ -50,7 +50,7 @@ type firstSeen struct {
 const firstSeenMax = 1 << 16
 
 // ageOf returns how long ago a hold or an intent was written, at least. So the wait for it is bounded, whatever its primary's clock said.
-func (s *Server) ageOf(stamp replica.Stamp, now time.Time) time.Duration {
+func (s *keySpace) ageOf(stamp replica.Stamp, now time.Time) time.Duration {
 	millis, _ := s.clusterTime(now)
 	age, seen := time.Duration(millis-stamp.Wall())*time.Millisecond, &s.firstSeen
 	seen.mu.Lock()
@@ -68,7 +68,7 @@ func (s *Server) ageOf(stamp replica.Stamp, now time.Time) time.Duration {
 }
 
 // clockAt returns the times for the commands that run at a recent result of time.Now.
-func (s *Server) clockAt(at time.Time) datatype.Clock {
+func (s *keySpace) clockAt(at time.Time) datatype.Clock {
 	now, setBack := s.clusterTime(at)
 	return datatype.Clock{Now: now, SetBack: setBack, LifetimeMax: s.lifetimeMax()}
 }

@@ -40,7 +40,7 @@ func (r *lastRead) mayWrite() bool { return r.current || r.requests > 0 }
 
 // connReads has the reads of one connection, by the hash of the key's name. They age by moving from young to old.
 type connReads struct {
-	total *atomic.Int64 // total points to Server.reads.
+	total *atomic.Int64 // total points to keySpace.reads.
 
 	mu         sync.Mutex // mu guards the fields below.
 	young, old map[uint64]lastRead
@@ -80,9 +80,9 @@ func (m *connReads) update(n name, change func(r *lastRead)) {
 func (m *connReads) close() { m.total.Add(-int64(len(m.young) + len(m.old))) }
 
 // noteRead records what a step has told its client about a key.
-func (s *Server) noteRead(ctx context.Context, rule *rules.Rule, st *step, f *found, v *datatype.Value) error {
+func (s *keySpace) noteRead(ctx context.Context, rule *rules.Rule, st *step, f *found, v *datatype.Value) error {
 	exists := v.Existed
-	s.traffic.noteLookup(st, exists)
+	s.noteLookup(st, exists)
 	s.countUser(ctx, st, f.name, v)
 	if rule.Is(rules.Final) { // No read lets a client use the key again.
 		return nil
@@ -94,7 +94,7 @@ func (s *Server) noteRead(ctx context.Context, rule *rules.Rule, st *step, f *fo
 		return nil
 	}
 	if rule.TracksConnections() {
-		st.by.conn.reads.update(f.name, func(r *lastRead) {
+		st.by.client.reads.update(f.name, func(r *lastRead) {
 			if exists && r.generation != f.generation {
 				*r = lastRead{generation: f.generation}
 			}
@@ -111,7 +111,7 @@ func (s *Server) noteRead(ctx context.Context, rule *rules.Rule, st *step, f *fo
 }
 
 // allowReuse records that a read has reported a logged-out key missing.
-func (s *Server) allowReuse(ctx context.Context, f *found) error {
+func (s *keySpace) allowReuse(ctx context.Context, f *found) error {
 	// The next login may come through another node. A conflict means that another read was faster, and a full node accepts no login anyway.
 	if err := s.point(ctx, f, 0); !isConflict(err) && !errors.Is(err, replica.ErrOverCapacity) {
 		return err
@@ -120,27 +120,27 @@ func (s *Server) allowReuse(ctx context.Context, f *found) error {
 }
 
 // isStaleWrite reports whether changing f into v is a stale write. Deleting a key or changing its TTL never is.
-func (r *request) isStaleWrite(rule *rules.Rule, f *found, v *datatype.Value) (stale bool) {
+func (s *keySpace) isStaleWrite(by *caller, rule *rules.Rule, f *found, v *datatype.Value) (stale bool) {
 	switch {
 	case rule.Is(rules.Final): // Only a logout ends a generation. A read under an earlier rule may have begun the next, which does not count.
 		return f.Session == nil && f.generation > 0 && v.Exists()
 	case f.isRevoked() && v.Exists():
-		return r.undoesRevocation(rule, f, v)
+		return s.undoesRevocation(by, rule, f, v)
 	case !rule.Protects() || !v.Written || !v.Exists() || rule.Kind == rules.SameID && v.Removed:
 		return false
 	case rule.Kind != rules.SameID && f.isLoggedOut():
 		return true
 	}
-	r.conn.reads.update(f.name, func(last *lastRead) { stale = last.mayWrite() && last.generation < f.generation })
+	by.client.reads.update(f.name, func(last *lastRead) { stale = last.mayWrite() && last.generation < f.generation })
 	return stale
 }
 
 // noteWrite records that a request has written or deleted a key, or has tried to. Deleting a revoked key tells the request nothing.
-func (r *request) noteWrite(rule *rules.Rule, f *found, v *datatype.Value) {
+func (by *caller) noteWrite(rule *rules.Rule, f *found, v *datatype.Value) {
 	if !rule.Protects() || rule.Is(rules.Final) || f.isRevoked() || !v.Written && !v.Removed {
 		return
 	}
-	r.conn.reads.update(f.name, func(last *lastRead) {
+	by.client.reads.update(f.name, func(last *lastRead) {
 		if last.requests > 0 && !last.lasting && v.IsChanged() {
 			last.requests--
 		}
@@ -160,11 +160,11 @@ type droppedLog struct {
 }
 
 // dropped counts a stale write, and logs it at a limited rate. The key is a credential, and is not logged.
-func (s *Server) dropped(f *found, by *request) {
-	rule := s.conf.Rules.set.GuardOf(f.name.key)
+func (s *keySpace) dropped(f *found, by *caller) {
+	rule := s.rules.GuardOf(f.name.key)
 	if rule.Is(rules.NewIDs) && !f.isLoggedOut() && !f.isRevoked() {
 		var last lastRead
-		by.conn.reads.update(f.name, func(r *lastRead) { last = *r })
+		by.client.reads.update(f.name, func(r *lastRead) { last = *r })
 		if last.lasting && !last.current {
 			s.advisor.NoteDroppedReuse(rule, f.name.key)
 		}
@@ -184,7 +184,7 @@ func (s *Server) dropped(f *found, by *request) {
 		if !rule.Protects() {
 			remedy = "none if these keys are sessions; otherwise remove the rule"
 		}
-		s.conf.Log.Warn("redis: dropped a write to a logged-out session", "rule", rule.String(), "command", by.command.name,
-			"client", by.conn.host, "writes", count, "remedy", remedy)
+		s.log.Warn("redis: dropped a write to a logged-out session", "rule", rule.String(), "command", by.command,
+			"client", by.client.Host, "writes", count, "remedy", remedy)
 	}
 }

@@ -15,11 +15,11 @@ import (
 // needs for a new login. The evidence is the tombstone, which all nodes see for as long as the session could have lived.
 
 // loadReason sets the reason of a missing key, if it is logged out and a rule needs to know why.
-func (s *Server) loadReason(ctx context.Context, f *found) error {
-	if !f.isLoggedOut() || s.conf.Rules.set.GuardOf(f.name.key) == nil {
+func (s *keySpace) loadReason(ctx context.Context, f *found) error {
+	if !f.isLoggedOut() || s.rules.GuardOf(f.name.key) == nil {
 		return nil
 	}
-	res, err := s.conf.Store.Load(ctx, &replica.Load{Key: f.name.session(f.ended), Peek: true, Deleted: true})
+	res, err := s.store.Load(ctx, &replica.Load{Key: f.name.session(f.ended), Peek: true, Deleted: true})
 	if !replica.Gone(err) {
 		return err
 	}
@@ -32,19 +32,19 @@ func (s *Server) loadReason(ctx context.Context, f *found) error {
 func (f *found) isRevoked() bool { return model.IsImposed(f.reason) }
 
 // noteRevokedRead records that a client has found a revoked key missing, if that allows a new login under it.
-func (s *Server) noteRevokedRead(ctx context.Context, rule *rules.Rule, by *request, f *found) error {
+func (s *keySpace) noteRevokedRead(ctx context.Context, rule *rules.Rule, by *caller, f *found) error {
 	switch {
 	case rule.Is(rules.NewIDs) && f.reason != replica.ReasonOperator:
 		return nil // An operator may end the key of any application, also of one that reuses ids under a default rule.
 	case rule.Is(rules.NewIDs), rule.Is(rules.Pooled):
-		if blocked, err := sessions.IsBlockedID(ctx, s.conf.Store, f.name.session(f.ended)); blocked || err != nil {
+		if blocked, err := sessions.IsBlockedID(ctx, s.store, f.name.session(f.ended)); blocked || err != nil {
 			return err
 		}
 	}
 	if !rule.TracksConnections() {
 		return s.allowReuse(ctx, f)
 	}
-	by.conn.reads.update(f.name, func(r *lastRead) {
+	by.client.reads.update(f.name, func(r *lastRead) {
 		if rule.Is(rules.SameID) || !r.mayWrite() { // Under rules.NewIDs, the request that has read the session may share this connection.
 			*r = lastRead{generation: f.generation, current: true}
 		}
@@ -53,14 +53,14 @@ func (s *Server) noteRevokedRead(ctx context.Context, rule *rules.Rule, by *requ
 }
 
 // undoesRevocation reports whether creating a revoked key with the value v is a stale write.
-func (r *request) undoesRevocation(rule *rules.Rule, f *found, v *datatype.Value) (stale bool) {
+func (s *keySpace) undoesRevocation(by *caller, rule *rules.Rule, f *found, v *datatype.Value) (stale bool) {
 	switch {
 	case rule.TracksConnections():
-		r.conn.reads.update(f.name, func(last *lastRead) { stale = last.generation != f.generation })
+		by.client.reads.update(f.name, func(last *lastRead) { stale = last.generation != f.generation })
 		return stale
 	case rule.Protects():
 		return true
 	}
-	o, _ := r.conn.server.conf.Rules.set.OwnerAfter(f.name.key, v)
+	o, _ := s.rules.OwnerAfter(f.name.key, v)
 	return o.User != ""
 }

@@ -166,3 +166,16 @@ func (t *censusTaker) add(page sessions.Page) {
 		}
 	}
 }
+
+// censusTrust is how long a census answers WAIT: about as long as a failure takes to be detected. A census visits every slot.
+const censusTrust = time.Second
+
+// recentBackups returns the fewest backups that an application's last census found, or that a commit has had since it began. ok is false
+// if that was censusTrust ago or more.
+func (s *Server) recentBackups(app string) (backups int, ok bool) {
+	at, backups := s.censuses.lastBackups(app)
+	if time.Since(at) >= censusTrust {
+		return 0, false
+	}
+	return s.keys.fewestBackups(at, backups), true
+}

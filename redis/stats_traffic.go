@@ -6,14 +6,11 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/sessnode/sessnode/redis/internal/datatype"
 )
 
 // traffic has the counters of INFO.
 type traffic struct {
 	inputBytes, outputBytes atomic.Uint64
-	hits, misses            atomic.Uint64
 	slowSubscribers         atomic.Uint64 // slowSubscribers counts the clients that were disconnected at inboxBytesMax.
 	rejectedConns           atomic.Uint64
 	blocked                 atomic.Int64  // blocked is the number of clients in WAIT.
@@ -42,17 +39,6 @@ func (s *Server) processed() (calls uint64) {
 		calls += s.tallies[i].calls.Load()
 	}
 	return calls
-}
-
-// noteLookup counts a hit or a miss. As in Redis, a write counts only if it returns the former value.
-func (t *traffic) noteLookup(st *step, exists bool) {
-	switch {
-	case st.access&datatype.Looks == 0 || st.access&datatype.Writes != 0 && !st.by.GotValue && !strings.HasPrefix(st.by.command.name, "get"):
-	case exists:
-		t.hits.Add(1)
-	default:
-		t.misses.Add(1)
-	}
 }
 
 // errorPrefixesMax bounds the error codes that are counted separately, because scripts can invent any.

@@ -58,7 +58,7 @@ func (r *request) streamGroup(ctx context.Context, key, name []byte) (*streamGro
 func (g *streamGroup) create(ctx context.Context) (existed bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, streamPatience)
 	defer cancel()
-	g.SinceMillis = g.server.now().UnixMilli()
+	g.SinceMillis = g.server.keys.now().UnixMilli()
 	before, err := g.Register(ctx)
 	return before.Registered, streamWriteError(err)
 }

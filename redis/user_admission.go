@@ -35,12 +35,12 @@ type login struct {
 	user sessions.User
 }
 
-func (s *Server) user(app, name string) sessions.User {
-	return sessions.User{Store: s.conf.Store, App: app, Name: name, End: s.EndSession, Queue: &s.logins}
+func (s *keySpace) user(app, name string) sessions.User {
+	return sessions.User{Store: s.store, App: app, Name: name, End: s.EndSession, Queue: &s.logins}
 }
 
-func (s *Server) loginOf(f *found, user string) login {
-	return login{sessions.Login{ID: f.name.session(f.generation).ID, Limit: s.conf.Rules.set.LimitOf(f.name.key)}, s.user(f.name.app, user)}
+func (s *keySpace) loginOf(f *found, user string) login {
+	return login{sessions.Login{ID: f.name.session(f.generation).ID, Limit: s.rules.LimitOf(f.name.key)}, s.user(f.name.app, user)}
 }
 
 // needsAdmission reports whether storing v is a login. After an attempt that may have taken effect, the stored user may be this writer's
@@ -56,7 +56,7 @@ func (w *writer) needsAdmission(v *datatype.Value) bool {
 // commitLogin is commit for a write that needs admission.
 func (w *writer) commitLogin(ctx context.Context, f *found, v *datatype.Value, now time.Time) error {
 	o, _ := w.ownerAfter(v)
-	l := w.server.loginOf(f, o.User)
+	l := w.space.loginOf(f, o.User)
 	if w.triedLogin = true; w.source != nil && rules.OwnerBefore(w.source).User == o.User {
 		l.From = []string{w.source.Stored.Key.ID}
 	}
@@ -94,14 +94,14 @@ func (a *attempt) commitLogins(ctx context.Context, changed, read []*workingKey)
 func (a *attempt) logins(changed []*workingKey) (logins []login, err error) {
 	count := 0
 	for _, k := range changed {
-		o, _ := a.server.conf.Rules.set.OwnerAfter(k.name.key, k.value)
+		o, _ := a.space.rules.OwnerAfter(k.name.key, k.value)
 		if o.User == "" || o.User == rules.OwnerBefore(k.value).User {
 			continue
 		}
 		if count++; count > atomicLoginsMax {
 			return nil, tooBig{errTooManyLogins}
 		}
-		l := a.server.loginOf(&k.found, o.User)
+		l := a.space.loginOf(&k.found, o.User)
 		for _, old := range changed {
 			if !old.value.Exists() && rules.OwnerBefore(old.value).User == o.User {
 				l.From = append(l.From, old.Session.Key.ID)

@@ -18,11 +18,11 @@ import (
 const countingTimeout = 200 * time.Millisecond
 
 // countUser stores the user that a step has read in v, if no write has done so.
-func (s *Server) countUser(ctx context.Context, st *step, n name, v *datatype.Value) {
+func (s *keySpace) countUser(ctx context.Context, st *step, n name, v *datatype.Value) {
 	if st.access&datatype.ReadsContent == 0 || !v.Existed || v.Written || !hasShownNoUser(v.Stored) {
 		return
 	}
-	set := &s.conf.Rules.set
+	set := s.rules
 	rule := set.UserRuleOf(n.key)
 	if len(rule.LoadedUser(v)) == 0 {
 		return
@@ -33,7 +33,7 @@ func (s *Server) countUser(ctx context.Context, st *step, n name, v *datatype.Va
 		}
 	}}
 	// The writer does not queue, because the step that has read the key may itself be the first in the queue.
-	w := &writer{server: s, name: n, rule: set.Of(n.key), steps: []*step{count}, isAdmitted: true}
+	w := &writer{space: s, name: n, rule: set.Of(n.key), steps: []*step{count}, isAdmitted: true}
 	_ = w.run(ctx) // The read must also succeed on a full node.
 }
 

@@ -18,10 +18,10 @@ import (
 
 // writer commits some steps on one key.
 type writer struct {
-	server *Server
-	name   name
-	rule   *rules.Rule
-	steps  []*step // steps may be shortened by apply, which leaves the rest to the next writer.
+	space *keySpace
+	name  name
+	rule  *rules.Rule
+	steps []*step // steps may be shortened by apply, which leaves the rest to the next writer.
 
 	token      []byte // token is the value of this writer's holds, and nil until it needs one.
 	failIfHeld bool   // failIfHeld makes the writer fail with errHeld where others wait for a RENAME.
@@ -47,7 +47,7 @@ var errAgain = errors.New("redis: try again")
 const errBusy protocol.Error = "TRYAGAIN the key was busy for 5 s; nothing was changed"
 
 func (w *writer) run(ctx context.Context) error {
-	s := w.server
+	s := w.space
 	w.only, w.request = selectionOf(w.steps...), s.newRequestID()
 	if f := w.steps[0].loaded; f != nil {
 		s.recent.forget(w.name)
@@ -79,7 +79,7 @@ func (w *writer) run(ctx context.Context) error {
 	return errBusy
 }
 
-func (s *Server) newRequestID() replica.RequestID {
+func (s *keySpace) newRequestID() replica.RequestID {
 	return replica.RequestID{Client: s.client, Seq: s.lastRequest.Add(1)}
 }
 
@@ -87,7 +87,7 @@ func (s *Server) newRequestID() replica.RequestID {
 // change: the steps end before or with it. They also end once their replies are large, because those are not counted before the commit.
 // They stay as they are once an attempt with all of them may have taken effect.
 func (w *writer) apply(f *found, now time.Time) *datatype.Value {
-	v, replyBytes := w.server.valueOf(f, now), 0
+	v, replyBytes := w.space.valueOf(f, now), 0
 	for i, st := range w.steps {
 		if replyBytes > batchReplyBytes && w.inDoubt == nil {
 			w.steps = w.steps[:i]
@@ -114,8 +114,8 @@ func (w *writer) try(ctx context.Context, f *found, isCached bool) error {
 	now := time.Now()
 	v := w.apply(f, now)
 	changed := v.IsChanged() || f.deletesUnseen(v) || f.hasHold(model.AttrRedisRename, w.token) || f.hasHold(model.AttrRedisHold, w.token)
-	stale := changed && w.steps[0].by.isStaleWrite(w.rule, f, v)
-	hold := w.server.foreignHold(f, w.token, now)
+	stale := changed && w.space.isStaleWrite(w.steps[0].by, w.rule, f, v)
+	hold := w.space.foreignHold(f, w.token, now)
 	isLogin := changed && w.needsAdmission(v)
 	switch {
 	case v.Cleared && f.Omitted > 0 && !w.logsOut(f, v): // every attribute is to be deleted
@@ -126,10 +126,10 @@ func (w *writer) try(ctx context.Context, f *found, isCached bool) error {
 	case isCached && isLogin: // No other session may end because of a wrong guess.
 		return errAgain
 	case !changed:
-		w.server.remember(*f)
+		w.space.remember(*f)
 		return w.finish(ctx, f, v)
 	case stale:
-		w.server.dropped(f, w.steps[0].by)
+		w.space.dropped(f, w.steps[0].by)
 		return w.finish(ctx, f, v)
 	case hold == model.AttrRedisRename && w.failIfHeld:
 		return errHeld
@@ -140,7 +140,7 @@ func (w *writer) try(ctx context.Context, f *found, isCached bool) error {
 		if w.conflicts = 0; w.token == nil {
 			w.token = newToken()
 		}
-		w.server.putHold(ctx, f, w.token)
+		w.space.putHold(ctx, f, w.token)
 		return errAgain
 	}
 	var err error
@@ -157,7 +157,7 @@ func (w *writer) try(ctx context.Context, f *found, isCached bool) error {
 
 // commit stores v, which was derived from f at the given time.
 func (w *writer) commit(ctx context.Context, f *found, v *datatype.Value, now time.Time) error {
-	s := w.server
+	s := w.space
 	c := v.Commit(w.overflow)
 	unseen, logout := f.deletesUnseen(v), w.logsOut(f, v)
 	if logout {
@@ -209,6 +209,15 @@ func (w *writer) commit(ctx context.Context, f *found, v *datatype.Value, now ti
 	return err
 }
 
+// commit sends a commit to the store. Every commit of a command passes here.
+func (s *keySpace) commit(ctx context.Context, c *replica.Commit) (replica.Result, error) {
+	res, err := s.store.Commit(ctx, c)
+	if err == nil || mayHaveTakenEffect(&res, err) {
+		s.noteCopies(&res)
+	}
+	return res, err
+}
+
 // logsOut reports whether storing v destroys the session of f.
 func (w *writer) logsOut(f *found, v *datatype.Value) bool {
 	return !v.Exists() && (v.Existed || f.deletesUnseen(v)) && (w.rule.Protects() || v.IsGoSession(w.name.key))
@@ -217,13 +226,13 @@ func (w *writer) logsOut(f *found, v *datatype.Value) bool {
 // finish records, for the key's rule, what the steps have read and written.
 func (w *writer) finish(ctx context.Context, f *found, v *datatype.Value) error {
 	if v.Removed && w.rule.Is(rules.Lock) {
-		w.server.locks.freed(w.name)
+		w.space.locks.freed(w.name)
 	}
 	if w.rule == nil && v.IsChanged() {
-		w.server.advisor.NoteUnprotected(w.name.key, v)
+		w.space.advisor.NoteUnprotected(w.name.key, v)
 	}
 	st := w.steps[0] // Under a rule that protects logouts, a batch has only one step.
-	err := w.server.noteRead(ctx, w.rule, st, f, v)
+	err := w.space.noteRead(ctx, w.rule, st, f, v)
 	st.by.noteWrite(w.rule, f, v)
 	return err
 }

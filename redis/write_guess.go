@@ -14,7 +14,7 @@ import (
 
 // guess returns the likely state of the writer's key, if there is one.
 func (w *writer) guess(ctx context.Context) (f found, ok bool) {
-	s := w.server
+	s := w.space
 	if f, ok := s.recent.take(w.name); ok {
 		return f, true
 	}
@@ -23,7 +23,7 @@ func (w *writer) guess(ctx context.Context) (f found, ok bool) {
 	}
 	// The commit checks the first generation, but only the pointer shows that there is no later one. An existing key does not depend on
 	// the pointer's slot, so the load does not wait for a failover.
-	res, err := s.conf.Store.Load(replica.WithoutWaiting(ctx), &replica.Load{Key: w.name.pointer(), Peek: true})
+	res, err := s.store.Load(replica.WithoutWaiting(ctx), &replica.Load{Key: w.name.pointer(), Peek: true})
 	return found{name: w.name}, replica.Gone(err) && !res.Partial
 }
 
@@ -47,7 +47,7 @@ func (c *creations) note(isNew bool) {
 
 // rememberCommit caches the session that a commit has made of f, if this node is likely to write it next: it is new, as before the EXPIRE
 // that follows HSET or INCR, or the source of a RENAME. Other keys may have writers on other nodes, who would make the entry wrong.
-func (s *Server) rememberCommit(f found, c *replica.Commit, stamp replica.Stamp) {
+func (s *keySpace) rememberCommit(f found, c *replica.Commit, stamp replica.Stamp) {
 	switch {
 	case f.generation > 0 || c.ChangedBytes() > recentSessionBytesMax:
 		return

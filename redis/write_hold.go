@@ -49,7 +49,7 @@ func (f *found) hasHold(attr string, token []byte) bool {
 }
 
 // foreignHold returns the attribute of another writer's hold that the owner of token must wait for, or "".
-func (s *Server) foreignHold(f *found, token []byte, now time.Time) string {
+func (s *keySpace) foreignHold(f *found, token []byte, now time.Time) string {
 	for _, c := range []struct {
 		attr  string
 		lease time.Duration
@@ -78,7 +78,7 @@ func awaitHold(ctx context.Context, waited time.Duration) time.Duration {
 }
 
 // putHold puts a hold on a key. The commit is unconditional, so it cannot lose to other writers.
-func (s *Server) putHold(ctx context.Context, f *found, token []byte) {
+func (s *keySpace) putHold(ctx context.Context, f *found, token []byte) {
 	// If this fails, the next attempt runs without a hold, and reports whatever is wrong with the store.
 	_, _ = s.commit(ctx, &replica.Commit{Key: f.Session.Key, Changes: []replica.Change{{Name: model.AttrRedisHold, Value: token}}})
 }

@@ -26,7 +26,7 @@ type decidedOwner struct {
 // ownerAfter is [rules.Set.ownerAfter] for the writer's key. It parses each value only once.
 func (w *writer) ownerAfter(v *datatype.Value) (after rules.Owner, isSet bool) {
 	if w.decided.of != v {
-		after, isSet = w.server.conf.Rules.set.OwnerAfter(w.name.key, v)
+		after, isSet = w.space.rules.OwnerAfter(w.name.key, v)
 		w.decided = decidedOwner{v, after, isSet}
 	}
 	return w.decided.Owner, w.decided.isSet
@@ -38,14 +38,14 @@ func (w *writer) commitWithOwner(ctx context.Context, c *replica.Commit, v *data
 	if isSet {
 		c.Changes = o.AddTo(c.Changes, v.Stored)
 	}
-	res, err := w.server.commit(ctx, c)
+	res, err := w.space.commit(ctx, c)
 	var least rules.Owner
 	if o.IsNamed {
 		least = rules.Owner{User: o.User, Label: o.Label, Identity: o.Identity, IsNamed: true}
 	}
 	if isSet && o != least && errors.Is(err, replica.ErrTooLarge) && !mayHaveTakenEffect(&res, err) && (w.overflow || len(v.Edits) == 0) {
 		c.Changes = least.AddTo(c.Changes, v.Stored)
-		return w.server.commit(ctx, c)
+		return w.space.commit(ctx, c)
 	}
 	return res, err
 }

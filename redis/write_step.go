@@ -17,7 +17,7 @@ import (
 
 // step is what one client does to one key, atomically: a command, or several between MULTI and EXEC.
 type step struct {
-	by     *request
+	by     *caller
 	access datatype.Access
 	// apply runs the commands, and replaces their replies. It runs again after each conflict with another writer.
 	apply func(v *datatype.Value)
@@ -37,7 +37,8 @@ type step struct {
 	done  bool
 	err   error
 
-	replyBytes int // replyBytes is the memory of the replies that apply has built.
+	gotValue   bool // gotValue means that the step has a write whose reply has the former value.
+	replyBytes int  // replyBytes is the memory of the replies that apply has built.
 }
 
 // needsValues reports whether the step's commands use the text of a string or the value of a field.
@@ -49,8 +50,8 @@ func (st *step) needsValues() bool {
 const writeTimeout = 5 * time.Second
 
 // do runs a step on a key.
-func (s *Server) do(ctx context.Context, n name, st *step) error {
-	rule := s.conf.Rules.set.Of(n.key)
+func (s *keySpace) do(ctx context.Context, n name, st *step) error {
+	rule := s.rules.Of(n.key)
 	if st.access&datatype.Writes != 0 {
 		return s.write(ctx, n, rule, st)
 	}
@@ -59,10 +60,10 @@ func (s *Server) do(ctx context.Context, n name, st *step) error {
 		return err
 	}
 	if st.access&datatype.ReadsContent != 0 && f.isLarge() {
-		if err := st.by.conn.takeReadTurn(ctx, &f, selectionOf(st)); err != nil {
+		if err := s.takeReadTurn(ctx, st, &f); err != nil {
 			return err
 		}
-		defer s.replies.reads.release()
+		defer st.by.client.Pacer.EndTurn()
 	}
 	s.remember(f)
 	v := s.valueOf(&f, time.Now())
@@ -71,7 +72,7 @@ func (s *Server) do(ctx context.Context, n name, st *step) error {
 }
 
 // remember caches the result of a load, for the next command on the key.
-func (s *Server) remember(f found) {
+func (s *keySpace) remember(f found) {
 	if f.Session != nil && f.hold(model.AttrRedisIntent) == nil || f.isNew() {
 		s.recent.put(f)
 	} else {
@@ -84,7 +85,7 @@ const batchMax = 64
 
 // write runs a step that may change its key. A node has one commit in flight for each key. The steps that arrive meanwhile share the next
 // one, so that a busy key costs few conflicts.
-func (s *Server) write(ctx context.Context, n name, rule *rules.Rule, st *step) error {
+func (s *keySpace) write(ctx context.Context, n name, rule *rules.Rule, st *step) error {
 	st.giveUpAt = time.Now().Add(writeTimeout)
 	if !s.writers.enter(n, st) {
 		if <-st.woken; st.done { // This wait is bounded, because each earlier batch has a time limit.
@@ -92,10 +93,10 @@ func (s *Server) write(ctx context.Context, n name, rule *rules.Rule, st *step) 
 		}
 	}
 	most := batchMax
-	if rule.Protects() || s.conf.Rules.set.UserRuleOf(n.key) != nil {
+	if rule.Protects() || s.rules.UserRuleOf(n.key) != nil {
 		most = 1 // Each write is checked for staleness and admitted separately, and each logout commits.
 	}
-	w := &writer{server: s, name: n, rule: rule, steps: s.writers.first(n, most)}
+	w := &writer{space: s, name: n, rule: rule, steps: s.writers.first(n, most)}
 	defer func() { s.writers.leave(n, len(w.steps)) }()
 	err := w.run(ctx)
 	batch := w.steps
@@ -103,7 +104,7 @@ func (s *Server) write(ctx context.Context, n name, rule *rules.Rule, st *step) 
 	oneIsTooLarge := len(batch) > 1 && !unknown && (errors.Is(err, replica.ErrTooLarge) || errors.Is(err, replica.ErrOverCapacity))
 	for _, each := range batch {
 		if each.done, each.err = true, err; oneIsTooLarge {
-			each.err = (&writer{server: s, name: n, rule: rule, steps: []*step{each}}).run(ctx)
+			each.err = (&writer{space: s, name: n, rule: rule, steps: []*step{each}}).run(ctx)
 		}
 	}
 	return st.err

@@ -9,11 +9,11 @@ func TestAdviceEndsAfterItsLastCause(t *testing.T) {
 	var a advice
 	start, text := time.Now(), func() string { return "text" }
 	a.add("topic", text, start)
-	last := start.Add(refusalWarnPeriod - 1)
+	last := start.Add(WarnPeriod - 1)
 	if _, isNew := a.add("topic", text, last); isNew {
 		t.Error("a warning that lasts began again")
 	}
-	if before, after := a.warnings(last.Add(refusalWarnPeriod-1)), a.warnings(last.Add(refusalWarnPeriod)); len(before) != 1 || len(after) != 0 {
+	if before, after := a.warnings(last.Add(WarnPeriod-1)), a.warnings(last.Add(WarnPeriod)); len(before) != 1 || len(after) != 0 {
 		t.Errorf("before its end the warnings are %q, and afterwards %q", before, after)
 	}
 }

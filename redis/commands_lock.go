@@ -2,7 +2,6 @@ package redis
 
 import (
 	"context"
-	"time"
 
 	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/rules"
@@ -12,13 +11,6 @@ import (
 // queues while the key is taken, which saves most of the retries.
 
 var lockCommands = []command{onOneKeyOr("set", command{run: setOrLock})}
-
-const (
-	// lockWaitMax is how long a SET waits for a lock. After that the library retries.
-	lockWaitMax = 200 * time.Millisecond
-	// lockPollInterval is how often a waiter checks for a lock that has expired, or was released through another node.
-	lockPollInterval = 10 * time.Millisecond
-)
 
 // waitsForLock reports whether a request is a SET that may wait.
 func (r *request) waitsForLock() bool {
@@ -40,26 +32,6 @@ func setOrLock(ctx context.Context, r *request) error {
 		}
 		return err
 	}
-	woken := s.locks.enter(n)
-	defer s.locks.leave(n, woken)
-	giveUpAt := time.Now().Add(lockWaitMax)
-	tick := time.NewTicker(lockPollInterval)
-	defer tick.Stop()
-	for {
-		last := !time.Now().Before(giveUpAt) || !r.conn.out.isLast(r) // later replies over this connection would have to wait too
-		if last || s.locks.isFirst(n, woken) {
-			held := false // by another client, as a lock is
-			err := s.do(ctx, n, &step{by: r, access: datatype.Writes, apply: func(v *datatype.Value) {
-				held = v.Kind == datatype.String && v.Deadline != 0
-				st.apply(v)
-			}})
-			if err != nil || last || !held || r.Reply.IsError() {
-				return err
-			}
-		}
-		select {
-		case <-woken:
-		case <-tick.C:
-		}
-	}
+	mayWait := func() bool { return r.conn.out.isLast(r) } // Later replies over this connection would have to wait too.
+	return s.keys.takeLock(ctx, n, st, mayWait, r.Reply.IsError)
 }

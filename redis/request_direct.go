@@ -1,0 +1,56 @@
+package redis
+
+import (
+	"context"
+	"sync"
+
+	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
+)
+
+// requestScratch is the memory of a command that runs directly, in which its reply waits to be sent.
+type requestScratch struct {
+	key   scratch
+	reply []byte
+}
+
+var scratches = sync.Pool{New: func() any { return new(requestScratch) }}
+
+// runOnKey runs a command that is one step on one key, outside any workspace.
+func (r *request) runOnKey(ctx context.Context) error {
+	keys, c, n := r.conn.server.keys, r.command, r.name(r.Args[0])
+	var slideMillis uint32
+	if c.data.Slides != nil {
+		slideMillis = c.data.Slides(r.Args)
+	}
+	if c.access&datatype.Writes != 0 && slideMillis == 0 {
+		return keys.do(ctx, n, stepOf(r))
+	}
+	needs := needsOf(r)
+	r.scratch = scratches.Get().(*requestScratch)
+	r.Reply.Buf = r.scratch.reply[:0]
+	return keys.doDirectly(ctx, n, &needs, slideMillis, &r.scratch.key, r)
+}
+
+// RunOn implements directCommand.
+func (r *request) RunOn(v *datatype.Value) {
+	if err := r.command.onKey(r, v); err != nil {
+		r.Reply.Buf = r.Reply.Buf[:0]
+		r.Reply.Fail(protocol.ErrorText(err))
+	}
+}
+
+// Slid implements directCommand.
+func (r *request) Slid() { r.Reply.Int(1) }
+
+// Step implements directCommand.
+func (r *request) Step() *step { return stepOf(r) }
+
+// release returns the memory of a command whose reply has been sent.
+func (r *request) release() {
+	if r.scratch != nil {
+		r.scratch.reply = r.Reply.Buf
+		r.scratch.key.forget()
+		scratches.Put(r.scratch)
+	}
+}

@@ -1,0 +1,25 @@
+package redis
+
+import (
+	"context"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// SessionOf returns the session that holds a Redis key. For a missing key it returns the session that ended last, or one that does not
+// exist. It changes nothing, and the server need not be serving.
+func (s *Server) SessionOf(ctx context.Context, app string, database int, key string) (replica.Key, error) {
+	return s.keys.SessionOf(ctx, name{app, database, key})
+}
+
+// Logout deletes a key for an operator, as DEL does under a session rule, whatever the rules are. It records the logout of a missing key
+// too. copies is the number of nodes that are known to have it. The server need not be serving.
+func (s *Server) Logout(ctx context.Context, app string, database int, key string) (copies int, err error) {
+	return s.keys.Logout(ctx, name{app, database, key})
+}
+
+// EndSession ends a session that a listing has returned, whether or not it is a Redis key. Unlike Logout it spares a later session under
+// the same key, which may be another user's. wasLive is false if the session had ended already. The server need not be serving.
+func (s *Server) EndSession(ctx context.Context, key replica.Key, reason replica.Reason) (wasLive bool, err error) {
+	return s.keys.EndSession(ctx, key, reason)
+}
