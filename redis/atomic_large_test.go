@@ -8,6 +8,7 @@ import (
 
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 )
 
 func TestScriptsLoadOnlyTheNeededPartOfALargeKey(t *testing.T) {
@@ -60,7 +61,7 @@ func TestDifferentialLargeKeys(t *testing.T) {
 			add("DEL k", strings.Join(withKeys(kind.fill, strings.ReplaceAll(kind.each, "#", padding+"#"), 300), " "))
 			add("MULTI", "EXISTS k", "SET other 1", "EXEC") // From now on, the server loads the key in parts.
 			add(choices[random.IntN(len(choices))], "MULTI", "EXISTS other")
-			for range 1 + random.IntN(2*partsMax) {
+			for range 1 + random.IntN(2*keyspace.PartsMax) {
 				add(choices[random.IntN(len(choices))])
 			}
 			add("EXEC", "TYPE k")

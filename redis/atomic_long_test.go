@@ -14,6 +14,7 @@ import (
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/node"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -254,22 +255,24 @@ func TestLargeTransactionsShareALimit(t *testing.T) {
 	large := strings.Repeat("x", 3<<20)
 	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
 		c := serve(Config{Store: clienttest.NewStore()}).dial(t)
-		var others share
-		if err := others.cover(sharedBytesMax + unsharedBytes); err != nil {
+		var others keyspace.Share
+		if err := others.Cover(keyspace.SharedBytesMax + keyspace.UnsharedBytes); err != nil {
 			t.Fatal(err)
 		}
 		c.expect("OK", "EVAL", setBothScript, "2", "a", "b")
-		c.expect(string(errSharedMemory), "EVAL", `redis.call('SET', 'a', ARGV[1])`, "0", large)
+		c.expect(string(keyspace.ErrSharedMemory), "EVAL", `redis.call('SET', 'a', ARGV[1])`, "0", large)
 		c.do("MULTI")
-		c.expect(string(errSharedMemory), "ECHO", large)
+		c.expect(string(keyspace.ErrSharedMemory), "ECHO", large)
 		c.do("DISCARD")
-		others.release()
+		others.Release()
 		c.exec("ECHO " + large)
 		c.do("WATCH", large)
 		c.do("MULTI")
 		c.expect("QUEUED", "ECHO", large)
 	})
-	if got := sharedBytes.Load(); got != 0 {
-		t.Errorf("%d bytes are still counted after the client has gone", got)
+	var all keyspace.Share
+	defer all.Release()
+	if err := all.Cover(keyspace.SharedBytesMax + keyspace.UnsharedBytes); err != nil {
+		t.Errorf("memory is still counted after the client has gone: %v", err)
 	}
 }

@@ -3,7 +3,6 @@ package redis
 import (
 	"context"
 	"fmt"
-	"reflect"
 	"strconv"
 	"strings"
 	"sync"
@@ -12,7 +11,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
-	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -213,7 +212,7 @@ func TestWatch(t *testing.T) {
 		t.Errorf("writes that WATCH cannot guard: %s", got)
 	}
 	words := []string{"WATCH"}
-	for i := range atomicKeysMax + 1 {
+	for i := range keyspace.AtomicKeysMax + 1 {
 		words = append(words, fmt.Sprint(i))
 	}
 	if got := c.do(words...) + c.exec("SET a 1"); !strings.Contains(got, "limit is 250000") || !strings.Contains(got, "EXECABORT") {
@@ -238,21 +237,5 @@ func TestAtomicLimits(t *testing.T) {
 	large := strings.Repeat("x", 700<<10)
 	if got := c.exec("SET a "+large, "SET b "+large) + c.exec("SET a "+large, "SET b 1", "STRLEN b"); got != "[OK OK][OK OK 1]" {
 		t.Errorf("large values: %.200s", got)
-	}
-}
-
-func TestIntentFormat(t *testing.T) {
-	in := intent{token: []byte("token"), before: replica.Settings{Idle: time.Minute, Deadline: 7}, change: datatype.Value{
-		Kind: datatype.Hash, Text: []byte{}, Edits: map[string][]byte{"set": []byte("1"), "empty": {}, "deleted": nil}, Edited: []string{"set", "empty", "deleted"},
-		Extra: []replica.Change{{Name: "sessnode:x", Value: []byte("2")}}, Deadline: 9, Expiry: datatype.ExpiryAbsolute, Cleared: true, Written: true,
-	}}
-	encoded := in.encode()
-	if got, err := decodeIntent(encoded); err != nil || !reflect.DeepEqual(*got, in) {
-		t.Errorf("got %+v, %v", got, err)
-	}
-	for _, broken := range [][]byte{nil, {2}, encoded[:9], encoded[:len(encoded)-1]} {
-		if _, err := decodeIntent(broken); err == nil {
-			t.Errorf("%q was accepted", broken)
-		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/sessnode/sessnode/internal/events/event"
 	"github.com/sessnode/sessnode/internal/redis/redischeck"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/redis/internal/rules"
 )
@@ -70,8 +71,8 @@ func importedBytes(database int, key, kind string, items []string) (size int, er
 	if e.take(reply, -1); e.err != nil {
 		return 0, e.err
 	}
-	n := name{database: database, key: key}
-	for _, c := range append(e.value.Changes(true), n.keyChanges(n.session(0))...) {
+	n := keyspace.Name{Database: database, Key: key}
+	for _, c := range append(e.value.Changes(true), n.KeyChanges(n.Session(0))...) {
 		size += len(c.Name) + len(c.Value)
 	}
 	return size, nil

@@ -199,7 +199,7 @@ func (s *Server) settings() [][2]string {
 
 // serverTime is TIME.
 func serverTime(_ *conn, r *request) {
-	now := r.conn.server.keys.now()
+	now := r.conn.server.keys.Now()
 	r.Reply.Texts([]string{strconv.FormatInt(now.Unix(), 10), strconv.Itoa(now.Nanosecond() / 1000)})
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -36,12 +37,12 @@ func flush(ctx context.Context, r *request, first, end int) error {
 	}
 	f := &flusher{by: r, listing: r.listing()}
 	// It lists all sessions, because nodes of c7ba9cac take fewer of them for keys, and a failed transaction may have yet to create a key.
-	f.listing.first, f.listing.end, f.listing.all = first, end, true
+	f.listing.First, f.listing.End, f.listing.All = first, end, true
 	err := sessions.Repeat(func() (bool, error) { return f.pass(ctx) })
 	switch {
 	case errors.Is(err, sessions.ErrUnsettled):
 		err = errFlushUnsettled
-	case err == nil && f.listing.partial:
+	case err == nil && f.listing.Partial:
 		err = errFlushPartial
 	}
 	if deleted := f.deleted.Load(); err != nil && deleted > 0 {
@@ -54,7 +55,7 @@ func flush(ctx context.Context, r *request, first, end int) error {
 // flusher is one flush while it runs.
 type flusher struct {
 	by      *request
-	listing *listing
+	listing *keyspace.Listing
 	deleted atomic.Int64 // deleted counts the deleted keys.
 	escaped atomic.Bool  // escaped means that a session of the current pass got a new id before it was deleted.
 }
@@ -65,7 +66,7 @@ func (f *flusher) pass(ctx context.Context) (settled bool, err error) {
 	defer stop(nil)
 	var workers sync.WaitGroup
 	room := make(chan struct{}, flushWorkers)
-	err = f.listing.slots(ctx, func(ids []string) error {
+	err = f.listing.Slots(ctx, func(ids []string) error {
 		for i := 0; i < len(ids) && going.Err() == nil; i++ {
 			room <- struct{}{}
 			workers.Go(func() {
@@ -87,13 +88,13 @@ func (f *flusher) pass(ctx context.Context) (settled bool, err error) {
 // deleteID deletes the key whose session has an id. If the id has ended meanwhile, it notes whether the session has a new one.
 func (f *flusher) deleteID(ctx context.Context, id string) error {
 	database := model.ParseID(id).Database // the listing has checked the id
-	r := &request{caller: f.by.caller, conn: f.by.conn, command: f.by.command, database: database}
+	r := &request{Caller: f.by.Caller, conn: f.by.conn, command: f.by.command, database: database}
 	var l keyList
 	err := l.add(ctx, r, []string{id})
 	existed := false
 	if err == nil && len(l.keys) > 0 {
-		st := &step{by: &r.caller, access: datatype.Writes, namesOnly: true, apply: func(v *datatype.Value) { existed = v.Remove() }}
-		err = r.conn.server.keys.do(ctx, r.name([]byte(l.keys[0])), st)
+		st := &keyspace.Step{By: &r.Caller, Access: datatype.Writes, NamesOnly: true, Apply: func(v *datatype.Value) { existed = v.Remove() }}
+		err = r.conn.server.keys.Do(ctx, r.name([]byte(l.keys[0])), st)
 	}
 	if err != nil {
 		return err
@@ -102,7 +103,7 @@ func (f *flusher) deleteID(ctx context.Context, id string) error {
 		f.deleted.Add(1)
 		return nil
 	}
-	fate, err := sessions.FateOf(ctx, f.listing.store, replica.Key{App: r.app, ID: id})
+	fate, err := sessions.FateOf(ctx, f.listing.Store, replica.Key{App: r.App, ID: id})
 	if fate == sessions.Renewed {
 		f.escaped.Store(true)
 	}

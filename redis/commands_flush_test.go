@@ -9,13 +9,14 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/replica"
 )
 
 func TestFlushKeepsToItsDatabaseAndApplication(t *testing.T) {
 	store := clienttest.NewStore()
 	shop, blog := dial(t, serveTest(t, Config{Store: store, App: "shop"})), dial(t, serveTest(t, Config{Store: store, App: "blog"}))
-	hidden := name{"shop", databases, "record"}.session(0)
+	hidden := keyspace.Name{App: "shop", Database: databases, Key: "record"}.Session(0)
 	if _, err := store.Commit(t.Context(), &replica.Commit{Key: hidden, Create: true, Changes: []replica.Change{{Name: "f", Value: []byte("v")}}}); err != nil {
 		t.Fatal(err)
 	}

@@ -126,12 +126,12 @@ func infoStats(_ context.Context, r *request, to *infoText) {
 	for _, count := range s.errorReplies.byPrefix() {
 		errors += count
 	}
-	counts := s.keys.counts()
+	counts := s.keys.Counts()
 	to.fields("total_connections_received", s.lastID.Load(), "total_commands_processed", s.processed(),
 		"instantaneous_ops_per_sec", t.perSecond.Load(), "total_net_input_bytes", t.inputBytes.Load(), "total_net_output_bytes", t.outputBytes.Load(),
-		"rejected_connections", t.rejectedConns.Load(), "evicted_keys", 0, "keyspace_hits", counts.hits, "keyspace_misses", counts.misses,
+		"rejected_connections", t.rejectedConns.Load(), "evicted_keys", 0, "keyspace_hits", counts.Hits, "keyspace_misses", counts.Misses,
 		"total_error_replies", errors)
-	channels, patterns := s.hub.topics(r.app)
+	channels, patterns := s.hub.topics(r.App)
 	to.fields("pubsub_channels", channels, "pubsub_patterns", patterns, "client_output_buffer_limit_disconnections", t.slowSubscribers.Load(),
 		"sessnode_message_gaps", s.hub.following.gaps.Load())
 }
@@ -155,7 +155,7 @@ func infoErrors(_ context.Context, r *request, to *infoText) {
 
 // infoKeyspace writes the keys of the client's application. avg_ttl is 0, as in a Redis that has no estimate.
 func infoKeyspace(ctx context.Context, r *request, to *infoText) {
-	last, fresh := r.conn.server.census(ctx, r.app, censusWait)
+	last, fresh := r.conn.server.census(ctx, r.App, censusWait)
 	for database, c := range last.databases {
 		if c.keys > 0 {
 			to.fields(fmt.Sprint("db", database), fmt.Sprintf("keys=%d,expires=%d,avg_ttl=0", c.keys, c.expiring))

@@ -9,7 +9,6 @@ import (
 
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
-	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -94,13 +93,4 @@ func TestListFormat(t *testing.T) {
 		t.Fatal(err)
 	}
 	dial(t, serveTest(t, Config{Store: store})).transcript("TYPE l → list\nLRANGE l 0 -1 → [head tail]")
-}
-
-// Release c7ba9cac would store the fields of an intent with an unknown type as those of a hash.
-func TestIntentOfAListNamesAReleasedType(t *testing.T) {
-	in := intent{change: datatype.Value{Kind: datatype.None}}
-	in.change.Push(datatype.ListTail, []byte("a"))
-	if got, err := decodeIntent(in.encode()); err != nil || got.change.Kind != "zset" {
-		t.Errorf("got %+v, %v, want the type zset", got, err)
-	}
 }

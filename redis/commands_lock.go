@@ -28,10 +28,10 @@ func setOrLock(ctx context.Context, r *request) error {
 	if !r.waitsForLock() {
 		err := r.do(ctx, r.Args[0], st)
 		if err == nil && r.Reply.IsNull() && r.triesLock() {
-			s.advisor.NoteRefusedLock(n.key)
+			s.advisor.NoteRefusedLock(n.Key)
 		}
 		return err
 	}
 	mayWait := func() bool { return r.conn.out.isLast(r) } // Later replies over this connection would have to wait too.
-	return s.keys.takeLock(ctx, n, st, mayWait, r.Reply.IsError)
+	return s.keys.TakeLock(ctx, n, st, mayWait, r.Reply.IsError)
 }

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/parallel"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
@@ -48,7 +49,7 @@ func countingKeys(name string, counts func(v *datatype.Value) bool) command {
 		var total atomic.Int64
 		err := r.eachKey(len(r.Args), func(i int) error {
 			counted := false
-			err := r.do(ctx, r.Args[i], &step{by: &r.caller, access: c.access, partial: true, apply: func(v *datatype.Value) { counted = counts(v) }})
+			err := r.do(ctx, r.Args[i], &keyspace.Step{By: &r.Caller, Access: c.access, Partial: true, Apply: func(v *datatype.Value) { counted = counts(v) }})
 			if err == nil && counted {
 				total.Add(1)
 			}
@@ -73,7 +74,7 @@ func getSeveral(ctx context.Context, r *request) error {
 		rest, count = rest[len(keys):], min(8*count, parallel.Max)
 		texts, isString := make([][]byte, len(keys)), make([]bool, len(keys))
 		err := r.eachKey(len(keys), func(i int) error {
-			err := r.do(ctx, keys[i], &step{by: &r.caller, access: datatype.Reads, apply: func(v *datatype.Value) { texts[i], isString[i] = v.Text, v.Kind == datatype.String }})
+			err := r.do(ctx, keys[i], &keyspace.Step{By: &r.Caller, Access: datatype.Reads, Apply: func(v *datatype.Value) { texts[i], isString[i] = v.Text, v.Kind == datatype.String }})
 			r.keep(len(texts[i]))
 			return err
 		})
@@ -109,7 +110,7 @@ func setSeveralNew(ctx context.Context, r *request) error {
 	}
 	for pair := range slices.Chunk(r.Args, 2) {
 		exists := false
-		if err := r.do(ctx, pair[0], &step{by: &r.caller, access: datatype.Peeks, partial: true, apply: func(v *datatype.Value) { exists = v.Exists() }}); err != nil || exists {
+		if err := r.do(ctx, pair[0], &keyspace.Step{By: &r.Caller, Access: datatype.Peeks, Partial: true, Apply: func(v *datatype.Value) { exists = v.Exists() }}); err != nil || exists {
 			r.Reply.Int(0)
 			return err
 		}
@@ -127,11 +128,11 @@ func (r *request) setPairs(ctx context.Context) error {
 			seen[key], pairs = true, append(pairs, r.Args[i:i+2])
 		}
 	}
-	sizeOf := func(pair [][]byte) int { return r.name(pair[0]).attrKeyBytes() + len(pair[1]) }
+	sizeOf := func(pair [][]byte) int { return r.name(pair[0]).AttrKeyBytes() + len(pair[1]) }
 	slices.SortStableFunc(pairs, func(a, b [][]byte) int { return cmp.Compare(sizeOf(b), sizeOf(a)) })
 	var done atomic.Int64
 	err := r.eachKey(len(pairs), func(i int) error {
-		err := r.do(ctx, pairs[i][0], &step{by: &r.caller, access: datatype.Writes, partial: true, apply: func(v *datatype.Value) {
+		err := r.do(ctx, pairs[i][0], &keyspace.Step{By: &r.Caller, Access: datatype.Writes, Partial: true, Apply: func(v *datatype.Value) {
 			v.SetString(pairs[i][1])
 			v.Persist()
 		}})

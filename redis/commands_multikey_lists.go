@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
@@ -72,7 +73,7 @@ func popFromFirstList(ctx context.Context, r *request) error {
 
 // workingList returns the workspace's copy of a key that is a list or does not exist.
 func (r *request) workingList(ctx context.Context, key []byte, a datatype.Access) (list *datatype.Value, err error) {
-	if err := r.do(ctx, key, &step{by: &r.caller, access: a, apply: func(v *datatype.Value) { list = v }}); err != nil {
+	if err := r.do(ctx, key, &keyspace.Step{By: &r.Caller, Access: a, Apply: func(v *datatype.Value) { list = v }}); err != nil {
 		return nil, err
 	}
 	return list, list.Must(datatype.List)

@@ -9,17 +9,18 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 // moveMember is SMOVE. It runs in a workspace, whose steps change only working copies.
 func moveMember(ctx context.Context, r *request) error {
 	var source, target *datatype.Value
-	if err := r.do(ctx, r.Args[0], &step{by: &r.caller, access: datatype.Writes, apply: func(v *datatype.Value) { source = v }}); err != nil || !source.Exists() {
+	if err := r.do(ctx, r.Args[0], &keyspace.Step{By: &r.Caller, Access: datatype.Writes, Apply: func(v *datatype.Value) { source = v }}); err != nil || !source.Exists() {
 		r.Reply.Int(0)
 		return err
 	}
-	if err := r.do(ctx, r.Args[1], &step{by: &r.caller, access: datatype.Writes, apply: func(v *datatype.Value) { target = v }}); err != nil {
+	if err := r.do(ctx, r.Args[1], &keyspace.Step{By: &r.Caller, Access: datatype.Writes, Apply: func(v *datatype.Value) { target = v }}); err != nil {
 		return err
 	}
 	if err := cmp.Or(source.Must(datatype.Set), target.Must(datatype.Set)); err != nil {
@@ -79,7 +80,7 @@ func (r *request) combine(ctx context.Context, keys [][]byte, how datatype.Acces
 	for _, key := range keys {
 		var members []string
 		var wrongType error
-		err := r.do(ctx, key, &step{by: &r.caller, access: how, apply: func(v *datatype.Value) {
+		err := r.do(ctx, key, &keyspace.Step{By: &r.Caller, Access: how, Apply: func(v *datatype.Value) {
 			if members, wrongType = nil, v.Must(datatype.Set); wrongType == nil {
 				for m := range v.Fields() {
 					members = append(members, m)
@@ -90,7 +91,7 @@ func (r *request) combine(ctx context.Context, keys [][]byte, how datatype.Acces
 		if err := cmp.Or(err, wrongType); err != nil {
 			return nil, err
 		}
-		sizeBytes := c.sizeBytes + len(c.members)*itemBytes
+		sizeBytes := c.sizeBytes + len(c.members)*keyspace.ItemBytes
 		r.keep(sizeBytes - keptBytes)
 		keptBytes = sizeBytes
 		if most := r.conn.server.setReplyBytesMax(); c.sizeBytes > most {
@@ -119,7 +120,7 @@ func storeCombined(operation setOperation) func(context.Context, *request) error
 			return err
 		}
 		r.Reply.Int(int64(len(members)))
-		return r.do(ctx, r.Args[0], &step{by: &r.caller, access: datatype.Writes, namesOnly: true, apply: func(v *datatype.Value) {
+		return r.do(ctx, r.Args[0], &keyspace.Step{By: &r.Caller, Access: datatype.Writes, NamesOnly: true, Apply: func(v *datatype.Value) {
 			if len(members) == 0 {
 				v.Remove()
 				return

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
@@ -13,19 +14,19 @@ func rename(ctx context.Context, r *request) error {
 		return renameInWorkspace(ctx, r)
 	}
 	r.Reply.OK()
-	return r.conn.server.keys.rename(ctx, &r.caller, r.name(r.Args[0]), r.name(r.Args[1]))
+	return r.conn.server.keys.Rename(ctx, &r.Caller, r.name(r.Args[0]), r.name(r.Args[1]))
 }
 
 // renameInWorkspace is RENAMENX, and RENAME in a script or transaction.
 func renameInWorkspace(ctx context.Context, r *request) error {
 	var source, target *datatype.Value
-	if err := r.do(ctx, r.Args[0], &step{by: &r.caller, access: datatype.Writes, apply: func(v *datatype.Value) { source = v }}); err != nil {
+	if err := r.do(ctx, r.Args[0], &keyspace.Step{By: &r.Caller, Access: datatype.Writes, Apply: func(v *datatype.Value) { source = v }}); err != nil {
 		return err
 	}
 	if !source.Exists() {
 		return protocol.ErrNoKey
 	}
-	if err := r.do(ctx, r.Args[1], &step{by: &r.caller, access: datatype.Writes, partial: true, apply: func(v *datatype.Value) { target = v }}); err != nil {
+	if err := r.do(ctx, r.Args[1], &keyspace.Step{By: &r.Caller, Access: datatype.Writes, Partial: true, Apply: func(v *datatype.Value) { target = v }}); err != nil {
 		return err
 	}
 	onlyNew := r.command.name == "renamenx"

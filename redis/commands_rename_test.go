@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -103,7 +104,7 @@ func TestRenamesThatSwapTheirKeysBothEnd(t *testing.T) {
 			both.Go(func() { own.transcript(fmt.Sprintf("RENAME %s → OK", keys)) })
 		}
 		both.Wait()
-		if got := c.do("MGET", "a", "b"); got != "[1 nil]" && got != "[nil 2]" || time.Since(started) >= renameLease {
+		if got := c.do("MGET", "a", "b"); got != "[1 nil]" && got != "[nil 2]" || time.Since(started) >= keyspace.RenameLease {
 			t.Errorf("after %v the keys have %s", time.Since(started), got)
 		}
 	})

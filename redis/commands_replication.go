@@ -44,7 +44,7 @@ func waitForBackups(ctx context.Context, r *request) error {
 		return err
 	}
 	s := r.conn.server
-	if backups, ok := s.recentBackups(r.app); ok && int64(backups) >= wanted {
+	if backups, ok := s.recentBackups(r.App); ok && int64(backups) >= wanted {
 		r.Reply.Int(int64(backups))
 		return nil
 	}
@@ -55,7 +55,7 @@ func waitForBackups(ctx context.Context, r *request) error {
 	defer cancel()
 	backups, after := 0, time.Now()
 	for ctx.Err() == nil {
-		if last, fresh := s.census(ctx, r.app, censusWait); fresh || last.at.After(after) {
+		if last, fresh := s.census(ctx, r.App, censusWait); fresh || last.at.After(after) {
 			backups = last.backups
 		}
 		if int64(backups) >= wanted || r.inside != nil { // as in Redis, it does not block a transaction

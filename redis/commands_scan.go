@@ -7,6 +7,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/parallel"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
@@ -35,8 +36,8 @@ type keyList struct {
 }
 
 // listing returns a listing of the keys in the request's database.
-func (r *request) listing() *listing {
-	return &listing{store: r.conn.server.conf.Store, app: r.app, first: r.database, end: r.database + 1}
+func (r *request) listing() *keyspace.Listing {
+	return &keyspace.Listing{Store: r.conn.server.conf.Store, App: r.App, First: r.database, End: r.database + 1}
 }
 
 // scan lists whole slots, so that the cursor is the next slot and any node can continue from it.
@@ -51,7 +52,7 @@ func scan(ctx context.Context, r *request) error {
 		return err
 	}
 	err = r.conn.server.replies.listings.do(ctx, func() (err error) {
-		cursor, err = l.addPage(ctx, r, cursor, int(min(max(count, scanLeast), pageKeysMax)))
+		cursor, err = l.addPage(ctx, r, cursor, int(min(max(count, scanLeast), keyspace.PageKeysMax)))
 		return err
 	})
 	if err != nil {
@@ -64,7 +65,7 @@ func scan(ctx context.Context, r *request) error {
 
 // addPage adds the keys of one page of SCAN, and returns the next cursor.
 func (l *keyList) addPage(ctx context.Context, r *request, cursor uint64, least int) (next uint64, err error) {
-	bySlot, next, err := r.listing().page(ctx, cursor, least)
+	bySlot, next, err := r.listing().Page(ctx, cursor, least)
 	for i := 0; i < len(bySlot) && err == nil; i++ {
 		if l.sizeBytes > keysBytesMax {
 			return cursor + uint64(i), nil
@@ -94,11 +95,11 @@ func keys(ctx context.Context, r *request) (err error) {
 
 // listSlots calls do with the ids of the request's database, slot by slot, once it has a turn.
 func (r *request) listSlots(ctx context.Context, do func(ids []string) error) error {
-	return r.conn.server.replies.listings.do(ctx, func() error { return r.listing().slots(ctx, do) })
+	return r.conn.server.replies.listings.do(ctx, func() error { return r.listing().Slots(ctx, do) })
 }
 
 func (r *request) streamTexts(all []string) error {
-	sizeBytes := len(all) * itemBytes
+	sizeBytes := len(all) * keyspace.ItemBytes
 	for _, text := range all {
 		sizeBytes += len(text)
 	}
@@ -132,14 +133,14 @@ func (l *keyList) add(ctx context.Context, r *request, ids []string) error {
 	for i, id := range ids {
 		switch parsed := model.ParseID(id); {
 		case !parsed.Hashed && !l.Matches(parsed.Name):
-		case parsed.Hashed || l.Kind != nil || id != r.name([]byte(parsed.Name)).session(0).ID:
+		case parsed.Hashed || l.Kind != nil || id != r.name([]byte(parsed.Name)).Session(0).ID:
 			unclear = append(unclear, i)
 		default:
 			keys[i], isListed[i] = parsed.Name, true
 		}
 	}
 	err := parallel.ForAll(unclear, func(i int) (err error) {
-		keys[i], isListed[i], err = r.conn.server.keys.listedKey(ctx, r.app, r.database, ids[i], &l.ScanFilter)
+		keys[i], isListed[i], err = r.conn.server.keys.ListedKey(ctx, r.App, r.database, ids[i], &l.ScanFilter)
 		return err
 	})
 	for i, key := range keys {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/text/redact"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/lua"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
@@ -62,18 +63,18 @@ func eval(ctx context.Context, r *request) error {
 	case err != nil:
 		return err
 	case r.space != nil:
-		if err = r.runScript(ctx, r.space); r.space.err != nil || err == nil {
+		if err = r.runScript(ctx, r.space); r.space.Err != nil || err == nil {
 			return err
 		}
-		r.space.err = err // A limit has stopped the script, and the transaction has only some of its writes.
+		r.space.Err = err // A limit has stopped the script, and the transaction has only some of its writes.
 		return err
-	case len(keys) == 1 && !r.script.usesOtherKeys.Load() && !r.conn.server.keys.isLarge(r.name(keys[0])):
+	case len(keys) == 1 && !r.script.usesOtherKeys.Load() && !r.conn.server.keys.IsLarge(r.name(keys[0])):
 		if err := r.do(ctx, keys[0], stepOf(r)); err != nil || !r.needsOtherKeys {
 			return err
 		}
 		r.script.usesOtherKeys.Store(true)
 	}
-	return r.atomically(ctx, r.names(keys), func(w *txSpace) error { return r.runScript(ctx, w) })
+	return r.atomically(ctx, r.names(keys), func(w *workspace) error { return r.runScript(ctx, w) })
 }
 
 // evalOnKey runs a script on its only key. v changes only if the script uses no other key and stays within the limits. A writer
@@ -82,10 +83,10 @@ func evalOnKey(r *request, v *datatype.Value) error {
 	if r.scriptErr != nil {
 		return r.scriptErr
 	}
-	access, err := r.conn.server.keys.onCopy(r.name(r.Args[2]), v, func(w *workspace) error {
-		return r.runScript(r.conn.ctx, &txSpace{workspace: w})
+	access, err := r.conn.server.keys.OnCopy(r.name(r.Args[2]), v, func(w *keyspace.Workspace) error {
+		return r.runScript(r.conn.ctx, &workspace{Workspace: w})
 	})
-	r.needsOtherKeys = err == errOtherKey
+	r.needsOtherKeys = err == keyspace.ErrOtherKey
 	if r.needsOtherKeys {
 		return nil
 	}
@@ -100,26 +101,26 @@ func evalOnKey(r *request, v *datatype.Value) error {
 }
 
 // runScript runs the script of r on working copies, and sets the reply. After an error the copies must be discarded.
-func (r *request) runScript(ctx context.Context, w *txSpace) error {
+func (r *request) runScript(ctx context.Context, w *workspace) error {
 	keys, _ := r.declaredKeys() // eval has checked them
-	s, run := r.conn.server, &scriptRun{app: r.app, started: time.Now()}
-	if !w.closed {
+	s, run := r.conn.server, &scriptRun{app: r.App, started: time.Now()}
+	if !w.Closed {
 		ctx, run.cancel = context.WithCancel(ctx)
 		defer run.cancel()
 	}
 	calls := scriptCalls{ctx: ctx, by: r, space: w, database: r.database}
-	w.clock = &run.clock
+	w.Clock = &run.clock
 	s.scriptRuns.add(run)
 	reply, err := r.script.Run(r.Reply.Buf[:0], lua.Call{
-		App: r.app, Keys: keys, Args: r.Args[2+len(keys):], RESP: r.Reply.RESP, Command: calls.command, Clock: w.clock, Log: s.scriptLog,
+		App: r.App, Keys: keys, Args: r.Args[2+len(keys):], RESP: r.Reply.RESP, Command: calls.command, Clock: w.Clock, Log: s.scriptLog,
 	})
 	s.scriptRuns.remove(run)
-	if w.clock = nil; run.clock.IsKilled() { // SCRIPT KILL reports success, even if the script was about to end.
+	if w.Clock = nil; run.clock.IsKilled() { // SCRIPT KILL reports success, even if the script was about to end.
 		err = lua.ErrKilled
 	}
 	if limit, ok := errors.AsType[*lua.LimitError](err); ok {
-		w.err = protocol.Error(limit.Error())
-		return w.err
+		w.Err = protocol.Error(limit.Error())
+		return w.Err
 	}
 	if err == nil {
 		r.Reply.Buf = reply
@@ -131,7 +132,7 @@ func (r *request) runScript(ctx context.Context, w *txSpace) error {
 type scriptCalls struct {
 	ctx      context.Context
 	by       *request
-	space    *txSpace
+	space    *workspace
 	database int    // database is the selected database. A SELECT lasts until the script ends.
 	room     []byte // room is reused for replies.
 
@@ -141,22 +142,22 @@ type scriptCalls struct {
 
 // command is redis.call.
 func (s *scriptCalls) command(args [][]byte, resp int) ([]byte, error) {
-	q := s.by.conn.newRequest(s.by.app, s.database, commandOf(args[0]), args)
+	q := s.by.conn.newRequest(s.by.App, s.database, commandOf(args[0]), args)
 	q.Reply = protocol.Reply{Buf: s.room[:0], RESP: resp}
 	var err error
 	switch refusal := s.refusal(q.command, args); {
 	case refusal != "":
 		q.Reply.Fail(refusal)
 	case q.command.atOnce != nil: // other commands of the connection may be running, so it gets a private conn
-		own := &conn{server: q.conn.server, client: client{app: q.app, authorized: true, database: s.database, resp: resp}}
+		own := &conn{server: q.conn.server, client: client{app: q.App, authorized: true, database: s.database, resp: resp}}
 		q.command.atOnce(own, q)
 		s.database = own.client.database
-	case s.space.closed && q.command.access == 0: // it does I/O
-		err = errOtherKey
+	case s.space.Closed && q.command.access == 0: // it does I/O
+		err = keyspace.ErrOtherKey
 	case listsKeys[q.command.name]:
 		err = s.list(q)
 	case q.command.access == 0: // It may wait for other nodes.
-		s.space.clock.LeaveTurn()
+		s.space.Clock.LeaveTurn()
 		fallthrough
 	default:
 		err = s.space.run(s.ctx, q)
@@ -175,9 +176,9 @@ func (s *scriptCalls) list(q *request) error {
 	if !isScan || s.cursor == "" || string(q.Args[0]) != s.cursor {
 		s.listings++
 	}
-	if s.space.clock.LeaveTurn(); s.listings <= freeListings {
-		s.space.clock.Pause()
-		defer s.space.clock.Resume()
+	if s.space.Clock.LeaveTurn(); s.listings <= freeListings {
+		s.space.Clock.Pause()
+		defer s.space.Clock.Resume()
 	}
 	err := s.space.run(s.ctx, q)
 	s.cursor = ""

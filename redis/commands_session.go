@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/session/sessions"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -35,13 +36,13 @@ const errLogoutPartial protocol.Error = "ERR a member is unreachable and may hol
 // forUser returns command.run for a command whose argument at a position is a user.
 func forUser(position int, run func(ctx context.Context, r *request, u sessions.User) error) func(context.Context, *request) error {
 	return func(ctx context.Context, r *request) error {
-		u := r.conn.server.keys.user(r.app, string(r.Args[position]))
+		u := r.conn.server.keys.User(r.App, string(r.Args[position]))
 		if err := u.Validate(); err != nil {
 			return err
 		}
 		ctx, cancel := context.WithTimeout(ctx, sessionCommandTimeout)
 		defer cancel()
-		return userError(run(ctx, r, u))
+		return keyspace.UserError(run(ctx, r, u))
 	}
 }
 
@@ -85,7 +86,7 @@ func (o sessionOptions) sessionID(ctx context.Context, r *request, name string) 
 	if !o.has(name) {
 		return "", nil
 	}
-	return r.conn.server.keys.liveID(ctx, r.name(o[name]))
+	return r.conn.server.keys.LiveID(ctx, r.name(o[name]))
 }
 
 // listDevices is SESSION.DEVICES.

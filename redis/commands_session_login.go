@@ -6,6 +6,7 @@ import (
 	"context"
 
 	"github.com/sessnode/sessnode/internal/session/sessions"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
@@ -21,14 +22,14 @@ func logIn(ctx context.Context, r *request, u sessions.User) error {
 	if err != nil {
 		return err
 	}
-	l := namedLogin{key: r.name(r.Args[0]), user: u, limit: limit, mayBeDeleted: o.has("deleted")}
+	l := keyspace.NamedLogin{Key: r.name(r.Args[0]), User: u, Limit: limit, MayBeDeleted: o.has("deleted")}
 	if o.has("label") {
-		l.label = new(string(o["label"]))
+		l.Label = new(string(o["label"]))
 	}
 	if o.has("from") {
-		l.from = new(r.name(o["from"]))
+		l.From = new(r.name(o["from"]))
 	}
-	handle, err := r.conn.server.keys.logIn(ctx, &r.caller, &l)
+	handle, err := r.conn.server.keys.LogIn(ctx, &r.Caller, &l)
 	r.Reply.Text(handle)
 	return err
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -31,7 +32,7 @@ const (
 type transaction struct {
 	list      []*request
 	sizeBytes int // sizeBytes is the memory that list takes, at most Server.atomicBytesMax.
-	memory    share
+	memory    keyspace.Share
 	broken    bool // broken means that a command was refused, so that none will run.
 }
 
@@ -60,7 +61,7 @@ func (t *transaction) queue(c *conn, r *request) {
 		c.refuse(fmt.Sprintf("ERR the transaction is too large: the limit is %d bytes after MULTI, and each command counts %d more than its size", bytesMax, queuedCommandBytes))
 		return
 	}
-	if err := t.memory.cover(sizeBytes); err != nil {
+	if err := t.memory.Cover(sizeBytes); err != nil {
 		c.refuse(err.Error())
 		return
 	}
@@ -73,7 +74,7 @@ func (t *transaction) queue(c *conn, r *request) {
 // endTransaction forgets the queued commands and the watched keys.
 func (c *client) endTransaction() {
 	if c.batch != nil {
-		c.batch.memory.release()
+		c.batch.memory.Release()
 	}
 	c.batch = nil
 	c.unwatch()
@@ -87,7 +88,7 @@ func runTransaction(ctx context.Context, r *request) error {
 		return protocol.Error("ERR EXEC without MULTI")
 	}
 	c.batch = nil
-	defer t.memory.release()
+	defer t.memory.Release()
 	defer c.unwatch()
 	if t.broken || watchFailed {
 		return protocol.Error("EXECABORT Transaction discarded because of previous errors.")
@@ -101,7 +102,7 @@ func runTransaction(ctx context.Context, r *request) error {
 			r.conn.server.refused(r.command.name, RefusedLimit, remedy)
 			return protocol.Error("EXECABORT Transaction discarded because of: " + remedy)
 		}
-		if err := r.runAtomically(ctx, part, watched); err == errWatchedChanged {
+		if err := r.runAtomically(ctx, part, watched); err == keyspace.ErrWatchedChanged {
 			r.Reply.Buf = r.Reply.Buf[:0]
 			r.Reply.NullArray()
 			return nil
@@ -143,7 +144,7 @@ func (r *request) runPart(ctx context.Context, part []*request) error {
 			return nil
 		}
 		_, unknown := errors.AsType[protocol.UnknownOutcome](err)
-		_, big := errors.AsType[tooBig](err)
+		_, big := errors.AsType[keyspace.TooBig](err)
 		if unknown || !big && !errors.Is(err, replica.ErrTooLarge) && !errors.Is(err, replica.ErrOverCapacity) {
 			return err
 		}
@@ -163,24 +164,24 @@ func (r *request) runPart(ctx context.Context, part []*request) error {
 // adopt prepares a command of the transaction. An earlier one may have changed the connection.
 func (r *request) adopt(q *request) {
 	c := &r.conn.client
-	q.inside, q.app, q.database, q.Reply = r, c.app, c.database, protocol.Reply{RESP: c.resp}
+	q.inside, q.App, q.database, q.Reply = r, c.app, c.database, protocol.Reply{RESP: c.resp}
 }
 
 // runAtomically runs repeatable commands so that all or none take effect.
-func (r *request) runAtomically(ctx context.Context, part []*request, watched []watchedKey) error {
+func (r *request) runAtomically(ctx context.Context, part []*request, watched []keyspace.WatchedKey) error {
 	c := &r.conn.client
 	database := c.database
-	r.app = c.app
-	var known []name
+	r.App = c.app
+	var known []keyspace.Name
 	for _, q := range part {
 		if key, ok := q.onlyKey(); ok {
-			known = append(known, name{c.app, database, string(key)})
+			known = append(known, keyspace.Name{App: c.app, Database: database, Key: string(key)})
 		}
 	}
-	err := r.atomically(ctx, known, func(w *txSpace) error {
+	err := r.atomically(ctx, known, func(w *workspace) error {
 		c.database = database
 		for i := range watched {
-			if err := watched[i].check(ctx, w.workspace); err != nil {
+			if err := watched[i].Check(ctx, w.Workspace); err != nil {
 				return err
 			}
 		}
@@ -189,7 +190,7 @@ func (r *request) runAtomically(ctx context.Context, part []*request, watched []
 			if err := w.run(ctx, q); err != nil {
 				return err
 			}
-			w.grow(len(q.Reply.Buf))
+			w.Grow(len(q.Reply.Buf))
 		}
 		return nil
 	})
@@ -251,7 +252,7 @@ func runTogether(ctx context.Context, group []*request) {
 	}
 	started := time.Now()
 	key, _ := first.onlyKey()
-	err := first.conn.server.keys.do(ctx, first.name(key), stepOf(group...))
+	err := first.conn.server.keys.Do(ctx, first.name(key), stepOf(group...))
 	for _, q := range group {
 		q.finish(err, time.Since(started)/time.Duration(len(group)))
 	}

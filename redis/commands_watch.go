@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/parallel"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
@@ -26,10 +27,10 @@ func watch(ctx context.Context, r *request) error {
 
 // watches has the keys that a connection watches.
 type watches struct {
-	keys      []watchedKey // keys has at most atomicKeysMax keys.
-	names     map[name]bool
+	keys      []keyspace.WatchedKey // keys has at most keyspace.AtomicKeysMax keys.
+	names     map[keyspace.Name]bool
 	sizeBytes int // sizeBytes is the total length of the names.
-	memory    share
+	memory    keyspace.Share
 	failed    bool // failed means that a WATCH has failed, so that EXEC must fail too.
 }
 
@@ -37,23 +38,23 @@ type watches struct {
 func (w *watches) add(ctx context.Context, r *request) error {
 	s, before := r.conn.server, len(w.keys)
 	if w.names == nil {
-		w.names = map[name]bool{}
+		w.names = map[keyspace.Name]bool{}
 	}
 	for _, key := range r.Args {
 		n := r.name(key)
 		if w.names[n] {
 			continue
 		}
-		if w.sizeBytes += len(key); len(w.keys) == atomicKeysMax || w.sizeBytes > s.atomicBytesMax() {
-			return protocol.Error(fmt.Sprintf("ERR too many watched keys: the limit is %d, with names of %d bytes together", atomicKeysMax, s.atomicBytesMax()))
+		if w.sizeBytes += len(key); len(w.keys) == keyspace.AtomicKeysMax || w.sizeBytes > s.atomicBytesMax() {
+			return protocol.Error(fmt.Sprintf("ERR too many watched keys: the limit is %d, with names of %d bytes together", keyspace.AtomicKeysMax, s.atomicBytesMax()))
 		}
-		if err := w.memory.cover(w.sizeBytes + len(w.keys)*watchedKeyBytes); err != nil {
+		if err := w.memory.Cover(w.sizeBytes + len(w.keys)*watchedKeyBytes); err != nil {
 			return err
 		}
-		w.keys, w.names[n] = append(w.keys, watchedKey{name: n}), true
+		w.keys, w.names[n] = append(w.keys, keyspace.WatchedKey{Name: n}), true
 	}
 	added := w.keys[before:]
-	return parallel.Do(len(added), func(i int) error { return s.keys.watch(ctx, &added[i]) })
+	return parallel.Do(len(added), func(i int) error { return s.keys.Watch(ctx, &added[i]) })
 }
 
 func unwatch(c *conn, r *request) {
@@ -62,6 +63,6 @@ func unwatch(c *conn, r *request) {
 }
 
 func (c *client) unwatch() {
-	c.watches.memory.release()
+	c.watches.memory.Release()
 	c.watches = watches{}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/events/feed"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
@@ -24,10 +25,10 @@ type conn struct {
 	ahead  readAhead
 	out    *queue
 	client client
-	inbox  *inbox          // inbox is nil until the first subscription.
-	keys   *keyClient      // keys is the connection as the key space knows it.
-	ctx    context.Context // ctx outlives the server's stop, so that commands in flight can finish.
-	runs   sync.WaitGroup  // runs counts the goroutines of run and sendMessages.
+	inbox  *inbox           // inbox is nil until the first subscription.
+	keys   *keyspace.Client // keys is the connection as the key space knows it.
+	ctx    context.Context  // ctx outlives the server's stop, so that commands in flight can finish.
+	runs   sync.WaitGroup   // runs counts the goroutines of run and sendMessages.
 
 	// publisher is nil before the first message and while a command uses it, so that commands which overlap never share one.
 	publisher atomic.Pointer[feed.Publisher]
@@ -194,7 +195,7 @@ func growStack() {
 	runtime.KeepAlive(&room)
 }
 
-// Later implements pacer. A connection has one such goroutine at a time.
+// Later implements keyspace.Pacer. A connection has one such goroutine at a time.
 func (c *conn) Later(ctx context.Context, work func(context.Context)) {
 	if !c.isWorkingLater.CompareAndSwap(false, true) {
 		work(ctx)

@@ -75,10 +75,10 @@ func (t turns) do(ctx context.Context, work func() error) error {
 	return work()
 }
 
-// TryTurn implements pacer.
+// TryTurn implements keyspace.Pacer.
 func (c *conn) TryTurn() bool { return !c.out.isBehind() && c.server.replies.reads.tryTake() }
 
-// AwaitTurn implements pacer. No turn is held while the client is behind with reading.
+// AwaitTurn implements keyspace.Pacer. No turn is held while the client is behind with reading.
 func (c *conn) AwaitTurn(ctx context.Context) error {
 	reads := c.server.replies.reads
 	for {
@@ -95,7 +95,7 @@ func (c *conn) AwaitTurn(ctx context.Context) error {
 	}
 }
 
-// EndTurn implements pacer.
+// EndTurn implements keyspace.Pacer.
 func (c *conn) EndTurn() { c.server.replies.reads.release() }
 
 // keep counts the data from which a command is building its reply. The command takes it back with a negative size. A workspace has its

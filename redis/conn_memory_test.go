@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 func TestUnreadRepliesShareALimit(t *testing.T) {
@@ -30,7 +31,7 @@ func TestUnreadRepliesShareALimit(t *testing.T) {
 				for i := 0; i < 20 && kind == "a listing"; i++ {
 					c.do("SET", fmt.Sprintf("%030000d", i), "")
 				}
-				before := reachableBytes()
+				before := testenv.ReachableBytes()
 				for range clients {
 					idle := door.dial(t)
 					if idle.write(input); kind == "a transaction" {
@@ -38,7 +39,7 @@ func TestUnreadRepliesShareALimit(t *testing.T) {
 					}
 					time.Sleep(time.Millisecond)
 				}
-				if got := reachableBytes() - before; got > 2*limitBytes {
+				if got := testenv.ReachableBytes() - before; got > 2*limitBytes {
 					t.Errorf("the clients take %d bytes", got)
 				}
 				if got := c.do("GETDEL", "large"); len(got) < 600_000 {
@@ -69,16 +70,4 @@ func TestLateReadersGetAllTheirReplies(t *testing.T) {
 			}
 		}
 	})
-}
-
-func TestFewLargeRepliesShareACommit(t *testing.T) {
-	server := New(Config{Store: clienttest.NewStore()})
-	w := &writer{space: server.keys}
-	args := [][]byte{[]byte("k"), make([]byte, batchReplyBytes*2/3)}
-	for range batchMax {
-		w.steps = append(w.steps, stepOf((&conn{server: server}).newRequest("", 0, commands["getset"], append([][]byte{[]byte("getset")}, args...))))
-	}
-	if w.apply(&found{}, time.Now()); len(w.steps) != 3 { // The first reply is null.
-		t.Errorf("%d commands share the commit, want 3", len(w.steps))
-	}
 }

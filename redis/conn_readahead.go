@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"sync"
 	"time"
+
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 )
 
 // Most libraries send a whole pipeline or transaction before they read a reply. Once the replies have filled the socket, the server waits
@@ -18,7 +20,7 @@ type readAhead struct {
 	mu        sync.Mutex // mu guards the fields below.
 	arrived   sync.Cond  // arrived is signalled when input grows, or the reading ahead ends.
 	input     bytes.Buffer
-	memory    share
+	memory    keyspace.Share
 	isReading bool // isReading means that a goroutine is reading from the socket.
 	isClosed  bool
 }
@@ -46,7 +48,7 @@ func (r *readAhead) take(p []byte) int {
 	n := copy(p, r.input.Next(len(p)))
 	if r.input.Len() == 0 {
 		r.input = bytes.Buffer{}
-		r.memory.release()
+		r.memory.Release()
 	}
 	return n
 }
@@ -62,7 +64,7 @@ func (r *readAhead) close() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.isClosed = true
-	r.memory.release()
+	r.memory.Release()
 }
 
 // mustReadAhead reports whether the caller must now run readAhead.
@@ -93,5 +95,5 @@ func (r *readAhead) put(p []byte, bytesMax int) bool {
 	defer r.mu.Unlock()
 	r.input.Write(p)
 	r.arrived.Signal()
-	return !r.isClosed && r.input.Len() < bytesMax && r.memory.cover(r.input.Cap()) == nil
+	return !r.isClosed && r.input.Len() < bytesMax && r.memory.Cover(r.input.Cap()) == nil
 }

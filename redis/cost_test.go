@@ -15,6 +15,7 @@ import (
 
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -124,7 +125,7 @@ func TestGuessedCreationFindsALaterGeneration(t *testing.T) {
 		here.transcript("GET sess:k → nil")
 		there.transcript("SET sess:k 1 EX 1 → OK\nDEL sess:k → 1\nGET sess:k → nil\nSET sess:k 2 EX 3600 → OK")
 		time.Sleep(4 * time.Minute)
-		first := &replica.Load{Key: name{app: "default", key: "sess:k"}.session(0), Peek: true}
+		first := &replica.Load{Key: keyspace.Name{App: "default", Key: "sess:k"}.Session(0), Peek: true}
 		if res, err := c.Nodes[0].Load(t.Context(), first); res.Status != replica.StatusNotFound {
 			t.Fatalf("the tombstone is left: %v", err)
 		}

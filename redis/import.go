@@ -15,6 +15,7 @@ import (
 	"github.com/sessnode/sessnode/internal/session/collection"
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/redis/internal/rules"
 	"github.com/sessnode/sessnode/replica"
@@ -288,14 +289,14 @@ func (e *entry) takeFields(list []protocol.Received) error {
 // put merges an entry into the session of its key. One that was logged out here, or is a later generation, stays as it is. put notes in
 // result where the session differs from what the operator may expect.
 func (t *importer) put(ctx context.Context, e entry, result *TakenOver) error {
-	f, err := t.server.keys.lookUp(ctx, name{t.server.conf.App, t.from.database, e.key}, query{passive: true})
+	f, err := t.server.keys.LookUp(ctx, keyspace.Name{App: t.server.conf.App, Database: t.from.database, Key: e.key}, keyspace.Query{Passive: true})
 	if err != nil {
 		return err
 	}
 	if !e.ended {
 		t.noteLeft(f.Session)
 	}
-	if f.generation > 0 {
+	if f.Generation > 0 {
 		return replica.ErrDestroyed
 	}
 	user := t.userOf(&f, &e)
@@ -308,7 +309,7 @@ func (t *importer) put(ctx context.Context, e entry, result *TakenOver) error {
 		err = t.merge(ctx, t.version(&f, e, nil, true))
 	}
 	now, unchanged := time.Now(), errors.Is(err, replica.ErrExists)
-	if e.ended && (err == nil || unchanged) && f.owner().User != "" {
+	if e.ended && (err == nil || unchanged) && f.Owner().User != "" {
 		// A read of a session that has a user counts as a use, which wins over the expiry that was just merged.
 		if endErr := t.endUsed(ctx, e.key); !errors.Is(endErr, ErrDeletedHere) {
 			return endErr
@@ -317,7 +318,7 @@ func (t *importer) put(ctx context.Context, e entry, result *TakenOver) error {
 	if e.ended || err != nil && !unchanged {
 		return err
 	}
-	if unchanged && !f.stamp.IsZero() && !t.server.keys.valueOf(&f, now).Exists() {
+	if unchanged && !f.Stamp.IsZero() && !t.server.keys.ValueOf(&f, now).Exists() {
 		return ErrDeletedHere
 	}
 	hasOwnTTL := f.Session != nil && t.stamp.Less(f.Session.Settings.Stamp)
@@ -333,8 +334,8 @@ func (t *importer) put(ctx context.Context, e entry, result *TakenOver) error {
 }
 
 // userOf returns the user of an entry. Without a user rule, a session whose value is unchanged keeps the user that it has.
-func (t *importer) userOf(f *found, e *entry) []byte {
-	if o := f.owner(); o.IsNamed {
+func (t *importer) userOf(f *keyspace.Found, e *entry) []byte {
+	if o := f.Owner(); o.IsNamed {
 		return []byte(o.User)
 	}
 	rule := t.server.conf.Rules.set.UserRuleOf(e.key)
@@ -359,14 +360,14 @@ func (t *importer) merge(ctx context.Context, v *replica.Session) error {
 }
 
 // version returns the parts of an entry that its session does not have yet. For overflow see value.commit.
-func (t *importer) version(f *found, e entry, user []byte, overflow bool) *replica.Session {
-	key := f.name.session(0)
+func (t *importer) version(f *keyspace.Found, e entry, user []byte, overflow bool) *replica.Session {
+	key := f.Name.Session(0)
 	until := time.Now().Add(t.server.lifetimeMax()).UnixMilli()
 	if e.ended { // it ends as if expired, so that writes made here since win
 		return &replica.Session{Key: key, Stamp: t.stamp, Touched: t.stamp, Ending: replica.Expired, Until: until - until%60_000}
 	}
-	changes := append(e.value.Changes(overflow), f.name.keyChanges(key)...)
-	if o := f.owner(); len(user) > 0 && o.User == string(user) {
+	changes := append(e.value.Changes(overflow), f.Name.KeyChanges(key)...)
+	if o := f.Owner(); len(user) > 0 && o.User == string(user) {
 		changes = o.AddTo(changes, nil)
 	} else if len(user) > 0 {
 		changes = rules.Owner{User: string(user)}.AddTo(changes, nil)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/session/sessions"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -127,7 +128,7 @@ func (t *importer) findEnded(ctx context.Context, pass func(entry)) error {
 // endUsed logs out a session that has ended in Redis and was used here, unless a commit here wrote its value. A merge
 // could not end it, because the read or the change of its TTL is later than the import.
 func (t *importer) endUsed(ctx context.Context, key string) error {
-	id := name{t.server.conf.App, t.from.database, key}.session(0)
+	id := keyspace.Name{App: t.server.conf.App, Database: t.from.database, Key: key}.Session(0)
 	isWrite := func(a *replica.Attr) bool { return !model.Has(a.Name, model.Hold) && !mayBeImported(a.Stamp, t.stamp) }
 	for range endAttempts {
 		res, err := t.server.conf.Store.Load(ctx, &replica.Load{Key: id, Peek: true, Deleted: true})
@@ -141,7 +142,7 @@ func (t *importer) endUsed(ctx context.Context, key string) error {
 			break
 		}
 		_, err = t.server.conf.Store.Commit(ctx, &replica.Commit{Key: id, Destroy: true, DestroyIf: res.Session.Stamp})
-		if !isConflict(err) {
+		if !keyspace.IsConflict(err) {
 			return err
 		}
 	}

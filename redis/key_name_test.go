@@ -8,6 +8,7 @@ import (
 
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -49,8 +50,8 @@ func TestNamesAreSeparate(t *testing.T) {
 	long := strings.Repeat("x", 1000)
 	for _, key := range []string{"", "a", "\x00a", "\x000:1:a", "0:1:a", "0::a", strings.Repeat("x", 90), strings.Repeat("x", 91), strings.Repeat("x", 128), long, long + "y"} {
 		for _, database := range []int{0, 1, 10, 15} {
-			n := name{"shop", database, key}
-			all := []replica.Key{n.session(0), n.session(1), n.session(1<<64 - 1), n.pointer()}
+			n := keyspace.Name{App: "shop", Database: database, Key: key}
+			all := []replica.Key{n.Session(0), n.Session(1), n.Session(1<<64 - 1), n.Pointer()}
 			for i, k := range all {
 				if err := k.Validate(); err != nil {
 					t.Errorf("%.20q in %d: %v", key, database, err)

@@ -12,6 +12,7 @@ import (
 	"github.com/sessnode/sessnode/internal/harness/testcluster"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/node"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store/storetest"
 )
@@ -153,8 +154,8 @@ func TestLogoutsOfUnknownKeysLeaveNothingAfterTheHeal(t *testing.T) {
 		const count = 200
 		left := func() (sessions int) {
 			for i := range count {
-				n := name{app: "default", key: fmt.Sprint("sess:", i)}
-				for _, key := range []replica.Key{n.session(0), n.pointer()} {
+				n := keyspace.Name{App: "default", Key: fmt.Sprint("sess:", i)}
+				for _, key := range []replica.Key{n.Session(0), n.Pointer()} {
 					if res, _ := c.Nodes[0].Load(t.Context(), &replica.Load{Key: key, Peek: true}); res.Status != replica.StatusNotFound {
 						sessions++
 					}

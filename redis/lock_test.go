@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 )
 
 // release deletes a lock that is still held, as nearly every library writes it.
@@ -61,8 +62,8 @@ func TestLockIsGrantedInOrderOnceItIsFree(t *testing.T) {
 	if want := []string{"OK", "nil"}; !slices.Equal(got, want) {
 		t.Errorf("the first and the second to ask got %q, want %q", got, want)
 	}
-	if waited := time.Since(started); waited > 2*lockWaitMax {
-		t.Errorf("answered after %v; they may wait for %v", waited, lockWaitMax)
+	if waited := time.Since(started); waited > 2*keyspace.LockWaitMax {
+		t.Errorf("answered after %v; they may wait for %v", waited, keyspace.LockWaitMax)
 	}
 }
 
@@ -76,7 +77,7 @@ func TestLockDoesNotHoldUpOtherCommands(t *testing.T) {
 	if got := c.receive() + c.receive(); got != "nilPONG" {
 		t.Errorf("got %q, want nil and PONG", got)
 	}
-	if waited := time.Since(started); waited > lockWaitMax/2 {
+	if waited := time.Since(started); waited > keyspace.LockWaitMax/2 {
 		t.Errorf("PING waited for %v behind a lock", waited)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/sessnode/sessnode/internal/events/pubsub"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -52,7 +53,7 @@ func TestPipelinedMessagesShareRoundTrips(t *testing.T) {
 		var early atomic.Int64
 		door := serve(Config{Store: &hookedStore{Store: base, listen: func(ctx context.Context, l *replica.List) error {
 			if b := l.Listen.Broker; b != nil && b.Kind == pubsub.KindPublish {
-				if _, err := base.Load(ctx, &replica.Load{Key: name{app: "default", key: "k"}.session(0), Peek: true}); err != nil {
+				if _, err := base.Load(ctx, &replica.Load{Key: keyspace.Name{App: "default", Key: "k"}.Session(0), Peek: true}); err != nil {
 					early.Add(1)
 				}
 				sleep.For(ctx, time.Millisecond)

@@ -104,28 +104,28 @@ func (r *request) askNumber(ctx context.Context, q pubsub.Request) (uint32, erro
 func (r *request) askBroker(ctx context.Context, q pubsub.Request) (*pubsub.Answer, error) {
 	s := r.conn.server
 	// Django Channels subscribes on one connection and publishes on another, without waiting for the confirmation.
-	if f := s.hub.follower(r.app); f != nil {
+	if f := s.hub.follower(r.App); f != nil {
 		if !f.isDecided() {
 			_ = f.await(ctx) // The subscriber gets this error.
 		}
 		f.reporter.Wait()
 	}
-	a, err := feed.AskBroker(ctx, s.conf.Store, r.app, q)
+	a, err := feed.AskBroker(ctx, s.conf.Store, r.App, q)
 	switch {
 	case err == nil && (len(a.Counts) < len(q.Messages) || q.Kind == pubsub.KindPatterns && len(a.Counts) == 0):
 		return nil, errors.New("the answer of the node lacks the number of subscribers")
 	case !errors.Is(err, feed.ErrOldBroker):
 		return a, err
 	}
-	a = s.hub.answer(r.app, &q)
+	a = s.hub.answer(r.App, &q)
 	if q.Kind == pubsub.KindPublish {
 		for _, m := range q.Messages {
-			if err := feed.Publish(ctx, s.conf.Store, r.app, m.Channel, m.Payload); err != nil {
+			if err := feed.Publish(ctx, s.conf.Store, r.App, m.Channel, m.Payload); err != nil {
 				return nil, err
 			}
 		}
 	}
-	s.hub.following.miscount(r.app, err)
+	s.hub.following.miscount(r.App, err)
 	return a, nil
 }
 

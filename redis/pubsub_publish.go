@@ -50,11 +50,11 @@ func publish(ctx context.Context, r *request) error {
 	if r.inside == nil {
 		count, err := o.countReceivers(ctx, r, m.Channel)
 		r.Reply.Int(int64(count))
-		w.err, unanswered = cmp.Or(w.err, err), nil
+		w.Err, unanswered = cmp.Or(w.Err, err), nil
 	}
 	o.list, o.commands = append(o.list, m), append(o.commands, unanswered)
-	w.grow(outgoingBytes + len(m.Channel) + len(m.Payload))
-	return w.err
+	w.Grow(outgoingBytes + len(m.Channel) + len(m.Payload))
+	return w.Err
 }
 
 // messageOf returns the message of a PUBLISH.
@@ -86,7 +86,7 @@ func (o *outbox) countReceivers(ctx context.Context, r *request, name string) (c
 			before := o.topics.SizeBytes()
 			err := o.topics.Add(c.Topic, int(c.Subscribers)-int(o.topics.Subscribers(c.Topic)))
 			r.grow(o.topics.SizeBytes() - before)
-			return cmp.Or(err, r.space.err)
+			return cmp.Or(err, r.space.Err)
 		})
 	}
 	return o.topics.Receivers(name), err

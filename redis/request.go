@@ -7,13 +7,14 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/collection"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 // request is a command in flight.
 type request struct {
 	datatype.Call
-	caller
+	keyspace.Caller
 	conn     *conn
 	command  *command
 	database int
@@ -22,11 +23,11 @@ type request struct {
 	streamed bool            // streamed means that a part of the reply has been sent.
 	scratch  *requestScratch // scratch holds the reply of a command that ran directly.
 
-	space          *txSpace // space has the command's keys while it runs in a script or transaction.
-	script         *script  // script is the script that the command runs.
-	needsOtherKeys bool     // needsOtherKeys means that the script used a key other than its only declared one.
-	scriptWrote    bool     // scriptWrote means that a run of the script on its only key has changed that.
-	scriptErr      error    // scriptErr says why the script on its only key was stopped.
+	space          *workspace // space has the command's keys while it runs in a script or transaction.
+	script         *script    // script is the script that the command runs.
+	needsOtherKeys bool       // needsOtherKeys means that the script used a key other than its only declared one.
+	scriptWrote    bool       // scriptWrote means that a run of the script on its only key has changed that.
+	scriptErr      error      // scriptErr says why the script on its only key was stopped.
 
 	// The connection's queue owns and guards the fields below.
 	busyKey string
@@ -37,10 +38,10 @@ type request struct {
 // newRequest returns the request for the words of a command. cmd is nil if that is unknown. It does not read c.client, which belongs to
 // another goroutine while a script runs.
 func (c *conn) newRequest(app string, database int, cmd *command, words [][]byte) *request {
-	r := &request{conn: c, caller: caller{app: app, client: c.keys}, command: cmd, database: database, size: sizeOf(words)}
+	r := &request{conn: c, Caller: keyspace.Caller{App: app, Client: c.keys}, command: cmd, database: database, size: sizeOf(words)}
 	r.Args, r.BytesMax = words[1:], c.server.conf.CommandBytesMax
 	if cmd != nil {
-		r.Call.Name, r.caller.command = cmd.name, cmd.name
+		r.Call.Name, r.Caller.Command = cmd.name, cmd.name
 	}
 	return r
 }
@@ -66,7 +67,7 @@ func (r *request) execute(ctx context.Context) error {
 		c.atOnce(r.conn, r)
 		return nil
 	case c.atomic && r.space == nil:
-		return r.atomically(ctx, nil, func(w *txSpace) error { return w.run(ctx, r) })
+		return r.atomically(ctx, nil, func(w *workspace) error { return w.run(ctx, r) })
 	case c.run != nil:
 		return c.run(ctx, r)
 	case r.space == nil:
@@ -76,11 +77,11 @@ func (r *request) execute(ctx context.Context) error {
 }
 
 // do runs a step of the command on a key.
-func (r *request) do(ctx context.Context, key []byte, st *step) error {
+func (r *request) do(ctx context.Context, key []byte, st *keyspace.Step) error {
 	if r.space != nil {
-		return r.space.do(ctx, r.name(key), st)
+		return r.space.Do(ctx, r.name(key), st)
 	}
-	return r.conn.server.keys.do(ctx, r.name(key), st)
+	return r.conn.server.keys.Do(ctx, r.name(key), st)
 }
 
 // finish counts a command, and replaces its reply if it has failed.
@@ -102,38 +103,38 @@ func (r *request) finish(err error, took time.Duration) {
 }
 
 // needsOf returns a step without apply, which says what some commands need of their common key.
-func needsOf(group ...*request) step {
-	st := step{by: &group[0].caller, partial: true, namesOnly: len(group) == 1 && group[0].command.data.NamesOnly}
+func needsOf(group ...*request) keyspace.Step {
+	st := keyspace.Step{By: &group[0].Caller, Partial: true, NamesOnly: len(group) == 1 && group[0].command.data.NamesOnly}
 	for _, r := range group {
 		if r.command.access&datatype.Writes != 0 {
-			st.by = &r.caller
+			st.By = &r.Caller
 		}
-		st.access |= r.command.access
-		st.partial = st.partial && addNeeds(&st, r)
+		st.Access |= r.command.access
+		st.Partial = st.Partial && addNeeds(&st, r)
 	}
 	return st
 }
 
 // addNeeds adds the part of the key that a command needs to a step. It reports false if the step then needs the whole key.
-func addNeeds(st *step, r *request) (isPart bool) {
+func addNeeds(st *keyspace.Step, r *request) (isPart bool) {
 	switch c := &r.command.data; {
 	case c.Fields != nil:
-		st.fields = append(st.fields, c.Fields(r.Args)...)
+		st.Fields = append(st.Fields, c.Fields(r.Args)...)
 		return true
 	case c.Query != nil:
 		q := c.Query(r.Args)
-		st.query, isPart = collection.Join(st.query, q)
+		st.Query, isPart = collection.Join(st.Query, q)
 		return isPart && q != nil
 	}
 	return false
 }
 
 // stepOf returns the step that runs some commands on their common key.
-func stepOf(group ...*request) *step {
+func stepOf(group ...*request) *keyspace.Step {
 	st := new(needsOf(group...))
-	access, s := st.access, group[0].conn.server
-	st.apply = func(v *datatype.Value) {
-		st.access, st.replyBytes = access, 0
+	access, s := st.Access, group[0].conn.server
+	st.Apply = func(v *datatype.Value) {
+		st.Access, st.ReplyBytes = access, 0
 		most := s.conf.CommandBytesMax // the replies wait for the commit, and cannot be streamed
 		if v.Kind == datatype.Set || v.StoredKind() == datatype.SortedSet {
 			most = s.setReplyBytesMax()
@@ -151,12 +152,12 @@ func stepOf(group ...*request) *step {
 				r.Reply.Buf = nil
 				r.Reply.Fail(protocol.ErrorText(err))
 			}
-			st.replyBytes += r.resultBytes()
-			if st.by == &r.caller {
-				st.gotValue = r.GotValue
+			st.ReplyBytes += r.resultBytes()
+			if st.By == &r.Caller {
+				st.GotValue = r.GotValue
 			}
 			if room -= len(r.Reply.Buf); r.GotValue {
-				st.access |= datatype.Reads
+				st.Access |= datatype.Reads
 			}
 		}
 	}
@@ -166,8 +167,8 @@ func stepOf(group ...*request) *step {
 // stream sends the reply so far if it is large, so that memory does not grow with it. It is for commands that run alone on their connection.
 func (r *request) stream() error {
 	if w := r.space; w != nil { // the reply waits for the commit
-		w.err = cmp.Or(w.err, w.checkRoom(len(r.Reply.Buf)))
-		return w.err
+		w.Err = cmp.Or(w.Err, w.CheckRoom(len(r.Reply.Buf)))
+		return w.Err
 	}
 	if len(r.Reply.Buf) < batchBytes {
 		return nil
@@ -183,10 +184,12 @@ func (r *request) stream() error {
 }
 
 // name returns the name of the sessions of a key.
-func (r *request) name(key []byte) name { return name{r.app, r.database, string(key)} }
+func (r *request) name(key []byte) keyspace.Name {
+	return keyspace.Name{App: r.App, Database: r.database, Key: string(key)}
+}
 
-func (r *request) names(keys [][]byte) []name {
-	names := make([]name, len(keys))
+func (r *request) names(keys [][]byte) []keyspace.Name {
+	names := make([]keyspace.Name, len(keys))
 	for i, key := range keys {
 		names[i] = r.name(key)
 	}

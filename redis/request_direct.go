@@ -5,12 +5,13 @@ import (
 	"sync"
 
 	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
 // requestScratch is the memory of a command that runs directly, in which its reply waits to be sent.
 type requestScratch struct {
-	key   scratch
+	key   keyspace.Scratch
 	reply []byte
 }
 
@@ -24,15 +25,15 @@ func (r *request) runOnKey(ctx context.Context) error {
 		slideMillis = c.data.Slides(r.Args)
 	}
 	if c.access&datatype.Writes != 0 && slideMillis == 0 {
-		return keys.do(ctx, n, stepOf(r))
+		return keys.Do(ctx, n, stepOf(r))
 	}
 	needs := needsOf(r)
 	r.scratch = scratches.Get().(*requestScratch)
 	r.Reply.Buf = r.scratch.reply[:0]
-	return keys.doDirectly(ctx, n, &needs, slideMillis, &r.scratch.key, r)
+	return keys.DoDirectly(ctx, n, &needs, slideMillis, &r.scratch.key, r)
 }
 
-// RunOn implements directCommand.
+// RunOn implements keyspace.DirectCommand.
 func (r *request) RunOn(v *datatype.Value) {
 	if err := r.command.onKey(r, v); err != nil {
 		r.Reply.Buf = r.Reply.Buf[:0]
@@ -40,17 +41,17 @@ func (r *request) RunOn(v *datatype.Value) {
 	}
 }
 
-// Slid implements directCommand.
+// Slid implements keyspace.DirectCommand.
 func (r *request) Slid() { r.Reply.Int(1) }
 
-// Step implements directCommand.
-func (r *request) Step() *step { return stepOf(r) }
+// Step implements keyspace.DirectCommand.
+func (r *request) Step() *keyspace.Step { return stepOf(r) }
 
 // release returns the memory of a command whose reply has been sent.
 func (r *request) release() {
 	if r.scratch != nil {
 		r.scratch.reply = r.Reply.Buf
-		r.scratch.key.forget()
+		r.scratch.key.Forget()
 		scratches.Put(r.scratch)
 	}
 }

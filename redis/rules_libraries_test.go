@@ -8,6 +8,7 @@ import (
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/harness/testcluster"
 	"github.com/sessnode/sessnode/internal/redis/libraries"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/rules"
 )
 
@@ -141,8 +142,8 @@ func TestFinalLogoutBesideAnEarlierRule(t *testing.T) {
 
 func TestFinalLogoutOutlivesItsPrimary(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
-		key := name{app: "default", key: "myapp:" + longID}
-		location, err := c.Nodes[0].Locate(t.Context(), key.session(0).ID)
+		key := keyspace.Name{App: "default", Key: "myapp:" + longID}
+		location, err := c.Nodes[0].Locate(t.Context(), key.Session(0).ID)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/sessnode/sessnode/internal/events/feed"
 	"github.com/sessnode/sessnode/internal/events/pubsub"
 	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/lua"
 	"github.com/sessnode/sessnode/redis/internal/parallel"
 )
@@ -94,7 +95,7 @@ func (s *scriptRuns) kill(app string, at time.Time) (killed bool) {
 
 // killScript is SCRIPT KILL. Unlike in Redis it also ends a script that has written, because the writes are not stored yet.
 func killScript(c *conn, r *request) {
-	switch killed, err := c.server.orderKill(c.ctx, r.app); {
+	switch killed, err := c.server.orderKill(c.ctx, r.App); {
 	case killed:
 		r.Reply.OK()
 	case err != nil && !errors.Is(err, feed.ErrOldBroker) && !lacksFeed(err):
@@ -159,14 +160,14 @@ func (s *Server) askAboutKill(ctx context.Context, app string, kind pubsub.Kind)
 
 // whileScriptWaits calls load, which loads keys between two runs of a script. For SCRIPT KILL, the script is still running meanwhile.
 func (r *request) whileScriptWaits(ctx context.Context, started time.Time, load func(context.Context) error) error {
-	runs, run := r.conn.server.scriptRuns, &scriptRun{app: r.app, started: started}
+	runs, run := r.conn.server.scriptRuns, &scriptRun{app: r.App, started: started}
 	ctx, run.cancel = context.WithCancel(ctx)
 	defer run.cancel()
 	runs.add(run)
 	err := load(ctx)
 	runs.remove(run)
 	if run.clock.IsKilled() {
-		return errKilled
+		return keyspace.ErrKilled
 	}
 	return err
 }

@@ -4,9 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"runtime"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -104,13 +102,13 @@ func TestScriptCacheCountsItsMemory(t *testing.T) {
 	testenv.Slow(t)
 	for source, count := range map[string]int{"": 2000, strings.Repeat("f(function() end)", 500): 8, strings.Repeat("a[b]=#c ", 2000): 16} {
 		var cache scriptCache
-		before := reachableBytes()
+		before := testenv.ReachableBytes()
 		for i := range count {
 			if _, err := cache.compile("shop", fmt.Append(nil, source, " return ", i)); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if got := reachableBytes() - before; got > cache.sizeBytes*5/4 || len(cache.byName) != count {
+		if got := testenv.ReachableBytes() - before; got > cache.sizeBytes*5/4 || len(cache.byName) != count {
 			t.Errorf("%.20q: %d scripts take %d bytes, and count as %d", source, len(cache.byName), got, cache.sizeBytes)
 		}
 	}
@@ -126,27 +124,6 @@ func TestQueueCountsTheBuffersOfReplies(t *testing.T) {
 	if q.send(); q.bytes != 0 {
 		t.Errorf("the empty queue counts %d bytes", q.bytes)
 	}
-}
-
-func TestForgottenReadsFreeTheirMemory(t *testing.T) {
-	reads, before := &connReads{total: new(atomic.Int64)}, reachableBytes()
-	for _, current := range []bool{true, false} {
-		for i := range 100_000 {
-			reads.update(name{key: fmt.Sprint(i)}, func(r *lastRead) { r.current = current })
-		}
-	}
-	if got := reachableBytes() - before; got > 1<<20 || reads.total.Load() != 0 {
-		t.Errorf("%d reads take %d bytes", reads.total.Load(), got)
-	}
-	runtime.KeepAlive(reads)
-}
-
-func reachableBytes() int {
-	var stats runtime.MemStats
-	runtime.GC()
-	runtime.GC() // The second collection empties the pools.
-	runtime.ReadMemStats(&stats)
-	return int(stats.HeapAlloc)
 }
 
 func TestLargeKeysRaiseTheTimeLimitOnce(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/lua"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
@@ -97,9 +98,9 @@ func (c *scriptCache) flush(app string) {
 // script of an EVAL, so that a later EVALSHA in the same pipeline finds it.
 func (r *request) isScriptOnOneKey() bool {
 	if cache := &r.conn.server.scripts; r.namesScriptByHash() {
-		r.script = cache.find(scriptName{r.app, protocol.Lower(r.Args[0])})
+		r.script = cache.find(scriptName{r.App, protocol.Lower(r.Args[0])})
 	} else {
-		r.script, _ = cache.compile(r.app, r.Args[0]) // findScript reports the error
+		r.script, _ = cache.compile(r.App, r.Args[0]) // findScript reports the error
 	}
 	return r.script != nil && !r.script.usesOtherKeys.Load()
 }
@@ -111,7 +112,7 @@ func (r *request) findScript(ctx context.Context) (err error) {
 	case r.namesScriptByHash():
 		r.script, err = r.scriptByHash(ctx, protocol.Lower(r.Args[0]))
 	default:
-		r.script, err = r.conn.server.scripts.compile(r.app, r.Args[0])
+		r.script, err = r.conn.server.scripts.compile(r.App, r.Args[0])
 	}
 	return err
 }
@@ -119,7 +120,7 @@ func (r *request) findScript(ctx context.Context) (err error) {
 // scriptByHash returns a script from the cache or the cluster, or errNoScript.
 func (r *request) scriptByHash(ctx context.Context, hash string) (*script, error) {
 	cache := &r.conn.server.scripts
-	if s := cache.find(scriptName{r.app, hash}); s != nil {
+	if s := cache.find(scriptName{r.App, hash}); s != nil {
 		return s, nil
 	}
 	var source []byte
@@ -128,13 +129,13 @@ func (r *request) scriptByHash(ctx context.Context, hash string) (*script, error
 	if len(hash) != 2*sha1.Size || r.onScripts(ctx, datatype.Looks, hash, func(v *datatype.Value) { source, stored = v.Field(hash) }) != nil || !stored {
 		return nil, errNoScript
 	}
-	return cache.compile(r.app, source)
+	return cache.compile(r.App, source)
 }
 
 // onScripts runs a step on the application's stored scripts. hash names the one that the step needs.
 func (r *request) onScripts(ctx context.Context, how datatype.Access, hash string, apply func(v *datatype.Value)) error {
-	st := &step{by: &r.caller, access: how, partial: true, fields: [][]byte{[]byte(hash)}, apply: apply}
-	return r.conn.server.keys.do(ctx, name{r.app, model.RecordDatabase, model.ScriptsKey}, st)
+	st := &keyspace.Step{By: &r.Caller, Access: how, Partial: true, Fields: [][]byte{[]byte(hash)}, Apply: apply}
+	return r.conn.server.keys.Do(ctx, keyspace.Name{App: r.App, Database: model.RecordDatabase, Key: model.ScriptsKey}, st)
 }
 
 // scriptCommand is SCRIPT. It does not run at once, because it waits for the cluster.
@@ -145,7 +146,7 @@ func scriptCommand(_ context.Context, r *request) error {
 
 func loadScript(c *conn, r *request) {
 	source := r.Args[1]
-	s, err := c.server.scripts.compile(r.app, source)
+	s, err := c.server.scripts.compile(r.App, source)
 	if err != nil {
 		r.Reply.Fail(protocol.ErrorText(err))
 		return
@@ -182,6 +183,6 @@ func flushScripts(c *conn, r *request) {
 		r.Reply.Fail(protocol.ErrorText(err))
 		return
 	}
-	c.server.scripts.flush(r.app)
+	c.server.scripts.flush(r.App)
 	r.Reply.OK()
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/sessnode/sessnode/internal/host/openfiles"
 	"github.com/sessnode/sessnode/internal/host/quicktcp"
 	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/redis/internal/rules"
 	"github.com/sessnode/sessnode/replica"
@@ -65,7 +66,7 @@ type Server struct {
 	started time.Time
 	lastID  atomic.Int64 // lastID is the id of the newest connection.
 	scripts scriptCache
-	keys    *keySpace
+	keys    *keyspace.Space
 	hub     hub
 
 	recordIDs    recordIDs
@@ -105,7 +106,7 @@ func New(conf Config) *Server {
 		hub:      hub{following: following{store: conf.Store, log: conf.Log}, apps: map[string]*audience{}},
 	}
 	s.advisor = rules.NewAdvisor(&s.conf.Rules.set, conf.Log)
-	s.keys = newKeySpace(spaceConfig{
+	s.keys = keyspace.New(keyspace.Config{
 		Store: conf.Store, Rules: &s.conf.Rules.set, Advisor: s.advisor, LifetimeMax: s.lifetimeMax, BytesMax: s.atomicBytesMax(), Log: conf.Log,
 	})
 	return s
@@ -189,8 +190,8 @@ func (s *Server) serve(ctx, working context.Context, socket net.Conn) {
 		return
 	}
 	defer s.remove(c)
-	c.keys = s.keys.newClient(c.host, c)
-	defer c.keys.close()
+	c.keys = s.keys.NewClient(c.host, c)
+	defer c.keys.Close()
 	c.serve()
 }
 

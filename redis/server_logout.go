@@ -3,19 +3,20 @@ package redis
 import (
 	"context"
 
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/replica"
 )
 
 // SessionOf returns the session that holds a Redis key. For a missing key it returns the session that ended last, or one that does not
 // exist. It changes nothing, and the server need not be serving.
 func (s *Server) SessionOf(ctx context.Context, app string, database int, key string) (replica.Key, error) {
-	return s.keys.SessionOf(ctx, name{app, database, key})
+	return s.keys.SessionOf(ctx, keyspace.Name{App: app, Database: database, Key: key})
 }
 
 // Logout deletes a key for an operator, as DEL does under a session rule, whatever the rules are. It records the logout of a missing key
 // too. copies is the number of nodes that are known to have it. The server need not be serving.
 func (s *Server) Logout(ctx context.Context, app string, database int, key string) (copies int, err error) {
-	return s.keys.Logout(ctx, name{app, database, key})
+	return s.keys.Logout(ctx, keyspace.Name{App: app, Database: database, Key: key})
 }
 
 // EndSession ends a session that a listing has returned, whether or not it is a Redis key. Unlike Logout it spares a later session under

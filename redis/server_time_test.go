@@ -9,6 +9,7 @@ import (
 	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/node"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -38,7 +39,7 @@ func TestClocksAreSetBack(t *testing.T) {
 		if got, want := client.do("GET", "absolute"), client.do("GET", "held"); got != want {
 			t.Errorf("a key whose deadline is an hour away on the new clock is %s, want %s", got, want)
 		}
-		hold := &replica.Commit{Key: name{"default", 0, "held"}.session(0), Changes: []replica.Change{{Name: model.AttrRedisRename, Value: newToken()}}}
+		hold := &replica.Commit{Key: keyspace.Name{App: "default", Database: 0, Key: "held"}.Session(0), Changes: []replica.Change{{Name: model.AttrRedisRename, Value: keyspace.NewToken()}}}
 		if res, err := c.Nodes[0].Commit(t.Context(), hold); err != nil || time.Until(time.UnixMilli(res.Stamp.Wall())) < time.Hour {
 			t.Fatalf("the hold has the timestamp %v, want one in the future: %v", res.Stamp, err)
 		}

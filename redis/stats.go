@@ -50,7 +50,7 @@ func (t *tally) add(failed bool, took time.Duration) {
 
 // Stats returns what the server has counted so far.
 func (s *Server) Stats() Stats {
-	all := Stats{Connections: s.connections(), LateWrites: s.keys.counts().staleWrites, Unknown: s.unknownCommands.Load(), Refused: s.refusals.list()}
+	all := Stats{Connections: s.connections(), LateWrites: s.keys.Counts().StaleWrites, Unknown: s.unknownCommands.Load(), Refused: s.refusals.list()}
 	all.ConnectionsMax = s.connectionsMax()
 	all.Subscriptions, all.MessageGaps, all.SlowSubscribers = s.hub.subscriptions(), s.hub.following.gaps.Load(), s.traffic.slowSubscribers.Load()
 	for _, c := range commands {

@@ -177,5 +177,5 @@ func (s *Server) recentBackups(app string) (backups int, ok bool) {
 	if time.Since(at) >= censusTrust {
 		return 0, false
 	}
-	return s.keys.fewestBackups(at, backups), true
+	return s.keys.FewestBackups(at, backups), true
 }

@@ -42,7 +42,7 @@ func (r *request) streamGroup(ctx context.Context, key, name []byte) (*streamGro
 		s.refused(r.command.name, RefusedUnknown, streamRemedy)
 		return nil, protocol.Error("ERR " + streamRemedy)
 	}
-	g := &streamGroup{server: s, key: string(key), Group: consumer.Group{Store: s.conf.Store, App: r.app, MayPass: isTemporary}}
+	g := &streamGroup{server: s, key: string(key), Group: consumer.Group{Store: s.conf.Store, App: r.App, MayPass: isTemporary}}
 	g.Warn = func(message string, err error) {
 		s.conf.Log.Debug(message, "app", g.App, "group", g.Name, "error", err)
 	}
@@ -50,7 +50,7 @@ func (r *request) streamGroup(ctx context.Context, key, name []byte) (*streamGro
 		return nil, protocol.Error("ERR " + err.Error())
 	}
 	return g, streamError(keepTrying(ctx, func() error {
-		return sessions.User{Store: s.conf.Store, App: r.app, Name: rand.Text()}.CheckMembers(ctx) // A random name depends on no one slot.
+		return sessions.User{Store: s.conf.Store, App: r.App, Name: rand.Text()}.CheckMembers(ctx) // A random name depends on no one slot.
 	}))
 }
 
@@ -58,7 +58,7 @@ func (r *request) streamGroup(ctx context.Context, key, name []byte) (*streamGro
 func (g *streamGroup) create(ctx context.Context) (existed bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, streamPatience)
 	defer cancel()
-	g.SinceMillis = g.server.keys.now().UnixMilli()
+	g.SinceMillis = g.server.keys.Now().UnixMilli()
 	before, err := g.Register(ctx)
 	return before.Registered, streamWriteError(err)
 }

@@ -4,56 +4,57 @@ import (
 	"context"
 
 	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
-// txSpace has the working copies of one run of a script or transaction, and the messages that it has published.
-type txSpace struct {
-	*workspace
+// workspace has the working copies of one run of a script or transaction, and the messages that it has published.
+type workspace struct {
+	*keyspace.Workspace
 	messages outbox
 }
 
 // atomically runs body, as often as necessary, stores what its last run has changed, and then publishes its messages. known has the keys that
 // body is expected to use. An error of body is returned, and nothing is changed.
-func (r *request) atomically(ctx context.Context, known []name, body func(w *txSpace) error) error {
-	var last *txSpace
-	t := atomicWork{by: &r.caller, known: known}
-	t.body = func(w *workspace) error {
-		last = &txSpace{workspace: w}
+func (r *request) atomically(ctx context.Context, known []keyspace.Name, body func(w *workspace) error) error {
+	var last *workspace
+	t := keyspace.Transaction{By: &r.Caller, Known: known}
+	t.Body = func(w *keyspace.Workspace) error {
+		last = &workspace{Workspace: w}
 		return body(last)
 	}
-	t.committed = func(hasChanged bool) error { return last.messages.publish(ctx, r, hasChanged) }
+	t.Committed = func(hasChanged bool) error { return last.messages.publish(ctx, r, hasChanged) }
 	if r.command.isScript {
-		t.asScript = r.whileScriptWaits
+		t.AsScript = r.whileScriptWaits
 	}
-	return r.conn.server.keys.atomically(ctx, &t)
+	return r.conn.server.keys.Atomically(ctx, &t)
 }
 
 // run runs a command on the working copies, and leaves its reply in q. An error ends the attempt.
-func (w *txSpace) run(ctx context.Context, q *request) error {
+func (w *workspace) run(ctx context.Context, q *request) error {
 	q.space, q.Reply.Buf, q.GotValue = w, q.Reply.Buf[:0], false
 	defer func() { q.space = nil }()
 	if q.command.access&datatype.Writes != 0 {
-		w.grow(q.size)
+		w.Grow(q.size)
 	}
-	if w.err != nil {
-		return w.err
+	if w.Err != nil {
+		return w.Err
 	}
-	if err := q.execute(ctx); err != nil && w.err == nil {
+	if err := q.execute(ctx); err != nil && w.Err == nil {
 		q.Reply.Buf = q.Reply.Buf[:0]
 		q.Reply.Fail(protocol.ErrorText(err))
 	}
-	return w.err
+	return w.Err
 }
 
 // hasDeleted reports whether the command runs in a workspace in which a key has been deleted.
 func (r *request) hasDeleted(key string) bool {
-	return r.space != nil && r.space.hasDeleted(name{r.app, r.database, key})
+	return r.space != nil && r.space.HasDeleted(keyspace.Name{App: r.App, Database: r.database, Key: key})
 }
 
 // grow counts what a command adds to a key beyond its arguments, if it runs in a workspace.
 func (r *request) grow(sizeBytes int) {
 	if r.space != nil && sizeBytes > 0 {
-		r.space.grow(sizeBytes)
+		r.space.Grow(sizeBytes)
 	}
 }

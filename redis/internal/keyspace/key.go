@@ -1,0 +1,203 @@
+package keyspace
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// A logout destroys a session permanently. Reusing its key starts a new generation, which is a session with another id. Tombstones of
+// earlier generations expire, so a metadata session, the pointer, stores the current generation's number.
+
+// Found is the result of looking up a key: its session, or the generation in which one can be created.
+type Found struct {
+	Name          Name
+	Generation    uint64
+	datatype.Part                  // loaded has no session if the key has none, or if the load has only restarted its TTL.
+	Stamp         replica.Stamp    // Stamp is that of the session or of its tombstone after expiry, and zero if there is neither.
+	lacksValues   bool             // lacksValues means that the text of a string, or the values of fields, were not loaded.
+	slid          bool             // slid means that the load has restarted the TTL.
+	hasSlack      bool             // hasSlack is replica.Result.HasSlack.
+	borrowed      bool             // borrowed means that session may lie in a scratch, and must not be kept.
+	pointer       *replica.Session // pointer is nil if the key has none.
+	pointerAt     time.Time        // pointerAt is when the pointer was loaded.
+	partial       bool             // partial is replica.Result.Partial.
+	ended         uint64           // ended is the last generation whose logout was found. Below a floor, that is the first one.
+	reason        replica.Reason   // reason is why that generation ended, if loadReason has asked.
+}
+
+// find looks for the session of a key, and loads the selected attributes; nil selects all.
+func (s *Space) find(ctx context.Context, n Name, only *selection) (Found, error) {
+	return s.LookUp(ctx, n, Query{only: only})
+}
+
+// Query says how to load a key.
+type Query struct {
+	only *selection
+	// slideMillis is [replica.Load.SlideMillis].
+	slideMillis uint32
+	// Passive means that the load does not count as a use of the session.
+	Passive bool
+	// scratch may be nil. Otherwise the result may borrow its memory.
+	scratch *Scratch
+}
+
+// LookUp is find with all options.
+func (s *Space) LookUp(ctx context.Context, n Name, q Query) (Found, error) {
+	if f, ok := s.recent.generation(n); ok {
+		if err := s.load(ctx, &f, q); !replica.Gone(err) {
+			return f, err // at most one generation is alive
+		}
+	}
+	f := Found{Name: n}
+	err := s.load(ctx, &f, q)
+	if !replica.Gone(err) {
+		return f, err
+	}
+	f.pointerAt = time.Now()
+	res, pointerErr := s.store.Load(ctx, &replica.Load{Key: n.Pointer(), Peek: true})
+	f.partial = f.partial || res.Partial
+	if pointerErr == nil {
+		if f.pointer = res.Session; f.pointed() == 0 {
+			return f, fmt.Errorf("%w: session %v names no generation", replica.ErrBadRequest, n.Pointer())
+		}
+		f.Generation = f.pointed()
+		err = s.load(ctx, &f, q)
+	} else if !replica.Gone(pointerErr) {
+		return f, pointerErr
+	}
+	for errors.Is(err, replica.ErrDestroyed) {
+		f.ended = f.Generation
+		f.Generation++
+		err = s.load(ctx, &f, q)
+	}
+	if replica.Gone(err) {
+		err = s.loadReason(ctx, &f)
+	}
+	return f, err
+}
+
+// load loads the generation of f without resetting its idle timeout, because a Redis key expires at a fixed time.
+func (s *Space) load(ctx context.Context, f *Found, q Query) (err error) {
+	l := replica.Load{Key: f.Name.Session(f.Generation), Peek: true, NamesOnly: q.only != nil && q.only.noValues, SlideMillis: q.slideMillis}
+	l.Use = q.only.hasValues() && !q.Passive
+	l.SlideOnly = q.slideMillis != 0 && q.only == holdsOnly
+	if q.only != nil && q.only != namesOnly {
+		l.Only, l.Query = &q.only.Selection, q.only.query
+	}
+	var res replica.Result
+	if store, ok := s.store.(directStore); ok && q.scratch != nil {
+		q.scratch.load = l
+		res, f.borrowed, err = store.LoadInto(ctx, &q.scratch.load, &q.scratch.buffer)
+	} else {
+		res, err = s.store.Load(ctx, new(l))
+		f.borrowed = false
+	}
+	f.Survey = nil
+	if l.Query != nil && res.Omitted > 0 {
+		f.Survey = res.Survey
+		if f.Survey == nil { // A node of an earlier release has ignored the query.
+			q.only = nil
+			return s.load(ctx, f, q)
+		}
+	}
+	f.Session, f.Stamp, f.partial, f.slid, f.hasSlack = res.Session, res.Stamp, f.partial || res.Partial, res.Slid, res.HasSlack
+	if f.Omitted, f.OmittedBytes, f.lacksValues = res.Omitted, res.OmittedBytes, false; q.only != nil && f.Session != nil {
+		text, isString := f.Session.Get(model.AttrRedisString)
+		f.lacksValues = l.NamesOnly || isString && len(text) == 0
+	}
+	return err
+}
+
+// isNew reports whether a key is missing, and its next session would be the first generation.
+func (f *Found) isNew() bool { return f.Session == nil && f.Generation == 0 }
+
+// pointed returns the generation that the pointer names, or 0.
+func (f *Found) pointed() uint64 {
+	generation, _ := f.pointerAttr(model.AttrGeneration)
+	floor, _ := f.pointerAttr(model.AttrFloor)
+	return max(generation, floor)
+}
+
+// pointerAttr returns an attribute of the pointer and its stamp, or zeros.
+func (f *Found) pointerAttr(name string) (number uint64, stamp replica.Stamp) {
+	if f.pointer != nil {
+		for _, a := range f.pointer.Attrs {
+			if a.Name == name {
+				number, _ = strconv.ParseUint(string(a.Value), 10, 64) // find reports a pointer without a number
+				return number, a.Stamp
+			}
+		}
+	}
+	return 0, replica.Stamp{}
+}
+
+// hasMovedOn reports whether the pointer was advanced to the generation of f after the last logout.
+func (f *Found) hasMovedOn() bool {
+	generation, setAt := f.pointerAttr(model.AttrGeneration)
+	floor, raisedAt := f.pointerAttr(model.AttrFloor)
+	return generation == f.Generation && (floor != generation || floor == 0 || raisedAt.Less(setAt))
+}
+
+// isLoggedOut reports whether the key's last session was destroyed, and the pointer has not advanced since.
+func (f *Found) isLoggedOut() bool { return f.Session == nil && !f.hasMovedOn() }
+
+// pointerMargin is how long a pointer outlives its session: longer than any request that could send a stale write.
+const pointerMargin = 2 * requestTimeMax
+
+// point updates the pointer, so that all nodes find the generation of f for as long as its session lives. It always commits before a
+// session is created, so that one of two writers that disagree about the generation gets a conflict.
+func (s *Space) point(ctx context.Context, f *Found, life time.Duration) error {
+	if f.Generation == 0 {
+		return nil
+	}
+	longest, left := s.lifetimeMax(), time.Duration(0)
+	if f.pointer != nil {
+		left = s.until(f.pointer.Settings.Deadline)
+	}
+	mark, provisional := replica.Provisional(f.pointer)
+	provisional = provisional && f.pointer != nil
+	if f.Session != nil && f.hasMovedOn() && !provisional && left >= min(life+pointerMargin, longest-longest/1000) {
+		return nil
+	}
+	c := f.pointerCommit(min(max(2*life+pointerMargin, left), longest))
+	c.Changes = []replica.Change{{Name: model.AttrGeneration, Value: strconv.AppendUint(nil, f.Generation, 10)}}
+	if provisional && life == 0 { // no session depends on it yet
+		c.Changes = append(c.Changes, mark)
+	}
+	_, err := s.commit(ctx, &c)
+	return err
+}
+
+// pointerCommit returns a commit without changes, on the condition that the pointer is still as it was found.
+func (f *Found) pointerCommit(life time.Duration) replica.Commit {
+	c := replica.Commit{Key: f.Name.Pointer(), Create: f.pointer == nil, Configure: true, Lifetime: life}
+	if f.pointer != nil {
+		c.If = f.pointer.Stamp
+	}
+	return c
+}
+
+// ValueOf returns a new working copy of a key.
+func (s *Space) ValueOf(f *Found, now time.Time) *datatype.Value {
+	return new(datatype.Value).Reset(f.Part, s.clockAt(now))
+}
+
+// slidingDeadline returns the key's deadline if that can change without a commit, and otherwise 0.
+func (f *Found) slidingDeadline() int64 {
+	if f.Session == nil || f.Session.Settings.Slide.TTLMillis == 0 {
+		return 0
+	}
+	return f.Session.Settings.Deadline
+}
+
+// findSettled is find for commands: it waits for or settles an intent, so that the result has none.
+func (s *Space) findSettled(ctx context.Context, n Name, only *selection) (Found, error) {
+	return s.awaitIntent(ctx, n, only, false)
+}

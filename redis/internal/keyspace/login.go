@@ -1,0 +1,157 @@
+package keyspace
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/session/sessions"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
+	"github.com/sessnode/sessnode/redis/internal/rules"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// A write that gives a key a user is a login, and must pass the user's block and limit; see [sessions.User.LogIn]. A write that leaves the
+// user as it is sends no further request.
+
+// loginTimeout bounds a login, which may wait for a failover and for the user's other logins.
+const loginTimeout = 2 * writeTimeout
+
+// atomicLoginsMax bounds the logins of one attempt, which holds the records of all their users at once.
+const atomicLoginsMax = 1024
+
+const (
+	errTooManyLogins protocol.Error = "ERR too many logins: the limit is 1024 keys that get a user in one script or watched transaction; nothing was changed"
+	errEnded         protocol.Error = "ENDED the session was logged out"
+	errSeveralLogins protocol.Error = "ERR a limit: rule allows a script or transaction to give each user only one new key; nothing was changed"
+)
+
+// login is a write that gives a key a user.
+type login struct {
+	sessions.Login
+	user sessions.User
+}
+
+func (s *Space) User(app, name string) sessions.User {
+	return sessions.User{Store: s.store, App: app, Name: name, End: s.EndSession, Queue: &s.logins}
+}
+
+func (s *Space) loginOf(f *Found, user string) login {
+	return login{sessions.Login{ID: f.Name.Session(f.Generation).ID, Limit: s.rules.LimitOf(f.Name.Key)}, s.User(f.Name.App, user)}
+}
+
+// needsAdmission reports whether storing v is a login. After an attempt that may have taken effect, the stored user may be this writer's
+// own, and that login has not been confirmed.
+func (w *writer) needsAdmission(v *datatype.Value) bool {
+	if w.isAdmitted {
+		return false
+	}
+	o, _ := w.ownerAfter(v)
+	return o.User != "" && (o.User != rules.OwnerBefore(v).User || w.triedLogin && w.inDoubt != nil)
+}
+
+// commitLogin is commit for a write that needs admission.
+func (w *writer) commitLogin(ctx context.Context, f *Found, v *datatype.Value, now time.Time) error {
+	o, _ := w.ownerAfter(v)
+	l := w.space.loginOf(f, o.User)
+	if w.triedLogin = true; w.source != nil && rules.OwnerBefore(w.source).User == o.User {
+		l.From = []string{w.source.Stored.Key.ID}
+	}
+	stored, err := admit(ctx, []login{l}, func() error { return w.commit(ctx, f, v, now) })
+	_, isRefusal := errors.AsType[protocol.Error](err)
+	switch {
+	case err == errEnded && l.From != nil:
+		return protocol.ErrNoKey
+	case err == errEnded && !stored:
+		return errAgain
+	case err != nil && stored && !isRefusal:
+		return protocol.UnknownOutcome{Cause: err}
+	}
+	return err
+}
+
+// commitLogins is commit with the admission of every user who gets a key.
+func (a *attempt) commitLogins(ctx context.Context, changed, read []*workingKey) error {
+	logins, err := a.logins(changed)
+	if err != nil {
+		return err
+	}
+	stored, err := admit(ctx, logins, func() error { return a.commit(ctx, changed, read) })
+	switch {
+	case err != nil && stored:
+		return protocol.UnknownOutcome{Cause: err}
+	case err == errEnded:
+		return errAgain
+	}
+	return err
+}
+
+// logins returns the logins among the changes of an attempt, sorted by user so that two attempts cannot wait for each other. A new key
+// continues those of the same user that the attempt deletes.
+func (a *attempt) logins(changed []*workingKey) (logins []login, err error) {
+	count := 0
+	for _, k := range changed {
+		o, _ := a.space.rules.OwnerAfter(k.Name.Key, k.value)
+		if o.User == "" || o.User == rules.OwnerBefore(k.value).User {
+			continue
+		}
+		if count++; count > atomicLoginsMax {
+			return nil, TooBig{errTooManyLogins}
+		}
+		l := a.space.loginOf(&k.Found, o.User)
+		for _, old := range changed {
+			if !old.value.Exists() && rules.OwnerBefore(old.value).User == o.User {
+				l.From = append(l.From, old.Session.Key.ID)
+			}
+		}
+		switch i := slices.IndexFunc(logins, func(other login) bool { return other.user.Name == o.User }); {
+		case i >= 0 && (l.Limit.Sessions > 0 || logins[i].Limit.Sessions > 0):
+			return nil, errSeveralLogins
+		case i < 0 || l.From == nil: // Otherwise the first login holds the user's record for both.
+			logins = append(logins, l)
+		}
+	}
+	slices.SortFunc(logins, func(a, b login) int { return cmp.Compare(a.user.Name, b.user.Name) })
+	return logins, nil
+}
+
+// admit runs commit if all logins are admitted. stored reports that it has succeeded. An error beside that means that a login could not be
+// confirmed, and that its key was ended.
+func admit(ctx context.Context, logins []login, commit func() error) (stored bool, err error) {
+	if len(logins) == 0 {
+		err = commit()
+		return err == nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
+	defer cancel()
+	var inner error
+	err = logins[0].user.LogIn(ctx, logins[0].Login, func(string) error {
+		if stored, inner = admit(ctx, logins[1:], commit); stored {
+			return nil
+		}
+		return inner
+	})
+	return stored, cmp.Or(inner, UserError(err))
+}
+
+// UserError turns a refusal by package sessions into its reply, and returns other errors unchanged.
+func UserError(err error) error {
+	switch {
+	case errors.Is(err, sessions.ErrLimit):
+		return protocol.Error("LIMIT " + err.Error())
+	case errors.Is(err, sessions.ErrBlocked):
+		return protocol.Error("BLOCKED " + err.Error())
+	case errors.Is(err, replica.ErrDestroyed):
+		return errEnded
+	case errors.Is(err, sessions.ErrBusy):
+		return protocol.Error("TRYAGAIN other logins or logouts of this user are in progress")
+	case errors.Is(err, sessions.ErrUnsettled):
+		return protocol.Error("TRYAGAIN the user kept getting new sessions")
+	case errors.Is(err, errors.ErrUnsupported):
+		return protocol.Error("ERR " + err.Error())
+	}
+	return err
+}

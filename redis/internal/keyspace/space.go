@@ -1,0 +1,76 @@
+package keyspace
+
+import (
+	"context"
+	"log/slog"
+	"math/rand/v2"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/session/sessions"
+	"github.com/sessnode/sessnode/redis/internal/rules"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// Store keeps the sessions. It is the same as redis.Store.
+type Store interface {
+	Load(ctx context.Context, l *replica.Load) (replica.Result, error)
+	Commit(ctx context.Context, c *replica.Commit) (replica.Result, error)
+	Slots(ctx context.Context) (int, error)
+	List(ctx context.Context, l *replica.List) (replica.Result, error)
+}
+
+// Config configures a Space. All fields are required.
+type Config struct {
+	Store   Store
+	Rules   *rules.Set
+	Advisor *rules.Advisor
+	// LifetimeMax returns the maximum lifetime of a session. It must not block.
+	LifetimeMax func() time.Duration
+	// BytesMax bounds the data of one script or transaction.
+	BytesMax int
+	Log      *slog.Logger
+}
+
+// Space has the keys of all applications, as one server sees them. It starts no goroutine that outlives a call, and is safe for
+// concurrent use.
+type Space struct {
+	store       Store
+	rules       *rules.Set
+	advisor     *rules.Advisor
+	lifetimeMax func() time.Duration
+	bytesMax    int
+	log         *slog.Logger
+	started     time.Time
+
+	client      uint64        // client identifies the server in the request ids of its commits.
+	lastRequest atomic.Uint64 // lastRequest is the sequence number of the newest request id.
+
+	// Commands that compete for a key wait in these queues.
+	writers  writers
+	attempts keyQueues // attempts queues the scripts and transactions on several keys.
+	locks    keyQueues // locks queues the requests that wait for a lock.
+	logins   sessions.Queue
+
+	// These remember what saves a later command time.
+	recent    recent
+	large     largeKeys
+	creations creations
+	firstSeen firstSeen
+
+	reads                     atomic.Int64 // reads counts the entries in the connReads of all clients.
+	hits, misses, staleWrites atomic.Uint64
+	copies                    copies
+
+	mu          sync.Mutex // mu guards droppedLogs.
+	droppedLogs map[*rules.Rule]droppedLog
+}
+
+// New returns a key space.
+func New(c Config) *Space {
+	return &Space{
+		store: c.Store, rules: c.Rules, advisor: c.Advisor, lifetimeMax: c.LifetimeMax, bytesMax: c.BytesMax, log: c.Log,
+		started: time.Now(), client: rand.Uint64(), droppedLogs: map[*rules.Rule]droppedLog{},
+	}
+}

@@ -1,0 +1,153 @@
+package keyspace
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/session/collection"
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
+	"github.com/sessnode/sessnode/redis/internal/rules"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// Step is what one client does to one key, atomically: a command, or several between MULTI and EXEC.
+type Step struct {
+	By     *Caller
+	Access datatype.Access
+	// Apply runs the commands, and replaces their replies. It runs again after each conflict with another writer.
+	Apply func(v *datatype.Value)
+	// Partial means that the commands need no fields but those in these attributes, and those that query asks for.
+	Partial bool
+	Fields  [][]byte
+	Query   *collection.Query // Query may be nil.
+	// NamesOnly means that the commands need the names of fields, but no value.
+	NamesOnly bool
+	// loaded is the key as a failed attempt to slide has just found it, or nil.
+	loaded *Found
+
+	giveUpAt time.Time
+
+	// The fields below belong to writers. The goroutine that runs the step's batch sets done and err before it signals woken.
+	woken chan struct{}
+	done  bool
+	err   error
+
+	GotValue   bool // GotValue means that the step has a write whose reply has the former value.
+	ReplyBytes int  // ReplyBytes is the memory of the replies that apply has built.
+}
+
+// needsValues reports whether the step's commands use the text of a string or the value of a field.
+func (st *Step) needsValues() bool {
+	return !st.NamesOnly && (!st.Partial || len(st.Fields) > 0 || st.Query != nil)
+}
+
+// writeTimeout is how long a write may wait for other writers and retry. It exceeds the longest hold.
+const writeTimeout = 5 * time.Second
+
+// Do runs a step on a key.
+func (s *Space) Do(ctx context.Context, n Name, st *Step) error {
+	rule := s.rules.Of(n.Key)
+	if st.Access&datatype.Writes != 0 {
+		return s.write(ctx, n, rule, st)
+	}
+	f, err := s.awaitIntent(ctx, n, selectionOf(st), true)
+	if err != nil {
+		return err
+	}
+	if st.Access&datatype.ReadsContent != 0 && f.isLarge() {
+		if err := s.takeReadTurn(ctx, st, &f); err != nil {
+			return err
+		}
+		defer st.By.Client.Pacer.EndTurn()
+	}
+	s.remember(f)
+	v := s.ValueOf(&f, time.Now())
+	st.Apply(v)
+	return s.noteRead(ctx, rule, st, &f, v)
+}
+
+// remember caches the result of a load, for the next command on the key.
+func (s *Space) remember(f Found) {
+	if f.Session != nil && f.hold(model.AttrRedisIntent) == nil || f.isNew() {
+		s.recent.put(f)
+	} else {
+		s.recent.forget(f.Name)
+	}
+}
+
+// batchMax bounds the steps that share one commit.
+const batchMax = 64
+
+// write runs a step that may change its key. A node has one commit in flight for each key. The steps that arrive meanwhile share the next
+// one, so that a busy key costs few conflicts.
+func (s *Space) write(ctx context.Context, n Name, rule *rules.Rule, st *Step) error {
+	st.giveUpAt = time.Now().Add(writeTimeout)
+	if !s.writers.enter(n, st) {
+		if <-st.woken; st.done { // This wait is bounded, because each earlier batch has a time limit.
+			return st.err
+		}
+	}
+	most := batchMax
+	if rule.Protects() || s.rules.UserRuleOf(n.Key) != nil {
+		most = 1 // Each write is checked for staleness and admitted separately, and each logout commits.
+	}
+	w := &writer{space: s, name: n, rule: rule, steps: s.writers.first(n, most)}
+	defer func() { s.writers.leave(n, len(w.steps)) }()
+	err := w.run(ctx)
+	batch := w.steps
+	_, unknown := errors.AsType[protocol.UnknownOutcome](err)
+	oneIsTooLarge := len(batch) > 1 && !unknown && (errors.Is(err, replica.ErrTooLarge) || errors.Is(err, replica.ErrOverCapacity))
+	for _, each := range batch {
+		if each.done, each.err = true, err; oneIsTooLarge {
+			each.err = (&writer{space: s, name: n, rule: rule, steps: []*Step{each}}).run(ctx)
+		}
+	}
+	return st.err
+}
+
+// writers has the steps that wait to write, by key and in the order of their arrival. The goroutine of the first runs the next batch.
+// Each connection has a bounded number of commands in flight, which bounds the lists.
+type writers struct {
+	mu     sync.Mutex // mu guards byName.
+	byName map[Name][]*Step
+}
+
+// enter adds a step, and reports whether it is the first. Otherwise the step is woken when it is done or becomes the first.
+func (w *writers) enter(n Name, st *Step) (first bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.byName == nil {
+		w.byName = map[Name][]*Step{}
+	}
+	before := w.byName[n]
+	if w.byName[n] = append(before, st); len(before) > 0 {
+		st.woken = make(chan struct{})
+	}
+	return len(before) == 0
+}
+
+// first returns the first steps of a key.
+func (w *writers) first(n Name, most int) []*Step {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	all := w.byName[n]
+	return all[:min(len(all), most)]
+}
+
+// leave removes a batch, and wakes its steps and the next one.
+func (w *writers) leave(n Name, count int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	all := w.byName[n]
+	for _, st := range all[1:min(count+1, len(all))] {
+		close(st.woken)
+	}
+	if w.byName[n] = slices.Delete(all, 0, count); len(all) == count {
+		delete(w.byName, n)
+	}
+}

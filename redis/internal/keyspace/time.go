@@ -1,0 +1,74 @@
+package keyspace
+
+import (
+	"sync"
+	"time"
+
+	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// Deadlines are stored in the cluster's time, which differs from this machine's after its clock has jumped. The server converts between the
+// two, so that a jump neither shortens a TTL nor prolongs a hold.
+
+// timedStore is a Store that keeps the cluster's time when the machine's clock jumps, as a node does.
+type timedStore interface {
+	Time() (now time.Time, setBack time.Duration)
+}
+
+// clusterTime converts a recent result of time.Now to the time in which deadlines are stored, in Unix milliseconds. Clients may use a clock
+// that is earlier by SetBack.
+func (s *Space) clusterTime(at time.Time) (millis int64, setBack time.Duration) {
+	const noise = 250 * time.Millisecond
+	if store, ok := s.store.(timedStore); ok {
+		now, back := store.Time()
+		if setBack = back; now.Sub(at).Abs() > noise {
+			if then := now.Add(-time.Since(at)); then.Sub(at).Abs() > noise {
+				at = then
+			}
+		}
+	}
+	return at.UnixMilli(), setBack
+}
+
+// Now returns the cluster's time.
+func (s *Space) Now() time.Time {
+	now := time.Now().Round(0)
+	millis, _ := s.clusterTime(now)
+	return now.Add(time.Duration(millis-now.UnixMilli()) * time.Millisecond)
+}
+
+// until returns the time until a stored deadline.
+func (s *Space) until(deadline int64) time.Duration { return time.UnixMilli(deadline).Sub(s.Now()) }
+
+// firstSeen records when this server first saw timestamps that lie in the future, as all do after a clock was set back.
+type firstSeen struct {
+	mu sync.Mutex // mu guards at.
+	at map[replica.Stamp]time.Time
+}
+
+const firstSeenMax = 1 << 16
+
+// ageOf returns how long ago a hold or an intent was written, at least. So the wait for it is bounded, whatever its primary's clock said.
+func (s *Space) ageOf(stamp replica.Stamp, now time.Time) time.Duration {
+	millis, _ := s.clusterTime(now)
+	age, seen := time.Duration(millis-stamp.Wall())*time.Millisecond, &s.firstSeen
+	seen.mu.Lock()
+	defer seen.mu.Unlock()
+	if at, ok := seen.at[stamp]; ok {
+		return now.Sub(at)
+	}
+	if age < 0 {
+		if seen.at == nil || len(seen.at) == firstSeenMax {
+			seen.at = map[replica.Stamp]time.Time{}
+		}
+		seen.at[stamp] = now
+	}
+	return max(age, 0)
+}
+
+// clockAt returns the times for the commands that run at a recent result of time.Now.
+func (s *Space) clockAt(at time.Time) datatype.Clock {
+	now, setBack := s.clusterTime(at)
+	return datatype.Clock{Now: now, SetBack: setBack, LifetimeMax: s.lifetimeMax()}
+}

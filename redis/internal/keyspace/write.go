@@ -1,0 +1,254 @@
+package keyspace
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
+	"github.com/sessnode/sessnode/redis/internal/rules"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// Any node may write a key, and the primary knows no Redis commands. So every write loads the key, applies its commands to a working copy,
+// and commits on the condition that the session is unchanged. After a conflict it starts over. So the commands take effect at the commit,
+// and their replies describe that moment.
+
+// writer commits some steps on one key.
+type writer struct {
+	space *Space
+	name  Name
+	rule  *rules.Rule
+	steps []*Step // steps may be shortened by apply, which leaves the rest to the next writer.
+
+	token      []byte // token is the value of this writer's holds, and nil until it needs one.
+	failIfHeld bool   // failIfHeld makes the writer fail with errHeld where others wait for a RENAME.
+
+	decided decidedOwner
+
+	source     *datatype.Value // source is the key whose value a RENAME moves, or nil.
+	isAdmitted bool            // isAdmitted means that the caller has admitted the user whom the steps give the key.
+	triedLogin bool            // triedLogin means that an attempt has needed admission.
+
+	only      *selection
+	overflow  bool              // overflow puts new fields into buckets; see value.commit.
+	request   replica.RequestID // request is the same in all attempts, so that at most one takes effect.
+	inDoubt   func()            // inDoubt repeats the replies of a refused attempt that another node may have applied.
+	conflicts int
+	waited    time.Duration // waited is the time that the writer has spent waiting for holds.
+}
+
+// errAgain asks for another attempt.
+var errAgain = errors.New("redis: try again")
+
+// errBusy is the reply to a write that other writers have kept from its key for writeTimeout.
+const errBusy protocol.Error = "TRYAGAIN the key was busy for 5 s; nothing was changed"
+
+func (w *writer) run(ctx context.Context) error {
+	s := w.space
+	w.only, w.request = selectionOf(w.steps...), s.newRequestID()
+	if f := w.steps[0].loaded; f != nil {
+		s.recent.forget(w.name)
+		if err := w.try(ctx, f, false); err != errAgain {
+			return err
+		}
+	} else if f, ok := w.guess(ctx); ok {
+		if err := w.try(ctx, &f, true); err != errAgain {
+			return err
+		}
+	}
+	for time.Now().Before(w.steps[len(w.steps)-1].giveUpAt) {
+		f, err := s.findSettled(ctx, w.name, w.only)
+		if err != nil && w.inDoubt != nil {
+			return protocol.UnknownOutcome{Cause: err}
+		} else if err != nil {
+			return err
+		}
+		if w.steps[0].Access&datatype.Creates != 0 {
+			s.creations.note(f.isNew())
+		}
+		if err := w.try(ctx, &f, false); err != errAgain {
+			return err
+		}
+	}
+	if w.inDoubt != nil {
+		return protocol.UnknownOutcome{Cause: replica.ErrOutcomeUnknown}
+	}
+	return errBusy
+}
+
+func (s *Space) newRequestID() replica.RequestID {
+	return replica.RequestID{Client: s.client, Seq: s.lastRequest.Add(1)}
+}
+
+// apply runs the steps on a working copy of f. Events come from commits, so a step that deletes the key shares its commit with no other
+// change: the steps end before or with it. They also end once their replies are large, because those are not counted before the commit.
+// They stay as they are once an attempt with all of them may have taken effect.
+func (w *writer) apply(f *Found, now time.Time) *datatype.Value {
+	v, replyBytes := w.space.ValueOf(f, now), 0
+	for i, st := range w.steps {
+		if replyBytes > batchReplyBytes && w.inDoubt == nil {
+			w.steps = w.steps[:i]
+			break
+		}
+		existed, changed := v.Exists(), v.IsChanged()
+		st.Apply(v)
+		replyBytes += st.ReplyBytes
+		switch {
+		case !existed || v.Exists() || w.inDoubt != nil:
+		case changed && i > 0:
+			w.steps = w.steps[:i]
+			return w.apply(f, now)
+		default:
+			w.steps = w.steps[:i+1]
+			return v
+		}
+	}
+	return v
+}
+
+// try makes one attempt. If f is cached or guessed it may be wrong, and only a successful commit proves otherwise.
+func (w *writer) try(ctx context.Context, f *Found, isCached bool) error {
+	now := time.Now()
+	v := w.apply(f, now)
+	changed := v.IsChanged() || f.deletesUnseen(v) || f.hasHold(model.AttrRedisRename, w.token) || f.hasHold(model.AttrRedisHold, w.token)
+	stale := changed && w.space.isStaleWrite(w.steps[0].By, w.rule, f, v)
+	hold := w.space.foreignHold(f, w.token, now)
+	isLogin := changed && w.needsAdmission(v)
+	switch {
+	case v.Cleared && f.Omitted > 0 && !w.logsOut(f, v): // every attribute is to be deleted
+		w.only = allAttrsFor(w.steps...)
+		return errAgain
+	case isCached && (!changed || stale || hold != "" || w.rule.Protects() && !v.Exists()): // a logout must know whether f is partial
+		return errAgain
+	case isCached && isLogin: // No other session may end because of a wrong guess.
+		return errAgain
+	case !changed:
+		w.space.remember(*f)
+		return w.finish(ctx, f, v)
+	case stale:
+		w.space.dropped(f, w.steps[0].By)
+		return w.finish(ctx, f, v)
+	case hold == model.AttrRedisRename && w.failIfHeld:
+		return errHeld
+	case hold != "":
+		w.waited += awaitHold(ctx, w.waited)
+		return errAgain
+	case w.conflicts >= conflictsBeforeHold && v.Existed:
+		if w.conflicts = 0; w.token == nil {
+			w.token = NewToken()
+		}
+		w.space.putHold(ctx, f, w.token)
+		return errAgain
+	}
+	var err error
+	if isLogin {
+		err = w.commitLogin(ctx, f, v, now)
+	} else {
+		err = w.commit(ctx, f, v, now)
+	}
+	if err != nil {
+		return err
+	}
+	return w.finish(ctx, f, v)
+}
+
+// commit stores v, which was derived from f at the given time.
+func (w *writer) commit(ctx context.Context, f *Found, v *datatype.Value, now time.Time) error {
+	s := w.space
+	c := v.Commit(w.overflow)
+	unseen, logout := f.deletesUnseen(v), w.logsOut(f, v)
+	if logout {
+		c = f.destroyCommit()
+		c.Reason = v.Reason
+	}
+	c.Key, c.Request = f.Name.Session(f.Generation), w.request
+	c.IfDeadline, c.Slack = f.slidingDeadline(), c.Configure && w.rule.Protects()
+	if c.Create {
+		c.Changes = append(c.Changes, s.firstChanges(f.Name, c.Key)...)
+	}
+	if c.Configure && v.Exists() {
+		if err := s.point(ctx, f, c.Lifetime); IsConflict(err) {
+			s.recent.forget(f.Name)
+			return errAgain
+		} else if err != nil {
+			return err
+		}
+	}
+	res, err := w.commitWithOwner(ctx, &c, v)
+	switch {
+	case err == nil:
+		if w.inDoubt != nil && f.Session != nil && !f.Session.Stamp.Less(res.Stamp) { // an earlier attempt is the one that took effect
+			w.inDoubt()
+		}
+		if w.inDoubt == nil {
+			s.rememberCommit(*f, &c, res.Stamp)
+		}
+		if logout && w.rule.Protects() {
+			if err := s.endUnreachable(ctx, *f, w.steps[0].giveUpAt); err != nil {
+				return protocol.UnknownOutcome{Cause: err}
+			}
+		}
+		return nil
+	case unseen && !logout && errors.Is(err, replica.ErrOverCapacity): // deleting an ordinary key works on a full node
+		return nil
+	case IsConflict(err):
+		if w.conflicts++; w.inDoubt == nil && errors.Is(err, replica.ErrOutcomeUnknown) {
+			loaded := *f
+			w.inDoubt = func() { w.apply(&loaded, now) }
+		}
+		return errAgain
+	case mayHaveTakenEffect(&res, err):
+		return protocol.UnknownOutcome{Cause: err}
+	case errors.Is(err, replica.ErrTooLarge) && len(v.Edits) > 0 && !w.overflow:
+		w.overflow = true
+		return errAgain
+	}
+	return err
+}
+
+// commit sends a commit to the store. Every commit of a command passes here.
+func (s *Space) commit(ctx context.Context, c *replica.Commit) (replica.Result, error) {
+	res, err := s.store.Commit(ctx, c)
+	if err == nil || mayHaveTakenEffect(&res, err) {
+		s.noteCopies(&res)
+	}
+	return res, err
+}
+
+// logsOut reports whether storing v destroys the session of f.
+func (w *writer) logsOut(f *Found, v *datatype.Value) bool {
+	return !v.Exists() && (v.Existed || f.deletesUnseen(v)) && (w.rule.Protects() || v.IsGoSession(w.name.Key))
+}
+
+// finish records, for the key's rule, what the steps have read and written.
+func (w *writer) finish(ctx context.Context, f *Found, v *datatype.Value) error {
+	if v.Removed && w.rule.Is(rules.Lock) {
+		w.space.locks.freed(w.name)
+	}
+	if w.rule == nil && v.IsChanged() {
+		w.space.advisor.NoteUnprotected(w.name.Key, v)
+	}
+	st := w.steps[0] // Under a rule that protects logouts, a batch has only one step.
+	err := w.space.noteRead(ctx, w.rule, st, f, v)
+	st.By.noteWrite(w.rule, f, v)
+	return err
+}
+
+// IsConflict reports whether a commit was refused because another writer came first.
+func IsConflict(err error) bool {
+	for _, kind := range []error{replica.ErrNotFound, replica.ErrDestroyed, replica.ErrExists, replica.ErrChanged} {
+		if errors.Is(err, kind) || replica.RefusedInDoubt(err, kind) {
+			return true
+		}
+	}
+	return false
+}
+
+// mayHaveTakenEffect reports whether a failed commit may have been stored anyway. Only a refusal by the primary rules that out.
+func mayHaveTakenEffect(res *replica.Result, err error) bool {
+	_, refused := errors.AsType[replica.Status](err)
+	return !refused || res.Unsure || res.Copies > 0 || errors.Is(err, replica.ErrOutcomeUnknown)
+}

@@ -1,0 +1,51 @@
+package keyspace
+
+import (
+	"context"
+	"errors"
+
+	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/rules"
+	"github.com/sessnode/sessnode/replica"
+)
+
+func (f *Found) Owner() rules.Owner {
+	if f.Session == nil {
+		return rules.Owner{}
+	}
+	return rules.OwnerIn(f.Session.Get)
+}
+
+// decidedOwner is a result of [rules.Set.ownerAfter].
+type decidedOwner struct {
+	of *datatype.Value
+	rules.Owner
+	isSet bool
+}
+
+// ownerAfter is [rules.Set.ownerAfter] for the writer's key. It parses each value only once.
+func (w *writer) ownerAfter(v *datatype.Value) (after rules.Owner, isSet bool) {
+	if w.decided.of != v {
+		after, isSet = w.space.rules.OwnerAfter(w.name.Key, v)
+		w.decided = decidedOwner{v, after, isSet}
+	}
+	return w.decided.Owner, w.decided.isSet
+}
+
+// commitWithOwner sends the commit that stores v. A session that fits its limits only without what rules have found in it goes without.
+func (w *writer) commitWithOwner(ctx context.Context, c *replica.Commit, v *datatype.Value) (replica.Result, error) {
+	o, isSet := w.ownerAfter(v)
+	if isSet {
+		c.Changes = o.AddTo(c.Changes, v.Stored)
+	}
+	res, err := w.space.commit(ctx, c)
+	var least rules.Owner
+	if o.IsNamed {
+		least = rules.Owner{User: o.User, Label: o.Label, Identity: o.Identity, IsNamed: true}
+	}
+	if isSet && o != least && errors.Is(err, replica.ErrTooLarge) && !mayHaveTakenEffect(&res, err) && (w.overflow || len(v.Edits) == 0) {
+		c.Changes = least.AddTo(c.Changes, v.Stored)
+		return w.space.commit(ctx, c)
+	}
+	return res, err
+}

@@ -1,0 +1,86 @@
+package keyspace
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"math/rand/v2"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/internal/sleep"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// Rename moves the value of a key to another, which may live on other nodes. It holds the source, writes the target, and deletes the
+// source. Readers may find both for a moment. If this node fails in between, the hold expires and the source stays.
+func (s *Space) Rename(ctx context.Context, by *Caller, from, to Name) error {
+	if from == to {
+		exists := false
+		err := s.Do(ctx, from, &Step{By: by, Partial: true, Apply: func(v *datatype.Value) { exists = v.Exists() }})
+		if err == nil && !exists {
+			return protocol.ErrNoKey
+		}
+		return err
+	}
+	giveUpAt := time.Now().Add(writeTimeout)
+	err := s.move(ctx, by, from, to)
+	for err == errHeld && time.Now().Before(giveUpAt) {
+		sleep.For(ctx, rand.N(10*time.Millisecond)) // jitter, so that two RENAMEs that swap their keys do not collide again
+		err = s.move(ctx, by, from, to)
+	}
+	return err
+}
+
+// errHoldLapsed is the cause of an unknown outcome of RENAME.
+const errHoldLapsed protocol.Error = "the target has the value, but RENAME took more than 3 s and another command changed the source meanwhile"
+
+// move is one attempt of RENAME. It does not wait for a target that another RENAME holds, which could be waiting for this one.
+func (s *Space) move(ctx context.Context, by *Caller, from, to Name) error {
+	token := NewToken()
+	var source *datatype.Value
+	// These writers do not queue: the first in a queue may be waiting for this hold.
+	write := func(n Name, apply func(v *datatype.Value)) error {
+		st := &Step{By: by, Access: datatype.Writes, Partial: n == to, Apply: apply, giveUpAt: time.Now().Add(writeTimeout)}
+		if n == to {
+			st.Access |= datatype.Creates
+		}
+		w := &writer{space: s, name: n, rule: s.rules.Of(n.Key), steps: []*Step{st}, token: token, failIfHeld: n == to, source: source}
+		return w.run(ctx)
+	}
+	err := write(from, func(v *datatype.Value) {
+		if source = v; v.Exists() {
+			v.Extra = []replica.Change{{Name: model.AttrRedisRename, Value: token}}
+		}
+	})
+	if unknown, ok := errors.AsType[protocol.UnknownOutcome](err); ok {
+		return unknown.Cause // a hold changes nothing that clients see
+	}
+	if err != nil {
+		return err
+	}
+	if !source.Exists() {
+		return protocol.ErrNoKey
+	}
+	if err := write(to, func(v *datatype.Value) { s.rules.MoveValue(v, source, to.Key, from.Key) }); err != nil {
+		_ = write(from, func(*datatype.Value) {}) // ends the hold before it expires
+		return err
+	}
+	held := false
+	err = write(from, func(v *datatype.Value) {
+		hold, _ := v.Attr(model.AttrRedisRename)
+		if held = bytes.Equal(hold, token); held {
+			v.Remove()
+			v.Reason = replica.ReasonNewID
+		}
+	})
+	if expired := source.Deadline != 0 && s.until(source.Deadline) <= 0; err == nil && !held && !expired {
+		err = errHoldLapsed
+	}
+	if err != nil {
+		return protocol.UnknownOutcome{Cause: err}
+	}
+	return nil
+}
