@@ -56,7 +56,7 @@ func init() {
 	}
 	for _, c := range slices.Concat(
 		connectionCommands, multiKeyCommands, lockCommands, scanCommands, flushCommands, replicationCommands, scriptCommands, transactionCommands,
-		subscriptionCommands, streamCommands, sessionCommands,
+		subscriptionCommands, eventCommands(), sessionCommands,
 	) {
 		commands[c.name] = &c
 	}

@@ -172,7 +172,7 @@ func nameRefusal(subject string, name []byte) string {
 func setClientInfo(c *conn, r *request) {
 	attribute, value := protocol.Lower(r.Args[1]), r.Args[2]
 	if attribute != "lib-name" && attribute != "lib-ver" {
-		r.Reply.Fail("ERR Unrecognized option '" + protocol.ShownWord(r.Args[1], wordShownMax) + "'")
+		r.Reply.Fail("ERR Unrecognized option '" + protocol.ShownWord(r.Args[1], protocol.WordShownMax) + "'")
 		return
 	}
 	refusal := nameRefusal(string(r.Args[1]), value)

@@ -79,7 +79,7 @@ func infoServer(_ context.Context, r *request, to *infoText) {
 
 func infoClients(_ context.Context, r *request, to *infoText) {
 	s := r.conn.server
-	to.fields("connected_clients", s.connections(), "maxclients", s.connectionsMax(), "blocked_clients", s.traffic.blocked.Load())
+	to.fields("connected_clients", s.connections(), "maxclients", s.connectionsMax(), "blocked_clients", s.traffic.blocked.Load()+s.events.blocked())
 }
 
 func infoMemory(_ context.Context, r *request, to *infoText) {
@@ -133,7 +133,7 @@ func infoStats(_ context.Context, r *request, to *infoText) {
 		"total_error_replies", errors)
 	channels, patterns := s.hub.topics(r.App)
 	to.fields("pubsub_channels", channels, "pubsub_patterns", patterns, "client_output_buffer_limit_disconnections", t.slowSubscribers.Load(),
-		"sessnode_message_gaps", s.hub.following.gaps.Load())
+		"sessnode_message_gaps", s.hub.gaps())
 }
 
 func infoCommands(_ context.Context, r *request, to *infoText) {

@@ -17,9 +17,6 @@ var subscriptionCommands = []command{
 	{name: "pubsub", arity: -2, run: inspectSubscriptions},
 }
 
-// channel is a channel, or a pattern of channels.
-type channel = pubsub.Topic
-
 // subscribe is SUBSCRIBE and PSUBSCRIBE. It takes all names or none, and confirms them once the server listens to the cluster.
 func subscribe(ctx context.Context, r *request) error {
 	c, isPattern := r.conn, r.command.name == "psubscribe"
@@ -30,7 +27,7 @@ func subscribe(ctx context.Context, r *request) error {
 	if c.inbox == nil {
 		c.openInbox()
 	}
-	followers, err := c.server.hub.add(c.client.app, c.inbox, added)
+	followers, err := c.server.hub.add(c.client.app, c.inbox.inbox, added)
 	if err != nil {
 		return err
 	}
@@ -39,7 +36,7 @@ func subscribe(ctx context.Context, r *request) error {
 			c.out.send()
 		}
 		if err := f.await(ctx); err != nil {
-			c.server.hub.remove(c.client.app, c.inbox, added)
+			c.server.hub.remove(c.client.app, c.inbox.inbox, added)
 			c.client.quit = err == errNotListening // libraries subscribe again after a disconnect, but not after an error
 			return err
 		}
@@ -87,7 +84,7 @@ func unsubscribe(c *conn, r *request) {
 	if len(names) == 0 {
 		r.subscription(nil)
 	}
-	c.server.hub.remove(c.client.app, c.inbox, left)
+	c.server.hub.remove(c.client.app, c.inbox.inbox, left)
 	c.confirmOnceCounted()
 	if len(c.client.channels) == 0 {
 		c.client.channels = map[channel]bool{} // An emptied map keeps its memory.

@@ -2,7 +2,6 @@ package redis
 
 import (
 	"context"
-	"math"
 	"time"
 
 	"github.com/sessnode/sessnode/internal/sleep"
@@ -39,7 +38,7 @@ func waitForBackups(ctx context.Context, r *request) error {
 	if !isNumber {
 		return protocol.ErrNotInt
 	}
-	timeout, err := parseTimeout(r.Args[1], waitMax)
+	timeout, err := protocol.ParseTimeout(r.Args[1], waitMax)
 	if err != nil {
 		return err
 	}
@@ -65,20 +64,4 @@ func waitForBackups(ctx context.Context, r *request) error {
 	}
 	r.Reply.Int(int64(backups))
 	return nil
-}
-
-// parseTimeout parses the milliseconds for which a command may block. Zero stands for the longest time.
-func parseTimeout(text []byte, longest time.Duration) (time.Duration, error) {
-	millis, ok := protocol.ParseInt(text)
-	switch {
-	case !ok:
-		return 0, protocol.Error("ERR timeout is not an integer or out of range")
-	case millis < 0:
-		return 0, protocol.Error("ERR timeout is negative")
-	case millis > math.MaxInt64-time.Now().UnixMilli():
-		return 0, protocol.Error("ERR timeout is out of range")
-	case millis == 0 || millis > longest.Milliseconds():
-		return longest, nil
-	}
-	return time.Duration(millis) * time.Millisecond, nil
 }

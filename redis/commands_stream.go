@@ -23,7 +23,7 @@ const (
 	entriesDefault = 100
 )
 
-var streamCommands = []command{
+var streamCommands = []streamCommand{
 	{name: "xgroup", arity: -2, run: manageGroup},
 	{name: "xreadgroup", arity: -7, run: readGroup},
 	{name: "xack", arity: -4, run: acknowledgeEntries},
@@ -34,7 +34,7 @@ var streamCommands = []command{
 }
 
 // manageGroup is XGROUP. The table of subcommands admits only CREATE and DESTROY.
-func manageGroup(ctx context.Context, r *request) error {
+func manageGroup(ctx context.Context, r *streamCall) error {
 	g, err := r.streamGroup(ctx, r.Args[1], r.Args[2])
 	if err != nil {
 		return err
@@ -93,7 +93,7 @@ type streamRead struct {
 }
 
 // readGroup is XREADGROUP.
-func readGroup(ctx context.Context, r *request) error {
+func readGroup(ctx context.Context, r *streamCall) error {
 	read, err := parseStreamRead(r.Args)
 	if err != nil {
 		return err
@@ -102,14 +102,14 @@ func readGroup(ctx context.Context, r *request) error {
 	if err != nil {
 		return err
 	}
-	if r.inside != nil { // As in Redis, it does not block a transaction.
+	if r.inTransaction { // As in Redis, it does not block a transaction.
 		read.block = 0
 	}
 	var entries []streamEntry
 	if read.pendingAfter != nil {
 		entries, err = g.pending(ctx, read)
 	} else {
-		entries, err = g.await(ctx, r.conn, read)
+		entries, err = g.await(ctx, r.client, read)
 	}
 	switch {
 	case err != nil:
@@ -126,7 +126,7 @@ func readGroup(ctx context.Context, r *request) error {
 	return nil
 }
 
-func (r *request) replyEntries(entries []streamEntry) {
+func (r *streamCall) replyEntries(entries []streamEntry) {
 	r.Reply.Array(len(entries))
 	for _, e := range entries {
 		r.Reply.Array(2)
@@ -153,7 +153,7 @@ func parseStreamRead(args [][]byte) (*streamRead, error) {
 			}
 		case "block":
 			var err error
-			if read.block, err = parseTimeout(args[1], math.MaxInt64); err != nil {
+			if read.block, err = protocol.ParseTimeout(args[1], math.MaxInt64); err != nil {
 				return nil, err
 			}
 			args = args[2:]
@@ -202,7 +202,7 @@ func streamKeysOf(words [][]byte) (keys []string) {
 }
 
 // acknowledgeEntries is XACK.
-func acknowledgeEntries(ctx context.Context, r *request) error {
+func acknowledgeEntries(ctx context.Context, r *streamCall) error {
 	g, err := r.streamGroup(ctx, r.Args[0], r.Args[1])
 	if err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"os"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -25,7 +26,7 @@ type conn struct {
 	ahead  readAhead
 	out    *queue
 	client client
-	inbox  *inbox           // inbox is nil until the first subscription.
+	inbox  *subscriber      // inbox is nil until the first subscription.
 	keys   *keyspace.Client // keys is the connection as the key space knows it.
 	ctx    context.Context  // ctx outlives the server's stop, so that commands in flight can finish.
 	runs   sync.WaitGroup   // runs counts the goroutines of run and sendMessages.
@@ -279,3 +280,18 @@ func hostOf(a net.Addr) string {
 
 // ageAt returns the age of the connection in nanoseconds, and at least 1. Unlike the wall clock, it cannot jump.
 func (c *conn) ageAt(now time.Time) int64 { return int64(now.Sub(c.openedAt)) + 1 }
+
+// keepsWaiting pauses the goroutine that reads commands, and reports whether the client is still there and the server is not stopping.
+// Only a read notices that a client has gone, so it reads ahead. It returns false if later commands fill the buffer.
+func (c *conn) keepsWaiting(pause time.Duration) bool {
+	err := c.socket.SetReadDeadline(time.Now().Add(pause))
+	if err == nil {
+		err = c.in.Fill()
+	}
+	_ = c.socket.SetReadDeadline(time.Time{}) // If the socket is closed, the next read fails anyway.
+	// The server ends a connection with a deadline, which the calls above may have replaced.
+	if c.isStopping.Load() || c.inbox != nil && c.inbox.hasOverflowed() {
+		c.client.quit = true
+	}
+	return errors.Is(err, os.ErrDeadlineExceeded) && !c.client.quit
+}

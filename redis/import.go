@@ -35,19 +35,12 @@ const (
 	importKeys    = 1000 // importKeys is the number of keys in one SCAN or one batch of EXISTS.
 )
 
-// Errors of TakenOver.
+// These are the errors of takenOver, which package redis explains.
 var (
-	// ErrNoSession means that the key is not a string, hash, set, sorted set or list, or that it is a held lock. For a lock the error also matches
-	// replica.ErrLocked.
-	ErrNoSession = errors.New("it is not a session")
-	// ErrEmptied means that a previously imported session is kept although Redis lacks it, because Redis has none of that import's sessions
-	// left, or because they came from another server.
-	ErrEmptied = errors.New("this Redis was flushed")
-	// ErrUndecided means that a previously imported session is kept although Redis lacks it, because its value was written here since. It
-	// may have been logged out in Redis, or have expired there. The error also matches replica.ErrExists.
-	ErrUndecided error = laterWrite("it has ended in Redis, but was written here")
-	// ErrDeletedHere means that the key stays absent, because it was deleted or has expired here. The error also matches replica.ErrExists.
-	ErrDeletedHere error = laterWrite("it was deleted or has expired here")
+	importErrNoSession         = errors.New("it is not a session")
+	importErrEmptied           = errors.New("this Redis was flushed")
+	importErrUndecided   error = laterWrite("it has ended in Redis, but was written here")
+	importErrDeletedHere error = laterWrite("it was deleted or has expired here")
 )
 
 // laterWrite is a kind of replica.ErrExists: a write made here wins over the import.
@@ -56,12 +49,10 @@ type laterWrite string
 func (e laterWrite) Error() string { return string(e) }
 func (laterWrite) Unwrap() error   { return replica.ErrExists }
 
-var errHeldLock = fmt.Errorf("%w but a lock: %w", ErrNoSession, replica.ErrLocked)
+var errHeldLock = fmt.Errorf("%w but a lock: %w", importErrNoSession, replica.ErrLocked)
 
-// TakenOver is the result of importing one key. Err is nil if the cluster now has what Redis had. Otherwise it is [ErrNoSession],
-// [ErrEmptied], [ErrUndecided] or [ErrDeletedHere]; replica.ErrExists if the session is unchanged or has later writes;
-// replica.ErrDestroyed if it was logged out here; or replica.ErrOverCapacity or replica.ErrTooLarge if it was refused.
-type TakenOver struct {
+// takenOver is the result of importing one key. The comment on redis.TakenOver lists the errors.
+type takenOver struct {
 	Key   string
 	Ended bool // Ended means that the session was imported earlier, and has since ended in Redis.
 	Err   error
@@ -71,15 +62,20 @@ type TakenOver struct {
 	NoUser    bool // NoUser means that the session lives here and has no principal.
 }
 
-// TakeOver imports the Redis keys that match a pattern, or all keys if match is "". Previously imported sessions end if they have ended in
-// Redis and their values were not written here since. done is called for each key, from several goroutines; an error from it stops the
-// import. The store must accept imports; see replica.Commit.
-//
-// TakeOver fails if Redis refuses a command. It also returns an error, after importing all keys, if it cannot tell whether sessions that
-// Redis lacks came from that server; see same-as at [DialSource].
-func (s *Server) TakeOver(ctx context.Context, from *Source, match string, done func(TakenOver) error) error {
-	t := &importer{server: s, from: from, match: match, done: done, stamp: importStamp(time.Now(), from.mark()), marks: map[replica.Boot]*marked{}}
-	t.survey = s.advisor.NewImportSurvey()
+// importTarget is where an import puts its keys.
+type importTarget struct {
+	app         string
+	store       keyspace.Store
+	keys        *keyspace.Space
+	rules       *rules.Set
+	advisor     *rules.Advisor
+	lifetimeMax func() time.Duration
+}
+
+// takeOver implements redis.Server.TakeOver, whose comment says what it does.
+func takeOver(ctx context.Context, to importTarget, from *importSource, match string, done func(takenOver) error) error {
+	t := &job{to: to, from: from, match: match, done: done, stamp: importStamp(time.Now(), from.mark()), marks: map[replica.Boot]*marked{}}
+	t.survey = to.advisor.NewImportSurvey()
 	defer t.survey.Conclude()
 	if err := t.run(ctx, t.scan); err != nil {
 		return err
@@ -87,13 +83,13 @@ func (s *Server) TakeOver(ctx context.Context, from *Source, match string, done 
 	return t.run(ctx, t.findEnded)
 }
 
-// importer is one call of TakeOver.
-type importer struct {
-	server *Server
-	from   *Source
+// job is one call of takeOver.
+type job struct {
+	to     importTarget
+	from   *importSource
 	match  string
 	stamp  replica.Stamp // stamp dates everything that is imported. Its incarnation is the source server's mark.
-	done   func(TakenOver) error
+	done   func(takenOver) error
 	survey rules.ImportSurvey // survey has the keys that match no rule. Only the goroutine that reads from Redis uses it.
 
 	mu    sync.Mutex // mu guards marks and what it points to while goroutines run.
@@ -111,7 +107,7 @@ type entry struct {
 }
 
 // run puts the entries that find passes on into the store, several at a time.
-func (t *importer) run(ctx context.Context, find func(context.Context, func(entry)) error) error {
+func (t *job) run(ctx context.Context, find func(context.Context, func(entry)) error) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	found := make(chan entry)
@@ -119,14 +115,14 @@ func (t *importer) run(ctx context.Context, find func(context.Context, func(entr
 	for range importWriters {
 		writers.Go(func() {
 			for e := range found {
-				result := TakenOver{Key: e.key, Ended: e.ended, Err: e.err}
+				result := takenOver{Key: e.key, Ended: e.ended, Err: e.err}
 				if e.err == nil && e.used {
 					result.Err = t.endUsed(ctx, e.key)
 					result.Renewed = result.Err == nil
 				} else if e.err == nil {
 					result.Err = t.put(ctx, e, &result)
 				}
-				if errors.Is(result.Err, ErrUndecided) && !t.matches(e.key) {
+				if errors.Is(result.Err, importErrUndecided) && !t.matches(e.key) {
 					continue // nothing was done to it, and the import is about other keys
 				}
 				if err := t.done(result); err != nil {
@@ -147,13 +143,13 @@ func (t *importer) run(ctx context.Context, find func(context.Context, func(entr
 }
 
 // matches reports whether a key matches the import's pattern. All keys match one that only Redis understands.
-func (t *importer) matches(key string) bool {
+func (t *job) matches(key string) bool {
 	pattern, err := protocol.CompileGlob(cmp.Or(t.match, "*"), false)
 	return err != nil || pattern.Matches(key)
 }
 
 // scan passes on all keys that match.
-func (t *importer) scan(ctx context.Context, pass func(entry)) error {
+func (t *job) scan(ctx context.Context, pass func(entry)) error {
 	command := []string{"SCAN", "0", "COUNT", strconv.Itoa(importKeys)}
 	if t.match != "" {
 		command = append(command, "MATCH", t.match)
@@ -184,7 +180,7 @@ var readCommands = map[string]string{
 }
 
 // read passes on the values of some keys.
-func (t *importer) read(ctx context.Context, keys []protocol.Received, pass func(entry)) error {
+func (t *job) read(ctx context.Context, keys []protocol.Received, pass func(entry)) error {
 	var types, values [][]string
 	for _, k := range keys {
 		types = append(types, []string{"TYPE", string(k.Text)})
@@ -204,7 +200,7 @@ func (t *importer) read(ctx context.Context, keys []protocol.Received, pass func
 			values = append(values, slices.Insert(strings.Fields(read), 1, key), []string{"PTTL", key})
 			entries = append(entries, e)
 		} else if e.value.Exists() {
-			pass(entry{key: key, err: fmt.Errorf("%w but a %s", ErrNoSession, e.value.Kind)})
+			pass(entry{key: key, err: fmt.Errorf("%w but a %s", importErrNoSession, e.value.Kind)})
 		}
 	}
 	replies, err := t.from.roundTrip(ctx, values...)
@@ -233,8 +229,8 @@ func (t *importer) read(ctx context.Context, keys []protocol.Received, pass func
 }
 
 // isLock reports whether an entry is a held lock, which is not a session and will expire soon.
-func (t *importer) isLock(e *entry) bool {
-	return e.value.Kind == datatype.String && e.until != 0 && t.server.conf.Rules.set.Of(e.key).Is(rules.Lock)
+func (t *job) isLock(e *entry) bool {
+	return e.value.Kind == datatype.String && e.until != 0 && t.to.rules.Of(e.key).Is(rules.Lock)
 }
 
 // take gives e its value, and its TTL as PTTL has it. It returns false if the key has ended meanwhile.
@@ -288,8 +284,8 @@ func (e *entry) takeFields(list []protocol.Received) error {
 
 // put merges an entry into the session of its key. One that was logged out here, or is a later generation, stays as it is. put notes in
 // result where the session differs from what the operator may expect.
-func (t *importer) put(ctx context.Context, e entry, result *TakenOver) error {
-	f, err := t.server.keys.LookUp(ctx, keyspace.Name{App: t.server.conf.App, Database: t.from.database, Key: e.key}, keyspace.Query{Passive: true})
+func (t *job) put(ctx context.Context, e entry, result *takenOver) error {
+	f, err := t.to.keys.LookUp(ctx, keyspace.Name{App: t.to.app, Database: t.from.database, Key: e.key}, keyspace.Query{Passive: true})
 	if err != nil {
 		return err
 	}
@@ -311,18 +307,18 @@ func (t *importer) put(ctx context.Context, e entry, result *TakenOver) error {
 	now, unchanged := time.Now(), errors.Is(err, replica.ErrExists)
 	if e.ended && (err == nil || unchanged) && f.Owner().User != "" {
 		// A read of a session that has a user counts as a use, which wins over the expiry that was just merged.
-		if endErr := t.endUsed(ctx, e.key); !errors.Is(endErr, ErrDeletedHere) {
+		if endErr := t.endUsed(ctx, e.key); !errors.Is(endErr, importErrDeletedHere) {
 			return endErr
 		}
 	}
 	if e.ended || err != nil && !unchanged {
 		return err
 	}
-	if unchanged && !f.Stamp.IsZero() && !t.server.keys.ValueOf(&f, now).Exists() {
-		return ErrDeletedHere
+	if unchanged && !f.Stamp.IsZero() && !t.to.keys.ValueOf(&f, now).Exists() {
+		return importErrDeletedHere
 	}
 	hasOwnTTL := f.Session != nil && t.stamp.Less(f.Session.Settings.Stamp)
-	result.Shortened = !hasOwnTTL && e.until > now.Add(t.server.lifetimeMax()).UnixMilli()
+	result.Shortened = !hasOwnTTL && e.until > now.Add(t.to.lifetimeMax()).UnixMilli()
 	if f.Session != nil {
 		isPrincipal := func(a *replica.Attr) bool { return a.Name == replica.AttrPrincipal }
 		if i := slices.IndexFunc(f.Session.Attrs, isPrincipal); i >= 0 && t.stamp.Less(f.Session.Attrs[i].Stamp) {
@@ -334,11 +330,11 @@ func (t *importer) put(ctx context.Context, e entry, result *TakenOver) error {
 }
 
 // userOf returns the user of an entry. Without a user rule, a session whose value is unchanged keeps the user that it has.
-func (t *importer) userOf(f *keyspace.Found, e *entry) []byte {
+func (t *job) userOf(f *keyspace.Found, e *entry) []byte {
 	if o := f.Owner(); o.IsNamed {
 		return []byte(o.User)
 	}
-	rule := t.server.conf.Rules.set.UserRuleOf(e.key)
+	rule := t.to.rules.UserRuleOf(e.key)
 	if rule != nil || f.Session == nil {
 		user, _ := rule.UserOf(&e.value)
 		return user
@@ -351,18 +347,18 @@ func (t *importer) userOf(f *keyspace.Found, e *entry) []byte {
 	return user
 }
 
-func (t *importer) merge(ctx context.Context, v *replica.Session) error {
+func (t *job) merge(ctx context.Context, v *replica.Session) error {
 	if v.Ending == replica.Alive && len(v.Attrs) == 0 && v.Settings == (replica.Settings{}) {
 		return replica.ErrExists
 	}
-	_, err := t.server.conf.Store.Commit(ctx, &replica.Commit{Key: v.Key, Import: v})
+	_, err := t.to.store.Commit(ctx, &replica.Commit{Key: v.Key, Import: v})
 	return err
 }
 
 // version returns the parts of an entry that its session does not have yet. For overflow see value.commit.
-func (t *importer) version(f *keyspace.Found, e entry, user []byte, overflow bool) *replica.Session {
+func (t *job) version(f *keyspace.Found, e entry, user []byte, overflow bool) *replica.Session {
 	key := f.Name.Session(0)
-	until := time.Now().Add(t.server.lifetimeMax()).UnixMilli()
+	until := time.Now().Add(t.to.lifetimeMax()).UnixMilli()
 	if e.ended { // it ends as if expired, so that writes made here since win
 		return &replica.Session{Key: key, Stamp: t.stamp, Touched: t.stamp, Ending: replica.Expired, Until: until - until%60_000}
 	}

@@ -64,7 +64,7 @@ func (m *marked) takeFlushed() (flushed []goneKey) {
 }
 
 // markedBy returns the sessions with a mark. The caller holds t.mu while writers run.
-func (t *importer) markedBy(mark replica.Boot) *marked {
+func (t *job) markedBy(mark replica.Boot) *marked {
 	if t.marks[mark] == nil {
 		t.marks[mark] = &marked{}
 	}
@@ -72,7 +72,7 @@ func (t *importer) markedBy(mark replica.Boot) *marked {
 }
 
 // noteLeft records that Redis still has a session's key, before the import replaces its mark.
-func (t *importer) noteLeft(v *replica.Session) {
+func (t *job) noteLeft(v *replica.Session) {
 	if v == nil {
 		return
 	}
@@ -86,7 +86,7 @@ func (t *importer) noteLeft(v *replica.Session) {
 }
 
 // findEnded passes on the sessions that were imported earlier, and are gone from Redis.
-func (t *importer) findEnded(ctx context.Context, pass func(entry)) error {
+func (t *job) findEnded(ctx context.Context, pass func(entry)) error {
 	if err := t.checkAll(ctx); err != nil {
 		return err
 	}
@@ -112,7 +112,7 @@ func (t *importer) findEnded(ctx context.Context, pass func(entry)) error {
 		}
 	}
 	for _, g := range append(kept, own.takeFlushed()...) {
-		pass(entry{key: g.key, ended: true, err: ErrEmptied})
+		pass(entry{key: g.key, ended: true, err: importErrEmptied})
 	}
 	for _, g := range own.gone {
 		pass(entry{key: g.key, ended: true, used: g.used})
@@ -127,13 +127,13 @@ func (t *importer) findEnded(ctx context.Context, pass func(entry)) error {
 
 // endUsed logs out a session that has ended in Redis and was used here, unless a commit here wrote its value. A merge
 // could not end it, because the read or the change of its TTL is later than the import.
-func (t *importer) endUsed(ctx context.Context, key string) error {
-	id := keyspace.Name{App: t.server.conf.App, Database: t.from.database, Key: key}.Session(0)
+func (t *job) endUsed(ctx context.Context, key string) error {
+	id := keyspace.Name{App: t.to.app, Database: t.from.database, Key: key}.Session(0)
 	isWrite := func(a *replica.Attr) bool { return !model.Has(a.Name, model.Hold) && !mayBeImported(a.Stamp, t.stamp) }
 	for range endAttempts {
-		res, err := t.server.conf.Store.Load(ctx, &replica.Load{Key: id, Peek: true, Deleted: true})
+		res, err := t.to.store.Load(ctx, &replica.Load{Key: id, Peek: true, Deleted: true})
 		if replica.Gone(err) && !errors.Is(err, replica.ErrDestroyed) {
-			return ErrDeletedHere
+			return importErrDeletedHere
 		}
 		if err != nil {
 			return err
@@ -141,20 +141,19 @@ func (t *importer) endUsed(ctx context.Context, key string) error {
 		if slices.ContainsFunc(res.Session.Attrs, isWrite) {
 			break
 		}
-		_, err = t.server.conf.Store.Commit(ctx, &replica.Commit{Key: id, Destroy: true, DestroyIf: res.Session.Stamp})
+		_, err = t.to.store.Commit(ctx, &replica.Commit{Key: id, Destroy: true, DestroyIf: res.Session.Stamp})
 		if !keyspace.IsConflict(err) {
 			return err
 		}
 	}
-	return ErrUndecided
+	return importErrUndecided
 }
 
 // checkAll looks up in Redis every session of the application that an import has created.
-func (t *importer) checkAll(ctx context.Context) error {
-	conf := &t.server.conf
-	slots, err := conf.Store.Slots(ctx)
+func (t *job) checkAll(ctx context.Context) error {
+	slots, err := t.to.store.Slots(ctx)
 	for slot := 0; slot < slots && err == nil; slot++ {
-		_, err = sessions.Records(ctx, conf.Store, conf.App, slot, func(page []*replica.Session) (int, error) {
+		_, err = sessions.Records(ctx, t.to.store, t.to.app, slot, func(page []*replica.Session) (int, error) {
 			for some := range slices.Chunk(page, importKeys) {
 				if err := t.check(ctx, some); err != nil {
 					return 0, err
@@ -167,7 +166,7 @@ func (t *importer) checkAll(ctx context.Context) error {
 }
 
 // check is checkAll for some sessions.
-func (t *importer) check(ctx context.Context, sessions []*replica.Session) error {
+func (t *job) check(ctx context.Context, sessions []*replica.Session) error {
 	imported, err := t.importedOf(ctx, sessions)
 	if err != nil {
 		return err
@@ -205,7 +204,7 @@ type markedKey struct {
 
 // importedOf returns the keys of those listed sessions that an import has created. A list has only the last timestamp and the id, so it
 // loads the sessions that were committed to here, and those whose ids are hashes.
-func (t *importer) importedOf(ctx context.Context, sessions []*replica.Session) (keys []markedKey, failure error) {
+func (t *job) importedOf(ctx context.Context, sessions []*replica.Session) (keys []markedKey, failure error) {
 	var loaders sync.WaitGroup
 	room := make(chan struct{}, importWriters)
 	for _, v := range sessions {
@@ -220,7 +219,7 @@ func (t *importer) importedOf(ctx context.Context, sessions []*replica.Session) 
 			res, err := replica.Result{Session: v}, error(nil)
 			used := !mayBeImported(v.Stamp, t.stamp)
 			if used || hashed {
-				res, err = t.server.conf.Store.Load(ctx, &replica.Load{Key: v.Key, Peek: true, Only: &replica.Selection{}})
+				res, err = t.to.store.Load(ctx, &replica.Load{Key: v.Key, Peek: true, Only: &replica.Selection{}})
 			}
 			t.mu.Lock()
 			defer t.mu.Unlock()

@@ -14,18 +14,14 @@ import (
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
-// Source is a connection to a Redis server whose sessions are imported; see [Server.TakeOver]. Only one goroutine may use it.
-type Source struct {
-	*origin // origin is a pointer, so that Source is comparable.
-	conn    net.Conn
-	in      *protocol.Reader
-	out     *bufio.Writer
-}
-
-// origin identifies the server behind a Source.
-type origin struct {
+// importSource is a connection to a Redis server whose keys are imported. Only one goroutine may use it.
+type importSource struct {
 	sourceURL
 	about sourceInfo // about is what the server reported when the connection was made.
+
+	conn net.Conn
+	in   *protocol.Reader
+	out  *bufio.Writer
 }
 
 const (
@@ -33,20 +29,8 @@ const (
 	sourceTimeout     = 30 * time.Second // sourceTimeout bounds one exchange.
 )
 
-// DialSource connects to redis://[USER[:PASSWORD]@]HOST[:PORT][/DATABASE], rediss:// for TLS, or unix://PATH. A non-empty password
-// overrides the one in the URL. Errors never contain the password. The URL may have only these parameters:
-//
-//   - db=DATABASE
-//   - cluster=node: import the keys of one primary of a Redis Cluster, which is refused otherwise
-//   - same-as=ADDRESS: an earlier import reached this Redis at that HOST:PORT or socket; may be repeated
-//   - same-as=none: earlier imports that [Server.TakeOver] does not recognize were from another Redis
-//   - ssl_ca_certs=FILE: trust these certificate authorities as well as the system's
-//   - ssl_certfile=FILE and ssl_keyfile=FILE: present this client certificate; the first file may have the key too
-//   - ssl_check_hostname=false: accept a trusted certificate for any name
-//   - ssl_cert_reqs=none or skip_verify=true: accept any certificate
-//
-// A server that is loading its data is refused, and so is a replica that is not in sync.
-func DialSource(ctx context.Context, address, password string) (*Source, error) {
+// dialSource implements redis.DialSource, whose comment explains the address.
+func dialSource(ctx context.Context, address, password string) (*importSource, error) {
 	u, err := parseSourceURL(address)
 	if err != nil {
 		return nil, err
@@ -58,7 +42,7 @@ func DialSource(ctx context.Context, address, password string) (*Source, error) 
 			return nil, fmt.Errorf("redis: %w", err)
 		}
 	}
-	s := &Source{origin: &origin{sourceURL: u}}
+	s := &importSource{sourceURL: u}
 	if err := s.dial(ctx, secure); err != nil {
 		return nil, err
 	}
@@ -74,7 +58,7 @@ func DialSource(ctx context.Context, address, password string) (*Source, error) 
 }
 
 // dial makes the connection. secure is nil unless it has TLS.
-func (s *Source) dial(ctx context.Context, secure *redistls.Client) error {
+func (s *importSource) dial(ctx context.Context, secure *redistls.Client) error {
 	ctx, cancel := context.WithTimeout(ctx, sourceDialTimeout)
 	defer cancel()
 	network := "tcp"
@@ -97,7 +81,7 @@ func (s *Source) dial(ctx context.Context, secure *redistls.Client) error {
 }
 
 // login makes the first exchange, which is also where a disagreement about TLS shows.
-func (s *Source) login(ctx context.Context, password string, secure *redistls.Client) error {
+func (s *importSource) login(ctx context.Context, password string, secure *redistls.Client) error {
 	first := [][]string{{"SELECT", strconv.Itoa(s.database)}}
 	switch {
 	case s.user != "": // a user without a password accepts any
@@ -120,18 +104,18 @@ func (s *Source) login(ctx context.Context, password string, secure *redistls.Cl
 }
 
 // Close ends the connection.
-func (s *Source) Close() error { return s.conn.Close() }
+func (s *importSource) Close() error { return s.conn.Close() }
 
 // failed names the server in an error.
-func (s *Source) failed(err error) error { return fmt.Errorf("redis at %s: %w", s.address, err) }
+func (s *importSource) failed(err error) error { return fmt.Errorf("redis at %s: %w", s.address, err) }
 
 // failedCommand names the server, a command and its first argument in an error.
-func (s *Source) failedCommand(command []string, err error) error {
+func (s *importSource) failedCommand(command []string, err error) error {
 	return s.failed(fmt.Errorf("%s %.64q: %w", command[0], command[1], err))
 }
 
 // roundTrip sends commands as one pipeline, and returns their replies.
-func (s *Source) roundTrip(ctx context.Context, commands ...[]string) ([]protocol.Received, error) {
+func (s *importSource) roundTrip(ctx context.Context, commands ...[]string) ([]protocol.Received, error) {
 	_ = s.conn.SetDeadline(time.Now().Add(sourceTimeout))
 	defer context.AfterFunc(ctx, func() { _ = s.conn.SetDeadline(time.Unix(1, 0)) })()
 	for _, words := range commands {

@@ -14,7 +14,7 @@ import (
 	"github.com/sessnode/sessnode/internal/redis/redistls"
 )
 
-// sourceURL is the parsed URL of a [Source].
+// sourceURL is the parsed URL of a [importSource].
 type sourceURL struct {
 	scheme         string
 	address        string // address is HOST:PORT, or the path of a socket.

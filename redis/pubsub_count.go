@@ -2,7 +2,6 @@ package redis
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/sessnode/sessnode/internal/events/feed"
@@ -31,7 +30,7 @@ func inspectSubscriptions(ctx context.Context, r *request) error {
 func listChannels(ctx context.Context, r *request) (err error) {
 	var pattern *wildcard.Pattern
 	if len(r.Args) > 2 {
-		return protocol.Error("ERR unknown subcommand or wrong number of arguments for '" + protocol.ShownWord(r.Args[0], wordShownMax) + "'. Try PUBSUB HELP.")
+		return protocol.Error("ERR unknown subcommand or wrong number of arguments for '" + protocol.ShownWord(r.Args[0], protocol.WordShownMax) + "'. Try PUBSUB HELP.")
 	} else if len(r.Args) == 2 {
 		if pattern, err = protocol.CompileGlob(string(r.Args[1]), false); err != nil {
 			return err
@@ -59,7 +58,7 @@ func countSubscribers(ctx context.Context, r *request) error {
 	}
 	r.Reply.Array(2 * len(names))
 	for batch := range feed.Batches(asked) {
-		a, err := r.askBroker(ctx, pubsub.Request{Kind: pubsub.KindSubscribers, Messages: batch})
+		a, err := r.conn.server.hub.askBroker(ctx, r.App, pubsub.Request{Kind: pubsub.KindSubscribers, Messages: batch})
 		if err != nil {
 			return err
 		}
@@ -75,7 +74,7 @@ func countSubscribers(ctx context.Context, r *request) error {
 // eachTopic visits the topics of all servers. It may visit one twice.
 func (r *request) eachTopic(ctx context.Context, visit func(pubsub.Count) error) error {
 	for q := (pubsub.Request{Kind: pubsub.KindTopics}); ; {
-		a, err := r.askBroker(ctx, q)
+		a, err := r.conn.server.hub.askBroker(ctx, r.App, q)
 		if err != nil {
 			return err
 		}
@@ -92,50 +91,20 @@ func (r *request) eachTopic(ctx context.Context, visit func(pubsub.Count) error)
 
 // askNumber is askBroker for a request whose answer is one number.
 func (r *request) askNumber(ctx context.Context, q pubsub.Request) (uint32, error) {
-	a, err := r.askBroker(ctx, q)
+	a, err := r.conn.server.hub.askBroker(ctx, r.App, q)
 	if err != nil {
 		return 0, err
 	}
 	return a.Counts[0].Subscribers, nil
 }
 
-// askBroker sends a request to the application's broker. If that node's release has no broker, the request is served as that release
-// does: each message goes to the slot of its channel, and only this server's subscribers are counted.
-func (r *request) askBroker(ctx context.Context, q pubsub.Request) (*pubsub.Answer, error) {
-	s := r.conn.server
-	// Django Channels subscribes on one connection and publishes on another, without waiting for the confirmation.
-	if f := s.hub.follower(r.App); f != nil {
-		if !f.isDecided() {
-			_ = f.await(ctx) // The subscriber gets this error.
-		}
-		f.reporter.Wait()
-	}
-	a, err := feed.AskBroker(ctx, s.conf.Store, r.App, q)
-	switch {
-	case err == nil && (len(a.Counts) < len(q.Messages) || q.Kind == pubsub.KindPatterns && len(a.Counts) == 0):
-		return nil, errors.New("the answer of the node lacks the number of subscribers")
-	case !errors.Is(err, feed.ErrOldBroker):
-		return a, err
-	}
-	a = s.hub.answer(r.App, &q)
-	if q.Kind == pubsub.KindPublish {
-		for _, m := range q.Messages {
-			if err := feed.Publish(ctx, s.conf.Store, r.App, m.Channel, m.Payload); err != nil {
-				return nil, err
-			}
-		}
-	}
-	s.hub.following.miscount(r.App, err)
-	return a, nil
-}
-
 // confirmOnceCounted holds the connection's replies back until the broker knows of its subscriptions. The command itself does not wait,
 // so that the commands of a pipeline share one round trip.
 func (c *conn) confirmOnceCounted() {
-	if f := c.server.hub.follower(c.client.app); f != nil {
+	if wait := c.server.hub.counted(c.client.app); wait != nil {
 		release := c.out.hold()
 		c.runs.Go(func() {
-			f.reporter.Wait()
+			wait()
 			release()
 		})
 	}

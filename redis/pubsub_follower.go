@@ -42,13 +42,15 @@ const (
 	listenTimeout = 5 * time.Second
 	// troubleWarnPeriod is how long a failure to listen is shown as a warning. The first after such a pause is logged.
 	troubleWarnPeriod = time.Minute
+	// causeRunesMax bounds the cause in a warning.
+	causeRunesMax = 240
 )
 
 const errNotListening protocol.Error = "LOADING the subscription cannot reach the cluster at the moment, connect again"
 
 // following is what the followers of a server share.
 type following struct {
-	store Store
+	store feed.Lister
 	log   *slog.Logger
 	gaps  atomic.Uint64 // gaps counts how often subscribers may have missed messages.
 
@@ -167,7 +169,7 @@ func (f *follower) failed(err error) {
 }
 
 func (f *follower) warn(cause string) {
-	if cause = usertext.Printable(cause, remedyRunesMax); f.unheard.note(cause) {
+	if cause = usertext.Printable(cause, causeRunesMax); f.unheard.note(cause) {
 		f.log.Warn("redis: subscribers miss messages", "app", f.app, "cause", cause)
 	}
 }

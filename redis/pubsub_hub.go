@@ -2,9 +2,11 @@ package redis
 
 import (
 	"fmt"
+	"log/slog"
 	"slices"
 	"sync"
 
+	"github.com/sessnode/sessnode/internal/events/feed"
 	"github.com/sessnode/sessnode/internal/events/pubsub"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
@@ -41,6 +43,25 @@ type audience struct {
 }
 
 func (a *audience) sizeBytes() int { return a.table.SizeBytes() + len(a.inboxes)*topicBytes }
+
+// newHub returns a hub without subscriptions.
+func newHub(store feed.Lister, log *slog.Logger) *hub {
+	return &hub{following: following{store: store, log: log}, apps: map[string]*audience{}}
+}
+
+// open returns an empty inbox. disconnect is called if its client does not keep up, and must not block.
+func (h *hub) open(disconnect func()) *inbox {
+	in := &inbox{arrived: make(chan struct{}, 1), backlog: &h.backlog, disconnect: disconnect}
+	h.backlog.inboxes.Store(in, nil)
+	return in
+}
+
+// close ends the last subscriptions of an inbox, and discards its messages.
+func (h *hub) close(app string, in *inbox, channels []channel) {
+	h.remove(app, in, channels)
+	h.backlog.inboxes.Delete(in)
+	in.discard()
+}
 
 // add subscribes an inbox to different channels that it does not have, all or none, and returns the followers that these need.
 func (h *hub) add(app string, in *inbox, channels []channel) (needed []*follower, err error) {
@@ -197,3 +218,12 @@ func (h *hub) subscriptions() int {
 	defer h.mu.RUnlock()
 	return h.count
 }
+
+// gaps counts how often subscribers may have missed messages.
+func (h *hub) gaps() uint64 { return h.following.gaps.Load() }
+
+// warnings describes the recent failures to listen and to count.
+func (h *hub) warnings() []string { return h.following.warnings() }
+
+// channel is a channel, or a pattern of channels.
+type channel = pubsub.Topic

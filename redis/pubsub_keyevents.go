@@ -5,19 +5,7 @@ import (
 	"strings"
 
 	"github.com/sessnode/sessnode/internal/session/model"
-	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
-)
-
-// Keyspace notifications are always on, for the events del and expired. The setting that turns them on in Redis is a constant here.
-const (
-	keyEventsSetting = "notify-keyspace-events"
-	keyEventsFlags   = "gxKE"
-	// vacuousFlags are classes of events that cannot happen here: evictions, streams and modules.
-	vacuousFlags = "etd"
-	// listFlag asks for the events of lists, which are never sent. It is accepted with a warning, because v0.3 had no lists and accepted it.
-	listFlag   = "l"
-	redisFlags = "Ag$lshzxeKEtmdn"
 )
 
 // wantsKeyEvents reports whether a subscription gets keyspace notifications. A pattern such as "*" does not: its subscriber expects what a
@@ -43,35 +31,4 @@ func keyEvents(n *replica.Notice) (messages []*message) {
 		messages = append(messages, &message{channel: "__keyspace" + at + key, payload: event})
 	}
 	return append(messages, &message{channel: "__keyevent" + at + event, payload: key})
-}
-
-// setConfig is CONFIG SET. It changes nothing, and succeeds if it asks only for notifications that are on, apart from listFlag.
-func setConfig(c *conn, r *request) {
-	if len(r.Args)%2 == 0 {
-		r.Reply.Fail(string(protocol.ErrSyntax))
-		return
-	}
-	for i := 1; i < len(r.Args); i += 2 {
-		const failed = "ERR CONFIG SET failed (possibly related to argument '" + keyEventsSetting + "') - "
-		switch flags := string(r.Args[i+1]); {
-		case protocol.Lower(r.Args[i]) != keyEventsSetting:
-			const remedy = "settings are flags of sessnode serve"
-			c.server.refused("config|set", RefusedUnknown, remedy)
-			r.Reply.Fail("ERR Unknown option or number of arguments for CONFIG SET - '" + protocol.ShownWord(r.Args[i], wordShownMax) + "' (" + remedy + ")")
-			return
-		case strings.Trim(flags, redisFlags) != "":
-			r.Reply.Fail(failed + "Invalid event class character. Use '" + redisFlags + "'.")
-			return
-		case strings.Trim(flags, keyEventsFlags+vacuousFlags+listFlag) != "":
-			const remedy = "sessnode sends only the keyspace events del and expired, which are always on: ask for " + keyEventsFlags + ", or a part of it"
-			c.server.refused("config|set", RefusedUnknown, remedy)
-			r.Reply.Fail(failed + remedy)
-			return
-		case strings.Contains(flags, listFlag):
-			c.server.advisor.Advise(keyEventsSetting, func() string {
-				return "a client set the flag l of " + keyEventsSetting + ", but sessnode sends no notifications for list commands: remove the flag"
-			})
-		}
-	}
-	r.Reply.OK()
 }

@@ -119,7 +119,7 @@ func (r *request) send(ctx context.Context, batch []pubsub.Message) ([]pubsub.Co
 		publisher = &feed.Publisher{}
 	}
 	defer r.conn.publisher.Store(publisher)
-	switch a, err := r.askBroker(ctx, publisher.Next(batch)); {
+	switch a, err := r.conn.server.hub.askBroker(ctx, r.App, publisher.Next(batch)); {
 	case err == nil:
 		return a.Counts, nil
 	case lacksFeed(err):
@@ -129,9 +129,4 @@ func (r *request) send(ctx context.Context, batch []pubsub.Message) ([]pubsub.Co
 	default: // a try whose answer was lost may have published it
 		return nil, protocol.UnknownOutcome{Cause: err}
 	}
-}
-
-// lacksFeed reports whether an error means that the store or one of its nodes cannot carry messages at all.
-func lacksFeed(err error) bool {
-	return errors.Is(err, errors.ErrUnsupported) || errors.Is(err, replica.ErrBadRequest)
 }

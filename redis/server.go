@@ -67,10 +67,8 @@ type Server struct {
 	lastID  atomic.Int64 // lastID is the id of the newest connection.
 	scripts scriptCache
 	keys    *keyspace.Space
-	hub     hub
-
-	recordIDs    recordIDs
-	blockedReads atomic.Int64 // blockedReads counts the XREADGROUP commands that wait for events.
+	hub     *hub
+	events  *eventStream
 
 	scriptRuns *scriptRuns
 	replies    *replyMemory
@@ -103,12 +101,13 @@ func New(conf Config) *Server {
 		conns: map[*conn]struct{}{}, scriptRuns: newScriptRuns(), replies: newReplyMemory(conf),
 		traffic: traffic{sampledAt: time.Now()}, errorReplies: errorReplies{counts: map[string]uint64{}},
 		censuses: censuses{due: make(chan *appCensus), apps: map[string]*appCensus{}},
-		hub:      hub{following: following{store: conf.Store, log: conf.Log}, apps: map[string]*audience{}},
+		hub:      newHub(conf.Store, conf.Log),
 	}
 	s.advisor = rules.NewAdvisor(&s.conf.Rules.set, conf.Log)
 	s.keys = keyspace.New(keyspace.Config{
 		Store: conf.Store, Rules: &s.conf.Rules.set, Advisor: s.advisor, LifetimeMax: s.lifetimeMax, BytesMax: s.atomicBytesMax(), Log: conf.Log,
 	})
+	s.events = newEventStream(conf.Store, s.keys.Now, conf.Log)
 	return s
 }
 

@@ -10,7 +10,7 @@ import (
 )
 
 // claimEntries is XCLAIM.
-func claimEntries(ctx context.Context, r *request) error {
+func claimEntries(ctx context.Context, r *streamCall) error {
 	c := replica.Consume{Name: string(r.Args[2])}
 	var ok bool
 	if c.IdleMin, ok = parseIdle(r.Args[3]); !ok {
@@ -32,7 +32,7 @@ func claimEntries(ctx context.Context, r *request) error {
 		case "idle", "time", "retrycount", "force", "lastid":
 			return protocol.Error("ERR XCLAIM has no option but JUSTID here")
 		default:
-			return protocol.Error(fmt.Sprintf("ERR Unrecognized XCLAIM option '%s'", protocol.ShownWord(option, wordShownMax)))
+			return protocol.Error(fmt.Sprintf("ERR Unrecognized XCLAIM option '%s'", protocol.ShownWord(option, protocol.WordShownMax)))
 		}
 	}
 	if len(ids) > replica.ConsumeMax {
@@ -51,7 +51,7 @@ func claimEntries(ctx context.Context, r *request) error {
 }
 
 // claimIdleEntries is XAUTOCLAIM.
-func claimIdleEntries(ctx context.Context, r *request) error {
+func claimIdleEntries(ctx context.Context, r *streamCall) error {
 	c, filter, err := parseAutoClaim(r.Args[2:])
 	if err != nil {
 		return err
@@ -123,7 +123,7 @@ func (g *streamGroup) claim(ctx context.Context, c replica.Consume, ids []entryI
 	}
 	c.Lease = g.timeout
 	for sizeBytes := 0; tried < len(ids) && sizeBytes < entriesBytesMax; tried++ {
-		slot, recordID, ok := g.server.recordIDs.find(ids[tried], slots)
+		slot, recordID, ok := g.stream.recordIDs.find(ids[tried], slots)
 		if !ok || slices.Contains(ids[:tried], ids[tried]) {
 			continue
 		}
@@ -149,7 +149,7 @@ func (g *streamGroup) claim(ctx context.Context, c replica.Consume, ids []entryI
 	return entries, tried, nil
 }
 
-func (r *request) replyClaimed(entries []streamEntry, onlyIDs bool) {
+func (r *streamCall) replyClaimed(entries []streamEntry, onlyIDs bool) {
 	if !onlyIDs {
 		r.replyEntries(entries)
 		return

@@ -22,7 +22,7 @@ import (
 // streamGroup is a consumer group for the duration of one command.
 type streamGroup struct {
 	consumer.Group
-	server  *Server
+	stream  *eventStream
 	key     string        // key is the stream's name as the client has sent it.
 	timeout time.Duration // timeout is how long the client has to acknowledge an entry.
 }
@@ -36,21 +36,21 @@ const (
 
 // streamGroup returns the group that a command names. It refuses a cluster with an older member, which would create a group when it is read
 // and ignore acknowledgements.
-func (r *request) streamGroup(ctx context.Context, key, name []byte) (*streamGroup, error) {
-	s := r.conn.server
+func (r *streamCall) streamGroup(ctx context.Context, key, name []byte) (*streamGroup, error) {
+	s := r.stream
 	if !bytes.HasSuffix(key, []byte(streamKey)) {
-		s.refused(r.command.name, RefusedUnknown, streamRemedy)
+		r.client.NoteRefusal(streamRemedy)
 		return nil, protocol.Error("ERR " + streamRemedy)
 	}
-	g := &streamGroup{server: s, key: string(key), Group: consumer.Group{Store: s.conf.Store, App: r.App, MayPass: isTemporary}}
+	g := &streamGroup{stream: s, key: string(key), Group: consumer.Group{Store: s.store, App: r.App, MayPass: isTemporary}}
 	g.Warn = func(message string, err error) {
-		s.conf.Log.Debug(message, "app", g.App, "group", g.Name, "error", err)
+		s.log.Debug(message, "app", g.App, "group", g.Name, "error", err)
 	}
 	if err := g.parse(string(name)); err != nil {
 		return nil, protocol.Error("ERR " + err.Error())
 	}
 	return g, streamError(keepTrying(ctx, func() error {
-		return sessions.User{Store: s.conf.Store, App: r.App, Name: rand.Text()}.CheckMembers(ctx) // A random name depends on no one slot.
+		return sessions.User{Store: s.store, App: r.App, Name: rand.Text()}.CheckMembers(ctx) // A random name depends on no one slot.
 	}))
 }
 
@@ -58,7 +58,7 @@ func (r *request) streamGroup(ctx context.Context, key, name []byte) (*streamGro
 func (g *streamGroup) create(ctx context.Context) (existed bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, streamPatience)
 	defer cancel()
-	g.SinceMillis = g.server.keys.Now().UnixMilli()
+	g.SinceMillis = g.stream.now().UnixMilli()
 	before, err := g.Register(ctx)
 	return before.Registered, streamWriteError(err)
 }
@@ -112,7 +112,7 @@ func (g *streamGroup) acknowledge(ctx context.Context, ids []entryID) (int64, er
 	}
 	bySlot := map[uint32][]string{}
 	for _, id := range ids {
-		if slot, recordID, ok := g.server.recordIDs.find(id, slots); ok {
+		if slot, recordID, ok := g.stream.recordIDs.find(id, slots); ok {
 			bySlot[slot] = append(bySlot[slot], recordID)
 		}
 	}

@@ -132,7 +132,7 @@ func (f *pendingFilter) apply(all []pendingEntry) []pendingEntry {
 }
 
 // listPending is XPENDING.
-func listPending(ctx context.Context, r *request) error {
+func listPending(ctx context.Context, r *streamCall) error {
 	filter, err := parsePendingFilter(r.Args[2:])
 	if err != nil {
 		return err
@@ -157,7 +157,7 @@ func listPending(ctx context.Context, r *request) error {
 		r.Reply.Text(e.Consumer)
 		r.Reply.Int(e.Idle.Milliseconds())
 		r.Reply.Int(int64(e.Attempts))
-		if err := r.stream(); err != nil {
+		if err := r.client.Flush(); err != nil {
 			return err
 		}
 	}
@@ -200,7 +200,7 @@ func parseIdle(text []byte) (idle time.Duration, ok bool) {
 	return time.Duration(min(max(millis, 0), math.MaxInt64/int64(time.Millisecond))) * time.Millisecond, ok
 }
 
-func (r *request) replyPendingSummary(found *groupSurvey) {
+func (r *streamCall) replyPendingSummary(found *groupSurvey) {
 	r.Reply.Array(4)
 	r.Reply.Int(int64(len(found.pending)))
 	if len(found.pending) == 0 {
@@ -219,7 +219,7 @@ func (r *request) replyPendingSummary(found *groupSurvey) {
 }
 
 // describeStream is XINFO. The table of subcommands admits only GROUPS and CONSUMERS.
-func describeStream(ctx context.Context, r *request) error {
+func describeStream(ctx context.Context, r *streamCall) error {
 	if protocol.Lower(r.Args[0]) == "groups" {
 		return listGroups(ctx, r)
 	}
@@ -252,7 +252,7 @@ func describeStream(ctx context.Context, r *request) error {
 }
 
 // listGroups is XINFO GROUPS.
-func listGroups(ctx context.Context, r *request) error {
+func listGroups(ctx context.Context, r *streamCall) error {
 	g, err := r.streamGroup(ctx, r.Args[1], []byte("-")) // The survey of any name has the list of groups.
 	if err != nil {
 		return err

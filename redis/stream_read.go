@@ -2,9 +2,7 @@ package redis
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"time"
 
@@ -23,21 +21,19 @@ const (
 )
 
 // await takes new entries. It waits for some until read.block has passed, the client has gone, or the server stops.
-func (g *streamGroup) await(ctx context.Context, c *conn, read *streamRead) ([]streamEntry, error) {
+func (g *streamGroup) await(ctx context.Context, c streamClient, read *streamRead) ([]streamEntry, error) {
 	started := time.Now()
 	entries, err := g.take(ctx, read)
 	if len(entries) > 0 || err != nil || read.block == 0 {
 		return entries, err
 	}
-	s := c.server
+	s := g.stream
 	defer s.blockedReads.Add(-1)
 	if s.blockedReads.Add(1) > blockedReadsMax {
 		return nil, protocol.Error(fmt.Sprintf("ERR the limit is %d blocked reads for each node or proxy: use fewer workers", blockedReadsMax))
 	}
-	s.traffic.blocked.Add(1)
-	defer s.traffic.blocked.Add(-1)
 	for len(entries) == 0 && err == nil {
-		if left := read.block - time.Since(started); left <= 0 || !c.keepsWaiting(min(left, consumer.PollIdle)) {
+		if left := read.block - time.Since(started); left <= 0 || !c.KeepsWaiting(min(left, consumer.PollIdle)) {
 			break
 		}
 		entries, err = g.take(ctx, read)
@@ -93,19 +89,4 @@ func (g *streamGroup) pending(ctx context.Context, read *streamRead) (entries []
 
 func sortEntries(entries []streamEntry) {
 	slices.SortFunc(entries, func(a, b streamEntry) int { return a.id.compare(b.id) })
-}
-
-// keepsWaiting pauses the goroutine that reads commands, and reports whether the client is still there and the server is not stopping.
-// Only a read notices that a client has gone, so it reads ahead. It returns false if later commands fill the buffer.
-func (c *conn) keepsWaiting(pause time.Duration) bool {
-	err := c.socket.SetReadDeadline(time.Now().Add(pause))
-	if err == nil {
-		err = c.in.Fill()
-	}
-	_ = c.socket.SetReadDeadline(time.Time{}) // If the socket is closed, the next read fails anyway.
-	// The server ends a connection with a deadline, which the calls above may have replaced.
-	if c.isStopping.Load() || c.inbox != nil && c.inbox.hasOverflowed() {
-		c.client.quit = true
-	}
-	return errors.Is(err, os.ErrDeadlineExceeded) && !c.client.quit
 }

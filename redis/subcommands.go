@@ -63,13 +63,10 @@ func (c *conn) fullName(cmd *command, args [][]byte) (name, refusal string) {
 	switch sub, known := table[name]; {
 	case !known:
 		c.noteUnknown(cmd.name+"|"+name, args)
-		refusal = fmt.Sprintf("ERR unknown subcommand '%s'. Try %s HELP.", protocol.ShownWord(args[1], wordShownMax), strings.ToUpper(cmd.name)) +
+		refusal = fmt.Sprintf("ERR unknown subcommand '%s'. Try %s HELP.", protocol.ShownWord(args[1], protocol.WordShownMax), strings.ToUpper(cmd.name)) +
 			remedyOf(cmd.name+"|"+name)
 	case !hasArity(args, sub.arity):
 		refusal = string(protocol.WrongArity(cmd.name + "|" + name))
 	}
 	return cmd.name + "|" + name, refusal
 }
-
-// wordShownMax is how many bytes of a client's word an error repeats.
-const wordShownMax = 128

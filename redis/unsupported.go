@@ -56,14 +56,14 @@ var probes = strings.Fields(`client|maint_notifications client|capa client|no-ev
 
 // isProbe reports whether an unsupported command is a probe, which raises no warning.
 func isProbe(args [][]byte) bool {
-	name := protocol.Lower(args[0][:min(len(args[0]), wordShownMax)])
+	name := protocol.Lower(args[0][:min(len(args[0]), protocol.WordShownMax)])
 	if slices.Contains(probes, name) {
 		return true
 	}
 	if len(args) == 1 {
 		return false
 	}
-	second := protocol.Lower(args[1][:min(len(args[1]), wordShownMax)])
+	second := protocol.Lower(args[1][:min(len(args[1]), protocol.WordShownMax)])
 	return slices.Contains(probes, name+"|"+second) || second == "help" && subcommands[name] != nil
 }
 
@@ -74,10 +74,10 @@ func unknownCommand(args [][]byte) string {
 		return "ERR This instance has cluster support disabled" + remedyOf(name)
 	}
 	shown := ""
-	for i := 1; i < len(args) && len(shown) < wordShownMax; i++ {
-		shown += "'" + protocol.ShownWord(args[i], wordShownMax-len(shown)) + "' "
+	for i := 1; i < len(args) && len(shown) < protocol.WordShownMax; i++ {
+		shown += "'" + protocol.ShownWord(args[i], protocol.WordShownMax-len(shown)) + "' "
 	}
-	text := fmt.Sprintf("ERR unknown command '%s', with args beginning with: %s", protocol.ShownWord(args[0], wordShownMax), shown)
+	text := fmt.Sprintf("ERR unknown command '%s', with args beginning with: %s", protocol.ShownWord(args[0], protocol.WordShownMax), shown)
 	return text + strings.TrimPrefix(remedyOf(name), " ")
 }
 

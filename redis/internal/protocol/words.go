@@ -2,8 +2,10 @@ package protocol
 
 import (
 	"bytes"
+	"math"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // ParseInt parses an integer as Redis does: only in the form in which it is printed, so without a plus sign, leading zeros or "-0".
@@ -47,3 +49,22 @@ func ShownWord(word []byte, bytesMax int) string {
 	word, _, _ = bytes.Cut(word[:min(len(word), bytesMax)], []byte{0})
 	return string(word)
 }
+
+// ParseTimeout parses the milliseconds for which a command may block. Zero stands for the longest time.
+func ParseTimeout(text []byte, longest time.Duration) (time.Duration, error) {
+	millis, ok := ParseInt(text)
+	switch {
+	case !ok:
+		return 0, Error("ERR timeout is not an integer or out of range")
+	case millis < 0:
+		return 0, Error("ERR timeout is negative")
+	case millis > math.MaxInt64-time.Now().UnixMilli():
+		return 0, Error("ERR timeout is out of range")
+	case millis == 0 || millis > longest.Milliseconds():
+		return longest, nil
+	}
+	return time.Duration(millis) * time.Millisecond, nil
+}
+
+// WordShownMax is how many bytes of a client's word an error repeats.
+const WordShownMax = 128

@@ -1,0 +1,54 @@
+package redis
+
+import (
+	"context"
+	"errors"
+
+	"github.com/sessnode/sessnode/internal/redis/redischeck"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
+	"github.com/sessnode/sessnode/redis/internal/protocol"
+)
+
+func checkReplies(replies []protocol.Received) []redischeck.Reply {
+	all := make([]redischeck.Reply, len(replies))
+	for i, r := range replies {
+		tooLong := errors.Is(r.Err, protocol.ErrTooLong)
+		all[i] = redischeck.Reply{Text: string(r.Text), List: checkReplies(r.List), Refused: r.Err != nil && !tooLong, TooLong: tooLong}
+	}
+	return all
+}
+
+// importedBytes is [redischeck.Target.StoredBytes]. It encodes a key as an import does.
+func importedBytes(database int, key, kind string, items []string) (size int, err error) {
+	e, reply := entry{key: key, value: datatype.Value{Kind: kind}}, protocol.Received{}
+	if kind == datatype.String {
+		reply.Text = []byte{}
+	}
+	for _, item := range items {
+		reply.List = append(reply.List, protocol.Received{Text: []byte(item)})
+	}
+	if e.take(reply, -1); e.err != nil {
+		return 0, e.err
+	}
+	n := keyspace.Name{Database: database, Key: key}
+	for _, c := range append(e.value.Changes(true), n.KeyChanges(n.Session(0))...) {
+		size += len(c.Name) + len(c.Value)
+	}
+	return size, nil
+}
+
+// check runs package redischeck on the source. It completes the target with what an import can read.
+func (s *importSource) check(ctx context.Context, target redischeck.Target, options redischeck.Options) (*redischeck.Report, error) {
+	source := redischeck.Source{Info: s.about, IsCluster: s.about.isCluster(), Database: s.database}
+	source.RoundTrip = func(ctx context.Context, commands ...[]string) ([]redischeck.Reply, error) {
+		replies, err := s.roundTrip(ctx, commands...)
+		if err != nil {
+			return nil, s.failed(err)
+		}
+		return checkReplies(replies), nil
+	}
+	target.StoredBytes, target.ItemsMax = importedBytes, protocol.ReceivedListMax
+	target.HasType = func(kind string) bool { return readCommands[kind] != "" }
+	return redischeck.Run(ctx, source, target, options)
+}

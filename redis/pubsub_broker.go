@@ -1,0 +1,52 @@
+package redis
+
+import (
+	"context"
+	"errors"
+
+	"github.com/sessnode/sessnode/internal/events/feed"
+	"github.com/sessnode/sessnode/internal/events/pubsub"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// askBroker sends a request to the application's broker. If that node's release has no broker, the request is served as that release
+// does: each message goes to the slot of its channel, and only this server's subscribers are counted.
+func (h *hub) askBroker(ctx context.Context, app string, q pubsub.Request) (*pubsub.Answer, error) {
+	// Django Channels subscribes on one connection and publishes on another, without waiting for the confirmation.
+	if f := h.follower(app); f != nil {
+		if !f.isDecided() {
+			_ = f.await(ctx) // The subscriber gets this error.
+		}
+		f.reporter.Wait()
+	}
+	a, err := feed.AskBroker(ctx, h.following.store, app, q)
+	switch {
+	case err == nil && (len(a.Counts) < len(q.Messages) || q.Kind == pubsub.KindPatterns && len(a.Counts) == 0):
+		return nil, errors.New("the answer of the node lacks the number of subscribers")
+	case !errors.Is(err, feed.ErrOldBroker):
+		return a, err
+	}
+	a = h.answer(app, &q)
+	if q.Kind == pubsub.KindPublish {
+		for _, m := range q.Messages {
+			if err := feed.Publish(ctx, h.following.store, app, m.Channel, m.Payload); err != nil {
+				return nil, err
+			}
+		}
+	}
+	h.following.miscount(app, err)
+	return a, nil
+}
+
+// counted returns a function that waits until the broker knows of the application's subscriptions on this server, or nil if it has none.
+func (h *hub) counted(app string) (wait func()) {
+	if f := h.follower(app); f != nil {
+		return f.reporter.Wait
+	}
+	return nil
+}
+
+// lacksFeed reports whether an error means that the store or one of its nodes cannot carry messages at all.
+func lacksFeed(err error) bool {
+	return errors.Is(err, errors.ErrUnsupported) || errors.Is(err, replica.ErrBadRequest)
+}
