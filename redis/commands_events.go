@@ -20,13 +20,13 @@ func eventCommands() (all []command) {
 // eventReader is the client of a command on the stream.
 type eventReader struct{ *request }
 
-// Flush implements streamClient.
+// Flush implements stream.Client.
 func (r eventReader) Flush() error { return r.stream() }
 
-// KeepsWaiting implements streamClient.
+// KeepsWaiting implements stream.Client.
 func (r eventReader) KeepsWaiting(pause time.Duration) bool { return r.conn.keepsWaiting(pause) }
 
-// NoteRefusal implements streamClient.
+// NoteRefusal implements stream.Client.
 func (r eventReader) NoteRefusal(remedy string) {
 	r.conn.server.refused(r.command.name, RefusedUnknown, remedy)
 }

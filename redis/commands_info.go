@@ -131,9 +131,9 @@ func infoStats(_ context.Context, r *request, to *infoText) {
 		"instantaneous_ops_per_sec", t.perSecond.Load(), "total_net_input_bytes", t.inputBytes.Load(), "total_net_output_bytes", t.outputBytes.Load(),
 		"rejected_connections", t.rejectedConns.Load(), "evicted_keys", 0, "keyspace_hits", counts.Hits, "keyspace_misses", counts.Misses,
 		"total_error_replies", errors)
-	channels, patterns := s.hub.topics(r.App)
+	channels, patterns := s.hub.Topics(r.App)
 	to.fields("pubsub_channels", channels, "pubsub_patterns", patterns, "client_output_buffer_limit_disconnections", t.slowSubscribers.Load(),
-		"sessnode_message_gaps", s.hub.gaps())
+		"sessnode_message_gaps", s.hub.Gaps())
 }
 
 func infoCommands(_ context.Context, r *request, to *infoText) {

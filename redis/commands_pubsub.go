@@ -6,6 +6,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/events/pubsub"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
+	"github.com/sessnode/sessnode/redis/internal/subscription"
 )
 
 var subscriptionCommands = []command{
@@ -27,36 +28,36 @@ func subscribe(ctx context.Context, r *request) error {
 	if c.inbox == nil {
 		c.openInbox()
 	}
-	followers, err := c.server.hub.add(c.client.app, c.inbox.inbox, added)
+	followers, err := c.server.hub.Add(c.client.app, c.inbox.Inbox, added)
 	if err != nil {
 		return err
 	}
 	for _, f := range followers {
-		if !f.isDecided() {
+		if !f.IsDecided() {
 			c.out.send()
 		}
-		if err := f.await(ctx); err != nil {
-			c.server.hub.remove(c.client.app, c.inbox.inbox, added)
-			c.client.quit = err == errNotListening // libraries subscribe again after a disconnect, but not after an error
+		if err := f.Await(ctx); err != nil {
+			c.server.hub.Remove(c.client.app, c.inbox.Inbox, added)
+			c.client.quit = err == subscription.ErrNotListening // libraries subscribe again after a disconnect, but not after an error
 			return err
 		}
 	}
 	c.confirmOnceCounted()
 	for _, name := range r.Args {
-		c.client.channels[channel{Name: string(name), IsPattern: isPattern}] = true
+		c.client.channels[subscription.Channel{Name: string(name), IsPattern: isPattern}] = true
 		r.subscription(name)
 	}
 	return nil
 }
 
 // newChannels returns the names that a connection does not hold yet, each once.
-func newChannels(held map[channel]bool, names [][]byte, isPattern bool) (added []channel, err error) {
-	isAdded := map[channel]bool{}
+func newChannels(held map[subscription.Channel]bool, names [][]byte, isPattern bool) (added []subscription.Channel, err error) {
+	isAdded := map[subscription.Channel]bool{}
 	for _, name := range names {
 		if len(name) > pubsub.NameBytesMax {
 			return nil, protocol.Error(fmt.Sprintf("ERR the name of the subscription is too long: the limit is %d bytes", pubsub.NameBytesMax))
 		}
-		if ch := (channel{Name: string(name), IsPattern: isPattern}); !held[ch] && !isAdded[ch] {
+		if ch := (subscription.Channel{Name: string(name), IsPattern: isPattern}); !held[ch] && !isAdded[ch] {
 			added, isAdded[ch] = append(added, ch), true
 		}
 	}
@@ -73,9 +74,9 @@ func unsubscribe(c *conn, r *request) {
 			}
 		}
 	}
-	var left []channel
+	var left []subscription.Channel
 	for _, name := range names {
-		if ch := (channel{Name: string(name), IsPattern: isPattern}); c.client.channels[ch] {
+		if ch := (subscription.Channel{Name: string(name), IsPattern: isPattern}); c.client.channels[ch] {
 			delete(c.client.channels, ch)
 			left = append(left, ch)
 		}
@@ -84,10 +85,10 @@ func unsubscribe(c *conn, r *request) {
 	if len(names) == 0 {
 		r.subscription(nil)
 	}
-	c.server.hub.remove(c.client.app, c.inbox.inbox, left)
+	c.server.hub.Remove(c.client.app, c.inbox.Inbox, left)
 	c.confirmOnceCounted()
 	if len(c.client.channels) == 0 {
-		c.client.channels = map[channel]bool{} // An emptied map keeps its memory.
+		c.client.channels = map[subscription.Channel]bool{} // An emptied map keeps its memory.
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/sessnode/sessnode/internal/events/feed"
 	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
+	"github.com/sessnode/sessnode/redis/internal/subscription"
 )
 
 // conn is the connection of one client.
@@ -51,12 +52,12 @@ type client struct {
 	database     int
 	resp         int // resp is the RESP version.
 	name         string
-	library      string           // library is the name that CLIENT SETINFO has given.
-	batch        *transaction     // batch has the commands since MULTI, and is nil outside a transaction.
-	channels     map[channel]bool // channels has the client's subscriptions, at most channelsMax.
-	sharedFor    int              // sharedFor is the number of commands for which conn.isShared stays true.
-	isPublishing bool             // isPublishing means that the last command was a PUBLISH, which may still be in flight.
-	quit         bool             // quit means that no further command is read.
+	library      string                        // library is the name that CLIENT SETINFO has given.
+	batch        *transaction                  // batch has the commands since MULTI, and is nil outside a transaction.
+	channels     map[subscription.Channel]bool // channels has the client's subscriptions, at most channelsMax.
+	sharedFor    int                           // sharedFor is the number of commands for which conn.isShared stays true.
+	isPublishing bool                          // isPublishing means that the last command was a PUBLISH, which may still be in flight.
+	quit         bool                          // quit means that no further command is read.
 
 	watches watches
 }
@@ -290,7 +291,7 @@ func (c *conn) keepsWaiting(pause time.Duration) bool {
 	}
 	_ = c.socket.SetReadDeadline(time.Time{}) // If the socket is closed, the next read fails anyway.
 	// The server ends a connection with a deadline, which the calls above may have replaced.
-	if c.isStopping.Load() || c.inbox != nil && c.inbox.hasOverflowed() {
+	if c.isStopping.Load() || c.inbox != nil && c.inbox.HasOverflowed() {
 		c.client.quit = true
 	}
 	return errors.Is(err, os.ErrDeadlineExceeded) && !c.client.quit

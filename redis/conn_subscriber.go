@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/sessnode/sessnode/redis/internal/subscription"
 )
 
 // slowLogPeriod is the minimum interval between log lines about subscribers that do not keep up.
@@ -14,7 +16,7 @@ const slowLogPeriod = time.Minute
 // The two share conn.client and conn.out under a mutex, so that a message never comes before its subscription's confirmation, after its
 // end, or in the middle of a reply.
 type subscriber struct {
-	*inbox
+	*subscription.Inbox
 	mutex  chan struct{} // mutex guards conn.client and conn.out. It has one element while it is unlocked.
 	closed chan struct{}
 }
@@ -23,13 +25,13 @@ var errSlowSubscriber = errors.New("redis: the client does not read its messages
 
 // openInbox starts the second goroutine. The reading goroutine calls it, and holds the mutex.
 func (c *conn) openInbox() {
-	c.client.channels = map[channel]bool{}
+	c.client.channels = map[subscription.Channel]bool{}
 	disconnect := func() {
 		c.server.traffic.slowSubscribers.Add(1)
 		c.out.drop(errSlowSubscriber)
 		_ = c.socket.SetDeadline(time.Unix(1, 0)) // closing could wait for the client
 	}
-	c.inbox = &subscriber{inbox: c.server.hub.open(disconnect), mutex: make(chan struct{}, 1), closed: make(chan struct{})}
+	c.inbox = &subscriber{Inbox: c.server.hub.Open(disconnect), mutex: make(chan struct{}, 1), closed: make(chan struct{})}
 	c.runs.Go(c.sendMessages)
 }
 
@@ -40,10 +42,10 @@ func (c *conn) closeInbox() {
 	}
 	close(c.inbox.closed)
 	s := c.server
-	s.hub.close(c.client.app, c.inbox.inbox, slices.Collect(maps.Keys(c.client.channels)))
+	s.hub.Close(c.client.app, c.inbox.Inbox, slices.Collect(maps.Keys(c.client.channels)))
 	now, last := time.Now().UnixNano(), s.slowLoggedAt.Load()
-	if c.inbox.hasOverflowed() && time.Duration(now-last) >= slowLogPeriod && s.slowLoggedAt.CompareAndSwap(last, now) {
-		s.conf.Log.Warn("redis: disconnected a subscriber that did not keep up", "client", c.host, "limit_bytes", inboxBytesMax)
+	if c.inbox.HasOverflowed() && time.Duration(now-last) >= slowLogPeriod && s.slowLoggedAt.CompareAndSwap(last, now) {
+		s.conf.Log.Warn("redis: disconnected a subscriber that did not keep up", "client", c.host, "limit_bytes", subscription.InboxBytesMax)
 	}
 }
 
@@ -59,7 +61,7 @@ func (c *conn) readCommand() ([][]byte, error) {
 // sendMessages sends the messages of the inbox until it is closed.
 func (c *conn) sendMessages() {
 	in := c.inbox
-	for in.await(in.arrived) && in.await(in.mutex) {
+	for in.await(in.Arrived) && in.await(in.mutex) {
 		c.queueMessages()
 		in.mutex <- struct{}{}
 		c.out.send()
@@ -69,7 +71,7 @@ func (c *conn) sendMessages() {
 // queueWaitingMessages puts the messages that have arrived so far before the next reply, so that UNSUBSCRIBE and QUIT do not discard
 // them, and PING does not overtake them. The reading goroutine calls it, and holds the mutex.
 func (c *conn) queueWaitingMessages() {
-	for left := c.inbox.waitingBytes(); left > 0 && !c.inbox.hasOverflowed(); {
+	for left := c.inbox.WaitingBytes(); left > 0 && !c.inbox.HasOverflowed(); {
 		if left -= c.queueMessages(); left > 0 {
 			c.out.wait() // The others stay in the inbox meanwhile, where they count against the limits.
 		}
@@ -79,9 +81,9 @@ func (c *conn) queueWaitingMessages() {
 // queueMessages moves the oldest messages from the inbox to the replies, and returns their size. The caller holds the mutex.
 func (c *conn) queueMessages() (sizeBytes int) {
 	r := c.newReply()
-	for _, d := range c.inbox.take(batchBytes) {
-		if sizeBytes += d.sizeBytes(); c.client.channels[d.to] {
-			d.encode(&r.Reply)
+	for _, d := range c.inbox.Take(batchBytes) {
+		if sizeBytes += d.SizeBytes(); c.client.channels[d.To] {
+			d.Encode(&r.Reply)
 		}
 	}
 	c.out.answer(r)

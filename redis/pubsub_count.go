@@ -58,7 +58,7 @@ func countSubscribers(ctx context.Context, r *request) error {
 	}
 	r.Reply.Array(2 * len(names))
 	for batch := range feed.Batches(asked) {
-		a, err := r.conn.server.hub.askBroker(ctx, r.App, pubsub.Request{Kind: pubsub.KindSubscribers, Messages: batch})
+		a, err := r.conn.server.hub.AskBroker(ctx, r.App, pubsub.Request{Kind: pubsub.KindSubscribers, Messages: batch})
 		if err != nil {
 			return err
 		}
@@ -74,7 +74,7 @@ func countSubscribers(ctx context.Context, r *request) error {
 // eachTopic visits the topics of all servers. It may visit one twice.
 func (r *request) eachTopic(ctx context.Context, visit func(pubsub.Count) error) error {
 	for q := (pubsub.Request{Kind: pubsub.KindTopics}); ; {
-		a, err := r.conn.server.hub.askBroker(ctx, r.App, q)
+		a, err := r.conn.server.hub.AskBroker(ctx, r.App, q)
 		if err != nil {
 			return err
 		}
@@ -89,9 +89,9 @@ func (r *request) eachTopic(ctx context.Context, visit func(pubsub.Count) error)
 	}
 }
 
-// askNumber is askBroker for a request whose answer is one number.
+// askNumber is AskBroker for a request whose answer is one number.
 func (r *request) askNumber(ctx context.Context, q pubsub.Request) (uint32, error) {
-	a, err := r.conn.server.hub.askBroker(ctx, r.App, q)
+	a, err := r.conn.server.hub.AskBroker(ctx, r.App, q)
 	if err != nil {
 		return 0, err
 	}
@@ -101,7 +101,7 @@ func (r *request) askNumber(ctx context.Context, q pubsub.Request) (uint32, erro
 // confirmOnceCounted holds the connection's replies back until the broker knows of its subscriptions. The command itself does not wait,
 // so that the commands of a pipeline share one round trip.
 func (c *conn) confirmOnceCounted() {
-	if wait := c.server.hub.counted(c.client.app); wait != nil {
+	if wait := c.server.hub.Counted(c.client.app); wait != nil {
 		release := c.out.hold()
 		c.runs.Go(func() {
 			wait()

@@ -11,6 +11,7 @@ import (
 	"github.com/sessnode/sessnode/internal/events/feed"
 	"github.com/sessnode/sessnode/internal/events/pubsub"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
+	"github.com/sessnode/sessnode/redis/internal/subscription"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -119,10 +120,10 @@ func (r *request) send(ctx context.Context, batch []pubsub.Message) ([]pubsub.Co
 		publisher = &feed.Publisher{}
 	}
 	defer r.conn.publisher.Store(publisher)
-	switch a, err := r.conn.server.hub.askBroker(ctx, r.App, publisher.Next(batch)); {
+	switch a, err := r.conn.server.hub.AskBroker(ctx, r.App, publisher.Next(batch)); {
 	case err == nil:
 		return a.Counts, nil
-	case lacksFeed(err):
+	case subscription.LacksFeed(err):
 		return nil, protocol.Error("ERR the message was not published: " + err.Error())
 	case errors.Is(err, replica.ErrForbidden), guard.Cause(err) != "":
 		return nil, err

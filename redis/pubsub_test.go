@@ -18,6 +18,7 @@ import (
 	"github.com/sessnode/sessnode/internal/events/pubsub"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
+	"github.com/sessnode/sessnode/redis/internal/subscription"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -289,7 +290,7 @@ func TestSlowSubscriberIsDisconnected(t *testing.T) {
 		}
 		quick.transcript("SUBSCRIBE c → [subscribe c 1]")
 		payload, started := strings.Repeat("m", replica.MessageBytesMax), time.Now()
-		for i := range inboxBytesMax/len(payload)/patterns + 1 {
+		for i := range subscription.InboxBytesMax/len(payload)/patterns + 1 {
 			if got := publisher.do("PUBLISH", "c", payload); got != fmt.Sprint(patterns+1) || quick.receive() != "[message c "+payload+"]" {
 				t.Fatalf("message %d has %s receivers, or arrived changed", i, got)
 			}
@@ -327,7 +328,7 @@ func TestSubscribeWithoutFeed(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		c.transcript("PUBLISH a 2 → 1")
 		subscriber.hears("[message a 2]")
-		if time.Sleep(troubleWarnPeriod); len(store.warnings()) > 0 {
+		if time.Sleep(subscription.TroubleWarnPeriod); len(store.warnings()) > 0 {
 			t.Errorf("after the upgrade the warnings are %q", store.warnings())
 		}
 	})
@@ -350,7 +351,7 @@ func TestSubscribeWhileTheClusterCannotBeHeard(t *testing.T) {
 		}
 		door := serve(Config{Store: failing(replica.StatusUnavailable, 0)})
 		c := door.dial(t)
-		c.transcript("SUBSCRIBE a → " + string(errNotListening))
+		c.transcript("SUBSCRIBE a → " + string(subscription.ErrNotListening))
 		if got, err := c.parse(); err != io.EOF {
 			t.Errorf("got %q, %v, want the end of the connection", got, err)
 		}
@@ -365,7 +366,7 @@ func TestSubscribeWhileTheClusterCannotBeHeard(t *testing.T) {
 		store := failing(replica.StatusUnavailable, 1)
 		door, started := serve(Config{Store: store}), time.Now()
 		door.dial(t).transcript("SUBSCRIBE a → [subscribe a 1]")
-		if took := time.Since(started); took != listenTimeout || len(store.warnings()) != 1 {
+		if took := time.Since(started); took != subscription.ListenTimeout || len(store.warnings()) != 1 {
 			t.Errorf("with one slot unheard: confirmed after %v, with the warnings %q", took, store.warnings())
 		}
 		door.dial(t).infoHas("stats", "sessnode_message_gaps:1\r")

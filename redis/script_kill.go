@@ -14,6 +14,7 @@ import (
 	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/lua"
 	"github.com/sessnode/sessnode/redis/internal/parallel"
+	"github.com/sessnode/sessnode/redis/internal/subscription"
 )
 
 // SCRIPT KILL may reach another node or proxy than the script did. So it leaves an order with the application's broker. A server that has a
@@ -98,7 +99,7 @@ func killScript(c *conn, r *request) {
 	switch killed, err := c.server.orderKill(c.ctx, r.App); {
 	case killed:
 		r.Reply.OK()
-	case err != nil && !errors.Is(err, feed.ErrOldBroker) && !lacksFeed(err):
+	case err != nil && !errors.Is(err, feed.ErrOldBroker) && !subscription.LacksFeed(err):
 		r.Reply.Fail("ERR no script is busy on this server, and the other nodes and proxies could not be asked: " + err.Error())
 	default:
 		r.Reply.Fail("NOTBUSY No scripts in execution right now.")

@@ -18,6 +18,7 @@ import (
 	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/redis/internal/rules"
+	"github.com/sessnode/sessnode/redis/internal/subscription"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -67,7 +68,7 @@ type Server struct {
 	lastID  atomic.Int64 // lastID is the id of the newest connection.
 	scripts scriptCache
 	keys    *keyspace.Space
-	hub     *hub
+	hub     *subscription.Hub
 	events  *eventStream
 
 	scriptRuns *scriptRuns
@@ -101,7 +102,7 @@ func New(conf Config) *Server {
 		conns: map[*conn]struct{}{}, scriptRuns: newScriptRuns(), replies: newReplyMemory(conf),
 		traffic: traffic{sampledAt: time.Now()}, errorReplies: errorReplies{counts: map[string]uint64{}},
 		censuses: censuses{due: make(chan *appCensus), apps: map[string]*appCensus{}},
-		hub:      newHub(conf.Store, conf.Log),
+		hub:      subscription.NewHub(conf.Store, conf.Log),
 	}
 	s.advisor = rules.NewAdvisor(&s.conf.Rules.set, conf.Log)
 	s.keys = keyspace.New(keyspace.Config{

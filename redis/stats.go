@@ -52,7 +52,7 @@ func (t *tally) add(failed bool, took time.Duration) {
 func (s *Server) Stats() Stats {
 	all := Stats{Connections: s.connections(), LateWrites: s.keys.Counts().StaleWrites, Unknown: s.unknownCommands.Load(), Refused: s.refusals.list()}
 	all.ConnectionsMax = s.connectionsMax()
-	all.Subscriptions, all.MessageGaps, all.SlowSubscribers = s.hub.subscriptions(), s.hub.gaps(), s.traffic.slowSubscribers.Load()
+	all.Subscriptions, all.MessageGaps, all.SlowSubscribers = s.hub.Subscriptions(), s.hub.Gaps(), s.traffic.slowSubscribers.Load()
 	for _, c := range commands {
 		if t := &s.tallies[c.index]; t.calls.Load() > 0 {
 			all.Commands = append(all.Commands, CommandStats{c.name, t.calls.Load(), t.failed.Load(), time.Duration(t.nanoseconds.Load())})

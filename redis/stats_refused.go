@@ -145,7 +145,7 @@ func (s *Server) showWarnings() (stop func()) {
 		ShowWarnings(func() []string) (stop func())
 	}); ok {
 		return n.ShowWarnings(func() []string {
-			return slices.Concat(s.advisor.Warnings(), s.warnings(), s.hub.warnings())
+			return slices.Concat(s.advisor.Warnings(), s.warnings(), s.hub.Warnings())
 		})
 	}
 	return func() {}

@@ -11,7 +11,7 @@ import (
 // traffic has the counters of INFO.
 type traffic struct {
 	inputBytes, outputBytes atomic.Uint64
-	slowSubscribers         atomic.Uint64 // slowSubscribers counts the clients that were disconnected at inboxBytesMax.
+	slowSubscribers         atomic.Uint64 // slowSubscribers counts the clients that were disconnected at subscription.InboxBytesMax.
 	rejectedConns           atomic.Uint64
 	blocked                 atomic.Int64  // blocked is the number of clients in WAIT.
 	perSecond               atomic.Uint64 // perSecond is the rate of commands between the last two samples.

@@ -1,4 +1,4 @@
-package redis
+package subscription
 
 import (
 	"strconv"
@@ -10,7 +10,7 @@ import (
 
 // wantsKeyEvents reports whether a subscription gets keyspace notifications. A pattern such as "*" does not: its subscriber expects what a
 // Redis with default settings sends, and might pass session ids on.
-func wantsKeyEvents(ch channel) bool { return strings.HasPrefix(ch.Name, "__key") }
+func wantsKeyEvents(ch Channel) bool { return strings.HasPrefix(ch.Name, "__key") }
 
 // keyEvents returns the notifications for the end of a session, in Redis's order. There are none if clients saw no key in it, or
 // RENAME has moved the key.

@@ -1,4 +1,4 @@
-package redis
+package subscription
 
 import (
 	"fmt"
@@ -14,20 +14,20 @@ import (
 
 // A refused subscription changes nothing, and one that ends frees its room.
 func TestSubscriptionsOfAServerAreBounded(t *testing.T) {
-	var shapes []channel
+	var shapes []Channel
 	for i := range pubsub.PatternCostMax + 1 {
-		shapes = append(shapes, channel{Name: fmt.Sprintf("*%d*", i), IsPattern: true})
+		shapes = append(shapes, Channel{Name: fmt.Sprintf("*%d*", i), IsPattern: true})
 	}
-	for usedBytes, channels := range map[int][]channel{0: shapes, subscriptionBytesMax - 1: {{Name: "a"}, {Name: "b"}}} {
-		h, in := newHub(clienttest.NewStore(), slog.New(slog.DiscardHandler)), &inbox{}
+	for usedBytes, channels := range map[int][]Channel{0: shapes, subscriptionBytesMax - 1: {{Name: "a"}, {Name: "b"}}} {
+		h, in := NewHub(clienttest.NewStore(), slog.New(slog.DiscardHandler)), &Inbox{}
 		h.sizeBytes = usedBytes
-		if _, err := h.add("app", in, channels); err == nil || !strings.Contains(err.Error(), "the limit is") {
+		if _, err := h.Add("app", in, channels); err == nil || !strings.Contains(err.Error(), "the limit is") {
 			t.Errorf("%d subscriptions: %v, want a limit", len(channels), err)
 		}
-		if _, err := h.add("app", in, channels[1:]); err != nil {
+		if _, err := h.Add("app", in, channels[1:]); err != nil {
 			t.Fatalf("with one less: %v", err)
 		}
-		if h.remove("app", in, channels[1:]); h.sizeBytes != usedBytes || h.count != 0 || len(h.apps) > 0 {
+		if h.Remove("app", in, channels[1:]); h.sizeBytes != usedBytes || h.count != 0 || len(h.apps) > 0 {
 			t.Errorf("%d bytes, %d subscriptions and %d applications are left", h.sizeBytes-usedBytes, h.count, len(h.apps))
 		}
 	}
@@ -36,17 +36,17 @@ func TestSubscriptionsOfAServerAreBounded(t *testing.T) {
 // No inbox reaches its own limit here.
 func TestBacklogOfAServerIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h, payload := newHub(clienttest.NewStore(), slog.New(slog.DiscardHandler)), strings.Repeat("m", replica.MessageBytesMax)
-		var inboxes []*inbox
-		var f *follower
+		h, payload := NewHub(clienttest.NewStore(), slog.New(slog.DiscardHandler)), strings.Repeat("m", replica.MessageBytesMax)
+		var inboxes []*Inbox
+		var f *Follower
 		disconnected := 0
 		for i := range 20 {
-			in, channels := h.open(func() { disconnected++ }), []channel{{Name: "all"}, {Name: fmt.Sprint(i)}}
-			followers, err := h.add("app", in, channels)
+			in, channels := h.Open(func() { disconnected++ }), []Channel{{Name: "all"}, {Name: fmt.Sprint(i)}}
+			followers, err := h.Add("app", in, channels)
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer h.remove("app", in, channels)
+			defer h.Remove("app", in, channels)
 			inboxes, f = append(inboxes, in), followers[0]
 		}
 		for range 30 {
@@ -58,12 +58,12 @@ func TestBacklogOfAServerIsBounded(t *testing.T) {
 		for i := range 19 * 30 {
 			h.deliver(f, &message{channel: fmt.Sprint(1 + i%19), payload: payload})
 		}
-		if got := h.backlog.sizeBytes.Load(); got > backlogBytesMax || disconnected == 0 || inboxes[0].hasOverflowed() {
-			t.Errorf("%d bytes wait, %d clients were disconnected, the one with the least: %v", got, disconnected, inboxes[0].hasOverflowed())
+		if got := h.backlog.sizeBytes.Load(); got > backlogBytesMax || disconnected == 0 || inboxes[0].HasOverflowed() {
+			t.Errorf("%d bytes wait, %d clients were disconnected, the one with the least: %v", got, disconnected, inboxes[0].HasOverflowed())
 		}
 		for _, in := range inboxes {
-			for in.waitingBytes() > 0 {
-				in.take(64 << 10)
+			for in.WaitingBytes() > 0 {
+				in.Take(64 << 10)
 			}
 		}
 		if got := h.backlog.sizeBytes.Load(); got != 0 {

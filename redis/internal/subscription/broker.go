@@ -1,4 +1,4 @@
-package redis
+package subscription
 
 import (
 	"context"
@@ -9,13 +9,13 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// askBroker sends a request to the application's broker. If that node's release has no broker, the request is served as that release
+// AskBroker sends a request to the application's broker. If that node's release has no broker, the request is served as that release
 // does: each message goes to the slot of its channel, and only this server's subscribers are counted.
-func (h *hub) askBroker(ctx context.Context, app string, q pubsub.Request) (*pubsub.Answer, error) {
+func (h *Hub) AskBroker(ctx context.Context, app string, q pubsub.Request) (*pubsub.Answer, error) {
 	// Django Channels subscribes on one connection and publishes on another, without waiting for the confirmation.
 	if f := h.follower(app); f != nil {
-		if !f.isDecided() {
-			_ = f.await(ctx) // The subscriber gets this error.
+		if !f.IsDecided() {
+			_ = f.Await(ctx) // The subscriber gets this error.
 		}
 		f.reporter.Wait()
 	}
@@ -38,15 +38,15 @@ func (h *hub) askBroker(ctx context.Context, app string, q pubsub.Request) (*pub
 	return a, nil
 }
 
-// counted returns a function that waits until the broker knows of the application's subscriptions on this server, or nil if it has none.
-func (h *hub) counted(app string) (wait func()) {
+// Counted returns a function that waits until the broker knows of the application's subscriptions on this server, or nil if it has none.
+func (h *Hub) Counted(app string) (wait func()) {
 	if f := h.follower(app); f != nil {
 		return f.reporter.Wait
 	}
 	return nil
 }
 
-// lacksFeed reports whether an error means that the store or one of its nodes cannot carry messages at all.
-func lacksFeed(err error) bool {
+// LacksFeed reports whether an error means that the store or one of its nodes cannot carry messages at all.
+func LacksFeed(err error) bool {
 	return errors.Is(err, errors.ErrUnsupported) || errors.Is(err, replica.ErrBadRequest)
 }

@@ -1,4 +1,4 @@
-package redis
+package subscription
 
 import (
 	"context"
@@ -30,7 +30,7 @@ const (
 )
 
 // sourcesOf returns the sources that a subscription needs. Clients may publish on the channels of keyspace notifications too.
-func sourcesOf(ch channel) []source {
+func sourcesOf(ch Channel) []source {
 	if wantsKeyEvents(ch) {
 		return []source{sourceMessages, sourceKeyEvents}
 	}
@@ -38,15 +38,15 @@ func sourcesOf(ch channel) []source {
 }
 
 const (
-	// listenTimeout is how long a new follower may take to listen on all slots. Other commands wait as long for a primary.
-	listenTimeout = 5 * time.Second
-	// troubleWarnPeriod is how long a failure to listen is shown as a warning. The first after such a pause is logged.
-	troubleWarnPeriod = time.Minute
+	// ListenTimeout is how long a new follower may take to listen on all slots. Other commands wait as long for a primary.
+	ListenTimeout = 5 * time.Second
+	// TroubleWarnPeriod is how long a failure to listen is shown as a warning. The first after such a pause is logged.
+	TroubleWarnPeriod = time.Minute
 	// causeRunesMax bounds the cause in a warning.
 	causeRunesMax = 240
 )
 
-const errNotListening protocol.Error = "LOADING the subscription cannot reach the cluster at the moment, connect again"
+const ErrNotListening protocol.Error = "LOADING the subscription cannot reach the cluster at the moment, connect again"
 
 // following is what the followers of a server share.
 type following struct {
@@ -65,8 +65,8 @@ type trouble struct {
 	at    time.Time
 }
 
-// follower listens to the feeds of all nodes, for one source of one application. The hub stops it with its last subscription.
-type follower struct {
+// Follower listens to the feeds of all nodes, for one source of one application. The hub stops it with its last subscription.
+type Follower struct {
 	*following
 	app           string
 	source        source
@@ -81,8 +81,8 @@ type follower struct {
 }
 
 // start runs a follower, which calls deliver for each message, and counts for a copy of the subscriptions to report.
-func (s *following) start(app string, from source, deliver func(*follower, *message), counts func() []pubsub.Count) *follower {
-	f := &follower{following: s, app: app, source: from, decided: make(chan struct{})}
+func (s *following) start(app string, from source, deliver func(*Follower, *message), counts func() []pubsub.Count) *Follower {
+	f := &Follower{following: s, app: app, source: from, decided: make(chan struct{})}
 	conf := feed.Config{App: app, Messages: from == sourceMessages, Ends: from == sourceKeyEvents, Missed: f.missed, Failed: f.failed}
 	conf.Ready = func() {
 		f.isReady.Store(true)
@@ -113,16 +113,16 @@ func (s *following) start(app string, from source, deliver func(*follower, *mess
 	return f
 }
 
-// await returns nil once the follower listens on all slots. It also does if some slots cannot be heard for a while, because many programs
+// Await returns nil once the follower listens on all slots. It also does if some slots cannot be heard for a while, because many programs
 // subscribe when they start and work without the messages; that counts as a gap, and raises a warning.
-func (f *follower) await(ctx context.Context) error {
+func (f *Follower) Await(ctx context.Context) error {
 	select {
 	case <-f.decided:
 	case <-ctx.Done():
-		return errNotListening
-	case <-time.After(listenTimeout):
+		return ErrNotListening
+	case <-time.After(ListenTimeout):
 		if !f.hears.Load() {
-			return errNotListening
+			return ErrNotListening
 		}
 		f.warn("some slots have no primary that answers")
 		f.decide(nil)
@@ -130,7 +130,7 @@ func (f *follower) await(ctx context.Context) error {
 	return f.refusal
 }
 
-func (f *follower) decide(refusal error) {
+func (f *Follower) decide(refusal error) {
 	f.once.Do(func() {
 		if f.refusal = refusal; refusal == nil && !f.isReady.Load() {
 			f.gaps.Add(1)
@@ -139,7 +139,7 @@ func (f *follower) decide(refusal error) {
 	})
 }
 
-func (f *follower) isDecided() bool {
+func (f *Follower) IsDecided() bool {
 	select {
 	case <-f.decided:
 		return true
@@ -149,26 +149,26 @@ func (f *follower) isDecided() bool {
 }
 
 // missed is also called for the slots of each node that the follower begins to hear, which is no gap before the first confirmation.
-func (f *follower) missed([]uint32) {
-	if f.hears.Store(true); f.isDecided() {
+func (f *Follower) missed([]uint32) {
+	if f.hears.Store(true); f.IsDecided() {
 		f.gaps.Add(1)
 	}
 }
 
 // failed warns of the errors that last. Those of a failover pass, and show as a gap.
-func (f *follower) failed(err error) {
+func (f *Follower) failed(err error) {
 	switch {
-	case lacksFeed(err):
+	case LacksFeed(err):
 		f.warn(err.Error())
 		f.decide(nil)
-	case errors.Is(err, replica.ErrForbidden) && !f.isDecided():
+	case errors.Is(err, replica.ErrForbidden) && !f.IsDecided():
 		f.decide(err)
-	case errors.Is(err, replica.ErrForbidden), errors.Is(err, replica.ErrOverCapacity), f.isDecided() && !f.isReady.Load():
+	case errors.Is(err, replica.ErrForbidden), errors.Is(err, replica.ErrOverCapacity), f.IsDecided() && !f.isReady.Load():
 		f.warn(err.Error())
 	}
 }
 
-func (f *follower) warn(cause string) {
+func (f *Follower) warn(cause string) {
 	if cause = usertext.Printable(cause, causeRunesMax); f.unheard.note(cause) {
 		f.log.Warn("redis: subscribers miss messages", "app", f.app, "cause", cause)
 	}
@@ -190,7 +190,7 @@ func (s *following) warnings() []string {
 func (t *trouble) note(cause string) (isNew bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	isNew = time.Since(t.at) >= troubleWarnPeriod
+	isNew = time.Since(t.at) >= TroubleWarnPeriod
 	t.cause, t.at = cause, time.Now()
 	return isNew
 }
@@ -198,7 +198,7 @@ func (t *trouble) note(cause string) (isNew bool) {
 func (t *trouble) recent(prefix string) []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if time.Since(t.at) >= troubleWarnPeriod {
+	if time.Since(t.at) >= TroubleWarnPeriod {
 		return nil
 	}
 	return []string{prefix + t.cause}

@@ -1,4 +1,4 @@
-package redis
+package subscription
 
 import (
 	"sync"
@@ -28,13 +28,13 @@ type backlog struct {
 	inboxes   sync.Map // inboxes has the open inboxes as its keys.
 }
 
-func (b *backlog) hold(d delivery) {
+func (b *backlog) hold(d Delivery) {
 	if b.sizeBytes.Add(deliveryBytes); d.waiting.Add(1) == 1 {
 		b.sizeBytes.Add(int64(d.message.sizeBytes()))
 	}
 }
 
-func (b *backlog) release(list []delivery) {
+func (b *backlog) release(list []Delivery) {
 	sizeBytes := len(list) * deliveryBytes
 	for _, d := range list {
 		if d.waiting.Add(-1) == 0 {
@@ -47,11 +47,11 @@ func (b *backlog) release(list []delivery) {
 // shed disconnects the clients that are furthest behind, until the backlog is within its limit.
 func (b *backlog) shed() {
 	for b.sizeBytes.Load() > backlogBytesMax {
-		var longest *inbox
+		var longest *Inbox
 		longestBytes := 0
 		for key := range b.inboxes.Range {
-			in := key.(*inbox)
-			if sizeBytes := in.waitingBytes(); sizeBytes > longestBytes {
+			in := key.(*Inbox)
+			if sizeBytes := in.WaitingBytes(); sizeBytes > longestBytes {
 				longest, longestBytes = in, sizeBytes
 			}
 		}

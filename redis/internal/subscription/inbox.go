@@ -1,4 +1,4 @@
-package redis
+package subscription
 
 import (
 	"slices"
@@ -11,37 +11,37 @@ import (
 // A subscriber that reads slowly must not delay the others. So a follower never writes to a connection, but leaves each message in a
 // bounded inbox.
 
-// inboxBytesMax bounds the messages that wait for one client, like Redis's client-output-buffer-limit. Past it the client is disconnected.
-const inboxBytesMax = 32 << 20
+// InboxBytesMax bounds the messages that wait for one client, like Redis's client-output-buffer-limit. Past it the client is disconnected.
+const InboxBytesMax = 32 << 20
 
-// inbox has the messages that wait for a client.
-type inbox struct {
-	arrived    chan struct{} // arrived has one element when list may have entries.
+// Inbox has the messages that wait for a client.
+type Inbox struct {
+	Arrived    chan struct{} // Arrived has one element when list may have entries.
 	backlog    *backlog
 	disconnect func() // disconnect does not block.
 
 	mu         sync.Mutex // mu guards the fields below.
-	list       []delivery
+	list       []Delivery
 	sizeBytes  int
 	overflowed bool
 }
 
-// delivery is a message for one subscription.
-type delivery struct {
+// Delivery is a message for one subscription.
+type Delivery struct {
 	*message
-	to channel
+	To Channel
 }
 
-func (d delivery) sizeBytes() int {
-	return messageBytes + deliveryBytes + len(d.to.Name) + len(d.channel) + len(d.payload)
+func (d Delivery) SizeBytes() int {
+	return messageBytes + deliveryBytes + len(d.To.Name) + len(d.channel) + len(d.payload)
 }
 
-// encode encodes the message.
-func (d delivery) encode(r *protocol.Reply) {
-	if d.to.IsPattern {
+// Encode encodes the message.
+func (d Delivery) Encode(r *protocol.Reply) {
+	if d.To.IsPattern {
 		r.Push(4)
 		r.Text("pmessage")
-		r.Text(d.to.Name)
+		r.Text(d.To.Name)
 	} else {
 		r.Push(3)
 		r.Text("message")
@@ -51,22 +51,22 @@ func (d delivery) encode(r *protocol.Reply) {
 }
 
 // put adds a message, or disconnects a client that has too many waiting.
-func (in *inbox) put(d delivery) {
+func (in *Inbox) put(d Delivery) {
 	in.mu.Lock()
-	fits := !in.overflowed && in.sizeBytes+d.sizeBytes() <= inboxBytesMax
+	fits := !in.overflowed && in.sizeBytes+d.SizeBytes() <= InboxBytesMax
 	if fits {
-		in.list, in.sizeBytes = append(in.list, d), in.sizeBytes+d.sizeBytes()
+		in.list, in.sizeBytes = append(in.list, d), in.sizeBytes+d.SizeBytes()
 		in.backlog.hold(d)
 	}
 	in.mu.Unlock()
 	if !fits {
 		in.overflow()
 	}
-	background.Signal(in.arrived)
+	background.Signal(in.Arrived)
 }
 
 // overflow drops the waiting messages and all later ones, and disconnects the client.
-func (in *inbox) overflow() {
+func (in *Inbox) overflow() {
 	in.mu.Lock()
 	isFirst := !in.overflowed
 	in.overflowed = true
@@ -77,25 +77,25 @@ func (in *inbox) overflow() {
 	in.discard()
 }
 
-func (in *inbox) discard() {
+func (in *Inbox) discard() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.backlog.release(in.list)
 	in.list, in.sizeBytes = nil, 0
 }
 
-func (in *inbox) waitingBytes() int {
+func (in *Inbox) WaitingBytes() int {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	return in.sizeBytes
 }
 
-// take removes the oldest messages, about as many as fit into batchBytes.
-func (in *inbox) take(batchBytes int) (batch []delivery) {
+// Take removes the oldest messages, about as many as fit into batchBytes.
+func (in *Inbox) Take(batchBytes int) (batch []Delivery) {
 	in.mu.Lock()
 	count, sizeBytes := 0, 0
 	for ; count < len(in.list) && sizeBytes < batchBytes; count++ {
-		sizeBytes += in.list[count].sizeBytes()
+		sizeBytes += in.list[count].SizeBytes()
 	}
 	batch = slices.Clone(in.list[:count])
 	in.backlog.release(batch)
@@ -107,12 +107,12 @@ func (in *inbox) take(batchBytes int) (batch []delivery) {
 	}
 	in.mu.Unlock()
 	if hasMore {
-		background.Signal(in.arrived)
+		background.Signal(in.Arrived)
 	}
 	return batch
 }
 
-func (in *inbox) hasOverflowed() bool {
+func (in *Inbox) HasOverflowed() bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	return in.overflowed

@@ -1,4 +1,4 @@
-package redis
+package subscription
 
 import (
 	"fmt"
@@ -25,8 +25,8 @@ const (
 var errTooManySubscriptions = fmt.Errorf("the limit is %d bytes of subscriptions for one node or proxy: unsubscribe, or connect to another",
 	subscriptionBytesMax)
 
-// hub has the subscriptions of a server's clients, and passes messages from the followers to their inboxes.
-type hub struct {
+// Hub has the subscriptions of a server's clients, and passes messages from the followers to their inboxes.
+type Hub struct {
 	following following
 	backlog   backlog
 
@@ -38,33 +38,33 @@ type hub struct {
 // audience has the subscriptions of one application; at least one.
 type audience struct {
 	table     pubsub.Table
-	inboxes   map[channel]map[*inbox]struct{}
-	followers [sources]*follower // followers has nil for a source that no topic needs.
+	inboxes   map[Channel]map[*Inbox]struct{}
+	followers [sources]*Follower // followers has nil for a source that no topic needs.
 }
 
 func (a *audience) sizeBytes() int { return a.table.SizeBytes() + len(a.inboxes)*topicBytes }
 
-// newHub returns a hub without subscriptions.
-func newHub(store feed.Lister, log *slog.Logger) *hub {
-	return &hub{following: following{store: store, log: log}, apps: map[string]*audience{}}
+// NewHub returns a hub without subscriptions.
+func NewHub(store feed.Lister, log *slog.Logger) *Hub {
+	return &Hub{following: following{store: store, log: log}, apps: map[string]*audience{}}
 }
 
-// open returns an empty inbox. disconnect is called if its client does not keep up, and must not block.
-func (h *hub) open(disconnect func()) *inbox {
-	in := &inbox{arrived: make(chan struct{}, 1), backlog: &h.backlog, disconnect: disconnect}
+// Open returns an empty inbox. disconnect is called if its client does not keep up, and must not block.
+func (h *Hub) Open(disconnect func()) *Inbox {
+	in := &Inbox{Arrived: make(chan struct{}, 1), backlog: &h.backlog, disconnect: disconnect}
 	h.backlog.inboxes.Store(in, nil)
 	return in
 }
 
-// close ends the last subscriptions of an inbox, and discards its messages.
-func (h *hub) close(app string, in *inbox, channels []channel) {
-	h.remove(app, in, channels)
+// Close ends the last subscriptions of an inbox, and discards its messages.
+func (h *Hub) Close(app string, in *Inbox, channels []Channel) {
+	h.Remove(app, in, channels)
 	h.backlog.inboxes.Delete(in)
 	in.discard()
 }
 
-// add subscribes an inbox to different channels that it does not have, all or none, and returns the followers that these need.
-func (h *hub) add(app string, in *inbox, channels []channel) (needed []*follower, err error) {
+// Add subscribes an inbox to different channels that it does not have, all or none, and returns the followers that these need.
+func (h *Hub) Add(app string, in *Inbox, channels []Channel) (needed []*Follower, err error) {
 	if len(channels) == 0 {
 		return nil, nil
 	}
@@ -72,7 +72,7 @@ func (h *hub) add(app string, in *inbox, channels []channel) (needed []*follower
 	defer h.mu.Unlock()
 	a := h.apps[app]
 	if a == nil {
-		a = &audience{inboxes: map[channel]map[*inbox]struct{}{}}
+		a = &audience{inboxes: map[Channel]map[*Inbox]struct{}{}}
 	}
 	for i, ch := range channels {
 		if err := h.link(a, in, ch); err != nil {
@@ -97,8 +97,8 @@ func (h *hub) add(app string, in *inbox, channels []channel) (needed []*follower
 	return needed, nil
 }
 
-// remove ends subscriptions that an inbox has, and waits for the end of the followers that no other needs.
-func (h *hub) remove(app string, in *inbox, channels []channel) {
+// Remove ends subscriptions that an inbox has, and waits for the end of the followers that no other needs.
+func (h *Hub) Remove(app string, in *Inbox, channels []Channel) {
 	if len(channels) == 0 {
 		return
 	}
@@ -107,7 +107,7 @@ func (h *hub) remove(app string, in *inbox, channels []channel) {
 	}
 }
 
-func (h *hub) drop(app string, in *inbox, channels []channel) (unused []*follower) {
+func (h *Hub) drop(app string, in *Inbox, channels []Channel) (unused []*Follower) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	a := h.apps[app]
@@ -128,7 +128,7 @@ func (h *hub) drop(app string, in *inbox, channels []channel) (unused []*followe
 }
 
 // link records one subscription, unless a limit is reached. Called with mu held.
-func (h *hub) link(a *audience, in *inbox, ch channel) error {
+func (h *Hub) link(a *audience, in *Inbox, ch Channel) error {
 	if h.sizeBytes >= subscriptionBytesMax {
 		return errTooManySubscriptions
 	}
@@ -137,7 +137,7 @@ func (h *hub) link(a *audience, in *inbox, ch channel) error {
 		return err
 	}
 	if a.inboxes[ch] == nil {
-		a.inboxes[ch] = map[*inbox]struct{}{}
+		a.inboxes[ch] = map[*Inbox]struct{}{}
 	}
 	a.inboxes[ch][in] = struct{}{}
 	h.count++
@@ -146,7 +146,7 @@ func (h *hub) link(a *audience, in *inbox, ch channel) error {
 }
 
 // unlink undoes link. Called with mu held.
-func (h *hub) unlink(a *audience, in *inbox, ch channel) {
+func (h *Hub) unlink(a *audience, in *Inbox, ch Channel) {
 	before := a.sizeBytes()
 	_ = a.table.Add(ch, -1) // Only a new pattern can fail.
 	if delete(a.inboxes[ch], in); len(a.inboxes[ch]) == 0 {
@@ -157,18 +157,18 @@ func (h *hub) unlink(a *audience, in *inbox, ch channel) {
 }
 
 // report has the broker told of a topic's number of subscribers.
-func (a *audience) report(ch channel) {
+func (a *audience) report(ch Channel) {
 	a.followers[sourceMessages].reporter.Set(ch, a.table.Subscribers(ch))
 }
 
-func (h *hub) countsOf(a *audience) []pubsub.Count {
+func (h *Hub) countsOf(a *audience) []pubsub.Count {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	return slices.Clone(a.table.All())
 }
 
 // deliver puts a message into the inboxes of its subscribers. It never waits for one.
-func (h *hub) deliver(f *follower, m *message) {
+func (h *Hub) deliver(f *Follower, m *message) {
 	h.read(f.app, func(a *audience) {
 		if a.followers[f.source] != f { // it is stopping, and its successor may get the same message
 			return
@@ -176,7 +176,7 @@ func (h *hub) deliver(f *follower, m *message) {
 		for ch := range a.table.Matching(m.channel) {
 			if f.source == sourceMessages || wantsKeyEvents(ch) {
 				for in := range a.inboxes[ch] {
-					in.put(delivery{m, ch})
+					in.put(Delivery{m, ch})
 				}
 			}
 		}
@@ -185,7 +185,7 @@ func (h *hub) deliver(f *follower, m *message) {
 }
 
 // read calls look with the audience of an application, unless it has none.
-func (h *hub) read(app string, look func(*audience)) {
+func (h *Hub) read(app string, look func(*audience)) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	if a := h.apps[app]; a != nil {
@@ -194,36 +194,36 @@ func (h *hub) read(app string, look func(*audience)) {
 }
 
 // follower returns the follower of an application's messages, or nil if it has no subscriptions here.
-func (h *hub) follower(app string) (f *follower) {
+func (h *Hub) follower(app string) (f *Follower) {
 	h.read(app, func(a *audience) { f = a.followers[sourceMessages] })
 	return f
 }
 
 // answer answers a request to the broker from the subscriptions of this server alone.
-func (h *hub) answer(app string, q *pubsub.Request) *pubsub.Answer {
+func (h *Hub) answer(app string, q *pubsub.Request) *pubsub.Answer {
 	answer := new(pubsub.Table).Answer(q)
 	h.read(app, func(a *audience) { answer = a.table.Answer(q) })
 	return answer
 }
 
-// topics returns the numbers of channels and patterns that have subscribers at this server.
-func (h *hub) topics(app string) (channels, patterns int) {
+// Topics returns the numbers of channels and patterns that have subscribers at this server.
+func (h *Hub) Topics(app string) (channels, patterns int) {
 	h.read(app, func(a *audience) { channels, patterns = a.table.Len() })
 	return channels, patterns
 }
 
-// subscriptions returns the number of subscriptions of all applications.
-func (h *hub) subscriptions() int {
+// Subscriptions returns the number of subscriptions of all applications.
+func (h *Hub) Subscriptions() int {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	return h.count
 }
 
-// gaps counts how often subscribers may have missed messages.
-func (h *hub) gaps() uint64 { return h.following.gaps.Load() }
+// Gaps counts how often subscribers may have missed messages.
+func (h *Hub) Gaps() uint64 { return h.following.gaps.Load() }
 
-// warnings describes the recent failures to listen and to count.
-func (h *hub) warnings() []string { return h.following.warnings() }
+// Warnings describes the recent failures to listen and to count.
+func (h *Hub) Warnings() []string { return h.following.warnings() }
 
-// channel is a channel, or a pattern of channels.
-type channel = pubsub.Topic
+// Channel is a channel, or a pattern of channels.
+type Channel = pubsub.Topic
