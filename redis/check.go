@@ -9,6 +9,7 @@ import (
 	"github.com/sessnode/sessnode/internal/events/event"
 	"github.com/sessnode/sessnode/internal/redis/redischeck"
 	"github.com/sessnode/sessnode/redis/internal/rules"
+	"github.com/sessnode/sessnode/redis/internal/stream"
 )
 
 // Check reports what of the source would not work on a server with the given rules, and changes nothing. It serves the command
@@ -24,7 +25,7 @@ func (s *Source) Check(ctx context.Context, with Rules, options redischeck.Optio
 func supportOf(fullName string) redischeck.Command {
 	name, sub, hasSub := strings.Cut(fullName, "|")
 	if strings.HasPrefix(name, "x") { // The stream commands in the table serve only the stream of session events.
-		return redischeck.Command{Remedy: streamRemedy}
+		return redischeck.Command{Remedy: stream.Remedy}
 	}
 	cmd := commands[name]
 	_, knowsSub := subcommands[name][sub]

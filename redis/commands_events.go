@@ -3,14 +3,16 @@ package redis
 import (
 	"context"
 	"time"
+
+	"github.com/sessnode/sessnode/redis/internal/stream"
 )
 
 // eventCommands returns the commands of package stream.
 func eventCommands() (all []command) {
-	for _, c := range streamCommands {
-		all = append(all, command{name: c.name, arity: c.arity, run: func(ctx context.Context, r *request) error {
-			return c.run(ctx, &streamCall{
-				stream: r.conn.server.events, client: eventReader{r}, App: r.App, Args: r.Args, Reply: &r.Reply, inTransaction: r.inside != nil,
+	for _, c := range stream.Commands {
+		all = append(all, command{name: c.Name, arity: c.Arity, run: func(ctx context.Context, r *request) error {
+			return c.Run(ctx, &stream.Call{
+				Stream: r.conn.server.events, Client: eventReader{r}, App: r.App, Args: r.Args, Reply: &r.Reply, InTransaction: r.inside != nil,
 			})
 		}})
 	}

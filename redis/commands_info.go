@@ -79,7 +79,7 @@ func infoServer(_ context.Context, r *request, to *infoText) {
 
 func infoClients(_ context.Context, r *request, to *infoText) {
 	s := r.conn.server
-	to.fields("connected_clients", s.connections(), "maxclients", s.connectionsMax(), "blocked_clients", s.traffic.blocked.Load()+s.events.blocked())
+	to.fields("connected_clients", s.connections(), "maxclients", s.connectionsMax(), "blocked_clients", s.traffic.blocked.Load()+s.events.Blocked())
 }
 
 func infoMemory(_ context.Context, r *request, to *infoText) {

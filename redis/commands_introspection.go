@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/sessnode/sessnode/redis/internal/protocol"
+	"github.com/sessnode/sessnode/redis/internal/stream"
 )
 
 // description is a command's metadata for COMMAND, apart from the arity, which is in the command table.
@@ -231,7 +232,7 @@ func (d description) keysOf(words [][]byte) (keys []string) {
 		return keys
 	}
 	if d.group == "stream" {
-		return streamKeysOf(words)
+		return stream.KeysOf(words)
 	}
 	countAt := at.first + 1 // the number of keys comes first, or after a destination or a script
 	if d.group == "scripting" {

@@ -18,6 +18,7 @@ import (
 	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/redis/internal/rules"
+	"github.com/sessnode/sessnode/redis/internal/stream"
 	"github.com/sessnode/sessnode/redis/internal/subscription"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -69,7 +70,7 @@ type Server struct {
 	scripts scriptCache
 	keys    *keyspace.Space
 	hub     *subscription.Hub
-	events  *eventStream
+	events  *stream.Stream
 
 	scriptRuns *scriptRuns
 	replies    *replyMemory
@@ -108,7 +109,7 @@ func New(conf Config) *Server {
 	s.keys = keyspace.New(keyspace.Config{
 		Store: conf.Store, Rules: &s.conf.Rules.set, Advisor: s.advisor, LifetimeMax: s.lifetimeMax, BytesMax: s.atomicBytesMax(), Log: conf.Log,
 	})
-	s.events = newEventStream(conf.Store, s.keys.Now, conf.Log)
+	s.events = stream.New(conf.Store, s.keys.Now, conf.Log)
 	return s
 }
 

@@ -8,11 +8,12 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/redis/internal/stream"
 )
 
 // Redis gets the same entries under a key with a prefix, and must then give the same bytes, apart from idle times and its cursor.
 func TestPendingEntriesMatchRedis(t *testing.T) {
-	const key = "app_" + streamKey
+	const key = "app_" + stream.Key
 	idleTimes := regexp.MustCompile(`(\$1\r\n[abc]\r\n|idle\r\n):\d+`)
 	for _, version := range []string{"2", "3"} {
 		ask := askBoth(t)
@@ -66,7 +67,7 @@ func TestClaimIsADelivery(t *testing.T) {
 
 		time.Sleep(20 * time.Second)
 		c.transcript("XPENDING sessnode:events g - + 9 → [[" + id + " a 20000 1]]\nXAUTOCLAIM sessnode:events g b 20001 0 → [0-0 [] []]")
-		if got := c.do("XAUTOCLAIM", streamKey, "g", "b", "20000", "0"); !strings.Contains(got, id+" [kind created") || !strings.Contains(got, "attempt 2") {
+		if got := c.do("XAUTOCLAIM", stream.Key, "g", "b", "20000", "0"); !strings.Contains(got, id+" [kind created") || !strings.Contains(got, "attempt 2") {
 			t.Errorf("got %s, want the second attempt of %s", got, id)
 		}
 		time.Sleep(29 * time.Second)
@@ -88,7 +89,7 @@ func TestPendingEntriesOfACluster(t *testing.T) {
 		time.Sleep(100 * time.Millisecond)
 		first.readEntries("g timeout=1h", "a COUNT 150", ">")
 		counts := func() (pending, lag int) {
-			got := second.do("XINFO", "GROUPS", streamKey)
+			got := second.do("XINFO", "GROUPS", stream.Key)
 			var last string
 			if _, err := fmt.Sscanf(got, "[[name g consumers 1 pending %d last-delivered-id %s entries-read nil lag %d]]", &pending, &last, &lag); err != nil {
 				t.Fatalf("%s: %v", got, err)
@@ -98,7 +99,7 @@ func TestPendingEntriesOfACluster(t *testing.T) {
 		if pending, lag := counts(); pending != 150 || lag != 50 {
 			t.Errorf("%d are pending and %d are not delivered, want 150 and 50", pending, lag)
 		}
-		second.do("XAUTOCLAIM", streamKey, "g timeout=1h", "b", "0", "0", "COUNT", "1000")
+		second.do("XAUTOCLAIM", stream.Key, "g timeout=1h", "b", "0", "0", "COUNT", "1000")
 		if got := len(first.readEntries("g", "b COUNT 1000", "0")); got != 150 {
 			t.Errorf("the claim has taken %d entries, want 150", got)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/harness/resp"
+	"github.com/sessnode/sessnode/redis/internal/stream"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -39,7 +40,7 @@ func (all testEntries) want(t *testing.T, fields string, want ...string) testEnt
 
 func (c *testClient) createGroup(group string) {
 	c.t.Helper()
-	if got := c.do("XGROUP", "CREATE", streamKey, group, "$"); got != "OK" {
+	if got := c.do("XGROUP", "CREATE", stream.Key, group, "$"); got != "OK" {
 		c.t.Fatalf("XGROUP CREATE %q: %s", group, got)
 	}
 }
@@ -48,7 +49,7 @@ func (c *testClient) createGroup(group string) {
 func (c *testClient) readEntries(group, args, id string) (all testEntries) {
 	c.t.Helper()
 	c.renewDeadline()
-	c.send(slices.Concat([]string{"XREADGROUP", "GROUP", group}, strings.Fields(args), []string{"STREAMS", streamKey, id})...)
+	c.send(slices.Concat([]string{"XREADGROUP", "GROUP", group}, strings.Fields(args), []string{"STREAMS", stream.Key, id})...)
 	r, err := resp.Read(c.in)
 	if err != nil || r.Kind == '-' {
 		c.t.Fatalf("XREADGROUP: %q, %v", r.Raw, err)
@@ -67,7 +68,7 @@ func (c *testClient) readEntries(group, args, id string) (all testEntries) {
 
 func (c *testClient) ack(group string, all testEntries) {
 	c.t.Helper()
-	if got := c.do(append([]string{"XACK", streamKey, group}, all.show("entry")...)...); got != strconv.Itoa(len(all)) {
+	if got := c.do(append([]string{"XACK", stream.Key, group}, all.show("entry")...)...); got != strconv.Itoa(len(all)) {
 		c.t.Fatalf("XACK: got %s, want %d", got, len(all))
 	}
 }
@@ -79,7 +80,7 @@ func TestStreamMatchesRedis(t *testing.T) {
 		ask("HELLO", version)
 		compare := func(lines, id string) {
 			t.Helper()
-			for line := range strings.SplitSeq(strings.NewReplacer("@", streamKey, "#", id).Replace(lines), ";") {
+			for line := range strings.SplitSeq(strings.NewReplacer("@", stream.Key, "#", id).Replace(lines), ";") {
 				if got, want := ask(strings.Fields(line)...); got.Raw != want.Raw {
 					t.Errorf("RESP%s %s:\ngot  %q\nwant %q", version, line, got.Raw, want.Raw)
 				}
@@ -100,12 +101,12 @@ func TestStreamMatchesRedis(t *testing.T) {
 			`XGROUP DESTROY @ g; XGROUP DESTROY @ g; XREADGROUP GROUP g a STREAMS @ >; XGROUP CREATE @ g $; XREADGROUP GROUP g a STREAMS @ >`,
 		} {
 			ask("SET", fmt.Sprint("k", i), "v")
-			stream, _ := ask("XREADGROUP", "GROUP", "copy", "a", "STREAMS", streamKey, ">")
+			item, _ := ask("XREADGROUP", "GROUP", "copy", "a", "STREAMS", stream.Key, ">")
 			if version == "2" {
-				stream = stream.Items[0]
+				item = item.Items[0]
 			}
-			entry := stream.Items[1].Items[0]
-			add := []string{"XADD", streamKey, entry.Items[0].Text}
+			entry := item.Items[1].Items[0]
+			add := []string{"XADD", stream.Key, entry.Items[0].Text}
 			for _, word := range entry.Items[1].Items {
 				add = append(add, word.Text)
 			}
@@ -149,8 +150,8 @@ func TestStreamThroughAFailover(t *testing.T) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 
-		second.send("XREADGROUP", "GROUP", group, "b", "BLOCK", "0", "STREAMS", streamKey, ">")
-		third.do("XGROUP", "DESTROY", streamKey, "g")
+		second.send("XREADGROUP", "GROUP", group, "b", "BLOCK", "0", "STREAMS", stream.Key, ">")
+		third.do("XGROUP", "DESTROY", stream.Key, "g")
 		if got := second.receive(); !strings.HasPrefix(got, "NOGROUP") {
 			t.Errorf("a blocked read of a destroyed group: got %s", got)
 		}
@@ -175,7 +176,7 @@ func TestStreamOptionsAndLosses(t *testing.T) {
 		c.ack(group, c.readEntries(group, "a BLOCK 0", ">").want(t, "kind cause count", "dropped/backlog/1"))
 
 		time.Sleep(time.Hour)
-		if got := c.do("XREADGROUP", "GROUP", group, "a", "STREAMS", streamKey, ">"); !strings.HasPrefix(got, "NOGROUP") {
+		if got := c.do("XREADGROUP", "GROUP", group, "a", "STREAMS", stream.Key, ">"); !strings.HasPrefix(got, "NOGROUP") {
 			t.Errorf("a group that has lapsed: got %s", got)
 		}
 		c.createGroup(group)
@@ -210,7 +211,7 @@ func TestBlockedReadsEndWithTheirClients(t *testing.T) {
 		door := serve(Config{Store: clienttest.NewStore()})
 		c := door.dial(t)
 		c.createGroup("g")
-		workers := make([]*testClient, blockedReadsMax)
+		workers := make([]*testClient, stream.BlockedReadsMax)
 		for i := range workers {
 			workers[i] = door.dial(t)
 			workers[i].write(read + "\r\nPING\r\n")
@@ -269,7 +270,7 @@ func TestStreamRefusals(t *testing.T) {
 		{mixed, "XREADGROUP GROUP g a STREAMS @ >", "upgrade all nodes"},
 		{mixed, "XACK @ g 1-1", "upgrade all nodes"},
 	} {
-		test.client.write(strings.ReplaceAll(test.command, "@", streamKey) + "\r\n")
+		test.client.write(strings.ReplaceAll(test.command, "@", stream.Key) + "\r\n")
 		if got := test.client.receive(); !strings.HasPrefix(got, "ERR ") || !strings.Contains(got, test.want) {
 			t.Errorf("%s: got %q, want %q", test.command, got, test.want)
 		}

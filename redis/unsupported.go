@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/sessnode/sessnode/redis/internal/protocol"
+	"github.com/sessnode/sessnode/redis/internal/stream"
 )
 
 const defaultRemedy = "docs/reference/redis-commands.md lists the supported commands"
@@ -18,11 +19,11 @@ var missingFeatures = []struct{ commands, remedy string }{
 	},
 	{
 		"xadd xread xdel xinfo|stream xlen xrange xrevrange xsetid xtrim xgroup|setid",
-		streamRemedy,
+		stream.Remedy,
 	},
 	{
 		"xgroup|createconsumer xgroup|delconsumer",
-		"the only stream is " + streamKey + ", whose consumers need no upkeep: each exists while it has pending entries",
+		"the only stream is " + stream.Key + ", whose consumers need no upkeep: each exists while it has pending entries",
 	},
 	{"spublish ssubscribe sunsubscribe", "sessnode has no sharded channels: use PUBLISH and SUBSCRIBE"},
 	{

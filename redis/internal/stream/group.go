@@ -1,4 +1,4 @@
-package redis
+package stream
 
 import (
 	"bytes"
@@ -22,7 +22,7 @@ import (
 // streamGroup is a consumer group for the duration of one command.
 type streamGroup struct {
 	consumer.Group
-	stream  *eventStream
+	stream  *Stream
 	key     string        // key is the stream's name as the client has sent it.
 	timeout time.Duration // timeout is how long the client has to acknowledge an entry.
 }
@@ -36,11 +36,11 @@ const (
 
 // streamGroup returns the group that a command names. It refuses a cluster with an older member, which would create a group when it is read
 // and ignore acknowledgements.
-func (r *streamCall) streamGroup(ctx context.Context, key, name []byte) (*streamGroup, error) {
-	s := r.stream
-	if !bytes.HasSuffix(key, []byte(streamKey)) {
-		r.client.NoteRefusal(streamRemedy)
-		return nil, protocol.Error("ERR " + streamRemedy)
+func (r *Call) streamGroup(ctx context.Context, key, name []byte) (*streamGroup, error) {
+	s := r.Stream
+	if !bytes.HasSuffix(key, []byte(Key)) {
+		r.Client.NoteRefusal(Remedy)
+		return nil, protocol.Error("ERR " + Remedy)
 	}
 	g := &streamGroup{stream: s, key: string(key), Group: consumer.Group{Store: s.store, App: r.App, MayPass: isTemporary}}
 	g.Warn = func(message string, err error) {
@@ -155,7 +155,7 @@ func isTemporary(err error) bool {
 func streamError(err error) error {
 	switch {
 	case errors.Is(err, errors.ErrUnsupported):
-		return protocol.Error("ERR a member runs an older release: upgrade all nodes before you use " + streamKey)
+		return protocol.Error("ERR a member runs an older release: upgrade all nodes before you use " + Key)
 	case errors.Is(err, replica.ErrTooMany):
 		return protocol.Error("ERR " + err.Error())
 	}

@@ -1,4 +1,4 @@
-package redis
+package stream
 
 import (
 	"context"
@@ -14,14 +14,14 @@ import (
 // A read takes events only while its client waits for them. Events that a server had fetched ahead would be kept from other consumers.
 
 const (
-	// blockedReadsMax bounds the reads that wait for events on one server, because each of them polls every node.
-	blockedReadsMax = 256
+	// BlockedReadsMax bounds the reads that wait for events on one server, because each of them polls every node.
+	BlockedReadsMax = 256
 	// entriesBytesMax is the size from which a reply gets no further entries.
 	entriesBytesMax = 1 << 20
 )
 
 // await takes new entries. It waits for some until read.block has passed, the client has gone, or the server stops.
-func (g *streamGroup) await(ctx context.Context, c streamClient, read *streamRead) ([]streamEntry, error) {
+func (g *streamGroup) await(ctx context.Context, c Client, read *streamRead) ([]streamEntry, error) {
 	started := time.Now()
 	entries, err := g.take(ctx, read)
 	if len(entries) > 0 || err != nil || read.block == 0 {
@@ -29,8 +29,8 @@ func (g *streamGroup) await(ctx context.Context, c streamClient, read *streamRea
 	}
 	s := g.stream
 	defer s.blockedReads.Add(-1)
-	if s.blockedReads.Add(1) > blockedReadsMax {
-		return nil, protocol.Error(fmt.Sprintf("ERR the limit is %d blocked reads for each node or proxy: use fewer workers", blockedReadsMax))
+	if s.blockedReads.Add(1) > BlockedReadsMax {
+		return nil, protocol.Error(fmt.Sprintf("ERR the limit is %d blocked reads for each node or proxy: use fewer workers", BlockedReadsMax))
 	}
 	for len(entries) == 0 && err == nil {
 		if left := read.block - time.Since(started); left <= 0 || !c.KeepsWaiting(min(left, consumer.PollIdle)) {

@@ -1,4 +1,4 @@
-package redis
+package stream
 
 import (
 	"context"
@@ -14,27 +14,27 @@ import (
 // commands, so each may arrive on any connection and at any node.
 
 const (
-	// streamKey is the stream's name. Any text may precede it, because clients put their key prefix before it.
-	streamKey    = "sessnode:events"
-	streamRemedy = "the only stream is " + streamKey + ", which is read with XGROUP CREATE, XREADGROUP and XACK: " +
+	// Key is the stream's name. Any text may precede it, because clients put their key prefix before it.
+	Key    = "sessnode:events"
+	Remedy = "the only stream is " + Key + ", which is read with XGROUP CREATE, XREADGROUP and XACK: " +
 		"use a separate connection to Redis for other streams"
 
 	// A read returns up to entriesDefault entries unless it has a COUNT. The client must handle all of them within the group's timeout.
 	entriesDefault = 100
 )
 
-var streamCommands = []streamCommand{
-	{name: "xgroup", arity: -2, run: manageGroup},
-	{name: "xreadgroup", arity: -7, run: readGroup},
-	{name: "xack", arity: -4, run: acknowledgeEntries},
-	{name: "xpending", arity: -3, run: listPending},
-	{name: "xclaim", arity: -6, run: claimEntries},
-	{name: "xautoclaim", arity: -6, run: claimIdleEntries},
-	{name: "xinfo", arity: -2, run: describeStream},
+var Commands = []Command{
+	{Name: "xgroup", Arity: -2, Run: manageGroup},
+	{Name: "xreadgroup", Arity: -7, Run: readGroup},
+	{Name: "xack", Arity: -4, Run: acknowledgeEntries},
+	{Name: "xpending", Arity: -3, Run: listPending},
+	{Name: "xclaim", Arity: -6, Run: claimEntries},
+	{Name: "xautoclaim", Arity: -6, Run: claimIdleEntries},
+	{Name: "xinfo", Arity: -2, Run: describeStream},
 }
 
 // manageGroup is XGROUP. The table of subcommands admits only CREATE and DESTROY.
-func manageGroup(ctx context.Context, r *streamCall) error {
+func manageGroup(ctx context.Context, r *Call) error {
 	g, err := r.streamGroup(ctx, r.Args[1], r.Args[2])
 	if err != nil {
 		return err
@@ -93,7 +93,7 @@ type streamRead struct {
 }
 
 // readGroup is XREADGROUP.
-func readGroup(ctx context.Context, r *streamCall) error {
+func readGroup(ctx context.Context, r *Call) error {
 	read, err := parseStreamRead(r.Args)
 	if err != nil {
 		return err
@@ -102,14 +102,14 @@ func readGroup(ctx context.Context, r *streamCall) error {
 	if err != nil {
 		return err
 	}
-	if r.inTransaction { // As in Redis, it does not block a transaction.
+	if r.InTransaction { // As in Redis, it does not block a transaction.
 		read.block = 0
 	}
 	var entries []streamEntry
 	if read.pendingAfter != nil {
 		entries, err = g.pending(ctx, read)
 	} else {
-		entries, err = g.await(ctx, r.client, read)
+		entries, err = g.await(ctx, r.Client, read)
 	}
 	switch {
 	case err != nil:
@@ -126,7 +126,7 @@ func readGroup(ctx context.Context, r *streamCall) error {
 	return nil
 }
 
-func (r *streamCall) replyEntries(entries []streamEntry) {
+func (r *Call) replyEntries(entries []streamEntry) {
 	r.Reply.Array(len(entries))
 	for _, e := range entries {
 		r.Reply.Array(2)
@@ -177,7 +177,7 @@ func (read *streamRead) parseStreams(args [][]byte) error {
 	case len(args)%2 != 0:
 		return protocol.Error("ERR Unbalanced 'xreadgroup' list of streams: for each stream key an ID or '>' must be specified.")
 	case len(args) > 2:
-		return protocol.Error("ERR " + streamRemedy)
+		return protocol.Error("ERR " + Remedy)
 	case string(args[1]) == ">":
 		return nil
 	case string(args[1]) == "$":
@@ -188,8 +188,8 @@ func (read *streamRead) parseStreams(args [][]byte) error {
 	return err
 }
 
-// streamKeysOf returns the keys among the words of an XREADGROUP, for COMMAND GETKEYS.
-func streamKeysOf(words [][]byte) (keys []string) {
+// KeysOf returns the keys among the words of an XREADGROUP, for COMMAND GETKEYS.
+func KeysOf(words [][]byte) (keys []string) {
 	for i := 4; i < len(words); i++ {
 		if rest := words[i+1:]; protocol.Lower(words[i]) == "streams" {
 			for _, key := range rest[:len(rest)/2] {
@@ -202,7 +202,7 @@ func streamKeysOf(words [][]byte) (keys []string) {
 }
 
 // acknowledgeEntries is XACK.
-func acknowledgeEntries(ctx context.Context, r *streamCall) error {
+func acknowledgeEntries(ctx context.Context, r *Call) error {
 	g, err := r.streamGroup(ctx, r.Args[0], r.Args[1])
 	if err != nil {
 		return err

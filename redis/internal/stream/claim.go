@@ -1,4 +1,4 @@
-package redis
+package stream
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 )
 
 // claimEntries is XCLAIM.
-func claimEntries(ctx context.Context, r *streamCall) error {
+func claimEntries(ctx context.Context, r *Call) error {
 	c := replica.Consume{Name: string(r.Args[2])}
 	var ok bool
 	if c.IdleMin, ok = parseIdle(r.Args[3]); !ok {
@@ -51,7 +51,7 @@ func claimEntries(ctx context.Context, r *streamCall) error {
 }
 
 // claimIdleEntries is XAUTOCLAIM.
-func claimIdleEntries(ctx context.Context, r *streamCall) error {
+func claimIdleEntries(ctx context.Context, r *Call) error {
 	c, filter, err := parseAutoClaim(r.Args[2:])
 	if err != nil {
 		return err
@@ -149,7 +149,7 @@ func (g *streamGroup) claim(ctx context.Context, c replica.Consume, ids []entryI
 	return entries, tried, nil
 }
 
-func (r *streamCall) replyClaimed(entries []streamEntry, onlyIDs bool) {
+func (r *Call) replyClaimed(entries []streamEntry, onlyIDs bool) {
 	if !onlyIDs {
 		r.replyEntries(entries)
 		return

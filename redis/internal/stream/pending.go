@@ -1,4 +1,4 @@
-package redis
+package stream
 
 import (
 	"context"
@@ -132,7 +132,7 @@ func (f *pendingFilter) apply(all []pendingEntry) []pendingEntry {
 }
 
 // listPending is XPENDING.
-func listPending(ctx context.Context, r *streamCall) error {
+func listPending(ctx context.Context, r *Call) error {
 	filter, err := parsePendingFilter(r.Args[2:])
 	if err != nil {
 		return err
@@ -157,7 +157,7 @@ func listPending(ctx context.Context, r *streamCall) error {
 		r.Reply.Text(e.Consumer)
 		r.Reply.Int(e.Idle.Milliseconds())
 		r.Reply.Int(int64(e.Attempts))
-		if err := r.client.Flush(); err != nil {
+		if err := r.Client.Flush(); err != nil {
 			return err
 		}
 	}
@@ -200,7 +200,7 @@ func parseIdle(text []byte) (idle time.Duration, ok bool) {
 	return time.Duration(min(max(millis, 0), math.MaxInt64/int64(time.Millisecond))) * time.Millisecond, ok
 }
 
-func (r *streamCall) replyPendingSummary(found *groupSurvey) {
+func (r *Call) replyPendingSummary(found *groupSurvey) {
 	r.Reply.Array(4)
 	r.Reply.Int(int64(len(found.pending)))
 	if len(found.pending) == 0 {
@@ -219,7 +219,7 @@ func (r *streamCall) replyPendingSummary(found *groupSurvey) {
 }
 
 // describeStream is XINFO. The table of subcommands admits only GROUPS and CONSUMERS.
-func describeStream(ctx context.Context, r *streamCall) error {
+func describeStream(ctx context.Context, r *Call) error {
 	if protocol.Lower(r.Args[0]) == "groups" {
 		return listGroups(ctx, r)
 	}
@@ -252,7 +252,7 @@ func describeStream(ctx context.Context, r *streamCall) error {
 }
 
 // listGroups is XINFO GROUPS.
-func listGroups(ctx context.Context, r *streamCall) error {
+func listGroups(ctx context.Context, r *Call) error {
 	g, err := r.streamGroup(ctx, r.Args[1], []byte("-")) // The survey of any name has the list of groups.
 	if err != nil {
 		return err
