@@ -81,6 +81,10 @@ func (r *reply) elements(texts [][]byte) {
 
 // getElement is LINDEX.
 func getElement(r *request, v *value) error {
+	if v.survey != nil && v.kind == typeList && !v.cleared { // Only the buckets of the ends were loaded; see endQuery.
+		r.reply.bulk(v.outermost(listEndAt[string(r.args[1])]))
+		return nil
+	}
 	switch index, err := v.parseListIndex(r.args[1]); err {
 	case nil:
 		r.reply.bulk(v.element(index))
@@ -92,9 +96,12 @@ func getElement(r *request, v *value) error {
 	return nil
 }
 
-// endQuery is command.query for LINDEX. The first and the last of the loaded elements are then those of the list.
+// listEndAt has the indexes that name an end of every list.
+var listEndAt = map[string]listEnd{"0": listHead, "-1": listTail}
+
+// endQuery is command.query for LINDEX.
 func endQuery(args [][]byte) *collection.Query {
-	if index, ok := parseInt(args[1]); ok && (index == 0 || index == -1) {
+	if listEndAt[string(args[1])] != 0 {
 		return &collection.Query{Ends: true}
 	}
 	return nil

@@ -25,6 +25,18 @@ func (v *value) element(index int) []byte {
 	return collection.Element(stored)
 }
 
+// outermost returns the element at an end of a list. Unlike element, it sorts nothing.
+func (v *value) outermost(end listEnd) []byte {
+	var best scored
+	var stored []byte
+	for name, text := range v.fields() {
+		if s := v.scoredOf(name, text); stored == nil || compareScored(s, best) == int(end) {
+			best, stored = s, text
+		}
+	}
+	return collection.Element(stored)
+}
+
 // indexFrom returns the index of the element that lies at a distance from an end.
 func (v *value) indexFrom(end listEnd, distance int) int {
 	if end == listHead {
