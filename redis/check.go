@@ -15,7 +15,7 @@ import (
 // Check reports what of the source would not work on a server with the given rules, and changes nothing. It serves the command
 // `sessnode check`; other programs should read that command's JSON. Afterwards the source can only be closed.
 func (s *Source) Check(ctx context.Context, with Rules, options redischeck.Options) (*redischeck.Report, error) {
-	return s.source.check(ctx, redischeck.Target{
+	return s.source.Check(ctx, redischeck.Target{
 		Command: supportOf, Databases: databases, KeyEvents: keyEventsFlags + vacuousFlags, KeyBytesMax: event.KeyLenMax,
 		Rule: with.set.Describe, Named: with.set.Uses, KindFor: rules.KindFor,
 	}, options)

@@ -1,409 +1,65 @@
 package redis
 
 import (
-	"bytes"
-	"cmp"
 	"context"
-	"errors"
-	"fmt"
-	"slices"
-	"strconv"
-	"strings"
-	"sync"
-	"time"
 
-	"github.com/sessnode/sessnode/internal/session/collection"
-	"github.com/sessnode/sessnode/internal/session/model"
-	"github.com/sessnode/sessnode/redis/internal/datatype"
-	"github.com/sessnode/sessnode/redis/internal/keyspace"
-	"github.com/sessnode/sessnode/redis/internal/protocol"
-	"github.com/sessnode/sessnode/redis/internal/rules"
-	"github.com/sessnode/sessnode/replica"
+	"github.com/sessnode/sessnode/redis/internal/importer"
 )
 
-// Sessions from Redis are merged like those of another cluster. Redis does not record when a key was written, so all keys are stamped
-// importBackdate before the import: later than an earlier import, but before everything written here since. That makes an import
-// repeatable, whether applications still write to Redis or already write here.
+// Source is a connection to a Redis server whose sessions are imported; see [Server.TakeOver]. Only one goroutine may use it.
+type Source struct{ source *importer.Source }
 
-// importBackdate exceeds the time for which imports are repeated after applications have switched to sessnode.
-const importBackdate = 30 * 24 * time.Hour
+// DialSource connects to redis://[USER[:PASSWORD]@]HOST[:PORT][/DATABASE], rediss:// for TLS, or unix://PATH. A non-empty password
+// overrides the one in the URL. Errors never contain the password. The URL may have only these parameters:
+//
+//   - db=DATABASE
+//   - cluster=node: import the keys of one primary of a Redis Cluster, which is refused otherwise
+//   - same-as=ADDRESS: an earlier import reached this Redis at that HOST:PORT or socket; may be repeated
+//   - same-as=none: earlier imports that [Server.TakeOver] does not recognize were from another Redis
+//   - ssl_ca_certs=FILE: trust these certificate authorities as well as the system's
+//   - ssl_certfile=FILE and ssl_keyfile=FILE: present this client certificate; the first file may have the key too
+//   - ssl_check_hostname=false: accept a trusted certificate for any name
+//   - ssl_cert_reqs=none or skip_verify=true: accept any certificate
+//
+// A server that is loading its data is refused, and so is a replica that is not in sync.
+func DialSource(ctx context.Context, address, password string) (*Source, error) {
+	source, err := importer.Dial(ctx, address, password)
+	if err != nil {
+		return nil, err
+	}
+	return &Source{source}, nil
+}
 
-// Limits on an import's concurrency.
-const (
-	importWriters = 64
-	importValues  = 64   // importValues is the number of keys whose values are read at once.
-	importKeys    = 1000 // importKeys is the number of keys in one SCAN or one batch of EXISTS.
-)
+// Close closes the connection.
+func (s *Source) Close() error { return s.source.Close() }
 
-// These are the errors of takenOver, which package redis explains.
+// Errors of TakenOver.
 var (
-	importErrNoSession         = errors.New("it is not a session")
-	importErrEmptied           = errors.New("this Redis was flushed")
-	importErrUndecided   error = laterWrite("it has ended in Redis, but was written here")
-	importErrDeletedHere error = laterWrite("it was deleted or has expired here")
+	// ErrNoSession means that the key is not a string, hash, set, sorted set or list, or that it is a held lock. For a lock the error also matches
+	// replica.ErrLocked.
+	ErrNoSession = importer.ErrNoSession
+	// ErrEmptied means that a previously imported session is kept although Redis lacks it, because Redis has none of that import's sessions
+	// left, or because they came from another server.
+	ErrEmptied = importer.ErrEmptied
+	// ErrUndecided means that a previously imported session is kept although Redis lacks it, because its value was written here since. It
+	// may have been logged out in Redis, or have expired there. The error also matches replica.ErrExists.
+	ErrUndecided = importer.ErrUndecided
+	// ErrDeletedHere means that the key stays absent, because it was deleted or has expired here. The error also matches replica.ErrExists.
+	ErrDeletedHere = importer.ErrDeletedHere
 )
 
-// laterWrite is a kind of replica.ErrExists: a write made here wins over the import.
-type laterWrite string
+// TakenOver is the result of importing one key. Err is nil if the cluster now has what Redis had. Otherwise it is [ErrNoSession],
+// [ErrEmptied], [ErrUndecided] or [ErrDeletedHere]; replica.ErrExists if the session is unchanged or has later writes;
+// replica.ErrDestroyed if it was logged out here; or replica.ErrOverCapacity or replica.ErrTooLarge if it was refused.
+type TakenOver = importer.Result
 
-func (e laterWrite) Error() string { return string(e) }
-func (laterWrite) Unwrap() error   { return replica.ErrExists }
-
-var errHeldLock = fmt.Errorf("%w but a lock: %w", importErrNoSession, replica.ErrLocked)
-
-// takenOver is the result of importing one key. The comment on redis.TakenOver lists the errors.
-type takenOver struct {
-	Key   string
-	Ended bool // Ended means that the session was imported earlier, and has since ended in Redis.
-	Err   error
-
-	Renewed   bool // Renewed means that the import has ended the session although its TTL was changed here.
-	Shortened bool // Shortened means that the TTL in Redis was cut to the cluster's longest lifetime.
-	NoUser    bool // NoUser means that the session lives here and has no principal.
-}
-
-// importTarget is where an import puts its keys.
-type importTarget struct {
-	app         string
-	store       keyspace.Store
-	keys        *keyspace.Space
-	rules       *rules.Set
-	advisor     *rules.Advisor
-	lifetimeMax func() time.Duration
-}
-
-// takeOver implements redis.Server.TakeOver, whose comment says what it does.
-func takeOver(ctx context.Context, to importTarget, from *importSource, match string, done func(takenOver) error) error {
-	t := &job{to: to, from: from, match: match, done: done, stamp: importStamp(time.Now(), from.mark()), marks: map[replica.Boot]*marked{}}
-	t.survey = to.advisor.NewImportSurvey()
-	defer t.survey.Conclude()
-	if err := t.run(ctx, t.scan); err != nil {
-		return err
-	}
-	return t.run(ctx, t.findEnded)
-}
-
-// job is one call of takeOver.
-type job struct {
-	to     importTarget
-	from   *importSource
-	match  string
-	stamp  replica.Stamp // stamp dates everything that is imported. Its incarnation is the source server's mark.
-	done   func(takenOver) error
-	survey rules.ImportSurvey // survey has the keys that match no rule. Only the goroutine that reads from Redis uses it.
-
-	mu    sync.Mutex // mu guards marks and what it points to while goroutines run.
-	marks map[replica.Boot]*marked
-}
-
-// entry is one Redis key.
-type entry struct {
-	key   string
-	value datatype.Value
-	until int64 // until is when the key expires, in Unix milliseconds, or 0 if it has no TTL.
-	ended bool  // ended means that the key is gone from Redis.
-	used  bool  // used means that the key is gone, and its session has had a commit here.
-	err   error
-}
-
-// run puts the entries that find passes on into the store, several at a time.
-func (t *job) run(ctx context.Context, find func(context.Context, func(entry)) error) error {
-	ctx, fail := context.WithCancelCause(ctx)
-	defer fail(nil)
-	found := make(chan entry)
-	var writers sync.WaitGroup
-	for range importWriters {
-		writers.Go(func() {
-			for e := range found {
-				result := takenOver{Key: e.key, Ended: e.ended, Err: e.err}
-				if e.err == nil && e.used {
-					result.Err = t.endUsed(ctx, e.key)
-					result.Renewed = result.Err == nil
-				} else if e.err == nil {
-					result.Err = t.put(ctx, e, &result)
-				}
-				if errors.Is(result.Err, importErrUndecided) && !t.matches(e.key) {
-					continue // nothing was done to it, and the import is about other keys
-				}
-				if err := t.done(result); err != nil {
-					fail(err)
-				}
-			}
-		})
-	}
-	err := find(ctx, func(e entry) {
-		select {
-		case found <- e:
-		case <-ctx.Done():
-		}
-	})
-	close(found)
-	writers.Wait()
-	return cmp.Or(context.Cause(ctx), err)
-}
-
-// matches reports whether a key matches the import's pattern. All keys match one that only Redis understands.
-func (t *job) matches(key string) bool {
-	pattern, err := protocol.CompileGlob(cmp.Or(t.match, "*"), false)
-	return err != nil || pattern.Matches(key)
-}
-
-// scan passes on all keys that match.
-func (t *job) scan(ctx context.Context, pass func(entry)) error {
-	command := []string{"SCAN", "0", "COUNT", strconv.Itoa(importKeys)}
-	if t.match != "" {
-		command = append(command, "MATCH", t.match)
-	}
-	for {
-		replies, err := t.from.roundTrip(ctx, command)
-		if err != nil {
-			return t.from.failed(err)
-		}
-		page := replies[0]
-		if page.Err != nil || len(page.List) != 2 {
-			return t.from.failedCommand(command, cmp.Or(page.Err, error(protocol.SyntaxError("no list of keys"))))
-		}
-		for some := range slices.Chunk(page.List[1].List, importValues) {
-			if err := t.read(ctx, some, pass); err != nil {
-				return err
-			}
-		}
-		if command[1] = string(page.List[0].Text); command[1] == "0" {
-			return nil
-		}
-	}
-}
-
-// readCommands has the command that reads a whole key, without the key, for each type that can be imported.
-var readCommands = map[string]string{
-	datatype.String: "GET", datatype.Hash: "HGETALL", datatype.Set: "SMEMBERS", datatype.SortedSet: "ZRANGE 0 -1 WITHSCORES", datatype.List: "LRANGE 0 -1",
-}
-
-// read passes on the values of some keys.
-func (t *job) read(ctx context.Context, keys []protocol.Received, pass func(entry)) error {
-	var types, values [][]string
-	for _, k := range keys {
-		types = append(types, []string{"TYPE", string(k.Text)})
-	}
-	kinds, err := t.from.roundTrip(ctx, types...)
-	if err != nil {
-		return t.from.failed(err)
-	}
-	var entries []entry
-	for i, kind := range kinds {
-		key := string(keys[i].Text)
-		if kind.Err != nil {
-			return t.from.failedCommand(types[i], kind.Err)
-		}
-		e := entry{key: key, value: datatype.Value{Kind: string(kind.Text)}}
-		if read, ok := readCommands[e.value.Kind]; ok {
-			values = append(values, slices.Insert(strings.Fields(read), 1, key), []string{"PTTL", key})
-			entries = append(entries, e)
-		} else if e.value.Exists() {
-			pass(entry{key: key, err: fmt.Errorf("%w but a %s", importErrNoSession, e.value.Kind)})
-		}
-	}
-	replies, err := t.from.roundTrip(ctx, values...)
-	if err != nil {
-		return t.from.failed(err)
-	}
-	for i, e := range entries {
-		value := replies[2*i]
-		if value.Err != nil && !errors.Is(value.Err, protocol.ErrTooLong) {
-			return t.from.failedCommand(values[2*i], value.Err)
-		}
-		millis, err := replies[2*i+1].Number()
-		if err != nil {
-			return t.from.failedCommand(values[2*i+1], err)
-		}
-		if !e.take(value, millis) {
-			continue
-		}
-		if t.isLock(&e) {
-			e.err = errHeldLock
-		}
-		t.survey.Add(e.key, &e.value, e.until)
-		pass(e)
-	}
-	return nil
-}
-
-// isLock reports whether an entry is a held lock, which is not a session and will expire soon.
-func (t *job) isLock(e *entry) bool {
-	return e.value.Kind == datatype.String && e.until != 0 && t.to.rules.Of(e.key).Is(rules.Lock)
-}
-
-// take gives e its value, and its TTL as PTTL has it. It returns false if the key has ended meanwhile.
-func (e *entry) take(value protocol.Received, millis int64) bool {
-	e.until = time.Now().UnixMilli() + millis
-	switch {
-	case errors.Is(value.Err, protocol.ErrTooLong):
-		e.err = fmt.Errorf("%w: its value takes more than %d MiB, or has more than %d items", replica.ErrTooLarge, protocol.ReceivedBytesMax>>20, protocol.ReceivedListMax)
-	case millis == -1:
-		e.until = 0
-	case millis <= 0:
-		return false
-	}
-	if value.Text != nil {
-		e.value.SetString(value.Text)
-	}
-	if e.err == nil {
-		e.err = e.takeFields(value.List)
-	}
-	return e.err != nil || e.value.Written
-}
-
-// takeFields gives e the fields in the reply to its read command.
-func (e *entry) takeFields(list []protocol.Received) error {
-	if e.value.Kind == datatype.List {
-		for i, element := range list { // The names are not random, so that a repeated import finds the list unchanged.
-			e.value.PutElement(datatype.ElementName(uint64(i)), float64(i), element.Text)
-		}
-		return nil
-	}
-	kind, size := e.value.Kind, 2
-	if kind == datatype.Set {
-		size = 1
-	}
-	for group := range slices.Chunk(list, size) {
-		text := group[len(group)-1].Text
-		switch kind {
-		case datatype.Set:
-			text = nil
-		case datatype.SortedSet:
-			score, ok := protocol.ParseDouble(text)
-			if !ok {
-				return protocol.SyntaxError(fmt.Sprintf("the score %.20q is not a number", text))
-			}
-			text = collection.EncodeScore(datatype.WithoutNegativeZero(score))
-		}
-		e.value.Put(kind, string(group[0].Text), text)
-	}
-	return nil
-}
-
-// put merges an entry into the session of its key. One that was logged out here, or is a later generation, stays as it is. put notes in
-// result where the session differs from what the operator may expect.
-func (t *job) put(ctx context.Context, e entry, result *takenOver) error {
-	f, err := t.to.keys.LookUp(ctx, keyspace.Name{App: t.to.app, Database: t.from.database, Key: e.key}, keyspace.Query{Passive: true})
-	if err != nil {
-		return err
-	}
-	if !e.ended {
-		t.noteLeft(f.Session)
-	}
-	if f.Generation > 0 {
-		return replica.ErrDestroyed
-	}
-	user := t.userOf(&f, &e)
-	err = t.merge(ctx, t.version(&f, e, user, false))
-	if errors.Is(err, replica.ErrTooLarge) && e.value.Kind != datatype.String {
-		err = t.merge(ctx, t.version(&f, e, user, true))
-	}
-	if errors.Is(err, replica.ErrTooLarge) && len(user) > 0 {
-		user = nil
-		err = t.merge(ctx, t.version(&f, e, nil, true))
-	}
-	now, unchanged := time.Now(), errors.Is(err, replica.ErrExists)
-	if e.ended && (err == nil || unchanged) && f.Owner().User != "" {
-		// A read of a session that has a user counts as a use, which wins over the expiry that was just merged.
-		if endErr := t.endUsed(ctx, e.key); !errors.Is(endErr, importErrDeletedHere) {
-			return endErr
-		}
-	}
-	if e.ended || err != nil && !unchanged {
-		return err
-	}
-	if unchanged && !f.Stamp.IsZero() && !t.to.keys.ValueOf(&f, now).Exists() {
-		return importErrDeletedHere
-	}
-	hasOwnTTL := f.Session != nil && t.stamp.Less(f.Session.Settings.Stamp)
-	result.Shortened = !hasOwnTTL && e.until > now.Add(t.to.lifetimeMax()).UnixMilli()
-	if f.Session != nil {
-		isPrincipal := func(a *replica.Attr) bool { return a.Name == replica.AttrPrincipal }
-		if i := slices.IndexFunc(f.Session.Attrs, isPrincipal); i >= 0 && t.stamp.Less(f.Session.Attrs[i].Stamp) {
-			user = f.Session.Attrs[i].Value // it was written here, and wins
-		}
-	}
-	result.NoUser = len(user) == 0
-	return err
-}
-
-// userOf returns the user of an entry. Without a user rule, a session whose value is unchanged keeps the user that it has.
-func (t *job) userOf(f *keyspace.Found, e *entry) []byte {
-	if o := f.Owner(); o.IsNamed {
-		return []byte(o.User)
-	}
-	rule := t.to.rules.UserRuleOf(e.key)
-	if rule != nil || f.Session == nil {
-		user, _ := rule.UserOf(&e.value)
-		return user
-	}
-	user, has := f.Session.Get(replica.AttrPrincipal)
-	changesValue := func(c replica.Change) bool { return c.Name != model.AttrPrincipal && c.Name != model.AttrRedisKey }
-	if !has || slices.ContainsFunc(differing(e.value.Changes(false), f.Session), changesValue) {
-		return nil
-	}
-	return user
-}
-
-func (t *job) merge(ctx context.Context, v *replica.Session) error {
-	if v.Ending == replica.Alive && len(v.Attrs) == 0 && v.Settings == (replica.Settings{}) {
-		return replica.ErrExists
-	}
-	_, err := t.to.store.Commit(ctx, &replica.Commit{Key: v.Key, Import: v})
-	return err
-}
-
-// version returns the parts of an entry that its session does not have yet. For overflow see value.commit.
-func (t *job) version(f *keyspace.Found, e entry, user []byte, overflow bool) *replica.Session {
-	key := f.Name.Session(0)
-	until := time.Now().Add(t.to.lifetimeMax()).UnixMilli()
-	if e.ended { // it ends as if expired, so that writes made here since win
-		return &replica.Session{Key: key, Stamp: t.stamp, Touched: t.stamp, Ending: replica.Expired, Until: until - until%60_000}
-	}
-	changes := append(e.value.Changes(overflow), f.Name.KeyChanges(key)...)
-	if o := f.Owner(); len(user) > 0 && o.User == string(user) {
-		changes = o.AddTo(changes, nil)
-	} else if len(user) > 0 {
-		changes = rules.Owner{User: string(user)}.AddTo(changes, nil)
-	}
-	settings := replica.Settings{Deadline: until, Stamp: t.stamp}
-	if e.until == 0 { // see model.IsUnlimited
-		settings.Idle = time.Duration(until-t.stamp.Wall()) * time.Millisecond
-	} else {
-		settings.Deadline = min(e.until, until)
-	}
-	if f.Session != nil {
-		changes = differing(changes, f.Session)
-		if sameExpiry(settings, f.Session.Settings) {
-			settings = replica.Settings{}
-		}
-	}
-	v := replica.Written(key, changes, t.stamp)
-	v.Born, v.Settings = t.stamp, settings
-	return v
-}
-
-// differing returns the changes that give s exactly the attributes in all.
-func differing(all []replica.Change, s *replica.Session) (changes []replica.Change) {
-	for _, c := range all {
-		if value, ok := s.Get(c.Name); !ok || !bytes.Equal(value, c.Value) {
-			changes = append(changes, c)
-		}
-	}
-	for _, a := range s.Attrs {
-		if !slices.ContainsFunc(all, func(c replica.Change) bool { return c.Name == a.Name }) {
-			changes = append(changes, replica.Change{Name: a.Name, Delete: true})
-		}
-	}
-	return changes
-}
-
-// sameExpiry reports whether sessions with these settings end within a second of each other, or both have no TTL.
-func sameExpiry(a, b replica.Settings) bool {
-	if a.Idle > 0 || b.Idle > 0 {
-		return model.IsUnlimited(a) && model.IsUnlimited(b)
-	}
-	return max(a.Deadline-b.Deadline, b.Deadline-a.Deadline) < 1000
+// TakeOver imports the Redis keys that match a pattern, or all keys if match is "". Previously imported sessions end if they have ended in
+// Redis and their values were not written here since. done is called for each key, from several goroutines; an error from it stops the
+// import. The store must accept imports; see replica.Commit.
+//
+// TakeOver fails if Redis refuses a command. It also returns an error, after importing all keys, if it cannot tell whether sessions that
+// Redis lacks came from that server; see same-as at [DialSource].
+func (s *Server) TakeOver(ctx context.Context, from *Source, match string, done func(TakenOver) error) error {
+	to := importer.Target{App: s.conf.App, Store: s.conf.Store, Keys: s.keys, Rules: &s.conf.Rules.set, Advisor: s.advisor, LifetimeMax: s.lifetimeMax}
+	return importer.Run(ctx, to, from.source, match, done)
 }

@@ -1,4 +1,4 @@
-package redis
+package importer
 
 import (
 	"cmp"
@@ -14,7 +14,7 @@ import (
 	"github.com/sessnode/sessnode/internal/redis/redistls"
 )
 
-// sourceURL is the parsed URL of a [importSource].
+// sourceURL is the parsed URL of a [Source].
 type sourceURL struct {
 	scheme         string
 	address        string // address is HOST:PORT, or the path of a socket.

@@ -1,4 +1,4 @@
-package redis
+package importer
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 type sourceInfo map[string]string
 
 // inspect reads the server's INFO, and fails if the server may lack keys.
-func (s *importSource) inspect(ctx context.Context) (sourceInfo, error) {
+func (s *Source) inspect(ctx context.Context) (sourceInfo, error) {
 	info, err := s.info(ctx)
 	switch {
 	case err != nil:
@@ -28,7 +28,7 @@ func (s *importSource) inspect(ctx context.Context) (sourceInfo, error) {
 }
 
 // info runs INFO. Many users are denied it, because it is in the ACL category @dangerous; for a primary, HELLO then reports enough.
-func (s *importSource) info(ctx context.Context) (sourceInfo, error) {
+func (s *Source) info(ctx context.Context) (sourceInfo, error) {
 	info := sourceInfo{}
 	replies, err := s.roundTrip(ctx, []string{"INFO"})
 	if err != nil {

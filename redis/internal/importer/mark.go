@@ -1,4 +1,4 @@
-package redis
+package importer
 
 import (
 	"crypto/sha256"
@@ -18,13 +18,13 @@ import (
 const markLowerHalf = 1<<32 - 1
 
 // markHash returns the hash of an address or a replication id, with the database.
-func (s *importSource) markHash(name string) replica.Boot {
+func (s *Source) markHash(name string) replica.Boot {
 	sum := sha256.Sum256([]byte("sessnode takeover " + name + " " + strconv.Itoa(s.database)))
 	return replica.Boot(binary.BigEndian.Uint64(sum[:]))
 }
 
 // mark returns the mark of this Redis.
-func (s *importSource) mark() replica.Boot {
+func (s *Source) mark() replica.Boot {
 	mark := s.markHash(s.address)
 	if ids := s.about.replicationIDs(); len(ids) > 0 {
 		return mark&^markLowerHalf | s.markHash(ids[0])&markLowerHalf
@@ -33,13 +33,13 @@ func (s *importSource) mark() replica.Boot {
 }
 
 // hasAddress reports whether a mark was made under an address.
-func (s *importSource) hasAddress(mark replica.Boot, address string) bool {
+func (s *Source) hasAddress(mark replica.Boot, address string) bool {
 	return (mark^s.markHash(address))&^markLowerHalf == 0
 }
 
 // owns reports whether a mark identifies this server. sharesKeys says that the server has a key with that mark. The address alone proves
 // nothing, because a tunnel may lead to a different server each time.
-func (s *importSource) owns(mark replica.Boot, sharesKeys bool) bool {
+func (s *Source) owns(mark replica.Boot, sharesKeys bool) bool {
 	hasID := func(id string) bool { return (mark^s.markHash(id))&markLowerHalf == 0 }
 	hasAddress := func(address string) bool { return s.hasAddress(mark, address) }
 	if mark == s.mark() || slices.ContainsFunc(s.about.replicationIDs(), hasID) || slices.ContainsFunc(s.sameAs, hasAddress) {

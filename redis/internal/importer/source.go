@@ -1,4 +1,4 @@
-package redis
+package importer
 
 import (
 	"bufio"
@@ -14,8 +14,8 @@ import (
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
-// importSource is a connection to a Redis server whose keys are imported. Only one goroutine may use it.
-type importSource struct {
+// Source is a connection to a Redis server whose keys are imported. Only one goroutine may use it.
+type Source struct {
 	sourceURL
 	about sourceInfo // about is what the server reported when the connection was made.
 
@@ -29,8 +29,8 @@ const (
 	sourceTimeout     = 30 * time.Second // sourceTimeout bounds one exchange.
 )
 
-// dialSource implements redis.DialSource, whose comment explains the address.
-func dialSource(ctx context.Context, address, password string) (*importSource, error) {
+// Dial implements redis.DialSource, whose comment explains the address.
+func Dial(ctx context.Context, address, password string) (*Source, error) {
 	u, err := parseSourceURL(address)
 	if err != nil {
 		return nil, err
@@ -42,7 +42,7 @@ func dialSource(ctx context.Context, address, password string) (*importSource, e
 			return nil, fmt.Errorf("redis: %w", err)
 		}
 	}
-	s := &importSource{sourceURL: u}
+	s := &Source{sourceURL: u}
 	if err := s.dial(ctx, secure); err != nil {
 		return nil, err
 	}
@@ -58,7 +58,7 @@ func dialSource(ctx context.Context, address, password string) (*importSource, e
 }
 
 // dial makes the connection. secure is nil unless it has TLS.
-func (s *importSource) dial(ctx context.Context, secure *redistls.Client) error {
+func (s *Source) dial(ctx context.Context, secure *redistls.Client) error {
 	ctx, cancel := context.WithTimeout(ctx, sourceDialTimeout)
 	defer cancel()
 	network := "tcp"
@@ -81,7 +81,7 @@ func (s *importSource) dial(ctx context.Context, secure *redistls.Client) error 
 }
 
 // login makes the first exchange, which is also where a disagreement about TLS shows.
-func (s *importSource) login(ctx context.Context, password string, secure *redistls.Client) error {
+func (s *Source) login(ctx context.Context, password string, secure *redistls.Client) error {
 	first := [][]string{{"SELECT", strconv.Itoa(s.database)}}
 	switch {
 	case s.user != "": // a user without a password accepts any
@@ -104,18 +104,18 @@ func (s *importSource) login(ctx context.Context, password string, secure *redis
 }
 
 // Close ends the connection.
-func (s *importSource) Close() error { return s.conn.Close() }
+func (s *Source) Close() error { return s.conn.Close() }
 
 // failed names the server in an error.
-func (s *importSource) failed(err error) error { return fmt.Errorf("redis at %s: %w", s.address, err) }
+func (s *Source) failed(err error) error { return fmt.Errorf("redis at %s: %w", s.address, err) }
 
 // failedCommand names the server, a command and its first argument in an error.
-func (s *importSource) failedCommand(command []string, err error) error {
+func (s *Source) failedCommand(command []string, err error) error {
 	return s.failed(fmt.Errorf("%s %.64q: %w", command[0], command[1], err))
 }
 
 // roundTrip sends commands as one pipeline, and returns their replies.
-func (s *importSource) roundTrip(ctx context.Context, commands ...[]string) ([]protocol.Received, error) {
+func (s *Source) roundTrip(ctx context.Context, commands ...[]string) ([]protocol.Received, error) {
 	_ = s.conn.SetDeadline(time.Now().Add(sourceTimeout))
 	defer context.AfterFunc(ctx, func() { _ = s.conn.SetDeadline(time.Unix(1, 0)) })()
 	for _, words := range commands {

@@ -1,4 +1,4 @@
-package redis
+package importer
 
 import (
 	"context"
@@ -38,8 +38,8 @@ func importedBytes(database int, key, kind string, items []string) (size int, er
 	return size, nil
 }
 
-// check runs package redischeck on the source. It completes the target with what an import can read.
-func (s *importSource) check(ctx context.Context, target redischeck.Target, options redischeck.Options) (*redischeck.Report, error) {
+// Check runs package redischeck on the source. It completes the target with what an import can read.
+func (s *Source) Check(ctx context.Context, target redischeck.Target, options redischeck.Options) (*redischeck.Report, error) {
 	source := redischeck.Source{Info: s.about, IsCluster: s.about.isCluster(), Database: s.database}
 	source.RoundTrip = func(ctx context.Context, commands ...[]string) ([]redischeck.Reply, error) {
 		replies, err := s.roundTrip(ctx, commands...)

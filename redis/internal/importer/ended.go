@@ -1,4 +1,4 @@
-package redis
+package importer
 
 import (
 	"cmp"
@@ -112,7 +112,7 @@ func (t *job) findEnded(ctx context.Context, pass func(entry)) error {
 		}
 	}
 	for _, g := range append(kept, own.takeFlushed()...) {
-		pass(entry{key: g.key, ended: true, err: importErrEmptied})
+		pass(entry{key: g.key, ended: true, err: ErrEmptied})
 	}
 	for _, g := range own.gone {
 		pass(entry{key: g.key, ended: true, used: g.used})
@@ -128,12 +128,12 @@ func (t *job) findEnded(ctx context.Context, pass func(entry)) error {
 // endUsed logs out a session that has ended in Redis and was used here, unless a commit here wrote its value. A merge
 // could not end it, because the read or the change of its TTL is later than the import.
 func (t *job) endUsed(ctx context.Context, key string) error {
-	id := keyspace.Name{App: t.to.app, Database: t.from.database, Key: key}.Session(0)
+	id := keyspace.Name{App: t.to.App, Database: t.from.database, Key: key}.Session(0)
 	isWrite := func(a *replica.Attr) bool { return !model.Has(a.Name, model.Hold) && !mayBeImported(a.Stamp, t.stamp) }
 	for range endAttempts {
-		res, err := t.to.store.Load(ctx, &replica.Load{Key: id, Peek: true, Deleted: true})
+		res, err := t.to.Store.Load(ctx, &replica.Load{Key: id, Peek: true, Deleted: true})
 		if replica.Gone(err) && !errors.Is(err, replica.ErrDestroyed) {
-			return importErrDeletedHere
+			return ErrDeletedHere
 		}
 		if err != nil {
 			return err
@@ -141,19 +141,19 @@ func (t *job) endUsed(ctx context.Context, key string) error {
 		if slices.ContainsFunc(res.Session.Attrs, isWrite) {
 			break
 		}
-		_, err = t.to.store.Commit(ctx, &replica.Commit{Key: id, Destroy: true, DestroyIf: res.Session.Stamp})
+		_, err = t.to.Store.Commit(ctx, &replica.Commit{Key: id, Destroy: true, DestroyIf: res.Session.Stamp})
 		if !keyspace.IsConflict(err) {
 			return err
 		}
 	}
-	return importErrUndecided
+	return ErrUndecided
 }
 
 // checkAll looks up in Redis every session of the application that an import has created.
 func (t *job) checkAll(ctx context.Context) error {
-	slots, err := t.to.store.Slots(ctx)
+	slots, err := t.to.Store.Slots(ctx)
 	for slot := 0; slot < slots && err == nil; slot++ {
-		_, err = sessions.Records(ctx, t.to.store, t.to.app, slot, func(page []*replica.Session) (int, error) {
+		_, err = sessions.Records(ctx, t.to.Store, t.to.App, slot, func(page []*replica.Session) (int, error) {
 			for some := range slices.Chunk(page, importKeys) {
 				if err := t.check(ctx, some); err != nil {
 					return 0, err
@@ -219,7 +219,7 @@ func (t *job) importedOf(ctx context.Context, sessions []*replica.Session) (keys
 			res, err := replica.Result{Session: v}, error(nil)
 			used := !mayBeImported(v.Stamp, t.stamp)
 			if used || hashed {
-				res, err = t.to.store.Load(ctx, &replica.Load{Key: v.Key, Peek: true, Only: &replica.Selection{}})
+				res, err = t.to.Store.Load(ctx, &replica.Load{Key: v.Key, Peek: true, Only: &replica.Selection{}})
 			}
 			t.mu.Lock()
 			defer t.mu.Unlock()
