@@ -34,7 +34,8 @@ func TestToken(t *testing.T) {
 		r := httptest.NewRequest("GET", "/readyz", nil)
 		r.Header.Set("Authorization", given)
 		w := httptest.NewRecorder()
-		if handler.ServeHTTP(w, r); w.Code != 200 {
+		handler.ServeHTTP(w, r)
+		if w.Code != 200 {
 			t.Errorf("with %q: %d %q", given, w.Code, w.Body)
 		}
 	}

@@ -46,7 +46,8 @@ func message(t *testing.T, r *bufio.Reader) (lines []string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		switch line = strings.TrimSuffix(line, "\n"); {
+		line = strings.TrimSuffix(line, "\n")
+		switch {
 		case line == "" && len(lines) > 0:
 			return lines
 		case line != "" && line != ":":

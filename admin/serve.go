@@ -79,7 +79,8 @@ func (b *limitedListener) Accept() (net.Conn, error) {
 func (b *limitedListener) noteState(c net.Conn, state http.ConnState) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if delete(b.idle, c); state == http.StateNew || state == http.StateIdle {
+	delete(b.idle, c)
+	if state == http.StateNew || state == http.StateIdle {
 		b.idle[c] = time.Now()
 	}
 }

@@ -29,7 +29,8 @@ func (s *site) openLab(conf *localcluster.Config) (err error) {
 		return err
 	}
 	s.lab, err = lab.NewNamespaced()
-	if s.hasTCP = err == nil; errors.Is(err, lab.ErrUnsupported) {
+	s.hasTCP = err == nil
+	if errors.Is(err, lab.ErrUnsupported) {
 		s.lab, err = lab.NewSwitched()
 	}
 	if err != nil {

@@ -158,7 +158,8 @@ func (s *runState) inject(ctx context.Context, step Step, whole time.Duration) {
 	if err != nil {
 		f.Note = joinNotes(f.Note, err.Error())
 	}
-	if f.OfHost = fault.harm != nil; f.OfHost {
+	f.OfHost = fault.harm != nil
+	if f.OfHost {
 		f.Harm = fault.harm(context.WithoutCancel(ctx))
 	}
 	f.Missed = fault.missed == nil && f.Dropped == 0 || fault.missed != nil && fault.missed(dropped)

@@ -58,7 +58,8 @@ func flipArchivedBit(ctx context.Context, dir string) (d damagedFile, err error)
 	}
 	defer place.Close()
 	logs, err := place.Logs(ctx)
-	if logs = slices.DeleteFunc(logs, func(l archive.Stored) bool { return len(l.Files) == 0 }); len(logs) == 0 {
+	logs = slices.DeleteFunc(logs, func(l archive.Stored) bool { return len(l.Files) == 0 })
+	if len(logs) == 0 {
 		return d, cmp.Or(err, errors.New("the archive has no log yet"))
 	}
 	log := slices.MinFunc(logs, func(a, b archive.Stored) int { return cmp.Compare(a.Unused, b.Unused) })

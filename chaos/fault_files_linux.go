@@ -48,7 +48,8 @@ func limitFiles(m *child.Process) (activeFault, error) {
 				return 0, nil
 			}
 			open, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", pid))
-			if countErr = err; len(open) > fewFiles-freeFilesMin {
+			countErr = err
+			if len(open) > fewFiles-freeFilesMin {
 				harm = append(harm, fmt.Sprintf("the node has used %d of its %d file descriptors", len(open), fewFiles))
 			}
 			return 0, errors.Join(err, unix.Prlimit(pid, unix.RLIMIT_NOFILE, &before, nil))

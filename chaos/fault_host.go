@@ -18,7 +18,8 @@ import (
 func (c *cluster) prepareHosts(faults Schedule) {
 	has := func(kind Kind) bool { return slices.ContainsFunc(faults, func(s Step) bool { return s.Kind == kind }) }
 	for _, m := range c.Founders {
-		if m.PipedLog = has(BlockedLog) || has(ClosedLog); has(FewFiles) || has(ClockJump) {
+		m.PipedLog = has(BlockedLog) || has(ClosedLog)
+		if has(FewFiles) || has(ClockJump) {
 			m.Args = append(m.Args, "-redis", "unix:"+redisSocket(m))
 		}
 	}

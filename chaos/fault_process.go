@@ -57,7 +57,8 @@ func (s *runState) pause(m *child.Process) (activeFault, error) {
 func (s *runState) restart(m *child.Process, kind Kind) activeFault {
 	fault := activeFault{kind: string(kind), targets: []string{m.Name}, missed: neverMissed}
 	whole := false
-	if fault.note, whole = drain(m); !whole {
+	fault.note, whole = drain(m)
+	if !whole {
 		fault.kind, fault.since = history.Kill, s.now()
 	}
 	fault.end = func(ctx context.Context) (uint64, error) { return 0, s.revive(ctx, m) }

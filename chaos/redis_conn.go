@@ -102,13 +102,15 @@ func (c *redisConn) transact(commands ...[]string) history.Answer {
 func (c *redisConn) incrementWatched(key string) history.Answer {
 	var a history.Answer
 	for _, name := range []string{"WATCH", "GET"} {
-		if a = c.ask(name, key); a.Outcome != history.OK {
+		a = c.ask(name, key)
+		if a.Outcome != history.OK {
 			return withoutEffect(a)
 		}
 	}
 	n, _ := strconv.Atoi(strings.TrimPrefix(a.Output, "$")) // "nil" counts as 0
 	next := strconv.Itoa(n + 1)
-	switch a = c.transact([]string{"SET", key, next}); a.Output {
+	a = c.transact([]string{"SET", key, next})
+	switch a.Output {
 	case "*+OK":
 		a.Output = ":" + next
 	case "nil":

@@ -66,7 +66,8 @@ func (rl *redisLoad) round(ctx context.Context, w redisWorkload, r *rand.Rand) {
 			defer func() { c.release() }()
 			for ; t.wave < redisWaves && sleep.For(ctx, time.Until(waves[t.wave])); t.wave++ {
 				if c == nil {
-					if c = rl.connect(first + i); c == nil {
+					c = rl.connect(first + i)
+					if c == nil {
 						continue
 					}
 				}
@@ -75,7 +76,8 @@ func (rl *redisLoad) round(ctx context.Context, w redisWorkload, r *rand.Rand) {
 					return
 				}
 				noted.Do(func() { rl.noteRound(keys) })
-				if t.lastReply = a.Output; a.Outcome != history.OK && a.Outcome != history.Refused {
+				t.lastReply = a.Output
+				if a.Outcome != history.OK && a.Outcome != history.Refused {
 					c.close()
 					c = nil
 				}
@@ -147,7 +149,8 @@ func (rl *redisLoad) finalRead(l *redisListener, keys []string) history.Final {
 	}
 	for i := 0; i < len(keys) && f.Error == ""; i++ {
 		a := c.perform(readCommand(keys[i]))
-		if f.Attrs[keys[i]] = a.Output; a.Error != "" {
+		f.Attrs[keys[i]] = a.Output
+		if a.Error != "" {
 			f.Error = a.Error
 			c.close()
 			c = nil

@@ -143,7 +143,8 @@ func (c *redisConn) askSubscribed(words []string) history.Answer {
 	for ; err == nil && len(reply.Items) == 4; reply, err = c.socket.Receive() {
 		a.Listed = append(a.Listed, reply.Items[3].Text)
 	}
-	if c.isBroken = err != nil; c.isBroken {
+	c.isBroken = err != nil
+	if c.isBroken {
 		a.Outcome, a.Error = history.Unknown, err.Error()
 	} else if reply.Kind == '-' {
 		a.Outcome, a.Error = history.Failed, reply.Text

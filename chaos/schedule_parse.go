@@ -66,7 +66,8 @@ func parseStep(fields []string) (s Step, err error) {
 	}
 	s.Kind = kindNamed(fields[1])
 	first, second, sided := strings.Cut(fields[2], "/")
-	if s.Whom = strings.Split(first, ","); sided {
+	s.Whom = strings.Split(first, ",")
+	if sided {
 		s.Against = strings.Split(second, ",")
 	}
 	if s.For, err = usertext.ParseDuration(fields[3]); err != nil {
@@ -112,7 +113,8 @@ func (s *Step) setOption(option string) (err error) {
 		}
 		return nil
 	case name == "icmp" && s.Kind == MTU:
-		if s.ICMP = value == "yes"; !s.ICMP && value != "no" {
+		s.ICMP = value == "yes"
+		if !s.ICMP && value != "no" {
 			return fmt.Errorf("%q: write icmp=yes or icmp=no", option)
 		}
 		return nil

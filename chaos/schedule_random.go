@@ -203,7 +203,8 @@ func (d *draw) step(k Kind, at, length time.Duration) Step {
 		}
 	}
 	if slices.Contains(twoSidedPartitions, k) && len(d.nodes) > 2 && length >= withinMin {
-		if d.partitions++; d.partitions%2 == 1 {
+		d.partitions++
+		if d.partitions%2 == 1 {
 			s.With = Within{[]Kind{Kill, Kill, Pause}[d.IntN(3)], d.node()}
 		}
 	}
@@ -213,7 +214,8 @@ func (d *draw) step(k Kind, at, length time.Duration) Step {
 // skew picks a clock's offset and rate.
 func (d *draw) skew(s *Step) {
 	s.Whom = []string{d.node()}
-	if d.skews++; d.skews%2 == 1 {
+	d.skews++
+	if d.skews%2 == 1 {
 		s.Off = d.millis(skewAllowed/5, skewAllowed)
 	} else {
 		s.Off = d.millis(2*skewAllowed, 20*skewAllowed)

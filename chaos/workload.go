@@ -106,7 +106,8 @@ func login(ctx context.Context, l *load, r *rand.Rand) {
 	if r.IntN(2) == 0 {
 		_ = l.randomActor(r).logOutOwner(ctx, name, id) // the history has the outcome
 	}
-	if l.randomActor(r).destroy(name, id); r.IntN(4) == 0 {
+	l.randomActor(r).destroy(name, id)
+	if r.IntN(4) == 0 {
 		l.randomActor(r).destroy(name, id) // a second logout
 	}
 	for range 3 {

@@ -123,7 +123,8 @@ func (a *actor) increment(ctx context.Context, workload, id, attr string) histor
 func (a *actor) incrementOnce(id, attr string) (answer history.Answer, changed bool) {
 	s, err := a.get(id, false)
 	if err != nil {
-		if answer = answerOf(err); answer.Outcome == history.Unknown {
+		answer = answerOf(err)
+		if answer.Outcome == history.Unknown {
 			answer.Outcome = history.Failed // only a load was sent
 		}
 		return answer, false

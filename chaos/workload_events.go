@@ -118,7 +118,8 @@ func (c *consumers) handle(name string, e *client.Event) error {
 		d.Session = nameOf(e.SessionID)
 	}
 	err := c.recorder.Delivery(d)
-	if c.keepErr(err); d.Failed {
+	c.keepErr(err)
+	if d.Failed {
 		return errHandler
 	}
 	return err

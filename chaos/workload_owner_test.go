@@ -34,7 +34,8 @@ func (register) Load(context.Context, *replica.Load) (replica.Result, error) {
 }
 
 func (r register) Commit(_ context.Context, c *replica.Commit) (replica.Result, error) {
-	if delete(r.principals, c.Key.ID); c.Create {
+	delete(r.principals, c.Key.ID)
+	if c.Create {
 		r.principals[c.Key.ID] = string(c.Changes[0].Value)
 	}
 	return replica.Result{}, nil

@@ -47,7 +47,8 @@ func playUser(ctx context.Context, l *load, r *rand.Rand) {
 			wave.Go(func() { u.act(&browsers[i], own) })
 		}
 		wave.Wait()
-		if u.list(r); !sleep.For(ctx, between(r, 0, 300*time.Millisecond)) {
+		u.list(r)
+		if !sleep.For(ctx, between(r, 0, 300*time.Millisecond)) {
 			break
 		}
 	}
@@ -119,7 +120,8 @@ func (u *user) use(b *browser, r *rand.Rand, kind history.Kind) {
 		case missing != nil:
 			*b, answer.Gone = browser{}, cmp.Or(goneOf(missing), history.NotFound)
 		case kind == history.Renew:
-			if b.isBehind = err != nil || r.IntN(4) == 0; !b.isBehind {
+			b.isBehind = err != nil || r.IntN(4) == 0
+			if !b.isBehind {
 				b.id = id
 			}
 		}

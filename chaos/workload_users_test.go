@@ -73,7 +73,8 @@ func TestUsersInVirtualTime(t *testing.T) {
 				}
 			}
 		}
-		if t.Logf("successful operations: %v", succeeded); len(succeeded) != 5 {
+		t.Logf("successful operations: %v", succeeded)
+		if len(succeeded) != 5 {
 			t.Error("a kind of operation has never succeeded")
 		}
 	})

@@ -60,10 +60,12 @@ func newLogPipe(log *os.File) (*logPipe, error) {
 		defer out.Close()
 		for lines := bufio.NewReader(out); ; {
 			line, err := lines.ReadSlice('\n')
-			if p.gate.Lock(); len(line) > 1 {
+			p.gate.Lock()
+			if len(line) > 1 {
 				_, _ = log.Write(line) // The child could do nothing about an error either.
 			}
-			if p.gate.Unlock(); err != nil && err != bufio.ErrBufferFull {
+			p.gate.Unlock()
+			if err != nil && err != bufio.ErrBufferFull {
 				return
 			}
 		}

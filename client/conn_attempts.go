@@ -39,7 +39,8 @@ func (e *unansweredError) Error() string {
 
 // ago formats the age of an event; "" for less than 50 ms.
 func ago(age time.Duration) string {
-	if age = age.Round(100 * time.Millisecond); age == 0 {
+	age = age.Round(100 * time.Millisecond)
+	if age == 0 {
 		return ""
 	}
 	return fmt.Sprintf(", %v ago", age)

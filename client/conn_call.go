@@ -139,7 +139,8 @@ func (c *call) deliver(token uint64, conn *wire.Conn, a peerReply) {
 		return
 	}
 	asked := c.closeAttempts(conn)
-	if a.direct = a.direct && !asked && a.reply.Result.Status == replica.StatusOK; !asked && !a.direct {
+	a.direct = a.direct && !asked && a.reply.Result.Status == replica.StatusOK
+	if !asked && !a.direct {
 		return
 	}
 	c.replies = append(c.replies, a)

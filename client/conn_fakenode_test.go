@@ -203,10 +203,12 @@ func (n *fakeNode) Frames(conn *wire.Conn, lane int, frames []wire.Frame) {
 		var reply replica.Message
 		switch m := m.(type) {
 		case *replica.LayoutWanted:
-			if n.requester = m.Asker; m.Asker != 0 {
+			n.requester = m.Asker
+			if m.Asker != 0 {
 				break // the client has the layout
 			}
-			if reply = &layout; n.greets != nil {
+			reply = &layout
+			if n.greets != nil {
 				reply = nil
 				n.greets(conn)
 			}

@@ -173,7 +173,8 @@ func (r *request) admitted(now time.Time, p *peer) (bool, error) {
 		fallthrough
 	case r.ticket == nil:
 		r.window, r.queuedAt = p.window, now
-		if r.ticket = p.window.enter(r.call); r.ticket != nil && r.ticket.immediate {
+		r.ticket = p.window.enter(r.call)
+		if r.ticket != nil && r.ticket.immediate {
 			if first {
 				r.client.budget.earn()
 			}

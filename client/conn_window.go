@@ -60,7 +60,8 @@ func (w *window) enter(c *call) *ticket {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	t := c.ticket
-	if c.ticket = nil; t == nil {
+	c.ticket = nil
+	if t == nil {
 		t = new(ticket)
 	}
 	*t = ticket{call: c, uncounted: c.request.Lock != nil || c.request.List.Waits()}
@@ -107,7 +108,8 @@ func (w *window) narrow() {
 func (w *window) leave(t *ticket, now, took time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if t.givenUp = true; t.in && !t.uncounted {
+	t.givenUp = true
+	if t.in && !t.uncounted {
 		w.used--
 	}
 	if t.in { // The queue does not refer to the ticket, so it can be reused.
@@ -167,7 +169,8 @@ func (w *window) admit() {
 			return
 		}
 		w.waiting[0] = nil
-		if w.waiting = w.waiting[1:]; !t.givenUp {
+		w.waiting = w.waiting[1:]
+		if !t.givenUp {
 			w.grant(t)
 			t.call.signal()
 		}

@@ -18,7 +18,8 @@ func TestGroupIsToldWhatItGaveUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store, j := clienttest.NewStore(), &journal{}
 		j.subscribe(t, store, client.GroupConfig{Attempts: 2, Pattern: "*-1"}, func(ctx context.Context, e *client.Event) error {
-			if j.handle(ctx, e); e.Kind != client.EventDropped {
+			j.handle(ctx, e)
+			if e.Kind != client.EventDropped {
 				return errors.New("no database")
 			}
 			return nil

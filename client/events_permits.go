@@ -34,7 +34,8 @@ func (p permits) take(ctx context.Context, most int, wait time.Duration) (n int)
 	for n < most {
 		select {
 		case p <- struct{}{}:
-			if n++; n == 1 {
+			n++
+			if n == 1 {
 				timer.Reset(permitGather)
 			}
 		case <-timer.C:

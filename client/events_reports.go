@@ -133,7 +133,8 @@ func (r *reporter) report(ctx context.Context, slot uint32, batch []outcome) err
 		if o.isDone {
 			c.Done = append(c.Done, o.id)
 		} else if now.Before(o.leaseEnd) {
-			if c.Failed = append(c.Failed, o.id); o.leaseEnd.Before(deadline) {
+			c.Failed = append(c.Failed, o.id)
+			if o.leaseEnd.Before(deadline) {
 				deadline = o.leaseEnd
 			}
 		}

@@ -231,7 +231,8 @@ func (s *Subscription) deliver(ctx context.Context, d replica.Delivery, o outcom
 		}
 	}()
 	err = s.handle(handling, e)
-	if o.isDone = err == nil; err != nil && !(ctx.Err() != nil && errors.Is(err, context.Canceled)) {
+	o.isDone = err == nil
+	if err != nil && !(ctx.Err() != nil && errors.Is(err, context.Canceled)) {
 		conf.Log.Warn("the handler failed, and gets the event again", "event", e.ID, "attempt", d.Attempt, "error", err)
 	}
 }

@@ -91,7 +91,8 @@ func TestEventComesAgainUntilHandled(t *testing.T) {
 			case 2:
 				panic("a bug")
 			case 3:
-				if <-ctx.Done(); time.Since(began) != 9*time.Second {
+				<-ctx.Done()
+				if time.Since(began) != 9*time.Second {
 					t.Errorf("the context ended after %v, want 9s", time.Since(began))
 				}
 				return ctx.Err()
@@ -166,7 +167,8 @@ func TestPollingPace(t *testing.T) {
 			return j.handle(ctx, e)
 		})
 		requests.Store(0)
-		if time.Sleep(10 * time.Second); requests.Load() > 53 {
+		time.Sleep(10 * time.Second)
+		if requests.Load() > 53 {
 			t.Errorf("%d requests in 10 s", requests.Load())
 		}
 		m := manager(t, client.ManagerConfig{Store: store.Store})
@@ -419,7 +421,8 @@ func TestEventsOfLogins(t *testing.T) {
 			b.begin(t, m, "cart", "book")
 			for _, user := range test.users {
 				before := b
-				if b.visit(m.Wrap, signIn(t, user)); user == "lost" {
+				b.visit(m.Wrap, signIn(t, user))
+				if user == "lost" {
 					b = before
 				}
 				time.Sleep(20 * time.Second)

@@ -122,7 +122,8 @@ func (b *browser) visit(wrap func(http.Handler) http.Handler, handler func(http.
 	})).ServeHTTP(w, r)
 	resp := w.Result()
 	for _, c := range resp.Cookies() {
-		if b.cookie = c; c.MaxAge < 0 {
+		b.cookie = c
+		if c.MaxAge < 0 {
 			b.cookie = nil
 		}
 	}

@@ -81,7 +81,8 @@ func (c ManagerConfig) withDefaults() ManagerConfig {
 	if c.Codec == nil {
 		c.Codec = JSON{}
 	}
-	if c.Idle = cmp.Or(c.Idle, idleDefault); c.Idle < 0 {
+	c.Idle = cmp.Or(c.Idle, idleDefault)
+	if c.Idle < 0 {
 		c.Idle = 0
 	}
 	c.Timeout = cmp.Or(c.Timeout, timeoutDefault)

@@ -51,7 +51,8 @@ func (rec *recorder) replay(then, later, added http.Header) {
 		if !slices.Equal(h[name], slices.Concat(then[name], added[name])) || compressed && name == "Content-Length" {
 			return
 		}
-		if values = slices.Concat(values, added[name]); len(values) == 0 {
+		values = slices.Concat(values, added[name])
+		if len(values) == 0 {
 			delete(h, name)
 			return
 		}

@@ -206,7 +206,8 @@ func TestServerSentEvents(t *testing.T) {
 					must(t, client.Set(s, "seen", i))
 					if i == 1 {
 						copies, err := s.Commit(r.Context())
-						if saved <- true; copies != 1 || err != nil {
+						saved <- true
+						if copies != 1 || err != nil {
 							t.Errorf("Commit = %d, %v", copies, err)
 						}
 					}

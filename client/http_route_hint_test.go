@@ -140,7 +140,8 @@ func errText(err error) string {
 type quarterStore struct{ *memStore }
 
 func (quarterStore) Locate(_ context.Context, id string) (where replica.Location, _ error) {
-	if where.Slot = replica.SlotOf(id, 1024); where.Slot%4 == 0 {
+	where.Slot = replica.SlotOf(id, 1024)
+	if where.Slot%4 == 0 {
 		where.Primary.Name = "n1"
 	}
 	return where, nil

@@ -283,7 +283,8 @@ func (s *Session) takeIDUpdate() (n idUpdate, used bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	st := &s.state
-	if n, st.idUpdate = st.idUpdate, (idUpdate{}); n.id != "" {
+	n, st.idUpdate = st.idUpdate, (idUpdate{})
+	if n.id != "" {
 		n.age = st.cookieAge(s.manager, time.Now())
 	}
 	return n, st.used || st.generation > 0

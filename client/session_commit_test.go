@@ -56,7 +56,8 @@ func TestFailedCommitIsRetried(t *testing.T) {
 	var b browser
 	failures := 1
 	store.fail = func(_ context.Context, _ *replica.Load, c *replica.Commit) error {
-		if failures--; c != nil && failures >= 0 {
+		failures--
+		if c != nil && failures >= 0 {
 			return replica.ErrUnavailable
 		}
 		return nil

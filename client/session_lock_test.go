@@ -30,7 +30,8 @@ func TestLockedHandlersTakeTurns(t *testing.T) {
 						t.Error(err)
 						return
 					}
-					if inside++; inside != 1 {
+					inside++
+					if inside != 1 {
 						t.Errorf("%d are inside", inside)
 					}
 					n, err := client.Get[int](s, "n")

@@ -111,7 +111,8 @@ func testPassiveRoute(t *testing.T, stores ...client.Store) {
 			b.visit(managers[0].Wrap, func(_ http.ResponseWriter, s *client.Session) { must(t, client.Set(s, "cart", "book")) })
 			id := b.id()
 			if test.prepare != nil {
-				if id = test.prepare(&b, managers[0]); id == "" {
+				id = test.prepare(&b, managers[0])
+				if id == "" {
 					id = b.id()
 				}
 			}

@@ -41,7 +41,8 @@ func TestTracking(t *testing.T) {
 			must(t, err)
 			c.Items["y"] = 2
 			again, err := client.Get[*cart](s, "cart")
-			if must(t, err); again != c {
+			must(t, err)
+			if again != c {
 				t.Error("the second Get does not see what was changed")
 			}
 			again.Items["z"] = 3

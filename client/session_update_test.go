@@ -76,7 +76,8 @@ func TestUpdate(t *testing.T) {
 		must(t, client.Set(s, "before", true))
 		other := b
 		must(t, s.Update(t.Context(), func() error {
-			if calls++; calls == 1 {
+			calls++
+			if calls == 1 {
 				other.visit(m.Wrap, func(_ http.ResponseWriter, s *client.Session) { must(t, client.Set(s, "n", 10)) })
 			}
 			return increment(s, "n")

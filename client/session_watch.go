@@ -136,7 +136,8 @@ func (t *watcherTable) acquire(key watcherKey, store feed.Store) *watcher {
 func (t *watcherTable) release(key watcherKey, w *watcher) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if w.users--; w.users == 0 {
+	w.users--
+	if w.users == 0 {
 		w.stop()
 		delete(t.running, key)
 	}

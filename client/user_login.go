@@ -52,7 +52,8 @@ func (s *Session) LogIn(l Login) error {
 		label = replica.Change{Name: model.AttrLabel, Value: []byte(model.ShortLabel(l.Label))}
 	}
 	s.mu.Lock()
-	if s.state.limit = &s.manager.userLimit; l.Limit != nil {
+	s.state.limit = &s.manager.userLimit
+	if l.Limit != nil {
 		s.state.limit = &limit
 	}
 	s.mu.Unlock()

@@ -65,7 +65,8 @@ func (w *world) sample() {
 			}
 		}
 	}
-	if w.check.samples++; !w.check.strict {
+	w.check.samples++
+	if !w.check.strict {
 		return
 	}
 	for slot := range uint32(w.cfg.slots) {

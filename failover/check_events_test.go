@@ -22,7 +22,8 @@ func (s *shop) watch(hasPartitions bool) {
 		if isApart && !wasApart {
 			s.apart = append(s.apart, span{from: w.now})
 		}
-		if wasApart = isApart; isApart {
+		wasApart = isApart
+		if isApart {
 			s.apart[len(s.apart)-1].until = w.now
 		}
 		s.reopened = s.reopened[:0]
@@ -107,7 +108,8 @@ func (g *simGroup) checkDropped(slot uint32, e *sessionevent.Event) {
 	w.faults.counts["dropped: "+e.Cause.String()]++
 	switch e.Cause {
 	case sessionevent.CauseLost:
-		if g.toldLostAt = w.now; !w.check.lost[slot] && len(w.check.lostAt[slot]) == 0 {
+		g.toldLostAt = w.now
+		if !w.check.lost[slot] && len(w.check.lostAt[slot]) == 0 {
 			w.fail("%s is told that slot %d has lost it, but that slot is intact", g.consume.Group, slot)
 		}
 	case sessionevent.CauseAttempts:
@@ -124,7 +126,8 @@ func (s *shop) close() {
 	const doubtMax = 5 * time.Minute                                                       // A node that was paused may postpone expiry for so long.
 	for deadline, calm := w.now+doubtMax+90*time.Second, 0; calm < 6; w.run(time.Second) { // longer than a shopper tries
 		left := s.leftover()
-		if calm++; left != "" {
+		calm++
+		if left != "" {
 			calm = 0
 		}
 		if w.now > deadline && calm == 0 {

@@ -67,7 +67,8 @@ func (p *shopper) checkDevice(n *simNode) {
 		if p.device.Handle == "" {
 			p.device = replica.Device{Handle: got.Handle, Label: shopperLabel, CreatedMillis: got.CreatedMillis}
 		}
-		if got.UsedMillis = 0; got != p.device {
+		got.UsedMillis = 0
+		if got != p.device {
 			p.w.fail("%s describes %s as %+v, and it was %+v", n.name, p.id, got, p.device)
 		}
 	}

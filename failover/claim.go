@@ -86,7 +86,8 @@ func (c *Core) adoptClaim(now replica.Instant, from replica.Boot, claim replica.
 func (cs *claims) count(claim replica.Claim) {
 	f := claim.Fingerprint()
 	cs.digest ^= f
-	if cs.led[claim.Primary] ^= f; cs.led[claim.Primary] == 0 {
+	cs.led[claim.Primary] ^= f
+	if cs.led[claim.Primary] == 0 {
 		delete(cs.led, claim.Primary)
 	}
 }

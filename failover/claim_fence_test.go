@@ -135,7 +135,8 @@ func newMove(t *testing.T, heard bool) *trial {
 		three := e.Kind == failover.EventRestored && len(n.core.Claim(e.Slot).Backups) == 3
 		if three && r.primary == nil && home.Replicas(int(e.Slot))[0] == n.name {
 			r.id, r.slot, r.primary = ids[e.Slot], e.Slot, n
-			if r.start(); !heard {
+			r.start()
+			if !heard {
 				r.fate = r.loseClaims
 			}
 		}

@@ -207,7 +207,8 @@ func (c *Core) scan(now replica.Instant, fx *replica.Effects) {
 func (c *Core) catchUp(now replica.Instant, fx *replica.Effects) {
 	for range c.schedule.watchedSlots {
 		c.schedule.upkeepIndex = (c.schedule.upkeepIndex + 1) % len(c.schedule.watchedSlots)
-		if c.slots[c.schedule.watchedSlots[c.schedule.upkeepIndex]].data.Tidy(now, fx); c.upkeep.Behind() {
+		c.slots[c.schedule.watchedSlots[c.schedule.upkeepIndex]].data.Tidy(now, fx)
+		if c.upkeep.Behind() {
 			return
 		}
 	}

@@ -129,7 +129,8 @@ func TestDrainWithoutOtherMembers(t *testing.T) {
 		}
 		for _, c := range l.counters {
 			before := c.acked
-			if w.run(time.Second); c.acked == before {
+			w.run(time.Second)
+			if c.acked == before {
 				t.Errorf("%s stands still", c.id)
 			}
 		}

@@ -43,7 +43,8 @@ type reportedCopy struct {
 func (c *Core) startElection(now replica.Instant, actions []action, fx *replica.Effects) {
 	r := &election{id: c.cfg.Random.Uint64() | 1, startedAt: now.Mono, resentAt: now.Mono, unanswered: slices.Clone(c.alive)}
 	m := &replica.Ask{Round: r.id}
-	if r.message = m; c.guardActive() {
+	r.message = m
+	if c.guardActive() {
 		m.Roster, m.Ballot = c.votesUnder(), c.nextBallot(actions)
 	}
 	for _, a := range actions {

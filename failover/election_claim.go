@@ -46,7 +46,8 @@ func (c *Core) claimAfterElection(now replica.Instant, r *election, q *slotElect
 		}
 		// This node's copy and the lost claim may come from different sides of a network partition.
 		next.Lineage = replica.Took(s.data.Lineage(), next.Epoch, c.Self(), s.data.Newest())
-		if next.Backups, positions = c.restoredBackups(now, q); len(positions) > 0 {
+		next.Backups, positions = c.restoredBackups(now, q)
+		if len(positions) > 0 {
 			s.data.Bridge(slices.Min(positions))
 		}
 	default:

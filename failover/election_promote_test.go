@@ -29,7 +29,8 @@ func (r *trial) setOnAllBut(n *simNode) {
 		return pass
 	}
 	set := r.set(r.primary, "new", replica.DurableOne)
-	if r.run(5 * time.Millisecond); !set.given || set.Status != replica.StatusOK {
+	r.run(5 * time.Millisecond)
+	if !set.given || set.Status != replica.StatusOK {
 		r.fail("the commit came to %+v", set)
 	}
 }
@@ -90,7 +91,8 @@ func TestPromoterPullsFromTheFurthest(t *testing.T) {
 		return pass
 	}
 	set := r.set(r.primary, "newest", replica.DurableOne)
-	if r.run(5 * time.Millisecond); !set.given {
+	r.run(5 * time.Millisecond)
+	if !set.given {
 		t.Fatal("the second commit was not acknowledged")
 	}
 	r.kill(r.primary.name, time.Second)
@@ -170,7 +172,8 @@ func TestHigherClaimStopsACandidate(t *testing.T) {
 	second.core.Refused(r.primary.self.Boot)
 	r.await("the second backup serves", 400*time.Millisecond, func() bool { return r.serves(second, r.slot) })
 	set := r.set(second, "new", replica.DurableAll)
-	if r.run(5 * time.Millisecond); !set.given || set.Copies != 1 {
+	r.run(5 * time.Millisecond)
+	if !set.given || set.Copies != 1 {
 		t.Fatalf("the second backup answers %+v", set)
 	}
 	r.kill(second.name, time.Second)

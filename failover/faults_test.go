@@ -86,7 +86,8 @@ func TestForgottenLearnersGiveWay(t *testing.T) {
 	w.run(5 * time.Second)
 	w.restart("n3")
 	for i := 0; w.nodes["n3"].core.Learning() < 8; i++ {
-		if w.run(100 * time.Microsecond); i > 100_000 {
+		w.run(100 * time.Microsecond)
+		if i > 100_000 {
 			t.Fatal("n3 is not being filled")
 		}
 	}

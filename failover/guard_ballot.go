@@ -101,7 +101,8 @@ func (c *Core) askToConfirm(now replica.Instant, fx *replica.Effects) {
 			s.data.Release(fx)
 		}
 		if s.data.Withheld() && now.Mono-s.ballot.askedAt >= c.cfg.Lease/8 {
-			if s.ballot.askedAt = now.Mono; asks[s.claim.Epoch] == nil {
+			s.ballot.askedAt = now.Mono
+			if asks[s.claim.Epoch] == nil {
 				asks[s.claim.Epoch] = &replica.Ask{Round: confirmRound, Roster: s.ballot.roster, Ballot: s.claim.Epoch}
 			}
 			asks[s.claim.Epoch].Slots = append(asks[s.claim.Epoch].Slots, replica.AskedSlot{Slot: slot, Known: s.claim})
@@ -122,7 +123,8 @@ func (s *slot) confirms(claim replica.Claim) bool {
 func (c *Core) answerConfirm(now replica.Instant, from replica.Boot, m *replica.Ask, fx *replica.Effects) {
 	reply := &replica.Answer{Round: confirmRound, Roster: c.votesUnder(), Ballot: m.Ballot}
 	for _, asked := range m.Slots {
-		if c.adoptClaim(now, from, asked.Known, fx); c.slotAt(asked.Slot) != nil && c.slots[asked.Slot].confirms(asked.Known) {
+		c.adoptClaim(now, from, asked.Known, fx)
+		if c.slotAt(asked.Slot) != nil && c.slots[asked.Slot].confirms(asked.Known) {
 			reply.Slots = append(reply.Slots, replica.AnsweredSlot{Slot: asked.Slot})
 		}
 	}

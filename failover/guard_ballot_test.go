@@ -71,7 +71,8 @@ func TestTermIsRenewed(t *testing.T) {
 	moves := 0
 	w.hooks.onEvent = func(n *simNode, e replica.Event) {
 		if e.Kind == failover.EventMoved && e.Slot == 0 {
-			if moves++; e.Epoch%failover.TermEpochs == 0 {
+			moves++
+			if e.Epoch%failover.TermEpochs == 0 {
 				w.fail("%s takes slot 0 under the ballot %d without a round", n.name, e.Epoch)
 			}
 		}
@@ -105,7 +106,8 @@ func TestNewBackupHasEveryCommit(t *testing.T) {
 	w.partition([]string{"n1"}, cutDrop)
 	w.reconnect("n2", "n3")
 	before := r.known
-	if w.run(5 * time.Second); r.known == before {
+	w.run(5 * time.Second)
+	if r.known == before {
 		w.fail("the register does not advance from %d", before)
 	}
 }

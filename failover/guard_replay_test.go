@@ -211,10 +211,12 @@ func guardWorld(t *testing.T, seed uint64) (*world, *rand.Rand) {
 func (w *world) playPartitions(rng *rand.Rand, rounds int) {
 	for range rounds {
 		for range 1 + rng.IntN(3) {
-			if w.randomPartition(); rng.IntN(2) == 0 {
+			w.randomPartition()
+			if rng.IntN(2) == 0 {
 				w.partitionAtClaim()
 			}
-			if w.run(w.upTo(time.Second)); rng.IntN(3) == 0 {
+			w.run(w.upTo(time.Second))
+			if rng.IntN(3) == 0 {
 				w.startFault(faultNames[rng.IntN(len(faultNames))])
 			}
 			w.run(w.upTo(3 * time.Second))
@@ -239,7 +241,8 @@ func TestGuardReplay(t *testing.T) {
 		w.settled(settleIn)
 		for _, r := range registers {
 			before := r.known
-			if w.run(500 * time.Millisecond); r.known == before && !r.isVoid() {
+			w.run(500 * time.Millisecond)
+			if r.known == before && !r.isVoid() {
 				w.fail("%s does not advance from %d", r.id, before)
 			}
 			r.stopped = true

@@ -159,7 +159,8 @@ func (c *Core) rosterState(step replica.RosterStep) *replica.Roster {
 	r := &c.guard.roster
 	m := &replica.Roster{Step: step, Version: r.version, Voters: r.voters, Partial: r.isPartial, Ballots: make([]uint64, len(c.slots))}
 	for i := range c.slots {
-		if m.Ballots[i] = c.slots[i].ballot.promised; !c.slots[i].claim.IsZero() {
+		m.Ballots[i] = c.slots[i].ballot.promised
+		if !c.slots[i].claim.IsZero() {
 			m.Claims = append(m.Claims, c.slots[i].claim)
 		}
 	}

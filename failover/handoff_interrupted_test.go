@@ -131,7 +131,8 @@ func TestHandOffPauses(t *testing.T) {
 	n := 0
 	for _, name := range w.names {
 		for _, p := range w.progress(name).Pauses {
-			if n++; p > 6*time.Millisecond {
+			n++
+			if p > 6*time.Millisecond {
 				t.Errorf("%s handed a slot over in %v; messages take a millisecond at most", name, p)
 			}
 		}
@@ -191,7 +192,8 @@ func TestIncompleteTransferIsNoCopy(t *testing.T) {
 		w.run(3 * time.Second)
 		w.restart("n2")
 		for i := 0; w.nodes["n2"].core.Learning() < 3; i++ {
-			if w.run(10 * time.Millisecond); i > 1000 {
+			w.run(10 * time.Millisecond)
+			if i > 1000 {
 				t.Fatal("n2 is not being filled")
 			}
 		}

@@ -25,7 +25,8 @@ func TestSessionsSlidePastFormerEnds(t *testing.T) {
 			w.settled(settleIn)
 		}
 		for _, s := range all {
-			if s.stopped = true; s.sent-began < 2*slideFor {
+			s.stopped = true
+			if s.sent-began < 2*slideFor {
 				t.Errorf("%s was used for %v, want more than two lifetimes", s.id, s.sent-began)
 			}
 		}

@@ -198,7 +198,8 @@ func (w *world) wantFound(n *simNode, id string) {
 	w.t.Helper()
 	got := replica.StatusUnavailable
 	w.request(n.name, read(id), func(r replica.Result) { got = r.Status })
-	if w.run(50 * time.Millisecond); got != replica.StatusOK {
+	w.run(50 * time.Millisecond)
+	if got != replica.StatusOK {
 		w.t.Errorf("read of %s at %s: %v", id, n.name, got)
 	}
 }

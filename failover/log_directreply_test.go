@@ -18,7 +18,8 @@ func newDirectTrial(t *testing.T) *trial {
 		return pass
 	}
 	set := r.set(r.primary, "new", replica.DurableAll)
-	if r.run(10 * time.Millisecond); !set.given || set.Status != replica.StatusOK || set.Copies != 2 {
+	r.run(10 * time.Millisecond)
+	if !set.given || set.Status != replica.StatusOK || set.Copies != 2 {
 		t.Fatalf("the backup has the commit; the answer is %+v", set)
 	}
 	return r
@@ -28,7 +29,8 @@ func newDirectTrial(t *testing.T) *trial {
 func TestReadWaitsForAnsweredCommit(t *testing.T) {
 	r := newDirectTrial(t)
 	a := r.send(r.primary, read(r.id))
-	if r.run(20 * time.Millisecond); a.given {
+	r.run(20 * time.Millisecond)
+	if a.given {
 		t.Fatalf("a read was answered before the acknowledgement: %+v", a)
 	}
 	r.release()
@@ -151,7 +153,8 @@ func TestTombstoneWaitsForASlowOffer(t *testing.T) {
 	r.await("its copy is merged", 5*time.Second, func() bool { return r.primary.core.Role(r.slot) != replica.Holder })
 	a = &answer{}
 	r.client.ask(r.id, read(r.id), func(res replica.Result) { *a = answer{true, res} })
-	if r.await("the read is answered", 3*time.Second, func() bool { return a.given }); a.Session != nil {
+	r.await("the read is answered", 3*time.Second, func() bool { return a.given })
+	if a.Session != nil {
 		t.Errorf("the deleted session is back: %v", a.Session.Attrs)
 	}
 }
@@ -235,7 +238,8 @@ func TestReadTellsHowLongTheAckWaited(t *testing.T) {
 	}
 	set := r.set(r.primary, "new", replica.DurableAll)
 	r.await("the commit is answered", 5*time.Millisecond, func() bool { return set.given })
-	if r.run(6 * time.Millisecond); ack != nil {
+	r.run(6 * time.Millisecond)
+	if ack != nil {
 		t.Fatal("the acknowledgement does not wait")
 	}
 	r.value(r.primary)

@@ -103,7 +103,8 @@ func TestReplayOfOverlappingPauses(t *testing.T) {
 			w.pause(name, time.Second+w.upTo(8*time.Second), false)
 		}
 		for i := range 600 {
-			if w.run(20 * time.Millisecond); seed%3 > 0 {
+			w.run(20 * time.Millisecond)
+			if seed%3 > 0 {
 				w.request(stale[w.rng.IntN(len(stale))], peek("s", i%planted), func(replica.Result) {})
 			}
 		}
@@ -127,7 +128,8 @@ func TestMinorityPostponesExpiry(t *testing.T) {
 		t.Errorf("the doubt is %q", got)
 	}
 	w.faults.areOfHosts = false
-	if w.run(70 * time.Second); w.stats.events[replica.EventExpired] == 0 || w.stats.events[failover.EventExpiryResumed] != 1 {
+	w.run(70 * time.Second)
+	if w.stats.events[replica.EventExpired] == 0 || w.stats.events[failover.EventExpiryResumed] != 1 {
 		t.Errorf("the doubt has not ended: %v", w.stats.events)
 	}
 }

@@ -33,7 +33,8 @@ func TestLeaseCountsFromTheSending(t *testing.T) {
 	if !r.serves(r.primary, r.slot) {
 		t.Error("the primary does not serve though it has been granted a lease")
 	}
-	if r.run(10 * time.Millisecond); r.serves(r.primary, r.slot) {
+	r.run(10 * time.Millisecond)
+	if r.serves(r.primary, r.slot) {
 		t.Errorf("the primary serves %v after it asked for its last lease", r.now-sent)
 	}
 }

@@ -39,7 +39,8 @@ func TestToleranceForPauses(t *testing.T) {
 			if least, most, stalled := n.core.Stall(n.instant(w.now + c.pause)); !stalled || least > c.pause+time.Millisecond || most < c.pause {
 				t.Errorf("%s, phase %d: the node notices a stall: %t, of %v to %v", c.name, phase, stalled, least, most)
 			}
-			if w.run(time.Second); count() > before {
+			w.run(time.Second)
+			if count() > before {
 				failovers++
 			}
 		}

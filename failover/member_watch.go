@@ -34,7 +34,8 @@ const askedMin = 4
 // count adds a claim to the numbers of slots, or takes it out again if delta is -1.
 func (w *watch) count(self replica.Boot, claim replica.Claim, delta int) {
 	add := func(slots map[replica.Boot]int, b replica.Boot) {
-		if slots[b] += delta; slots[b] == 0 {
+		slots[b] += delta
+		if slots[b] == 0 {
 			delete(slots, b)
 		}
 	}
@@ -91,7 +92,8 @@ func (c *Core) chooseWatched(now replica.Instant) {
 		default:
 			want = unwatched
 		}
-		if c.setWatchMode(now, p, want); want == asked {
+		c.setWatchMode(now, p, want)
+		if want == asked {
 			c.watch.asked = append(c.watch.asked, b)
 		}
 	}

@@ -88,7 +88,8 @@ func TestFailuresInSteadyState(t *testing.T) {
 			for _, name := range slices.DeleteFunc(slices.Clone(w.up()), func(n string) bool { return n == backup.name })[:others] {
 				w.kill(name, time.Minute)
 			}
-			if w.run(within); !w.serves(backup, 0) {
+			w.run(within)
+			if !w.serves(backup, 0) {
 				w.fail("%v after %d deaths the backup does not serve\n%s", within, 1+others, w.describe(0))
 			}
 		})
@@ -111,7 +112,8 @@ func TestCutInSteadyState(t *testing.T) {
 			w.cutOneWay(primary.name, name, cutDrop)
 			w.cutOneWay(name, primary.name, cutDrop)
 		}
-		if w.run(2 * time.Second); !w.serves(primary, 0) || w.stats.events[failover.EventPromoted] > 0 {
+		w.run(2 * time.Second)
+		if !w.serves(primary, 0) || w.stats.events[failover.EventPromoted] > 0 {
 			w.fail("the primary has lost slots\n%s", w.describe(0))
 		}
 	})
@@ -128,7 +130,8 @@ func TestHandOffInSteadyState(t *testing.T) {
 		}
 		w.drain(primary.name)
 		w.setMembers(primary) // before the others hear of it
-		if w.run(3 * time.Second); !primary.core.Drained() {
+		w.run(3 * time.Second)
+		if !primary.core.Drained() {
 			w.fail("%s still has slots", primary.name)
 		}
 	})
@@ -147,7 +150,8 @@ func TestEarlierMembersStayWatched(t *testing.T) {
 		primary.core.Receive(primary.instant(w.now), backup.self.Boot, &replica.Released{}, &replica.Effects{})
 		w.run(3 * time.Second)
 		clear(answering)
-		if w.run(time.Second); len(answering) != len(w.up())-1 {
+		w.run(time.Second)
+		if len(answering) != len(w.up())-1 {
 			w.fail("%d members are asked", len(answering))
 		}
 	})

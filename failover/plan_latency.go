@@ -47,7 +47,8 @@ func (l *latency) sample(now replica.Instant) {
 	}
 	l.sampledAt = now.Mono
 	weight := float64(scanEvery) / float64(usualOver)
-	if l.samples++; l.samples < usualAfter || mean < unusual*l.usualNanos {
+	l.samples++
+	if l.samples < usualAfter || mean < unusual*l.usualNanos {
 		weight = max(weight, 1/l.samples) // early samples weigh more, but not unusual ones
 	}
 	l.recentNanos += (mean - l.recentNanos) * (1 - math.Exp(-float64(scanEvery)/float64(recentOver)))

@@ -53,7 +53,8 @@ func (l *ledger) begin() {
 			case m.Destroy:
 				e.loggedOut = true
 			default:
-				if e.acked = append(e.acked, l.w.now); len(e.acked) <= commits {
+				e.acked = append(e.acked, l.w.now)
+				if len(e.acked) <= commits {
 					l.w.after(l.w.upTo(200*time.Millisecond), next)
 				}
 			}
@@ -81,7 +82,8 @@ func (l *ledger) verify() {
 		done := false
 		var answer func(r replica.Result)
 		answer = func(r replica.Result) {
-			if done = !e.loggedOut || r.Status != replica.StatusOK || !l.w.startedLately(); !done { // the one that knows of the logout reads its store
+			done = !e.loggedOut || r.Status != replica.StatusOK || !l.w.startedLately()
+			if !done { // the one that knows of the logout reads its store
 				c.ask(e.id, read(e.id), answer)
 				return
 			}
@@ -94,7 +96,8 @@ func (l *ledger) verify() {
 			default:
 				n := 0
 				value, _ := r.Session.Get("n")
-				if fmt.Sscan(string(value), &n); n < least {
+				fmt.Sscan(string(value), &n)
+				if n < least {
 					l.w.fail("%s had %d commits a second before the stop, and has %d", e.id, least, n)
 				}
 				e.kept = n

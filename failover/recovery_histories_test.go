@@ -38,7 +38,8 @@ func (w *world) wantValue(id, name, want string) {
 	c := &client{w: w, number: w.rng.Uint64()}
 	done := false
 	c.ask(id, read(id), func(r replica.Result) {
-		if done = true; r.Status != replica.StatusOK {
+		done = true
+		if r.Status != replica.StatusOK {
 			w.fail("read of %s: status %d", id, r.Status)
 		}
 		if got, _ := r.Session.Get(name); string(got) != want {
@@ -312,7 +313,8 @@ func TestFencingTokensRiseAfterARestart(t *testing.T) {
 		c := &client{w: w, number: w.rng.Uint64()}
 		m := &replica.Lock{Key: replica.Key{App: "a", ID: "locked"}, Request: replica.RequestID{Client: c.number, Seq: 1}, NotAfter: w.wall() + 30_000, Lease: 100 * time.Millisecond}
 		c.ask("locked", &replica.Request{Lock: m}, func(r replica.Result) {
-			if s = r.Stamp; r.Status != replica.StatusOK {
+			s = r.Stamp
+			if r.Status != replica.StatusOK {
 				w.fail("lock: status %d %s", r.Status, r.Detail)
 			}
 		})

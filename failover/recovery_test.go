@@ -20,7 +20,8 @@ func (w *world) wantStatus(id string, want replica.Status) {
 	c := &client{w: w, number: w.rng.Uint64()}
 	done := false
 	c.ask(id, read(id), func(r replica.Result) {
-		if done = true; r.Status != want {
+		done = true
+		if r.Status != want {
 			w.fail("read of %s: status %d, want %d", id, r.Status, want)
 		}
 	})
@@ -39,7 +40,8 @@ func (w *world) commitAndWait(id string, change func(*replica.Commit)) {
 	change(m)
 	done := false
 	c.ask(id, &replica.Request{Commit: m}, func(r replica.Result) {
-		if done = true; r.Status != replica.StatusOK {
+		done = true
+		if r.Status != replica.StatusOK {
 			w.fail("commit to %s: %v", id, r.Err())
 		}
 	})

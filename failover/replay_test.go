@@ -72,7 +72,8 @@ func replayAll(t *testing.T, first uint64, seeds int) (total tally, failed []vio
 				steps.Add(int64(r.steps))
 				done.Add(1)
 				mu.Lock()
-				if total.add(r.tally); r.violation != nil {
+				total.add(r.tally)
+				if r.violation != nil {
 					failed = append(failed, *r.violation)
 					if *replayStop {
 						next.Store(int64(seeds))
@@ -144,7 +145,8 @@ func replay(t testing.TB, seed uint64, steps int, keepMessages bool) (r replayRe
 		default:
 			panic(v)
 		case violation:
-			if v.text = fmt.Sprintf("%s\n%v, %+v", v.text, s.pattern, s.worldConfig); keepMessages {
+			v.text = fmt.Sprintf("%s\n%v, %+v", v.text, s.pattern, s.worldConfig)
+			if keepMessages {
 				v.text += "\nthe last messages:\n" + strings.Join(w.log.messages[max(0, len(w.log.messages)-30):], "\n")
 			}
 			r.violation = &v

@@ -32,7 +32,8 @@ func (c *Core) listMore(now replica.Instant, l *replica.List, answer *replica.Re
 			continue
 		}
 		if l.Count {
-			if answer.Counts = append(answer.Counts, data.Count(l.App)); len(answer.Counts) == replica.ListMax {
+			answer.Counts = append(answer.Counts, data.Count(l.App))
+			if len(answer.Counts) == replica.ListMax {
 				return
 			}
 			continue
@@ -52,7 +53,8 @@ func (c *Core) listMore(now replica.Instant, l *replica.List, answer *replica.Re
 // Served returns the sessions of a slot for inspection, or nil if this node would not answer a List about them. partial is as in
 // [replica.Result].
 func (c *Core) Served(now replica.Instant, slot uint32) (data *replica.Slot, partial bool) {
-	if data = c.slots[slot].data; c.serving(now, slot) != replica.StatusOK || data.Reuniting() {
+	data = c.slots[slot].data
+	if c.serving(now, slot) != replica.StatusOK || data.Reuniting() {
 		return nil, false
 	}
 	return data, c.missing.any.holds(now.Mono) && !c.guardActive() && c.isPartial(now, slot)

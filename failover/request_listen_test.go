@@ -22,7 +22,8 @@ func TestListenersKeepTheNodeIdle(t *testing.T) {
 				cursors = nil
 			}
 			for _, d := range fx.Done {
-				if answers++; len(d.Result.Slots) != 16 || d.Result.Heard == nil {
+				answers++
+				if len(d.Result.Slots) != 16 || d.Result.Heard == nil {
 					t.Fatalf("a listener's answer is %+v", d.Result)
 				}
 				cursors = append(cursors, d.Result.Heard.Cursor)

@@ -128,8 +128,11 @@ func (g *simGroup) handle(recordID string, r *receipt) {
 	w, m := g.shop.w, g.consume
 	if !g.shop.stopped && w.rng.IntN(10) == 0 {
 		m.Failed = []string{recordID}
-	} else if m.Done, r.doneAt = []string{recordID}, w.now; r.Count > 0 {
-		g.dropped[recordID] = max(g.dropped[recordID], r.Count)
+	} else {
+		m.Done, r.doneAt = []string{recordID}, w.now
+		if r.Count > 0 {
+			g.dropped[recordID] = max(g.dropped[recordID], r.Count)
+		}
 	}
 	g.send(replica.SlotOf(recordID, w.cfg.slots), m, func(replica.Result) {})
 }

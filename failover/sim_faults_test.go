@@ -129,7 +129,8 @@ func (w *world) leave(name string) {
 	patience := 1000
 	var wait func()
 	wait = func() {
-		if patience--; n.up && (n.pause.active || n.core.Open() > 0 && patience > 0) {
+		patience--
+		if n.up && (n.pause.active || n.core.Open() > 0 && patience > 0) {
 			w.after(time.Millisecond, wait)
 			return
 		}

@@ -22,7 +22,8 @@ func (w *world) note(format string, args ...any) {
 	if w.log.print {
 		fmt.Println(line)
 	}
-	if w.log.lines = append(w.log.lines, line); len(w.log.lines) > 80 {
+	w.log.lines = append(w.log.lines, line)
+	if len(w.log.lines) > 80 {
 		w.log.lines = w.log.lines[40:]
 	}
 }
@@ -49,7 +50,8 @@ func (w *world) keepMessage(c *parcel) {
 		return
 	}
 	line := fmt.Sprintf("%9.4fs %s > %s %T %+v", (w.now - began).Seconds(), c.from.name, c.to.name, c.m, c.m)
-	if w.log.messages = append(w.log.messages, line); len(w.log.messages) > 80 {
+	w.log.messages = append(w.log.messages, line)
+	if len(w.log.messages) > 80 {
 		w.log.messages = w.log.messages[40:]
 	}
 }

@@ -43,7 +43,8 @@ func (q *events) next(end time.Duration) (first event, ok bool) {
 	last := len(q.heap) - 1
 	moved := q.heap[last]
 	q.heap[last] = event{}
-	if q.heap = q.heap[:last]; last > 0 {
+	q.heap = q.heap[:last]
+	if last > 0 {
 		q.sink(moved)
 	}
 	return first, true

@@ -33,7 +33,8 @@ func (s *sideClient) do(m *replica.Request) (result replica.Result) {
 				result, answered = r, true
 			}
 		})
-		if s.w.run(5 * time.Millisecond); answered {
+		s.w.run(5 * time.Millisecond)
+		if answered {
 			return result
 		}
 	}

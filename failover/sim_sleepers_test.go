@@ -37,7 +37,8 @@ func (s *sleeper) next() {
 	id := fmt.Sprintf("%s-%d", s.id, s.run)
 	m := s.commit(id, true, replica.Change{Name: "u", Value: []byte("v")})
 	idle := (time.Second + s.w.upTo(time.Second)).Truncate(time.Millisecond)
-	if m.Slack = s.run%3 == 0; m.Slack {
+	m.Slack = s.run%3 == 0
+	if m.Slack {
 		m.Lifetime = idle
 	} else {
 		m.Idle = idle
@@ -152,7 +153,8 @@ func (w *world) checkExpired(n *simNode, e replica.Event) {
 		return
 	}
 	w.checkAge(n, e.Key, s)
-	if s.expired++; s.expired > 1 && w.check.intact(e.Slot) && w.faults.counts["split"] == 0 {
+	s.expired++
+	if s.expired > 1 && w.check.intact(e.Slot) && w.faults.counts["split"] == 0 {
 		w.fail("%s expires again, on %s", e.Key.ID, n.name)
 	}
 }

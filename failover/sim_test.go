@@ -161,7 +161,8 @@ func (w *world) run(d time.Duration) {
 		if !ok {
 			break
 		}
-		if w.now = e.at; e.parcel != nil {
+		w.now = e.at
+		if e.parcel != nil {
 			w.deliver(e.parcel)
 		} else {
 			e.run()

@@ -88,7 +88,8 @@ func newTranscript(w *world) *transcript {
 			said += "  (lost)"
 			again = s.told[said] > 0
 		}
-		if s.told[said] = w.now; again {
+		s.told[said] = w.now
+		if again {
 			return
 		}
 		s.line("%s", said)

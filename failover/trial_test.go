@@ -48,7 +48,8 @@ func (r *trial) create(id string) {
 	slot := replica.SlotOf(id, r.cfg.slots)
 	m := r.client.commit(id, true, replica.Change{Name: "v", Value: []byte("old")})
 	created := r.send(r.boots[r.nodes["n1"].core.Claim(slot).Primary], &replica.Request{Commit: m})
-	if r.run(20 * time.Millisecond); created.Status != replica.StatusOK || !created.given {
+	r.run(20 * time.Millisecond)
+	if created.Status != replica.StatusOK || !created.given {
 		r.fail("create %s: %+v", id, created)
 	}
 }
@@ -114,7 +115,8 @@ func (r *trial) set(to *simNode, value string, d replica.Durability) *answer {
 // value reads the attribute from a node.
 func (r *trial) value(from *simNode) string {
 	a := r.send(from, read(r.id))
-	if r.run(5 * time.Millisecond); !a.given || a.Session == nil {
+	r.run(5 * time.Millisecond)
+	if !a.given || a.Session == nil {
 		r.fail("%s answers a read with %+v\n%s", from.name, a, r.describe(r.slot))
 	}
 	v, _ := a.Session.Get("v")

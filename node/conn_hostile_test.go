@@ -110,7 +110,8 @@ func TestClientThatNeverReads(t *testing.T) {
 				t.Fatalf("another client was answered after %v: %v", time.Since(start), err)
 			}
 		}
-		if time.Sleep(6 * time.Second); conn.Err() == nil {
+		time.Sleep(6 * time.Second)
+		if conn.Err() == nil {
 			t.Errorf("the connection is still open, with %d unread replies of 200 KiB", sent)
 		}
 		close(a.block)

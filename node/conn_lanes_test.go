@@ -90,7 +90,8 @@ func TestLogFollowsLargeEntry(t *testing.T) {
 	var inOrder []uint64 // of the slot, on the large lane
 	for range 6 {
 		a := <-w.arrived
-		if lanes[a.seq] = a.lane; a.lane == 2 {
+		lanes[a.seq] = a.lane
+		if a.lane == 2 {
 			inOrder = append(inOrder, a.seq)
 		}
 	}
@@ -103,7 +104,8 @@ func TestLogFollowsLargeEntry(t *testing.T) {
 		t.Errorf("the large lane brought %v", inOrder)
 	}
 	update(5, 7, wire.LargeFrame)
-	if n.peers.largeLogs.forget(c); len(n.peers.largeLogs) > 0 {
+	n.peers.largeLogs.forget(c)
+	if len(n.peers.largeLogs) > 0 {
 		t.Errorf("of a connection that ended %v is still known", n.peers.largeLogs)
 	}
 }

@@ -53,7 +53,8 @@ func (n *Node) connAt(addr string) *wire.Conn {
 // remove drops a closed connection and reports whether it was the one in use.
 func (cs conns) remove(boot replica.Boot, c *wire.Conn) (used bool) {
 	used = cs.to(boot) == c
-	if cs[boot] = slices.DeleteFunc(cs[boot], func(other *wire.Conn) bool { return other == c }); len(cs[boot]) == 0 {
+	cs[boot] = slices.DeleteFunc(cs[boot], func(other *wire.Conn) bool { return other == c })
+	if len(cs[boot]) == 0 {
 		delete(cs, boot)
 	}
 	return used

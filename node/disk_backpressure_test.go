@@ -78,7 +78,8 @@ func (c *cluster) burst(what string, count, limit int, do func(i int) error) {
 			}
 		})
 	}
-	if visitors.Wait(); c.t.Failed() {
+	visitors.Wait()
+	if c.t.Failed() {
 		c.t.FailNow()
 	}
 }
@@ -188,7 +189,8 @@ func TestCopiesOfMoreThanMemory(t *testing.T) {
 		c.kill(2)
 		most, began := 0, time.Now()
 		for time.Sleep(time.Second); c.unsettled() != ""; time.Sleep(20 * time.Millisecond) {
-			if most = max(most, c.mostMemory()); time.Since(began) > 40*time.Second {
+			most = max(most, c.mostMemory())
+			if time.Since(began) > 40*time.Second {
 				t.Fatal(c.unsettled())
 			}
 		}

@@ -36,7 +36,8 @@ func (m movable) SetAside() (string, error) {
 func (d disks) useWith(backups int) func(*node.Config) {
 	return func(cfg *node.Config) {
 		cfg.Store, cfg.Slots, cfg.AloneAfter = movable{d[cfg.Name]}, 16, 40*time.Second
-		if cfg.Backups = backups; backups == 0 {
+		cfg.Backups = backups
+		if backups == 0 {
 			cfg.Backups = node.NoBackups
 		}
 	}
@@ -469,7 +470,8 @@ func TestDiskFollowsTheKey(t *testing.T) {
 			c.powerCut(d)
 			c.start(0, func(cfg *node.Config) {
 				d.use(cfg)
-				if cfg.Key = key; !earlier.IsDevelopment() {
+				cfg.Key = key
+				if !earlier.IsDevelopment() {
 					cfg.Accept = []wire.Key{earlier}
 				}
 			})

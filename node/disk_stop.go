@@ -41,7 +41,8 @@ func (n *Node) saveAll() {
 	}
 	for began := n.cfg.Clock().Mono; !isDone && n.cfg.Clock().Mono-began < saveAllMax; {
 		before := q.store.Health().UsedBytes
-		if n.waitUntil(storeCloseWait, isSaved); q.store.Health().UsedBytes == before {
+		n.waitUntil(storeCloseWait, isSaved)
+		if q.store.Health().UsedBytes == before {
 			return
 		}
 	}

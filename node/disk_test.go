@@ -149,7 +149,8 @@ func TestSlowDiskWithABacklog(t *testing.T) {
 			changeTo(t, n, id, "large", strings.Repeat("x", 100<<10))
 		}
 		for range 30 {
-			if time.Sleep(500 * time.Millisecond); n.Status().Store.Late {
+			time.Sleep(500 * time.Millisecond)
+			if n.Status().Store.Late {
 				t.Fatal("the disk counts as failed")
 			}
 		}

@@ -40,7 +40,8 @@ func (n *Node) join(ctx context.Context) {
 	refusals := 0 // searches in a row that met another cluster
 	for here := n.isHere(); sleep.For(ctx, rejoinInterval); {
 		was := here
-		if here = n.isHere(); was && !here {
+		here = n.isHere()
+		if was && !here {
 			n.log.Error("this machine no longer has the advertised address: other nodes cannot reach this node", "address", n.self.Addr,
 				"remedy", "give the machine the address again, or restart the node")
 		}
@@ -52,7 +53,8 @@ func (n *Node) join(ctx context.Context) {
 		if err != nil {
 			n.log.Debug("members are missing", "error", err)
 		}
-		if refusals++; !errors.Is(permanentError(err), ErrOtherCluster) {
+		refusals++
+		if !errors.Is(permanentError(err), ErrOtherCluster) {
 			refusals = 0
 		}
 		if refusals == refusalsToWarn {

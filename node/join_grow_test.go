@@ -211,7 +211,8 @@ func runTwoClusters(t *testing.T, hasDisk bool, test func(g *growing, wrong func
 		joining := func(join ...string) func(*node.Config) {
 			return func(cfg *node.Config) {
 				g.configure(cfg)
-				if cfg.Join = join; !hasDisk {
+				cfg.Join = join
+				if !hasDisk {
 					cfg.Store = nil
 				}
 			}

@@ -210,7 +210,8 @@ func (n *Node) logDifferences(alive []meta) {
 	own, now := n.settings(), map[replica.Boot]string{}
 	for _, m := range alive {
 		names := strings.Join(own.differing(m.settings), ", ")
-		if now[m.boot] = names; names != "" && names != n.members.differences[m.boot] && m.boot != n.self.Boot {
+		now[m.boot] = names
+		if names != "" && names != n.members.differences[m.boot] && m.boot != n.self.Boot {
 			n.log.Warn("a member has other settings", "peer", m.name, "settings", names, "remedy", "restart the members one at a time with the same values")
 		}
 	}

@@ -25,7 +25,8 @@ func TestNewcomersMustAgree(t *testing.T) {
 				c.start(2, func(cfg *node.Config) { cfg.Expect = 2; change(cfg) })
 				select {
 				case err := <-c.nodes[2].done:
-					if c.nodes[2].done <- err; !errors.Is(err, node.ErrOtherCluster) || !strings.Contains(err.Error(), name) {
+					c.nodes[2].done <- err
+					if !errors.Is(err, node.ErrOtherCluster) || !strings.Contains(err.Error(), name) {
 						t.Errorf("refused for %v, want %s", err, name)
 					}
 				case <-time.After(4 * time.Second):

@@ -134,7 +134,8 @@ func (n *Node) saveStateWhenDue() {
 		if err != nil && failed == nil {
 			n.log.Error("cannot write the state file", "error", err)
 		}
-		if failed = err; err != nil && sleep.For(n.ctx, saveRetryPause) {
+		failed = err
+		if err != nil && sleep.For(n.ctx, saveRetryPause) {
 			n.requestStateSave()
 		}
 	}

@@ -22,7 +22,8 @@ import (
 func founderAndJoiner(dir string, log *slog.Logger) func(*node.Config) {
 	return func(cfg *node.Config) {
 		cfg.StateDir, cfg.Expect, cfg.Log = dir, 0, log
-		if cfg.Join = cfg.Join[:1]; cfg.Name == "n1" {
+		cfg.Join = cfg.Join[:1]
+		if cfg.Name == "n1" {
 			cfg.Join = nil
 		}
 	}

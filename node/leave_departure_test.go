@@ -121,12 +121,14 @@ func TestDrainCommandGetsTheReport(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if ask("0123456789abcdef"); answer.Draining {
+		ask("0123456789abcdef")
+		if answer.Draining {
 			t.Error("a command for another incarnation drains the node")
 		}
 		ask(answer.Boot)
 		time.Sleep(2 * time.Second)
-		if ask(answer.Boot); answer.Departure.StrandedSessions != 5 {
+		ask(answer.Boot)
+		if answer.Departure.StrandedSessions != 5 {
 			t.Errorf("got %+v, want 5 stranded sessions", answer.Departure)
 		}
 		if err := <-c.nodes[0].done; err != nil {

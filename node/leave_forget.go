@@ -33,7 +33,8 @@ func (n *Node) forget(name string) (Forgotten, replica.Result) {
 	}
 	n.core.Forget(name)
 	a, knew := n.members.known[name]
-	if doc.Knew = knew; knew {
+	doc.Knew = knew
+	if knew {
 		delete(n.members.known, name)
 		n.members.forgotten[a.addr] = true
 		n.requestStateSave()

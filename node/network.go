@@ -103,7 +103,8 @@ func (n *Node) tickPaths(seeds []string) (checks []outgoingCheck) {
 			continue
 		}
 		link, alive := links[addr]
-		if p.unlinked++; !alive || link != linkhealth.Down {
+		p.unlinked++
+		if !alive || link != linkhealth.Down {
 			p.unlinked = 0
 		}
 		if c, send := p.Tick(link); send {
@@ -154,7 +155,8 @@ func (n *Node) wantPaths(seeds []string) map[string]linkhealth.Link {
 		if c == nil || !c.Responds() {
 			continue
 		}
-		if p.source, links[m.Addr] = addrPortOf(c.RemoteAddr().String()), linkhealth.Up; p.source != p.ip {
+		p.source, links[m.Addr] = addrPortOf(c.RemoteAddr().String()), linkhealth.Up
+		if p.source != p.ip {
 			links[m.Addr] = linkhealth.Elsewhere
 		}
 	}
@@ -286,7 +288,8 @@ func (n *Node) probeSilent(addrs []string) {
 	n.network.probing = false
 	for _, addr := range addrs {
 		if p := n.network.paths[addr]; p != nil {
-			if p.port = portSilent; refuses[addr] {
+			p.port = portSilent
+			if refuses[addr] {
 				p.port = portRefuses
 			}
 		}

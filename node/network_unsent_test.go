@@ -74,7 +74,8 @@ func TestVanishingRouteCausesNoFailover(t *testing.T) {
 		if !warned() || c.nodes[1].node.Status().Unsent.Packets == 0 {
 			c.t.Error("the status does not show the packets that were not sent")
 		}
-		if time.Sleep(time.Minute); warned() {
+		time.Sleep(time.Minute)
+		if warned() {
 			c.t.Error("the warning stays for over a minute")
 		}
 	})

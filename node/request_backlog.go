@@ -49,7 +49,8 @@ type backlogs struct {
 // count records that a request has entered its backlog (1) or left it (-1).
 func (all *backlogs) count(p *postponed, change int) {
 	p.handler.inFlight += change
-	if all.requests += change; p.kept != nil {
+	all.requests += change
+	if p.kept != nil {
 		all.keptBytes += change * p.replyBytes
 	}
 }
@@ -70,7 +71,8 @@ func (all *backlogs) dropStalled(now time.Duration) {
 		if now-s.backlog.movedAt <= backlogStallMax {
 			continue
 		}
-		if all.drop(s); s.peer.Role != wire.RoleNode {
+		all.drop(s)
+		if s.peer.Role != wire.RoleNode {
 			c.Close("replies are not being read")
 		}
 	}
@@ -134,7 +136,8 @@ func (n *Node) postpone(w *pendingRequest, r *replica.Result) bool {
 		return false
 	}
 	p := postponed{pendingRequest: *w, replyBytes: sizeBytes}
-	if p.resumed = true; w.forwardedTo != 0 || w.repeatable == nil {
+	p.resumed = true
+	if w.forwardedTo != 0 || w.repeatable == nil {
 		if all.keptBytes+sizeBytes > keptBytesMax {
 			n.refuseOverloaded(w, "too many large replies wait for their clients")
 			return true
@@ -166,13 +169,15 @@ func (s *connHandler) Written(c *wire.Conn) {
 		p := b.requests[0]
 		b.requests[0] = postponed{}
 		b.requests, b.movedAt = b.requests[1:], now.Mono
-		if n.requests.backlogs.count(&p, -1); p.kept != nil {
+		n.requests.backlogs.count(&p, -1)
+		if p.kept != nil {
 			n.answer(&p.pendingRequest, p.kept)
 		} else {
 			n.serve(now, &p.pendingRequest, p.repeatable)
 		}
 	}
-	if n.dispatch(now); len(b.requests) == 0 {
+	n.dispatch(now)
+	if len(b.requests) == 0 {
 		n.requests.backlogs.drop(s)
 	}
 }

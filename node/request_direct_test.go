@@ -59,11 +59,13 @@ func TestClientWithManyNumbers(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if time.Sleep(100 * time.Millisecond); c.nodes[0].node.Requesters() != 1 {
+		time.Sleep(100 * time.Millisecond)
+		if c.nodes[0].node.Requesters() != 1 {
 			t.Errorf("the node remembers %d numbers of one connection", c.nodes[0].node.Requesters())
 		}
 		conn.Close("")
-		if time.Sleep(time.Second); c.nodes[0].node.Requesters() != 0 {
+		time.Sleep(time.Second)
+		if c.nodes[0].node.Requesters() != 0 {
 			t.Errorf("the node remembers %d numbers without a connection", c.nodes[0].node.Requesters())
 		}
 	})
@@ -102,7 +104,8 @@ func TestClientThatConnectsAgain(t *testing.T) {
 			time.Sleep(100 * time.Millisecond)
 		}
 		former.Close("")
-		if time.Sleep(time.Second); c.nodes[0].node.Requesters() != 1 {
+		time.Sleep(time.Second)
+		if c.nodes[0].node.Requesters() != 1 {
 			t.Error("no backup can answer the client any more")
 		}
 	})

@@ -119,7 +119,8 @@ func TestTenantsLieTogether(t *testing.T) {
 func primaryOfAll(t *testing.T, a *client.Client, ids []string) (primary string) {
 	for _, id := range ids {
 		where, err := a.Locate(context.Background(), id)
-		if primary = cmp.Or(primary, where.Primary.Name); err != nil || where.Primary.Name != primary {
+		primary = cmp.Or(primary, where.Primary.Name)
+		if err != nil || where.Primary.Name != primary {
 			t.Errorf("primaries %q and %q, %v", primary, where.Primary.Name, err)
 		}
 		s := load(t, a, id)

@@ -198,7 +198,8 @@ func retryPause(r *replica.Result) time.Duration {
 // finalError returns the error for the caller. If an earlier attempt of a commit may have taken effect, perhaps on the other side of a
 // network partition, one node's rejection leaves the outcome unknown, and r may be cleared.
 func finalError(m *replica.Request, r *replica.Result, unsure bool) error {
-	switch unsure = (unsure || r.Unsure) && m.Commit != nil && !r.SpeaksForAll(); {
+	unsure = (unsure || r.Unsure) && m.Commit != nil && !r.SpeaksForAll()
+	switch {
 	case unsure && r.Status.Retryable():
 		return fmt.Errorf("%w; %w", replica.ErrOutcomeUnknown, r.Err())
 	case unsure:

@@ -73,7 +73,8 @@ func (o *overload) shouldRefuse() bool {
 	if o.refusedShare == 0 {
 		return false
 	}
-	if o.refusalDebt += o.refusedShare; o.refusalDebt < 1 {
+	o.refusalDebt += o.refusedShare
+	if o.refusalDebt < 1 {
 		return false
 	}
 	o.refusalDebt--

@@ -20,7 +20,8 @@ func TestRequestsGoAroundABrokenLink(t *testing.T) {
 					c.wait(20 * time.Second)
 					time.Sleep(20 * time.Second) // until every slot is on its preferred replicas
 					ids := write(t, c.nodes[0].node, 30)
-					if c.net.CutOneWay("10.0.0.1", "10.0.0.2"); !isOneWay {
+					c.net.CutOneWay("10.0.0.1", "10.0.0.2")
+					if !isOneWay {
 						c.net.CutOneWay("10.0.0.2", "10.0.0.1")
 					}
 					for _, pause := range []time.Duration{time.Second, 10 * time.Second} { // before and after the connection has ended

@@ -23,7 +23,8 @@ func (n *Node) administer(c *wire.Conn, lane int, m *replica.AdminRequest) {
 	}
 	reply := &replica.AdminReply{Token: m.Token, Status: replica.StatusForbidden}
 	if doc, status, ok := n.proxyCommand(c, m); ok {
-		if reply.Status = status; status == replica.StatusOK {
+		reply.Status = status
+		if status == replica.StatusOK {
 			reply.JSON = marshal(doc)
 		}
 	} else if c.Peer().Administers() {

@@ -50,7 +50,8 @@ func TestCertificateExpires(t *testing.T) {
 					c.NotAfter = time.Now().Add(20 * time.Second)
 				}
 			}, "sessnode:node"))
-			if cfg.PKI = pki; err != nil {
+			cfg.PKI = pki
+			if err != nil {
 				t.Fatal(err)
 			}
 		})

@@ -20,7 +20,8 @@ func (n *Node) Serves() error {
 	if why := n.core.CutOff(now); why != "" {
 		return fmt.Errorf("%w: %s", replica.ErrUnavailable, why)
 	}
-	if n.noteServing(now); now.Mono < n.servesUntil {
+	n.noteServing(now)
+	if now.Mono < n.servesUntil {
 		return nil
 	}
 	ready, why := n.ready()

@@ -88,7 +88,8 @@ func TestSearchesOfAMillionSessions(t *testing.T) {
 			}))
 			took = min(took, time.Since(began))
 		}
-		if t.Logf("%s: takes %v, and the mutex for %v", tt.name, took, waited); took > tt.within || waited > 5*time.Millisecond {
+		t.Logf("%s: takes %v, and the mutex for %v", tt.name, took, waited)
+		if took > tt.within || waited > 5*time.Millisecond {
 			t.Errorf("%s is too slow", tt.name)
 		}
 	}

@@ -61,7 +61,8 @@ func TestConsoleCountsTheWholeCluster(t *testing.T) {
 		c.kill(2)
 		for range 60 {
 			time.Sleep(time.Second)
-			if p = clusterPartOf(t, c.nodes[0].node); p.CountedSlots == 64 && !p.Overlaps && p.Sessions != 90 {
+			p = clusterPartOf(t, c.nodes[0].node)
+			if p.CountedSlots == 64 && !p.Overlaps && p.Sessions != 90 {
 				t.Errorf("got %d sessions in all slots, want 90", p.Sessions)
 			}
 		}
@@ -80,7 +81,8 @@ func TestConsoleAsksOnlyForAViewer(t *testing.T) {
 		var isStuck atomic.Bool
 		released := make(chan struct{})
 		defer c.nodes[1].node.ShowWarnings(func() []string { // runs for each status
-			if asked.Add(1); isStuck.Load() {
+			asked.Add(1)
+			if isStuck.Load() {
 				<-released
 			}
 			return nil
@@ -106,7 +108,8 @@ func TestConsoleAsksOnlyForAViewer(t *testing.T) {
 			t.Errorf("without an answer: %+v", p)
 		}
 		close(released)
-		if p = view(2, time.Second); p.states() != "n1 answered, n2 answered" || p.CountedSlots != 64 {
+		p = view(2, time.Second)
+		if p.states() != "n1 answered, n2 answered" || p.CountedSlots != 64 {
 			t.Errorf("with answers again: %+v", p)
 		}
 	})

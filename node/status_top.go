@@ -85,7 +85,8 @@ func newTop(now time.Duration) top {
 
 // request counts a request, if it is in the sample.
 func (t *top) request(now time.Duration, m *replica.Request) {
-	if t.untilSample--; t.untilSample < 0 {
+	t.untilSample--
+	if t.untilSample < 0 {
 		t.count(now, m)
 	}
 }

@@ -65,7 +65,8 @@ func TestManyKeysTakeFewRoundTrips(t *testing.T) {
 		check := func(want string, words ...string) {
 			t.Helper()
 			started := time.Now()
-			if c.expect(want, words...); time.Since(started) > keys/5*time.Millisecond {
+			c.expect(want, words...)
+			if time.Since(started) > keys/5*time.Millisecond {
 				t.Errorf("%v took %d round trips", words[0], time.Since(started).Milliseconds())
 			}
 		}
@@ -212,7 +213,8 @@ func TestDeletingWorksAtEveryLimit(t *testing.T) {
 				fill := func() {
 					for _, size := range []int{20_000, 500, 1} {
 						for refused := 0; refused < 20; filled++ {
-							if refused++; c.do("SET", fmt.Sprint("fill", filled), strings.Repeat("x", size)) == "OK" {
+							refused++
+							if c.do("SET", fmt.Sprint("fill", filled), strings.Repeat("x", size)) == "OK" {
 								refused = 0
 							}
 						}

@@ -71,7 +71,8 @@ func TestTransactionIsAllOrNothing(t *testing.T) {
 				}()
 				time.Sleep(5 * time.Second)
 				meanwhile := state(other)
-				if seen[meanwhile]++; meanwhile != before && meanwhile != after {
+				seen[meanwhile]++
+				if meanwhile != before && meanwhile != after {
 					t.Errorf("after %d commits: %s", commits, meanwhile)
 				}
 				reply := <-replies

@@ -16,7 +16,8 @@ type endless struct {
 }
 
 func (c *endless) Read(p []byte) (int, error) {
-	if c.left--; c.left < 0 {
+	c.left--
+	if c.left < 0 {
 		return 0, io.EOF
 	}
 	return copy(p, c.command), nil

@@ -151,7 +151,8 @@ const clientNameMax = 1024
 
 // setName names the connection, and returns the error for the client if the name is not allowed.
 func (c *conn) setName(name []byte) (refusal string) {
-	if refusal = nameRefusal("Client names", name); refusal == "" {
+	refusal = nameRefusal("Client names", name)
+	if refusal == "" {
 		c.client.name = string(name)
 	}
 	return refusal

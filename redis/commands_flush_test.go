@@ -88,7 +88,8 @@ func (s *renewingStore) List(ctx context.Context, l *replica.List) (replica.Resu
 		return res, err
 	}
 	for _, id := range res.IDs {
-		if s.renewals--; s.renewals >= 0 {
+		s.renewals--
+		if s.renewals >= 0 {
 			_, err = s.Commit(ctx, &replica.Commit{Key: replica.Key{App: l.App, ID: id}, Renew: fmt.Sprintf("tagtag.%022d", s.renewals)})
 		}
 	}

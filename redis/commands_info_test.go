@@ -120,7 +120,8 @@ func TestInfoAndPingWhileNodesFail(t *testing.T) {
 			for range 50 {
 				started := time.Now()
 				client.infoHas("", "db0:keys=200,expires=200,", "loading:0")
-				if client.transcript("PING → PONG"); time.Since(started) > censusWait {
+				client.transcript("PING → PONG")
+				if time.Since(started) > censusWait {
 					t.Errorf("INFO and PING took %v", time.Since(started))
 				}
 				time.Sleep(100 * time.Millisecond)
@@ -173,7 +174,8 @@ func TestWaitCountsTheBackupsThatThereAre(t *testing.T) {
 		takes := func(least, most time.Duration, lines string) {
 			t.Helper()
 			started := time.Now()
-			if client.transcript(lines); time.Since(started) < least || time.Since(started) > most {
+			client.transcript(lines)
+			if time.Since(started) < least || time.Since(started) > most {
 				t.Errorf("%s took %v", lines, time.Since(started))
 			}
 		}

@@ -77,7 +77,8 @@ func TestCommandListsWhatIsThere(t *testing.T) {
 			listed = append(listed, sub.Items[0].Text)
 		}
 	}
-	if slices.Sort(listed); !slices.Equal(listed, describedNames()) || len(all.Items) != len(commands) {
+	slices.Sort(listed)
+	if !slices.Equal(listed, describedNames()) || len(all.Items) != len(commands) {
 		t.Errorf("COMMAND lists %v", listed)
 	}
 	for _, filter := range []string{"", "FILTERBY ACLCAT Hash", "FILTERBY PATTERN C*", "FILTERBY MODULE x", "FILTERBY ACLCAT nothing"} {

@@ -12,7 +12,8 @@ import (
 func moveElement(ctx context.Context, r *request) error {
 	from, to := datatype.ListTail, datatype.ListHead
 	if len(r.Args) > 2 {
-		if from, to = listEnds[protocol.Lower(r.Args[2])], listEnds[protocol.Lower(r.Args[3])]; from == 0 || to == 0 {
+		from, to = listEnds[protocol.Lower(r.Args[2])], listEnds[protocol.Lower(r.Args[3])]
+		if from == 0 || to == 0 {
 			return protocol.ErrSyntax
 		}
 	}

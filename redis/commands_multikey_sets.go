@@ -27,7 +27,8 @@ func moveMember(ctx context.Context, r *request) error {
 		return err
 	}
 	_, isMember := source.Field(string(r.Args[2]))
-	if r.Reply.Bool(isMember); isMember && source != target {
+	r.Reply.Bool(isMember)
+	if isMember && source != target {
 		source.DeleteFields(r.Args[2:])
 		target.AddMember(string(r.Args[2]))
 	}
@@ -81,7 +82,8 @@ func (r *request) combine(ctx context.Context, keys [][]byte, how datatype.Acces
 		var members []string
 		var wrongType error
 		err := r.do(ctx, key, &keyspace.Step{By: &r.Caller, Access: how, Apply: func(v *datatype.Value) {
-			if members, wrongType = nil, v.Must(datatype.Set); wrongType == nil {
+			members, wrongType = nil, v.Must(datatype.Set)
+			if wrongType == nil {
 				for m := range v.Fields() {
 					members = append(members, m)
 				}

@@ -83,7 +83,8 @@ func (r *request) eachTopic(ctx context.Context, visit func(pubsub.Count) error)
 				return err
 			}
 		}
-		if q.Position = a.Next; a.Next == 0 {
+		q.Position = a.Next
+		if a.Next == 0 {
 			return nil
 		}
 	}

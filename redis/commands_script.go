@@ -115,7 +115,8 @@ func (r *request) runScript(ctx context.Context, w *workspace) error {
 		App: r.App, Keys: keys, Args: r.Args[2+len(keys):], RESP: r.Reply.RESP, Command: calls.command, Clock: w.Clock, Log: s.scriptLog,
 	})
 	s.scriptRuns.remove(run)
-	if w.Clock = nil; run.clock.IsKilled() { // SCRIPT KILL reports success, even if the script was about to end.
+	w.Clock = nil
+	if run.clock.IsKilled() { // SCRIPT KILL reports success, even if the script was about to end.
 		err = lua.ErrKilled
 	}
 	if limit, ok := errors.AsType[*lua.LimitError](err); ok {
@@ -176,7 +177,8 @@ func (s *scriptCalls) list(q *request) error {
 	if !isScan || s.cursor == "" || string(q.Args[0]) != s.cursor {
 		s.listings++
 	}
-	if s.space.Clock.LeaveTurn(); s.listings <= freeListings {
+	s.space.Clock.LeaveTurn()
+	if s.listings <= freeListings {
 		s.space.Clock.Pause()
 		defer s.space.Clock.Resume()
 	}

@@ -47,7 +47,8 @@ ZREM z %036[1]d → 1
 SADD z m → %[2]s
 TYPE z → zset`, 12345, protocol.ErrWrongType)) {
 		before := store.bytes.Load()
-		if c.transcript(line); store.bytes.Load()-before > 16<<10 {
+		c.transcript(line)
+		if store.bytes.Load()-before > 16<<10 {
 			t.Errorf("%s moved %d bytes", line, store.bytes.Load()-before)
 		}
 	}
@@ -106,13 +107,15 @@ func TestRandomMembers(t *testing.T) {
 	var sampled []string
 	for range 50 {
 		some := slices.Compact(members("SRANDMEMBER", "s", "3"))
-		if sampled = append(sampled, some...); len(some) != 3 {
+		sampled = append(sampled, some...)
+		if len(some) != 3 {
 			t.Fatalf("three different members: %v", some)
 		}
 	}
 	slices.Sort(sampled)
 	for name, got := range map[string][]string{"3": sampled, "-200": members("SRANDMEMBER", "s", "-200")} {
-		if got = slices.Compact(got); !slices.Equal(got, all) {
+		got = slices.Compact(got)
+		if !slices.Equal(got, all) {
 			t.Errorf("SRANDMEMBER %s gave %v", name, got)
 		}
 	}
@@ -120,7 +123,8 @@ func TestRandomMembers(t *testing.T) {
 		t.Errorf("an endless reply: %.80s", got)
 	}
 	popped := slices.Concat(members("SPOP", "s"), members("SPOP", "s", "2"), members("SMEMBERS", "s"))
-	if slices.Sort(popped); !slices.Equal(popped, all) {
+	slices.Sort(popped)
+	if !slices.Equal(popped, all) {
 		t.Errorf("popped and left: %v", popped)
 	}
 }
@@ -137,7 +141,8 @@ func TestPopDependsOnTheTimeAndTheMembers(t *testing.T) {
 	counts := map[string]int{}
 	for now := range int64(3000) {
 		got := pop(now, "1", "2", "3")
-		if counts[got]++; got != pop(now, "3", "1", "2") {
+		counts[got]++
+		if got != pop(now, "3", "1", "2") {
 			t.Fatalf("at %d the order of the members matters", now)
 		}
 	}

@@ -97,7 +97,8 @@ func runTransaction(ctx context.Context, r *request) error {
 	r.Reply.Array(len(rest))
 	if len(watched) > 0 {
 		part := rest[:repeatable(rest)]
-		if rest = rest[len(part):]; slices.ContainsFunc(rest, func(q *request) bool { return q.command.access&datatype.Writes != 0 }) {
+		rest = rest[len(part):]
+		if slices.ContainsFunc(rest, func(q *request) bool { return q.command.access&datatype.Writes != 0 }) {
 			remedy := fmt.Sprintf("after WATCH, '%s' must come after all writes", rest[0].command.name)
 			r.conn.server.refused(r.command.name, RefusedLimit, remedy)
 			return protocol.Error("EXECABORT Transaction discarded because of: " + remedy)

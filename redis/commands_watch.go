@@ -45,7 +45,8 @@ func (w *watches) add(ctx context.Context, r *request) error {
 		if w.names[n] {
 			continue
 		}
-		if w.sizeBytes += len(key); len(w.keys) == keyspace.AtomicKeysMax || w.sizeBytes > s.atomicBytesMax() {
+		w.sizeBytes += len(key)
+		if len(w.keys) == keyspace.AtomicKeysMax || w.sizeBytes > s.atomicBytesMax() {
 			return protocol.Error(fmt.Sprintf("ERR too many watched keys: the limit is %d, with names of %d bytes together", keyspace.AtomicKeysMax, s.atomicBytesMax()))
 		}
 		if err := w.memory.Cover(w.sizeBytes + len(w.keys)*watchedKeyBytes); err != nil {

@@ -34,7 +34,8 @@ func TestUnreadRepliesShareALimit(t *testing.T) {
 				before := testenv.ReachableBytes()
 				for range clients {
 					idle := door.dial(t)
-					if idle.write(input); kind == "a transaction" {
+					idle.write(input)
+					if kind == "a transaction" {
 						_, _ = io.CopyN(io.Discard, idle.conn, 100) // EXEC runs once the earlier replies have been read.
 					}
 					time.Sleep(time.Millisecond)

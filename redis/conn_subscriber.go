@@ -72,7 +72,8 @@ func (c *conn) sendMessages() {
 // them, and PING does not overtake them. The reading goroutine calls it, and holds the mutex.
 func (c *conn) queueWaitingMessages() {
 	for left := c.inbox.WaitingBytes(); left > 0 && !c.inbox.HasOverflowed(); {
-		if left -= c.queueMessages(); left > 0 {
+		left -= c.queueMessages()
+		if left > 0 {
 			c.out.wait() // The others stay in the inbox meanwhile, where they count against the limits.
 		}
 	}
@@ -82,7 +83,8 @@ func (c *conn) queueWaitingMessages() {
 func (c *conn) queueMessages() (sizeBytes int) {
 	r := c.newReply()
 	for _, d := range c.inbox.Take(batchBytes) {
-		if sizeBytes += d.SizeBytes(); c.client.channels[d.To] {
+		sizeBytes += d.SizeBytes()
+		if c.client.channels[d.To] {
 			d.Encode(&r.Reply)
 		}
 	}

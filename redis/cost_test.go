@@ -31,7 +31,8 @@ type costStore struct {
 
 func (s *costStore) Load(ctx context.Context, l *replica.Load) (replica.Result, error) {
 	res, err := s.Store.Load(ctx, l)
-	if s.loads.Add(1); res.Session != nil {
+	s.loads.Add(1)
+	if res.Session != nil {
 		for _, a := range res.Session.Attrs {
 			s.loadedBytes.Add(int64(len(a.Value)))
 		}

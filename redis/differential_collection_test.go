@@ -96,7 +96,8 @@ func (g *generator) addSets() {
 			g.addLoose(append([]string{"ZRANGE", key, g.nameEnd(), g.nameEnd()}, options...))
 		}
 	}
-	if g.keys = all; atomic {
+	g.keys = all
+	if atomic {
 		g.add("EXEC")
 	}
 }

@@ -221,8 +221,11 @@ func (g *generator) pattern() string {
 	text := ""
 	if g.oneIn(2) {
 		text = piece()
-	} else if text = g.pick(g.keys...); len(text) > 20 {
-		text = text[:10] + "*" + text[len(text)-2:]
+	} else {
+		text = g.pick(g.keys...)
+		if len(text) > 20 {
+			text = text[:10] + "*" + text[len(text)-2:]
+		}
 	}
 	for range g.random.IntN(3) {
 		at := g.random.IntN(len(text) + 1)

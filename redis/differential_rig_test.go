@@ -175,7 +175,8 @@ func (p *peer) pipeline(batch []testStep) (replies []resp.Reply, err error) {
 			if err != nil {
 				return replies, err
 			}
-			if all.Items, all.Raw = append(all.Items, v), all.Raw+v.Raw; v.Kind == '-' {
+			all.Items, all.Raw = append(all.Items, v), all.Raw+v.Raw
+			if v.Kind == '-' {
 				break
 			}
 		}

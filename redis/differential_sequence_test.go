@@ -323,7 +323,8 @@ func (g *generator) mangle(words []string) []string {
 func (g *generator) manyFields(withValues bool) (words []string) {
 	from := g.random.IntN(300)
 	for i := range 200 + g.random.IntN(400) {
-		if words = append(words, fmt.Sprint("field", from+i)); withValues {
+		words = append(words, fmt.Sprint("field", from+i))
+		if withValues {
 			words = append(words, fmt.Sprint(g.random.IntN(10)))
 		}
 	}

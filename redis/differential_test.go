@@ -39,7 +39,8 @@ func TestDifferential(t *testing.T) {
 			continue
 		}
 		report := found.String()
-		if differing++; differing <= *shrunkMax {
+		differing++
+		if differing <= *shrunkMax {
 			steps, found = rig.shrink(steps, found)
 			report = fmt.Sprintf("%s\nafter these commands:\n%s", found, listSteps(steps))
 		}
@@ -55,7 +56,8 @@ func TestDifferentialGeneratesEverything(t *testing.T) {
 	sent := map[string]bool{}
 	for seed := range uint64(defaultSeeds) {
 		for _, s := range generate(seed, defaultEpisodes, time.Now()) {
-			if sent[s.name()] = true; len(s.words) > 1 {
+			sent[s.name()] = true
+			if len(s.words) > 1 {
 				sent[s.name()+" "+strings.ToLower(s.words[1])] = true
 			}
 		}

@@ -77,7 +77,8 @@ func (c *cluster) isolateFirst() {
 func (c *cluster) heal(t *testing.T) {
 	t.Helper()
 	c.Heal()
-	if time.Sleep(30 * time.Second); !testcluster.Settled(c.Nodes) {
+	time.Sleep(30 * time.Second)
+	if !testcluster.Settled(c.Nodes) {
 		t.Fatal("the member has not returned")
 	}
 }
@@ -169,7 +170,8 @@ func TestLogoutsOfUnknownKeysLeaveNothingAfterTheHeal(t *testing.T) {
 				client.transcript(fmt.Sprintf("DEL sess:%d → 0\nGET sess:%[1]d → nil", i))
 			}
 		}
-		if flood(); left() != 0 {
+		flood()
+		if left() != 0 {
 			t.Errorf("%d logouts were recorded with every member in reach", left())
 		}
 		c.isolateFirst()

@@ -18,7 +18,8 @@ func TestManualListsCommands(t *testing.T) {
 	listed := map[string]bool{}
 	for _, found := range regexp.MustCompile("`([A-Z_.]+)`").FindAllStringSubmatch(table, -1) {
 		name := strings.ToLower(found[1])
-		if listed[name] = true; commands[name] == nil {
+		listed[name] = true
+		if commands[name] == nil {
 			t.Errorf("docs/reference/redis-commands.md lists %s, which is not there", found[1])
 		}
 	}

@@ -122,7 +122,8 @@ func TestSubscribersOfAllServersAreCounted(t *testing.T) {
 		var isCutOff atomic.Bool
 		base := clienttest.NewStore()
 		near, far := serve(Config{Store: base}), serve(Config{Store: &hookedStore{Store: base, listen: func(ctx context.Context, _ *replica.List) error {
-			if sleep.For(ctx, 30*time.Millisecond); isCutOff.Load() {
+			sleep.For(ctx, 30*time.Millisecond)
+			if isCutOff.Load() {
 				return replica.StatusUnavailable
 			}
 			return nil
@@ -176,7 +177,8 @@ func TestCountsAndOrderOutliveANode(t *testing.T) {
 			}
 			var want []string
 			for i := range 80 {
-				if time.Sleep(50 * time.Millisecond); i == 5 {
+				time.Sleep(50 * time.Millisecond)
+				if i == 5 {
 					c.Nodes[victim].Kill()
 				}
 				publisher.transcript(fmt.Sprintf("PUBLISH c%d x → 2", i))

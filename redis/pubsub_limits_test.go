@@ -32,7 +32,8 @@ func TestHundredThousandSubscriptionsOnOneConnection(t *testing.T) {
 			want = append(want, fmt.Sprintf("[subscribe user:%d:a %d]", i, 2*i+1), fmt.Sprintf("[psubscribe user:%d:* %d]", i, 2*i+2))
 		}
 		subscriber.writeAside(pipeline.String())
-		if subscriber.receives(want); requests.Load() > pairs/10 {
+		subscriber.receives(want)
+		if requests.Load() > pairs/10 {
 			t.Errorf("the pipeline took %d requests, want its commands to share them", requests.Load())
 		}
 		c := serve(Config{Store: base}).dial(t)

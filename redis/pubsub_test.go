@@ -328,7 +328,8 @@ func TestSubscribeWithoutFeed(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		c.transcript("PUBLISH a 2 → 1")
 		subscriber.hears("[message a 2]")
-		if time.Sleep(subscription.TroubleWarnPeriod); len(store.warnings()) > 0 {
+		time.Sleep(subscription.TroubleWarnPeriod)
+		if len(store.warnings()) > 0 {
 			t.Errorf("after the upgrade the warnings are %q", store.warnings())
 		}
 	})

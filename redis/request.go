@@ -97,7 +97,8 @@ func (r *request) finish(err error, took time.Duration) {
 		r.scratch = nil
 	}
 	failed := err != nil || !r.streamed && r.Reply.IsError()
-	if r.conn.server.tallies[r.command.index].add(failed, took); failed {
+	r.conn.server.tallies[r.command.index].add(failed, took)
+	if failed {
 		r.conn.server.noteError(r.command.name, string(r.Reply.Buf[1:len(r.Reply.Buf)-2]))
 	}
 }
@@ -156,7 +157,8 @@ func stepOf(group ...*request) *keyspace.Step {
 			if st.By == &r.Caller {
 				st.GotValue = r.GotValue
 			}
-			if room -= len(r.Reply.Buf); r.GotValue {
+			room -= len(r.Reply.Buf)
+			if r.GotValue {
 				st.Access |= datatype.Reads
 			}
 		}

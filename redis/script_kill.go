@@ -87,7 +87,8 @@ func (s *scriptRuns) kill(app string, at time.Time) (killed bool) {
 			continue
 		}
 		killed = true
-		if run.clock.Kill(); run.cancel != nil {
+		run.clock.Kill()
+		if run.cancel != nil {
 			run.cancel()
 		}
 	}

@@ -121,7 +121,8 @@ func TestQueueCountsTheBuffersOfReplies(t *testing.T) {
 	if !q.isFull() {
 		t.Errorf("the queue counts %d bytes", q.bytes)
 	}
-	if q.send(); q.bytes != 0 {
+	q.send()
+	if q.bytes != 0 {
 		t.Errorf("the empty queue counts %d bytes", q.bytes)
 	}
 }

@@ -60,7 +60,8 @@ func (c *conn) noteUnknown(name string, args [][]byte) {
 	if !c.isAuthorized.Load() {
 		return
 	}
-	if c.server.unknownCommands.Add(1); !isProbe(args) {
+	c.server.unknownCommands.Add(1)
+	if !isProbe(args) {
 		c.server.refused(name, RefusedUnknown, cmp.Or(remedies[name], defaultRemedy))
 	}
 }
@@ -74,7 +75,8 @@ func (s *Server) noteNotInScripts(name string) {
 
 // noteError notes an error reply to a command.
 func (s *Server) noteError(command, text string) {
-	if s.errorReplies.add(text); atLimit.MatchString(text) && !strings.HasPrefix(text, "ERR unknown ") {
+	s.errorReplies.add(text)
+	if atLimit.MatchString(text) && !strings.HasPrefix(text, "ERR unknown ") {
 		s.refused(command, RefusedLimit, usertext.Printable(redact.Tokens(text), remedyRunesMax))
 	}
 }
@@ -92,7 +94,8 @@ func (l *refusals) add(command, reason, remedy string, now time.Time) (r Refusal
 	isOver := func(r Refusal) bool { return now.Sub(r.Last) >= refusalWarnPeriod }
 	isSame := func(r Refusal) bool { return r.Command == command && r.Reason == reason }
 	if len(l.all) >= refusalsMax && !slices.ContainsFunc(l.all, isSame) {
-		if l.all = slices.DeleteFunc(l.all, isOver); len(l.all) >= refusalsMax {
+		l.all = slices.DeleteFunc(l.all, isOver)
+		if len(l.all) >= refusalsMax {
 			command = otherCommand
 		}
 	}

@@ -146,7 +146,8 @@ func TestStreamThroughAFailover(t *testing.T) {
 			got = append(got, again.show("entry key id")...)
 		}
 		slices.Sort(want)
-		if slices.Sort(got); !slices.Equal(got, want) {
+		slices.Sort(got)
+		if !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 

@@ -126,7 +126,8 @@ func TestOneOfConcurrentTakersWins(t *testing.T) {
 						}
 					})
 				}
-				if takers.Wait(); winners.Load() != 1 {
+				takers.Wait()
+				if winners.Load() != 1 {
 					t.Errorf("%s of %s: %d winners", take, key, winners.Load())
 				}
 			})

@@ -72,7 +72,8 @@ func (s *Slot) isWarm(now Instant, r *record, fx *Effects) bool {
 
 // isWarmFor is isWarm for any reader.
 func (s *Slot) isWarmFor(now Instant, r *record, purpose table.Reader, fx *Effects) bool {
-	if r = s.table.EditCold(r); r == nil {
+	r = s.table.EditCold(r)
+	if r == nil {
 		return true
 	}
 	key, soon := model.CloneKey(r.Key()), purpose != table.ForNode

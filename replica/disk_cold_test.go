@@ -29,7 +29,8 @@ func TestEarlierVersionInTheStoreKeepsASessionWarm(t *testing.T) {
 func TestOffHeapSessionIsSavedWhole(t *testing.T) {
 	r, s, _ := savedSession(t)
 	r.cfg.Memory.From = 0
-	if tick(r, s, time.Minute); !isOffHeap(s, "s") {
+	tick(r, s, time.Minute)
+	if !isOffHeap(s, "s") {
 		t.Fatal("the record is awake")
 	}
 	s.StoreAgain()
@@ -45,7 +46,8 @@ func TestHangingStoreListsASessionOnce(t *testing.T) {
 	s.Saved(r.now, &Save{Number: s.saving.number}, &Effects{}) // without a place
 	r.cfg.Store.Late = true
 	packAll(s)
-	if tick(r, s, 10*time.Second); s.table.Unsaved() != 1 {
+	tick(r, s, 10*time.Second)
+	if s.table.Unsaved() != 1 {
 		t.Errorf("the session waits %d times to be saved", s.table.Unsaved())
 	}
 }
@@ -55,7 +57,8 @@ func TestSessionIsNotSavedAgainWhileItsSaveIsInFlight(t *testing.T) {
 	r, s, _ := savedSession(t)
 	packAll(s)
 	s.SetStored(s.describeCopy())
-	if s.coolUnused(r.now); s.table.Unsaved() > 0 {
+	s.coolUnused(r.now)
+	if s.table.Unsaved() > 0 {
 		t.Error("the session is saved again")
 	}
 }

@@ -130,7 +130,8 @@ func (s *Slot) noteChange(now time.Duration, r *record, p *Part) {
 func (s *Slot) notePart(now time.Duration, p *Part) {
 	v := &s.saving
 	v.steppedAt = now
-	if v.parts = append(v.parts, *p); len(v.parts) > s.table.UnsavedMax() {
+	v.parts = append(v.parts, *p)
+	if len(v.parts) > s.table.UnsavedMax() {
 		s.listParts()
 	}
 }

@@ -180,7 +180,8 @@ func (g *Groups) NewConsumer(l *List) (*Consumer, error) {
 		known != nil && known.registered > 0 && latestGroup(known.Group, c.group).Observer == known.Observer {
 		return c, nil
 	}
-	if c.Answer.Unsupported = g.Unsupported; countLike(g.of(l.App), isObserver) >= event.GroupsPerAppMax || g.sharing(isObserver) >= event.GroupsMax {
+	c.Answer.Unsupported = g.Unsupported
+	if countLike(g.of(l.App), isObserver) >= event.GroupsPerAppMax || g.sharing(isObserver) >= event.GroupsMax {
 		return nil, fmt.Errorf("%w: an application has at most %d consumer groups, and a cluster %d; delete one with sessnode events -delete",
 			ErrTooMany, event.GroupsPerAppMax, event.GroupsMax)
 	}
@@ -243,7 +244,8 @@ func (s *Slot) take(now Instant, c *Consumer, g *group, fx *Effects) (spent []st
 	var blocked []string // ids of sessions
 	idleUntil, visited, reads := now.Mono+time.Minute, 0, 0
 	for head := range s.queued(c.queue) {
-		if visited++; visited > windowMax {
+		visited++
+		if visited > windowMax {
 			break
 		}
 		if len(c.Answer.Events) == c.request.Max || reads == coldReadsMax {
@@ -259,7 +261,8 @@ func (s *Slot) take(now Instant, c *Consumer, g *group, fx *Effects) (spent []st
 		r := s.table.Peek(key)
 		v := r.DurableIn(&Session{})
 		e := decodeEvent(v)
-		if l.isDropped = e.Kind == event.Dropped; !l.isDropped {
+		l.isDropped = e.Kind == event.Dropped
+		if !l.isDropped {
 			l.sessions = [2]string{e.SessionID, e.PreviousID}
 		}
 		isBlocked := slices.ContainsFunc(l.sessions[:], func(id string) bool { return id != "" && slices.Contains(blocked, id) })

@@ -134,7 +134,8 @@ func (s *Slot) dropQueue(q *queue) {
 	delete(s.queues, g.queue)
 	delete(s.primary.deliveries, g.queue)
 	g.sizeBytes -= q.sizeBytes
-	if g.slots--; g.slots == 0 && s.cfg.Groups != nil {
+	g.slots--
+	if g.slots == 0 && s.cfg.Groups != nil {
 		delete(s.cfg.Groups.byQueue, g.queue)
 	}
 }
@@ -171,7 +172,8 @@ func (s *Slot) reindexQueue(key Key, next *Session) {
 // register sets the options with which a queue's group is registered in its slot; nil if it is not.
 func (g *Groups) register(q *queue, options *event.Group) {
 	known, before := q.group, q.registered
-	if q.registered = options; g == nil {
+	q.registered = options
+	if g == nil {
 		return
 	}
 	if known.registered > 0 && known.Observer {
@@ -182,14 +184,17 @@ func (g *Groups) register(q *queue, options *event.Group) {
 	}
 	switch {
 	case before == nil && options != nil:
-		if known.registered++; known.registered == 1 {
+		known.registered++
+		if known.registered == 1 {
 			g.byApp[known.App] = append(g.byApp[known.App], known)
 			g.count++
 		}
 	case before != nil && options == nil:
-		if known.registered--; known.registered == 0 {
+		known.registered--
+		if known.registered == 0 {
 			g.count--
-			if g.byApp[known.App] = slices.DeleteFunc(g.byApp[known.App], func(other *group) bool { return other == known }); len(g.byApp[known.App]) == 0 {
+			g.byApp[known.App] = slices.DeleteFunc(g.byApp[known.App], func(other *group) bool { return other == known })
+			if len(g.byApp[known.App]) == 0 {
 				delete(g.byApp, known.App)
 			}
 		}

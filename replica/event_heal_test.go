@@ -177,7 +177,8 @@ func TestRequestOnBothSidesIsOneEvent(t *testing.T) {
 	c.want("created a")
 	id := decodeEvent(c.taken[0].Record).ID
 	c.report(true)
-	if c.want("created a"); decodeEvent(c.taken[0].Record).ID != id {
+	c.want("created a")
+	if decodeEvent(c.taken[0].Record).ID != id {
 		t.Error("the sides have given the event different ids")
 	}
 }

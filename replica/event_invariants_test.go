@@ -15,7 +15,8 @@ func checkQueues(s *Slot) error {
 	for _, r := range recordsOf(s) {
 		if v := r.View(); v.Key.InQueue() {
 			c := held[v.Key.App]
-			if c.sizeBytes += table.SizeBytes(v); model.IsLive(v) {
+			c.sizeBytes += table.SizeBytes(v)
+			if model.IsLive(v) {
 				c.records++
 			}
 			held[v.Key.App] = c

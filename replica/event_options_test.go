@@ -64,11 +64,13 @@ func TestEventIsGivenUp(t *testing.T) {
 		c := r.subscribe("audit", event.Options{Attempts: 2})
 		fails := func(want string) event.Event {
 			t.Helper()
-			if c.want(want); t.Failed() {
+			c.want(want)
+			if t.Failed() {
 				t.FailNow()
 			}
 			e := decodeEvent(c.taken[0].Record)
-			if c.want(); !crashes {
+			c.want()
+			if !crashes {
 				c.report(false)
 			}
 			c.taken = nil

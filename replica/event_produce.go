@@ -175,7 +175,8 @@ func (s *Slot) addEvent(now Instant, item *logEntry, e *event.Event, v *Session)
 			continue
 		}
 		bare := *e
-		if bare.ContentsDropped = wantsContents; wantsContents {
+		bare.ContentsDropped = wantsContents
+		if wantsContents {
 			g.contentsDropped++
 		}
 		s.addRecord(now, item, g, s.recordID(stamp), stamp, []*Attr{eventAttr(&bare, stamp)})
@@ -304,7 +305,8 @@ func (s *Slot) expiryAwaitsContents(now Instant, r *record, fx *Effects) bool {
 func (s *Slot) recentReads(now Instant) (n int) {
 	for _, w := range s.wanted {
 		if now.Mono-w.since < contentsWait {
-			if n++; n == expiryReadsMax {
+			n++
+			if n == expiryReadsMax {
 				break
 			}
 		}

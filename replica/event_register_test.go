@@ -38,7 +38,8 @@ func TestLapsedGroupIsTold(t *testing.T) {
 				packAll(r.slot(2))
 			}
 			r.reclaim(2, 1)
-			if c.Delete = test.isDeleted; c.Delete && (c.ask().Unfinished != 1 || c.ask().Unfinished != 0) {
+			c.Delete = test.isDeleted
+			if c.Delete && (c.ask().Unfinished != 1 || c.ask().Unfinished != 0) {
 				t.Error("the deletion is not unfinished, and then finished")
 			}
 			c.Delete, c.Inspect = false, true

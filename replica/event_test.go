@@ -188,7 +188,8 @@ func TestUnhandledEventsComeAgain(t *testing.T) {
 	r.must(create("b"))
 	c.handles("created b")
 	r.pass(2 * retryDelayMin)
-	if c.want("created a"); c.taken[0].Attempt != 3 {
+	c.want("created a")
+	if c.taken[0].Attempt != 3 {
 		t.Errorf("attempt %d, want 3", c.taken[0].Attempt)
 	}
 	c.report(true)
@@ -247,7 +248,8 @@ func TestOldEventsAreCountedAsDropped(t *testing.T) {
 func TestGroupEnds(t *testing.T) {
 	for name, end := range map[string]func(*rig, *subscriber){
 		"deleted": func(r *rig, c *subscriber) {
-			if c.Delete = true; c.ask().Unfinished != 1 || c.ask().Unfinished != 0 {
+			c.Delete = true
+			if c.ask().Unfinished != 1 || c.ask().Unfinished != 0 {
 				r.t.Error("the deletion is not unfinished, and then finished")
 			}
 		},
@@ -325,7 +327,8 @@ func TestEndOfAColdSessionWaitsForItsContents(t *testing.T) {
 				r.advance(time.Hour)
 			}
 			try := func(d time.Duration) {
-				if r.pass(d); request != nil {
+				r.pass(d)
+				if request != nil {
 					r.lastToken++
 					request.Commit.NotAfter = r.now.Wall + 1000
 					r.step(1, func(s *Slot, fx *Effects) { s.Request(r.now, r.lastToken, request, fx) })

@@ -44,7 +44,8 @@ func (s *Slot) expire(now Instant, r *record, fx *Effects) {
 		ended.Until = s.tombstoneUntil(now, 0)
 	}
 	item := &logEntry{entry: Entry{Parts: []Part{{Session: ended}}}, backupsNeeded: s.backupCount(), expires: !ended.Key.InQueue()}
-	if s.addExpiryEvent(now, item, r); len(item.entry.Parts) > 1 {
+	s.addExpiryEvent(now, item, r)
+	if len(item.entry.Parts) > 1 {
 		item.expiringBytes = item.entry.size()
 		s.countExpiring(item.expiringBytes)
 		s.cfg.Upkeep.spend(eventCost * (len(item.entry.Parts) - 1))

@@ -49,7 +49,8 @@ func (r *rig) wantEndIn(d time.Duration) {
 		r.t.Fatalf("just before its end the session is %v", got)
 	}
 	r.pass(2 * upkeepEvery)
-	if r.run(); expirations(r) != before+1 {
+	r.run()
+	if expirations(r) != before+1 {
 		r.t.Errorf("the session has not expired on time")
 	}
 }
@@ -69,7 +70,8 @@ func TestPeekingCommitsDoNotExtendASession(t *testing.T) {
 			r.advance(AccessSlackMax)
 			packAll(r.primary())
 			r.must(&Commit{Key: key("s"), Changes: []Change{{Name: "seen", Value: []byte("now")}}, Peek: true})
-			if r.run(); fails {
+			r.run()
+			if fails {
 				failOver(r)
 			}
 		}
@@ -115,7 +117,8 @@ func TestSlack(t *testing.T) {
 				for _, offHeap := range []bool{false, true} {
 					r := newRig(t, 2, nil)
 					r.must(k.create())
-					if r.primary().table.Edit(key("s")); offHeap {
+					r.primary().table.Edit(key("s"))
+					if offHeap {
 						packAll(r.primary())
 					}
 					k.useSilently(r)

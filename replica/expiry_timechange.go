@@ -35,7 +35,8 @@ func (c *Clock) Change(now Instant, by, ago time.Duration) {
 	}
 	for back := -by.Milliseconds(); back > 0 && c.skipCount > 0; {
 		last := &c.skips[c.skipCount-1]
-		if last.to, back = last.to-back, back-(last.to-last.from); last.to-last.from <= 2*stampErrorMillis {
+		last.to, back = last.to-back, back-(last.to-last.from)
+		if last.to-last.from <= 2*stampErrorMillis {
 			c.skipCount--
 		}
 	}

@@ -66,7 +66,8 @@ func (s *Slot) admitUnknown(now Instant, c *Commit) error {
 func (s *Slot) unknownUntil(now Instant) int64 {
 	long := s.tombstoneUntil(now, s.cfg.Limits.LifetimeMax.Milliseconds())
 	p := &s.primary
-	if p.longTombsAt = max(p.longTombsAt, now.Wall-longTombsMax*longTombEveryMillis); p.longTombsAt+longTombEveryMillis <= now.Wall {
+	p.longTombsAt = max(p.longTombsAt, now.Wall-longTombsMax*longTombEveryMillis)
+	if p.longTombsAt+longTombEveryMillis <= now.Wall {
 		p.longTombsAt += longTombEveryMillis
 		return long
 	}

@@ -107,7 +107,8 @@ func (f *Feed) dropUnused(now Instant) {
 		if !isUnused(r) {
 			return false
 		}
-		if f.byApp[r.app] = slices.DeleteFunc(f.byApp[r.app], isUnused); len(f.byApp[r.app]) == 0 {
+		f.byApp[r.app] = slices.DeleteFunc(f.byApp[r.app], isUnused)
+		if len(f.byApp[r.app]) == 0 {
 			delete(f.byApp, r.app)
 		}
 		return true
@@ -196,7 +197,8 @@ func (f *Feed) add(now Instant, r *noticeRing, n Notice) {
 func (r *noticeRing) dropOldest() {
 	r.sizeBytes -= r.notices[0].sizeBytes()
 	r.notices[0] = keptNotice{}
-	if r.notices = r.notices[1:]; len(r.notices) == 0 {
+	r.notices = r.notices[1:]
+	if len(r.notices) == 0 {
 		r.notices = nil
 	}
 }
@@ -208,7 +210,8 @@ func (r *noticeRing) read(l listener) *Heard {
 	h.Cursor.Next = max(l.next, oldest)
 	sizeBytes := 0
 	for _, n := range r.notices[h.Cursor.Next-oldest:] {
-		if sizeBytes += n.sizeBytes(); sizeBytes > heardBytesMax && len(h.Notices) > 0 || len(h.Notices) == ListMax {
+		sizeBytes += n.sizeBytes()
+		if sizeBytes > heardBytesMax && len(h.Notices) > 0 || len(h.Notices) == ListMax {
 			break
 		}
 		h.Notices = append(h.Notices, n.Notice)

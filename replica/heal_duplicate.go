@@ -186,7 +186,8 @@ func (s *Slot) restamp(now Instant, p *Session) (requests []RememberedRequest) {
 		}
 		stamp := s.cfg.Clock.Next(now.Wall)
 		q, ok := wrote[old]
-		if q.Stamp, q.Over = stamp, nil; ok {
+		q.Stamp, q.Over = stamp, nil
+		if ok {
 			requests = append(requests, q)
 		}
 		s.primary.duplicates.join(old, stamp, q.Request)

@@ -68,7 +68,8 @@ func (s *Slot) Offer(now Instant, from Boot, m *Offer, fx *Effects) {
 		s.hold(now, from, m)
 		return
 	}
-	if o.nextChunk++; m.Chunk == 0 && !m.Last && !o.fromBackup && s.mayHaveServed(from, m.Lineage) {
+	o.nextChunk++
+	if m.Chunk == 0 && !m.Last && !o.fromBackup && s.mayHaveServed(from, m.Lineage) {
 		s.inherit(now)
 	}
 	s.mergeOffered(now, o, m.Parts, m.Requests, fx)

@@ -27,7 +27,8 @@ func (s *Slot) Locks(now Instant) []HeldLock {
 	var all []HeldLock
 	waiters := 0
 	for _, key := range s.lockedKeys(anyLock) {
-		if waiters += len(s.primary.locks[key].queue); len(all) == locksMovedMax || waiters > waitersMovedMax {
+		waiters += len(s.primary.locks[key].queue)
+		if len(all) == locksMovedMax || waiters > waitersMovedMax {
 			break
 		}
 		l := s.primary.locks[key]

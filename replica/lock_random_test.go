@@ -217,7 +217,8 @@ func (w *randomLocks) commit() {
 func (w *randomLocks) deliverSome() {
 	for range min(len(w.inFlight), w.rng.IntN(12)) {
 		m := w.inFlight[0]
-		if w.inFlight = w.inFlight[1:]; w.rng.IntN(20) > 0 {
+		w.inFlight = w.inFlight[1:]
+		if w.rng.IntN(20) > 0 {
 			w.deliver(m)
 		}
 	}

@@ -207,7 +207,8 @@ func (s *Slot) Tail(after Position) (entries []Entry, complete bool) {
 	}
 	size := 0
 	for _, item := range s.tail.after(after.Seq) {
-		if size += item.sizeBytes; size > s.cfg.Limits.ChunkBytes && len(entries) > 0 {
+		size += item.sizeBytes
+		if size > s.cfg.Limits.ChunkBytes && len(entries) > 0 {
 			break
 		}
 		entries = append(entries, item.entry)

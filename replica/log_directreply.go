@@ -95,7 +95,8 @@ func (s *Slot) acknowledge(u *Update) {
 	item := s.tail.items[len(s.tail.items)-1]
 	b.replies = append(b.replies, DirectReply{u.Asker, u.Entry.Request, Result{Stamp: item.versions[0].Stamp, Copies: 2}})
 	b.ackUrgent = item.sizeBytes > lateBytesMax
-	if b.answered.last = u.Entry.Seq; b.answered.first == 0 {
+	b.answered.last = u.Entry.Seq
+	if b.answered.first == 0 {
 		b.answered.first = u.Entry.Seq
 	}
 }

@@ -67,7 +67,8 @@ func (s *Slot) append(now Instant, item *logEntry, fx *Effects) {
 	s.rememberRequests(&item.entry, item.records, over)
 	s.forgetSomeRequests(now)
 	s.tail.append(item)
-	if item.waitsForStores = len(item.waiters) > 0 && s.waitsForStores(&item.entry); item.waitsForStores && s.cfg.Store != nil && !s.cfg.Store.Late {
+	item.waitsForStores = len(item.waiters) > 0 && s.waitsForStores(&item.entry)
+	if item.waitsForStores && s.cfg.Store != nil && !s.cfg.Store.Late {
 		s.saving.urgent = true
 		fx.Saves = append(fx.Saves, s.Save(now.Mono))
 	}

@@ -228,7 +228,8 @@ func (c collections) pauseP99(before collections) float64 {
 		total += n - before.pauses.Counts[i]
 	}
 	for i, n := range c.pauses.Counts {
-		if seen += n - before.pauses.Counts[i]; seen*100 >= total*99 {
+		seen += n - before.pauses.Counts[i]
+		if seen*100 >= total*99 {
 			return c.pauses.Buckets[i+1]
 		}
 	}

@@ -117,7 +117,8 @@ func (s *Slot) needsMemory(q *Request) bool {
 	v, grown := r.View(), 0
 	for _, change := range c.Changes {
 		old, had := v.Get(change.Name)
-		if grown += len(change.Value) - len(old); !had && !change.Delete {
+		grown += len(change.Value) - len(old)
+		if !had && !change.Delete {
 			grown += table.AttrBytes + len(change.Name)
 		}
 	}

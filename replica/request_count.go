@@ -60,7 +60,8 @@ func (c *keyCounts) add(v *Session, kind keyKind, delta int32) {
 	}
 	app := (*c)[v.Key.App]
 	if app == nil {
-		if app = new(appKeys); *c == nil {
+		app = new(appKeys)
+		if *c == nil {
 			*c = keyCounts{}
 		}
 		(*c)[strings.Clone(v.Key.App)] = app // the name shares the session's memory

@@ -119,7 +119,8 @@ func (l *requestLog) check() error {
 				return fmt.Errorf("request %v is in a batch and not by its id", k.id)
 			}
 		}
-		if all += held; b.expired {
+		all += held
+		if b.expired {
 			over += held
 		}
 		if b.partitioned {

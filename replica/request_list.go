@@ -140,7 +140,8 @@ func (s *Slot) Described(now Instant, l *List, most int) (ids []string, devices 
 				d.UsedMillis = max(d.CreatedMillis, now.wallAt(r.Accessed))
 				devices = append(devices, d)
 			}
-			if ids = append(ids, strings.Clone(v.Key.ID)); len(ids) == most {
+			ids = append(ids, strings.Clone(v.Key.ID))
+			if len(ids) == most {
 				return ids, devices
 			}
 		}

@@ -25,7 +25,8 @@ func (s *Slot) noteUse(now Instant, l *Load, r *record, fx *Effects) {
 	if !l.isUseOf(r.Newest) {
 		return
 	}
-	if r.Accessed = now.Mono; isUseDue(now, r.Newest) && !s.isLogFull() {
+	r.Accessed = now.Mono
+	if isUseDue(now, r.Newest) && !s.isLogFull() {
 		s.replicateAccess(now, r, fx)
 	}
 }

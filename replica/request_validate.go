@@ -177,7 +177,8 @@ func outgrowsSession(s *Session, l *Limits, base *Session, spareBytes int) bool 
 func sizeMax(s *Session) int {
 	_, size := s.Live()
 	for _, a := range s.Attrs {
-		if size += attrSizeMax; a.Deleted {
+		size += attrSizeMax
+		if a.Deleted {
 			size += len(a.Name)
 		}
 	}

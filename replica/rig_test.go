@@ -73,7 +73,8 @@ func (r *rig) primary() *Slot { return r.slot(r.claim.Primary) }
 func (r *rig) step(b Boot, f func(s *Slot, fx *Effects)) {
 	var fx Effects
 	f(r.slot(b), &fx)
-	if r.steps++; r.steps%2 == 0 {
+	r.steps++
+	if r.steps%2 == 0 {
 		packAll(r.slot(b))
 	}
 	for _, e := range fx.Send {

@@ -56,7 +56,8 @@ func (s *Slot) takeChunk(now Instant, m *Snapshot) {
 		s.requests.addRemote(now, r, s.recordForKey(r.Key), &s.cfg.Limits)
 	}
 	s.backup.inboundSnapshot.nextChunk++
-	if s.backup.inboundSnapshot.complete = m.Last; m.Last {
+	s.backup.inboundSnapshot.complete = m.Last
+	if m.Last {
 		s.backup.inboundSnapshot.wholeByLog = nil
 		s.reportSoon() // the claim will name this node only when its store has the copy too
 	}

@@ -23,7 +23,8 @@ func TestColdSessionsAreOffHeap(t *testing.T) {
 	if !isOffHeap(s, "s") || v.Key != key("s") || !v.IsCold() {
 		t.Errorf("looking at it found %+v", v)
 	}
-	if s.table.Pin(key("s")); isOffHeap(s, "s") {
+	s.table.Pin(key("s"))
+	if isOffHeap(s, "s") {
 		t.Error("a pinned record is off-heap")
 	}
 	if err := check(s); err != nil {
@@ -76,7 +77,8 @@ func TestRecordMovesBackOffHeap(t *testing.T) {
 	if s.RestsUntil(r.now) != 0 {
 		t.Error("the slot rests, and would get no tick")
 	}
-	if tick(r, s, time.Second); !isOffHeap(s, "s0") {
+	tick(r, s, time.Second)
+	if !isOffHeap(s, "s0") {
 		t.Error("the record is awake")
 	}
 }
@@ -85,11 +87,13 @@ func TestSessionMovesOffHeapOnceItIsSaved(t *testing.T) {
 	r, s, _ := savedSession(t)
 	r.cfg.Memory.From, r.cfg.Store.Late = 0, true
 	r.must(create("late", "a", "1"))
-	if tick(r, s, time.Minute); isOffHeap(s, "late") {
+	tick(r, s, time.Minute)
+	if isOffHeap(s, "late") {
 		t.Fatal("the record sleeps, and would wake as one that the store has")
 	}
 	s.Save(r.now.Mono)
-	if tick(r, s, time.Second); !isOffHeap(s, "late") {
+	tick(r, s, time.Second)
+	if !isOffHeap(s, "late") {
 		t.Error("the record is awake")
 	}
 }

@@ -48,7 +48,8 @@ func TestFewUnpackedSessionsStay(t *testing.T) {
 		after  time.Duration
 		onHeap int
 	}{{packLateAfter - unpackedFewEvery, 1}, {2 * unpackedFewEvery, 0}} {
-		if tick(r, s, step.after); unpackedCount(s) != step.onHeap {
+		tick(r, s, step.after)
+		if unpackedCount(s) != step.onHeap {
 			t.Fatalf("%d awake after %v, want %d", unpackedCount(s), step.after, step.onHeap)
 		}
 	}
@@ -63,12 +64,14 @@ func TestAllSessionsOfAPeakArePacked(t *testing.T) {
 		begin(r, s, fmt.Sprint(i))
 		tick(r, s, 50*time.Millisecond)
 	}
-	if tick(r, s, 2*packSoonAfter); unpackedCount(s) != 0 {
+	tick(r, s, 2*packSoonAfter)
+	if unpackedCount(s) != 0 {
 		t.Errorf("%d sessions of the peak are unpacked, want 0", unpackedCount(s))
 	}
 	tick(r, s, peakLasts)
 	begin(r, s, "later")
-	if tick(r, s, packLateAfter/2); unpackedCount(s) != 1 {
+	tick(r, s, packLateAfter/2)
+	if unpackedCount(s) != 1 {
 		t.Errorf("%d sessions are unpacked long after the peak, want 1", unpackedCount(s))
 	}
 }

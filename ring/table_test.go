@@ -80,7 +80,8 @@ func checkTable(t *testing.T, cfg Config, list []Member, table *Table) {
 		if got, want := len(zones), min(copies, zoneCount); got != want {
 			t.Fatalf("%+v, slot %d: replicas %q in %d zones, want %d", cfg, slot, replicas, got, want)
 		}
-		if primaries[replicas[0]]++; float64(primaries[replicas[0]]) > bound {
+		primaries[replicas[0]]++
+		if float64(primaries[replicas[0]]) > bound {
 			t.Fatalf("%+v: %q is primary of more than %v slots", cfg, replicas[0], bound)
 		}
 	}

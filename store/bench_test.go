@@ -53,7 +53,8 @@ func BenchmarkChanges(b *testing.B) {
 				id := binary.BigEndian.AppendUint32(nil, uint32(n+i*slots))
 				m.Parts = append(m.Parts, replica.Part{Session: session(string(id), string(value))})
 			}
-			if saves = append(saves, m); len(saves) < perSync {
+			saves = append(saves, m)
+			if len(saves) < perSync {
 				return
 			}
 			if err := s.Write(now, saves); err != nil {

@@ -46,7 +46,8 @@ func (s *Store) checkRoom(bytes int64) error {
 	if free-bytes > 4*reserveMax {
 		return nil
 	}
-	if free = int64(s.backend.Free()); free == 0 {
+	free = int64(s.backend.Free())
+	if free == 0 {
 		return nil // not known, or the write fails by itself
 	}
 	reserve := min((used+free)/4, reserveMax)

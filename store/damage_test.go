@@ -274,7 +274,8 @@ func (d *disk) harm() (h harm, ok bool) {
 	case h.kind == "duplicate":
 		h.name = otherName()
 	case h.kind == "roll back":
-		if h.data = d.past[h.name]; h.data == nil {
+		h.data = d.past[h.name]
+		if h.data == nil {
 			return h, false
 		}
 	case h.kind == "foreign":
@@ -491,7 +492,8 @@ func TestDirectoryIsRemoved(t *testing.T) {
 	}
 	d.stop()
 	s, contents := open(t, openDir(t, d.dir), d.config)
-	if d.store = s; len(contents.Copies) != diskSlots {
+	d.store = s
+	if len(contents.Copies) != diskSlots {
 		t.Errorf("%d copies, want %d with the empty one", len(contents.Copies), diskSlots)
 	}
 	d.wantAll()

@@ -66,7 +66,8 @@ func (d *dir) ensureLocked() error {
 	lock, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		var readErr error
-		if lock, readErr = os.Open(name); readErr != nil { // a read-only disk can still be read
+		lock, readErr = os.Open(name)
+		if readErr != nil { // a read-only disk can still be read
 			return err
 		}
 	}

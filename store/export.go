@@ -73,7 +73,8 @@ func NewExportWriter(to io.Writer, key pki.Key) (*ExportWriter, error) {
 func (w *ExportWriter) Write(now replica.Instant, s *replica.Session) error {
 	_, attrsBytes := s.Live()
 	w.parts = append(w.parts, replica.Part{Session: s})
-	if w.sizeBytes += attrsBytes + sealedSize + len(s.Key.ID); w.sizeBytes < exportBlockBytes {
+	w.sizeBytes += attrsBytes + sealedSize + len(s.Key.ID)
+	if w.sizeBytes < exportBlockBytes {
 		return nil
 	}
 	return w.flush(now)

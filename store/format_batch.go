@@ -75,7 +75,8 @@ func (b *batch) add(s *sealer, now replica.Instant, c change, parts []replica.Pa
 		for i := range at[:min(n, len(at))] {
 			b.locations = append(b.locations, location{&at[i], from, c.size})
 		}
-		if parts, at, requests = parts[n:], at[min(n, len(at)):], nil; len(parts) == 0 {
+		parts, at, requests = parts[n:], at[min(n, len(at)):], nil
+		if len(parts) == 0 {
 			return
 		}
 		if c.flags&restartsCopy != 0 {

@@ -29,7 +29,8 @@ func (b *batch) addBody(s *sealer, now replica.Instant, slot uint32, parts []rep
 	for _, q := range requests {
 		m.Requests = append(m.Requests, replica.RememberedRequest{Request: q.Request, NotAfter: q.NotAfter})
 	}
-	if b.plain = codec.AppendMessage(b.plain, m, now.Mono-slack); slack > 0 {
+	b.plain = codec.AppendMessage(b.plain, m, now.Mono-slack)
+	if slack > 0 {
 		b.plain = appendTrueAges(b.plain, now, parts, slack)
 	}
 	from := len(b.bodies)

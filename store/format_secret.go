@@ -93,7 +93,8 @@ func (s *Store) chooseSecret() {
 		s.secret = newSecret()
 	}
 	for _, f := range s.files {
-		if f.hasOldKey = !bytes.Equal(f.secret, s.secret); f.hasOldKey {
+		f.hasOldKey = !bytes.Equal(f.secret, s.secret)
+		if f.hasOldKey {
 			s.rewriteBelow = f.number + 1
 		}
 	}

@@ -119,7 +119,8 @@ func TestFilesWithoutChecksumsAreContinued(t *testing.T) {
 		must(t, s.Close())
 		config.Accept = nil
 		must(t, store.Verify(disk, config))
-		if s, _ = open(t, disk, config); len(carts(t, s, now, 2)) != 3 {
+		s, _ = open(t, disk, config)
+		if len(carts(t, s, now, 2)) != 3 {
 			t.Errorf("the slot has %q, want two sessions and a request", carts(t, s, now, 2))
 		}
 	}

@@ -123,7 +123,8 @@ func (s *Store) warmed(save *replica.Save) (_ []replica.Part, isDamaged bool) {
 			warm, ok = cold.Warmed(stored)
 			return ok
 		})
-		if parts[i].Session = warm; warm != nil || err == ErrClosed {
+		parts[i].Session = warm
+		if warm != nil || err == ErrClosed {
 			continue
 		}
 		s.cfg.Log.Error("a session cannot be read from the store", "slot", save.Slot, "err", err)

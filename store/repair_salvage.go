@@ -64,7 +64,8 @@ func (s *Store) salvage(ctx context.Context, report *Report, progress func(done,
 	for _, d := range faults {
 		g.add(d)
 	}
-	if first = max(first, s.first); len(v.files) > 0 && first != 0 && first < v.files[0].number {
+	first = max(first, s.first)
+	if len(v.files) > 0 && first != 0 && first < v.files[0].number {
 		g.add(s.damage(first, missing(v.files[0].number-first)))
 	}
 	if len(faults) > 0 {
@@ -339,7 +340,8 @@ func findRun(region []byte) (run []byte) {
 		if counter[0]|counter[1]|counter[2]|counter[3] != 0 || bytes.Count(name, []byte{0}) > 2 {
 			continue
 		}
-		if counts[string(name)]++; counts[string(name)] > counts[string(run)] {
+		counts[string(name)]++
+		if counts[string(name)] > counts[string(run)] {
 			run = name
 		}
 	}

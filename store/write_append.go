@@ -81,7 +81,8 @@ func (s *Store) tryAppend(parts [2][]byte) (f *file, offset int64, err error) {
 	if err := s.checkRoom(int64(len(parts[0]) + len(parts[1]))); err != nil {
 		return nil, 0, err
 	}
-	if f = s.fileToAppend(); f == nil {
+	f = s.fileToAppend()
+	if f == nil {
 		if f, err = s.newFile(); err != nil {
 			return nil, 0, err
 		}

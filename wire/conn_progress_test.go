@@ -49,10 +49,12 @@ func TestConnectionWithoutProgressIsClosed(t *testing.T) {
 			t.Fatalf("on a healthy path: responds %v, error %v", c.Responds(), c.Err())
 		}
 		out.isCut.Store(true)
-		if talk(limit/4, c, peer); c.Responds() || c.Err() != nil {
+		talk(limit/4, c, peer)
+		if c.Responds() || c.Err() != nil {
 			t.Errorf("soon after the cut: responds %v, error %v", c.Responds(), c.Err())
 		}
-		if talk(limit, c, peer); c.Err() == nil {
+		talk(limit, c, peer)
+		if c.Err() == nil {
 			t.Error("the connection lives on")
 		}
 	})

@@ -53,7 +53,8 @@ func (r race[T]) run(ctx context.Context, count int, attempt func(ctx context.Co
 				winner, errs = res.value, nil
 				cancel()
 			case errs != nil:
-				if errs[res.i] = res.err; r.final != nil && r.final(res.err) {
+				errs[res.i] = res.err
+				if r.final != nil && r.final(res.err) {
 					cancel()
 				}
 			}

@@ -70,7 +70,8 @@ func TestEveryAddressOfANameGetsItsTurn(t *testing.T) {
 	tried := map[net.Addr]bool{}
 	for range 200 {
 		for i, a := range interleaveFamilies(addrs)[:dialAddressesMax] {
-			if tried[a] = true; (a.(*net.UDPAddr).IP.To4() != nil) != (i%2 == 1) {
+			tried[a] = true
+			if (a.(*net.UDPAddr).IP.To4() != nil) != (i%2 == 1) {
 				t.Fatalf("attempt %d goes to %v", i, a)
 			}
 		}

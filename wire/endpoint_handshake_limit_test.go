@@ -34,7 +34,8 @@ func TestFloodRefusesPastItsRate(t *testing.T) {
 	if l.allow(now) {
 		t.Error("the 11th a second later was allowed")
 	}
-	if now = now.Add(time.Minute); l.needsValidation(now) {
+	now = now.Add(time.Minute)
+	if l.needsValidation(now) {
 		t.Error("addresses are still validated after the burst")
 	}
 }

@@ -67,7 +67,8 @@ func (l *lane) sendUpTo(smallMax int, m Appender) (large encoded, err error) {
 	l.queue = m.AppendFrame(l.queue)
 	size := len(l.queue) - before
 	if size > smallMax+codec.FrameHeaderMax && smallMax < l.frameSizeMax {
-		if large = l.queue[before:]; !l.isJumbo(size) {
+		large = l.queue[before:]
+		if !l.isJumbo(size) {
 			large = bytes.Clone(large)
 		}
 	} else if err = l.check(size); err == nil {
@@ -79,7 +80,8 @@ func (l *lane) sendUpTo(smallMax int, m Appender) (large encoded, err error) {
 		}
 		return nil, nil
 	}
-	if l.queue = l.queue[:before]; l.isJumbo(size) {
+	l.queue = l.queue[:before]
+	if l.isJumbo(size) {
 		l.queue = append([]byte(nil), l.queue...) // The frame takes the buffer, which is too large for an idle lane to keep.
 	}
 	return large, err

@@ -116,7 +116,8 @@ func (l *Link) run(ctx context.Context) {
 // connect dials once and returns when the connection has ended. up reports whether it had been established.
 func (l *Link) connect(ctx context.Context) (up bool, err error) {
 	c := l.successor
-	if l.successor = nil; c == nil {
+	l.successor = nil
+	if c == nil {
 		if c, err = l.conf.Endpoint.Dial(ctx, l.conf.Addr()); err != nil {
 			return false, err
 		}
@@ -128,7 +129,8 @@ func (l *Link) connect(ctx context.Context) (up bool, err error) {
 		return false, fmt.Errorf("greet: %w", err)
 	}
 	l.current.Store(c)
-	if l.successor = l.watch(ctx, c); l.successor != nil {
+	l.successor = l.watch(ctx, c)
+	if l.successor != nil {
 		c.Close("no answer: replaced by a new connection")
 	} else {
 		c.Close("link closed") // unless it has ended

@@ -112,7 +112,8 @@ func TestLinkBackoff(t *testing.T) {
 		Addr:     func() string { return "not an address" },
 		Handler:  hooks{},
 		OnDown: func(_ error, wait time.Duration) {
-			if waits = append(waits, wait); len(waits) == 6 {
+			waits = append(waits, wait)
+			if len(waits) == 6 {
 				close(enough)
 			}
 		},

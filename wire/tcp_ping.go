@@ -86,10 +86,12 @@ func (p *pinger) appendDue(chunks []chunk, now time.Time) []chunk {
 		return chunks
 	}
 	kind := chunkPad
-	if p.pads++; p.pingedAt.IsZero() {
+	p.pads++
+	if p.pingedAt.IsZero() {
 		kind, p.pingedAt, p.unpinged, p.pads = chunkPing, now, time.Time{}, 0
 	}
-	if p.probeAt = (time.Time{}); p.pads < padsMax {
+	p.probeAt = (time.Time{})
+	if p.pads < padsMax {
 		p.schedule(now, (pingAfterPause+2*p.fastest)<<p.pads)
 	}
 	return append(chunks, chunk{kind: kind})

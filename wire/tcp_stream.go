@@ -46,7 +46,8 @@ func (s *tcpStream) consume(b []byte) int {
 	if s.unread.Len() == 0 && s.unread.Cap() > readerBatch {
 		s.unread = bytes.Buffer{}
 	}
-	if s.consumed += n; n > 0 && s.consumed >= creditMin {
+	s.consumed += n
+	if n > 0 && s.consumed >= creditMin {
 		s.conn.wakeControl()
 	}
 	return n

@@ -28,7 +28,8 @@ import (
 // listenClient opens a client's endpoint as package client does: without a socket of the caller's choice.
 func listenClient(t *testing.T, conf EndpointConfig) *Endpoint {
 	t.Helper()
-	if conf.Role = RoleClient; conf.Key.IsZero() {
+	conf.Role = RoleClient
+	if conf.Key.IsZero() {
 		conf.Key = testKey(t, 1)
 	}
 	e, err := Listen(conf)
@@ -120,7 +121,8 @@ func TestTCPViolationsEndTheConnection(t *testing.T) {
 		}
 		c.Start(hooks{})
 		_, _ = c.tcp.out.Write(sent) // the node may close before the end
-		if <-c.Done(); !errors.Is(c.Err(), ErrProtocol) {
+		<-c.Done()
+		if !errors.Is(c.Err(), ErrProtocol) {
 			t.Errorf("%s: got %v, want ErrProtocol", name, c.Err())
 		}
 	}
@@ -195,7 +197,8 @@ func TestClientDialsQUICFromNewPort(t *testing.T) {
 		t.Errorf("both connections come from %v", first.RemoteAddr())
 	}
 	c.Close("bye")
-	if <-second.Done(); !errors.Is(second.Err(), ErrPeerClosed) {
+	<-second.Done()
+	if !errors.Is(second.Err(), ErrPeerClosed) {
 		t.Errorf("got %v, want ErrPeerClosed: the socket was closed too early", second.Err())
 	}
 }
@@ -261,7 +264,8 @@ func TestGoldenTCPExample(t *testing.T) {
 			t.Fatalf("line %d: %v", i+1, err)
 		}
 	}
-	if <-accepted.Done(); !errors.Is(accepted.Err(), ErrPeerClosed) || !strings.HasSuffix(accepted.Err().Error(), "bye)") {
+	<-accepted.Done()
+	if !errors.Is(accepted.Err(), ErrPeerClosed) || !strings.HasSuffix(accepted.Err().Error(), "bye)") {
 		t.Errorf("got %v, want the client's reason", accepted.Err())
 	}
 }

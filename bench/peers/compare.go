@@ -95,7 +95,8 @@ func modeLabels() (list []report.Label) {
 	list = append(list, slices.DeleteFunc(rounds.SiteModeLabels(), func(l report.Label) bool { return has(list, l.Name) })...)
 	for _, p := range stand.Managers() {
 		label := report.Label{Name: p.Name, Text: p.Title}
-		if list = append(list, label); p.Name == report.OurManager {
+		list = append(list, label)
+		if p.Name == report.OurManager {
 			list = append(list, label.OfRelease())
 		}
 	}
@@ -203,7 +204,8 @@ func (o options) plan() (p rounds.Plan, skipped []string, err error) {
 	if p.SiteSessions < 0 {
 		return p, nil, fmt.Errorf("-site-sessions %d: give a positive number", p.SiteSessions)
 	}
-	if p.MemorySessions = o.memorySessions; p.MemorySessions < 0 {
+	p.MemorySessions = o.memorySessions
+	if p.MemorySessions < 0 {
 		return p, nil, fmt.Errorf("-memory-sessions %d: give a positive number", p.MemorySessions)
 	}
 	if o.from != "" {
@@ -293,7 +295,8 @@ func measure(ctx context.Context, o options, note string) (r report.Results, err
 	if err != nil {
 		return r, err
 	}
-	if plan.Keep = o.dir != ""; !plan.Keep {
+	plan.Keep = o.dir != ""
+	if !plan.Keep {
 		defer os.RemoveAll(dir)
 	}
 	plan.Dir, plan.Profiles = dir, o.profiles

@@ -118,7 +118,8 @@ func (s *session) gaps(end time.Duration) []workloadGap {
 			at, ended = o.Returned, true
 			first[o.Workload] = at
 		}
-		if last[o.Workload] = max(last[o.Workload], o.Returned); !ended {
+		last[o.Workload] = max(last[o.Workload], o.Returned)
+		if !ended {
 			at = min(last[o.Workload], end)
 		}
 		all = append(all, workloadGap{Gap{s.name, o.Invoked, at - o.Invoked, ended}, o.Workload})

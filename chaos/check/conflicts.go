@@ -26,7 +26,8 @@ func (j *Judge) checkConflict(v *Verdict, c *history.Conflict) {
 			v.Excused++
 			return
 		}
-		if why = j.whyInvalid(s, c); why == "" {
+		why = j.whyInvalid(s, c)
+		if why == "" {
 			return
 		}
 		if j.isOverwrittenInHeal(s, c) {

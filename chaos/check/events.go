@@ -36,8 +36,11 @@ func (j *Judge) events() Verdict {
 		d := &j.h.Deliveries[i]
 		if other := first[d.ID]; other == nil {
 			first[d.ID] = d
-		} else if v.Repeats++; other.Kind != d.Kind || other.Session != d.Session {
-			v.violated(fmt.Sprintf("two events have the id %s: %s, and %s", d.ID, describeDelivery(other), describeDelivery(d)))
+		} else {
+			v.Repeats++
+			if other.Kind != d.Kind || other.Session != d.Session {
+				v.violated(fmt.Sprintf("two events have the id %s: %s, and %s", d.ID, describeDelivery(other), describeDelivery(d)))
+			}
 		}
 	}
 	for _, s := range j.sessions {

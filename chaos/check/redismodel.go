@@ -179,7 +179,8 @@ func (s redisState) applyToSet(name string, fact redisFact, member string) strin
 	case name == "SREM":
 		members = slices.Delete(members, i, i+1)
 	}
-	if s[fact] = strings.Join(members, ","); len(members) == 0 {
+	s[fact] = strings.Join(members, ",")
+	if len(members) == 0 {
 		delete(s, fact)
 	}
 	return ":1"
@@ -202,7 +203,8 @@ func (s redisState) applyToList(name, key string, pushed ...string) string {
 	default:
 		reply, list = "$"+list[last], list[:last]
 	}
-	if s[fact] = strings.Join(list, ","); len(list) == 0 {
+	s[fact] = strings.Join(list, ",")
+	if len(list) == 0 {
 		delete(s, fact)
 	}
 	return reply

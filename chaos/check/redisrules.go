@@ -73,7 +73,8 @@ func (s redisState) remove(key, conn string) bool {
 // endRequest closes one of a connection's open reads.
 func (s redisState) endRequest(key, conn string) {
 	reads := redisFact{openReads, key, conn}
-	if s[reads] = strings.TrimPrefix(s[reads], holds); s[reads] == "" {
+	s[reads] = strings.TrimPrefix(s[reads], holds)
+	if s[reads] == "" {
 		delete(s, reads)
 	}
 	s.endLateness(key, conn)

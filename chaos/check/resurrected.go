@@ -72,7 +72,8 @@ func (j *Judge) checkOperation(v *Verdict, s *session, ends []*history.Operation
 		if !j.visibleTo(end, o) && !j.knownEverywhere(s, end, o) {
 			continue
 		}
-		if excused = j.lostToCrashes(end, o.Returned) || j.unarchived(end, o.Returned); !excused {
+		excused = j.lostToCrashes(end, o.Returned) || j.unarchived(end, o.Returned)
+		if !excused {
 			v.violated(fmt.Sprintf("session %s was definitely destroyed by %.3f s, %s, and came back: %s",
 				s.name, end.Returned.Seconds(), describe(end), describe(o)), end, o)
 			break

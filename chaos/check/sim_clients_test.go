@@ -49,15 +49,18 @@ func (s *simulation) choose(client string) history.Call {
 	name := fmt.Sprint(s.lastName)
 	switch kind {
 	case "set":
-		if c.Kind = history.Load; s.chance(50) {
+		c.Kind = history.Load
+		if s.chance(50) {
 			c.Kind, c.Attr, c.Input = history.Add, "e"+name, name
 		}
 	case "counter":
-		if c.Kind, c.Attr = history.Read, "n"; s.chance(60) {
+		c.Kind, c.Attr = history.Read, "n"
+		if s.chance(60) {
 			c.Kind = history.Increment
 		}
 	case "register":
-		if c.Kind, c.Attr = history.Read, fmt.Sprintf("r%d", s.rng.IntN(2)); s.chance(50) {
+		c.Kind, c.Attr = history.Read, fmt.Sprintf("r%d", s.rng.IntN(2))
+		if s.chance(50) {
 			c.Kind, c.Input = history.Write, name
 		}
 	case "lock":

@@ -42,7 +42,8 @@ func userOf(recorded *history.User) *user {
 	u := &user{User: recorded}
 	for i := range u.Operations {
 		o := &u.Operations[i]
-		if u.ops = append(u.ops, o); o.Kind == history.LogIn && o.Outcome == history.OK {
+		u.ops = append(u.ops, o)
+		if o.Kind == history.LogIn && o.Outcome == history.OK {
 			u.logins = append(u.logins, o)
 		}
 	}

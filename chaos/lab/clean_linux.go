@@ -39,7 +39,8 @@ func Clean() (removed []string, err error) {
 		errs = append(errs, err)
 	}
 	note := func(name string, err error) {
-		if errs = append(errs, err); err == nil {
+		errs = append(errs, err)
+		if err == nil {
 			removed = append(removed, name)
 		}
 	}

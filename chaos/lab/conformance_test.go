@@ -162,7 +162,8 @@ func TestDelayKeepsTheOrder(t *testing.T) {
 			t.Errorf("a packet took %v, want at least %v", took, delay)
 		}
 		more, _ := h[1].receive(t, count-1, patience)
-		if got = append(got, more...); len(got) != count {
+		got = append(got, more...)
+		if len(got) != count {
 			t.Fatalf("%d of %d packets arrived", len(got), count)
 		}
 		for i, text := range got {

@@ -75,7 +75,8 @@ func (q *delayQueue) next() (do func(), wait time.Duration) {
 	if len(q.calls) == 0 {
 		return nil, time.Hour
 	}
-	if wait = time.Until(q.calls[0].due); wait > 0 {
+	wait = time.Until(q.calls[0].due)
+	if wait > 0 {
 		return nil, wait
 	}
 	return heap.Pop(&q.calls).(delayedCall).do, 0

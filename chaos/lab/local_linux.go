@@ -99,7 +99,8 @@ func (p *namespace) removeRoute() (localChange, error) {
 			return max(now, before) - before, err
 		},
 		undo: func() error {
-			if p.noRoutes--; p.noRoutes > 0 {
+			p.noRoutes--
+			if p.noRoutes > 0 {
 				return nil
 			}
 			return p.links.RouteAdd(route)

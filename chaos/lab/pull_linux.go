@@ -49,7 +49,8 @@ func (e *pullEffect) disconnect() error {
 // reconnect sets the bridge port up, unless another Pull is in effect.
 func (e *pullEffect) reconnect() error {
 	errs := []error{e.place.filter.remove(e.sent)}
-	if e.place.pulls--; e.place.pulls == 0 {
+	e.place.pulls--
+	if e.place.pulls == 0 {
 		errs = append(errs, e.network.connectCable(e.place))
 	}
 	return errors.Join(errs...)

@@ -153,7 +153,8 @@ func (n *namespaces) acquireRelay() error {
 
 // releaseRelay pauses the relay after its last user. Packets in flight still arrive.
 func (n *namespaces) releaseRelay() error {
-	if n.relayUsers--; n.relayUsers > 0 {
+	n.relayUsers--
+	if n.relayUsers > 0 {
 		return nil
 	}
 	return n.relay.pause()

@@ -35,7 +35,8 @@ func locks(st *storeTest) {
 	if released := held.Release(st.Context()); released != nil {
 		st.Errorf("release: %v", released)
 	}
-	if waiting.Wait(); err != nil {
+	waiting.Wait()
+	if err != nil {
 		st.Fatalf("lock: %v", err)
 	}
 	if v, _ := second.Session().Get("a"); string(v) != "2" || second.Fence() <= held.Fence() {

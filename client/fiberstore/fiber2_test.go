@@ -91,7 +91,8 @@ func TestFiber2(t *testing.T) {
 		}
 		resp.Body.Close()
 		for _, c := range resp.Cookies() {
-			if cookie = c; c.MaxAge < 0 {
+			cookie = c
+			if c.MaxAge < 0 {
 				cookie = nil
 			}
 		}

@@ -81,7 +81,8 @@ EXAMPLE
 	}, flags, 0, func(ctx context.Context, place archive.Place, _ []string) error {
 		done := std.Waiting("reading the archive")
 		logs, err := archive.List(ctx, place)
-		if done(); err != nil {
+		done()
+		if err != nil {
 			return err
 		}
 		return display.Print(std.Out, logs, *asJSON, printLogs)
@@ -126,7 +127,8 @@ EXAMPLE
 		var percent atomic.Int64
 		done := std.Track("fetching", func() string { return fmt.Sprintf("%d %%", percent.Load()) })
 		err = archive.Fetch(ctx, place, args[0], disk, func(now int) { percent.Store(int64(now)) })
-		if done(); err != nil {
+		done()
+		if err != nil {
 			return exit.WithRemedy(err, store.ErrDamaged, fmt.Sprintf("the available data was copied: run 'sessnode disk repair %s' to recover what is readable", args[1]))
 		}
 		fmt.Fprintf(std.Out, "%s has the log\n", display.Escape(args[1]))
@@ -147,7 +149,8 @@ EXAMPLE
 	}, cli.NewFlags("remove"), 1, func(ctx context.Context, place archive.Place, args []string) error {
 		done := std.Waiting("checking whether its node is running")
 		err := archive.Remove(ctx, place, args[0])
-		if done(); err != nil {
+		done()
+		if err != nil {
 			return err
 		}
 		fmt.Fprintf(std.Out, "%s is removed\n", display.Quote(args[0]))

@@ -169,7 +169,8 @@ func (o *completions) arguments(root, c *ffcli.Command, name string, before []st
 		o.add("ready", "")
 		o.add("live", "")
 	case root.Name + " help":
-		if below, _, _ = cli.FindCommand(root, before); below == root {
+		below, _, _ = cli.FindCommand(root, before)
+		if below == root {
 			o.add("exit-codes", "what the exit codes mean")
 			o.add(manPage, "all help as a man page")
 		}

@@ -108,7 +108,8 @@ func printEvents(ctx context.Context, std *display.Streams, c *client.Client, gr
 		}
 		return out.write(ctx, line)
 	})
-	if joined(); err != nil {
+	joined()
+	if err != nil {
 		return cmp.Or(ctx.Err(), err)
 	}
 	if sub.IsNew() && !group.Observer {
@@ -140,7 +141,8 @@ func (l *lineWriter) write(ctx context.Context, line []byte) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if _, l.err = l.w.Write(line); l.err != nil {
+	_, l.err = l.w.Write(line)
+	if l.err != nil {
 		l.failed()
 		<-ctx.Done() // the command reports the failure, not the subscription's log
 		return ctx.Err()

@@ -62,7 +62,8 @@ func lookUp(ctx context.Context, std *display.Streams, where *lookupFlags, text 
 	defer c.Close()
 	done := std.Waiting("asking " + where.conn.Nodes)
 	found, err := finder.Find(ctx, text)
-	if done(); err != nil {
+	done()
+	if err != nil {
 		return report.Session{}, err
 	}
 	if len(found.Live)+len(found.Ended) == 0 {

@@ -73,7 +73,8 @@ EXAMPLES
 				r.Sessions += count
 			}
 			err = cmp.Or(err, incompleteLogout(result))
-			if r.Complete = err == nil; r.Complete && block > 0 {
+			r.Complete = err == nil
+			if r.Complete && block > 0 {
 				r.Blocked = block.String()
 			} else if r.Complete && r.Sessions == 0 {
 				err = exit.Explain(replica.ErrNotFound, "%q has no session: 'sessnode sessions -by user' lists the users; "+

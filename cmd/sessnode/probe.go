@@ -81,7 +81,8 @@ EXAMPLE
 			}
 			asked := std.Waiting("asking " + *addr)
 			answer, err := probe(ctx, *addr, "/"+args[0]+"z", token, *authorities)
-			if asked(); err != nil {
+			asked()
+			if err != nil {
 				return err
 			}
 			_, err = fmt.Fprintln(std.Out, answer)

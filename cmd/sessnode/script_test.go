@@ -111,7 +111,8 @@ func get(ts *testscript.TestScript, neg bool, args []string) {
 		if err == nil {
 			body, _ := io.ReadAll(resp.Body)
 			_ = resp.Body.Close()
-			if last = strconv.Itoa(resp.StatusCode) + " " + strings.TrimSpace(string(body)); last == args[0]+" "+args[2] {
+			last = strconv.Itoa(resp.StatusCode) + " " + strings.TrimSpace(string(body))
+			if last == args[0]+" "+args[2] {
 				return
 			}
 		} else {

@@ -84,7 +84,8 @@ func (f *sessionsFlags) run(ctx context.Context, std *display.Streams) error {
 	if err == nil && f.ids {
 		wholeKeys, err = finder.WholeKeys(ctx, result.Sessions)
 	}
-	if done(); err != nil {
+	done()
+	if err != nil {
 		return err
 	}
 	r := report.SessionsOf(result, q, wholeKeys, cmp.Or(f.most, math.MaxInt), time.Now())

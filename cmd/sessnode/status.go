@@ -72,7 +72,8 @@ EXAMPLE
 		}
 		asked := std.Waiting("asking " + conn.Nodes)
 		document, err := statusWithGroups(ctx, c, conn.OnlyNode())
-		if asked(); err != nil {
+		asked()
+		if err != nil {
 			return err
 		}
 		return report.PrintStatus(std.Out, document, asJSON)

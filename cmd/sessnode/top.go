@@ -56,7 +56,8 @@ EXAMPLE
 		}
 		asked := std.Waiting("asking all members")
 		r, err := askTop(ctx, c, *most)
-		if asked(); err != nil {
+		asked()
+		if err != nil {
 			return err
 		}
 		return cmp.Or(display.Print(std.Out, r, asJSON, printTop), remote.SilentError(r.Silent))

@@ -177,7 +177,8 @@ func (c *container) start() *process {
 		_ = p.cmd.Wait() // wait reads the exit code
 	}()
 	c.t.Cleanup(func() {
-		if <-p.done; c.t.Failed() {
+		<-p.done
+		if c.t.Failed() {
 			c.t.Logf("%s at %s:\n%s", c.Hostname, c.host.addr, &p.log)
 		}
 	})

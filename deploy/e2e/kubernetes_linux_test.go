@@ -125,7 +125,8 @@ func (c *cluster) scale(count int32) {
 	c.t.Helper()
 	want := c.starts + max(0, int(count)-len(c.machines.pods))
 	c.helm("upgrade", "sessnode", chart, "--reuse-values", fmt.Sprint("--set=replicas=", count))
-	if c.awaitNodes(count); c.starts != want {
+	c.awaitNodes(count)
+	if c.starts != want {
 		c.t.Fatalf("scaling to %d restarted %d pods", count, c.starts-want)
 	}
 	if count > 0 {

@@ -99,7 +99,8 @@ func TestPodWithoutZoneStops(t *testing.T) {
 	k := newKubelet(t)
 	k.secrets["sessnode"] = keygen(t, nil)
 	p := k.apply(all)[0]
-	if p.wait(3); !strings.Contains(p.log.String(), core.LabelTopologyZone) {
+	p.wait(3)
+	if !strings.Contains(p.log.String(), core.LabelTopologyZone) {
 		t.Errorf("the log does not name the label: %s", &p.log)
 	}
 }

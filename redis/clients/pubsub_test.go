@@ -45,7 +45,8 @@ func TestSubscribers(t *testing.T) {
 				t.Fatal(err)
 			}
 			got, want := []string{next(), next(), next(), next()}, []string{"__keyevent@2__:del sess:1", "__keyevent@2__:expired code", "news first", "news second"}
-			if slices.Sort(got); !slices.Equal(got, want) {
+			slices.Sort(got)
+			if !slices.Equal(got, want) {
 				t.Errorf("got %q, want %q", got, want)
 			}
 		})

@@ -105,7 +105,8 @@ func (c *catalog) boundUnused(e, before *entry) {
 	if e.Unused > 0 {
 		return
 	}
-	if e.stillSince = e.seenAt; before != nil && !before.stillSince.IsZero() && slices.Equal(before.Files, e.Files) {
+	e.stillSince = e.seenAt
+	if before != nil && !before.stillSince.IsZero() && slices.Equal(before.Files, e.Files) {
 		e.stillSince = before.stillSince
 	}
 	if still := e.seenAt.Sub(e.stillSince); still >= c.times.reconnect {

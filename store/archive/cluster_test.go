@@ -211,7 +211,8 @@ func TestTwoClustersAreReported(t *testing.T) {
 		s.Cluster = s.Logs()[slices.IndexFunc(s.Logs(), func(l archive.Summary) bool { return l.Cluster != id })].Cluster
 		s.Start(0, m)
 		s.AwaitTidy()
-		if s.Verify(); s.Has(staging) == 0 {
+		s.Verify()
+		if s.Has(staging) == 0 {
 			s.t.Error("the setting has not merged the other cluster")
 		}
 	})
@@ -240,7 +241,8 @@ func TestCloneStaysApart(t *testing.T) {
 		clone.Settle()
 		clone.Archived()
 		s.Start(0, machines("a")...)
-		if s.Verify(); s.Has(clone) > 0 {
+		s.Verify()
+		if s.Has(clone) > 0 {
 			s.t.Error("production has restored sessions of the clone")
 		}
 	})

@@ -54,7 +54,8 @@ func newMerger(l *Log) *merger {
 // cluster.
 func (m *merger) keepMerging(ctx context.Context) {
 	for pause := m.times.poll; sleep.For(ctx, pause); {
-		if pause = m.times.poll; !m.view().Ready {
+		pause = m.times.poll
+		if !m.view().Ready {
 			continue
 		}
 		pause = m.cfg.Every / 2

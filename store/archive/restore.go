@@ -226,7 +226,8 @@ func (r *restore) claimOrTake(ctx context.Context, e *entry) error {
 
 // take puts the sessions of a log on the disk.
 func (r *restore) take(ctx context.Context, e *entry) error {
-	if r.tries[e.Name]++; len(r.taken()) == 0 {
+	r.tries[e.Name]++
+	if len(r.taken()) == 0 {
 		return r.takeWith(ctx, r.catalog, e, r.copyLog)
 	}
 	return r.takeWith(ctx, r.catalog, e, r.absorbLog)

@@ -44,7 +44,8 @@ func (l *Log) catchUp(ctx context.Context) error {
 		if reason == "" {
 			return l.absorbAll(ctx, c, newer)
 		}
-		if l.cfg.Report(reason); !sleep.For(ctx, l.times.poll) {
+		l.cfg.Report(reason)
+		if !sleep.For(ctx, l.times.poll) {
 			return ctx.Err()
 		}
 	}

@@ -32,7 +32,8 @@ func (l *Log) takeWith(ctx context.Context, c *catalog, e *entry, put func(conte
 		l.cfg.Report(fmt.Sprintf("restoring the sessions of %s from the archive, %d %%", e.node, percent))
 	})
 	l.announce(func() {
-		if l.taking = ""; err == nil {
+		l.taking = ""
+		if err == nil {
 			l.took[e.Name] = e
 		}
 	})

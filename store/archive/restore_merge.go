@@ -39,7 +39,8 @@ func absorb(now replica.Instant, into, from opened, progress func(percent int)) 
 			return err
 		}
 		saves = append(saves, &replica.Save{Slot: slot, Copy: &c, Begins: true, Complete: true, Parts: merged.parts, Requests: merged.requests})
-		if bytes += merged.bytes; bytes >= absorbBytes {
+		bytes += merged.bytes
+		if bytes >= absorbBytes {
 			if err := into.Write(now, saves); err != nil {
 				return err
 			}

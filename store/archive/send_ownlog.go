@@ -115,7 +115,8 @@ func (s *sender) isForeign(f File) bool {
 // noteOutcome abandons the log if another process has written or damaged it. The next round starts a new one.
 func (s *sender) noteOutcome(ctx context.Context, err error) {
 	const changedMax = 3
-	if s.changed++; !errors.Is(err, ErrChanged) && (!errors.Is(err, errReadsWrong) || s.isReplacement) {
+	s.changed++
+	if !errors.Is(err, ErrChanged) && (!errors.Is(err, errReadsWrong) || s.isReplacement) {
 		s.changed = 0
 	}
 	if err == nil || s.own.name == "" {

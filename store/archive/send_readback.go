@@ -40,7 +40,8 @@ func (s *sender) readBackManifest(ctx context.Context, about File, text []byte) 
 			return fmt.Errorf("cannot read back what was written: %v", err) // This is no ErrChanged, because a new log would not help.
 		}
 		var isSame bool
-		if rest, isSame = bytes.CutPrefix(rest, data); !isSame {
+		rest, isSame = bytes.CutPrefix(rest, data)
+		if !isSame {
 			return fmt.Errorf("%v: file %s differs", errReadsWrong, about.Name)
 		}
 	}

@@ -24,7 +24,8 @@ type garbling struct {
 
 func (g garbling) Read(ctx context.Context, log, file string, offset int64) ([]byte, error) {
 	data, err := g.Place.Read(ctx, log, file, offset)
-	if data = slices.Clone(data); err == nil && g.garbles(log, file) {
+	data = slices.Clone(data)
+	if err == nil && g.garbles(log, file) {
 		data[len(data)-1] ^= 1
 	}
 	return data, err

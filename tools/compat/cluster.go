@@ -56,7 +56,8 @@ var shopURL = regexp.MustCompile(`http://[0-9.:]+/`)
 func buy(shop *process) (string, error) {
 	var url string
 	err := shop.await(func() error {
-		if url = shopURL.FindString(shop.output()); url == "" {
+		url = shopURL.FindString(shop.output())
+		if url == "" {
 			return errors.New("the shop prints no address")
 		}
 		return nil

@@ -38,7 +38,8 @@ func newCollections() []*entry {
 			}
 			fields := map[string]string{}
 			for i, name := range names {
-				if fields[name] = ""; kind != set {
+				fields[name] = ""
+				if kind != set {
 					fields[name] = strconv.FormatFloat(float64(i-3)/4, 'f', -1, 64) // exact in binary, so a score is read as it was written
 				}
 			}
@@ -68,7 +69,8 @@ func (kind *collection) verify(c *redisConn, key string, want map[string]string)
 	}
 	got := map[string]string{}
 	for field := range slices.Chunk(r.Items, len(kind.words("", ""))) {
-		if got[field[0].Text] = ""; len(field) > 1 {
+		got[field[0].Text] = ""
+		if len(field) > 1 {
 			got[field[0].Text] = field[1].Text
 		}
 	}

@@ -31,7 +31,8 @@ func (b *binary) drainBacklog(n *node, group string, first, end int) error {
 	if err = awaitLogouts(consumer, first, end); err == nil {
 		err = b.awaitStatus(n, `\n`+group+` +default +0 `)
 	}
-	if consumer.stop(); err == nil && strings.Contains(consumer.output(), "level=ERROR") {
+	consumer.stop()
+	if err == nil && strings.Contains(consumer.output(), "level=ERROR") {
 		err = errors.New("the consumer has logged an error")
 	}
 	if err != nil {

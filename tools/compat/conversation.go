@@ -53,7 +53,8 @@ func converse(all facts, conversation, addr string, protocol int, password strin
 			}
 		}
 		asked := fmt.Sprintf("RESP%d %s", protocol, command)
-		if seen[command]++; seen[command] > 1 {
+		seen[command]++
+		if seen[command] > 1 {
 			asked += fmt.Sprintf(" (time %d)", seen[command])
 		}
 		if all[asked], err = c.view(viewName, words); err != nil {

@@ -95,7 +95,8 @@ func eachEntry(addr string, entries []*entry, do func(*entry, *redisConn) error)
 			return err
 		}
 		if err := do(e, c); err != nil {
-			if errs = append(errs, fmt.Errorf("database %d: %w", e.database, err)); len(errs) == errorsMax {
+			errs = append(errs, fmt.Errorf("database %d: %w", e.database, err))
+			if len(errs) == errorsMax {
 				break
 			}
 		}

@@ -42,7 +42,8 @@ func (c *redisConn) scan(options ...string) ([]string, error) {
 		for _, key := range r.Items[1].Items {
 			keys = append(keys, key.Text)
 		}
-		if cursor = r.Items[0].Text; cursor == "0" {
+		cursor = r.Items[0].Text
+		if cursor == "0" {
 			return keys, nil
 		}
 	}

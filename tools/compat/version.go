@@ -97,7 +97,8 @@ func readReleased(file string) ([]string, error) {
 	}
 	var revs []string
 	for line := range strings.Lines(string(text)) {
-		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "#") {
+		line = strings.TrimSpace(line)
+		if line != "" && !strings.HasPrefix(line, "#") {
 			revs = append(revs, line)
 		}
 	}

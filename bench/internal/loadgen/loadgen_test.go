@@ -46,7 +46,8 @@ func TestSlowAnswersDelayOnlyAClosedLoop(t *testing.T) {
 func TestEachStopsAtTheFirstError(t *testing.T) {
 	calls := 0
 	err := Each(t.Context(), 10, 1, func(_ context.Context, i int) error {
-		if calls++; i == 3 {
+		calls++
+		if i == 3 {
 			return ErrWrong
 		}
 		return nil

@@ -48,7 +48,8 @@ func between(before, after metrics.Float64Histogram) Pauses {
 func upper(counts []uint64, ends []float64, all uint64, share float64) float64 {
 	seen := uint64(0)
 	for i, n := range counts {
-		if seen += n; all > 0 && float64(seen) >= share*float64(all) {
+		seen += n
+		if all > 0 && float64(seen) >= share*float64(all) {
 			if end := ends[i+1]; !math.IsInf(end, 1) {
 				return end
 			}

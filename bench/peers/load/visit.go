@@ -16,7 +16,8 @@ type visit struct {
 func (v *visit) next(ctx context.Context, c Caller, r *rotation) error {
 	if v.left > 0 {
 		read, err := c.Browse(ctx, v.session)
-		if v.left--; v.left == 0 {
+		v.left--
+		if v.left == 0 {
 			r.board.raised(v.session, v.version)
 		}
 		return checked(v.session, read, v.version+1, true, err)

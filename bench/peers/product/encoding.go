@@ -28,7 +28,8 @@ func encode(s load.Shape, version uint64) []byte {
 func find(session []byte) (found []byte) {
 	for len(session) >= 4 {
 		name, value := int(binary.BigEndian.Uint16(session)), int(binary.BigEndian.Uint16(session[2:]))
-		if session = session[4:]; len(session) < name+value {
+		session = session[4:]
+		if len(session) < name+value {
 			return nil
 		}
 		if string(session[:name]) == load.ChangedName {

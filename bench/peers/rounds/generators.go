@@ -85,7 +85,8 @@ func ask[A any](c *generators, method string, argument func(i int) any) ([]A, er
 	}
 	var errs []error
 	for i, call := range calls {
-		if <-call.Done; call.Error != nil {
+		<-call.Done
+		if call.Error != nil {
 			errs = append(errs, fmt.Errorf("%s: %s: %w; its log ends with: %s", c.members[i].Name, method, call.Error, c.members[i].LogTail()))
 		}
 	}

@@ -117,7 +117,8 @@ func (p Plan) siteOn(ctx context.Context, modes []siteMode, w siteWorkload, keep
 		}
 		s, end, err := plan.begin(ctx, productNamed(m.product), stand.Options{Storage: w.storage, Profiles: p.Profiles != "", Variant: m.variant})
 		defer end()
-		if sites[i] = s; err == nil {
+		sites[i] = s
+		if err == nil {
 			err = s.fillSite(ctx, sessions)
 		}
 		if err != nil {
@@ -207,7 +208,8 @@ func (s *site) siteTurn(ctx context.Context, span time.Duration, profile string)
 	}
 	f := figures(counts, used)
 	f[report.ServerCPU] = used.servers * 1e6 / max(1, float64(counts.Requests))
-	if delete(f, report.Allocs); f[report.Wrong] > 0 {
+	delete(f, report.Allocs)
+	if f[report.Wrong] > 0 {
 		err = errors.Join(err, fmt.Errorf("%w to %.0f requests", load.ErrWrong, f[report.Wrong]))
 	}
 	return f, errors.Join(err, s.stand.Processes().Died())

@@ -17,7 +17,8 @@ func TestCollectReturnsTheLastPause(t *testing.T) {
 			t.Fatal(err)
 		}
 		var stats debug.GCStats
-		if debug.ReadGCStats(&stats); got != stats.Pause[0] {
+		debug.ReadGCStats(&stats)
+		if got != stats.Pause[0] {
 			t.Errorf("got %v, want %v", got, stats.Pause[0])
 		}
 	}

@@ -124,7 +124,8 @@ type racing struct {
 }
 
 func (s *racing) Commit(ctx context.Context, c *replica.Commit) (replica.Result, error) {
-	if s.commits++; s.commits == 2 {
+	s.commits++
+	if s.commits == 2 {
 		other := *c
 		other.Request = replica.RequestID{}
 		if _, err := s.Store.Commit(ctx, &other); err != nil {
@@ -151,7 +152,8 @@ type doubtful struct {
 }
 
 func (s *doubtful) Commit(ctx context.Context, c *replica.Commit) (replica.Result, error) {
-	if s.commits++; s.commits <= s.first {
+	s.commits++
+	if s.commits <= s.first {
 		return replica.Result{}, s.err
 	}
 	return s.Store.Commit(ctx, c)

@@ -16,7 +16,8 @@ type renewing struct {
 }
 
 func (r *renewing) Commit(ctx context.Context, c *replica.Commit) (replica.Result, error) {
-	if r.renewals--; r.renewals >= 0 {
+	r.renewals--
+	if r.renewals >= 0 {
 		if res, err := r.Store.Commit(ctx, &replica.Commit{Key: c.Key, Renew: ID(c.Key.ID)}); err != nil {
 			return res, err
 		}

@@ -75,7 +75,8 @@ func (s *lossCheck) value(v reflect.Value, loose bool) *loss {
 		s.doubtful = true
 		return nil
 	}
-	if s.depth++; s.depth > nestedMax {
+	s.depth++
+	if s.depth > nestedMax {
 		return &loss{why: fmt.Sprintf("it is nested more than %d deep, or contains itself", nestedMax)}
 	}
 	defer func() { s.depth-- }()

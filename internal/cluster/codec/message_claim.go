@@ -97,7 +97,8 @@ func appendClaim(b []byte, c *replica.Claim, table []replica.Boot) []byte {
 			b = appendUvarint(b, epoch)
 		}
 		b = appendUint32(b, c.Seen)
-		if b = appendLineage(b, c.Lineage, table); c.WholeSince != 0 || c.EmptyAt != 0 {
+		b = appendLineage(b, c.Lineage, table)
+		if c.WholeSince != 0 || c.EmptyAt != 0 {
 			b = appendUvarint(b, c.WholeSince)
 		}
 		if c.EmptyAt != 0 {

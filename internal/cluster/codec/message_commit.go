@@ -105,7 +105,8 @@ func readCommit(r *reader, c *replica.Commit) {
 	after := r.enter("commit")
 	flags := r.byte("commit flags")
 	c.Create, c.Destroy, c.Configure = flags&commitCreate != 0, flags&commitDestroy != 0, flags&commitConfigure != 0
-	if c.Durability = replica.Durability(flags & commitDurability); c.Durability > replica.DurableNone {
+	c.Durability = replica.Durability(flags & commitDurability)
+	if c.Durability > replica.DurableNone {
 		r.fail("durability", "unknown value")
 	}
 	c.Key = r.viewKey()
@@ -141,7 +142,8 @@ func readCommit(r *reader, c *replica.Commit) {
 		if more&commitReason != 0 {
 			c.Reason = replica.Reason(r.byte("reason"))
 		}
-		if c.Slack = more&commitSlack != 0; more&commitIfDeadline != 0 {
+		c.Slack = more&commitSlack != 0
+		if more&commitIfDeadline != 0 {
 			c.IfDeadline = r.int64("if deadline")
 		}
 		c.Peek = r.more() && r.byte("commit flags")&commitPeek != 0

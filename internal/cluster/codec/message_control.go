@@ -17,7 +17,8 @@ func appendControl(b []byte, m replica.Message) []byte {
 	case *replica.HeartbeatReply:
 		b = appendFixed64(appendDuration(b, m.Sent), m.Digest)
 		b = append(b, bitIf(m.Granted, heartbeatGranted)|bitIf(m.TimeConfirmed, heartbeatTimeConfirmed))
-		if b = appendInt64(b, m.Wall); m.Led != 0 || m.WallAheadMillis != 0 {
+		b = appendInt64(b, m.Wall)
+		if m.Led != 0 || m.WallAheadMillis != 0 {
 			b = appendFixed64(b, m.Led)
 		}
 		if m.WallAheadMillis != 0 {

@@ -48,7 +48,8 @@ func readEntry(r *reader, e *replica.Entry, space []replica.Part) {
 	}
 	if r.more() {
 		flags := r.byte("flags")
-		if e.Disc = flags&entryDisk != 0; flags&entryShared != 0 {
+		e.Disc = flags&entryDisk != 0
+		if flags&entryShared != 0 {
 			shareAttrs(r, e.Parts, r.uvarint("shared parts"))
 		}
 	}

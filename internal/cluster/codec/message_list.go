@@ -67,7 +67,8 @@ func readList(r *reader) *replica.List {
 	if r.more() {
 		flags := r.byte("list flags")
 		l.Describe = flags&listDescribe != 0
-		if l.NonEmpty, l.Count = flags&listNonEmpty != 0, flags&listCount != 0; flags&listAll != 0 {
+		l.NonEmpty, l.Count = flags&listNonEmpty != 0, flags&listCount != 0
+		if flags&listAll != 0 {
 			l.All, l.App, l.AfterApp = true, r.text("app"), r.text("after app")
 		}
 		if flags&listConsume != 0 {
@@ -114,7 +115,8 @@ func readListed(r *reader) []*replica.Session {
 	}
 	sessions := make([]*replica.Session, n)
 	for i := range sessions {
-		if sessions[i] = readPart(r).Session; r.failed() {
+		sessions[i] = readPart(r).Session
+		if r.failed() {
 			return nil
 		}
 	}

@@ -10,10 +10,12 @@ func appendUpdate(b []byte, m *replica.Update, now time.Duration) []byte {
 	b = appendUint32(b, m.Slot)
 	b = appendUvarint(b, m.Epoch)
 	b = appendUvarint(b, m.Committed)
-	if b = appendEntry(b, &m.Entry, now); m.Asker == (replica.Asker{}) {
+	b = appendEntry(b, &m.Entry, now)
+	if m.Asker == (replica.Asker{}) {
 		return b
 	}
-	if b = appendUvarint(b, m.Asker.Token); m.Asker.ID != m.Entry.Request.Client {
+	b = appendUvarint(b, m.Asker.Token)
+	if m.Asker.ID != m.Entry.Request.Client {
 		b = appendFixed64(b, m.Asker.ID)
 	}
 	return b

@@ -179,7 +179,8 @@ func readReply(r *reader, m *replica.Reply) {
 		if third&replyOmittedBytes != 0 {
 			m.Result.OmittedBytes = readSmallNumber(r, "omitted bytes")
 		}
-		if m.Result.Described = third&replyDescribed != 0; third&replyDevices != 0 {
+		m.Result.Described = third&replyDescribed != 0
+		if third&replyDevices != 0 {
 			m.Result.Devices = readDevices(r)
 		}
 		if third&replySurvey != 0 {

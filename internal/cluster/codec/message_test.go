@@ -115,7 +115,8 @@ func TestCodecKnowsEveryMessage(t *testing.T) {
 		if other, twice := named[name]; twice {
 			t.Errorf("%s has the types %d and %d", name, number, other)
 		}
-		if named[name] = number; !slices.Contains(messages, name) {
+		named[name] = number
+		if !slices.Contains(messages, name) {
 			t.Errorf("type %d names %s, which is no message", number, name)
 		}
 	}
@@ -410,7 +411,8 @@ func TestDecodeRefusesBootOutsideTable(t *testing.T) {
 	table := bootTable(make([]byte, 2*8))
 	for index, ok := range map[byte]bool{0: true, 1: true, 2: false, 0x7f: false} {
 		r := reader{rest: []byte{index}}
-		if r.bootIndex("primary", table); r.failed() == ok {
+		r.bootIndex("primary", table)
+		if r.failed() == ok {
 			t.Errorf("index %d of 2: failed %t", index, r.failed())
 		}
 	}

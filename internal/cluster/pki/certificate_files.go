@@ -67,7 +67,8 @@ func (f *CertificateFiles) GetCertificate(*tls.ClientHelloInfo) (*tls.Certificat
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.unusable = err; err != nil {
+	f.unusable = err
+	if err != nil {
 		return current, nil // perhaps half written: the next handshake tries again
 	}
 	f.certificate, f.modTime = next, info.ModTime()

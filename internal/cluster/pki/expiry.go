@@ -49,7 +49,8 @@ func (w *Watch) Add(files *CertificateFiles) {
 
 // AddPKI adds a certificate and its CA, unless p is nil.
 func (w *Watch) AddPKI(p *PKI) {
-	if w.pki = p; p != nil {
+	w.pki = p
+	if p != nil {
 		w.Add(p.files)
 	}
 }

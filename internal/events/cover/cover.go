@@ -66,7 +66,8 @@ func (s *set) add() (added *poller, isCovered bool) {
 	defer s.mu.Unlock()
 	covered, probes := make([]bool, s.slots), 0
 	for _, p := range s.pollers {
-		if covered[p.anchor] = true; p.served == nil {
+		covered[p.anchor] = true
+		if p.served == nil {
 			probes++
 		}
 		for _, slot := range p.served {

@@ -23,7 +23,8 @@ func TestSlotThatMovesToAPolledNodeCostsOnePoller(t *testing.T) {
 				} else if !isFirst {
 					sleep.For(ctx, time.Second)
 				}
-				if isFirst = false; !hasMoved.Load() {
+				isFirst = false
+				if !hasMoved.Load() {
 					return []uint32{anchor}, nil
 				}
 				if anchor == 1 && started.Load() == 2 {

@@ -115,7 +115,8 @@ func (e *Event) Encode() []byte {
 	}
 	b = binary.AppendUvarint(b, uint64(e.Reason))
 	b = appendText(appendText(appendText(b, e.Label), e.Handle), e.Key)
-	if b = binary.AppendUvarint(b, uint64(e.Cause)); e.Cause == CauseAttempts {
+	b = binary.AppendUvarint(b, uint64(e.Cause))
+	if e.Cause == CauseAttempts {
 		b = append(binary.AppendUvarint(b, uint64(e.GivenUpKind)), e.GivenUpID[:]...)
 	}
 	return b

@@ -43,7 +43,8 @@ func AskBroker(ctx context.Context, store Lister, app string, r pubsub.Request) 
 			return res.Heard.Broker, nil
 		}
 		pause := min(time.Millisecond+waited/2, settlePauseMax)
-		if waited += pause; waited > settleTimeout || !sleep.For(ctx, pause) {
+		waited += pause
+		if waited > settleTimeout || !sleep.For(ctx, pause) {
 			return nil, fmt.Errorf("%w: the subscribers are being counted again", replica.ErrUnavailable)
 		}
 	}
@@ -72,7 +73,8 @@ func batches[T any](items []T, countMax int, sizeOf func(T) int) iter.Seq[[]T] {
 	return func(yield func([]T) bool) {
 		from, sizeBytes := 0, 0
 		for i, item := range items {
-			if sizeBytes += sizeOf(item); sizeBytes >= pubsub.BatchBytes || i+1-from == countMax || i+1 == len(items) {
+			sizeBytes += sizeOf(item)
+			if sizeBytes >= pubsub.BatchBytes || i+1-from == countMax || i+1 == len(items) {
 				if !yield(items[from : i+1]) {
 					return
 				}

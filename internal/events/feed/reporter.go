@@ -55,7 +55,8 @@ func NewReporter(store Lister, app string, all func() []pubsub.Count, failed fun
 func (r *Reporter) Set(topic pubsub.Topic, subscribers uint32) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.changed[topic] = subscribers; !r.isDown {
+	r.changed[topic] = subscribers
+	if !r.isDown {
 		r.latest = r.next
 		background.Signal(r.wake)
 	}
@@ -84,7 +85,8 @@ func (r *Reporter) Run(ctx context.Context) {
 		if err == errUnknownServer {
 			err = r.reportAll(ctx)
 		}
-		if isKnown = err == nil; !isKnown {
+		isKnown = err == nil
+		if !isKnown {
 			r.failed(err)
 			r.setDown(true)
 		}
@@ -117,7 +119,8 @@ func (r *Reporter) take() (changes []pubsub.Count, done chan struct{}) {
 func (r *Reporter) setDown(isDown bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.isDown = isDown; isDown {
+	r.isDown = isDown
+	if isDown {
 		r.latest = nil
 	}
 }

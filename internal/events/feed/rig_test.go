@@ -133,7 +133,8 @@ func (r *rig) tick(n *rigNode) {
 	var served []uint32
 	for i := range r.slots {
 		if s := &r.slots[i]; s.node == n {
-			if s.Tick(r.now(), &r.fx); !s.down && !s.unlists {
+			s.Tick(r.now(), &r.fx)
+			if !s.down && !s.unlists {
 				served = append(served, uint32(i))
 			}
 		}
@@ -166,7 +167,8 @@ func (r *rig) List(ctx context.Context, l *replica.List) (res replica.Result, er
 				res, done = replica.Result{Status: replica.StatusUnavailable}, true
 				return
 			default:
-				if n = s.node; n.old {
+				n = s.node
+				if n.old {
 					own.Listen = nil
 				} else if isCheck && s.emptied {
 					own.App = "another"
@@ -177,7 +179,8 @@ func (r *rig) List(ctx context.Context, l *replica.List) (res replica.Result, er
 				token = r.begin(s, &replica.Request{List: &own})
 			}
 			r.tick(n)
-			if res, done = r.result(token); done && isCheck {
+			res, done = r.result(token)
+			if done && isCheck {
 				r.checks++
 				res.Partial, res.Emptied = s.partial || s.emptied, s.emptied
 			}

@@ -112,7 +112,8 @@ func (ws *Watches) remove(w *watch) bool {
 	last := len(same) - 1
 	same[last].index = w.index
 	same[w.index], same[last] = same[last], nil
-	if ws.byID[w.id] = same[:last]; last == 0 {
+	ws.byID[w.id] = same[:last]
+	if last == 0 {
 		delete(ws.byID, w.id)
 	}
 	delete(ws.fresh, w)

@@ -81,7 +81,8 @@ func (g *Registry) Expire(now time.Duration, isStalled func(app string) bool) (d
 				a.retire(id)
 			}
 		}
-		if g.sweep(a); len(a.retired) > 0 {
+		g.sweep(a)
+		if len(a.retired) > 0 {
 			dueAt = now + time.Millisecond
 		} else if len(a.servers) == 0 {
 			delete(g.apps, name)
@@ -149,7 +150,8 @@ func (g *Registry) set(a *application, s *server, c Count) {
 		return
 	}
 	g.sizeBytes += a.total.SizeBytes() - tableBytes
-	if s.counts[c.Topic] = c.Subscribers; before == 0 {
+	s.counts[c.Topic] = c.Subscribers
+	if before == 0 {
 		g.sizeBytes += countBytes + len(c.Name)
 	} else if c.Subscribers == 0 {
 		delete(s.counts, c.Topic)
@@ -162,7 +164,8 @@ func (g *Registry) sweep(a *application) {
 	for left := sweepMax; len(a.retired) > 0; {
 		s := a.retired[0]
 		for topic := range s.counts {
-			if left--; left < 0 {
+			left--
+			if left < 0 {
 				return
 			}
 			g.set(a, s, Count{Topic: topic})
@@ -182,7 +185,8 @@ func (a *application) setIncomplete(s *server, isIncomplete bool) {
 	if s.isIncomplete {
 		a.incomplete--
 	}
-	if s.isIncomplete = isIncomplete; isIncomplete {
+	s.isIncomplete = isIncomplete
+	if isIncomplete {
 		a.incomplete++
 	}
 }

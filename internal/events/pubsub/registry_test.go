@@ -47,10 +47,12 @@ func TestReportsApplyOnceAndInOrder(t *testing.T) {
 func TestLeaseRunsOnlyWhileTheBrokerServes(t *testing.T) {
 	var g Registry
 	g.Answer(0, 0, "app", report(KindReset, 1, 1))
-	if g.Expire(2*Lease, func(string) bool { return true }); count(&g, 2*Lease, KindSubscribers) != 1 {
+	g.Expire(2*Lease, func(string) bool { return true })
+	if count(&g, 2*Lease, KindSubscribers) != 1 {
 		t.Error("a stalled broker forgot a server")
 	}
-	if g.Expire(4*Lease, func(string) bool { return false }); !g.IsEmpty() || g.sizeBytes != 0 {
+	g.Expire(4*Lease, func(string) bool { return false })
+	if !g.IsEmpty() || g.sizeBytes != 0 {
 		t.Errorf("%d bytes are left after the lease", g.sizeBytes)
 	}
 }

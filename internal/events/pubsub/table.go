@@ -37,7 +37,8 @@ func (t *Table) Add(topic Topic, delta int) error {
 	case !found:
 		return t.insert(Count{topic, uint32(delta)})
 	default:
-		if t.counts[i].Subscribers += uint32(delta); t.counts[i].Subscribers == 0 {
+		t.counts[i].Subscribers += uint32(delta)
+		if t.counts[i].Subscribers == 0 {
 			t.remove(i)
 		}
 	}
@@ -141,7 +142,8 @@ func (t *Table) remove(i int) {
 	t.index[t.counts[last].Topic] = i
 	t.counts[i], t.counts[last] = t.counts[last], Count{}
 	t.counts, t.nameBytes = t.counts[:last], t.nameBytes-len(topic.Name)
-	if delete(t.index, topic); topic.IsPattern {
+	delete(t.index, topic)
+	if topic.IsPattern {
 		t.patterns.Remove(topic.Name)
 		t.patternCount--
 	}

@@ -164,7 +164,8 @@ func (w *World) Ready() (ready *node.Node, failure error) {
 	w.Await("a node is ready", func() bool {
 		for _, m := range w.Running {
 			n, err := m.Node()
-			if failure = err; err != nil {
+			failure = err
+			if err != nil {
 				return true
 			}
 			if n != nil && n.Status().Ready {

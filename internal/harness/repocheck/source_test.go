@@ -28,6 +28,7 @@ type file struct {
 	path   string
 	isTest bool
 	syntax *ast.File
+	lines  *token.FileSet
 }
 
 // imported is one import of one file.
@@ -70,11 +71,12 @@ func parseDir(t *testing.T, tree fs.FS, dir string) directory {
 		if err != nil {
 			t.Fatal(err)
 		}
-		syntax, err := parser.ParseFile(token.NewFileSet(), name, source, parser.ParseComments)
+		lines := token.NewFileSet()
+		syntax, err := parser.ParseFile(lines, name, source, parser.ParseComments)
 		if err != nil {
 			t.Fatal(err)
 		}
-		d.files = append(d.files, file{name, strings.HasSuffix(name, "_test.go"), syntax})
+		d.files = append(d.files, file{name, strings.HasSuffix(name, "_test.go"), syntax, lines})
 	}
 	return d
 }

@@ -114,7 +114,8 @@ func (h handler) Handle(_ context.Context, r slog.Record) error {
 		q.drop()
 		return nil
 	}
-	if q.lines = append(q.lines, line{h.Handler, r.Clone(), time.Now()}); len(q.lines) == 1 {
+	q.lines = append(q.lines, line{h.Handler, r.Clone(), time.Now()})
+	if len(q.lines) == 1 {
 		q.emptied = make(chan struct{})
 		go q.write() // It ends when the queue is empty, which Flush waits for.
 	}
@@ -147,7 +148,8 @@ func (q *queue) write() {
 		q.mu.Unlock()
 		err := next.write()
 		q.mu.Lock()
-		if q.lines[0], q.lines = (line{}), q.lines[1:]; err != nil {
+		q.lines[0], q.lines = (line{}), q.lines[1:]
+		if err != nil {
 			q.drop()
 		} else if len(q.lines) == 0 && q.dropped > q.reported {
 			r := slog.NewRecord(time.Now(), slog.LevelWarn, "log lines were dropped", 0)

@@ -37,7 +37,8 @@ func TestFailingLogIsCounted(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			log := Wrap(slog.New(slog.NewTextHandler(w, nil)))
 			log.Info("line")
-			if Flush(log); Dropped(log) != 1 {
+			Flush(log)
+			if Dropped(log) != 1 {
 				t.Errorf("%s: %d lines were dropped, want 1", name, Dropped(log))
 			}
 		})

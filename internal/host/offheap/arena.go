@@ -123,7 +123,8 @@ func (a *Arena) cellsFor(valueBytes int) (cells *array, cellBytes int) {
 	needed := refBytes + valueBytes
 	step := 1 << max(3, bits.Len(uint(needed))-6)
 	cellBytes = (needed + step - 1) &^ (step - 1)
-	if cells = a.cells[cellBytes]; cells == nil {
+	cells = a.cells[cellBytes]
+	if cells == nil {
 		cells = &array{}
 		a.cells[cellBytes] = cells
 	}

@@ -48,7 +48,8 @@ func TestValuesStayWhileOthersComeAndGo(t *testing.T) {
 			t.Fatalf("step %d: a value of %d bytes has changed", step, len(want))
 		}
 		all[i] = all[len(all)-1]
-		if all = all[:len(all)-1]; a.Len() != len(all) {
+		all = all[:len(all)-1]
+		if a.Len() != len(all) {
 			t.Fatalf("step %d: %d values, want %d", step, a.Len(), len(all))
 		}
 	}

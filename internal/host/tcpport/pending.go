@@ -78,7 +78,8 @@ func (p *Pending) remove(e *entry) {
 		return // evicted before
 	}
 	p.count--
-	if p.bySource[e.source] = slices.Delete(all, i, i+1); len(all) == 1 {
+	p.bySource[e.source] = slices.Delete(all, i, i+1)
+	if len(all) == 1 {
 		delete(p.bySource, e.source)
 	}
 }

@@ -85,7 +85,8 @@ func (p *port) route(ctx context.Context, c net.Conn) bool {
 		if !stop() || err != nil {
 			return false
 		}
-		if c = peeked; forNode {
+		c = peeked
+		if forNode {
 			to = node
 		}
 	}

@@ -148,7 +148,8 @@ type failing struct {
 }
 
 func (f *failing) Accept() (net.Conn, error) {
-	if f.left--; f.left < 0 {
+	f.left--
+	if f.left < 0 {
 		return nil, net.ErrClosed
 	}
 	return nil, syscall.EMFILE

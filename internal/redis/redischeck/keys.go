@@ -100,11 +100,13 @@ func (c *checker) checkDatabase(ctx context.Context, database, room int) error {
 				return err
 			}
 		}
-		if room -= len(names); room < 0 {
+		room -= len(names)
+		if room < 0 {
 			c.add(Unknown, "sample", subject, "only a part of the keys was examined, and the others may be too large: raise -keys")
 			return nil
 		}
-		if cursor = page.List[0].Text; cursor == "0" {
+		cursor = page.List[0].Text
+		if cursor == "0" {
 			return nil
 		}
 		if !sleep.For(ctx, time.Duration(max(len(names), 1))*time.Second/time.Duration(c.KeysPerSecond)-time.Since(started)) {

@@ -36,7 +36,8 @@ func (c *checker) checkCommands(stats string) {
 				Finding{Level: Problem, Topic: "command", Subject: shown, Calls: calls, UsedBy: commandUsers.of(name), Advice: command.Remedy})
 		}
 	}
-	if slices.Sort(ofOperators); len(ofOperators) > 0 {
+	slices.Sort(ofOperators)
+	if len(ofOperators) > 0 {
 		c.add(Warning, "command", strings.Join(ofOperators, ", "), "sessnode lacks these, but they usually come from operators, monitors or replicas")
 	}
 	switch {

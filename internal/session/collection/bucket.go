@@ -13,7 +13,8 @@ func InBucket(bucket []byte) iter.Seq2[[]byte, []byte] {
 	return func(yield func(name, text []byte) bool) {
 		for rest := bucket; len(rest) > 0; {
 			var name, text []byte
-			if name, text, rest = cutEntry(rest); name == nil || !yield(name, text) {
+			name, text, rest = cutEntry(rest)
+			if name == nil || !yield(name, text) {
 				return
 			}
 		}
@@ -46,7 +47,8 @@ func EditedBucket(bucket []byte, names []string, edits map[string][]byte) []byte
 	}
 	for name, text := range InBucket(bucket) {
 		for ; len(names) > 0 && names[0] <= string(name); names = names[1:] {
-			if add([]byte(names[0]), edits[names[0]]); names[0] == string(name) {
+			add([]byte(names[0]), edits[names[0]])
+			if names[0] == string(name) {
 				text = nil
 			}
 		}

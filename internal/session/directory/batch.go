@@ -54,7 +54,8 @@ func (b *batch) drain() iter.Seq[*replica.Session] {
 			keyAt := userAt + h.userLen
 			s.Key, at = replica.Key{App: text[at:idAt], ID: text[idAt:userAt]}, keyAt+h.keyLen
 			user.Value, key.Value, key.Deleted = bytes[userAt:keyAt], bytes[keyAt:at], h.keyLen == 0
-			if s.Born, s.Touched, s.Settings.Deadline, s.Ending = h.born, h.touched, h.deadline, h.ending; !yield(&s) {
+			s.Born, s.Touched, s.Settings.Deadline, s.Ending = h.born, h.touched, h.deadline, h.ending
+			if !yield(&s) {
 				return
 			}
 		}

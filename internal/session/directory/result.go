@@ -90,7 +90,8 @@ func (t *Tally) Add(now time.Time, e Entry) {
 
 // count counts a session and reports true if it has the right age. Another node's clock may have made that negative.
 func (t *Tally) count(app string, user []byte, age time.Duration) bool {
-	if age = max(age, 0); !t.query.admitsAge(age) {
+	age = max(age, 0)
+	if !t.query.admitsAge(age) {
 		return false
 	}
 	g := Group{App: Text(app)}
@@ -136,7 +137,8 @@ func (t *Tally) trim() {
 	for i := range t.entries[most:] {
 		t.sizeBytes -= t.entries[most+i].sizeBytes()
 	}
-	if t.entries = t.entries[:most]; most > 0 && !t.entries[most-1].Ended {
+	t.entries = t.entries[:most]
+	if most > 0 && !t.entries[most-1].Ended {
 		t.floor = t.entries[most-1].Created.UnixMilli()
 	}
 }

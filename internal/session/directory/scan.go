@@ -77,7 +77,8 @@ func (s *Scan) Next() (slot uint32, ok bool) {
 // Step does a bounded amount of work on the slot that Next has named. Only it needs the mutex of the slots.
 // data is nil if the node does not serve it.
 func (s *Scan) Step(now replica.Instant, data *replica.Slot, epoch uint64, partial bool) {
-	if s.page.Moved = s.at.Record != 0 && (data == nil || epoch != s.at.Epoch); s.page.Moved {
+	s.page.Moved = s.at.Record != 0 && (data == nil || epoch != s.at.Epoch)
+	if s.page.Moved {
 		return
 	}
 	if data == nil {
@@ -91,7 +92,8 @@ func (s *Scan) Step(now replica.Instant, data *replica.Slot, epoch uint64, parti
 	} else {
 		s.at.Record, s.nowMillis = data.Survey(now, s.at.Record, s.batch.add), now.Wall
 	}
-	if s.at.Epoch = epoch; s.at.Record == 0 {
+	s.at.Epoch = epoch
+	if s.at.Record == 0 {
 		s.page.Slots = append(s.page.Slots, s.at.Slot)
 		s.at = position{Slot: s.at.Slot + 1}
 	}
@@ -113,7 +115,8 @@ func (s *Scan) addApps(data *replica.Slot) {
 
 // Page returns the answer, to be encoded in JSON.
 func (s *Scan) Page() any {
-	if s.page.Result = s.tally.Result(); int(s.at.Slot) < s.slots {
+	s.page.Result = s.tally.Result()
+	if int(s.at.Slot) < s.slots {
 		s.page.Next = &s.at
 	}
 	return &s.page

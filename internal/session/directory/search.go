@@ -105,7 +105,8 @@ func (s *search) ask(ctx context.Context, m replica.Member) error {
 		case errors.Is(err, replica.ErrForbidden), errors.Is(err, replica.ErrTooLarge):
 			return err
 		case err != nil:
-			if s.silent = append(s.silent, m.Name); next.Record != 0 {
+			s.silent = append(s.silent, m.Name)
+			if next.Record != 0 {
 				return errMoved
 			}
 			return nil

@@ -20,7 +20,8 @@ func (s *Session) IsCold() bool { return s.counts().coldBytes > 0 }
 func Cooled(s *Session) *Session {
 	v := WithAttrs(s, make([]*Attr, len(s.Attrs)))
 	for i, a := range s.Attrs {
-		if v.Attrs[i] = a; MayCool(a) {
+		v.Attrs[i] = a
+		if MayCool(a) {
 			v.Attrs[i] = &Attr{Name: a.Name, Stamp: a.Stamp, Cold: uint32(len(a.Value))}
 		}
 	}
@@ -31,7 +32,8 @@ func Cooled(s *Session) *Session {
 func (s *Session) Warmed(stored *Session) (v *Session, ok bool) {
 	v = WithAttrs(s, make([]*Attr, len(s.Attrs)))
 	for i, a := range s.Attrs {
-		if v.Attrs[i] = a; !a.IsCold() {
+		v.Attrs[i] = a
+		if !a.IsCold() {
 			continue
 		}
 		j, found := Find(stored, a.Name)

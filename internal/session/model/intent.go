@@ -31,7 +31,8 @@ func (in *Intent) Encode(paddingBytes int) []byte {
 	for _, n := range []int64{int64(in.Before.Idle), in.Before.Deadline, in.Deadline, in.Expiry} {
 		b = binary.AppendVarint(b, n)
 	}
-	if b = appendFlag(appendFlag(b, in.Cleared), in.Written); in.Written {
+	b = appendFlag(appendFlag(b, in.Cleared), in.Written)
+	if in.Written {
 		b = appendText(b, in.Text)
 	}
 	b = binary.AppendVarint(b, int64(len(in.Extra)))

@@ -31,7 +31,8 @@ func merged(a, b *Session) *Session {
 	m.Touched = Later(a.Touched, b.Touched)
 	m.Accessed = max(a.Accessed, b.Accessed)
 	m.Reason, m.EndedAt = mergedReason(a, b)
-	if m.Ending, m.Until = mergedEnding(a, b); m.Ending == LoggedOut {
+	m.Ending, m.Until = mergedEnding(a, b)
+	if m.Ending == LoggedOut {
 		return m
 	}
 	m.Born = EarlierStamp(a.Born, b.Born)
@@ -45,7 +46,8 @@ func (s *Session) mergeSettings(a, b *Session) {
 	if a.Settings.Stamp.Less(b.Settings.Stamp) {
 		a, b = b, a
 	}
-	if s.Settings = a.Settings; a.Settings.Stamp == b.Settings.Stamp {
+	s.Settings = a.Settings
+	if a.Settings.Stamp == b.Settings.Stamp {
 		MergeSlide(&s.Settings, &b.Settings)
 	}
 	if span := max(Span(a), Span(b)); span > Span(s) {

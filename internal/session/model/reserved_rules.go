@@ -60,7 +60,8 @@ func CountedAttrs(s *Session) (live, names int) {
 		if !Has(a.Name, Uncounted) || len(s.Attrs)-names == UncountedMax-1 {
 			continue
 		}
-		if names--; !a.Deleted {
+		names--
+		if !a.Deleted {
 			live--
 		}
 	}

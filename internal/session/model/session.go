@@ -112,7 +112,8 @@ func NewSession(attrs int) *Session {
 // MakeAttrs replaces the attributes of a session that nothing else refers to yet by count empty ones. They share one
 // block of memory, which lives as long as any of them is referenced.
 func (s *Session) MakeAttrs(count int) {
-	if s.Attrs = s.Attrs[:0]; count > cap(s.Attrs) {
+	s.Attrs = s.Attrs[:0]
+	if count > cap(s.Attrs) {
 		s.Attrs = make([]*Attr, 0, count)
 	}
 	block := make([]Attr, count)

@@ -36,7 +36,8 @@ func TestSummaryFollowsMerges(t *testing.T) {
 func checkSummary(t *testing.T, s *Session) {
 	t.Helper()
 	got, want := s.counts(), count(s.Attrs)
-	if got.layout, got.digestSum = want.layout, 0; got != want {
+	got.layout, got.digestSum = want.layout, 0
+	if got != want {
 		t.Fatalf("summary %+v, want %+v", got, want)
 	}
 	if plain := WithAttrs(s, s.Attrs); s.Digest() != plain.Digest() {

@@ -69,7 +69,8 @@ func (p *Pager) ask(ctx context.Context, slot, last int, pass func(Page)) error 
 			return ErrOldMembers
 		}
 		isLast := len(res.Slots) > 0 || len(res.IDs) < replica.ListMax
-		if pass(p.accept(slot, &res, isLast)); isLast {
+		pass(p.accept(slot, &res, isLast))
+		if isLast {
 			return nil
 		}
 		query.After = res.IDs[len(res.IDs)-1]
@@ -89,7 +90,8 @@ func (p *Pager) accept(slot int, res *replica.Result, isLast bool) Page {
 			if isDone(replica.SlotOf(id, p.Slots())) {
 				continue
 			}
-			if page.IDs = append(page.IDs, id); p.query.Describe {
+			page.IDs = append(page.IDs, id)
+			if p.query.Describe {
 				page.Devices = append(page.Devices, res.Devices[i])
 			}
 		}
@@ -140,7 +142,8 @@ func Records(ctx context.Context, store Store, app string, slot int, pass func([
 	for query := (replica.List{Slot: uint32(slot), App: app, All: true}); err == nil; {
 		var res replica.Result
 		res, err = answer(l.List(ctx, &query))
-		if partial = partial || res.Partial; err != nil || len(res.Sessions) == 0 {
+		partial = partial || res.Partial
+		if err != nil || len(res.Sessions) == 0 {
 			break
 		}
 		var done int

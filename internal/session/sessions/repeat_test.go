@@ -18,7 +18,8 @@ func TestRepeat(t *testing.T) {
 	} {
 		calls := 0
 		got := Repeat(func() (bool, error) {
-			if calls++; passes[calls-1] == 'f' {
+			calls++
+			if passes[calls-1] == 'f' {
 				return true, replica.ErrUnavailable
 			}
 			return passes[calls-1] == 's', nil

@@ -41,7 +41,8 @@ func (u User) blockIDs(ctx context.Context, ids []string, block time.Duration) e
 		c := replica.Commit{Key: noteOf(u.key(ids[i])), Create: true, Configure: true, Lifetime: block + noteMargin,
 			Changes: []replica.Change{{Name: model.AttrBlocked, Value: []byte(u.Name)}}}
 		_, err := answer(u.Store.Commit(ctx, new(c)))
-		if c.Create = false; isConflict(err) { // An earlier logout has spared the session, or has failed.
+		c.Create = false
+		if isConflict(err) { // An earlier logout has spared the session, or has failed.
 			_, err = answer(u.Store.Commit(ctx, &c))
 		}
 		return err

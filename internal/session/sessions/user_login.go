@@ -109,7 +109,8 @@ func (u User) Admit(ctx context.Context, l Login) (t Ticket, err error) {
 		}
 		return err
 	})
-	if t.Held = h.record; err != nil {
+	t.Held = h.record
+	if err != nil {
 		u.Cancel(ctx, t)
 		return Ticket{}, err
 	}

@@ -48,7 +48,8 @@ func (q *Queue) resize(record replica.Key, by int) *line {
 		l = &line{front: make(chan struct{}, 1)}
 		q.lines[record] = l
 	}
-	if l.length += by; l.length == 0 {
+	l.length += by
+	if l.length == 0 {
 		delete(q.lines, record)
 	}
 	return l

@@ -115,8 +115,10 @@ func (h *hold) write(ctx context.Context, holder string) error {
 	if h.block > 0 {
 		c.Changes = append(c.Changes, replica.Change{Name: model.AttrBlocked, Value: []byte{1}})
 	}
-	if c.Configure = h.block > 0 || !h.Blocked; c.Configure { // A block ends when the record expires.
-		if c.Lifetime = max(life, time.Millisecond); life == 0 {
+	c.Configure = h.block > 0 || !h.Blocked
+	if c.Configure { // A block ends when the record expires.
+		c.Lifetime = max(life, time.Millisecond)
+		if life == 0 {
 			c.Deadline = 1
 		}
 	}
@@ -176,7 +178,8 @@ func (w *waiter) isAbandoned(r record) bool {
 // pause sleeps for a random time. Logins back off much further than logouts, so that a crowd of them cannot keep a logout waiting.
 func (w *waiter) pause(ctx context.Context) error {
 	doublings := 6
-	if w.pauses++; w.purpose == forLogout {
+	w.pauses++
+	if w.purpose == forLogout {
 		doublings = 2
 	}
 	if !sleep.For(ctx, mathrand.N(time.Millisecond<<min(w.pauses, doublings))) {

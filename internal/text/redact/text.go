@@ -15,7 +15,8 @@ var (
 // Tokens shortens every long run of letters and digits in a text, unless the run consists of words and numbers, as "lastAccessedTime"
 // does. It also hides what [Secrets] hides.
 func Tokens(text string) string {
-	if text = Secrets(text); len(text) < TokenBytesMin { // Most names are too short to hold an id.
+	text = Secrets(text)
+	if len(text) < TokenBytesMin { // Most names are too short to hold an id.
 		return text
 	}
 	return run.ReplaceAllStringFunc(text, func(token string) string {

@@ -26,7 +26,8 @@ var byteUnits = map[string]float64{
 // decimal units (k, M) powers of 1000. The error is ErrBytes.
 func ParseBytes(text string) (int, error) {
 	number, unit := cutNumber(strings.ToLower(strings.TrimSpace(text)))
-	if unit = strings.TrimSpace(unit); unit == "bytes" {
+	unit = strings.TrimSpace(unit)
+	if unit == "bytes" {
 		unit = ""
 	}
 	size, known := byteUnits[strings.TrimSuffix(unit, "b")]

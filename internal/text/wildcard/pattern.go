@@ -44,11 +44,13 @@ func Compile(pattern string, repeats bool) (*Pattern, error) {
 		count := 1
 		if isSet := rest[0] == '?' || rest[0] == '['; repeats && isSet {
 			var orMore bool
-			if count, orMore, size = parseRepeat(rest, size); orMore {
+			count, orMore, size = parseRepeat(rest, size)
+			if orMore {
 				openEnds = append(openEnds, len(sets)+count)
 			}
 		}
-		if rest = rest[size:]; len(sets)+count > BytesMax {
+		rest = rest[size:]
+		if len(sets)+count > BytesMax {
 			return nil, ErrTooLong
 		}
 		for range count {
@@ -80,11 +82,13 @@ func (g *Pattern) setOf(states []int) []uint64 {
 func parseSet(pattern string) (set *byteSet, size int) {
 	set = new(byteSet)
 	not := pattern[0] == '?'
-	switch size = 1; {
+	size = 1
+	switch {
 	case pattern[0] == '\\' && len(pattern) > 1:
 		set[pattern[1]], size = true, 2
 	case pattern[0] == '[':
-		if not = strings.HasPrefix(pattern, "[^"); not {
+		not = strings.HasPrefix(pattern, "[^")
+		if not {
 			size++
 		}
 		size += set.addUntilBracket(pattern[size:])

@@ -52,7 +52,8 @@ func (s *Set) Add(pattern string) error {
 // Remove removes a pattern that the set has.
 func (s *Set) Remove(pattern string) {
 	f := s.byShape[shapeOf(pattern)]
-	if delete(f.patterns, f.ends(pattern)); len(f.patterns) == 0 {
+	delete(f.patterns, f.ends(pattern))
+	if len(f.patterns) == 0 {
 		delete(s.byShape, f.shape)
 		s.families = slices.DeleteFunc(s.families, func(other *family) bool { return other == f })
 		s.cost -= f.compiled.words

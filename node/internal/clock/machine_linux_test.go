@@ -41,7 +41,8 @@ func TestMachineClockGoesOnWhileTheMachineSleeps(t *testing.T) {
 	c := new(machineClock)
 	c.now()
 	asked := c.last.Load()
-	if c.now(); c.last.Load() != asked {
+	c.now()
+	if c.last.Load() != asked {
 		t.Error("the kernel is asked again although nothing has happened")
 	}
 	slept := *asked

@@ -42,7 +42,8 @@ func TestChecksThatQueuedCountOnce(t *testing.T) {
 		p.Receive(Check{}, false)
 	}
 	for range checksToWarn + 1 {
-		if p.Tick(Down); p.Verdict() != Fine {
+		p.Tick(Down)
+		if p.Verdict() != Fine {
 			t.Fatalf("verdict %v", p.Verdict())
 		}
 	}

@@ -23,7 +23,8 @@ type report struct {
 
 // Add records the digest of a proxy's rules, and returns the warnings for its application. own is the node's digest, or zero.
 func (r *Rules) Add(app, host string, digest, own uint32, now time.Time) []string {
-	if r.expire(now); r.byApp == nil {
+	r.expire(now)
+	if r.byApp == nil {
 		r.byApp = map[string][]report{}
 	}
 	all, next := r.byApp[app], report{digest, host, now.Add(lifetime)}
@@ -60,7 +61,8 @@ func (r *Rules) warningsFor(app string, own uint32) (all []string) {
 
 func (r *Rules) expire(now time.Time) {
 	for app, all := range r.byApp {
-		if r.byApp[app] = slices.DeleteFunc(all, func(p report) bool { return !now.Before(p.until) }); len(r.byApp[app]) == 0 {
+		r.byApp[app] = slices.DeleteFunc(all, func(p report) bool { return !now.Before(p.until) })
+		if len(r.byApp[app]) == 0 {
 			delete(r.byApp, app)
 		}
 	}

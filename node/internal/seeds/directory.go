@@ -81,7 +81,8 @@ func (d *Directory) lookUpOne(ctx context.Context, seed string) {
 	found, err := lookUp(ctx, d.resolver, seed)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if delete(d.running, seed); err == nil || len(found) > 0 {
+	delete(d.running, seed)
+	if err == nil || len(found) > 0 {
 		d.found[seed] = found
 	}
 	d.errs[seed] = err

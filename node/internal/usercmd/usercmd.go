@@ -162,7 +162,8 @@ func (r *Request) devices(ctx context.Context, u sessions.User) (answer, error) 
 	slices.SortFunc(all, func(a, b sessions.Device) int { return cmp.Compare(a.Handle, b.Handle) })
 	a, sizeBytes := answer{Partial: partial}, 0
 	for _, d := range all {
-		if a.More = sizeBytes >= pageBytes; a.More {
+		a.More = sizeBytes >= pageBytes
+		if a.More {
 			break
 		}
 		encoded := marshal(device{d.Handle, d.Label, d.CreatedMillis, d.UsedMillis, slices.Contains(d.IDs, r.ID)})

@@ -33,7 +33,8 @@ func hashGet(c *Call, v *Value) error {
 func hashGetSeveral(c *Call, v *Value) error {
 	c.Reply.Array(len(c.Args) - 1)
 	for _, name := range c.Args[1:] {
-		if c.Reply.ValueOrNull(v.Field(string(name))); len(c.Reply.Buf) > c.BytesMax {
+		c.Reply.ValueOrNull(v.Field(string(name)))
+		if len(c.Reply.Buf) > c.BytesMax {
 			return protocol.ReplyExceeds(c.BytesMax)
 		}
 	}
@@ -92,7 +93,8 @@ func hashSet(c *Call, v *Value) error {
 
 func hashSetNew(c *Call, v *Value) error {
 	_, had := v.Field(string(c.Args[1]))
-	if c.Reply.Bool(!had); !had {
+	c.Reply.Bool(!had)
+	if !had {
 		v.SetField(string(c.Args[1]), c.Args[2])
 	}
 	return nil

@@ -49,7 +49,8 @@ func expire(form timeForm) Handler {
 			return err
 		}
 		sets := v.Exists() && when.hold(v.Deadline, deadline)
-		if c.Reply.Bool(sets); sets || !v.Exists() && deadline <= v.Now && !when.nx && !when.gt { // the key may exist on an unreachable member
+		c.Reply.Bool(sets)
+		if sets || !v.Exists() && deadline <= v.Now && !when.nx && !when.gt { // the key may exist on an unreachable member
 			v.expire(deadline, form.expiry)
 		}
 		return nil

@@ -175,7 +175,8 @@ func (v *Value) parseListRange(first, last []byte) (from, to int, err error) {
 	if stop < 0 {
 		stop += length
 	}
-	if stop = min(stop, length-1); start > stop {
+	stop = min(stop, length-1)
+	if start > stop {
 		return 0, 0, nil
 	}
 	return int(start), int(stop) + 1, nil

@@ -28,8 +28,11 @@ func (v *Value) search(text []byte, s listSearch) (indexes []int) {
 		}
 		if s.skip > 0 {
 			s.skip--
-		} else if indexes = append(indexes, index); int64(len(indexes)) == s.count {
-			break
+		} else {
+			indexes = append(indexes, index)
+			if int64(len(indexes)) == s.count {
+				break
+			}
 		}
 	}
 	return indexes

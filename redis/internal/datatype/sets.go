@@ -94,7 +94,8 @@ func randomMembers(c *Call, v *Value) error {
 		return err
 	}
 	all, repeats := v.Ranking(), count < 0
-	if count = max(count, -count); !repeats || len(all) == 0 {
+	count = max(count, -count)
+	if !repeats || len(all) == 0 {
 		count = min(count, int64(len(all)))
 	}
 	if len(c.Args) > 1 {
@@ -107,12 +108,14 @@ func randomMembers(c *Call, v *Value) error {
 		i := rand.N(len(all))
 		if !repeats { // Floyd's algorithm for a sample
 			last := len(all) - int(count)
-			if i = rand.N(last + 1); taken[i] {
+			i = rand.N(last + 1)
+			if taken[i] {
 				i = last
 			}
 			taken[i] = true
 		}
-		if c.Reply.Text(all[i].Member); len(c.Reply.Buf) > c.BytesMax && repeats {
+		c.Reply.Text(all[i].Member)
+		if len(c.Reply.Buf) > c.BytesMax && repeats {
 			return protocol.ReplyExceeds(c.BytesMax)
 		}
 	}

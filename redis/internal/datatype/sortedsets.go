@@ -98,7 +98,8 @@ func addScores(c *Call, v *Value) error {
 		text, had := v.Field(s.Member)
 		old := collection.Score(text)
 		if o.incr && had && !o.nx {
-			if s.score += old; math.IsNaN(s.score) {
+			s.score += old
+			if math.IsNaN(s.score) {
 				return protocol.Error("ERR resulting score is not a number (NaN)")
 			}
 		}
@@ -173,7 +174,8 @@ func popScores(order direction) Handler {
 
 // replyScored writes part of a ranking. In RESP3, nested puts each member and its score in their own array.
 func replyScored(r *protocol.Reply, all []scored, order direction, withScores, nested bool) {
-	if nested = nested && withScores && r.RESP == 3; withScores && !nested {
+	nested = nested && withScores && r.RESP == 3
+	if withScores && !nested {
 		r.Array(2 * len(all))
 	} else {
 		r.Array(len(all))
@@ -186,7 +188,8 @@ func replyScored(r *protocol.Reply, all []scored, order direction, withScores, n
 		if nested {
 			r.Array(2)
 		}
-		if r.Text(s.Member); withScores {
+		r.Text(s.Member)
+		if withScores {
 			r.Double(s.score)
 		}
 	}

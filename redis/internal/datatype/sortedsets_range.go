@@ -103,7 +103,8 @@ func (q *rangeQuery) parseOptions(words [][]byte) (err error) {
 			return protocol.ErrSyntax
 		}
 	}
-	switch q.by = cmp.Or(q.by, byRank); {
+	q.by = cmp.Or(q.by, byRank)
+	switch {
 	case q.by == byRank && q.count != -1:
 		return protocol.Error("ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX")
 	case q.by == byName && q.withScores:

@@ -90,7 +90,8 @@ func (c *Call) set(v *Value, text []byte, o setOptions) error {
 	if refused {
 		return nil
 	}
-	if v.SetString(text); how != ExpiryKept {
+	v.SetString(text)
+	if how != ExpiryKept {
 		v.expire(deadline, how)
 	} else if o.ttl != "keepttl" {
 		v.Persist()
@@ -107,7 +108,8 @@ func setFor(option string) Handler {
 }
 
 func setNew(c *Call, v *Value) error {
-	if c.Reply.Bool(!v.Exists()); !v.Exists() {
+	c.Reply.Bool(!v.Exists())
+	if !v.Exists() {
 		v.SetString(c.Args[1])
 	}
 	return nil

@@ -93,7 +93,8 @@ func spanOfIndexes(first, last int64, length int) (from, to int) {
 	if last < 0 {
 		last += size
 	}
-	if last = min(last, size-1); first > last {
+	last = min(last, size-1)
+	if first > last {
 		return 0, 0
 	}
 	return int(first), int(last) + 1

@@ -85,9 +85,12 @@ func (v *Value) Reset(key Part, at Clock) *Value {
 	if layout := collection.Of(v.Stored); layout == nil {
 		text, _ := v.Stored.Get(model.AttrRedisString)
 		v.Kind, v.Text = String, slices.Clip(text)
-	} else if v.Kind = layout.Type; !v.hasOmittedFields() && !v.Stored.IsRedisKey() {
-		v.Kind, v.Cleared = None, true
-		return v
+	} else {
+		v.Kind = layout.Type
+		if !v.hasOmittedFields() && !v.Stored.IsRedisKey() {
+			v.Kind, v.Cleared = None, true
+			return v
+		}
 	}
 	v.Existed, v.survey = true, key.Survey
 	set := v.Stored.Settings
@@ -154,7 +157,8 @@ func (v *Value) expire(deadline int64, how expiry) {
 
 // Persist removes the TTL, and reports whether there was one.
 func (v *Value) Persist() (had bool) {
-	if had = v.Deadline != 0; had {
+	had = v.Deadline != 0
+	if had {
 		v.Deadline, v.Expiry = 0, ExpiryRelative
 	}
 	return had
@@ -163,7 +167,8 @@ func (v *Value) Persist() (had bool) {
 // Replace gives the key the content and the TTL of another, which was loaded whole.
 func (v *Value) Replace(source *Value) {
 	v.SetString(source.Text)
-	if v.Kind = source.Kind; v.Kind != String {
+	v.Kind = source.Kind
+	if v.Kind != String {
 		for name, text := range source.Fields() {
 			v.Put(source.Kind, name, text)
 		}
@@ -182,7 +187,8 @@ func (v *Value) Replace(source *Value) {
 	if v.Kind == Hash && !v.hasFields() && !slices.ContainsFunc(v.Extra, isMark) {
 		v.Extra = append(v.Extra, replica.Change{Name: model.AttrRedisFieldless, Value: []byte{1}})
 	}
-	if v.Persist(); source.Deadline != 0 {
+	v.Persist()
+	if source.Deadline != 0 {
 		v.expire(source.Deadline, ExpiryAbsolute)
 	}
 }

@@ -97,7 +97,8 @@ func (v *Value) moveBeyond(index int, position float64) {
 	following := v.Ranking()[index:]
 	v.ranked = nil // The edits must not reorder the slice.
 	for _, e := range following {
-		if position++; e.score >= position {
+		position++
+		if e.score >= position {
 			return
 		}
 		stored, _ := v.Field(e.Member)

@@ -28,7 +28,8 @@ func importedBytes(database int, key, kind string, items []string) (size int, er
 	for _, item := range items {
 		reply.List = append(reply.List, protocol.Received{Text: []byte(item)})
 	}
-	if e.take(reply, -1); e.err != nil {
+	e.take(reply, -1)
+	if e.err != nil {
 		return 0, e.err
 	}
 	n := keyspace.Name{Database: database, Key: key}

@@ -168,7 +168,8 @@ func (t *job) scan(ctx context.Context, pass func(entry)) error {
 				return err
 			}
 		}
-		if command[1] = string(page.List[0].Text); command[1] == "0" {
+		command[1] = string(page.List[0].Text)
+		if command[1] == "0" {
 			return nil
 		}
 	}

@@ -77,7 +77,8 @@ func (s *sourceURL) setParameter(name string, values []string) (err error) {
 			return fmt.Errorf("redis: %q is not a database: write its number", values[0])
 		}
 	case "cluster":
-		if s.clusterNode = slices.Equal(values, []string{"node"}); !s.clusterNode {
+		s.clusterNode = slices.Equal(values, []string{"node"})
+		if !s.clusterNode {
 			return fmt.Errorf("redis: the URL has cluster=%q: the only value is node", strings.Join(values, ","))
 		}
 	case "same-as":

@@ -132,7 +132,8 @@ func (a *attempt) putIntent(ctx context.Context, l *loadedKey, in *intent, life 
 	if c.Create {
 		f.Session = &replica.Session{Key: c.Key, Born: res.Stamp}
 	}
-	if f.Session, f.Stamp = f.Session.With(c.Changes, res.Stamp).Visible(), res.Stamp; c.Configure {
+	f.Session, f.Stamp = f.Session.With(c.Changes, res.Stamp).Visible(), res.Stamp
+	if c.Configure {
 		f.Session.Settings = replica.Settings{Deadline: res.Stamp.Wall() + c.Lifetime.Milliseconds(), Stamp: res.Stamp}
 	}
 	l.written, l.isExtended = &f, in.before.Deadline > 1
@@ -203,7 +204,8 @@ func (s *Space) settle(ctx context.Context, n Name, token []byte, age time.Durat
 // decide creates a record unless it exists, and returns the outcome that won. Its commit takes effect soon after now, or never.
 func (s *Space) decide(ctx context.Context, record replica.Key, outcome string, now time.Time) (string, error) {
 	c := replica.Commit{Key: record, Create: true, Changes: []replica.Change{{Name: model.AttrOutcome, Value: []byte(outcome)}}, Configure: true}
-	if c.Lifetime = s.lifetimeMax(); outcome == aborted { // a commit is remembered for as long as an intent can live
+	c.Lifetime = s.lifetimeMax()
+	if outcome == aborted { // a commit is remembered for as long as an intent can live
 		c.Lifetime = min(abortedLife, c.Lifetime)
 	}
 	c.NotAfter = now.Add(writeTimeout).UnixMilli()
@@ -256,7 +258,8 @@ func (s *Space) applyIntent(ctx context.Context, n Name, token []byte, likely *F
 		}
 		now := time.Now()
 		v := s.ValueOf(&f, now)
-		if v.ApplyChange(&in.change); in.change.Exists() && !v.Exists() { // its TTL has passed meanwhile, which is no logout
+		v.ApplyChange(&in.change)
+		if in.change.Exists() && !v.Exists() { // its TTL has passed meanwhile, which is no logout
 			v.Existed, v.Removed = false, false
 		}
 		switch err := w.commit(ctx, &f, v, now); {
@@ -282,7 +285,8 @@ func (s *Space) release(ctx context.Context, n Name, token []byte, isAborted fun
 		}
 		if in, _ := f.intent(); in != nil && isAborted(in.token) { // An unreadable intent is not this attempt's.
 			c.Changes = append(c.Changes, replica.Change{Name: model.AttrRedisIntent, Delete: true})
-			if c.Configure = in.before.Deadline != 0; c.Configure {
+			c.Configure = in.before.Deadline != 0
+			if c.Configure {
 				c.Idle, c.Deadline = in.before.Idle, in.before.Deadline
 				c.Lifetime = min(max(s.until(c.Deadline), time.Millisecond), s.lifetimeMax())
 			}

@@ -115,7 +115,8 @@ func (a *attempt) fetch(ctx context.Context, n Name, l *loadedKey, only *selecti
 	if l != nil {
 		return l, a.fetchMore(ctx, l, only)
 	}
-	if l = (&loadedKey{Found: Found{Name: n}, only: only}); a.pins {
+	l = (&loadedKey{Found: Found{Name: n}, only: only})
+	if a.pins {
 		err = a.pin(ctx, l, only)
 	} else {
 		l.Found, err = a.space.findSettled(ctx, n, only)

@@ -62,7 +62,8 @@ func (s *Space) takeLease(ctx context.Context, lease replica.Key) (end func(), e
 	}
 	giveUpAt := time.Now().Add(longDecideMax)
 	for err = write(ctx, true); IsConflict(err); err = write(ctx, true) {
-		if sleep.For(ctx, leasePoll); time.Now().After(giveUpAt) {
+		sleep.For(ctx, leasePoll)
+		if time.Now().After(giveUpAt) {
 			return nil, errBusy
 		}
 	}

@@ -191,7 +191,8 @@ func (w *Workspace) load(ctx context.Context, k *workingKey, st *Step) bool {
 
 // Grow counts memory that the attempt keeps.
 func (w *Workspace) Grow(sizeBytes int) {
-	if w.sizeBytes += sizeBytes; w.Err == nil {
+	w.sizeBytes += sizeBytes
+	if w.Err == nil {
 		w.Err = w.CheckRoom(0)
 	}
 }
@@ -199,7 +200,8 @@ func (w *Workspace) Grow(sizeBytes int) {
 // CheckRoom returns an error if the attempt has no room for sizeBytes more.
 func (w *Workspace) CheckRoom(sizeBytes int) error {
 	a, bytesMax := w.attempt, w.bytesMax
-	if sizeBytes += w.sizeBytes; a != nil {
+	sizeBytes += w.sizeBytes
+	if a != nil {
 		sizeBytes += a.loadedBytes
 	}
 	switch {

@@ -64,7 +64,8 @@ func (s *Space) LookUp(ctx context.Context, n Name, q Query) (Found, error) {
 	res, pointerErr := s.store.Load(ctx, &replica.Load{Key: n.Pointer(), Peek: true})
 	f.partial = f.partial || res.Partial
 	if pointerErr == nil {
-		if f.pointer = res.Session; f.pointed() == 0 {
+		f.pointer = res.Session
+		if f.pointed() == 0 {
 			return f, fmt.Errorf("%w: session %v names no generation", replica.ErrBadRequest, n.Pointer())
 		}
 		f.Generation = f.pointed()
@@ -108,7 +109,8 @@ func (s *Space) load(ctx context.Context, f *Found, q Query) (err error) {
 		}
 	}
 	f.Session, f.Stamp, f.partial, f.slid, f.hasSlack = res.Session, res.Stamp, f.partial || res.Partial, res.Slid, res.HasSlack
-	if f.Omitted, f.OmittedBytes, f.lacksValues = res.Omitted, res.OmittedBytes, false; q.only != nil && f.Session != nil {
+	f.Omitted, f.OmittedBytes, f.lacksValues = res.Omitted, res.OmittedBytes, false
+	if q.only != nil && f.Session != nil {
 		text, isString := f.Session.Get(model.AttrRedisString)
 		f.lacksValues = l.NamesOnly || isString && len(text) == 0
 	}

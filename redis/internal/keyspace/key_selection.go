@@ -51,7 +51,8 @@ func selectionOf(steps ...*Step) *selection {
 		}
 		query = joined
 		for _, attr := range st.Fields {
-			if sizeBytes += len(attr); sizeBytes > selectionBytesMax || len(names) == replica.SelectionMax {
+			sizeBytes += len(attr)
+			if sizeBytes > selectionBytesMax || len(names) == replica.SelectionMax {
 				return nil
 			}
 			names = append(names, string(attr))

@@ -66,7 +66,8 @@ func (l *Listing) Page(ctx context.Context, from uint64, least int) (bySlot [][]
 // ListedKey returns the key behind an id from a listing, and whether it exists and passes a filter.
 func (s *Space) ListedKey(ctx context.Context, app string, database int, id string, filter *datatype.ScanFilter) (key string, isListed bool, err error) {
 	parsed := model.ParseID(id)
-	if key = parsed.Name; parsed.Hashed || filter.Kind != nil {
+	key = parsed.Name
+	if parsed.Hashed || filter.Kind != nil {
 		res, err := s.store.Load(ctx, &replica.Load{Key: replica.Key{App: app, ID: id}, Peek: true, Only: &replica.Selection{}})
 		if replica.Gone(err) {
 			return "", false, nil // it ended meanwhile

@@ -57,7 +57,8 @@ func (w *writer) needsAdmission(v *datatype.Value) bool {
 func (w *writer) commitLogin(ctx context.Context, f *Found, v *datatype.Value, now time.Time) error {
 	o, _ := w.ownerAfter(v)
 	l := w.space.loginOf(f, o.User)
-	if w.triedLogin = true; w.source != nil && rules.OwnerBefore(w.source).User == o.User {
+	w.triedLogin = true
+	if w.source != nil && rules.OwnerBefore(w.source).User == o.User {
 		l.From = []string{w.source.Stored.Key.ID}
 	}
 	stored, err := admit(ctx, []login{l}, func() error { return w.commit(ctx, f, v, now) })
@@ -98,7 +99,8 @@ func (a *attempt) logins(changed []*workingKey) (logins []login, err error) {
 		if o.User == "" || o.User == rules.OwnerBefore(k.value).User {
 			continue
 		}
-		if count++; count > atomicLoginsMax {
+		count++
+		if count > atomicLoginsMax {
 			return nil, TooBig{errTooManyLogins}
 		}
 		l := a.space.loginOf(&k.Found, o.User)
@@ -129,7 +131,8 @@ func admit(ctx context.Context, logins []login, commit func() error) (stored boo
 	defer cancel()
 	var inner error
 	err = logins[0].user.LogIn(ctx, logins[0].Login, func(string) error {
-		if stored, inner = admit(ctx, logins[1:], commit); stored {
+		stored, inner = admit(ctx, logins[1:], commit)
+		if stored {
 			return nil
 		}
 		return inner

@@ -122,7 +122,8 @@ func (n *naming) wasDeletedByItsLibrary(ctx context.Context, old *Found) (bool, 
 func (n *naming) store(ctx context.Context) error {
 	s, isSame := n.space, false
 	st := &Step{By: n.by, Access: datatype.Writes, Partial: true, loaded: new(n.key), giveUpAt: time.Now().Add(writeTimeout), Apply: func(v *datatype.Value) {
-		if isSame = v.Exists() && v.Stored.Key.ID == n.ID; isSame {
+		isSame = v.Exists() && v.Stored.Key.ID == n.ID
+		if isSame {
 			n.owner.Shown = rules.OwnerBefore(v).Shown
 			v.Extra = n.owner.AddTo(nil, nil)
 		}

@@ -62,7 +62,8 @@ func (m *connReads) update(n Name, change func(r *lastRead)) {
 		r = m.old[key]
 		delete(m.old, key)
 	}
-	if change(&r); !r.mayWrite() {
+	change(&r)
+	if !r.mayWrite() {
 		delete(m.young, key)
 	} else if m.young == nil {
 		m.young = map[uint64]lastRead{key: r}
@@ -71,7 +72,8 @@ func (m *connReads) update(n Name, change func(r *lastRead)) {
 	}
 	count := len(m.young) + len(m.old)
 	m.total.Add(int64(count - before))
-	if m.peak = max(m.peak, count); m.peak > 2*(count+readsOwnMax) { // A map keeps the memory of its deleted entries.
+	m.peak = max(m.peak, count)
+	if m.peak > 2*(count+readsOwnMax) { // A map keeps the memory of its deleted entries.
 		m.young, m.old, m.peak = maps.Collect(maps.All(m.young)), maps.Collect(maps.All(m.old)), count
 	}
 }
@@ -98,7 +100,8 @@ func (s *Space) noteRead(ctx context.Context, rule *rules.Rule, st *Step, f *Fou
 			if exists && r.generation != f.Generation {
 				*r = lastRead{generation: f.Generation}
 			}
-			if r.current = exists; exists && rule.Kind == rules.NewIDs {
+			r.current = exists
+			if exists && rule.Kind == rules.NewIDs {
 				r.requests++
 				r.lasting = r.lasting || r.requests > 1 || f.Session != nil && len(model.Principal(f.Session)) > 0
 			}

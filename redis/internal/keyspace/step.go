@@ -88,7 +88,8 @@ const batchMax = 64
 func (s *Space) write(ctx context.Context, n Name, rule *rules.Rule, st *Step) error {
 	st.giveUpAt = time.Now().Add(writeTimeout)
 	if !s.writers.enter(n, st) {
-		if <-st.woken; st.done { // This wait is bounded, because each earlier batch has a time limit.
+		<-st.woken
+		if st.done { // This wait is bounded, because each earlier batch has a time limit.
 			return st.err
 		}
 	}
@@ -103,7 +104,8 @@ func (s *Space) write(ctx context.Context, n Name, rule *rules.Rule, st *Step) e
 	_, unknown := errors.AsType[protocol.UnknownOutcome](err)
 	oneIsTooLarge := len(batch) > 1 && !unknown && (errors.Is(err, replica.ErrTooLarge) || errors.Is(err, replica.ErrOverCapacity))
 	for _, each := range batch {
-		if each.done, each.err = true, err; oneIsTooLarge {
+		each.done, each.err = true, err
+		if oneIsTooLarge {
 			each.err = (&writer{space: s, name: n, rule: rule, steps: []*Step{each}}).run(ctx)
 		}
 	}
@@ -125,7 +127,8 @@ func (w *writers) enter(n Name, st *Step) (first bool) {
 		w.byName = map[Name][]*Step{}
 	}
 	before := w.byName[n]
-	if w.byName[n] = append(before, st); len(before) > 0 {
+	w.byName[n] = append(before, st)
+	if len(before) > 0 {
 		st.woken = make(chan struct{})
 	}
 	return len(before) == 0
@@ -147,7 +150,8 @@ func (w *writers) leave(n Name, count int) {
 	for _, st := range all[1:min(count+1, len(all))] {
 		close(st.woken)
 	}
-	if w.byName[n] = slices.Delete(all, 0, count); len(all) == count {
+	w.byName[n] = slices.Delete(all, 0, count)
+	if len(all) == count {
 		delete(w.byName, n)
 	}
 }

@@ -22,7 +22,8 @@ func (s *Space) clusterTime(at time.Time) (millis int64, setBack time.Duration) 
 	const noise = 250 * time.Millisecond
 	if store, ok := s.store.(timedStore); ok {
 		now, back := store.Time()
-		if setBack = back; now.Sub(at).Abs() > noise {
+		setBack = back
+		if now.Sub(at).Abs() > noise {
 			if then := now.Add(-time.Since(at)); then.Sub(at).Abs() > noise {
 				at = then
 			}

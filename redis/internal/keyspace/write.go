@@ -137,7 +137,8 @@ func (w *writer) try(ctx context.Context, f *Found, isCached bool) error {
 		w.waited += awaitHold(ctx, w.waited)
 		return errAgain
 	case w.conflicts >= conflictsBeforeHold && v.Existed:
-		if w.conflicts = 0; w.token == nil {
+		w.conflicts = 0
+		if w.token == nil {
 			w.token = NewToken()
 		}
 		w.space.putHold(ctx, f, w.token)
@@ -195,7 +196,8 @@ func (w *writer) commit(ctx context.Context, f *Found, v *datatype.Value, now ti
 	case unseen && !logout && errors.Is(err, replica.ErrOverCapacity): // deleting an ordinary key works on a full node
 		return nil
 	case IsConflict(err):
-		if w.conflicts++; w.inDoubt == nil && errors.Is(err, replica.ErrOutcomeUnknown) {
+		w.conflicts++
+		if w.inDoubt == nil && errors.Is(err, replica.ErrOutcomeUnknown) {
 			loaded := *f
 			w.inDoubt = func() { w.apply(&loaded, now) }
 		}

@@ -34,7 +34,8 @@ func (q *keyQueues) leave(n Name, woken chan struct{}) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	rest := slices.DeleteFunc(q.byName[n], func(w chan struct{}) bool { return w == woken })
-	if q.byName[n] = rest; len(rest) == 0 {
+	q.byName[n] = rest
+	if len(rest) == 0 {
 		delete(q.byName, n)
 	}
 	q.wake(n)

@@ -51,7 +51,8 @@ func (s *Space) move(ctx context.Context, by *Caller, from, to Name) error {
 		return w.run(ctx)
 	}
 	err := write(from, func(v *datatype.Value) {
-		if source = v; v.Exists() {
+		source = v
+		if v.Exists() {
 			v.Extra = []replica.Change{{Name: model.AttrRedisRename, Value: token}}
 		}
 	})
@@ -71,7 +72,8 @@ func (s *Space) move(ctx context.Context, by *Caller, from, to Name) error {
 	held := false
 	err = write(from, func(v *datatype.Value) {
 		hold, _ := v.Attr(model.AttrRedisRename)
-		if held = bytes.Equal(hold, token); held {
+		held = bytes.Equal(hold, token)
+		if held {
 			v.Remove()
 			v.Reason = replica.ReasonNewID
 		}

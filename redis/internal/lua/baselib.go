@@ -128,7 +128,8 @@ func baseXPCall(m *machine, l *thread) int {
 func (m *machine) try(l *thread) (thrown value) {
 	inner := m.enter()
 	l.XMoveTo(inner, l.GetTop())
-	if thrown = m.protect(inner, glua.MultRet); thrown == nil {
+	thrown = m.protect(inner, glua.MultRet)
+	if thrown == nil {
 		l.Push(glua.LTrue)
 		inner.XMoveTo(l, inner.GetTop())
 	}

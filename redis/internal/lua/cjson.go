@@ -181,7 +181,8 @@ func (d *jsonDecoder) value(depth int) value {
 		d.m.fail("Found too many nested data structures (%d) at character %d", depth, d.at)
 	}
 	t := d.m.newTable(0)
-	if d.scan(); d.token == end {
+	d.scan()
+	if d.token == end {
 		return t
 	}
 	for i := 1; ; i++ {
@@ -194,7 +195,8 @@ func (d *jsonDecoder) value(depth int) value {
 			d.scan()
 		}
 		d.m.rawSet(t, key, d.value(depth+1))
-		if d.scan(); d.token == end {
+		d.scan()
+		if d.token == end {
 			return t
 		}
 		d.expect("T_COMMA", description)
@@ -230,7 +232,8 @@ func (d *jsonDecoder) scan() {
 // scanNumber accepts all that strtod does, as CJSON does, and returns its length.
 func (d *jsonDecoder) scanNumber(rest string) int {
 	isSigned := rest[0] == '-' || rest[0] == '+'
-	if d.token = "invalid token"; isSigned || isDigit(rest[0]) {
+	d.token = "invalid token"
+	if isSigned || isDigit(rest[0]) {
 		d.token = "invalid number"
 	} else if rest[0] == '.' {
 		return 0
@@ -293,13 +296,15 @@ func unicodeEscape(text string) (r rune, size int) {
 		}
 		return -1
 	}
-	if r = unit(text); r < 0 {
+	r = unit(text)
+	if r < 0 {
 		return 0, 0
 	}
 	if !utf16.IsSurrogate(r) {
 		return r, 6
 	}
-	if r = utf16.DecodeRune(r, unit(text[6:])); r == utf8.RuneError {
+	r = utf16.DecodeRune(r, unit(text[6:]))
+	if r == utf8.RuneError {
 		return 0, 0
 	}
 	return r, 12

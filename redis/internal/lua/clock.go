@@ -41,7 +41,8 @@ func (c *Clock) Pause() {
 	if c == nil {
 		return
 	}
-	if c.pauses++; c.pauses == 1 {
+	c.pauses++
+	if c.pauses == 1 {
 		c.LeaveTurn()
 		c.used = time.Since(c.started)
 	}
@@ -52,7 +53,8 @@ func (c *Clock) Resume() {
 	if c == nil {
 		return
 	}
-	if c.pauses--; c.pauses == 0 {
+	c.pauses--
+	if c.pauses == 0 {
 		c.started = time.Now().Add(-c.used)
 	}
 }

@@ -18,7 +18,8 @@ func stringFormat(m *machine, l *thread) int {
 	b, format, arg := m.newBuffer(), m.stringArg(l, 1), 1
 	for {
 		plain, rest, found := strings.Cut(format, "%")
-		if b.add(plain); !found {
+		b.add(plain)
+		if !found {
 			return push(l, str(b.bytes))
 		}
 		if strings.HasPrefix(rest, "%") {
@@ -26,11 +27,13 @@ func stringFormat(m *machine, l *thread) int {
 			format = rest[1:]
 			continue
 		}
-		if arg++; arg > l.GetTop() {
+		arg++
+		if arg > l.GetTop() {
 			m.badArgument(l, arg, "no value")
 		}
 		var d directive
-		switch d, format = m.cutDirective(rest); d.verb {
+		d, format = m.cutDirective(rest)
+		switch d.verb {
 		case 'c':
 			b.add(d.pad(string([]byte{byte(m.intArg(l, arg))})))
 		case 'd', 'i':
@@ -56,7 +59,8 @@ func stringFormat(m *machine, l *thread) int {
 // cutDirective reads what follows a %. As in Lua, width and precision have at most two digits.
 func (m *machine) cutDirective(format string) (d directive, rest string) {
 	rest = strings.TrimLeft(format, "-+ #0")
-	if d.flags = format[:len(format)-len(rest)]; len(d.flags) > 5 {
+	d.flags = format[:len(format)-len(rest)]
+	if len(d.flags) > 5 {
 		m.fail("invalid format (repeated flags)")
 	}
 	digits := func() (n int) {

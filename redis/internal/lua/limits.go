@@ -111,7 +111,8 @@ func (m *meter) abort(err error) {
 
 // work counts steps, each about as long as an instruction.
 func (m *meter) work(steps int) {
-	if m.steps -= steps; m.steps < 0 {
+	m.steps -= steps
+	if m.steps < 0 {
 		m.checkTime()
 	}
 }

@@ -73,7 +73,8 @@ func TestMemoryLimits(t *testing.T) {
 		"while true do local u = t t = function() return u end end":      errMemory,
 		"return cjson.decode('[' .. ('[],'):rep(1e5) .. '1]')":           errMemory,
 	} {
-		if memoryMax = usual; want == errMemory {
+		memoryMax = usual
+		if want == errMemory {
 			memoryMax /= 8 // for speed
 		}
 		var before, after runtime.MemStats
@@ -221,7 +222,8 @@ func TestScriptsShareAMemoryLimit(t *testing.T) {
 	running := 0
 	call := Call{Clock: new(Clock)}
 	call.Command = func([][]byte, int) ([]byte, error) {
-		if running++; running > 100 {
+		running++
+		if running > 100 {
 			return nil, errors.New("no limit")
 		}
 		call.Clock.LeaveTurn()

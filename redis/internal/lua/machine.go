@@ -65,7 +65,8 @@ func takeMachine(c Call) *machine {
 		m.env = &table{Metatable: constants(map[string]value{"__index": m.globals, "__newindex": builtin(refuseWrite)})}
 	}
 	m.call, m.resp, m.steps = c, 2, firstSteps
-	if m.clock = c.Clock; m.clock == nil {
+	m.clock = c.Clock
+	if m.clock == nil {
 		m.clock = new(Clock)
 	}
 	m.clock.started, m.clock.words = time.Now(), len(c.Keys)+len(c.Args)

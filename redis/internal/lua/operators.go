@@ -79,13 +79,15 @@ func (m *machine) join(l *thread, first, last int) str {
 	}
 	b := m.joined
 	if b != nil && size <= stringBytesMax && string(l.Get(first).(str)) == b.String() {
-		if first++; size > b.Cap() {
+		first++
+		if size > b.Cap() {
 			m.allocate(2*b.Cap() + size - b.Len()) // as Grow does
 		}
 		m.work((size - b.Len()) / stepBytes)
 	} else {
 		m.allocateString(size)
-		if b = new(strings.Builder); size >= joinedBytesMin {
+		b = new(strings.Builder)
+		if size >= joinedBytesMin {
 			m.joined = b
 		}
 	}

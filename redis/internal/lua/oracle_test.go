@@ -58,7 +58,8 @@ func sampleScripts(t testing.TB) (scripts []string) {
 		t.Fatal(err)
 	}
 	for line := range strings.Lines(string(text)) {
-		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "# ") {
+		line = strings.TrimSpace(line)
+		if line != "" && !strings.HasPrefix(line, "# ") {
 			scripts = append(scripts, strings.ReplaceAll(line, `\N`, "\n"))
 		}
 	}

@@ -64,14 +64,16 @@ func (p *matcher) match(at int, rest string, depth int) bool {
 				p.m.fail("missing '[' after '%%f' in pattern")
 			}
 			var set string
-			if set, rest = p.cutClass(rest[2:]); inClass(set, p.byteAt(at-1)) || !inClass(set, p.byteAt(at)) {
+			set, rest = p.cutClass(rest[2:])
+			if inClass(set, p.byteAt(at-1)) || !inClass(set, p.byteAt(at)) {
 				return false
 			}
 		case len(rest) > 1 && rest[0] == '%' && isDigit(rest[1]):
 			at, rest = p.repeated(at, int(rest[1])-'1'), rest[2:]
 		default:
 			var class string
-			if class, rest = p.cutClass(rest); rest != "" && strings.IndexByte("?*+-", rest[0]) >= 0 {
+			class, rest = p.cutClass(rest)
+			if rest != "" && strings.IndexByte("?*+-", rest[0]) >= 0 {
 				return p.quantified(at, class, rest[0], rest[1:], depth+1)
 			}
 			if !p.accepts(at, class) {
@@ -116,7 +118,8 @@ func (p *matcher) open(at int, rest string, depth int) bool {
 	if strings.HasPrefix(rest, ")") {
 		capture.end, rest = positionOnly, rest[1:]
 	}
-	if p.captures = append(p.captures, capture); p.match(at, rest, depth) {
+	p.captures = append(p.captures, capture)
+	if p.match(at, rest, depth) {
 		return true
 	}
 	p.captures = p.captures[:count]
@@ -131,7 +134,8 @@ func (p *matcher) close(at int, rest string, depth int) bool {
 	if i < 0 {
 		p.m.fail("invalid pattern capture")
 	}
-	if p.captures[i].end = at; p.match(at, rest, depth) {
+	p.captures[i].end = at
+	if p.match(at, rest, depth) {
 		return true
 	}
 	p.captures[i].end = unfinished
@@ -147,7 +151,8 @@ func (p *matcher) balanced(at int, left, right byte) int {
 		p.m.work(1)
 		switch p.subject[i] {
 		case right:
-			if open--; open == 0 {
+			open--
+			if open == 0 {
 				return i + 1
 			}
 		case left:
@@ -174,7 +179,8 @@ func (p *matcher) cutClass(pattern string) (class, rest string) {
 	end := 1
 	switch pattern[0] {
 	case '%':
-		if end = 2; len(pattern) < end {
+		end = 2
+		if len(pattern) < end {
 			p.m.fail("malformed pattern (ends with '%%')")
 		}
 	case '[':
@@ -186,7 +192,8 @@ func (p *matcher) cutClass(pattern string) (class, rest string) {
 				end++
 			}
 		}
-		if end++; end > len(pattern) {
+		end++
+		if end > len(pattern) {
 			p.m.fail("malformed pattern (missing ']')")
 		}
 	}

@@ -37,7 +37,8 @@ func (m *machine) command(l *thread, throws, isUsed bool) int {
 	if isError {
 		result = m.errorTable(refusal)
 	} else {
-		if m.commands++; m.commands > commandsMax {
+		m.commands++
+		if m.commands > commandsMax {
 			m.abort(errCommands)
 		}
 		m.clock.words += len(args)
@@ -132,7 +133,8 @@ func redisLog(m *machine, l *thread) int {
 	if toInteger(level) < 0 || level >= 4 {
 		m.throwReply(l, "ERR Invalid debug level.")
 	}
-	if m.logLines++; m.call.Log == nil || m.logLines > logLinesMax {
+	m.logLines++
+	if m.call.Log == nil || m.logLines > logLinesMax {
 		return 0
 	}
 	var line []byte

@@ -222,7 +222,8 @@ func (r *rewriter) expr(expr ast.Expr) ast.Expr {
 	case *ast.UnaryLenOpExpr:
 		return r.call(e, "length", single(r.expr(e.Expr)))
 	case *ast.FunctionExpr:
-		if r.functions++; r.functions > functionsMax {
+		r.functions++
+		if r.functions > functionsMax {
 			panic(fmt.Sprintf("the script exceeds the limit of %d functions", functionsMax))
 		}
 		outer := r.constants
@@ -247,7 +248,8 @@ func (r *rewriter) table(e *ast.TableExpr) ast.Expr {
 	var keyed, items []*ast.Field
 	var tail []ast.Expr
 	for i, f := range e.Fields {
-		switch f.Value = r.expr(f.Value); {
+		f.Value = r.expr(f.Value)
+		switch {
 		case f.Key != nil:
 			f.Key, f.Value = r.expr(f.Key), single(f.Value)
 			if _, ok := f.Key.(*ast.StringExpr); !ok {

@@ -127,7 +127,8 @@ func (m *machine) index(subject, pattern string, from int) int {
 		if i < 0 {
 			break
 		}
-		if from += i; strings.HasPrefix(subject[from:], pattern) {
+		from += i
+		if strings.HasPrefix(subject[from:], pattern) {
 			return from
 		}
 		m.work(1 + len(pattern)/stepBytes)

@@ -40,7 +40,8 @@ func (m *machine) items(l *thread) iter.Seq[item] {
 		}
 		n := 0
 		for ; format != "" && isDigit(format[0]); format = format[1:] {
-			if n = 10*n + int(format[0]-'0'); n > stringBytesMax {
+			n = 10*n + int(format[0]-'0')
+			if n > stringBytesMax {
 				m.fail("integral size overflow")
 			}
 		}
@@ -49,14 +50,16 @@ func (m *machine) items(l *thread) iter.Seq[item] {
 	return func(yield func(item) bool) {
 		for it := (item{alignment: 1}); format != ""; {
 			m.work(1)
-			switch it.option, format = format[0], format[1:]; it.option {
+			it.option, format = format[0], format[1:]
+			switch it.option {
 			case ' ':
 				continue
 			case '<', '>':
 				it.isBigEndian = it.option == '>'
 				continue
 			case '!':
-				if it.alignment = count(8); it.alignment == 0 || it.alignment&(it.alignment-1) != 0 {
+				it.alignment = count(8)
+				if it.alignment == 0 || it.alignment&(it.alignment-1) != 0 {
 					m.fail("alignment %d is not a power of 2", it.alignment)
 				}
 				continue
@@ -73,7 +76,8 @@ func (m *machine) items(l *thread) iter.Seq[item] {
 			case 'c':
 				it.size = count(1)
 			case 'i', 'I':
-				if it.size = count(4); it.size > integerBytesMax {
+				it.size = count(4)
+				if it.size > integerBytesMax {
 					m.fail("integral size %d is larger than limit of %d", it.size, integerBytesMax)
 				}
 			default:
@@ -94,7 +98,8 @@ func structPack(m *machine, l *thread) int {
 			b.addBytes(0)
 			continue
 		}
-		switch arg++; it.option {
+		arg++
+		switch it.option {
 		case 'f':
 			b.addInteger(uint64(math.Float32bits(float32(m.numberArg(l, arg)))), it.size, it.isBigEndian)
 		case 'd':

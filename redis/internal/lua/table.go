@@ -162,7 +162,8 @@ func (m *machine) get(l *thread, object, key value) value {
 		if v := rawGet(t, key); v != glua.LNil {
 			return v
 		}
-		switch object = metafield(t, "__index"); object.Type() {
+		object = metafield(t, "__index")
+		switch object.Type() {
 		case glua.LTNil:
 			return glua.LNil
 		case glua.LTFunction:
@@ -181,7 +182,8 @@ func (m *machine) set(l *thread, object, key, v value) {
 		if !ok {
 			m.fail("attempt to index a %s value", object.Type())
 		}
-		if object = metafield(t, "__newindex"); object == glua.LNil || rawGet(t, key) != glua.LNil {
+		object = metafield(t, "__newindex")
+		if object == glua.LNil || rawGet(t, key) != glua.LNil {
 			m.rawSet(t, key, v)
 			return
 		}

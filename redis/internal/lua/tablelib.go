@@ -28,7 +28,8 @@ func tableConcat(m *machine, l *thread) int {
 		if !ok {
 			m.fail("invalid value (%s) at index %d in table for 'concat'", element(t, i).Type(), i)
 		}
-		if b.add(text); i < last {
+		b.add(text)
+		if i < last {
 			b.add(separator)
 		}
 	}

@@ -34,7 +34,8 @@ func ParseCNumber(word []byte) (n CNumber, ok bool) {
 	n.text = Lower(word)
 	digits, exponentMark := strings.TrimLeft(n.text, "+-"), "e"
 	if strings.HasPrefix(digits, "0x") {
-		if exponentMark = "p"; !strings.Contains(digits, "p") {
+		exponentMark = "p"
+		if !strings.Contains(digits, "p") {
 			n.text += "p0"
 		}
 	}

@@ -13,7 +13,8 @@ const inlineSpace = " \t\r\n\v\f"
 // closed, or if the word continues after it.
 func splitInline(line []byte) (words [][]byte, ok bool) {
 	for {
-		if line = bytes.TrimLeft(line, inlineSpace); len(line) == 0 {
+		line = bytes.TrimLeft(line, inlineSpace)
+		if len(line) == 0 {
 			return words, true
 		}
 		end := bytes.IndexAny(line, " \t\r\n\"'")
@@ -21,7 +22,8 @@ func splitInline(line []byte) (words [][]byte, ok bool) {
 			end = len(line)
 		}
 		word := append([]byte{}, line[:end]...)
-		if line = line[end:]; len(line) > 0 && (line[0] == '"' || line[0] == '\'') {
+		line = line[end:]
+		if len(line) > 0 && (line[0] == '"' || line[0] == '\'') {
 			word, line, ok = appendQuoted(word, line[1:], line[0])
 			if !ok || len(line) > 0 && strings.IndexByte(inlineSpace, line[0]) < 0 {
 				return nil, false

@@ -173,7 +173,8 @@ func (r *Reader) multibulk(digits []byte) ([][]byte, error) {
 		switch {
 		case refusal == nil || i == 0 && size <= shortBytes:
 			body, err = r.appendBody(body, size)
-			if ends = append(ends, len(body)); i == 0 {
+			ends = append(ends, len(body))
+			if i == 0 {
 				r.first = body
 			}
 		case r.isBeforeAuth():

@@ -82,7 +82,8 @@ func Parse(text string) (Set, error) {
 	var rules Set
 	noDefaults := false
 	for one := range strings.FieldsFuncSeq(text, func(c rune) bool { return c == ',' || c == ';' || c == '\n' }) {
-		if one = strings.TrimSpace(one); one == "" {
+		one = strings.TrimSpace(one)
+		if one == "" {
 			continue
 		}
 		if strings.EqualFold(one, "none") || strings.EqualFold(one, Off) {

@@ -148,7 +148,8 @@ func parseStreamRead(args [][]byte) (*streamRead, error) {
 			if !isNumber {
 				return nil, protocol.ErrNotInt
 			}
-			if args = args[2:]; n > 0 {
+			args = args[2:]
+			if n > 0 {
 				read.count = int(min(n, replica.ConsumeMax))
 			}
 		case "block":
@@ -173,7 +174,8 @@ func parseStreamRead(args [][]byte) (*streamRead, error) {
 
 // parseStreams parses the keys and ids that follow STREAMS.
 func (read *streamRead) parseStreams(args [][]byte) error {
-	switch read.key = args[0]; {
+	read.key = args[0]
+	switch {
 	case len(args)%2 != 0:
 		return protocol.Error("ERR Unbalanced 'xreadgroup' list of streams: for each stream key an ID or '>' must be specified.")
 	case len(args) > 2:

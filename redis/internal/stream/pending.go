@@ -183,7 +183,8 @@ func parsePendingFilter(args [][]byte) (*pendingFilter, error) {
 	if len(args) == 4 {
 		f.consumer = append([]byte{}, args[3]...)
 	}
-	if f.count, isInt = protocol.ParseInt(args[2]); !isInt {
+	f.count, isInt = protocol.ParseInt(args[2])
+	if !isInt {
 		return nil, protocol.ErrNotInt
 	}
 	var err error

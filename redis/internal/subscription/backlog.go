@@ -29,7 +29,8 @@ type backlog struct {
 }
 
 func (b *backlog) hold(d Delivery) {
-	if b.sizeBytes.Add(deliveryBytes); d.waiting.Add(1) == 1 {
+	b.sizeBytes.Add(deliveryBytes)
+	if d.waiting.Add(1) == 1 {
 		b.sizeBytes.Add(int64(d.message.sizeBytes()))
 	}
 }

@@ -132,7 +132,8 @@ func (f *Follower) Await(ctx context.Context) error {
 
 func (f *Follower) decide(refusal error) {
 	f.once.Do(func() {
-		if f.refusal = refusal; refusal == nil && !f.isReady.Load() {
+		f.refusal = refusal
+		if refusal == nil && !f.isReady.Load() {
 			f.gaps.Add(1)
 		}
 		close(f.decided)
@@ -150,7 +151,8 @@ func (f *Follower) IsDecided() bool {
 
 // missed is also called for the slots of each node that the follower begins to hear, which is no gap before the first confirmation.
 func (f *Follower) missed([]uint32) {
-	if f.hears.Store(true); f.IsDecided() {
+	f.hears.Store(true)
+	if f.IsDecided() {
 		f.gaps.Add(1)
 	}
 }
@@ -169,7 +171,8 @@ func (f *Follower) failed(err error) {
 }
 
 func (f *Follower) warn(cause string) {
-	if cause = usertext.Printable(cause, causeRunesMax); f.unheard.note(cause) {
+	cause = usertext.Printable(cause, causeRunesMax)
+	if f.unheard.note(cause) {
 		f.log.Warn("redis: subscribers miss messages", "app", f.app, "cause", cause)
 	}
 }

@@ -88,7 +88,8 @@ func (h *Hub) Add(app string, in *Inbox, channels []Channel) (needed []*Follower
 			if a.followers[from] == nil {
 				a.followers[from] = h.following.start(app, from, h.deliver, func() []pubsub.Count { return h.countsOf(a) })
 			}
-			if a.followers[from].subscriptions++; !slices.Contains(needed, a.followers[from]) {
+			a.followers[from].subscriptions++
+			if !slices.Contains(needed, a.followers[from]) {
 				needed = append(needed, a.followers[from])
 			}
 		}
@@ -116,7 +117,8 @@ func (h *Hub) drop(app string, in *Inbox, channels []Channel) (unused []*Followe
 		a.report(ch)
 		for _, from := range sourcesOf(ch) {
 			f := a.followers[from]
-			if f.subscriptions--; f.subscriptions == 0 {
+			f.subscriptions--
+			if f.subscriptions == 0 {
 				a.followers[from], unused = nil, append(unused, f)
 			}
 		}
@@ -149,7 +151,8 @@ func (h *Hub) link(a *audience, in *Inbox, ch Channel) error {
 func (h *Hub) unlink(a *audience, in *Inbox, ch Channel) {
 	before := a.sizeBytes()
 	_ = a.table.Add(ch, -1) // Only a new pattern can fail.
-	if delete(a.inboxes[ch], in); len(a.inboxes[ch]) == 0 {
+	delete(a.inboxes[ch], in)
+	if len(a.inboxes[ch]) == 0 {
 		delete(a.inboxes, ch)
 	}
 	h.count--

@@ -27,7 +27,8 @@ func TestSubscriptionsOfAServerAreBounded(t *testing.T) {
 		if _, err := h.Add("app", in, channels[1:]); err != nil {
 			t.Fatalf("with one less: %v", err)
 		}
-		if h.Remove("app", in, channels[1:]); h.sizeBytes != usedBytes || h.count != 0 || len(h.apps) > 0 {
+		h.Remove("app", in, channels[1:])
+		if h.sizeBytes != usedBytes || h.count != 0 || len(h.apps) > 0 {
 			t.Errorf("%d bytes, %d subscriptions and %d applications are left", h.sizeBytes-usedBytes, h.count, len(h.apps))
 		}
 	}

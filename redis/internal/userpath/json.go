@@ -12,7 +12,8 @@ func findInJSON(b []byte, path string) []byte {
 	}
 	for before := byte('{'); len(b) > 0 && b[0] == before; before = ',' {
 		var name, value []byte
-		if name, b = cutJSON(b[1:]); len(b) == 0 || b[0] != ':' {
+		name, b = cutJSON(b[1:])
+		if len(b) == 0 || b[0] != ':' {
 			return nil
 		}
 		value, b = cutJSON(b[1:])
@@ -49,7 +50,8 @@ func jsonLen(b []byte) int {
 			if n == 0 {
 				return 0
 			}
-			if i += n - 1; depth == 0 {
+			i += n - 1
+			if depth == 0 {
 				return i + 1
 			}
 		case c == '{' || c == '[':
@@ -57,7 +59,8 @@ func jsonLen(b []byte) int {
 		case depth == 0 && (c == ',' || c == '}' || c == ']' || c <= ' '):
 			return i
 		case c == '}' || c == ']':
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				return i + 1
 			}
 		}

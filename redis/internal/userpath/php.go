@@ -18,7 +18,8 @@ const phpDepthMax = 128
 func findInPHP(b []byte, path string) []byte {
 	if text, ok := bytes.CutPrefix(b, []byte("s:")); ok { // Laravel serializes its encoded session once more
 		r := phpReader{rest: text}
-		if text = r.quoted(';'); !r.failed {
+		text = r.quoted(';')
+		if !r.failed {
 			b = text
 		}
 		if bytes.HasPrefix(b, []byte("{")) {
@@ -118,7 +119,8 @@ func (r *phpReader) enclosed(first, last byte) []byte {
 // number reads a length or count, and the colon after it.
 func (r *phpReader) number() (n int) {
 	for _, c := range r.upTo(':') {
-		if n = 10*n + int(c-'0'); c < '0' || c > '9' || n > len(r.rest) {
+		n = 10*n + int(c-'0')
+		if c < '0' || c > '9' || n > len(r.rest) {
 			r.fail()
 			return 0
 		}

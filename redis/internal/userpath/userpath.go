@@ -47,7 +47,8 @@ func below(path string, member []byte) (rest string, ok bool) {
 	if len(path) < len(member) || path[:len(member)] != string(member) {
 		return "", false
 	}
-	if rest = path[len(member):]; rest == "" {
+	rest = path[len(member):]
+	if rest == "" {
 		return "", true
 	}
 	return strings.CutPrefix(rest, ".")

@@ -107,7 +107,8 @@ func FuzzFind(f *testing.F) {
 		Field(session)
 		var object map[string]any
 		d := json.NewDecoder(bytes.NewReader(session))
-		if d.UseNumber(); d.Decode(&object) != nil || !utf8.Valid(session) || path == "" || strings.Contains(path, ".") {
+		d.UseNumber()
+		if d.Decode(&object) != nil || !utf8.Valid(session) || path == "" || strings.Contains(path, ".") {
 			return
 		}
 		want := ""

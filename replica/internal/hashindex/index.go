@@ -85,7 +85,8 @@ func (x *Index[V]) Remove(hash uint64, value V) {
 		}
 	}
 	x.entries[i] = indexEntry[V]{}
-	if x.count--; x.count*indexSparseParts < len(x.entries) && len(x.entries) > indexMin {
+	x.count--
+	if x.count*indexSparseParts < len(x.entries) && len(x.entries) > indexMin {
 		x.resize(len(x.entries) / 2)
 	}
 }

@@ -41,7 +41,8 @@ func (t *Table) EditCold(r *Record) *Record {
 	if r.heapIndex == notNumbered {
 		r = cmp.Or(t.Pin(r.Key()), r)
 	}
-	if t.Open(r); !r.IsCold() {
+	t.Open(r)
+	if !r.IsCold() {
 		return nil
 	}
 	return r

@@ -107,7 +107,8 @@ func (t *Table) setUnpacked(r *Record, v *model.Session) {
 		r.unusedMax = packAfter
 	}
 	t.pool.unpacked++
-	if t.unpacked = append(t.unpacked, queuedRecord{r, now}); len(t.unpacked) > unpackedFew {
+	t.unpacked = append(t.unpacked, queuedRecord{r, now})
+	if len(t.unpacked) > unpackedFew {
 		t.peakUntil = now + peakLasts
 	}
 }
@@ -138,7 +139,8 @@ func (t *Table) Compact(now time.Duration, p Pressure, spend Budget) (all bool) 
 		if !late && !reclaiming && now-t.unpacked[n].queuedAt < packSoonAfter {
 			break
 		}
-		if all = spend(packCost); !all {
+		all = spend(packCost)
+		if !all {
 			break
 		}
 		t.unpacked[n].record = nil
@@ -151,7 +153,8 @@ func (t *Table) Compact(now time.Duration, p Pressure, spend Budget) (all bool) 
 		t.pool.unpacked--
 		t.compactRecord(r)
 	}
-	if t.unpacked = t.unpacked[n:]; len(t.unpacked) == 0 {
+	t.unpacked = t.unpacked[n:]
+	if len(t.unpacked) == 0 {
 		t.unpacked = nil
 	}
 	return all

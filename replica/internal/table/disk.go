@@ -81,17 +81,20 @@ func (t *Table) Save(visit func(model.Key, *Record)) {
 		if r.heapIndex < 0 { // The session has another form by now, or is gone.
 			r = t.Peek(key)
 		}
-		if visit(key, r); r == nil {
+		visit(key, r)
+		if r == nil {
 			continue
 		}
-		if r.clearUnsaved(); r.versions != nil {
+		r.clearUnsaved()
+		if r.versions != nil {
 			r.stored = true
 		} else if r.heapIndex >= 0 { // It may move off-heap now.
 			t.movedOnHeap = append(t.movedOnHeap, t.number(r))
 		}
 	}
 	clear(t.unsaved)
-	if t.unsaved = t.unsaved[:0]; cap(t.unsaved) > unsavedRoomMax {
+	t.unsaved = t.unsaved[:0]
+	if cap(t.unsaved) > unsavedRoomMax {
 		t.unsaved = nil
 	}
 }

@@ -75,7 +75,8 @@ func (t *recordTable) add(r *Record) recordNumber {
 func (t *recordTable) remove(r *Record) {
 	n := t.number(r)
 	t.all[n], r.heapIndex = nil, notNumbered
-	if t.free = append(t.free, n); len(t.free)+1 == len(t.all) {
+	t.free = append(t.free, n)
+	if len(t.free)+1 == len(t.all) {
 		*t = recordTable{arena: t.arena}
 	}
 }

@@ -73,7 +73,8 @@ func appendPackedHead(b []byte, s *model.Session, as storedAs) []byte {
 	if flags&packedSettings != 0 {
 		b = binary.AppendUvarint(b, uint64(s.Settings.Idle))
 		b = binary.AppendUvarint(b, uint64(s.Settings.Deadline))
-		if b = binary.AppendUvarint(b, uint64(s.Settings.Slide.TTLMillis)); s.Settings.Slide.TTLMillis != 0 {
+		b = binary.AppendUvarint(b, uint64(s.Settings.Slide.TTLMillis))
+		if s.Settings.Slide.TTLMillis != 0 {
 			b = binary.LittleEndian.AppendUint64(b, uint64(s.Settings.Slide.SlackMillis)) // With a fixed size, it can change in place.
 		}
 		b = append(b, formOf(s.Settings.Stamp, s.Stamp))

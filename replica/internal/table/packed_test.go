@@ -72,8 +72,11 @@ func checkPacked(want *model.Session) error {
 	got := (&Record{packed: pack(want)}).View()
 	if same := *want; !slices.EqualFunc(got.Attrs, want.Attrs, sameAttr) {
 		return fmt.Errorf("packed %+v, unpacked %+v", want.Attrs, got.Attrs)
-	} else if same = *model.WithAttrs(&same, got.Attrs); !reflect.DeepEqual(*got, same) {
-		return fmt.Errorf("packed %+v, unpacked %+v", *want, *got)
+	} else {
+		same = *model.WithAttrs(&same, got.Attrs)
+		if !reflect.DeepEqual(*got, same) {
+			return fmt.Errorf("packed %+v, unpacked %+v", *want, *got)
+		}
 	}
 	return nil
 }

@@ -48,7 +48,8 @@ func (l *listPage) add(p Position) bool {
 	if l.app != "" && p.Key.App != l.app || p.Key.InQueue() || p.compare(&l.after) <= 0 || l.isFull && p.compare(&l.positions[l.most-1]) > 0 {
 		return false
 	}
-	if l.positions = append(l.positions, p); len(l.positions) == 2*l.most {
+	l.positions = append(l.positions, p)
+	if len(l.positions) == 2*l.most {
 		l.cut()
 	}
 	return true

@@ -124,7 +124,8 @@ const (
 func (t *Table) Survey(from int, visit func(v *model.Session, accessed time.Duration) bool) (next int) {
 	b := &t.arena.surveyed
 	for cost, more := 0, true; from < len(t.all); from++ {
-		if cost++; cost > surveyCostMax || !more {
+		cost++
+		if cost > surveyCostMax || !more {
 			return from
 		}
 		if r := t.all[from]; r != nil {

@@ -76,7 +76,8 @@ func (t *Table) charged(r *Record) charge {
 func (t *Table) recharge(r *Record, next charge) {
 	t.cachedDigest = cachedDigest{}
 	before := t.charged(r)
-	if r.chargedBytes = int32(next.sizeBytes); next.sessions > 0 {
+	r.chargedBytes = int32(next.sizeBytes)
+	if next.sessions > 0 {
 		r.chargedBytes = -r.chargedBytes
 	}
 	if r.versions != nil {

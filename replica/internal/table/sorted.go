@@ -115,7 +115,8 @@ func (x *sortedIndex) remove(group uint32, r *Record) {
 	n := x.table.number(r)
 	i, j := x.seek(group, r.Key().ID)
 	for x.blocks[i][j].record != n { // Another application may have the same id and hash.
-		if j++; j == len(x.blocks[i]) {
+		j++
+		if j == len(x.blocks[i]) {
 			i, j = i+1, 0
 		}
 	}

@@ -79,7 +79,8 @@ func TestTableIsAMap(t *testing.T) {
 			m.compare()
 			m.checkForms(seen)
 		}
-		if m.table.Drop(); m.pool != (Pool{arena: m.pool.arena}) || m.pool.arena.Len() != 0 {
+		m.table.Drop()
+		if m.pool != (Pool{arena: m.pool.arena}) || m.pool.arena.Len() != 0 {
 			t.Errorf("a dropped table leaves %+v and %d sessions in the arena", m.pool, m.pool.arena.Len())
 		}
 		if got := m.table.principals.Slots(testApp, "a"); got != nil {
@@ -182,7 +183,8 @@ func (m *mirror) popDue() {
 func (m *mirror) save() {
 	var saved []*model.Session
 	m.table.Save(func(k model.Key, r *Record) {
-		if delete(m.disk, k); r != nil {
+		delete(m.disk, k)
+		if r != nil {
 			m.disk[k] = m.plain[k].newest
 			saved = append(saved, r.View())
 		}
@@ -271,7 +273,8 @@ func TestKeysWithEqualHashes(t *testing.T) {
 	}
 	for _, form := range []string{"off-heap", "unpacked"} {
 		for _, other := range []string{"s", "s1", "s00", strings.Repeat("s0", 200)} {
-			if tab.index.Add(hashKey(key(other)), n); tab.Peek(key(other)) != nil {
+			tab.index.Add(hashKey(key(other)), n)
+			if tab.Peek(key(other)) != nil {
 				t.Errorf("the %s s0 passes for %s", form, other)
 			}
 		}

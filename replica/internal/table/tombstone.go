@@ -156,7 +156,8 @@ func (t *tombstones) add(v *model.Session) bool {
 		t.brief++
 	}
 	at, _ := slices.BinarySearchFunc(t.recent, s, tombstone.compare)
-	if t.recent = slices.Insert(t.recent, at, s); len(t.recent) > max(tombRecentMin, len(t.old)/tombRecentShare) {
+	t.recent = slices.Insert(t.recent, at, s)
+	if len(t.recent) > max(tombRecentMin, len(t.old)/tombRecentShare) {
 		t.old = t.merged(func(*tombstone) bool { return true })
 		t.recent = t.recent[:0]
 	}
@@ -191,7 +192,8 @@ func (s *tombstone) isBrief() bool { return s.expiresAt()-s.stamp().Wall() <= Br
 func (t *tombstones) merged(stays func(*tombstone) bool) []tombstone {
 	all := make([]tombstone, 0, t.len())
 	add := func(s tombstone) {
-		if all = append(all, s); !stays(&all[len(all)-1]) {
+		all = append(all, s)
+		if !stays(&all[len(all)-1]) {
 			all = all[:len(all)-1]
 		}
 	}

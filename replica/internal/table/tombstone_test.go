@@ -110,7 +110,8 @@ func TestOtherEndingsStayRecords(t *testing.T) {
 	} {
 		var tombs tombstones
 		v := endedSession("shop", "s", 1, until)
-		if change(v); tombs.add(v) || tombs.len() != 0 {
+		change(v)
+		if tombs.add(v) || tombs.len() != 0 {
 			t.Errorf("a session that %s was buried", name)
 		}
 	}

@@ -102,7 +102,8 @@ func parse(url string) (*pgx.ConnConfig, error) {
 	for _, name := range slices.Sorted(maps.Keys(options)) {
 		o := options[name]
 		value, isGiven := config.RuntimeParams[name]
-		if delete(config.RuntimeParams, name); !isGiven {
+		delete(config.RuntimeParams, name)
+		if !isGiven {
 			name, value = o.variable, os.Getenv(o.variable)
 		}
 		if value == "" {

@@ -64,7 +64,8 @@ func withPasswords(config *pgx.ConnConfig, address string) (all []*pgx.ConnConfi
 func passwordFile(address string) (name string, isNamed bool) {
 	_, query, _ := strings.Cut(address, "?")
 	values, _ := url.ParseQuery(strings.ReplaceAll(query, "+", "%2B")) // The driver has checked it. In libpq a plus is no space.
-	if name = cmp.Or(values.Get("passfile"), os.Getenv("PGPASSFILE")); name != "" {
+	name = cmp.Or(values.Get("passfile"), os.Getenv("PGPASSFILE"))
+	if name != "" {
 		return name, true
 	}
 	home, _ := os.UserHomeDir() // Without a home directory there is no such file.

@@ -76,7 +76,8 @@ func (l *backlog) retry() {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.scheduled = len(l.queues) > 0; l.scheduled {
+	l.scheduled = len(l.queues) > 0
+	if l.scheduled {
 		time.AfterFunc(retryEvery, l.retry)
 	}
 }
@@ -96,7 +97,8 @@ func (l *backlog) take(address string, refused bool) []packet {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	q := l.queues[address]
-	if q.retries++; refused && q.retries < retriesMax {
+	q.retries++
+	if refused && q.retries < retriesMax {
 		return nil
 	}
 	delete(l.queues, address)

@@ -23,7 +23,8 @@ type gate struct {
 func (g *gate) WriteTo(b []byte, _ net.Addr) (int, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.tries++; g.err == nil {
+	g.tries++
+	if g.err == nil {
 		g.passed = append(g.passed, b[1])
 	}
 	return len(b), g.err

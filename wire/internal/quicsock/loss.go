@@ -88,7 +88,8 @@ func (l *losses) add(now time.Time, to string, errno syscall.Errno) (all Loss, l
 		l.byAddress = map[string]refusal{}
 	}
 	l.byAddress[to] = refusal{err, now}
-	if logDue = now.Sub(l.loggedAt) >= logEvery; logDue {
+	logDue = now.Sub(l.loggedAt) >= logEvery
+	if logDue {
 		l.loggedAt = now
 	}
 	return l.all, logDue

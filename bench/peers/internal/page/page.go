@@ -79,7 +79,8 @@ func describeRun(parts map[string]Part) string {
 			}
 		}
 	}
-	if slices.Sort(versions); len(versions) > 0 {
+	slices.Sort(versions)
+	if len(versions) > 0 {
 		text += "The run used " + strings.Join(slices.Compact(versions), ", ") + ".\n"
 	}
 	return text

@@ -125,7 +125,8 @@ func chaosRun(ctx context.Context, std *display.Streams, b runOptions) error {
 // complete reads the schedule, and chooses a seed and a directory if none is given.
 func (b *runOptions) complete() error {
 	o := &b.options
-	if o.Guard = b.split == "guard"; !o.Guard && b.split != "available" {
+	o.Guard = b.split == "guard"
+	if !o.Guard && b.split != "available" {
 		return exit.Usagef("-split %s: choose available or guard", b.split)
 	}
 	if o.Seed == 0 {

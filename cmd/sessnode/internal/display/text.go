@@ -52,7 +52,8 @@ func Truncate(text string, columns int) string {
 	end, width := 0, 1 // 1 for the ellipsis
 	for rest, state := text, -1; rest != ""; {
 		cluster, behind, wide, next := uniseg.FirstGraphemeClusterInString(rest, state)
-		if width += wide; width > columns {
+		width += wide
+		if width > columns {
 			break
 		}
 		end += len(cluster)

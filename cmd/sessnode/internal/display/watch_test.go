@@ -21,7 +21,8 @@ func TestWatchPrintsBlocks(t *testing.T) {
 		defer stop()
 		asked := 0
 		err := std.Watch(ctx, func(_ context.Context, w io.Writer) error {
-			if asked++; asked == 2 {
+			asked++
+			if asked == 2 {
 				return errors.New("unreachable")
 			}
 			fmt.Fprintf(w, "answer %d\n", asked)

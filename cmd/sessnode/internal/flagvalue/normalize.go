@@ -110,7 +110,8 @@ func address(f *flag.Flag, text string) (string, error) {
 	}
 	for _, scheme := range []string{"tcp://", "udp://", "http://", "redis://"} {
 		rest, ok := strings.CutPrefix(text, scheme)
-		if rest = strings.TrimSuffix(strings.TrimSuffix(rest, "/0"), "/"); ok && rest != "" && !strings.ContainsAny(rest, "/@?") {
+		rest = strings.TrimSuffix(strings.TrimSuffix(rest, "/0"), "/")
+		if ok && rest != "" && !strings.ContainsAny(rest, "/@?") {
 			text = rest
 		}
 	}
@@ -130,7 +131,8 @@ func isPort(text string) bool { return text != "" && strings.Trim(text, "0123456
 // redisURL accepts a port, an address or the path of a socket in place of a URL.
 func redisURL(text string) (string, error) {
 	path, isSocket := strings.CutPrefix(text, unixsock.Prefix)
-	switch path = strings.TrimPrefix(path, "//"); {
+	path = strings.TrimPrefix(path, "//")
+	switch {
 	case isPort(text):
 		return "redis://127.0.0.1:" + text, nil
 	case strings.HasPrefix(path, "~") || !isSocket && strings.HasPrefix(text, "/"):

@@ -27,7 +27,8 @@ func TestConsoleLogsOut(t *testing.T) {
 			var found struct{ Sessions []struct{ Device string } }
 			answer, err := console.ConsoleLookup(t.Context(), user)
 			c.must(err)
-			if c.must(exactjson.UnmarshalWire(answer, &found)); len(found.Sessions) != want {
+			c.must(exactjson.UnmarshalWire(answer, &found))
+			if len(found.Sessions) != want {
 				t.Fatalf("%s: got %s, want %d devices", user, answer, want)
 			}
 			return found.Sessions

@@ -76,7 +76,8 @@ type Logout struct {
 func (f *Finder) EndUser(ctx context.Context, user string, block time.Duration) (Logout, error) {
 	done := Logout{Ended: map[string]int{}}
 	apps, silent, partial, err := f.Apps(ctx)
-	if done.Silent, done.Partial = silent, partial; err != nil {
+	done.Silent, done.Partial = silent, partial
+	if err != nil {
 		return done, err
 	}
 	if block > 0 && len(apps) == 0 {

@@ -142,7 +142,8 @@ func (f *Finder) apps(ctx context.Context, found *Found) ([]directory.App, error
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case err != nil:
-		if found.OnlyApp = f.client.App(); f.App == "" && !CannotSearch(err) {
+		found.OnlyApp = f.client.App()
+		if f.App == "" && !CannotSearch(err) {
 			found.Unsearched = err
 		}
 		own.Databases = 1<<replica.RedisDatabases - 1
@@ -168,7 +169,8 @@ func (f *Finder) exact(c *clues, apps []directory.App) (all []Match) {
 	for _, app := range apps {
 		key := replica.Key{App: string(app.Name)}
 		for _, id := range ids {
-			if key.ID = id; f.Database <= 0 {
+			key.ID = id
+			if f.Database <= 0 {
 				all = append(all, Match{Key: key})
 			}
 		}
@@ -260,7 +262,8 @@ func (f *Finder) load(ctx context.Context, found *Found, candidates []Match) err
 			}
 		}
 		res, err := f.client.Load(ctx, &replica.Load{Key: m.Key, Peek: true})
-		if m.Session, m.Err, m.partial = res.Session, err, res.Partial; replica.Gone(err) {
+		m.Session, m.Err, m.partial = res.Session, err, res.Partial
+		if replica.Gone(err) {
 			return nil
 		}
 		return err

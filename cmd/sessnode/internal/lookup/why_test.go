@@ -85,7 +85,8 @@ func TestWhyASessionEnded(t *testing.T) {
 		failedAt := time.Now()
 		time.Sleep(time.Minute)
 		where, err := f.client.Locate(t.Context(), doomed)
-		if c.must(err); where.EmptyAt <= failedAt.UnixMilli() || where.EmptyAt > time.Now().UnixMilli() {
+		c.must(err)
+		if where.EmptyAt <= failedAt.UnixMilli() || where.EmptyAt > time.Now().UnixMilli() {
 			t.Errorf("the slot started empty at %s, after a failure at %v", timeText(where.EmptyAt), failedAt)
 		}
 		c.wantWhy(f, doomed, "started empty at "+timeText(where.EmptyAt)+", because no copy could be reached")

@@ -67,7 +67,8 @@ func (c Flags) connect(ctx context.Context) (*client.Client, client.Config, erro
 		return c.connectOnce(ctx)
 	}
 	completed := c
-	if completed.tls = c.local.tls; c.local.keyFile != "" {
+	completed.tls = c.local.tls
+	if c.local.keyFile != "" {
 		completed.KeyFile = c.local.keyFile
 	}
 	dialed, conf, localErr := completed.connectOnce(ctx)

@@ -76,8 +76,11 @@ func EventLine(app string, e *client.Event, wholeIDs bool) ([]byte, error) {
 	key, isNamed := e.RedisKey()
 	if e.SessionID == "" || replica.WellFormedID(e.SessionID) {
 		v.Session = shown(e.SessionID, directory.Brief)
-	} else if v.Database, v.Type = &key.Database, key.Type; isNamed {
-		v.Key = new(shown(key.Name, redact.Key))
+	} else {
+		v.Database, v.Type = &key.Database, key.Type
+		if isNamed {
+			v.Key = new(shown(key.Name, redact.Key))
+		}
 	}
 	if key.Type == "string" {
 		v.Value = new(anyText(key.Value))

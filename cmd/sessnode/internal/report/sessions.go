@@ -75,7 +75,8 @@ func SessionsOf(r directory.Result, q directory.Query, wholeKeys []string, users
 			Name: e.Name, App: anyText(e.App), User: anyText(e.User),
 			Created: e.Created, AgeSeconds: max(0, int64(now.Sub(e.Created).Seconds())), Used: e.Used, Ends: e.Ends,
 		}
-		if row.Database, _ = replica.RedisDatabase(string(e.ID)); wholeKeys != nil {
+		row.Database, _ = replica.RedisDatabase(string(e.ID))
+		if wholeKeys != nil {
 			row.ID = anyText(wholeKeys[i])
 		}
 		v.Sessions = append(v.Sessions, row)

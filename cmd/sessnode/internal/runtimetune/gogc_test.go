@@ -98,7 +98,8 @@ func TestGOGCFollowsHeap(t *testing.T) {
 	runtime.KeepAlive(more)
 	runtime.GC()
 	until("they are gone", func(n int) bool { return n > 200 })
-	if stop(); gogcNow() != 123 {
+	stop()
+	if gogcNow() != 123 {
 		t.Errorf("%d %% at the end, want 123 as before", gogcNow())
 	}
 }

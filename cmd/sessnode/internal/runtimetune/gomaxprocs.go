@@ -33,7 +33,8 @@ func (t *procs) next(busy float64) int {
 		t.lowSamples = 0
 		return 2 * t.current
 	case busy < procsLessBelow*float64(t.current-1):
-		if t.lowSamples++; t.lowSamples == procsLowSamples {
+		t.lowSamples++
+		if t.lowSamples == procsLowSamples {
 			t.lowSamples = 0
 			return t.current - 1
 		}

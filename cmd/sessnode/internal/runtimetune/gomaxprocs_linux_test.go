@@ -36,7 +36,8 @@ func TestGOMAXPROCSFollowsAffinity(t *testing.T) {
 	}{{&one, 1}, {&all, 2}, {&one, 1}} {
 		allow(t, step.allowed)
 		tuner.used, tuner.at = tuner.used-2*time.Hour, time.Now().Add(-time.Hour) // as if two CPUs had been busy for an hour
-		if tuner.tune(); runtime.GOMAXPROCS(0) != step.want {
+		tuner.tune()
+		if runtime.GOMAXPROCS(0) != step.want {
 			t.Errorf("%d CPUs, want %d", runtime.GOMAXPROCS(0), step.want)
 		}
 	}

@@ -59,7 +59,8 @@ func TestGOMAXPROCSOfIdleProcess(t *testing.T) {
 			t.Fatalf("an idle process keeps %d CPUs", runtime.GOMAXPROCS(0))
 		}
 	}
-	if stop(); runtime.GOMAXPROCS(0) != all {
+	stop()
+	if runtime.GOMAXPROCS(0) != all {
 		t.Errorf("%d CPUs at the end, want %d", runtime.GOMAXPROCS(0), all)
 	}
 }
@@ -81,7 +82,8 @@ func TestCollectionsAreNoLoad(t *testing.T) {
 	for range 10 {
 		runtime.GC()
 	}
-	if tuner.tune(); runtime.GOMAXPROCS(0) != 1 {
+	tuner.tune()
+	if runtime.GOMAXPROCS(0) != 1 {
 		t.Errorf("%d CPUs for nothing but collections", runtime.GOMAXPROCS(0))
 	}
 	runtime.KeepAlive(heap)

@@ -42,7 +42,8 @@ func ReadKey(file string) (wire.Key, error) {
 	text := os.Getenv(KeyVariable)
 	switch {
 	case file == "" && text == "":
-		if file = credentialFile(); file == "" {
+		file = credentialFile()
+		if file == "" {
 			return wire.Key{}, nil
 		}
 	case file == "":

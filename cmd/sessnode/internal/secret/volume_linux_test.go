@@ -24,7 +24,8 @@ func TestReadOnlyVolume(t *testing.T) {
 		if inner.Process == nil {
 			t.Skipf("no user namespaces: %v", err)
 		}
-		if t.Logf("%s", out); err != nil {
+		t.Logf("%s", out)
+		if err != nil {
 			t.Fatal(err)
 		}
 		return

@@ -100,10 +100,12 @@ func (s *Options) Define(flags *flag.FlagSet) {
 func (s *Options) ConfigFromFlags() (node.Config, error) {
 	conf := s.conf
 	conf.Join = flagvalue.SplitList(string(s.join))
-	if conf.Backups = s.backups; s.backups == 0 {
+	conf.Backups = s.backups
+	if s.backups == 0 {
 		conf.Backups = node.NoBackups
 	}
-	if conf.DrainDeadline = s.drain; s.drain == 0 {
+	conf.DrainDeadline = s.drain
+	if s.drain == 0 {
 		conf.DrainDeadline = node.LeaveAtOnce
 	}
 	if port := hostport.Port(conf.Listen); port != "0" {

@@ -74,7 +74,8 @@ func serveAt(ctx context.Context, std *display.Streams, s Options, conf node.Con
 	}()
 	stopRedis := func() {}
 	conf.BeforeLeave = func() { stopRedis() } // clients send their next command to another node
-	if conf.TCP = !s.redis.HasPortOf(conf.Listen); !conf.TCP {
+	conf.TCP = !s.redis.HasPortOf(conf.Listen)
+	if !conf.TCP {
 		conf.Log.Info("-redis has the node's port number: Go clients can connect over QUIC (UDP) only")
 	}
 	n, err := node.New(conf)
@@ -111,7 +112,8 @@ func serveAt(ctx context.Context, std *display.Streams, s Options, conf node.Con
 	})
 	if follow {
 		watchers.Go(func() {
-			if moved = awaitAddressChange(running, n, conf); moved {
+			moved = awaitAddressChange(running, n, conf)
+			if moved {
 				conf.Log.Warn("the address of this machine has changed: the node restarts with the new one", "was", conf.Advertise)
 				n.Close()
 			}

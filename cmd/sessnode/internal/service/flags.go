@@ -58,7 +58,8 @@ func withoutSecrets(_ []string, a slog.Attr) slog.Attr {
 
 // forJSON is withoutSecrets, and also keeps the bytes of a text that is not UTF-8. The message is always a string.
 func forJSON(groups []string, a slog.Attr) slog.Attr {
-	if a = withoutSecrets(groups, a); a.Value.Kind() == slog.KindString && a.Key != slog.MessageKey {
+	a = withoutSecrets(groups, a)
+	if a.Value.Kind() == slog.KindString && a.Key != slog.MessageKey {
 		text, _ := exactjson.Marshal(a.Value.String()) // it cannot fail for a string
 		a.Value = slog.AnyValue(json.RawMessage(text))
 	}

@@ -148,7 +148,8 @@ func (r *settingsReader) expression(n *unstable.Node) {
 		names = append(names, string(keys.Node().Data))
 	}
 	name := strings.Join(names, ".")
-	if r.inTable = n.Kind != unstable.KeyValue; r.inTable {
+	r.inTable = n.Kind != unstable.KeyValue
+	if r.inTable {
 		r.wrong(line, "remove the line; settings must be at the top level", "table [%s]", name)
 		return
 	}

@@ -92,7 +92,8 @@ func (s *Shop) change(w http.ResponseWriter, r *http.Request, by int) {
 	if c == nil {
 		c = cart{}
 	}
-	if c[item] += by; c[item] <= 0 {
+	c[item] += by
+	if c[item] <= 0 {
 		delete(c, item)
 	}
 	if err := client.Set(session, "cart", c); err != nil {

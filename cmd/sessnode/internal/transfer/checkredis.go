@@ -26,7 +26,8 @@ func CheckRedis(ctx context.Context, std *display.Streams, source RedisSource, o
 	options.Progress = func(examined, total int) { progress.Store(new(keysOf(examined, int64(total)))) }
 	done := std.Track("examining", func() string { return *progress.Load() })
 	report, err := from.Check(ctx, source.Rules.Rules, options)
-	if done(); err == nil {
+	done()
+	if err == nil {
 		err = display.Print(std.Out, report, asJSON, printCheck)
 	}
 	switch {

@@ -24,7 +24,8 @@ func (s RedisSource) dial(ctx context.Context, std *display.Streams, givenAs str
 	}
 	dialed := std.Waiting("connecting to the Redis server of " + givenAs)
 	from, err = redis.DialSource(ctx, s.URL, password)
-	if dialed(); err != nil && exit.Code(err) == exit.Failed {
+	dialed()
+	if err != nil && exit.Code(err) == exit.Failed {
 		err = exit.AsConfig(err)
 	}
 	if err != nil {

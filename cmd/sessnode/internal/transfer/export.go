@@ -32,7 +32,8 @@ func Export(ctx context.Context, std *display.Streams, conn remote.Flags, app, n
 	defer c.Close()
 	asked := std.Waiting("asking " + conn.Nodes)
 	slots, err := c.Slots(ctx)
-	if asked(); err != nil {
+	asked()
+	if err != nil {
 		return err
 	}
 	to, err := newExportFile(std, name)

@@ -44,7 +44,8 @@ func ImportFile(ctx context.Context, std *display.Streams, conn remote.Flags, ke
 	}
 	begun := std.Waiting("waiting for the export to begin")
 	file, err := store.NewExportReader(from, key)
-	if begun(); errors.Is(err, store.ErrExportKey) {
+	begun()
+	if errors.Is(err, store.ErrExportKey) {
 		err = fmt.Errorf("%w: name the source cluster's key with -from-key-file", err)
 	}
 	if err != nil {

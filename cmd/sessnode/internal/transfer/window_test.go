@@ -39,7 +39,8 @@ func TestWindow(t *testing.T) {
 						}
 					})
 				}
-				if movers.Wait(); most != tt.want {
+				movers.Wait()
+				if most != tt.want {
 					t.Errorf("sessions of %d bytes, sent %t: %d in flight, want %d", tt.valueBytes, sent != nil, most, tt.want)
 				}
 			})
