@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/background/keyqueue"
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
@@ -69,7 +70,7 @@ func (s *Space) Atomically(ctx context.Context, t *Transaction) error {
 	if len(known) > shortKeysMax {
 		known = nil // Other requests must not queue behind a long attempt before it has reached their keys.
 	}
-	leave, err := s.attempts.await(known, giveUpAt)
+	leave, err := s.queueFor(ctx, known, giveUpAt)
 	defer leave()
 	if err != nil {
 		return err
@@ -93,6 +94,28 @@ func (s *Space) Atomically(ctx context.Context, t *Transaction) error {
 		sleep.For(ctx, rand.N(time.Duration(min(conflicts+1, 20))*500*time.Microsecond)) // jitter, so that two conflicting attempts do not collide again
 	}
 	return errBusy
+}
+
+// queueFor waits until the caller is the first attempt of this server on each key, in order. The caller must call leave at least once, also
+// after an error.
+func (s *Space) queueFor(ctx context.Context, names []Name, giveUpAt time.Time) (leave func(), err error) {
+	var places []keyqueue.Place[Name]
+	leave = func() {
+		for _, place := range places {
+			place.Leave()
+		}
+		places = nil
+	}
+	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), giveUpAt)
+	defer cancel()
+	for _, n := range names {
+		place := s.attempts.Enter(n)
+		places = append(places, place)
+		if !place.Await(ctx) {
+			return leave, errBusy
+		}
+	}
+	return leave, nil
 }
 
 // sortedNames sorts names and removes duplicates. All attempts wait for keys in this order, which prevents deadlock.

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/background/keyqueue"
 	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/redis/internal/rules"
 	"github.com/sessnode/sessnode/replica"
@@ -49,8 +50,8 @@ type Space struct {
 
 	// Commands that compete for a key wait in these queues.
 	writers  writers
-	attempts keyQueues // attempts queues the scripts and transactions on several keys.
-	locks    keyQueues // locks queues the requests that wait for a lock.
+	attempts keyqueue.Queues[Name] // attempts queues the scripts and transactions on several keys.
+	locks    keyqueue.Queues[Name] // locks queues the requests that wait for a lock.
 	logins   sessions.Queue
 
 	// These remember what saves a later command time.

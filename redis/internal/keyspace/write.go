@@ -228,7 +228,7 @@ func (w *writer) logsOut(f *Found, v *datatype.Value) bool {
 // finish records, for the key's rule, what the steps have read and written.
 func (w *writer) finish(ctx context.Context, f *Found, v *datatype.Value) error {
 	if v.Removed && w.rule.Is(rules.Lock) {
-		w.space.locks.freed(w.name)
+		w.space.locks.Wake(w.name)
 	}
 	if w.rule == nil && v.IsChanged() {
 		w.space.advisor.NoteUnprotected(w.name.Key, v)

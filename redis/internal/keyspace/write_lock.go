@@ -17,14 +17,14 @@ const (
 // TakeLock runs a step that sets a lock unless it is held. It repeats the step while another client holds the lock and mayWait returns true,
 // for up to LockWaitMax. hasFailed reports whether the step has refused its arguments.
 func (s *Space) TakeLock(ctx context.Context, n Name, st *Step, mayWait, hasFailed func() bool) error {
-	woken := s.locks.enter(n)
-	defer s.locks.leave(n, woken)
+	place := s.locks.Enter(n)
+	defer place.Leave()
 	giveUpAt := time.Now().Add(LockWaitMax)
 	tick := time.NewTicker(lockPollInterval)
 	defer tick.Stop()
 	for {
 		last := !time.Now().Before(giveUpAt) || !mayWait()
-		if last || s.locks.isFirst(n, woken) {
+		if last || place.IsFirst() {
 			held := false // by another client, as a lock is
 			err := s.Do(ctx, n, &Step{By: st.By, Access: datatype.Writes, Apply: func(v *datatype.Value) {
 				held = v.Kind == datatype.String && v.Deadline != 0
@@ -35,7 +35,7 @@ func (s *Space) TakeLock(ctx context.Context, n Name, st *Step, mayWait, hasFail
 			}
 		}
 		select {
-		case <-woken:
+		case <-place.Woken():
 		case <-tick.C:
 		}
 	}
