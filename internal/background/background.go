@@ -20,6 +20,18 @@ func Go(ctx context.Context, run func(ctx context.Context)) (stop func()) {
 	}
 }
 
+// Renew calls renew at an interval, in a goroutine, until that reports false or stop is called. stop waits for a call in progress instead of
+// interrupting it, because the owner of a lease must know its last state in order to release it.
+func Renew(ctx context.Context, interval time.Duration, renew func() (isHeld bool)) (stop func()) {
+	return Go(ctx, func(ctx context.Context) {
+		for range Every(ctx, interval) {
+			if !renew() {
+				return
+			}
+		}
+	})
+}
+
 // Every yields the ticks of a [time.Ticker] until ctx is done.
 func Every(ctx context.Context, interval time.Duration) iter.Seq[time.Time] {
 	return ticks(ctx, interval, false)

@@ -131,11 +131,7 @@ func (h *hold) write(ctx context.Context, holder string) error {
 
 // during keeps the hold alive while work runs. If that fails, so does the release.
 func (h *hold) during(ctx context.Context, work func() error) error {
-	stop := background.Go(ctx, func(working context.Context) {
-		for isHeld := true; isHeld && sleep.For(working, holdRefresh); {
-			isHeld = h.write(ctx, h.holder) == nil
-		}
-	})
+	stop := background.Renew(ctx, holdRefresh, func() bool { return h.write(ctx, h.holder) == nil })
 	defer stop()
 	return work()
 }

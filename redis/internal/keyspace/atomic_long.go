@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/sessnode/sessnode/internal/background"
@@ -70,18 +69,14 @@ func (s *Space) takeLease(ctx context.Context, lease replica.Key) (end func(), e
 	if err != nil {
 		return nil, err
 	}
-	renewing, stop := context.WithCancel(ctx)
-	var renewer sync.WaitGroup
-	renewer.Go(func() {
-		for range background.Every(renewing, leaseRenewal) {
-			if IsConflict(write(ctx, false)) {
-				_ = write(ctx, true) // It has expired. If this fails too, other commands abort the attempt.
-			}
+	stop := background.Renew(ctx, leaseRenewal, func() bool {
+		if IsConflict(write(ctx, false)) {
+			_ = write(ctx, true) // It has expired. If this fails too, other commands abort the attempt.
 		}
+		return true
 	})
 	return func() {
 		stop()
-		renewer.Wait()
 		s.deleteRecord(ctx, lease)
 	}, nil
 }
