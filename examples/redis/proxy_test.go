@@ -23,9 +23,9 @@ const (
 	idleBytesMax = 10_000_000
 )
 
-// TestProxy visits the sites of all libraries through one proxy, while one node is killed and then the machine of another goes silent.
+// TestAloneProxy visits the sites of all libraries through one proxy, while one node is killed and then the machine of another goes silent.
 // Visitors notice nothing but a pause.
-func TestProxy(t *testing.T) {
+func TestAloneProxy(t *testing.T) {
 	if !*alone {
 		t.Skip("make proxy-test installs what this test needs, and runs it")
 	}

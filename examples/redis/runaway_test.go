@@ -14,7 +14,7 @@ import (
 )
 
 // Hundreds of scripts pass the limits on time, memory and recursion at one node. Each ends with an error, and the node keeps its leases.
-func TestRunawayScripts(t *testing.T) {
+func TestAloneRunawayScripts(t *testing.T) {
 	if !*alone {
 		t.Skip("make proxy-test runs this with the default lease, which needs an idle machine")
 	}

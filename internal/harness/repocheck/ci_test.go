@@ -2,6 +2,7 @@ package repocheck
 
 import (
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,9 +12,14 @@ import (
 // Every suite in the Makefile runs in CI or in test-all.
 func TestEverySuiteRuns(t *testing.T) {
 	t.Chdir(root)
-	makefile, err := os.ReadFile("Makefile")
-	if err != nil {
-		t.Fatal(err)
+	included, _ := filepath.Glob("make/*.mk") // The pattern is valid.
+	var makefile []byte
+	for _, file := range append(included, "Makefile") {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		makefile = append(makefile, text...)
 	}
 	var called []string
 	for _, script := range []string{".ci/run", ".ci/test-all"} {

@@ -1,0 +1,29 @@
+# Faults in real nodes, and mutants.
+
+.PHONY: chaos-ci chaos-network chaos-host chaos-guard blackouts chaos-mutants
+
+chaos-ci: build chaos-network chaos-host ## a short chaos run (40 s on 3 nodes, results in bin/chaos), chaos-network and chaos-host
+	bin/sessnode chaos run -nodes 3 -duration 40s -seed $(SEED) -out bin/chaos $(ARGS)
+
+chaos-network: build ## 12 s of egress drops, missing routes, a smaller MTU, reordering and NAT rebinding: no request may fail; needs Linux and root
+	@if [ "$$(uname) $$(id -u)" != 'Linux 0' ]; then echo 'chaos-network is skipped: it needs Linux and root'; else set -x; \
+		bin/sessnode chaos run -nodes 3 -duration 12s -seed $(SEED) -schedule chaos/ordinary.txt -out bin/chaos-network $(ARGS); fi
+
+chaos-host: build ## 20 s of clock jumps, blocked and closed logs, few descriptors and overlapping pauses; needs Linux
+	@if [ "$$(uname)" != Linux ]; then echo 'chaos-host is skipped: it needs Linux'; else set -x; \
+		bin/sessnode chaos run -nodes 3 -duration 20s -seed $(SEED) -schedule chaos/host.txt -out bin/chaos-host $(ARGS); fi
+
+# NODES-STORAGE-CLIENTS. Each has a seed of its own, so that the runs differ in their faults.
+GUARD_RUNS := $(foreach nodes,3 4 5,$(foreach storage,memory disks,$(nodes)-$(storage)-go $(nodes)-$(storage)-redis))
+
+chaos-guard: $(GUARD_RUNS:%=chaos-guard-%) ## linearizability under -split guard: 3 to 5 nodes, with and without disks, Go and Redis clients; twelve runs of DURATION=60s
+
+chaos-guard-%: build
+	bin/sessnode chaos run -split guard -nodes $(firstword $(subst -, ,$*)) $(if $(findstring disks,$*),-disks) $(if $(findstring redis,$*),-redis) \
+		-duration $(DURATION) -seed $$(echo $(SEED)-$* | cksum | cut -d ' ' -f 1) -out bin/chaos-guard/$* $(ARGS)
+
+blackouts: build ## under load, kill all nodes 20 times and cut the power of their disks 20 times; six minutes; needs Linux and root
+	bin/sessnode chaos run -nodes 3 -duration 370s -schedule chaos/blackouts.txt $(ARGS)
+
+chaos-mutants: ## remove one protocol rule at a time, and check that a test fails; LAB=1 uses real processes
+	$(GO) run ./chaos/mutants $(if $(LAB),-lab) $(ARGS)

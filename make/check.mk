@@ -1,0 +1,115 @@
+# The static checks, and the tests that need only Go.
+
+.PHONY: static format vet modules vuln lint imports cross race race-in-process race-processes simulation-test process-test slow-test
+.PHONY: test-all test-packages splits hundred replay fuzz cover
+
+bin/adapters.work: MODULES = $(ADAPTERS)
+bin/nested.work: MODULES = $(NESTED)
+bin/%.work: $(NESTED:%=%go.mod)
+	@mkdir -p $(@D) && rm -f $@
+	GOWORK=$(abspath $@) $(GO) work init $(CURDIR) $(abspath $(MODULES))
+
+static: format vet modules lint imports cross ## the checks that only read the code
+
+format: ## list files that gofmt would change, and fail if there are any
+	@files=$$(gofmt -l .) && if [ -n "$$files" ]; then echo "gofmt -w these:"; echo "$$files"; exit 1; fi
+
+vet: bin/nested.work ## go vet
+	$(GO) vet ./...
+	$(IN_NESTED) $(GO) vet $(call packages,$(NESTED))
+
+modules: bin/nested.work ## compare the downloaded modules with go.sum, and check that each go.mod has what its packages import
+	for dir in . $(NESTED); do $(GO) -C $$dir list $(GIN_TAGS) -deps -test ./... >/dev/null || exit 1; done
+	$(IN_NESTED) $(GO) mod verify
+
+# The Go team also publishes its vulnerability database as a module, so this works wherever a Go module proxy does.
+vuln: VULNDB = file://$(shell $(GO) mod download -json golang.org/x/vulndb@latest | sed -n 's/.*"Dir": "\(.*\)",/\1/p')/data/osv
+vuln: ## look for known vulnerabilities in the modules that users get; VULNDB=https://vuln.go.dev asks the live database
+	for dir in . $(ADAPTERS); do (cd $$dir && $(RELEASE_GO) run $(GOVULNCHECK) -db $(VULNDB) ./...) || exit 1; done
+
+lint: bin/nested.work ## staticcheck, configured in staticcheck.conf; the first run downloads it
+	$(GO) run $(STATICCHECK) ./...
+	$(IN_NESTED) $(GO) run $(STATICCHECK) $(call packages,$(NESTED))
+
+imports: ## check imports, layout and the manual (internal/harness/repocheck)
+	$(GO) test ./internal/harness/repocheck
+
+cross: QUICKLY = -gcflags='all=-N -l -dwarf=false'
+cross: ## build for the other operating systems, and for 32-bit CPUs
+	GOOS=darwin GOARCH=arm64 $(GO) build $(QUICKLY) ./...
+	GOOS=windows GOARCH=amd64 $(GO) build $(QUICKLY) ./...
+	GOOS=linux GOARCH=arm $(GO) build $(QUICKLY) ./...
+
+race: race-in-process race-processes ## test the concurrent packages under the race detector; QUICK=1 runs a quick part
+
+# Packages whose tests start processes.
+PROCESSES := /(chaos|chaos/lab|chaos/disc|child.*|cmd/sessnode.*|examples/.*)$$
+# Packages that start no goroutine.
+SEQUENTIAL := /(failover|replica|ring|chaos/check|repocheck)$$
+# The packages of the product whose own code starts goroutines or takes locks. The tests of client, proxy and redis run whole nodes, so the
+# quick run leaves out those of package node, which take as long as all others together.
+STARTING_GOROUTINES = $(sort $(dir $(shell grep -rlE '^\s*go |\.Go\b|sync\.(RW)?Mutex' --include='*.go' --exclude='*_test.go' \
+	./admin ./cache ./client/*.go ./internal ./metrics ./node/internal ./redis/*.go ./store ./udp ./wire)))
+RACE = $(GO) test -race -vet=off -timeout 45m $(if $(QUICK),-short)
+race-in-process race-processes: CGO_ENABLED := 1
+
+# One CPU each: the detector crashes when two run the timers of a synctest bubble (golang/go#78156). Package node takes longest, so it is first.
+race-in-process: bin/adapters.work
+ifeq ($(QUICK),)
+	$(RACE) -cpu 1 ./node $$($(GO) list ./... | grep -Ev '$(PROCESSES)|$(SEQUENTIAL)')
+	$(IN_ADAPTERS) $(RACE) -cpu 1 $(call packages,$(ADAPTERS))
+	cd client/frameworks && $(RACE) $(GIN_TAGS) -cpu 1 ./...
+else
+	$(RACE) -cpu 1 $$($(GO) list $(STARTING_GOROUTINES) | grep -Ev '$(PROCESSES)')
+endif
+
+# One package at a time: nodes take ten times the CPU time here, and two clusters at once would be overloaded.
+race-processes:
+	$(RACE) -p 1 $$($(GO) list ./... | grep -E '$(PROCESSES)')
+
+# The packages with slow tests or with seeds. The one for PostgreSQL is left to archive-test.
+SHORTENED = $(GO) list $(filter-out ./store/archive/postgres/ $(NESTED:%=./%%),$(sort $(dir $(shell \
+	grep -rlE 'testenv\.(Slow|.*Seed)|testing\.Short' --include='*_test.go' --exclude-dir=bin --exclude-dir=node_modules .))))
+
+simulation-test: ## the simulations of the protocol with all their seeds; needs only Go
+	GOGC=400 $(GO) test -vet=off -timeout 30m $$($(SHORTENED) | grep -E '$(SEQUENTIAL)')
+
+process-test: ## the tests that wait for real processes: the command's scripts and chaos runs; needs only Go
+	$(GO) test -vet=off -timeout 15m $$($(SHORTENED) | grep -E '$(PROCESSES)')
+
+# All tests of the two modules that are left out need the programs which deploy-test and redis-test install.
+slow-test: OTHER_MODULES = $(filter-out $(ADAPTERS) deploy/e2e/ examples/redis/go/,$(NESTED))
+slow-test: bin/nested.work ## the other tests that `make test` skips, and those of the tools and examples that are modules of their own; needs only Go
+	packages=$$($(SHORTENED) | grep -Ev '$(PROCESSES)|$(SEQUENTIAL)') && tests=$$(.ci/slow-tests $$($(GO) list -f '{{.Dir}}' $$packages)) && \
+		$(GO) test -vet=off -timeout 30m -run "$$tests" $$packages
+	$(IN_NESTED) $(GO) test -vet=off -timeout 15m $(call packages,$(OTHER_MODULES))
+
+test-all: ## the long suites that .ci/run leaves out, such as all of race, fuzz, vuln, mutants, upgrades and packages; needs Debian, root and an idle machine
+	.ci/debian-packages $(DEBIAN_TEST) $(DEBIAN_ARCHIVE) $(DEBIAN_ALERTS) $(DEBIAN_IMAGE)
+	.ci/test-all
+
+test-packages: # the programs without which some Go tests are skipped
+	.ci/debian-packages $(DEBIAN_TEST)
+
+splits: ## run whole nodes through every kind of network partition, for hours of virtual time
+	NODE_SPLITS=long $(GO) test ./node -run '^TestSplits$$' -v -timeout 60m
+
+hundred: ## measure idle traffic and failover time with ten and NODES=100 nodes in virtual time; three minutes
+	$(GO) test ./node -run '^TestLargeCluster$$' -v -count 1 -timeout 20m -nodes $(NODES)
+
+replay: ## run the protocol under a seeded scheduler: SEEDS=1000 seeds of STEPS=20000 steps, starting at SEED=1
+	$(GO) test ./failover -run '^TestReplay$$' -count 1 -timeout 0 -v \
+		-replay.seeds $(SEEDS) -replay.steps $(STEPS) -replay.first $(SEED)
+
+# A number of inputs, not a time: when that ends, Go before 1.27 now and then fails a target that found nothing (golang/go#75804).
+fuzz: ## every fuzz target in turn, each with RUNS=100000 inputs
+	@list=$$($(GO) test -list '^Fuzz' ./...) || { echo "$$list"; exit 1; }; \
+	echo "$$list" | awk '/^Fuzz/ { name[n++] = $$1 } /^ok/ { for (i = 0; i < n; i++) print $$2, name[i]; n = 0 }' | \
+	while read -r package name; do \
+		echo "$$package $$name"; \
+		$(GO) test -vet=off -run '^$$' -fuzz "^$$name\$$" -fuzztime $(RUNS)x -fuzzminimizetime 5s "$$package" </dev/null || exit 1; \
+	done
+
+cover: ## test coverage across packages; details in cover.out
+	$(GO) test -timeout 10m -coverprofile cover.out -coverpkg ./... ./...
+	$(GO) tool cover -func cover.out | tail -n 1

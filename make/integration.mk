@@ -1,0 +1,87 @@
+# The tests with real applications, PostgreSQL, Prometheus and a browser.
+
+.PHONY: integration-packages console-packages console-test applications-packages redis-applications redis-websockets redis-packages
+.PHONY: redis-test proxy-test direct-test archive-packages archive-test alerts-test dashboard-test alerts-record
+
+integration-packages: # all that the integration tests of .ci/run need from Debian, npm and PyPI, and Helm
+	.ci/debian-packages $(sort $(DEBIAN_REDIS) $(DEBIAN_APPS) $(DEBIAN_ARCHIVE) $(DEBIAN_ALERTS))
+	$(MAKE) -j 3 $(NPM_REDIS) $(APPS_PACKAGES) $(HELM)
+
+%/node_modules: %/package-lock.json
+	npm ci --prefix $(@D) --no-audit --no-fund --prefer-offline
+	@touch $@
+
+bin/examples/flask/installed: $(APPS)/flask/requirements.txt
+	/usr/bin/python3 -m venv --clear $(@D)
+	$(@D)/bin/pip install --quiet --disable-pip-version-check --no-deps --requirement $<
+	@touch $@
+
+console-packages: # what the console's test needs from Debian and npm
+	.ci/debian-packages $(DEBIAN_CONSOLE)
+	$(MAKE) $(NPM_CONSOLE)
+
+console-test: build console-packages ## the console in headless Chromium over three nodes, pictures in bin/console; installs Chromium (apt-get, root) and playwright-core (npm)
+	CHROMIUM=$$(command -v $(CHROMIUM)) node --test --test-reporter spec admin/browser/names.test.mjs admin/browser/console.test.mjs
+
+applications-packages: # what the applications in examples/redis need from Debian, npm and PyPI
+	.ci/debian-packages $(DEBIAN_APPS)
+	$(MAKE) -j 3 $(APPS_PACKAGES)
+
+redis-applications: build applications-packages ## Laravel, Roundcube, better-auth, express-rate-limit and Flask-Session beside real Redis; installs them (apt-get, root; npm; pip)
+	for file in $(APPS)/*/*.php; do php -l $$file || exit 1; done
+	for file in $(APPS)/*/*.js; do node --check $$file || exit 1; done
+	bin/examples/flask/bin/pyflakes $(APPS)/flask
+	$(GO) test ./$(APPS) -count 1 -timeout 5m -v -sessnode $(CURDIR)/bin/sessnode
+
+bin/examples/channels/installed: examples/redis/websockets/channels/requirements.txt
+	/usr/bin/python3 -m venv --clear $(@D)
+	$(@D)/bin/pip install --quiet --disable-pip-version-check --no-deps --requirement $<
+	@touch $@
+
+redis-websockets: build ## socket.io on two servers, and Django Channels with 5,000 sockets, beside real Redis; installs them (apt-get, root; npm; pip)
+	.ci/debian-packages $(DEBIAN_NODE) python3-venv redis-server:redis-server
+	$(MAKE) examples/redis/websockets/socketio/node_modules bin/examples/channels/installed
+	$(GO) test ./examples/redis/websockets -count 1 -timeout 20m -v -sessnode $(CURDIR)/bin/sessnode
+
+# Each language's file there has the rules that install its libraries, and adds them to LIBRARY_SETS.
+LIBRARIES := examples/redis/libraries
+include $(wildcard $(LIBRARIES)/*.mk)
+
+.PHONY: libraries-test $(LIBRARY_SETS:%=libraries-%)
+libraries-test: build $(addprefix libraries-,$(or $(SETS),$(LIBRARY_SETS))) ## race the logouts of every session library on Redis and on sessnode; installs them (root); SETS=node ONLY=express runs one, ARGS=-update writes the manual's table
+	.ci/debian-packages redis-server:redis-server
+	$(GO) test ./$(LIBRARIES) -count 1 -timeout 30m -v -sessnode $(CURDIR)/bin/sessnode -only '$(ONLY)' $(ARGS)
+
+redis-packages: # what the sites in examples/redis need from Debian, npm and Go modules
+	.ci/debian-packages $(DEBIAN_REDIS)
+	$(MAKE) $(NPM_REDIS)
+	cd examples/redis/go && $(GO) test $(GIN_TAGS) -c -o ../../../bin/examples/ ./...
+
+redis-test: build redis-packages redis-applications ## redis-applications, and sites with session libraries for Redis, in four languages, while nodes are killed; installs them (apt-get, root; npm)
+	bin/examples/flask/bin/pyflakes examples/redis/django examples/redis/flask redis/internal/userpath/testdata bench/peers/pages/sites
+	for file in examples/redis/laravel/*.php bench/peers/pages/sites/*.php; do php -l $$file || exit 1; done
+	node --check bench/peers/pages/sites/express.cjs
+	$(GO) test ./examples/redis -count 1 -timeout 10m -v -sessnode $(CURDIR)/bin/sessnode $(ARGS)
+
+proxy-test: build redis-packages ## those sites through sessnode proxy while a machine goes silent: no request may take over 1 s; and runaway scripts cause no failover; needs root and an idle machine
+	$(GO) test ./examples/redis -count 1 -timeout 5m -v -run '^TestAlone' -sessnode $(CURDIR)/bin/sessnode -alone
+
+direct-test: build redis-packages ## the settings for direct connections in docs/guide/redis-libraries.md while a machine goes silent; needs root
+	.ci/debian-packages haproxy:haproxy openssl:openssl
+	$(GO) test ./examples/redis -count 1 -timeout 10m -v -run '^TestDirectConnections$$' -sessnode $(CURDIR)/bin/sessnode -direct
+
+archive-packages: # what Debian has of PostgreSQL
+	.ci/debian-packages $(DEBIAN_ARCHIVE)
+
+archive-test: build archive-packages ## test the archive on a real PostgreSQL, with outages and restores; two minutes; installs it (apt-get, root)
+	$(GO) test ./store/archive/postgres -count 1 -parallel 4 -timeout 10m -v -sessnode $(CURDIR)/bin/sessnode $(ARGS)
+
+alerts-test: ## test the alerts in examples/prometheus against recordings of healthy and failing clusters; needs promtool (apt-get install prometheus)
+	promtool check rules examples/prometheus/alerts.yml
+	promtool test rules tools/alerts/targets.yml tools/alerts/recorded/*.yml
+
+dashboard-test: ## run the dashboard's queries and the alerts in a Prometheus that scrapes two clusters, about a minute (apt-get install prometheus)
+	$(GO) test ./tools/alerts -count 1 -prometheus
+
+alerts-record: ## record those again from real processes, about ten minutes; for example ARGS='-only lag'
+	$(GO) run ./tools/alerts $(ARGS)
