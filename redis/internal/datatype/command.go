@@ -15,12 +15,12 @@ type Command struct {
 	Access Access
 	// Run runs the command on the working copy of the key.
 	Run Handler
-	// Fields returns the attributes that onKey needs: those of fields, or model.AttrRedisString. If both fields and query are nil, the whole
+	// Fields returns the attributes that Run needs: those of fields, or model.AttrRedisString. If both Fields and Query are nil, the whole
 	// key is loaded.
 	Fields func(args [][]byte) [][]byte
-	// Query returns what onKey needs to know of all fields. If it returns nil, the whole key is loaded.
+	// Query returns what Run needs to know of all fields. If it returns nil, the whole key is loaded.
 	Query func(args [][]byte) *collection.Query
-	// NamesOnly means that onKey needs the names of fields or the length of the string, but no value.
+	// NamesOnly means that Run needs the names of fields or the length of the string, but no value.
 	NamesOnly bool
 	// Slides returns the TTL that the command sets, if it changes nothing else and has no condition. Otherwise it returns 0.
 	Slides func(args [][]byte) (ttlMillis uint32)

@@ -356,7 +356,7 @@ func (t *job) merge(ctx context.Context, v *replica.Session) error {
 	return err
 }
 
-// version returns the parts of an entry that its session does not have yet. For overflow see value.commit.
+// version returns the parts of an entry that its session does not have yet. For overflow see datatype.Value.Commit.
 func (t *job) version(f *keyspace.Found, e entry, user []byte, overflow bool) *replica.Session {
 	key := f.Name.Session(0)
 	until := time.Now().Add(t.to.LifetimeMax()).UnixMilli()

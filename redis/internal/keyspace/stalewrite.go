@@ -15,7 +15,7 @@ import (
 )
 
 // A request that was in flight during a logout saves the session that it has read. That write is stale, and must not restore the session.
-// The key's rule says how to tell it from a new login under the same key; see Rules.
+// The key's rule says how to tell it from a new login under the same key; see package rules.
 
 const (
 	// requestTimeMax is the longest that a web request is assumed to take. A read is remembered at least this long.

@@ -33,7 +33,7 @@ type writer struct {
 	triedLogin bool            // triedLogin means that an attempt has needed admission.
 
 	only      *selection
-	overflow  bool              // overflow puts new fields into buckets; see value.commit.
+	overflow  bool              // overflow puts new fields into buckets; see datatype.Value.Commit.
 	request   replica.RequestID // request is the same in all attempts, so that at most one takes effect.
 	inDoubt   func()            // inDoubt repeats the replies of a refused attempt that another node may have applied.
 	conflicts int

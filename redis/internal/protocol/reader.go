@@ -57,7 +57,7 @@ func NewReader(in io.Reader) *Reader {
 	return &Reader{in: bufio.NewReaderSize(in, bufferBytes), argsMax: argsMaxBeforeAuth, bytesMax: BytesMaxBeforeAuth}
 }
 
-// Read returns the next command's name and arguments in newly allocated memory. After a replyError, for a command over a limit, reading can
+// Read returns the next command's name and arguments in newly allocated memory. After an [Error], for a command over a limit, reading can
 // continue. A SyntaxError, errHTTP or I/O error ends the connection.
 func (r *Reader) Read() (args [][]byte, err error) {
 	for len(args) == 0 {

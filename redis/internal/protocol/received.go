@@ -24,7 +24,7 @@ var ErrTooLong = errors.New("the reply is too long")
 type Received struct {
 	Text []byte
 	List []Received
-	Err  error // Err is a replyError, or ErrTooLong if the reply is larger than any session.
+	Err  error // Err is an [Error], or ErrTooLong if the reply is larger than any session.
 }
 
 // Number returns an integer reply.
