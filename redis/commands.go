@@ -21,7 +21,7 @@ type command struct {
 	// onKey runs the command on the working copy of its only key. That is the first argument, unless key says otherwise.
 	onKey  func(r *request, v *datatype.Value) error
 	key    func(args [][]byte) (key []byte, isOnly bool)
-	access datatype.Access
+	access datatype.Access // access says what the command does to its keys. It is zero if the command has none.
 	// data says what a command of package datatype needs of its key. It is zero for the others, which need all of it.
 	data datatype.Command
 	// run implements a command that is more than one step on one key. It writes the reply to r, or returns an error to reply with.

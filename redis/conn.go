@@ -54,7 +54,7 @@ type client struct {
 	name         string
 	library      string                        // library is the name that CLIENT SETINFO has given.
 	batch        *transaction                  // batch has the commands since MULTI, and is nil outside a transaction.
-	channels     map[subscription.Channel]bool // channels has the client's subscriptions, at most channelsMax.
+	channels     map[subscription.Channel]bool // channels has the client's subscriptions, which the hub limits.
 	sharedFor    int                           // sharedFor is the number of commands for which conn.isShared stays true.
 	isPublishing bool                          // isPublishing means that the last command was a PUBLISH, which may still be in flight.
 	quit         bool                          // quit means that no further command is read.

@@ -3,5 +3,5 @@
 // table all derive from it.
 //
 // To add a library, read its source code, add a row to the file of its language, and add an application to examples/redis/libraries.
-// The package does not apply rules, which is the job of the packages rules and keyspace in redis/internal.
+// The code tour in the manual has the steps. The package does not apply rules, which is the job of the packages in redis/internal.
 package libraries

@@ -30,7 +30,7 @@ func (v *Value) EncodeIntent(token []byte, before replica.Settings, paddingBytes
 	return b
 }
 
-// ChangeOf returns the changes in an intent, which only [[Value.ApplyChange]] can use. It reports false if they are malformed.
+// ChangeOf returns the changes in an intent, which only [Value.ApplyChange] can use. It reports false if they are malformed.
 func ChangeOf(stored *model.Intent) (Value, bool) {
 	v := Value{
 		Kind: stored.Kind, Deadline: stored.Deadline, Expiry: expiry(stored.Expiry), Cleared: stored.Cleared, Written: stored.Written,

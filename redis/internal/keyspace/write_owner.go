@@ -16,14 +16,14 @@ func (f *Found) Owner() rules.Owner {
 	return rules.OwnerIn(f.Session.Get)
 }
 
-// decidedOwner is a result of [rules.Set.ownerAfter].
+// decidedOwner is a result of [rules.Set.OwnerAfter].
 type decidedOwner struct {
 	of *datatype.Value
 	rules.Owner
 	isSet bool
 }
 
-// ownerAfter is [rules.Set.ownerAfter] for the writer's key. It parses each value only once.
+// ownerAfter is [rules.Set.OwnerAfter] for the writer's key. It parses each value only once.
 func (w *writer) ownerAfter(v *datatype.Value) (after rules.Owner, isSet bool) {
 	if w.decided.of != v {
 		after, isSet = w.space.rules.OwnerAfter(w.name.Key, v)

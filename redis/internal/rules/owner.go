@@ -63,7 +63,7 @@ func (r Set) OwnerAfter(key string, v *datatype.Value) (after Owner, isSet bool)
 	return labeled, isSet || labeled != after
 }
 
-// userAfter is ownerAfter without the label rules.
+// userAfter is OwnerAfter without the label rules.
 func (r Set) userAfter(key string, v *datatype.Value) (after Owner, isSet bool) {
 	before, given := OwnerBefore(v), OwnerIn(v.ExtraAttr)
 	if given.IsNamed {
