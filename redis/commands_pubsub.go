@@ -85,7 +85,9 @@ func unsubscribe(c *conn, r *request) {
 	if len(names) == 0 {
 		r.subscription(nil)
 	}
-	c.server.hub.Remove(c.client.app, c.inbox.Inbox, left)
+	if c.inbox != nil {
+		c.server.hub.Remove(c.client.app, c.inbox.Inbox, left)
+	}
 	c.confirmOnceCounted()
 	if len(c.client.channels) == 0 {
 		c.client.channels = map[subscription.Channel]bool{} // An emptied map keeps its memory.

@@ -154,6 +154,15 @@ func TestServerListensWhileThereAreSubscribers(t *testing.T) {
 	})
 }
 
+func TestUnsubscribeNeedsNoSubscription(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+		c := serve(Config{Store: clienttest.NewStore()}).dial(t)
+		c.transcript("UNSUBSCRIBE a → [unsubscribe a 0]")
+		c.transcript("PUNSUBSCRIBE a* → [punsubscribe a* 0]")
+	})
+}
+
 func TestApplicationsHaveTheirOwnChannels(t *testing.T) {
 	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
 		door := serve(Config{Store: clienttest.NewStore(), Authenticate: func(user, _ string) (string, error) { return user, nil }})
