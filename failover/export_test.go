@@ -115,13 +115,7 @@ func (c *Core) Suspects(now replica.Instant, b replica.Boot) bool { return c.sus
 
 // MostAgree exports the vote on whose clock is wrong.
 func MostAgree(clocks []time.Duration, within time.Duration) (time.Duration, bool) {
-	var c Core
-	c.cfg.Limits.ClockSkewMax = within
-	var readings []reading
-	for _, ahead := range clocks[1:] {
-		readings = append(readings, reading{offset: -ahead})
-	}
-	return c.compareClocks(0, readings)
+	return mostAgree(clocks, within)
 }
 
 // Listed returns what the node would list of a slot if it served it, and whether it knows of sessions of the

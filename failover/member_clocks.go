@@ -92,15 +92,30 @@ func (c *Core) recentReadings(now replica.Instant) []reading {
 }
 
 // compareClocks returns how far this node's clock is ahead of the one that most members agree on, this node's vote
-// included. Without a majority of at least three clocks, it returns the distance to the clock that differs most, and false.
-func (c *Core) compareClocks(own time.Duration, readings []reading) (ahead time.Duration, agreed bool) {
-	clocks := []time.Duration{0}
-	for _, r := range readings {
-		clocks = append(clocks, own-r.offset)
+// included. Without a majority it returns the distance to the clock that differs most, and false.
+func (c *Core) compareClocks(now replica.Instant) (ahead time.Duration, agreed bool) {
+	all := []time.Duration{0}
+	for _, r := range c.recentReadings(now) {
+		all = append(all, clockOffset(now)-r.offset)
 	}
+	return mostAgree(all, c.cfg.Limits.ClockSkewMax)
+}
+
+// mostAgree returns the median clock if more than half of at least three clocks lie within the given distance of it;
+// otherwise the extreme one, and false. A majority that lies close together always contains the median.
+//
+// It is stricter than the vote in trustedClock, which must always choose a time. This one can take a node's slots away.
+func mostAgree(clocks []time.Duration, within time.Duration) (middle time.Duration, agreed bool) {
 	slices.Sort(clocks)
-	if _, hasMajority := c.trustedClock(own, readings); hasMajority && len(clocks) >= 3 {
-		return clocks[(len(clocks)-1)/2], true // A majority that lies close together always contains the median.
+	middle = clocks[(len(clocks)-1)/2]
+	near := 0
+	for _, d := range clocks {
+		if (d - middle).Abs() <= within {
+			near++
+		}
+	}
+	if len(clocks) >= 3 && 2*near > len(clocks) {
+		return middle, true
 	}
 	first, last := clocks[0], clocks[len(clocks)-1]
 	if -first > last {
@@ -113,7 +128,7 @@ func (c *Core) compareClocks(own time.Duration, readings []reading) (ahead time.
 // that a clock at the limit does not move slots back and forth. A clock that was off stays off when too few members are left
 // to judge it; its node leads no slot then.
 func (c *Core) judgeClock(now replica.Instant, fx *replica.Effects) {
-	ahead, agreed := c.compareClocks(clockOffset(now), c.recentReadings(now))
+	ahead, agreed := c.compareClocks(now)
 	k, allowed := &c.clocks, c.cfg.Limits.ClockSkewMax
 	want := k.state
 	switch d := ahead.Abs(); {

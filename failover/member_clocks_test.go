@@ -34,6 +34,7 @@ func TestMostAgree(t *testing.T) {
 		{ms(0, 8000, 8000, 8000, 70000), 8 * time.Second, true},
 		{ms(0, 0, 8000, 8000, 70000), 70 * time.Second, false},
 		{ms(0, 400, 800), 400 * time.Millisecond, true},
+		{ms(0, 450, 900, 5000, 10000), 10 * time.Second, false}, // three agree with the second, but only two with the median
 	} {
 		ahead, agreed := failover.MostAgree(c.clocks, 500*time.Millisecond)
 		if ahead != c.ahead || agreed != c.agreed {
