@@ -84,9 +84,9 @@ func TestScriptScansALargeKey(t *testing.T) {
 	const scan = `local at, n = '0', 0 repeat local page = redis.call('SSCAN', 'k', at) at, n = page[1], n + #page[2] until at == '0'
 		return {n, redis.call('SCARD', 'k')}`
 	c := dial(t, serveTest(t, Config{}))
-	c.expect("20000", withKeys("SADD k", "member#", 20_000)...)
+	c.expect("5000", withKeys("SADD k", "member#", 5000)...) // Under the race detector, more can exceed a script's time limit.
 	for range 2 {
-		c.expect("[20000 20000]", "EVAL", scan, "1", "k")
+		c.expect("[5000 5000]", "EVAL", scan, "1", "k")
 	}
 }
 

@@ -33,7 +33,7 @@ func New(store Store, now func() time.Time, log *slog.Logger) *Stream {
 }
 
 // Blocked returns the number of reads that wait for events.
-func (s *Stream) Blocked() int64 { return s.blockedReads.Load() }
+func (s *Stream) Blocked() int64 { return min(s.blockedReads.Load(), BlockedReadsMax) }
 
 // Command is a command on the stream.
 type Command struct {
