@@ -54,8 +54,8 @@ func (s *Slot) admitUnknown(now Instant, c *Commit) error {
 	if m.unknown.sizeBytes >= m.Hard/unknownShare {
 		return fmt.Errorf(refusal, ErrOverCapacity, "the node", "-memory")
 	}
-	if table.FitsTombstone(c.Key.ID) && c.Destroy {
-		m.unknown.sizeBytes += table.TombstoneBytes
+	if c.Destroy {
+		m.unknown.sizeBytes += table.TombstoneSizeBytes(c.Key.ID)
 	} else {
 		m.unknown.sizeBytes += table.SizeBytes(Written(c.Key, c.Changes, Stamp{}))
 	}

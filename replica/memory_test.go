@@ -13,7 +13,12 @@ import (
 
 // checkMemory compares the accounting with what the slot holds.
 func checkMemory(s *Slot) error {
-	want, coolable, living := tombstoneCount(s)*table.TombstoneBytes, 0, usage{}
+	want, coolable, living := 0, 0, usage{}
+	for _, r := range s.table.Sorted() {
+		if r.SizeBytes() == 0 {
+			want += table.TombstoneSizeBytes(r.Key().ID)
+		}
+	}
 	for _, r := range recordsOf(s) {
 		key, v := r.Key(), r.View()
 		want += table.RecordBytes + len(key.App) + len(key.ID) + table.AttrsSizeBytes(v)
@@ -162,18 +167,21 @@ func heapInUse() int {
 func TestLogoutsAreCheap(t *testing.T) {
 	const count = 20_000
 	r := newRig(t, 1, func(c *Config) { c.Limits.RequestsMax = 10 * count })
+	idOf := func(i int) string { return fmt.Sprintf("%0*d", i%2*64, i) } // Half of the ids are as long as Django's keys.
+	plannedBytes := 0
 	for i := range count {
-		id := fmt.Sprint(i)
+		id := idOf(i)
+		plannedBytes += 39 + i%2*len(id) // docs/operations/sizing.md has these figures.
 		r.must(&Commit{Key: key(id), Create: true, Lifetime: 30 * 24 * time.Hour})
 		r.must(destroy(id))
 	}
 	r.pass(5 * time.Second)
 	for b, s := range r.nodes {
-		if records, _ := s.Memory(); records > count*table.TombstoneBytes*11/10 {
-			t.Errorf("boot %v: %d bytes for each of %d logouts, want %d", b, records/count, count, table.TombstoneBytes)
+		if records, _ := s.Memory(); records > plannedBytes*11/10 {
+			t.Errorf("boot %v: %d bytes for each of %d logouts, want %d", b, records/count, count, plannedBytes/count)
 		}
 	}
-	for _, id := range []string{"0", "777", fmt.Sprint(count - 1)} {
+	for _, id := range []string{idOf(0), idOf(777), idOf(count - 1)} {
 		r.wantStatus(r.send(create(id)), StatusDestroyed)
 		r.wantStatus(r.read(&Load{Key: key(id)}), StatusDestroyed)
 	}

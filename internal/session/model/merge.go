@@ -50,9 +50,18 @@ func (s *Session) mergeSettings(a, b *Session) {
 	if a.Settings.Stamp == b.Settings.Stamp {
 		MergeSlide(&s.Settings, &b.Settings)
 	}
-	if span := max(Span(a), Span(b)); span > Span(s) {
+	if span := max(lastingSpan(a), lastingSpan(b)); span > lastingSpan(s) {
 		s.Span = span
 	}
+}
+
+// lastingSpan returns the part of [Span] that later settings keep. A Redis key without a TTL has no lifetime yet: many libraries write a key
+// first and set its TTL next, and their logouts would otherwise be remembered for the longest lifetime that the cluster allows.
+func lastingSpan(s *Session) int64 {
+	if IsUnlimited(s.Settings) && !WellFormedID(s.Key.ID) {
+		return s.Span
+	}
+	return Span(s)
 }
 
 // EarlierStamp returns the earlier of two timestamps; a zero one is unknown.

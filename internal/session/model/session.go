@@ -47,7 +47,7 @@ type Session struct {
 	Accessed time.Duration
 
 	Settings Settings
-	// Span is the longest lifetime that a commit gave the session, in milliseconds, if Settings give a shorter one now.
+	// Span is the longest lifetime that a commit gave the session, in milliseconds, if Settings give a shorter one now, or none.
 	Span int64
 
 	Ending Ending

@@ -166,7 +166,7 @@ func (t *Table) compactRecord(r *Record) {
 	if !deleted && model.Ended(r.Newest) && t.tombstones.add(r.Newest) {
 		r.pack() // Remembered requests may still refer to the record.
 		t.Delete(r)
-		t.grow(TombstoneBytes, 0)
+		t.growEnded(TombstoneSizeBytes(r.Key().ID))
 		return
 	}
 	if t.coldCandidatesListed {

@@ -14,14 +14,14 @@ import (
 // Position is the sort key of a List with All. It follows the order in which tombstones are stored, because there may be
 // very many of them.
 type Position struct {
-	isLong bool // isLong means that the id is too long for a tombstone. Such ids come last.
+	isLong bool // isLong means that the id has the form longID. Such ids come last.
 	id     [tombIDLen]byte
 	Key    model.Key
 }
 
 func listPositionOf(key model.Key) Position {
-	id, _, ok := tombID(key.ID)
-	return Position{!ok, id, key}
+	p, _ := positionOf(key)
+	return p
 }
 
 func (p *Position) compare(q *Position) int {
@@ -73,12 +73,9 @@ func (t *Table) Page(after model.Key, app string, most int) []Position {
 		l.add(listPositionOf(r.Key()))
 	}
 	for _, list := range [][]tombstone{t.tombstones.old, t.tombstones.recent} {
-		at, _ := slices.BinarySearchFunc(list, tombstone{id: l.after.id}, tombstone.compare)
-		if l.after.isLong {
-			at = len(list)
-		}
+		at := t.tombstones.search(list, &l.after)
 		for taken := 0; at < len(list) && (taken < most || list[at].id == list[at-1].id); at++ {
-			if l.add(Position{id: list[at].id, Key: t.tombstones.session(&list[at]).Key}) {
+			if l.add(listPositionOf(t.tombstones.session(&list[at]).Key)) {
 				taken++
 			}
 		}

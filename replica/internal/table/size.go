@@ -15,6 +15,7 @@ const (
 // Pool is the memory that the tables of a node share. The zero value is ready to use, and only tables change it.
 type Pool struct {
 	SizeBytes     int // SizeBytes counts tombstones, and sessions as if none were open.
+	EndedBytes    int // EndedBytes is the part of SizeBytes that ended sessions take, compact or not.
 	CoolableBytes int // CoolableBytes is the part of SizeBytes that making every session cold would free.
 	unpacked      int
 	arena         *arena
@@ -53,6 +54,13 @@ func (t *Table) Charge(r *Record) { t.recharge(r, t.chargeOf(r.Newest)) }
 // charge is what one record counts for. Only sizeBytes is set for an ended session.
 type charge struct{ sizeBytes, coolableBytes, sessions, liveBytes int }
 
+func (c charge) endedBytes() int {
+	if c.sessions > 0 {
+		return 0
+	}
+	return c.sizeBytes
+}
+
 func (t *Table) chargeOf(v *model.Session) charge {
 	c := charge{sizeBytes: SizeBytes(v)}
 	if model.IsLive(v) {
@@ -84,7 +92,9 @@ func (t *Table) recharge(r *Record, next charge) {
 		r.attrsBytes, r.coolableBytes = uint32(next.liveBytes), uint32(next.coolableBytes)
 	}
 	grown := next.sizeBytes - before.sizeBytes
-	t.grow(grown, next.coolableBytes-before.coolableBytes)
+	ended := next.endedBytes() - before.endedBytes()
+	t.growEnded(ended)
+	t.grow(grown-ended, next.coolableBytes-before.coolableBytes)
 	t.owner.Charged(r.Key(), next.sessions-before.sessions, next.liveBytes-before.liveBytes, grown)
 }
 
@@ -93,6 +103,13 @@ func (t *Table) chargeValues(r *Record, v *model.Session) {
 	digest := t.cachedDigest
 	t.recharge(r, t.chargeOf(v))
 	t.cachedDigest = digest
+}
+
+// growEnded is grow for ended sessions.
+func (t *Table) growEnded(sizeBytes int) {
+	t.endedBytes += sizeBytes
+	t.pool.EndedBytes += sizeBytes
+	t.grow(sizeBytes, 0)
 }
 
 func (t *Table) grow(sizeBytes, coolableBytes int) {

@@ -19,6 +19,7 @@ type Table struct {
 	pool          *Pool
 	cachedDigest  cachedDigest
 	sizeBytes     int // sizeBytes is this table's part of Pool.SizeBytes.
+	endedBytes    int // endedBytes is this table's part of Pool.EndedBytes.
 	coolableBytes int // coolableBytes is this table's part of Pool.CoolableBytes.
 
 	unpacked   []queuedRecord // unpacked lists each unpacked record once, oldest first. Some may have been deleted.
@@ -60,6 +61,7 @@ func (t *Table) Init(slot uint32, owner Owner, pool *Pool, principals *Principal
 // Drop returns the table's memory to its pool. The table must not be used afterwards.
 func (t *Table) Drop() {
 	t.freeOffHeap()
+	t.growEnded(-t.endedBytes)
 	t.grow(-t.sizeBytes, -t.coolableBytes)
 	t.pool.unpacked -= len(t.unpacked)
 	t.principals.leave(t)
@@ -87,7 +89,7 @@ func (t *Table) Put(key model.Key) *Record {
 	}
 	v := t.tombstoneOf(key)
 	if t.tombstones.remove(key) {
-		t.grow(-TombstoneBytes, 0)
+		t.growEnded(-TombstoneSizeBytes(key.ID))
 	}
 	r := &Record{Accessed: NeverAccessed}
 	t.index.Add(hashKey(key), t.add(r))

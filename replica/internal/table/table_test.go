@@ -212,7 +212,7 @@ func (m *mirror) compare() {
 		m.Fatalf("the table has the keys %v, want %v", got, want)
 	}
 	var digest uint64
-	var live, visible, sizeBytes int
+	var live, visible, sizeBytes, endedBytes int
 	for k, p := range m.plain {
 		r := t.Peek(k)
 		durable, newest := r.BothIn(&model.Session{})
@@ -227,11 +227,15 @@ func (m *mirror) compare() {
 			}
 		}
 		digest, live, visible = digest^model.Fingerprint(p.newest), live+countLive(p.newest), visible+countLive(p.durable)
+		charged := SizeBytes(newest)
 		if t.numberOf(k) == 0 {
-			sizeBytes += TombstoneBytes
-		} else {
-			sizeBytes += SizeBytes(newest)
+			charged = TombstoneSizeBytes(k.ID)
 		}
+		sizeBytes += charged
+		endedBytes += charged * (1 - countLive(newest))
+	}
+	if m.pool.EndedBytes != endedBytes {
+		m.Fatalf("ended sessions take %d bytes, want %d", m.pool.EndedBytes, endedBytes)
 	}
 	if got, want := [...]any{t.Digest(0), m.liveSessions, m.visibleSessions, m.pool.SizeBytes}, [...]any{digest, live, visible, sizeBytes}; got != want {
 		m.Fatalf("the digest, live sessions, visible sessions and bytes are %v, want %v", got, want)

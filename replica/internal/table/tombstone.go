@@ -1,38 +1,40 @@
 package table
 
 import (
-	"bytes"
-	"encoding/base64"
+	"cmp"
 	"encoding/binary"
 	"iter"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/sessnode/sessnode/internal/session/model"
 )
 
-// tombstones is the compact form of ended sessions that are not in use: a fixed number of bytes each, without pointers, where
-// a record takes about 250. A site with a million logouts a day and sessions that may live for a month has thirty million of
+// tombstones is the compact form of ended sessions that are not in use: TombstoneBytes each and a long id, without pointers,
+// where a record takes about 250. A site with a million logouts a day and sessions that may live for a month has thirty million of
 // them.
 //
-// They are sorted by id in two lists: recent, which is short enough for insertions, and old, into which recent is merged when
+// They are sorted by Position in two lists: recent, which is short enough for insertions, and old, into which recent is merged when
 // it has grown. The zero value is empty.
 type tombstones struct {
 	old, recent  []tombstone
 	origins      []tombOrigin
-	sweptAt      int64  // sweptAt is the wall-clock time of the last sweep.
-	brief        int    // brief estimates how many tombstones last no longer than BriefMillis.
-	fingerprints uint64 // fingerprints is the XOR of all fingerprints, so that anti-entropy need not decode the tombstones.
+	longIDs      *strings.Builder // longIDs has the ids of the form longID, and those of removed tombstones until the lists are merged.
+	sizeBytes    int              // sizeBytes is the sum of TombstoneSizeBytes.
+	sweptAt      int64            // sweptAt is the wall-clock time of the last sweep.
+	brief        int              // brief estimates how many tombstones last no longer than BriefMillis.
+	fingerprints uint64           // fingerprints is the XOR of all fingerprints, so that anti-entropy need not decode the tombstones.
 }
 
 // tombstone is an ended session whose last commit and last access have the same timestamp.
 type tombstone struct {
-	id     [tombIDLen]byte
-	clock  [8]byte // clock is the Clock of the session's timestamp.
-	until  [4]byte // until is Session.Until in minutes since 1970.
-	ended  [4]byte // ended is Session.EndedAt.
-	origin [2]byte // origin is an index into tombstones.origins.
+	id     [tombIDLen]byte // id is encoded as the origin's form says.
+	clock  [8]byte         // clock is the Clock of the session's timestamp.
+	until  [4]byte         // until is Session.Until in minutes since 1970.
+	ended  [4]byte         // ended is Session.EndedAt.
+	origin [2]byte         // origin is an index into tombstones.origins.
 }
 
 // tombOrigin is what many tombstones have in common.
@@ -41,13 +43,13 @@ type tombOrigin struct {
 	boot   model.Boot // boot is the Boot of the session's timestamp.
 	ending model.Ending
 	reason model.Reason
-	text   bool // text means that the id is padded text with its length in the last byte, not a decoded result of NewID.
+	form   idForm
 }
 
 const (
 	// tombIDLen is the size of a decoded id: the 168 bits of its tag and random part.
 	tombIDLen = 21
-	// TombstoneBytes is the size of a tombstone.
+	// TombstoneBytes is the size of a tombstone, without a long id.
 	TombstoneBytes = tombIDLen + 8 + 4 + 4 + 2
 	// recent is merged into old when it exceeds tombRecentMin and this share of old: each insertion moves half of it.
 	tombRecentMin   = 64
@@ -73,12 +75,6 @@ const BriefMillis = 5 * minuteMillis
 // farFuture is a wall-clock time that never comes, and to which delays can be added without an overflow.
 const farFuture = 1 << 48
 
-// FitsTombstone reports whether the end of a session with this id can be kept in TombstoneBytes.
-func FitsTombstone(id string) bool {
-	_, _, ok := tombID(id)
-	return ok
-}
-
 // SweepDueAt returns the wall-clock time of the next Sweep. Sweeps are rarer while most tombstones are retained.
 func (t *Table) SweepDueAt(wall int64, retaining bool) int64 {
 	if retaining {
@@ -90,10 +86,10 @@ func (t *Table) SweepDueAt(wall int64, retaining bool) int64 {
 // Sweep removes the compact tombstones that have expired and are not retained, and passes each to gone, unless that is nil. It reports
 // whether the budget sufficed.
 func (t *Table) Sweep(wall int64, spend Budget, retains func(ending model.Ending, brief bool, stamp model.Stamp) bool, gone func(*Record)) bool {
-	before := t.tombstones.len()
-	if !spend(1 + before/visitsPerCost) {
+	if !spend(1 + t.tombstones.len()/visitsPerCost) {
 		return false
 	}
+	before := t.tombstones.sizeBytes
 	t.tombstones.sweep(wall, func(s *tombstone) bool {
 		if retains(t.tombstones.originOf(s).ending, s.isBrief(), s.stamp()) {
 			return false
@@ -103,50 +99,29 @@ func (t *Table) Sweep(wall int64, spend Budget, retains func(ending model.Ending
 		}
 		return true
 	})
-	t.grow((t.tombstones.len()-before)*TombstoneBytes, 0)
+	t.growEnded(t.tombstones.sizeBytes - before)
 	return true
 }
 
 func (t *tombstones) len() int { return len(t.old) + len(t.recent) }
 
-// tombID encodes an id for a tombstone; ok is false if the id is too long.
-func tombID(id string) (b [tombIDLen]byte, text, ok bool) {
-	if model.WellFormedID(id) {
-		var digits [model.TagLen + model.RandomLen]byte
-		copy(digits[copy(digits[:], id[:model.TagLen]):], id[model.TagLen+1:])
-		if n, err := base64.RawURLEncoding.Decode(b[:], digits[:]); err == nil && n == tombIDLen {
-			return b, false, true
-		}
-	}
-	if len(id) >= tombIDLen {
-		return b, true, false
-	}
-	copy(b[:], id)
-	b[tombIDLen-1] = byte(len(id))
-	return b, true, true
-}
-
-// idOf decodes an id that tombID has encoded.
-func idOf(b *[tombIDLen]byte, text bool) string {
-	if text {
-		return string(b[:b[tombIDLen-1]])
-	}
-	digits := base64.RawURLEncoding.EncodeToString(b[:])
-	return digits[:model.TagLen] + "." + digits[model.TagLen:]
-}
-
 // add stores an ended session, which must not be there yet. It reports false for one that a tombstone cannot represent.
 func (t *tombstones) add(v *model.Session) bool {
-	id, text, ok := tombID(v.Key.ID)
-	if !ok || !model.Ended(v) || v.Stamp != v.Touched || len(v.Attrs) > 0 || !v.Born.IsZero() || v.Settings != (model.Settings{}) || v.Span != 0 ||
+	if !model.Ended(v) || v.Stamp != v.Touched || len(v.Attrs) > 0 || !v.Born.IsZero() || v.Settings != (model.Settings{}) || v.Span != 0 ||
 		v.Until <= 0 || v.Until%minuteMillis != 0 || v.Until/minuteMillis > 1<<32-1 {
 		return false
 	}
-	origin := t.origin(tombOrigin{v.Key.App, v.Stamp.Boot, v.Ending, v.Reason, text})
-	if origin < 0 {
+	p, form := positionOf(v.Key)
+	origin := t.origin(tombOrigin{v.Key.App, v.Stamp.Boot, v.Ending, v.Reason, form})
+	if origin < 0 || t.longBytes() > longBytesMax {
 		return false
 	}
-	s := tombstone{id: id}
+	s := tombstone{id: p.id}
+	if form == longID {
+		t.longIDs = cmp.Or(t.longIDs, &strings.Builder{})
+		s.id = keepLongID(t.longIDs, v.Key.ID)
+	}
+	t.sizeBytes += TombstoneSizeBytes(v.Key.ID)
 	binary.BigEndian.PutUint64(s.clock[:], v.Stamp.Clock)
 	binary.BigEndian.PutUint32(s.until[:], uint32(v.Until/minuteMillis))
 	binary.BigEndian.PutUint32(s.ended[:], v.EndedAt)
@@ -155,11 +130,9 @@ func (t *tombstones) add(v *model.Session) bool {
 	if s.isBrief() {
 		t.brief++
 	}
-	at, _ := slices.BinarySearchFunc(t.recent, s, tombstone.compare)
-	t.recent = slices.Insert(t.recent, at, s)
-	if len(t.recent) > max(tombRecentMin, len(t.old)/tombRecentShare) {
-		t.old = t.merged(func(*tombstone) bool { return true })
-		t.recent = t.recent[:0]
+	t.recent = slices.Insert(t.recent, t.search(t.recent, &p), s)
+	if len(t.recent) > max(tombRecentMin, len(t.old)/tombRecentShare) || t.longBytes() > 2*t.sizeBytes {
+		t.merge(func(*tombstone) bool { return true })
 	}
 	return true
 }
@@ -175,8 +148,6 @@ func (t *tombstones) origin(o tombOrigin) int {
 	return i
 }
 
-func (s tombstone) compare(other tombstone) int { return bytes.Compare(s.id[:], other.id[:]) }
-
 func (s *tombstone) expiresAt() int64 {
 	return int64(binary.BigEndian.Uint32(s.until[:])) * minuteMillis
 }
@@ -188,8 +159,8 @@ func (s *tombstone) stamp() model.Stamp {
 
 func (s *tombstone) isBrief() bool { return s.expiresAt()-s.stamp().Wall() <= BriefMillis }
 
-// merged returns the tombstones of both lists that stay, in order and without spare capacity.
-func (t *tombstones) merged(stays func(*tombstone) bool) []tombstone {
+// merge moves the tombstones of both lists that stay into old, in order and without spare capacity.
+func (t *tombstones) merge(stays func(*tombstone) bool) {
 	all := make([]tombstone, 0, t.len())
 	add := func(s tombstone) {
 		all = append(all, s)
@@ -199,7 +170,8 @@ func (t *tombstones) merged(stays func(*tombstone) bool) []tombstone {
 	}
 	old := t.old
 	for _, s := range t.recent {
-		for len(old) > 0 && old[0].compare(s) <= 0 {
+		p := t.position(&s)
+		for len(old) > 0 && t.compare(&old[0], &p) <= 0 {
 			add(old[0])
 			old = old[1:]
 		}
@@ -208,7 +180,8 @@ func (t *tombstones) merged(stays func(*tombstone) bool) []tombstone {
 	for _, s := range old {
 		add(s)
 	}
-	return slices.Clip(all)
+	t.old, t.recent = slices.Clip(all), t.recent[:0]
+	t.packLongIDs()
 }
 
 // dueAt is the wall-clock time of the next sweep, as of wall, or farFuture if there is nothing to sweep.
@@ -226,11 +199,11 @@ func (t *tombstones) dueAt(wall int64) int64 {
 
 // sweep removes the tombstones that have expired at a wall-clock time in milliseconds, if drop agrees.
 func (t *tombstones) sweep(wall int64, drop func(*tombstone) bool) {
-	t.old = t.merged(func(s *tombstone) bool {
+	t.merge(func(s *tombstone) bool {
 		if s.expiresAt() > wall || !drop(s) {
 			return true
 		}
-		t.fingerprints ^= model.Fingerprint(t.session(s))
+		t.discount(t.session(s))
 		return false
 	})
 	t.recent, t.sweptAt = nil, wall
@@ -250,14 +223,10 @@ func (t *tombstones) find(key model.Key) (v *model.Session, list *[]tombstone, a
 	if t.len() == 0 {
 		return nil, nil, 0
 	}
-	id, text, ok := tombID(key.ID)
-	if !ok {
-		return nil, nil, 0
-	}
+	p, form := positionOf(key)
 	for _, list := range []*[]tombstone{&t.recent, &t.old} {
-		at, _ := slices.BinarySearchFunc(*list, tombstone{id: id}, tombstone.compare)
-		for ; at < len(*list) && (*list)[at].id == id; at++ { // several applications may have the same id
-			if o := t.originOf(&(*list)[at]); o.app == key.App && o.text == text {
+		for at := t.search(*list, &p); at < len(*list) && t.compare(&(*list)[at], &p) == 0; at++ { // several applications may have the same id
+			if o := t.originOf(&(*list)[at]); o.app == key.App && o.form == form {
 				return t.session(&(*list)[at]), list, at
 			}
 		}
@@ -273,7 +242,7 @@ func (t *tombstones) session(s *tombstone) *model.Session {
 	o := t.originOf(s)
 	stamp := model.Stamp{Clock: binary.BigEndian.Uint64(s.clock[:]), Boot: o.boot}
 	return &model.Session{
-		Key: model.Key{App: o.app, ID: idOf(&s.id, o.text)}, Stamp: stamp, Touched: stamp, Ending: o.ending, Until: s.expiresAt(),
+		Key: model.Key{App: o.app, ID: t.idOf(s)}, Stamp: stamp, Touched: stamp, Ending: o.ending, Until: s.expiresAt(),
 		Reason: o.reason, EndedAt: binary.BigEndian.Uint32(s.ended[:]),
 	}
 }
@@ -283,9 +252,15 @@ func (t *tombstones) remove(key model.Key) bool {
 	v, list, at := t.find(key)
 	if v != nil {
 		*list = slices.Delete(*list, at, at+1)
-		t.fingerprints ^= model.Fingerprint(v)
+		t.discount(v)
 	}
 	return v != nil
+}
+
+// discount takes a tombstone that is being removed out of the sums.
+func (t *tombstones) discount(v *model.Session) {
+	t.fingerprints ^= model.Fingerprint(v)
+	t.sizeBytes -= TombstoneSizeBytes(v.Key.ID)
 }
 
 // digest returns the digest of the tombstones that have not expired at a wall-clock time. It decodes only the expired ones.

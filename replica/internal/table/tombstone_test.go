@@ -22,7 +22,7 @@ func endedSession(app, id string, n uint64, until int64) *model.Session {
 // randomID returns a generated id, or any text.
 func randomID(rng *rand.Rand) string {
 	if rng.IntN(2) == 0 {
-		return fmt.Sprint("id-", rng.IntN(50))
+		return fmt.Sprintf("id-%0*d", 9*rng.IntN(4), rng.IntN(50))
 	}
 	b := make([]byte, 64)
 	for i := range b {
@@ -105,7 +105,6 @@ func TestOtherEndingsStayRecords(t *testing.T) {
 		"lives":                func(v *model.Session) { v.Ending = model.Alive },
 		"was touched later":    func(v *model.Session) { v.Touched.Clock++ },
 		"ends between minutes": func(v *model.Session) { v.Until++ },
-		"has a long id":        func(v *model.Session) { v.Key.ID = "an id of more than twenty bytes" },
 		"has attributes":       func(v *model.Session) { v.Attrs = []*model.Attr{{Name: "a"}} },
 	} {
 		var tombs tombstones
