@@ -10,6 +10,7 @@ import (
 type lifecycle struct {
 	joinedAt    time.Duration // joinedAt is when the node joined the cluster.
 	stalledAt   time.Duration // stalledAt is when it last resumed after a stall, or zero.
+	resigning   bool          // resigning means that the node passes its vote on, because it is about to leave.
 	quiescing   bool          // quiescing means that the node refuses requests, because it is about to leave.
 	leaving     bool          // leaving means that the node has stepped down from every slot.
 	leaveSentAt time.Duration // leaveSentAt is when it last told the members that it leaves.
@@ -36,6 +37,9 @@ func (c *Core) Ready(now replica.Instant) (ready bool, reason string) {
 	}
 	if why := c.whyNoVoter(now); why != "" {
 		return false, why
+	}
+	if c.Doubt() == replica.DoubtsCopy {
+		return false, "cannot tell which sessions have expired until the other members answer"
 	}
 	if why := c.recovering(now); why != "" {
 		return false, why

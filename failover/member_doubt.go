@@ -8,11 +8,11 @@ import (
 )
 
 // Expiry cannot be undone, so a node that may be wrong postpones it. This file decides when a node is in doubt, and [replica.Doubt] says
-// what follows from that. Each cause ends when the node knows better, and after doubtMax at the latest.
+// what follows from that. Each cause ends when the node knows better, and after doubtMax at the latest. A node that refuses requests
+// because of a doubt is not ready.
 //
 //   - It has just started, and none of the members that it sees or remembers has confirmed its time.
 //   - It was paused for so long that it may have been deposed, and a member that may have taken over has not answered since.
-//   - It has started without a majority of the members that it remembers, so its disk may be stale.
 //   - It reaches at most half of the members that may be running.
 
 // These events report that a doubt has lasted for longer than a failover, and that it has ended.
@@ -90,16 +90,16 @@ func (c *Core) tickDoubt(now replica.Instant, fx *replica.Effects) {
 	} else if d.minoritySince == 0 {
 		d.minoritySince = now.Mono
 	}
-	hasOldDisk := d.minoritySince != 0 && len(c.missing.unmet) > 0 && now.Mono-c.lifecycle.joinedAt < refuseMax
-	d.refusing.set(refuses || hasOldDisk, now.Mono+2*compareAfter)
+	d.refusing.set(refuses, now.Mono+2*compareAfter)
 	d.postponing.set(len(d.unheard) > 0 || d.minoritySince != 0 && now.Mono-d.minoritySince < doubtMax, now.Mono+2*max(c.cfg.LostAfter, c.cfg.Lease))
 
 	level := replica.NoDoubt
+	lacksTime := !c.time.isConfirmed && now.Mono-c.lifecycle.joinedAt < doubtMax
 	switch {
-	case !c.time.isConfirmed && len(c.alive)+len(c.missing.unmet) > 0 && now.Mono-c.lifecycle.joinedAt < doubtMax:
-		level = replica.DoubtsClock
-	case d.refusing.holds(now.Mono):
+	case d.refusing.holds(now.Mono), lacksTime && len(c.alive) > 0:
 		level = replica.DoubtsCopy
+	case lacksTime && len(c.missing.unmet) > 0:
+		level = replica.DoubtsClock
 	case d.postponing.holds(now.Mono):
 		level = replica.DoubtsSide
 	}

@@ -3,6 +3,7 @@ package node_test
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -204,7 +205,8 @@ func TestRestartWithAWrongClock(t *testing.T) {
 	}
 }
 
-// A node restarts from its disk with a clock that is ahead, and continues alone. It refuses its sessions until it meets the other member.
+// A node restarts from its disk with a clock that is ahead, and continues alone. It takes its sessions for expired, but keeps
+// them until it meets the other member.
 func TestAloneWithAWrongClock(t *testing.T) {
 	testenv.Slow(t)
 	var clock offClock
@@ -223,7 +225,7 @@ func TestAloneWithAWrongClock(t *testing.T) {
 		clock.aheadMS.Store((30 * time.Hour).Milliseconds())
 		c.start(1, change)
 		time.Sleep(70 * time.Second)
-		if _, err := commits(c.nodes[1].node, ids); !strings.Contains(fmt.Sprint(err), "unknown whether the session has expired") {
+		if _, err := commits(c.nodes[1].node, ids); !errors.Is(err, replica.ErrExpired) {
 			t.Errorf("the node answers %v", err)
 		}
 		c.net.Heal()

@@ -2,18 +2,21 @@ package replica
 
 import "github.com/sessnode/sessnode/internal/session/model"
 
-// Doubt says why a node cannot be sure that an overdue session has ended. Each level has the effects of the lower ones too.
+// Doubt says why a node cannot be sure that an overdue session has ended. In any doubt, it ends no session by itself. The kinds differ in
+// how it answers a request for an overdue session.
 type Doubt uint8
 
 const (
 	// NoDoubt lets sessions expire on time.
 	NoDoubt Doubt = iota
-	// DoubtsSide means that most members may be serving without this node. It ends an overdue session only when a request asks for it,
-	// because each side of a network partition promises an answer.
+	// DoubtsSide means that most members may be serving without this node. It ends the session, because each side of a network
+	// partition promises an answer.
 	DoubtsSide
-	// DoubtsCopy means that the node was paused or stopped, so that its copy is probably stale. It refuses requests for overdue sessions.
+	// DoubtsCopy means that the node was paused or has just started, and expects the other members to confirm its copy or its time. It
+	// refuses the request, and keeps all tombstones and old copies.
 	DoubtsCopy
-	// DoubtsClock means that the node does not know the time. It also keeps all tombstones and old copies.
+	// DoubtsClock means that the node has given up waiting for a member that could confirm its time. It answers that the session has
+	// expired, but keeps it unless the request replaces it. It also keeps all tombstones and old copies.
 	DoubtsClock
 )
 
@@ -23,7 +26,7 @@ func (d Doubt) String() string {
 	case DoubtsSide:
 		return "members that may have newer copies are out of reach"
 	case DoubtsCopy:
-		return "the node was paused or stopped, and members that may have newer copies have not answered since"
+		return "the node was paused or has just started, and other members have yet to confirm its copies and its clock"
 	case DoubtsClock:
 		return "no other member confirms the node's clock"
 	}
@@ -60,8 +63,8 @@ func (s *Slot) hasSurelyExpired(now Instant, r *record, v *Session) bool {
 	return s.isVersionExpired(now, r, v) && s.doubtAbout(v) == NoDoubt
 }
 
-// refusesOverdue reports whether a request would end a session about which the node is in too much doubt. Logouts always work.
-func (s *Slot) refusesOverdue(now Instant, m *Request) bool {
+// sparesOverdue reports whether a request would end a session about which the node is in too much doubt. Logouts always work.
+func (s *Slot) sparesOverdue(now Instant, m *Request) bool {
 	if s.cfg.doubt < DoubtsCopy || m.List != nil || m.Commit != nil && m.Commit.isLogout() || m.Lock != nil && m.Lock.Release {
 		return false
 	}
@@ -73,5 +76,10 @@ func (s *Slot) refusesOverdue(now Instant, m *Request) bool {
 	return s.isVersionExpired(now, r, v) && s.doubtAbout(v) >= DoubtsCopy
 }
 
+// replacesSession reports whether a request takes effect if its session has expired.
+func (m *Request) replacesSession() bool {
+	return m.Commit != nil && (m.Commit.Create || m.Commit.DestroyIf == NoSession || m.Commit.Import != nil)
+}
+
 // knowsTime reports whether the node may forget tombstones and old copies whose time has passed.
-func (s *Slot) knowsTime() bool { return s.cfg.doubt < DoubtsClock }
+func (s *Slot) knowsTime() bool { return s.cfg.doubt < DoubtsCopy }

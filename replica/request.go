@@ -29,8 +29,10 @@ func (s *Slot) Request(now Instant, t Token, m *Request, fx *Effects) {
 	switch {
 	case s.waitsForRoom(m): // not StatusOverloaded, at which a client gives up once its retry budget is spent
 		fx.refuse(t, StatusUnavailable, "memory is full until the disk has taken more sessions")
-	case s.refusesOverdue(now, m):
+	case s.sparesOverdue(now, m) && s.cfg.doubt == DoubtsCopy:
 		fx.refuse(t, StatusUnavailable, "it is unknown whether the session has expired: "+s.cfg.doubt.String())
+	case s.sparesOverdue(now, m) && !m.replacesSession():
+		fx.fail(t, ErrExpired)
 	case s.awaitsContents(now, m, fx):
 		fx.refuse(t, StatusUnavailable, "the session is being read from the disk")
 	case m.Load != nil:
