@@ -9,7 +9,7 @@ import (
 
 // roster is the set of voters over which majorities are counted. Silence never removes a voter: it must have left, been
 // replaced by a later incarnation of its name, or been forgotten by an operator. A restarted node is a new voter, because it
-// has lost its promises.
+// has lost its promises. A voter that is listed several times has as many votes; see guard_resign.go.
 type roster struct {
 	version     uint64 // version has a counter in its upper half and random bits in its lower. Zero means no roster yet.
 	voters      []replica.Member
@@ -98,7 +98,7 @@ func (c *Core) missingNames() (names []string) {
 	return names
 }
 
-// wantedVoters returns the voters that have not ended, and the members that answer. isNew says that some are added.
+// wantedVoters returns the voters that have not ended, and the members that answer. isNew says that some votes are added.
 func (c *Core) wantedVoters(now replica.Instant) (voters []replica.Member, isNew bool) {
 	voters = slices.DeleteFunc(slices.Clone(c.guard.roster.voters), c.hasEnded)
 	for _, b := range append([]replica.Boot{c.Self()}, c.alive...) {
@@ -107,6 +107,12 @@ func (c *Core) wantedVoters(now replica.Instant) (voters []replica.Member, isNew
 		if !isTaken && !c.isVoter(b) && c.ranSinceInstall(b) && c.reaches(now, b) {
 			voters, isNew = append(voters, replica.Member{Boot: b, Name: m.Name}), true
 		}
+	}
+	if heir := c.heirOf(now, voters); heir.Boot != 0 {
+		return c.withVotesFor(now, heir, voters), true
+	}
+	if isNew || c.reachesAll(now, voters) {
+		voters = c.withoutSpareVotes(now, voters)
 	}
 	return voters, isNew
 }
@@ -144,6 +150,9 @@ func (c *Core) proposalDelay(now replica.Instant, adds bool) (delay time.Duratio
 	r := &c.guard.roster
 	if !adds || r.accepted != nil {
 		delay = c.cfg.Lease
+	}
+	if c.lifecycle.resigning && adds { // No other member wants this change.
+		return delay
 	}
 	isBefore := func(b replica.Boot) bool {
 		return c.reaches(now, b) && (r.version == 0 || c.isVoter(b)) && (b < c.Self() || r.version != 0 && !c.isVoter(c.Self()))

@@ -121,11 +121,26 @@ func (w *world) leave(name string) {
 	w.countFault("leave")
 	w.note("%s leaves", name)
 	n := w.nodes[name]
+	n.leaving = true
+	n.core.Resign()
+	giveUpAt := w.now + 3*time.Second
+	var wait func()
+	wait = func() {
+		if n.up && w.now < giveUpAt && !n.core.Resigned(n.instant(w.now)) {
+			w.after(10*time.Millisecond, wait)
+			return
+		}
+		w.stepDown(n)
+	}
+	wait()
+}
+
+// stepDown is the part of a leave that follows when the node has passed its vote on.
+func (w *world) stepDown(n *simNode) {
 	w.step(n, func(_ replica.Instant, fx *replica.Effects) {
 		n.core.Quiesce()
 		n.core.HurryAcks(fx)
 	})
-	n.leaving = true
 	patience := 1000
 	var wait func()
 	wait = func() {
@@ -140,7 +155,7 @@ func (w *world) leave(name string) {
 		w.step(n, func(_ replica.Instant, fx *replica.Effects) { n.core.Leave(fx) })
 		w.after(w.upTo(50*time.Millisecond), func() {
 			if n.up {
-				w.kill(name, w.upTo(100*time.Millisecond)+1)
+				w.kill(n.name, w.upTo(100*time.Millisecond)+1)
 			}
 		})
 	}

@@ -7,17 +7,18 @@ import (
 	"github.com/sessnode/sessnode/internal/background"
 )
 
-// leaveWait bounds each wait of a leave: for open commits, for gossip, for queued messages.
-const leaveWait = time.Second
-
-// confirmWait is how long a leaving node waits for members that it has just lost contact with, and for all members to confirm. After
-// this node stalls, the others need a moment to reconnect.
-const confirmWait = 3 * time.Second
-
 // leave releases every slot once no commit is in flight, flushes the queues, reports what became of the sessions, and tells gossip.
 // It returns false if the node was closed before it had left.
 func (n *Node) leave() (left bool) {
+	// leaveWait bounds the waits for open commits, for gossip and for queued messages.
+	leaveWait := max(time.Second, n.cfg.Lease)
+	// confirmWait bounds the waits for other members. After this node stalls, they need a moment to reconnect.
+	confirmWait := 3 * leaveWait
 	n.waitUntil(confirmWait, func() bool { return !n.core.LostLately() }) // first, while this node still grants leases
+	n.mu.Lock()
+	n.core.Resign()
+	n.mu.Unlock()
+	n.waitUntil(confirmWait, func() bool { return n.core.Resigned(n.cfg.Clock()) })
 	n.mu.Lock()
 	n.core.Quiesce()
 	n.core.HurryAcks(&n.effects)

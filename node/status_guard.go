@@ -11,7 +11,7 @@ type GuardStatus struct {
 	// Linearizable is true once all members run a release that keeps operations linearizable through network partitions, and have
 	// agreed on the voters.
 	Linearizable bool     `json:"linearizable"`
-	Voters       []string `json:"voters"`            // Voters lists the sorted names of the members that count toward a majority.
+	Voters       []string `json:"voters"`            // Voters lists the sorted names of the members that count toward a majority, once for each vote.
 	CutOff       string   `json:"cut_off,omitempty"` // CutOff says why this node lacks a majority and rejects all requests.
 	WaitingSlots int      `json:"waiting_slots"`     // WaitingSlots counts the slots without a reachable replica.
 	// Awaited lists the absent members that slots, the majority or cluster bootstrap are waiting for, until they return or are forgotten.

@@ -1,0 +1,86 @@
+package failover
+
+import (
+	"slices"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// While some voters are down, the others may have a majority only together with a node that is about to leave. They could then neither
+// serve, nor admit that node when it returns. So the node first has the roster give extra votes to a member that stays, its heir. That is an
+// ordinary change of the roster, which needs a quorum, so only one side of a network partition can make it. The extra votes go again when
+// another voter joins, or when all answer.
+
+// Resign makes the node pass its vote on if the others need it. Call it before [Core.Leave], and keep stepping the core until Resigned,
+// or for as long as the node can wait. The node serves as before meanwhile.
+func (c *Core) Resign() { c.lifecycle.resigning = true }
+
+// Resigned reports whether the voters that stay have a majority without this node and know it, or whether the node cannot give them one.
+func (c *Core) Resigned(now replica.Instant) bool {
+	r := &c.guard.roster
+	if !c.guardActive() || !c.isQuorum(func(b replica.Boot) bool { return c.reaches(now, b) }) {
+		return true
+	}
+	isBehind := func(v replica.Member) bool { return c.staysVoter(now, v) && c.peers[v.Boot].rosterVersion < r.version }
+	return c.heirOf(now, r.voters).Boot == 0 && !slices.ContainsFunc(r.voters, isBehind)
+}
+
+// heirOf returns the voter that must get extra votes before this node leaves. It is zero if none need be given, or none can.
+func (c *Core) heirOf(now replica.Instant, voters []replica.Member) replica.Member {
+	if !c.lifecycle.resigning || c.reachesAll(now, voters) || c.stayingHaveMajority(now, voters) {
+		return replica.Member{}
+	}
+	for _, v := range voters {
+		if c.staysVoter(now, v) {
+			return v
+		}
+	}
+	return replica.Member{}
+}
+
+// withVotesFor adds the fewest votes for heir with which the voters that stay have a majority.
+func (c *Core) withVotesFor(now replica.Instant, heir replica.Member, voters []replica.Member) []replica.Member {
+	for !c.stayingHaveMajority(now, voters) {
+		voters = append(voters, heir)
+	}
+	return voters
+}
+
+// withoutSpareVotes removes the extra votes without which the voters that answer still have a majority.
+func (c *Core) withoutSpareVotes(now replica.Instant, voters []replica.Member) []replica.Member {
+	answers := func(v replica.Member) bool { return c.reaches(now, v.Boot) }
+	for i := len(voters) - 1; i > 0; i-- {
+		if !slices.Contains(voters[:i], voters[i]) {
+			continue
+		}
+		rest := slices.Concat(voters[:i], voters[i+1:])
+		if isMajority(rest, answers) {
+			voters = rest
+		}
+	}
+	return voters
+}
+
+// reachesAll reports whether every voter answers or has ended. They are then a quorum however few they are.
+func (c *Core) reachesAll(now replica.Instant, voters []replica.Member) bool {
+	return !slices.ContainsFunc(voters, func(v replica.Member) bool { return !c.reaches(now, v.Boot) && !c.hasEnded(v) })
+}
+
+func (c *Core) stayingHaveMajority(now replica.Instant, voters []replica.Member) bool {
+	return isMajority(voters, func(v replica.Member) bool { return c.staysVoter(now, v) })
+}
+
+// staysVoter reports whether a voter answers, and is not known to be on its way out.
+func (c *Core) staysVoter(now replica.Instant, v replica.Member) bool {
+	return v.Boot != c.Self() && c.reaches(now, v.Boot) && !c.drains(v.Boot)
+}
+
+func isMajority(voters []replica.Member, has func(replica.Member) bool) bool {
+	count := 0
+	for _, v := range voters {
+		if has(v) {
+			count++
+		}
+	}
+	return 2*count > len(voters)
+}

@@ -1,0 +1,86 @@
+package failover_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/internal/harness/testenv"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// roll drains a node, stops it gracefully and starts it again. It calls meanwhile when the node is down.
+func (w *world) roll(name string, meanwhile func()) {
+	w.drain(name)
+	w.drained(name, 10*time.Second)
+	w.leaveAndWait(name)
+	w.run(2 * time.Second)
+	meanwhile()
+	w.restart(name)
+	w.run(8 * time.Second)
+}
+
+// The nodes that run are a bare majority, and restart one after the other. Every session is served throughout.
+func TestGuardRollsWhileVotersAreDown(t *testing.T) {
+	for nodes, down := range map[int]int{3: 1, 4: 1, 5: 2} {
+		w, ids := guarded(t, worldConfig{seed: 1, nodes: nodes})
+		for _, name := range w.names[:down] {
+			w.kill(name, time.Second)
+			w.run(8 * time.Second)
+		}
+		running := w.names[down:]
+		wantServed := func(names ...string) {
+			for _, id := range ids {
+				w.wantAnswer("a rollout", w.try(read(id), names...), replica.StatusOK, "")
+			}
+		}
+		for i, name := range running {
+			w.roll(name, func() { wantServed(slices.Concat(running[:i], running[i+1:])...) })
+			wantServed(running...)
+			if got := w.voters(name); !slices.Equal(got, w.names) {
+				w.fail("after the restart of %s the voters are %v", name, got)
+			}
+		}
+	}
+}
+
+// A voter that was only cut off gets no majority from a rollout on the other side, and the extra votes go when it is back.
+func TestExtraVotesEndWithThePartition(t *testing.T) {
+	w, ids := guarded(t, worldConfig{seed: 1, nodes: 3})
+	w.partition([]string{"n1"}, cutDrop)
+	w.run(8 * time.Second)
+	w.leaveAndWait("n3")
+	w.run(2 * time.Second)
+	w.side(2, "n2").set(ids[0], "n", "new")
+	w.wantAnswer("the voter that is cut off", w.try(read(ids[0]), "n1"), replica.StatusUnavailable, "not a majority")
+	w.heal()
+	w.run(8 * time.Second)
+	if got := w.voters("n1"); !slices.Equal(got, []string{"n1", "n2"}) {
+		w.fail("the voters are %v", got)
+	}
+}
+
+// Nodes leave and return amid partitions that change. All checks stay as strict as they are without a partition.
+func TestGuardReplayOfRollouts(t *testing.T) {
+	testenv.EachSeed(t, 12, func(t *testing.T, seed uint64) {
+		w, rng := guardWorld(t, seed)
+		for i := range 4 {
+			w.register(i)
+		}
+		for range 4 {
+			name := w.names[rng.IntN(len(w.names))]
+			w.randomPartition()
+			w.run(time.Second + w.upTo(2*time.Second))
+			if rng.IntN(2) == 0 {
+				w.partitionAtClaim()
+			}
+			w.leaveAndWait(name)
+			w.run(w.upTo(2 * time.Second))
+			w.restart(name)
+			w.run(w.upTo(2 * time.Second))
+			w.hooks.onEvent = nil
+			w.heal()
+			w.settled(settleIn)
+		}
+	})
+}
