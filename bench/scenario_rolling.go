@@ -78,6 +78,11 @@ func (s *stage) roll(ctx context.Context, m *child.Process, binary, as string) e
 	if err := m.Start(); err != nil {
 		return err
 	}
+	if s.started != nil {
+		if err := s.started(m); err != nil {
+			return err
+		}
+	}
 	if err := s.AwaitCopies(ctx, copiesTimeout); err != nil {
 		return err
 	}

@@ -23,6 +23,9 @@ type stage struct {
 	client *client.Client // the load's client
 	load   *load
 	watch  *watch
+
+	// started is called when roll has started a node again. It may be nil.
+	started func(*child.Process) error
 }
 
 // latencyWindow is how long latencies are measured before an event, and after a node failure.

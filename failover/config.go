@@ -26,7 +26,8 @@ type Config struct {
 	// Lease is how long a primary may serve after its backups last answered; default 300 ms. Other times derive from it:
 	// heartbeats are sent every Lease/3, or half as often when idle, and a member is suspected after 5/3 Lease of silence.
 	Lease time.Duration
-	// StuckAfter is how long a backup that answers heartbeats may acknowledge nothing before it is evicted; default 2 s.
+	// StuckAfter is how long a backup that answers heartbeats may acknowledge nothing before it is evicted. The default is 2 s or
+	// four leases, whichever is longer.
 	StuckAfter time.Duration
 	// LostAfter is how long all replicas of a slot must have been gone before the slot restarts empty; default 1.5 s.
 	LostAfter time.Duration
@@ -90,7 +91,7 @@ func (c Config) withDefaults() Config {
 		c.Lease = 300 * time.Millisecond
 	}
 	if c.StuckAfter == 0 {
-		c.StuckAfter = 2 * time.Second
+		c.StuckAfter = max(2*time.Second, 4*c.Lease)
 	}
 	if c.LostAfter == 0 {
 		c.LostAfter = 1500 * time.Millisecond
@@ -165,6 +166,10 @@ func (c *Config) graceLease() time.Duration { return c.Lease + c.Lease/10 }
 
 // suspectAfter is the silence after which a member is suspect even if gossip calls it alive.
 func (c *Config) suspectAfter() time.Duration { return c.Lease * 5 / 3 }
+
+// transferTimeout is how long a learner may leave a chunk unanswered, or make no progress after the last one, before the transfer is
+// given up.
+func (c *Config) transferTimeout() time.Duration { return max(3*time.Second, 6*c.Lease) }
 
 // promiseFor is how long a promise holds. The candidate claims the slot, or gives up, well before that.
 func (c *Config) promiseFor() time.Duration { return c.Lease * 5 / 2 }

@@ -12,17 +12,14 @@ import (
 // holds still count.
 func (c *Core) backupsWanted() int { return min(c.cfg.Backups, c.countTakers()) }
 
-// preferredWait is how long an under-replicated slot waits for a busy preferred replica, or for a ring without failed
-// members, before another member gets the copy.
-const preferredWait = transferTimeout
-
-// rereplicateAction chooses the learner for an under-replicated slot, preferred replicas first.
+// rereplicateAction chooses the learner for an under-replicated slot, preferred replicas first. The slot waits for a busy
+// preferred replica, or for a ring without failed members, as long as a transfer may stall. Then another member gets the copy.
 func (c *Core) rereplicateAction(now replica.Instant, v view, gone func(replica.Boot) bool) (action, blocker) {
 	a := action{slot: v.slot, purpose: rereplicate, cause: forCopy}
 	fit := func(b replica.Boot) bool {
 		return b != c.Self() && !v.claim.Holds(b) && !slices.Contains(v.learners, b) && !gone(b) && !c.drains(b) && c.mayGetCopy(b)
 	}
-	waits := now.Mono-c.slots[v.slot].placement.underReplicatedSince < preferredWait
+	waits := now.Mono-c.slots[v.slot].placement.underReplicatedSince < c.cfg.transferTimeout()
 	if waits && c.ringHasFailedMember(gone) {
 		return a, blockedByMembership
 	}

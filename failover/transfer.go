@@ -2,7 +2,6 @@ package failover
 
 import (
 	"slices"
-	"time"
 
 	"github.com/sessnode/sessnode/replica"
 )
@@ -51,10 +50,6 @@ type transfer struct {
 	cause   cause
 }
 
-// transferTimeout is how long a learner may leave a chunk unanswered, or make no progress after the last one, before
-// the transfer is given up.
-const transferTimeout = 3 * time.Second
-
 // beginTransfer starts a snapshot transfer, unless those in flight use up the byte budget. Fewer transfers finish sooner, and
 // so keep less of the log in memory.
 func (c *Core) beginTransfer(now replica.Instant, a action) {
@@ -95,7 +90,7 @@ func (c *Core) tickTransfers(now replica.Instant, fx *replica.Effects) {
 	c.transfers.active = slices.DeleteFunc(c.transfers.active, func(t transfer) bool {
 		s := &c.slots[t.slot]
 		state, going := s.data.Learner(t.learner)
-		stuck := now.Mono-state.Progress > transferTimeout
+		stuck := now.Mono-state.Progress > c.cfg.transferTimeout()
 		switch {
 		case !going || s.data.Role() != replica.Primary:
 			s.placement.moveNotBefore = now.Mono + c.jitter(c.cfg.Lease)
@@ -107,7 +102,7 @@ func (c *Core) tickTransfers(now replica.Instant, fx *replica.Effects) {
 		case stuck && !state.Due:
 			s.data.Unteach(t.learner, fx)
 			s.placement.moveNotBefore = now.Mono + c.jitter(c.cfg.Lease)
-			c.postponeCopies(now, t.learner, 2*transferTimeout)
+			c.postponeCopies(now, t.learner, 2*c.cfg.transferTimeout())
 			return true
 		case state.Ready && s.agreement.electionID == 0 && c.holdsLease(now, s.claim) && !s.agreement.promise.holds(now) &&
 			c.mayExtend(s) && c.mayGetCopy(t.learner) &&
@@ -227,7 +222,7 @@ func (c *Core) transferRefused(now replica.Instant, slot uint32, learner replica
 // dropAbandonedLearner drops an incomplete copy when chunks have stopped coming: the primary gave the transfer up,
 // and its message was lost.
 func (c *Core) dropAbandonedLearner(now replica.Instant, s *slot) {
-	if s.data.Role() == replica.Learner && now.Mono-s.incoming.receivedAt > 2*transferTimeout {
+	if s.data.Role() == replica.Learner && now.Mono-s.incoming.receivedAt > 2*c.cfg.transferTimeout() {
 		s.data.Drop()
 	}
 }
