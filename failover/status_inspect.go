@@ -4,6 +4,7 @@ import (
 	"iter"
 	"math"
 
+	"github.com/sessnode/sessnode/internal/cluster/memoryuse"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -23,6 +24,9 @@ func (c *Core) QuotasUsed() map[string]float64 { return c.shared.Quotas.Used() }
 
 // Memory returns the bytes that this node's sessions use and their limit, as [replica.Memory] counts them; a limit of 0 is none.
 func (c *Core) Memory() (used, most int) { return c.memory.Used(), c.memory.Hard }
+
+// MemoryUse divides the first result of Memory.
+func (c *Core) MemoryUse() memoryuse.Use { return c.shared.MemoryUse() }
 
 // InMotion reports whether this node, as primary of a slot, is sending a snapshot to a learner or handing the slot over.
 func (c *Core) InMotion(slot uint32) bool {

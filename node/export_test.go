@@ -150,3 +150,16 @@ func (n *Node) SeeMemberOfV03(isPresent bool) {
 	}
 	n.applyLimits([]meta{other})
 }
+
+// MachineWarnings is that part of the status, if the members had other addresses and kernels.
+func (n *Node) MachineWarnings(place func(name string) (addr string, kernel uint64)) []string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	members, metas := n.core.Members(), map[replica.Boot]meta{}
+	for i, m := range members {
+		var s settings
+		members[i].Addr, s.kernel = place(m.Name)
+		metas[m.Boot] = meta{settings: s}
+	}
+	return n.machineWarnings(members, metas)
+}

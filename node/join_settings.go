@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sessnode/sessnode/node/internal/kernel"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -40,6 +41,7 @@ type settings struct {
 	lastCluster uint64 // lastCluster is the saved cluster id.
 
 	features uint64 // features says what the release can do. Members of 063ccd0 send 0.
+	kernel   uint64 // kernel is the result of kernel.ID. Releases up to cdee3f02 send 0.
 }
 
 // These are the bits of settings.features.
@@ -66,7 +68,7 @@ func (n *Node) settings() settings {
 		limits: sessionLimits{l.SessionBytesMax, l.AttrsMax, l.NameBytesMax, l.LifetimeMax, l.LifetimeDefault, l.TouchInterval, l.AccessSlack},
 		join:   n.members.joinDigest, lastCluster: n.members.lastCluster,
 		features:     featureEvents | featureSlack | featureUsers | featureLargeSets | featureHorizons,
-		isMinDerived: n.cfg.MinMembers == 0, rules: n.members.rulesDigest,
+		isMinDerived: n.cfg.MinMembers == 0, rules: n.members.rulesDigest, kernel: kernel.ID(),
 	}
 }
 
@@ -88,7 +90,7 @@ func (s settings) append(b []byte) []byte {
 	for _, v := range []uint64{
 		number[s.guard], uint64(s.seeds), uint64(s.expect), uint64(s.minMembers), s.quotas, uint64(s.backups), uint64(s.lease), uint64(s.skew),
 		uint64(l.sessionBytes), uint64(l.attrs), uint64(l.nameBytes), uint64(l.lifetime), uint64(l.lifetimeDefault), uint64(l.touch),
-		s.join, s.lastCluster, s.features, uint64(l.slack), number[s.isMinDerived], uint64(s.rules),
+		s.join, s.lastCluster, s.features, uint64(l.slack), number[s.isMinDerived], uint64(s.rules), s.kernel,
 	} {
 		b = binary.AppendUvarint(b, v)
 	}
@@ -98,7 +100,7 @@ func (s settings) append(b []byte) []byte {
 // decodeSettings returns the zero value, known false, if a required setting is missing.
 func decodeSettings(b []byte) settings {
 	const required = 14
-	var v [20]uint64
+	var v [21]uint64
 	for i := range v {
 		n, size := binary.Uvarint(b)
 		if size <= 0 && i >= required {
@@ -114,7 +116,7 @@ func decodeSettings(b []byte) settings {
 		known: true, guard: v[0] == 1, seeds: int(v[1]), expect: int(v[2]), minMembers: int(v[3]), quotas: v[4],
 		backups: int(v[5]), lease: time.Duration(v[6]), skew: time.Duration(v[7]),
 		limits: sessionLimits{int(v[8]), int(v[9]), int(v[10]), time.Duration(v[11]), time.Duration(v[12]), time.Duration(v[13]), slack},
-		join:   v[14], lastCluster: v[15], features: v[16], isMinDerived: v[18] == 1, rules: uint32(v[19]),
+		join:   v[14], lastCluster: v[15], features: v[16], isMinDerived: v[18] == 1, rules: uint32(v[19]), kernel: v[20],
 	}
 }
 

@@ -1,6 +1,10 @@
 package node
 
-import "time"
+import (
+	"time"
+
+	"github.com/sessnode/sessnode/internal/cluster/memoryuse"
+)
 
 // Status is a node's view of itself and the cluster. Its JSON form is the output of `sessnode status -json`.
 type Status struct {
@@ -60,6 +64,19 @@ type Status struct {
 type MemoryStatus struct {
 	UsedBytes  int `json:"used_bytes"`
 	LimitBytes int `json:"limit_bytes,omitempty"` // LimitBytes is 0 if there is no limit.
+
+	// These are the parts of UsedBytes that live sessions do not take. Releases up to cdee3f02 do not report them.
+	EndedBytes   int `json:"ended_bytes,omitempty"`   // EndedBytes is for sessions that were logged out, got a new id or have expired.
+	EventBytes   int `json:"event_bytes,omitempty"`   // EventBytes is for the events that wait for consumer groups.
+	RequestBytes int `json:"request_bytes,omitempty"` // RequestBytes is for recent requests.
+}
+
+// use returns the parts of the memory.
+func (m MemoryStatus) use() memoryuse.Use {
+	return memoryuse.Use{
+		SessionBytes: m.UsedBytes - m.EndedBytes - m.EventBytes - m.RequestBytes,
+		EndedBytes:   m.EndedBytes, EventBytes: m.EventBytes, RequestBytes: m.RequestBytes, LimitBytes: m.LimitBytes,
+	}
 }
 
 // MemberStatus describes one member that this node considers alive.

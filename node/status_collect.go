@@ -74,7 +74,10 @@ func (n *Node) status(parts statusParts) Status {
 		MinMembers: n.core.MinMembers(), Missing: n.missingMembers(), Network: n.networkProblems(),
 		Clock: timeOf(n.cfg.Clock().Wall), Applications: parts.applications, Redis: parts.redis,
 	}
-	s.Memory.UsedBytes, s.Memory.LimitBytes = n.core.Memory()
+	use := n.core.MemoryUse()
+	s.Memory = MemoryStatus{
+		UsedBytes: use.UsedBytes(), LimitBytes: use.LimitBytes, EndedBytes: use.EndedBytes, EventBytes: use.EventBytes, RequestBytes: use.RequestBytes,
+	}
 	clock, ahead := n.core.ClockState()
 	s.ClockState, s.ClockAheadMS = clockStates[clock], ahead.Milliseconds()
 	for kind, count := range n.telemetry.events {
@@ -104,6 +107,7 @@ func (n *Node) status(parts statusParts) Status {
 	s.Unsent = n.unsentStatus()
 	s.Progress = progressStatus(n.core.Progress(n.cfg.Clock()))
 	s.Warnings = append(warnings(&s), parts.warnings...)
+	s.Warnings = append(s.Warnings, n.machineWarnings(members, metas)...)
 	s.Warnings = append(s.Warnings, n.members.changedDefaults...)
 	s.Warnings = append(s.Warnings, n.externalWarnings.proxyRules.Warnings(n.members.rulesDigest, time.Now())...)
 	if s.Guard != nil && s.Guard.Linearizable { // Without this majority the guard has a warning of its own.

@@ -56,6 +56,17 @@ func (g *Groups) of(app string) []*group {
 	return g.byApp[app]
 }
 
+// sizeBytes returns the size of the records of all queues.
+func (g *Groups) sizeBytes() (sum int) {
+	if g == nil {
+		return 0
+	}
+	for _, group := range g.byQueue {
+		sum += group.sizeBytes
+	}
+	return sum
+}
+
 // sharing returns the number of observers, or of the other groups. Each class shares its own room and its own limits.
 func (g *Groups) sharing(isObserver bool) int {
 	if isObserver {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/cluster/memoryuse"
 	"github.com/sessnode/sessnode/replica/internal/table"
 )
 
@@ -45,6 +46,19 @@ func (m *Memory) sharedPool() *table.Pool {
 
 // Used returns the bytes in use.
 func (m *Memory) Used() int { return m.pool.SizeBytes + m.otherBytes }
+
+// MemoryUse returns what takes the node's memory. Config.Memory must be set.
+func (c *Config) MemoryUse() memoryuse.Use {
+	m := c.Memory
+	u := memoryuse.Use{EndedBytes: m.pool.EndedBytes, RequestBytes: m.otherBytes, LimitBytes: m.Hard}
+	liveBytes := m.pool.SizeBytes - u.EndedBytes
+	u.EventBytes = min(c.Groups.sizeBytes(), liveBytes) // Events that have just been handled count as ended too.
+	u.SessionBytes = liveBytes - u.EventBytes
+	if c.Store != nil && m.MakesRoom() {
+		u.EvictableBytes = m.pool.CoolableBytes
+	}
+	return u
+}
 
 // Count sets the part of the usage that is only updated periodically: the sum of the second results of [Slot.Memory].
 func (m *Memory) Count(rest int) { m.otherBytes = rest }

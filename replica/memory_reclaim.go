@@ -133,9 +133,8 @@ func (s *Slot) checkMemory(grows bool) error {
 	case !grows || !m.isFull() || s.canMakeRoom():
 		return nil
 	case s.storeFailed():
-		return fmt.Errorf("%w: sessions use %d MiB, limit %d MiB, and the disk takes no writes: 'sessnode status' says why",
-			ErrOverCapacity, m.Used()>>20, m.Hard>>20)
+		return fmt.Errorf("%w: %v, and the disk takes no writes: 'sessnode status' says why", ErrOverCapacity, s.cfg.MemoryUse())
 	}
-	return fmt.Errorf("%w: sessions use %d MiB, limit %d MiB: let sessions end, raise -memory, or add a node",
-		ErrOverCapacity, m.Used()>>20, m.Hard>>20)
+	use := s.cfg.MemoryUse()
+	return fmt.Errorf("%w: %v: %s", ErrOverCapacity, use, use.Remedy())
 }
