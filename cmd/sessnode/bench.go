@@ -7,9 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/signal"
 	"strings"
-	"syscall"
 
 	"github.com/peterbourgon/ff/v3/ffcli"
 
@@ -118,8 +116,6 @@ func (b *benchOptions) define(flags *flag.FlagSet) {
 
 // runBench runs scenarios and prints their results.
 func runBench(ctx context.Context, std *display.Streams, b benchOptions, scenarios []bench.Scenario) error {
-	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP) // stop the nodes also when the terminal is closed
-	defer stop()
 	b.Serve = strings.Fields(b.serve)
 	b.Say = func(format string, args ...any) {
 		fmt.Fprintf(std.Err, format+"\n", args...)

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"os/signal"
 	"slices"
 	"strings"
 	"syscall"
@@ -80,9 +79,6 @@ EXAMPLES
 			if *deletes {
 				return deleteNamedGroup(ctx, std, c, group.Name, conn.Timeout)
 			}
-			// A closed pipe must fail the write and not kill the process, which has to clean up.
-			_, release := signal.NotifyContext(context.Background(), syscall.SIGPIPE)
-			defer release()
 			err = printEvents(ctx, std, c, group, *wholeIDs)
 			if isTemporary { // On an unreachable member, the group expires by itself.
 				if failed := deleteGroup(context.WithoutCancel(ctx), std, c, group.Name, conn.Timeout); !errors.Is(failed, client.ErrPartial) {
@@ -94,9 +90,9 @@ EXAMPLES
 	}
 }
 
-// printEvents prints a group's events until ctx ends, the terminal is closed, or a write fails. A closed pipe is no error.
+// printEvents prints a group's events until ctx ends or a write fails. A closed pipe is no error.
 func printEvents(ctx context.Context, std *display.Streams, c *client.Client, group client.GroupConfig, wholeIDs bool) error {
-	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP)
+	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	group.Log = slog.New(slog.NewTextHandler(std.Err, nil))
 	out := &lineWriter{w: std.Out, turn: make(chan struct{}, 1), failed: stop}

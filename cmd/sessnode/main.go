@@ -52,9 +52,8 @@ func runCommand(ctx context.Context, std *display.Streams, args []string) int {
 		args = slices.Concat([]string{"version"}, args[1:])
 	}
 	chosen, name, rest := cli.FindCommand(root, args)
-	if isService(name) {
-		signal.Ignore(syscall.SIGPIPE) // Otherwise Go ends a process whose log has no reader.
-	}
+	ctx, release := handleHangup(ctx, name)
+	defer release()
 	err := cli.CheckSubcommand(chosen, name, rest)
 	if err == nil {
 		err = cli.Parse(chosen, name, rest)
@@ -65,8 +64,8 @@ func runCommand(ctx context.Context, std *display.Streams, args []string) int {
 	if errors.Is(err, flag.ErrHelp) {
 		_, err = fmt.Fprint(std.Out, helpText(root, chosen))
 	}
-	// A reader may close the pipe when it has enough, and serve prints only a greeting.
-	if lost := out.Err(); err == nil && lost != nil && !errors.Is(lost, syscall.EPIPE) && name != "sessnode serve" {
+	// A reader may close the pipe when it has enough, and a server prints only a greeting.
+	if lost := out.Err(); err == nil && lost != nil && !errors.Is(lost, syscall.EPIPE) && !slices.Contains(serverCommands, name) {
 		err = fmt.Errorf("the command has run, but its output is lost: %w", lost)
 	}
 	if err == nil {

@@ -27,6 +27,7 @@ The proxy needs a client key. With an application key it serves that application
 
 It may start before the cluster. Until the cluster is available, /readyz on the admin listener returns 503, and PING
 returns an error. /metrics is for Prometheus. On SIGTERM or Ctrl-C, it answers the commands in flight and exits.
+It logs and ignores SIGHUP, SIGUSR1 and SIGUSR2.
 
 As for serve, every flag can also be set in the environment (SESSNODE_NODE and so on) or in the TOML file of -config.
 

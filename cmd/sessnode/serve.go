@@ -50,6 +50,7 @@ systemd, the node reports its state, and notifies the watchdog if WatchdogSec is
 Shutdown: on SIGTERM or Ctrl-C, the node hands off its slots for at most -drain-deadline and then leaves. Backups take
 over the remaining slots. A second signal kills the process. After 'sessnode drain', the process exits with 0 once all
 slots are handed off, or no member can take them. The log line "left the cluster" says what became of the sessions.
+The node logs and ignores SIGHUP, SIGUSR1 and SIGUSR2, so a closed terminal does not stop it.
 
 Restart: the node saves the other members in the file NAME.members in -state-dir, and reconnects to them when it
 restarts. After -alone-after it continues without them, and merges with them when they return; 'sessnode forget' ends

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"net/http"
 	"time"
@@ -15,7 +16,9 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/hostport"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/remote"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/service"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/shop"
+	"github.com/sessnode/sessnode/internal/host/logqueue"
 )
 
 func shopCommand(std *display.Streams) *ffcli.Command {
@@ -44,6 +47,7 @@ EXAMPLE
 // serveShop serves the shop until ctx is done. The timeouts of the HTTP server are longer than a request may wait for its
 // session.
 func serveShop(ctx context.Context, std *display.Streams, conn remote.Flags, bind, name string) error {
+	defer service.LogSignals(logqueue.Wrap(slog.New(slog.NewTextHandler(std.Err, nil))))()
 	listener, err := net.Listen("tcp", hostport.WithPort(bind, "8080"))
 	if err != nil {
 		return fmt.Errorf("%w: choose another address with -bind", err)

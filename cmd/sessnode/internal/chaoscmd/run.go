@@ -6,9 +6,7 @@ import (
 	"flag"
 	"math/rand/v2"
 	"os"
-	"os/signal"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"github.com/peterbourgon/ff/v3/ffcli"
@@ -98,11 +96,8 @@ EXAMPLE
 
 // chaosRun runs faults and load against a cluster and prints the result.
 func chaosRun(ctx context.Context, std *display.Streams, b runOptions) error {
-	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP) // stop the nodes also when the terminal is closed
+	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	// A client's write to a reset connection raises SIGPIPE too, so a closed pipe is noticed by the failed write.
-	_, release := signal.NotifyContext(context.Background(), syscall.SIGPIPE)
-	defer release()
 	if err := b.complete(); err != nil {
 		return err
 	}

@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/signal"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/sessnode/sessnode/child"
@@ -28,8 +26,6 @@ type Cluster struct {
 
 // Run starts all processes, calls run, and stops them in any case.
 func Run(ctx context.Context, std *display.Streams, dir string, run func(context.Context, *display.Streams, *Cluster) error) (err error) {
-	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP) // stop the processes also when the terminal is closed
-	defer stop()
 	if dir == "" {
 		if dir, err = os.MkdirTemp("", "sessnode-demo-"); err != nil {
 			return err

@@ -33,6 +33,7 @@ func Run(ctx context.Context, std *display.Streams, s Options) error {
 	if err != nil {
 		return err
 	}
+	defer service.LogSignals(conf.Log)()
 	if s.clock != "" {
 		now, stop := followClockFile(s.clock, conf.Log)
 		defer stop()

@@ -85,6 +85,7 @@ func Run(ctx context.Context, std *display.Streams, o Options) error {
 	if err != nil {
 		return err
 	}
+	defer service.LogSignals(conf.Log)()
 	access, err := o.adminAuth.Config(conf.PKI)
 	if err != nil {
 		return err
