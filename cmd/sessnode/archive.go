@@ -126,7 +126,7 @@ EXAMPLE
 		defer disk.Close() // all that was written is synced
 		var percent atomic.Int64
 		done := std.Track("fetching", func() string { return fmt.Sprintf("%d %%", percent.Load()) })
-		err = archive.Fetch(ctx, place, args[0], disk, func(now int) { percent.Store(int64(now)) })
+		err = archive.Fetch(ctx, place, args[0], storage.ReadingBack(disk), func(now int) { percent.Store(int64(now)) })
 		done()
 		if err != nil {
 			return exit.WithRemedy(err, store.ErrDamaged, fmt.Sprintf("the available data was copied: run 'sessnode disk repair %s' to recover what is readable", args[1]))

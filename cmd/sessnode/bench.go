@@ -16,6 +16,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/wholefile"
 	"github.com/sessnode/sessnode/node"
 )
 
@@ -163,7 +164,15 @@ func (b *benchOptions) save(r bench.Result) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(b.out, append(document, '\n'), 0o666)
+	f, err := wholefile.Create(b.out, 0o666)
+	if err != nil {
+		return err
+	}
+	defer f.Discard()
+	if err := f.Fill(append(document, '\n')); err != nil {
+		return err
+	}
+	return f.Replace(b.out)
 }
 
 func readResults(file string) ([]bench.Result, error) {

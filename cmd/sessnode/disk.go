@@ -167,6 +167,9 @@ func checkDisk(ctx context.Context, std *display.Streams, d stoppedDisk) error {
 
 func repairDisk(ctx context.Context, std *display.Streams, d stoppedDisk) error {
 	report, err := store.Repair(ctx, d.backend, d.config, d.progress)
+	if err == nil && len(report.Damage) > 0 {
+		err = checkRepair(ctx, d, report.KeptIn)
+	}
 	d.done()
 	if err != nil {
 		return err
@@ -178,6 +181,18 @@ func repairDisk(ctx context.Context, std *display.Streams, d stoppedDisk) error 
 		fmt.Fprintf(std.Out, "%s is repaired: start the node\n", display.Escape(d.dir))
 	}
 	return nil
+}
+
+// checkRepair reads back the files that a repair has written. keptIn is the directory of the original files.
+func checkRepair(ctx context.Context, d stoppedDisk, keptIn string) error {
+	report, err := store.Check(ctx, d.backend, d.config, d.progress)
+	if err == nil && len(report.Damage) > 0 {
+		err = &report.Damage[0]
+	}
+	if err != nil && ctx.Err() == nil {
+		return fmt.Errorf("the new files cannot be read back: %w: copy the original files from %s to another disk, and repair them there", err, keptIn)
+	}
+	return err
 }
 
 // printDiskReport prints the findings. kept and are give the verbs, which differ between check and repair.

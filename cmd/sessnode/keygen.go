@@ -15,6 +15,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/wholefile"
 	"github.com/sessnode/sessnode/wire"
 )
 
@@ -98,16 +99,12 @@ func putKey(std *display.Streams, key wire.Key, file string) error {
 		_, err := fmt.Fprintln(std.Out, key.Text())
 		return err
 	}
-	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	err := writeKeyFile(key, file)
 	if errors.Is(err, fs.ErrExist) {
 		return exit.Configf("%s exists: remove it or choose another name; overwriting a cluster key would lock you out of its cluster", file)
 	}
 	if err != nil {
-		return exit.AsConfig(err)
-	}
-	_, err = fmt.Fprintln(f, key.Text())
-	if err = errors.Join(err, f.Close()); err != nil {
-		return errors.Join(err, os.Remove(file))
+		return err
 	}
 	kind := "cluster key"
 	if key.IsClient() {
@@ -118,4 +115,20 @@ func putKey(std *display.Streams, key wire.Key, file string) error {
 	}
 	_, err = fmt.Fprintf(std.Err, "%s written to %s; fingerprint %s\n", kind, display.Escape(file), key.Fingerprint())
 	return err
+}
+
+// writeKeyFile writes a key to a new file. If the name is taken, the error is fs.ErrExist.
+func writeKeyFile(key wire.Key, file string) error {
+	if _, err := os.Lstat(file); err == nil { // This is the reason to give even if the directory is read-only.
+		return fs.ErrExist
+	}
+	f, err := wholefile.Create(file, 0o600)
+	if err != nil {
+		return exit.AsConfig(err)
+	}
+	defer f.Discard()
+	if err := f.Fill([]byte(key.Text() + "\n")); err != nil {
+		return err
+	}
+	return f.Add(file)
 }

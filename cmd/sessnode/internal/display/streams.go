@@ -21,11 +21,17 @@ func (std *Streams) ProgramName() string { return cmp.Or(std.Self, "sessnode") }
 
 // IsTerminal reports whether w is a terminal.
 func IsTerminal(w io.Writer) bool {
+	f := FileOf(w)
+	return f != nil && term.IsTerminal(int(f.Fd()))
+}
+
+// FileOf returns the file that w writes to, or nil.
+func FileOf(w io.Writer) *os.File {
 	if checked, ok := w.(*CheckedWriter); ok {
 		w = checked.To
 	}
-	f, ok := w.(*os.File)
-	return ok && term.IsTerminal(int(f.Fd()))
+	f, _ := w.(*os.File)
+	return f
 }
 
 // CheckedWriter remembers the first write that has failed, so that a command need not check each line that it prints.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -36,14 +37,15 @@ func Export(ctx context.Context, std *display.Streams, conn remote.Flags, app, n
 	if err != nil {
 		return err
 	}
-	to, err := newExportFile(std, name)
+	to, err := newExportOutput(ctx, std, name, key)
 	if err != nil {
 		return err
 	}
 	defer to.discard()
 	x := &exporter{store: newRetryingStore(c), app: app, slots: slots, found: make(chan *replica.Session, concurrency)}
 	done := std.Track("exporting", x.progress)
-	err = x.save(ctx, to, key, started)
+	counted := &countedWriter{to: to}
+	err = x.save(ctx, counted, key, started)
 	done()
 	if err != nil {
 		return explain(err)
@@ -57,10 +59,17 @@ func Export(ctx context.Context, std *display.Streams, conn remote.Flags, app, n
 		return exit.Explain(replica.ErrNotFound, "nothing was exported: application %q has no sessions or logouts; 'sessnode sessions -by app' "+
 			"lists the applications", app)
 	}
-	if err := to.keep(); err != nil {
+	if err := to.keep(ctx, int(x.sessions.Load()+x.logouts.Load())); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(to.messages, "sessions exported: %d\nlogouts exported: %d\nsize: %s\n", x.sessions.Load(), x.logouts.Load(), display.Size(to.written))
+	if x.sessions.Load() == 0 {
+		fmt.Fprintln(std.Err, "WARNING: the export has no sessions: if you expected some, check -node, and keep your earlier backups")
+	}
+	summary := std.Out
+	if name == "-" {
+		summary = std.Err
+	}
+	_, err = fmt.Fprintf(summary, "sessions exported: %d\nlogouts exported: %d\nsize: %s\n", x.sessions.Load(), x.logouts.Load(), display.Size(counted.written))
 	return cmp.Or(incomplete, err)
 }
 
@@ -77,6 +86,37 @@ func encryptionKey(ctx context.Context, std *display.Streams, conn remote.Flags)
 		return key, fmt.Errorf("%w: name it with -key-file", wire.ErrClientKey)
 	}
 	return key, nil
+}
+
+// exportOutput is where an export goes. The caller always calls discard.
+type exportOutput interface {
+	io.Writer
+	// markPartial is called if the export may lack sessions. It returns what to call the export in a message.
+	markPartial() string
+	// keep returns nil if the export is stored and can be read, with the given number of sessions and logouts.
+	keep(ctx context.Context, records int) error
+	discard()
+}
+
+// newExportOutput opens a file, or standard output for "-".
+func newExportOutput(ctx context.Context, std *display.Streams, name string, key wire.Key) (exportOutput, error) {
+	if name == "-" {
+		return newExportStream(ctx, std, key)
+	}
+	return newExportFile(std, name, key)
+}
+
+// countedWriter counts the bytes that are written.
+type countedWriter struct {
+	to      io.Writer
+	written int
+}
+
+// Write implements io.Writer.
+func (w *countedWriter) Write(b []byte) (int, error) {
+	n, err := w.to.Write(b)
+	w.written += n
+	return n, err
 }
 
 // exporter is the state of a running export. Each reader takes the next unread slot.
@@ -96,7 +136,7 @@ func (x *exporter) progress() string {
 }
 
 // save writes all sessions to an export. The client was started at the given time.
-func (x *exporter) save(ctx context.Context, to *exportFile, key wire.Key, started time.Time) error {
+func (x *exporter) save(ctx context.Context, to io.Writer, key wire.Key, started time.Time) error {
 	w, err := store.NewExportWriter(to, key)
 	if err != nil {
 		return err

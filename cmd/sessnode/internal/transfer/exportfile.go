@@ -1,83 +1,109 @@
 package transfer
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"io"
+	"io/fs"
 	"os"
-	"path/filepath"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
-	"github.com/sessnode/sessnode/internal/host/durable"
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/wholefile"
+	"github.com/sessnode/sessnode/wire"
 )
 
-// exportFile is the output of an export. It has a temporary name until it is complete, so that a failed export does not replace an
-// earlier one.
+// lackingShare is the share of an earlier export's live sessions that a new one must lack for the earlier file to be kept. It is above
+// zero, because a deleted Redis key that is no session soon leaves no trace.
+const lackingShare = 0.25
+
+// exportFile is an export to a file. It gets its name only when it has been read back, so that a failed export replaces no earlier one.
 type exportFile struct {
-	to       io.Writer
-	temp     *os.File // nil: there is nothing to rename
-	name     string
-	written  int
-	messages io.Writer // for the summary
+	*wholefile.File
+	name string
+	key  wire.Key
+	std  *display.Streams
 }
 
-// newExportFile opens a file that only its owner can read, or standard output for "-".
-func newExportFile(std *display.Streams, name string) (*exportFile, error) {
-	if name == "-" {
-		if display.IsTerminal(std.Out) {
-			return nil, exit.Usagef("- would write binary data to the terminal: name a file, or pipe the output to 'sessnode import -'")
-		}
-		return &exportFile{to: std.Out, messages: std.Err}, nil
-	}
+// newExportFile opens a file that only its owner can read.
+func newExportFile(std *display.Streams, name string, key wire.Key) (exportOutput, error) {
 	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() {
 		return nil, exit.Configf("%s is not a regular file: name one, or - for standard output", name)
 	}
-	temp, err := os.CreateTemp(filepath.Dir(name), filepath.Base(name)+".*.part")
+	file, err := wholefile.Create(name, 0o600)
 	if err != nil {
 		return nil, exit.AsConfig(err)
 	}
-	return &exportFile{to: temp, temp: temp, name: name, messages: std.Out}, nil
+	return &exportFile{File: file, name: name, key: key, std: std}, nil
 }
 
-// Write implements io.Writer.
-func (f *exportFile) Write(b []byte) (int, error) {
-	n, err := f.to.Write(b)
-	f.written += n
-	return n, err
-}
-
-// markPartial changes the final name, so that an export which may lack sessions does not replace a complete one. It returns what to call
-// the export in a message.
+// markPartial changes the final name, so that the export does not replace a complete one.
 func (f *exportFile) markPartial() string {
-	if f.temp == nil {
-		return "the export"
-	}
 	f.name += ".partial"
 	return f.name
 }
 
-// keep syncs the file and renames it to its final name.
-func (f *exportFile) keep() error {
-	if f.temp == nil {
+func (f *exportFile) keep(ctx context.Context, records int) error {
+	var keys keySet
+	done := f.std.Waiting("reading the export back")
+	err := f.Finish(func(written io.Reader) (err error) {
+		keys, err = readKeys(ctx, written, f.key)
+		if err != nil {
+			return err
+		}
+		return keys.checkCount(records)
+	})
+	done()
+	if err != nil {
+		return err
+	}
+	if err := f.protectEarlier(ctx, keys); err != nil {
+		return err
+	}
+	return f.Replace(f.name)
+}
+
+func (f *exportFile) discard() { f.Discard() }
+
+// protectEarlier keeps the file that the export replaces, unless the export is known to be about as good. keys are those of the export.
+func (f *exportFile) protectEarlier(ctx context.Context, keys keySet) error {
+	info, err := os.Stat(f.name)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0 {
 		return nil
 	}
-	if err := errors.Join(f.temp.Sync(), f.temp.Close()); err != nil {
-		return err
+	done := f.std.Waiting("comparing with the earlier file")
+	lacking, live, err := keys.countLacking(ctx, f.name, f.key)
+	done()
+	var reason string
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case err != nil:
+		reason = "the earlier file cannot be compared with the new export: " + display.ErrorLine(err)
+	case lacking == 0:
+		return nil
+	case float64(lacking) < lackingShare*float64(live):
+		fmt.Fprintf(f.std.Out, "unexpired sessions that only the replaced file had: %d of %d\n", lacking, live)
+		return nil
+	default:
+		reason = fmt.Sprintf("the new export lacks %d of the %s in the earlier file, as after a loss of sessions, or with another -node or -app",
+			lacking, display.Count(live, "unexpired session"))
 	}
-	if err := os.Rename(f.temp.Name(), f.name); err != nil {
-		return err
+	kept, err := linkAsKept(f.name)
+	if err != nil {
+		return fmt.Errorf("%s is not replaced, because it cannot be kept, and %s: %w", f.name, reason, err)
 	}
-	f.temp = nil
-	if err := durable.SyncDir(filepath.Dir(f.name)); !errors.Is(err, os.ErrPermission) { // a drop box cannot be opened for syncing
-		return err
-	}
+	fmt.Fprintf(f.std.Err, "WARNING: %s; that file is kept as %s: remove it when you do not need it\n", reason, display.Escape(kept))
 	return nil
 }
 
-// discard removes the temporary file unless keep has succeeded.
-func (f *exportFile) discard() {
-	if f.temp != nil {
-		_ = f.temp.Close()
-		_ = os.Remove(f.temp.Name())
+// linkAsKept gives a file the first free name of the form NAME.kept-1, which no later export replaces.
+func linkAsKept(name string) (kept string, err error) {
+	for number := 1; ; number++ {
+		kept = fmt.Sprintf("%s.kept-%d", name, number)
+		if err := wholefile.Link(name, kept); !errors.Is(err, fs.ErrExist) {
+			return kept, err
+		}
 	}
 }
