@@ -2,12 +2,19 @@ package metrics_test
 
 import (
 	"encoding/json"
+	"log/slog"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/metrics"
+	"github.com/sessnode/sessnode/node"
+	"github.com/sessnode/sessnode/redis"
 )
 
 const (
@@ -18,15 +25,42 @@ const (
 // names matches the names of our metrics and of those of the Go runtime and the process.
 var names = regexp.MustCompile(`\b(sessnode|go|process)_[a-z0-9_]+`)
 
-// exported returns the names in a scrape of a real node, including the suffixes of histograms.
+// exported returns the names in scrapes of a real node and a proxy, including the suffixes of histograms, and those of the Java client.
 func exported(t *testing.T) map[string]bool {
 	all := map[string]bool{}
-	for _, line := range strings.Split(scrape(t, withPeer{startNode(t)})+scrapeRedis(t), "\n") {
+	for _, line := range strings.Split(scrape(t, withPeer{startNode(t)})+scrapeRedis(t)+scrapeProxy(t), "\n") {
 		if name := names.FindString(line); name != "" && strings.HasPrefix(line, name) {
 			all[name] = true
 		}
 	}
+	java := readExample(t, "../java/spring/src/main/java/io/github/sessnode/spring/MonitoringAutoConfiguration.java")
+	for meter, suffix := range map[string]string{"FunctionCounter": "_total", "FunctionTimer": "_seconds_count"} {
+		for _, m := range regexp.MustCompile(meter+`\.builder\("([a-z.]+)"`).FindAllStringSubmatch(java, -1) {
+			all[strings.ReplaceAll(m[1], ".", "_")+suffix] = true
+		}
+	}
 	return all
+}
+
+// connectedProxy is a metrics.Proxy with a certificate.
+type connectedProxy struct{ client *client.Client }
+
+func (p connectedProxy) Client() *client.Client { return p.client }
+func (connectedProxy) Ready() error             { return nil }
+func (connectedProxy) Expiries() []node.CertificateStatus {
+	return []node.CertificateStatus{{File: "proxy.crt"}}
+}
+
+func scrapeProxy(t *testing.T) string {
+	log := slog.New(slog.DiscardHandler)
+	c, err := client.Dial(t.Context(), client.Config{Nodes: []string{startNode(t).Addr().String()}, Log: log})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	w := httptest.NewRecorder()
+	metrics.ProxyHandler(connectedProxy{c}, redis.New(redis.Config{Store: c, Log: log}), log).ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
+	return w.Body.String()
 }
 
 func readExample(t *testing.T, file string) string {
@@ -48,7 +82,7 @@ func TestAlerts(t *testing.T) {
 	known := exported(t)
 	text := readExample(t, prometheusDir+"alerts.yml")
 	runbooks := readExample(t, "../"+runbooksPage)
-	recorded := recordings(t) + readExample(t, "../tools/alerts/targets.yml") // Service discovery cannot be recorded.
+	recorded := recordings(t) + readExample(t, "../tools/alerts/targets.yml") + readExample(t, "../tools/alerts/errors.yml")
 	rules := strings.Split(text, "- alert: ")[1:]
 	if len(rules) < 5 {
 		t.Fatalf("%d alerts", len(rules))
@@ -60,7 +94,9 @@ func TestAlerts(t *testing.T) {
 			t.Errorf("%s has no expression on metrics", alert)
 			continue
 		}
-		for _, name := range names.FindAllString(expr[1], -1) {
+		_, lines, _ := strings.Cut(rule, "expr: ")
+		lines, _, _ = strings.Cut(lines, "labels: ")
+		for _, name := range names.FindAllString(lines, -1) {
 			if !known[name] {
 				t.Errorf("%s: no node exports %s", alert, name)
 			}
@@ -71,7 +107,7 @@ func TestAlerts(t *testing.T) {
 			}
 		}
 		if !strings.Contains(recorded, `alertname="`+alert+`"`) {
-			t.Errorf("%s: no recording shows it to fire: make alerts-record", alert)
+			t.Errorf("%s: no test shows it to fire: make alerts-record, or add one to tools/alerts/errors.yml", alert)
 		}
 		_, anchor, _ := strings.Cut(field("runbook").FindString(rule), runbooksPage+"#")
 		if !hasHeading(runbooks, anchor) {
@@ -125,7 +161,7 @@ func hasHeading(page, anchor string) bool {
 
 // The label values in the rules and the dashboard exist.
 func TestLabelsInExamples(t *testing.T) {
-	scraped := scrape(t, startNode(t))
+	scraped := scrape(t, startNode(t)) + scrapeRedis(t)
 	for _, file := range []string{"alerts.yml", "dashboard.json"} {
 		for _, m := range regexp.MustCompile(`(sessnode_\w+)\{(\w+)(?:=|=~|!=|!~)\\?"([a-z_|]+)\\?"`).FindAllStringSubmatch(readExample(t, prometheusDir+file), -1) {
 			for _, v := range strings.Split(m[3], "|") {

@@ -26,13 +26,19 @@ var (
 	redisRefusedDesc = describe("redis_refused_commands_total", "Redis commands refused as unknown or over a limit, excluding harmless probes.",
 		"command", "reason")
 	redisRefusedAtDesc = describe("redis_refused_timestamp_seconds", "Time when the Redis command was last refused.", "command", "reason")
+
+	redisErrorsDesc   = describe("redis_errors_total", "Error replies to Redis clients, by their first word.", "code")
+	redisRejectedDesc = describe("redis_rejected_connections_total", "Redis clients turned away at the limit of connections.")
 )
+
+// usualErrorCodes are exported even while they are zero, because rate() misses the first increase of a new series.
+var usualErrorCodes = []string{"CLUSTERDOWN", "LOADING", "NOAUTH", "NOPERM", "OOM", "TRYAGAIN", "WRONGPASS"}
 
 // Describe implements prometheus.Collector.
 func (c redisCollector) Describe(to chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		redisClientsDesc, redisCommandsDesc, redisTookDesc, redisStaleDesc, redisUnknownDesc, redisRefusedDesc, redisRefusedAtDesc,
-		redisSubscriptionsDesc, redisGapsDesc, redisSlowDesc, redisLimitDesc,
+		redisSubscriptionsDesc, redisGapsDesc, redisSlowDesc, redisLimitDesc, redisErrorsDesc, redisRejectedDesc,
 	} {
 		to <- d
 	}
@@ -48,6 +54,15 @@ func (c redisCollector) Collect(to chan<- prometheus.Metric) {
 	to <- prometheus.MustNewConstMetric(redisSubscriptionsDesc, prometheus.GaugeValue, float64(s.Subscriptions))
 	to <- prometheus.MustNewConstMetric(redisGapsDesc, prometheus.CounterValue, float64(s.MessageGaps))
 	to <- prometheus.MustNewConstMetric(redisSlowDesc, prometheus.CounterValue, float64(s.SlowSubscribers))
+	to <- prometheus.MustNewConstMetric(redisRejectedDesc, prometheus.CounterValue, float64(s.RejectedConnections))
+	for _, code := range usualErrorCodes {
+		if _, occurred := s.ErrorReplies[code]; !occurred {
+			to <- prometheus.MustNewConstMetric(redisErrorsDesc, prometheus.CounterValue, 0, code)
+		}
+	}
+	for code, count := range s.ErrorReplies {
+		to <- prometheus.MustNewConstMetric(redisErrorsDesc, prometheus.CounterValue, float64(count), code)
+	}
 	for _, r := range s.Refused {
 		to <- prometheus.MustNewConstMetric(redisRefusedDesc, prometheus.CounterValue, float64(r.Count), r.Command, r.Reason)
 		to <- prometheus.MustNewConstMetric(redisRefusedAtDesc, prometheus.GaugeValue, float64(r.Last.Unix()), r.Command, r.Reason)

@@ -413,6 +413,7 @@ func TestStatsCountStaleWritesAndErrors(t *testing.T) {
 	want := Stats{Connections: 2, ConnectionsMax: 10_000, LateWrites: 1, Unknown: 1, Commands: []CommandStats{
 		{Name: "del", Calls: 1}, {Name: "get", Calls: 2, Failed: 1}, {Name: "hset", Calls: 1}, {Name: "set", Calls: 2},
 	}, Refused: []Refusal{{Command: "nothing", Reason: RefusedUnknown, Remedy: defaultRemedy, Count: 1}}}
+	want.ErrorReplies = map[string]uint64{"ERR": 2, "WRONGTYPE": 1}
 	for i := range got.Refused {
 		got.Refused[i].Last = time.Time{}
 	}

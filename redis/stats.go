@@ -19,6 +19,10 @@ type Stats struct {
 	// Refused lists the commands that were refused as unknown or at a limit, sorted by name. It excludes the harmless feature probes of
 	// clients.
 	Refused []Refusal
+	// ErrorReplies counts the error replies by their first word, such as LOADING. Unlike Commands, it includes commands that never ran.
+	ErrorReplies map[string]uint64
+	// RejectedConnections counts the clients that were turned away at ConnectionsMax.
+	RejectedConnections uint64
 
 	Subscriptions int // Subscriptions is the current number of subscriptions to channels and patterns.
 	// MessageGaps counts how often subscribers may have missed messages or keyspace notifications, as in a failover.
@@ -52,6 +56,7 @@ func (t *tally) add(failed bool, took time.Duration) {
 func (s *Server) Stats() Stats {
 	all := Stats{Connections: s.connections(), LateWrites: s.keys.Counts().StaleWrites, Unknown: s.unknownCommands.Load(), Refused: s.refusals.list()}
 	all.ConnectionsMax = s.connectionsMax()
+	all.ErrorReplies, all.RejectedConnections = s.errorReplies.byPrefix(), s.traffic.rejectedConns.Load()
 	all.Subscriptions, all.MessageGaps, all.SlowSubscribers = s.hub.Subscriptions(), s.hub.Gaps(), s.traffic.slowSubscribers.Load()
 	for _, c := range commands {
 		if t := &s.tallies[c.index]; t.calls.Load() > 0 {

@@ -1,6 +1,9 @@
 # Prometheus alerts for sessnode. Severity "page" needs action now; "ticket" can wait. The runbooks are sections of
 # docs/operations/runbooks.md.
 #
+# Scrape the proxies and the applications as well as the nodes: only they know of requests that reach no node. A rule with a rate over
+# 5m that must last for 10m fires for errors that keep occurring, however few, and not for the burst of one failover.
+#
 # The scrape job can have any name. Targets belong to one cluster if they agree in the labels cluster, namespace and job, of which the
 # first two may be absent. Every alert keeps these labels.
 groups:
@@ -74,6 +77,54 @@ groups:
           summary: "{{ $labels.instance }} refuses {{ $value }} requests a second: {{ $labels.reason }}"
           remedy: depends on the reason; for over_capacity and overloaded, add a node
           runbook: docs/operations/runbooks.md#requests-are-refused
+      - alert: SessnodeSomeRequestsRefused
+        # Clients follow not_primary at once, and locked only says that a lock is taken.
+        expr: sum by (cluster, namespace, job, instance, reason) (rate(sessnode_refusals_total{reason!~"not_primary|locked"}[5m])) > 0
+          unless on (cluster, namespace, job, instance, reason) ALERTS{alertname="SessnodeRefusals"}
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing requests: {{ $labels.reason }}"
+          remedy: depends on the reason; the application's log has the errors
+          runbook: docs/operations/runbooks.md#requests-are-refused
+      - alert: SessnodeGuardRefuses
+        expr: sessnode_guard_cut_off == 1 or sessnode_guard_waiting_slots > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} refuses requests under -split guard, because it reaches no majority, or no replica of some slots"
+          remedy: repair the network, or start the missing members
+          runbook: docs/operations/runbooks.md#guard-refuses-requests
+      - alert: SessnodeProxyNotReady
+        # A target that is down exports nothing. It counts as a proxy if it was one within a day, or if this alert has fired for it.
+        expr: sessnode_proxy_ready == 0 or up == 0 and on (cluster, namespace, job, instance) (
+            present_over_time(sessnode_proxy_ready[1d])
+            or present_over_time(ALERTS{alertname="SessnodeProxyNotReady", alertstate="firing"}[1d])
+          )
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "the proxy {{ $labels.instance }} reaches no node that serves, or does not answer: the commands of its application fail"
+          remedy: check its /readyz and its log, then its node setting, its key and the firewall
+          runbook: docs/operations/runbooks.md#a-proxy-is-not-ready
+      - alert: SessnodeClientRequestsFail
+        # The Go client, which a proxy uses too. The threshold allows for requests that were cancelled because a visitor left.
+        expr: rate(sessnode_client_unanswered_requests_total[5m]) / rate(sessnode_client_request_duration_seconds_count[5m]) > 0.01
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the requests of {{ $labels.instance }} get no answer from the cluster"
+          remedy: read the application's log; check its key, its clock and the firewall
+          runbook: docs/operations/runbooks.md#a-client-gets-errors
+      - alert: SessnodeJavaRequestsFail
+        # These are the Spring Boot starter's metrics, as Micrometer names them for Prometheus.
+        expr: rate(sessnode_client_failures_total[5m]) / rate(sessnode_client_requests_seconds_count[5m]) > 0.01
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the {{ $labels.operation }} requests of {{ $labels.instance }} fail"
+          remedy: read the application's log; check its key, its clock and the firewall
+          runbook: docs/operations/runbooks.md#a-client-gets-errors
       - alert: SessnodeMemory
         expr: sessnode_memory_used_bytes > 0.8 * sessnode_memory_limit_bytes and sessnode_memory_limit_bytes > 0
         for: 10m
@@ -187,6 +238,13 @@ groups:
           summary: "a certificate of {{ $labels.instance }} expires soon or has expired; then no new connection can be made"
           remedy: renew the file that the log and sessnode status name
           runbook: docs/operations/runbooks.md#a-certificate-expires
+      - alert: SessnodeCertificateExpired
+        expr: sessnode_certificate_expiry_timestamp_seconds < time()
+        labels: {severity: page}
+        annotations:
+          summary: "the certificate in {{ $labels.file }} on {{ $labels.instance }} has expired: new connections fail"
+          remedy: renew the file
+          runbook: docs/operations/runbooks.md#a-certificate-expires
       - alert: SessnodeConflicts
         expr: increase(sessnode_conflicts_total[15m]) > 0
         labels: {severity: ticket}
@@ -217,6 +275,48 @@ groups:
           summary: "{{ $labels.instance }} has {{ $value }} Redis clients, over 80 % of the limit: beyond it new clients are refused"
           remedy: look for leaked connections, shrink the pools, or spread the clients over more nodes
           runbook: docs/operations/runbooks.md#too-many-redis-clients
+      - alert: SessnodeRedisClientsRejected
+        expr: increase(sessnode_redis_rejected_connections_total[5m]) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} turns Redis clients away, because it has too many connections or open files"
+          remedy: look for leaked connections, shrink the pools, or raise the limit of open files
+          runbook: docs/operations/runbooks.md#too-many-redis-clients
+      - alert: SessnodeRedisUnavailable
+        expr: rate(sessnode_redis_errors_total{code=~"LOADING|CLUSTERDOWN|OOM"}[5m]) > 0
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} keeps answering Redis commands with {{ $labels.code }}"
+          remedy: sessnode status names the cause
+          runbook: docs/operations/runbooks.md#redis-clients-get-errors
+      - alert: SessnodeRedisErrors
+        # Clients provoke ERR, NOSCRIPT, NOPROTO and BUSYGROUP in normal use. The next rule covers the commands that fail with ERR.
+        expr: rate(sessnode_redis_errors_total{code!~"LOADING|CLUSTERDOWN|OOM|ERR|NOSCRIPT|NOPROTO|BUSYGROUP"}[5m]) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} keeps answering Redis commands with {{ $labels.code }}"
+          remedy: depends on the code; for NOAUTH, WRONGPASS and NOPERM, correct the application's key
+          runbook: docs/operations/runbooks.md#redis-clients-get-errors
+      - alert: SessnodeRedisCommandFails
+        # Excludes the commands with which clients probe for features or create a consumer group that may exist.
+        expr: sum by (cluster, namespace, job, instance, command) (rate(sessnode_redis_commands_total{result="error", command!~"client|cluster|config|hello|xgroup"}[5m]))
+          / sum by (cluster, namespace, job, instance, command) (rate(sessnode_redis_commands_total[5m])) > 0.01
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the Redis commands {{ $labels.command }} fail on {{ $labels.instance }}"
+          remedy: read the error in the application's log
+          runbook: docs/operations/runbooks.md#redis-clients-get-errors
+      - alert: SessnodeRedisMessagesLost
+        expr: rate(sessnode_redis_message_gaps_total[5m]) + rate(sessnode_redis_slow_subscribers_total[5m]) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Redis subscribers of {{ $labels.instance }} keep missing messages, or are disconnected for being slow"
+          remedy: see sessnode status, and look for a subscriber that does not read
+          runbook: docs/operations/runbooks.md#subscribers-miss-messages
       - alert: SessnodeBacklogOld
         # Excludes the groups of sessnode events without -group, which outlive a killed command by ten minutes.
         expr: max by (cluster, namespace, job, app, group) (sessnode_group_backlog_age_seconds{group!~"temporary-.*"}) > 300

@@ -88,6 +88,8 @@ tests:
       - eval_time: 30m
         expr: group without (alertstate, severity) (ALERTS{alertstate="firing"})
         exp_samples:
+          - {labels: '{alertname="SessnodeSomeRequestsRefused",job="web",namespace="a",instance="n0",reason="overloaded"}', value: 1}
+          - {labels: '{alertname="SessnodeSomeRequestsRefused",job="web",namespace="b",instance="n0",reason="overloaded"}', value: 1}
 
   - name: a new cluster has not lost the sessions of another one
     interval: 5m
