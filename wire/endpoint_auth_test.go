@@ -3,11 +3,9 @@ package wire
 import (
 	"crypto/tls"
 	"errors"
-	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/cluster/codec"
 	"github.com/sessnode/sessnode/internal/cluster/pki/pkitest"
 )
 
@@ -101,13 +99,19 @@ func TestOtherVersionIsRefused(t *testing.T) {
 	refused(t, dialer, server, ErrVersion)
 }
 
+// Only certificates of the operator's own CA depend on the clocks.
 func TestClockDifference(t *testing.T) {
-	at := func(d time.Duration) func() time.Time { return func() time.Time { return time.Now().Add(d) } }
-	server := listen(t, EndpointConfig{})
-	connect(t, listen(t, EndpointConfig{Now: at(47 * time.Hour)}), server, hooks{}, hooks{})
-	connect(t, listen(t, EndpointConfig{Now: at(-47 * time.Hour)}), server, hooks{}, hooks{})
-	refused(t, listen(t, EndpointConfig{Now: at(8 * 24 * time.Hour)}), server, ErrClock)
-	refused(t, listen(t, EndpointConfig{Now: at(-8 * 24 * time.Hour)}), server, ErrClock)
+	const year = 365 * 24 * time.Hour
+	key, ca := testKey(t, 1), pkitest.NewCA(t)
+	server := listen(t, EndpointConfig{Key: key})
+	ownServer := listen(t, EndpointConfig{PKI: issue(t, ca, "sessnode:node")})
+	for _, at := range []time.Time{time.Unix(0, 0), time.Now().Add(-year), time.Now().Add(year)} {
+		now := func() time.Time { return at }
+		for _, dialerKey := range []Key{key, clientKeyOf(t, key), appKeyOf(t, key, "shop")} {
+			connect(t, listen(t, EndpointConfig{Key: dialerKey, Role: RoleClient, Now: now}), server, hooks{}, hooks{})
+		}
+		refused(t, listen(t, EndpointConfig{PKI: issue(t, ca, "sessnode:client"), Role: RoleClient, Now: now}), ownServer, ErrClock)
+	}
 }
 
 func TestAppKeyProvesItsApplication(t *testing.T) {
@@ -120,34 +124,6 @@ func TestAppKeyProvesItsApplication(t *testing.T) {
 	}
 	if p := accepted.Peer(); !p.Opens("a/b") || p.Opens("a") || p.Opens("") || p.Administers() {
 		t.Errorf("%+v has access to the wrong applications", p)
-	}
-}
-
-// Certificates are renewed in processes that run for longer than a certificate is valid, and old connections go on.
-func TestCertificatesOfLongRunningProcesses(t *testing.T) {
-	const validity, renewal = 4 * 24 * time.Hour, 24 * time.Hour
-	var turned atomic.Int64
-	clock := func() time.Time { return time.Now().Add(time.Duration(turned.Load())) }
-	key := testKey(t, 1)
-	server := listen(t, EndpointConfig{Key: key, Now: clock})
-	for name, dialerKey := range map[string]Key{"cluster key": key, "client key": clientKeyOf(t, key), "application key": appKeyOf(t, key, "shop")} {
-		t.Run(name, func(t *testing.T) {
-			dialer := listen(t, EndpointConfig{Key: dialerKey, Role: RoleClient, Now: clock})
-			got := newCollect()
-			old, _ := connect(t, dialer, server, hooks{}, got)
-			for range 3 {
-				turned.Add(int64(validity + time.Hour))
-				c, _ := connect(t, dialer, server, hooks{}, hooks{})
-				shown := c.quic.ConnectionState().TLS.PeerCertificates[0]
-				if left := shown.NotAfter.Sub(clock()); left < validity-renewal {
-					t.Errorf("the node's certificate expires in %v", left)
-				}
-			}
-			if err := old.Send(0, &Frame{Type: codec.TypeRequest, Payload: []byte("still here")}); err != nil {
-				t.Errorf("the old connection: %v", err)
-			}
-			got.wait(t, 0, 1)
-		})
 	}
 }
 

@@ -85,7 +85,7 @@ type EndpointConfig struct {
 	// connection. Over TCP it limits both together.
 	HandshakeTimeout time.Duration
 
-	// Now is the clock for making and verifying certificates; default time.Now.
+	// Now is the clock for verifying certificates; default time.Now.
 	Now func() time.Time
 	// Logger receives refused connections; default: none.
 	Logger *slog.Logger

@@ -13,16 +13,15 @@ import (
 	"time"
 )
 
-// Validity of leaf certificates, which are made in memory and never stored. Peers accept them while their clocks differ by up to
-// two days.
-const (
-	leafBefore = 2 * 24 * time.Hour
-	leafAfter  = 4 * 24 * time.Hour
-	leafRenew  = 24 * time.Hour // age from which the next handshake makes a new leaf
-
-	// nodeHost is the host name in node certificates. Dialers verify it whatever address they dial.
-	nodeHost = "node.sessnode"
+// A certificate that is derived from a key is valid at all times, so that no clock matters. An expiry would protect nothing: the certificate's
+// private key exists only in the memory of a process that holds the key, and can sign new certificates with it.
+var (
+	validFrom  = time.Date(1950, 1, 1, 0, 0, 0, 0, time.UTC)
+	validUntil = time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC) // RFC 5280, section 4.1.2.5
 )
+
+// nodeHost is the host name in node certificates. Dialers verify it whatever address they dial.
+const nodeHost = "node.sessnode"
 
 // authority is a certificate authority whose leaf certificates this process accepts.
 type authority struct {
@@ -38,6 +37,7 @@ func newAuthority(public ed25519.PublicKey, clients bool) (authority, error) {
 		return authority{}, fmt.Errorf("make authority: %w", err)
 	}
 	template := authorityTemplate(authorityName(clients), public)
+	template.NotBefore = validFrom // The template's own date is part of every application key.
 	if clients {
 		template.MaxPathLen, template.MaxPathLenZero = 1, false // it signs application authorities too
 	}
@@ -55,7 +55,7 @@ func authorityTemplate(name string, public ed25519.PublicKey) *x509.Certificate 
 		SerialNumber:          big.NewInt(1),
 		Subject:               pkix.Name{CommonName: name},
 		NotBefore:             time.Date(1990, 1, 1, 0, 0, 0, 0, time.UTC),
-		NotAfter:              time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC),
+		NotAfter:              validUntil,
 		KeyUsage:              x509.KeyUsageCertSign,
 		BasicConstraintsValid: true,
 		IsCA:                  true,
@@ -86,7 +86,7 @@ func authoritiesOf(key Key) ([]authority, error) {
 	return []authority{nodes, clients}, err
 }
 
-// leafSource makes and renews this process's own certificate.
+// leafSource makes this process's own certificate.
 type leafSource struct {
 	name   string
 	role   Role
@@ -94,21 +94,19 @@ type leafSource struct {
 	chain  [][]byte // intermediate certificates, sent after the leaf
 	issuer *x509.Certificate
 	signer ed25519.PrivateKey // signer is the issuer's key.
-	now    func() time.Time
 
-	mu     sync.Mutex // guards leaf and madeAt
-	leaf   *tls.Certificate
-	madeAt time.Time
+	mu   sync.Mutex // guards leaf
+	leaf *tls.Certificate
 }
 
 // newLeafSource returns a source of certificates with the given role. The error is ErrClientKey if the role needs the cluster key.
-func newLeafSource(key Key, role Role, name string, now func() time.Time) (*leafSource, error) {
+func newLeafSource(key Key, role Role, name string) (*leafSource, error) {
 	signer, clients := ed25519.PrivateKey(nil), role == RoleClient
 	switch {
 	case clients && key.app != "":
 		issuer, err := x509.ParseCertificate([]byte(key.certificate))
 		return &leafSource{name: name, role: role, app: key.app, chain: [][]byte{[]byte(key.certificate)},
-			issuer: issuer, signer: key.appSigner(), now: now}, err
+			issuer: issuer, signer: key.appSigner()}, err
 	case clients:
 		clientKey, err := key.ClientKey()
 		if err != nil {
@@ -124,27 +122,25 @@ func newLeafSource(key Key, role Role, name string, now func() time.Time) (*leaf
 	if err != nil {
 		return nil, err
 	}
-	return &leafSource{name: name, role: role, issuer: issuer.certificate, signer: signer, now: now}, nil
+	return &leafSource{name: name, role: role, issuer: issuer.certificate, signer: signer}, nil
 }
 
-// get returns the current certificate. It makes a new one if that is older than leafRenew, or from the future because the clock was
-// set back.
+// get returns the certificate, which it makes at the first call.
 func (s *leafSource) get() (*tls.Certificate, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	now := s.now().Round(0) // Validity counts on the wall clock, so the monotonic reading is dropped.
-	if age := now.Sub(s.madeAt); s.leaf != nil && age >= 0 && age < leafRenew {
+	if s.leaf != nil {
 		return s.leaf, nil
 	}
-	leaf, err := s.make(now)
+	leaf, err := s.make()
 	if err != nil {
 		return nil, fmt.Errorf("make certificate: %w", err)
 	}
-	s.leaf, s.madeAt = leaf, now
+	s.leaf = leaf
 	return leaf, nil
 }
 
-func (s *leafSource) make(now time.Time) (*tls.Certificate, error) {
+func (s *leafSource) make() (*tls.Certificate, error) {
 	public, private, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
 		return nil, err
@@ -156,8 +152,8 @@ func (s *leafSource) make(now time.Time) (*tls.Certificate, error) {
 	template := &x509.Certificate{
 		SerialNumber: serial,
 		Subject:      pkix.Name{CommonName: s.name, OrganizationalUnit: []string{s.role.String()}},
-		NotBefore:    now.Add(-leafBefore),
-		NotAfter:     now.Add(leafAfter),
+		NotBefore:    validFrom,
+		NotAfter:     validUntil,
 		KeyUsage:     x509.KeyUsageDigitalSignature,
 		ExtKeyUsage:  []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	}

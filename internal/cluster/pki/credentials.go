@@ -47,7 +47,7 @@ func NewCredentials(conf Config) (*Credentials, error) {
 	if conf.PKI != nil {
 		c.leaf = conf.PKI
 	} else {
-		leaf, err := newLeafSource(conf.Key, conf.Role, conf.Name, conf.Now)
+		leaf, err := newLeafSource(conf.Key, conf.Role, conf.Name)
 		if err != nil {
 			return nil, err
 		}

@@ -18,7 +18,7 @@ func forge(t *testing.T, clientKey Key, role Role) *leafSource {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &leafSource{name: "forged", role: role, issuer: issuer.certificate, signer: signer, now: time.Now}
+	return &leafSource{name: "forged", role: role, issuer: issuer.certificate, signer: signer}
 }
 
 func credentials(t *testing.T, conf Config) *Credentials {

@@ -8,7 +8,6 @@ import (
 	"net/url"
 	"strings"
 	"testing"
-	"time"
 )
 
 func TestAppKeyText(t *testing.T) {
@@ -101,13 +100,12 @@ func TestAppKeyTextWithWrongCertificate(t *testing.T) {
 func TestAppKeyForgeries(t *testing.T) {
 	key := testKey(t, 1)
 	shop := appKeyOf(t, key, "shop")
-	own, err := newLeafSource(shop, RoleClient, "forger", time.Now)
+	own, err := newLeafSource(shop, RoleClient, "forger")
 	if err != nil {
 		t.Fatal(err)
 	}
 	as := func(change func(*leafSource)) *leafSource {
-		forged := &leafSource{name: own.name, role: own.role, app: own.app, chain: own.chain, issuer: own.issuer, signer: own.signer,
-			now: own.now}
+		forged := &leafSource{name: own.name, role: own.role, app: own.app, chain: own.chain, issuer: own.issuer, signer: own.signer}
 		change(forged)
 		return forged
 	}
@@ -141,7 +139,7 @@ func nextAuthority(t *testing.T, own *leafSource, app string) *leafSource {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &leafSource{role: RoleClient, app: app, chain: append([][]byte{der}, own.chain...), issuer: certificate, signer: private, now: time.Now}
+	return &leafSource{role: RoleClient, app: app, chain: append([][]byte{der}, own.chain...), issuer: certificate, signer: private}
 }
 
 // forgeNamed signs certificates with an application key, in the name of the client authority.
@@ -151,5 +149,5 @@ func forgeNamed(t *testing.T, app Key) *leafSource {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &leafSource{name: "forged", role: RoleClient, issuer: issuer.certificate, signer: app.appSigner(), now: time.Now}
+	return &leafSource{name: "forged", role: RoleClient, issuer: issuer.certificate, signer: app.appSigner()}
 }
