@@ -59,7 +59,7 @@ var (
 	ErrUnavailable = replica.ErrUnavailable
 	// ErrNotEnoughCopies means that fewer nodes hold the commit than the cluster requires. The commit may or may not survive.
 	ErrNotEnoughCopies = replica.ErrNotEnoughCopies
-	// ErrTooLate means that the request reached a node after its deadline, because of a delay or clock skew.
+	// ErrTooLate means that the request reached a node after its deadline, because of a delay, or because that node's clock is wrong.
 	ErrTooLate = replica.ErrTooLate
 	// ErrOverCapacity means that the nodes are out of memory for sessions, or that the application has used up its quota.
 	ErrOverCapacity = replica.ErrOverCapacity

@@ -1,13 +1,11 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -22,7 +20,8 @@ import (
 //
 // The client sends each request to the primary of the session's slot. It follows the slot when the primary changes, tries other
 // members when the primary does not respond, and backs off while the slot has no primary. A retry keeps its request id, so it takes
-// effect only once. A request ends at the context's deadline or after Config.Timeout, whichever comes first.
+// effect only once. A request ends at the context's deadline or after Config.Timeout, whichever comes first. The client takes the time of
+// day from the nodes, so this machine's clock may be wrong.
 type Client struct {
 	conf     Config
 	endpoint *wire.Endpoint
@@ -31,6 +30,10 @@ type Client struct {
 	calls    *calls
 	cache    *cache.Cache
 	budget   budget // budget limits retries.
+
+	clock      clusterClock
+	repeats    repeats
+	timeWanted chan struct{} // timeWanted makes followTime ask at once. Its capacity is 1.
 
 	counters counters
 	started  time.Time // started is the origin of Client.now.
@@ -41,6 +44,7 @@ type Client struct {
 	connChanged chan struct{} // connChanged tells Dial that a connection was made, lost or refused. Its capacity is 1.
 	done        chan struct{} // done is closed when Close begins.
 	stop        func()        // stop ends and joins the goroutine of peers.maintainConns.
+	stopTime    func()        // stopTime does the same for followTime.
 	closeOnce   sync.Once
 	closeErr    error
 }
@@ -66,10 +70,11 @@ func newClient(conf Config) (*Client, error) {
 	c := &Client{
 		conf: conf, endpoint: endpoint, layout: newLayout(), calls: newCalls(conf.InFlightMax), cache: cache.New(conf.CacheBytes),
 		started: time.Now(), id: binary.LittleEndian.Uint64(id[:]),
-		connChanged: make(chan struct{}, 1), done: make(chan struct{}),
+		timeWanted: make(chan struct{}, 1), connChanged: make(chan struct{}, 1), done: make(chan struct{}),
 	}
 	c.peers = newPeers(c, conf.Nodes, conf.ConnsMax)
 	c.stop = background.Go(context.Background(), c.peers.maintainConns) // Close joins it
+	c.stopTime = background.Go(context.Background(), c.followTime)
 	return c, nil
 }
 
@@ -106,7 +111,7 @@ func (c *Client) Load(ctx context.Context, l *replica.Load) (replica.Result, err
 			s.began = time.Now()
 		}
 		again = true
-		l.NotAfter = s.limit(l.NotAfter) // a delayed copy of the request must not count as an access later
+		s.notAfter = l.NotAfter
 		return c.ask(ctx, s, c.layout.slotOf(l.Key), func(to *call) {
 			to.load = l
 			to.request.Load = &to.load
@@ -136,7 +141,8 @@ func (c *Client) Lock(ctx context.Context, l *replica.Lock) (replica.Result, err
 	}
 	sent := *l
 	s := c.begin(ctx)
-	c.identify(&sent.Request, &sent.NotAfter, s)
+	s.notAfter, s.chosenID = sent.NotAfter, sent.Request
+	c.identify(&sent.Request)
 	return c.ask(ctx, s, c.layout.slotOf(sent.Key), func(to *call) { to.request.Lock = &sent })
 }
 
@@ -151,7 +157,7 @@ func (c *Client) List(ctx context.Context, l *replica.List) (replica.Result, err
 	}
 	s := c.begin(ctx)
 	sent := *l
-	sent.NotAfter = s.limit(sent.NotAfter)
+	s.notAfter = sent.NotAfter
 	return c.ask(ctx, s, sent.Slot, func(to *call) { to.request.List = &sent })
 }
 
@@ -163,16 +169,16 @@ func (c *Client) Slots(context.Context) (int, error) {
 	return 0, fmt.Errorf("%w: no node was reached yet", replica.ErrUnavailable)
 }
 
-// identify assigns a request id if there is none, and caps notAfter at the span's deadline.
-func (c *Client) identify(id *replica.RequestID, notAfter *int64, s span) {
+// identify assigns a request id if there is none.
+func (c *Client) identify(id *replica.RequestID) {
 	if id.IsZero() {
 		*id = replica.RequestID{Client: c.id, Seq: c.lastSeq.Add(1)}
 	}
-	*notAfter = s.limit(*notAfter)
 }
 
 // Commit applies a change to a session. It assigns a request id if there is none, and caps NotAfter at the client's own deadline, so
-// that a commit cannot take effect long after the call has returned.
+// that a commit cannot take effect long after the call has returned. NotAfter is on this machine's clock, and the client converts it. Deadline
+// is in the cluster's time; see [Client.Time].
 //
 // Errors are as for [Client.Load]. The error also matches [ErrOutcomeUnknown] if a node that has not replied may have applied the
 // commit, even if another node rejected it.
@@ -188,7 +194,8 @@ func (c *Client) Commit(ctx context.Context, commit *replica.Commit) (replica.Re
 	}
 	s := c.begin(ctx)
 	sent := *commit
-	c.identify(&sent.Request, &sent.NotAfter, s)
+	s.notAfter, s.chosenID = sent.NotAfter, sent.Request
+	c.identify(&sent.Request)
 	res, attemptLog, err := c.roundTrip(ctx, s, c.layout.slotOf(sent.Key), func(to *call) {
 		to.commit = sent
 		to.request.Commit = &to.commit
@@ -223,23 +230,23 @@ func (c *Client) roundTrip(ctx context.Context, s span, slot uint32, put func(*c
 	if err != nil && attemptLog.sends == 0 {
 		attemptLog.unconnected = c.peers.whyUnconnected()
 	}
-	explainClockSkew(&call.request, &a)
+	c.explainTooLate(&call.request, &a)
 	c.traceEnded(&call.request, attemptLog.sends, &a.reply.Result, err)
 	return a.reply.Result, attemptLog, err
 }
 
 // span is the start time and deadline of a request.
-type span struct{ began, deadline time.Time }
+type span struct {
+	began, deadline time.Time
 
-// limit returns a request's NotAfter, cut to the deadline. Zero stands for none.
-func (s span) limit(notAfter int64) int64 {
-	return min(cmp.Or(notAfter, math.MaxInt64), s.deadline.UnixMilli())
+	notAfter int64             // notAfter is the caller's NotAfter, on this machine's clock, or zero.
+	chosenID replica.RequestID // chosenID is the caller's request id, or zero.
 }
 
 // begin returns the span of a request that begins now.
 func (c *Client) begin(ctx context.Context) span {
 	now := time.Now()
-	s := span{now, now.Add(c.conf.Timeout)}
+	s := span{began: now, deadline: now.Add(c.conf.Timeout)}
 	if d, ok := ctx.Deadline(); ok && d.Before(s.deadline) {
 		s.deadline = d
 	}
@@ -272,6 +279,7 @@ func (c *Client) Close() error {
 		c.calls.close()
 		close(c.done)
 		c.stop()
+		c.stopTime()
 		c.peers.close()
 		c.closeErr = c.endpoint.Close()
 	})

@@ -32,7 +32,7 @@ type Config struct {
 	PKI *wire.PKI
 
 	// Timeout limits each request, and Dial if its context has no deadline. Default 5 s, at most 30 s. Nodes drop a commit that
-	// arrives after this deadline by their own clock, so this machine's clock must lag theirs by less than Timeout.
+	// arrives after this deadline.
 	Timeout     time.Duration
 	InFlightMax int // InFlightMax limits concurrent requests; more fail with ErrOverloaded. The default is 4096.
 	ConnsMax    int // ConnsMax limits connections; other members are reached by forwarding. The default is 128.

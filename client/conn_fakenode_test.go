@@ -33,6 +33,7 @@ type fakeNode struct {
 	got       []arrived
 	script    func(conn *wire.Conn, req *replica.Request) *replica.Reply // returns nil for no reply
 	greets    func(conn *wire.Conn)                                      // if set, called instead of sending the layout
+	timeAhead *time.Duration                                             // if set, the node tells a time that is ahead by so much
 }
 
 // arrived is a request that a node received.
@@ -231,6 +232,8 @@ func (n *fakeNode) Frames(conn *wire.Conn, lane int, frames []wire.Frame) {
 // administer replies to an admin command with the node's name and the command.
 func (n *fakeNode) administer(conn *wire.Conn, m *replica.AdminRequest) *replica.AdminReply {
 	switch {
+	case m.Command == "time" && n.timeAhead != nil:
+		return &replica.AdminReply{Token: m.Token, JSON: fmt.Appendf(nil, "[%d,0]", time.Now().Add(*n.timeAhead).UnixMilli())}
 	case conn.Peer().Role == wire.RoleClient && m.Command == "early":
 		return &replica.AdminReply{Token: m.Token}
 	case conn.Peer().Role == wire.RoleClient:

@@ -25,6 +25,7 @@ type peer struct {
 	conn         atomic.Pointer[wire.Conn] // conn is set while connected to a node of the known cluster.
 	heard        atomic.Int64              // heard is client.now at the last message.
 	suspectUntil atomic.Int64              // suspectUntil is client.now when the suspicion ends, or zero.
+	tellsTime    atomic.Bool               // tellsTime means that the node has answered the last question for the time.
 
 	mu            sync.Mutex // mu guards the fields below.
 	pendingConn   pendingConn
@@ -50,6 +51,9 @@ func (p *peer) subscribe(ctx context.Context, conn *wire.Conn) error {
 	p.mu.Lock()
 	p.pendingConn = pendingConn{conn, accepted}
 	p.mu.Unlock()
+	if err := p.client.askTime(conn); err != nil {
+		return err
+	}
 	if err := conn.Send(0, &appender{&replica.LayoutWanted{JumboFrames: true}}); err != nil {
 		return err
 	}
@@ -130,6 +134,10 @@ func (p *peer) handle(conn *wire.Conn, m replica.Message) error {
 	c := p.client
 	switch m := m.(type) {
 	case *replica.AdminReply:
+		if m.Token&timeToken != 0 {
+			p.hearTime(m)
+			return nil
+		}
 		reply := replica.Reply{Result: replica.Result{Status: m.Status, Detail: m.Detail}}
 		c.calls.deliver(m.Token, conn, peerReply{from: p, reply: reply, json: m.JSON})
 	case *replica.Layout:

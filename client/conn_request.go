@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/cluster/guard"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
@@ -131,8 +132,15 @@ func (r *request) act(now time.Time) error {
 		}
 		return nil // a new connection wakes the call
 	}
+	isFirst := r.attemptLog.sends == 0
+	if isFirst && r.client.clock.isInDoubt(r.client.readingAt(now)) {
+		return r.awaitTime(now)
+	}
 	if may, err := r.admitted(now, p); !may {
 		return err
+	}
+	if isFirst {
+		r.setNotAfter(now)
 	}
 	err = r.call.send(conn)
 	switch {
@@ -151,6 +159,16 @@ func (r *request) act(now time.Time) error {
 		p.conn.CompareAndSwap(conn, nil)
 		r.next = now
 	}
+	return nil
+}
+
+// awaitTime delays the first attempt until a node has told the time again.
+func (r *request) awaitTime(now time.Time) error {
+	background.Signal(r.client.timeWanted)
+	if r.noWait && now.Sub(r.began) >= attemptTimeoutMin {
+		return errNoWaiting
+	}
+	r.next, r.holding = now.Add(backoffMin), true
 	return nil
 }
 

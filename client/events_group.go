@@ -140,7 +140,7 @@ func newGroup(store Store, conf GroupConfig) (*group, error) {
 	conf.Log = conf.Log.With("app", conf.App, "group", conf.Name)
 	g := &group{conf: conf, warnedAt: map[string]time.Time{}}
 	g.Group = consumer.Group{
-		Store: lister, App: conf.App, Name: conf.Name, Options: conf.options(), SinceMillis: time.Now().UnixMilli(), MayPass: mayPass, Warn: g.warn,
+		Store: lister, App: conf.App, Name: conf.Name, Options: conf.options(), SinceMillis: timeOf(store).UnixMilli(), MayPass: mayPass, Warn: g.warn,
 	}
 	return g, nil
 }

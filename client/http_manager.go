@@ -69,6 +69,9 @@ func NewManager(store Store, cookie Cookie) *Manager {
 // the first byte are committed when the handler returns, and a failure is only logged. A handler that panics commits nothing.
 func (m *Manager) Wrap(next http.Handler) http.Handler { return m.WrapWith(Route{}, next) }
 
+// now returns the cluster's time.
+func (m *Manager) now() time.Time { return timeOf(m.store) }
+
 // session returns the session of a request. It is not loaded yet.
 func (m *Manager) session(r *http.Request) *Session {
 	ids, missing := m.read(r.Header)

@@ -285,7 +285,7 @@ func (s *Session) takeIDUpdate() (n idUpdate, used bool) {
 	st := &s.state
 	n, st.idUpdate = st.idUpdate, (idUpdate{})
 	if n.id != "" {
-		n.age = st.cookieAge(s.manager, time.Now())
+		n.age = st.cookieAge(s.manager, s.manager.now())
 	}
 	return n, st.used || st.generation > 0
 }

@@ -206,7 +206,7 @@ func (s *Session) commitOnce(ctx context.Context, when *condition) (copies int, 
 	if err != nil || commit == nil {
 		return 0, err
 	}
-	sent := time.Now()
+	sent := s.manager.now()
 	var stamp replica.Stamp
 	err = s.admitted(ctx, commit, nil, func() (err error) {
 		stamp, copies, err = s.commitWithFormer(ctx, commit)
@@ -297,7 +297,7 @@ func (s *Session) newCommit(want *intent) (commit *replica.Commit, err error) {
 	all, err := want.all(st.base)
 	commit.Changes = all.list
 	if continues {
-		st.continueFormer(commit, time.Now())
+		st.continueFormer(commit, s.manager.now())
 	}
 	return commit, err
 }

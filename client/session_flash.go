@@ -8,7 +8,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/replica"
@@ -50,7 +49,7 @@ func Flash[T any](s *Session, message T) error {
 	if err := st.closed(); err != nil {
 		return err
 	}
-	st.flashed = max(time.Now().UnixNano(), st.flashed+1)
+	st.flashed = max(s.manager.now().UnixNano(), st.flashed+1)
 	st.pending.flash.add(append(binary.BigEndian.AppendUint64(nil, uint64(st.flashed)), data...))
 	return nil
 }

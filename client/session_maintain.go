@@ -21,7 +21,7 @@ func (s *Session) maintain(ctx context.Context) {
 		s.mu.Unlock()
 		return
 	}
-	now := time.Now()
+	now := s.manager.now()
 	former, _ := st.base.Get(model.AttrFormer)
 	_, deferred := st.base.Get(model.AttrUndo)
 	_, moved := st.base.Get(model.AttrMovedFrom)
@@ -59,7 +59,7 @@ func (s *Session) maintenanceDue() (seen, sends bool) {
 		return false, false
 	}
 	_, seen = st.base.Get(model.AttrFormer)
-	return seen, st.needsRefresh(s.manager, time.Now())
+	return seen, st.needsRefresh(s.manager, s.manager.now())
 }
 
 // maintenanceDone applies the commit of maintain to the request's state.

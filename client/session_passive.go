@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"net/http"
-	"time"
 
 	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/internal/text/redact"
@@ -43,7 +42,7 @@ func (m *Manager) viewDeferred(ctx context.Context, id string) (*replica.Session
 		return nil, replica.ErrDestroyed
 	}
 	for _, next := range found {
-		now := time.Now()
+		now := m.now()
 		c, deferred := deferredCopy(next, now)
 		if !deferred {
 			continue

@@ -205,7 +205,7 @@ func (s *Session) moveTo(ctx context.Context, place replica.Place, commit *repli
 			commit.Changes = append(commit.Changes, replica.Change{Name: a.Name, Value: a.Value})
 		}
 	}
-	sent := time.Now()
+	sent := s.manager.now()
 	commit.Create, commit.Configure, commit.Idle = true, true, settings.Idle
 	commit.Lifetime = max(time.Millisecond, time.UnixMilli(settings.Deadline).Sub(sent))
 	var stamp replica.Stamp

@@ -129,7 +129,7 @@ func (s *Session) keepFormer(ctx context.Context, commit *replica.Commit) error 
 		}
 		links = append(links, linkTo(former), movedFrom(former))
 	case defers:
-		links = append(links, linkTo(commit.Key.ID), undoOf(base, commit.Changes, time.Now(), m.renewGrace))
+		links = append(links, linkTo(commit.Key.ID), undoOf(base, commit.Changes, m.now(), m.renewGrace))
 	case leaves:
 		c := formerCopy{id: model.FormerID(commit.Key.ID), content: contentOf(base), successor: successor(commit.Renew, base.Settings.Deadline),
 			idle: base.Settings.Idle, lifetime: m.renewGrace}
@@ -138,7 +138,7 @@ func (s *Session) keepFormer(ctx context.Context, commit *replica.Commit) error 
 		}
 	}
 	if _, hasUndo := base.Get(model.AttrUndo); hasUndo && !defers { // obsolete after this commit
-		if c, deferred := deferredCopy(base, time.Now()); deferred && !carried { // this request made the login
+		if c, deferred := deferredCopy(base, m.now()); deferred && !carried { // this request made the login
 			_ = m.writeFormer(replica.WithoutWaiting(ctx), *commit, c)
 		}
 		links = append(links, replica.Change{Name: model.AttrUndo, Delete: true})
@@ -250,7 +250,7 @@ func (m *Manager) endFormer(ctx context.Context, id string, end func(id string) 
 			return err
 		}
 		for _, next := range found { // successors first: a copy that is made after this is not valid
-			if _, deferred := deferredCopy(next, time.Now()); !deferred {
+			if _, deferred := deferredCopy(next, m.now()); !deferred {
 				continue
 			}
 			if err := end(next.Key.ID); err != nil {

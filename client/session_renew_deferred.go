@@ -107,7 +107,7 @@ func (m *Manager) makeDeferred(ctx context.Context, id string) error {
 		return replica.ErrDestroyed
 	}
 	for _, next := range found {
-		c, deferred := deferredCopy(next, time.Now())
+		c, deferred := deferredCopy(next, m.now())
 		if !deferred {
 			continue
 		}

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"time"
 
 	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/replica"
@@ -11,6 +12,9 @@ import (
 //
 // When a store rejects a request, the error matches a [replica.Status] and the Result carries the same status. Any other error means
 // that no answer came: the context was done, or the store was closed.
+//
+// A Store that wraps another should also pass on the method [Client.Time]. Without it, a [Manager] computes the ages of cookies and the
+// grace period of a former id by this machine's clock.
 type Store interface {
 	// Load reads a session as of its last durable commit. The session in the result must not be modified.
 	Load(ctx context.Context, l *replica.Load) (replica.Result, error)
@@ -45,6 +49,22 @@ func appOf(store Store) string {
 		return n.App()
 	}
 	return AppDefault
+}
+
+// timeKeeper is implemented by stores that know the cluster's time.
+type timeKeeper interface {
+	Time() (now time.Time, setBack time.Duration)
+}
+
+// timeOf returns the time to compare with the deadlines and timestamps of a store's sessions.
+func timeOf(store Store) time.Time {
+	machine := time.Now()
+	if keeper, ok := store.(timeKeeper); ok {
+		if now, _ := keeper.Time(); now.Sub(machine).Abs() > timeTolerance { // Otherwise the machine's clock has the finer resolution.
+			return now
+		}
+	}
+	return machine
 }
 
 // answer passes on a store's result, with the error from errorOf.

@@ -8,10 +8,10 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// Deadlines are stored in the cluster's time, which differs from this machine's after its clock has jumped. The server converts between the
-// two, so that a jump neither shortens a TTL nor prolongs a hold.
+// Deadlines are stored in the cluster's time, which differs from this machine's if its clock is wrong. The server converts between the
+// two, so that a wrong clock neither shortens a TTL nor prolongs a hold.
 
-// timedStore is a Store that keeps the cluster's time when the machine's clock jumps, as a node does.
+// timedStore is a Store that knows the cluster's time, as nodes and clients do.
 type timedStore interface {
 	Time() (now time.Time, setBack time.Duration)
 }

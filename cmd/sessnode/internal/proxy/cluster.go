@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/sessnode/sessnode/client"
@@ -30,7 +29,6 @@ type Cluster struct {
 	conf   Config
 	dialed chan struct{}  // closed when client is set
 	client *client.Client // constant from then on
-	time   atomic.Pointer[timeSample]
 
 	mu      sync.Mutex // guards unready
 	unready error
@@ -63,10 +61,7 @@ func (c *Cluster) Run(ctx context.Context) error {
 		}
 	}
 	close(c.dialed)
-	var following sync.WaitGroup
-	following.Go(func() { c.followTime(ctx) })
 	c.probe(ctx)
-	following.Wait()
 	_ = c.client.Close() // it only releases sockets
 	return nil
 }
@@ -87,6 +82,14 @@ func (c *Cluster) LifetimeMax() time.Duration {
 		return dialed.LifetimeMax()
 	}
 	return replica.Limits{}.WithDefaults().LifetimeMax
+}
+
+// Time returns the cluster's time, as [client.Client.Time] does. Before the first connection it returns this machine's.
+func (c *Cluster) Time() (now time.Time, setBack time.Duration) {
+	if dialed := c.Client(); dialed != nil {
+		return dialed.Time()
+	}
+	return time.Now().Round(0), 0
 }
 
 // Load implements redis.Store.
