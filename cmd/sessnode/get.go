@@ -87,7 +87,8 @@ func lookUp(ctx context.Context, std *display.Streams, where *lookupFlags, text 
 	if whole {
 		valueLen = -1
 	}
-	view := report.SessionOf(m.Session, location, time.Now(), time.Since(started), valueLen)
+	now, _ := c.Time()
+	view := report.SessionOf(m.Session, location, now, time.Since(started), valueLen)
 	if isName := strings.Contains(text, redact.Ellipsis) || strings.Contains(text, "..."); isName && !wholeIDs { // any other text opens the session
 		view.ShortenID()
 	}

@@ -88,7 +88,8 @@ func (f *sessionsFlags) run(ctx context.Context, std *display.Streams) error {
 	if err != nil {
 		return err
 	}
-	r := report.SessionsOf(result, q, wholeKeys, cmp.Or(f.most, math.MaxInt), time.Now())
+	now, _ := c.Time()
+	r := report.SessionsOf(result, q, wholeKeys, cmp.Or(f.most, math.MaxInt), now)
 	err = display.Print(std.Out, r, f.asJSON, report.PrintSessions)
 	if err == nil && result.Partial {
 		return exit.Explain(replica.ErrUnavailable, "a member is unreachable, and may hold other sessions: see 'sessnode status'")
@@ -128,7 +129,8 @@ func (f *sessionsFlags) ask(ctx context.Context, c *client.Client, finder *looku
 		return directory.Result{}, err
 	}
 	found, err := directory.OfUser(ctx, c, apps, display.UnquoteUser(f.user), math.MaxInt)
-	tally, now := directory.NewTally(q), time.Now()
+	tally := directory.NewTally(q)
+	now, _ := c.Time()
 	for _, e := range found.Sessions {
 		tally.Add(now, e)
 	}

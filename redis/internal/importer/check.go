@@ -3,6 +3,7 @@ package importer
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/sessnode/sessnode/internal/redis/redischeck"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
@@ -28,7 +29,7 @@ func importedBytes(database int, key, kind string, items []string) (size int, er
 	for _, item := range items {
 		reply.List = append(reply.List, protocol.Received{Text: []byte(item)})
 	}
-	e.take(reply, -1)
+	e.take(reply, -1, time.Time{})
 	if e.err != nil {
 		return 0, e.err
 	}

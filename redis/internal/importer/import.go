@@ -74,7 +74,7 @@ type Target struct {
 
 // Run implements redis.Server.TakeOver, whose comment says what it does.
 func Run(ctx context.Context, to Target, from *Source, match string, done func(Result) error) error {
-	t := &job{to: to, from: from, match: match, done: done, stamp: importStamp(time.Now(), from.mark()), marks: map[replica.Boot]*marked{}}
+	t := &job{to: to, from: from, match: match, done: done, stamp: importStamp(to.Keys.Now(), from.mark()), marks: map[replica.Boot]*marked{}}
 	t.survey = to.Advisor.NewImportSurvey()
 	defer t.survey.Conclude()
 	if err := t.run(ctx, t.scan); err != nil {
@@ -217,13 +217,13 @@ func (t *job) read(ctx context.Context, keys []protocol.Received, pass func(entr
 		if err != nil {
 			return t.from.failedCommand(values[2*i+1], err)
 		}
-		if !e.take(value, millis) {
+		if !e.take(value, millis, t.to.Keys.Now()) {
 			continue
 		}
 		if t.isLock(&e) {
 			e.err = errHeldLock
 		}
-		t.survey.Add(e.key, &e.value, e.until)
+		t.survey.Add(e.key, &e.value, e.until, t.to.Keys.Now())
 		pass(e)
 	}
 	return nil
@@ -234,9 +234,9 @@ func (t *job) isLock(e *entry) bool {
 	return e.value.Kind == datatype.String && e.until != 0 && t.to.Rules.Of(e.key).Is(rules.Lock)
 }
 
-// take gives e its value, and its TTL as PTTL has it. It returns false if the key has ended meanwhile.
-func (e *entry) take(value protocol.Received, millis int64) bool {
-	e.until = time.Now().UnixMilli() + millis
+// take gives e its value, and its TTL as PTTL has it at the cluster's time now. It returns false if the key has ended meanwhile.
+func (e *entry) take(value protocol.Received, millis int64, now time.Time) bool {
+	e.until = now.UnixMilli() + millis
 	switch {
 	case errors.Is(value.Err, protocol.ErrTooLong):
 		e.err = fmt.Errorf("%w: its value takes more than %d MiB, or has more than %d items", replica.ErrTooLarge, protocol.ReceivedBytesMax>>20, protocol.ReceivedListMax)
@@ -319,7 +319,7 @@ func (t *job) put(ctx context.Context, e entry, result *Result) error {
 		return ErrDeletedHere
 	}
 	hasOwnTTL := f.Session != nil && t.stamp.Less(f.Session.Settings.Stamp)
-	result.Shortened = !hasOwnTTL && e.until > now.Add(t.to.LifetimeMax()).UnixMilli()
+	result.Shortened = !hasOwnTTL && e.until > t.to.Keys.Now().Add(t.to.LifetimeMax()).UnixMilli()
 	if f.Session != nil {
 		isPrincipal := func(a *replica.Attr) bool { return a.Name == replica.AttrPrincipal }
 		if i := slices.IndexFunc(f.Session.Attrs, isPrincipal); i >= 0 && t.stamp.Less(f.Session.Attrs[i].Stamp) {
@@ -359,7 +359,7 @@ func (t *job) merge(ctx context.Context, v *replica.Session) error {
 // version returns the parts of an entry that its session does not have yet. For overflow see datatype.Value.Commit.
 func (t *job) version(f *keyspace.Found, e entry, user []byte, overflow bool) *replica.Session {
 	key := f.Name.Session(0)
-	until := time.Now().Add(t.to.LifetimeMax()).UnixMilli()
+	until := t.to.Keys.Now().Add(t.to.LifetimeMax()).UnixMilli()
 	if e.ended { // it ends as if expired, so that writes made here since win
 		return &replica.Session{Key: key, Stamp: t.stamp, Touched: t.stamp, Ending: replica.Expired, Until: until - until%60_000}
 	}

@@ -152,9 +152,9 @@ func (a *Advisor) NewImportSurvey() ImportSurvey {
 }
 
 // Add takes a key that expires at a time in Unix milliseconds, or never if that is 0.
-func (s ImportSurvey) Add(key string, v *datatype.Value, deadline int64) {
+func (s ImportSurvey) Add(key string, v *datatype.Value, deadline int64, now time.Time) {
 	if mayBeSession(v) && s.advisor.rules.Of(key) == nil {
-		s.keys.Add(key, ttlUntil(deadline, time.Now().UnixMilli()))
+		s.keys.Add(key, ttlUntil(deadline, now.UnixMilli()))
 	}
 }
 

@@ -25,7 +25,7 @@ func (f *Finder) WhyEnded(ctx context.Context, m Match) error {
 		}
 	}
 	text := describeEnd(v, m.RedisKey != "")
-	if v.Until > time.Now().UnixMilli() {
+	if now, _ := f.client.Time(); v.Until > now.UnixMilli() {
 		text += "; this is known until " + timeText(v.Until)
 	}
 	if res.Partial {
@@ -80,7 +80,8 @@ func (f *Finder) WhyMissing(ctx context.Context, found *Found) error {
 	}
 	var lost []replica.Location
 	lostAt, startedAt := int64(0), int64(0)
-	longAgo := time.Now().Add(-f.client.LifetimeMax()).UnixMilli()
+	now, _ := f.client.Time()
+	longAgo := now.Add(-f.client.LifetimeMax()).UnixMilli()
 	for _, s := range slots {
 		if !s.Lost {
 			startedAt = max(startedAt, s.EmptyAt)

@@ -142,7 +142,8 @@ func (x *exporter) save(ctx context.Context, to io.Writer, key wire.Key, started
 		return err
 	}
 	now := func() replica.Instant {
-		return replica.Instant{Mono: time.Since(started), Wall: time.Now().UnixMilli()}
+		wall, _ := x.store.Time()
+		return replica.Instant{Mono: time.Since(started), Wall: wall.UnixMilli()}
 	}
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)

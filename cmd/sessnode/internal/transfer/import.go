@@ -9,7 +9,6 @@ import (
 	"os"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
@@ -145,8 +144,9 @@ func (im *importer) put(ctx context.Context, s *replica.Session) error {
 // read sends the sessions of an export to im.found.
 func (im *importer) read(ctx context.Context, file *store.ExportReader) error {
 	for {
+		now, _ := im.store.Time()
 		// A message carries the time since the last access, which the client computes from a monotonic time of zero.
-		sessions, err := file.Next(replica.Instant{Wall: time.Now().UnixMilli()})
+		sessions, err := file.Next(replica.Instant{Wall: now.UnixMilli()})
 		if err == io.EOF {
 			return nil
 		}
