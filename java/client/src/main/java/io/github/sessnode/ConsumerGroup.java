@@ -97,8 +97,8 @@ public final class ConsumerGroup {
         return new ConsumerGroup(name, kinds, contents, retention, timeout, threads, pattern, count);
     }
 
-    Consume.Group toGroup(long sinceMillis) {
-        return new Consume.Group(name, kinds, contents, retention, sinceMillis, pattern, attempts);
+    Consume.Group toGroup() {
+        return new Consume.Group(name, kinds, contents, retention, 0, pattern, attempts);
     }
 
     Duration timeout() {

@@ -55,7 +55,10 @@ public final class SessionVersion {
         return Instant.ofEpochMilli(born.epochMillis());
     }
 
-    /** Returns the last access that was known when this version was transferred. A load that finds no change does not update it. */
+    /**
+     * Returns the last access that was known when this version was transferred, on this machine's clock. A load that finds no change does
+     * not update it.
+     */
     public Instant lastAccessed() {
         return Instant.ofEpochMilli(accessedMillis);
     }
@@ -65,7 +68,10 @@ public final class SessionVersion {
         return Duration.ofNanos(settings.idleNanos());
     }
 
-    /** Returns when the session ends even if it is in use. After a commit that sets it, this is an estimate. */
+    /**
+     * Returns when the session ends even if it is in use, in the {@linkplain SessnodeClient#time cluster's time}. After a commit that sets
+     * it, this is an estimate.
+     */
     public Instant deadline() {
         return Instant.ofEpochMilli(settings.deadlineMillis());
     }
@@ -116,11 +122,12 @@ public final class SessionVersion {
     static SessionVersion after(SessionVersion base, String id, Stamp stamp, SessionRecord.Settings settings, Map<String, byte[]> changes) {
         List<SessionRecord.Entry> entries = new ArrayList<>(changes.size());
         changes.forEach((name, value) -> entries.add(new SessionRecord.Entry(name, stamp, value, XxHash.ofAttribute(stamp, name))));
+        long accessedMillis = System.currentTimeMillis();
         if (base == null) {
-            return new SessionVersion(id, stamp, stamp, settings, stamp.epochMillis(), merge(Map.of(), entries), stamp);
+            return new SessionVersion(id, stamp, stamp, settings, accessedMillis, merge(Map.of(), entries), stamp);
         }
         return new SessionVersion(id, stamp, id.equals(base.id) ? base.born : stamp, settings == null ? base.settings : settings,
-                stamp.epochMillis(), merge(base.attributes, entries), base.confirmed);
+                accessedMillis, merge(base.attributes, entries), base.confirmed);
     }
 
     private static Map<String, Attribute> merge(Map<String, Attribute> base, List<SessionRecord.Entry> writes) {

@@ -17,6 +17,7 @@ import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -113,6 +114,14 @@ public final class SessnodeClient implements AutoCloseable {
     /** Returns the longest lifetime that the cluster allows a session. It waits only if no node has been reached yet. */
     public Duration lifetimeMax() {
         return cluster.layout().lifetimeMax();
+    }
+
+    /**
+     * Returns the cluster's time, to compare with deadlines, stamps and the times of events. It does not wait. It is this machine's time
+     * until a node has been reached, and while all nodes run release c7ba9cac or older.
+     */
+    public Instant time() {
+        return Instant.ofEpochMilli(cluster.timeMillis());
     }
 
     /**
@@ -221,7 +230,7 @@ public final class SessnodeClient implements AutoCloseable {
      */
     public Subscription subscribe(ConsumerGroup group, SessionEvent.Handler handler) {
         Objects.requireNonNull(handler, "handler");
-        Consume.Group stored = group.toGroup(System.currentTimeMillis());
+        Consume.Group stored = group.toGroup();
         Runnable checkMembers = new UserCommand(cluster, stored.name())::checkMembers; // Any name will do for the user.
         return events.subscribe(stored, group.timeout(), group.threads(), handler, checkMembers);
     }

@@ -59,8 +59,7 @@ record UserCommand(Cluster cluster, String user) {
 
     UserRequest request(String operation, Json argument) {
         long timeoutMillis = Math.max(1, cluster.timeoutNanos() / 1_000_000 * 9 / 10); // The rest is for the answer to arrive.
-        argument.with("do", operation).with("app", cluster.application()).with("user", user).with("timeout_ms", timeoutMillis)
-                .with("not_after", System.currentTimeMillis() + cluster.timeoutNanos() / 1_000_000);
+        argument.with("do", operation).with("app", cluster.application()).with("user", user).with("timeout_ms", timeoutMillis);
         return new UserRequest(operation, user, argument.encode());
     }
 }

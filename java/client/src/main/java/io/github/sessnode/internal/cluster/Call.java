@@ -42,9 +42,12 @@ final class Call {
     private final long token;
     /** Null in a call that only waits for the first layout. */
     private final Request request;
-    private final Writer frame;
     private final long deadline;
     private final Outcome outcome;
+
+    private Writer frame;
+    /** The deadline in the frame, in the cluster's time. It is fixed from the first attempt on: nodes remember a request until then. */
+    private long notAfterMillis;
 
     /** The connections that may still reply. */
     private final List<Connection> asked = new ArrayList<>(2);
@@ -68,15 +71,17 @@ final class Call {
     /** A refusal that is final, but waits until {@link #nextAt} for the replies to other attempts. */
     private Reply refusal;
 
-    Call(Cluster cluster, long token, Request request, Writer frame, long now, Outcome outcome) {
+    Call(Cluster cluster, long token, Request request, long now, Outcome outcome) {
         this.cluster = cluster;
         this.token = token;
         this.request = request;
-        this.frame = frame;
         this.deadline = now + cluster.timeoutNanos();
         this.outcome = outcome;
         this.nextAt = now;
         this.attemptTimeout = ATTEMPT_TIMEOUT_MIN + (request != null && request.waits() ? NODE_WAIT_MAX : 0);
+        if (request != null) {
+            encode();
+        }
     }
 
     long token() {
@@ -85,6 +90,10 @@ final class Call {
 
     Outcome outcome() {
         return outcome;
+    }
+
+    Writer frame() {
+        return frame;
     }
 
     boolean awaits(Connection connection) {
@@ -100,9 +109,10 @@ final class Call {
         slot = request.slot(slots);
         claim = cluster.knownLayout().claim(slot);
         Connection primary = cluster.peers().primary(slot);
-        if (primary == null || !primary.isResponsive()) {
+        if (primary == null || !primary.isResponsive() || cluster.clock().isInDoubt()) {
             return null;
         }
+        encode();
         book(primary, now);
         return primary;
     }
@@ -226,6 +236,12 @@ final class Call {
             failIfKeyRefused();
             return;
         }
+        if (attempts == 0) {
+            if (cluster.clock().isInDoubt()) {
+                return; // The next tick asks for the time.
+            }
+            encode();
+        }
         if (!isFree) {
             attemptTimeout = Math.min(2 * attemptTimeout, ATTEMPT_TIMEOUT_MAX);
             if (!cluster.budget().spend()) {
@@ -236,6 +252,15 @@ final class Call {
         book(target, now);
         if (!target.send(frame)) {
             notSent(target, now);
+        }
+    }
+
+    /** Makes the frame, or makes it again if the client has learned another time meanwhile. No attempt has been sent. */
+    private void encode() {
+        long notAfter = cluster.timeMillis() + (deadline - cluster.now()) / 1_000_000;
+        if (frame == null || Math.abs(notAfter - notAfterMillis) > ClusterClock.TOLERANCE) {
+            notAfterMillis = notAfter;
+            frame = request.frame(token, new Request.Envelope(cluster.clientId(), token, notAfter));
         }
     }
 

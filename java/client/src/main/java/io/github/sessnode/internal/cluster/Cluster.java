@@ -6,7 +6,6 @@ import io.github.sessnode.SessnodeException;
 import io.github.sessnode.UnavailableException;
 import io.github.sessnode.internal.codec.Reply;
 import io.github.sessnode.internal.codec.Request;
-import io.github.sessnode.internal.codec.Writer;
 import io.github.sessnode.internal.transport.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -43,6 +42,7 @@ public final class Cluster implements AutoCloseable {
     private final AtomicLong lastNumber = new AtomicLong();
     private final Layout layout = new Layout();
     private final RetryBudget budget = new RetryBudget();
+    private final ClusterClock clock;
     private final Selector selector;
     private final Peers peers;
     private final Thread thread;
@@ -65,12 +65,13 @@ public final class Cluster implements AutoCloseable {
     public Cluster(Config config) {
         this.config = config;
         this.timeoutNanos = config.timeout().toNanos();
+        this.clock = new ClusterClock(config.clock(), System::currentTimeMillis);
         try {
             selector = Selector.open();
         } catch (IOException e) {
             throw new UncheckedIOException("cannot start the sessnode client", e);
         }
-        peers = new Peers(config, selector, layout, clientId, this::replied, this::awaitsReply);
+        peers = new Peers(config, selector, layout, clock, clientId, this::replied, this::awaitsReply);
         tickedAt = now();
         selector.wakeup();
         thread = Threads.start("sessnode-io", this::run);
@@ -136,6 +137,11 @@ public final class Cluster implements AutoCloseable {
         return config.clock().getAsLong();
     }
 
+    /** Returns the cluster's time in milliseconds since 1970, or this machine's until a node has told it. */
+    public long timeMillis() {
+        return clock.now();
+    }
+
     /** Runs a task on the I/O thread at least ten times a second, until it is removed. It must not block. */
     public void addTicker(Runnable ticker) {
         tickers.add(ticker);
@@ -169,6 +175,14 @@ public final class Cluster implements AutoCloseable {
         return peers;
     }
 
+    ClusterClock clock() {
+        return clock;
+    }
+
+    long clientId() {
+        return clientId;
+    }
+
     RetryBudget budget() {
         return budget;
     }
@@ -185,10 +199,8 @@ public final class Cluster implements AutoCloseable {
             throw new UnavailableException(closed ? CLOSED : "the client has " + CALLS_MAX + " requests in flight, its limit", false, null);
         }
         long number = nextNumber();
-        long notAfter = System.currentTimeMillis() + timeoutNanos / 1_000_000;
-        Writer frame = request == null ? null : request.frame(number, new Request.Envelope(clientId, number, notAfter));
         long now = now();
-        Call call = new Call(this, number, request, frame, now, outcome);
+        Call call = new Call(this, number, request, now, outcome);
         Connection primary = call.begin(now);
         calls.put(number, call);
         if (closed && calls.remove(number) != null) {
@@ -196,7 +208,7 @@ public final class Cluster implements AutoCloseable {
         }
         if (primary == null) {
             post(call, () -> call.advance(now()));
-        } else if (!primary.send(frame)) {
+        } else if (!primary.send(call.frame())) {
             post(call, () -> call.notSent(primary, now()));
         } else if (!batching.leavesWrite(calls.size())) {
             primary.flush();

@@ -6,11 +6,13 @@ import io.github.sessnode.internal.codec.Ids;
 import io.github.sessnode.internal.codec.LayoutMessage;
 import io.github.sessnode.internal.codec.Reader;
 import io.github.sessnode.internal.codec.Reply;
+import io.github.sessnode.internal.codec.TimeCommand;
 import io.github.sessnode.internal.transport.Connection;
 import io.github.sessnode.internal.transport.RefusedException;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
+import java.util.OptionalLong;
 import java.util.concurrent.ThreadLocalRandom;
 
 /** Keeps one socket address connected. Requests use a connection only after its first layout has shown that it is the right cluster's. */
@@ -30,6 +32,8 @@ final class Peer implements Connection.Handler {
     /** Why the last connection or attempt ended; null before that, and after a success. */
     private IOException failure;
     private boolean removed;
+    /** The node has answered the last question for the time. */
+    private boolean tellsTime;
 
     Peer(Peers peers, InetSocketAddress address, long now) {
         this.peers = peers;
@@ -46,6 +50,15 @@ final class Peer implements Connection.Handler {
         return failure;
     }
 
+    boolean tellsTime() {
+        return tellsTime;
+    }
+
+    /** Uses the control lane, where the answer arrives before the layout that is requested after it. */
+    void askTime(Connection connection) {
+        connection.sendControl(TimeCommand.frame(peers.clock().elapsed()));
+    }
+
     void tick(long polledAt, long now) {
         if (current != null) {
             current.tick(polledAt, now);
@@ -60,6 +73,7 @@ final class Peer implements Connection.Handler {
         if (dialing == null && now - dialAt >= 0 && (current == null || current.silence(polledAt) >= REPLACE_AFTER)) {
             try {
                 dialing = peers.dial(address, this);
+                askTime(dialing);
                 dialing.sendControl(LayoutMessage.wanted(0));
             } catch (IOException e) {
                 failed(e);
@@ -89,8 +103,8 @@ final class Peer implements Connection.Handler {
     public void frame(Connection from, long type, Reader payload) throws IOException {
         if (type == Reply.FRAME_TYPE && from == current) {
             peers.replied(from, new Reply(payload));
-        } else if (type == Reply.ADMIN_FRAME_TYPE && from == current) {
-            peers.replied(from, Reply.ofAdmin(payload));
+        } else if (type == Reply.ADMIN_FRAME_TYPE) {
+            adminReplied(from, Reply.ofAdmin(payload));
         } else if (type == LayoutMessage.FRAME_TYPE) {
             peers.applyLayout(from, LayoutMessage.read(payload));
             if (from == dialing) {
@@ -129,6 +143,16 @@ final class Peer implements Connection.Handler {
 
     String name() {
         return new Address(address.getAddress().getHostAddress(), address.getPort()).toString();
+    }
+
+    private void adminReplied(Connection from, Reply reply) {
+        if (TimeCommand.isAnsweredBy(reply)) {
+            OptionalLong told = TimeCommand.timeIn(reply);
+            tellsTime = told.isPresent();
+            told.ifPresent(millis -> peers.clock().hear(this, TimeCommand.askedAt(reply), millis));
+        } else if (from == current) {
+            peers.replied(from, reply);
+        }
     }
 
     private void promote() {

@@ -9,6 +9,7 @@ import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.nio.channels.Selector;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -28,10 +29,12 @@ import java.util.stream.Stream;
 final class Peers {
     private static final int PEERS_MAX = 128;
     private static final int DESCRIBED_MAX = 5;
+    private static final long TIME_ASK_EVERY_MILLIS = 1000;
 
     private final Config config;
     private final Selector selector;
     private final Layout layout;
+    private final ClusterClock clock;
     private final long clientId;
     private final BiConsumer<Connection, Reply> replies;
     private final Predicate<Connection> awaited;
@@ -43,12 +46,14 @@ final class Peers {
     private volatile Map<Long, Connection> byBoot = Map.of();
     /** A connection, a name or the layout has changed since the last {@link #adjust}. */
     private volatile boolean changed = true;
+    private long timeAskedAt;
 
-    Peers(Config config, Selector selector, Layout layout, long clientId, BiConsumer<Connection, Reply> replies,
+    Peers(Config config, Selector selector, Layout layout, ClusterClock clock, long clientId, BiConsumer<Connection, Reply> replies,
             Predicate<Connection> awaited) {
         this.config = config;
         this.selector = selector;
         this.layout = layout;
+        this.clock = clock;
         this.clientId = clientId;
         this.replies = replies;
         this.awaited = awaited;
@@ -138,6 +143,9 @@ final class Peers {
             }
         }
         peers.values().forEach(peer -> peer.tick(polledAt, now));
+        if (clock.elapsed() - timeAskedAt >= TIME_ASK_EVERY_MILLIS || clock.isInDoubt()) {
+            askTime();
+        }
     }
 
     void flush() {
@@ -156,6 +164,10 @@ final class Peers {
 
     long now() {
         return config.clock().getAsLong();
+    }
+
+    ClusterClock clock() {
+        return clock;
     }
 
     long clientId() {
@@ -187,6 +199,18 @@ final class Peers {
     void lost(Connection connection) {
         layout.forget(connection, now());
         changed = true;
+    }
+
+    /** Asks a few of the connected nodes, chosen at random. */
+    private void askTime() {
+        timeAskedAt = clock.elapsed();
+        List<Peer> connected = peers.values().stream().filter(peer -> peer.connection() != null).toList();
+        List<Peer> telling = new ArrayList<>(connected.stream().filter(Peer::tellsTime).toList());
+        if (telling.isEmpty() && !connected.isEmpty()) {
+            clock.forget();
+        }
+        Collections.shuffle(telling);
+        telling.stream().limit(ClusterClock.VOTERS).forEach(peer -> peer.askTime(peer.connection()));
     }
 
     private void resolved() {

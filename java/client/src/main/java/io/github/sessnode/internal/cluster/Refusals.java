@@ -50,7 +50,7 @@ final class Refusals {
             case Status.NOT_ENOUGH_COPIES -> "the cluster has too few copies";
             case Status.NOT_PRIMARY, Status.UNAVAILABLE -> "the slot has no serving primary";
             case Status.OVERLOADED -> "the node is overloaded";
-            case Status.TOO_LATE -> "the request arrived too late; if the node's clock is ahead of this machine's, synchronize both";
+            case Status.TOO_LATE -> "the request arrived too late; if that goes on, synchronize the clocks with NTP";
             case Status.OVER_CAPACITY -> "the cluster is full";
             default -> "status " + reply.status();
         };

@@ -13,6 +13,11 @@ public record Consume(Group group, Stage stage, int max, Duration lease, int fro
 
     /** What the cluster stores of a group. Kinds has {@link #bitOf} each kind, or is 0 for all. */
     public record Group(String name, int kinds, boolean contents, Duration retention, long sinceMillis, String pattern, int attempts) {
+        /** Returns the group with the time at which its options were chosen. */
+        public Group since(long millis) {
+            return new Group(name, kinds, contents, retention, millis, pattern, attempts);
+        }
+
         /** Reports whether the group has options that nodes of earlier releases would ignore. */
         public boolean needsNewMembers() {
             return !pattern.isEmpty() || attempts > 0;

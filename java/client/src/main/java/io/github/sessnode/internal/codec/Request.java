@@ -1,6 +1,6 @@
 package io.github.sessnode.internal.codec;
 
-/** The contents of a Request frame. It is encoded once; every retry sends the same bytes. */
+/** The contents of a Request frame. Every retry sends the same bytes. */
 public interface Request {
     /** The type of the frame. */
     int FRAME_TYPE = 64;

@@ -2,7 +2,7 @@ package io.github.sessnode.internal.codec;
 
 /** An AdminRequest with the command {@code user}. Any node can run it, and the user's name only spreads the load. */
 public record UserRequest(String operation, String user, String argument) implements Request {
-    private static final int ADMIN_FRAME_TYPE = 68;
+    static final int ADMIN_FRAME_TYPE = 68;
 
     /** Returns no flag, because this frame has none. */
     @Override
@@ -17,7 +17,8 @@ public record UserRequest(String operation, String user, String argument) implem
 
     @Override
     public void write(Writer out, Envelope envelope) {
-        out.text("user").text(argument);
+        String members = argument.substring(1); // The argument is an object that has members.
+        out.text("user").text("{\"not_after\":" + envelope.notAfterMillis() + "," + members);
     }
 
     @Override

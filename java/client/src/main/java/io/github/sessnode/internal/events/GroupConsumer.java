@@ -31,7 +31,10 @@ final class GroupConsumer implements Subscription {
     private static final long CLOSE_MILLIS = 5_000; // for the handlers, and again for the last reports
     private static final long CLOSE_TAKES_MILLIS = 500; // for replies whose events would stay leased
 
-    private final Consume.Group group;
+    private final Cluster cluster;
+    private final long subscribedAt = Loop.now();
+    /** The first take dates the group, because a client that has reached no node does not know the cluster's time. */
+    private volatile Consume.Group group;
     private final Duration lease;
     private final int threads;
     private final SessionEvent.Handler handler;
@@ -72,6 +75,7 @@ final class GroupConsumer implements Subscription {
 
     GroupConsumer(Cluster cluster, Consume.Group group, Duration lease, int threads, SessionEvent.Handler handler,
             Runnable checkMembers, Consumer<GroupConsumer> onEnd) {
+        this.cluster = cluster;
         this.group = group;
         this.lease = lease;
         this.threads = threads;
@@ -80,7 +84,7 @@ final class GroupConsumer implements Subscription {
         this.onEnd = onEnd;
         String name = "sessnode-group-" + group.name();
         loop = new Loop(cluster, name, this::run);
-        reports = new Reports(loop, group);
+        reports = new Reports(loop, () -> this.group);
         pool = Executors.newFixedThreadPool(threads, work -> {
             Thread thread = Loop.newThread(name + "-" + (poolThreads.size() + 1), work);
             poolThreads.add(thread);
@@ -190,6 +194,9 @@ final class GroupConsumer implements Subscription {
 
     /** Asks each node for all free handlers, so that a silent one takes no handler from the others. */
     private void take(Source source, int most) {
+        if (group.sinceMillis() == 0) {
+            group = group.since(cluster.timeMillis() - (Loop.now() - subscribedAt));
+        }
         source.asking = true;
         source.acknowledged = false;
         takes++;

@@ -7,6 +7,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /** Tells the primaries how deliveries ended, with one request for the waiting outcomes of a slot. Only its loop's thread uses it. */
 final class Reports {
@@ -14,7 +15,7 @@ final class Reports {
     private static final long RETRY_MILLIS = 200;
 
     private final Loop loop;
-    private final Consume.Group group;
+    private final Supplier<Consume.Group> group;
     private final Map<Integer, List<Outcome>> waiting = new LinkedHashMap<>(); // by slot, oldest first
     private int requests;
     private int unsent; // outcomes that wait or are in flight
@@ -29,7 +30,7 @@ final class Reports {
     record Outcome(String recordId, boolean done, long leaseEnd, Runnable onDurable) {
     }
 
-    Reports(Loop loop, Consume.Group group) {
+    Reports(Loop loop, Supplier<Consume.Group> group) {
         this.loop = loop;
         this.group = group;
     }
@@ -63,7 +64,7 @@ final class Reports {
 
     private void send(int slot, List<Outcome> batch) {
         requests++;
-        loop.call(slot, Consume.report(group, ids(batch, true), ids(batch, false)), reply -> {
+        loop.call(slot, Consume.report(group.get(), ids(batch, true), ids(batch, false)), reply -> {
             if (reply.consumed() == null) {
                 throw Loop.oldNode();
             }
@@ -73,7 +74,7 @@ final class Reports {
         }, failure -> {
             requests--;
             unsent -= batch.size();
-            loop.warn("the consumer group " + group.name() + " cannot acknowledge events", failure);
+            loop.warn("the consumer group " + group.get().name() + " cannot acknowledge events", failure);
             if (failure instanceof UnavailableException) { // after any other failure the events come again
                 pausedUntil = Loop.now() + RETRY_MILLIS;
                 batch.forEach(outcome -> add(slot, outcome));

@@ -10,7 +10,6 @@ import java.security.SecureRandom;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
@@ -19,33 +18,34 @@ import java.util.List;
 final class Certificates {
     static final int DNS_NAME = 2;
     static final int URI_NAME = 6;
-    /** Peers accept a certificate while their clocks differ by up to this much. */
-    private static final Duration SKEW = Duration.ofDays(2);
+    /** A certificate is valid at all times, so that no clock matters. Its holder has the key, and could sign a new one anyway. */
+    private static final byte[] ALWAYS = Der.sequence(Der.time(Instant.parse("1950-01-01T00:00:00Z")),
+            Der.time(Instant.parse("9999-12-31T23:59:59Z")));
     private static final String APPLICATION_URI = "sessnode:client/";
 
     private Certificates() {
     }
 
     /** Returns the chain that a holder of the key presents: a new certificate and, with an application key, that of its authority. */
-    static X509Certificate[] clientChain(Key key, PublicKey holder, Instant now) throws GeneralSecurityException {
+    static X509Certificate[] clientChain(Key key, PublicKey holder) throws GeneralSecurityException {
         byte[] digitalSignature = extension("551d0f", Der.hex("03020780"));
         byte[] clientAuth = extension("551d25", Der.sequence(Der.oid("2b06010505070302")));
         byte[] subject = name("client", "java");
         X509Certificate authority = key.authority();
         if (authority == null) {
             byte[] issuer = name(null, "sessnode client authority");
-            return new X509Certificate[] {sign(issuer, key.signer(), subject, holder, now, digitalSignature, clientAuth)};
+            return new X509Certificate[] {sign(issuer, key.signer(), subject, holder, ALWAYS, digitalSignature, clientAuth)};
         }
         byte[] sameUri = Der.sequence(Der.oid("551d11"), authority.getExtensionValue("2.5.29.17"));
         byte[] issuer = authority.getSubjectX500Principal().getEncoded();
-        return new X509Certificate[] {sign(issuer, key.signer(), subject, holder, now, digitalSignature, clientAuth, sameUri), authority};
+        X509Certificate leaf = sign(issuer, key.signer(), subject, holder, ALWAYS, digitalSignature, clientAuth, sameUri);
+        return new X509Certificate[] {leaf, authority};
     }
 
-    static X509Certificate sign(byte[] issuer, PrivateKey signer, byte[] subject, PublicKey holder, Instant now, byte[]... extensions)
+    static X509Certificate sign(byte[] issuer, PrivateKey signer, byte[] subject, PublicKey holder, byte[] validity, byte[]... extensions)
             throws GeneralSecurityException {
         byte[] version3 = Der.hex("a003020102");
         byte[] serial = Der.value(0x02, new BigInteger(120, new SecureRandom()).toByteArray());
-        byte[] validity = Der.sequence(Der.time(now.minus(SKEW)), Der.time(now.plus(SKEW)));
         byte[] signed = Der.sequence(version3, serial, Ed25519.ALGORITHM, issuer, validity, subject, holder.getEncoded(),
                 Der.value(0xa3, Der.sequence(extensions)));
         byte[] whole = Der.sequence(signed, Ed25519.ALGORITHM, Der.bits(Ed25519.sign(signer, signed)));

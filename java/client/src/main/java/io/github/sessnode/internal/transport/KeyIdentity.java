@@ -6,12 +6,11 @@ import java.security.KeyPair;
 import java.security.Principal;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
-import java.time.Instant;
 import java.util.Arrays;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 
-/** Presents a certificate made from a key. Each handshake gets a new one, so none expires. */
+/** Presents a certificate made from a key. */
 final class KeyIdentity extends X509ExtendedKeyManager {
     private final Key key;
     private final KeyPair own;
@@ -29,7 +28,7 @@ final class KeyIdentity extends X509ExtendedKeyManager {
     @Override
     public X509Certificate[] getCertificateChain(String alias) {
         try {
-            return Certificates.clientChain(key, own.getPublic(), Instant.now());
+            return Certificates.clientChain(key, own.getPublic());
         } catch (GeneralSecurityException e) {
             throw Ed25519.unsupported(e);
         }

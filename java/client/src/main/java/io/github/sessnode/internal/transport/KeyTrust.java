@@ -8,7 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 import javax.net.ssl.X509TrustManager;
 
-/** Trusts the certificates of nodes that one of the node authorities has signed. */
+/** Trusts the certificates of nodes that one of the node authorities has signed, whatever this machine's clock says. */
 final class KeyTrust implements X509TrustManager {
     private static final String SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
 
@@ -24,7 +24,6 @@ final class KeyTrust implements X509TrustManager {
         if (authorities.stream().noneMatch(authority -> isSigned(leaf, authority))) {
             throw new CertificateException("the node has another cluster key");
         }
-        leaf.checkValidity();
         // The same authority signs administrators. A comma inside a value is escaped.
         List<String> units = Arrays.stream(leaf.getSubjectX500Principal().getName().split("(?<!\\\\),"))
                 .filter(part -> part.startsWith("OU=")).toList();

@@ -5,6 +5,7 @@ import io.github.sessnode.Committed;
 import io.github.sessnode.ConflictException;
 import io.github.sessnode.SessionVersion;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.function.Function;
 
 /**
@@ -24,10 +25,10 @@ public record Expiry(Duration idle, Duration lifetimeMax) {
     }
 
     /** Reports whether the deadline should move. It moves the given number of times in a lifetime, but at least twice a day. */
-    public boolean isMoveDue(SessionVersion version, int movesPerLifetime) {
+    public boolean isMoveDue(SessionVersion version, int movesPerLifetime, Instant clusterTime) {
         long lifetimeMillis = lifetime().toMillis(); // Every request gets here, and Duration divides with BigDecimal.
         long stepMillis = Math.min(lifetimeMillis / movesPerLifetime, MARGIN.toMillis() / 2);
-        return version.deadline().toEpochMilli() < System.currentTimeMillis() + lifetimeMillis - stepMillis;
+        return version.deadline().toEpochMilli() < clusterTime.toEpochMilli() + lifetimeMillis - stepMillis;
     }
 
     /**

@@ -10,6 +10,7 @@ import java.security.KeyPair;
 import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
@@ -29,7 +30,7 @@ final class TestCa {
     private TestCa(KeyPair pair) throws GeneralSecurityException {
         this.pair = pair;
         byte[] isCa = Certificates.extension("551d13", Der.hex("30030101ff"));
-        root = Certificates.sign(name, pair.getPrivate(), name, pair.getPublic(), Instant.now(), isCa);
+        root = Certificates.sign(name, pair.getPrivate(), name, pair.getPublic(), daysAround(Instant.now()), isCa);
     }
 
     static TestCa own() {
@@ -46,10 +47,14 @@ final class TestCa {
             KeyPair holder = Ed25519.generate();
             byte[] names = Der.sequence(Der.value(0x82, host.getBytes(US_ASCII)), Der.value(0x86, ("sessnode:" + role).getBytes(US_ASCII)));
             byte[] usages = Der.sequence(Der.oid("2b06010505070301"), Der.oid("2b06010505070302"));
-            X509Certificate leaf = Certificates.sign(name, pair.getPrivate(), Certificates.name(role, "test"), holder.getPublic(), now,
-                    Certificates.extension("551d11", names), Certificates.extension("551d25", usages));
+            X509Certificate leaf = Certificates.sign(name, pair.getPrivate(), Certificates.name(role, "test"), holder.getPublic(),
+                    daysAround(now), Certificates.extension("551d11", names), Certificates.extension("551d25", usages));
             return new Leaf(leaf, holder.getPrivate(), root);
         });
+    }
+
+    private static byte[] daysAround(Instant now) {
+        return Der.sequence(Der.time(now.minus(Duration.ofDays(2))), Der.time(now.plus(Duration.ofDays(2))));
     }
 
     Leaf issue(String role) {

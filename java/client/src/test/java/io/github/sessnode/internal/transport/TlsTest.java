@@ -36,8 +36,18 @@ class TlsTest {
         TestCa ca = TestCa.ofKey();
         assertRefused(ScriptedNode.CREDENTIALS, ca.issue("admin"), "role node");
         assertRefused(ScriptedNode.CREDENTIALS, ca.issue("node", "other.example", Instant.now()), "DNS:node.sessnode");
-        assertRefused(ScriptedNode.CREDENTIALS, ca.issue("node", "node.sessnode", Instant.now().minus(Duration.ofDays(3))), "clocks");
         assertRefused(ScriptedNode.CREDENTIALS, TestCa.own().issue("node"), "wrong key");
+    }
+
+    /** The certificates of older nodes are valid for a few days only. */
+    @Test
+    void acceptsANodeOfItsKeyAtAnyTime() throws IOException {
+        TestCa.Leaf dated = TestCa.ofKey().issue("node", "node.sessnode", Instant.now().minus(Duration.ofDays(30)));
+        try (ScriptedNode node = new ScriptedNode(dated.context()); Cluster cluster = new Cluster(
+                new Config(Address.parseList(node.address()), ScriptedNode.CREDENTIALS, "shop", TIMEOUT, System::nanoTime,
+                        InetAddress::getAllByName))) {
+            assertEquals(1, cluster.layout().slots());
+        }
     }
 
     @Test
@@ -46,6 +56,7 @@ class TlsTest {
         Credentials credentials = Credentials.of(ca.issue("client").context());
         assertRefused(credentials, ca.issue("client"), "URI:sessnode:node");
         assertRefused(credentials, ca.issue("node", "other.example", Instant.now()), "DNS:node.sessnode");
+        assertRefused(credentials, ca.issue("node", "node.sessnode", Instant.now().minus(Duration.ofDays(3))), "clocks");
         assertRefused(credentials, TestCa.own().issue("node"), "the CA");
     }
 
