@@ -28,6 +28,9 @@ func TestAWrongClockChangesNothing(t *testing.T) {
 				m, cl := c.server("10.0.1.1")
 				defer func() { must(t, cl.Close()) }()
 
+				if _, err := cl.Commit(t.Context(), &replica.Commit{Key: replica.Key{App: cl.App(), ID: "first"}, Create: true}); err != nil {
+					t.Fatalf("the first commit: %v", err)
+				}
 				var b browser
 				b.begin(t, m, "cart", "book")
 				lost := b
@@ -36,8 +39,8 @@ func TestAWrongClockChangesNothing(t *testing.T) {
 					t.Error("the id from before the login has no grace period")
 				}
 				b.visit(m.Wrap, func(_ http.ResponseWriter, s *client.Session) { must(t, s.Keep(time.Hour, 2*time.Hour)) })
-				if b.cookie.MaxAge < 7198 || b.cookie.MaxAge > 7200 {
-					t.Errorf("the cookie lasts for %d s, want two hours", b.cookie.MaxAge)
+				if b.cookie == nil || b.cookie.MaxAge < 7198 || b.cookie.MaxAge > 7200 {
+					t.Fatalf("cookie = %v, want one for two hours", b.cookie)
 				}
 				if got, want := b.shows(t, m), `cart "book", user "ann"`; got != want {
 					t.Errorf("got %s, want %s", got, want)
