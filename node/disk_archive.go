@@ -24,10 +24,11 @@ func (n *Node) attachArchive() {
 }
 
 // mustJoin returns an error if this node must not bootstrap a cluster, because the archive shows that its cluster is running. A node
-// that knows other members may be partitioned from them, and waits for them as usual.
+// that knows other members may be partitioned from them, and waits for them as usual, unless others have taken over.
 func (n *Node) mustJoin(remembered []savedMember) error {
 	a, ok := n.cfg.Store.(archivelink.Archive)
-	if !ok || a.MustJoin() == nil || slices.ContainsFunc(remembered, func(m savedMember) bool { return m.Name != n.self.Name }) {
+	knowsOthers := slices.ContainsFunc(remembered, func(m savedMember) bool { return m.Name != n.self.Name })
+	if !ok || knowsOthers && !a.IsSucceeded() {
 		return nil
 	}
 	return a.MustJoin()
@@ -64,6 +65,11 @@ type archiveView struct{ *Node }
 
 // Now implements [archivelink.Node].
 func (a archiveView) Now() replica.Instant { return a.now() }
+
+// Stop implements [archivelink.Node].
+func (a archiveView) Stop(reason error) {
+	a.fail(&joinError{errors.Join(ErrOtherCluster, reason), reason.Error()})
+}
 
 // View implements [archivelink.Node].
 func (a archiveView) View() archivelink.View {

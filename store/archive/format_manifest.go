@@ -25,6 +25,8 @@ type manifest struct {
 	Phase     phase        `json:"phase"`
 	Boot      replica.Boot `json:"boot"`
 	Alone     bool         `json:"alone,omitempty"` // the cluster has no other member
+	// TakenOverMS is the Unix time of the last takeover, or zero; see takeover.go.
+	TakenOverMS int64 `json:"taken_over,omitempty"`
 	// Round rises with each commit that has all changes of the node. It restarts with each incarnation.
 	Round uint64 `json:"round"`
 

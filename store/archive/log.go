@@ -71,20 +71,23 @@ type Log struct {
 	stopSending, stopMerging context.CancelFunc
 	attached                 chan struct{} // closed by Attach
 
-	mustJoin error // set by Open
+	// Open sets these fields.
+	mustJoin    error
+	isSucceeded bool
 
 	mu       sync.Mutex       // guards the fields below
 	node     archivelink.Node // nil before Attach, and for a store without a node
 	start    archivelink.View // what Open has found; it counts until there is a node
 	isOpened bool             // the store has opened the files, so they are not damaged
-	// isProvisional: the files are a copy that counts only if the node joins the running cluster. The disk has the mark of an incomplete
-	// copy until then.
+	// isProvisional means that the files count only if the node joins the running cluster. They are a copy, with the mark of an incomplete
+	// one, or from before a takeover.
 	isProvisional bool
 	isRestoring   bool
 	taking        string            // see manifest
 	takingSent    string            // the same, as last uploaded
 	took          map[string]*entry // by name: logs that the disk has; removed when the node's own log has them
 	apart         []string          // see manifest
+	takenOverMS   int64             // see manifest
 	unusable      map[string]error  // by version: what reading a log has shown
 	logName       string            // logName names the node's own log. It is empty until there is one.
 
@@ -155,6 +158,9 @@ func (l *Log) Attach(n archivelink.Node) {
 
 // MustJoin is for package node. It returns an error that wraps [ErrRunning] if the node must not bootstrap a cluster.
 func (l *Log) MustJoin() error { return l.mustJoin }
+
+// IsSucceeded is for package node. It reports whether the error of MustJoin is about nodes that have taken the cluster over.
+func (l *Log) IsSucceeded() bool { return l.isSucceeded }
 
 // view returns what is known of the node and its cluster. A store without a node counts as a member once it is written.
 func (l *Log) view() archivelink.View {

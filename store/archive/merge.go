@@ -66,6 +66,9 @@ func (m *merger) keepMerging(ctx context.Context) {
 		s := m.survey(all, m.view())
 		m.report(s)
 		switch {
+		case len(s.successors) > 0:
+			m.node.Stop(errTakenOver(s.successors)) // Attach has set the node before this goroutine began to merge.
+			return
 		case !s.leads():
 			pause *= time.Duration(1 + len(s.view.Members)/8)
 		case m.work(ctx, s):
@@ -80,6 +83,8 @@ type survey struct {
 	current  map[replica.Boot]*entry // the log of each member that is known to write one
 	orphans  []*entry                // to be merged, the newest first
 	unusable []string                // why logs are left alone
+
+	successors []*entry // successors has the logs of nodes that have taken over, and serve without this node.
 }
 
 // leads reports whether this node is the one that merges. Two would do no harm.
@@ -94,7 +99,8 @@ func (m *merger) survey(all []*entry, v archivelink.View) survey {
 	cluster := m.clusterOf(v)
 	s := survey{view: v, current: m.currentLogs(v)}
 	members := slices.Collect(maps.Values(s.current))
-	m.noteNonMembers(logsOf(all, cluster), v)
+	m.shareTakeover(latestTakeover(members))
+	s.successors = m.noteNonMembers(logsOf(all, cluster), v)
 	var earlier []string
 	if m.cfg.Cluster == "" {
 		earlier = predecessors(all, cluster, max(v.FoundedMS, foundedMS(members)))
@@ -164,24 +170,33 @@ func (m *merger) isBeingTaken(e *entry, all []*entry) bool {
 	})
 }
 
-// noteNonMembers finds the logs of a second cluster with the same id, such as one started from copied disks. Their writers are serving,
-// but are neither members nor missing members behind a network partition.
-func (m *merger) noteNonMembers(logs []*entry, v archivelink.View) {
+// noteNonMembers finds the logs of a second cluster with the same id. Their writers are serving, but are neither members nor missing members
+// behind a network partition. If they have taken over from this cluster, it returns their logs. If this cluster has taken over from them,
+// they will stop. Otherwise they are a separate cluster, such as one started from copied disks.
+func (m *merger) noteNonMembers(logs []*entry, v archivelink.View) (successors []*entry) {
+	if m.ownLogName() == "" { // What the last run knew is in that log.
+		return nil
+	}
 	var apart []string
 	for _, e := range logs {
 		first, wasSeen := m.nonMembers[e.Name]
-		switch isNonMember := e.format == format && isServing(e) && !slices.Contains(v.Missing, e.node); {
+		isNonMember := e.format == format && isServing(e) && !slices.Contains(v.Missing, e.node)
+		isElsewhere := isNonMember && wasSeen && e.about.Round > first
+		switch {
 		case isMember(v, e.about.Boot):
 			delete(m.nonMembers, e.Name)
-		case slices.Contains(m.separateLogs(), e.Name), isNonMember && wasSeen && e.about.Round > first:
+		case slices.Contains(m.separateLogs(), e.Name), isElsewhere && e.about.TakenOverMS == m.takenOver():
 			apart = append(apart, e.Name)
+		case isElsewhere && m.isSuccessor(e):
+			successors = append(successors, e)
 		case isNonMember && !wasSeen:
 			m.nonMembers[e.Name] = e.about.Round
 		}
 	}
-	if m.ownLogName() != "" && !slices.Equal(apart, m.separateLogs()) { // before, the list of the last run is not known
+	if !slices.Equal(apart, m.separateLogs()) {
 		m.announce(func() { m.apart = apart })
 	}
+	return successors
 }
 
 func (l *Log) separateLogs() []string {

@@ -13,7 +13,7 @@ import (
 	"github.com/sessnode/sessnode/store"
 )
 
-// ErrRunning means that a node without sessions has found its cluster running, and no member to join.
+// ErrRunning means that a node has found its cluster running and no member to join, while it has no sessions or others have taken over.
 var ErrRunning = errors.New("a cluster with this key is using the archive")
 
 // restore gets the sessions for a node that starts without files.
@@ -123,6 +123,7 @@ func (r *restore) step(ctx context.Context) (done bool, err error) {
 	if err := checkNewestIsUsable(logs, r.cfg.Every); err != nil {
 		return false, refusal{err}
 	}
+	r.takeOver(logs)
 	return true, r.finish(ctx, r.peers())
 }
 

@@ -18,7 +18,7 @@ const (
 )
 
 // catchUp merges newer archived logs into the disk if their cluster has stopped; otherwise the node would bootstrap the cluster again
-// with stale sessions. Logs that cannot be read now are left to the merger.
+// with stale sessions. Logs that cannot be read now are left to the merger. If successors are serving, the node must join them.
 func (l *Log) catchUp(ctx context.Context) error {
 	l.mu.Lock()
 	disk, isWhole := l.snapshot(), len(l.unread) == 0
@@ -35,14 +35,22 @@ func (l *Log) catchUp(ctx context.Context) error {
 		limited, cancel := context.WithTimeout(ctx, catchUpWait)
 		all, err := l.lookAtOthers(limited, c)
 		cancel()
+		l.shareTakeover(latestTakeover(where(all, disk.continues)))
 		logs := logsOf(all, cluster)
-		newer := newerLogs(logs, disk, l.cfg.Store.Node, members.Alive)
-		if err != nil || len(newer) == 0 || slices.ContainsFunc(logs, isServing) {
+		successors := where(logs, l.isSuccessor)
+		if running := where(successors, isServing); len(running) > 0 {
+			l.mustJoin, l.isSucceeded = errTakenOver(running), true
+			l.announce(func() { l.isProvisional = true })
+			return nil
+		}
+		newer := l.newerLogs(logs, disk, members.Alive)
+		if err != nil || len(newer) == 0 || slices.ContainsFunc(logs, isServing) && len(successors) == 0 {
 			return ctx.Err()
 		}
-		reason := undecidedWriter(slices.DeleteFunc(logs, disk.continues))
+		reason := undecidedWriter(slices.DeleteFunc(slices.Clone(logs), disk.continues))
 		if reason == "" {
-			return l.absorbAll(ctx, c, newer)
+			l.takeOver(logs)
+			return l.absorbAll(ctx, c, where(newer, (*entry).hasSessions))
 		}
 		l.cfg.Report(reason)
 		if !sleep.For(ctx, l.times.poll) {
@@ -51,15 +59,16 @@ func (l *Log) catchUp(ctx context.Context) error {
 	}
 }
 
-// newerLogs returns the logs that may have later sessions than a disk, except those of members that the node will wait for anyway.
-func newerLogs(logs []*entry, disk snapshot, node string, members []string) []*entry {
+// newerLogs returns the logs that may have later sessions than a disk, except those of members that the node will wait for anyway. A
+// successor's log counts whatever its name and time, and even before it has sessions.
+func (l *Log) newerLogs(logs []*entry, disk snapshot, members []string) []*entry {
 	own := where(logs, disk.continues)
 	return where(logs, func(e *entry) bool {
-		if !e.hasSessions() || e.Problem != nil || e.failure != nil || e.writer == alive || disk.continues(e) || isSeparate(e, own) {
+		if e.Problem != nil || e.failure != nil || e.writer == alive || disk.continues(e) || isSeparate(e, own) {
 			return false
 		}
 		isLater := len(own) == 0 || e.lastWritten().After(own[0].lastWritten())
-		return e.node == node || isLater && !slices.Contains(members, e.node)
+		return l.isSuccessor(e) || e.hasSessions() && (e.node == l.cfg.Store.Node || isLater && !slices.Contains(members, e.node))
 	})
 }
 

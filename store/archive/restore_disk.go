@@ -99,7 +99,7 @@ func (l *Log) onDisk(ctx context.Context, f func(opened) error) error {
 	return errors.Join(f(opened{s, contents}), s.Close())
 }
 
-// confirmCopy removes the marker from a provisional copy once the node has joined. It runs before the first write is acknowledged.
+// confirmCopy makes provisional files count once the node has joined. It runs before the first write is acknowledged.
 func (l *Log) confirmCopy() error {
 	l.mu.Lock()
 	isProvisional, node := l.isProvisional, l.node
@@ -107,8 +107,10 @@ func (l *Log) confirmCopy() error {
 	if !isProvisional || node != nil && !node.View().Joined {
 		return nil
 	}
-	if err := l.Backend.Remove(unfinished); err != nil {
-		return err
+	if !l.isSucceeded {
+		if err := l.Backend.Remove(unfinished); err != nil {
+			return err
+		}
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -61,6 +61,7 @@ func (s *sender) chooseOwn(ctx context.Context, cluster string) error {
 	disk, abandoned := s.snapshot(), s.logName
 	s.own = ownLog{name: newName(key, cluster, node), cluster: cluster, stores: disk.stores}
 	for _, e := range where(all, disk.continues) {
+		s.takenOverMS = max(s.takenOverMS, e.about.TakenOverMS)
 		switch isSame := e.format == format && e.logName == parseName(s.own.name); {
 		case !s.isOpened || s.isProvisional || s.took[e.Name] != nil:
 		case isSame && abandoned == "" && s.own.files == nil:

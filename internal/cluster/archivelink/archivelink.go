@@ -8,9 +8,11 @@ import (
 
 // Archive is a node's store backend that also merges the archived logs of other nodes.
 type Archive interface {
-	// MustJoin returns an error if the node has no sessions of its own, and its cluster is running elsewhere. Such a node must not found a
-	// cluster, and ends with this error if it finds no member.
+	// MustJoin returns an error if the node's cluster is running elsewhere, and the node has no sessions of its own or IsSucceeded. Such a
+	// node must not found a cluster, and ends with this error if it finds no member.
 	MustJoin() error
+	// IsSucceeded reports whether other nodes have taken the cluster over since the node last ran.
+	IsSucceeded() bool
 	// Attach is called when the node has opened its store. The archive uses the node until the backend is closed.
 	Attach(Node)
 }
@@ -23,6 +25,8 @@ type Node interface {
 	Now() replica.Instant
 	// Commit runs a commit at the primary of its slot.
 	Commit(ctx context.Context, c *replica.Commit) (replica.Result, error)
+	// Stop makes the node stop serving at once, and end with an error. It does not wait for that.
+	Stop(reason error)
 }
 
 // View is what a node knows of its cluster at one moment.

@@ -37,18 +37,18 @@ func (s *Shared) SetAway(away bool) {
 }
 
 // Open connects.
-func (s *Shared) Open() Place { return s.connect(context.Background()) }
+func (s *Shared) Open() Place { return s.connect(context.Background().Err) }
 
-// connect returns a connection that fails once process is done, as that of a killed process does.
-func (s *Shared) connect(process context.Context) Place {
-	return &connection{s.open().(Place), s, process.Err}
+// connect returns a connection that fails while broken returns an error, as that of a killed process does.
+func (s *Shared) connect(broken func() error) Place {
+	return &connection{s.open().(Place), s, broken}
 }
 
 // connection is the archive as one process has it.
 type connection struct {
 	Place
 	shared *Shared
-	killed func() error
+	broken func() error
 }
 
 var errAway = errors.New("the archive is away")
@@ -57,7 +57,7 @@ var errAway = errors.New("the archive is away")
 func (c *connection) check(used string) error {
 	c.shared.mu.Lock()
 	defer c.shared.mu.Unlock()
-	if c.shared.isAway || c.killed() != nil {
+	if c.shared.isAway || c.broken() != nil {
 		return errAway
 	}
 	c.shared.usedAt[used] = time.Now()

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -18,6 +19,12 @@ type session struct {
 	value     int
 	loggedOut bool
 }
+
+// Inherit makes the visitors of another world come to this one.
+func (w *World) Inherit(other *World) { w.sessions = slices.Clone(other.sessions) }
+
+// Forget makes the world's visitors stay away from now on.
+func (w *World) Forget() { w.sessions = nil }
 
 // Create makes new sessions.
 func (w *World) Create(count int) {

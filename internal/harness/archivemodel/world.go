@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -43,6 +44,7 @@ type Machine struct {
 	addr       string
 	stop, kill context.CancelFunc
 	ended      chan struct{}
+	isCutOff   atomic.Bool // isCutOff means that the machine cannot reach the archive.
 
 	mu   sync.Mutex // guards the fields below
 	node *node.Node // nil while it restores
@@ -99,7 +101,7 @@ func (m *Machine) start(a *Shared, archived archive.Config, cfg node.Config) {
 		defer close(m.ended)
 		defer m.kill()
 		defer stop()
-		log, err := archive.Open(process, disk, a.connect(process), archived)
+		log, err := archive.Open(process, disk, a.connect(func() error { return m.reach(process) }), archived)
 		if err == nil {
 			cfg.Store = log
 			err = m.run(process, running, cfg)
@@ -111,6 +113,21 @@ func (m *Machine) start(a *Shared, archived archive.Config, cfg node.Config) {
 		defer m.mu.Unlock()
 		m.err = err
 	}()
+}
+
+// reach returns why a process of the machine cannot reach the archive.
+func (m *Machine) reach(process context.Context) error {
+	if m.isCutOff.Load() {
+		return errAway
+	}
+	return process.Err()
+}
+
+// CutOff begins or ends an outage of the archive for the machines that are running.
+func (w *World) CutOff(isCutOff bool) {
+	for _, m := range w.Running {
+		m.isCutOff.Store(isCutOff)
+	}
 }
 
 func (m *Machine) run(process, running context.Context, cfg node.Config) error {
