@@ -109,6 +109,7 @@ var (
 	slotsDesc    = describe("slots", "Slots of the cluster as this node sees them.", "state")
 	heldDesc     = describe("held_slots", "Slots of which this node holds data, by its role.", "role")
 	membersDesc  = describe("members", "Members as this node sees them.", "state")
+	zonesDesc    = describe("zone_survivable", "1 if the cluster would survive the loss of the zone, in copies, memory and votes.", "lost_zone")
 	movesDesc    = describe("moves_in_flight", "Slots that the node is re-replicating or moving.", "purpose")
 	promotedDesc = describe("promotion_silence_seconds", "How long the primary had been silent when this node took over its slot.")
 	damagedDesc  = describe("disk_damaged", "1 for each file on the disk that was found damaged, missing or foreign since the node started; 0, with an empty label, if there is none.", "file")
@@ -130,7 +131,7 @@ func (c nodeCollector) Describe(to chan<- *prometheus.Desc) {
 		infoDesc, requestsDesc, refusalsDesc, tookDesc, copiesDesc, slotsDesc, heldDesc, membersDesc, movesDesc, promotedDesc, coldDesc, damagedDesc,
 		roundTripDesc, lossDesc, sentDesc, lostDesc, reconnectsDesc, problemsDesc,
 		backlogEventsDesc, backlogBytesDesc, backlogAgeDesc, droppedEventsDesc, droppedContentsDesc,
-		appSessionsDesc, quotaUsedDesc,
+		appSessionsDesc, quotaUsedDesc, zonesDesc,
 	} {
 		to <- d
 	}
@@ -153,6 +154,9 @@ func (c nodeCollector) Collect(to chan<- prometheus.Metric) {
 	collectApplications(&s.Applications, to)
 	for state, count := range memberStates(s) {
 		to <- sample(membersDesc, count, state)
+	}
+	for _, z := range s.Zones {
+		to <- sample(zonesDesc, int(one(z.Survivable)), z.Zone)
 	}
 	to <- sample(movesDesc, s.Progress.Restoring, "restore")
 	to <- sample(movesDesc, s.Progress.Moving, "move")

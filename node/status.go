@@ -24,8 +24,9 @@ type Status struct {
 	// ClockState is ClockOff, ClocksDiffer, or empty if the clock is right.
 	ClockState string `json:"clock_state,omitempty"`
 
-	Members []MemberStatus  `json:"members"` // Members is sorted by name, and includes this node.
-	Missing []MissingStatus `json:"missing"` // Missing is sorted by name, and never nil.
+	Members []MemberStatus  `json:"members"`         // Members is sorted by name, and includes this node.
+	Missing []MissingStatus `json:"missing"`         // Missing is sorted by name, and never nil.
+	Zones   []ZoneStatus    `json:"zones,omitempty"` // Zones is empty unless the members are in several zones.
 	Slots   SlotStatus      `json:"slots"`
 	Held    HeldStatus      `json:"held"`
 

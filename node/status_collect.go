@@ -104,6 +104,7 @@ func (n *Node) status(parts statusParts) Status {
 	}
 	s.Slots = n.slotStatus(index, s.Members)
 	s.Held = n.heldStatus()
+	s.Zones = n.zoneStatuses(&s, members, use)
 	s.Unsent = n.unsentStatus()
 	s.Progress = progressStatus(n.core.Progress(n.cfg.Clock()))
 	s.Warnings = append(warnings(&s), parts.warnings...)

@@ -74,6 +74,9 @@ func PrintStatusText(w io.Writer, document []byte, seen *ETA) error {
 	if s.Admin != "" {
 		fmt.Fprintf(w, "admin listener at %s\n", s.Admin)
 	}
+	if err := printZones(w, s); err != nil {
+		return err
+	}
 	if err := printGroups(w, s.Groups); err != nil {
 		return err
 	}

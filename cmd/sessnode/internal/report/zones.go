@@ -1,0 +1,34 @@
+package report
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
+	"github.com/sessnode/sessnode/node"
+)
+
+// printZones says for each zone whether the cluster would survive its loss.
+func printZones(w io.Writer, s node.Status) error {
+	if len(s.Zones) == 0 {
+		return nil
+	}
+	fmt.Fprintln(w)
+	t := display.NewTable(w)
+	t.Row("WITHOUT ZONE", "SLOTS LOST", "MEMORY PER NODE", "VOTES", "THE CLUSTER")
+	for _, z := range s.Zones {
+		memory, votes, verdict := display.Size(z.NeededBytes), "-", "survives"
+		if s.Memory.LimitBytes > 0 {
+			memory += " of " + display.Size(s.Memory.LimitBytes)
+		}
+		if z.Votes > 0 {
+			votes = fmt.Sprintf("%d of %d", z.VotesLeft, z.Votes)
+		}
+		if !z.Survivable {
+			verdict = "does not survive: " + strings.Join(z.Problems, "; ")
+		}
+		t.Row(z.Zone, z.LostSlots, memory, votes, verdict)
+	}
+	return t.Flush()
+}

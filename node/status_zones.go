@@ -1,0 +1,103 @@
+package node
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/sessnode/sessnode/internal/cluster/memoryuse"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// ZoneStatus says what would happen if all members of a zone failed now.
+type ZoneStatus struct {
+	Zone    string `json:"zone"`
+	Members int    `json:"members"` // Members counts the zone's live members.
+	// Survivable means that the other members would keep every session and go on serving. Otherwise Problems says why not.
+	Survivable bool     `json:"survivable"`
+	Problems   []string `json:"problems,omitempty"`
+
+	LostSlots int `json:"lost_slots"` // LostSlots counts the slots that have a live copy in this zone, and none elsewhere.
+	// NeededBytes estimates the memory that each remaining node would need once the copies are restored, from this node's use per slot.
+	NeededBytes int `json:"needed_bytes"`
+	// VotesLeft counts the votes of the live members in other zones, and Votes all. Both are zero unless the policy is SplitGuard.
+	VotesLeft int `json:"votes_left,omitempty"`
+	Votes     int `json:"votes,omitempty"`
+}
+
+// zoneStatuses describes the loss of each zone, sorted by name. It returns nil unless the members are in several. Node.mu is held.
+func (n *Node) zoneStatuses(s *Status, members []replica.Member, use memoryuse.Use) (all []ZoneStatus) {
+	var zones []string
+	for _, m := range members {
+		zones = append(zones, m.Zone)
+	}
+	slices.Sort(zones)
+	zones = slices.Compact(zones)
+	if len(zones) < 2 {
+		return nil
+	}
+	lost := n.slotsWithinZones(members)
+	for _, zone := range slices.DeleteFunc(zones, func(zone string) bool { return zone == "" }) {
+		others := slices.DeleteFunc(slices.Clone(members), func(m replica.Member) bool { return m.Zone == zone })
+		z := ZoneStatus{Zone: zone, Members: len(members) - len(others), LostSlots: lost[zone], NeededBytes: neededBytes(s, use, len(others))}
+		if s.Guard != nil {
+			z.Votes, z.VotesLeft = len(s.Guard.Voters), votesOf(s.Guard.Voters, others)
+		}
+		z.Problems = n.zoneProblems(z, len(others), use.LimitBytes)
+		z.Survivable = len(z.Problems) == 0
+		all = append(all, z)
+	}
+	return all
+}
+
+// slotsWithinZones counts for each zone the slots whose live copies are all there.
+func (n *Node) slotsWithinZones(members []replica.Member) map[string]int {
+	zoneOf, counts := map[replica.Boot]string{}, map[string]int{}
+	for _, m := range members {
+		zoneOf[m.Boot] = m.Zone
+	}
+	var zones []string
+	for slot := range uint32(n.cfg.Slots) {
+		zones = zones[:0]
+		for _, b := range n.core.Claim(slot).Replicas() {
+			if zone, isAlive := zoneOf[b]; isAlive && !slices.Contains(zones, zone) {
+				zones = append(zones, zone)
+			}
+		}
+		if len(zones) == 1 {
+			counts[zones[0]]++
+		}
+	}
+	return counts
+}
+
+// neededBytes estimates the memory of each node if so many remained. What a node can leave to its disk does not count.
+func neededBytes(s *Status, use memoryuse.Use, remaining int) int {
+	held := max(s.Held.Primary+s.Held.Backup+s.Held.Learner+s.Held.Holder, 1)
+	slotBytes := float64(use.UsedBytes()-use.EvictableBytes) / float64(held)
+	copies := s.Slots.Total * min(1+s.Backups, remaining)
+	return int(slotBytes * float64(copies) / float64(remaining))
+}
+
+func votesOf(voters []string, members []replica.Member) (votes int) {
+	for _, name := range voters {
+		votes += oneIf(slices.ContainsFunc(members, func(m replica.Member) bool { return m.Name == name }))
+	}
+	return votes
+}
+
+// zoneProblems says why the remaining members would not survive the loss of a zone.
+func (n *Node) zoneProblems(z ZoneStatus, remaining, limitBytes int) (all []string) {
+	if z.LostSlots > 0 {
+		all = append(all, fmt.Sprintf("%s no copy elsewhere", slotsHave(z.LostSlots)))
+	}
+	if memoryShort(MemoryStatus{UsedBytes: z.NeededBytes, LimitBytes: limitBytes}) {
+		all = append(all, "the other nodes lack the memory to restore the copies")
+	}
+	if z.Votes > 0 && 2*z.VotesLeft <= z.Votes {
+		all = append(all, "the other nodes have no majority")
+	}
+	if remaining < max(n.core.MinMembers(), n.cfg.MinCopies) {
+		all = append(all, "the other nodes are fewer than -min-members or -min-copies")
+	}
+	return all
+}

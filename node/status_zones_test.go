@@ -1,0 +1,82 @@
+package node_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/node"
+	"github.com/sessnode/sessnode/replica"
+)
+
+func inZones(zones string, more func(*node.Config)) func(*node.Config) {
+	return func(cfg *node.Config) {
+		cfg.Zone, cfg.Moves.Settle = string(zones[cfg.Name[1]-'1']), time.Second
+		more(cfg)
+	}
+}
+
+func TestStatusSaysWhetherEachZoneMayBeLost(t *testing.T) {
+	guard := func(cfg *node.Config) { cfg.Split = node.SplitGuard }
+	for name, tt := range map[string]struct {
+		zones  string
+		change func(*node.Config)
+		want   []string // want has a part of each zone's problems.
+	}{
+		"one zone":           {"aa", func(*node.Config) {}, nil},
+		"no backups":         {"ab", func(cfg *node.Config) { cfg.Backups = node.NoBackups }, []string{"no copy elsewhere", "no copy elsewhere"}},
+		"two copies needed":  {"abb", func(cfg *node.Config) { cfg.MinCopies = 2 }, []string{"", "fewer than"}},
+		"guard in two zones": {"abb", guard, []string{"", "no majority"}},
+		"guard in three":     {"abc", guard, []string{"", "", ""}},
+	} {
+		runCluster(t, len(tt.zones), inZones(tt.zones, tt.change), func(c *cluster) {
+			time.Sleep(20 * time.Second)
+			zones := c.nodes[0].node.Status().Zones
+			if len(zones) != len(tt.want) {
+				t.Fatalf("%s: the zones are %+v", name, zones)
+			}
+			for i, z := range zones {
+				if z.Survivable != (tt.want[i] == "") || !strings.Contains(strings.Join(z.Problems, ";"), tt.want[i]) {
+					t.Errorf("%s: got %+v, want the problem %q", name, z, tt.want[i])
+				}
+			}
+		})
+	}
+}
+
+// The memory that the status predicts for the loss of a zone is what the other nodes then use.
+func TestStatusPredictsTheMemoryWithoutAZone(t *testing.T) {
+	const limitBytes = 3 << 20
+	runCluster(t, 4, inZones("aabb", func(cfg *node.Config) { cfg.MemoryBytes = limitBytes }), func(c *cluster) {
+		c.wait(20 * time.Second)
+		n := c.nodes[0].node
+		fill := func(prefix string) node.ZoneStatus {
+			for i := range 400 {
+				value := []replica.Change{{Name: "v", Value: make([]byte, 4<<10)}}
+				if _, err := n.Commit(c.t.Context(), &replica.Commit{Key: keyOf(prefix + string(rune('A'+i))), Create: true, Changes: value}); err != nil {
+					c.t.Fatal(err)
+				}
+			}
+			time.Sleep(2 * time.Minute)
+			return n.Status().Zones[1]
+		}
+		predicted := fill("s")
+		if !predicted.Survivable {
+			t.Errorf("with half of the memory needed: %+v", predicted)
+		}
+		if full := fill("t"); full.Survivable || full.NeededBytes < limitBytes {
+			t.Errorf("with more than the memory needed: %+v", full)
+		}
+		for i := range 400 {
+			if _, err := n.Commit(c.t.Context(), &replica.Commit{Key: keyOf("t" + string(rune('A'+i))), Destroy: true}); err != nil {
+				c.t.Fatal(err)
+			}
+		}
+		c.kill(2)
+		c.kill(3)
+		time.Sleep(2 * time.Minute)
+		if used := n.Status().Memory.UsedBytes; used < predicted.NeededBytes*8/10 || used > predicted.NeededBytes*12/10 {
+			t.Errorf("the node uses %d bytes, and had predicted %d", used, predicted.NeededBytes)
+		}
+	})
+}
