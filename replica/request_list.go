@@ -31,6 +31,8 @@ type List struct {
 	// Principal, Prefix and MoreSlots.
 	All      bool
 	AfterApp string
+	// Deletions, with All, also asks for the Redis keys whose deletion the slot still remembers. Releases up to cdee3f02 ignore it.
+	Deletions bool
 	// NonEmpty leaves out the sessions for which Session.IsRedisKey is false. Nodes of 063ccd0 list them too, and nodes of c7ba9cac
 	// leave out all sessions without a field.
 	NonEmpty bool

@@ -20,7 +20,7 @@ func (l *List) validateAll() error {
 }
 
 // listAll returns the next sessions, as of their last durable commits. Expired ones are left out: a copy elsewhere
-// has expired too.
+// has expired too. That does not hold for a deleted Redis key, which is stored as an expired session.
 func (s *Slot) listAll(now Instant, l *List) (next []*Session) {
 	var space Session
 	for after := (Key{App: l.AfterApp, ID: l.After}); len(next) == 0; {
@@ -36,7 +36,8 @@ func (s *Slot) listAll(now Instant, l *List) (next []*Session) {
 			}
 			v := r.DurableIn(&space)
 			switch {
-			case v == nil || v.Ending == Expired || model.Ended(v) && v.Until <= now.Wall:
+			case v == nil || model.Ended(v) && v.Until <= now.Wall:
+			case v.Ending == Expired && (!l.Deletions || v.Reason != ReasonLogout):
 			case model.Ended(v):
 				whole := *v
 				next = append(next, &whole)

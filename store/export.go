@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/sessnode/sessnode/internal/cluster/pki"
 	"github.com/sessnode/sessnode/replica"
@@ -30,8 +31,9 @@ var (
 // exportHeader is the first line of an export.
 type exportHeader struct {
 	Format      int    `json:"sessnode_export"`
-	Fingerprint string `json:"cluster"` // Fingerprint identifies the cluster's key.
-	Secret      []byte `json:"key"`     // Secret is the key of this export, encrypted with a key derived from the cluster's.
+	Fingerprint string `json:"cluster"`         // Fingerprint identifies the cluster's key.
+	Secret      []byte `json:"key"`             // Secret is the key of this export, encrypted with a key derived from the cluster's.
+	BegunMS     int64  `json:"begun,omitempty"` // BegunMS is a Unix time. Releases up to cdee3f02 do not write it.
 }
 
 const (
@@ -61,7 +63,7 @@ func NewExportWriter(to io.Writer, key pki.Key) (*ExportWriter, error) {
 		return nil, err
 	}
 	secret := newSecret()
-	line, err := json.Marshal(exportHeader{ExportVersion, key.Fingerprint(), newSealer(wrap).seal(nil, forSecret, secret)})
+	line, err := json.Marshal(exportHeader{ExportVersion, key.Fingerprint(), newSealer(wrap).seal(nil, forSecret, secret), time.Now().UnixMilli()})
 	if err != nil {
 		return nil, err
 	}
@@ -113,6 +115,7 @@ type ExportReader struct {
 	from   *bufio.Reader
 	opener *sealer
 	blocks uint32
+	begun  time.Time
 }
 
 // NewExportReader opens an export with the key of the cluster that it comes from. Errors: ErrExport, ErrExportKey, those of from.
@@ -140,9 +143,12 @@ func NewExportReader(from io.Reader, key pki.Key) (*ExportReader, error) {
 	case err != nil || !namesKey:
 		return nil, fmt.Errorf("%w: its first line is damaged", ErrExport)
 	}
-	r.opener = newSealer(secret)
+	r.opener, r.begun = newSealer(secret), time.UnixMilli(h.BegunMS)
 	return r, nil
 }
+
+// Begun returns when the export began, by the clock of the machine that wrote it. That is the start of 1970 if the export does not say.
+func (r *ExportReader) Begun() time.Time { return r.begun }
 
 // Next returns the next sessions, or io.EOF after the last. The time since the export counts towards their idle time. Errors: ErrExport
 // and read errors.

@@ -19,7 +19,9 @@ func importCommand(std *display.Streams) *ffcli.Command {
 	var conn remote.Flags
 	var source transfer.RedisSource
 	conn.Define(flags)
-	fromKey := flags.String("from-key-file", "", "`FILE` with the key of the source cluster (default the key of the target cluster)")
+	var file transfer.FileSource
+	flags.StringVar(&file.KeyFile, "from-key-file", "", "`FILE` with the key of the source cluster (default the key of the target cluster)")
+	flags.StringVar(&file.Since, "since", "", "`FILE` with an earlier export that was imported; keys that either cluster has deleted since stay deleted")
 	flags.StringVar(&source.URL, "from", "", "`URL` of a Redis server to import from, instead of a file: redis://[USER@]HOST:6379/0, rediss:// for TLS, unix:///PATH")
 	flags.StringVar(&source.PasswordFile, "from-password-file", "", "`FILE` with the password of that server; or put it into the URL and pass that in SESSNODE_FROM")
 	flags.StringVar(&source.Match, "match", "", "`PATTERN` of the keys to import from Redis, such as 'sess:*' (default all)")
@@ -33,9 +35,12 @@ func importCommand(std *display.Streams) *ffcli.Command {
 		Name:       "import",
 		ShortUsage: "sessnode import [flags] FILE | -from URL",
 		ShortHelp:  "import sessions from an export file, or migrate them from Redis",
-		LongHelp: `Imported sessions are merged with those in the cluster: the later write wins, and logouts are never undone. It is
-therefore safe to repeat an import, or to import an older file. The time since the export counts as idle time. With - as
-FILE, the command reads standard input. Flags may also be given as SESSNODE_NODE and so on.
+		LongHelp: `Imported sessions are merged with those in the cluster: the later write wins, and logouts are never undone. The time
+since the export counts as idle time. With - as FILE, the command reads standard input. Flags may also be given as
+SESSNODE_NODE and so on.
+
+An import brings back deleted Redis keys that match no session rule, such as one-time tokens. To prevent that in a move
+without downtime, name the first export in -since when you import the second. See docs/operations/sites.md.
 
 With -from, it imports strings, hashes, sets, sorted sets and lists from Redis, with their TTL, for 'sessnode serve -redis'.
 Import once while the application still uses Redis, and again after it has switched to sessnode. The second import
@@ -48,7 +53,7 @@ Append ?cluster=node to the URL to import from one primary of a Redis Cluster. A
 
 EXAMPLES
   sessnode import -key-file cluster.key sessions.export
-  sessnode import -key-file new.key -from-key-file old.key sessions.export
+  sessnode import -key-file new.key -from-key-file old.key -since first.export second.export
   sessnode import -key-file cluster.key -app shop -from redis://10.0.0.9:6379/0 -match 'sess:*' \
     -redis-sessions express -redis-rules 'user:passport.user=sess:*'`,
 		FlagSet: flags,
@@ -57,6 +62,8 @@ EXAMPLES
 			switch {
 			case source.URL != "" && len(args) > 0:
 				return exit.Usagef("both a file and -from are given: choose one")
+			case source.URL != "" && file.Since != "":
+				return exit.Usagef("-since applies only to an import from a file: a second import from Redis finds the deletions by itself")
 			case source.URL != "":
 				return transfer.ImportRedis(ctx, std, conn, source, *asJSON)
 			case source.Match != "" && len(args) == 1:
@@ -64,7 +71,8 @@ EXAMPLES
 			case len(args) != 1:
 				return exit.Usagef("name the file to read, - for standard input, or a Redis server with -from")
 			}
-			return transfer.ImportFile(ctx, std, conn, *fromKey, args[0], *asJSON)
+			file.Name = args[0]
+			return transfer.ImportFile(ctx, std, conn, file, *asJSON)
 		},
 	}
 }

@@ -11,11 +11,12 @@ import (
 const listAll = 1 << 0
 
 const (
-	listNonEmpty = 1 << 1
-	listCount    = 1 << 2
-	listConsume  = 1 << 3
-	listListen   = 1 << 4
-	listDescribe = 1 << 5
+	listNonEmpty  = 1 << 1
+	listCount     = 1 << 2
+	listConsume   = 1 << 3
+	listListen    = 1 << 4
+	listDescribe  = 1 << 5
+	listDeletions = 1 << 6
 )
 
 func appendList(b []byte, l *replica.List) []byte {
@@ -27,7 +28,7 @@ func appendList(b []byte, l *replica.List) []byte {
 	b = appendText(appendUint32(b, l.Slot), app)
 	b = appendText(appendText(b, l.Principal), l.After)
 	flags := bitIf(l.All, listAll) | bitIf(l.NonEmpty, listNonEmpty) | bitIf(l.Count, listCount) | bitIf(l.Consume != nil, listConsume) |
-		bitIf(l.Listen != nil, listListen) | bitIf(l.Describe, listDescribe)
+		bitIf(l.Listen != nil, listListen) | bitIf(l.Describe, listDescribe) | bitIf(l.Deletions, listDeletions)
 	if l.NotAfter != 0 || l.MoreSlots > 0 || l.Prefix != "" || flags != 0 {
 		b = appendInt64(b, l.NotAfter)
 	}
@@ -66,7 +67,7 @@ func readList(r *reader) *replica.List {
 	}
 	if r.more() {
 		flags := r.byte("list flags")
-		l.Describe = flags&listDescribe != 0
+		l.Describe, l.Deletions = flags&listDescribe != 0, flags&listDeletions != 0
 		l.NonEmpty, l.Count = flags&listNonEmpty != 0, flags&listCount != 0
 		if flags&listAll != 0 {
 			l.All, l.App, l.AfterApp = true, r.text("app"), r.text("after app")

@@ -135,11 +135,12 @@ func (p *Pager) collect(ctx context.Context, most int) (all Page, err error) {
 	return all, err
 }
 
-// Records passes on all sessions of a slot page by page, as [replica.List.All] describes them. pass returns how many of a page it has dealt
-// with, and the others are listed again. The result is as for [Pager.Partial].
-func Records(ctx context.Context, store Store, app string, slot int, pass func([]*replica.Session) (int, error)) (partial bool, err error) {
+// Records passes on all sessions of the query's slot page by page, as [replica.List.All] describes them. pass returns how many of a page it
+// has dealt with, and the others are listed again. The result is as for [Pager.Partial].
+func Records(ctx context.Context, store Store, query replica.List, pass func([]*replica.Session) (int, error)) (partial bool, err error) {
 	l, _, err := listerOf(ctx, store)
-	for query := (replica.List{Slot: uint32(slot), App: app, All: true}); err == nil; {
+	query.All = true
+	for err == nil {
 		var res replica.Result
 		res, err = answer(l.List(ctx, &query))
 		partial = partial || res.Partial

@@ -68,6 +68,12 @@ func (u User) loadRecord(ctx context.Context) (record, error) {
 	return record{res.Stamp, blocked, string(holder)}, nil
 }
 
+// IsBlocked reports whether the user's logins are refused.
+func (u User) IsBlocked(ctx context.Context) (bool, error) {
+	r, err := u.loadRecord(ctx)
+	return r.Blocked, err
+}
+
 // awaitLogout waits while a logout holds the record. isOpen is false if logins are blocked, or if the logout seems to have died.
 func (u User) awaitLogout(ctx context.Context, w *waiter) (isOpen bool, err error) {
 	for {

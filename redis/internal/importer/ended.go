@@ -153,7 +153,7 @@ func (t *job) endUsed(ctx context.Context, key string) error {
 func (t *job) checkAll(ctx context.Context) error {
 	slots, err := t.to.Store.Slots(ctx)
 	for slot := 0; slot < slots && err == nil; slot++ {
-		_, err = sessions.Records(ctx, t.to.Store, t.to.App, slot, func(page []*replica.Session) (int, error) {
+		_, err = sessions.Records(ctx, t.to.Store, replica.List{Slot: uint32(slot), App: t.to.App}, func(page []*replica.Session) (int, error) {
 			for some := range slices.Chunk(page, importKeys) {
 				if err := t.check(ctx, some); err != nil {
 					return 0, err

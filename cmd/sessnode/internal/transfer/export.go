@@ -190,7 +190,8 @@ func (x *exporter) readSlots(ctx context.Context) error {
 
 // readSlot sends the sessions of a slot to x.found, in key order.
 func (x *exporter) readSlot(ctx context.Context, slot uint32) error {
-	partial, err := sessions.Records(ctx, x.store, x.app, int(slot), func(page []*replica.Session) (int, error) {
+	query := replica.List{Slot: slot, App: x.app, Deletions: true}
+	partial, err := sessions.Records(ctx, x.store, query, func(page []*replica.Session) (int, error) {
 		for i, s := range page {
 			whole, err := x.loadFull(ctx, s)
 			switch {
@@ -220,5 +221,8 @@ func (x *exporter) loadFull(ctx context.Context, s *replica.Session) (*replica.S
 		return s, nil
 	}
 	res, err := x.store.Load(ctx, &replica.Load{Key: s.Key, Peek: true, Deleted: true})
+	if errors.Is(err, replica.ErrExpired) && res.Session != nil && res.Session.Reason == replica.ReasonLogout { // It has just been deleted.
+		return res.Session, nil
+	}
 	return res.Session, err
 }

@@ -68,8 +68,16 @@ func readExport(ctx context.Context, from io.Reader, key wire.Key, now replica.I
 	if err != nil {
 		return err
 	}
+	return visitExport(ctx, export, func() replica.Instant { return now }, func(s *replica.Session) error {
+		visit(s)
+		return nil
+	})
+}
+
+// visitExport calls visit for each session and logout that an export has left, until visit fails.
+func visitExport(ctx context.Context, export *store.ExportReader, now func() replica.Instant, visit func(*replica.Session) error) error {
 	for ctx.Err() == nil {
-		sessions, err := export.Next(now)
+		sessions, err := export.Next(now())
 		if err == io.EOF {
 			return nil
 		}
@@ -77,7 +85,12 @@ func readExport(ctx context.Context, from io.Reader, key wire.Key, now replica.I
 			return err
 		}
 		for _, s := range sessions {
-			visit(s)
+			if s.Key.InQueue() { // After a rollback, an earlier release exports the records of consumer groups as sessions.
+				continue
+			}
+			if err := visit(s); err != nil {
+				return err
+			}
 		}
 	}
 	return ctx.Err()

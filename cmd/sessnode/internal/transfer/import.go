@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -20,8 +21,19 @@ import (
 	"github.com/sessnode/sessnode/wire"
 )
 
+// FileSource is an export to import.
+type FileSource struct {
+	Name    string // Name is "-" for standard input.
+	KeyFile string // KeyFile has the source cluster's key. It is empty if that is the target's.
+	Since   string // Since names an earlier export of the same cluster that has been imported. It may be empty.
+}
+
 // ImportFile imports the sessions in a file.
-func ImportFile(ctx context.Context, std *display.Streams, conn remote.Flags, keyFile, name string, asJSON bool) error {
+func ImportFile(ctx context.Context, std *display.Streams, conn remote.Flags, source FileSource, asJSON bool) error {
+	name := source.Name
+	if source.Since != "" && strings.HasSuffix(name, partialSuffix) {
+		return exit.Configf("%s may lack sessions, which -since would delete: export again when no member is missing", name)
+	}
 	if conn.App != "" {
 		fmt.Fprintln(std.Err, "WARNING: -app applies only to an import from Redis: the sessions of a file keep their applications")
 	}
@@ -37,7 +49,7 @@ func ImportFile(ctx context.Context, std *display.Streams, conn remote.Flags, ke
 			from.size = info.Size()
 		}
 	}
-	key, err := decryptionKey(ctx, std, conn, keyFile)
+	key, err := decryptionKey(ctx, std, conn, source.KeyFile)
 	if err != nil {
 		return err
 	}
@@ -55,15 +67,23 @@ func ImportFile(ctx context.Context, std *display.Streams, conn remote.Flags, ke
 		return err
 	}
 	defer c.Close()
-	im := &importer{store: newRetryingStore(c), found: make(chan *replica.Session)}
+	im := &importer{store: newRetryingStore(c), found: make(chan importJob)}
+	if source.Since != "" {
+		read := std.Waiting("reading " + source.Since)
+		im.since, err = readEarlierExport(ctx, source.Since, key, file, im.now)
+		read()
+	}
+	if err != nil {
+		return err
+	}
 	done := std.Track("importing", func() string { return im.progress() + from.progress() })
 	err = im.load(ctx, file)
 	done()
 	if errors.Is(err, store.ErrExport) {
 		err = exit.Configf("%s: %w; the sessions before that point were imported", name, err)
 	}
-	if err == nil && im.all == 0 {
-		fmt.Fprintln(std.Err, "WARNING: nothing was imported, because the export has no sessions: check -node and -app of 'sessnode export'")
+	if err == nil {
+		im.warn(std.Err)
 	}
 	return im.finish(std.Out, asJSON, explain(err))
 }
@@ -101,8 +121,15 @@ func (r *countedReader) progress() string {
 // importer is the state of a running import.
 type importer struct {
 	store retryingStore
-	found chan *replica.Session
+	found chan importJob
+	since *earlierExport // since may be nil.
 	importTally
+}
+
+// importJob is a session, and the method that applies it to the cluster.
+type importJob struct {
+	session *replica.Session
+	apply   func(*importer, context.Context, *replica.Session) error
 }
 
 // load imports all sessions of an export.
@@ -112,8 +139,9 @@ func (im *importer) load(ctx context.Context, file *store.ExportReader) error {
 	var writers sync.WaitGroup
 	for range concurrency {
 		writers.Go(func() {
-			for s := range im.found {
-				err := im.put(ctx, s)
+			for job := range im.found {
+				s := job.session
+				err := job.apply(im, ctx, s)
 				database, _ := replica.RedisDatabase(s.Key.ID) // 0 for other sessions
 				if err := im.count(s, database, err); err != nil {
 					fail(err)
@@ -141,27 +169,45 @@ func (im *importer) put(ctx context.Context, s *replica.Session) error {
 	return cmp.Or(loadErr, err)
 }
 
-// read sends the sessions of an export to im.found.
+// read sends the jobs for an export to im.found.
 func (im *importer) read(ctx context.Context, file *store.ExportReader) error {
-	for {
-		now, _ := im.store.Time()
-		// A message carries the time since the last access, which the client computes from a monotonic time of zero.
-		sessions, err := file.Next(replica.Instant{Wall: now.UnixMilli()})
-		if err == io.EOF {
+	send := func(job importJob) error {
+		select {
+		case im.found <- job:
 			return nil
+		case <-ctx.Done():
+			return ctx.Err()
 		}
-		if err != nil {
-			return err
+	}
+	err := visitExport(ctx, file, im.now, func(s *replica.Session) error {
+		if im.since != nil {
+			return send(im.since.match(s))
 		}
-		for _, s := range sessions {
-			if s.Key.InQueue() { // after a rollback, an earlier release exports the records of consumer groups as sessions
-				continue
-			}
-			select {
-			case im.found <- s:
-			case <-ctx.Done():
-				return ctx.Err()
-			}
-		}
+		return send(importJob{s, (*importer).put})
+	})
+	if err != nil || im.since == nil {
+		return err
+	}
+	return im.since.sendDeleted(ctx, im.now, send)
+}
+
+// now is the time at which to read an export. A message carries the time since the last access, which the client computes from a monotonic
+// time of zero.
+func (im *importer) now() replica.Instant {
+	now, _ := im.store.Time()
+	return replica.Instant{Wall: now.UnixMilli()}
+}
+
+// warn explains what a finished import may have missed.
+func (im *importer) warn(w io.Writer) {
+	deleted := im.countOf(redis.ErrDeletedHere)
+	switch {
+	case im.all == 0 && im.since == nil:
+		fmt.Fprintln(w, "WARNING: nothing was imported, because the export has no sessions: check -node and -app of 'sessnode export'")
+	case im.since != nil:
+		im.since.warnIfNotImported(w, deleted)
+	case deleted+im.countOf(replica.ErrExists) > 0:
+		fmt.Fprintln(w, "WARNING: the cluster had some of these sessions already. Redis keys without a session rule, such as one-time tokens, "+
+			"exist again if either side deleted them more than a minute ago: in a move, give the second import -since FIRST-EXPORT")
 	}
 }

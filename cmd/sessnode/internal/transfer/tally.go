@@ -26,6 +26,7 @@ var importOutcomes = [...]struct {
 	{[]error{redis.ErrDeletedHere}, "deleted_here", "deleted or expired here, and not restored", false},
 	{[]error{replica.ErrExists}, "unchanged", "here already, unchanged or with later writes", false},
 	{[]error{replica.ErrDestroyed}, "logged_out", "logged out here", false},
+	{[]error{errBlocked}, "blocked", "left out, because their users are blocked here", false},
 	{[]error{replica.ErrExpired}, "expired", "expired since", false},
 	{[]error{redis.ErrEmptied}, "kept", "kept, though this Redis lacks them (was it emptied, or did they come from another?)", false},
 	{[]error{replica.ErrLocked}, "locks", "locks left behind", true},
@@ -142,6 +143,18 @@ func (t *importTally) count(s *replica.Session, database int, err error) error {
 		return nil
 	}
 	return err
+}
+
+// countOf returns how many sessions have had the outcome of an error in importOutcomes.
+func (t *importTally) countOf(outcome error) (count int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for i, o := range importOutcomes {
+		if slices.Contains(o.errors, outcome) {
+			count += t.counts[i]
+		}
+	}
+	return count
 }
 
 func (t *importTally) progress() string {

@@ -1,0 +1,183 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"io"
+	"os"
+	"time"
+
+	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
+	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/internal/session/sessions"
+	"github.com/sessnode/sessnode/redis"
+	"github.com/sessnode/sessnode/replica"
+	"github.com/sessnode/sessnode/store"
+	"github.com/sessnode/sessnode/wire"
+)
+
+// A move imports two exports of one cluster. Logouts are remembered for long, but the deletion of an ordinary key only for minutes. So the
+// second import compares with the first export. If a key in that has not expired, and one of the clusters lacks it now, it was deleted there.
+
+// A second export that lacks most of more than lackingChecked keys is probably of another application or cluster.
+const lackingChecked = 100
+
+// errBlocked is the outcome for a session whose user was logged out and blocked in the target cluster.
+var errBlocked = errors.New("the user is blocked here")
+
+// earlierExport is an export that the cluster has imported before. Only the goroutine that reads the later export uses it.
+type earlierExport struct {
+	name  string
+	key   wire.Key
+	begun time.Time
+	// unmatched has the sessions that the later export has not shown yet: their Born.Clock, by the hash of their key.
+	unmatched map[uint64]uint64
+	live      int // live counts the sessions that have not expired.
+}
+
+// readEarlierExport reads the export that -since names, and checks that it began before the later one.
+func readEarlierExport(ctx context.Context, name string, key wire.Key, later *store.ExportReader, now func() replica.Instant) (*earlierExport, error) {
+	e := &earlierExport{name: name, key: key, unmatched: map[uint64]uint64{}}
+	err := e.each(ctx, now, func(s *replica.Session) error {
+		e.unmatched[maphash.Comparable(keySeed, s.Key)] = s.Born.Clock
+		return nil
+	})
+	e.live = len(e.unmatched)
+	switch {
+	case err != nil:
+		return nil, exit.Configf("-since %s: %w", name, err)
+	case !e.begun.Before(later.Begun()):
+		return nil, exit.Configf("-since %s: that export is not older than the one to import, or an earlier release wrote the later one: "+
+			"give -since the first export, and make the second with this release", name)
+	}
+	return e, nil
+}
+
+// each calls visit for the sessions of the file that have not expired.
+func (e *earlierExport) each(ctx context.Context, now func() replica.Instant, visit func(*replica.Session) error) error {
+	file, err := os.Open(e.name)
+	if err != nil {
+		return err
+	}
+	defer file.Close() // It was only read.
+	export, err := store.NewExportReader(file, e.key)
+	if err != nil {
+		return err
+	}
+	e.begun = export.Begun()
+	return visitExport(ctx, export, now, func(s *replica.Session) error {
+		if !isLive(s, now()) {
+			return nil
+		}
+		return visit(s)
+	})
+}
+
+// match returns what is to be done with a session of the later export.
+func (e *earlierExport) match(s *replica.Session) importJob {
+	hash := maphash.Comparable(keySeed, s.Key)
+	born, wasImported := e.unmatched[hash]
+	delete(e.unmatched, hash)
+	switch {
+	case s.Ending == replica.Expired && wasImported: // A merge would keep a key that has been used here since.
+		return deletionOf(s.Key, born)
+	case s.Ending != replica.Alive:
+		return importJob{s, (*importer).put}
+	case !wasImported:
+		return importJob{s, (*importer).putUnlessBlocked}
+	case born != s.Born.Clock:
+		return importJob{withoutEarlierLife(s), (*importer).putUnlessBlocked}
+	}
+	return importJob{s, (*importer).putUnlessDeleted}
+}
+
+// withoutEarlierLife marks a key that was deleted and created again, so that the merge drops its former contents.
+func withoutEarlierLife(s *replica.Session) *replica.Session {
+	mark := model.Written(s.Key, []replica.Change{{Name: model.AttrReborn, Delete: true}}, s.Born)
+	mark.Accessed = s.Accessed
+	return model.Merge(s, mark)
+}
+
+// sendDeleted calls send for each key that the later export lacks, once that has been read to its end.
+func (e *earlierExport) sendDeleted(ctx context.Context, now func() replica.Instant, send func(importJob) error) error {
+	if lacking := len(e.unmatched); lacking > lackingChecked && 2*lacking > e.live {
+		return exit.Configf("the export was imported, but nothing was deleted: it lacks %d of the %d unexpired sessions in %s, so the two "+
+			"are probably not of the same cluster and -app", lacking, e.live, e.name)
+	}
+	return e.each(ctx, now, func(s *replica.Session) error {
+		if _, isLacking := e.unmatched[maphash.Comparable(keySeed, s.Key)]; !isLacking {
+			return nil
+		}
+		return send(deletionOf(s.Key, s.Born.Clock))
+	})
+}
+
+func deletionOf(key replica.Key, bornClock uint64) importJob {
+	return importJob{&replica.Session{Key: key, Born: replica.Stamp{Clock: bornClock}, Ending: replica.Expired}, (*importer).delete}
+}
+
+// warnIfNotImported warns if the cluster lacks most of the earlier export, which the import has taken for deletions.
+func (e *earlierExport) warnIfNotImported(w io.Writer, missing int) {
+	if 2*missing > e.live {
+		fmt.Fprintf(w, "WARNING: this cluster lacks %d of the %d unexpired sessions in %s, so they count as deleted here: if you have not "+
+			"imported that file, import again without -since\n", missing, e.live, e.name)
+	}
+}
+
+// peek loads the timestamps of a session.
+func (im *importer) peek(ctx context.Context, key replica.Key) (replica.Result, error) {
+	return im.store.Load(ctx, &replica.Load{Key: key, Peek: true, NamesOnly: true})
+}
+
+// putUnlessDeleted imports the later version of a session that the cluster has had.
+func (im *importer) putUnlessDeleted(ctx context.Context, s *replica.Session) error {
+	res, err := im.peek(ctx, s.Key)
+	switch {
+	case errors.Is(err, replica.ErrNotFound):
+		return redis.ErrDeletedHere
+	case err != nil:
+		return err
+	case s.Stamp.Less(res.Session.Born): // It was deleted and created again here.
+		return replica.ErrExists
+	}
+	return im.put(ctx, s)
+}
+
+// putUnlessBlocked imports a session that the cluster has never had, so that a logout of its user there has missed it.
+func (im *importer) putUnlessBlocked(ctx context.Context, s *replica.Session) error {
+	if user := model.Principal(s); len(user) > 0 {
+		isBlocked, err := sessions.User{Store: im.store, App: s.Key.App, Name: string(user)}.IsBlocked(ctx)
+		if err != nil {
+			return err
+		}
+		if isBlocked {
+			return errBlocked
+		}
+	}
+	return im.put(ctx, s)
+}
+
+// delete deletes a key as the Redis API does, unless it has been created again here. It repeats that while the key is being written.
+func (im *importer) delete(ctx context.Context, s *replica.Session) error {
+	const attemptsMax = 100
+	for range attemptsMax {
+		res, err := im.peek(ctx, s.Key)
+		if replica.Gone(err) || err == nil && res.Session.Born.Clock != s.Born.Clock {
+			return replica.ErrExists
+		}
+		if err != nil {
+			return err
+		}
+		c := &replica.Commit{Key: s.Key, If: res.Session.Stamp, Configure: true, Lifetime: time.Millisecond, Deadline: 1}
+		for _, a := range res.Session.Attrs {
+			c.Changes = append(c.Changes, replica.Change{Name: a.Name, Delete: true})
+		}
+		_, err = im.store.Commit(ctx, c)
+		if !errors.Is(err, replica.ErrChanged) && !replica.Gone(err) {
+			return err
+		}
+	}
+	return fmt.Errorf("%w: %v was deleted in the source, and is written too often here to be deleted", replica.ErrChanged, s.Key)
+}
