@@ -1,7 +1,7 @@
 # The tests with real applications, PostgreSQL, Prometheus and a browser.
 
 .PHONY: integration-packages console-packages console-test applications-packages redis-applications redis-websockets redis-packages
-.PHONY: redis-test proxy-test direct-test archive-packages archive-test alerts-test dashboard-test alerts-record
+.PHONY: redis-test proxy-test direct-test sites-test archive-packages archive-test alerts-test dashboard-test alerts-record
 
 integration-packages: # all that the integration tests of .ci/run need from Debian, npm and PyPI, and Helm
 	.ci/debian-packages $(sort $(DEBIAN_REDIS) $(DEBIAN_APPS) $(DEBIAN_ARCHIVE) $(DEBIAN_ALERTS))
@@ -69,6 +69,11 @@ proxy-test: build redis-packages ## those sites through sessnode proxy while a m
 direct-test: build redis-packages ## the settings for direct connections in docs/guide/redis-libraries.md while a machine goes silent; needs root
 	.ci/debian-packages haproxy:haproxy openssl:openssl
 	$(GO) test ./examples/redis -count 1 -timeout 10m -v -run '^TestDirectConnections$$' -sessnode $(CURDIR)/bin/sessnode -direct
+
+sites-test: build ## Express at two sites, with a stretched cluster, a standby and a move, while a site is cut off and killed; four minutes; ARGS='-visitors 200'
+	.ci/debian-packages $(DEBIAN_NODE)
+	$(MAKE) examples/redis/express/node_modules
+	$(GO) test ./examples/redis/sites -count 1 -timeout 20m -parallel 4 -v -sessnode $(CURDIR)/bin/sessnode $(ARGS)
 
 archive-packages: # what Debian has of PostgreSQL
 	.ci/debian-packages $(DEBIAN_ARCHIVE)
