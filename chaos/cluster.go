@@ -38,6 +38,7 @@ type cluster struct {
 	lab      *lab.Lab
 	dir      string
 	key      wire.Key
+	zoning   zoning
 	spares   []*spare
 	disks    map[string]*disc.Disc // by node; empty unless disk faults are possible
 	archive  string                // directory shared by all nodes; empty without an archive
@@ -45,10 +46,10 @@ type cluster struct {
 	endDisks sync.Once
 }
 
-// startCluster starts count nodes and waits until they are one cluster with all copies. After an error nothing runs.
-func startCluster(ctx context.Context, p *progressMonitor, l *lab.Lab, dir, binary string, count int, need diskNeed, archived, redis bool, faults Schedule, flags ...string) (*cluster, error) {
-	c := &cluster{progress: p, lab: l, dir: dir}
-	if err := c.prepare(binary, count, flags); err != nil {
+// startCluster starts the nodes and waits until they are one cluster with all copies. After an error nothing runs.
+func startCluster(ctx context.Context, p *progressMonitor, l *lab.Lab, dir, binary string, z zoning, need diskNeed, archived, redis bool, faults Schedule, flags ...string) (*cluster, error) {
+	c := &cluster{progress: p, lab: l, dir: dir, zoning: z}
+	if err := c.prepare(binary, z.nodes, flags); err != nil {
 		return nil, err
 	}
 	c.prepareHosts(faults)
@@ -86,6 +87,11 @@ func (c *cluster) prepare(binary string, count int, flags []string) (err error) 
 	}
 	for _, m := range c.Nodes {
 		m.Args = append(m.Args, "-clock", clockFile(m))
+	}
+	if c.zoning.zones > 0 {
+		for i, m := range c.Founders {
+			m.Args = append(m.Args, "-zone", c.zoning.zoneOf(i))
+		}
 	}
 	for _, m := range c.Nodes[count:] {
 		c.spares = append(c.spares, &spare{Process: m})
@@ -129,8 +135,13 @@ var ErrNotWhole = errors.New("the nodes are not one cluster with all its copies"
 
 // awaitHealthy waits until every slot has one primary and all its copies, all partitions have merged, and all disks accept writes.
 func (c *cluster) awaitHealthy(ctx context.Context, limit time.Duration) error {
+	return c.awaitCheck(ctx, limit, c.checkHealthy)
+}
+
+// awaitCheck waits until check returns nil, and shows its errors in the progress meanwhile.
+func (c *cluster) awaitCheck(ctx context.Context, limit time.Duration, check func(context.Context) error) error {
 	err := c.Nodes.Await(ctx, limit, func() error {
-		why := c.checkHealthy(ctx)
+		why := check(ctx)
 		c.progress.setWaiting(textOf(why))
 		return why
 	})

@@ -28,6 +28,7 @@ type activeFault struct {
 	kind      string        // as in history.Fault
 	since     time.Duration // zero: the time of injection
 	targets   []string
+	zone      string // as in history.Fault
 	note      string
 	finalNote func() string // if not nil, returns a further note after end
 
@@ -70,7 +71,11 @@ func (s *runState) playSchedule(ctx context.Context, all Schedule, length time.D
 			s.skip(step, errLoadEnded)
 			continue
 		}
-		if err := s.awaitRecovery(ctx, healthyLimit); err != nil {
+		err := s.awaitRecovery(ctx, healthyLimit)
+		if err == nil && step.killsZone() {
+			err = s.awaitSpread(ctx)
+		}
+		if err != nil {
 			if ctx.Err() != nil {
 				err = errLoadEnded
 			}
@@ -117,7 +122,9 @@ func (s *runState) inject(ctx context.Context, step Step, whole time.Duration) {
 	}
 	switch step.Kind { // nodes lose their conflict lists
 	case Kill, Restart, Rolling, TornDisc, OldDisc, GoneDisc, DamagedDisk:
-		s.collectConflicts(ctx, s.Founders.Named(step.Whom[0]))
+		for _, m := range s.nodesOf(step.Whom[0]) {
+			s.collectConflicts(ctx, m)
+		}
 	case Blackout, PowerCut, Disaster, DamagedArchive:
 		s.collectAllConflicts(ctx)
 	}
@@ -142,7 +149,7 @@ func (s *runState) inject(ctx context.Context, step Step, whole time.Duration) {
 	resumed, probeNote := endProbe(begun, ending)
 	dropped, err := fault.end(context.WithoutCancel(ctx))
 	f := history.Fault{Kind: fault.kind, Whom: fault.targets, From: from, Until: s.now(), Whole: whole, Dropped: int64(dropped), InFlight: inFlight,
-		Begun: int(s.tally.asked.Load() - asked), Note: joinNotes(fault.note, probeNote)}
+		Begun: int(s.tally.asked.Load() - asked), Note: joinNotes(fault.note, probeNote), Zone: fault.zone}
 	if fault.since > 0 {
 		f.From = fault.since
 	}
@@ -231,6 +238,9 @@ func (s *runState) resolvePrimary(ctx context.Context, step Step) (Step, error) 
 func (s *runState) beginFault(ctx context.Context, step Step) (activeFault, error) {
 	switch step.Kind {
 	case Kill:
+		if step.killsZone() {
+			return s.killZone(ctx, step.Whom[0])
+		}
 		return s.kill(s.Founders.Named(step.Whom[0]))
 	case Pause:
 		return s.pause(s.Founders.Named(step.Whom[0]))

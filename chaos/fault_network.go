@@ -19,7 +19,8 @@ const flapEvery = 500 * time.Millisecond
 func (s *runState) beginNetworkFault(step Step) (activeFault, error) {
 	fault := activeFault{kind: string(step.Kind), targets: slices.Concat(step.Whom, step.Against), isPartition: !isMild[step.Kind]}
 	if len(step.Against) > 0 {
-		step.Against = slices.Concat(step.Against, spareNames(len(s.Founders))) // spares are on the second side
+		step.Whom = s.zoning.expand(step.Whom)
+		step.Against = slices.Concat(s.zoning.expand(step.Against), spareNames(len(s.Founders))) // spares are on the second side
 	}
 	switch step.Kind {
 	case Cut:
@@ -91,11 +92,11 @@ func (s *runState) allExcept(names []string) []string {
 	return slices.DeleteFunc(s.allNames(), func(name string) bool { return slices.Contains(names, name) })
 }
 
-// isolationSides returns the sides of a partition that isolates a node with one client.
-func (s *runState) isolationSides(node string) (alone, others []string) {
-	alone = []string{node}
-	if len(s.clients) > 1 {
-		i := slices.Index(nodeNames(len(s.Founders)), node)
+// isolationSides returns the sides of a partition that isolates a node with one client, or a zone with its clients.
+func (s *runState) isolationSides(target string) (alone, others []string) {
+	alone = s.zoning.expand([]string{target})
+	if !isZone(target) && len(s.clients) > 1 {
+		i := slices.Index(nodeNames(len(s.Founders)), target)
 		alone = append(alone, s.clients[i%len(s.clients)])
 	}
 	return alone, s.allExcept(alone)
@@ -161,7 +162,7 @@ func (s *runState) flap(fault activeFault, links []lab.Link) (activeFault, error
 	return fault, nil
 }
 
-// degrade injects a network fault other than a partition, at one host or at all of them.
+// degrade injects a network fault other than a partition, at one host, at all of them, or between zones.
 func (s *runState) degrade(fault activeFault, step Step) (activeFault, error) {
 	d := lab.Damage{Kind: lab.Kind(step.Kind), Links: s.degradedLinks(step), Share: step.Share, Delay: step.By, Jitter: step.Jitter,
 		MTUBytes: step.Size, ICMP: step.ICMP}
@@ -186,6 +187,8 @@ func (s *runState) degrade(fault activeFault, step Step) (activeFault, error) {
 func (s *runState) degradedLinks(step Step) []lab.Link {
 	isLocal := step.Kind == EgressDrop || step.Kind == NoRoute || step.Kind == Rebind
 	switch name := step.Whom[0]; {
+	case name == betweenZones:
+		return s.zoning.crossLinks()
 	case name == Everybody && isLocal:
 		return lab.Outgoing(s.allExcept([]string{lab.Strangers})...) // the lab leaves this machine's firewall and routes alone
 	case name == Everybody:

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/sessnode/sessnode/chaos/control"
@@ -23,6 +24,7 @@ type KeepOptions struct {
 	Dir     string // keeps logs, key and state; must be empty or absent. Default: a temporary directory
 	Binary  string // as in Options
 	Nodes   int    // default 5
+	Zones   int    // as in Options
 	Network string // default NetworkAuto
 	Discs   bool   // nodes persist sessions, on disks that support faults if the machine and user allow it
 	Archive bool   // nodes have an archive too; implies Discs
@@ -33,7 +35,7 @@ type KeepOptions struct {
 
 // Validate returns ErrOptions if an option is invalid.
 func (o KeepOptions) Validate() error {
-	return Options{Dir: ".", Nodes: o.Nodes, Network: o.Network}.Validate()
+	return Options{Dir: ".", Nodes: o.Nodes, Zones: o.Zones, Network: o.Network}.Validate()
 }
 
 // Keep starts a cluster and executes the orders sent with [Give] until ctx is done. It then removes everything except KeepOptions.Dir.
@@ -71,11 +73,15 @@ func Keep(ctx context.Context, o KeepOptions) (err error) {
 	defer close(k.over)
 	line.Serve(k.handle)
 	common.Say("starting %d nodes on the network %q", common.Nodes, network)
+	z := zoning{zones: o.Zones, nodes: common.Nodes}
+	for _, zone := range zoneNames(z.zones) {
+		common.Say("%s has %s", zone, strings.Join(z.nodesIn(zone), ", "))
+	}
 	need := noDisks
 	if o.Discs || o.Archive {
 		need = bestDisks
 	}
-	c, err := startCluster(ctx, nil, l, labDir, o.Binary, common.Nodes, need, o.Archive, false, nil)
+	c, err := startCluster(ctx, nil, l, labDir, o.Binary, z, need, o.Archive, false, nil)
 	if err != nil {
 		return fmt.Errorf("start the cluster: %w", err)
 	}

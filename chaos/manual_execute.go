@@ -125,6 +125,12 @@ func (k *manualLab) apply(ctx context.Context, o Order) ([]string, error) {
 
 // checkFault returns an error if a fault cannot begin now.
 func (k *manualLab) checkFault(s *Step) error {
+	if err := k.zoning.checkStep(*s); err != nil {
+		return fmt.Errorf("%w: %w", ErrOrder, err)
+	}
+	if s.killsZone() {
+		return k.checkKills(k.nodesOf(s.Whom[0]))
+	}
 	switch s.Kind {
 	case Kill, Pause, Pull, FullDisc, ReadOnlyDisc, HungDisc, SlowDisc, TornDisc, OldDisc, GoneDisc, DamagedDisk:
 	case AwayArchive:
@@ -133,12 +139,7 @@ func (k *manualLab) checkFault(s *Step) error {
 		}
 		return nil
 	case Blackout, PowerCut, Disaster:
-		for _, m := range k.Founders {
-			if err := k.checkFault(&Step{Kind: Kill, Whom: []string{m.Name}}); err != nil {
-				return err
-			}
-		}
-		return nil
+		return k.checkKills(k.Founders)
 	default:
 		return nil
 	}
@@ -154,6 +155,16 @@ func (k *manualLab) checkFault(s *Step) error {
 	return nil
 }
 
+// checkKills returns an error if one of the nodes cannot be killed now.
+func (k *manualLab) checkKills(nodes child.Group) error {
+	for _, m := range nodes {
+		if err := k.checkFault(&Step{Kind: Kill, Whom: []string{m.Name}}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // beginManual injects a fault that lasts until an order ends it.
 func (k *manualLab) beginManual(ctx context.Context, step Step) ([]string, error) {
 	before := k.lab.Faults()
@@ -161,6 +172,7 @@ func (k *manualLab) beginManual(ctx context.Context, step Step) ([]string, error
 	if err != nil {
 		return nil, err
 	}
+	step.Whom, step.Against = k.zoning.expand(step.Whom), k.zoning.expand(step.Against) // Later orders may name single nodes.
 	f := &manualFault{step: step, since: time.Now(), fault: fault}
 	f.parts = slices.DeleteFunc(k.lab.Faults(), func(l *lab.Fault) bool { return slices.Contains(before, l) })
 	k.mu.Lock()
@@ -248,6 +260,10 @@ func (k *manualLab) heal(ctx context.Context, given []string) ([]string, error) 
 	if err != nil {
 		return nil, err
 	}
+	if err := k.zoning.checkNames(names); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrOrder, err)
+	}
+	names = k.zoning.expand(names)
 	all := len(names) == 0 || slices.Contains(names, Everybody)
 	var said []string
 	var errs []error

@@ -36,6 +36,9 @@ func fullName(text string, nodes int) (string, error) {
 	case Everybody:
 		return text, nil
 	}
+	if isZone(text) || text == betweenZones {
+		return text, nil // zoning.checkNames knows whether there is such a zone.
+	}
 	n, err := strconv.Atoi(strings.TrimPrefix(text, "node-"))
 	if err != nil && len(text) == 1 {
 		n, err = int(text[0]-'a')+1, nil

@@ -34,6 +34,7 @@ const (
 	nodesDefault   = 5
 	nodesMin       = 2
 	nodesMax       = 20
+	zonesMin       = 2
 	clientsDefault = 4
 	clientsMax     = 20
 	lengthDefault  = time.Minute
@@ -62,6 +63,7 @@ type Options struct {
 	Binary    string        // the sessnode to test; default: the running executable
 	Version   string        // Version is the version of Binary, for the report.
 	Nodes     int           // default 5
+	Zones     int           // Zones is the number of zones among which nodes and clients are divided. By default there are none.
 	Slots     int           // default: the nodes' default
 	Lease     time.Duration // The nodes' lease, by default 300 ms. The limit for a failover and a random schedule follow it.
 	Clients   int           // default 4
@@ -138,11 +140,16 @@ func (o Options) clientConfig(i int, place *lab.Place, network string) client.Co
 	return conf
 }
 
+func (o Options) zoning() zoning { return zoning{zones: o.Zones, nodes: o.Nodes, clients: o.Clients} }
+
 // nodeFlags are the flags that the options give every node.
 func (o Options) nodeFlags() []string {
 	flags := []string{"-lease", o.Lease.String()}
 	if o.Slots != 0 {
 		flags = append(flags, "-slots", fmt.Sprint(o.Slots))
+	}
+	if o.Zones > 0 { // With the default, copies would take up to 80 s to return to a zone that has restarted.
+		flags = append(flags, "-settle", "1s")
 	}
 	if o.Guard {
 		flags = append(flags, "-split", "guard")
@@ -158,6 +165,8 @@ func (o Options) Validate() error {
 		return fmt.Errorf("%w: no directory for the results", ErrOptions)
 	case o.Nodes < nodesMin || o.Nodes > nodesMax:
 		return fmt.Errorf("%w: %d nodes: choose %d to %d", ErrOptions, o.Nodes, nodesMin, nodesMax)
+	case o.Zones != 0 && (o.Zones < zonesMin || o.Zones > o.Nodes):
+		return fmt.Errorf("%w: %d zones: choose %d to %d, the number of nodes", ErrOptions, o.Zones, zonesMin, o.Nodes)
 	case o.Slots < 0 || o.Slots > slotsMax:
 		return fmt.Errorf("%w: %d slots: choose 1 to %d", ErrOptions, o.Slots, slotsMax)
 	case o.Lease < leaseMin || o.Lease > leaseMax:
@@ -179,5 +188,5 @@ func (o Options) Validate() error {
 	if err := o.validateRedis(); err != nil {
 		return err
 	}
-	return o.Schedule.validate(o.Nodes, o.Clients, o.Lease)
+	return o.Schedule.validate(o.zoning(), o.Lease)
 }

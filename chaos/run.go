@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 	"sync"
 	"time"
 
@@ -98,6 +99,9 @@ func openNetwork(kind string) (l *lab.Lab, network string, err error) {
 // runCluster starts the cluster and the clients, injects the faults, and checks the history.
 func (o Options) runCluster(ctx context.Context, p *progressMonitor, l *lab.Lab, dir, network string) (*Result, error) {
 	o.Say("seed %d: %d nodes and %d clients on the network %q, %v", o.Seed, o.Nodes, o.Clients, network, o.Length)
+	for _, zone := range zoneNames(o.Zones) {
+		o.Say("%s has %s", zone, strings.Join(o.zoning().hostsIn(zone), ", "))
+	}
 	for _, step := range o.Schedule {
 		o.Say("  %v", step)
 	}
@@ -105,7 +109,7 @@ func (o Options) runCluster(ctx context.Context, p *progressMonitor, l *lab.Lab,
 	if (o.Discs || o.Archive) && need < ownDisks {
 		need = bestDisks
 	}
-	c, err := startCluster(ctx, p, l, dir, o.Binary, o.Nodes, need, o.Archive || o.Schedule.needsArchive(), o.Redis, o.Schedule, o.nodeFlags()...)
+	c, err := startCluster(ctx, p, l, dir, o.Binary, o.zoning(), need, o.Archive || o.Schedule.needsArchive(), o.Redis, o.Schedule, o.nodeFlags()...)
 	if err != nil {
 		return nil, fmt.Errorf("start the cluster: %w", err)
 	}
@@ -218,7 +222,11 @@ func (s *runState) finish(ctx context.Context, finalReads func(context.Context) 
 	s.say("%7.1fs  the load is over; healing, and waiting for the nodes to be one cluster", s.now().Seconds())
 	s.progress.beginPhase(PhaseHeal)
 	err := s.lab.Heal()
-	if settleErr := s.awaitRecovery(ctx, healthyLimit); settleErr != nil {
+	settleErr := s.awaitRecovery(ctx, healthyLimit)
+	if settleErr == nil && s.zoning.zones > 0 {
+		settleErr = s.awaitSpread(ctx)
+	}
+	if settleErr != nil {
 		s.say("%7.1fs  NOT ONE CLUSTER: %v", s.now().Seconds(), settleErr)
 		s.keepErr(s.recorder.Unlisted(settleErr.Error()))
 		s.troubles = append(s.troubles, settleErr.Error())

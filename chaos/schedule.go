@@ -15,6 +15,9 @@ import (
 type Kind string
 
 // The kinds of faults. Each comment gives the target, then the effect. "or primary" means that the target may be BusyPrimary.
+//
+// With Options.Zones, a name such as zone-1 may be the target of Kill and Isolate, or part of a side. The target "zones" restricts Loss,
+// Delay, Duplicate and Reorder to the packets between different zones.
 const (
 	Kill    Kind = "kill"    // a node, or primary: SIGKILL; it is started again at the end
 	Pause   Kind = "pause"   // a node, or primary: SIGSTOP, and SIGCONT at the end
@@ -176,13 +179,18 @@ func (s Schedule) String() string {
 
 // Validate returns ErrSchedule, with the first invalid step, unless a cluster with the given numbers of nodes and clients can run the
 // schedule with the default lease.
-func (s Schedule) Validate(nodes, clients int) error { return s.validate(nodes, clients, leaseDefault) }
+func (s Schedule) Validate(nodes, clients int) error {
+	return s.validate(zoning{nodes: nodes, clients: clients}, leaseDefault)
+}
 
-func (s Schedule) validate(nodes, clients int, lease time.Duration) error {
+func (s Schedule) validate(z zoning, lease time.Duration) error {
 	for i, step := range s {
 		err := step.validate()
 		if err == nil {
-			err = step.fits(nodes, clients)
+			err = z.checkStep(step)
+		}
+		if err == nil {
+			err = step.fits(z)
 		}
 		if err == nil {
 			err = s.checkNoRoute(i, lease)
@@ -203,14 +211,15 @@ func (s Schedule) stopsAll() bool {
 }
 
 // fits returns an error if the cluster lacks what the step names or needs.
-func (s *Step) fits(nodes, clients int) error {
+func (s *Step) fits(z zoning) error {
+	nodes, clients := z.nodes, z.clients
 	if s.Kind == Join {
 		if spares := spareNames(nodes); !slices.Contains(spares, s.Whom[0]) {
 			return fmt.Errorf("%s cannot join: name one of %s", s.Whom[0], strings.Join(spares, ", "))
 		}
 		return nil
 	}
-	known := slices.Concat(nodeNames(nodes), clientNames(clients), []string{Everybody, BusyPrimary, ""})
+	known := slices.Concat(nodeNames(nodes), clientNames(clients), zoneNames(z.zones), []string{Everybody, BusyPrimary, betweenZones, ""})
 	for _, name := range slices.Concat(s.Whom, s.Against, []string{s.With.Whom}) {
 		if !slices.Contains(known, name) {
 			return fmt.Errorf("there is no %s: nodes are node-1 to node-%d, clients client-1 to client-%d", name, nodes, clients)
@@ -233,7 +242,11 @@ func (s *Step) validate() error {
 		if err := s.validateSides(); err != nil {
 			return err
 		}
-	case Kill, Pause, Restart, Isolate, Bridge, Pull, Skew, Join, FullDisc, ReadOnlyDisc, HungDisc, SlowDisc, TornDisc, OldDisc, GoneDisc, DamagedDisk,
+	case Kill, Isolate:
+		if sided || !alone || !isNode(s.Whom[0]) && !isZone(s.Whom[0]) {
+			return errors.New("name one node, or primary, or one zone")
+		}
+	case Pause, Restart, Bridge, Pull, Skew, Join, FullDisc, ReadOnlyDisc, HungDisc, SlowDisc, TornDisc, OldDisc, GoneDisc, DamagedDisk,
 		ClockJump, BlockedLog, ClosedLog, FewFiles, OverlappingPauses:
 		if sided || !alone || !isNode(s.Whom[0]) || s.Kind == Join && s.Whom[0] == BusyPrimary {
 			return errors.New("name one node, or primary")
@@ -242,8 +255,12 @@ func (s *Step) validate() error {
 		if sided || !alone || s.Whom[0] != Everybody {
 			return errors.New("write *: this fault affects all nodes")
 		}
-	case Loss, Delay, Duplicate, Reorder, MTU, EgressDrop, NoRoute, Rebind:
-		if sided || !alone || s.Whom[0] == BusyPrimary {
+	case Loss, Delay, Duplicate, Reorder:
+		if sided || !alone || s.Whom[0] == BusyPrimary || isZone(s.Whom[0]) {
+			return errors.New("name one node or client, or *, or write zones for the packets between zones")
+		}
+	case MTU, EgressDrop, NoRoute, Rebind:
+		if sided || !alone || s.Whom[0] == BusyPrimary || isZone(s.Whom[0]) || s.Whom[0] == betweenZones {
 			return errors.New("name one node or client, or *")
 		}
 	default:
@@ -310,7 +327,7 @@ func (s *Step) validateSides() error {
 	}
 	seen := make(map[string]bool)
 	for _, name := range slices.Concat(s.Whom, s.Against) {
-		if seen[name] || name == Everybody || name == BusyPrimary {
+		if seen[name] || name == Everybody || name == BusyPrimary || name == betweenZones {
 			return fmt.Errorf("%s is not on one side", name)
 		}
 		seen[name] = true

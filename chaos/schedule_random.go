@@ -44,26 +44,29 @@ const severeMin = 2 * time.Second
 // drawSchedule generates the random schedule for the options. If a failover may take longer than the shortest severe fault, it stretches
 // all times. A run with a long lease would otherwise pass without a single failover.
 func (o Options) drawSchedule() (Schedule, error) {
-	draw := Draw
+	drawPlain := Draw
 	switch {
 	case o.Guard:
-		draw = o.drawForGuard
+		drawPlain = o.drawForGuard
 	case o.Redis:
-		draw = drawForRedis
+		drawPlain = drawForRedis
 	case o.Archive:
-		draw = DrawWithArchive
+		drawPlain = DrawWithArchive
 	case o.Discs:
-		draw = DrawWithDiscs
+		drawPlain = DrawWithDiscs
+	}
+	draw := func(length time.Duration) Schedule {
+		return o.zoning().adapt(drawPlain(o.Seed, o.Nodes, o.Clients, length), o.Seed, o.Guard)
 	}
 	stretch := check.FailoverLimit(o.Lease).Seconds() / severeMin.Seconds()
 	if stretch <= 1 {
-		if all := draw(o.Seed, o.Nodes, o.Clients, o.Length); len(all) > 0 {
+		if all := draw(o.Length); len(all) > 0 {
 			return all, nil
 		}
 		return nil, fmt.Errorf("%w: a load of %v is too short for a random fault: choose a longer one, such as %v", ErrOptions, o.Length, lengthDefault)
 	}
 	scale := func(d time.Duration, by float64) time.Duration { return time.Duration(float64(d) * by).Round(tick) }
-	all := draw(o.Seed, o.Nodes, o.Clients, scale(o.Length, 1/stretch))
+	all := draw(scale(o.Length, 1/stretch))
 	if !slices.ContainsFunc(all, func(s Step) bool { return !isMild[s.Kind] }) {
 		return nil, fmt.Errorf("%w: a load of %v is too short for a failover with a lease of %v: choose %v or more",
 			ErrOptions, o.Length, o.Lease, scale(lengthDefault, stretch).Round(time.Second))

@@ -1,6 +1,6 @@
 # Faults in real nodes, and mutants.
 
-.PHONY: chaos-ci chaos-network chaos-host chaos-guard blackouts chaos-mutants
+.PHONY: chaos-ci chaos-network chaos-host chaos-zones chaos-guard blackouts chaos-mutants
 
 chaos-ci: build chaos-network chaos-host ## a short chaos run (40 s on 3 nodes, results in bin/chaos), chaos-network and chaos-host
 	bin/sessnode chaos run -nodes 3 -duration 40s -seed $(SEED) -out bin/chaos $(ARGS)
@@ -12,6 +12,10 @@ chaos-network: build ## 12 s of egress drops, missing routes, a smaller MTU, reo
 chaos-host: build ## 20 s of clock jumps, blocked and closed logs, few descriptors and overlapping pauses; needs Linux
 	@if [ "$$(uname)" != Linux ]; then echo 'chaos-host is skipped: it needs Linux'; else set -x; \
 		bin/sessnode chaos run -nodes 3 -duration 20s -seed $(SEED) -schedule chaos/host.txt -out bin/chaos-host $(ARGS); fi
+
+chaos-zones: build ## lose whole zones and cut one off, with a delay between them: two zones under available, three under guard; two minutes
+	bin/sessnode chaos run -nodes 4 -zones 2 -duration 35s -seed $(SEED) -schedule chaos/zones.txt -out bin/chaos-zones/available $(ARGS)
+	bin/sessnode chaos run -nodes 6 -zones 3 -split guard -duration 35s -seed $(SEED) -schedule chaos/zones.txt -out bin/chaos-zones/guard $(ARGS)
 
 # NODES-STORAGE-CLIENTS. Each has a seed of its own, so that the runs differ in their faults.
 GUARD_RUNS := $(foreach nodes,3 4 5,$(foreach storage,memory disks,$(nodes)-$(storage)-go $(nodes)-$(storage)-redis))

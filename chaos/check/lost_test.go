@@ -97,6 +97,24 @@ func TestLost(t *testing.T) {
 			disaster 2-4 n1,n2
 			5-6 c add s.a=1 ok
 			final 9 n1 s`},
+		{name: "two copies, and a zone of two nodes is lost", want: Violated, text: `
+			0-1 c add s.a=1 ok
+			kill 2-4 n1,n3 zone=a
+			final 9 n1 s`},
+		{name: "one copy, because a zone was lost during the commit", want: Violated, text: `
+			1-3 c add s.a=1 ok copies=1
+			kill 2-4 n1,n3 zone=a
+			final 9 n1 s`},
+		{name: "one copy, restored before the other zone is lost", want: Violated, text: `
+			kill 1-4 n1,n3 zone=a
+			2-3 c add s.a=1 ok copies=1
+			kill 6-7 n2,n4 zone=b whole=5
+			final 9 n1 s`},
+		{name: "a zone is lost, and a node of the other before the copies are restored", want: OK, excuse: 1, text: `
+			0-1 c add s.a=1 ok
+			kill 2-4 n1,n3 zone=a
+			kill 3 n2
+			final 9 n1 s`},
 		{name: "two copies, one crash", want: Violated, text: `
 			0-1 c add s.a=1 ok
 			kill 2 n1

@@ -8,29 +8,35 @@ import (
 	"github.com/sessnode/sessnode/chaos/history"
 )
 
-// outage is the interval in which one process was down or paused.
+// outage is the interval in which one process, or one zone, was down or paused.
 type outage struct {
 	from   time.Duration
 	until  time.Duration // the end of a pause; equals from for a kill
 	killed bool
+	isZone bool
 	whole  time.Duration // history.Fault.Whole
 }
 
-// outagesOf returns a history's outages, one per process, sorted by start.
+// outagesOf returns a history's outages, one per process, sorted by start. The loss of a zone is one outage, because a zone
+// holds one copy of a session at most.
 func outagesOf(h *history.History) []outage {
 	var all []outage
 	for _, f := range h.Faults {
 		if f.Kind != history.Kill && f.Kind != history.Pause {
 			continue
 		}
-		out := outage{f.From, f.From, f.Kind == history.Kill, f.Whole}
+		out := outage{from: f.From, until: f.From, killed: f.Kind == history.Kill, isZone: f.Zone != "", whole: f.Whole}
 		if f.Kind == history.Pause {
 			out.until = f.Until
 			if f.Until == 0 {
 				out.until = never
 			}
 		}
-		for range max(len(f.Whom), 1) {
+		count := max(len(f.Whom), 1)
+		if out.isZone {
+			count = 1
+		}
+		for range count {
 			all = append(all, out)
 		}
 	}
@@ -56,6 +62,9 @@ func (j *Judge) noCopyLeft(o *history.Operation, until time.Duration, counts fun
 	for _, out := range j.outages {
 		if out.from < o.Invoked || out.from > until || !counts(out) {
 			continue
+		}
+		if out.isZone && out.from < o.Returned && o.Copies == 1 {
+			continue // The commit has one copy because the zone was lost, so that copy is in another zone.
 		}
 		if out.from-since > j.limits.Restore || out.whole > since {
 			copies = max(copies, min(j.h.Run.Copies, j.nodesAlive(out.from)))

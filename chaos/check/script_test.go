@@ -58,8 +58,12 @@ func parse(t *testing.T, text string) *history.History {
 				until = 0
 			}
 			fault := history.Fault{Kind: f[0], From: from, Until: until, Whom: strings.Split(f[2], ",")}
-			if len(f) > 3 {
-				fault.Whole = p.time(strings.TrimPrefix(f[3], "whole="))
+			for _, option := range f[3:] {
+				if zone, ok := strings.CutPrefix(option, "zone="); ok {
+					fault.Zone = zone
+				} else {
+					fault.Whole = p.time(strings.TrimPrefix(option, "whole="))
+				}
 			}
 			h.Faults = append(h.Faults, fault)
 		}

@@ -63,6 +63,9 @@ type Fault struct {
 	Missed   bool          `json:"missed,omitempty"`    // it is known to have had no effect, whatever was in flight
 	Note     string        `json:"note,omitempty"`
 
+	// Zone is set for a Kill of all nodes of that zone, at a time when the copies of every slot were in different zones.
+	Zone string `json:"zone,omitempty"`
+
 	// OfHost means that the fault was trouble around a node's process. Harm describes what that has broken.
 	OfHost bool     `json:"of_host,omitempty"`
 	Harm   []string `json:"harm,omitempty"`

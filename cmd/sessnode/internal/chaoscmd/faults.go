@@ -21,7 +21,8 @@ import (
 
 // nodeNamesHelp is the help text on node names.
 const nodeNamesHelp = `
-Name the third node as node-3, 3 or c. The name host means this machine: all processes outside the lab.`
+Name the third node as node-3, 3 or c. The name host means this machine: all processes outside the lab.
+In a lab with -zones, kill, cut and heal also take zone-1 and so on, and delay, loss and reorder take zones.`
 
 // faultCommands returns the commands that act on a running lab.
 func faultCommands(std *display.Streams) []*ffcli.Command {

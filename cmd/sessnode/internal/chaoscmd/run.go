@@ -30,6 +30,7 @@ type runOptions struct {
 func (b *runOptions) define(flags *flag.FlagSet) {
 	o := &b.options
 	flags.IntVar(&o.Nodes, "nodes", 5, "`number` of nodes")
+	flags.IntVar(&o.Zones, "zones", 0, "`number` of zones, zone-1 and so on, into which nodes and clients are put in turn (default none)")
 	flags.IntVar(&o.Slots, "slots", 0, "`number` of slots; with few, most nodes share none, as in a large cluster (default that of serve)")
 	flagvalue.DefineDuration(flags, &o.Lease, "lease", node.LeaseDefault, "the nodes' lease; the limit for a failover and the generated faults grow with it")
 	flags.IntVar(&o.Clients, "clients", 4, "`number` of clients, each on its own lab host")
@@ -75,6 +76,10 @@ faults are printed in this format.
 Also never generated are mtu (size=1280 icmp=yes), egress-drop (share=5%), no-route and rebind. If a schedule has only
 these and reorder, no request may fail and no slot may fail over.
 
+With -zones, kill and isolate also take a zone, and a side may name zones. The loss of a zone excuses no lost commit.
+The target zones restricts delay, loss, duplicate and reorder to the packets between zones.
+  0s delay zones 60s by=5ms                     5s kill zone-1 10s
+
 With -redis the clients send Redis commands to all nodes, and each key is checked for linearizability. Only kill, pause,
 restart and rolling are allowed, and network faults with -split guard. The exit code is also 1 if a check is undecided.
 
@@ -86,6 +91,7 @@ EXAMPLE
   sessnode chaos run -redis -nodes 3 -duration 30s
   sessnode chaos run -split guard -nodes 5 -disks
   sessnode chaos run -split guard -lease 1s -duration 2m
+  sessnode chaos run -nodes 4 -zones 2
   sessnode chaos run -schedule faults.txt -out /tmp/chaos`,
 		FlagSet: flags,
 		Exec: cli.WithoutArguments(func(ctx context.Context) error {
