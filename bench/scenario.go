@@ -29,7 +29,10 @@ type Scenario struct {
 
 // Scenarios returns all scenarios, in the order of the report.
 func Scenarios() []Scenario {
-	return []Scenario{death(), restore(), erode(), join(), handoff(), pause(), rolling(), slow(), overload(), idle(), disks(), waits(), blackout(), cold(), events(), users(), network()}
+	return []Scenario{
+		death(), restore(), erode(), join(), handoff(), pause(), rolling(), slow(), overload(), idle(), disks(), waits(), blackout(), cold(), events(),
+		users(), network(), zones(),
+	}
 }
 
 // Options say how to run scenarios. The zero value is valid.
