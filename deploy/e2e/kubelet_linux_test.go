@@ -125,6 +125,8 @@ func (k *kubelet) value(template *core.PodTemplateSpec, h host, v core.EnvVar) s
 		return k.configMaps[from.ConfigMapKeyRef.Name][from.ConfigMapKeyRef.Key]
 	case from.FieldRef.FieldPath == "spec.nodeName":
 		return template.Spec.NodeName
+	case from.FieldRef.FieldPath == "metadata.name":
+		return template.Name
 	case from.FieldRef.FieldPath == "status.podIP":
 		return h.addr
 	default:

@@ -46,6 +46,14 @@ persistence:
 zones:
   enabled: false
 
+# These make the release one site of a cluster that also has nodes elsewhere. All sites need the same key and settings, and every node
+# must reach the IP address of every pod.
+site:
+  zone: "" # This is the zone of all pods of this release. It is appended to the nodes' names, as in sessnode-0.east.
+  join: [] # These addresses lead to the other sites' nodes, such as 10.2.0.5, nodes.west.example.org:7946 or srv+NAME.
+  expect: 0 # With join, this replaces expect. It is the number of nodes in all sites, and must be the same in each.
+  keepNames: false # Set this in a release that has run without a zone, because a node refuses a volume written under another name.
+
 # The Redis API, at the Service NAME-redis. The password is a client key.
 redis:
   enabled: false
@@ -88,11 +96,12 @@ serviceAccount:
   annotations: {}
   automount: false
 
-# The policy lets nodes reach each other, DNS and the archive's PostgreSQL. clients and monitoring are lists like a rule's "from".
+# The policy lets nodes reach each other, DNS and the archive's PostgreSQL. clients, monitoring and sites are lists like a rule's "from".
 networkPolicy:
   enabled: false
   clients: [] # These may use sessions. The default is all pods of this namespace.
   monitoring: [] # These may reach port 7947, which needs a token. The default is all pods of all namespaces.
+  sites: [] # These are the nodes and clients of other sites, such as [{ipBlock: {cidr: 10.2.0.0/16}}]. Port 7946 opens in both directions.
   extraIngress: []
   extraEgress: []
 

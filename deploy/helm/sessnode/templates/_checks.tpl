@@ -5,7 +5,7 @@
 {{- if not (and $v.image.repository $v.image.tag) -}}
 {{- fail "set image.repository and image.tag to where you have pushed the image" -}}
 {{- end -}}
-{{- if and (eq (toString ($v.settings).split) "guard") (eq (int $v.replicas) 1) (gt (int $v.expect) 1) -}}
+{{- if and (eq (toString ($v.settings).split) "guard") (eq (int $v.replicas) 1) (gt (int $v.expect) 1) (not ($v.site).join) -}}
 {{- fail "with settings.split=guard, a cluster cannot shrink to one pod: keep two or more or, for a new cluster, set expect to 1" -}}
 {{- end -}}
 {{- $mebibytes := include "sessnode.mebibytes" . | atoi -}}
@@ -20,6 +20,7 @@
 {{- fail (printf "extraVolumes has a volume called %s, like one of the chart's: rename it" .name) -}}
 {{- end -}}
 {{- end -}}
+{{- include "sessnode.checkSite" . -}}
 {{- include "sessnode.checkEnv" . -}}
 {{- include "sessnode.checkName" . -}}
 {{- if and $v.zones.enabled (semverCompare "<1.35.0-0" .Capabilities.KubeVersion.Version) -}}
@@ -97,6 +98,7 @@ has configured, and because global values may be meant for other charts.
   (list "serviceAccount.annotations" ($v.serviceAccount).annotations "serviceAccount.create" ($v.serviceAccount).create)
   (list "networkPolicy" (values $policy | compact) "networkPolicy.enabled" $policy.enabled)
   (list "networkPolicy.monitoring" $policy.monitoring "metrics.readTokenSecret or metrics.tokenSecret" (include "sessnode.scrapeSecret" .))
+  (list "site.keepNames" ($v.site).keepNames "site.zone" ($v.site).zone)
   (list "enabled" (eq (toString $v.enabled) "false") "a condition in a parent chart" false)
 }}
 {{- if and (index . 1) (not (index . 3)) }}
@@ -110,6 +112,17 @@ has configured, and because global values may be meant for other charts.
 {{- end }}
 {{- if and $monitor.enabled (not $v.metrics.readTokenSecret) }}
 - Prometheus scrapes with the token of metrics.tokenSecret, which can log users out. Set metrics.readTokenSecret.
+{{- end }}
+{{- if ($v.site).join }}
+{{- if ne (int $v.expect) 3 }}
+- expect has no effect beside site.expect.
+{{- end }}
+{{- if and (eq (toString ($v.settings).split) "guard") (ge (mul $v.replicas 2) (int $v.site.expect)) }}
+- This site has at least half of the nodes, so under guard the others stop serving without it. Add a third site.
+{{- end }}
+{{- if $v.archive.directory.claim }}
+- archive.directory.claim must be the same directory in all sites, or a restore finds only a part of the sessions.
+{{- end }}
 {{- end }}
 {{- if and $v.nameOverride $v.fullnameOverride }}
 - nameOverride has no effect beside fullnameOverride.

@@ -11,11 +11,17 @@
 - -drain-deadline=2m
 - -log=json
 {{- if eq (toString (.Values.settings).split) "guard" }}
-- -min-members={{ add1 (div .Values.replicas 2) }} # the default would count the Service's name as one node
+- -min-members={{ add1 (div ((.Values.site).expect | default .Values.replicas) 2) }} # the default would count the Service's name as one node
 {{- end }}
 {{- if .Values.zones.enabled }}
 - -zone=$(ZONE)
 - -require-zone
+{{- end }}
+{{- with (.Values.site).zone }}
+- -zone={{ . }}
+{{- end }}
+{{- if include "sessnode.namesHaveZone" . }}
+- -name=$(POD_NAME).{{ .Values.site.zone }} # The pods of another site may have the same names.
 {{- end }}
 {{- if and .Values.redis.enabled .Values.redis.plaintext }}
 - -redis=plain::6379
@@ -53,6 +59,10 @@
 {{- end -}}
 - name: POD_IP
   valueFrom: {fieldRef: {apiVersion: v1, fieldPath: status.podIP}}
+{{- if include "sessnode.namesHaveZone" . }}
+- name: POD_NAME
+  valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
+{{- end }}
 {{- range list "join" "expect" }}
 - name: {{ upper . }}
   valueFrom: {configMapKeyRef: {name: {{ include "sessnode.name" $ }}-bootstrap, key: {{ . }}}}

@@ -1,8 +1,11 @@
 {{- $name := include "sessnode.name" . }}
 {{- $expect := min .Values.expect (.Values.replicas | default .Values.expect) }}
 {{- $join := list (print $name ":7946") }}
+{{- if (.Values.site).join }}
+{{- $expect = int .Values.site.expect }}
+{{- $join = concat $join .Values.site.join }}
+{{- else if lt $expect (int .Values.expect) }}
 {{- /* Members accept a new node with another -expect only if its -join has another length, so a smaller cluster also lists its pods. */}}
-{{- if lt $expect (int .Values.expect) }}
 {{- range until (int $expect) }}
 {{- $join = append $join (printf "%s-%d.%s:7946" $name . $name) }}
 {{- end }}

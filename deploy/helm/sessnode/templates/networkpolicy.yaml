@@ -9,7 +9,7 @@ spec:
   podSelector: {{ $nodes }}
   policyTypes: [Ingress, Egress]
   ingress:
-    - from: [{podSelector: {{ $nodes }}}]
+    - from: [{podSelector: {{ $nodes }}}{{ range $policy.sites }}, {{ toJson . }}{{ end }}]
       ports: [{port: 7946, protocol: UDP}, {port: 7946, protocol: TCP}]
     - from: {{ $policy.clients | default (list (dict "podSelector" dict)) | toJson }}
       ports:
@@ -26,7 +26,7 @@ spec:
     - {{ toJson . }}
     {{- end }}
   egress:
-    - to: [{podSelector: {{ $nodes }}}]
+    - to: [{podSelector: {{ $nodes }}}{{ range $policy.sites }}, {{ toJson . }}{{ end }}]
       ports: [{port: 7946, protocol: UDP}, {port: 7946, protocol: TCP}]
     # Nodes find each other through DNS. OpenShift's DNS pods listen on port 5353.
     - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}, {port: 5353, protocol: UDP}, {port: 5353, protocol: TCP}]

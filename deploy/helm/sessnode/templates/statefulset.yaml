@@ -23,7 +23,10 @@ spec:
         {{- $common := include "sessnode.commonLabels" . | fromYaml }}
         {{- merge (include "sessnode.labels" . | fromYaml) (.Values.podLabels | default dict) $common | toYaml | nindent 8 }}
       annotations:
-        sessnode/expect: {{ quote .Values.expect }} # Another value restarts the pods, which then read their ConfigMap again.
+        sessnode/expect: {{ (.Values.site).expect | default .Values.expect | quote }} # Another value restarts the pods, which then read their ConfigMap again.
+        {{- with (.Values.site).join }}
+        sessnode/join: {{ join "," . | quote }}
+        {{- end }}
         {{- with merge (dict) (.Values.podAnnotations | default dict) (.Values.commonAnnotations | default dict) }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
