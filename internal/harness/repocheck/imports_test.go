@@ -24,7 +24,7 @@ var layers = [][]string{
 var purePackages = []string{
 	"ring", "replica", "replica/internal/table", "replica/internal/hashindex", "failover", "chaos/check",
 	"internal/session/collection", "internal/events/event", "internal/histogram", "internal/redis/libraries", "node/internal/linkhealth",
-	"internal/session/model", "internal/events/pubsub", "internal/text/redact", "internal/text/wildcard",
+	"internal/session/model", "internal/events/pubsub", "internal/text/redact", "internal/text/wildcard", "internal/cluster/memoryuse",
 }
 
 // pureMayAlsoImport names the one package beside the pure ones that such a package needs.
