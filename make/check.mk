@@ -1,6 +1,6 @@
 # The static checks, and the tests that need only Go.
 
-.PHONY: static format vet modules vuln lint imports cross race race-in-process race-processes simulation-test process-test slow-test
+.PHONY: static format vet modules vuln lint lint-main lint-nested imports cross race race-in-process race-processes simulation-test process-test slow-test
 .PHONY: test-all test-packages splits hundred replay fuzz cover
 
 bin/adapters.work: MODULES = $(ADAPTERS)
@@ -27,8 +27,12 @@ vuln: VULNDB = file://$(shell $(GO) mod download -json golang.org/x/vulndb@lates
 vuln: ## look for known vulnerabilities in the modules that users get; VULNDB=https://vuln.go.dev asks the live database
 	for dir in . $(ADAPTERS); do (cd $$dir && $(RELEASE_GO) run $(GOVULNCHECK) -db $(VULNDB) ./...) || exit 1; done
 
-lint: bin/nested.work ## staticcheck, configured in staticcheck.conf; the first run downloads it
+lint: lint-main lint-nested ## staticcheck, configured in staticcheck.conf; the first run downloads it
+
+lint-main: # the part of lint for the main module
 	$(GO) run $(STATICCHECK) ./...
+
+lint-nested: bin/nested.work # the part of lint for the adapters, tools and examples that are modules of their own
 	$(IN_NESTED) $(GO) run $(STATICCHECK) $(call packages,$(NESTED))
 
 imports: ## check imports, layout and the manual (internal/harness/repocheck)

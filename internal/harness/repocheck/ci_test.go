@@ -31,7 +31,7 @@ func TestEverySuiteRuns(t *testing.T) {
 			called = append(called, strings.Fields(line)...)
 		}
 	}
-	suites := []string{"format", "vet", "modules", "lint", "cross", "test", "race-in-process", "race-processes", "fuzz", "vuln",
+	suites := []string{"format", "vet", "modules", "lint-main", "lint-nested", "cross", "test", "race-in-process", "race-processes", "fuzz", "vuln",
 		"compat-api", "compat-jars", "compat-charts", "stored-java-sessions", "chaos-ci", "chaos-guard", "chaos-mutants"}
 	for _, target := range regexp.MustCompile(`(?m)^([a-z-]+-test):`).FindAllStringSubmatch(string(makefile), -1) {
 		if target[1] != "stored-data-test" { // CI runs its two parts.
