@@ -45,6 +45,9 @@ func (e *unreachableError) Unwrap() error {
 }
 
 func outcome(err error) string {
+	if notNode, ok := errors.AsType[*notNodeError](err); ok {
+		return notNode.explanation()
+	}
 	switch errno, local := errors.AsType[syscall.Errno](err); {
 	case local:
 		return errno.Error()
@@ -52,8 +55,6 @@ func outcome(err error) string {
 		return "port closed"
 	case errors.Is(err, ErrPeerSilent):
 		return "no answer"
-	case errors.Is(err, errNotNode):
-		return errNotNode.Error()
 	}
 	return err.Error()
 }

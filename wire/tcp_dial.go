@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -15,9 +16,30 @@ import (
 // connectTimeout limits one attempt to open a TCP socket. It is when the kernel would send its first SYN again (RFC 6298).
 const connectTimeout = time.Second
 
-// errNotNode means that another server has the TCP port, such as an older node's admin listener or a proxy without a backend, or that the
-// path drops the large handshake packets.
-var errNotNode = errors.New("connected, but no node completes the handshake (another server, a proxy that changes the stream, or too small an MTU)")
+// errNotNode means that another server has the TCP port, such as a node's admin listener or a proxy without a backend, or that the path
+// drops the large handshake packets.
+var errNotNode = errors.New("connected, but no node completes the handshake")
+
+// notNodeError is errNotNode with its likely causes.
+type notNodeError struct {
+	addr net.Addr
+	err  error
+}
+
+// Error adds the handshake's own error to the explanation.
+func (e *notNodeError) Error() string { return fmt.Sprintf("%s: %v", e.explanation(), e.err) }
+
+// Unwrap returns errNotNode.
+func (e *notNodeError) Unwrap() error { return errNotNode }
+
+// explanation names the likely causes. A node that binds another address has its admin listener on loopback, at the same port.
+func (e *notNodeError) explanation() string {
+	causes := "another server, a proxy that changes the stream, or too small an MTU"
+	if addr, err := netip.ParseAddrPort(e.addr.String()); err == nil && addr.Addr().IsLoopback() {
+		causes = "this may be the admin listener of a node that binds another address: use the address in its -bind"
+	}
+	return fmt.Sprintf("%v (%s)", errNotNode, causes)
+}
 
 // dialTCP connects over TCP and returns when the node has admitted the connection.
 func (e *Endpoint) dialTCP(ctx context.Context, addr net.Addr) (*Conn, error) {
@@ -38,7 +60,7 @@ func (e *Endpoint) dialTCP(ctx context.Context, addr net.Addr) (*Conn, error) {
 		}
 		// Only a node's refusal counts: an HTTPS server on the port has other certificates too.
 		if err = explainTLS(err); err != nil && secure.ConnectionState().NegotiatedProtocol != pki.ProtocolName && !errors.Is(err, ErrBusy) {
-			return fmt.Errorf("%w (%v)", errNotNode, err)
+			return &notNodeError{addr, err}
 		}
 		return err
 	})

@@ -169,6 +169,8 @@ func TestTCPPortHasAnotherServer(t *testing.T) {
 			client := listenClient(t, EndpointConfig{})
 			if _, err := client.dialTCP(within(t), server.Addr()); !errors.Is(err, errNotNode) || isRefusal(err) {
 				t.Errorf("TCP: got %v, want errNotNode", err)
+			} else if text := bothFailed(err, ErrPortClosed).Error(); !strings.Contains(text, "its -bind") || strings.Contains(text, "MTU") {
+				t.Errorf("on loopback, the error is %q", text)
 			}
 			if c, _ := connect(t, client, server, hooks{}, hooks{}); c.Transport() != TransportQUIC {
 				t.Errorf("got %v, want QUIC", c.Transport())

@@ -127,7 +127,8 @@ const tiles = {
   },
   "Redis clients"(c) {
     const all = answered(c).filter((m) => m.redis), gap = without(unansweredOrOlder(c));
-    if (all.length === 0) return answered(c).some((m) => m.older) ? [quiet("unknown"), gap] : [quiet("none"), "no Redis API", gap];
+    if (all.length === 0 && answered(c).some((m) => m.older)) return [quiet("unknown"), gap];
+    if (all.length === 0) return [quiet("none"), "on the nodes; proxies count their own", gap];
     const total = integer(sum(all, (m) => m.redis.clients));
     return [warnIf(all.some((m) => redisUsed(m) >= fullFrom), total), `on ${count(all.length, "member")}`, gap];
   },
