@@ -112,7 +112,7 @@ func (n *Node) status(parts statusParts) Status {
 	s.Warnings = append(s.Warnings, n.members.changedDefaults...)
 	s.Warnings = append(s.Warnings, n.externalWarnings.proxyRules.Warnings(n.members.rulesDigest, time.Now())...)
 	if s.Guard != nil && s.Guard.Linearizable { // Without this majority the guard has a warning of its own.
-		s.MinMembers = max(s.MinMembers, majority(len(s.Guard.Voters)-1))
+		s.MinMembers = max(s.MinMembers, fewestForMajority(s.Guard.Voters))
 	}
 	n.addHost(&s)
 	n.addGroups(&s, parts.backlogs, metas)

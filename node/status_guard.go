@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -30,6 +31,22 @@ func (n *Node) guardStatus() *GuardStatus {
 	}
 	slices.Sort(s.Voters)
 	return s
+}
+
+// fewestForMajority returns how many members a majority needs at least. voters names a member once for each vote.
+func fewestForMajority(voters []string) (members int) {
+	votesOf := map[string]int{}
+	for _, name := range voters {
+		votesOf[name]++
+	}
+	missing := majority(len(voters) - 1)
+	for _, votes := range slices.Backward(slices.Sorted(maps.Values(votesOf))) {
+		if missing > 0 {
+			members++
+			missing -= votes
+		}
+	}
+	return members
 }
 
 // noteMixed tells the core whether all live members follow the rules of SplitGuard.

@@ -54,6 +54,13 @@ type ExportWriter struct {
 	body      batch
 	parts     []replica.Part
 	sizeBytes int // sizeBytes is the size of parts.
+	scope     ExportScope
+}
+
+// ExportScope says which sessions an export stands for. It is the content of the last block, which earlier releases write empty and ignore.
+type ExportScope struct {
+	App     string `json:"app,omitempty"` // App is empty for all applications.
+	IsWhole bool   `json:"whole"`         // IsWhole means that the cluster had no other sessions of App.
 }
 
 // NewExportWriter starts an export. Reading it requires the same cluster key.
@@ -102,12 +109,19 @@ func (w *ExportWriter) put(sealed []byte) error {
 	return err
 }
 
+// SetScope sets what Close records of the export.
+func (w *ExportWriter) SetScope(scope ExportScope) { w.scope = scope }
+
 // Close ends the export. Without it, readers refuse the file. It does not close the file.
 func (w *ExportWriter) Close(now replica.Instant) error {
 	if err := w.flush(now); err != nil {
 		return err
 	}
-	return w.put(w.sealer.seal(nil, forEnd(w.blocks), nil))
+	scope, err := json.Marshal(w.scope)
+	if err != nil {
+		return err
+	}
+	return w.put(w.sealer.seal(nil, forEnd(w.blocks), scope))
 }
 
 // ExportReader reads an export.
@@ -116,6 +130,7 @@ type ExportReader struct {
 	opener *sealer
 	blocks uint32
 	begun  time.Time
+	scope  ExportScope
 }
 
 // NewExportReader opens an export with the key of the cluster that it comes from. Errors: ErrExport, ErrExportKey, those of from.
@@ -149,6 +164,9 @@ func NewExportReader(from io.Reader, key pki.Key) (*ExportReader, error) {
 
 // Begun returns when the export began, by the clock of the machine that wrote it. That is the start of 1970 if the export does not say.
 func (r *ExportReader) Begun() time.Time { return r.begun }
+
+// Scope returns what the export stands for. It is zero until Next has returned io.EOF, and if the export does not say.
+func (r *ExportReader) Scope() ExportScope { return r.scope }
 
 // Next returns the next sessions, or io.EOF after the last. The time since the export counts towards their idle time. Errors: ErrExport
 // and read errors.
@@ -193,7 +211,8 @@ func (r *ExportReader) block() ([]byte, error) {
 
 // end returns io.EOF if a block is the end of the export.
 func (r *ExportReader) end(sealed []byte) error {
-	if _, err := r.opener.open(nil, forEnd(r.blocks), sealed); err != nil {
+	scope, err := r.opener.open(nil, forEnd(r.blocks), sealed)
+	if err != nil || len(scope) > 0 && json.Unmarshal(scope, &r.scope) != nil {
 		return r.damaged()
 	}
 	if _, err := r.from.ReadByte(); err != io.EOF {

@@ -60,6 +60,9 @@ func (r *restore) run(ctx context.Context) error {
 		case err == nil:
 		case time.Since(workedAt) > r.cfg.Wait:
 			r.log.Error("the archive cannot be read: this node starts without its sessions, which are merged when it works again", "error", err)
+			if len(r.taken()) > 0 {
+				r.takeOver(r.logs)
+			}
 			return r.finish(ctx, nil)
 		default:
 			r.cfg.Report(fmt.Sprintf("waiting until %s for the archive, which may have its sessions: %v", workedAt.Add(r.cfg.Wait).Format(time.TimeOnly), err))

@@ -1,7 +1,9 @@
 package archive
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"slices"
 	"time"
@@ -18,7 +20,7 @@ const (
 )
 
 // catchUp merges newer archived logs into the disk if their cluster has stopped; otherwise the node would bootstrap the cluster again
-// with stale sessions. Logs that cannot be read now are left to the merger. If successors are serving, the node must join them.
+// with stale sessions. Logs that cannot be read now are left to the merger. If successors are running, the node must join them.
 func (l *Log) catchUp(ctx context.Context) error {
 	l.mu.Lock()
 	disk, isWhole := l.snapshot(), len(l.unread) == 0
@@ -31,6 +33,7 @@ func (l *Log) catchUp(ctx context.Context) error {
 	l.start.Cluster = members.Cluster
 	cluster := l.clusterOf(l.start)
 	l.mu.Unlock()
+	began, knowsStrangers := time.Now(), false
 	for c := l.newCatalog(); ; {
 		limited, cancel := context.WithTimeout(ctx, catchUpWait)
 		all, err := l.lookAtOthers(limited, c)
@@ -38,17 +41,21 @@ func (l *Log) catchUp(ctx context.Context) error {
 		l.shareTakeover(latestTakeover(where(all, disk.continues)))
 		logs := logsOf(all, cluster)
 		successors := where(logs, l.isSuccessor)
-		if running := where(successors, isServing); len(running) > 0 {
+		strangers := where(successors, func(e *entry) bool { return !slices.Contains(members.Alive, e.node) })
+		knowsStrangers = knowsStrangers || len(strangers) > 0
+		running := where(successors, func(e *entry) bool { return isServing(e) || e.writer == alive && slices.Contains(strangers, e) })
+		newer := l.newerLogs(logs, disk, members.Alive)
+		reason := cmp.Or(undecidedWriter(slices.DeleteFunc(slices.Clone(logs), disk.continues)), l.awaitedSuccessor(strangers, began))
+		switch {
+		case len(running) > 0:
 			l.mustJoin, l.isSucceeded = errTakenOver(running), true
 			l.announce(func() { l.isProvisional = true })
 			return nil
-		}
-		newer := l.newerLogs(logs, disk, members.Alive)
-		if err != nil || len(newer) == 0 || slices.ContainsFunc(logs, isServing) && len(successors) == 0 {
+		case err != nil && knowsStrangers:
+			reason = fmt.Sprintf("waiting for the archive, because other nodes have taken the cluster over: %v", err)
+		case err != nil || len(newer) == 0 || slices.ContainsFunc(logs, isServing) && len(successors) == 0:
 			return ctx.Err()
-		}
-		reason := undecidedWriter(slices.DeleteFunc(slices.Clone(logs), disk.continues))
-		if reason == "" {
+		case reason == "":
 			l.takeOver(logs)
 			return l.absorbAll(ctx, c, where(newer, (*entry).hasSessions))
 		}

@@ -10,7 +10,7 @@ import (
 // disks, or may only have been cut off. They must not serve beside their successors, because they lack the logouts since.
 //
 // So each manifest has the time of the last takeover that its writer has taken part in, and members copy the latest from each other. A node
-// that finds a later one in the log of a serving node must be in one cluster with that node: it founds none of its own, and stops if it
+// that finds a later one in the log of a running node must be in one cluster with that node: it founds none of its own, and stops if it
 // serves in another. If that node has stopped, a starting node merges its log and takes over in turn.
 
 // latestTakeover returns the latest manifest.TakenOverMS of some logs.
@@ -41,6 +41,17 @@ func (l *Log) takenOver() (ms int64) {
 
 // isSuccessor reports whether the writer of a log has taken part in a takeover that this node has not.
 func (l *Log) isSuccessor(e *entry) bool { return e.about.TakenOverMS > l.takenOver() }
+
+// awaitedSuccessor says why a node that began to look at some time must not yet take over from successors that it has never met, or returns
+// "". Unless they have stopped gracefully, they may only be cut off from the archive, and would have to stop when they reach it again.
+func (l *Log) awaitedSuccessor(strangers []*entry, began time.Time) string {
+	for _, e := range strangers {
+		if until := began.Add(l.cfg.Wait); e.about.Phase != stopped && time.Now().Before(until) {
+			return fmt.Sprintf("waiting until %s for %s, which took the cluster over and has not stopped gracefully", until.Format(time.TimeOnly), e.node)
+		}
+	}
+	return ""
+}
 
 // errTakenOver tells the operator why a node must not serve beside the writers of some logs.
 func errTakenOver(successors []*entry) error {

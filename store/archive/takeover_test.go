@@ -111,3 +111,31 @@ func TestTakeoverWithinOneClusterStopsNobody(t *testing.T) {
 		s.Verify()
 	})
 }
+
+// The first site's nodes are restarted again and again. Neither a short outage of the standby's archive nor a restart of the standby lets
+// them serve.
+func TestStandbyKeepsItsClusterThroughShortTrouble(t *testing.T) {
+	testenv.Slow(t)
+	runSite(t, []string{"a"}, func(s *site) {
+		first := s.Running[0]
+		s.Archived()
+		s.Kill(first)
+		standby := s.standby("x", "y")
+		standby.Archived()
+		standby.CutOff(true)
+		time.Sleep(10 * time.Second)
+		s.Start(0, first)
+		time.Sleep(20 * time.Second)
+		standby.CutOff(false)
+		s.awaitRefusals(s.World, false)
+		standby.Verify()
+
+		second := slices.Clone(standby.Running)
+		standby.Kill(second...)
+		standby.Start(0, second[0]) // It waits for the other member.
+		time.Sleep(3 * time.Second)
+		s.Start(0, first)
+		s.awaitRefusals(s.World, false)
+		standby.Verify()
+	})
+}

@@ -172,6 +172,7 @@ func (x *exporter) save(ctx context.Context, to io.Writer, key wire.Key, started
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
+	w.SetScope(store.ExportScope{App: x.app, IsWhole: !x.isPartial.Load()})
 	return w.Close(now())
 }
 

@@ -14,9 +14,6 @@ import (
 	"github.com/sessnode/sessnode/wire"
 )
 
-// partialSuffix ends the name of an export that may lack sessions.
-const partialSuffix = ".partial"
-
 // lackingShare is the share of an earlier export's live sessions that a new one must lack for the earlier file to be kept. It is above
 // zero, because a deleted Redis key that is no session soon leaves no trace.
 const lackingShare = 0.25
@@ -43,7 +40,7 @@ func newExportFile(std *display.Streams, name string, key wire.Key) (exportOutpu
 
 // markPartial changes the final name, so that the export does not replace a complete one.
 func (f *exportFile) markPartial() string {
-	f.name += partialSuffix
+	f.name += ".partial"
 	return f.name
 }
 

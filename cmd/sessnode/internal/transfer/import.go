@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -31,9 +30,6 @@ type FileSource struct {
 // ImportFile imports the sessions in a file.
 func ImportFile(ctx context.Context, std *display.Streams, conn remote.Flags, source FileSource, asJSON bool) error {
 	name := source.Name
-	if source.Since != "" && strings.HasSuffix(name, partialSuffix) {
-		return exit.Configf("%s may lack sessions, which -since would delete: export again when no member is missing", name)
-	}
 	if conn.App != "" {
 		fmt.Fprintln(std.Err, "WARNING: -app applies only to an import from Redis: the sessions of a file keep their applications")
 	}
@@ -188,7 +184,7 @@ func (im *importer) read(ctx context.Context, file *store.ExportReader) error {
 	if err != nil || im.since == nil {
 		return err
 	}
-	return im.since.sendDeleted(ctx, im.now, send)
+	return im.since.sendDeleted(ctx, file.Scope(), im.now, send)
 }
 
 // now is the time at which to read an export. A message carries the time since the last access, which the client computes from a monotonic

@@ -21,7 +21,7 @@ import (
 // A move imports two exports of one cluster. Logouts are remembered for long, but the deletion of an ordinary key only for minutes. So the
 // second import compares with the first export. If a key in that has not expired, and one of the clusters lacks it now, it was deleted there.
 
-// A second export that lacks most of more than lackingChecked keys is probably of another application or cluster.
+// A second export that lacks most of more than lackingChecked keys is probably of another cluster.
 const lackingChecked = 100
 
 // errBlocked is the outcome for a session whose user was logged out and blocked in the target cluster.
@@ -32,6 +32,7 @@ type earlierExport struct {
 	name  string
 	key   wire.Key
 	begun time.Time
+	app   string // app is empty if the export has all applications.
 	// unmatched has the sessions that the later export has not shown yet: their Born.Clock, by the hash of their key.
 	unmatched map[uint64]uint64
 	live      int // live counts the sessions that have not expired.
@@ -66,13 +67,14 @@ func (e *earlierExport) each(ctx context.Context, now func() replica.Instant, vi
 	if err != nil {
 		return err
 	}
-	e.begun = export.Begun()
-	return visitExport(ctx, export, now, func(s *replica.Session) error {
+	err = visitExport(ctx, export, now, func(s *replica.Session) error {
 		if !isLive(s, now()) {
 			return nil
 		}
 		return visit(s)
 	})
+	e.begun, e.app = export.Begun(), export.Scope().App
+	return err
 }
 
 // match returns what is to be done with a session of the later export.
@@ -101,10 +103,16 @@ func withoutEarlierLife(s *replica.Session) *replica.Session {
 }
 
 // sendDeleted calls send for each key that the later export lacks, once that has been read to its end.
-func (e *earlierExport) sendDeleted(ctx context.Context, now func() replica.Instant, send func(importJob) error) error {
-	if lacking := len(e.unmatched); lacking > lackingChecked && 2*lacking > e.live {
-		return exit.Configf("the export was imported, but nothing was deleted: it lacks %d of the %d unexpired sessions in %s, so the two "+
-			"are probably not of the same cluster and -app", lacking, e.live, e.name)
+func (e *earlierExport) sendDeleted(ctx context.Context, later store.ExportScope, now func() replica.Instant, send func(importJob) error) error {
+	const refusal = "the export was imported, but nothing that it lacks was deleted: "
+	switch lacking := len(e.unmatched); {
+	case !later.IsWhole:
+		return exit.Configf(refusal + "a member was unreachable while it was made: export again when no member is missing")
+	case later.App != "" && later.App != e.app:
+		return exit.Configf(refusal+"it has only the application %q: export again with the same -app as for %s", later.App, e.name)
+	case lacking > lackingChecked && 2*lacking > e.live:
+		return exit.Configf(refusal+"it lacks %d of the %d unexpired sessions in %s, so the two are probably not of the same cluster",
+			lacking, e.live, e.name)
 	}
 	return e.each(ctx, now, func(s *replica.Session) error {
 		if _, isLacking := e.unmatched[maphash.Comparable(keySeed, s.Key)]; !isLacking {

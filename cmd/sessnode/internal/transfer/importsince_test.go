@@ -69,9 +69,11 @@ func (s *side) fields(id string) (names string) {
 	return names
 }
 
-func (s *side) export() []byte {
+func (s *side) export() []byte { return s.exportWith(&exporter{}) }
+
+func (s *side) exportWith(x *exporter) []byte {
 	var file bytes.Buffer
-	x := &exporter{store: s.store, slots: 64, found: make(chan *replica.Session)}
+	x.store, x.slots, x.found = s.store, 64, make(chan *replica.Session)
 	s.ok(x.save(s.t.Context(), &file, wire.DevelopmentKey(), s.started))
 	return file.Bytes()
 }
@@ -142,8 +144,14 @@ func TestSinceNoticesTheWrongFiles(t *testing.T) {
 		}
 		_, err := next.load(first, nil)
 		next.ok(err)
-		if _, err := next.load(ofAnotherCluster, first); !strings.Contains(fmt.Sprint(err), "nothing was deleted") || next.fields("0") != "a" {
-			t.Errorf("an export of another cluster gives %v, and leaves the fields %q", err, next.fields("0"))
+		partial := &exporter{}
+		partial.isPartial.Store(true)
+		for want, second := range map[string][]byte{
+			"not of the same cluster": ofAnotherCluster, "the same -app": old.exportWith(&exporter{app: "blog"}), "unreachable": old.exportWith(partial),
+		} {
+			if _, err := next.load(second, first); !strings.Contains(fmt.Sprint(err), want) || next.fields("0") != "a" {
+				t.Errorf("got %v and the fields %q, want an error with %q", err, next.fields("0"), want)
+			}
 		}
 	})
 }
