@@ -41,18 +41,18 @@ func TestDefaultRules(t *testing.T) {
 }
 
 func TestManualListsDefaultRules(t *testing.T) {
-	manual, err := os.ReadFile("../../../docs/guide/redis-rules.md")
+	manual, err := os.ReadFile("../../../docs/reference/redis-rules.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, r := range Defaults {
 		if !strings.Contains(string(manual), "| `"+r.String()+"` |") {
-			t.Errorf("docs/guide/redis-rules.md does not list %v", r)
+			t.Errorf("docs/reference/redis-rules.md does not list %v", r)
 		}
 	}
 }
 
-// The rule that the guide gives for another namespace of Spring Session matches its sessions, and none of its other keys.
+// A rule for another namespace of Spring Session matches its sessions, and none of its other keys.
 func TestRuleForASpringNamespace(t *testing.T) {
 	const id = "b7e1d2c3-4f56-4a8b-9c0d-e1f2a3b4c5d6"
 	rules := Set{own: MustParse("new-ids=shop:sessions:[-0-9a-f]{36}")}
