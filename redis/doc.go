@@ -6,16 +6,32 @@
 // logout. The package does no replication; the Store does.
 //
 // This package has the listener, the connections, the table of commands, and the commands that concern a connection, the server or several
-// keys. The rest is in its internal packages:
+// keys. The names of its files say where each is:
+//
+//	server*.go               the listener, the store, readiness, and logouts by operators
+//	conn*.go                 a connection: its pipeline, its memory and its subscriptions
+//	request*.go              running one command
+//	commands*.go             the table of commands, and one file for each group of them
+//	commands_session*.go     users and devices: SESSION.LOGIN and its relatives
+//	commands_events.go       the commands on the stream of session events
+//	script*.go               the cache of scripts, and SCRIPT KILL
+//	workspace.go             running a script or transaction on working copies
+//	stats*.go                the counts for INFO and the metrics
+//	rules.go                 the public face of package rules
+//	import.go, check.go      the public face of package importer
+//
+// The rest is in its internal packages:
 //
 //	protocol      reading commands and writing replies
 //	datatype      the commands on one key, and the working copy that they change
 //	keyspace      loading and committing keys, transactions, logins, logouts and stale writes
 //	rules         which keys are sessions and locks, and where they have their user
+//	userpath      finding the user in a library's format
 //	subscription  pub/sub and keyspace notifications
 //	stream        the stream of session events
-//	importer      the import from a running Redis
+//	importer      importing from a running Redis, and checking it first
 //	lua           scripts
+//	parallel      working on several keys of one command at a time
 //
 // The code tour in docs/internals/code-tour.md follows a SET and a login through them, and shows how to add a command.
 package redis
