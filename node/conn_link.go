@@ -12,7 +12,8 @@ import (
 	"github.com/sessnode/sessnode/wire"
 )
 
-// Every pair of members has a connection, and in a large cluster most are idle. Client connections use the client's shorter timeout.
+// Every pair of members has a connection, and in a large cluster most are idle. A connection is closed after either of these timeouts.
+// Client connections use the client's shorter timeout.
 const (
 	memberIdleTimeout = 30 * time.Second // memberIdleTimeout is three times the interval of keep-alive packets.
 	unansweredTimeout = 4 * time.Second  // unansweredTimeout applies to a connection in use; followGossip checks once a second.

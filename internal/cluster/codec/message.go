@@ -20,8 +20,8 @@ const (
 	requestMax = 1 << 17 // remembered requests of one snapshot
 	claimsMax  = 1 << 16 // claimsMax applies to one message, and also limits the slots of an Ask or Answer.
 	bootsMax   = 1 << 16 // in the table of incarnations (replica.Boot) of one message
-	membersMax = 1 << 12
-	backupsMax = 1 << 4 // backupsMax applies to one claim.
+	membersMax = 1 << 12 // membersMax applies to one list of members, such as that of a layout.
+	backupsMax = 1 << 4  // backupsMax applies to one claim.
 )
 
 // AppendMessage appends m to b as one frame and returns the extended slice; it allocates nothing else. now is the sender's current

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// helloTimeout is how long a new connection may take to show which service it wants.
+	// helloTimeout is how long a new connection may take to show which service it wants. It is closed after that.
 	helloTimeout = 2 * time.Second
 	// acceptPause is the wait after a failed accept, such as when the process is out of file descriptors.
 	acceptPause = 5 * time.Millisecond

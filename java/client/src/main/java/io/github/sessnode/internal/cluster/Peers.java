@@ -27,6 +27,7 @@ import java.util.stream.Stream;
  * partition. Requests reach a member without a connection through another.
  */
 final class Peers {
+    /** Further members get no connection, so their requests are forwarded. */
     private static final int PEERS_MAX = 128;
     private static final int DESCRIBED_MAX = 5;
     private static final long TIME_ASK_EVERY_MILLIS = 1000;
