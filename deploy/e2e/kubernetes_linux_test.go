@@ -55,7 +55,7 @@ func TestKubernetesUpgradesTheRelease(t *testing.T) {
 }
 
 // Helm 3 patches objects on the client, and confuses the TCP port with the UDP port of the same number. On two workers, the released
-// chart also leaves a pod pending. The steps in docs/operations/upgrading.md repair both.
+// chart also leaves a pod pending. The steps in docs/releases/v0.4.md repair both.
 func TestKubernetesUpgradesOnTheClient(t *testing.T) {
 	c := newCluster(t, 2)
 	c.helm("install", "sessnode", *releasedChart, testValues, "--server-side=false")
