@@ -1,4 +1,4 @@
-# docs/operations/kubernetes.md explains these. A value that ends in "secret" or "Secret" names a Secret in the release's namespace, which
+# docs/reference/helm.md helps to find a value. A value that ends in "secret" or "Secret" names a Secret in the release's namespace, which
 # you create. The chart generates none, so every rendering is the same and no upgrade changes a key.
 
 # The chart reads these global values, which it shares with a parent chart:
