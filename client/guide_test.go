@@ -2,12 +2,17 @@ package client_test
 
 import (
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/client/clienttest"
 )
 
 // The guide's code must be part of a compiled example.
@@ -32,7 +37,52 @@ func TestGuideQuotesExamples(t *testing.T) {
 	}
 }
 
-// The guide's login keeps the cart of an anonymous visitor, and nothing of another user.
+// The code on the start page is a whole program, which is the same as an example.
+func TestStartPageShowsAnExample(t *testing.T) {
+	var pieces []string
+	for _, block := range strings.Split(read(t, "../docs/start/go.md"), "```go\n")[1:] {
+		code, _, _ := strings.Cut(block, "```")
+		pieces = append(pieces, code)
+	}
+	example := strings.Replace(read(t, "example_devices_test.go"), "package client_test", "package main", 1)
+	want := regexp.MustCompile(`(//.*\n)*func Example_devices`).ReplaceAllString(example, "func main")
+	if diff := cmp.Diff(want, strings.Join(pieces, "\n")); diff != "" {
+		t.Errorf("-example +page:\n%s", diff)
+	}
+}
+
+// The handlers on the start page answer the requests that the page makes.
+func TestStartPageLogsOut(t *testing.T) {
+	m := client.NewManager(clienttest.NewStore(), client.Cookie{})
+	list := devicesPage(m)
+	cookies := map[string]string{}
+	for i, step := range []struct {
+		device, method string
+		handler        http.HandlerFunc
+		wantStatus     int
+		wantDevices    int
+	}{
+		{"laptop", http.MethodPost, logIn, http.StatusOK, 0},
+		{"phone", http.MethodPost, logIn, http.StatusOK, 0},
+		{"laptop", http.MethodGet, list, http.StatusOK, 2},
+		{"laptop", http.MethodPost, list, http.StatusOK, 1},
+		{"phone", http.MethodGet, list, http.StatusUnauthorized, 0},
+		{"laptop", http.MethodPost, logOut, http.StatusOK, 0},
+		{"laptop", http.MethodGet, list, http.StatusUnauthorized, 0},
+	} {
+		w, r := httptest.NewRecorder(), httptest.NewRequest(step.method, "/?user=ann", nil)
+		r.Header.Set("Cookie", cookies[step.device])
+		m.Wrap(step.handler).ServeHTTP(w, r)
+		if cookies[step.device] == "" { // A device keeps the cookie of its login, even after the logout.
+			cookies[step.device], _, _ = strings.Cut(w.Header().Get("Set-Cookie"), ";")
+		}
+		if got := strings.Count(w.Body.String(), "current="); w.Code != step.wantStatus || got != step.wantDevices {
+			t.Fatalf("step %d: got status %d and %d devices, want %d and %d", i, w.Code, got, step.wantStatus, step.wantDevices)
+		}
+	}
+}
+
+// The example's login keeps the cart of an anonymous visitor, and nothing of another user.
 func TestGuideLogin(t *testing.T) {
 	m := manager(t, client.ManagerConfig{Store: newSpyStore()})
 	for _, test := range []struct {

@@ -30,7 +30,7 @@ func TestProjectsOutside(t *testing.T) {
 	t.Run("client", func(t *testing.T) {
 		dir := t.TempDir()
 		write(t, filepath.Join(dir, "src/main/java/client/Cart.java"), read(t, "../examples/client/Cart.java"))
-		build(t, dir, repository, fmt.Sprintf(plainProject, dependency(t, "java-client.md", version)), "compile", "dependency:copy-dependencies")
+		build(t, dir, repository, fmt.Sprintf(plainProject, dependency(t, "guide/java-client.md", version)), "compile", "dependency:copy-dependencies")
 		if got, _ := filepath.Glob(filepath.Join(dir, "target/dependency/*")); len(got) != 1 { // the pattern is valid
 			t.Errorf("got the dependencies %q, want only the client", got)
 		}
@@ -42,17 +42,17 @@ func TestProjectsOutside(t *testing.T) {
 			dir := t.TempDir()
 			write(t, filepath.Join(dir, "src/main/java/spring/Visits.java"), read(t, "../examples/spring/Visits.java"))
 			configure(t, n, "../examples/spring/application.properties", filepath.Join(dir, "src/main/resources"))
-			build(t, dir, repository, fmt.Sprintf(bootProject, boot[2], dependency(t, "spring.md", version)), "package")
+			build(t, dir, repository, fmt.Sprintf(bootProject, boot[2], dependency(t, "start/spring.md", version)), "package")
 			checkVisits(t, n, newBoot(t, boot[1], "-jar", filepath.Join(dir, "target/app-1.jar")))
 		})
 	}
 }
 
-// dependency returns the dependency on sessnode that a page of the guide shows.
+// dependency returns the dependency on sessnode that a page of the manual shows.
 func dependency(t *testing.T, page, version string) string {
 	t.Helper()
 	element := regexp.MustCompile(`(?s)<dependency>\s*<groupId>io\.github\.sessnode<.*?</dependency>`)
-	found := element.FindString(read(t, "../../docs/guide/"+page))
+	found := element.FindString(read(t, "../../docs/"+page))
 	if !strings.Contains(found, guideVersion) {
 		t.Fatalf("%s shows no dependency on version %s", page, guideVersion)
 	}

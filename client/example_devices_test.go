@@ -1,0 +1,70 @@
+package client_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"net/http"
+
+	"github.com/sessnode/sessnode/client"
+)
+
+// A server with a login, a logout and a list of the user's devices.
+func Example_devices() {
+	c, err := client.Dial(context.Background(), client.Config{Nodes: []string{"127.0.0.1:7946"}, App: "shop"})
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer c.Close()
+	sessions := client.NewManager(c, client.Cookie{Name: "sid"}) // secure defaults
+
+	mux := http.NewServeMux()
+	mux.HandleFunc("POST /login", logIn)
+	mux.HandleFunc("POST /logout", logOut)
+	mux.HandleFunc("/devices", devicesPage(sessions))
+	log.Fatal(http.ListenAndServe("127.0.0.1:8080", sessions.Wrap(mux)))
+}
+
+func logIn(w http.ResponseWriter, r *http.Request) {
+	user := r.FormValue("user") // Check the password here.
+	s := client.FromContext(r.Context())
+	before, err := client.Principal(s)
+	if before != "" && before != user {
+		err = s.Destroy() // The new user must not inherit another user's attributes.
+	}
+	if err := errors.Join(err, s.LogIn(client.Login{User: user, Label: r.UserAgent()})); err != nil {
+		http.Error(w, "Please try again.", http.StatusInternalServerError)
+	}
+}
+
+func logOut(w http.ResponseWriter, r *http.Request) {
+	if err := client.FromContext(r.Context()).Destroy(); err != nil {
+		http.Error(w, "Please try again.", http.StatusInternalServerError)
+	}
+}
+
+func devicesPage(sessions *client.Manager) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		s := client.FromContext(r.Context())
+		user, err := client.Principal(s)
+		if err != nil || user == "" {
+			http.Error(w, "Please log in.", http.StatusUnauthorized)
+			return
+		}
+		if r.Method == http.MethodPost {
+			if _, err := sessions.LogOut(r.Context(), client.Logout{User: user, Keep: s}); err != nil {
+				http.Error(w, "Some devices may still be logged in. Please try again.", http.StatusServiceUnavailable)
+				return
+			}
+		}
+		devices, err := sessions.Devices(r.Context(), user, s)
+		if err != nil {
+			http.Error(w, "Please try again.", http.StatusServiceUnavailable)
+			return
+		}
+		for _, device := range devices {
+			fmt.Fprintf(w, "%s %q current=%t\n", device.Handle, device.Label, device.Current)
+		}
+	}
+}
