@@ -17,7 +17,7 @@
 // primary, and follows failovers. It caches sessions, but checks with the primary on every load. To run a node in your own process
 // instead, use package node; for tests, use package clienttest.
 //
-// The guide starts at docs/guide/sessions-in-go.md in the repository.
+// The guide starts at docs/start/go.md in the repository.
 //
 // # Common tasks
 //

@@ -67,6 +67,9 @@ func NewManager(store Store, cookie Cookie) *Manager {
 // The handler's changes are committed before the first byte of the response is sent: when the handler returns, calls Flush or Hijack,
 // or writes more than the buffer holds. If the commit fails, ManagerConfig.OnError answers instead of the handler. Changes made after
 // the first byte are committed when the handler returns, and a failure is only logged. A handler that panics commits nothing.
+//
+// So that caches do not mix up visitors, a response that depends on the session gets a Vary header, and one that sets the cookie gets
+// Cache-Control: no-cache="Set-Cookie".
 func (m *Manager) Wrap(next http.Handler) http.Handler { return m.WrapWith(Route{}, next) }
 
 // now returns the cluster's time.

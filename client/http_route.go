@@ -22,7 +22,8 @@ type Route struct {
 	OnError func(w http.ResponseWriter, r *http.Request, err error)
 	// Passive is for requests that are not the visitor's doing, such as polls: reading the session does not restart its idle timeout
 	// or refresh its cookie. A commit that changes the session still restarts the timeout, and so does [Session.Touch].
-	// [Session.Lock] fails. Passive must apply before the session's first use, and an inner route does not undo it.
+	// [Session.Lock] fails. Passive must apply before the session's first use, and an inner route does not undo it. The middleware's
+	// own changes, such as those for [TrackAlways] and [UndecodableQuarantine], wait for a request that is not passive.
 	Passive bool
 }
 

@@ -21,6 +21,7 @@ final class LocalValues {
     static final String PREFIX = "sessnode.local.";
 
     private static final String WEBSOCKET_PACKAGE = "org.apache.tomcat.websocket.";
+    /** For each name, this attribute has the first 8 bytes of the name's version 3 UUID, and a big-endian 64-bit counter. */
     private static final String COUNTERS = "sessnode:tomcat:local";
     /** A further name takes the place of the one that was removed longest ago. If all names have values, it gets no counter. */
     private static final int COUNTERS_MAX = 256;

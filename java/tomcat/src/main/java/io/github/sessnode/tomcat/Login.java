@@ -25,9 +25,11 @@ import org.apache.catalina.realm.GenericPrincipal;
 
 /** Stores what Tomcat's authenticators keep in a session. {@link Principals} and {@link SavedRequests} keep passwords out of it. */
 final class Login {
+    /** A serialized GenericPrincipal without a password, or an object of one of the principalClasses. */
     static final String PRINCIPAL = "sessnode:tomcat:principal";
     private static final String AUTH_TYPE = "sessnode:tomcat:auth-type";
     private static final String SAVED_REQUEST = "sessnode:tomcat:saved-request";
+    /** The stored id under which the login form was sent. */
     private static final String EXPECTED_ID = "sessnode:tomcat:expected-id";
 
     /** The classes of Tomcat's principal and saved request, which the application's filters need not name. */
