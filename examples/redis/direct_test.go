@@ -16,10 +16,10 @@ import (
 	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
-var direct = flag.Bool("direct", false, "test the lines of docs/guide/redis-libraries.md for direct connections")
+var direct = flag.Bool("direct", false, "test the lines of docs/guide/redis-direct.md for direct connections")
 
 const (
-	librariesPage = "../../docs/guide/redis-libraries.md"
+	librariesPage = "../../docs/guide/redis-direct.md"
 	authorityFile = "/etc/sessnode/ca.pem" // on the page
 	// silentFor is how long the machine is silent. It is below the time after which the kernel forgets a neighbour and reports it as
 	// unreachable, which it never does for a machine behind a router.
@@ -37,6 +37,9 @@ type directLibrary struct {
 
 const buildGo = `cp "$EXAMPLES"/go/go.* . && mv *.go.txt main.go && go build -o visit .`
 
+// Three libraries never leave a silent machine. Version 6 of the Node.js client redis counts its own writes as activity, so socketTimeout
+// never fires on a busy connection. phpredis 5.3 and redis-rb 4.8 give up when the first address times out, and so recover only when DNS
+// drops that address or a router reports it unreachable.
 var directLibraries = []directLibrary{
 	{"Express, `redis`", "redis.mjs", `ln -s "$EXAMPLES"/express/node_modules .`, "node redis.mjs"},
 	{"Express, `ioredis`", "ioredis.mjs", `ln -s "$EXAMPLES"/express-ioredis/node_modules .`, "node ioredis.mjs"},
