@@ -17,6 +17,7 @@ func (n withPeer) Metrics() node.Metrics {
 	})
 	m.Status.Network = []node.NetworkProblem{{Kind: "loss", Peers: []string{"peer"}}}
 	m.Status.Certificates = []node.CertificateStatus{{File: "node.crt"}}
+	m.Status.Zones = []node.ZoneStatus{{Zone: "east", Survivable: true}}
 	m.Status.Groups = []node.GroupStatus{{App: "shop", Group: "audit", Events: 1, Bytes: 2, AgeSeconds: 3, Dropped: 4, ContentsDropped: 5}}
 	m.Status.Applications = node.ApplicationsStatus{
 		Sessions: []node.AppSessions{{App: "shop", Sessions: 6}}, OtherSessions: 7, Quotas: []node.QuotaStatus{{App: "*", Used: 0.25}},
