@@ -14,7 +14,7 @@ type Device struct {
 	Handle   string    // Handle is for [Manager.EndDevice]. It cannot open the session, and it survives [Session.RenewID].
 	Label    string    // Label is the one that [Session.LogIn] has set.
 	Created  time.Time // Created is the time of the login.
-	LastUsed time.Time // LastUsed is exact while nothing fails. After a failover it can be up to five minutes early.
+	LastUsed time.Time // LastUsed is exact while nothing fails. After a failover it can be up to ten minutes early.
 	Current  bool      // Current marks the session of this request.
 }
 

@@ -4,7 +4,8 @@
 # Scrape the proxies and the applications as well as the nodes: only they know of requests that reach no node. A rule with a rate over
 # 5m that must last for 10m fires for errors that keep occurring, however few, and not for the burst of one failover.
 #
-# The scrape job can have any name. Targets belong to one cluster if they agree in the labels cluster, namespace and job, of which the
+# The scrape job can have any name, but one that has proxies must not be named like the nodes, as sessnode or X-sessnode.
+# Targets belong to one cluster if they agree in the labels cluster, namespace and job, of which the
 # first two may be absent. Every alert keeps these labels.
 groups:
   - name: sessnode

@@ -22,7 +22,7 @@ func chaosLabCommand(std *display.Streams) *ffcli.Command {
 	flags := cli.NewFlags("lab")
 	var o chaos.KeepOptions
 	flags.IntVar(&o.Nodes, "nodes", 5, "`number` of nodes")
-	flags.IntVar(&o.Zones, "zones", 0, "`number` of zones, zone-1 and so on, into which the nodes are put in turn (default none)")
+	flags.IntVar(&o.Zones, "zones", 0, "`number` of zones, zone-1 and so on, into which the nodes are put in turn; 0 for none")
 	defineNetwork(flags, &o.Network)
 	flags.StringVar(&o.Dir, "keep", "", "new `DIR` for the nodes' logs and the key, which is kept (default a temporary one)")
 	flags.StringVar(&o.Name, "lab", control.DefaultName, "`NAME` of this lab, if there are several")

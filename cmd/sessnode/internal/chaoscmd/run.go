@@ -30,7 +30,7 @@ type runOptions struct {
 func (b *runOptions) define(flags *flag.FlagSet) {
 	o := &b.options
 	flags.IntVar(&o.Nodes, "nodes", 5, "`number` of nodes")
-	flags.IntVar(&o.Zones, "zones", 0, "`number` of zones, zone-1 and so on, into which nodes and clients are put in turn (default none)")
+	flags.IntVar(&o.Zones, "zones", 0, "`number` of zones, zone-1 and so on, into which nodes and clients are put in turn; 0 for none")
 	flags.IntVar(&o.Slots, "slots", 0, "`number` of slots; with few, most nodes share none, as in a large cluster (default that of serve)")
 	flagvalue.DefineDuration(flags, &o.Lease, "lease", node.LeaseDefault, "the nodes' lease; the limit for a failover and the generated faults grow with it")
 	flags.IntVar(&o.Clients, "clients", 4, "`number` of clients, each on its own lab host")
