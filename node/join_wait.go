@@ -15,8 +15,12 @@ import (
 func (n *Node) logWaiting(ctx context.Context) {
 	for pause := joinPause; sleep.For(ctx, pause) && n.Cluster() == 0; pause = min(max(2*pause, 5*time.Second), 10*time.Minute) {
 		n.mu.Lock()
-		w, err := n.waiting(), n.members.searchErr
+		w, err, mustJoin := n.waiting(), n.members.searchErr, n.members.mustJoin
 		n.mu.Unlock()
+		if mustJoin != nil {
+			n.log.Warn("looking for the running cluster, and exiting if none of its members answers", "reason", mustJoin)
+			continue
+		}
 		if w.members != "" {
 			n.log.Warn("waiting for the other members of this node's cluster", "members", w.members, "remembered_in", n.cfg.statePath(),
 				"goes_on_without_them", w.until, "to_go_on_now", w.command)
@@ -39,7 +43,7 @@ const waitForever = "never"
 
 // waiting returns which members this node waits for. Node.mu is held.
 func (n *Node) waiting() (w waiting) {
-	if n.core.Cluster() != 0 || n.members.lastCluster == 0 {
+	if n.core.Cluster() != 0 || n.members.lastCluster == 0 || n.members.mustJoin != nil {
 		return w
 	}
 	key := ""

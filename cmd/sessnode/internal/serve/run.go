@@ -108,7 +108,7 @@ func serveAt(ctx context.Context, std *display.Streams, s Options, conf node.Con
 	var watchers sync.WaitGroup
 	watchers.Go(func() {
 		if awaitReady(running, n, conf.Log) {
-			logqueue.Briefly(func() { announce(std, n.Status(), s.KeyFile, conf, redisServer) })
+			logqueue.Briefly(func() { announce(std, n.Status(), s.KeyFile, conf, redisServer, access.HasToken()) })
 		}
 	})
 	if follow {
@@ -147,7 +147,7 @@ func awaitReady(ctx context.Context, n *node.Node, log *slog.Logger) bool {
 }
 
 // announce logs that the node is ready, and prints its addresses and commands to try next.
-func announce(std *display.Streams, s node.Status, keyFile string, conf node.Config, redisServer *service.RedisServer) {
+func announce(std *display.Streams, s node.Status, keyFile string, conf node.Config, redisServer *service.RedisServer, needsToken bool) {
 	conf.Log.Info("ready", "node", s.Node, "address", s.Address, "cluster", s.Cluster, "members", len(s.Members))
 	logqueue.Flush(conf.Log) // On a terminal the hints follow the log.
 	// Scripts read the first sentence.
@@ -169,7 +169,11 @@ func announce(std *display.Streams, s node.Status, keyFile string, conf node.Con
 	}
 	fmt.Fprintf(std.Out, hintsText, s.Address, hostport.CutPort(s.Address), flag, field, std.ProgramName())
 	if s.Admin != "" {
-		fmt.Fprintf(std.Out, "For a load balancer:\n  %s\n", readyCommand(s.Admin))
+		command := readyCommand(s.Admin)
+		if needsToken {
+			command += " -H 'Authorization: Bearer TOKEN'"
+		}
+		fmt.Fprintf(std.Out, "For a load balancer:\n  %s\n", command)
 		if !strings.HasPrefix(s.Admin, "unix:") {
 			fmt.Fprintf(std.Out, "To look at the cluster:\n  http://%s/\n", s.Admin)
 		}

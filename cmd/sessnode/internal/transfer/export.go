@@ -37,7 +37,8 @@ func Export(ctx context.Context, std *display.Streams, conn remote.Flags, app, n
 	if err != nil {
 		return err
 	}
-	to, err := newExportOutput(ctx, std, name, key)
+	now, _ := c.Time()
+	to, err := newExportOutput(ctx, std, name, key, now)
 	if err != nil {
 		return err
 	}
@@ -98,12 +99,12 @@ type exportOutput interface {
 	discard()
 }
 
-// newExportOutput opens a file, or standard output for "-".
-func newExportOutput(ctx context.Context, std *display.Streams, name string, key wire.Key) (exportOutput, error) {
+// newExportOutput opens a file, or standard output for "-". now is the cluster's time.
+func newExportOutput(ctx context.Context, std *display.Streams, name string, key wire.Key, now time.Time) (exportOutput, error) {
 	if name == "-" {
 		return newExportStream(ctx, std, key)
 	}
-	return newExportFile(std, name, key)
+	return newExportFile(std, name, key, now)
 }
 
 // countedWriter counts the bytes that are written.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"time"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
@@ -24,10 +25,12 @@ type exportFile struct {
 	name string
 	key  wire.Key
 	std  *display.Streams
+
+	begun time.Time // begun is in the cluster's time, by which sessions expire.
 }
 
 // newExportFile opens a file that only its owner can read.
-func newExportFile(std *display.Streams, name string, key wire.Key) (exportOutput, error) {
+func newExportFile(std *display.Streams, name string, key wire.Key, now time.Time) (exportOutput, error) {
 	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() {
 		return nil, exit.Configf("%s is not a regular file: name one, or - for standard output", name)
 	}
@@ -35,7 +38,7 @@ func newExportFile(std *display.Streams, name string, key wire.Key) (exportOutpu
 	if err != nil {
 		return nil, exit.AsConfig(err)
 	}
-	return &exportFile{File: file, name: name, key: key, std: std}, nil
+	return &exportFile{File: file, name: name, key: key, std: std, begun: now}, nil
 }
 
 // markPartial changes the final name, so that the export does not replace a complete one.
@@ -73,7 +76,7 @@ func (f *exportFile) protectEarlier(ctx context.Context, keys keySet) error {
 		return nil
 	}
 	done := f.std.Waiting("comparing with the earlier file")
-	lacking, live, err := keys.countLacking(ctx, f.name, f.key)
+	lacking, live, err := keys.countLacking(ctx, f.name, f.key, f.begun)
 	done()
 	var reason string
 	switch {

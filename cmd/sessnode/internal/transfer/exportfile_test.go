@@ -18,11 +18,14 @@ import (
 	"github.com/sessnode/sessnode/wire"
 )
 
+// clusterTime is a day behind this machine's clock, which must not matter.
+var clusterTime = time.Now().Add(-24 * time.Hour)
+
 // exportOf returns an export with a session for each letter of ids. change may be nil.
 func exportOf(t *testing.T, key wire.Key, ids string, change func(*replica.Session)) []byte {
 	t.Helper()
 	var file bytes.Buffer
-	now := replica.Instant{Mono: 24 * time.Hour, Wall: time.Now().UnixMilli()}
+	now := replica.Instant{Mono: 24 * time.Hour, Wall: clusterTime.UnixMilli()}
 	w, err := store.NewExportWriter(&file, key)
 	for _, id := range ids {
 		s := &replica.Session{Key: replica.Key{App: "shop", ID: string(id)}, Accessed: now.Mono}
@@ -41,7 +44,7 @@ func exportOf(t *testing.T, key wire.Key, ids string, change func(*replica.Sessi
 // put writes an export to an output, and keeps it.
 func put(t *testing.T, std *display.Streams, name string, export []byte, records int) error {
 	t.Helper()
-	to, err := newExportOutput(t.Context(), std, name, wire.DevelopmentKey())
+	to, err := newExportOutput(t.Context(), std, name, wire.DevelopmentKey(), clusterTime)
 	if err != nil {
 		return err
 	}

@@ -38,13 +38,13 @@ func (keys keySet) checkCount(written int) error {
 
 // countLacking counts the sessions that an import of another file would still restore, and those of them that are not in the set. A
 // session that has been logged out since is in the set.
-func (keys keySet) countLacking(ctx context.Context, name string, key wire.Key) (lacking, live int, err error) {
+func (keys keySet) countLacking(ctx context.Context, name string, key wire.Key, at time.Time) (lacking, live int, err error) {
 	file, err := os.Open(name)
 	if err != nil {
 		return 0, 0, err
 	}
 	defer file.Close() // It was only read.
-	now := replica.Instant{Wall: time.Now().UnixMilli()}
+	now := replica.Instant{Wall: at.UnixMilli()}
 	err = readExport(ctx, file, key, now, func(s *replica.Session) {
 		if !isLive(s, now) {
 			return
