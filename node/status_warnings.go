@@ -80,7 +80,7 @@ func warnings(s *Status) []string {
 		warn(m.Differs != "", "%s and this node differ in %s: restart the members one at a time with the same values", m.Name, m.Differs)
 	}
 	all = append(all, slices.Concat(guardWarnings(s), storeWarnings(s), clockWarnings(s), quotaWarnings(s), redisWarnings(s))...)
-	warn(memoryShort(s.Memory), "memory is nearly full: %v: the node accepts no more slots, and at the limit no session can be created or "+
+	warn(memoryShort(s.Memory), "memory is running out: %v: the node accepts no more slots, and at the limit no session can be created or "+
 		"grow: %s", s.Memory.use(), s.Memory.use().Remedy())
 	warn(s.Unsent.Recent, "%s", s.Unsent.warning())
 	warn(s.Conflicts > 0, "writes dropped in merges after a network partition: %d: see 'sessnode conflicts'", s.Conflicts)

@@ -38,7 +38,7 @@ const (
 	// refusalsMax bounds the commands that are counted separately. At the limit, those whose warning has ended are evicted.
 	refusalsMax        = 100
 	refusalWarningsMax = 5
-	remedyRunesMax     = 240
+	remedyRunesMax     = 300
 	otherCommand       = "other"
 )
 

@@ -45,8 +45,7 @@ func (u Use) parts() []part {
 	const grow = "raise -memory, or add a node"
 	all := []part{
 		{u.SessionBytes, "live sessions", "let sessions end, " + grow},
-		{u.EndedBytes, "records of logouts and other ended sessions", grow + "; such a record stays for its session's lifetime, so deleting keys " +
-			"frees nothing, and shorter lifetimes help only later"},
+		{u.EndedBytes, "records of logouts and expiries", grow + ", because deleting keys frees none of these records"},
 		{u.EventBytes, "events", "start the consumers or delete their groups, " + grow},
 		{u.RequestBytes, "recent requests", "send fewer writes, " + grow},
 	}

@@ -57,8 +57,8 @@ func PrintStatusText(w io.Writer, document []byte, seen *ETA) error {
 	if s.Memory.LimitBytes > 0 {
 		fmt.Fprintf(w, "its sessions take %s of %s\n", display.Size(s.Memory.UsedBytes), display.Size(s.Memory.LimitBytes))
 	}
-	if m := s.Memory; m.EndedBytes+m.EventBytes > 0 {
-		fmt.Fprintf(w, "of its memory, records of logouts and other ended sessions take %s, events %s, and recent requests %s\n",
+	if m := s.Memory; m.LimitBytes > 0 && m.EndedBytes+m.EventBytes > 0 {
+		fmt.Fprintf(w, "of that, records of logouts and expiries take %s, events %s, and recent requests %s\n",
 			display.Size(m.EndedBytes), display.Size(m.EventBytes), display.Size(m.RequestBytes))
 	}
 	if d := s.Store; d != nil {
