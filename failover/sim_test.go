@@ -76,6 +76,7 @@ type worldConfig struct {
 	guard          bool
 	giveUpAfter    time.Duration
 	settle         time.Duration
+	lease          time.Duration
 	checkEvery     time.Duration
 	stores         bool          // the nodes have stores
 	cold           bool          // sessions that are unused are only on disk
