@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"fmt"
 	"testing"
 	"time"
@@ -120,9 +121,11 @@ func FuzzCommit(f *testing.F) {
 	f.Add([]byte{1})
 	f.Add([]byte("0123456789abcdefghijklmnopqrstuvwxyz"))
 	f.Add([]byte{0, 0, 0, 1, 3, 0, 100, 1, 1, 1, 1, 0, 0, 1, 2, 0, 9, 1, 0, 0, 0, 200, 5, 5, 0, 0, 0, 1, 3, 0, 100})
+	f.Add([]byte("1701012A00111022221")) // Only one replica has forgotten a logout whose time has passed.
 	f.Fuzz(func(t *testing.T, data []byte) {
 		s := script(data)
 		r := newRig(t, s.next(3), smallLimits)
+		latestWall := r.now.Wall
 		for len(s) > 0 {
 			switch s.next(8) {
 			case 0:
@@ -138,17 +141,28 @@ func FuzzCommit(f *testing.F) {
 				r.send(s.commit())
 			}
 			checkAll(t, r)
+			latestWall = max(latestWall, r.now.Wall)
 		}
 		r.run()
 		for token := range r.lastToken {
 			r.result(token + 1)
 		}
 		for b := range r.nodes {
-			if got, want := dump(r.slot(b)), dump(r.slot(1)); got != want && len(recordsOf(r.slot(b))) == len(recordsOf(r.slot(1))) {
+			if got, want := dumpUnforgettable(r.slot(b), latestWall), dumpUnforgettable(r.slot(1), latestWall); got != want {
 				t.Errorf("boot %v has\n%swant\n%s", b, got, want)
 			}
 		}
 	})
+}
+
+// dumpUnforgettable is dump without the ends whose time had passed at some wall-clock time. Each replica forgets those by itself.
+func dumpUnforgettable(s *Slot, wall int64) (out string) {
+	for _, r := range s.table.Sorted() {
+		if v := cmp.Or(s.table.Peek(r.Key()), r).View(); v.Ending == Alive || v.Until > wall {
+			out += describe(v)
+		}
+	}
+	return out
 }
 
 // FuzzUpdate sends any message to a slot in any role. Nothing panics, and the invariants hold.
