@@ -173,6 +173,7 @@ func (c *Core) scan(now replica.Instant, fx *replica.Effects) {
 			r.until = 0 // the store may take it at any moment
 		}
 		if uninvolved || isIdle && !mustVisit {
+			_, r.bytes = s.data.Memory() // Upkeep between scans, or the loss of a role, may have freed memory.
 			rest += r.bytes
 			continue
 		}
