@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"strconv"
 	"sync"
+	"syscall"
 )
 
 // The range lies below the ephemeral ports of Linux, macOS and Windows. Otherwise a socket bound to port 0 could take a node's port
@@ -17,7 +18,7 @@ const (
 	portTries = 1000 // for one address
 )
 
-// reserved holds the ports that FreeAddrs has returned. On Linux each has a lock that keeps other processes from choosing it.
+// reserved holds the ports that FreeAddrs has tried. On Linux each has a lock that keeps other processes from choosing it.
 var reserved = struct {
 	mu    sync.Mutex // guards locks
 	locks map[int]net.Listener
@@ -39,15 +40,26 @@ func FreeAddrs(count int) ([]string, error) {
 
 func freeAddr() (string, error) {
 	for range portTries {
-		port := portFirst + rand.IntN(portCount)
-		if addr := net.JoinHostPort("127.0.0.1", strconv.Itoa(port)); isFree(addr) && reserve(port) {
+		if addr, ok := claim(portFirst + rand.IntN(portCount)); ok {
 			return addr, nil
 		}
 	}
 	return "", fmt.Errorf("find a free port: of %d from %d on none was free for UDP and TCP", portTries, portFirst)
 }
 
+// claim reserves a port before it probes it, because a probe would disturb whoever has reserved the port and is about to bind it.
+func claim(port int) (addr string, ok bool) {
+	addr = net.JoinHostPort("127.0.0.1", strconv.Itoa(port))
+	return addr, reserve(port) && isFree(addr)
+}
+
 func isFree(addr string) bool {
+	// A process that started now would keep a copy of the sockets, and so the port, until its exec. Only on Linux does package net
+	// not take this lock itself.
+	if runtime.GOOS == "linux" {
+		syscall.ForkLock.RLock()
+		defer syscall.ForkLock.RUnlock()
+	}
 	udp, err := net.ListenPacket("udp", addr)
 	if err != nil {
 		return false

@@ -1,12 +1,14 @@
 package child
 
 import (
+	"context"
 	"net"
 	"net/netip"
 	"os"
 	"os/exec"
 	"runtime"
 	"strconv"
+	"sync"
 	"testing"
 )
 
@@ -47,5 +49,62 @@ func TestFreeAddrsAreReserved(t *testing.T) {
 	out, err := exec.Command(os.Args[0], "reserve", strconv.Itoa(int(port))).CombinedOutput()
 	if err != nil || string(out) != "false" {
 		t.Errorf("another process could reserve port %d: %s, %v", port, out, err)
+	}
+}
+
+// Between fork and exec, a child has a copy of each socket of its parent.
+func TestFreeAddrsAreFreeWhileProcessesStart(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only on Linux does FreeAddrs wait for processes that start")
+	}
+	ctx, stop := context.WithCancel(t.Context())
+	var starters sync.WaitGroup
+	defer starters.Wait()
+	defer stop()
+	for range 4 {
+		starters.Go(func() {
+			for ctx.Err() == nil {
+				exec.Command("true").Run()
+			}
+		})
+	}
+	for range 500 {
+		addrs, err := FreeAddrs(1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		listener, err := net.Listen("tcp", addrs[0])
+		if err != nil {
+			t.Fatal(err)
+		}
+		listener.Close()
+	}
+}
+
+// A probe binds the port for a moment, in which its owner could not.
+func TestFreeAddrsDoesNotProbeAReservedPort(t *testing.T) {
+	addrs, err := FreeAddrs(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	port := int(netip.MustParseAddrPort(addrs[0]).Port())
+	ctx, stop := context.WithCancel(t.Context())
+	var rival sync.WaitGroup
+	defer rival.Wait()
+	defer stop()
+	rival.Go(func() {
+		for ctx.Err() == nil {
+			if _, ok := claim(port); ok {
+				t.Error("a reserved port was claimed again")
+				return
+			}
+		}
+	})
+	for range 2000 {
+		listener, err := net.Listen("tcp", addrs[0])
+		if err != nil {
+			t.Fatal(err)
+		}
+		listener.Close()
 	}
 }

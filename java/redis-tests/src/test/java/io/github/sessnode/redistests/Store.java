@@ -7,8 +7,6 @@ import io.lettuce.core.RedisURI;
 import io.lettuce.core.api.sync.RedisCommands;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumMap;
@@ -38,9 +36,7 @@ final class Store {
         this.directory = directory;
         this.cluster = cluster;
         if (cluster == null) {
-            try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-                portA = free.getLocalPort();
-            }
+            portA = TestCluster.freePort();
             portB = portA;
             launch("Ready to accept", REDIS_SERVER, "--bind", "127.0.0.1", "--port", Integer.toString(portA), "--save", "");
         } else {

@@ -222,10 +222,10 @@ public final class TestCluster implements AutoCloseable {
         return builder;
     }
 
-    /** Returns a port below those that the system hands out, so that it stays free while its node is down. */
-    private static int freePort() {
+    /** Returns a port below those that the system and the Go tests hand out, so that it stays free while its node is down. */
+    public static int freePort() {
         for (int attempt = 0;; attempt++) {
-            int port = ThreadLocalRandom.current().nextInt(10_000, 32_000);
+            int port = ThreadLocalRandom.current().nextInt(10_000, 20_000);
             try (ServerSocket tcp = new ServerSocket(port, 1, InetAddress.getByName("127.0.0.1"));
                     DatagramSocket udp = new DatagramSocket(tcp.getLocalSocketAddress())) {
                 return udp.getLocalPort();
