@@ -119,7 +119,23 @@ func (j *Judge) mayLoseEvents(create, proof *history.Operation) bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(j.windows, func(w window) bool { return w.merged >= create.Invoked && j.hasEmptyNode(&w) })
+	return slices.ContainsFunc(j.windows, func(w window) bool {
+		return w.merged >= create.Invoked && j.hasEmptyNode(&w) || w.overlaps(create.Invoked, create.Returned) && j.followsEviction(&w)
+	})
+}
+
+// followsEviction reports whether a node may have been without copies when a partition began, because it had been silent or new before.
+// The others give it copies only after a wait, which grows with each failure. It serves only new sessions then, and does not know the group.
+func (j *Judge) followsEviction(w *window) bool {
+	isEarlierAbsence := func(f history.Fault) bool {
+		return f.From < w.from && (f.Kind == history.Pause || startsEmptyNode(&f))
+	}
+	isEarlierPartition := func(other window) bool { return other.from < w.from }
+	return slices.ContainsFunc(j.h.Faults, isEarlierAbsence) || slices.ContainsFunc(j.windows, isEarlierPartition)
+}
+
+func startsEmptyNode(f *history.Fault) bool {
+	return slices.Contains([]string{history.Kill, "restart", "join"}, f.Kind)
 }
 
 // hasEmptyNode reports whether a node may have lost its copies during a partition, or had none. It does not know the group then.
@@ -128,7 +144,7 @@ func (j *Judge) hasEmptyNode(w *window) bool {
 		return true
 	}
 	return slices.ContainsFunc(j.h.Faults, func(f history.Fault) bool {
-		return slices.Contains([]string{history.Kill, "restart", "join"}, f.Kind) && w.overlaps(f.From, max(f.From, f.Until))
+		return startsEmptyNode(&f) && w.overlaps(f.From, max(f.From, f.Until))
 	})
 }
 
