@@ -21,7 +21,9 @@ func (c *Core) Resigned(now replica.Instant) bool {
 	if !c.guardActive() || !c.isQuorum(func(b replica.Boot) bool { return c.reaches(now, b) }) {
 		return true
 	}
-	isBehind := func(v replica.Member) bool { return c.staysVoter(now, v) && c.peers[v.Boot].rosterVersion < r.version }
+	isBehind := func(v replica.Member) bool {
+		return c.staysVoter(now, v.Boot) && c.peers[v.Boot].rosterVersion < r.version
+	}
 	return c.heirOf(now, r.voters).Boot == 0 && !slices.ContainsFunc(r.voters, isBehind)
 }
 
@@ -31,7 +33,7 @@ func (c *Core) heirOf(now replica.Instant, voters []replica.Member) replica.Memb
 		return replica.Member{}
 	}
 	for _, v := range voters {
-		if c.staysVoter(now, v) {
+		if c.staysVoter(now, v.Boot) {
 			return v
 		}
 	}
@@ -48,7 +50,7 @@ func (c *Core) withVotesFor(now replica.Instant, heir replica.Member, voters []r
 
 // withoutSpareVotes removes the extra votes without which the voters that answer still have a majority.
 func (c *Core) withoutSpareVotes(now replica.Instant, voters []replica.Member) []replica.Member {
-	answers := func(v replica.Member) bool { return c.reaches(now, v.Boot) }
+	answers := func(b replica.Boot) bool { return c.reaches(now, b) }
 	for i := len(voters) - 1; i > 0; i-- {
 		if !slices.Contains(voters[:i], voters[i]) {
 			continue
@@ -63,24 +65,14 @@ func (c *Core) withoutSpareVotes(now replica.Instant, voters []replica.Member) [
 
 // reachesAll reports whether every voter answers or has ended. They are then a quorum however few they are.
 func (c *Core) reachesAll(now replica.Instant, voters []replica.Member) bool {
-	return !slices.ContainsFunc(voters, func(v replica.Member) bool { return !c.reaches(now, v.Boot) && !c.hasEnded(v) })
+	return c.isAllButEnded(voters, func(b replica.Boot) bool { return c.reaches(now, b) })
 }
 
 func (c *Core) stayingHaveMajority(now replica.Instant, voters []replica.Member) bool {
-	return isMajority(voters, func(v replica.Member) bool { return c.staysVoter(now, v) })
+	return isMajority(voters, func(b replica.Boot) bool { return c.staysVoter(now, b) })
 }
 
 // staysVoter reports whether a voter answers, and is not known to be on its way out.
-func (c *Core) staysVoter(now replica.Instant, v replica.Member) bool {
-	return v.Boot != c.Self() && c.reaches(now, v.Boot) && !c.drains(v.Boot)
-}
-
-func isMajority(voters []replica.Member, has func(replica.Member) bool) bool {
-	count := 0
-	for _, v := range voters {
-		if has(v) {
-			count++
-		}
-	}
-	return 2*count > len(voters)
+func (c *Core) staysVoter(now replica.Instant, b replica.Boot) bool {
+	return b != c.Self() && c.reaches(now, b) && !c.drains(b)
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/failover"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -49,6 +50,11 @@ func TestExtraVotesEndWithThePartition(t *testing.T) {
 	w, ids := guarded(t, worldConfig{seed: 1, nodes: 3})
 	w.partition([]string{"n1"}, cutDrop)
 	w.run(8 * time.Second)
+	w.hooks.onEvent = func(n *simNode, e replica.Event) {
+		if want := len(slices.Compact(w.voters(n.name))); e.Kind == failover.EventRoster && e.Count != uint64(want) {
+			w.fail("%s reports %d voters instead of %d", n.name, e.Count, want)
+		}
+	}
 	w.leaveAndWait("n3")
 	w.run(2 * time.Second)
 	w.side(2, "n2").set(ids[0], "n", "new")

@@ -46,9 +46,23 @@ func (c *Core) votesUnder() uint64 {
 	return 0
 }
 
-func (c *Core) countVoters(has func(replica.Boot) bool) (count int) {
-	for _, v := range c.guard.roster.voters {
+func (c *Core) countVoters(has func(replica.Boot) bool) int {
+	return countVotes(c.guard.roster.voters, has)
+}
+
+func countVotes(voters []replica.Member, has func(replica.Boot) bool) (count int) {
+	for _, v := range voters {
 		if has(v.Boot) {
+			count++
+		}
+	}
+	return count
+}
+
+// countMembers counts each voter once, however many votes it has.
+func countMembers(voters []replica.Member) (count uint64) {
+	for i, v := range voters {
+		if !slices.Contains(voters[:i], v) {
 			count++
 		}
 	}
@@ -59,8 +73,15 @@ func (c *Core) countVoters(has func(replica.Boot) bool) (count int) {
 // ones knew is lost anyway, and no other voter is left to form a quorum.
 func (c *Core) isQuorum(has func(replica.Boot) bool) bool {
 	r := &c.guard.roster
-	return 2*c.countVoters(has) > len(r.voters) ||
-		r.version != 0 && !slices.ContainsFunc(r.voters, func(v replica.Member) bool { return !has(v.Boot) && !c.hasEnded(v) })
+	return isMajority(r.voters, has) || r.version != 0 && c.isAllButEnded(r.voters, has)
+}
+
+func isMajority(voters []replica.Member, has func(replica.Boot) bool) bool {
+	return 2*countVotes(voters, has) > len(voters)
+}
+
+func (c *Core) isAllButEnded(voters []replica.Member, has func(replica.Boot) bool) bool {
+	return !slices.ContainsFunc(voters, func(v replica.Member) bool { return !has(v.Boot) && !c.hasEnded(v) })
 }
 
 // hasEnded reports whether a voter is known to serve nothing ever again.
@@ -196,7 +217,7 @@ func (c *Core) installRoster(now replica.Instant, version uint64, voters []repli
 	g.roster.forgotten = slices.DeleteFunc(forgotten, func(b replica.Boot) bool { return !c.isVoter(b) })
 	g.leasedUntil, g.leaseReadAt = min(g.leasedUntil, now.Mono), 0
 	c.placementChanged()
-	fx.Events = append(fx.Events, replica.Event{Kind: EventRoster, Count: uint64(len(voters))})
+	fx.Events = append(fx.Events, replica.Event{Kind: EventRoster, Count: countMembers(voters)})
 	if !isPartial {
 		return
 	}

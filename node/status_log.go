@@ -79,10 +79,8 @@ func (n *Node) logEvent(e replica.Event, slots int) {
 		args = []any{"by_ms", e.Count, "remedy", "check NTP"}
 	case failover.EventExpiryPostponed:
 		args = []any{"reason", n.core.Doubt().String()}
-	case failover.EventFounded:
+	case failover.EventFounded, failover.EventRoster:
 		args = append(args, "members", e.Count)
-	case failover.EventRoster:
-		args = append(args, "votes", e.Count)
 	case replica.EventMerged:
 		args = append(args, "sessions", e.Count)
 	}
