@@ -7,6 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/peterbourgon/ff/v3/ffcli"
@@ -164,7 +165,11 @@ func (b *benchOptions) save(r bench.Result) error {
 	if err != nil {
 		return err
 	}
-	f, err := wholefile.Create(b.out, 0o666)
+	file := b.out
+	if target, err := filepath.EvalSymlinks(file); err == nil { // A symbolic link stays one.
+		file = target
+	}
+	f, err := wholefile.Create(file, 0o666)
 	if err != nil {
 		return err
 	}
@@ -172,7 +177,7 @@ func (b *benchOptions) save(r bench.Result) error {
 	if err := f.Fill(append(document, '\n')); err != nil {
 		return err
 	}
-	return f.Replace(b.out)
+	return f.Replace(file)
 }
 
 func readResults(file string) ([]bench.Result, error) {

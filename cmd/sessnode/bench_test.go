@@ -1,0 +1,26 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/sessnode/sessnode/bench"
+)
+
+func TestBenchWritesThroughASymbolicLink(t *testing.T) {
+	target := filepath.Join(t.TempDir(), "figures.json")
+	link := filepath.Join(t.TempDir(), "latest.json")
+	if err := (&benchOptions{out: target}).save(bench.Result{Scenario: "death"}); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Symlink(target, link); err != nil {
+		t.Skip(err)
+	}
+	if err := (&benchOptions{out: link}).save(bench.Result{Scenario: "network"}); err != nil {
+		t.Fatal(err)
+	}
+	if results, err := readResults(target); err != nil || len(results) != 2 {
+		t.Errorf("the link's target has %d results (%v), want 2", len(results), err)
+	}
+}
