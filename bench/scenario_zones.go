@@ -123,15 +123,7 @@ func (s *stage) measureDistance(ctx context.Context, d zoneDistance) error {
 
 // awaitPreferredReplicas waits until every slot is on its preferred replicas, and therefore has a copy in each zone.
 func (s *stage) awaitPreferredReplicas(ctx context.Context) error {
-	return s.Nodes.Await(ctx, copiesTimeout, func() error {
-		statuses, err := s.Healthy(ctx, s.Nodes, len(s.Nodes), len(s.Nodes))
-		for _, status := range statuses {
-			if away := status.Slots.Total - status.Slots.Home; away > 0 {
-				return fmt.Errorf("%s knows of %d slots that are not on their preferred replicas", status.Node, away)
-			}
-		}
-		return err
-	})
+	return s.Nodes.Await(ctx, copiesTimeout, func() error { return s.AtHome(ctx, s.Nodes) })
 }
 
 // latencyCells returns the median, the mean and the p99 of latencies, which it sorts.

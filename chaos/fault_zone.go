@@ -55,14 +55,8 @@ func (s *runState) killZone(ctx context.Context, zone string) (activeFault, erro
 // new copies among themselves, so a cluster can have all its copies and still not survive the loss of a zone.
 func (c *cluster) awaitSpread(ctx context.Context) error {
 	return c.awaitCheck(ctx, healthyLimit, func(ctx context.Context) error {
-		statuses, err := c.Healthy(ctx, c.Founders, len(c.Founders), len(c.Founders))
-		if err != nil {
+		if err := c.AtHome(ctx, c.Founders); err != nil {
 			return err
-		}
-		for _, s := range statuses {
-			if away := s.Slots.Total - s.Slots.Home; away > 0 {
-				return fmt.Errorf("%s knows of %d slots that have not returned to their zones", s.Node, away)
-			}
 		}
 		return c.checkHealthy(ctx)
 	})

@@ -177,6 +177,20 @@ func (c *Cluster) Healthy(ctx context.Context, nodes child.Group, least, most in
 	return all, nil
 }
 
+// AtHome returns an error unless these nodes are a healthy cluster that has every slot on its preferred replicas.
+func (c *Cluster) AtHome(ctx context.Context, nodes child.Group) error {
+	statuses, err := c.Healthy(ctx, nodes, len(nodes), len(nodes))
+	if err != nil {
+		return err
+	}
+	for _, s := range statuses {
+		if away := s.Slots.Total - s.Slots.Home; away > 0 {
+			return fmt.Errorf("%s knows of %d slots that are not on their preferred replicas", s.Node, away)
+		}
+	}
+	return nil
+}
+
 // Lacks returns an error unless the node is ready, sees between least and most members including itself, and knows of no slot that
 // lacks a primary or a backup.
 func Lacks(s *node.Status, least, most int) error {
