@@ -7,4 +7,7 @@ import (
 	"go.uber.org/goleak"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction(testenv.GossipProbe)) }
+func TestMain(m *testing.M) {
+	testenv.CollectSeldom()
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction(testenv.GossipProbe))
+}

@@ -1,10 +1,13 @@
 # Benchmarks and the performance page.
 
 .PHONY: bench-micro bin/peers bench-java bench-java-if-possible bench-site pgo bench-tomcat bench bench-network bench-release figures
-.PHONY: pages-packages page
+.PHONY: bench-test pages-packages page
 
 bench-micro: ## the Go benchmarks that match BENCH=.
 	$(GO) test -run '^$$' -bench '$(BENCH)' -benchmem ./...
+
+bench-test: bin/nested.work ## test the program that compares sessnode with other stores
+	$(IN_NESTED) $(GO) test -vet=off -timeout 15m ./bench/peers/...
 
 bin/peers: build
 	cd bench/peers && $(GO) build -o ../../bin/peers .

@@ -81,8 +81,8 @@ simulation-test: ## the simulations of the protocol with all their seeds; needs 
 process-test: ## the tests that wait for real processes: the command's scripts and chaos runs; needs only Go
 	$(GO) test -vet=off -timeout 15m $$($(SHORTENED) | grep -E '$(PROCESSES)')
 
-# All tests of the two modules that are left out need the programs which deploy-test and redis-test install.
-slow-test: OTHER_MODULES = $(filter-out $(ADAPTERS) deploy/e2e/ examples/redis/go/,$(NESTED))
+# The modules that are left out belong to bench-test, deploy-test and redis-test.
+slow-test: OTHER_MODULES = $(filter-out $(ADAPTERS) bench/peers/ deploy/e2e/ examples/redis/go/,$(NESTED))
 slow-test: bin/nested.work ## the other tests that `make test` skips, and those of the tools and examples that are modules of their own; needs only Go
 	packages=$$($(SHORTENED) | grep -Ev '$(PROCESSES)|$(SEQUENTIAL)') && tests=$$(.ci/slow-tests $$($(GO) list -f '{{.Dir}}' $$packages)) && \
 		$(GO) test -vet=off -timeout 30m -run "$$tests" $$packages

@@ -15,7 +15,10 @@ import (
 	"github.com/sessnode/sessnode/node"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction(testenv.GossipProbe)) }
+func TestMain(m *testing.M) {
+	testenv.CollectSeldom()
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction(testenv.GossipProbe))
+}
 
 // Three nodes on real sockets, over IPv4 and IPv6: form, write, kill one, read everything back, leave.
 func TestLoopback(t *testing.T) {

@@ -42,6 +42,7 @@ func (s earlierStore) Load(ctx context.Context, l *replica.Load) (replica.Result
 }
 
 func TestCountsPagesAndEndsLoadLittleOfALargeKey(t *testing.T) {
+	testenv.Slow(t)
 	const members = 20_000
 	for _, kind := range largeKinds {
 		t.Run(kind.count, func(t *testing.T) {

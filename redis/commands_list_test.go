@@ -14,6 +14,7 @@ import (
 
 // Random sequences keep lists short and young. These scripts use up the positions between two elements and the names of a session.
 func TestBusyListsMatchRedis(t *testing.T) {
+	testenv.Slow(t)
 	ask := askBoth(t)
 	same := func(words ...string) {
 		t.Helper()

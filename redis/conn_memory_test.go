@@ -13,6 +13,7 @@ import (
 )
 
 func TestUnreadRepliesShareALimit(t *testing.T) {
+	testenv.Slow(t)
 	const commandBytesMax, limitBytes, clients = 64 << 10, 8 << 20, 60
 	for kind, input := range map[string]string{
 		"a large value":  "GET large\r\n",

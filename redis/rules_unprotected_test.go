@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/sessnode/sessnode/client/clienttest"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/rules"
 )
@@ -84,6 +85,7 @@ func TestCachesThrottlesTokensAndLocksAreNotReported(t *testing.T) {
 }
 
 func TestWarningsOfUnprotectedSessionsAreBounded(t *testing.T) {
+	testenv.Slow(t)
 	var keys []string
 	for i := range 10 {
 		keys = append(keys, fmt.Sprintf("shop%d:%ssession:B64", i, strings.Repeat("bücher:*:", 14)))
