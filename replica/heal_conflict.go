@@ -83,6 +83,9 @@ func endedConflicts(slot uint32, a, b *Session, at uint64) []Conflict {
 	if !model.Ended(Merge(a, b)) {
 		return nil
 	}
+	if a.Ending == Expired && a.Stamp == b.Stamp { // The other side had this very version, so it missed no write.
+		return nil
+	}
 	cause := CauseDestroyed
 	if a.Ending == Expired {
 		cause = CauseExpired

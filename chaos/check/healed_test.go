@@ -229,6 +229,18 @@ func TestHealed(t *testing.T) {
 			2-3 d destroy s ok stamp=y
 			conflict s.a lost=x kept=y
 			final 9 n1 s gone=destroyed`},
+		{name: "written before, and expired in the partition", want: OK, text: `
+			split 1-5-6 n1,c|n2,d
+			0.3-0.4 c create s ok idle=2
+			0.5-0.6 c add s.a=1 ok stamp=x
+			conflict s.a lost=x kept=y
+			final 9 n1 s gone=expired`},
+		{name: "written before, and expired after the partition", want: Violated, says: "neither written", text: `
+			split 1-5-6 n1,c|n2,d
+			0.3-0.4 c create s ok idle=7
+			0.5-0.6 c add s.a=1 ok stamp=x
+			conflict s.a lost=x kept=y
+			final 9 n1 s gone=expired`},
 		{name: "written before, and ended before", want: Violated, says: "nor logged out", text: `
 			split 1-5-6 n1,c|n2,d
 			0.5-0.6 c add s.a=1 ok stamp=x

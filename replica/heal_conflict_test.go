@@ -1,0 +1,30 @@
+package replica
+
+import (
+	"testing"
+
+	"github.com/sessnode/sessnode/internal/session/model"
+)
+
+// The lineages have nothing in common, as after a node has opened the slot as empty.
+func TestExpiryOfTheSameVersionIsNoConflict(t *testing.T) {
+	key := Key{App: "shop", ID: "cart"}
+	written := Stamp{Clock: 10, Boot: 1}
+	live := model.Written(key, []Change{{Name: "item", Value: []byte("book")}}, written)
+	live.Touched = written
+	for _, c := range []struct {
+		name string
+		end  Session
+		want int
+	}{
+		{"the expiry of this version", Session{Ending: Expired, Stamp: written}, 0},
+		{"the expiry of another version", Session{Ending: Expired, Stamp: Stamp{Clock: 11, Boot: 2}}, 1},
+		{"a logout", Session{Ending: LoggedOut, Stamp: Stamp{Clock: 11, Boot: 2}}, 1},
+	} {
+		c.end.Key = key
+		c.end.Touched = Stamp{Clock: 12, Boot: 2}
+		if got := conflicts(0, live, &c.end, 0); len(got) != c.want {
+			t.Errorf("%s: got the conflicts %v, want %d", c.name, got, c.want)
+		}
+	}
+}
