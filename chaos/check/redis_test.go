@@ -53,6 +53,8 @@ func TestRedisModel(t *testing.T) {
 		one    = "a INCRBY K 1 > :1; "
 		inUse  = "a SET K v EX 9 > +OK; a GET K > $v; "
 		ended  = inUse + "b DEL K > :1; "
+
+		overlapped = inUse + "a GET K > $v; a SET K w EX 9 > +OK; a SET K x EX 9 > +OK; b DEL K > :1; a GET K > nil; a SET K y EX 9 > +OK; "
 	)
 	keys := map[string]string{"new-ids": "sess:1", "same-id": "PHPREDIS_SESSION:1"}
 	tests := []struct {
@@ -116,6 +118,8 @@ func TestRedisModel(t *testing.T) {
 		{"new-ids", "a late write after a miss on its connection", ended + "a GET K > nil; a SET K w EX 9 > +OK; final K > $w", "GET"},
 		{"new-ids", "the login after it", ended + "a GET K > nil; a SET K w EX 9 > +OK; a SET K x EX 9 > +OK; final K > $x", ""},
 		{"new-ids", "a request saves twice", inUse + "a SET K w EX 9 > +OK; b DEL K > :1; b GET K > nil; a SET K x EX 9 > +OK; final K > $x", "GET"},
+		{"new-ids", "dropped after overlapping requests", overlapped + "final K > nil", ""},
+		{"new-ids", "written after overlapping requests", overlapped + "final K > $y", "GET"},
 		{"new-ids", "dropped after a miss", ended + "c GET K > nil; c SET K w EX 9 > +OK; final K > nil", "GET"},
 
 		{"same-id", "only the late write is dropped", ended + "c SET K w EX 9 > +OK; a SET K x EX 9 > +OK; final K > $w", ""},

@@ -9,6 +9,7 @@ import (
 //
 // A connection that has read the session may write it until it finds the key missing or deletes it. Under new-ids requests share
 // connections, so each read that finds the session also counts as one request, which ends with one write or DEL.
+// Once two requests have overlapped on a connection, none ends, because the second write may be that of the first request again.
 const (
 	newIDsPrefix = "sess:"
 	sameIDPrefix = "PHPREDIS_SESSION:"
@@ -70,11 +71,10 @@ func (s redisState) remove(key, conn string) bool {
 	return true
 }
 
-// endRequest closes one of a connection's open reads.
+// endRequest closes a connection's open read. If it has several, they stay open.
 func (s redisState) endRequest(key, conn string) {
 	reads := redisFact{openReads, key, conn}
-	s[reads] = strings.TrimPrefix(s[reads], holds)
-	if s[reads] == "" {
+	if s[reads] == holds {
 		delete(s, reads)
 	}
 	s.endLateness(key, conn)
