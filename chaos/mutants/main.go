@@ -160,16 +160,28 @@ func (r *runner) control(ctx context.Context, mutants []mutant, inLab bool) erro
 		}
 	}
 	for _, p := range runs {
-		f, err := r.runOne(ctx, p, inLab)
-		if err != nil {
+		if err := r.runUnmodified(ctx, p, inLab); err != nil {
 			return err
-		}
-		fmt.Printf("%5.0f s  %s\n", f.took.Seconds(), sentence("the unmodified code", f))
-		if f.caught || f.unclear || strings.HasPrefix(f.text, "not done") {
-			return errors.New("the unmodified code fails the tests: fix that before running mutants")
 		}
 	}
 	return nil
+}
+
+// runUnmodified makes one run of control. It keeps the files of a run that found something, because that may be hard to repeat.
+func (r *runner) runUnmodified(ctx context.Context, product mutant, inLab bool) error {
+	dir, err := os.MkdirTemp("", "unmodified-")
+	if err != nil {
+		return err
+	}
+	f, err := r.runIn(ctx, dir, product, inLab)
+	if err != nil {
+		return errors.Join(err, os.RemoveAll(dir))
+	}
+	fmt.Printf("%5.0f s  %s\n", f.took.Seconds(), sentence("the unmodified code", f))
+	if f.caught || f.unclear || strings.HasPrefix(f.text, "not done") {
+		return fmt.Errorf("the unmodified code fails the tests: fix that before running mutants; the files of this run are in %s", dir)
+	}
+	return os.RemoveAll(dir)
 }
 
 // runOne builds one mutant and runs it in the replay or the lab.
@@ -179,6 +191,10 @@ func (r *runner) runOne(ctx context.Context, m mutant, inLab bool) (finding, err
 		return finding{}, err
 	}
 	defer os.RemoveAll(dir)
+	return r.runIn(ctx, dir, m, inLab)
+}
+
+func (r *runner) runIn(ctx context.Context, dir string, m mutant, inLab bool) (finding, error) {
 	overlay, err := m.overlay(r.root, dir)
 	if err != nil {
 		return finding{}, err
