@@ -165,16 +165,21 @@ func (b *benchOptions) save(r bench.Result) error {
 	if err != nil {
 		return err
 	}
-	file := b.out
-	if target, err := filepath.EvalSymlinks(file); err == nil { // A symbolic link stays one.
-		file = target
+	document = append(document, '\n')
+	// A symbolic link stays one, even if its target does not exist yet.
+	file, err := filepath.EvalSymlinks(b.out)
+	if errors.Is(err, os.ErrNotExist) {
+		return os.WriteFile(b.out, document, 0o666)
+	}
+	if err != nil {
+		return err
 	}
 	f, err := wholefile.Create(file, 0o666)
 	if err != nil {
 		return err
 	}
 	defer f.Discard()
-	if err := f.Fill(append(document, '\n')); err != nil {
+	if err := f.Fill(document); err != nil {
 		return err
 	}
 	return f.Replace(file)

@@ -24,3 +24,17 @@ func TestBenchWritesThroughASymbolicLink(t *testing.T) {
 		t.Errorf("the link's target has %d results (%v), want 2", len(results), err)
 	}
 }
+
+func TestBenchCreatesTheTargetOfASymbolicLink(t *testing.T) {
+	dir := t.TempDir()
+	link := filepath.Join(dir, "latest.json")
+	if err := os.Symlink("figures.json", link); err != nil {
+		t.Skip(err)
+	}
+	if err := (&benchOptions{out: link}).save(bench.Result{Scenario: "death"}); err != nil {
+		t.Fatal(err)
+	}
+	if results, err := readResults(filepath.Join(dir, "figures.json")); err != nil || len(results) != 1 {
+		t.Errorf("the link's target has %d results (%v), want 1", len(results), err)
+	}
+}
