@@ -141,9 +141,9 @@ func (j *Judge) hasRival(s *session, o *history.Operation, others []*history.Ope
 	return false
 }
 
-// endedOnOtherSide reports whether a logout or an expiry during a partition, on a side that did not know of o, may have caused the
-// conflict. o may be older than the partition: a side without a copy of the session can destroy it too, and a node that has opened the slot
-// as empty cannot tell which writes the sides had in common.
+// endedOnOtherSide reports whether the end of a session, on a side that did not know of o, may have caused the conflict. The end is a
+// logout during a partition, or an expiry at any time before the sides have merged. o may be older than the partition: a side without a
+// copy of the session can destroy it too, and a node that has opened the slot as empty cannot tell which writes the sides had in common.
 func (j *Judge) endedOnOtherSide(s *session, o *history.Operation, c *history.Conflict) bool {
 	for i := range j.windows {
 		w := &j.windows[i]
