@@ -21,6 +21,12 @@ func (c Config) isReadOnly(r *http.Request) bool {
 	return carries(r, c.ReadToken) && !hasCertificate(r)
 }
 
+// isProbe reports whether a request is a health check that carries the token of c.ProbeToken.
+func (c Config) isProbe(r *http.Request) bool {
+	isHealthCheck := r.URL.Path == "/livez" || r.URL.Path == "/readyz"
+	return isHealthCheck && c.ProbeToken != nil && carries(r, c.ProbeToken())
+}
+
 // requireToken passes on the requests that their token or certificate allows. If conf has no token, it passes on all requests.
 func requireToken(next http.Handler, conf Config) http.Handler {
 	if !conf.HasToken() {
@@ -30,7 +36,7 @@ func requireToken(next http.Handler, conf Config) http.Handler {
 		switch {
 		case conf.IsAdminToken(r) || hasCertificate(r):
 			next.ServeHTTP(w, r)
-		case !conf.isReadOnly(r):
+		case !conf.isReadOnly(r) && !conf.isProbe(r):
 			w.Header()["WWW-Authenticate"] = []string{"Bearer", `Basic realm="sessnode", charset="UTF-8"`}
 			writeText(w, http.StatusUnauthorized, "a bearer token is asked for, or the token as a password")
 		case onlyReads(r):

@@ -14,6 +14,9 @@ type Config struct {
 	// ReadToken is a bearer token that allows every request but a logout; empty: none. It is for scrapers and probes, and must differ
 	// from Token. If either token is set, a request needs one of them or a certificate.
 	ReadToken string
+	// ProbeToken returns a further token for /livez and /readyz alone, or "" for none. It may be nil, and is called concurrently.
+	// A probe that reads its token from a file sends a new one before the process has restarted with it, and must not fail for that.
+	ProbeToken func() string
 	// TLS is the configuration for listeners beyond loopback. Clients whose certificate it verifies need no token.
 	TLS *tls.Config
 	// Pprof adds Go's profiles under /debug/pprof/. They contain no session data.

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -8,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"os"
 
 	"github.com/sessnode/sessnode/admin"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
@@ -57,6 +59,7 @@ func (a *AdminFlags) ProbeToken() (string, error) {
 // Config returns the access rules of the admin listener.
 func (a *AdminFlags) Config(pki *wire.PKI) (conf admin.Config, err error) {
 	conf.Pprof = a.pprof
+	conf.ProbeToken = a.rereadProbeToken
 	if conf.Token, err = adminToken.read(a.tokenFile); err != nil {
 		return conf, err
 	}
@@ -70,6 +73,16 @@ func (a *AdminFlags) Config(pki *wire.PKI) (conf admin.Config, err error) {
 		conf.TLS = pki.HTTPS(conf.HasToken())
 	}
 	return conf, nil
+}
+
+// rereadProbeToken returns the token that a probe with these flags would send now, or "".
+func (a *AdminFlags) rereadProbeToken() string {
+	info, err := os.Stat(cmp.Or(a.readTokenFile, a.tokenFile))
+	if err != nil || !info.Mode().IsRegular() { // Reading a pipe again could block.
+		return ""
+	}
+	token, _ := a.ProbeToken() // The probe meets the same error, and reports it.
+	return token
 }
 
 // OpenAdmin opens the admin listener of a node whose socket is bound, or returns nil for -admin none. The default is loopback with the

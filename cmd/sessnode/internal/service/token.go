@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"strings"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/exit"
@@ -35,12 +36,14 @@ func (s tokenSetting) isGiven(flags *flag.FlagSet) bool {
 // read returns the token from the file if one is named, and otherwise from the environment. It returns "" if there is none.
 func (s tokenSetting) read(file string) (token string, err error) {
 	token = os.Getenv(s.variable)
+	isSet := file != "" || token != ""
+	token = strings.TrimSpace(token)
 	if file != "" {
 		if token, err = secret.ReadFile("token file", file); err != nil {
 			return "", err
 		}
 	}
-	if (file != "" || token != "") && len(token) < tokenLengthMin {
+	if isSet && len(token) < tokenLengthMin {
 		return "", exit.Configf("the %s is shorter than %d characters: generate one with 'openssl rand -hex 16'", s.name, tokenLengthMin)
 	}
 	return token, nil
