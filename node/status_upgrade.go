@@ -9,16 +9,15 @@ import (
 // Some defaults changed after release v0.3, and programs of later releases rely on the new ones. A member of v0.3 or earlier shows that
 // a site is passing that change, so the node tells the operator about those that its settings leave in effect.
 
-// noteEarlyMembers sets the warnings about changed defaults, and logs them when they begin. Node.mu is held.
+// noteEarlyMembers sets the warnings about changed defaults, and logs them once. They stay until the node restarts, because the changes
+// take effect only when the last early member has gone. Node.mu is held.
 func (n *Node) noteEarlyMembers(arePresent bool) {
-	switch {
-	case !arePresent:
-		n.members.changedDefaults = nil
-	case n.members.changedDefaults == nil:
-		n.members.changedDefaults = changedDefaults(&n.cfg)
-		for _, change := range n.members.changedDefaults {
-			n.log.Warn("this upgrade changes a default", "warning", change)
-		}
+	if !arePresent || n.members.changedDefaults != nil {
+		return
+	}
+	n.members.changedDefaults = changedDefaults(&n.cfg)
+	for _, change := range n.members.changedDefaults {
+		n.log.Warn("this upgrade changes a default", "warning", change)
 	}
 }
 

@@ -30,12 +30,12 @@ func TestUpgradeNamesChangedDefaults(t *testing.T) {
 				c.wait(5 * time.Second)
 				synctest.Wait() // The node applies the settings of its real members every second.
 				n := c.nodes[0].node
-				for _, isPresent := range []bool{true, false} {
-					n.SeeMemberOfV03(isPresent)
+				for _, when := range []string{"before", "during", "after"} {
+					n.SeeMemberOfV03(when == "during")
 					warnings := strings.Join(n.Status().Warnings, "\n")
 					for _, remedy := range []string{slack, minMembers} {
-						if got, want := strings.Contains(warnings, remedy), isPresent && test.want[remedy]; got != want {
-							t.Errorf("a member of v0.3 is present: %v; the status says %q: %v, want %v\n%s", isPresent, remedy, got, want, warnings)
+						if got, want := strings.Contains(warnings, remedy), when != "before" && test.want[remedy]; got != want {
+							t.Errorf("%s the upgrade, the status says %q: %v, want %v\n%s", when, remedy, got, want, warnings)
 						}
 					}
 				}
