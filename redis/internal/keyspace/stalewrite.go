@@ -187,6 +187,9 @@ func (s *Space) dropped(f *Found, by *Caller) {
 		if !rule.Protects() {
 			remedy = "none if these keys are sessions; otherwise remove the rule"
 		}
+		if rule.Is(rules.NewIDs) {
+			remedy += "; if your code reuses session ids, -redis-rules '" + rules.Pooled + "=" + rule.Pattern + "'"
+		}
 		s.log.Warn("redis: dropped a write to a logged-out session", "rule", rule.String(), "command", by.Command,
 			"client", by.Client.Host, "writes", count, "remedy", remedy)
 	}

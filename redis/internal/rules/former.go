@@ -67,8 +67,8 @@ func (a *Advisor) noteFormerSession(key string) bool {
 		return false
 	}
 	a.Advise(former.String(), func() string {
-		return fmt.Sprintf("keys such as %s match no rule, so a stale write can undo their logout, which v0.3 prevented: "+
-			"if they are sessions, add %s; otherwise add a rule off=PATTERN that matches only them",
+		return fmt.Sprintf("keys such as %s match no rule, so unlike in v0.3 a stale write can undo a logout: "+
+			"if they are sessions, add %s, narrowed to match only sessions; otherwise add off=PATTERN for them",
 			exampleOf(key), former.setting(former.Kind, former.Pattern))
 	})
 	return true
