@@ -36,15 +36,17 @@ func (s tokenSetting) isGiven(flags *flag.FlagSet) bool {
 // read returns the token from the file if one is named, and otherwise from the environment. It returns "" if there is none.
 func (s tokenSetting) read(file string) (token string, err error) {
 	token = os.Getenv(s.variable)
-	isSet := file != "" || token != ""
-	token = strings.TrimSpace(token)
 	if file != "" {
 		if token, err = secret.ReadFile("token file", file); err != nil {
 			return "", err
 		}
 	}
-	if isSet && len(token) < tokenLengthMin {
+	if (file != "" || token != "") && len(token) < tokenLengthMin {
 		return "", exit.Configf("the %s is shorter than %d characters: generate one with 'openssl rand -hex 16'", s.name, tokenLengthMin)
+	}
+	// Earlier releases start with such an admin token, which works as a password.
+	if s != adminToken && strings.ContainsAny(token, "\r\n") {
+		return "", exit.Configf("the %s has several lines, which no HTTP header can carry: generate one with 'openssl rand -hex 16'", s.name)
 	}
 	return token, nil
 }
