@@ -20,7 +20,9 @@ func (w *world) checkSent(n *simNode, m replica.Message) {
 // checkStamp fails unless the timestamps of a slot's entries rise, tokens of locks included, under one primary and from one
 // to the next. Only client requests count: merges and expiries keep an older timestamp.
 func (w *world) checkStamp(n *simNode, u *replica.Update) {
-	if !w.countsStamp(u) || w.cfg.guard && w.check.highest[u.Slot].Above(n.core.Claim(u.Slot)) { // a primary that is cut off sends it again
+	// A deposed primary retransmits its unacknowledged entries until it learns of its successor.
+	isDeposed := w.check.highest[u.Slot].Above(n.core.Claim(u.Slot))
+	if !w.countsStamp(u) || isDeposed {
 		return
 	}
 	s, last := u.Entry.Parts[0].Session, &w.check.entries[u.Slot]

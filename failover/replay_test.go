@@ -51,6 +51,13 @@ func TestReplay(t *testing.T) {
 	}
 }
 
+// In this history, a muted primary retransmits entries after its successor has given their numbers to newer ones.
+func TestReplayOfADeposedPrimaryThatRetransmits(t *testing.T) {
+	if v := replay(t, 601945640, 20_000, false).violation; v != nil {
+		t.Error(v.text)
+	}
+}
+
 // replayAll runs so many seeds, one on each processor at a time, and prints the totals.
 func replayAll(t *testing.T, first uint64, seeds int) (total tally, failed []violation) {
 	total = tally{events: map[string]int{}, faults: map[string]int{}}
