@@ -505,6 +505,7 @@ func TestBlackoutBeforeTheRepair(t *testing.T) {
 func TestLastWriteReturnsWithItsStore(t *testing.T) {
 	testenv.EachSeed(t, 20, func(t *testing.T, seed uint64) {
 		w, id := unrepaired(t, seed)
+		w.run(w.upTo(3 * time.Second)) // The primary may stop waiting for an offer meanwhile.
 		w.kill("n1", time.Millisecond)
 		w.hooks.drop = nil
 		w.run(3 * time.Second)

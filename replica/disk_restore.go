@@ -92,6 +92,7 @@ func (c *StoredCopy) Precedes(other *StoredCopy) bool {
 // data by anti-entropy.
 func (s *Slot) Bridge(after uint64) {
 	s.primary.uncompared = true
+	s.primary.wasAhead = after < s.tail.head
 	if first := s.tail.first(); after+1 < first {
 		filler := make([]*logEntry, 0, int(first-after-1)+len(s.tail.items))
 		for seq := after + 1; seq < first; seq++ {

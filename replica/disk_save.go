@@ -230,7 +230,8 @@ func (s *Slot) describeCopy() *StoredCopy {
 		return s.backup.restored
 	}
 	c := &StoredCopy{Boot: s.cfg.Clock.Boot, Claim: s.heldUnder, Position: s.Position(), Newest: s.newest}
-	if s.primary.uncompared {
+	// A backup does not confirm its repair, and its offer may only be late. So a primary that was ahead never relies on that repair.
+	if s.primary.uncompared || s.primary.wasAhead {
 		c.Claim.Backups = nil
 	}
 	return c
