@@ -333,7 +333,8 @@ func TestCopiesNeverDiffer(t *testing.T) {
 		}
 		l := w.load(10, 6, 4)
 		for range 6 {
-			faults[faultNames[w.rng.IntN(len(faultNames))]](w)
+			lasts := faults[faultNames[w.rng.IntN(len(faultNames))]](w)
+			w.run(lasts) // Two faults at once may take a slot's only copy, which the load would report as a loss.
 			w.settled(settleIn)
 			w.run(2 * time.Second)
 		}
