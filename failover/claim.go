@@ -125,7 +125,6 @@ func (c *Core) setClaim(now replica.Instant, s *slot, claim replica.Claim) {
 // offers its sessions to the primary, and then gets a new snapshot.
 func (c *Core) canFollow(s *slot, before, claim replica.Claim, promised replica.Boot) bool {
 	same := claim.Primary == before.Primary
-	next := claim.Epoch == before.Epoch+1
 	switch s.data.Role() {
 	case replica.Backup:
 		return len(claim.Emptied) == len(before.Emptied) &&
@@ -133,7 +132,7 @@ func (c *Core) canFollow(s *slot, before, claim replica.Claim, promised replica.
 	case replica.Learner:
 		return s.data.Learnt() && same
 	case replica.Primary:
-		return s.data.Surrendered() && next && c.offeredTo(claim.Slot) == claim.Primary
+		return s.data.Surrendered() && tookOverFrom(before, claim) && c.offeredTo(claim.Slot) == claim.Primary
 	case replica.Holder: // The claim names this node because of the copy on its disk.
 		return s.data.RestoredCopy() != nil && promised == claim.Primary
 	case replica.Absent:
@@ -145,7 +144,15 @@ func (c *Core) canFollow(s *slot, before, claim replica.Claim, promised replica.
 
 // handedOver reports whether claim results from a hand-off by the primary of before.
 func handedOver(before, claim replica.Claim) bool {
-	return claim.Epoch == before.Epoch+1 && before.Holds(claim.Primary) && claim.Holds(before.Primary)
+	return tookOverFrom(before, claim) && before.Holds(claim.Primary) && claim.Holds(before.Primary)
+}
+
+// tookOverFrom reports whether the primary of claim has led the slot ever since the epoch after before. Its later claims can overtake its
+// first one, because claims travel on several streams.
+func tookOverFrom(before, claim replica.Claim) bool {
+	next := before.Epoch + 1
+	turns := claim.Lineage
+	return claim.Epoch == next || len(turns) > 0 && turns[len(turns)-1].Epoch == next
 }
 
 // reassertClaim handles a higher claim that restarts, as empty, a slot that this node still serves. Its issuer could not

@@ -284,8 +284,29 @@ func TestSuspectLearnerIsFilledAgain(t *testing.T) {
 	w.drained("n3", 3*time.Second)
 }
 
-// A backup misses the claim of a hand-off, and so cannot follow the next one. Its refusal is late. The draining member must keep its copy
-// until that backup has been replaced.
+// The claim of a hand-off is overtaken by the next one. The former primary and the other backup follow all the same.
+func TestReplicasFollowAHandOffThatTheyMissed(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 5, slots: 4, backups: 2})
+	r.check.copiesMin = 3
+	epoch := r.primary.core.Claim(r.slot).Epoch
+	isHandOff := func(c replica.Claim) bool { return c.Slot == r.slot && c.Epoch == epoch+1 }
+	r.fate = func(_, to *simNode, m replica.Message) fate {
+		claims, ok := m.(*replica.Claims)
+		if ok && !slices.Contains(r.others, to) && slices.ContainsFunc(claims.Claims, isHandOff) {
+			return drop
+		}
+		return pass
+	}
+	r.drain(r.primary.name)
+	r.drained(r.primary.name, 8*time.Second)
+	r.settled(settleIn)
+	if got := r.stats.events[failover.EventEvicted]; got != 0 {
+		t.Errorf("%d backups were evicted, want none", got)
+	}
+}
+
+// A backup misses the claim of a hand-off, and cannot follow the next one, because it lacks the lineage, which nodes of v0.4 ignore
+// here. Its refusal is late. The draining member must keep its copy until that backup has been replaced.
 func TestDrainDoesNotCountAStaleBackup(t *testing.T) {
 	r := newTrial(t, worldConfig{seed: 1, nodes: 5, slots: 4, backups: 2})
 	r.check.copiesMin = 3
@@ -298,6 +319,11 @@ func TestDrainDoesNotCountAStaleBackup(t *testing.T) {
 		case *replica.Claims:
 			if slices.Contains(r.backups, to) && slices.ContainsFunc(m.Claims, isHandOff) {
 				return drop
+			}
+			for i, c := range m.Claims {
+				if c.Slot == r.slot && c.Epoch == epoch+2 {
+					m.Claims[i].Lineage = nil
+				}
 			}
 		}
 		return pass
