@@ -51,10 +51,14 @@ func TestReplay(t *testing.T) {
 	}
 }
 
-// In this history, a muted primary retransmits entries after its successor has given their numbers to newer ones.
-func TestReplayOfADeposedPrimaryThatRetransmits(t *testing.T) {
-	if v := replay(t, 601945640, 20_000, false).violation; v != nil {
-		t.Error(v.text)
+func TestReplayOfRareHistories(t *testing.T) {
+	for history, seed := range map[string]uint64{
+		"a deposed primary retransmits entries whose numbers its successor has used": 601945640,
+		"a read repair comes from a node whose monotonic clock is ahead":             445960718,
+	} {
+		if v := replay(t, seed, 20_000, false).violation; v != nil {
+			t.Errorf("%s: %s", history, v.text)
+		}
 	}
 }
 

@@ -240,6 +240,10 @@ func asReceived(m replica.Message, shift time.Duration) replica.Message {
 		o := *m
 		o.Parts = older(m.Parts)
 		return &o
+	case *replica.Fetched:
+		f := *m
+		f.Parts = older(m.Parts)
+		return &f
 	case *replica.Tail:
 		t := *m
 		t.Entries = slices.Clone(m.Entries)
