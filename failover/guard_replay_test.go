@@ -136,7 +136,9 @@ func (w *world) checkGivenUp(n *simNode, e replica.Event) {
 		!slices.ContainsFunc(last.Replicas(), func(b replica.Boot) bool { return w.boots[b] != nil && w.boots[b].up }) {
 		w.check.crashed[e.Slot] = true
 	}
-	if e.Kind != failover.EventLost && e.Kind != failover.EventRevived {
+	// If all nodes have ended without disks, their successors found the cluster again, and claim each slot as a new one.
+	isEmptied := e.Kind == failover.EventLost || e.Kind == failover.EventClaimed && !last.IsZero() && !w.cfg.stores
+	if !isEmptied && e.Kind != failover.EventRevived {
 		return
 	}
 	survives := false
@@ -145,7 +147,7 @@ func (w *world) checkGivenUp(n *simNode, e replica.Event) {
 		if m == nil || m == n || !m.up || m.leaving || !m.core.Copies(e.Slot) {
 			continue
 		}
-		if e.Kind == failover.EventLost || n.core.Position(e.Slot).Seq < m.core.Position(e.Slot).Seq {
+		if isEmptied || n.core.Position(e.Slot).Seq < m.core.Position(e.Slot).Seq {
 			w.fail("%s gives up slot %d, and %s has it under %s", n.name, e.Slot, m.name, brief(last))
 		}
 		survives = true
