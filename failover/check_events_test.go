@@ -297,6 +297,8 @@ func (p *shopper) disordered(got []*receipt, hasDrops bool) string {
 		return "" // acknowledgements and expiries of the last second are lost
 	}
 	rank := func(r *receipt) sessionevent.Kind { return min(r.Kind, sessionevent.Destroyed) }
+	// Only the event of a renewal links the two ids, so E1 promises no order between them if that event is dropped.
+	isUnlinked := hasDrops && !slices.ContainsFunc(got, func(r *receipt) bool { return r.Kind == sessionevent.Renewed })
 	for i, r := range got {
 		before := sessionevent.Created
 		if r.Kind.Ends() && r.SessionID == p.newID {
@@ -308,6 +310,7 @@ func (p *shopper) disordered(got []*receipt, hasDrops bool) string {
 			switch {
 			case rank(earlier) == rank(r) && earlier.ID != r.ID:
 				return "an event comes again with another id"
+			case isUnlinked && earlier.SessionID != r.SessionID:
 			case rank(earlier) > rank(r) && earlier.at < r.askedAt:
 				return "an event comes after a later one"
 			}
