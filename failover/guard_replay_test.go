@@ -121,6 +121,19 @@ func (w *world) noteRoster(n *simNode) {
 		w.check.mostVotersEnded = true
 	}
 	n.voters = n.core.Voters()
+	for slot := range uint32(w.cfg.slots) {
+		if n.core.Role(slot) == replica.Primary { // A primary that was cut off resumes without a promotion.
+			w.excuseOutdatedCopy(n, w.check.served[slot].claim)
+		}
+	}
+}
+
+// excuseOutdatedCopy accepts that a node leads a slot with an outdated copy, if most voters and all replicas of the last claim have ended.
+func (w *world) excuseOutdatedCopy(n *simNode, last replica.Claim) {
+	isUp := func(b replica.Boot) bool { return w.boots[b] != nil && w.boots[b].up }
+	if w.check.mostVotersEnded && !last.IsZero() && !last.Holds(n.self.Boot) && !slices.ContainsFunc(last.Replicas(), isUp) {
+		w.check.crashed[last.Slot] = true
+	}
 }
 
 // checkGivenUp fails if a slot is opened empty or from a leftover while a replica of the claim under which it was last served is running.
@@ -132,9 +145,8 @@ func (w *world) checkGivenUp(n *simNode, e replica.Event) {
 			last = claim
 		}
 	}
-	if e.Kind == failover.EventPromoted && w.check.mostVotersEnded && !last.Holds(n.self.Boot) &&
-		!slices.ContainsFunc(last.Replicas(), func(b replica.Boot) bool { return w.boots[b] != nil && w.boots[b].up }) {
-		w.check.crashed[e.Slot] = true
+	if e.Kind == failover.EventPromoted {
+		w.excuseOutdatedCopy(n, last)
 	}
 	// If all nodes have ended without disks, their successors found the cluster again, and claim each slot as a new one.
 	isEmptied := e.Kind == failover.EventLost || e.Kind == failover.EventClaimed && !last.IsZero() && !w.cfg.stores
