@@ -11,8 +11,8 @@ import (
 )
 
 // circle is the hash ring of a set of members. It can exclude members without being rebuilt, which gives the next owner of
-// each slot. It assigns slots exactly as the consistent library does, which nodes of the first release use; a test compares
-// them.
+// each slot. That must be the primary which the consistent library will choose after those members have left, so the two assign slots
+// in exactly the same way; a test compares them.
 type circle struct {
 	load    float64
 	members int
@@ -29,8 +29,8 @@ type point struct {
 // exclusion has one byte for each member: 1 if the member is excluded, else 0. It is a string so that it can be a map key.
 type exclusion string
 
-// newCircle returns the ring of the sorted members. It returns an error if two points have the same hash, because their order would
-// be undefined.
+// newCircle returns the ring of the sorted members. It returns an error if two points have the same hash, because the library would
+// lose one of them, and could then panic for lack of capacity.
 func newCircle(cfg Config, members []Member) (*circle, error) {
 	c := &circle{load: cfg.Load, members: len(members), starts: make([]int, cfg.Slots)}
 	c.points = make([]point, 0, len(members)*cfg.VirtualNodes)
@@ -95,7 +95,8 @@ func (c *circle) capacity(excluded exclusion) []int {
 	return capacity
 }
 
-// pointKey returns the hash input of a virtual node: its index as 8 bytes, little endian, followed by the member's name.
+// pointKey returns the hash input of a virtual node: its index as 8 bytes, little endian, followed by the member's name. The
+// library is configured to use this function, so that an upgrade of the library cannot change the table.
 func pointKey(name string, virtualNode int) []byte {
 	key := binary.LittleEndian.AppendUint64(make([]byte, 0, 8+len(name)), uint64(virtualNode))
 	return append(key, name...)

@@ -52,7 +52,8 @@ type Config struct {
 	Load float64
 }
 
-// Validate returns an error that wraps ErrInvalidConfig and names the invalid field and its limits.
+// Validate returns an error that wraps ErrInvalidConfig and names the invalid field and its limits. A valid configuration cannot
+// make the consistent library panic.
 func (c Config) Validate() error {
 	for _, field := range []struct {
 		name            string

@@ -5,10 +5,11 @@
 //
 // # Algorithm
 //
-// Primaries are assigned by consistent hashing with bounded loads (Mirrokni, Thorup, Zadimoghaddam, 2016), with xxHash.
-// Each backup is the slot's next owner: the member that would own the slot in a ring
-// without the members that already hold a copy. As long as there are enough other zones for the remaining copies, the members in
-// the zones of the previous copies are excluded too. A member without a zone is a zone of its own.
+// The library github.com/buraksezer/consistent assigns the primaries, by consistent hashing with bounded loads (Mirrokni, Thorup,
+// Zadimoghaddam, 2016) over xxHash. This package adds the backups, because the library would give all slots of one primary the same
+// backup, and knows no zones. Each backup is the slot's next owner: the member that would own the slot in a ring without the members
+// that already hold a copy. As long as there are enough other zones for the remaining copies, the members in the zones of the previous
+// copies are excluded too. A member without a zone is a zone of its own.
 //
 // # Guarantees
 //

@@ -14,8 +14,9 @@ type Table struct {
 // Compute returns the table for a set of members. The result depends only on cfg and the set, not on the order of members, so every
 // node computes the same table. Compute does not retain members.
 //
-// Errors wrap ErrInvalidConfig or one of the errors for lists of members. With many members the time grows with the square of Slots, so
-// Compute should not run while a request waits: see BenchmarkCompute.
+// Errors wrap ErrInvalidConfig or one of the errors for lists of members. The time grows with the square of the number of members,
+// because the library sorts its ring again for each one, so Compute must not run while a request or a heartbeat waits: see
+// BenchmarkCompute.
 func Compute(cfg Config, members []Member) (*Table, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -32,7 +33,7 @@ func Compute(cfg Config, members []Member) (*Table, error) {
 	p := placement{circle: c, copies: min(1+cfg.Backups, len(sorted))}
 	p.domain, p.domainCount = domains(sorted)
 	p.replicas = make([][]int, cfg.Slots)
-	for slot, primary := range c.owners(exclusion(make([]byte, len(sorted))), cfg.Slots-1) {
+	for slot, primary := range primaries(cfg, sorted) {
 		p.replicas[slot] = append(make([]int, 0, p.copies), primary)
 	}
 	for range p.copies - 1 {

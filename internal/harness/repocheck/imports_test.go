@@ -3,6 +3,7 @@ package repocheck
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -35,6 +36,7 @@ const judge = "chaos/check"
 
 // moduleOwners names the one package that may import a module, so that no other package knows it.
 var moduleOwners = map[string]string{
+	"github.com/buraksezer/consistent":    "ring",
 	"github.com/quic-go/quic-go":          "wire",
 	"github.com/hashicorp/memberlist":     "node",
 	"github.com/hashicorp/go-msgpack/v2":  "node/internal/probefilter",
@@ -49,7 +51,7 @@ var moduleOwners = map[string]string{
 
 // forTestsOnly may be imported only by tests, and by each other.
 var forTestsOnly = []string{
-	"github.com/google/go-cmp", "github.com/buraksezer/consistent", "github.com/rogpeppe/go-internal", "go.uber.org/goleak",
+	"github.com/google/go-cmp", "github.com/rogpeppe/go-internal", "go.uber.org/goleak",
 	module + "/chaos/simnet", module + "/internal/harness/archivemodel", module + "/internal/harness/testcluster", module + "/internal/harness/testenv",
 }
 
@@ -57,6 +59,25 @@ func TestImportsFollowTheLayers(t *testing.T) {
 	t.Chdir(root)
 	for _, breach := range importBreaches(parse(t, os.DirFS("."))) {
 		t.Error(breach)
+	}
+}
+
+// designLibraries are the libraries on which the design rests. Each does its job in the binary.
+var designLibraries = []string{
+	"github.com/buraksezer/consistent", "github.com/cespare/xxhash/v2", "github.com/hashicorp/memberlist", "github.com/quic-go/quic-go",
+}
+
+func TestBinaryLinksTheLibrariesOfTheDesign(t *testing.T) {
+	t.Chdir(root)
+	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "./cmd/sessnode").Output()
+	if err != nil {
+		t.Fatalf("list the packages of the binary: %v", err)
+	}
+	linked := strings.Fields(string(out))
+	for _, library := range designLibraries {
+		if !slices.Contains(linked, library) {
+			t.Errorf("cmd/sessnode does not link %s", library)
+		}
 	}
 }
 
