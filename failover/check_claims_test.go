@@ -24,7 +24,7 @@ func (w *world) checkClaims(n *simNode) {
 		if known[slot].Above(claim) {
 			w.fail("%s forgot %v of slot %d for %v", n.name, brief(known[slot]), slot, brief(claim))
 		}
-		if w.check.intact(slot) && claim.Epoch < known[slot].Epoch {
+		if !w.excuses("epochs rise", !w.check.intact(slot)) && claim.Epoch < known[slot].Epoch {
 			w.fail("%s: slot %d falls from epoch %d to %d", n.name, slot, known[slot].Epoch, claim.Epoch)
 		}
 		known[slot] = claim
@@ -66,7 +66,7 @@ func (w *world) sample() {
 		}
 	}
 	w.check.samples++
-	if !w.check.strict {
+	if w.excuses("one primary", !w.check.strict) {
 		return
 	}
 	for slot := range uint32(w.cfg.slots) {

@@ -22,11 +22,11 @@ func (w *world) checkSent(n *simNode, m replica.Message) {
 func (w *world) checkStamp(n *simNode, u *replica.Update) {
 	// A deposed primary retransmits its unacknowledged entries until it learns of its successor.
 	isDeposed := w.check.highest[u.Slot].Above(n.core.Claim(u.Slot))
-	if !w.countsStamp(u) || isDeposed {
+	if !isRequest(u) || isDeposed || w.excuses("stamps rise", !w.check.intact(u.Slot)) {
 		return
 	}
 	s, last := u.Entry.Parts[0].Session, &w.check.entries[u.Slot]
-	if u.Entry.Seq > last.seq && !last.stamp.Less(s.Touched) && !w.check.lost[u.Slot] {
+	if u.Entry.Seq > last.seq && !last.stamp.Less(s.Touched) {
 		w.fail("%s sends entry %d of slot %d under %v; entry %d was under %v", n.name, u.Entry.Seq, u.Slot, s.Touched,
 			last.seq, last.stamp)
 	}
@@ -37,14 +37,14 @@ func (w *world) checkStamp(n *simNode, u *replica.Update) {
 func (w *world) noteStamp(n *simNode, u *replica.Update) {
 	claim, last := n.core.Claim(u.Slot), &w.check.entries[u.Slot]
 	took := u.Epoch == claim.Epoch && n.core.Position(u.Slot).Seq >= u.Entry.Seq
-	if took && w.countsStamp(u) && claim.Same(w.check.highest[u.Slot]) && u.Entry.Seq != last.seq {
+	if took && w.check.strict && isRequest(u) && claim.Same(w.check.highest[u.Slot]) && u.Entry.Seq != last.seq {
 		*last = lastEntry{u.Entry.Seq, u.Entry.Parts[0].Session.Touched}
 	}
 }
 
-// countsStamp reports whether an entry is a client's request.
-func (w *world) countsStamp(u *replica.Update) bool {
-	return w.check.strict && !u.Entry.Request.IsZero() && len(u.Entry.Parts) > 0 && u.Entry.Parts[0].Session.Ending == replica.Alive
+// isRequest reports whether an entry is a client's request.
+func isRequest(u *replica.Update) bool {
+	return !u.Entry.Request.IsZero() && len(u.Entry.Parts) > 0 && u.Entry.Parts[0].Session.Ending == replica.Alive
 }
 
 // checkReceived fails if a message revived a session that was logged out.
@@ -79,7 +79,7 @@ func (w *world) checkEnded(n *simNode, slot uint32, parts []replica.Part) {
 // until they have offered and dropped it.
 func (w *world) checkDead(n *simNode, slot uint32, key replica.Key) {
 	seq, ended := w.check.ended[key]
-	if !ended || !w.check.intact(slot) || n.core.Position(slot).Seq < seq {
+	if !ended || w.excuses("logout holds on replicas", !w.check.intact(slot)) || n.core.Position(slot).Seq < seq {
 		return
 	}
 	s := n.core.Newest(slot, key)

@@ -84,7 +84,7 @@ func (w *world) checkServer(n *simNode, p *pending, r *replica.Result) {
 	}
 	// An acknowledgement that was on its way when n paused may answer a commit that the next primary took over with the backup's copy.
 	takenOver := last.by != nil && last.by != n && p.request.Commit != nil && holds(last.by.core.Newest(slot, p.request.Commit.Key), p.request.Commit, r.Stamp)
-	if w.check.strict && !takenOver {
+	if !w.excuses("fencing", !w.check.strict) && !takenOver {
 		// The claim of one that was dead when n began deposes no primary: it was still on its way when n asked the others.
 		if last.by != nil && last.by != n && last.claim.Above(claim) && w.isKnown(last.claim) && (last.by.up || last.by.diedAt > w.check.terms[now]) {
 			w.fail("%s serves slot %d under %v; %s served it under %v: %s", n.name, slot, brief(claim),
@@ -149,7 +149,7 @@ func (w *world) checkCopies(n *simNode, p *pending, r *replica.Result) {
 			holders++
 		}
 	}
-	if holders < r.Copies && w.check.strict && !w.heldLater(n, p.slot, c, r.Stamp) {
+	if !w.excuses("copies", !w.check.strict) && holders < r.Copies && !w.heldLater(n, p.slot, c, r.Stamp) {
 		w.fail("%s acknowledges %d copies of %s; %d hold it\n%s", n.name, r.Copies, show(p, r), holders, w.describe(p.slot))
 	}
 }
@@ -190,10 +190,11 @@ func (w *world) checkOnce(n *simNode, p *pending, r *replica.Result) {
 		return
 	}
 	first, again := w.check.effects[c.Request]
+	isChecked := again && !c.Destroy && !c.Touch() && !w.excuses("exactly once", !w.check.intact(p.slot) || w.faults.counts["split"] > 0)
 	switch {
 	case !again:
 		w.check.effects[c.Request] = effect{r.Stamp, w.now}
-	case first.stamp != r.Stamp && w.check.intact(p.slot) && w.faults.counts["split"] == 0 && !c.Destroy && !c.Touch():
+	case isChecked && first.stamp != r.Stamp:
 		w.fail("%s: a request took effect at %v and, under %v, again: %s", n.name, first.at-began, first.stamp, show(p, r))
 	case p.arrived > first.at:
 		w.check.deduped++

@@ -32,6 +32,7 @@ type checks struct {
 	mostVotersEnded bool // more than half of a roster had crashed or left when it was replaced
 
 	conflicts []replica.Conflict // reported by nodes, in order
+	excuses   excuseCounts
 }
 
 // term is the time in which a node leads a slot under one claim.
@@ -58,6 +59,7 @@ func newChecks(slots int) checks {
 		strict: true, served: make([]servedBy, slots), terms: map[term]time.Duration{}, known: map[replica.Boot][]replica.Claim{},
 		highest: make([]replica.Claim, slots), lost: make([]bool, slots), lostAt: make([][]time.Duration, slots), entries: make([]lastEntry, slots),
 		crashed: map[uint32]bool{}, effects: map[replica.RequestID]effect{}, ended: map[replica.Key]uint64{}, idle: map[replica.Key]*idleSession{},
+		excuses: excuseCounts{},
 	}
 }
 

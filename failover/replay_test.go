@@ -70,6 +70,7 @@ func replayAll(t *testing.T, first uint64, seeds int) (total tally, failed []vio
 		mu                sync.Mutex // guards total and failed
 		workers           sync.WaitGroup
 	)
+	excused := reportExcuses(t)
 	began := time.Now()
 	progress := startProgress(seeds, &steps, &done)
 	for range runtime.GOMAXPROCS(0) {
@@ -82,6 +83,7 @@ func replayAll(t *testing.T, first uint64, seeds int) (total tally, failed []vio
 				}
 				steps.Add(int64(r.steps))
 				done.Add(1)
+				excused.add(r.excuses)
 				mu.Lock()
 				total.add(r.tally)
 				if r.violation != nil {
@@ -105,6 +107,7 @@ type replayResult struct {
 	tally
 	sum       uint64
 	history   []string
+	excuses   excuseCounts
 	violation *violation
 }
 
@@ -150,7 +153,7 @@ func replay(t testing.TB, seed uint64, steps int, keepMessages bool) (r replayRe
 	w := newWorld(seedTB{t, seed}, s.worldConfig)
 	w.log.keepMessages = keepMessages
 	defer func() {
-		r.tally, r.sum, r.history = w.tally(), w.stats.sum, w.log.lines
+		r.tally, r.sum, r.history, r.excuses = w.tally(), w.stats.sum, w.log.lines, w.check.excuses
 		switch v := recover().(type) {
 		case nil:
 		default:

@@ -100,7 +100,7 @@ func (w *world) checkIdle(n *simNode, p *pending, r *replica.Result) {
 		return
 	}
 	s := w.check.idle[p.request.Load.Key]
-	if s == nil || !w.check.intact(p.slot) {
+	if s == nil || w.excuses("reads see expiry on time", !w.check.intact(p.slot)) {
 		return
 	}
 	switch r.Status {
@@ -149,12 +149,16 @@ func (w *world) checkAge(n *simNode, key replica.Key, s *idleSession) {
 // checkExpired fails if a session expires early or twice.
 func (w *world) checkExpired(n *simNode, e replica.Event) {
 	s := w.check.idle[e.Key]
-	if s == nil || !w.check.intact(e.Slot) && !w.faults.areOfHosts {
+	if s == nil {
+		return
+	}
+	mayRepeat := w.excuses("expires once", !w.check.intact(e.Slot) || w.faults.counts["split"] > 0)
+	if w.excuses("never expires early", !w.check.intact(e.Slot) && !w.faults.areOfHosts) {
 		return
 	}
 	w.checkAge(n, e.Key, s)
 	s.expired++
-	if s.expired > 1 && w.check.intact(e.Slot) && w.faults.counts["split"] == 0 {
+	if s.expired > 1 && !mayRepeat {
 		w.fail("%s expires again, on %s", e.Key.ID, n.name)
 	}
 }

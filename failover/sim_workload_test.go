@@ -82,8 +82,8 @@ func (w *world) finish(l *workload) {
 	for _, k := range l.lockers {
 		k.verify()
 	}
-	excused := w.cfg.multipleDeaths || w.faults.counts["split"] > 0
-	if w.check.strict && !excused && w.stats.events[failover.EventLost]+w.stats.events[failover.EventRevived] > 0 {
+	excused := w.excuses("no slot is lost", !w.check.strict || w.cfg.multipleDeaths || w.faults.counts["split"] > 0)
+	if !excused && w.stats.events[failover.EventLost]+w.stats.events[failover.EventRevived] > 0 {
 		w.fail("%d slots lost, %d revived", w.stats.events[failover.EventLost], w.stats.events[failover.EventRevived])
 	}
 }
