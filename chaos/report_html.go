@@ -158,6 +158,7 @@ func (r rect) Short() string {
 var page = template.Must(template.New("report").Funcs(template.FuncMap{
 	"seconds": func(d time.Duration) string { return fmt.Sprintf("%.3f s", d.Seconds()) },
 	"gap":     gapText,
+	"exempt":  exemptText,
 	"effect":  func(f history.Fault) string { return effectOf(&f) },
 	"list":    func(names []string) string { return strings.Join(names, ", ") },
 	"share": func(part, whole int) string {

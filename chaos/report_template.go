@@ -27,9 +27,10 @@ code, pre { font: 12px/1.4 ui-monospace, monospace } details { margin: .4em 0 } 
 <svg width="{{.Width}}" height="16">{{range .Seconds}}<text x="{{.X}}" y="12">{{.Text}}</text>{{end}}</svg>
 
 <h2>Guarantees</h2>
-<table><tr><th>Guarantee<th>Check<th>Verdict<th>Checked<th>Violations<th>Excused</tr>
-{{range .Verdicts}}<tr><td>{{.Guarantee}} {{.Guarantee.Title}}<td>{{.Check}}<td class="{{class .Result}}">{{.Result}}<td>{{.Looked}}{{with .Repeats}}, and {{.}} repeats{{end}}<td>{{.Found}}<td>{{.Excused}}</tr>
+<table><tr><th>Guarantee<th>Check<th>Verdict<th>Checked<th>Violations<th>Excused<th>Exempt cases</tr>
+{{range .Verdicts}}<tr><td>{{.Guarantee}} {{.Guarantee.Title}}<td>{{.Check}}<td class="{{class .Result}}">{{.Result}}<td>{{.Looked}}{{with .Repeats}}, and {{.}} repeats{{end}}<td>{{.Found}}<td>{{.Excused}}<td>{{exempt .}}</tr>
 {{end}}</table>
+<p class="note">A case is exempt if a fault would have excused a wrong result. The higher that share, the less the check has proved.</p>
 {{range .Verdicts}}{{if or .Violations .Open}}<h3>{{.Guarantee}} {{.Check}}: {{.Result}}</h3>
 {{range .Violations}}<details open><summary class="violated">{{.Text}}</summary>
 <table><tr><th>#<th>Client<th>What<th>Attribute<th>Input<th>Outcome<th>Output<th>Stamp<th>Copies<th>From<th>Until</tr>

@@ -10,6 +10,9 @@ import (
 	"github.com/sessnode/sessnode/chaos/check"
 )
 
+// exemptShareMax is the share of exempt cases above which the report warns of a check.
+const exemptShareMax = 0.5
+
 // Print writes the result as text.
 func (r *Result) Print(w io.Writer) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
@@ -28,14 +31,22 @@ func (r *Result) Print(w io.Writer) error {
 }
 
 func (r *Result) printVerdicts(w io.Writer) {
-	fmt.Fprintln(w, "GUARANTEE\tCHECK\tVERDICT\tLOOKED AT\tVIOLATIONS\tEXCUSED")
+	fmt.Fprintln(w, "GUARANTEE\tCHECK\tVERDICT\tLOOKED AT\tVIOLATIONS\tEXCUSED\tEXEMPT CASES")
 	for _, v := range r.Verdicts {
 		name := "availability"
 		if v.Guarantee != check.NoGuarantee {
 			name = fmt.Sprintf("%s %s", v.Guarantee, v.Guarantee.Title())
 		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%d\t%d\n", name, v.Check, v.Result, v.Looked, v.Found, v.Excused)
+		fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%d\t%d\t%s\n", name, v.Check, v.Result, v.Looked, v.Found, v.Excused, exemptText(v))
 	}
+}
+
+// exemptText gives the share of a check's cases in which a fault would have excused a wrong result.
+func exemptText(v check.Verdict) string {
+	if v.Cases == 0 {
+		return "-"
+	}
+	return fmt.Sprintf("%.1f %% of %d", 100*v.ExemptShare, v.Cases)
 }
 
 func (r *Result) printFaults(w io.Writer) {
@@ -105,6 +116,9 @@ func (r *Result) caveats() []string {
 	for _, v := range r.Verdicts {
 		if v.Result == check.Nothing && v.Guarantee != check.NoGuarantee {
 			all = append(all, fmt.Sprintf("%s (%s): there was NOTHING TO JUDGE", v.Guarantee, v.Check))
+		}
+		if v.ExemptShare > exemptShareMax {
+			all = append(all, fmt.Sprintf("the check %s has proved little, because faults exempted %s cases", v.Check, exemptText(v)))
 		}
 	}
 	for _, f := range r.Availability.Faults {

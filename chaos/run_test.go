@@ -86,7 +86,7 @@ func wantFiles(t *testing.T, dir string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"<svg", "G1 honest acknowledgement", "no violation", "</html>"} {
+	for _, want := range []string{"<svg", "G1 honest acknowledgement", "no violation", " % of ", "</html>"} {
 		if !bytes.Contains(page, []byte(want)) {
 			t.Errorf("the report does not show %q", want)
 		}

@@ -39,8 +39,15 @@ func (j *Judge) checkCounter(v *Verdict, s *session, attr string, incs []*histor
 		v.open("session %s: no final read of it was answered (%d were tried)", s.name, s.refused)
 		return
 	}
-	low, high := j.counterBounds(incs, j.conflictCount(s, attr) > 0)
+	hasConflict := j.conflictCount(s, attr) > 0
+	low, high := j.counterBounds(incs, hasConflict)
 	v.Looked += len(incs)
+	anyCrashed := slices.ContainsFunc(incs, func(o *history.Operation) bool { return o.Outcome == history.OK && j.lostToCrashes(o, j.end) })
+	for _, o := range incs {
+		if o.Outcome == history.OK {
+			v.count(anyCrashed || j.unsaved(o, j.end) || hasConflict && j.mayBeInPartition(o))
+		}
+	}
 	for _, f := range last {
 		if j.mayHaveExpired(s, f.Returned) {
 			continue

@@ -69,10 +69,12 @@ func (j *Judge) checkHandled(v *Verdict, s *session, got []*history.Delivery) {
 		return
 	}
 	need := func(what string, proof *history.Operation, kinds ...string) {
+		isExempt := j.mayLoseEvents(create, proof)
 		v.Looked++
+		v.count(isExempt)
 		switch {
 		case wasHandled(got, kinds...):
-		case j.mayLoseEvents(create, proof):
+		case isExempt:
 			v.Excused++
 		default:
 			v.violated(fmt.Sprintf("session %s: no consumer has handled its %s: %s", s.name, what, describe(proof)), proof)
@@ -156,7 +158,13 @@ func (j *Judge) checkDelivery(v *Verdict, s *session, d *history.Delivery, earli
 		return
 	}
 	create := s.creation()
-	if create == nil || d.Kind != destroyed && d.Kind != expired || j.mayHaveDiverged(s, d.At) {
+	if create == nil || d.Kind != destroyed && d.Kind != expired {
+		return
+	}
+	hasDiverged := j.mayHaveDiverged(s, d.At)
+	metBlackout := slices.ContainsFunc(j.blackouts, func(f history.Fault) bool { return f.From >= create.Invoked && f.From-j.unsavedFor(&f) <= d.At })
+	v.count(hasDiverged || metBlackout)
+	if hasDiverged {
 		return
 	}
 	v.Looked++
@@ -167,7 +175,7 @@ func (j *Judge) checkDelivery(v *Verdict, s *session, d *history.Delivery, earli
 			return
 		}
 	}
-	if slices.ContainsFunc(j.blackouts, func(f history.Fault) bool { return f.From >= create.Invoked && f.From-j.unsavedFor(&f) <= d.At }) {
+	if metBlackout {
 		return // it may undo accesses, an expiry and acknowledgements
 	}
 	isOther := func(e *history.Delivery) bool { return (e.Kind == destroyed || e.Kind == expired) && e.ID != d.ID }

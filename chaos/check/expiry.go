@@ -20,6 +20,9 @@ func (j *Judge) Expiry() Verdict {
 		}
 		var gone *history.Operation // the first answer that the session has expired
 		for _, o := range s.ops {
+			if o.Gone == history.NotFound || showsSession(o) && o.Kind != history.Create {
+				v.count(j.isExemptFromExpiry(s, gone, o))
+			}
 			switch {
 			case !o.Answered():
 			case o.Gone == history.NotFound:
@@ -34,6 +37,7 @@ func (j *Judge) Expiry() Verdict {
 		}
 		for _, f := range s.finals {
 			o := asOperation(f)
+			v.count(j.isExemptFromExpiry(s, gone, o))
 			if f.Gone == history.NotFound {
 				j.checkEarly(v, s, o)
 			} else if f.Gone == history.Here {
@@ -45,16 +49,33 @@ func (j *Judge) Expiry() Verdict {
 	return v.done()
 }
 
-// checkEarly checks an answer that the session is gone, and reports whether it may have expired by then.
-func (j *Judge) checkEarly(v *Verdict, s *session, o *history.Operation) bool {
-	var last *history.Operation // the last access that o must see
-	end := s.livesUntil(func(a *history.Operation) bool {
+// isExemptFromExpiry reports whether a fault would excuse the wrong answer to o: that a session which must live is gone, or that one
+// which had expired is back.
+func (j *Judge) isExemptFromExpiry(s *session, gone, o *history.Operation) bool {
+	if gone != nil {
+		return j.mayReturn(gone, o)
+	}
+	isEarlier := func(a *history.Operation) bool { return a != o && a.Returned <= o.Invoked }
+	last, end := j.lastVisibleAccess(s, o)
+	isBinding := last != nil && o.Returned < end && !j.noCopyReachable(last, o.Returned) && !j.unsaved(last, o.Returned)
+	return o.Returned < s.livesUntil(isEarlier) && !isBinding
+}
+
+// lastVisibleAccess returns the last access that o must see, or nil, and until when the session lives for o.
+func (j *Judge) lastVisibleAccess(s *session, o *history.Operation) (last *history.Operation, end time.Duration) {
+	end = s.livesUntil(func(a *history.Operation) bool {
 		if a == o || a.Returned > o.Invoked || !j.visibleTo(a, o) {
 			return false
 		}
 		last = a
 		return true
 	})
+	return last, end
+}
+
+// checkEarly checks an answer that the session is gone, and reports whether it may have expired by then.
+func (j *Judge) checkEarly(v *Verdict, s *session, o *history.Operation) bool {
+	last, end := j.lastVisibleAccess(s, o)
 	if last == nil {
 		return false
 	}
@@ -108,7 +129,7 @@ func (j *Judge) checkLate(v *Verdict, s *session, at time.Duration, o *history.O
 
 // checkRevived checks that a session does not reappear after an answer said that it had expired.
 func (j *Judge) checkRevived(v *Verdict, s *session, gone, o *history.Operation) {
-	if gone == nil || o.Invoked < gone.Returned || j.inPartition(gone.Invoked, o.Returned) || j.inPartition(0, gone.Returned) {
+	if gone == nil || o.Invoked < gone.Returned || j.mayReturn(gone, o) {
 		return
 	}
 	for _, c := range s.mayCount(history.Create) {
@@ -117,4 +138,9 @@ func (j *Judge) checkRevived(v *Verdict, s *session, gone, o *history.Operation)
 		}
 	}
 	v.violated(fmt.Sprintf("session %s had expired, %s, and is back: %s", s.name, describe(gone), describe(o)), gone, o)
+}
+
+// mayReturn reports whether o may find a session again that an earlier answer has called expired.
+func (j *Judge) mayReturn(gone, o *history.Operation) bool {
+	return j.inPartition(gone.Invoked, o.Returned) || j.inPartition(0, gone.Returned)
 }

@@ -14,11 +14,15 @@ func (j *Judge) failover() Verdict {
 	for _, s := range j.h.Splits {
 		deadline := max(s.From, s.Parted) + j.limits.Failover
 		interferes := func(f history.Fault) bool { return f.From != s.From && f.From <= deadline && j.faultEnd(&f) >= s.From }
+		isExempt := slices.ContainsFunc(j.h.Faults, interferes)
+		if s.Resumed > 0 {
+			v.count(isExempt)
+		}
 		switch {
 		case s.Resumed == 0:
 		case s.Resumed <= deadline && s.Resumed < s.Until:
 			v.Looked++
-		case s.Resumed > deadline && !slices.ContainsFunc(j.h.Faults, interferes):
+		case s.Resumed > deadline && !isExempt:
 			v.Looked++
 			v.violated(fmt.Sprintf("after the partition at %.3f s the majority side did not serve for %.3f s, and the limit is %.3f s",
 				s.From.Seconds(), (s.Resumed - max(s.From, s.Parted)).Seconds(), j.limits.Failover.Seconds()))

@@ -15,10 +15,13 @@ func (j *Judge) Healed() Verdict {
 	v := &Verdict{Guarantee: G5, Check: "healed"}
 	if j.h.Run.Guard {
 		v.Looked += len(j.partitions)
+		v.Cases += len(j.partitions)
 	}
 	for i := range j.h.Conflicts {
 		v.Looked++
+		excused := v.Excused
 		j.checkConflict(v, &j.h.Conflicts[i])
+		v.count(v.Excused > excused)
 	}
 	for _, s := range j.sessions {
 		if len(j.windows) == 0 {
@@ -52,6 +55,9 @@ func (j *Judge) checkSurvived(v *Verdict, s *session, attr string, writes []*his
 			return
 		}
 		v.Looked++
+		if !j.mayHaveExpired(s, j.end) {
+			v.count(j.conflictCount(s, attr) > 0 || j.mayBeLost(o, j.end))
+		}
 		f := firstWithout(last, o, writes)
 		if f == nil || j.conflictCount(s, attr) > 0 || j.mayHaveExpired(s, f.Returned) {
 			continue
@@ -64,10 +70,7 @@ func (j *Judge) checkSurvived(v *Verdict, s *session, attr string, writes []*his
 // reportUnlisted adds a violation, unless the conflict list is incomplete or crashes explain the loss.
 func (j *Judge) reportUnlisted(v *Verdict, s *session, text string, at time.Duration, ops ...*history.Operation) {
 	lost := func(o *history.Operation) bool {
-		if o.Kind == history.Destroy {
-			return (j.lostToCrashes(o, at) || j.unarchived(o, at)) && s.aliveAtEnd() // if a node says that it is gone, the logout survived
-		}
-		return j.lostToCrashes(o, at) || j.unsaved(o, at)
+		return j.mayBeLost(o, at) && (o.Kind != history.Destroy || s.aliveAtEnd()) // if a node says that it is gone, the logout survived
 	}
 	switch {
 	case slices.ContainsFunc(ops, lost):

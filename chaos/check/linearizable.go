@@ -25,6 +25,8 @@ func (j *Judge) Linearizable() Verdict {
 	var pending []*register
 	for _, r := range all {
 		v.Looked += r.looked
+		v.Cases += r.acknowledged()
+		v.Exempt += r.acknowledged() - r.looked
 		r.checkUnwritten(v)
 		if len(r.pieces) > 0 {
 			pending = append(pending, r)
@@ -32,6 +34,17 @@ func (j *Judge) Linearizable() Verdict {
 	}
 	search(v, pending, j.limits.Search)
 	return v.done()
+}
+
+// acknowledged returns the number of the register's acknowledged operations and final reads.
+func (r *register) acknowledged() int {
+	count := len(r.finals)
+	for _, o := range r.all {
+		if o.Outcome == history.OK {
+			count++
+		}
+	}
+	return count
 }
 
 // checkUnwritten reports values that a read returned before any client had tried to write them. It covers partitions too.

@@ -36,6 +36,7 @@ func (j *Judge) checkGrants(v *Verdict, s *session) {
 	all := s.grants()
 	v.Looked += len(all)
 	for i, b := range all {
+		v.count(i > 0 && !j.visibleTo(all[i-1], b))
 		for _, a := range all[:i] {
 			ordered := a.Returned <= b.Invoked && a.Granted > b.Granted
 			if (ordered || a.Granted == b.Granted) && j.visibleTo(a, b) {

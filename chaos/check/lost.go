@@ -31,10 +31,13 @@ func (j *Judge) checkWrite(v *Verdict, s *session, o *history.Operation, all []*
 		return
 	}
 	v.Looked++
+	if !j.mayHaveExpired(s, j.end) {
+		v.count(j.mayBeLost(o, j.end))
+	}
 	f := firstWithout(last, o, all)
 	switch {
 	case f == nil || j.mayHaveExpired(s, f.Returned):
-	case j.lostToCrashes(o, f.Returned) || j.unsaved(o, f.Returned):
+	case j.mayBeLost(o, f.Returned):
 		v.Excused++
 	default:
 		v.violated(fmt.Sprintf("session %s: %s was acknowledged with %d copies and is missing at the end: %s",

@@ -44,6 +44,14 @@ func outagesOf(h *history.History) []outage {
 	return all
 }
 
+// mayBeLost reports whether crashes or a blackout up to a given time may have undone o for good.
+func (j *Judge) mayBeLost(o *history.Operation, until time.Duration) bool {
+	if o.Kind == history.Destroy {
+		return j.lostToCrashes(o, until) || j.unarchived(o, until)
+	}
+	return j.lostToCrashes(o, until) || j.unsaved(o, until)
+}
+
 // lostToCrashes reports whether crashes up to a given time may have destroyed all copies of the state that o saw: as many crashes as
 // copies, with no time for re-replication in between.
 func (j *Judge) lostToCrashes(o *history.Operation, until time.Duration) bool {

@@ -21,17 +21,12 @@ func (j *Judge) Resurrected() Verdict {
 			continue
 		}
 		for _, o := range append(slices.Clone(s.ops), lists[s.name]...) {
-			if showsSession(o) || o.Kind == history.List {
-				j.checkOperation(v, s, ends, o)
-			} else if o.Gone != history.Here && o.Invoked >= ends[0].Returned {
-				v.Looked++
+			if showsSession(o) || o.Kind == history.List || o.Gone != history.Here {
+				j.checkStaysDestroyed(v, s, ends, o)
 			}
 		}
 		for _, f := range s.finals {
-			if f.Invoked >= ends[0].Returned {
-				v.Looked++
-				j.checkFinal(v, s, ends, f)
-			}
+			j.checkStaysDestroyed(v, s, ends, asOperation(f))
 		}
 	}
 	return v.done()
@@ -61,28 +56,28 @@ func (s *session) destroyProofs() []*history.Operation {
 	return found
 }
 
-// checkOperation checks one operation that found the session.
-func (j *Judge) checkOperation(v *Verdict, s *session, ends []*history.Operation, o *history.Operation) {
-	looked, excused := false, false
-	for _, end := range ends {
-		if end.Returned > o.Invoked {
-			break
-		}
-		looked = true
-		if !j.visibleTo(end, o) && !j.knownEverywhere(s, end, o) {
-			continue
-		}
-		excused = j.lostToCrashes(end, o.Returned) || j.unarchived(end, o.Returned)
-		if !excused {
-			v.violated(fmt.Sprintf("session %s was definitely destroyed by %.3f s, %s, and came back: %s",
-				s.name, end.Returned.Seconds(), describe(end), describe(o)), end, o)
-			break
-		}
+// checkStaysDestroyed checks one answer that says whether the session exists.
+func (j *Judge) checkStaysDestroyed(v *Verdict, s *session, ends []*history.Operation, o *history.Operation) {
+	if o.Invoked < ends[0].Returned {
+		return
 	}
-	if looked {
-		v.Looked++
+	isKnown := func(end *history.Operation) bool {
+		return end.Returned <= o.Invoked && (j.visibleTo(end, o) || j.knownEverywhere(s, end, o))
 	}
-	if excused {
+	binding := slices.IndexFunc(ends, func(end *history.Operation) bool {
+		return isKnown(end) && !j.lostToCrashes(end, o.Returned) && !j.unarchived(end, o.Returned)
+	})
+	v.Looked++
+	v.count(binding < 0)
+	switch {
+	case o.Gone != history.Here:
+	case binding >= 0 && o.ID == 0:
+		v.violated(fmt.Sprintf("session %s was definitely destroyed by %.3f s, and %s has it at the end",
+			s.name, ends[binding].Returned.Seconds(), o.Node), ends[binding])
+	case binding >= 0:
+		v.violated(fmt.Sprintf("session %s was definitely destroyed by %.3f s, %s, and came back: %s",
+			s.name, ends[binding].Returned.Seconds(), describe(ends[binding]), describe(o)), ends[binding], o)
+	case slices.ContainsFunc(ends, isKnown):
 		v.Excused++
 	}
 }
@@ -106,19 +101,4 @@ func (j *Judge) knownEverywhere(s *session, end, o *history.Operation) bool {
 		}
 	}
 	return true
-}
-
-// checkFinal checks one final read.
-func (j *Judge) checkFinal(v *Verdict, s *session, ends []*history.Operation, f *history.Final) {
-	if f.Gone != history.Here || j.inPartition(f.Invoked, f.Returned) {
-		return
-	}
-	for _, end := range ends {
-		if !j.lostToCrashes(end, f.Returned) && !j.unarchived(end, f.Returned) {
-			v.violated(fmt.Sprintf("session %s was definitely destroyed by %.3f s, and %s has it at the end",
-				s.name, end.Returned.Seconds(), f.Node), end)
-			return
-		}
-	}
-	v.Excused++
 }

@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/sessnode/sessnode/chaos/history"
 )
@@ -57,29 +58,33 @@ func (s *session) evidence() map[string][]*history.Operation {
 	return found
 }
 
-// checkLoad checks which elements a load showed. It reports the first missing one only.
+// checkLoad checks which elements a load showed, each of which is a case. It reports the first missing one only.
 func (j *Judge) checkLoad(v *Verdict, s *session, load *history.Operation, shown map[string][]*history.Operation) {
-	expects := 0
+	isEarlier := func(o *history.Operation) bool { return o.Returned <= load.Invoked && o != load }
+	isVisible := func(o *history.Operation) bool { return isEarlier(o) && j.visibleTo(o, load) }
+	mayHaveExpired := j.mayHaveExpired(s, load.Returned)
+	isLookedAt, isReported := false, false
 	for _, attr := range sortedKeys(shown) {
-		for _, o := range shown[attr] {
-			if o.Returned > load.Invoked || o == load || !j.visibleTo(o, load) {
-				continue
-			}
-			expects = 1
-			_, ok := load.Seen[attr]
-			if attr == "" {
-				ok = load.Gone == history.Here
-			}
-			if ok || j.isExcused(s, attr, o, load) || j.mayHaveExpired(s, load.Returned) {
-				continue
-			}
-			v.Looked++
+		isLookedAt = isLookedAt || slices.ContainsFunc(shown[attr], isVisible)
+		if mayHaveExpired || !slices.ContainsFunc(shown[attr], isEarlier) {
+			continue
+		}
+		binding := slices.IndexFunc(shown[attr], func(o *history.Operation) bool { return isVisible(o) && !j.isExcused(s, attr, o, load) })
+		v.count(binding < 0)
+		_, isShown := load.Seen[attr]
+		if attr == "" {
+			isShown = load.Gone == history.Here
+		}
+		if binding >= 0 && !isShown && !isReported {
+			o := shown[attr][binding]
 			v.violated(fmt.Sprintf("session %s: %s was there, %s, and a later load does not show it: %s",
 				s.name, cmp.Or(attr, "it"), describe(o), describe(load)), o, load)
-			return
+			isReported = true
 		}
 	}
-	v.Looked += expects
+	if isLookedAt {
+		v.Looked++
+	}
 }
 
 // isExcused reports whether a read may miss what o showed, for a reason that other checkers cover: a merge discarded it, or crashes,
@@ -109,7 +114,14 @@ func (j *Judge) checkCounterRead(v *Verdict, s *session, read *history.Operation
 		if o.Kind == history.Increment && o.MayCount() {
 			tried++
 		}
-		if o.Outcome != history.OK || o.Returned > read.Invoked || !j.visibleTo(o, read) || j.isExcused(s, o.Attr, o, read) {
+		if o.Outcome != history.OK || o.Returned > read.Invoked {
+			continue
+		}
+		isExempt := !j.visibleTo(o, read) || j.isExcused(s, o.Attr, o, read)
+		if o.Kind == history.Increment {
+			v.count(isExempt)
+		}
+		if isExempt {
 			continue
 		}
 		if o.Kind == history.Increment {

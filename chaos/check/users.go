@@ -20,9 +20,11 @@ func (j *Judge) users() []Verdict {
 		judged := j.undisturbed(u)
 		isFinal := u.search(logouts, judged, 0, j.limits.Search, "a session lives after a successful logout")
 		logouts.Excused += len(u.ops) - len(judged)
+		logouts.Cases, logouts.Exempt = logouts.Cases+len(u.ops), logouts.Excused
 		if isFinal && u.Limit > 0 {
 			u.search(limits, judged, u.Limit, j.limits.Search, fmt.Sprintf("the limit of %d is exceeded", u.Limit))
 			limits.Excused += len(u.ops) - len(judged)
+			limits.Cases, limits.Exempt = limits.Cases+len(u.ops), limits.Excused
 		}
 		for _, o := range judged {
 			u.checkCauses(limits, o)

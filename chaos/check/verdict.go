@@ -71,6 +71,12 @@ type Verdict struct {
 	Found      int         `json:"found,omitempty"`      // number of violations
 	Violations []Violation `json:"violations,omitempty"` // the first 20
 	Open       []string    `json:"open,omitempty"`       // what could not be checked, and why; the first 10
+
+	// Cases counts the results that the guarantee applies to. Exempt counts those for which a fault would have excused a wrong result,
+	// whether or not it was wrong. A check with a high ExemptShare has proved little.
+	Cases       int     `json:"cases"`
+	Exempt      int     `json:"exempt"`
+	ExemptShare float64 `json:"exempt_share"` // ExemptShare is Exempt divided by Cases, or zero without cases.
 }
 
 // String returns the verdict in one line.
@@ -105,6 +111,14 @@ func (v *Verdict) violated(text string, ops ...*history.Operation) {
 	v.Violations = append(v.Violations, broken)
 }
 
+// count adds a case. A checker that knows excuses calls it for every case, also for those with the right result.
+func (v *Verdict) count(isExempt bool) {
+	v.Cases++
+	if isExempt {
+		v.Exempt++
+	}
+}
+
 // open records something that cannot be decided.
 func (v *Verdict) open(format string, args ...any) {
 	if len(v.Open) < openMax {
@@ -112,8 +126,12 @@ func (v *Verdict) open(format string, args ...any) {
 	}
 }
 
-// done sets the result and returns the verdict.
+// done sets the result and returns the verdict. If the checker has counted no cases, they are what it has looked at.
 func (v *Verdict) done() Verdict {
+	if v.Cases == 0 {
+		v.Cases = v.Looked
+	}
+	v.ExemptShare = float64(v.Exempt) / float64(max(v.Cases, 1))
 	switch {
 	case v.Found > 0:
 		v.Result = Violated

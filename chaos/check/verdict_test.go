@@ -41,3 +41,15 @@ func TestVerdictLimits(t *testing.T) {
 		t.Errorf("%d found, %d kept with %d operations each, %d open", v.Found, len(v.Violations), len(v.Violations[0].Operations), len(v.Open))
 	}
 }
+
+// TestExemptShare has a write that a crash might have lost, although it has not.
+func TestExemptShare(t *testing.T) {
+	v := judgeOf(t, parse(t, `
+		0-1 c add s.a=1 ok copies=1
+		kill 2 n1
+		3-4 c add s.b=2 ok
+		final 9 n1 s a:1+b:2`)).Lost()
+	if v.Result != OK || v.Excused != 0 || v.Cases != 2 || v.Exempt != 1 || v.ExemptShare != 0.5 {
+		t.Errorf("got %+v, want one of two cases exempt, and none excused", v)
+	}
+}
