@@ -25,8 +25,9 @@ func TestStoredSessionDecidesWhoIsLoggedIn(t *testing.T) {
 			SET sess:u1 {"u":42}
 			SET sess:u1 {"u":42,"n":2}
 			SESSION.DEVICES ann → [[$H phone 0]]
-			SET sess:u1 {"u":43}
+			SET sess:u1 {"n":3}
 			SESSION.DEVICES ann → []
+			SET sess:u1 {"u":43}
 			SESSION.DEVICES 43 → [[$H  0]]`,
 		"a replaced user frees the place, and the new one is admitted": `
 			SET sess:ur1 ANN

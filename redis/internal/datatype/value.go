@@ -48,6 +48,7 @@ type Value struct {
 	Removed bool             // Removed means that a command has deleted the key, or would have if it existed.
 	Expiry  expiry           // Expiry says how deadline was set.
 	Extra   []replica.Change // Extra has the reserved attributes to set.
+	Lasting []replica.Change // Lasting becomes Extra when a later command replaces the value, or creates the key again.
 	Reason  replica.Reason   // Reason is set for a logout that is not an ordinary one.
 }
 
@@ -131,15 +132,15 @@ func (v *Value) SetString(text []byte) {
 }
 
 func (v *Value) Clear() {
-	v.Text, v.Edits, v.Edited, v.counted, v.ranked, v.Extra, v.Cleared = nil, nil, nil, nil, nil, nil, true
-	v.omittedBytes = 0
+	v.Text, v.Edits, v.Edited, v.counted, v.ranked, v.Cleared = nil, nil, nil, nil, nil, true
+	v.Extra, v.omittedBytes = slices.Clip(v.Lasting), 0
 }
 
 // Remove deletes the key, and reports whether it existed.
 func (v *Value) Remove() (existed bool) {
 	existed = v.Exists()
 	v.Clear()
-	v.Kind, v.Deadline, v.Removed = None, 0, true
+	v.Kind, v.Deadline, v.Extra, v.Removed = None, 0, nil, true
 	return existed
 }
 
@@ -167,7 +168,7 @@ func (v *Value) Persist() (had bool) {
 // Replace gives the key the content and the TTL of another, which was loaded whole.
 func (v *Value) Replace(source *Value) {
 	v.SetString(source.Text)
-	v.Kind = source.Kind
+	v.Kind, v.Lasting = source.Kind, nil
 	if v.Kind != String {
 		for name, text := range source.Fields() {
 			v.Put(source.Kind, name, text)

@@ -2,6 +2,7 @@ package datatype
 
 import (
 	"iter"
+	"slices"
 
 	"github.com/sessnode/sessnode/internal/session/collection"
 	"github.com/sessnode/sessnode/replica"
@@ -116,6 +117,9 @@ func (v *Value) SetField(name string, text []byte) { v.Put(Hash, name, text) }
 func (v *Value) Put(kind, name string, text []byte) {
 	if text == nil {
 		text = []byte{}
+	}
+	if !v.Exists() {
+		v.Extra = slices.Clip(v.Lasting)
 	}
 	v.Kind = kind
 	v.edit(name, text)

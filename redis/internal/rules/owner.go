@@ -9,8 +9,8 @@ import (
 )
 
 // A key gets its user from a user rule or from SESSION.LOGIN. The user is no part of the value, which most libraries replace with every
-// write, so this file decides what each commit keeps of it. The value decides: a name that SESSION.LOGIN has given holds only until the
-// user in the value is removed or replaced.
+// write, so this file decides what each commit keeps of it. A name that SESSION.LOGIN has given beats any user in the value. It holds
+// until the next SESSION.LOGIN, or until a write removes the user from the value.
 
 // Owner is what the reserved attributes of a key say about its user.
 type Owner struct {
@@ -18,8 +18,8 @@ type Owner struct {
 	Identity    string // Identity is the value of model.AttrDevice.
 	lastUser    string // lastUser is the user whom the library has removed from the value, or replaced.
 	IsNamed     bool   // IsNamed means that SESSION.LOGIN has given the user.
-	// Shown is the user that a rule has last found in the value. It differs from user only if IsNamed, as when an application stores a
-	// number but names its users by their addresses.
+	// Shown is the user that a rule has last found in the value. It differs from user only if IsNamed, as when an administrator acts as
+	// a customer. While it is empty, a value without a user ends no name: the login is not saved yet, or no rule can read it.
 	Shown string
 }
 
@@ -66,11 +66,14 @@ func (r Set) OwnerAfter(key string, v *datatype.Value) (after Owner, isSet bool)
 // userAfter is OwnerAfter without the label rules.
 func (r Set) userAfter(key string, v *datatype.Value) (after Owner, isSet bool) {
 	before, given := OwnerBefore(v), OwnerIn(v.ExtraAttr)
-	if given.IsNamed {
-		return given, true
-	}
 	user, known := r.UserRuleOf(key).UserOf(v)
 	switch {
+	case given.IsNamed && known:
+		return given.Showing(string(user)), true
+	case given.IsNamed:
+		return given, true
+	case given.lastUser != "": // A RENAME has taken the name away, and the same transaction has written the key again.
+		return Owner{User: string(user), Shown: string(user), lastUser: before.User}, true
 	case known && len(user) > 0 && string(user) == given.User && given.User != before.User:
 		return given, true
 	case known:
@@ -88,7 +91,7 @@ func (o Owner) Showing(user string) Owner {
 	switch {
 	case user == o.Shown:
 		return o
-	case o.IsNamed && (o.Shown == "" || user == o.User):
+	case o.IsNamed && user != "":
 		o.Shown = user
 		return o
 	}
@@ -140,7 +143,8 @@ func (o Owner) AddTo(changes []replica.Change, stored *replica.Session) []replic
 }
 
 // MoveValue gives the target of a RENAME the value of the source, and its user and handle. A user that a rule gave the source stays behind
-// unless the target has such a rule too, because nothing would keep it current.
+// unless the target has such a rule too, because nothing would keep it current. A name moves for good, whatever the rest of a transaction
+// writes to the two keys.
 func (r Set) MoveValue(target, source *datatype.Value, targetKey, sourceKey string) {
 	o, _ := r.OwnerAfter(sourceKey, source)
 	target.Replace(source)
@@ -153,5 +157,10 @@ func (r Set) MoveValue(target, source *datatype.Value, targetKey, sourceKey stri
 		o.Identity = model.IdentityOf(source.Stored)
 	}
 	o.lastUser = ""
+	if o.IsNamed {
+		o.Shown = string(r.UserRuleOf(targetKey).LoadedUser(target))
+		target.Lasting = o.AddTo(nil, nil)
+		source.Lasting = Owner{lastUser: o.User}.AddTo(nil, nil)
+	}
 	target.Extra = o.AddTo(target.Extra, nil)
 }
