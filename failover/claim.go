@@ -121,8 +121,8 @@ func (c *Core) setClaim(now replica.Instant, s *slot, claim replica.Claim) {
 // canFollow reports whether this node's log is a prefix of the log of the claim's primary, as a backup's must be.
 //
 // That holds for a backup if the primary is unchanged, if the backup promised the slot to the new primary, or after a
-// hand-off; for a learner if its snapshot is complete; and for a node without data if the slot starts empty. Any other node
-// offers its sessions to the primary, and then gets a new snapshot.
+// hand-off; for a learner if its snapshot is complete; for a copy from disk that is equal to the primary's; and for a node without
+// data if the slot starts empty. Any other node offers its sessions to the primary, and then gets a new snapshot.
 func (c *Core) canFollow(s *slot, before, claim replica.Claim, promised replica.Boot) bool {
 	same := claim.Primary == before.Primary
 	switch s.data.Role() {
@@ -134,12 +134,19 @@ func (c *Core) canFollow(s *slot, before, claim replica.Claim, promised replica.
 	case replica.Primary:
 		return s.data.Surrendered() && tookOverFrom(before, claim) && c.offeredTo(claim.Slot) == claim.Primary
 	case replica.Holder: // The claim names this node because of the copy on its disk.
-		return s.data.RestoredCopy() != nil && promised == claim.Primary
+		return s.data.RestoredCopy() != nil && promised == claim.Primary && !beganAfter(claim, s.data.Newest())
 	case replica.Absent:
 		isFirst := claim.Epoch == 1 || c.cfg.Guard && len(claim.Lineage) == 1 && claim.Lineage[0] == replica.Turn{Epoch: claim.Epoch, Primary: claim.Primary}
 		return before.IsZero() && isFirst || len(claim.Emptied) > len(before.Emptied)
 	}
 	return false
+}
+
+// beganAfter reports whether the primary of a claim had a later write than newest when it took over. Primaries of v0.5 and older name
+// such an older copy as a backup.
+func beganAfter(claim replica.Claim, newest replica.Stamp) bool {
+	turns := claim.Lineage
+	return len(turns) > 0 && turns[len(turns)-1].Clock > newest.Clock
 }
 
 // handedOver reports whether claim results from a hand-off by the primary of before.

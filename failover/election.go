@@ -37,6 +37,7 @@ type reportedCopy struct {
 	boot     replica.Boot
 	position replica.Position
 	copy     *replica.StoredCopy // copy is nil unless the copy comes from the member's store.
+	digest   uint64              // digest is replica.AnsweredSlot.Digest.
 }
 
 // startElection asks every live member to promise the slots of the actions. This node first makes the same promise itself.
@@ -98,7 +99,7 @@ func (c *Core) applyVerdict(now replica.Instant, from replica.Boot, q *slotElect
 		q.promisers = append(q.promisers, from)
 		q.isAwaited = q.isAwaited || a.Waits
 		if a.Holds {
-			h := reportedCopy{boot: from, position: a.Position}
+			h := reportedCopy{boot: from, position: a.Position, digest: a.Digest}
 			if !a.Newest.IsZero() {
 				h.copy = &replica.StoredCopy{Claim: a.Claim, Position: a.Position, Newest: a.Newest}
 			}

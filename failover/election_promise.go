@@ -46,7 +46,7 @@ func (c *Core) receiveAsk(now replica.Instant, from replica.Boot, m *replica.Ask
 				reply.Ballot = max(reply.Ballot, s.vote(from, m.Ballot))
 			}
 			if held := s.data.RestoredCopy(); held != nil {
-				a.Claim, a.Newest = held.Claim, held.Newest
+				a.Claim, a.Newest, a.Digest = held.Claim, held.Newest, s.data.RestoredDigest()
 			}
 		}
 		reply.Slots = append(reply.Slots, a)

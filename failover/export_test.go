@@ -152,3 +152,6 @@ const (
 
 // Backlogs is BacklogsIn for all slots.
 func (c *Core) Backlogs() []replica.GroupBacklog { return c.BacklogsIn(0, len(c.slots)) }
+
+// RestoredDigest returns the digest of the copy that the node has recovered from its disk.
+func (c *Core) RestoredDigest(slot uint32) uint64 { return c.slots[slot].data.RestoredDigest() }

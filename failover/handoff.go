@@ -114,8 +114,8 @@ func (c *Core) offerHandOff(now replica.Instant, h *handOff, fx *replica.Effects
 func (c *Core) receiveHandOff(now replica.Instant, from replica.Boot, m *replica.HandOff, fx *replica.Effects) {
 	s := c.slotAt(m.Slot)
 	if s == nil || c.lifecycle.leaving || c.lifecycle.quiescing || !c.acceptsCopies() || c.ClockOff(c.Self()) ||
-		s.claim.Primary != from || s.claim.Epoch != m.Epoch || s.data.Role() != replica.Backup ||
-		s.data.Position().Seq != m.Head || s.agreement.promise.holds(now) {
+		s.claim.Primary != from || s.claim.Epoch != m.Epoch || !s.isEqualAt(m.Head) ||
+		s.agreement.promise.holds(now) {
 		return
 	}
 	next := s.claim
@@ -138,4 +138,9 @@ func (c *Core) receiveHandOff(now replica.Instant, from replica.Boot, m *replica
 		s.placement.moveNotBefore = now.Mono + c.cfg.Lease
 	}
 	report(fx, EventMoved, next, from, 1)
+}
+
+// isEqualAt reports whether this node is a backup whose log ends at head, and that anti-entropy has not found to differ.
+func (s *slot) isEqualAt(head uint64) bool {
+	return s.data.Role() == replica.Backup && s.data.Position().Seq == head && !s.data.Offers()
 }

@@ -69,14 +69,15 @@ type Slot struct {
 	saving    saving
 
 	// lineage is that of the claim under which the node got its copy. A merge uses it to find when two sides of a partition diverged.
-	lineage     []Turn
-	keyCounts   keyCounts
-	queues      map[string]*queue // queues has the queues of consumer groups, by model.QueueName.
-	offering    offering
-	unconfirmed unconfirmed
-	lastUpkeep  time.Duration // lastUpkeep is the number of the upkeepEvery interval in which doUpkeep last finished.
-	heldUnder   Claim         // heldUnder is the claim under which the node got or followed its copy.
-	restored    *StoredCopy   // restored is the result of RestoredCopy.
+	lineage        []Turn
+	keyCounts      keyCounts
+	queues         map[string]*queue // queues has the queues of consumer groups, by model.QueueName.
+	offering       offering
+	unconfirmed    unconfirmed
+	lastUpkeep     time.Duration // lastUpkeep is the number of the upkeepEvery interval in which doUpkeep last finished.
+	heldUnder      Claim         // heldUnder is the claim under which the node got or followed its copy.
+	restored       *StoredCopy   // restored is the result of RestoredCopy.
+	restoredDigest uint64        // restoredDigest is the result of RestoredDigest while restored is set.
 
 	hasOffsets     bool           // hasOffsets means that sessions were restored with disk locations, which are kept up to date.
 	wanted         map[Key]want   // wanted has the cold sessions that the store was asked for.

@@ -274,8 +274,11 @@ func appendAnswered(b []byte, s *replica.AnsweredSlot, table []replica.Boot) []b
 	b = append(b, byte(s.Verdict), bitIf(s.Holds, answeredHolds)|bitIf(s.Waits, answeredWaits))
 	b = appendPosition(b, s.Position)
 	b = appendClaim(b, &s.Claim, table)
-	if !s.Newest.IsZero() { // older versions have no store
+	if !s.Newest.IsZero() || s.Digest != 0 { // older versions have no store
 		b = appendStamp(b, s.Newest)
+	}
+	if s.Digest != 0 {
+		b = appendFixed64(b, s.Digest)
 	}
 	return endRecord(b, mark)
 }
@@ -306,6 +309,9 @@ func readAnswered(r *reader, table bootTable) replica.AnsweredSlot {
 	s.Position, s.Claim = readPosition(r), readClaim(r, table)
 	if r.more() {
 		s.Newest = r.stamp("newest")
+	}
+	if r.more() {
+		s.Digest = r.fixed64("digest")
 	}
 	return s
 }
