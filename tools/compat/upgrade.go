@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -16,17 +17,19 @@ const upgradeRateMax = 1024
 // upgradePolicies are the values of -split to upgrade under, with commas.
 var upgradePolicies = "available,guard"
 
-// checkUpgrade replaces the nodes of each release by today's. The upgrades mostly wait, so they run side by side as far as
-// upgradeRateMax allows.
+// checkUpgrade replaces the nodes of each release by today's under -split available. It repeats that under other policies and with consumer
+// groups for the releases that repeatedFrom chooses. The upgrades mostly wait, so they run side by side as far as upgradeRateMax allows.
 func checkUpgrade(v *versions) error {
 	if err := each(v.all(), (*version).build); err != nil {
 		return err
 	}
 	var withGo, tasks []task
 	running := make(chan struct{}, max(upgradeRateMax/max(upgradeSlots, 1), 1))
+	repeated := repeatedFrom(v.releases)
 	for _, release := range v.releases {
+		isRepeated := slices.Contains(repeated, release)
 		for policy := range strings.FieldsFuncSeq(upgradePolicies, func(r rune) bool { return r == ',' }) {
-			if policy == "guard" && !release.hasStorage { // only from 063ccd0 on, to keep the number of clusters small
+			if policy != "available" && !isRepeated {
 				continue
 			}
 			name := "upgrade from " + release.name + " under -split " + policy
@@ -39,7 +42,7 @@ func checkUpgrade(v *versions) error {
 				tasks = append(tasks, task{name + " with disks and Redis clients", func() error { return upgradeWithRedis(release, v.today, policy) }})
 			}
 		}
-		if upgradeEvents && release.hasStorage { // the load needs the Redis protocol
+		if upgradeEvents && isRepeated {
 			tasks = append(tasks, task{"upgrade from " + release.name + " with consumer groups", func() error { return upgradeWithGroups(release, v.today) }})
 		}
 	}
@@ -50,6 +53,16 @@ func checkUpgrade(v *versions) error {
 		return errors.Join(runTasks(tasks), runTasks(withGo))
 	}
 	return runTasks(append(withGo, tasks...))
+}
+
+// repeatedFrom returns the oldest and the newest of the releases that have the Redis protocol, which the load of most upgrades needs. So a
+// new release adds only its upgrade under -split available.
+func repeatedFrom(releases []*version) []*version {
+	able := slices.DeleteFunc(slices.Clone(releases), func(release *version) bool { return !release.hasStorage })
+	if len(able) <= 2 {
+		return able
+	}
+	return []*version{able[0], able[len(able)-1]}
 }
 
 // upgradeWithGo replaces the nodes of a release by today's while Go clients use them. policy is the value of -split.

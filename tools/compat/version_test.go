@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -35,6 +36,15 @@ func TestMissingReleaseIsNamed(t *testing.T) {
 		want := rev + " is not in this clone: get it with git fetch --unshallow --tags"
 		if _, err := checkOut(clone, from, t.TempDir()); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("-from %q: got %v, want %s", from, err, want)
+		}
+	}
+}
+
+func TestUpgradesAreRepeatedFromTheOldestAndTheNewest(t *testing.T) {
+	releases := []*version{{name: "a"}, {name: "b", hasStorage: true}, {name: "c", hasStorage: true}, {name: "d", hasStorage: true}}
+	for count, want := range []string{"[]", "[]", "[b]", "[b c]", "[b d]"} {
+		if got := fmt.Sprint(repeatedFrom(releases[:count])); got != want {
+			t.Errorf("of %v: got %s, want %s", releases[:count], got, want)
 		}
 	}
 }
