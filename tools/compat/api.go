@@ -120,6 +120,9 @@ func (v *version) facts(scripts map[string]string) (facts, error) {
 	if v.hasUsers {
 		questions = append(questions, b.usersFacts)
 	}
+	if v.hasSites {
+		questions = append(questions, b.librariesFacts)
+	}
 	answers := make([]facts, len(questions))
 	var tasks []task
 	for i, ask := range questions {

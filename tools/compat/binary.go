@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/sessnode/sessnode/wire"
 )
 
 // binary is one version of sessnode, with a working directory and an environment of its own.
@@ -76,6 +78,21 @@ func (b *binary) must(args ...string) (string, error) {
 		err = fmt.Errorf("%s %s ended with %d: %s", filepath.Base(b.path), strings.Join(args, " "), a.code, a.complaint)
 	}
 	return a.out, err
+}
+
+// ask runs a command on a node, with the cluster's key. It is expected to succeed.
+func (b *binary) ask(n *node, command string, args ...string) error {
+	_, err := b.must(slices.Concat([]string{command, "-node", n.addr, "-key-file", "cluster.key", "-timeout", "30s"}, args)...)
+	return err
+}
+
+// readKey returns the key in a file of the binary's directory.
+func (b *binary) readKey(name string) (wire.Key, error) {
+	text, err := os.ReadFile(filepath.Join(b.dir, name))
+	if err != nil {
+		return wire.Key{}, err
+	}
+	return wire.ParseKey(string(text))
 }
 
 func codeText(code int) string {

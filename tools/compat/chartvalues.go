@@ -26,6 +26,8 @@ var valueSamples = map[string][]any{
 	"resources.requests":              {object{"cpu": "500m"}},
 	"persistence.size":                {"1T", "20Gi"},
 	"redis.plaintext":                 {true},
+	"site.expect":                     {6, 1000},
+	"site.join":                       {[]string{"10.2.0.5", "srv+nodes.west.example.org"}},
 	"tolerations":                     {[]object{{"key": "other"}}},
 }
 
@@ -40,6 +42,7 @@ var companions = map[string]values{
 	"sessnode/redis.plaintext":            {"redis.enabled": true},
 	"sessnode/redis.tlsSecret":            {"redis.enabled": true, "redis.tlsSecret": "certificate"},
 	"sessnode/replicas":                   {"expect": 1},
+	"sessnode/site.*":                     {"site.zone": "east", "site.join": []string{"10.3.0.5"}, "site.expect": 5},
 	"sessnode-proxy/tls.secret":           {"key.secret": "", "tls.secret": "certificate"},
 }
 

@@ -57,6 +57,11 @@ func checkData(v *versions) error {
 		if release.hasUsers {
 			add("rolling upgrade after a crash", 2, (*storedData).upgradeInTurn)
 		}
+		if release.hasSites {
+			add("archive after a takeover", 1, (*storedData).openTakeover)
+			add("exports with deletions", 1, (*storedData).openMove)
+			add("compact logouts", 1, (*storedData).openLogouts)
+		}
 		add("disks", 2, (*storedData).openDisks)
 		add("directory archive", 1, (*storedData).openDirectoryArchive)
 		add("PostgreSQL archive", 1, (*storedData).openPostgresArchive)
@@ -203,23 +208,24 @@ func (d *storedData) openArchive(place string) error {
 
 func (d *storedData) openExport() error {
 	d.isExport = true
-	inMemory := func(*node) []string { return []string{"-state-dir", "none"} }
-	args := []string{"-node", d.nodes[0].addr, "-key-file", "cluster.key", "-timeout", "30s", "sessions.export"}
 	if err := d.write(inMemory); err != nil {
 		return err
 	}
-	if _, err := d.old.must(append([]string{"export"}, args...)...); err != nil {
+	if err := d.old.ask(d.nodes[0], "export", "sessions.export"); err != nil {
 		return err
 	}
 	d.nodes[0].kill()
 	if err := d.start(d.current, inMemory); err != nil {
 		return err
 	}
-	if _, err := d.current.must(append([]string{"import"}, args...)...); err != nil {
+	if err := d.current.ask(d.nodes[0], "import", "sessions.export"); err != nil {
 		return err
 	}
 	return d.verify()
 }
+
+// inMemory returns the flags of a node that stores nothing.
+func inMemory(*node) []string { return []string{"-state-dir", "none"} }
 
 // write starts the release's nodes, and stores sessions of the Go client, the entries, and what else the release can store.
 func (d *storedData) write(flags func(*node) []string) error {
@@ -265,11 +271,14 @@ func (d *storedData) start(b *binary, flags func(*node) []string) error {
 }
 
 func (d *storedData) startNode(n *node, b *binary, flags func(*node) []string) error {
-	if err := n.serve(b, append(flags(n), "-slots", "64", "-redis", n.redisAddr)...); err != nil {
+	if err := n.serve(b, slices.Concat(dataFlags(n), flags(n))...); err != nil {
 		return err
 	}
 	return n.awaitCopies(b, len(d.nodes))
 }
+
+// dataFlags returns the flags that each node has, unless later ones override them.
+func dataFlags(n *node) []string { return []string{"-slots", "64", "-redis", n.redisAddr} }
 
 // verify checks everything once, without retries: a node that is ready must not answer "not found" for what it has yet to read.
 func (d *storedData) verify() error {

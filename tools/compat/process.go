@@ -40,13 +40,20 @@ func (b *binary) start(args ...string) (*process, error) {
 // await polls a condition for as long as the process runs.
 func (p *process) await(condition func() error) error {
 	return await(func() error {
-		select {
-		case <-p.exited:
+		if p.hasExited() {
 			return fmt.Errorf("%w: the process ended with %d", errFinal, p.cmd.ProcessState.ExitCode())
-		default:
-			return condition()
 		}
+		return condition()
 	})
+}
+
+func (p *process) hasExited() bool {
+	select {
+	case <-p.exited:
+		return true
+	default:
+		return false
+	}
 }
 
 // stop terminates the process gracefully and returns its exit code. It may be called again.

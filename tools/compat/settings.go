@@ -24,11 +24,14 @@ var samples = map[string]string{
 	"alone-after": "3m", "archive": "dir:/mnt/shared/sessions", "disc": "disk", "redis": "127.0.0.1:7997", "redis-tls-cert": "node.pem",
 	"redis-tls-key": "node-key.pem", "tls-ca": "ca.pem", "tls-cert": "node.pem", "tls-key": "node-key.pem",
 	"archive-cluster": "shop", "disk": "disk", "lost-after": "1h", "redis-rules": "pooled=shop:*,user:passport.user=sess:*",
-	"redis-socket-mode": "600", "require-zone": "true", "admin-read-token-file": "read-token",
+	"redis-socket-mode": "600", "require-zone": "true", "admin-read-token-file": "read-token", "redis-sessions": "express=shop:,django",
 }
 
-// secondNames are settings that also have an earlier name. They are tried apart from it, because either would hide that the other is ignored.
-var secondNames = []string{"disk"}
+// triedApart are the settings that are not tried together with the others.
+var triedApart = []string{
+	"disk",           // It is a second name of disc, and either would hide that the other is ignored.
+	"redis-sessions", // It adds to redis-rules, which would then differ from those of a release without it.
+}
 
 // limitSamples has a value for each name of -limits.
 var limitSamples = []string{
@@ -49,7 +52,7 @@ func (b *binary) settingFacts(all facts) error {
 	var names, apart []string
 	for _, s := range known {
 		switch {
-		case slices.Contains(secondNames, s.Name):
+		case slices.Contains(triedApart, s.Name):
 			apart = append(apart, s.Name)
 		case samples[s.Name] != "":
 			names = append(names, s.Name)
@@ -58,7 +61,7 @@ func (b *binary) settingFacts(all facts) error {
 		}
 	}
 	b.limitFacts(all)
-	return errors.Join(b.sampleFacts(all, names, "sessnode.toml"), b.sampleFacts(all, apart, "second-names.toml"))
+	return errors.Join(b.sampleFacts(all, names, "sessnode.toml"), b.sampleFacts(all, apart, "apart.toml"))
 }
 
 // sampleFacts gives settings their samples, all together and in each way. It leaves a settings file with the given name.
@@ -115,6 +118,9 @@ func toml(name, value string) string {
 	return fmt.Sprintf("%q", value)
 }
 
+// readToken is the token in the file read-token.
+const readToken = "fedcba9876543210fedcba9876543210"
+
 // makeFiles creates the files that the samples name.
 func (b *binary) makeFiles() error {
 	if _, err := b.must("keygen", "-o", "old.key"); err != nil {
@@ -124,7 +130,7 @@ func (b *binary) makeFiles() error {
 		return err
 	}
 	return createFiles(b.dir, map[string]string{
-		"token": "0123456789abcdef0123456789abcdef\n", "read-token": "fedcba9876543210fedcba9876543210\n", "clock": "0s 1\n",
+		"token": "0123456789abcdef0123456789abcdef\n", "read-token": readToken + "\n", "clock": "0s 1\n",
 	})
 }
 

@@ -4,15 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/internal/harness/visit"
-	"github.com/sessnode/sessnode/wire"
 )
 
 // requestTimeout is the longest that the client allows, for a busy machine.
@@ -35,11 +32,7 @@ type userCheck struct {
 func (c *userCheck) run(u *redisUpgrade, hasOldMember bool) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*waitTimeout)
 	defer cancel()
-	text, err := os.ReadFile(filepath.Join(u.current.dir, "client.key"))
-	if err != nil {
-		return err
-	}
-	key, err := wire.ParseKey(string(text))
+	key, err := u.current.readKey("client.key")
 	if err != nil {
 		return err
 	}

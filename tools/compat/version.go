@@ -18,6 +18,8 @@ const (
 	eventsRelease = "c7ba9cacdfab69efc4f22fb0b6f95a87f40d9a89"
 	// usersRelease is the first release with devices, limits and blocks, Redis lists, sets over 1 MiB, and deadlines with slack.
 	usersRelease = "cdee3f02e141b2a51236b08bded77ed1ec86f6d5"
+	// sitesRelease is the first release with marks of takeovers, exports with deletions, compact logouts of long keys, and named libraries.
+	sitesRelease = "f94b82a2ea1d83b6b19f9cf7f9808cd4f929b52e"
 )
 
 // The values of -from that choose from released.txt. Any other value is a revision.
@@ -42,6 +44,7 @@ type version struct {
 	hasStorage bool   // it is storageRelease or later
 	hasEvents  bool   // it is eventsRelease or later
 	hasUsers   bool   // it is usersRelease or later
+	hasSites   bool   // it is sitesRelease or later
 }
 
 // checkOut extracts into dir the releases of a repository that from, the value of -from, chooses.
@@ -54,7 +57,7 @@ func checkOut(repository, from, dir string) (*versions, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, rev := range append(slices.Clone(revs), storageRelease, eventsRelease, usersRelease) {
+	for _, rev := range append(slices.Clone(revs), storageRelease, eventsRelease, usersRelease, sitesRelease) {
 		if _, err := output(repository, "git", "cat-file", "-e", "--end-of-options", rev+"^{commit}"); err != nil {
 			if _, exited := errors.AsType[*exec.ExitError](err); !exited {
 				return nil, err
@@ -64,7 +67,7 @@ func checkOut(repository, from, dir string) (*versions, error) {
 	}
 	today := &version{
 		name: "today", tree: repository, work: filepath.Join(dir, "today"), bin: filepath.Join(repository, "bin", "compat"),
-		hasStorage: true, hasEvents: true, hasUsers: true,
+		hasStorage: true, hasEvents: true, hasUsers: true, hasSites: true,
 	}
 	v := &versions{today: today, complete: from == fromAll}
 	for i, rev := range revs {
@@ -129,7 +132,8 @@ func extract(repository, rev, work string) (*version, error) {
 	if _, err := output(v.tree, "tar", "-xf", archive); err != nil {
 		return nil, err
 	}
-	for release, has := range map[string]*bool{storageRelease: &v.hasStorage, eventsRelease: &v.hasEvents, usersRelease: &v.hasUsers} {
+	features := map[string]*bool{storageRelease: &v.hasStorage, eventsRelease: &v.hasEvents, usersRelease: &v.hasUsers, sitesRelease: &v.hasSites}
+	for release, has := range features {
 		lacking, err := output(repository, "git", "rev-list", "-1", release, "^"+rev)
 		if err != nil {
 			return nil, err

@@ -41,7 +41,7 @@ func each[T fmt.Stringer](items []T, do func(T) error) error {
 	return errors.Join(errs...)
 }
 
-// task is a part of a check that is independent of the others.
+// task is a named part of a check.
 type task struct {
 	name string
 	run  func() error
@@ -50,9 +50,25 @@ type task struct {
 // String returns the task's name.
 func (t task) String() string { return t.name }
 
-// runTasks runs tasks concurrently, and prints a line for each that passes.
+// inOrder runs tasks one after the other, up to the first that fails.
+func inOrder(tasks ...task) error {
+	for _, t := range tasks {
+		if err := t.run(); err != nil {
+			return fmt.Errorf("%s: %w", t, err)
+		}
+	}
+	return nil
+}
+
+// tasksMax is how many tasks run at once, so that the load does not grow with each release. The others wait for their turn.
+const tasksMax = 24
+
+// runTasks runs independent tasks concurrently, and prints a line for each that passes.
 func runTasks(tasks []task) error {
+	running := make(chan struct{}, tasksMax)
 	return each(tasks, func(t task) error {
+		running <- struct{}{}
+		defer func() { <-running }()
 		began := time.Now()
 		err := t.run()
 		if err == nil {
