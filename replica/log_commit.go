@@ -39,6 +39,7 @@ func (s *Slot) completeEntries(fx *Effects) {
 			s.awaitsFollower(item.entry.Seq) {
 			continue
 		}
+		s.reportEnds(item, fx)
 		s.makeVisible(item, copies, fx)
 		if s.tail.pending == 0 {
 			return
@@ -56,12 +57,23 @@ func (l *logEntry) isFirstPending() bool {
 	return true
 }
 
+// reportEnds reports the sessions that a pending entry ends. The entry must be durable enough: a successor that lacks it would report the
+// end again, or keep the session.
+func (s *Slot) reportEnds(item *logEntry, fx *Effects) {
+	if s.cfg.Feed.isActive() {
+		for i, r := range item.records {
+			s.noticeEnd(item, i, r.Durable)
+		}
+	}
+	if item.expires {
+		key := item.entry.Parts[0].Session.Key
+		fx.Events = append(fx.Events, Event{Kind: EventExpired, Slot: s.num, Epoch: s.claim.Epoch, Key: key})
+	}
+}
+
 // makeVisible shows the versions of an entry to reads, and answers the requests that wait for it.
 func (s *Slot) makeVisible(item *logEntry, copies int, fx *Effects) {
 	for i, r := range item.records {
-		if s.cfg.Feed.isActive() {
-			s.noticeEnd(item, i, r.Durable)
-		}
 		s.table.Reindex(r, r.Durable, item.versions[i])
 		r.Durable = item.versions[i]
 		r.Pending = r.Pending[1:]
@@ -73,10 +85,6 @@ func (s *Slot) makeVisible(item *logEntry, copies int, fx *Effects) {
 	s.tail.pending--
 	if item.expiringBytes > 0 {
 		s.countExpiring(-item.expiringBytes)
-	}
-	if item.expires {
-		key := item.entry.Parts[0].Session.Key
-		fx.Events = append(fx.Events, Event{Kind: EventExpired, Slot: s.num, Epoch: s.claim.Epoch, Key: key})
 	}
 	for i, t := range item.waiters {
 		d := Done{Token: t, Result: s.completed(item, copies)}

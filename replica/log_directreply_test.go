@@ -1,6 +1,9 @@
 package replica
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 // TestDirectReplyWithoutASession: an entry may have nothing but request ids. No client waits for it, and no node asks for a
 // direct reply to it.
@@ -36,5 +39,30 @@ func TestRetiringPrimaryKeepsAllThatWasAnswered(t *testing.T) {
 	r.step(1, func(s *Slot, fx *Effects) { s.Retire(r.claim, fx) })
 	if v, _ := r.slot(1).table.Peek(key("a")).View().Get("v"); string(v) != "new" {
 		t.Errorf("the former primary has %q of a commit that was answered", v)
+	}
+}
+
+// A primary that steps down keeps the entries before one that its backup may have answered. The backup may also lack them. Then it decides
+// itself whether the session has ended, so the former primary must not report that.
+func TestRetiringPrimaryReportsNoUnconfirmedEnd(t *testing.T) {
+	listener := &noticeRing{app: testApp, ends: true}
+	feed := &Feed{rings: []*noticeRing{listener}, byApp: map[string][]*noticeRing{testApp: {listener}}}
+	r := newRig(t, 1, func(c *Config) { c.Feed = feed })
+	idle := create("idle")
+	idle.Idle = time.Second
+	r.must(idle)
+	r.must(create("busy"))
+	r.pass(2 * time.Second)
+	direct := set("busy", "v", "new")
+	direct.Asker = Asker{ID: 7, Token: 1}
+	r.send(direct)
+	r.lose(0)
+	listener.notices = nil
+	r.step(1, func(s *Slot, fx *Effects) { s.Retire(Claim{Epoch: 2, Primary: 2}, fx) })
+	if got := r.slot(1).Version(key("idle")).Ending; got != Expired {
+		t.Fatalf("the former primary has the ending %d, want the pending expiry", got)
+	}
+	if got := expirations(r); got != 0 || len(listener.notices) != 0 {
+		t.Errorf("it reports %d expiries and the notices %+v, want none", got, listener.notices)
 	}
 }
