@@ -50,9 +50,11 @@ func TestClaimFencesUpdates(t *testing.T) {
 }
 
 // TestUpdateOfAnotherPrimaryIsRefused is TestClaimFencesUpdates with two claims of the same epoch. The old primary has just
-// made a learner a backup, which takes no election, and no other node has received that claim.
+// made a learner a backup, which takes no election, and no other node has received that claim. Beside an earlier
+// release, its successor takes the same epoch.
 func TestUpdateOfAnotherPrimaryIsRefused(t *testing.T) {
 	r := newMove(t, false)
+	r.addEarlierRelease()
 	was := r.primary.core.Claim(r.slot).Epoch
 	r.supersede(r.backups[0], r.backups[1])
 	if is := r.backups[0].core.Claim(r.slot).Epoch; was != is {

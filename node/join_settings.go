@@ -52,6 +52,7 @@ const (
 	// featureLargeSets includes the jumbo frames in which such sets travel.
 	featureLargeSets = 1 << 3
 	featureHorizons  = 1 << 4
+	featureEpochGaps = 1 << 5
 )
 
 // sessionLimits is the part of replica.Limits that all primaries must apply alike.
@@ -67,7 +68,7 @@ func (n *Node) settings() settings {
 		guard: n.cfg.Split == SplitGuard, seeds: len(n.cfg.Join), expect: n.cfg.Expect, minMembers: n.members.minAlive, quotas: quotaDigest(n.cfg.Quotas),
 		limits: sessionLimits{l.SessionBytesMax, l.AttrsMax, l.NameBytesMax, l.LifetimeMax, l.LifetimeDefault, l.TouchInterval, l.AccessSlack},
 		join:   n.members.joinDigest, lastCluster: n.members.lastCluster,
-		features:     featureEvents | featureSlack | featureUsers | featureLargeSets | featureHorizons,
+		features:     featureEvents | featureSlack | featureUsers | featureLargeSets | featureHorizons | featureEpochGaps,
 		isMinDerived: n.cfg.MinMembers == 0, rules: n.members.rulesDigest, kernel: kernel.ID(),
 	}
 }
@@ -197,6 +198,7 @@ func (n *Node) applyLimits(alive []meta) {
 	n.core.SetUsersSupported(features&featureUsers != 0)
 	n.core.SetLargeSetsSupported(features&featureLargeSets != 0)
 	n.core.SetHorizonsSupported(features&featureHorizons != 0)
+	n.core.SetEpochGapsSupported(features&featureEpochGaps != 0)
 	n.core.SetSlidesSupported(features&featureSlack != 0)
 	if l.lifetime != n.watchers.lifetimeMax {
 		n.watchers.lifetimeMax, n.watchers.membersChanged = l.lifetime, true

@@ -1,0 +1,59 @@
+package failover_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// A primary adds a backup, which needs no election, and falls silent before anybody has heard of that. Its claim arrives after the
+// successor has acknowledged a commit.
+func TestLateClaimDoesNotOutrankTheSuccessor(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 4, slots: 4, backups: 2})
+	successor, learner := r.backups[0], r.others[0]
+	addsLearner := func(c replica.Claim) bool { return c.Slot == r.slot && c.Holds(learner.self.Boot) }
+	isSilent := false
+	r.fate = func(from, _ *simNode, m replica.Message) fate {
+		if claims, ok := m.(*replica.Claims); ok && slices.ContainsFunc(claims.Claims, addsLearner) {
+			isSilent = true
+		}
+		if isSilent && from == r.primary {
+			return keep
+		}
+		return pass
+	}
+	r.kill(r.backups[1].name, 100*time.Millisecond)
+	r.await("the successor serves", 5*time.Second, func() bool { return r.serves(successor, r.slot) })
+	if late, next := r.primary.core.Claim(r.slot), successor.core.Claim(r.slot); !addsLearner(late) || late.Above(next) {
+		t.Errorf("the deposed primary has issued %s, and its successor %s", brief(late), brief(next))
+	}
+	set := r.set(successor, "new", replica.DurableAll)
+	r.await("the commit is answered", time.Second, func() bool { return set.given })
+	r.fate = nil
+	r.release()
+	r.run(50 * time.Millisecond)
+	if got := r.value(successor); got != "new" {
+		t.Errorf("got %q, want the acknowledged value", got)
+	}
+}
+
+// A member of an earlier release promises only the next epoch, so a candidate must not claim a higher one.
+func TestElectionBesideAnEarlierReleaseTakesTheNextEpoch(t *testing.T) {
+	r := newTrial(t, worldConfig{seed: 1, nodes: 3, slots: 4, backups: 1})
+	r.addEarlierRelease()
+	want := r.primary.core.Claim(r.slot).Epoch + 1
+	r.kill(r.primary.name, time.Second)
+	r.await("the backup is promoted", 3*time.Second, func() bool { return r.backups[0].core.Role(r.slot) == replica.Primary })
+	if got := r.backups[0].core.Claim(r.slot).Epoch; got != want {
+		t.Errorf("got epoch %d, want %d", got, want)
+	}
+}
+
+// addEarlierRelease makes all nodes behave as they do beside a member that knows no gaps between epochs.
+func (r *trial) addEarlierRelease() {
+	for _, n := range r.nodes {
+		n.core.SetEpochGapsSupported(false)
+	}
+}
