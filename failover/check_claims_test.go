@@ -24,7 +24,8 @@ func (w *world) checkClaims(n *simNode) {
 		if known[slot].Above(claim) {
 			w.fail("%s forgot %v of slot %d for %v", n.name, brief(known[slot]), slot, brief(claim))
 		}
-		if !w.excuses("epochs rise", !w.check.intact(slot)) && claim.Epoch < known[slot].Epoch {
+		w.noteRival(claim)
+		if !w.excuses("epochs rise", w.isDivided(slot)) && claim.Epoch < known[slot].Epoch {
 			w.fail("%s: slot %d falls from epoch %d to %d", n.name, slot, known[slot].Epoch, claim.Epoch)
 		}
 		known[slot] = claim
@@ -66,10 +67,10 @@ func (w *world) sample() {
 		}
 	}
 	w.check.samples++
-	if w.excuses("one primary", !w.check.strict) {
-		return
-	}
 	for slot := range uint32(w.cfg.slots) {
+		if w.excuses("one primary", w.mayHaveTwoPrimaries(slot)) {
+			continue
+		}
 		var first *simNode
 		for _, name := range w.up() {
 			n := w.nodes[name]
@@ -84,6 +85,9 @@ func (w *world) sample() {
 		}
 	}
 }
+
+// mayHaveTwoPrimaries reports whether each side of a partition may serve a slot (G3). Guard allows that for no slot.
+func (w *world) mayHaveTwoPrimaries(slot uint32) bool { return !w.check.strict && w.isDivided(slot) }
 
 // checkCount fails if a node's counter of live sessions in a slot is wrong.
 func (w *world) checkCount(n *simNode, slot uint32) {

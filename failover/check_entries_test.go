@@ -22,7 +22,7 @@ func (w *world) checkSent(n *simNode, m replica.Message) {
 func (w *world) checkStamp(n *simNode, u *replica.Update) {
 	// A deposed primary retransmits its unacknowledged entries until it learns of its successor.
 	isDeposed := w.check.highest[u.Slot].Above(n.core.Claim(u.Slot))
-	if !isRequest(u) || isDeposed || w.excuses("stamps rise", !w.check.intact(u.Slot)) {
+	if !isRequest(u) || isDeposed || w.excuses("stamps rise", w.isDivided(u.Slot)) {
 		return
 	}
 	s, last := u.Entry.Parts[0].Session, &w.check.entries[u.Slot]
@@ -37,7 +37,7 @@ func (w *world) checkStamp(n *simNode, u *replica.Update) {
 func (w *world) noteStamp(n *simNode, u *replica.Update) {
 	claim, last := n.core.Claim(u.Slot), &w.check.entries[u.Slot]
 	took := u.Epoch == claim.Epoch && n.core.Position(u.Slot).Seq >= u.Entry.Seq
-	if took && w.check.strict && isRequest(u) && claim.Same(w.check.highest[u.Slot]) && u.Entry.Seq != last.seq {
+	if took && !w.isDivided(u.Slot) && isRequest(u) && claim.Same(w.check.highest[u.Slot]) && u.Entry.Seq != last.seq {
 		*last = lastEntry{u.Entry.Seq, u.Entry.Parts[0].Session.Touched}
 	}
 }
@@ -79,7 +79,7 @@ func (w *world) checkEnded(n *simNode, slot uint32, parts []replica.Part) {
 // until they have offered and dropped it.
 func (w *world) checkDead(n *simNode, slot uint32, key replica.Key) {
 	seq, ended := w.check.ended[key]
-	if !ended || w.excuses("logout holds on replicas", !w.check.intact(slot)) || n.core.Position(slot).Seq < seq {
+	if !ended || w.excuses("logout holds on replicas", !w.isIntact(key)) || n.core.Position(slot).Seq < seq {
 		return
 	}
 	s := n.core.Newest(slot, key)

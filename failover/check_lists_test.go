@@ -56,7 +56,7 @@ func isDue(now replica.Instant, s *replica.Session) bool {
 // checkDevice lists the shopper's session on the node that has acknowledged its commit. It must keep its handle, label and time of login
 // through renewals and failovers.
 func (p *shopper) checkDevice(n *simNode) {
-	if !n.up || !p.w.check.intact(p.slot) {
+	if !n.up || !p.w.isIntact(replica.Key{App: shopApp, ID: p.firstID}) || !p.w.isIntact(replica.Key{App: shopApp, ID: p.id}) {
 		return
 	}
 	ids, devices := n.core.Described(n.instant(p.w.now), p.slot, shopApp, p.firstID)

@@ -1,7 +1,7 @@
 package failover_test
 
 import (
-	"slices"
+	"time"
 
 	"github.com/sessnode/sessnode/failover"
 	"github.com/sessnode/sessnode/replica"
@@ -14,11 +14,11 @@ func (w *world) checkEvent(n *simNode, e replica.Event) {
 	}
 	switch e.Kind {
 	case failover.EventLost, failover.EventRevived:
-		w.check.lost[e.Slot] = true
+		w.checkReopened(n, e.Slot)
 	case failover.EventRoster:
 		w.noteRoster(n)
 	case failover.EventClaimed:
-		w.checkBirth(e.Slot)
+		w.checkBirth(n, e.Slot)
 	case failover.EventPromoted:
 		w.checkPromotion(n, e.Slot)
 	case replica.EventExpired:
@@ -26,12 +26,35 @@ func (w *world) checkEvent(n *simNode, e replica.Event) {
 	}
 }
 
+// checkReopened fails if a node opens a slot empty or from a stale copy although no fault has kept a replica from it. The slot is divided
+// until the copies that are left have been merged.
+func (w *world) checkReopened(n *simNode, slot uint32) {
+	w.check.lost[slot], w.check.divided[slot] = true, true
+	if !w.cfg.detectsSplits {
+		return
+	}
+	for _, b := range w.check.highest[slot].Replicas() {
+		m := w.boots[b]
+		isCopy := m != nil && m != n && m.up && !m.leaving && m.core.Copies(slot)
+		if isCopy && !w.wereSeparated(n, m) {
+			w.fail("%s gives up slot %d, and can reach the replica %s\n%s", n.name, slot, m.name, w.describe(slot))
+		}
+	}
+}
+
+// wereSeparated reports whether a fault has kept two nodes apart so recently that gossip may not have reported its end.
+func (w *world) wereSeparated(a, b *simNode) bool {
+	pair := pairOf(a.name, b.name)
+	endedAt := max(a.silentUntil, b.silentUntil, w.net.cuts.endedAt[pair], w.net.falselyDead[[2]string{a.name, b.name}])
+	return !w.connected(a.name, b.name) || w.now-endedAt < time.Second+w.cfg.gossipLag
+}
+
 // checkBirth accepts that a slot is claimed for the first time again if every node that knew of it is dead or paused.
-func (w *world) checkBirth(slot uint32) {
+func (w *world) checkBirth(by *simNode, slot uint32) {
 	if w.check.highest[slot].IsZero() {
 		return
 	}
-	w.check.lost[slot] = true
+	w.checkReopened(by, slot)
 	w.check.highest[slot] = replica.Claim{}
 	for _, name := range w.up() {
 		n := w.nodes[name]
@@ -68,25 +91,5 @@ func (w *world) checkPromotion(n *simNode, slot uint32) {
 	}
 	if silent > 0 {
 		w.notePartition("%s takes over slot %d, and has not heard of %s", n.name, slot, brief(claim))
-	}
-}
-
-// checkLoss records which slots a dying node takes along. During a partition it may hold the only copy. Otherwise data is
-// lost only if the node was the last replica, or the last one with the end of the log: commits may have waited for one backup
-// alone.
-func (w *world) checkLoss(n *simNode) {
-	for slot := range uint32(w.cfg.slots) {
-		claim := w.check.highest[slot]
-		end := uint64(0)
-		if w.cfg.multipleDeaths && claim.Holds(n.self.Boot) {
-			end = n.core.Position(slot).Seq
-		}
-		survives := slices.ContainsFunc(claim.Replicas(), func(b replica.Boot) bool {
-			return w.boots[b] != nil && w.boots[b].up && w.boots[b].core.Position(slot).Seq >= end
-		})
-		if n.core.Role(slot) != replica.Absent && (!w.check.strict || !survives) {
-			w.check.lost[slot] = true
-			w.check.lostAt[slot] = append(w.check.lostAt[slot], w.now)
-		}
 	}
 }

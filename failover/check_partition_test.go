@@ -10,30 +10,64 @@ import (
 // detectPartition finds out whether the cluster is partitioned, and later whether it has healed: all nodes reach each other,
 // directly or through a third, gossip has had time to report it, and they agree on the claims.
 func (w *world) detectPartition() {
-	switch {
-	case !w.cfg.detectsSplits:
-	case w.isSplit():
+	if !w.cfg.detectsSplits {
+		return
+	}
+	if w.isSplit() {
 		w.notePartition("nodes cannot reach each other")
-	case !w.check.strict && w.now-w.net.cuts.mendedAt > time.Second+w.cfg.gossipLag && w.whyNotSettled() == "":
-		w.noteHeal()
+		return
+	}
+	if !w.check.strict && w.now-w.net.cuts.mendedAt <= time.Second+w.cfg.gossipLag {
+		return
+	}
+	for slot := range uint32(w.cfg.slots) {
+		if w.check.divided[slot] && w.isAgreed(slot) {
+			w.noteHeal(slot)
+		}
+	}
+	if !w.check.strict && w.whyNotSettled() == "" {
+		w.check.strict = true
 		w.note("the split is over")
 	}
 }
 
-// notePartition records a partition that no fault asked for, if the world detects partitions.
+// notePartition records a partition that results from other faults, if the world detects partitions.
 func (w *world) notePartition(why string, args ...any) {
-	if w.cfg.detectsSplits && w.check.strict {
-		w.check.strict, w.net.cuts.mendedAt = false, w.now
-		w.countFault("split")
-		w.note("a split: "+why, args...)
+	if !w.cfg.detectsSplits || !w.check.strict {
+		return
+	}
+	if len(w.faults.counts) == 0 {
+		w.fail("a split without a fault: "+why, args...)
+	}
+	w.net.cuts.mendedAt = w.now
+	w.beginPartition()
+	w.note("a split: "+why, args...)
+}
+
+// beginPartition records a partition. It divides a slot only once the nodes follow different primaries.
+func (w *world) beginPartition() {
+	w.check.strict = false
+	w.countFault("split")
+	for _, name := range w.up() {
+		for slot := range uint32(w.cfg.slots) {
+			w.noteRival(w.nodes[name].core.Claim(slot))
+		}
 	}
 }
 
-// isSplit reports whether two nodes cannot reach each other, or a node believes wrongly that it is alone.
+// noteRival records that a slot is divided if, during a partition, a node follows another primary than that of the highest claim.
+func (w *world) noteRival(claim replica.Claim) {
+	isRival := !claim.IsZero() && claim.Primary != w.check.highest[claim.Slot].Primary
+	if isRival && w.cfg.detectsSplits && !w.check.strict {
+		w.check.divided[claim.Slot] = true
+	}
+}
+
+// isSplit reports whether two nodes cannot reach each other, or a node that knows of slots believes wrongly that it is alone.
 func (w *world) isSplit() bool {
 	up := w.up()
 	for i, a := range up {
-		if n := w.nodes[a]; len(up) > 1 && n.core.Alone() {
+		if n := w.nodes[a]; len(up) > 1 && n.core.Alone() && w.check.known[n.self.Boot] != nil {
 			return true
 		}
 		for _, b := range up[i+1:] {
@@ -59,29 +93,34 @@ func (w *world) knowsAlive(a, b string) bool {
 	return alive
 }
 
-// noteHeal makes the checks strict again after a partition has healed.
-func (w *world) noteHeal() {
-	c := &w.check
-	c.strict = true
-	clear(c.served)
-	clear(c.highest)
-	clear(c.entries)
-	for _, name := range w.up() {
-		for slot := range uint32(w.cfg.slots) {
-			if claim := w.nodes[name].core.Claim(slot); claim.Above(c.highest[slot]) {
-				c.highest[slot] = claim
-			}
-		}
+// isAgreed reports whether all running nodes follow one claim of a slot, its primary serves, and no stale copy is left.
+func (w *world) isAgreed(slot uint32) bool {
+	up := w.up()
+	if len(up) == 0 {
+		return false
 	}
-	w.assumeLogoutsKnown()
+	claim := w.nodes[up[0]].core.Claim(slot)
+	primary := w.boots[claim.Primary]
+	differs := func(name string) bool { return w.mismatch(name, slot, claim) != "" }
+	return primary != nil && primary.up && !slices.ContainsFunc(up, differs)
 }
 
-// assumeLogoutsKnown assumes that every node with the whole log of a slot knows all its logouts.
-func (w *world) assumeLogoutsKnown() {
-	for key := range w.check.ended {
-		slot := replica.SlotOf(key.ID, w.cfg.slots)
-		if primary := w.boots[w.check.highest[slot].Primary]; primary != nil {
-			w.check.ended[key] = primary.core.Position(slot).Seq
+// heal is the moment at which the histories of a slot had been merged.
+type heal struct {
+	at     time.Duration
+	newest replica.Stamp // newest is the latest timestamp of those histories.
+}
+
+// noteHeal makes the checks of a slot strict again. From now on, every replica with the whole log must know all its logouts.
+func (w *world) noteHeal(slot uint32) {
+	c := &w.check
+	claim := w.nodes[w.up()[0]].core.Claim(slot)
+	primary := w.boots[claim.Primary].core
+	c.divided[slot], c.highest[slot], c.served[slot], c.entries[slot] = false, claim, servedBy{}, lastEntry{}
+	c.heals[slot] = heal{w.now, primary.NewestStamp(slot)}
+	for key := range c.ended {
+		if replica.SlotOf(key.ID, w.cfg.slots) == slot {
+			c.ended[key] = primary.Position(slot).Seq
 		}
 	}
 }

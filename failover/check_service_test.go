@@ -84,7 +84,7 @@ func (w *world) checkServer(n *simNode, p *pending, r *replica.Result) {
 	}
 	// An acknowledgement that was on its way when n paused may answer a commit that the next primary took over with the backup's copy.
 	takenOver := last.by != nil && last.by != n && p.request.Commit != nil && holds(last.by.core.Newest(slot, p.request.Commit.Key), p.request.Commit, r.Stamp)
-	if !w.excuses("fencing", !w.check.strict) && !takenOver {
+	if !w.excuses("fencing", w.mayHaveTwoPrimaries(slot)) && !takenOver {
 		// The claim of one that was dead when n began deposes no primary: it was still on its way when n asked the others.
 		if last.by != nil && last.by != n && last.claim.Above(claim) && w.isKnown(last.claim) && (last.by.up || last.by.diedAt > w.check.terms[now]) {
 			w.fail("%s serves slot %d under %v; %s served it under %v: %s", n.name, slot, brief(claim),
@@ -149,7 +149,7 @@ func (w *world) checkCopies(n *simNode, p *pending, r *replica.Result) {
 			holders++
 		}
 	}
-	if !w.excuses("copies", !w.check.strict) && holders < r.Copies && !w.heldLater(n, p.slot, c, r.Stamp) {
+	if !w.excuses("copies", w.mayHaveTwoPrimaries(p.slot)) && holders < r.Copies && !w.heldLater(n, p.slot, c, r.Stamp) {
 		w.fail("%s acknowledges %d copies of %s; %d hold it\n%s", n.name, r.Copies, show(p, r), holders, w.describe(p.slot))
 	}
 }
@@ -190,7 +190,7 @@ func (w *world) checkOnce(n *simNode, p *pending, r *replica.Result) {
 		return
 	}
 	first, again := w.check.effects[c.Request]
-	isChecked := again && !c.Destroy && !c.Touch() && !w.excuses("exactly once", !w.check.intact(p.slot) || w.faults.counts["split"] > 0)
+	isChecked := again && !c.Destroy && !c.Touch() && !w.excuses("exactly once", w.mayRunTwice(p.slot, c.Key, first, r.Stamp))
 	switch {
 	case !again:
 		w.check.effects[c.Request] = effect{r.Stamp, w.now}
@@ -199,6 +199,14 @@ func (w *world) checkOnce(n *simNode, p *pending, r *replica.Result) {
 	case p.arrived > first.at:
 		w.check.deduped++
 	}
+}
+
+// mayRunTwice reports whether a request may have run on both sides of a partition, or a crash may have taken its first effect (G6). Once the
+// sides have merged, it must not run again.
+func (w *world) mayRunTwice(slot uint32, key replica.Key, first effect, again replica.Stamp) bool {
+	h := w.check.heals[slot]
+	ranBeforeHeal := first.at <= h.at && !h.newest.Less(again)
+	return w.isDivided(slot) || ranBeforeHeal || first.at <= w.check.losses[key].at
 }
 
 // checkFull fails if a node issues a claim with too few copies, or names a node without a complete copy.

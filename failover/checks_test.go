@@ -18,7 +18,9 @@ type checks struct {
 	served  []servedBy
 	terms   map[term]time.Duration // when each was first seen to serve
 	highest []replica.Claim        // known to any live node
-	lost    []bool                 // all replicas were gone at some time, which excuses missing sessions
+	divided []bool                 // it may have two histories that are not merged yet
+	heals   []heal                 // the last time that it stopped being divided
+	lost    []bool                 // all replicas were out of reach at some time
 	lostAt  [][]time.Duration      // when a dying node may have taken the only copy of something along
 	entries []lastEntry
 	crashed map[uint32]bool // under the guard policy: it was opened without a running replica
@@ -27,6 +29,7 @@ type checks struct {
 	effects map[replica.RequestID]effect
 	deduped int                    // commits answered from a remembered request
 	ended   map[replica.Key]uint64 // acknowledged logouts, with the log position from which a replica knows them
+	losses  map[replica.Key]loss
 	idle    map[replica.Key]*idleSession
 
 	mostVotersEnded bool // more than half of a roster had crashed or left when it was replaced
@@ -59,9 +62,20 @@ func newChecks(slots int) checks {
 		strict: true, served: make([]servedBy, slots), terms: map[term]time.Duration{}, known: map[replica.Boot][]replica.Claim{},
 		highest: make([]replica.Claim, slots), lost: make([]bool, slots), lostAt: make([][]time.Duration, slots), entries: make([]lastEntry, slots),
 		crashed: map[uint32]bool{}, effects: map[replica.RequestID]effect{}, ended: map[replica.Key]uint64{}, idle: map[replica.Key]*idleSession{},
-		excuses: excuseCounts{},
+		divided: make([]bool, slots), heals: make([]heal, slots), losses: map[replica.Key]loss{}, excuses: excuseCounts{},
 	}
 }
 
-// intact reports whether a slot must still hold everything that was acknowledged.
-func (c *checks) intact(slot uint32) bool { return c.strict && !c.lost[slot] }
+// isDivided reports whether a partition may have given a slot two histories. Where a test ends the strict checks itself, that holds for
+// every slot.
+func (w *world) isDivided(slot uint32) bool {
+	return w.check.divided[slot] || !w.check.strict && !w.cfg.detectsSplits
+}
+
+// isIntact reports whether the primary of a session must have everything that was acknowledged.
+func (w *world) isIntact(key replica.Key) bool {
+	return !w.isDivided(replica.SlotOf(key.ID, w.cfg.slots)) && w.check.losses[key].at == 0
+}
+
+// keyOf returns the key of a client's session.
+func keyOf(id string) replica.Key { return replica.Key{App: "a", ID: id} }

@@ -133,6 +133,9 @@ func (c *Core) Described(now replica.Instant, slot uint32, app, principal string
 // Unsaved reports whether the store lacks something of a slot.
 func (c *Core) Unsaved(slot uint32) bool { return c.slots[slot].data.Unsaved() }
 
+// NewestStamp returns the latest timestamp in the node's copy of a slot.
+func (c *Core) NewestStamp(slot uint32) replica.Stamp { return c.slots[slot].data.Newest() }
+
 // Pending counts the commits of a slot that wait for their durability.
 func (c *Core) Pending(slot uint32) int { return c.slots[slot].data.Open() }
 

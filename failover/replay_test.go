@@ -35,7 +35,7 @@ func TestReplay(t *testing.T) {
 		}
 		t.Errorf("%s\nfound by %s\nto see it again: make replay SEEDS=1 SEED=%d STEPS=%d", f.text, f.check, f.seed, *replaySteps)
 	}
-	if enough := 20; seeds < enough || len(failed) > 0 {
+	if !testenv.UsualSeeds() || len(failed) > 0 {
 		return
 	}
 	for _, kind := range required {

@@ -99,7 +99,7 @@ type client struct {
 	seq           uint64
 	generation    int // rises with each request, so that late answers are ignored
 	stopped       bool
-	awaitsSession bool // a missing session is asked for again: the other side of a network partition may hold it
+	awaitsSession bool // a missing session is asked for again, because another client is about to create it
 }
 
 // ask sends a request until it has a final answer. Earlier attempts may still take effect.
@@ -116,7 +116,7 @@ func (c *client) ask(id string, m *replica.Request, done func(replica.Result)) {
 	answered := func(r replica.Result) {
 		switch {
 		case gen != c.generation:
-		case r.Status.Retryable() || c.awaitsSession && r.Status == replica.StatusNotFound && !c.w.check.lost[replica.SlotOf(id, c.w.cfg.slots)]:
+		case r.Status.Retryable() || c.awaitsSession && r.Status == replica.StatusNotFound && c.w.isIntact(keyOf(id)):
 			again(5 * time.Millisecond)
 		default:
 			c.generation++

@@ -81,6 +81,7 @@ func (w *world) pause(name string, d time.Duration, mid bool) {
 	w.countFault("pause")
 	n := w.nodes[name]
 	w.note("%s stops for %v", name, d)
+	n.silentUntil = max(n.silentUntil, w.now+d)
 	if mid {
 		n.pause.afterStep = true
 	} else {
@@ -164,8 +165,7 @@ func (w *world) stepDown(n *simNode) {
 
 // partition cuts every connection between one side and the other nodes.
 func (w *world) partition(side []string, mode cutMode) {
-	w.check.strict = false
-	w.countFault("split")
+	w.beginPartition()
 	w.note("split: %v from the others, mode %d", side, mode)
 	for _, a := range w.names {
 		for _, b := range w.names {

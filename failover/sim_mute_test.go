@@ -15,7 +15,7 @@ import (
 func (w *world) mute(n *simNode, d time.Duration) {
 	w.countFault("mute")
 	w.note("what %s sends stands still for %v", n.name, d)
-	n.mute.active = true
+	n.mute.active, n.silentUntil = true, max(n.silentUntil, w.now+d)
 	w.after(d, func() { w.unmute(n) })
 	if w.hooks.onSend != nil {
 		return

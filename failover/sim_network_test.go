@@ -21,6 +21,7 @@ type network struct {
 type cuts struct {
 	modes    map[[2]string]cutMode       // by sender and receiver
 	madeAt   map[[2]string]time.Duration // by pairOf
+	endedAt  map[[2]string]time.Duration // by pairOf
 	mendedAt time.Duration               // the latest
 	held     []*parcel                   // under cutHold
 }
@@ -59,7 +60,7 @@ const (
 func newNetwork() network {
 	return network{
 		links:       map[[2]int]*link{},
-		cuts:        cuts{modes: map[[2]string]cutMode{}, madeAt: map[[2]string]time.Duration{}},
+		cuts:        cuts{modes: map[[2]string]cutMode{}, madeAt: map[[2]string]time.Duration{}, endedAt: map[[2]string]time.Duration{}},
 		falselyDead: map[[2]string]time.Duration{}, clusterHidden: map[string]bool{},
 	}
 }
@@ -265,7 +266,7 @@ func (w *world) cutOneWay(from, to string, mode cutMode) {
 func (w *world) reconnect(a, b string) {
 	ab, ba := [2]string{a, b}, [2]string{b, a}
 	broken := w.net.cuts.modes[ab] == cutDrop || w.net.cuts.modes[ba] == cutDrop
-	w.net.cuts.mendedAt = w.now
+	w.net.cuts.mendedAt, w.net.cuts.endedAt[pairOf(a, b)] = w.now, w.now
 	delete(w.net.cuts.modes, ab)
 	delete(w.net.cuts.modes, ba)
 	if broken {

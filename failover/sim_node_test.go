@@ -23,6 +23,8 @@ type simNode struct {
 	diedAt    time.Duration
 	gossipLag time.Duration // from its node failure until gossip reports it
 
+	silentUntil time.Duration // the end of its last pause, or of the last time that it was muted
+
 	voters []replica.Member // of the last roster that it has installed
 
 	clock simClock

@@ -100,7 +100,7 @@ func (w *world) checkIdle(n *simNode, p *pending, r *replica.Result) {
 		return
 	}
 	s := w.check.idle[p.request.Load.Key]
-	if s == nil || w.excuses("reads see expiry on time", !w.check.intact(p.slot)) {
+	if s == nil || w.excuses("reads see expiry on time", !w.isIntact(p.request.Load.Key)) {
 		return
 	}
 	switch r.Status {
@@ -152,13 +152,15 @@ func (w *world) checkExpired(n *simNode, e replica.Event) {
 	if s == nil {
 		return
 	}
-	mayRepeat := w.excuses("expires once", !w.check.intact(e.Slot) || w.faults.counts["split"] > 0)
-	if w.excuses("never expires early", !w.check.intact(e.Slot) && !w.faults.areOfHosts) {
+	isIntact := w.isIntact(e.Key)
+	if !w.excuses("never expires early", !isIntact && !w.faults.areOfHosts) {
+		w.checkAge(n, e.Key, s)
+	}
+	if w.excuses("expires once", !isIntact) { // Each side of a partition expires sessions separately.
 		return
 	}
-	w.checkAge(n, e.Key, s)
 	s.expired++
-	if s.expired > 1 && !mayRepeat {
+	if s.expired > 1 {
 		w.fail("%s expires again, on %s", e.Key.ID, n.name)
 	}
 }

@@ -82,6 +82,9 @@ func (w *world) finish(l *workload) {
 	for _, k := range l.lockers {
 		k.verify()
 	}
+	if w.cfg.detectsSplits {
+		return // checkReopened has judged each slot that was given up.
+	}
 	excused := w.excuses("no slot is lost", !w.check.strict || w.cfg.multipleDeaths || w.faults.counts["split"] > 0)
 	if !excused && w.stats.events[failover.EventLost]+w.stats.events[failover.EventRevived] > 0 {
 		w.fail("%d slots lost, %d revived", w.stats.events[failover.EventLost], w.stats.events[failover.EventRevived])

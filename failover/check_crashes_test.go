@@ -1,0 +1,125 @@
+package failover_test
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// A crash excuses what the node that ended had and no other copy has (G1). This file compares the copies to find out what that is.
+
+// loss is what crashes have taken of one session.
+type loss struct {
+	// at is when a crash last took something that no running node had. That may be missing at least until a disk returns.
+	at time.Duration
+
+	// These were on no disk either, so they may be missing in the end.
+	isEndLost bool
+	attrs     map[string]replica.Stamp // attrs has the newest lost write of each attribute.
+}
+
+// isWriteLost reports whether a crash took the last copy of a write.
+func (c *checks) isWriteLost(key replica.Key, attr string, stamp replica.Stamp) bool {
+	lost, ok := c.losses[key].attrs[attr]
+	return ok && !lost.Less(stamp)
+}
+
+// checkLoss records what a dying node takes along.
+func (w *world) checkLoss(n *simNode) {
+	for slot := range uint32(w.cfg.slots) {
+		if n.core.Role(slot) == replica.Absent || w.check.strict && !w.check.divided[slot] && w.logSurvives(n, slot) {
+			continue
+		}
+		w.check.lost[slot] = true
+		w.check.lostAt[slot] = append(w.check.lostAt[slot], w.now)
+		if n.core.Role(slot) == replica.Learner {
+			continue
+		}
+		for _, v := range n.core.Versions(slot) {
+			w.noteLoss(slot, v)
+		}
+	}
+}
+
+// logSurvives reports whether another replica runs that has all that a dying one may have acknowledged. After several crashes it needs the
+// end of the log, because commits may have waited for one backup alone.
+func (w *world) logSurvives(n *simNode, slot uint32) bool {
+	claim := w.check.highest[slot]
+	end := uint64(0)
+	if w.cfg.multipleDeaths && claim.Holds(n.self.Boot) {
+		end = n.core.Position(slot).Seq
+	}
+	return slices.ContainsFunc(claim.Replicas(), func(b replica.Boot) bool {
+		m := w.boots[b]
+		return m != nil && m.up && m.core.Position(slot).Seq >= end
+	})
+}
+
+// noteLoss records the parts of a dying node's version that the other copies lack.
+func (w *world) noteLoss(slot uint32, v *replica.Session) {
+	running := w.runningVersions(slot, v.Key)
+	if running.cover(v) {
+		return
+	}
+	l := w.check.losses[v.Key]
+	l.at = w.now
+	all := slices.Concat(running, w.storedVersions(slot, v.Key))
+	l.isEndLost = l.isEndLost || !all.haveEnding(v.Ending)
+	if l.attrs == nil {
+		l.attrs = map[string]replica.Stamp{}
+	}
+	for _, a := range v.Attrs {
+		if !all.have(a) {
+			l.attrs[a.Name] = replica.Later(l.attrs[a.Name], a.Stamp)
+		}
+	}
+	w.check.losses[v.Key] = l
+}
+
+// versions holds the copies of one session.
+type versions []*replica.Session
+
+// runningVersions returns the copies in the memory of running nodes. A learner's copy does not count yet.
+func (w *world) runningVersions(slot uint32, key replica.Key) (all versions) {
+	for _, name := range w.up() {
+		core := w.nodes[name].core
+		if v := core.Newest(slot, key); v != nil && core.Role(slot) != replica.Learner {
+			all = append(all, v)
+		}
+	}
+	return all
+}
+
+// storedVersions returns the copies on the disks of nodes that are down, or have not read the slot yet.
+func (w *world) storedVersions(slot uint32, key replica.Key) (all versions) {
+	for name, d := range w.stores {
+		n, c := w.nodes[name], d.copies[slot]
+		if c == nil || n.up && !n.core.Unread(slot) {
+			continue
+		}
+		if v := c.sessions[key].Session; v != nil {
+			all = append(all, v)
+		}
+	}
+	return all
+}
+
+// cover reports whether the copies together have everything that v has.
+func (all versions) cover(v *replica.Session) bool {
+	isAsNew := func(s *replica.Session) bool { return s.Ending != replica.Alive || !s.Touched.Less(v.Touched) }
+	isMissing := func(a *replica.Attr) bool { return !all.have(a) }
+	return slices.ContainsFunc(all, isAsNew) && all.haveEnding(v.Ending) && !slices.ContainsFunc(v.Attrs, isMissing)
+}
+
+func (all versions) haveEnding(e replica.Ending) bool {
+	return e == replica.Alive || slices.ContainsFunc(all, func(s *replica.Session) bool { return s.Ending == e })
+}
+
+// have reports whether a copy has a write, or something that wins over it.
+func (all versions) have(write *replica.Attr) bool {
+	isAsNew := func(a *replica.Attr) bool { return a.Name == write.Name && !a.Stamp.Less(write.Stamp) }
+	return slices.ContainsFunc(all, func(s *replica.Session) bool {
+		return s.Ending != replica.Alive || slices.ContainsFunc(s.Attrs, isAsNew)
+	})
+}
