@@ -112,6 +112,7 @@ func (c *Core) setClaim(now replica.Instant, s *slot, claim replica.Claim) {
 	}
 	s.claim, s.claimLearnedAt, s.lostSince = claim, now.Mono, 0
 	s.placement.placedVersion, s.placement.misplacedVersion = 0, 0
+	s.agreement.mayBeOutranked = false
 	if p := s.agreement.promise.candidate; p == claim.Primary || p == c.Self() {
 		s.agreement.promise = promise{} // any other node's claim may be a delayed one from before the promise
 	}

@@ -21,6 +21,9 @@ func (c *Core) receiveAsk(now replica.Instant, from replica.Boot, m *replica.Ask
 	if c.cluster == 0 || c.lifecycle.leaving || c.peers[from] == nil {
 		return
 	}
+	if m.Round == leaveRound && c.owesRecord(from) {
+		return
+	}
 	if m.Round == confirmRound {
 		c.answerConfirm(now, from, m, fx)
 		return

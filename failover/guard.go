@@ -12,7 +12,8 @@ import (
 
 // Under the guard policy every operation on a session is linearizable, also during network partitions. It adds four rules:
 //
-//   - Majorities are counted over the roster, a list of incarnations that changes only by consensus (guard_roster.go).
+//   - Majorities are counted over the roster, a list of incarnations that changes only by consensus (guard_roster.go). A voter
+//     that has ended is discounted only when what it knew has arrived (guard_ended.go).
 //   - A node serves only while a majority grants it leases (this file).
 //   - A claim that drops a replica is decided by Paxos: a majority promises before it is issued, and confirms before it is
 //     served (guard_ballot.go).
@@ -27,8 +28,6 @@ type guard struct {
 
 	leasedUntil time.Duration // leasedUntil is when the leases from a majority end.
 	leaseReadAt time.Duration // leaseReadAt is when leasedUntil was last computed.
-
-	partialAt time.Duration // partialAt is when a roster that may lack claims was last installed, or zero.
 
 	ballotSeen  uint64   // ballotSeen is the highest ballot that has made a voter refuse this node.
 	unconfirmed []uint32 // unconfirmed lists the slots that may have a confirmation in progress.
@@ -108,13 +107,12 @@ func (c *Core) awaitedBy(now replica.Instant, s *slot) (names []string) {
 	if !c.guardActive() || s.lostSince == 0 || now.Mono-s.lostSince > c.giveUpAfter() {
 		return nil
 	}
-	held := s.data.RestoredCopy()
 	for _, b := range s.claim.Replicas() {
 		p := c.peers[b]
 		switch i := c.voterIndex(b); {
 		case i >= 0 && c.suspect(now, b) && !c.hasEnded(c.guard.roster.voters[i]):
 			names = append(names, c.guard.roster.voters[i].Name)
-		case p != nil && p.member.Name != "" && c.expectedBack(b, &s.claim) && (held == nil || !s.claim.Holds(held.Boot)) &&
+		case p != nil && p.member.Name != "" && c.expectedBack(b, &s.claim) && !s.isOfClaim(s.claim) &&
 			now.Mono-s.lostSince > 2*c.cfg.LostAfter: // by then another replica would have recovered it from disk
 			names = append(names, p.member.Name)
 		}
@@ -132,20 +130,21 @@ func (c *Core) awaitedBy(now replica.Instant, s *slot) (names []string) {
 
 // absentAtBootstrap returns the members of the node's last run that have not returned. Any of them may be serving behind a network partition,
 // or have the newest copy of a slot on its disk.
-func (c *Core) absentAtBootstrap() (names []string) {
+func (c *Core) absentAtBootstrap() []string {
 	if !c.cfg.Guard || c.cluster != 0 {
 		return nil
 	}
-	remembered := c.cfg.Remembered
+	return slices.DeleteFunc(c.remembered(), func(name string) bool { return c.incarnationOf(name) != 0 })
+}
+
+// remembered returns the names of the members of the node's last run, in a new slice.
+func (c *Core) remembered() []string {
+	names := slices.Clone(c.cfg.Remembered)
 	if c.cfg.Stored != nil {
-		remembered = slices.Concat(remembered, c.cfg.Stored.View)
+		names = append(names, c.cfg.Stored.View...)
 	}
-	for _, name := range remembered {
-		if c.incarnationOf(name) == 0 && !slices.Contains(names, name) {
-			names = append(names, name)
-		}
-	}
-	return names
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // guardAllowsBootstrap reports whether the members that have met may bootstrap the cluster under the guard policy.
@@ -196,8 +195,11 @@ func (c *Core) whyCutOff(now replica.Instant) string {
 	if len(absent) > 0 {
 		return fmt.Sprintf("this node waits for the other members of its cluster (%s)", strings.Join(absent, ", "))
 	}
+	if names := c.awaitedRecords(now); len(names) > 0 {
+		return fmt.Sprintf("most voting members have ended, and this node waits to hear what they knew (%s)", strings.Join(names, ", "))
+	}
 	reaches := func(b replica.Boot) bool { return c.reaches(now, b) }
-	if g.roster.version == 0 || c.isQuorum(reaches) {
+	if g.roster.version == 0 || c.choosesRoster(reaches) {
 		return ""
 	}
 	return fmt.Sprintf("this node reaches %d of %d voting members, which is not a majority", c.countVoters(reaches), len(g.roster.voters))
@@ -239,6 +241,7 @@ func (c *Core) GuardState(now replica.Instant) (state GuardState) {
 			state.Awaited = append(state.Awaited, v.Name)
 		}
 	}
+	state.Awaited = append(state.Awaited, c.awaitedRecords(now)...)
 	if r.version == 0 {
 		state.Awaited = append(state.Awaited, c.missingNames()...)
 	}

@@ -38,7 +38,7 @@ func (c *Core) nextUnique(n uint64) uint64 { return (n>>32+1)<<32 | uint64(c.cfg
 // members.
 func (c *Core) choosesRoster(has func(replica.Boot) bool) bool {
 	if c.guard.roster.version != 0 {
-		return c.isQuorum(has)
+		return isMajority(c.guard.roster.voters, has) || c.isRemainder(has)
 	}
 	return has(c.Self()) && c.seesAllMembers() && !slices.ContainsFunc(c.alive, func(b replica.Boot) bool { return !has(b) })
 }
@@ -64,7 +64,7 @@ func (c *Core) agreeOnRoster(now replica.Instant, from replica.Boot, m *replica.
 		if reply := c.answerProposal(m); reply != nil {
 			send(fx, from, reply)
 		}
-	case p == nil || slices.Contains(p.agreed, from):
+	case p == nil || p.includes(from):
 	case m.Step == replica.RosterPromise && m.Ballot > p.Ballot:
 		r.promised, r.proposal = max(r.promised, m.Ballot), nil
 	case m.Ballot != p.Ballot:
@@ -79,26 +79,20 @@ func (c *Core) agreeOnRoster(now replica.Instant, from replica.Boot, m *replica.
 	case m.Step == replica.RosterAccepted && p.Step == replica.RosterAccept:
 		c.takeRosterState(now, from, m, fx)
 		if c.hasAgreed(p, from) {
-			c.installRoster(now, p.Next, p.Voters, c.mayLackClaims(p), fx)
+			isPartial := r.version != 0 && c.mayLackClaims(p.includes)
+			c.installRoster(now, c.Self(), &replica.Roster{Version: p.Next, Voters: p.Voters, Partial: isPartial}, fx)
 			c.sendAll(fx, c.rosterState(replica.RosterState))
 		}
 	}
 }
 
-// mayLackClaims reports whether a majority may have confirmed a claim that no acceptor of a proposal has passed on. Half of the voters
-// are enough to rule that out, because they overlap every majority. Voters that have left pass nothing on, so they count only towards
-// a majority, which shows that most voters have not crashed.
-func (c *Core) mayLackClaims(p *proposal) bool {
-	r := &c.guard.roster
-	accepted := c.countVoters(func(b replica.Boot) bool { return slices.Contains(p.agreed, b) })
-	acceptedOrLeft := c.countVoters(func(b replica.Boot) bool { return slices.Contains(p.agreed, b) || c.HasLeft(b) })
-	return r.version != 0 && 2*accepted < len(r.voters) && 2*acceptedOrLeft <= len(r.voters)
-}
+// includes reports whether a member has answered the proposal's current step.
+func (p *proposal) includes(b replica.Boot) bool { return slices.Contains(p.agreed, b) }
 
 // hasAgreed counts an answer, and reports whether there are enough.
 func (c *Core) hasAgreed(p *proposal, from replica.Boot) bool {
 	p.agreed = append(p.agreed, from)
-	return c.choosesRoster(func(b replica.Boot) bool { return slices.Contains(p.agreed, b) })
+	return c.choosesRoster(p.includes)
 }
 
 // answerProposal is the acceptor's part. It returns nil if there is no answer.

@@ -108,7 +108,7 @@ func (c *Core) waitsAgain(now replica.Instant, s *slot, q *slotElection) bool {
 	if c.awaitsReplica(now, s, func(b replica.Boot) bool { return slices.Contains(q.promisers, b) }) {
 		return true
 	}
-	if held := s.data.RestoredCopy(); q.purpose == revive && held != nil && s.claim.Holds(held.Boot) {
+	if q.purpose == revive && s.isOfClaim(s.claim) {
 		return false
 	}
 	return q.isAwaited || s.lostSince != 0 && now.Mono-s.lostSince <= c.waitForStores(s.claim)

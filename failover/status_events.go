@@ -24,9 +24,11 @@ const EventFounded replica.EventKind = "cluster founded"
 // EventRoster reports that this node has installed a roster of Count voters.
 const EventRoster replica.EventKind = "voters changed"
 
-// EventMajorityLost reports that most voters have crashed, and were replaced. A slot may continue from a replica that lacks
-// their last commits.
+// EventMajorityLost reports that most voters were replaced, and that what they knew is lost. EventOutdated names the slots.
 const EventMajorityLost replica.EventKind = "most voters crashed"
+
+// EventOutdated reports that a slot continues from a copy on this node that may lack acknowledged commits, logouts included.
+const EventOutdated replica.EventKind = "slot may be outdated"
 
 func report(fx *replica.Effects, kind replica.EventKind, claim replica.Claim, peer replica.Boot, count uint64) {
 	fx.Events = append(fx.Events, replica.Event{

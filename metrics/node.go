@@ -89,6 +89,8 @@ var values = []value{
 	counter("repairs_total", "Differing copies that this node repaired.", func(m *node.Metrics) float64 { return float64(m.Repaired) }),
 	counter("lost_slots_total", "Slots that this node restarted empty because all copies were lost.", func(m *node.Metrics) float64 { return float64(m.Lost) }),
 	gauge("emptied_slots_timestamp_seconds", "Time when this node last took over empty slots, because all copies were lost or the slots were new; 0: not since its start.", func(m *node.Metrics) float64 { return unixSeconds(m.Emptied) }),
+	counter("outdated_slots_total", "Slots that this node continued from a copy which may lack acknowledged commits.", func(m *node.Metrics) float64 { return float64(m.Outdated) }),
+	gauge("outdated_slots_timestamp_seconds", "Time when this node last continued a slot from such a copy; 0: not since its start.", func(m *node.Metrics) float64 { return unixSeconds(m.OutdatedAt) }),
 	counter("revived_slots_total", "Lost slots restored from a copy that was found later.", func(m *node.Metrics) float64 { return float64(m.Revived) }),
 	counter("evicted_backups_total", "Backups that this node evicted because they were gone or did not acknowledge.", func(m *node.Metrics) float64 { return float64(m.Evicted) }),
 	counter("restored_copies_total", "Slot copies that this node re-replicated.", func(m *node.Metrics) float64 { return float64(m.Restored) }),

@@ -39,6 +39,9 @@ const metaStore = 1 << 2
 // metaVotes is the flag of a member that implements SplitGuard with a roster of voters. Release 063ccd0 only counts members.
 const metaVotes = 1 << 3
 
+// metaRecords is the flag of a member that implements SplitGuard, and passes on what it knew as a voter; see replica.RosterRecord.
+const metaRecords = 1 << 4
+
 var errMeta = errors.New("gossip: member speaks another version; upgrade the older of the two")
 
 func (m meta) encode() []byte {
@@ -92,7 +95,10 @@ func cutText(b []byte) (text string, rest []byte, ok bool) {
 }
 
 func (m meta) member() replica.Member {
-	return replica.Member{Boot: m.boot, Name: m.name, Addr: m.addr, Zone: m.zone, Draining: m.flags&metaDraining != 0, Store: m.flags&metaStore != 0}
+	return replica.Member{
+		Boot: m.boot, Name: m.name, Addr: m.addr, Zone: m.zone, Draining: m.flags&metaDraining != 0, Store: m.flags&metaStore != 0,
+		SendsNoRecord: m.flags&(metaVotes|metaRecords) == metaVotes,
+	}
 }
 
 // meta is this node's own metadata. Node.mu is held.
@@ -108,7 +114,7 @@ func (n *Node) meta() meta {
 		m.flags |= metaStore
 	}
 	if n.cfg.Split == SplitGuard {
-		m.flags |= metaVotes
+		m.flags |= metaVotes | metaRecords
 	}
 	if n.members.lastCluster != 0 {
 		m.flags |= metaReturning

@@ -46,6 +46,7 @@ type counters struct {
 	forwarded      uint64                         // forwarded counts the requests that another node answered.
 	primarySilence durations                      // primarySilence records how long the former primary was silent before each promotion here.
 	emptiedAtMS    int64                          // emptiedAtMS is Metrics.Emptied as a Unix time.
+	outdatedAtMS   int64                          // outdatedAtMS is Metrics.OutdatedAt as a Unix time.
 	coldReads      durations                      // coldReads has the read times of sessions that were only on disk.
 }
 

@@ -35,6 +35,7 @@ const (
 var severeKinds = map[string]bool{
 	eventMemberDown: true, eventConflict: true, string(failover.EventLost): true, string(failover.EventFenced): true,
 	string(failover.EventClockOff): true, string(failover.EventClockDisputed): true, string(replica.EventDiffers): true,
+	string(failover.EventOutdated): true,
 }
 
 const (

@@ -29,6 +29,8 @@ func (n *Node) recordEvents(events []replica.Event) {
 			n.noteBootstrap()
 		case failover.EventLost, failover.EventClaimed:
 			n.telemetry.counters.emptiedAtMS = n.cfg.Clock().Wall
+		case failover.EventOutdated:
+			n.telemetry.counters.outdatedAtMS = n.cfg.Clock().Wall
 		}
 	}
 	for len(events) > 0 {
@@ -54,8 +56,8 @@ func (n *Node) logEvent(e replica.Event, slots int) {
 	switch {
 	case sessionEvents[e.Kind]:
 		level = slog.LevelDebug
-	case e.Kind == failover.EventLost:
-		level = slog.LevelError // sessions are lost
+	case e.Kind == failover.EventLost, e.Kind == failover.EventOutdated:
+		level = slog.LevelError // sessions or logouts are lost
 	case warningEvents[e.Kind]:
 		level = slog.LevelWarn
 	}

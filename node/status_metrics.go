@@ -43,6 +43,11 @@ type Metrics struct {
 	// Emptied is when this node last started slots empty, because they were new or all their replicas were gone; zero if it has not
 	// since it started. After a full cluster restart, this is when the earlier sessions were abandoned.
 	Emptied time.Time
+
+	// Outdated counts the slots that continued from a copy on this node which may have lacked acknowledged commits. OutdatedAt is when
+	// that last happened, or zero.
+	Outdated   uint64
+	OutdatedAt time.Time
 }
 
 // RequestMetrics counts the requests of one kind that this node answered as primary, or rejected.
@@ -98,6 +103,10 @@ func (n *Node) Metrics() Metrics {
 	m.Pauses, m.Paused = n.telemetry.pauses.count, n.telemetry.pauses.total
 	if n.telemetry.counters.emptiedAtMS != 0 {
 		m.Emptied = timeOf(n.telemetry.counters.emptiedAtMS)
+	}
+	m.Outdated = n.telemetry.events[failover.EventOutdated]
+	if m.Outdated > 0 {
+		m.OutdatedAt = timeOf(n.telemetry.counters.outdatedAtMS)
 	}
 	return m
 }

@@ -66,6 +66,9 @@ func warnings(s *Status) []string {
 	lost := s.Events[string(failover.EventLost)]
 	warn(lost > 0, "%s restarted empty, because no replica could be reached: partitioned nodes bring the sessions "+
 		"back, failed nodes do not: set -zone, or -backups 2", slotsWere(lost))
+	outdated := s.Events[string(failover.EventOutdated)]
+	warn(outdated > 0, "%s continued from copies that may be outdated, so logouts and other changes may be undone: start the "+
+		"missing members, and repeat the logouts that matter", slotsWere(outdated))
 	warn(s.Slots.Dead > 0, "%s a primary that is gone: if this lasts, start the missing members again", slotsHave(s.Slots.Dead))
 	isCutOff := s.Guard != nil && s.Guard.CutOff != "" // nothing is re-replicated then; only a majority helps
 	warn(s.Slots.Short > 0 && !isCutOff, "%s fewer copies than the live members allow: re-replication is under way, see progress",

@@ -16,6 +16,7 @@ const sentences = {
   "slot claimed": (_, slots) => `This node became the first primary of ${slots}`,
   "slot claimed empty": (_, slots) => `This node restarted ${slots} empty, because no copy was reachable`,
   "slot revived": (_, slots) => `This node reopened ${slots} from a remaining copy`,
+  "slot may be outdated": (_, slots) => `This node continued ${slots} from a copy that may be outdated`,
   "cluster founded": () => "This node founded the cluster",
 };
 

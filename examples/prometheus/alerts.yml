@@ -18,6 +18,13 @@ groups:
           summary: "{{ $labels.instance }} restarted slots empty {{ $value | humanizeDuration }} ago because no replica was reachable: their sessions may be lost"
           remedy: start the failed nodes; copies that remain in memory or on disk are merged automatically
           runbook: docs/operations/runbooks.md#slots-were-lost
+      - alert: SessnodeSlotsOutdated
+        expr: time() - sessnode_outdated_slots_timestamp_seconds < 900
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} continued slots from copies that may be outdated {{ $value | humanizeDuration }} ago: logouts may be undone"
+          remedy: start the missing members; if their copies are gone, repeat the logouts that matter
+          runbook: docs/operations/runbooks.md#slots-may-be-outdated
       - alert: SessnodeSlotsWithoutPrimary
         expr: max by (cluster, namespace, job) (sessnode_slots{state="dead"}) + max by (cluster, namespace, job) (sessnode_slots{state="unclaimed"}) > 0
         for: 30s

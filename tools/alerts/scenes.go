@@ -183,6 +183,14 @@ var scenes = []scene{
 		},
 	},
 	{
+		name: "outdated", what: "Two of three nodes without disks are killed and started again, where a majority is asked for.",
+		alerts: []string{"SessnodeSlotsOutdated"}, nodes: 3, flags: []string{"-split", "guard", "-backups", "2"},
+		play: func(ctx context.Context, st *stage) error {
+			st.kill(1, 2)
+			return cmp.Or(st.nodes[1].Start(), st.nodes[2].Start(), st.scrape(ctx, 30))
+		},
+	},
+	{
 		name: "single-copies", what: "One of two nodes is killed.", nodes: 2,
 		alerts: []string{"SessnodeSingleCopies", "SessnodeNodeNotReady", "SessnodeMemberMissing"},
 		play: func(ctx context.Context, st *stage) error {

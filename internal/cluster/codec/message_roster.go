@@ -2,10 +2,16 @@ package codec
 
 import "github.com/sessnode/sessnode/replica"
 
-const rosterPartial = 1 << 0
+const (
+	rosterPartial  = 1 << 0
+	rosterComplete = 1 << 1
+)
+
+// rememberedNamesMax bounds the names in a record.
+const rememberedNamesMax = 4096
 
 func appendRoster(b []byte, m *replica.Roster) []byte {
-	b = append(b, byte(m.Step), bitIf(m.Partial, rosterPartial))
+	b = append(b, byte(m.Step), bitIf(m.Partial, rosterPartial)|bitIf(m.Complete, rosterComplete))
 	for _, v := range []uint64{m.Version, m.Ballot, m.Prior, m.Next} {
 		b = appendUvarint(b, v)
 	}
@@ -17,17 +23,26 @@ func appendRoster(b []byte, m *replica.Roster) []byte {
 	for _, ballot := range m.Ballots {
 		b = appendUvarint(b, ballot)
 	}
+	if m.LastPartial != 0 || len(m.Remembered) > 0 {
+		b = appendTexts(appendUvarint(b, m.LastPartial), m.Remembered)
+	}
 	return b
 }
 
 func readRoster(r *reader) *replica.Roster {
+	step := replica.RosterStep(r.byte("step"))
+	flags := r.byte("flags")
 	m := &replica.Roster{
-		Step: replica.RosterStep(r.byte("step")), Partial: r.byte("flags")&rosterPartial != 0,
+		Step: step, Partial: flags&rosterPartial != 0, Complete: flags&rosterComplete != 0,
 		Version: r.uvarint("version"), Ballot: r.uvarint("ballot"), Prior: r.uvarint("prior"),
 		Next: r.uvarint("next"), Voters: readMembers(r), Claims: readClaims(r),
 	}
 	for range r.count("ballots", claimsMax, 1) {
 		m.Ballots = append(m.Ballots, r.uvarint("ballot"))
+	}
+	if r.more() {
+		m.LastPartial = r.uvarint("last partial")
+		m.Remembered = readTexts(r, "remembered", rememberedNamesMax)
 	}
 	return m
 }

@@ -134,6 +134,10 @@ func controlSamples() []sample {
 			Step: replica.RosterPromise, Partial: true, Version: 1<<32 | 5, Ballot: 3 << 32, Prior: 2 << 32, Next: 2<<32 | 9,
 			Voters: []replica.Member{{Boot: 7, Name: "a"}}, Claims: []replica.Claim{{Slot: 1, Epoch: 32, Primary: 7, WholeSince: 16}}, Ballots: []uint64{0, 32},
 		}},
+		{"Roster-record", &replica.Roster{
+			Step: replica.RosterRecord, Complete: true, Version: 2<<32 | 9, LastPartial: 1<<32 | 5, Remembered: []string{"a", "b"},
+			Voters: []replica.Member{{Boot: 7, Name: "a"}}, Claims: []replica.Claim{{Slot: 1, Epoch: 32, Primary: 7}}, Ballots: []uint64{0, 32},
+		}},
 		{"Ask-ballot", &replica.Ask{Round: 3, Roster: 1<<32 | 5, Ballot: 32}},
 		{"Answer-ballot", &replica.Answer{Round: 3, Roster: 1<<32 | 5, Ballot: 48}},
 		{"Released", &replica.Released{Slots: []uint32{0, 700, 1023}}},

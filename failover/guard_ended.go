@@ -1,0 +1,210 @@
+package failover
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// Voters that have ended may have decided things of which the rest know nothing, unless the rest are at least half, and so overlap every
+// majority. An ended voter is therefore discounted only when its record has arrived: its roster and its claims. It sends that record as it
+// leaves, or its successor sends what is on its disk. An operator waives a record by forgetting the member.
+
+// record describes what has arrived from one member. The claims themselves are adopted at once.
+type record struct {
+	name       string
+	leaver     replica.Boot  // leaver is the voter that sent the record as it left. It is zero if a later incarnation sent it.
+	isComplete bool          // isComplete is replica.Roster.Complete.
+	remembered []string      // remembered is replica.Roster.Remembered.
+	arrivedAt  time.Duration // arrivedAt is an Instant.Mono.
+}
+
+// isRemainder reports whether the voters for which has is true are all that have not ended, and wait for no record of the others.
+func (c *Core) isRemainder(has func(replica.Boot) bool) bool {
+	r := &c.guard.roster
+	return r.version != 0 && c.isAllButEnded(r.voters, has) && !slices.ContainsFunc(c.witnesses(has), c.awaitsRecord)
+}
+
+func (c *Core) isAllButEnded(voters []replica.Member, has func(replica.Boot) bool) bool {
+	return !slices.ContainsFunc(voters, func(v replica.Member) bool { return !has(v.Boot) && !c.hasEnded(v) })
+}
+
+// hasEnded reports whether a voter is known to serve nothing ever again.
+func (c *Core) hasEnded(v replica.Member) bool {
+	successor := c.incarnationOf(v.Name)
+	return v.Boot != c.Self() && (c.HasLeft(v.Boot) || slices.Contains(c.guard.roster.forgotten, v.Boot) ||
+		successor != 0 && successor != v.Boot && c.ranSinceInstall(successor))
+}
+
+// ranSinceInstall reports whether an incarnation has shown that it was running after the roster was installed. Gossip may
+// still list an earlier incarnation of a voter's name.
+func (c *Core) ranSinceInstall(b replica.Boot) bool {
+	return b == c.Self() || !c.peers[b].left && c.peers[b].heartbeats.answered > c.guard.roster.installedAt
+}
+
+// mayLackClaims reports whether a majority may have confirmed a claim that the voters for which has is true do not know.
+func (c *Core) mayLackClaims(has func(replica.Boot) bool) bool {
+	return slices.ContainsFunc(c.witnesses(has), func(name string) bool {
+		rec := c.recordOf(name)
+		return rec == nil || !rec.isComplete
+	})
+}
+
+// witnesses names the members that may know more than the voters for which has is true: the other voters, and the members outside the
+// roster that their successors remember, because a later roster may have listed those.
+func (c *Core) witnesses(has func(replica.Boot) bool) (names []string) {
+	r := &c.guard.roster
+	isKnown := func(b replica.Boot) bool { return has(b) || c.hasLeftAll(b) }
+	if 2*c.countVoters(isKnown) >= len(r.voters) {
+		return nil
+	}
+	for _, v := range r.voters {
+		if !isKnown(v.Boot) {
+			names = append(names, v.Name)
+		}
+	}
+	for _, rec := range r.records {
+		for _, name := range rec.remembered {
+			if !c.listsName(name) {
+				names = append(names, name)
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+func (c *Core) listsName(name string) bool {
+	return slices.ContainsFunc(c.guard.roster.voters, func(v replica.Member) bool { return v.Name == name })
+}
+
+// hasLeftAll reports whether a voter has sent a complete record as it left.
+func (c *Core) hasLeftAll(b replica.Boot) bool {
+	return slices.ContainsFunc(c.guard.roster.records, func(rec record) bool { return rec.leaver == b && rec.isComplete })
+}
+
+// recordOf returns nil if no record of a member has arrived.
+func (c *Core) recordOf(name string) *record {
+	records := c.guard.roster.records
+	if i := slices.IndexFunc(records, func(rec record) bool { return rec.name == name }); i >= 0 {
+		return &records[i]
+	}
+	return nil
+}
+
+// awaitsRecord reports whether a witness has yet to send its record. If a voter's own is incomplete, its successor may have a better one.
+func (c *Core) awaitsRecord(name string) bool {
+	if rec := c.recordOf(name); rec != nil {
+		return rec.leaver != 0 && !rec.isComplete
+	}
+	if m, _ := c.Member(c.incarnationOf(name)); m.SendsNoRecord {
+		return false
+	}
+	r := &c.guard.roster
+	if i := slices.IndexFunc(r.voters, func(v replica.Member) bool { return v.Name == name }); i >= 0 {
+		b := r.voters[i].Boot
+		m, _ := c.Member(b)
+		hasLeftWithout := c.HasLeft(b) && m.SendsNoRecord
+		return !hasLeftWithout && !slices.Contains(r.forgotten, b)
+	}
+	return slices.ContainsFunc(r.records, func(rec record) bool {
+		return slices.Contains(rec.remembered, name) && c.schedule.steppedAt-rec.arrivedAt <= c.giveUpAfter()
+	})
+}
+
+// awaitedRecords names the members without whose records the voters that answer cannot continue.
+func (c *Core) awaitedRecords(now replica.Instant) []string {
+	reaches := func(b replica.Boot) bool { return c.reaches(now, b) }
+	if !c.isAllButEnded(c.guard.roster.voters, reaches) {
+		return nil
+	}
+	return slices.DeleteFunc(c.witnesses(reaches), func(name string) bool { return !c.awaitsRecord(name) })
+}
+
+// inquire asks for the records that are awaited.
+func (c *Core) inquire(now replica.Instant, fx *replica.Effects) {
+	for _, name := range c.awaitedRecords(now) {
+		switch b := c.incarnationOf(name); b {
+		case 0:
+		case c.Self():
+			c.receiveRecord(now, b, c.ownRecord(), fx)
+		default:
+			send(fx, b, &replica.Roster{Step: replica.RosterInquire, Version: c.guard.roster.version})
+		}
+	}
+}
+
+// ownRecord returns what this node knows as a voter, or else what is left of its last run. A voter that has accepted a proposal does not
+// know whether that roster was chosen.
+func (c *Core) ownRecord() *replica.Roster {
+	m := c.rosterState(replica.RosterRecord)
+	if c.isVoter(c.Self()) {
+		m.Complete = c.guard.roster.accepted == nil
+		return m
+	}
+	m.Remembered = c.remembered()
+	stored := c.storedClaims()
+	m.Claims, m.Complete = highestClaims(len(c.slots), m.Claims, stored), len(stored) > 0
+	return m
+}
+
+// storedClaims returns the claims that the node's disk had when it started.
+func (c *Core) storedClaims() []replica.Claim {
+	if c.cfg.Stored == nil {
+		return nil
+	}
+	return c.cfg.Stored.Claims
+}
+
+// highestClaims returns the highest claim of each slot that has one.
+func highestClaims(slots int, a, b []replica.Claim) []replica.Claim {
+	highest := make([]replica.Claim, slots)
+	for _, claim := range slices.Concat(a, b) {
+		if int(claim.Slot) < slots && claim.Above(highest[claim.Slot]) {
+			highest[claim.Slot] = claim
+		}
+	}
+	return slices.DeleteFunc(highest, replica.Claim.IsZero)
+}
+
+// receiveRecord adopts what a member has passed on. A voter's record is final only if the voter has left.
+func (c *Core) receiveRecord(now replica.Instant, from replica.Boot, m *replica.Roster, fx *replica.Effects) {
+	if m.Version > c.guard.roster.version {
+		c.installRoster(now, from, m, fx)
+	} else {
+		c.takeRosterState(now, from, m, fx)
+	}
+	sender, _ := c.Member(from)
+	rec := record{name: sender.Name, isComplete: m.Complete, remembered: m.Remembered, arrivedAt: now.Mono}
+	switch {
+	case !c.isVoter(from):
+		c.keepRecord(rec)
+	case c.HasLeft(from):
+		rec.leaver = from
+		c.keepRecord(rec)
+	}
+}
+
+// keepRecord replaces the record of a member, unless that is complete.
+func (c *Core) keepRecord(rec record) {
+	switch old := c.recordOf(rec.name); {
+	case old == nil:
+		c.guard.roster.records = append(c.guard.roster.records, rec)
+	case !old.isComplete:
+		*old = rec
+	}
+}
+
+// waiveRecord ends the wait for the record of a member that an operator has forgotten.
+func (c *Core) waiveRecord(name string) {
+	if c.cfg.Guard && len(c.guard.roster.records) < peersMax {
+		c.keepRecord(record{name: name})
+	}
+}
+
+// owesRecord reports whether a voter has left, and its record is still on its way. Its leave is not confirmed until then.
+func (c *Core) owesRecord(b replica.Boot) bool {
+	m, _ := c.Member(b)
+	return c.guardActive() && c.isVoter(b) && c.HasLeft(b) && !m.SendsNoRecord && c.recordOf(m.Name) == nil
+}

@@ -1,0 +1,42 @@
+package failover
+
+import (
+	"slices"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// A slot continues from the best copy that is left, even if that may lack acknowledged commits. The node that serves such a copy
+// reports EventOutdated.
+
+// isOfClaim reports whether the node has recovered the copy that it held as a replica of a claim.
+func (s *slot) isOfClaim(claim replica.Claim) bool {
+	held := s.data.RestoredCopy()
+	return held != nil && claim.Holds(held.Boot)
+}
+
+// takesOverOutdated reports whether an election makes this node the primary with a copy outside the slot's last claim, or with one that
+// anti-entropy has found to differ.
+func (s *slot) takesOverOutdated(q *slotElection) bool {
+	return q.purpose == revive && !s.isOfClaim(q.known) || q.purpose == promote && s.data.Offers()
+}
+
+// continueWithoutMajority follows the installation of a partial roster. The voters that have ended may have served any slot under a
+// claim that nobody knows now, so the first replica that is left reports it.
+func (c *Core) continueWithoutMajority(now replica.Instant, fx *replica.Effects) {
+	fx.Events = append(fx.Events, replica.Event{Kind: EventMajorityLost})
+	for _, claim := range c.storedClaims() { // A proposer of v0.5 or older has not asked for them.
+		c.adoptClaim(now, c.Self(), claim, fx)
+	}
+	for i := range c.slots {
+		s := &c.slots[i]
+		if role := s.data.Role(); role != replica.Primary && role != replica.Backup {
+			continue
+		}
+		left := slices.DeleteFunc(s.claim.Replicas(), func(b replica.Boot) bool { return !c.isVoter(b) })
+		s.agreement.mayBeOutranked = len(left) <= len(s.claim.Backups)
+		if len(left) > 0 && left[0] == c.Self() {
+			report(fx, EventOutdated, s.claim, 0, 1)
+		}
+	}
+}
