@@ -58,7 +58,7 @@ func (kind *collection) write(c *redisConn, key string, fields map[string]string
 	for field, value := range fields {
 		words = append(words, kind.words(field, value)...)
 	}
-	return errors.Join(c.expect(fmt.Sprint(":", len(fields)+1), words...), c.expect(":1", kind.remove, key, "removed"))
+	return errors.Join(c.expectPatiently(fmt.Sprint(":", len(fields)+1), words...), c.expect(":1", kind.remove, key, "removed"))
 }
 
 // verify checks that a key has this type and exactly these fields.

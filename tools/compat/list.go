@@ -16,8 +16,8 @@ func writeList(c *redisConn, key string, elements []string) error {
 	slices.Reverse(front)
 	count := len(elements)
 	return errors.Join(
-		c.expect(fmt.Sprint(":", count-middle), slices.Concat([]string{"RPUSH", key, pivot}, elements[middle+1:])...),
-		c.expect(fmt.Sprint(":", count+1), slices.Concat([]string{"LPUSH", key}, front, []string{"popped"})...),
+		c.expectPatiently(fmt.Sprint(":", count-middle), slices.Concat([]string{"RPUSH", key, pivot}, elements[middle+1:])...),
+		c.expectPatiently(fmt.Sprint(":", count+1), slices.Concat([]string{"LPUSH", key}, front, []string{"popped"})...),
 		c.expect(fmt.Sprint(":", count+2), "LINSERT", key, "AFTER", pivot, elements[middle]),
 		c.expect(":1", "LREM", key, "0", pivot),
 		c.expect("$popped", "LPOP", key),

@@ -1,7 +1,10 @@
 package main
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/sessnode/sessnode/internal/harness/resp"
 )
@@ -20,10 +23,34 @@ func dialRedis(addr string) (*redisConn, error) {
 // expect sends a command whose reply must be want, as resp.Reply.String prints it.
 func (c *redisConn) expect(want string, words ...string) error {
 	r, err := c.Do(words...)
-	if err == nil && r.String() != want {
-		err = fmt.Errorf("%.160q: got %.160s, want %.160s", words, r, want)
+	if err != nil {
+		return err
 	}
-	return err
+	return checkReply(r, want, words)
+}
+
+// expectPatiently is expect for a large write, which a busy machine may not finish in time. It repeats the command after TRYAGAIN.
+func (c *redisConn) expectPatiently(want string, words ...string) error {
+	var result error
+	err := await(func() error {
+		r, err := c.Do(words...)
+		if err != nil {
+			return errors.Join(errFinal, err)
+		}
+		result = checkReply(r, want, words)
+		if strings.HasPrefix(r.String(), "-TRYAGAIN") {
+			return result
+		}
+		return nil
+	})
+	return cmp.Or(err, result)
+}
+
+func checkReply(got resp.Reply, want string, words []string) error {
+	if got.String() != want {
+		return fmt.Errorf("%.160q: got %.160s, want %.160s", words, got, want)
+	}
+	return nil
 }
 
 // scan returns the keys of a whole SCAN. Like Redis, it may return a key twice.
