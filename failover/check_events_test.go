@@ -11,25 +11,14 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// unsavedFor is how long before a blackout a commit may be lost.
-const unsavedFor = 1100 * time.Millisecond
-
-// watch notes, after each step, what excuses a missing event or a false one. With hasPartitions the world's checks tell when it is partitioned.
-func (s *shop) watch(hasPartitions bool) {
-	w, wasApart := s.w, false
+// watch notes, after each step, what excuses a missing event.
+func (s *shop) watch() {
+	w := s.w
 	w.hooks.onStep = func(n *simNode, fx *replica.Effects) {
-		isApart := hasPartitions && !w.check.strict
-		if isApart && !wasApart {
-			s.apart = append(s.apart, span{from: w.now})
-		}
-		wasApart = isApart
-		if isApart {
-			s.apart[len(s.apart)-1].until = w.now
-		}
-		s.reopened = s.reopened[:0]
+		s.emptied = s.emptied[:0]
 		for _, e := range fx.Events {
-			if e.Kind == failover.EventRevived || e.Kind == failover.EventLost {
-				s.reopened = append(s.reopened, e.Slot)
+			if e.Kind == failover.EventLost {
+				s.emptied = append(s.emptied, e.Slot)
 			}
 			if e.Kind == failover.EventLost && !s.hasGroupRecord(e.Slot) {
 				s.groupsLostAt = w.now
@@ -38,6 +27,7 @@ func (s *shop) watch(hasPartitions bool) {
 		for _, d := range fx.Done {
 			if p := w.requests.pending[d.Token]; p != nil && p.request.Commit != nil && d.Result.Status == replica.StatusOK {
 				s.noteServer(n, p.request.Commit.Key)
+				s.noteLogout(p.request.Commit)
 			}
 		}
 		for _, e := range fx.Send {
@@ -71,8 +61,15 @@ func (s *shop) hasGroupRecord(slot uint32) bool {
 // noteServer notes a node that has changed a session. One that holds only slots which it has claimed empty knows no group until a consumer
 // reaches it. In the step that opens a slot, a consumer's request may have waited behind the commit.
 func (s *shop) noteServer(n *simNode, key replica.Key) {
-	if p := s.byID[key.ID]; p != nil && (slices.Contains(s.reopened, p.slot) || s.w.check.lost[p.slot] && len(n.core.Backlogs()) < len(s.groups)) {
+	if p := s.byID[key.ID]; p != nil && (slices.Contains(s.emptied, p.slot) || s.w.check.lost[p.slot] && len(n.core.Backlogs()) < len(s.groups)) {
 		p.isUnobserved = true
+	}
+}
+
+// noteLogout notes a logout that a slot has accepted while it was divided.
+func (s *shop) noteLogout(c *replica.Commit) {
+	if p := s.byID[c.Key.ID]; p != nil && c.Destroy && s.w.isDivided(p.slot) {
+		p.isLogoutDivided = true
 	}
 }
 
@@ -195,14 +192,12 @@ func (g *simGroup) verify() {
 		if why := p.impossible(got); why != "" {
 			fail("%s", why)
 		}
-		if len(got) > 0 && p.isIntact(got[len(got)-1].at) {
-			if why := p.untrue(got); why != "" {
-				fail("%s", why)
-			}
-			if why := p.disordered(got, len(counted) > 0); why != "" {
-				fail("%s", why)
-			}
-			w.faults.counts["intact sessions"]++
+		intact := p.intactOf(got)
+		if why := p.untrue(intact); why != "" {
+			fail("%s", why)
+		}
+		if why := p.disordered(intact, len(counted) > 0); why != "" {
+			fail("%s", why)
 		}
 		for _, kind := range p.missing(got) {
 			if counted[p.slot] == 0 {
@@ -213,34 +208,91 @@ func (g *simGroup) verify() {
 	}
 }
 
-// mayBeLost reports whether crashes up to some time may have taken along a commit of the session, or its event.
-func (p *shopper) mayBeLost(until time.Duration) bool {
-	if p.isUnobserved || p.w.check.crashed[p.slot] {
+// mayBeLost reports whether the faults so far may have taken a commit of the session or one of its events for good.
+func (p *shopper) mayBeLost() bool {
+	w := p.w
+	if p.isUnobserved {
 		return true
 	}
-	for _, at := range p.shop.blackouts {
-		isUnsaved := slices.ContainsFunc(p.ackedAt, func(acked time.Duration) bool { return acked > at-unsavedFor && p.beganAt <= at })
-		if isUnsaved && at <= until && (p.loggedOutAt == 0 || p.loggedOutAt > at) { // a logout waits for the stores
+	if !w.cfg.detectsSplits {
+		return slices.ContainsFunc(p.promises, w.mayBreak)
+	}
+	for key, l := range w.check.losses {
+		isForGood := l.isEndLost || len(l.attrs) > 0
+		if isForGood && (p.shop.byID[key.ID] == p || p.hasRecord(key)) {
 			return true
 		}
 	}
-	return slices.ContainsFunc(p.w.check.lostAt[p.slot], func(at time.Duration) bool {
-		return p.beganAt <= at && at <= until && !slices.Contains(p.shop.blackouts, at)
-	})
+	return p.wasLostBeforeMerge()
 }
 
-// isIntact reports whether neither a partition nor a loss has met the session up to some time.
-func (p *shopper) isIntact(until time.Duration) bool {
-	const noticedAfter = time.Second // a partition may be older than its detection
-	if cfg := &p.w.cfg; cfg.guard && cfg.stores && slices.ContainsFunc(p.w.faults.deaths, func(at time.Duration) bool { return p.beganAt <= at && at <= until }) {
-		return false // a primary that was cut off may return with entries in its store that never took effect
+// wasLostBeforeMerge reports whether a crash took a live copy of the session that a logout on the other side of a partition had missed. If
+// that side lacked the session, only the merge could have produced the event.
+func (p *shopper) wasLostBeforeMerge() bool {
+	w := p.w
+	for b, n := range w.boots {
+		if n.up || !p.isLogoutDivided || len(p.promises) == 0 || w.cfg.stores && !w.mayLack(b, p.promises[0]) {
+			continue
+		}
+		if v := n.core.Newest(p.slot, replica.Key{App: shopApp, ID: p.id}); v != nil && v.Ending == replica.Alive {
+			return true
+		}
 	}
-	return !p.mayBeLost(until) && !slices.ContainsFunc(p.shop.apart, func(s span) bool { return s.from-noticedAfter <= until && p.beganAt <= s.until })
+	return false
+}
+
+// hasRecord reports whether a node that has ended held an event of the session under a key.
+func (p *shopper) hasRecord(key replica.Key) bool {
+	if !key.InQueue() || replica.SlotOf(key.ID, p.w.cfg.slots) != p.slot {
+		return false
+	}
+	for _, n := range p.w.boots {
+		if record := n.core.Newest(p.slot, key); !n.up && record != nil {
+			value, _ := record.Get(model.AttrEvent)
+			if e, err := sessionevent.Decode(value); err == nil && p.shop.byID[e.SessionID] == p {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// mayHaveForked reports whether the faults so far may have given the session or its deliveries a second history (E1). Under available, a
+// partition must have divided its slot. Otherwise a crash must have taken one of its commits, or what followed a delivery.
+func (p *shopper) mayHaveForked(got []*receipt) bool {
+	w := p.w
+	if p.mayBeLost() {
+		return true
+	}
+	if !w.cfg.detectsSplits {
+		return slices.ContainsFunc(got, func(r *receipt) bool { return w.mayBreak(r.promise) })
+	}
+	for key, l := range w.check.losses {
+		isRecord := key.InQueue() && replica.SlotOf(key.ID, w.cfg.slots) == p.slot
+		if l.at >= p.beganAt && (isRecord || p.shop.byID[key.ID] == p) {
+			return true
+		}
+	}
+	return w.isDivided(p.slot) || w.check.heals[p.slot].at >= p.beganAt
+}
+
+// intactOf returns the deliveries that came before any fault touched the session.
+func (p *shopper) intactOf(got []*receipt) []*receipt {
+	intact := slices.DeleteFunc(slices.Clone(got), func(r *receipt) bool { return r.mayBeForked })
+	if len(got) > 0 {
+		p.w.excuses("no false end", len(intact) < len(got))
+		p.w.excuses("events are in order", len(intact) < len(got))
+	}
+	return intact
 }
 
 // missing returns the events that acknowledged commits imply, and that no consumer has handled. A partition excuses none.
 func (p *shopper) missing(got []*receipt) (kinds []string) {
-	if len(p.ackedAt) == 0 || p.mayBeLost(p.w.now) {
+	if len(p.ackedAt) == 0 {
+		return nil
+	}
+	isComplete := func(r *receipt) bool { return r.Kind.Ends() && r.doneAt > 0 && !r.mayBeForked }
+	if p.w.excuses("no event is missing", p.mayBeLost() && !slices.ContainsFunc(got, isComplete)) {
 		return nil
 	}
 	need := func(name string, is func(r *receipt) bool) {
@@ -293,9 +345,6 @@ func (p *shopper) untrue(got []*receipt) string {
 
 // disordered describes a delivery of an intact session that comes out of turn, or with another id; "" if there is none.
 func (p *shopper) disordered(got []*receipt, hasDrops bool) string {
-	if slices.ContainsFunc(p.shop.blackouts, func(at time.Duration) bool { return p.beganAt <= at && at <= got[len(got)-1].at }) {
-		return "" // acknowledgements and expiries of the last second are lost
-	}
 	rank := func(r *receipt) sessionevent.Kind { return min(r.Kind, sessionevent.Destroyed) }
 	// Only the event of a renewal links the two ids, so E1 promises no order between them if that event is dropped.
 	isUnlinked := hasDrops && !slices.ContainsFunc(got, func(r *receipt) bool { return r.Kind == sessionevent.Renewed })

@@ -9,14 +9,10 @@ import (
 
 // checkEvent records events that excuse losses, and fails on events that must not happen.
 func (w *world) checkEvent(n *simNode, e replica.Event) {
-	if w.cfg.guard && w.check.strict {
-		w.checkGivenUp(n, e)
-	}
+	w.noteReopening(n, e)
 	switch e.Kind {
 	case failover.EventLost, failover.EventRevived:
 		w.checkReopened(n, e.Slot)
-	case failover.EventRoster:
-		w.noteRoster(n)
 	case failover.EventClaimed:
 		w.checkBirth(n, e.Slot)
 	case failover.EventPromoted:

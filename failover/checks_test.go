@@ -23,7 +23,6 @@ type checks struct {
 	lost    []bool                 // all replicas were out of reach at some time
 	lostAt  [][]time.Duration      // when a dying node may have taken the only copy of something along
 	entries []lastEntry
-	crashed map[uint32]bool // under the guard policy: it was opened without a running replica
 
 	known   map[replica.Boot][]replica.Claim // by incarnation and slot
 	effects map[replica.RequestID]effect
@@ -32,7 +31,7 @@ type checks struct {
 	losses  map[replica.Key]loss
 	idle    map[replica.Key]*idleSession
 
-	mostVotersEnded bool // more than half of a roster had crashed or left when it was replaced
+	crashes crashes
 
 	conflicts []replica.Conflict // reported by nodes, in order
 	excuses   excuseCounts
@@ -61,7 +60,7 @@ func newChecks(slots int) checks {
 	return checks{
 		strict: true, served: make([]servedBy, slots), terms: map[term]time.Duration{}, known: map[replica.Boot][]replica.Claim{},
 		highest: make([]replica.Claim, slots), lost: make([]bool, slots), lostAt: make([][]time.Duration, slots), entries: make([]lastEntry, slots),
-		crashed: map[uint32]bool{}, effects: map[replica.RequestID]effect{}, ended: map[replica.Key]uint64{}, idle: map[replica.Key]*idleSession{},
+		crashes: newCrashes(), effects: map[replica.RequestID]effect{}, ended: map[replica.Key]uint64{}, idle: map[replica.Key]*idleSession{},
 		divided: make([]bool, slots), heals: make([]heal, slots), losses: map[replica.Key]loss{}, excuses: excuseCounts{},
 	}
 }

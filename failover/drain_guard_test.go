@@ -24,9 +24,7 @@ func TestGuardDrainEndsInRareCases(t *testing.T) {
 
 func drainAmidFaults(t *testing.T, seed uint64) {
 	w, rng := guardWorld(t, seed)
-	for i := range 3 {
-		w.register(i)
-	}
+	w.openRegistry(3)
 	w.leaveAndWait("n1")
 	w.run(2 * time.Second)
 	w.restart("n1")

@@ -11,8 +11,10 @@ import (
 func TestEventReplay(t *testing.T) {
 	run := func(name string, seeds int, play func(t *testing.T, seed uint64) *shop) {
 		t.Run(name, func(t *testing.T) {
+			excused := reportExcuses(t)
 			testenv.EachSeed(t, seeds, func(t *testing.T, seed uint64) {
 				s := play(t, seed)
+				defer excused.add(s.w.check.excuses)
 				s.w.endFaults()
 				s.w.settled(settleIn)
 				s.close()
@@ -25,14 +27,14 @@ func TestEventReplay(t *testing.T) {
 		w := newWorld(t, scenario.worldConfig)
 		w.settled(10 * time.Second)
 		s := w.openShop()
-		s.watch(true)
+		s.watch()
 		w.playPattern(scenario)
 		return s
 	})
 	run("guard", 1, func(t *testing.T, seed uint64) *shop {
 		w, rng := guardWorld(t, seed)
 		s := w.openShop()
-		s.watch(false)
+		s.watch()
 		w.playPartitions(rng, 3)
 		return s
 	})
@@ -42,10 +44,9 @@ func TestEventReplay(t *testing.T) {
 			stalls: seed%4 == 1, skew: time.Duration(seed%3) * 100 * time.Millisecond,
 		})
 		s := w.openShop()
-		s.watch(false)
+		s.watch()
 		for _, dark := range []time.Duration{3 * time.Second, 3 * time.Minute} { // longer than an ended session is remembered
 			w.run(3*time.Second + w.upTo(2*time.Second))
-			s.blackouts = append(s.blackouts, w.now)
 			w.blackout()
 			w.run(dark/2 + w.upTo(dark/2))
 			for _, name := range w.names {
@@ -53,6 +54,7 @@ func TestEventReplay(t *testing.T) {
 			}
 			w.run(3 * time.Second)
 			w.settled(30 * time.Second)
+			w.noteMerged()
 		}
 		return s
 	})

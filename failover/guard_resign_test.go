@@ -70,9 +70,7 @@ func TestExtraVotesEndWithThePartition(t *testing.T) {
 func TestGuardReplayOfRollouts(t *testing.T) {
 	testenv.EachSeed(t, 12, func(t *testing.T, seed uint64) {
 		w, rng := guardWorld(t, seed)
-		for i := range 4 {
-			w.register(i)
-		}
+		w.openRegistry(4)
 		for range 4 {
 			name := w.names[rng.IntN(len(w.names))]
 			w.randomPartition()

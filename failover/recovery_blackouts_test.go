@@ -22,7 +22,7 @@ type ledger struct {
 type ledgerEntry struct {
 	client
 	id        string
-	acked     []time.Duration // when each commit was answered
+	acked     []promise // of each commit
 	loggedOut bool
 	verified  bool
 	kept      int // commits that were there when it was verified last: all later stops keep them
@@ -53,7 +53,7 @@ func (l *ledger) begin() {
 			case m.Destroy:
 				e.loggedOut = true
 			default:
-				e.acked = append(e.acked, l.w.now)
+				e.acked = append(e.acked, l.w.promised(replica.SlotOf(e.id, l.w.cfg.slots), false))
 				if len(e.acked) <= commits {
 					l.w.after(l.w.upTo(200*time.Millisecond), next)
 				}
@@ -63,14 +63,14 @@ func (l *ledger) begin() {
 	next()
 }
 
-// verify compares every session with what was answered: all of it but the last second before a node failed.
+// verify compares every session with what was answered: all of it but the last second before its replicas crashed.
 func (l *ledger) verify() {
 	l.w.t.Helper()
 	for _, e := range l.entries {
 		e.generation++ // whatever is still asked
 		least := 0
-		for i, at := range e.acked { // an answer may have been on its way when its node failed
-			if !slices.ContainsFunc(l.w.faults.deaths, func(death time.Duration) bool { return (death - at).Abs() < 1100*time.Millisecond }) {
+		for i, p := range e.acked {
+			if !e.verified && !l.w.excuses("commit survives", l.w.mayBreak(p)) {
 				least = i + 1
 			}
 		}
@@ -141,11 +141,13 @@ func (w *world) listAll() {
 // permanently.
 func TestBlackouts(t *testing.T) {
 	t.Parallel()
+	excused := reportExcuses(t)
 	testenv.EachSeed(t, 60, func(t *testing.T, seed uint64) {
 		w := formed(t, worldConfig{
 			seed: seed, nodes: 3 + int(seed%3), slots: 12 + 20*int(seed%3), backups: 1 + int(seed%2), expect: 3, settle: time.Second, stores: true, cold: seed%2 == 0,
 			stalls: seed%4 == 1, skew: time.Duration(seed%3) * 100 * time.Millisecond,
 		})
+		defer excused.add(w.check.excuses)
 		var all []*ledger
 		for round := range 4 {
 			l := &ledger{w: w, round: round}
@@ -188,12 +190,14 @@ func TestBlackouts(t *testing.T) {
 // requests go on. All are back within the time that the others wait for them, so nothing is lost but the last second before a
 // stop.
 func TestStopsInAnyOrder(t *testing.T) {
+	excused := reportExcuses(t)
 	testenv.EachSeed(t, 40, func(t *testing.T, seed uint64) {
 		w := formed(t, worldConfig{
 			seed: seed, nodes: 3 + int(seed%3), slots: 24, backups: 1 + int(seed/3%2), expect: 3, settle: time.Second, stores: true, cold: seed%4 == 0,
 			gossipLag: time.Duration(seed%2) * 200 * time.Millisecond,
 		})
 		w.check.strict = false
+		defer excused.add(w.check.excuses)
 		var all []*ledger
 		for round := range 3 {
 			l := &ledger{w: w, round: round}

@@ -26,6 +26,9 @@ type receipt struct {
 	askedAt time.Duration
 	at      time.Duration
 	doneAt  time.Duration // when the consumer had handled it; zero: it did not
+
+	promise     promise // promise stands for the state of the queue that allowed the delivery.
+	mayBeForked bool    // mayBeForked means that a fault had touched the session by then.
 }
 
 func (r *receipt) String() string {
@@ -119,6 +122,9 @@ func (g *simGroup) receive(record *replica.Session, askedAt time.Duration) *rece
 	if e.Kind == sessionevent.Dropped {
 		g.checkDropped(replica.SlotOf(record.Key.ID, w.cfg.slots), &e)
 	} else {
+		before := g.received[p]
+		r.promise = w.promised(p.slot, false)
+		r.mayBeForked = len(before) > 0 && before[len(before)-1].mayBeForked || p.mayHaveForked(before)
 		g.received[p] = append(g.received[p], r)
 	}
 	return r

@@ -31,6 +31,7 @@ func (w *world) kill(name string, detect time.Duration) {
 	w.note("%s crashes", name)
 	n.up, n.diedAt, n.gossipLag, w.cache.up = false, w.now, detect, nil
 	w.checkLoss(n)
+	w.noteUnsaved(n)
 	w.gossip(detect + time.Millisecond)
 }
 
@@ -156,6 +157,7 @@ func (w *world) stepDown(n *simNode) {
 		w.step(n, func(_ replica.Instant, fx *replica.Effects) { n.core.Leave(fx) })
 		w.after(w.upTo(50*time.Millisecond), func() {
 			if n.up {
+				w.saveAll(n)
 				w.kill(n.name, w.upTo(100*time.Millisecond)+1)
 			}
 		})

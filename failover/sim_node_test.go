@@ -24,8 +24,7 @@ type simNode struct {
 	gossipLag time.Duration // from its node failure until gossip reports it
 
 	silentUntil time.Duration // the end of its last pause, or of the last time that it was muted
-
-	voters []replica.Member // of the last roster that it has installed
+	hasSavedAll bool          // it has stopped gracefully, and its store has everything
 
 	clock simClock
 	tick  simTick

@@ -24,15 +24,10 @@ type shop struct {
 	groups  []*simGroup
 	stopped bool // no session is created, and consumers handle every event
 
-	apart     []span          // when the cluster was partitioned
-	blackouts []time.Duration // when all nodes lost power
-	reopened  []uint32        // the slots that the last step has opened empty, or from an old copy
+	emptied []uint32 // the slots that the last step has opened empty
 
 	groupsLostAt time.Duration // groupsLostAt is when a slot last started empty with no copy of its groups left.
 }
-
-// span is an interval of the world's time.
-type span struct{ from, until time.Duration }
 
 // shopper is a client with one session, whose attribute n counts its commits. It may renew the id, and then logs out or lets the session
 // expire. It keeps what it was told.
@@ -49,7 +44,8 @@ type shopper struct {
 	ackedAt         []time.Duration // of each commit before the logout
 	tried           int             // the highest n that was sent
 	logoutID        string          // if a logout was sent
-	loggedOutAt     time.Duration   // if it was acknowledged
+	promises        []promise       // of each acknowledged commit, the logout included
+	isLogoutDivided bool            // a side of a partition accepted its logout
 	isUnobserved    bool            // it was changed on a node that had not heard of the groups
 }
 
@@ -120,6 +116,7 @@ func (p *shopper) write(left int, logsOut bool) {
 	p.ask(p.id, &replica.Request{Commit: m}, func(r replica.Result) {
 		if r.Status == replica.StatusOK {
 			p.usedAt, p.ackedAt = sent, append(p.ackedAt, w.now)
+			p.promises = append(p.promises, w.promised(p.slot, false))
 			if m.Renew != "" {
 				p.id = m.Renew
 			}
@@ -139,7 +136,7 @@ func (p *shopper) logOut() {
 	m.Destroy, m.Durability, p.logoutID = true, replica.Durability(p.w.rng.IntN(3)), p.id
 	p.ask(p.id, &replica.Request{Commit: m}, func(r replica.Result) {
 		if r.Status == replica.StatusOK {
-			p.loggedOutAt = p.w.now
+			p.promises = p.w.withSaved(p.promises, p.slot)
 		}
 	})
 }

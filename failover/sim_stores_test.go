@@ -90,6 +90,19 @@ func (w *world) save(n *simNode, saves []*replica.Save) {
 	}
 }
 
+// saveAll saves everything, as a node does before it ends gracefully.
+func (w *world) saveAll(n *simNode) {
+	if !w.cfg.stores || n.pause.active {
+		return
+	}
+	d := w.storeOf(n.name)
+	w.step(n, n.core.SaveAll)
+	if d.syncAt != 0 {
+		w.syncStore(n, d.syncAt)
+	}
+	n.hasSavedAll = !d.hangs && !n.pause.active
+}
+
 // syncStore writes what was saved, and tells the node.
 func (w *world) syncStore(n *simNode, at time.Duration) {
 	d := w.storeOf(n.name)

@@ -1,0 +1,216 @@
+package failover_test
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sessnode/sessnode/failover"
+	"github.com/sessnode/sessnode/replica"
+)
+
+// This file decides whether the injected faults may have taken a single acknowledged commit along. It looks at the nodes that held the
+// commit, so a crash excuses nothing that was acknowledged before its last second, after it, or by other nodes.
+
+// unsavedFor is how long a commit may take to reach a disk (P2).
+const unsavedFor = 1100 * time.Millisecond
+
+// promise is a commit that a client has seen, in an acknowledgement or in a read.
+type promise struct {
+	at      time.Duration
+	claim   replica.Claim // claim names the replicas that held it.
+	isSaved bool          // isSaved means that it has waited for their disks, as a logout does.
+}
+
+// crashes is what the faults have done to disks and slots.
+type crashes struct {
+	hungAt      map[string]time.Duration      // hungAt is when a node's disk began to hang.
+	unsavedFrom map[replica.Boot]unsavedFrom  // unsavedFrom has the nodes that ended without saving everything.
+	promisedAt  map[slotReplica]time.Duration // promisedAt is the time of the last promise that a replica held.
+	reopenings  map[uint32][]reopening        // reopenings is ordered oldest first.
+}
+
+// unsavedFrom is the time from which a disk may lack commits, and the time from which it may lack even those that waited for it.
+type unsavedFrom struct{ commits, awaited time.Duration }
+
+type slotReplica struct {
+	slot uint32
+	boot replica.Boot
+}
+
+// reopening is a node's report that it continues a slot whose replicas have all ended.
+type reopening struct {
+	at        time.Duration
+	heldUntil time.Duration // heldUntil is the time of the last promise that the node has in memory.
+	present   []string      // present names the members that the node could ask.
+	isMerged  bool          // isMerged means that all disks have returned since, and were merged.
+}
+
+func newCrashes() crashes {
+	return crashes{
+		hungAt: map[string]time.Duration{}, unsavedFrom: map[replica.Boot]unsavedFrom{},
+		promisedAt: map[slotReplica]time.Duration{}, reopenings: map[uint32][]reopening{},
+	}
+}
+
+// promised returns the promise of the answer that a client is getting.
+func (w *world) promised(slot uint32, isSaved bool) promise {
+	claim := w.requests.by.core.Claim(slot)
+	if served := w.check.served[slot].claim; w.cfg.guard && served.Above(claim) { // A pause has delayed the answer.
+		claim = served
+	}
+	for _, b := range claim.Replicas() {
+		w.check.crashes.promisedAt[slotReplica{slot, b}] = w.now
+	}
+	return promise{at: w.now, claim: claim, isSaved: isSaved}
+}
+
+// withSaved adds the promise of a logout to the earlier promises of its session. It replaces those that still hold, because the logout has
+// waited until the disks had them too.
+func (w *world) withSaved(earlier []promise, slot uint32) []promise {
+	broken := slices.DeleteFunc(earlier, func(p promise) bool { return !w.mayBreak(p) })
+	return append(broken, w.promised(slot, true))
+}
+
+// hangDisk makes a node's disk hang until the node ends.
+func (w *world) hangDisk(name string) {
+	w.countFault("hang")
+	w.note("the disk of %s hangs", name)
+	w.storeOf(name).hangs, w.check.crashes.hungAt[name] = true, w.now
+}
+
+// noteUnsaved records what the disk of a dying node may lack. A paused node saves nothing.
+func (w *world) noteUnsaved(n *simNode) {
+	c := &w.check.crashes
+	hungAt, isHung := c.hungAt[n.name]
+	switch {
+	case isHung:
+		c.unsavedFrom[n.self.Boot] = unsavedFrom{hungAt - unsavedFor, hungAt}
+		delete(c.hungAt, n.name)
+		w.storeOf(n.name).hangs = false
+	case n.pause.active || n.pause.lasted > 0:
+		c.unsavedFrom[n.self.Boot] = unsavedFrom{commits: n.pause.since - unsavedFor}
+	case !n.hasSavedAll:
+		c.unsavedFrom[n.self.Boot] = unsavedFrom{commits: w.now - unsavedFor}
+	}
+}
+
+// noteReopening records a node's report that a slot continues empty or from an old copy. The checks do not take the node's word for the
+// loss: under guard, the report counts only if the replicas of the slot's last claim have really ended.
+func (w *world) noteReopening(n *simNode, e replica.Event) {
+	last := w.lastClaim(e.Slot)
+	// If all nodes have ended without disks, their successors found the cluster again, and claim each slot as a new one.
+	isEmptied := e.Kind == failover.EventLost || e.Kind == failover.EventClaimed && !last.IsZero() && !w.cfg.stores
+	if !isEmptied && e.Kind != failover.EventRevived && e.Kind != failover.EventOutdated {
+		return
+	}
+	isGuarded := w.cfg.guard && w.check.strict
+	if isGuarded && e.Kind != failover.EventOutdated {
+		w.checkGivenUp(n, last, isEmptied)
+	}
+	isRunning := func(b replica.Boot) bool { return w.boots[b] != nil && w.boots[b].up && !w.boots[b].leaving }
+	isUnreported := e.Kind == failover.EventRevived && !w.cfg.stores
+	if isUnreported || isGuarded && slices.ContainsFunc(last.Replicas(), isRunning) {
+		return
+	}
+	c := &w.check.crashes
+	r := reopening{at: w.now}
+	if !isEmptied {
+		r.heldUntil = c.promisedAt[slotReplica{e.Slot, n.self.Boot}]
+	}
+	for _, name := range w.up() {
+		if name == n.name || w.knowsAlive(n.name, name) {
+			r.present = append(r.present, name)
+		}
+	}
+	c.reopenings[e.Slot] = append(c.reopenings[e.Slot], r)
+}
+
+// lastClaim returns the claim under which a slot was last served, or a later one whose primary ended before any request came.
+func (w *world) lastClaim(slot uint32) replica.Claim {
+	last := w.check.served[slot].claim
+	for _, m := range w.boots {
+		if claim := m.core.Claim(slot); (!m.up || m.leaving) && claim.Above(last) && claim.Primary == m.self.Boot {
+			last = claim
+		}
+	}
+	return last
+}
+
+// checkGivenUp fails if a node opens a slot empty or from a leftover while a replica of its last claim is running. It may use a disk that
+// has the whole log of the running replicas.
+func (w *world) checkGivenUp(n *simNode, last replica.Claim, isEmptied bool) {
+	for _, b := range last.Replicas() {
+		m := w.boots[b]
+		if m == nil || m == n || !m.up || m.leaving || !m.core.Copies(last.Slot) {
+			continue
+		}
+		if isEmptied || n.core.Position(last.Slot).Seq < m.core.Position(last.Slot).Seq {
+			w.fail("%s gives up slot %d, and %s has it under %s", n.name, last.Slot, m.name, brief(last))
+		}
+	}
+}
+
+// noteMerged records that all nodes run, and have merged their disks.
+func (w *world) noteMerged() {
+	for _, reopenings := range w.check.crashes.reopenings {
+		for i := range reopenings {
+			reopenings[i].isMerged = true
+		}
+	}
+}
+
+// mayBreak reports whether the guarantees allow that an answer lacks a promised commit.
+func (w *world) mayBreak(p promise) bool {
+	if !w.cfg.stores {
+		isLost := func(r reopening) bool { return r.heldUntil < p.at && p.at <= r.at }
+		return slices.ContainsFunc(w.check.crashes.reopenings[p.claim.Slot], isLost)
+	}
+	hasSaved := func(b replica.Boot) bool { return !w.mayLack(b, p) }
+	return !slices.ContainsFunc(p.claim.Replicas(), hasSaved) || !w.cfg.guard && w.isOnAbsentDisks(p)
+}
+
+// mayLack reports whether a node has ended before it had to save a commit.
+func (w *world) mayLack(b replica.Boot, p promise) bool {
+	from, hasCrashed := w.check.crashes.unsavedFrom[b]
+	if p.isSaved {
+		return from.awaited != 0 && p.at >= from.awaited
+	}
+	return hasCrashed && p.at >= from.commits || w.leftItToCrash(w.boots[b], p)
+}
+
+// leftItToCrash reports whether a node that stopped gracefully had dropped its copy by then, while another node crashed before it had to save
+// a commit.
+func (w *world) leftItToCrash(n *simNode, p promise) bool {
+	if n.up || n.diedAt > p.at+unsavedFor || n.core.Role(p.claim.Slot) != replica.Absent {
+		return false
+	}
+	for b, from := range w.check.crashes.unsavedFrom {
+		if from.commits <= p.at && p.at <= w.boots[b].diedAt {
+			return true
+		}
+	}
+	return false
+}
+
+// isOnAbsentDisks reports whether a slot was reopened without the disks that have a commit, and those are not merged yet. The policy
+// available allows that if a replica has returned that crashed before it saved the commit, or if no member that has returned can know of the
+// commit's claim (P1, P3).
+func (w *world) isOnAbsentDisks(p promise) bool {
+	reopenings := w.check.crashes.reopenings[p.claim.Slot]
+	i := slices.IndexFunc(reopenings, func(r reopening) bool { return r.at >= p.at })
+	if i < 0 || reopenings[i].isMerged {
+		return false
+	}
+	hasReplica, hasWitness := false, false
+	for b, n := range w.boots {
+		if !slices.Contains(reopenings[i].present, n.name) {
+			continue
+		}
+		knows := n.startedAt <= p.at && (n.up || n.diedAt > p.at) && !w.mayLack(b, p)
+		if p.claim.Holds(b) && !w.mayLack(b, p) {
+			return false
+		}
+		hasReplica, hasWitness = hasReplica || p.claim.Holds(b), hasWitness || knows
+	}
+	return hasReplica || !hasWitness
+}
