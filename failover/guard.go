@@ -129,9 +129,10 @@ func (c *Core) awaitedBy(now replica.Instant, s *slot) (names []string) {
 }
 
 // absentAtBootstrap returns the members of the node's last run that have not returned. Any of them may be serving behind a network partition,
-// or have the newest copy of a slot on its disk.
+// or have the newest copy of a slot on its disk. They count until there is a roster, because a node can learn the cluster's id from a member
+// that ends before it has passed its roster on.
 func (c *Core) absentAtBootstrap() []string {
-	if !c.cfg.Guard || c.cluster != 0 {
+	if !c.cfg.Guard || c.guard.roster.version != 0 {
 		return nil
 	}
 	return slices.DeleteFunc(c.remembered(), func(name string) bool { return c.incarnationOf(name) != 0 })
@@ -147,10 +148,10 @@ func (c *Core) remembered() []string {
 	return slices.Compact(names)
 }
 
-// guardAllowsBootstrap reports whether the members that have met may bootstrap the cluster under the guard policy.
-func (c *Core) guardAllowsBootstrap(now replica.Instant) bool {
+// guardAllowsBootstrap reports whether the members that have met may bootstrap the cluster, or choose its first roster. now is an Instant.Mono.
+func (c *Core) guardAllowsBootstrap(now time.Duration) bool {
 	absent := len(c.absentAtBootstrap())
-	return c.aliveMembers() >= c.cfg.MinMembers && (absent == 0 || absent < c.aliveMembers() && now.Mono-c.bootstrap.startedAt > c.giveUpAfter())
+	return c.aliveMembers() >= c.cfg.MinMembers && (absent == 0 || absent < c.aliveMembers() && now-c.bootstrap.startedAt > c.giveUpAfter())
 }
 
 // Refusal returns why this node cannot serve or forward a request under the guard policy, once that has lasted longer than a failover. It
@@ -189,7 +190,7 @@ func (c *Core) whyCutOff(now replica.Instant) string {
 		return ""
 	}
 	absent := c.absentAtBootstrap()
-	if g.roster.version == 0 && c.cluster != 0 {
+	if g.roster.version == 0 && c.cluster != 0 && len(absent) == 0 {
 		absent = c.missingNames()
 	}
 	if len(absent) > 0 {

@@ -45,13 +45,13 @@ func (c *Core) choosesRoster(has func(replica.Boot) bool) bool {
 
 // seesAllMembers reports whether no member can be on another side of a network partition, as far as this node knows.
 func (c *Core) seesAllMembers() bool {
-	return c.aliveMembers() >= c.cfg.MinMembers && len(c.missingNames()) == 0
+	return c.guardAllowsBootstrap(c.schedule.steppedAt) && len(c.missingNames()) == 0
 }
 
 func (c *Core) sendProposal(now replica.Instant, fx *replica.Effects) {
 	m := c.guard.roster.proposal.Roster
 	c.sendAll(fx, &m)
-	if reply := c.answerProposal(&m); reply != nil {
+	if reply := c.answerProposal(now, &m); reply != nil {
 		c.agreeOnRoster(now, c.Self(), reply, fx)
 	}
 }
@@ -61,7 +61,7 @@ func (c *Core) agreeOnRoster(now replica.Instant, from replica.Boot, m *replica.
 	r := &c.guard.roster
 	switch p := r.proposal; {
 	case m.Step == replica.RosterPrepare || m.Step == replica.RosterAccept:
-		if reply := c.answerProposal(m); reply != nil {
+		if reply := c.answerProposal(now, m); reply != nil {
 			send(fx, from, reply)
 		}
 	case p == nil || p.includes(from):
@@ -96,7 +96,7 @@ func (c *Core) hasAgreed(p *proposal, from replica.Boot) bool {
 }
 
 // answerProposal is the acceptor's part. It returns nil if there is no answer.
-func (c *Core) answerProposal(m *replica.Roster) *replica.Roster {
+func (c *Core) answerProposal(now replica.Instant, m *replica.Roster) *replica.Roster {
 	r := &c.guard.roster
 	if r.version == 0 && !c.seesAllMembers() {
 		return nil
@@ -104,6 +104,9 @@ func (c *Core) answerProposal(m *replica.Roster) *replica.Roster {
 	r.promised = max(r.promised, m.Ballot)
 	if m.Step == replica.RosterAccept && m.Ballot == r.promised {
 		r.accepted = m
+		if r.version == 0 && c.guardActive() { // A node that took the cluster's id from gossip has missed the bootstrap.
+			c.loadStoredClaims(now)
+		}
 		reply := c.rosterState(replica.RosterAccepted)
 		reply.Ballot = m.Ballot
 		return reply
