@@ -9,9 +9,10 @@ import (
 // bootstrap is the vote by which nodes without a cluster form one. Each node votes for one candidate at a time, so at most
 // one of two candidates gets a majority. Times are Instant.Mono.
 type bootstrap struct {
-	startedAt time.Duration // startedAt is when New was called.
-	isHeld    bool          // isHeld is set by HoldFounding.
-	quorumMet bool          // quorumMet means that enough members are present.
+	startedAt      time.Duration // startedAt is when New was called.
+	isHeld         bool          // isHeld is set by HoldFounding.
+	lastRunMembers int           // lastRunMembers is the length of Stored.View before any member was forgotten.
+	quorumMet      bool          // quorumMet means that enough members are present.
 
 	// These fields describe the node's own candidacy.
 	election          uint64 // election identifies the candidacy, or is zero if there is none.

@@ -145,6 +145,9 @@ func (c *Core) Tick(now replica.Instant, fx *replica.Effects) {
 	if c.shared.Store != nil {
 		c.memory.Age(now)
 		c.shared.Store.Update(now)
+		if c.shared.Store.Late {
+			c.lifecycle.storeLagsUntil = now.Mono + catchUpWithin
+		}
 	}
 	scan := now.Mono-c.schedule.scannedAt >= scanEvery
 	if scan {

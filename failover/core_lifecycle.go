@@ -14,6 +14,8 @@ type lifecycle struct {
 	quiescing   bool          // quiescing means that the node refuses requests, because it is about to leave.
 	leaving     bool          // leaving means that the node has stepped down from every slot.
 	leaveSentAt time.Duration // leaveSentAt is when it last told the members that it leaves.
+
+	storeLagsUntil time.Duration // storeLagsUntil is catchUpWithin after the last tick at which the store was late.
 }
 
 // Belong makes the node a member of a cluster that it bootstrapped, or learned of from other members.

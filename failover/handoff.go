@@ -142,5 +142,5 @@ func (c *Core) receiveHandOff(now replica.Instant, from replica.Boot, m *replica
 
 // isEqualAt reports whether this node is a backup whose log ends at head, and that anti-entropy has not found to differ.
 func (s *slot) isEqualAt(head uint64) bool {
-	return s.data.Role() == replica.Backup && s.data.Position().Seq == head && !s.data.Offers()
+	return s.data.Role() == replica.Backup && s.data.Position().Seq == head && !s.differs()
 }

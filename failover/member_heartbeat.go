@@ -110,7 +110,7 @@ func (c *Core) receiveHeartbeat(now replica.Instant, machineWall int64, from rep
 	c.noteClock(now, p, m.ClockOff)
 	fx.Send = append(fx.Send, replica.Envelope{To: from, Unsure: !m.Repeated, Msg: &replica.HeartbeatReply{
 		Sent: m.Sent, Digest: c.claims.digest, Granted: grant, Led: c.claims.led[from],
-		Wall: machineWall, WallAheadMillis: machineWall - now.Wall, TimeConfirmed: c.time.isConfirmed,
+		Wall: machineWall, WallAheadMillis: machineWall - now.Wall, TimeConfirmed: c.time.isConfirmed, StoreLags: c.storeLags(now),
 	}})
 	if p.alive && p.watchMode == asked && now.Mono-p.heartbeats.sentAt >= c.cfg.heartbeatEvery()/2 {
 		c.sendFirst(now, from, c.newHeartbeat(now), fx)
@@ -130,6 +130,9 @@ func (c *Core) receiveHeartbeatReply(now replica.Instant, from replica.Boot, m *
 	p.heartbeats.repliedAt = now.Mono
 	if m.Sent <= now.Mono {
 		p.heartbeats.answered = max(p.heartbeats.answered, m.Sent)
+		if !m.StoreLags {
+			p.heartbeats.savedAt = max(p.heartbeats.savedAt, m.Sent)
+		}
 		c.planRepeats(now)
 	}
 	c.readClock(now, p, m)

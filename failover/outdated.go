@@ -15,10 +15,23 @@ func (s *slot) isOfClaim(claim replica.Claim) bool {
 	return held != nil && claim.Holds(held.Boot)
 }
 
-// takesOverOutdated reports whether an election makes this node the primary with a copy outside the slot's last claim, or with one that
-// anti-entropy has found to differ.
-func (s *slot) takesOverOutdated(q *slotElection) bool {
-	return q.purpose == revive && !s.isOfClaim(q.known) || q.purpose == promote && s.data.Offers()
+// takesOverOutdated reports whether an election makes this node the primary with a copy that may lack acknowledged commits.
+func (c *Core) takesOverOutdated(q *slotElection) bool {
+	s := &c.slots[q.slot]
+	switch q.purpose {
+	case revive:
+		return !s.isOfClaim(q.known) || c.lacksMostOfLastRun()
+	case promote:
+		return s.differs()
+	}
+	return false
+}
+
+// lacksMostOfLastRun reports whether the node has stopped waiting for a majority of the members of its last run. Those may have
+// continued under later claims.
+func (c *Core) lacksMostOfLastRun() bool {
+	members := c.bootstrap.lastRunMembers
+	return members > 0 && 2*c.aliveFromLastRun() <= members
 }
 
 // continueWithoutMajority follows the installation of a partial roster. The voters that have ended may have served any slot under a

@@ -139,10 +139,11 @@ type SlotStatus struct {
 
 // HeldStatus counts the slots and sessions on this node.
 type HeldStatus struct {
-	Primary  int `json:"primary"` // Primary and the next three fields count slots by this node's role.
-	Backup   int `json:"backup"`
-	Learner  int `json:"learner"`
-	Holder   int `json:"holder"`
-	Sessions int `json:"sessions"` // Sessions counts the live sessions in all slots held.
-	Bytes    int `json:"bytes"`    // Bytes is the size of their attributes.
+	Primary   int `json:"primary"` // Primary and the next three fields count slots by this node's role.
+	Backup    int `json:"backup"`
+	Learner   int `json:"learner"`
+	Holder    int `json:"holder"`
+	Differing int `json:"differing,omitempty"` // Differing counts the backups that were found to differ, and are not repaired yet.
+	Sessions  int `json:"sessions"`            // Sessions counts the live sessions in all slots held.
+	Bytes     int `json:"bytes"`               // Bytes is the size of their attributes.
 }

@@ -206,6 +206,9 @@ func (n *Node) heldStatus() HeldStatus {
 		case replica.Holder:
 			s.Holder++
 		}
+		if n.core.Differs(slot) {
+			s.Differing++
+		}
 		sessions, bytes := n.core.Sessions(slot)
 		s.Sessions += sessions
 		s.Bytes += bytes

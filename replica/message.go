@@ -93,6 +93,8 @@ type HeartbeatReply struct {
 	WallAheadMillis int64
 	// TimeConfirmed means that a node that has just started may take the replier's time.
 	TimeConfirmed bool
+	// StoreLags means that the replier's store is late, or was so a moment ago. Members of v0.5 and older never say so.
+	StoreLags bool
 }
 
 // AskedSlot is a slot that the candidate wants to claim, above the claim Known.

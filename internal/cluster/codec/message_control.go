@@ -16,7 +16,7 @@ func appendControl(b []byte, m replica.Message) []byte {
 		return append(b, bitIf(m.ClockOff, heartbeatClockOff)|bitIf(m.Repeated, heartbeatRepeated))
 	case *replica.HeartbeatReply:
 		b = appendFixed64(appendDuration(b, m.Sent), m.Digest)
-		b = append(b, bitIf(m.Granted, heartbeatGranted)|bitIf(m.TimeConfirmed, heartbeatTimeConfirmed))
+		b = append(b, bitIf(m.Granted, heartbeatGranted)|bitIf(m.TimeConfirmed, heartbeatTimeConfirmed)|bitIf(m.StoreLags, heartbeatStoreLags))
 		b = appendInt64(b, m.Wall)
 		if m.Led != 0 || m.WallAheadMillis != 0 {
 			b = appendFixed64(b, m.Led)
@@ -100,6 +100,7 @@ const (
 	heartbeatRepeated      = 1 << 1
 	heartbeatGranted       = 1 << 0
 	heartbeatTimeConfirmed = 1 << 1
+	heartbeatStoreLags     = 1 << 2
 	voteGranted            = 1 << 0
 )
 
@@ -118,6 +119,7 @@ func readHeartbeatReply(r *reader) *replica.HeartbeatReply {
 	m := &replica.HeartbeatReply{Sent: r.duration("sent"), Digest: r.fixed64("digest")}
 	flags := r.byte("flags")
 	m.Granted, m.TimeConfirmed = flags&heartbeatGranted != 0, flags&heartbeatTimeConfirmed != 0
+	m.StoreLags = flags&heartbeatStoreLags != 0
 	if r.more() {
 		m.Wall = r.int64("wall clock")
 	}

@@ -93,7 +93,11 @@ func disks(s *sheet) {
 
 func blackout(s *sheet) {
 	s.head(format.Whole(s.figure("sessions"))+" sessions", "Result")
-	s.row("Time from the restart until every slot answers", format.Tenths(s.figure("every slot answers after"))+" s")
+	after := func(name string) string { return format.Tenths(s.figure(name)) + " s" }
+	s.row("Killed while idle: time from the restart until every slot answers", after("every slot answers after"))
+	s.row("Killed while idle: until every slot has all its copies", after("every slot has all its copies after"))
+	s.row("Killed under load: until every slot answers", after("killed under load, every slot answers after"))
+	s.row("Killed under load: until every slot has all its copies", after("killed under load, every slot has all its copies after"))
 	s.row("Size of the files, relative to the data", times(s.figure("space on the disks over the bytes of the sessions")))
 	s.scenarioErrors()
 }

@@ -213,6 +213,7 @@ func whyNodeUnsafe(s node.Status) string {
 		{s.Slots.Short, "slot", "knows %s short of a backup"},
 		{s.Slots.Sole, "slot", "knows %s with a single copy"},
 		{s.Held.Holder, "slot", "holds %s whose sessions are still to be merged"},
+		{s.Held.Differing, "backup", "is repairing %s"},
 		{s.Progress.Restoring, "missing copy", "is restoring %s"},
 	} {
 		if r.count > 0 {

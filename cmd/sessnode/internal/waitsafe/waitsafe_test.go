@@ -28,6 +28,7 @@ func TestWhyUnsafe(t *testing.T) {
 		{"dead", func(s *node.Status) { s.Slots.Dead = 2 }, "n2 knows 2 slots with a dead primary"},
 		{"short", func(s *node.Status) { s.Slots.Short = 3 }, "n2 knows 3 slots short of a backup"},
 		{"sole", func(s *node.Status) { s.Slots.Sole = 4 }, "n2 knows 4 slots with a single copy"},
+		{"differs", func(s *node.Status) { s.Held.Differing = 2 }, "n2 is repairing 2 backups"},
 		{"to be merged", func(s *node.Status) { s.Held.Holder = 5 }, "n2 holds 5 slots whose sessions are still to be merged"},
 		{"being filled", func(s *node.Status) { s.Progress.Restoring = 6 }, "n2 is restoring 6 missing copies"},
 		{"all voters", func(s *node.Status) { s.Guard = &node.GuardStatus{Voters: []string{"n1", "n2"}} }, ""},

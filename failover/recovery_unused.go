@@ -1,0 +1,53 @@
+package failover
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// keepUnusedFor is how long the disk keeps a slot that the node no longer holds, once the slot is fully replicated elsewhere.
+const keepUnusedFor = time.Minute
+
+// catchUpWithin is how long a store that was late must answer in time before it counts as having everything again.
+const catchUpWithin = 10 * time.Second
+
+// dropUnusedCopy deletes a slot from disk once the node has not held it, and it has been fully replicated elsewhere, for
+// keepUnusedFor, and another disk has it.
+func (c *Core) dropUnusedCopy(now replica.Instant, s *slot, fx *replica.Effects) {
+	if c.cfg.Stored == nil {
+		return
+	}
+	switch {
+	case s.data.Role() != replica.Absent:
+		if s.stored.state == storeEmpty {
+			s.stored.state = storeKept
+		}
+		s.stored.unusedFrom = 0
+	case s.stored.state != storeKept || s.claim.Holds(c.Self()) || len(s.claim.Backups) < c.backupsWanted() || c.suspect(now, s.claim.Primary):
+		s.stored.unusedFrom = 0
+	case s.stored.unusedFrom == 0:
+		s.stored.unusedFrom = now.Mono
+	case now.Mono-s.stored.unusedFrom <= keepUnusedFor || c.shared.Store.Late:
+	case !c.isSavedElsewhere(s.claim, s.stored.unusedFrom+keepUnusedFor):
+		c.alert(now) // This node may have no other reason to ask those replicas.
+	default:
+		fx.Saves = append(fx.Saves, &replica.Save{Slot: s.claim.Slot, Known: s.claim, Remove: true})
+		s.stored = storedSlot{}
+		s.data.SetStored(nil)
+	}
+}
+
+// isSavedElsewhere reports whether a replica of a claim has said, since an Instant.Mono, that its store keeps up. Replicas without stores
+// have nothing to confirm.
+func (c *Core) isSavedElsewhere(claim replica.Claim, since time.Duration) bool {
+	withStores := slices.DeleteFunc(claim.Replicas(), func(b replica.Boot) bool { return !c.hasStore(b) })
+	confirms := func(b replica.Boot) bool { return c.peers[b] != nil && c.peers[b].heartbeats.savedAt >= since }
+	return slices.ContainsFunc(withStores, confirms) || len(withStores) == 0
+}
+
+// storeLags reports whether this node's store may lack changes that are older than a few seconds.
+func (c *Core) storeLags(now replica.Instant) bool {
+	return now.Mono < c.lifecycle.storeLagsUntil
+}
