@@ -64,6 +64,10 @@ func TestWarnings(t *testing.T) {
 			"commits are refused: 1 of at least 2 members is alive: start the others again, or lower -min-members",
 			"writes dropped in merges after a network partition: 3: see 'sessnode conflicts'",
 		}},
+		{"outdated", Status{Members: two, Events: map[string]uint64{string(failover.EventOutdated): 2}}, []string{
+			"2 slots were continued from copies that may be outdated, so logouts and other changes may be undone: start the missing members, " +
+				"and repeat the logouts that matter",
+		}},
 		{"half upgraded", Status{Members: []MemberStatus{{Version: "v1.3.0"}, {Version: "v1.2.0"}, {}, {Version: "v1.3.0"}}}, []string{
 			"members run different versions: finish the upgrade: unknown, v1.2.0, v1.3.0",
 		}},
