@@ -34,11 +34,13 @@ func TestChecksFindViolations(t *testing.T) {
 	}
 }
 
-// breaks are the corruptions, each with the message of the check that finds it.
-var breaks = []struct {
+// corruption is a wrong result, with the message of the check that finds it.
+type corruption struct {
 	name, want string
 	breaks     func(w *world, l *workload)
-}{
+}
+
+var breaks = []corruption{
 	{"an answer that counts a copy too many", "copies of", func(w *world, _ *workload) {
 		w.hooks.onStep = func(n *simNode, fx *replica.Effects) {
 			for i := range fx.Done {

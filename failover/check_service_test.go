@@ -46,7 +46,7 @@ func (w *world) checkDone(n *simNode, done []replica.Done) {
 // refusals that waited for such a commit while n was primary.
 func (w *world) heldByNext(n *simNode, p *pending, r *replica.Result) bool {
 	if p.request.Commit == nil || r.Status != replica.StatusOK {
-		return p.arrived < w.now
+		return p.arrived < w.now && !w.arrivedAfterTakeover(n, p)
 	}
 	for _, m := range w.successors(n, p.slot) {
 		if m.core.Role(p.slot) == replica.Primary && m.core.Claim(p.slot).Above(n.core.Claim(p.slot)) {
@@ -55,6 +55,12 @@ func (w *world) heldByNext(n *simNode, p *pending, r *replica.Result) bool {
 		}
 	}
 	return false
+}
+
+// arrivedAfterTakeover reports whether another node had served the slot under a higher claim before a request reached n.
+func (w *world) arrivedAfterTakeover(n *simNode, p *pending) bool {
+	last := w.check.served[p.slot].claim
+	return last.Above(n.core.Claim(p.slot)) && w.check.terms[term{p.slot, last.Primary, last.Epoch}] < p.arrived
 }
 
 // successors returns the nodes that may become primary of a slot after n: every running node, and n's backups even if
@@ -149,7 +155,7 @@ func (w *world) checkCopies(n *simNode, p *pending, r *replica.Result) {
 			holders++
 		}
 	}
-	if !w.excuses("copies", w.mayHaveTwoPrimaries(p.slot)) && holders < r.Copies && !w.heldLater(n, p.slot, c, r.Stamp) {
+	if !w.excuses("copies", w.isUnchecked()) && holders < r.Copies && !w.heldLater(n, p.slot, c, r.Stamp) {
 		w.fail("%s acknowledges %d copies of %s; %d hold it\n%s", n.name, r.Copies, show(p, r), holders, w.describe(p.slot))
 	}
 }

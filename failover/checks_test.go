@@ -65,10 +65,15 @@ func newChecks(slots int) checks {
 	}
 }
 
-// isDivided reports whether a partition may have given a slot two histories. Where a test ends the strict checks itself, that holds for
-// every slot.
-func (w *world) isDivided(slot uint32) bool {
-	return w.check.divided[slot] || !w.check.strict && !w.cfg.detectsSplits
+// isUnchecked reports whether a test has ended the strict checks in a world that does not find out which slots its faults touch.
+func (w *world) isUnchecked() bool { return !w.check.strict && !w.cfg.detectsSplits }
+
+// isDivided reports whether a partition may have given a slot two histories.
+func (w *world) isDivided(slot uint32) bool { return w.check.divided[slot] || w.isUnchecked() }
+
+// wasDividedSince reports whether a slot has been divided at any moment since a time.
+func (w *world) wasDividedSince(slot uint32, since time.Duration) bool {
+	return w.isDivided(slot) || w.check.heals[slot].at >= since
 }
 
 // isIntact reports whether the primary of a session must have everything that was acknowledged.
