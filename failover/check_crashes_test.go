@@ -33,6 +33,9 @@ func (w *world) checkLoss(n *simNode) {
 		}
 		w.check.lost[slot] = true
 		w.check.lostAt[slot] = append(w.check.lostAt[slot], w.now)
+		if w.cfg.detectsSplits && !slices.ContainsFunc(w.check.highest[slot].Replicas(), w.isRunning) {
+			w.check.divided[slot] = true // Whatever copy is left may continue the slot, even one of another history.
+		}
 		if n.core.Role(slot) == replica.Learner {
 			continue
 		}
@@ -51,10 +54,11 @@ func (w *world) logSurvives(n *simNode, slot uint32) bool {
 		end = n.core.Position(slot).Seq
 	}
 	return slices.ContainsFunc(claim.Replicas(), func(b replica.Boot) bool {
-		m := w.boots[b]
-		return m != nil && m.up && m.core.Position(slot).Seq >= end
+		return w.isRunning(b) && w.boots[b].core.Position(slot).Seq >= end
 	})
 }
+
+func (w *world) isRunning(b replica.Boot) bool { return w.boots[b] != nil && w.boots[b].up }
 
 // noteLoss records the parts of a dying node's version that the other copies lack.
 func (w *world) noteLoss(slot uint32, v *replica.Session) {

@@ -68,7 +68,7 @@ func newChecks(slots int) checks {
 // isUnchecked reports whether a test has ended the strict checks in a world that does not find out which slots its faults touch.
 func (w *world) isUnchecked() bool { return !w.check.strict && !w.cfg.detectsSplits }
 
-// isDivided reports whether a partition may have given a slot two histories.
+// isDivided reports whether a partition, or the loss of all its replicas, may have given a slot two histories.
 func (w *world) isDivided(slot uint32) bool { return w.check.divided[slot] || w.isUnchecked() }
 
 // wasDividedSince reports whether a slot has been divided at any moment since a time.
