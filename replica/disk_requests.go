@@ -1,5 +1,7 @@
 package replica
 
+import "slices"
+
 // Saving every request id would cost more than saving the sessions, so the disk has only the latest one of each client. After
 // a full cluster restart, any request up to that one may or may not have taken effect.
 
@@ -38,11 +40,14 @@ func (s *Slot) noteRequest(id RequestID, notAfter int64) {
 	}
 }
 
+// earlierAt returns the requests from before a full cluster restart that may still be retried, in a new slice.
+func (s *Slot) earlierAt(wall int64) []EarlierRequest {
+	return slices.DeleteFunc(slices.Clone(s.earlier), func(q EarlierRequest) bool { return s.isPastRetry(wall, q) })
+}
+
 // requestsSoFar returns each client's latest request that may still be retried.
-func (s *Slot) requestsSoFar() (all []EarlierRequest) {
-	for _, q := range s.earlier {
-		all = AddEarlier(all, q, earlierMax)
-	}
+func (s *Slot) requestsSoFar() []EarlierRequest {
+	all := s.earlierAt(s.cfg.Clock.now.Wall)
 	for i := range s.requests.entries {
 		if e := &s.requests.entries[i]; e.batch != 0 {
 			all = AddEarlier(all, EarlierRequest{e.id, e.notAfter}, earlierMax)

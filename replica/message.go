@@ -175,6 +175,8 @@ type Snapshot struct {
 	Requests []RememberedRequest
 	Last     bool
 	Move     bool // Move marks a transfer for rebalancing, of which the receiver takes only a few at a time.
+	// Earlier is set in the last chunk. It lists the requests from before a full cluster restart that may still be retried.
+	Earlier []EarlierRequest
 }
 
 // RememberedRequest is a request that took effect and must not do so again.

@@ -54,6 +54,11 @@ func (s *Slot) takeChunk(now Instant, m *Snapshot) {
 	}
 	for _, r := range m.Requests {
 		s.requests.addRemote(now, r, s.recordForKey(r.Key), &s.cfg.Limits)
+		s.noteRequest(r.Request, r.NotAfter)
+	}
+	for _, q := range m.Earlier {
+		s.earlier = AddEarlier(s.earlier, q, earlierMax)
+		s.noteRequest(q.Request, q.NotAfter)
 	}
 	s.backup.inboundSnapshot.nextChunk++
 	s.backup.inboundSnapshot.complete = m.Last

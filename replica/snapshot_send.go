@@ -161,6 +161,9 @@ func (s *Slot) SendChunk(now Instant, learner Boot, fx *Effects) (sizeBytes int)
 		}
 		t.sentLast = len(t.keysLeft) == 0 && len(t.requestsLeft) == 0
 		m.Last = t.sentLast
+		if m.Last {
+			m.Earlier = s.earlierAt(now.Wall)
+		}
 		t.unanswered, t.progressAt = m, now.Mono
 		t.nextChunk++
 	}

@@ -172,7 +172,11 @@ func appendSnapshot(b []byte, m *replica.Snapshot, now time.Duration) []byte {
 	b = appendUvarint(b, m.Seq)
 	b = append(b, bitIf(m.Last, chunkLast)|bitIf(m.Move, chunkMove))
 	b = appendParts(b, m.Parts, now)
-	return appendRemembered(b, m.Requests)
+	b = appendRemembered(b, m.Requests)
+	if len(m.Earlier) > 0 {
+		b = appendEarlier(b, m.Earlier)
+	}
+	return b
 }
 
 func readSnapshot(r *reader) *replica.Snapshot {
@@ -186,7 +190,31 @@ func readSnapshot(r *reader) *replica.Snapshot {
 	flags := r.byte("flags")
 	m.Last, m.Move = flags&chunkLast != 0, flags&chunkMove != 0
 	m.Parts, m.Requests = readParts(r, nil), readRemembered(r)
+	if r.more() {
+		m.Earlier = readEarlier(r)
+	}
 	return m
+}
+
+// Limits of Snapshot.Earlier. An item has a request id and a time.
+const (
+	earlierMax     = 4096
+	earlierSizeMin = 10
+)
+
+func appendEarlier(b []byte, requests []replica.EarlierRequest) []byte {
+	b = appendCount(b, len(requests))
+	for _, q := range requests {
+		b = appendInt64(appendRequestID(b, q.Request), q.NotAfter)
+	}
+	return b
+}
+
+func readEarlier(r *reader) (requests []replica.EarlierRequest) {
+	for range r.count("earlier requests", earlierMax, earlierSizeMin) {
+		requests = append(requests, replica.EarlierRequest{Request: r.requestID("request id"), NotAfter: r.int64("not after")})
+	}
+	return requests
 }
 
 // chunkReply has the fields of a SnapshotReply, with which an OfferReply also begins.

@@ -170,6 +170,10 @@ func slotSamples() []sample {
 				{Request: sampleRequest, NotAfter: sampleWall + 10_000, Key: sampleKey, Stamp: sampleStamp},
 			},
 		}},
+		{"Snapshot-earlier", &replica.Snapshot{
+			Slot: 700, Epoch: 12, Transfer: 77, Chunk: 3, Last: true,
+			Earlier: []replica.EarlierRequest{{Request: sampleRequest, NotAfter: sampleWall + 10_000}},
+		}},
 		{"SnapshotReply", &replica.SnapshotReply{Slot: 700, Transfer: 77, Chunk: 3}},
 		{"Offer", &replica.Offer{Slot: 700, Transfer: 78, Lineage: sampleClaim.Lineage}},
 		{"Offer-chunk", &replica.Offer{
