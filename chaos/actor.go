@@ -46,7 +46,7 @@ func (a *actor) do(c history.Call, id string, call func() history.Answer) histor
 	c.Client = a.name
 	if id != "" {
 		c.Session = nameOf(id)
-		a.slotLoad.count(id)
+		c.Slot = slotName(a.slotLoad.count(id))
 	}
 	if c.Workload == expiryName && !c.Peek {
 		c.NotAfter = a.now() + effectMax

@@ -41,6 +41,7 @@ type cluster struct {
 	zoning   zoning
 	spares   []*spare
 	disks    map[string]*disc.Disc // by node; empty unless disk faults are possible
+	hasDisks bool                  // the initial nodes save their sessions
 	archive  string                // directory shared by all nodes; empty without an archive
 	redis    []*redisListener      // one per initial node; empty without the Redis API
 	endDisks sync.Once

@@ -128,7 +128,7 @@ func (s *runState) inject(ctx context.Context, step Step, whole time.Duration) {
 	case Blackout, PowerCut, Disaster, DamagedArchive:
 		s.collectAllConflicts(ctx)
 	}
-	layout := s.sampleLayout(ctx, step)
+	layout, held, replicas := s.sampleLayout(ctx, step), s.sampleHeld(ctx, step), s.sampleReplicas(ctx, step)
 	from, inFlight, asked := s.now(), s.recorder.UnderWay(), s.tally.asked.Load()
 	fault, err := s.beginFault(ctx, step)
 	if err != nil {
@@ -156,11 +156,15 @@ func (s *runState) inject(ctx context.Context, step Step, whole time.Duration) {
 	if err != nil && fault.kind == history.Kill {
 		f.Until = 0 // the node has not come back
 	}
+	if f.Kind == history.Kill || f.Kind == history.Pause {
+		f.Held = held
+	}
+	f.DiskKept = f.Kind == history.Kill && err == nil && s.keepsDisk(step)
 	if fault.finalNote != nil {
 		f.Note = joinNotes(f.Note, fault.finalNote())
 	}
 	if fault.isPartition {
-		s.addHealed(history.Split{From: from, Parted: begun, Until: ending, Resumed: resumed, Sides: fault.sides})
+		s.addHealed(history.Split{From: from, Parted: begun, Until: ending, Resumed: resumed, Sides: fault.sides, Replicas: replicas})
 	}
 	if err != nil {
 		f.Note = joinNotes(f.Note, err.Error())

@@ -40,7 +40,7 @@ func (s Schedule) diskNeed() (need diskNeed) {
 
 // addDisks gives each initial node a disk before it starts.
 func (c *cluster) addDisks(need diskNeed) error {
-	c.disks = make(map[string]*disc.Disc)
+	c.disks, c.hasDisks = make(map[string]*disc.Disc), need != noDisks
 	for _, m := range c.Founders {
 		switch need {
 		case noDisks:

@@ -22,12 +22,14 @@ func newSlotCounts(slots int) *slotCounts {
 	return &slotCounts{slots: slots, counts: make(map[uint32]int), ids: make(map[uint32]string)}
 }
 
-func (c *slotCounts) count(id string) {
+// count counts a call, and returns its slot.
+func (c *slotCounts) count(id string) uint32 {
 	slot := replica.SlotOf(id, c.slots)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.counts[slot]++
 	c.ids[slot] = id
+	return slot
 }
 
 // busiest returns one session of each slot that had calls, the busiest slot first, and resets the counts.

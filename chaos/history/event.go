@@ -66,9 +66,20 @@ type Fault struct {
 	// Zone is set for a Kill of all nodes of that zone, at a time when the copies of every slot were in different zones.
 	Zone string `json:"zone,omitempty"`
 
+	// Held says which sessions a Kill or a Pause has touched. It is nil if that is unknown.
+	Held *Held `json:"held,omitempty"`
+	// DiskKept means that the nodes of a Kill came back with their disks, which had been saving their changes on time.
+	DiskKept bool `json:"disk_kept,omitempty"`
+
 	// OfHost means that the fault was trouble around a node's process. Harm describes what that has broken.
 	OfHost bool     `json:"of_host,omitempty"`
 	Harm   []string `json:"harm,omitempty"`
+}
+
+// Held lists the slots of which the nodes of a fault had a copy, shortly before it began.
+type Held struct {
+	At    time.Duration `json:"at"`    // At is when the nodes were asked. They may have got more slots since.
+	Slots []string      `json:"slots"` // Slots has names as in Call.Slot.
 }
 
 // Bit reports whether the fault is known to have had an effect, that is, whether it has bitten.
@@ -89,6 +100,8 @@ type Split struct {
 	// Sides lists the nodes and clients of each side. A name on several sides could reach all of them; a name on none
 	// may have been anywhere.
 	Sides [][]string `json:"sides"`
+	// Replicas says of how many slots each running node was a replica just before the partition. It is nil if that is unknown.
+	Replicas map[string]int `json:"replicas,omitempty"`
 }
 
 // Conflict is a write that a merge discarded, as `sessnode conflicts` lists it.

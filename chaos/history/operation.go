@@ -71,6 +71,7 @@ type Call struct {
 	Workload string `json:"workload"`
 	Kind     Kind   `json:"kind"`
 	Session  string `json:"session,omitempty"` // app/id; empty for a List
+	Slot     string `json:"slot,omitempty"`    // Slot names the session's slot. It is empty if that is unknown.
 	Attr     string `json:"attr,omitempty"`
 	Input    string `json:"input,omitempty"`
 	// Token is the fencing token that the call names. Tokens compare as text: a later one is the greater.

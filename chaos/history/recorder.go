@@ -95,7 +95,11 @@ func mapBytes(m map[string]string) int {
 
 // Fault records a fault once it is over, or at the end of the run. ErrFull: it was not recorded.
 func (r *Recorder) Fault(f Fault) error {
-	return r.add(len(f.Note)+textBytes(f.Whom), func(h *History) { h.Faults = append(h.Faults, f) })
+	size := len(f.Note) + textBytes(f.Whom)
+	if f.Held != nil {
+		size += textBytes(f.Held.Slots)
+	}
+	return r.add(size, func(h *History) { h.Faults = append(h.Faults, f) })
 }
 
 // Split records a partition once it is over, or at the end of the run. ErrFull: it was not recorded.
