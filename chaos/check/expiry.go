@@ -58,7 +58,8 @@ func (j *Judge) isExemptFromExpiry(s *session, gone, o *history.Operation) bool 
 	isEarlier := func(a *history.Operation) bool { return a != o && a.Returned <= o.Invoked }
 	last, end := j.lastVisibleAccess(s, o)
 	isBinding := last != nil && o.Returned < end && !j.noCopyReachable(last, o.Returned) && !j.unsaved(last, o.Returned)
-	return o.Returned < s.livesUntil(isEarlier) && !isBinding
+	mustLive := s.creation() != nil && isEarlier(s.creation()) && o.Returned < s.livesUntil(isEarlier)
+	return mustLive && !isBinding
 }
 
 // lastVisibleAccess returns the last access that o must see, or nil, and until when the session lives for o.
