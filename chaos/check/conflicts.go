@@ -134,7 +134,7 @@ func (j *Judge) hasRival(s *session, o *history.Operation, others []*history.Ope
 				return true
 			}
 		}
-		if s.expires() {
+		if j.mayExpireIn(s, w) {
 			return true
 		}
 	}
@@ -142,15 +142,15 @@ func (j *Judge) hasRival(s *session, o *history.Operation, others []*history.Ope
 }
 
 // endedOnOtherSide reports whether the end of a session, on a side that did not know of o, may have caused the conflict. The end is a
-// logout during a partition, or an expiry at any time before the sides have merged. o may be older than the partition: a side without a
-// copy of the session can destroy it too, and a node that has opened the slot as empty cannot tell which writes the sides had in common.
+// logout or an expiry between the cut and the merge. o may be older than the partition: a side without a copy of the session can destroy
+// it too, and a node that has opened the slot as empty cannot tell which writes the sides had in common.
 func (j *Judge) endedOnOtherSide(s *session, o *history.Operation, c *history.Conflict) bool {
 	for i := range j.windows {
 		w := &j.windows[i]
 		if o.Invoked >= w.merged {
 			continue
 		}
-		if j.mayHaveExpired(s, w.merged) {
+		if j.mayHaveExpired(s, w.merged) && j.mayLiveAt(s, w.from) {
 			return true
 		}
 		for _, d := range s.mayCount(history.Destroy) {
@@ -180,12 +180,24 @@ func (j *Judge) isIntact(s *session, o *history.Operation, all []*history.Operat
 }
 
 // conflictCount returns the number of entries about an attribute.
-func (j *Judge) conflictCount(s *session, attr string) int {
-	count := 0
+func (j *Judge) conflictCount(s *session, attr string) int { return len(j.conflictsOf(s, attr)) }
+
+// conflictsOf returns the entries about an attribute.
+func (j *Judge) conflictsOf(s *session, attr string) (found []*history.Conflict) {
 	for i := range j.h.Conflicts {
 		if c := &j.h.Conflicts[i]; c.Attr == attr && c.Names(s.name) {
-			count++
+			found = append(found, c)
 		}
 	}
-	return count
+	return found
+}
+
+// mayName reports whether the discarded write of an entry may be o, which is one of an attribute's writes. A stamp that no client has seen
+// may be that of a write whose answer had none, or of an earlier attempt.
+func mayName(c *history.Conflict, o *history.Operation, writes []*history.Operation) bool {
+	if c.Lost == o.Stamp {
+		return true
+	}
+	mayHaveOtherStamp := o.Stamp == "" || !isPrompt(o)
+	return mayHaveOtherStamp && !slices.ContainsFunc(writes, func(other *history.Operation) bool { return other.Stamp == c.Lost })
 }

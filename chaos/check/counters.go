@@ -42,10 +42,9 @@ func (j *Judge) checkCounter(v *Verdict, s *session, attr string, incs []*histor
 	hasConflict := j.conflictCount(s, attr) > 0
 	low, high := j.counterBounds(incs, hasConflict)
 	v.Looked += len(incs)
-	anyCrashed := slices.ContainsFunc(incs, func(o *history.Operation) bool { return o.Outcome == history.OK && j.lostToCrashes(o, j.end) })
 	for _, o := range incs {
 		if o.Outcome == history.OK {
-			v.count(anyCrashed || j.unsaved(o, j.end) || hasConflict && j.mayBeInPartition(o))
+			v.count(j.mayBeLost(o, j.end) || hasConflict && j.mayBeInPartition(o))
 		}
 	}
 	for _, f := range last {
@@ -55,18 +54,15 @@ func (j *Judge) checkCounter(v *Verdict, s *session, attr string, incs []*histor
 		value, err := counterValue(f.Attrs[attr])
 		text := fmt.Sprintf("session %s: counter %s is %q on %s and should be from %d to %d",
 			s.name, attr, f.Attrs[attr], f.Node, low, high)
-		crashed, unsaved := false, 0
+		lost := 0
 		for _, o := range incs {
-			if o.Outcome == history.OK {
-				crashed = crashed || j.lostToCrashes(o, f.Returned)
-				if j.unsaved(o, f.Returned) {
-					unsaved++
-				}
+			if o.Outcome == history.OK && j.mayBeLost(o, f.Returned) {
+				lost++
 			}
 		}
 		switch {
 		case err == nil && value >= low && value <= high:
-		case err == nil && value < low && (crashed || value >= low-unsaved):
+		case err == nil && value < low && value >= low-lost:
 			v.Excused++
 		case err == nil && value > high:
 			v.violated(text+": something was counted twice", incs...)
@@ -139,7 +135,7 @@ func (j *Judge) checkDistinct(v *Verdict, s *session, incs []*history.Operation)
 		switch {
 		case before == nil:
 			first[o.Output] = o
-		case j.lostToCrashes(before, o.Returned) || j.unsaved(before, o.Returned) || j.inPartition(before.Invoked, o.Returned):
+		case j.mayBeLost(before, o.Returned):
 		default:
 			v.violated(fmt.Sprintf("session %s: two increments of %s made it %s: one of them is lost",
 				s.name, o.Attr, o.Output), before, o)

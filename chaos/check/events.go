@@ -15,9 +15,6 @@ const (
 	expired   = "expired"
 )
 
-// slotsPerNodeMin is the number of slots from which every node is taken to hold one, and so to know the consumer group.
-const slotsPerNodeMin = 10
-
 // LacksEvents reports whether consumers have yet to handle a session event that the history calls for.
 func (j *Judge) LacksEvents() bool {
 	v, got := &Verdict{}, j.deliveries()
@@ -27,8 +24,8 @@ func (j *Judge) LacksEvents() bool {
 	return j.h.Run.Events && v.Found > 0
 }
 
-// events checks E1 and E2: the creation and the end of each session were handled, through partitions too. Outside partitions an end is true, has
-// the acknowledged elements, comes after the creation, and keeps its id.
+// events checks E1 and E2: the creation and the end of each session were handled, through partitions too. Unless a side of a partition
+// may have ended the session, an end is true, has the acknowledged elements, comes after the creation, and keeps its id.
 func (j *Judge) events() Verdict {
 	v, got := &Verdict{Guarantee: E1, Check: "events"}, j.deliveries()
 	first := make(map[string]*history.Delivery)
@@ -69,7 +66,7 @@ func (j *Judge) checkHandled(v *Verdict, s *session, got []*history.Delivery) {
 		return
 	}
 	need := func(what string, proof *history.Operation, kinds ...string) {
-		isExempt := j.mayLoseEvents(create, proof)
+		isExempt := j.mayLoseEvent(s, create, proof)
 		v.Looked++
 		v.count(isExempt)
 		switch {
@@ -111,9 +108,10 @@ func (s *session) endProof() *history.Operation {
 	return nil
 }
 
-// mayLoseEvents reports whether faults may have taken a session or its event along, or the group's registration.
-func (j *Judge) mayLoseEvents(create, proof *history.Operation) bool {
-	if j.lostToCrashes(create, never) || j.lostToCrashes(proof, never) || j.unsaved(create, never) {
+// mayLoseEvent reports whether faults may have taken a session or an event along, or the group's registration. The event is that of the
+// creation if proof is create, and otherwise that of the end.
+func (j *Judge) mayLoseEvent(s *session, create, proof *history.Operation) bool {
+	if j.mayBeLost(create, never) || j.lostToCrashes(proof, never) {
 		return true
 	}
 	for _, f := range j.blackouts {
@@ -122,33 +120,14 @@ func (j *Judge) mayLoseEvents(create, proof *history.Operation) bool {
 		}
 	}
 	return slices.ContainsFunc(j.windows, func(w window) bool {
-		return w.merged >= create.Invoked && j.hasEmptyNode(&w) || w.overlaps(create.Invoked, create.Returned) && j.followsEviction(&w)
+		if proof == create {
+			return j.mayBeCreatedUnreported(&w, create)
+		}
+		return j.mayEndUnreported(&w, s, create)
 	})
 }
 
-// followsEviction reports whether a node may have been without copies when a partition began, because it had been silent or new before.
-// The others give it copies only after a wait, which grows with each failure. It serves only new sessions then, and does not know the group.
-func (j *Judge) followsEviction(w *window) bool {
-	isEarlierAbsence := func(f history.Fault) bool {
-		return f.From < w.from && (f.Kind == history.Pause || startsEmptyNode(&f))
-	}
-	isEarlierPartition := func(other window) bool { return other.from < w.from }
-	return slices.ContainsFunc(j.h.Faults, isEarlierAbsence) || slices.ContainsFunc(j.windows, isEarlierPartition)
-}
-
-func startsEmptyNode(f *history.Fault) bool {
-	return slices.Contains([]string{history.Kill, "restart", "join"}, f.Kind)
-}
-
-// hasEmptyNode reports whether a node may have lost its copies during a partition, or had none. It does not know the group then.
-func (j *Judge) hasEmptyNode(w *window) bool {
-	if run := &j.h.Run; run.Slots > 0 && run.Slots < slotsPerNodeMin*run.Nodes {
-		return true
-	}
-	return slices.ContainsFunc(j.h.Faults, func(f history.Fault) bool {
-		return startsEmptyNode(&f) && w.overlaps(f.From, max(f.From, f.Until))
-	})
-}
+func isEnd(d *history.Delivery) bool { return d.Kind == destroyed || d.Kind == expired }
 
 // checkDelivery checks one delivery, which follows the earlier ones of its session.
 func (j *Judge) checkDelivery(v *Verdict, s *session, d *history.Delivery, earlier []*history.Delivery) {
@@ -157,57 +136,104 @@ func (j *Judge) checkDelivery(v *Verdict, s *session, d *history.Delivery, earli
 		v.violated(describeDelivery(d) + ", but no client had logged it out")
 		return
 	}
-	create := s.creation()
-	if create == nil || d.Kind != destroyed && d.Kind != expired {
+	if s.creation() == nil || !isEnd(d) {
 		return
 	}
-	hasDiverged := j.mayHaveDiverged(s, d.At)
-	metBlackout := slices.ContainsFunc(j.blackouts, func(f history.Fault) bool { return f.From >= create.Invoked && f.From-j.unsavedFor(&f) <= d.At })
-	v.count(hasDiverged || metBlackout)
-	if hasDiverged {
+	if j.mayHaveDiverged(s, d.At) {
+		v.count(true)
 		return
 	}
 	v.Looked++
-	for _, o := range s.ops {
-		isKept := o.Kind == history.Add && o.Outcome == history.OK && o.Returned <= d.At && !j.unsaved(o, d.At)
-		if isKept && !slices.Contains(d.Contents, o.Attr) {
-			v.violated(fmt.Sprintf("%s without the acknowledged %s", describeDelivery(d), describe(o)), o)
-			return
-		}
+	mayBeUndone := j.mayBeUndone(s, append(slices.Clone(earlier), d))
+	v.count(mayBeUndone)
+	why, proof := j.whyIncomplete(s, d)
+	if why == "" && !mayBeUndone {
+		why, proof = j.whyFalse(s, d, earlier)
 	}
-	if metBlackout {
-		return // it may undo accesses, an expiry and acknowledgements
-	}
-	isOther := func(e *history.Delivery) bool { return (e.Kind == destroyed || e.Kind == expired) && e.ID != d.ID }
-	later := slices.IndexFunc(s.ops, func(o *history.Operation) bool { return o.Invoked > d.At && showsSession(o) })
-	switch end := s.livesUntil(func(*history.Operation) bool { return true }); {
-	case later >= 0 && !j.mayHaveDiverged(s, s.ops[later].Returned):
-		v.violated(fmt.Sprintf("%s, and it lives on: %s", describeDelivery(d), describe(s.ops[later])), s.ops[later])
-	case later < 0 && d.Kind == expired && d.At < end:
-		v.violated(fmt.Sprintf("%s, but it should have lived until %s", describeDelivery(d), formatEnd(end)), create)
-	case slices.ContainsFunc(earlier, isOther):
-		v.violated(describeDelivery(d) + ", and an earlier end had another id")
-	case !wasHandled(earlier, created) && !j.mayLoseEvents(create, create):
-		v.violated(describeDelivery(d)+" before its creation was handled", create)
+	switch {
+	case why == "":
+	case j.mayHaveSplitUnderLoad(s):
+		v.open("%s%s; the nodes may have lost each other without a fault, as on an overloaded machine", describeDelivery(d), why)
+	default:
+		v.violated(describeDelivery(d)+why, proof)
 	}
 }
 
-// mayHaveDiverged reports whether copies of a session may have differed up to some time, or a clock was wrong. A commit with fewer copies
-// than usual may stem from a partition that no fault has caused, as on an overloaded machine.
+// whyIncomplete returns the end of a sentence about an element that an event lacks, and its operation. The text is empty if there is none.
+func (j *Judge) whyIncomplete(s *session, d *history.Delivery) (string, *history.Operation) {
+	for _, o := range s.ops {
+		isKept := o.Kind == history.Add && o.Outcome == history.OK && o.Returned <= d.At && !j.unsaved(o, d.At)
+		if isKept && !slices.Contains(d.Contents, o.Attr) {
+			return " without the acknowledged " + describe(o), o
+		}
+	}
+	return "", nil
+}
+
+// whyFalse is like whyIncomplete for an end that is false, repeated under another id, or out of order.
+func (j *Judge) whyFalse(s *session, d *history.Delivery, earlier []*history.Delivery) (string, *history.Operation) {
+	create := s.creation()
+	isOther := func(e *history.Delivery) bool { return isEnd(e) && e.ID != d.ID }
+	later := slices.IndexFunc(s.ops, func(o *history.Operation) bool {
+		return o.Invoked > d.At && showsSession(o) && !j.mayBeInPartition(o) && !j.mayHaveDiverged(s, o.Returned)
+	})
+	end := s.livesUntil(func(a *history.Operation) bool { return a.Invoked <= d.At })
+	switch {
+	case later >= 0:
+		return ", and it lives on: " + describe(s.ops[later]), s.ops[later]
+	case d.Kind == expired && d.At < end-j.clockError(s, d.At):
+		return ", but it should have lived until " + formatEnd(end), create
+	case slices.ContainsFunc(earlier, isOther):
+		return ", and an earlier end had another id", nil
+	case !wasHandled(earlier, created) && !j.mayLoseEvent(s, create, create):
+		return " before its creation was handled", create
+	}
+	return "", nil
+}
+
+// mayBeUndone reports whether a blackout may have undone an access to a session, or one of the ends that consumers have got.
+func (j *Judge) mayBeUndone(s *session, got []*history.Delivery) bool {
+	until := got[len(got)-1].At
+	isUnsavedEnd := func(d *history.Delivery) bool {
+		return isEnd(d) && slices.ContainsFunc(j.blackouts, func(f history.Fault) bool {
+			return f.From-j.unsavedFor(&f) <= d.At && d.At <= max(f.From, f.Until)
+		})
+	}
+	isUnsavedAccess := func(o *history.Operation) bool { return isAccess(o) && o.MayCount() && j.unsaved(o, until) }
+	return slices.ContainsFunc(got, isUnsavedEnd) || slices.ContainsFunc(s.ops, isUnsavedAccess)
+}
+
+// mayHaveDiverged reports whether a session may have ended, up to some time, in a copy that lacked acknowledged changes. That happens on a
+// side of a partition, and when the newer copies are out of reach. Under guard, a primary that has crashed in a partition may return
+// with an expiry that never took effect.
 func (j *Judge) mayHaveDiverged(s *session, until time.Duration) bool {
-	from := s.ops[0].Invoked
-	isSkew := func(f history.Fault) bool {
-		return f.Kind == "skew" && f.From <= until && (f.Until == 0 || f.Until >= from)
+	isAway := func(o *history.Operation) bool {
+		return o.Outcome == history.OK && o.Copies > 0 && o.Invoked <= until && j.noCopyReachable(o, o.Invoked, until)
 	}
+	return slices.ContainsFunc(s.ops, isAway) || slices.ContainsFunc(j.partitions, func(w window) bool {
+		if j.h.Run.Guard {
+			return j.mayCrashIn(s, &w, until) && j.mayExpireIn(s, &w)
+		}
+		return w.from <= until && j.mayEndIn(s, &w)
+	})
+}
+
+// mayCrashIn reports whether a node with a copy of a session has crashed, up to some time, before its disk had the end of a partition.
+func (j *Judge) mayCrashIn(s *session, w *window, until time.Duration) bool {
+	isInside := func(f history.Fault) bool { return f.From <= until && w.overlaps(f.From-j.unsavedFor(&f), f.From) }
+	isCrash := func(out outage) bool {
+		return out.Kind == history.Kill && out.mayHold(s.slot()) && isInside(*out.Fault)
+	}
+	return slices.ContainsFunc(j.outages, isCrash) || slices.ContainsFunc(j.blackouts, isInside)
+}
+
+// mayHaveSplitUnderLoad reports whether there are signs of a partition that no fault has caused: a stall of the machine, or a commit to the
+// session that lacked copies for no known reason. They excuse nothing, but leave a wrong end undecided.
+func (j *Judge) mayHaveSplitUnderLoad(s *session) bool {
 	isWeak := func(o *history.Operation) bool {
-		return o.Outcome == history.OK && o.Copies > 0 && o.Invoked <= until && (o.Copies < j.h.Run.Copies && !j.h.Run.Guard || j.noCopyReachable(o, until))
+		return o.Outcome == history.OK && o.Copies > 0 && o.Copies < j.h.Run.Copies && !j.mayLackCopies(o)
 	}
-	// Even under guard, a primary that was cut off may return with entries on its disk that never took effect.
-	isCut := slices.ContainsFunc(j.partitions, func(w window) bool { return w.overlaps(from, until) })
-	isCrash := func(f history.Fault) bool {
-		return from <= f.From && f.From <= until && (f.Kind == history.Kill || f.Kind == history.Blackout || f.Kind == history.PowerCut)
-	}
-	return isCut && (!j.h.Run.Guard || slices.ContainsFunc(j.h.Faults, isCrash)) || j.h.Run.Stalled && !j.h.Run.Guard || slices.ContainsFunc(j.h.Faults, isSkew) || slices.ContainsFunc(s.ops, isWeak)
+	return !j.h.Run.Guard && (j.h.Run.Stalled || slices.ContainsFunc(s.ops, isWeak))
 }
 
 func describeDelivery(d *history.Delivery) string {

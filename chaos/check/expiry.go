@@ -2,13 +2,11 @@ package check
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/sessnode/sessnode/chaos/history"
 )
-
-// slackMax bounds how late a session may expire after a fault. Its slack is this, or a quarter of the idle timeout if that is less.
-const slackMax = 5 * time.Minute
 
 // Expiry checks G9 for sessions with an idle timeout or a lifetime. They must live for that long after the last answered access, be gone
 // soon after the last access that may have counted, and never come back.
@@ -43,6 +41,7 @@ func (j *Judge) Expiry() Verdict {
 			} else if f.Gone == history.Here {
 				v.Looked++
 				j.checkLate(v, s, f.Invoked, o)
+				j.checkRevived(v, s, gone, o)
 			}
 		}
 	}
@@ -57,7 +56,7 @@ func (j *Judge) isExemptFromExpiry(s *session, gone, o *history.Operation) bool 
 	}
 	isEarlier := func(a *history.Operation) bool { return a != o && a.Returned <= o.Invoked }
 	last, end := j.lastVisibleAccess(s, o)
-	isBinding := last != nil && o.Returned < end && !j.noCopyReachable(last, o.Returned) && !j.unsaved(last, o.Returned)
+	isBinding := last != nil && o.Returned < end && !j.noCopyReachable(last, o.Invoked, o.Returned) && !j.unsaved(last, o.Returned)
 	mustLive := s.creation() != nil && isEarlier(s.creation()) && o.Returned < s.livesUntil(isEarlier)
 	return mustLive && !isBinding
 }
@@ -84,7 +83,7 @@ func (j *Judge) checkEarly(v *Verdict, s *session, o *history.Operation) bool {
 	switch {
 	case o.Returned >= end:
 		return true
-	case j.noCopyReachable(last, o.Returned) || j.unsaved(last, o.Returned):
+	case j.noCopyReachable(last, o.Invoked, o.Returned) || j.unsaved(last, o.Returned):
 		v.Excused++
 	default:
 		v.violated(fmt.Sprintf("session %s is gone at %.3f s but should have lived until %s: %s, last access %s",
@@ -102,30 +101,25 @@ func formatEnd(d time.Duration) string {
 
 // checkLate checks an answer that found the session at a given time.
 func (j *Judge) checkLate(v *Verdict, s *session, at time.Duration, o *history.Operation) {
-	var accessed, idle, deadline time.Duration
-	var last *history.Operation
-	for _, a := range s.ops {
-		if a.Outcome == history.Failed || a == o || a.Invoked >= o.Returned {
-			continue
-		}
-		if isAccess(a) || isAccessKind(a) && !isPrompt(a) { // a retry of the request may have found it on another node
-			if l := j.latestAccess(a); l >= accessed {
-				accessed, last = l, a
-			}
-		}
-		if (a.Kind == history.Create || a.Kind == history.Configure) && a.MayCount() {
-			idle, deadline = max(idle, idleOf(a)), max(deadline, j.lifetimeEndMax(a))
-		}
-	}
-	end := deadline
-	if idle < never && accessed < never {
-		end = min(end, accessed+idle+min(slackMax, idle/4))
-	}
-	if last == nil || end == never || at <= end+j.limits.ExpiryLate {
+	end, last := j.expiresBy(s, j.mayHaveFailedOver(s, at), func(a *history.Operation) bool { return a != o && a.Invoked < o.Returned })
+	if last == nil || at <= end {
 		return
 	}
 	v.violated(fmt.Sprintf("session %s still exists at %.3f s but should have expired by %.3f s: %s, last access %s",
-		s.name, at.Seconds(), (end+j.limits.ExpiryLate).Seconds(), describe(o), describe(last)), last, o)
+		s.name, at.Seconds(), end.Seconds(), describe(o), describe(last)), last, o)
+}
+
+// mayHaveFailedOver reports whether a fault up to a moment may have caused a failover, a merge or a restart from disk of a session. Only
+// then may it expire late. A drain hands the time of the last access over.
+func (j *Judge) mayHaveFailedOver(s *session, until time.Duration) bool {
+	from := s.ops[0].Invoked
+	isRecent := func(f *history.Fault) bool { return f.From <= until && j.faultEnd(f)+j.limits.Failover >= from }
+	isOtherFault := func(f history.Fault) bool {
+		return isRecent(&f) && !slices.Contains([]string{history.Kill, history.Pause, restart, rolling, join}, f.Kind)
+	}
+	isOutage := func(out outage) bool { return isRecent(out.Fault) && out.mayHold(s.slot()) }
+	isPartition := func(w window) bool { return w.overlaps(from, until) }
+	return slices.ContainsFunc(j.outages, isOutage) || slices.ContainsFunc(j.partitions, isPartition) || slices.ContainsFunc(j.h.Faults, isOtherFault)
 }
 
 // checkRevived checks that a session does not reappear after an answer said that it had expired.
@@ -141,7 +135,8 @@ func (j *Judge) checkRevived(v *Verdict, s *session, gone, o *history.Operation)
 	v.violated(fmt.Sprintf("session %s had expired, %s, and is back: %s", s.name, describe(gone), describe(o)), gone, o)
 }
 
-// mayReturn reports whether o may find a session again that an earlier answer has called expired.
+// mayReturn reports whether o may find a session again that an earlier answer has called expired. Each side of a
+// partition expires sessions separately.
 func (j *Judge) mayReturn(gone, o *history.Operation) bool {
-	return j.inPartition(gone.Invoked, o.Returned) || j.inPartition(0, gone.Returned)
+	return j.inPartition(gone.Invoked, o.Returned)
 }

@@ -39,9 +39,11 @@ func TestExpiry(t *testing.T) {
 			8-8.9 c load s ok gone=expired`},
 		{name: "late", want: Violated, says: "should have expired by 8.000 s", text: `
 			0-1 c create s ok idle=4
+			kill 2 n1
 			8.1-8.2 c load s ok`},
 		{name: "the slack and the limit are allowed for", want: OK, text: `
 			0-1 c create s ok idle=4
+			kill 2 n1
 			7.9-8.2 c load s ok`},
 		{name: "late at the end", want: Violated, text: `
 			0-1 c create s ok idle=4
@@ -53,11 +55,11 @@ func TestExpiry(t *testing.T) {
 		{name: "an access without an answer may have counted", want: OK, text: `
 			0-1 c create s ok idle=4
 			3-4 c touch s unknown notafter=5
-			11.9-12 c load s ok`},
-		{name: "but not after its time", want: Violated, says: "should have expired by 12.000 s", text: `
+			10.9-11 c load s ok`},
+		{name: "but not after its time", want: Violated, says: "should have expired by 11.000 s", text: `
 			0-1 c create s ok idle=4
 			3-4 c touch s unknown notafter=5
-			12.1-12.2 c load s ok`},
+			11.1-11.2 c load s ok`},
 		{name: "never, if it may still count", want: OK, text: `
 			0-1 c create s ok idle=4
 			3-4 c touch s unknown
@@ -66,7 +68,7 @@ func TestExpiry(t *testing.T) {
 			1-2 c create s ok idle=4
 			3-4 c touch s ok notafter=7
 			13-13.1 c load s ok peek`},
-		{name: "and not longer", want: Violated, says: "should have expired by 14.000 s", text: `
+		{name: "and not longer", want: Violated, says: "should have expired by 13.000 s", text: `
 			1-2 c create s ok idle=4
 			3-4 c touch s ok notafter=7
 			15-15.1 c load s ok peek`},
@@ -80,7 +82,7 @@ func TestExpiry(t *testing.T) {
 			1-2 c create s ok idle=4
 			3-3.01 c load s ok gone=expired notafter=7
 			13-13.1 c load s ok peek`},
-		{name: "nor of one that was answered at once", want: Violated, says: "should have expired by 10.010 s", text: `
+		{name: "nor of one that was answered at once", want: Violated, says: "should have expired by 9.010 s", text: `
 			1-2 c create s ok idle=4
 			3-3.01 c touch s ok notafter=7
 			13-13.1 c load s ok peek`},

@@ -35,30 +35,30 @@ func (s *session) aliveAtEnd() bool {
 	return len(last) > 0 && !slices.ContainsFunc(last, func(f *history.Final) bool { return f.Gone != history.Here })
 }
 
-// firstWithout returns the first final read that does not show a write; nil if all do. If several operations wrote the attribute, any of
-// their values is accepted; other checkers decide which one must win.
-func firstWithout(last []*history.Final, o *history.Operation, all []*history.Operation) *history.Final {
+// firstWithout returns the first final read that shows none of an attribute's writes, or nil. Other checkers decide which one must win.
+func firstWithout(last []*history.Final, all []*history.Operation) *history.Final {
 	for _, f := range last {
-		value, ok := f.Attrs[o.Attr]
-		if f.Gone != history.Here || !ok && o.Attr != "" {
-			return f
-		}
-		if o.Kind == history.Increment || o.Attr == "" {
-			continue // a counter's value is a sum, and a creation has no value
-		}
-		if !slices.ContainsFunc(all, func(w *history.Operation) bool { return w.Input == value || w.Kind == history.Increment }) {
+		if !slices.ContainsFunc(all, func(w *history.Operation) bool { return shows(f, w) }) {
 			return f
 		}
 	}
 	return nil
 }
 
-// describeFinal describes what a final read shows of an attribute.
-func describeFinal(f *history.Final, attr string) string {
+// shows reports whether a final read shows a write. A counter's value is a sum, and a creation has no value.
+func shows(f *history.Final, o *history.Operation) bool {
+	value, isSet := f.Attrs[o.Attr]
+	return f.Gone == history.Here && (o.Attr == "" || isSet && (o.Kind == history.Increment || value == o.Input))
+}
+
+// describeFinal describes what a final read shows of an attribute with the given writes.
+func describeFinal(f *history.Final, attr string, writes []*history.Operation) string {
 	value, ok := f.Attrs[attr]
 	switch {
 	case f.Gone != history.Here:
 		return fmt.Sprintf("%s says that the session is gone (%s)", f.Node, f.Gone)
+	case ok && slices.ContainsFunc(writes, func(o *history.Operation) bool { return shows(f, o) }):
+		return fmt.Sprintf("%s has %s=%s", f.Node, attr, value)
 	case ok:
 		return fmt.Sprintf("%s has %s=%s, which no client wrote", f.Node, attr, value)
 	}

@@ -41,30 +41,47 @@ func (j *Judge) Healed() Verdict {
 }
 
 // checkSurvived checks that the writes to one attribute that may have been made during a partition exist at the end or are listed.
+// A write that was overwritten on its own side shares the fate of the later one.
 func (j *Judge) checkSurvived(v *Verdict, s *session, attr string, writes []*history.Operation) {
 	if len(s.mayCount(history.Destroy)) > 0 {
 		return
+	}
+	last, listed := s.lastFinals(), j.conflictsOf(s, attr)
+	isListed := func(o *history.Operation) bool {
+		return slices.ContainsFunc(listed, func(c *history.Conflict) bool { return mayName(c, o, writes) })
 	}
 	for _, o := range writes {
 		if o.Outcome != history.OK || !j.mayBeInPartition(o) {
 			continue
 		}
-		last := s.lastFinals()
 		if len(last) == 0 {
 			v.open("session %s: no final read of it was answered (%d were tried)", s.name, s.refused)
 			return
 		}
 		v.Looked++
 		if !j.mayHaveExpired(s, j.end) {
-			v.count(j.conflictCount(s, attr) > 0 || j.mayBeLost(o, j.end))
+			v.count(j.mayBeLost(o, j.end))
 		}
-		f := firstWithout(last, o, writes)
-		if f == nil || j.conflictCount(s, attr) > 0 || j.mayHaveExpired(s, f.Returned) {
-			continue
+		missing := slices.IndexFunc(last, func(f *history.Final) bool {
+			accountsFor := func(heir *history.Operation) bool { return j.mayReplace(heir, o) && (shows(f, heir) || isListed(heir)) }
+			return !slices.ContainsFunc(writes, accountsFor) && !j.mayHaveExpired(s, f.Returned)
+		})
+		if missing >= 0 {
+			f := last[missing]
+			j.reportUnlisted(v, s, fmt.Sprintf("session %s: %s was acknowledged during a partition and is missing after the heal without being listed: %s",
+				s.name, describe(o), describeFinal(f, attr, writes)), f.Returned, o)
 		}
-		j.reportUnlisted(v, s, fmt.Sprintf("session %s: %s was acknowledged during a partition and is missing after the heal without being listed: %s",
-			s.name, describe(o), describeFinal(f, attr)), f.Returned, o)
 	}
+}
+
+// mayReplace reports whether heir is the write o, or may have overwritten it without a merge. Unless heir was prompt, an attempt of it
+// may have reached the other side when the partition healed.
+func (j *Judge) mayReplace(heir, o *history.Operation) bool {
+	mayArriveLate := !isPrompt(heir) && slices.ContainsFunc(j.windows, func(w window) bool {
+		return w.overlaps(heir.Invoked, heir.Returned) && o.Invoked < w.merged
+	})
+	isApart := slices.ContainsFunc(j.windows, func(w window) bool { return w.separates(o, heir) })
+	return mayArriveLate || j.latestEffect(heir) >= o.Invoked && !isApart
 }
 
 // reportUnlisted adds a violation, unless the conflict list is incomplete or crashes explain the loss.
@@ -117,7 +134,16 @@ func (j *Judge) checkContested(v *Verdict, s *session, attr string, writes []*hi
 		return
 	}
 	v.Looked++
-	if have := j.conflictCount(s, attr); have < losers {
+	have := 0
+	for _, c := range j.conflictsOf(s, attr) {
+		isOfPartition := func(o *history.Operation) bool {
+			return w.overlaps(o.Invoked, j.latestEffect(o)) && mayName(c, o, writes)
+		}
+		if slices.ContainsFunc(writes, isOfPartition) {
+			have++
+		}
+	}
+	if have < losers {
 		j.reportUnlisted(v, s, fmt.Sprintf("session %s: %d sides wrote %s or ended it in the partition at %.3f s, and %d of %d losses are listed",
 			s.name, len(rivals), attr, w.from.Seconds(), have, losers), j.end, rivals...)
 	}

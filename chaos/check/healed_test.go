@@ -60,7 +60,7 @@ func TestHealed(t *testing.T) {
 			2-3 d write s.r=2 ok stamp=y
 			conflict s.r lost=x kept=y
 			final 9 n1 s r:2`},
-		{name: "both wrote, and nothing is listed", want: Violated, says: "0 of 1 losses are listed", text: `
+		{name: "both wrote, and nothing is listed", want: Violated, says: "without being listed: n1 has r=2", found: 2, text: `
 			split 1-5-6 n1,c|n2,d
 			2-2.01 c write s.r=1 ok
 			2-2.01 d write s.r=2 ok

@@ -9,6 +9,14 @@ import (
 	"github.com/sessnode/sessnode/chaos/history"
 )
 
+// The kinds of faults that the checkers know besides those of package history.
+const (
+	restart = "restart"
+	rolling = "rolling"
+	join    = "join"
+	skew    = "skew"
+)
+
 // Judge checks one history, which it does not change. Its checkers may run concurrently.
 type Judge struct {
 	h      *history.History
@@ -16,6 +24,7 @@ type Judge struct {
 	// partitions holds all network partitions, and windows those that excuse something, which under guard is none.
 	partitions, windows []window
 	outages             []outage
+	wholeTimes          []time.Duration // wholeTimes is sorted.
 	// blackouts are the faults that stopped all nodes at once.
 	blackouts []history.Fault
 	end       time.Duration // end of the run; no event is later
@@ -35,7 +44,7 @@ func New(h *history.History, l Limits) (*Judge, error) {
 	for i := range h.Splits {
 		j.partitions = append(j.partitions, windowOf(&h.Splits[i], j.limits.Rejoin))
 	}
-	j.outages, j.blackouts = outagesOf(h), blackoutsOf(h)
+	j.outages, j.blackouts, j.wholeTimes = outagesOf(h), blackoutsOf(h), wholeTimesOf(h)
 	if !h.Run.Guard {
 		for i := range j.partitions {
 			j.extendForRemerge(&j.partitions[i])

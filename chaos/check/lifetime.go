@@ -7,6 +7,14 @@ import (
 	"github.com/sessnode/sessnode/chaos/history"
 )
 
+const (
+	// slackMax bounds how late a session may expire after a fault. Its slack is this, or a quarter of the idle timeout if that is less.
+	slackMax = 5 * time.Minute
+	// A node takes its clock for right if it is off by at most skewMax, and may run faster by one part in driftDivisor.
+	skewMax      = 500 * time.Millisecond
+	driftDivisor = 10
+)
+
 // expires reports whether the session has an idle timeout or a lifetime.
 func (s *session) expires() bool {
 	return slices.ContainsFunc(s.ops, func(o *history.Operation) bool { return o.Idle > 0 || o.Lifetime > 0 })
@@ -16,6 +24,71 @@ func (s *session) expires() bool {
 // keep it alive.
 func (j *Judge) mayHaveExpired(s *session, at time.Duration) bool {
 	return s.expires() && at >= s.livesUntil(func(a *history.Operation) bool { return a.Returned <= at && !j.unsaved(a, at) })
+}
+
+// mayEndIn reports whether a side of a partition may have ended a session.
+func (j *Judge) mayEndIn(s *session, w *window) bool {
+	return len(j.logoutsIn(s, w)) > 0 || j.mayExpireIn(s, w)
+}
+
+// logoutsIn returns the logouts of a session that may have taken effect in a partition.
+func (j *Judge) logoutsIn(s *session, w *window) []*history.Operation {
+	return s.where(func(o *history.Operation) bool {
+		return o.Kind == history.Destroy && o.MayCount() && w.overlaps(o.Invoked, j.latestEffect(o))
+	})
+}
+
+// mayExpireIn reports whether a side of a partition may have expired a session. It need not know of any access since the cut.
+func (j *Judge) mayExpireIn(s *session, w *window) bool {
+	if !s.expires() || s.ops[0].Invoked >= w.merged {
+		return false
+	}
+	isShared := func(a *history.Operation) bool {
+		return a.Kind == history.Create || a.Returned < w.from && !j.unsaved(a, w.merged)
+	}
+	return s.livesUntil(isShared)-j.clockError(s, w.merged) <= w.merged && j.mayLiveAt(s, w.from)
+}
+
+// mayLiveAt reports whether a session need not have expired by a moment.
+func (j *Judge) mayLiveAt(s *session, at time.Duration) bool {
+	end, last := j.expiresBy(s, true, func(a *history.Operation) bool { return a.Invoked < at })
+	return last == nil || at <= end
+}
+
+// expiresBy returns the time by which a session must be gone if only some operations count, and the last access among them.
+func (j *Judge) expiresBy(s *session, hasSlack bool, counts func(*history.Operation) bool) (end time.Duration, last *history.Operation) {
+	var accessed, idle time.Duration
+	for _, a := range s.ops {
+		if a.Outcome == history.Failed || !counts(a) {
+			continue
+		}
+		if isAccess(a) || isAccessKind(a) && !isPrompt(a) { // a retry of the request may have found it on another node
+			if l := j.latestAccess(a); l >= accessed {
+				accessed, last = l, a
+			}
+		}
+		if (a.Kind == history.Create || a.Kind == history.Configure) && a.MayCount() {
+			idle, end = max(idle, idleOf(a)), max(end, j.lifetimeEndMax(a))
+		}
+	}
+	if idle < never && hasSlack {
+		idle += min(slackMax, idle/4)
+	}
+	if idle < never {
+		end = min(end, later(accessed, idle))
+	}
+	return later(end, j.limits.ExpiryLate), last
+}
+
+// clockError returns how much sooner skewed clocks may have made a session expire, up to a moment. A node ignores a larger jump of its
+// wall clock than skewMax.
+func (j *Judge) clockError(s *session, until time.Duration) (sum time.Duration) {
+	for _, f := range j.h.Faults {
+		if overlap := min(until, j.faultEnd(&f)) - max(s.ops[0].Invoked, f.From); f.Kind == skew && overlap >= 0 {
+			sum += skewMax + overlap/driftDivisor
+		}
+	}
+	return sum
 }
 
 // livesUntil returns the earliest time at which a session may expire, counting only known accesses.

@@ -34,13 +34,13 @@ func (j *Judge) checkWrite(v *Verdict, s *session, o *history.Operation, all []*
 	if !j.mayHaveExpired(s, j.end) {
 		v.count(j.mayBeLost(o, j.end))
 	}
-	f := firstWithout(last, o, all)
+	f := firstWithout(last, all)
 	switch {
 	case f == nil || j.mayHaveExpired(s, f.Returned):
 	case j.mayBeLost(o, f.Returned):
 		v.Excused++
 	default:
 		v.violated(fmt.Sprintf("session %s: %s was acknowledged with %d copies and is missing at the end: %s",
-			s.name, describe(o), o.Copies, describeFinal(f, o.Attr)), o)
+			s.name, describe(o), o.Copies, describeFinal(f, o.Attr, all)), o)
 	}
 }

@@ -86,13 +86,14 @@ func (j *Judge) interruptions(ops []*history.Operation) []interval {
 		all = append(all, interval{w.from, w.merged})
 	}
 	over := time.Duration(0) // the end of all outages so far
-	for _, out := range j.outages {
-		over = max(over, out.until)
+	for i := range j.outages {
+		out := &j.outages[i]
+		over = max(over, out.back)
 		away := func(o *history.Operation) bool {
-			return o.Kind != history.Read && o.Outcome == history.OK && j.noCopyReachable(o, out.from)
+			return o.Kind != history.Read && o.Outcome == history.OK && j.lastAbsence(o, out.From, out.From) == out
 		}
 		if slices.ContainsFunc(ops, away) {
-			all = append(all, interval{out.from, later(over, j.limits.Restore)})
+			all = append(all, interval{out.From, j.recoveredAfter(over)})
 		}
 	}
 	for _, f := range j.blackouts {

@@ -83,7 +83,7 @@ func (j *Judge) checkStaysDestroyed(v *Verdict, s *session, ends []*history.Oper
 }
 
 // knownEverywhere reports whether every side of the partitions around o must know of a destroy: it was answered before
-// they began, no fault kept a node from hearing of it, and no client may have created the session again on a side
+// they began, no fault has left a node with an older copy, and no client may have created the session again on a side
 // without a copy.
 func (j *Judge) knownEverywhere(s *session, end, o *history.Operation) bool {
 	for i := range j.windows {
@@ -91,7 +91,8 @@ func (j *Judge) knownEverywhere(s *session, end, o *history.Operation) bool {
 		if !w.overlaps(o.Invoked, o.Returned) {
 			continue
 		}
-		if end.Returned >= w.from || j.faultBetween(end.Invoked, w.from-1) {
+		mayBeMissed := j.wholeAfter(end.Returned) > w.from && j.faultBetween(end.Invoked, w.from-1)
+		if end.Returned >= w.from || mayBeMissed {
 			return false
 		}
 		for _, c := range s.mayCount(history.Create) {

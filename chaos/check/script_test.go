@@ -16,6 +16,8 @@ import (
 //	0.1-0.2 c1 add s.e1=1 ok copies=2 node=n1    operation: client, kind, session.attribute=input, outcome, options
 //	split 1-2-2.5 a,c1|b,c2 parted=1.1           from, heal (? for never), merge if observed; the sides
 //	kill 3 n1,n2 whole=2.9                       any other kind of fault: from, or from-until; names; all copies were there
+//	kill 3-4 n1 held=7+8 disk                    the slots that it had; it came back with its disk
+//	split 1-2-3 a|b replicas=a:0+b:9             how many slots each node had
 //	conflict s.e1 lost=l kept=k
 //	final 9 n1 s e1:1+e2:2                       or gone=destroyed, gone=expired, error
 //	event 9 s destroyed seen=e1                  see parser.delivery
@@ -59,11 +61,7 @@ func parse(t *testing.T, text string) *history.History {
 			}
 			fault := history.Fault{Kind: f[0], From: from, Until: until, Whom: strings.Split(f[2], ",")}
 			for _, option := range f[3:] {
-				if zone, ok := strings.CutPrefix(option, "zone="); ok {
-					fault.Zone = zone
-				} else {
-					fault.Whole = p.time(strings.TrimPrefix(option, "whole="))
-				}
+				p.faultOption(&fault, option)
 			}
 			h.Faults = append(h.Faults, fault)
 		}
@@ -127,10 +125,33 @@ func (p *parser) split(f []string) history.Split {
 	for _, side := range strings.Split(f[2], "|") {
 		s.Sides = append(s.Sides, strings.Split(side, ","))
 	}
-	if len(f) > 3 {
-		s.Parted = p.time(strings.TrimPrefix(f[3], "parted="))
+	for _, option := range f[3:] {
+		k, v, _ := strings.Cut(option, "=")
+		if k == "parted" {
+			s.Parted = p.time(v)
+			continue
+		}
+		s.Replicas = make(map[string]int)
+		for node, count := range p.attrs(v) {
+			s.Replicas[node] = p.number(count)
+		}
 	}
 	return s
+}
+
+func (p *parser) faultOption(f *history.Fault, option string) {
+	switch k, v, _ := strings.Cut(option, "="); k {
+	case "zone":
+		f.Zone = v
+	case "whole":
+		f.Whole = p.time(v)
+	case "held":
+		f.Held = &history.Held{At: f.From - 100*time.Millisecond, Slots: strings.Split(v, "+")}
+	case "disk":
+		f.DiskKept = true
+	default:
+		p.fail("unknown word " + k)
+	}
 }
 
 func (p *parser) conflict(f []string) history.Conflict {
@@ -185,6 +206,8 @@ func (p *parser) more(o *history.Operation, m string) {
 	switch k {
 	case "copies":
 		o.Copies = p.number(v)
+	case "slot":
+		o.Slot = v
 	case "node":
 		o.Node = v
 	case "out":

@@ -14,6 +14,14 @@ type session struct {
 	refused int                  // final reads without an answer
 }
 
+// slot returns the name of the session's slot, or "" if it is unknown.
+func (s *session) slot() string {
+	if len(s.ops) == 0 {
+		return ""
+	}
+	return s.ops[0].Slot
+}
+
 // mayCount returns the operations of some kinds that took effect or may have.
 func (s *session) mayCount(kinds ...history.Kind) []*history.Operation {
 	return s.where(func(o *history.Operation) bool { return slices.Contains(kinds, o.Kind) && o.MayCount() })

@@ -90,7 +90,11 @@ func (j *Judge) checkLoad(v *Verdict, s *session, load *history.Operation, shown
 // isExcused reports whether a read may miss what o showed, for a reason that other checkers cover: a merge discarded it, or crashes,
 // pauses and blackouts removed all copies.
 func (j *Judge) isExcused(s *session, attr string, o, read *history.Operation) bool {
-	return j.noCopyReachable(o, read.Returned) || j.unsaved(o, read.Returned) || j.inPartition(o.Invoked, read.Returned) && j.conflictCount(s, attr) > 0
+	if j.noCopyReachable(o, read.Invoked, read.Returned) || j.unsaved(o, read.Returned) {
+		return true
+	}
+	wasApart := j.mayBeInPartition(o) || j.noCopyReachable(o, o.Invoked, read.Returned)
+	return wasApart && j.conflictCount(s, attr) > 0
 }
 
 // checkCounterRead checks a read of a counter against earlier answers and the number of increments.

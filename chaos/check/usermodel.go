@@ -55,11 +55,11 @@ func (u *user) steps(ops []*history.Operation) (steps []porcupine.Operation) {
 	for _, o := range ops {
 		step := userStep{logsOut: o.Kind == history.LogOut}
 		for i, login := range u.logins {
-			switch device := login.Session; {
+			switch {
 			case login == o:
 				step.adds = 1 << i
 			case login.Returned >= o.Invoked:
-			case o.Session == device && o.Gone == history.Here, slices.Contains(o.Listed, device) && !u.mayHaveStrayID(device, o):
+			case u.sees(o, login.Session):
 				step.sees |= 1 << i
 			}
 		}
@@ -68,6 +68,13 @@ func (u *user) steps(ops []*history.Operation) (steps []porcupine.Operation) {
 		}
 	}
 	return steps
+}
+
+// sees reports whether the answer to an operation proves that a device was alive.
+func (u *user) sees(o *history.Operation, device string) bool {
+	isUsed := o.Session == device && o.Gone == history.Here
+	isListed := slices.Contains(o.Listed, device) && !u.mayHaveStrayID(device, o)
+	return o.Outcome == history.OK && (isUsed || isListed)
 }
 
 // mayHaveStrayID reports whether a list may show a device under an id that no browser has got. A renewal that is repeated under the

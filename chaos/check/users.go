@@ -16,21 +16,39 @@ import (
 func (j *Judge) users() []Verdict {
 	logouts, limits := &Verdict{Guarantee: G14, Check: "user-logout"}, &Verdict{Guarantee: G15, Check: "user-limit"}
 	for i := range j.h.Users {
-		u := userOf(&j.h.Users[i])
-		judged := j.undisturbed(u)
-		isFinal := u.search(logouts, judged, 0, j.limits.Search, "a session lives after a successful logout")
-		logouts.Excused += len(u.ops) - len(judged)
-		logouts.Cases, logouts.Exempt = logouts.Cases+len(u.ops), logouts.Excused
-		if isFinal && u.Limit > 0 {
-			u.search(limits, judged, u.Limit, j.limits.Search, fmt.Sprintf("the limit of %d is exceeded", u.Limit))
-			limits.Excused += len(u.ops) - len(judged)
-			limits.Cases, limits.Exempt = limits.Cases+len(u.ops), limits.Excused
-		}
-		for _, o := range judged {
-			u.checkCauses(limits, o)
-		}
+		j.checkUser(logouts, limits, userOf(&j.h.Users[i]))
 	}
 	return []Verdict{logouts.done(), limits.done()}
+}
+
+// checkUser checks each view of a user against the model, and then the logouts across the views.
+func (j *Judge) checkUser(logouts, limits *Verdict, u *user) {
+	judged, isFinal, exempt := j.beforeLoss(u), true, len(u.ops)
+	for _, ops := range j.views(judged) {
+		view := u.within(ops)
+		isFinal = isFinal && view.search(logouts, ops, 0, j.limits.Search, "a session lives after a successful logout")
+		if isFinal && u.Limit > 0 {
+			view.search(limits, ops, u.Limit, j.limits.Search, fmt.Sprintf("the limit of %d is exceeded", u.Limit))
+		}
+		for _, o := range ops {
+			view.checkCauses(limits, o)
+			if o.Kind == history.LogIn || o.Session == "" || view.hasDevice(o.Session) {
+				exempt--
+			}
+		}
+	}
+	if isFinal {
+		j.checkLogoutsAcrossViews(logouts, u, judged)
+	}
+	count := func(v *Verdict) {
+		v.Cases += len(u.ops)
+		v.Exempt += exempt
+		v.Excused += exempt
+	}
+	count(logouts)
+	if u.Limit > 0 {
+		count(limits)
+	}
 }
 
 // user is a history.User with indexes.
@@ -53,14 +71,17 @@ func userOf(recorded *history.User) *user {
 	return u
 }
 
-// undisturbed returns the operations that were answered before the user met a partition without guard, or before one of the user's
-// commits may have lost all its copies. Each side of a partition counts and ends only its own sessions, and the merge keeps those of both.
-func (j *Judge) undisturbed(u *user) []*history.Operation {
+func (u *user) hasDevice(name string) bool {
+	return slices.ContainsFunc(u.logins, func(login *history.Operation) bool { return login.Session == name })
+}
+
+// beforeLoss returns the operations that were answered before one of the user's commits may have lost all its copies.
+func (j *Judge) beforeLoss(u *user) []*history.Operation {
 	for i, last := range u.ops {
-		if slices.ContainsFunc(u.ops, func(o *history.Operation) bool {
-			return o.Invoked <= last.Returned && (j.inPartition(o.Invoked, last.Returned) ||
-				o.Copies > 0 && (j.noCopyReachable(o, last.Returned) || j.unsaved(o, last.Returned)))
-		}) {
+		isLost := func(o *history.Operation) bool {
+			return o.Copies > 0 && (j.noCopyReachable(o, o.Invoked, last.Returned) || j.unsaved(o, last.Returned))
+		}
+		if slices.ContainsFunc(u.ops, isLost) {
 			return u.ops[:i]
 		}
 	}

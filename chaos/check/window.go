@@ -36,8 +36,10 @@ func (w *window) contains(o *history.Operation) bool {
 }
 
 // side returns the index of the side that an operation was on; -1 if that is not certain.
-func (w *window) side(o *history.Operation) int {
-	name := cmp.Or(o.Node, o.Client)
+func (w *window) side(o *history.Operation) int { return w.sideOf(cmp.Or(o.Node, o.Client)) }
+
+// sideOf is side for a node or a client.
+func (w *window) sideOf(name string) int {
 	found := -1
 	for i, side := range w.split.Sides {
 		if slices.Contains(side, name) {
@@ -53,6 +55,16 @@ func (w *window) side(o *history.Operation) int {
 // sameSide reports whether both operations were made during the partition, on the same side.
 func (w *window) sameSide(a, b *history.Operation) bool {
 	return w.contains(a) && w.contains(b) && w.side(a) >= 0 && w.side(a) == w.side(b)
+}
+
+// mayReach reports whether the partition may have let an operation reach a node or a client's side.
+func (w *window) mayReach(o *history.Operation, name string) bool {
+	return !w.contains(o) || w.side(o) < 0 || w.sideOf(name) < 0 || w.side(o) == w.sideOf(name)
+}
+
+// separates reports whether both operations were made during the partition, on different sides.
+func (w *window) separates(a, b *history.Operation) bool {
+	return w.contains(b) && !w.mayReach(a, cmp.Or(b.Node, b.Client))
 }
 
 // visibleTo reports whether b, which began after the answer to a, must see the effect of a: b lies outside of every
