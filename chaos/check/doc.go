@@ -1,5 +1,5 @@
-// Package check checks the history of a chaos run (package chaos/history) against sessnode's guarantees. It knows operations, faults and
-// partitions, but not slots, claims or leases.
+// Package check checks the history of a chaos run (package chaos/history) against sessnode's guarantees. It knows operations, faults,
+// partitions and the names of slots, but no claims or leases.
 //
 // A [Judge] reads one history. Each of its methods is one checker and returns one [Verdict]:
 //
@@ -23,10 +23,13 @@
 //     effect once, until its NotAfter or the end of the run.
 //   - In a partition, a side needs to know only what it acknowledged itself. A partition lasts until the nodes were seen to
 //     be one cluster again.
-//   - A write that was acknowledged with c copies may be missing after c crashes that left no time for re-replication.
-//     Such losses count as excused. So do the last writes before a blackout or a disaster, which had not
-//     reached a disk or the archive; see [Limits].
-//   - A read may miss what only paused processes hold. At the end of the run it must exist.
+//   - A write that was acknowledged with c copies may be missing after c crashes of nodes that held its slot, if they left no time
+//     for re-replication and no disk has kept it. Such losses count as excused. So do the last writes before a blackout or a
+//     disaster, which had not reached a disk or the archive; see [Limits].
+//   - A read may miss what only paused processes hold, until the cluster has recovered.
+//
+// Only an injected fault excuses a result, and only for the sessions that it has touched. Where a history does not say which those are,
+// it may have touched all. Each verdict gives the share of its cases that faults have exempted.
 //
 // Under guard (history.Run.Guard) neither a network partition nor a pause excuses anything, and the failover time of the majority side is
 // checked too.
