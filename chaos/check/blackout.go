@@ -21,7 +21,8 @@ func blackoutsOf(h *history.History) (all []history.Fault) {
 func (j *Judge) extendForRemerge(w *window) {
 	for _, f := range j.blackouts {
 		if w.from <= f.From && w.merged != never && w.merged > f.From-j.unsavedFor(&f) {
-			w.merged = max(w.merged, max(f.From, f.Until)+j.limits.Rejoin)
+			restarted := max(f.From, f.Until)
+			w.merged = max(w.merged, min(j.wholeAfter(restarted), restarted+j.limits.Rejoin))
 		}
 	}
 }
