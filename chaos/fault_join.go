@@ -77,7 +77,7 @@ func (s *runState) join(ctx context.Context, sp *spare) (activeFault, error) {
 	if err := s.revive(ctx, sp.Process); err != nil {
 		sp.Kill() // it may be primary of slots already
 		sp.state.Store(outside)
-		s.recordCrash(sp, err.Error())
+		s.recordCrash(sp, nil, err.Error())
 		return activeFault{}, err
 	}
 	sp.state.Store(joined)
@@ -100,17 +100,18 @@ func (s *runState) leave(ctx context.Context, sp *spare) string {
 		held = fmt.Sprintf("primary of %d slots", st.Held.Primary)
 	}
 	s.collectConflicts(ctx, sp.Process)
+	slots := s.heldBy(ctx, sp.Process)
 	note, whole := drain(sp.Process) // hands its conflict list to another node
 	if !whole {
 		s.keepErr(s.recorder.Unlisted(fmt.Sprintf("%s did not leave gracefully at %.3f s", sp.Name, s.now().Seconds())))
-		s.recordCrash(sp, note)
+		s.recordCrash(sp, slots, note)
 	}
 	return held + ", " + note
 }
 
 // recordCrash records a spare's failure, which loses its copies, as a kill without duration.
-func (s *runState) recordCrash(sp *spare, why string) {
+func (s *runState) recordCrash(sp *spare, held *history.Held, why string) {
 	now := s.now()
 	s.keepErr(s.recorder.Fault(history.Fault{Kind: history.Kill, Whom: []string{sp.Name}, From: now, Until: now,
-		InFlight: s.recorder.UnderWay(), Note: why}))
+		InFlight: s.recorder.UnderWay(), Held: held, Note: why}))
 }

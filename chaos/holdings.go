@@ -24,10 +24,15 @@ func (s *runState) sampleHeld(ctx context.Context, step Step) *history.Held {
 	if !slices.Contains(crashes, step.Kind) && !slices.Contains([]Kind{Pause, Restart, Rolling}, step.Kind) {
 		return nil
 	}
+	return s.heldBy(ctx, s.nodesOf(step.Whom[0])...)
+}
+
+// heldBy returns the slots on some nodes, or nil if one does not answer.
+func (s *runState) heldBy(ctx context.Context, nodes ...*child.Process) *history.Held {
 	ctx, cancel := context.WithTimeout(ctx, sampleLimit)
 	defer cancel()
 	held := &history.Held{At: s.now()}
-	for _, m := range s.nodesOf(step.Whom[0]) {
+	for _, m := range nodes {
 		slots, err := s.slotsOn(ctx, m)
 		if err != nil {
 			return nil
