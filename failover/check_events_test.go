@@ -11,9 +11,10 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// watch notes, after each step, what excuses a missing event.
-func (s *shop) watch() {
+// watch notes, after each step, what excuses a missing event. hasSides says that the faults include partitions under available.
+func (s *shop) watch(hasSides bool) {
 	w := s.w
+	s.hasSides = hasSides
 	w.hooks.onStep = func(n *simNode, fx *replica.Effects) {
 		s.emptied = s.emptied[:0]
 		for _, e := range fx.Events {
@@ -214,7 +215,7 @@ func (p *shopper) mayBeLost() bool {
 	if p.isUnobserved {
 		return true
 	}
-	if !w.cfg.detectsSplits {
+	if !p.shop.hasSides {
 		return slices.ContainsFunc(p.promises, w.mayBreak)
 	}
 	for key, l := range w.check.losses {
@@ -264,7 +265,7 @@ func (p *shopper) mayHaveForked(got []*receipt) bool {
 	if p.mayBeLost() {
 		return true
 	}
-	if !w.cfg.detectsSplits {
+	if !p.shop.hasSides {
 		return slices.ContainsFunc(got, func(r *receipt) bool { return w.mayBreak(r.promise) })
 	}
 	for key, l := range w.check.losses {
@@ -273,7 +274,7 @@ func (p *shopper) mayHaveForked(got []*receipt) bool {
 			return true
 		}
 	}
-	return w.isDivided(p.slot) || w.check.heals[p.slot].at >= p.beganAt
+	return w.wasDividedSince(p.slot, p.beganAt)
 }
 
 // intactOf returns the deliveries that came before any fault touched the session.

@@ -10,6 +10,9 @@ import (
 // detectPartition finds out whether the cluster is partitioned, and later whether it has healed: all nodes reach each other,
 // directly or through a third, gossip has had time to report it, and they agree on the claims.
 func (w *world) detectPartition() {
+	if w.cfg.guard && w.check.strict {
+		w.detectHeals()
+	}
 	if !w.cfg.detectsSplits {
 		return
 	}
@@ -20,14 +23,19 @@ func (w *world) detectPartition() {
 	if !w.check.strict && w.now-w.net.cuts.mendedAt <= time.Second+w.cfg.gossipLag {
 		return
 	}
+	w.detectHeals()
+	if !w.check.strict && w.whyNotSettled() == "" {
+		w.check.strict = true
+		w.note("the split is over")
+	}
+}
+
+// detectHeals finds the divided slots whose copies have been merged.
+func (w *world) detectHeals() {
 	for slot := range uint32(w.cfg.slots) {
 		if w.check.divided[slot] && w.isAgreed(slot) {
 			w.noteHeal(slot)
 		}
-	}
-	if !w.check.strict && w.whyNotSettled() == "" {
-		w.check.strict = true
-		w.note("the split is over")
 	}
 }
 

@@ -27,24 +27,24 @@ func TestEventReplay(t *testing.T) {
 		w := newWorld(t, scenario.worldConfig)
 		w.settled(10 * time.Second)
 		s := w.openShop()
-		s.watch()
+		s.watch(true)
 		w.playPattern(scenario)
 		return s
 	})
 	run("guard", 1, func(t *testing.T, seed uint64) *shop {
 		w, rng := guardWorld(t, seed)
 		s := w.openShop()
-		s.watch()
+		s.watch(false)
 		w.playPartitions(rng, 3)
 		return s
 	})
 	run("blackouts", 1, func(t *testing.T, seed uint64) *shop {
 		w := formed(t, worldConfig{
 			seed: seed, nodes: 3 + int(seed%3), slots: 12, backups: 1 + int(seed/2%2), expect: 3, settle: time.Second, stores: true, cold: seed%2 == 0,
-			stalls: seed%4 == 1, skew: time.Duration(seed%3) * 100 * time.Millisecond,
+			stalls: seed%4 == 1, skew: time.Duration(seed%3) * 100 * time.Millisecond, detectsSplits: true,
 		})
 		s := w.openShop()
-		s.watch()
+		s.watch(false)
 		for _, dark := range []time.Duration{3 * time.Second, 3 * time.Minute} { // longer than an ended session is remembered
 			w.run(3*time.Second + w.upTo(2*time.Second))
 			w.blackout()

@@ -145,7 +145,7 @@ func TestBlackouts(t *testing.T) {
 	testenv.EachSeed(t, 60, func(t *testing.T, seed uint64) {
 		w := formed(t, worldConfig{
 			seed: seed, nodes: 3 + int(seed%3), slots: 12 + 20*int(seed%3), backups: 1 + int(seed%2), expect: 3, settle: time.Second, stores: true, cold: seed%2 == 0,
-			stalls: seed%4 == 1, skew: time.Duration(seed%3) * 100 * time.Millisecond,
+			stalls: seed%4 == 1, skew: time.Duration(seed%3) * 100 * time.Millisecond, detectsSplits: true,
 		})
 		defer excused.add(w.check.excuses)
 		var all []*ledger
@@ -194,9 +194,8 @@ func TestStopsInAnyOrder(t *testing.T) {
 	testenv.EachSeed(t, 40, func(t *testing.T, seed uint64) {
 		w := formed(t, worldConfig{
 			seed: seed, nodes: 3 + int(seed%3), slots: 24, backups: 1 + int(seed/3%2), expect: 3, settle: time.Second, stores: true, cold: seed%4 == 0,
-			gossipLag: time.Duration(seed%2) * 200 * time.Millisecond,
+			gossipLag: time.Duration(seed%2) * 200 * time.Millisecond, detectsSplits: true, multipleDeaths: true,
 		})
-		w.check.strict = false
 		defer excused.add(w.check.excuses)
 		var all []*ledger
 		for round := range 3 {

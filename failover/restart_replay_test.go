@@ -19,9 +19,9 @@ func TestRestartReplay(t *testing.T) {
 			seed: seed, nodes: nodes, expect: nodes, guard: seed%2 == 1, stores: true, slots: 8, backups: 1 + rng.IntN(2),
 			settle: 400 * time.Millisecond, clientPause: 80 * time.Millisecond, bytesPerSecond: rng.IntN(2) * 64 << 10,
 			loss: float64(rng.IntN(2)) * 0.02, drift: 0.02, skew: 100 * time.Millisecond, gossipLag: 200 * time.Millisecond, multipleDeaths: true,
+			detectsSplits: seed%2 == 0,
 		})
 		defer excused.add(w.check.excuses)
-		w.check.strict = w.cfg.guard // Under available, a node that outlives the others is a side of its own.
 		g := w.openRegistry(4)
 		for range 2 {
 			w.run(time.Second + w.upTo(2*time.Second))

@@ -24,7 +24,8 @@ type shop struct {
 	groups  []*simGroup
 	stopped bool // no session is created, and consumers handle every event
 
-	emptied []uint32 // the slots that the last step has opened empty
+	hasSides bool     // partitions may give a slot two primaries
+	emptied  []uint32 // the slots that the last step has opened empty
 
 	groupsLostAt time.Duration // groupsLostAt is when a slot last started empty with no copy of its groups left.
 }
