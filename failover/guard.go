@@ -108,17 +108,16 @@ func (c *Core) awaitedBy(now replica.Instant, s *slot) (names []string) {
 		return nil
 	}
 	for _, b := range s.claim.Replicas() {
-		p := c.peers[b]
 		switch i := c.voterIndex(b); {
 		case i >= 0 && c.suspect(now, b) && !c.hasEnded(c.guard.roster.voters[i]):
 			names = append(names, c.guard.roster.voters[i].Name)
-		case p != nil && p.member.Name != "" && c.expectedBack(b, &s.claim) && !s.isOfClaim(s.claim) &&
-			now.Mono-s.lostSince > 2*c.cfg.LostAfter: // by then another replica would have recovered it from disk
-			names = append(names, p.member.Name)
+		case !s.isOfClaim(s.claim) && now.Mono-s.lostSince > 2*c.cfg.LostAfter: // by then another replica would have recovered it from disk
+			names = append(names, c.awaitedStores(b, &s.claim)...)
 		}
 	}
 	if len(names) > 0 {
-		return names
+		slices.Sort(names)
+		return slices.Compact(names)
 	}
 	for _, v := range c.guard.roster.voters { // see awaitsReplica
 		if v.Boot != c.Self() && c.suspect(now, v.Boot) && !c.hasEnded(v) {

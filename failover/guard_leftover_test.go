@@ -30,3 +30,26 @@ func TestGuardWaitsForTheReplicaThatWasLeftOut(t *testing.T) {
 		w.wantAnswer("after the heal", w.side(2, w.names...).do(read(ids[slot])), replica.StatusOK, "")
 	})
 }
+
+// Both replicas of a slot stop, and then the other nodes restart in turn. These know the replicas only from the claim, but must keep waiting
+// for their disks, and name the members that an operator can forget.
+func TestGuardWaitsForDisksThroughARollingRestart(t *testing.T) {
+	w, ids := guarded(t, worldConfig{seed: 1, nodes: 5, stores: true})
+	id := ids[w.onlyOn(minority...)[0]]
+	for _, name := range minority {
+		w.leave(name)
+	}
+	w.run(5 * time.Second)
+	for _, name := range majority {
+		w.restartAtOnce(name)
+		w.run(5 * time.Second)
+	}
+	w.run(130 * time.Second) // This is longer than the policy available waits.
+	w.wantAnswer("at first", w.try(read(id), majority...), replica.StatusUnavailable, "out of reach (n1, n2)")
+	for _, name := range majority {
+		w.nodes[name].core.Forget("n1")
+		w.nodes[name].core.Forget("n2")
+	}
+	w.run(5 * time.Second)
+	w.wantAnswer("once they are forgotten", w.try(read(id), majority...), replica.StatusNotFound, "")
+}
