@@ -192,6 +192,10 @@ func TestDecodeSkipsTrailingFields(t *testing.T) {
 			if m.Ballot == 0 {
 				f.Payload = append(f.Payload, 0, 0)
 			}
+		case *replica.Roster:
+			if m.LastPartial == 0 && m.Remembered == nil {
+				f.Payload = append(f.Payload, 0, 0)
+			}
 		case *replica.Snapshot:
 			if m.Earlier == nil {
 				f.Payload = append(f.Payload, 0)
@@ -294,14 +298,16 @@ func TestDecodeSkipsTrailingFieldsOfRecords(t *testing.T) {
 
 // endsEarlier has the payload sizes that older versions send, without the fields that were appended later.
 var endsEarlier = map[string][]int{
-	"Reply-devices":      {8, 9},
-	"Reply-survey":       {5, 6},
-	"Reply-counts":       {4},
-	"Reply-consumed":     {4},
-	"Reply-heard-broker": {4},
-	"Reply-heard":        {4},
-	"Snapshot-earlier":   {9},
-	"Hello-settings":     {52}, "HandOff": {5}, "HandOff-accesses": {5, 6}, "Ack-stored": {7}, "Ack-answered": {7, 8}, "Update-asker": {17, 19}, "Update-token": {17}, "LayoutWanted-asker": {0}, "Layout-lifetime": {13}, "Heartbeat": {14}, "Heartbeat-off": {14}, "Heartbeat-repeated": {14}, "HeartbeatReply": {15}, "HeartbeatReply-led": {15, 21}, "HeartbeatReply-time": {15, 21, 29}, "AdminRequest": {1}, "AdminRequest-forget": {1}, "AdminReply": {14}, "AdminReply-refused": {2}, "Reply-slots": {35}, "Reply-sessions": {4}, "Reply-omitted": {460}, "Vote": {10}, "Ask-ballot": {3}, "Answer-ballot": {3}}
+	"Reply-devices":       {8, 9},
+	"Reply-survey":        {5, 6},
+	"Reply-counts":        {4},
+	"Reply-consumed":      {4},
+	"Reply-heard-broker":  {4},
+	"Reply-heard":         {4},
+	"Snapshot-earlier":    {9},
+	"Roster-record":       {46},
+	"HeartbeatReply-lags": {14},
+	"Hello-settings":      {52}, "HandOff": {5}, "HandOff-accesses": {5, 6}, "Ack-stored": {7}, "Ack-answered": {7, 8}, "Update-asker": {17, 19}, "Update-token": {17}, "LayoutWanted-asker": {0}, "Layout-lifetime": {13}, "Heartbeat": {14}, "Heartbeat-off": {14}, "Heartbeat-repeated": {14}, "HeartbeatReply": {15}, "HeartbeatReply-led": {15, 21}, "HeartbeatReply-time": {15, 21, 29}, "AdminRequest": {1}, "AdminRequest-forget": {1}, "AdminReply": {14}, "AdminReply-refused": {2}, "Reply-slots": {35}, "Reply-sessions": {4}, "Reply-omitted": {460}, "Vote": {10}, "Ask-ballot": {3}, "Answer-ballot": {3}}
 
 func TestDecodeEarlierVersions(t *testing.T) {
 	for _, c := range []struct {
