@@ -55,6 +55,7 @@ func (c *Core) startElection(now replica.Instant, actions []action, fx *replica.
 		s.vote(c.Self(), m.Ballot)
 		r.perSlot = append(r.perSlot, &slotElection{action: a, known: s.claim})
 		m.Slots = append(m.Slots, replica.AskedSlot{Slot: a.slot, Known: s.claim})
+		c.recallClaim(now, s, fx)
 	}
 	c.elections[r.id] = r
 	c.sendAll(fx, m)

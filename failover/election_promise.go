@@ -35,6 +35,7 @@ func (c *Core) receiveAsk(now replica.Instant, from replica.Boot, m *replica.Ask
 			continue
 		}
 		c.adoptClaim(now, from, asked.Known, fx)
+		c.recallClaim(now, s, fx)
 		a := replica.AnsweredSlot{
 			Slot: asked.Slot, Verdict: c.verdict(now, from, s, asked.Known),
 			Holds: s.data.Holds(), Waits: c.expectsStore(now, s), Position: s.data.Position(),

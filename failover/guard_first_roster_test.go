@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -31,20 +30,26 @@ func TestFirstRosterWaitsForRememberedMembers(t *testing.T) {
 	w.wantAnswer("after the heal", w.side(2, w.names...).do(read(id)), replica.StatusOK, "")
 }
 
-// All nodes restart without a bootstrap, and both replicas of a slot stop before they have read their disks. The others must know of the slot.
+// One node has outlived the others. All restart without a bootstrap, and that node stops again before any election. The others must know
+// that it has continued their slots.
 func TestFirstRosterHasTheClaimsOnDisk(t *testing.T) {
-	testenv.EachSeed(t, 2, func(t *testing.T, seed uint64) {
-		w, ids := guarded(t, worldConfig{seed: seed, nodes: 5, stores: true})
-		id := ids[w.onlyOn(minority...)[0]]
-		w.restartAtOnce(w.names...)
-		w.runUntil(5*time.Second, func() bool { return len(w.voters("n1")) > 0 && len(w.voters("n2")) > 0 })
-		w.leaveAndWait("n1")
-		w.leaveAndWait("n2")
-		w.run(10 * time.Second)
-		if got := w.try(read(id), majority...); !got.Status.Retryable() {
-			w.fail("the others answer %v", got.Err())
-		}
-		w.restart("n1")
-		w.wantAnswer("after a return", w.side(2, w.up()...).do(read(id)), replica.StatusOK, "")
-	})
+	w, ids := guarded(t, worldConfig{seed: 1, nodes: 3, stores: true})
+	id := ids[w.onlyOn("n1", "n2")[0]]
+	w.leave("n2")
+	w.leave("n3")
+	w.run(5 * time.Second)
+	w.side(2, "n1").set(id, "n", "new")
+	w.run(unsavedFor)
+	w.kill("n1", time.Second)
+	for _, name := range []string{"n2", "n3", "n1"} {
+		w.restart(name)
+	}
+	w.runUntil(5*time.Second, func() bool { return len(w.voters("n1")) > 0 })
+	w.leaveAndWait("n1")
+	w.run(10 * time.Second)
+	if got := w.try(read(id), "n2", "n3"); !got.Status.Retryable() {
+		w.fail("the slot is served without n1: %v", got.Err())
+	}
+	w.restart("n1")
+	w.wantValue(id, "n", "new")
 }
