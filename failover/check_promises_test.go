@@ -27,6 +27,7 @@ type crashes struct {
 	unsavedFrom map[replica.Boot]unsavedFrom  // unsavedFrom has the nodes that ended without saving everything.
 	promisedAt  map[slotReplica]time.Duration // promisedAt is the time of the last promise that a replica held.
 	reopenings  map[uint32][]reopening        // reopenings is ordered oldest first.
+	unconfirmed map[replica.Key]bool          // unconfirmed holds the event records that only the disk of a cut-off node may have.
 }
 
 // unsavedFrom is the time from which a disk may lack commits, and the time from which it may lack even those that waited for it.
@@ -48,7 +49,7 @@ type reopening struct {
 func newCrashes() crashes {
 	return crashes{
 		hungAt: map[string]time.Duration{}, unsavedFrom: map[replica.Boot]unsavedFrom{},
-		promisedAt: map[slotReplica]time.Duration{}, reopenings: map[uint32][]reopening{},
+		promisedAt: map[slotReplica]time.Duration{}, reopenings: map[uint32][]reopening{}, unconfirmed: map[replica.Key]bool{},
 	}
 }
 
@@ -81,6 +82,7 @@ func (w *world) hangDisk(name string) {
 // noteUnsaved records what the disk of a dying node may lack. A paused node saves nothing.
 func (w *world) noteUnsaved(n *simNode) {
 	c := &w.check.crashes
+	w.noteUnconfirmed(n)
 	hungAt, isHung := c.hungAt[n.name]
 	switch {
 	case isHung:
@@ -91,6 +93,23 @@ func (w *world) noteUnsaved(n *simNode) {
 		c.unsavedFrom[n.self.Boot] = unsavedFrom{commits: n.pause.since - unsavedFor}
 	case !n.hasSavedAll:
 		c.unsavedFrom[n.self.Boot] = unsavedFrom{commits: w.now - unsavedFor}
+	}
+}
+
+// noteUnconfirmed records the events that a node which ends during a partition has produced, and no other node has received. Its disk may
+// bring them back even under guard (E1, E2).
+func (w *world) noteUnconfirmed(n *simNode) {
+	isCut := func(other string) bool { return !w.connected(n.name, other) }
+	if !w.cfg.guard || !w.cfg.stores || !slices.ContainsFunc(w.names, isCut) {
+		return
+	}
+	for slot := range uint32(w.cfg.slots) {
+		for key := range n.core.Versions(slot) {
+			isElsewhere := func(name string) bool { return name != n.name && w.nodes[name].core.Newest(slot, key) != nil }
+			if key.InQueue() && !slices.ContainsFunc(w.names, isElsewhere) {
+				w.check.crashes.unconfirmed[key] = true
+			}
+		}
 	}
 }
 

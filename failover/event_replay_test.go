@@ -38,6 +38,19 @@ func TestEventReplay(t *testing.T) {
 		w.playPartitions(rng, 3)
 		return s
 	})
+	run("partitioned blackout", 1, func(t *testing.T, seed uint64) *shop {
+		w := formed(t, worldConfig{seed: seed, nodes: 3, slots: 8, backups: 1, expect: 3, guard: true, stores: true, multipleDeaths: true})
+		s := w.openShop()
+		s.watch(false)
+		w.run(3 * time.Second)
+		w.cutAround([]string{w.anyNode()}, cutDrop)
+		w.run(time.Second + w.upTo(4*time.Second))
+		w.stopAll(w.up())
+		w.heal()
+		w.restartAll(w.names)
+		w.run(3 * time.Second)
+		return s
+	})
 	run("blackouts", 1, func(t *testing.T, seed uint64) *shop {
 		w := formed(t, worldConfig{
 			seed: seed, nodes: 3 + int(seed%3), slots: 12, backups: 1 + int(seed/2%2), expect: 3, settle: time.Second, stores: true, cold: seed%2 == 0,

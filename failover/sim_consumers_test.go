@@ -124,7 +124,8 @@ func (g *simGroup) receive(record *replica.Session, askedAt time.Duration) *rece
 	} else {
 		before := g.received[p]
 		r.promise = w.promised(p.slot, false)
-		r.mayBeForked = len(before) > 0 && before[len(before)-1].mayBeForked || p.mayHaveForked(before)
+		wasForked := len(before) > 0 && before[len(before)-1].mayBeForked
+		r.mayBeForked = wasForked || w.check.crashes.unconfirmed[record.Key] || p.mayHaveForked(before)
 		g.received[p] = append(g.received[p], r)
 	}
 	return r
