@@ -27,6 +27,8 @@ type crashes struct {
 	unsavedFrom map[replica.Boot]unsavedFrom  // unsavedFrom has the nodes that ended without saving everything.
 	promisedAt  map[slotReplica]time.Duration // promisedAt is the time of the last promise that a replica held.
 	reopenings  map[uint32][]reopening        // reopenings is ordered oldest first.
+	reportedAt  map[uint32]time.Duration      // reportedAt is when a node last reported a slot as lost, revived or outdated.
+	mergedAt    map[uint32]time.Duration      // mergedAt is when a stale copy last added something to a slot.
 	unconfirmed map[replica.Key]bool          // unconfirmed holds the event records that only the disk of a cut-off node may have.
 }
 
@@ -50,6 +52,7 @@ func newCrashes() crashes {
 	return crashes{
 		hungAt: map[string]time.Duration{}, unsavedFrom: map[replica.Boot]unsavedFrom{},
 		promisedAt: map[slotReplica]time.Duration{}, reopenings: map[uint32][]reopening{}, unconfirmed: map[replica.Key]bool{},
+		reportedAt: map[uint32]time.Duration{}, mergedAt: map[uint32]time.Duration{},
 	}
 }
 
@@ -116,12 +119,17 @@ func (w *world) noteUnconfirmed(n *simNode) {
 // noteReopening records a node's report that a slot continues empty or from an old copy. The checks do not take the node's word for the
 // loss: under guard, the report counts only if the replicas of the slot's last claim have really ended.
 func (w *world) noteReopening(n *simNode, e replica.Event) {
+	c := &w.check.crashes
+	if e.Kind == replica.EventMerged {
+		c.mergedAt[e.Slot] = w.now
+	}
 	last := w.lastClaim(e.Slot)
 	// If all nodes have ended without disks, their successors found the cluster again, and claim each slot as a new one.
 	isEmptied := e.Kind == failover.EventLost || e.Kind == failover.EventClaimed && !last.IsZero() && !w.cfg.stores
 	if !isEmptied && e.Kind != failover.EventRevived && e.Kind != failover.EventOutdated {
 		return
 	}
+	c.reportedAt[e.Slot] = w.now
 	isGuarded := w.cfg.guard && w.check.strict
 	if isGuarded && e.Kind != failover.EventOutdated {
 		w.checkGivenUp(n, last, isEmptied)
@@ -131,7 +139,6 @@ func (w *world) noteReopening(n *simNode, e replica.Event) {
 	if isUnreported || isGuarded && slices.ContainsFunc(last.Replicas(), isRunning) {
 		return
 	}
-	c := &w.check.crashes
 	r := reopening{at: w.now}
 	if !isEmptied {
 		r.heldUntil = c.promisedAt[slotReplica{e.Slot, n.self.Boot}]

@@ -1,6 +1,7 @@
 package failover_test
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -16,11 +17,12 @@ type register struct {
 	id   string
 	slot uint32
 
-	known    int             // known is the highest value that was acknowledged or read.
-	promises map[int]promise // promises has the promise of each such value.
-	writers  map[int]string  // writers has the writer of each such value.
-	refused  map[string]bool // refused holds the writers that were told that the session had changed.
-	isForked bool            // isForked means that a fault may have taken a commit, so that values can have two writers.
+	known    int                // known is the highest value that was acknowledged or read.
+	promises map[int]promise    // promises has the promise of each such value.
+	writers  map[int]string     // writers has the writer of each such value.
+	refused  map[string]bool    // refused holds the writers that were told that the session had changed.
+	flights  map[string]*flight // flights has the writes that were not acknowledged, by writer.
+	isForked bool               // isForked means that a fault may have taken a commit, so that values can have two writers.
 
 	isEnding   bool     // isEnding means that a logout or a redemption was sent.
 	end        *promise // end is nil until a client has seen the end.
@@ -33,9 +35,12 @@ type register struct {
 func newRegister(w *world, id string) *register {
 	return &register{
 		w: w, id: id, slot: replica.SlotOf(id, w.cfg.slots), promises: map[int]promise{}, writers: map[int]string{}, refused: map[string]bool{},
-		rested: func() {},
+		flights: map[string]*flight{}, rested: func() {},
 	}
 }
+
+// flight is the time from a write to its answer. While there is no answer, end is zero.
+type flight struct{ start, end time.Duration }
 
 // expectation is what clients knew of a register when a request began.
 type expectation struct {
@@ -65,7 +70,18 @@ func (r *register) hasOneHistory() bool {
 	if p, ok := r.promises[r.known]; ok && r.w.mayBreak(p) {
 		r.isForked = true
 	}
+	for _, f := range r.flights {
+		r.isForked = r.isForked || r.mayReturn(f)
+	}
 	return !r.isForked
+}
+
+// mayReturn reports whether a write may take effect although its retry is refused, which is a limit of guard. It must have been in flight
+// during a crash, after which the slot was reopened and has merged a stale copy.
+func (r *register) mayReturn(f *flight) bool {
+	c := &r.w.check.crashes
+	isInFlight := func(at time.Duration) bool { return f.start <= at && at <= cmp.Or(f.end, r.w.now) }
+	return c.reportedAt[r.slot] >= f.start && c.mergedAt[r.slot] >= f.start && slices.ContainsFunc(r.w.faults.deaths, isInFlight)
 }
 
 // checkLive checks an answer that says that the session lives.
@@ -160,9 +176,12 @@ func (r *register) increment(c *client) {
 		m := r.commit(c, replica.Change{Name: "n", Value: fmt.Append(nil, n+1, " ", self)})
 		m.If, m.Durability = s.Stamp, r.w.anyDurability()
 		e := r.expect()
+		r.flights[self] = &flight{start: r.w.now}
 		c.ask(r.id, &replica.Request{Commit: m}, func(res replica.Result) {
+			r.flights[self].end = r.w.now
 			switch res.Status {
 			case replica.StatusOK:
+				delete(r.flights, self)
 				r.checkLive(e, "a write")
 				r.note(n+1, self, m.Durability == replica.DurableDisk)
 			case replica.StatusChanged:
