@@ -3,6 +3,8 @@ package failover_test
 import (
 	"testing"
 	"time"
+
+	"github.com/sessnode/sessnode/replica"
 )
 
 // A slot has continued without one replica. All nodes crash, and two take the cluster's id from gossip and skip the bootstrap. The one that
@@ -27,4 +29,23 @@ func TestElectionHeedsTheClaimsOnDisk(t *testing.T) {
 	}
 	w.restart("n1")
 	w.wantValue(id, "a", "new")
+}
+
+// The node with the only current copy of a slot on its disk is drained right after a restart of all nodes. It must hand that copy over too.
+func TestDrainWaitsForTheDisk(t *testing.T) {
+	w := storing(t, 1)
+	id, backup, _ := w.leading("n1")
+	w.hangDisk(backup)
+	w.commitAndWait(id, creates)
+	w.run(unsavedFor)
+	w.blackout()
+	w.run(time.Second)
+	for _, name := range w.names {
+		w.restart(name)
+	}
+	w.runUntil(10*time.Second, func() bool { return w.nodes["n1"].core.Cluster() != 0 })
+	w.drain("n1")
+	w.drained("n1", settleIn)
+	w.leaveAndWait("n1")
+	w.wantStatus(id, replica.StatusOK)
 }

@@ -42,7 +42,7 @@ func (c *Core) Progress(now replica.Instant) Progress {
 	for i := range c.slots {
 		s := &c.slots[i]
 		if s.data.Role() != replica.Primary {
-			if c.cfg.Self.Draining && s.blocksDrain(c.Self()) {
+			if c.cfg.Self.Draining && c.blocksDrain(s) {
 				p.Left++
 			}
 			continue
