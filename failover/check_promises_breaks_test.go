@@ -138,12 +138,12 @@ func TestEventChecksFindViolationsNextToFaults(t *testing.T) {
 			w.heal()
 		}},
 	}
-	falsifications := map[string]func(got []*receipt) []*receipt{
-		"reported expired while it lives": func(got []*receipt) []*receipt {
-			got[len(got)-1].at = got[0].at
+	falsifications := map[string]func(p *shopper, got []*receipt) []*receipt{
+		"reported expired while it lives": func(p *shopper, got []*receipt) []*receipt {
+			p.lifetime = time.Hour
 			return got
 		},
-		"comes again with another id": func(got []*receipt) []*receipt {
+		"comes again with another id": func(_ *shopper, got []*receipt) []*receipt {
 			again := *got[len(got)-1]
 			again.ID[0]++
 			return append(got, &again)
@@ -164,7 +164,7 @@ func TestEventChecksFindViolationsNextToFaults(t *testing.T) {
 					w.run(10 * time.Second)
 					for _, p := range s.all {
 						if got := g.received[p]; p.beganAt < faultAt && len(got) > 1 && expiredAfter(got, faultAt) {
-							g.received[p] = falsify(got)
+							g.received[p] = falsify(p, got)
 						}
 					}
 					g.verify()
