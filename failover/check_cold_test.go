@@ -4,7 +4,15 @@ import "github.com/sessnode/sessnode/replica"
 
 // checkWarm fails the test if a message has a session whose values are not in the sender's memory.
 func (w *world) checkWarm(n *simNode, m replica.Message) {
-	var parts []replica.Part
+	for _, p := range partsOf(m) {
+		if p.Session.IsCold() {
+			w.fail("%s sends %T with %v, which is cold", n.name, m, p.Session.Key)
+		}
+	}
+}
+
+// partsOf returns the sessions that a message carries.
+func partsOf(m replica.Message) (parts []replica.Part) {
 	switch m := m.(type) {
 	case *replica.Update:
 		parts = m.Entry.Parts
@@ -19,9 +27,5 @@ func (w *world) checkWarm(n *simNode, m replica.Message) {
 	case *replica.Fetched:
 		parts = m.Parts
 	}
-	for _, p := range parts {
-		if p.Session.IsCold() {
-			w.fail("%s sends %T with %v, which is cold", n.name, m, p.Session.Key)
-		}
-	}
+	return parts
 }

@@ -197,6 +197,7 @@ func (w *world) deliver(c *parcel) {
 
 func (w *world) receive(c *parcel) {
 	w.checkOffered(c.m)
+	w.noteDelay(c)
 	w.stats.steps++
 	if w.log.keepMessages {
 		w.keepMessage(c)

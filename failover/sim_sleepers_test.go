@@ -23,6 +23,7 @@ type idleSession struct {
 	idle    time.Duration
 	used    time.Duration // last answered access
 	tried   time.Duration // last access that may have counted
+	delayed time.Duration // the longest time for which a copy was on its way to a node
 	expired int
 	slides  bool // It has a TTL that slides in place of an idle timeout.
 	// exactUnder is the claim under which the last access was answered. It is zero once a stale replica has offered its sessions.
@@ -105,7 +106,7 @@ func (w *world) checkIdle(n *simNode, p *pending, r *replica.Result) {
 	}
 	switch r.Status {
 	case replica.StatusOK:
-		claim, over := n.core.Claim(p.slot), s.tried+s.idle*4/3+w.skewOf(s)
+		claim, over := n.core.Claim(p.slot), s.tried+s.idle*4/3+w.skewOf(s)+s.delayed
 		if claim.Same(s.exactUnder) { // Nothing has failed, so there is no slack. Clocks may run two percent slow.
 			over = s.tried + s.idle*21/20 + w.skewOf(s)
 		}
@@ -135,6 +136,17 @@ func (w *world) checkOffered(m replica.Message) {
 			if s.exactUnder.Slot == o.Slot {
 				s.exactUnder = replica.Claim{}
 			}
+		}
+	}
+}
+
+// noteDelay records how long a message was on its way. The last use of a session travels as an age, so an idle timeout is later by
+// that time on the receiver (G9).
+func (w *world) noteDelay(c *parcel) {
+	delay := c.from.instant(w.now).Mono - c.sent
+	for _, p := range partsOf(c.m) {
+		if s := w.check.idle[p.Session.Key]; s != nil && !s.slides {
+			s.delayed = max(s.delayed, delay)
 		}
 	}
 }
