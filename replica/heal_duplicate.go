@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"slices"
+
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/replica/internal/table"
 )
@@ -147,13 +149,13 @@ func (s *Slot) isDuplicate(o *inboundOffer, c Conflict) bool {
 // mergeDuplicates merges the known version of a session with an offered one; a and b are their corrected versions. Writes
 // that a repeated effect of an earlier request would hide are written again, under new timestamps. requests are those whose
 // writes now have other timestamps than are remembered.
-func (s *Slot) mergeDuplicates(now Instant, known, offer, a, b *Session) (m *Session, requests []RememberedRequest) {
+func (s *Slot) mergeDuplicates(now Instant, known, offer, a, b *Session, offered []RememberedRequest) (m *Session, requests []RememberedRequest) {
 	m = model.Bare(Merge(known, offer))
 	if model.Ended(m) {
 		return m, nil
 	}
 	if p := s.primary.duplicates.hiddenWrites(m, a, b); p != nil {
-		requests = s.restamp(now, p)
+		requests = s.restamp(now, p, offered)
 		m = Merge(m, p)
 	}
 	if len(s.primary.duplicates) == 0 {
@@ -174,9 +176,9 @@ func (s *Slot) mergeDuplicates(now Instant, known, offer, a, b *Session) (m *Ses
 }
 
 // restamp turns the writes in p into new ones, one for each old timestamp, and returns the requests that made them.
-func (s *Slot) restamp(now Instant, p *Session) (requests []RememberedRequest) {
+func (s *Slot) restamp(now Instant, p *Session, offered []RememberedRequest) (requests []RememberedRequest) {
 	wrote := make(map[Stamp]RememberedRequest)
-	for _, q := range s.requests.of(p.Key) {
+	for _, q := range slices.Concat(s.requests.of(p.Key), offered) {
 		wrote[q.Stamp] = q
 	}
 	renewed := make(map[Stamp]Stamp)
@@ -186,7 +188,7 @@ func (s *Slot) restamp(now Instant, p *Session) (requests []RememberedRequest) {
 		}
 		stamp := s.cfg.Clock.Next(now.Wall)
 		q, ok := wrote[old]
-		q.Stamp, q.Over = stamp, nil
+		q.Stamp, q.Over, q.Unconfirmed = stamp, nil, false
 		if ok {
 			requests = append(requests, q)
 		}
