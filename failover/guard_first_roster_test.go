@@ -37,6 +37,10 @@ func TestFirstRosterHasTheClaimsOnDisk(t *testing.T) {
 	id := ids[w.onlyOn("n1", "n2")[0]]
 	w.leave("n2")
 	w.leave("n3")
+	w.hooks.drop = func(_, to *simNode, m replica.Message) bool { // They stop before they hear of a later claim.
+		_, isRoster := m.(*replica.Roster)
+		return to.leaving && !isRoster
+	}
 	w.run(5 * time.Second)
 	w.side(2, "n1").set(id, "n", "new")
 	w.run(unsavedFor)
