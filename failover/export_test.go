@@ -92,9 +92,6 @@ func (c *Core) Versions(slot uint32) map[replica.Key]*replica.Session {
 	return maps.Collect(c.EachVersion(slot))
 }
 
-// Voters lists the members of the node's roster.
-func (c *Core) Voters() []replica.Member { return c.guard.roster.voters }
-
 // EachVersion is Versions without the cost of a map.
 func (c *Core) EachVersion(slot uint32) iter.Seq2[replica.Key, *replica.Session] {
 	return c.slots[slot].data.Versions()
