@@ -65,7 +65,8 @@ func (s *Session) storedID(ctx context.Context) (string, error) {
 // Watch returns a copy of ctx that is also cancelled when the session with this id ends, or within a round trip if it has ended already.
 // It does not extend the session. Call stop to release the watch. [context.Cause] says why the context was cancelled:
 //   - [ErrDestroyed] after a logout, [ErrRenewed] after a renewal of the id, [ErrExpired] after expiry.
-//   - [ErrNotFound] if the session never existed, was lost, or ended long ago.
+//   - [ErrNotFound] if the session never existed, was lost, or ended long ago. While a member is missing, which may have the session,
+//     this waits until that member has returned or was forgotten.
 //   - [ErrClosed], [ErrForbidden] or [errors.ErrUnsupported] if the store was closed, its key does not open the application, or it is
 //     not a [Lister].
 //

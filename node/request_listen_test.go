@@ -127,6 +127,23 @@ func TestWatchesThroughAPartition(t *testing.T) {
 	})
 }
 
+// The slots that the majority has taken over lack the sessions of the isolated node until they are merged, which follows the heal.
+func TestWatchesOfSessionsFromAPartition(t *testing.T) {
+	runCluster(t, 3, nil, func(c *cluster) {
+		c.wait(10 * time.Second)
+		c.net.Isolate(host(1))
+		time.Sleep(5 * time.Second)
+		ids := writeCopies(c.t, c.nodes[0].node, 40, 1)
+		here, there := watchAll(c.t, c.nodes[0].node, ids), watchAll(c.t, c.nodes[1].node, ids)
+		c.net.Heal()
+		time.Sleep(10 * time.Second)
+		here.expect("after the heal, on the isolated node", 0, 0)
+		there.expect("after the heal, on the majority side", 0, 0)
+		there.logOut(c.nodes[2].node)
+		there.expect("after a logout", there.ended, time.Second)
+	})
+}
+
 func TestFeedCarriesMessagesOfOneApplication(t *testing.T) {
 	runCluster(t, 3, nil, func(c *cluster) {
 		t := c.t

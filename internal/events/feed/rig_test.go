@@ -35,10 +35,10 @@ type rig struct {
 
 type rigSlot struct {
 	*replica.Slot
-	cfg                       replica.Config
-	node                      *rigNode
-	down, failsChecks         bool
-	partial, emptied, unlists bool // emptied: checks find nothing; unlists: its node serves it but does not say so
+	cfg                     replica.Config
+	node                    *rigNode
+	down, failsChecks       bool
+	partial, lacks, unlists bool // lacks: checks find nothing; unlists: its node serves it but does not say so
 }
 
 type rigNode struct {
@@ -170,7 +170,7 @@ func (r *rig) List(ctx context.Context, l *replica.List) (res replica.Result, er
 				n = s.node
 				if n.old {
 					own.Listen = nil
-				} else if isCheck && s.emptied {
+				} else if isCheck && s.lacks {
 					own.App = "another"
 				}
 				if r.twice && l.Listen != nil && l.Listen.Publish != nil {
@@ -182,7 +182,7 @@ func (r *rig) List(ctx context.Context, l *replica.List) (res replica.Result, er
 			res, done = r.result(token)
 			if done && isCheck {
 				r.checks++
-				res.Partial, res.Emptied = s.partial || s.emptied, s.emptied
+				res.Partial = s.partial
 			}
 		})
 		if done {

@@ -104,6 +104,9 @@ func (ws *Watches) takeStale(slots int) (due, time.Duration) {
 }
 
 // checkSlot ends the watches whose sessions have ended. It returns after how long the slot must be checked again; zero if the feed suffices.
+//
+// "Not found" ends no watch while a member is missing. The session may have been created where that member has the only copy, and an end
+// would have left a record.
 func (ws *Watches) checkSlot(ctx context.Context, slot uint32, watches map[string][]*watch) (againAfter time.Duration) {
 	for ids := range slices.Chunk(slices.Collect(maps.Keys(watches)), replica.ListMax) {
 		asking, cancel := context.WithTimeout(ctx, requestTimeout)
@@ -114,11 +117,11 @@ func (ws *Watches) checkSlot(ctx context.Context, slot uint32, watches map[strin
 			return ws.checkEach(ctx, slot, watches)
 		case err != nil:
 			return retryAfter
-		case res.Partial || res.Emptied: // the other side of a partition may know more
+		case res.Partial: // the other side of a partition may know more
 			againAfter = partialAgainAfter
 		}
 		for _, n := range res.Heard.Notices {
-			if n.Kind != replica.NoticeNotFound || !res.Emptied {
+			if n.Kind != replica.NoticeNotFound || !res.Partial {
 				ws.end(watches[n.Name], causeOf(n.Kind))
 			}
 		}
@@ -131,7 +134,7 @@ func (ws *Watches) checkEach(ctx context.Context, slot uint32, watches map[strin
 	for id, same := range watches {
 		res, err := ws.peek(ctx, slot, id)
 		switch {
-		case err == nil, res.Status == replica.StatusNotFound && res.Emptied:
+		case err == nil, res.Status == replica.StatusNotFound && res.Partial:
 		case replica.Gone(err):
 			ws.end(same, err)
 		default:

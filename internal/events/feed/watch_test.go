@@ -135,10 +135,12 @@ func TestWatchRepeatsACheckFromAPartition(t *testing.T) {
 	})
 }
 
-func TestWatchOutlastsAnEmptiedSlot(t *testing.T) {
+func TestWatchOutlastsACopyThatLacksItsSession(t *testing.T) {
 	withWatch(t, func(t *testing.T, r *rig, s *rigSlot, o outcome) {
-		r.do(func() { s.emptied = true; r.move(s, s.node) })
+		r.do(func() { s.partial, s.lacks = true, true; r.move(s, s.node) })
 		o.want(t, nil, 12*time.Second)
+		r.do(func() { s.partial = false })
+		o.want(t, replica.ErrNotFound, partialAgainAfter+scanEvery)
 	})
 }
 
