@@ -39,11 +39,7 @@ func (c *Core) offerNext(now replica.Instant, s *slot, crowded bool, fx *replica
 // requests. Their own announcements may be late.
 func (c *Core) expectOffers(q *slotElection) {
 	for _, h := range q.copies {
-		var lineage []replica.Turn
-		if h.copy != nil {
-			lineage = h.copy.Claim.Lineage
-		}
-		c.slots[q.slot].data.Expect(h.boot, lineage)
+		c.slots[q.slot].data.Expect(h.boot, h.lineage)
 	}
 }
 

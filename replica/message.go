@@ -132,7 +132,7 @@ type AnsweredSlot struct {
 	Holds    bool // Holds means that the member has a copy of the slot, as of Position.
 	Waits    bool // Waits means that the member expects a replica of the slot to return with its disk.
 	Position Position
-	Claim    Claim  // Claim is the highest known claim if Outranked. With Newest, it is the claim of the member's copy.
+	Claim    Claim  // Claim is the highest known claim if Outranked. With Newest, it is the claim of the member's copy. Any other stale replica gives it its copy's lineage.
 	Newest   Stamp  // Newest is the newest timestamp in a copy that the member recovered from disk, and otherwise zero.
 	Digest   uint64 // Digest is [Slot.RestoredDigest]. Members of v0.5 and older send none.
 }
