@@ -35,6 +35,7 @@ type Core struct {
 	clocks    clocks
 	time      timekeeper
 	doubts    doubts
+	absence   absence
 	deferred  deferred
 	prefetch  prefetch
 
@@ -130,6 +131,7 @@ func (c *Core) Tick(now replica.Instant, fx *replica.Effects) {
 	c.sendLateAcks(fx)
 	if c.stalled(now) {
 		c.doubtAfterStall(now)
+		c.noteStall(now)
 		c.resetAfterStall(now)
 	}
 	c.schedule.tickedAt, c.schedule.repeatsAt = now.Mono, never
@@ -142,6 +144,7 @@ func (c *Core) Tick(now replica.Instant, fx *replica.Effects) {
 	}
 	c.tickMissing(now)
 	c.tickDoubt(now, fx)
+	c.tickAbsence(now, fx)
 	if c.shared.Store != nil {
 		c.memory.Age(now)
 		c.shared.Store.Update(now)

@@ -108,7 +108,10 @@ func (c *Core) tickDoubt(now replica.Instant, fx *replica.Effects) {
 }
 
 // isInMinority reports whether at least half of the members that may be running are out of reach.
-func (c *Core) isInMinority(now replica.Instant) bool {
+func (c *Core) isInMinority(now replica.Instant) bool { return c.reachLead(now) <= 0 }
+
+// reachLead returns how many more of the members that may be running are in reach, this node included, than out of reach.
+func (c *Core) reachLead(now replica.Instant) int {
 	lead := 1 - len(c.missing.unmet)
 	countAgainst := func(p *peer) {
 		if !p.left && !p.portRefused {
@@ -125,7 +128,7 @@ func (c *Core) isInMinority(now replica.Instant) bool {
 			countAgainst(c.peers[b])
 		}
 	}
-	return lead <= 0
+	return lead
 }
 
 func (c *Core) reportDoubt(now replica.Instant, level replica.Doubt, fx *replica.Effects) {

@@ -1,0 +1,74 @@
+package failover
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sessnode/sessnode/replica"
+)
+
+// Under the available policy, the others continue without a node that is paused or cut off, and tell it so when it returns. If all of them
+// have ended without disks by then, nobody is left to tell it, and its copies may be outdated. Under guard the roster shows that.
+
+// absence is a time in which the other members may have continued without this node.
+type absence struct {
+	others []replica.Boot // others lists those members. It is empty once the node has heard from one of them, or all have ended.
+	until  time.Duration  // until is the last Instant.Mono at which one was added. An answer to an earlier heartbeat may be old.
+}
+
+// add records that a member may have continued without this node until now.
+func (a *absence) add(now replica.Instant, b replica.Boot) {
+	a.until = now.Mono
+	if !slices.Contains(a.others, b) {
+		a.others = append(a.others, b)
+	}
+}
+
+// noteStall records an absence after a stall in which the others may have suspected this node. Gossip may have replaced them already.
+func (c *Core) noteStall(now replica.Instant) {
+	before := replica.Instant{Mono: c.schedule.tickedAt}
+	if now.Mono-before.Mono <= c.cfg.suspectAfter() {
+		return
+	}
+	for b, p := range c.peers {
+		wasMember := p.heartbeats.answered != 0 && (p.alive || p.droppedAt > before.Mono)
+		if wasMember && p.unanswered(before) <= c.cfg.suspectAfter() {
+			c.absence.add(now, b)
+		}
+	}
+}
+
+// tickAbsence reports this node's slots as outdated once all members that may have continued without it are gone with their copies.
+func (c *Core) tickAbsence(now replica.Instant, fx *replica.Effects) {
+	a := &c.absence
+	canTell := func(b replica.Boot) bool {
+		p := c.peers[b]
+		return p == nil || p.heartbeats.answered >= a.until || c.hasRestarted(p) && p.member.Store
+	}
+	mayReturn := func(b replica.Boot) bool { return c.peers[b].mayHaveNewerCopy() && !c.hasRestarted(c.peers[b]) }
+	switch {
+	case c.guardActive() || slices.ContainsFunc(a.others, canTell):
+		a.others = nil
+	case len(a.others) > 0 && !slices.ContainsFunc(a.others, mayReturn):
+		c.reportAbsence(fx)
+		a.others = nil
+	}
+	// Half of the members are no minority here, because every silent crash of one of two nodes would count as an absence.
+	if c.reachLead(now) >= 0 {
+		return
+	}
+	for _, b := range c.alive {
+		if !c.reaches(now, b) && c.peers[b].mayHaveNewerCopy() {
+			a.add(now, b)
+		}
+	}
+}
+
+// reportAbsence reports the slots of which this node has a copy. A stale one counts too, because it is merged into the one that serves.
+func (c *Core) reportAbsence(fx *replica.Effects) {
+	for i := range c.slots {
+		if s := &c.slots[i]; s.data.Holds() {
+			report(fx, EventOutdated, s.claim, 0, 1)
+		}
+	}
+}
