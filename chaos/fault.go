@@ -87,6 +87,9 @@ func (s *runState) playSchedule(ctx context.Context, all Schedule, length time.D
 		} else {
 			s.inject(ctx, step, s.now())
 		}
+		if step.Kind == StaggeredRestart {
+			s.injectAfter(ctx, step)
+		}
 	}
 }
 
@@ -125,7 +128,7 @@ func (s *runState) inject(ctx context.Context, step Step, whole time.Duration) {
 		for _, m := range s.nodesOf(step.Whom[0]) {
 			s.collectConflicts(ctx, m)
 		}
-	case Blackout, PowerCut, Disaster, DamagedArchive:
+	case Blackout, PowerCut, Disaster, DamagedArchive, StaggeredRestart:
 		s.collectAllConflicts(ctx)
 	}
 	layout, held, replicas := s.sampleLayout(ctx, step), s.sampleHeld(ctx, step), s.sampleReplicas(ctx, step)
@@ -139,12 +142,17 @@ func (s *runState) inject(ctx context.Context, step Step, whole time.Duration) {
 	s.say("%7.1fs  %v, %d operations in flight", from.Seconds(), step, inFlight)
 	var within sync.WaitGroup
 	defer within.Wait()
-	if fault.isPartition {
+	restartsOthers := step.With.Whom == otherNodes
+	if fault.isPartition && !restartsOthers {
 		within.Go(func() { s.injectWithin(ctx, step) }) // ends with its fault
 	}
 	defer s.progress.addFault(step)()
 	endProbe := s.probeFailover(ctx, layout, fault.sides)
-	sleep.For(ctx, step.For)
+	if restartsOthers {
+		s.restartOthers(ctx, step)
+	} else {
+		sleep.For(ctx, step.For)
+	}
 	ending := s.now()
 	resumed, probeNote := endProbe(begun, ending)
 	dropped, err := fault.end(context.WithoutCancel(ctx))
@@ -172,6 +180,9 @@ func (s *runState) inject(ctx context.Context, step Step, whole time.Duration) {
 	f.OfHost = fault.harm != nil
 	if f.OfHost {
 		f.Harm = fault.harm(context.WithoutCancel(ctx))
+	}
+	if restartsOthers {
+		f.OthersLost, f.Warnings = !s.hasDisks, s.warningsAfterRecovery(context.WithoutCancel(ctx))
 	}
 	f.Missed = fault.missed == nil && f.Dropped == 0 || fault.missed != nil && fault.missed(dropped)
 	s.keepErr(s.recorder.Fault(f))
@@ -203,6 +214,18 @@ func (s *runState) injectWithin(ctx context.Context, split Step) {
 			s.now().Seconds())))
 	}
 	s.inject(ctx, step, 0)
+}
+
+// injectAfter injects the nested process fault of a staggered restart. It does not wait for the repair of the older disks.
+func (s *runState) injectAfter(ctx context.Context, restart Step) {
+	step := Step{At: restart.At + restart.For, Kind: restart.With.Kind, Whom: []string{restart.With.Whom}, For: restart.For}
+	switch {
+	case step.Kind == "":
+	case ctx.Err() != nil:
+		s.skip(step, errLoadEnded)
+	default:
+		s.inject(ctx, step, 0)
+	}
 }
 
 // effectOf describes what a fault did.
@@ -260,6 +283,8 @@ func (s *runState) beginFault(ctx context.Context, step Step) (activeFault, erro
 		return s.stopReading(ctx)
 	case Blackout, PowerCut, Disaster:
 		return s.blackout(step.Kind)
+	case StaggeredRestart:
+		return s.staggerRestart(ctx, step.For), nil
 	case DamagedArchive:
 		return s.damageArchive(ctx)
 	case AwayArchive:

@@ -29,7 +29,7 @@ const (
 func (s Schedule) diskNeed() (need diskNeed) {
 	for _, step := range s {
 		switch step.Kind {
-		case Blackout, Disaster, AwayArchive, DamagedArchive, DamagedDisk:
+		case Blackout, Disaster, AwayArchive, DamagedArchive, DamagedDisk, StaggeredRestart:
 			need = max(need, plainDirs)
 		case PowerCut, FullDisc, ReadOnlyDisc, HungDisc, SlowDisc, TornDisc, OldDisc, GoneDisc:
 			need = ownDisks

@@ -38,6 +38,8 @@ func (o Options) validateRedis() error {
 			return fmt.Errorf("%w: fault %d, %q: the Redis workloads are checked under network faults only with guard: add -split guard", ErrSchedule, i+1, step)
 		case !isOfNetwork && !slices.Contains(redisFaults, step.Kind):
 			return fmt.Errorf("%w: fault %d, %q: the Redis workloads are checked only under %v and network faults: remove the fault", ErrSchedule, i+1, step, redisFaults)
+		case step.With.Whom == otherNodes:
+			return fmt.Errorf("%w: fault %d, %q: the Redis checks excuse no loss, so they cannot judge a restart of the others: remove with=", ErrSchedule, i+1, step)
 		case step.With.Kind == Kill:
 			return fmt.Errorf("%w: fault %d, %q: a kill in a partition may lose the only copy, which the Redis checks cannot tell: use with=pause", ErrSchedule, i+1, step)
 		}

@@ -37,6 +37,7 @@ func TestRedisOptions(t *testing.T) {
 		{"packet loss", Options{Schedule: Schedule{{Kind: Loss, Whom: []string{Everybody}, Share: 0.3}}}, ErrSchedule},
 		{"a partition under guard", Options{Guard: true, Discs: true, Schedule: Schedule{{Kind: Isolate, Whom: []string{"node-1"}}}}, nil},
 		{"a kill in a partition", Options{Guard: true, Schedule: Schedule{{Kind: Isolate, Whom: []string{"node-1"}, With: Within{Kill, "node-2"}}}}, ErrSchedule},
+		{"a restart of the others", Options{Schedule: Schedule{{Kind: Pause, Whom: []string{"node-1"}, With: Within{Restart, otherNodes}}}}, ErrSchedule},
 		{"a blackout under guard", Options{Guard: true, Schedule: Schedule{{Kind: Blackout, Whom: []string{Everybody}}}}, ErrSchedule},
 		{"disks", Options{Discs: true}, ErrOptions},
 		{"namespaces", Options{Network: NetworkNamespaces}, ErrOptions},

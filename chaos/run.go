@@ -130,9 +130,12 @@ func (o Options) runCluster(ctx context.Context, p *progressMonitor, l *lab.Lab,
 	if err != nil {
 		return nil, err
 	}
-	all := workloads()
+	all, watches := workloads(), newWatches(s)
 	if !o.Redis {
 		all = append(all, s.userWorkloads(ctx)...)
+	}
+	if hasEvents { // The release that brought events also brought watches and conditional destroys.
+		all = append(all, workload{"token", 4, tokenWork()}, workload{watchName, 8, watches.act})
 	}
 	failovers := s.countFailovers(ctx, o.Schedule)
 	began := time.Now()
@@ -161,6 +164,7 @@ func (o Options) runCluster(ctx context.Context, p *progressMonitor, l *lab.Lab,
 	failedOver := failovers(ending)
 	consumers.isCalm.Store(true)
 	err = s.finish(ending, finalReads)
+	watches.finish(ending)
 	err = errors.Join(err, consumers.finish(ending, o.Limits))
 	r, judgeErr := s.judge(o, network, failedOver)
 	if r != nil {

@@ -35,6 +35,8 @@ const (
 	PowerCut Kind = "powercut" // *: the same, and unsynced writes are lost
 	Disaster Kind = "disaster" // *: the same, and the disks are erased, so the nodes restore from the archive
 
+	StaggeredRestart Kind = "staggered-restart" // *: the nodes stop gracefully one after the other, and start together at the end
+
 	AwayArchive    Kind = "away-archive"    // *: the archive is unavailable
 	DamagedArchive Kind = "damaged-archive" // *: a disaster in which one bit of one node's archived log has changed
 
@@ -80,8 +82,8 @@ var crashes = []Kind{Kill, TornDisc, OldDisc, GoneDisc, DamagedDisk}
 var isMild = map[Kind]bool{Loss: true, Delay: true, Duplicate: true, Reorder: true, Join: true, Skew: true, StopReading: true,
 	MTU: true, EgressDrop: true, NoRoute: true, Rebind: true, ClockJump: true, BlockedLog: true, ClosedLog: true, FewFiles: true}
 
-// stopAll are the kinds that kill all nodes at once and start them again at the end.
-var stopAll = []Kind{Blackout, PowerCut, Disaster, DamagedArchive}
+// stopAll are the kinds that stop all nodes and start them again at the end.
+var stopAll = []Kind{Blackout, PowerCut, Disaster, DamagedArchive, StaggeredRestart}
 
 // partitions are the kinds that partition the network.
 var partitions = []Kind{Cut, Isolate, OneWay, Ring, Bridge, Flap, Pull}
@@ -122,10 +124,10 @@ type Step struct {
 	With    Within
 }
 
-// Within is a process fault in the middle third of a partition. The zero value is none.
+// Within is a process fault in the middle third of a partition or a pause, or right after a StaggeredRestart. The zero value is none.
 type Within struct {
-	Kind Kind // Kill, Pause or Restart
-	Whom string
+	Kind Kind   // Kill, Pause or Restart
+	Whom string // Whom is a node, BusyPrimary, or "others" for all nodes but the target or the first side of the outer fault.
 }
 
 // Schedule is a list of faults, ordered by At.
@@ -196,7 +198,7 @@ func (s Schedule) validate(z zoning, lease time.Duration) error {
 			err = s.checkNoRoute(i, lease)
 		}
 		if err == nil && step.Kind == Join && s.stopsAll() {
-			err = errors.New("blackout, powercut and disaster stop only the initial nodes: remove the join faults")
+			err = errors.New("blackout, powercut, disaster, staggered-restart and others stop only the initial nodes: remove the join faults")
 		}
 		if err != nil {
 			return fmt.Errorf("%w: fault %d, %q: %w", ErrSchedule, i+1, step, err)
@@ -205,9 +207,9 @@ func (s Schedule) validate(z zoning, lease time.Duration) error {
 	return nil
 }
 
-// stopsAll reports whether a fault stops all nodes at once.
+// stopsAll reports whether a fault stops all nodes, or all that are not absent.
 func (s Schedule) stopsAll() bool {
-	return slices.ContainsFunc(s, func(step Step) bool { return slices.Contains(stopAll, step.Kind) })
+	return slices.ContainsFunc(s, func(step Step) bool { return slices.Contains(stopAll, step.Kind) || step.With.Whom == otherNodes })
 }
 
 // fits returns an error if the cluster lacks what the step names or needs.
@@ -220,7 +222,13 @@ func (s *Step) fits(z zoning) error {
 		return nil
 	}
 	known := slices.Concat(nodeNames(nodes), clientNames(clients), zoneNames(z.zones), []string{Everybody, BusyPrimary, betweenZones, ""})
-	for _, name := range slices.Concat(s.Whom, s.Against, []string{s.With.Whom}) {
+	named := slices.Concat(s.Whom, s.Against)
+	if s.With.Whom != otherNodes {
+		named = append(named, s.With.Whom)
+	} else if others := len(z.nodesOutside(s.Whom)); s.Whom[0] != BusyPrimary && (others == 0 || others == nodes) {
+		return errors.New("with others, the first side needs some of the nodes, but not all")
+	}
+	for _, name := range named {
 		if !slices.Contains(known, name) {
 			return fmt.Errorf("there is no %s: nodes are node-1 to node-%d, clients client-1 to client-%d", name, nodes, clients)
 		}
@@ -251,7 +259,7 @@ func (s *Step) validate() error {
 		if sided || !alone || !isNode(s.Whom[0]) || s.Kind == Join && s.Whom[0] == BusyPrimary {
 			return errors.New("name one node, or primary")
 		}
-	case Ring, Rolling, StopReading, Blackout, PowerCut, Disaster, AwayArchive, DamagedArchive:
+	case Ring, Rolling, StopReading, Blackout, PowerCut, Disaster, AwayArchive, DamagedArchive, StaggeredRestart:
 		if sided || !alone || s.Whom[0] != Everybody {
 			return errors.New("write *: this fault affects all nodes")
 		}
@@ -313,7 +321,13 @@ func (s *Step) validateWith() error {
 	switch {
 	case s.With == Within{}:
 		return nil
-	case !slices.Contains(partitions, s.Kind):
+	case s.With.Whom == otherNodes:
+		if !slices.Contains(absences, s.Kind) || s.With.Kind != Kill && s.With.Kind != Restart {
+			return errors.New("only pause, cut, isolate and pull take others: write with=kill:others or with=restart:others")
+		}
+	case s.Kind == Pause:
+		return errors.New("a pause takes only with=kill:others or with=restart:others")
+	case !slices.Contains(partitions, s.Kind) && s.Kind != StaggeredRestart:
 		return fmt.Errorf("%s is not a partition, so it takes no with=", s.Kind)
 	case s.With.Kind != Kill && s.With.Kind != Pause && s.With.Kind != Restart || !isNode(s.With.Whom):
 		return errors.New("write with=KIND:NODE, where KIND is kill, pause or restart")

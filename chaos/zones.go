@@ -64,6 +64,12 @@ func (z zoning) crossLinks() (links []lab.Link) {
 	return links
 }
 
+// nodesOutside returns the nodes that the names, which may be zones, leave out.
+func (z zoning) nodesOutside(names []string) []string {
+	inside := z.expand(names)
+	return slices.DeleteFunc(nodeNames(z.nodes), func(node string) bool { return slices.Contains(inside, node) })
+}
+
 // checkNames returns an error if one of the names stands for zones that the cluster lacks.
 func (z zoning) checkNames(names []string) error {
 	for _, name := range names {

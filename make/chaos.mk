@@ -1,6 +1,6 @@
 # Faults in real nodes, and mutants.
 
-.PHONY: chaos-ci chaos-network chaos-host chaos-zones chaos-guard blackouts chaos-mutants
+.PHONY: chaos-ci chaos-network chaos-host chaos-zones chaos-guard chaos-restarts blackouts chaos-mutants
 
 chaos-ci: build chaos-network chaos-host ## a short chaos run (40 s on 3 nodes, results in bin/chaos), chaos-network and chaos-host
 	bin/sessnode chaos run -nodes 3 -duration 40s -seed $(SEED) -out bin/chaos $(ARGS)
@@ -25,6 +25,16 @@ chaos-guard: $(GUARD_RUNS:%=chaos-guard-%) ## linearizability under -split guard
 chaos-guard-%: build
 	bin/sessnode chaos run -split guard -nodes $(firstword $(subst -, ,$*)) $(if $(findstring disks,$*),-disks) $(if $(findstring redis,$*),-redis) \
 		-duration $(DURATION) -seed $$(echo $(SEED)-$* | cksum | cut -d ' ' -f 1) -out bin/chaos-guard/$* $(ARGS)
+
+# SCHEDULE-POLICY-STORAGE
+RESTART_RUNS := $(foreach policy,available guard,staggered-$(policy)-disks majority-$(policy)-disks majority-$(policy)-memory)
+
+chaos-restarts: $(RESTART_RUNS:%=chaos-restarts-%) ## full restarts with disks of different ages, and a majority that restarts without the rest; six runs, about five minutes
+
+chaos-restarts-%: build
+	bin/sessnode chaos run -schedule chaos/$(word 1,$(subst -, ,$*)).txt -split $(word 2,$(subst -, ,$*)) $(if $(findstring disks,$*),-disks) \
+		$(if $(findstring staggered,$*),-nodes 2 -duration 40s,-nodes 3 -duration 24s) -slots 128 -rate 100 -seed $(SEED) -out bin/chaos-restarts/$* $(ARGS)
+	@if grep -q '"skipped"' bin/chaos-restarts/$*/verdicts.json; then echo 'a fault was left out, so the run proves too little'; exit 1; fi
 
 blackouts: build ## under load, kill all nodes 20 times and cut the power of their disks 20 times; six minutes; needs Linux and root
 	bin/sessnode chaos run -nodes 3 -duration 370s -schedule chaos/blackouts.txt $(ARGS)

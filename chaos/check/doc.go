@@ -14,8 +14,8 @@
 //	Converged     G12 after the last heal all nodes give the same answers
 //	Available         no session goes without an answer for longer than the limits allow
 //
-// [Judge.All] also checks the logouts and limits of users (G14, G15), and the session events that consumers got (E1, E2). For a run of the
-// Redis API it checks each Redis workload against a model of its commands instead.
+// [Judge.All] also checks the logouts and limits of users (G14, G15), the session events that consumers got (E1, E2), one-time tokens (G4),
+// watches (E2, E3) and the warning of outdated copies (G1). For a run of the Redis API it checks each Redis workload against a model of its commands instead.
 //
 // Checkers report only certain violations:
 //

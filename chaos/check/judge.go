@@ -97,8 +97,8 @@ func (j *Judge) session(name string) *session {
 }
 
 // All returns the verdicts of all checkers, in the order of the guarantees. For a run of the Redis API it returns one verdict
-// for each Redis workload instead. More verdicts follow: about users and session events if there were any, about the failover time
-// under guard, and after ordinary network faults about whether they went unnoticed.
+// for each Redis workload instead. More verdicts follow: about users, session events, tokens, watches and outdated copies if there
+// were any, about the failover time under guard, and after ordinary network faults about whether they went unnoticed.
 func (j *Judge) All() []Verdict {
 	var all []Verdict
 	if j.h.Run.Redis {
@@ -114,6 +114,11 @@ func (j *Judge) All() []Verdict {
 	}
 	if j.h.Run.Events {
 		all = append(all, j.events())
+	}
+	for _, v := range []Verdict{j.tokens(), j.watches(), j.outdated()} {
+		if v.Looked > 0 {
+			all = append(all, v)
+		}
 	}
 	if j.h.Run.Guard {
 		all = append(all, j.failover())

@@ -23,6 +23,7 @@ const (
 	G14 Guarantee = "G14"
 	G15 Guarantee = "G15"
 	E1  Guarantee = "E1"
+	E3  Guarantee = "E3"
 	// NoGuarantee marks verdicts about limits that the user set.
 	NoGuarantee Guarantee = ""
 )
@@ -30,7 +31,7 @@ const (
 var titles = map[Guarantee]string{
 	G1: "honest acknowledgement", G2: "a destroyed session stays destroyed", G3: "fencing", G4: "per-session order",
 	G5: "heal without loss", G6: "exactly once", G9: "expiry", G12: "rejoin", G13: "one host's trouble stays there",
-	G14: "logging a user out is final", G15: "a user's limit holds", E1: "every end has its event",
+	G14: "logging a user out is final", G15: "a user's limit holds", E1: "every end has its event", E3: "a watch misses no end",
 }
 
 // Title describes the guarantee in a few words; empty for NoGuarantee.

@@ -31,7 +31,7 @@ func (l *line) eventCount() int {
 	count := 0
 	for _, set := range []bool{
 		l.Run != nil, l.Operation != nil, l.Fault != nil, l.Split != nil, l.Conflict != nil, l.Final != nil,
-		l.Delivery != nil, l.User != nil, l.Unlisted != "", l.End != nil,
+		l.Delivery != nil, l.User != nil, l.Watch != nil, l.Unlisted != "", l.End != nil,
 	} {
 		if set {
 			count++
@@ -64,6 +64,7 @@ func (h *History) Save(w io.Writer) error {
 		{len(h.Finals), func(i int) Event { return Event{Final: &h.Finals[i]} }},
 		{len(h.Deliveries), func(i int) Event { return Event{Delivery: &h.Deliveries[i]} }},
 		{len(h.Users), func(i int) Event { return Event{User: &h.Users[i]} }},
+		{len(h.Watches), func(i int) Event { return Event{Watch: &h.Watches[i]} }},
 	} {
 		for i := 0; i < list.count && err == nil; i++ {
 			err = put(line{Event: list.event(i)})

@@ -15,6 +15,7 @@ type Event struct {
 	Final     *Final     `json:"final,omitempty"`
 	Delivery  *Delivery  `json:"delivery,omitempty"`
 	User      *User      `json:"user,omitempty"`
+	Watch     *Watch     `json:"watch,omitempty"`
 	Unlisted  string     `json:"unlisted,omitempty"`
 }
 
@@ -74,6 +75,11 @@ type Fault struct {
 	// OfHost means that the fault was trouble around a node's process. Harm describes what that has broken.
 	OfHost bool     `json:"of_host,omitempty"`
 	Harm   []string `json:"harm,omitempty"`
+
+	// OthersLost means that all nodes which the fault had not taken away restarted during it, without disks. After such a restart,
+	// with or without disks, Warnings has the warnings in the nodes' statuses once they were one cluster again.
+	OthersLost bool     `json:"others_lost,omitempty"`
+	Warnings   []string `json:"warnings,omitempty"`
 }
 
 // Held lists the slots of which the nodes of a fault had a copy, shortly before it began.

@@ -20,6 +20,7 @@ type History struct {
 	Finals     []Final
 	Deliveries []Delivery
 	Users      []User
+	Watches    []Watch
 	// Unlisted holds the reasons why Conflicts may be incomplete: a killed node loses its list, and a full list drops its oldest entries.
 	// Empty: Conflicts is complete.
 	Unlisted []string
@@ -44,6 +45,11 @@ func (h *History) Validate() error {
 	for i := range h.Users {
 		if err := h.Users[i].validate(); err != nil {
 			return err
+		}
+	}
+	for _, w := range h.Watches {
+		if !isInterval(w.From, w.Until, false) || !slices.Contains(allGone, w.Gone) {
+			return fmt.Errorf("%w: watch of %s, gone %q, from %v until %v", ErrInvalid, w.Session, w.Gone, w.From, w.Until)
 		}
 	}
 	for i := range h.Faults {

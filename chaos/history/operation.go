@@ -12,7 +12,7 @@ type Kind string
 // The kinds. Within a run each value of an attribute is written once, so that a value identifies its write.
 const (
 	Create    Kind = "create"    // creates a session with Idle and Lifetime; with Attr it writes that attribute too
-	Destroy   Kind = "destroy"   // ends a session, as a logout does
+	Destroy   Kind = "destroy"   // ends a session, as a logout does; with Input, only if it has that timestamp
 	Load      Kind = "load"      // reads a whole session; the answer is in Seen
 	Touch     Kind = "touch"     // extends the idle timeout
 	Configure Kind = "configure" // changes Idle and Lifetime

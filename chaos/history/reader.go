@@ -154,6 +154,8 @@ func (h *History) add(e Event) {
 		h.Deliveries = append(h.Deliveries, *e.Delivery)
 	case e.User != nil:
 		h.Users = append(h.Users, *e.User)
+	case e.Watch != nil:
+		h.Watches = append(h.Watches, *e.Watch)
 	default:
 		h.Unlisted = append(h.Unlisted, e.Unlisted)
 	}

@@ -95,7 +95,7 @@ func mapBytes(m map[string]string) int {
 
 // Fault records a fault once it is over, or at the end of the run. ErrFull: it was not recorded.
 func (r *Recorder) Fault(f Fault) error {
-	size := len(f.Note) + textBytes(f.Whom)
+	size := len(f.Note) + textBytes(f.Whom) + textBytes(f.Warnings)
 	if f.Held != nil {
 		size += textBytes(f.Held.Slots)
 	}

@@ -76,6 +76,10 @@ faults are printed in this format.
 Also never generated are mtu (size=1280 icmp=yes), egress-drop (share=5%), no-route and rebind. If a schedule has only
 these and reorder, no request may fail and no slot may fail over.
 
+Nor are staggered-restart, in which the nodes stop gracefully in turn and start together from disks of different ages,
+and with=kill:others or with=restart:others, which restart all other nodes during a pause, cut, isolate or pull.
+  5s staggered-restart * 3s with=kill:node-5    20s pause node-1 9s with=restart:others
+
 With -zones, kill and isolate also take a zone, and a side may name zones. The loss of a zone excuses no lost commit.
 The target zones restricts delay, loss, duplicate and reorder to the packets between zones.
   0s delay zones 60s by=5ms                     5s kill zone-1 10s
