@@ -34,11 +34,12 @@ type slotElection struct {
 
 // reportedCopy is the copy of a slot that a member reported with its promise.
 type reportedCopy struct {
-	boot     replica.Boot
-	position replica.Position
-	copy     *replica.StoredCopy // copy is nil unless the copy comes from the member's store.
-	digest   uint64              // digest is replica.AnsweredSlot.Digest.
-	lineage  []replica.Turn      // lineage is that of a stale replica's copy. Members of v0.5 and older send it only for a copy from disk.
+	boot      replica.Boot
+	position  replica.Position
+	copy      *replica.StoredCopy // copy is nil unless the copy comes from the member's store.
+	digest    uint64              // digest is replica.AnsweredSlot.Digest.
+	isOfClaim bool                // isOfClaim is replica.AnsweredSlot.OfClaim.
+	lineage   []replica.Turn      // lineage is that of a stale replica's copy. Members of v0.5 and older send it only for a copy from disk.
 }
 
 // startElection asks every live member to promise the slots of the actions. This node first makes the same promise itself.
@@ -101,7 +102,7 @@ func (c *Core) applyVerdict(now replica.Instant, from replica.Boot, q *slotElect
 		q.promisers = append(q.promisers, from)
 		q.isAwaited = q.isAwaited || a.Waits
 		if a.Holds {
-			h := reportedCopy{boot: from, position: a.Position, digest: a.Digest, lineage: a.Claim.Lineage}
+			h := reportedCopy{boot: from, position: a.Position, digest: a.Digest, isOfClaim: a.OfClaim, lineage: a.Claim.Lineage}
 			if !a.Newest.IsZero() {
 				h.copy = &replica.StoredCopy{Claim: a.Claim, Position: a.Position, Newest: a.Newest}
 			}

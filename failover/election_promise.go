@@ -51,6 +51,7 @@ func (c *Core) receiveAsk(now replica.Instant, from replica.Boot, m *replica.Ask
 			}
 			if held := s.data.RestoredCopy(); held != nil {
 				a.Claim, a.Newest, a.Digest = held.Claim, held.Newest, s.data.RestoredDigest()
+				a.OfClaim = s.isOfClaim(s.claim)
 			} else if s.data.Role() == replica.Holder {
 				a.Claim = s.claim
 				a.Claim.Lineage = s.data.Lineage()

@@ -122,7 +122,8 @@ func controlSamples() []sample {
 			{Slot: 702, Holds: true, Position: replica.Position{Epoch: 12, Seq: 345_680}},
 		}}},
 		{"Answer-restored", &replica.Answer{Round: 9, Slots: []replica.AnsweredSlot{{
-			Slot: 700, Holds: true, Position: replica.Position{Epoch: 12, Seq: 345_680}, Claim: sampleClaim, Newest: sampleStamp, Digest: 0xf1f2f3f4f5f6f7f9,
+			Slot: 700, Holds: true, OfClaim: true, Position: replica.Position{Epoch: 12, Seq: 345_680}, Claim: sampleClaim,
+			Newest: sampleStamp, Digest: 0xf1f2f3f4f5f6f7f9,
 		}}}},
 		{"HeartbeatReply-lags", &replica.HeartbeatReply{Sent: time.Second, Digest: 7, Wall: sampleWall, StoreLags: true}},
 		{"Leaving", &replica.Leaving{}},
