@@ -25,6 +25,7 @@ func (w *world) checkClaims(n *simNode) {
 			w.fail("%s forgot %v of slot %d for %v", n.name, brief(known[slot]), slot, brief(claim))
 		}
 		w.noteRival(claim)
+		w.noteDiscarded(n, slot)
 		if !w.excuses("epochs rise", w.isDivided(slot)) && claim.Epoch < known[slot].Epoch {
 			w.fail("%s: slot %d falls from epoch %d to %d", n.name, slot, known[slot].Epoch, claim.Epoch)
 		}

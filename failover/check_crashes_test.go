@@ -1,6 +1,7 @@
 package failover_test
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -42,6 +43,7 @@ func (w *world) checkLoss(n *simNode) {
 		for _, v := range n.core.Versions(slot) {
 			w.noteLoss(slot, v)
 		}
+		w.awaitPending(n, slot)
 	}
 }
 
@@ -79,6 +81,31 @@ func (w *world) noteLoss(slot uint32, v *replica.Session) {
 		}
 	}
 	w.check.losses[v.Key] = l
+}
+
+// awaitPending keeps the versions of a dying node for each primary that has pending commits. These are no copies yet, because the primary
+// discards them if it steps down.
+func (w *world) awaitPending(dying *simNode, slot uint32) {
+	for _, name := range w.up() {
+		if n := w.nodes[name]; n.core.Role(slot) == replica.Primary && n.core.Pending(slot) > 0 {
+			at := term{slot: slot, primary: n.self.Boot}
+			w.check.awaited[at] = slices.AppendSeq(w.check.awaited[at], maps.Values(dying.core.Versions(slot)))
+		}
+	}
+}
+
+// noteDiscarded records the losses that awaitPending has left open, once a primary has completed or discarded its pending commits.
+func (w *world) noteDiscarded(n *simNode, slot uint32) {
+	if n.core.Pending(slot) > 0 {
+		return
+	}
+	at := term{slot: slot, primary: n.self.Boot}
+	if n.core.Role(slot) != replica.Primary {
+		for _, v := range w.check.awaited[at] {
+			w.noteLoss(slot, v)
+		}
+	}
+	delete(w.check.awaited, at)
 }
 
 // versions holds the copies of one session.

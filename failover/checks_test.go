@@ -29,6 +29,7 @@ type checks struct {
 	deduped int                    // commits answered from a remembered request
 	ended   map[replica.Key]uint64 // acknowledged logouts, with the log position from which a replica knows them
 	losses  map[replica.Key]loss
+	awaited map[term]versions // see awaitPending
 	idle    map[replica.Key]*idleSession
 
 	crashes crashes
@@ -62,6 +63,7 @@ func newChecks(slots int) checks {
 		highest: make([]replica.Claim, slots), lost: make([]bool, slots), lostAt: make([][]time.Duration, slots), entries: make([]lastEntry, slots),
 		crashes: newCrashes(), effects: map[replica.RequestID]effect{}, ended: map[replica.Key]uint64{}, idle: map[replica.Key]*idleSession{},
 		divided: make([]bool, slots), heals: make([]heal, slots), losses: map[replica.Key]loss{}, excuses: excuseCounts{},
+		awaited: map[term]versions{},
 	}
 }
 
