@@ -15,6 +15,8 @@ const (
 	rolling = "rolling"
 	join    = "join"
 	skew    = "skew"
+
+	staggeredRestart = "staggered-restart"
 )
 
 // Judge checks one history, which it does not change. Its checkers may run concurrently.

@@ -135,13 +135,16 @@ func (j *Judge) copies(o *history.Operation) int {
 	return max(j.h.Run.Copies, 1)
 }
 
-// mayLackCopies reports whether a partition or an outage may have left the slot of o with fewer copies than usual.
+// mayLackCopies reports whether a partition, an outage or a staggered restart may have left the slot of o with fewer copies than usual.
 func (j *Judge) mayLackCopies(o *history.Operation) bool {
 	isRecent := func(out outage) bool {
 		return out.From <= o.Returned && j.recoveredAfter(out.back) >= o.Invoked && out.mayHold(j.slotOf(o))
 	}
 	isPartitioned := func(w window) bool { return w.overlaps(o.Invoked, o.Returned) }
-	return slices.ContainsFunc(j.partitions, isPartitioned) || slices.ContainsFunc(j.outages, isRecent)
+	isBeingCopied := func(f history.Fault) bool {
+		return f.Kind == staggeredRestart && f.From <= o.Returned && j.recoveredAfter(f.Until) >= o.Invoked
+	}
+	return slices.ContainsFunc(j.partitions, isPartitioned) || slices.ContainsFunc(j.outages, isRecent) || slices.ContainsFunc(j.h.Faults, isBeingCopied)
 }
 
 // wholeTimesOf returns when every slot was seen to have one primary and all its copies, in order.
