@@ -18,7 +18,7 @@ func (s *shop) watch(hasSides bool) {
 	w.hooks.onStep = func(n *simNode, fx *replica.Effects) {
 		s.emptied = s.emptied[:0]
 		for _, e := range fx.Events {
-			if e.Kind == failover.EventLost {
+			if e.Kind == failover.EventLost || e.Kind == failover.EventRevived && s.diskLacksGroup(n, e.Slot) {
 				s.emptied = append(s.emptied, e.Slot)
 			}
 			if e.Kind == failover.EventLost && !s.hasGroupRecord(e.Slot) {
@@ -45,6 +45,21 @@ func (s *shop) watch(hasSides bool) {
 			s.checkBacklogs(n)
 		}
 	}
+}
+
+// diskLacksGroup reports whether a crash has kept the registration of a group from a node's copy of a slot on disk.
+func (s *shop) diskLacksGroup(n *simNode, slot uint32) bool {
+	stored := s.w.storeOf(n.name).copies[slot]
+	if stored == nil {
+		return false
+	}
+	groups := 0
+	for _, v := range stored.sessions {
+		if _, isGroup := v.Get(model.AttrGroup); isGroup {
+			groups++
+		}
+	}
+	return groups < len(s.groups)
 }
 
 // hasGroupRecord reports whether a group's record of a slot may still exist, in a running node or in a store.
