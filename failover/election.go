@@ -26,6 +26,7 @@ type slotElection struct {
 	copies      []reportedCopy
 	promisers   []replica.Boot
 	votes       []replica.Boot // votes lists the promisers that count as voters under the guard policy.
+	newcomers   []replica.Boot // newcomers lists the promisers that have set replica.AnsweredSlot.IsNew.
 	isAwaited   bool           // isAwaited means that some member expects a replica to return with its store.
 	isHeard     bool           // isHeard means that some member still hears the primary.
 	pullingFrom replica.Boot   // pullingFrom is the member whose entries are awaited, or zero.
@@ -101,6 +102,9 @@ func (c *Core) applyVerdict(now replica.Instant, from replica.Boot, q *slotElect
 	case a.Verdict == replica.Promised:
 		q.promisers = append(q.promisers, from)
 		q.isAwaited = q.isAwaited || a.Waits
+		if a.IsNew {
+			q.newcomers = append(q.newcomers, from)
+		}
 		if a.Holds {
 			h := reportedCopy{boot: from, position: a.Position, digest: a.Digest, isOfClaim: a.OfClaim, lineage: a.Claim.Lineage}
 			if !a.Newest.IsZero() {

@@ -20,18 +20,33 @@ func (c *Core) takesOverOutdated(q *slotElection) bool {
 	s := &c.slots[q.slot]
 	switch q.purpose {
 	case revive:
-		return !s.isOfClaim(q.known) || c.lacksMostOfLastRun()
+		return !s.isOfClaim(q.known) || c.lacksMostOfLastRun(q)
 	case promote:
 		return s.differs()
 	}
 	return false
 }
 
-// lacksMostOfLastRun reports whether the node has stopped waiting for a majority of the members of its last run. Those may have
+// lacksMostOfLastRun reports whether no majority of the members of the node's last run has returned with its disks. The others may have
 // continued under later claims.
-func (c *Core) lacksMostOfLastRun() bool {
-	members := c.bootstrap.lastRunMembers
-	return members > 0 && 2*c.aliveFromLastRun() <= members
+func (c *Core) lacksMostOfLastRun(q *slotElection) bool {
+	if c.bootstrap.lastRunMembers == 0 {
+		return false
+	}
+	witnesses := 0
+	for _, name := range c.cfg.Stored.View {
+		if b := c.incarnationOf(name); b != 0 && !slices.Contains(q.newcomers, b) {
+			witnesses++
+		}
+	}
+	return 2*witnesses <= c.bootstrap.lastRunMembers
+}
+
+// isNewTo reports whether this node knows a slot's past only from others: its disk had no claim, and it has never met the primary.
+func (c *Core) isNewTo(s *slot) bool {
+	primary := c.peers[s.claim.Primary]
+	hasMet := primary != nil && primary.heartbeats.answered != 0
+	return s.stored.claim.IsZero() && !hasMet
 }
 
 // continueWithoutMajority follows the installation of a partial roster. The voters that have ended may have served any slot under a

@@ -66,7 +66,7 @@ func (c *Core) judgeDamaged(s *slot, q *slotElection) {
 }
 
 func (c *Core) dropDamaged(s *slot) {
-	s.stored = storedSlot{}
+	s.stored = storedSlot{claim: s.stored.claim}
 	s.data.SetStored(nil)
 }
 

@@ -34,7 +34,7 @@ func (c *Core) dropUnusedCopy(now replica.Instant, s *slot, fx *replica.Effects)
 		c.alert(now) // This node may have no other reason to ask those replicas.
 	default:
 		fx.Saves = append(fx.Saves, &replica.Save{Slot: s.claim.Slot, Known: s.claim, Remove: true})
-		s.stored = storedSlot{}
+		s.stored = storedSlot{claim: s.stored.claim}
 		s.data.SetStored(nil)
 	}
 }

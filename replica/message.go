@@ -131,6 +131,7 @@ type AnsweredSlot struct {
 	Verdict  Verdict
 	Holds    bool // Holds means that the member has a copy of the slot, as of Position.
 	Waits    bool // Waits means that the member expects a replica of the slot to return with its disk.
+	IsNew    bool // IsNew means that the member's disk had no claim of the slot, and that it has never met the known primary.
 	OfClaim  bool // OfClaim means that the member has recovered the copy that it held as a replica of the known claim.
 	Position Position
 	Claim    Claim  // Claim is the highest known claim if Outranked. With Newest, it is the claim of the member's copy. Any other stale replica gives it its copy's lineage.

@@ -252,6 +252,7 @@ const (
 	answeredHolds   = 1 << 0
 	answeredWaits   = 1 << 1
 	answeredOfClaim = 1 << 2
+	answeredIsNew   = 1 << 3
 )
 
 func appendAnswer(b []byte, m *replica.Answer) []byte {
@@ -272,7 +273,8 @@ func appendAnswer(b []byte, m *replica.Answer) []byte {
 func appendAnswered(b []byte, s *replica.AnsweredSlot, table []replica.Boot) []byte {
 	b, mark := beginRecord(b)
 	b = appendUint32(b, s.Slot)
-	b = append(b, byte(s.Verdict), bitIf(s.Holds, answeredHolds)|bitIf(s.Waits, answeredWaits)|bitIf(s.OfClaim, answeredOfClaim))
+	flags := bitIf(s.Holds, answeredHolds) | bitIf(s.Waits, answeredWaits) | bitIf(s.OfClaim, answeredOfClaim) | bitIf(s.IsNew, answeredIsNew)
+	b = append(b, byte(s.Verdict), flags)
 	b = appendPosition(b, s.Position)
 	b = appendClaim(b, &s.Claim, table)
 	if !s.Newest.IsZero() || s.Digest != 0 { // older versions have no store
@@ -307,7 +309,7 @@ func readAnswered(r *reader, table bootTable) replica.AnsweredSlot {
 	s := replica.AnsweredSlot{Slot: r.uint32("slot"), Verdict: replica.Verdict(r.enum("verdict", byte(replica.Busy)))}
 	flags := r.byte("flags")
 	s.Holds, s.Waits = flags&answeredHolds != 0, flags&answeredWaits != 0
-	s.OfClaim = flags&answeredOfClaim != 0
+	s.OfClaim, s.IsNew = flags&answeredOfClaim != 0, flags&answeredIsNew != 0
 	s.Position, s.Claim = readPosition(r), readClaim(r, table)
 	if r.more() {
 		s.Newest = r.stamp("newest")

@@ -238,7 +238,7 @@ func TestDecodeSkipsTrailingFieldsOfRecords(t *testing.T) {
 	commit.Lock, commit.Peek = sampleStamp, true
 	lock := replica.Lock{Key: sampleKey, Held: sampleStamp, Lease: time.Second}
 	list := replica.List{Slot: 3, App: "shop", NotAfter: 5, MoreSlots: 7, Prefix: "p", All: true, AfterApp: "shop"}
-	answered := replica.AnsweredSlot{Slot: 3, Holds: true, Waits: true, Claim: sampleClaim, Newest: sampleStamp, Digest: 7}
+	answered := replica.AnsweredSlot{Slot: 3, Holds: true, Waits: true, IsNew: true, Claim: sampleClaim, Newest: sampleStamp, Digest: 7}
 	for _, c := range []struct {
 		name   string
 		record []byte
