@@ -2,7 +2,6 @@ package replica
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 	"time"
 
@@ -118,9 +117,6 @@ func TestRequestSentToBothSides(t *testing.T) {
 						}
 					}
 					lost := s.conflictTexts()
-					if touched { // the session is merged twice
-						lost = slices.Compact(lost)
-					}
 					if d := cmp.Diff(c.lost, lost); d != "" {
 						t.Errorf("conflicts (-want +got):\n%s", d)
 					}
@@ -229,5 +225,21 @@ func TestLockAskedForOnBothSides(t *testing.T) {
 		if d := cmp.Diff([]string{"a overwritten"}, s.conflictTexts()); d != "" {
 			t.Errorf("loser first %v: conflicts (-want +got):\n%s", loserFirst, d)
 		}
+	}
+}
+
+// Read repair has merged a write, and a client then overwrites it. The rest of the offer brings that write again, which is no conflict.
+func TestWriteAfterReadRepairIsNoConflict(t *testing.T) {
+	s := newSplit(t, nil, create("0", "a", "0"))
+	s.onLoser(func() { s.must(set("0", "a", "1")) })
+	s.startReadRepair("0")
+	if got := s.value("a"); got != "1" {
+		t.Fatalf("after the read repair a is %q, want 1", got)
+	}
+	s.advance(time.Second)
+	s.must(set("0", "a", "2"))
+	s.healAndMerge()
+	if got, lost := s.value("a"), s.conflictTexts(); got != "2" || len(lost) > 0 {
+		t.Errorf("a is %q, and the conflicts are %v; want 2 and none", got, lost)
 	}
 }
