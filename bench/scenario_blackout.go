@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/sessnode/sessnode/bench/internal/loadgen"
@@ -122,19 +124,19 @@ func (s *stage) restartAll(ctx context.Context) (at time.Time, err error) {
 	return at, s.awaitEverySlot(ctx)
 }
 
-// awaitEverySlot reads a session of each slot until all were answered. The final reads verify the answers.
+// awaitEverySlot reads a session of each slot, from many callers, until all were answered. The final reads verify the answers.
 func (s *stage) awaitEverySlot(ctx context.Context) error {
-	unanswered := map[uint32]*session{}
+	bySlot := map[uint32]*session{}
 	for _, one := range s.load.sessions {
-		unanswered[one.slot] = one
+		bySlot[one.slot] = one
 	}
-	return s.Nodes.Await(ctx, blackoutTimeout, func() error {
-		for slot, one := range unanswered {
-			if err := s.load.checkCounter(one); err != nil && !errors.Is(err, loadgen.ErrWrong) {
-				return fmt.Errorf("%d slots do not answer yet: %w", len(unanswered), err)
+	probe := &load{store: s.client, sessions: slices.Collect(maps.Values(bySlot))}
+	return probe.forAll(ctx, func(one *session) error {
+		return s.Nodes.Await(ctx, blackoutTimeout, func() error {
+			if err := probe.checkCounter(one); err != nil && !errors.Is(err, loadgen.ErrWrong) {
+				return fmt.Errorf("slot %d does not answer yet: %w", one.slot, err)
 			}
-			delete(unanswered, slot)
-		}
-		return nil
+			return nil
+		})
 	})
 }
