@@ -19,6 +19,7 @@ const (
 	blackoutBytes         = 1024
 	blackoutSaved         = 3 * time.Second // a change is on disk after one second
 	blackoutRate          = 5000            // requests per second before the second blackout, which keeps every slot busy
+	blackoutStagger       = time.Second     // between the kills of the second blackout; nodes on one machine would otherwise save at the same moments
 	blackoutTimeout       = 2 * time.Minute
 	blackoutCopiesTimeout = 5 * time.Minute
 	blackoutMax           = 10 // target, in seconds
@@ -29,7 +30,7 @@ func blackout() Scenario {
 	return Scenario{
 		Name: "blackout", Title: "All nodes are killed", nodes: 3, disks: true, run: runBlackout,
 		Text: `Three nodes with disks hold a million sessions of 1 KiB. All are killed with SIGKILL at once and restarted. The time runs
-from the last start until a client has read a session of every slot. Then all are killed again while every slot is being written to,
+from the last start until a client has read a session of every slot. Then they are killed one second apart while every slot is being written to,
 so that their disks differ, and the time runs until every slot has all its copies too. At the end every session is read.`,
 	}
 }
@@ -77,16 +78,21 @@ func (s *stage) blackOutIdle(ctx context.Context) error {
 		return err
 	}
 	s.result.show("every slot has all its copies after", seconds(time.Since(at)), "s")
-	sent := uint64(0)
+	sent, err := s.sentBytes(ctx)
+	s.result.none("bytes of sessions that nodes sent each other", int(sent))
+	return err
+}
+
+// sentBytes returns the size of the sessions that the nodes have sent each other since they started.
+func (s *stage) sentBytes(ctx context.Context) (sent uint64, err error) {
 	for _, m := range s.Nodes {
 		status, err := s.Status(ctx, m)
 		if err != nil {
-			return err
+			return 0, err
 		}
 		sent += status.Progress.SentBytes
 	}
-	s.result.none("bytes of sessions that nodes sent each other", int(sent))
-	return nil
+	return sent, nil
 }
 
 // blackOutBusy kills the nodes during writes. These go to sessions of their own, which are not verified, because they may lose their last second.
@@ -98,7 +104,10 @@ func (s *stage) blackOutBusy(ctx context.Context) error {
 	}
 	stop := background.Go(ctx, func(ctx context.Context) { busy.run(ctx, blackoutRate) })
 	err := wait(ctx, blackoutSaved)
-	s.Nodes.Kill()
+	for _, m := range s.Nodes {
+		err = cmp.Or(err, wait(ctx, blackoutStagger))
+		m.Kill()
+	}
 	stop()
 	if err != nil {
 		return err
@@ -112,7 +121,9 @@ func (s *stage) blackOutBusy(ctx context.Context) error {
 		return err
 	}
 	s.result.show("killed under load, every slot has all its copies after", seconds(time.Since(at)), "s")
-	return nil
+	sent, err := s.sentBytes(ctx)
+	s.result.show("killed under load, sessions that nodes sent each other", float64(sent>>20), "MiB")
+	return err
 }
 
 // restartAll starts the nodes and waits until every slot answers. It returns the time of the last start.
