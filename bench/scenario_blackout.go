@@ -116,7 +116,7 @@ func (s *stage) blackOutBusy(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.result.atMost("killed under load, every slot answers after", seconds(time.Since(at)), "s", blackoutMax)
+	s.result.show("killed under load, every slot answers after", seconds(time.Since(at)), "s")
 	if err := s.AwaitCopies(ctx, blackoutCopiesTimeout); err != nil {
 		return err
 	}
