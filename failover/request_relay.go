@@ -12,7 +12,11 @@ import (
 func (c *Core) Relay(now replica.Instant, slot uint32) replica.Boot {
 	claim := &c.slots[slot].claim
 	p := c.peers[claim.Primary]
-	if p == nil || p.silence(now) < 3*c.cfg.Lease || p.left || c.guardActive() && !c.hasMajority(now) {
+	if p == nil || p.left || c.guardActive() && !c.hasMajority(now) {
+		return 0
+	}
+	brokenFor := max(p.silence(now), p.unanswered(now)) // A primary that does not hear this node may still be heard by it.
+	if brokenFor < 3*c.cfg.Lease {
 		return 0
 	}
 	isReached := func(b replica.Boot) bool { return b != c.Self() && !c.suspect(now, b) }

@@ -132,6 +132,8 @@ func (f filler) mend(v reflect.Value) {
 		if m.Deleted {
 			m.Value = nil
 		}
+	case *replica.Member:
+		m.SendsNoRecord = false // Only gossip tells that.
 	case *replica.Change:
 		if m.Delete {
 			m.Value = nil
