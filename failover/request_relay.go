@@ -19,7 +19,7 @@ func (c *Core) Relay(now replica.Instant, slot uint32) replica.Boot {
 	if brokenFor < 3*c.cfg.Lease {
 		return 0
 	}
-	isReached := func(b replica.Boot) bool { return b != c.Self() && !c.suspect(now, b) }
+	isReached := func(b replica.Boot) bool { return b != c.Self() && b != claim.Primary && !c.suspect(now, b) }
 	if i := slices.IndexFunc(claim.Backups, isReached); i >= 0 {
 		return claim.Backups[i]
 	}
