@@ -19,7 +19,7 @@ groups:
           remedy: start the failed nodes; copies that remain in memory or on disk are merged automatically
           runbook: docs/operations/runbooks.md#slots-were-lost
       - alert: SessnodeSlotsOutdated
-        expr: time() - sessnode_outdated_slots_timestamp_seconds < 900
+        expr: time() - (sessnode_outdated_slots_timestamp_seconds > 0) < 900
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} continued slots from copies that may be outdated {{ $value | humanizeDuration }} ago: logouts may be undone"
