@@ -108,6 +108,23 @@ func (w *world) noteDiscarded(n *simNode, slot uint32) {
 	delete(w.check.awaited, at)
 }
 
+// confirmedByTheDead returns a function to call after a message was delivered. A primary may have confirmed a merge just before it
+// crashed. The stale replica then drops its copy, which checkLoss had still counted, so that crash took those sessions.
+func (w *world) confirmedByTheDead(c *parcel) (delivered func()) {
+	reply, isReply := c.m.(*replica.OfferReply)
+	if !isReply || c.from.up || c.to.core.Role(reply.Slot) != replica.Holder {
+		return func() {}
+	}
+	return func() {
+		if c.to.core.Role(reply.Slot) != replica.Absent {
+			return
+		}
+		for _, v := range c.from.core.Versions(reply.Slot) {
+			w.noteLoss(reply.Slot, v)
+		}
+	}
+}
+
 // versions holds the copies of one session.
 type versions []*replica.Session
 

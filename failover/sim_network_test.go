@@ -211,10 +211,12 @@ func (w *world) receive(c *parcel) {
 	if shift := c.to.instant(w.now).Mono - c.sent; w.cfg.drift > 0 {
 		m = asReceived(m, shift)
 	}
+	confirmed := w.confirmedByTheDead(c)
 	w.step(c.to, func(now replica.Instant, fx *replica.Effects) {
 		c.to.core.Prefetch(m)
 		c.to.core.Receive(now, c.from.self.Boot, m, fx)
 	})
+	confirmed()
 	w.checkReceived(c.to, m)
 }
 

@@ -243,3 +243,21 @@ func TestWriteAfterReadRepairIsNoConflict(t *testing.T) {
 		t.Errorf("a is %q, and the conflicts are %v; want 2 and none", got, lost)
 	}
 }
+
+// The session is only on the stale replica, and its entry is still pending although every backup has it, as while a logout waits for
+// the stores. Read repair is not complete until then: a read would be told that there is no such session.
+func TestReadRepairWaitsForAPendingEntry(t *testing.T) {
+	s := newSplit(t, nil)
+	s.onLoser(func() { s.must(create("0", "a", "1")) })
+	s.startReadRepair("0")
+	primary := s.slot(2)
+	head := primary.tail.head
+	hidden := &logEntry{entry: Entry{Seq: head, Parts: []Part{{Session: &Session{Key: key("0")}}}}, pending: true}
+	if !primary.Merged(s.now, key("0"), &Effects{}) {
+		t.Fatal("the read repair is not complete, so the test shows nothing")
+	}
+	primary.tail.items = append(primary.tail.items, hidden)
+	if primary.Merged(s.now, key("0"), &Effects{}) {
+		t.Error("the session counts as merged, although its entry is not visible")
+	}
+}
