@@ -34,3 +34,35 @@ func TestReadBeforeTheOfferListsNoConflict(t *testing.T) {
 		w.fail("the conflicts are %v, want none", got)
 	}
 }
+
+// A stale replica has a logout, and answers heartbeats, but its sessions are slow to arrive. However long that takes, no read finds the
+// session.
+func TestSlowReadRepairServesNothingOutdated(t *testing.T) {
+	w := formed(t, worldConfig{seed: 1, nodes: 3, slots: 1, backups: 2, expect: 3})
+	const id = "session"
+	w.commitAndWait(id, creates)
+	alone := w.nameOf(w.nodes["n1"].core.Claim(0).Primary)
+	w.partition([]string{alone}, cutDrop)
+	w.run(5 * time.Second)
+	side := w.side(2, alone)
+	logout := side.commit(id, false)
+	logout.Destroy = true
+	side.do(&replica.Request{Commit: logout})
+	w.hooks.drop = func(_, _ *simNode, m replica.Message) bool {
+		offer, isOffer := m.(*replica.Offer)
+		_, isFetched := m.(*replica.Fetched)
+		return isFetched || isOffer && offer.Chunk > 0
+	}
+	w.heal()
+	w.run(2 * time.Second)
+	primary := w.nameOf(w.nodes[alone].core.Claim(0).Primary)
+	if primary == alone {
+		t.Fatal("the side with the logout has kept the slot, so the test shows nothing")
+	}
+	var got replica.Result
+	w.request(primary, read(id), func(r replica.Result) { got = r })
+	w.run(time.Second)
+	w.wantAnswer("during the merge", got, replica.StatusUnavailable, "being merged")
+	w.hooks.drop = nil
+	w.wantStatus(id, replica.StatusDestroyed)
+}

@@ -29,6 +29,9 @@ func (c *Core) request(now replica.Instant, slot uint32, q request, fx *replica.
 	if d := c.slots[slot].data; st == replica.StatusOK && (c.belowMinMembers(q, &why) || q.List != nil && q.List.ReadsSessions() && d.Reuniting() || d.MayBeAnswered(q.Request, q.head, fx)) {
 		st = replica.StatusUnavailable
 	}
+	if st == replica.StatusOK && c.stillAwaitsReadRepair(now, &c.slots[slot], q, fx) {
+		st, why = replica.StatusUnavailable, "the session is being merged"
+	}
 	if st != replica.StatusOK {
 		if refusal := c.Refusal(now, slot); refusal != "" {
 			st, why = replica.StatusUnavailable, refusal

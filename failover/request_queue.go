@@ -56,6 +56,13 @@ func (c *Core) readRepaired(now replica.Instant, s *slot, q request, fx *replica
 	return s.data.Merged(now, q.Key(), fx)
 }
 
+// stillAwaitsReadRepair reports whether a request that can wait no longer must be refused, because a stale replica within reach has yet
+// to bring its session. A replica that does not answer heartbeats is like the other side of a partition.
+func (c *Core) stillAwaitsReadRepair(now replica.Instant, s *slot, q request, fx *replica.Effects) bool {
+	reaches := func(b replica.Boot) bool { return c.reaches(now, b) }
+	return s.data.IsOfferedBy(reaches) && !c.readRepaired(now, s, q, fx)
+}
+
 // retryLater marks a slot whose waiting requests are to be tried again at the end of the step.
 func (c *Core) retryLater(slot uint32) {
 	if len(c.slots[slot].waiting) > 0 && !slices.Contains(c.deferred.retrySlots, slot) {
