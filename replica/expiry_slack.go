@@ -104,13 +104,24 @@ func (s *Slot) versionForLearner(r *record) *Session {
 // is alive, that access gets a timestamp, so that it overrules an expiry by a primary on the other side of a partition.
 func (s *Slot) versionForMerge(now Instant, r *record) *Session {
 	v := r.View()
-	if v.Accessed >= r.Accessed {
+	served := s.latestServed(r.Accessed, v)
+	if v.Accessed >= served {
 		return v
 	}
 	used, skew := *v, s.cfg.Limits.ClockSkewMax
-	used.Accessed = r.Accessed
-	if model.IsLive(v) && endTime(&v.Settings, now, r.Accessed, model.KnownDeadline(&v.Settings)) > now.Mono+skew {
-		used.Touched.Clock = max(v.Touched.Clock+1, clockAt(now.wallAt(r.Accessed-skew)))
+	used.Accessed = served
+	if model.IsLive(v) && endTime(&v.Settings, now, served, model.KnownDeadline(&v.Settings)) > now.Mono+skew {
+		used.Touched.Clock = max(v.Touched.Clock+1, clockAt(now.wallAt(served-skew)))
 	}
 	return &used
+}
+
+// latestServed returns the latest access that this node can have answered, given the last one that reached it. An access beyond the slack
+// of v had to wait for the backups. If they never got it, its client has retried elsewhere, and may have been told of the expiry there.
+func (s *Slot) latestServed(accessed time.Duration, v *Session) time.Duration {
+	slack := slackOf(v.Settings.Idle, s.cfg.Limits.AccessSlack)
+	if slack == 0 {
+		return accessed
+	}
+	return min(accessed, v.Accessed+slack)
 }

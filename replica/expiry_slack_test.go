@@ -166,6 +166,34 @@ func TestMergeRevivesNothingThatExpiredOnTime(t *testing.T) {
 	})
 }
 
+// The request waits for backups that never get it. Its client retries at the next primary, which has expired the session by then.
+func TestMergeRevivesNothingForAnUnansweredRequest(t *testing.T) {
+	for name, send := range map[string]func(r *rig) Token{
+		"load": func(r *rig) Token { return r.read(&Load{Key: key("s")}) },
+		"commit": func(r *rig) Token {
+			return r.send(&Commit{Key: key("s"), Changes: []Change{{Name: "a", Value: []byte("1")}}})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := &split{rig: newRig(t, 2, nil)}
+			s.must(&Commit{Key: key("s"), Create: true, Idle: siteIdle})
+			s.advance(siteIdle - time.Second)
+			unanswered := send(s.rig)
+			s.lose(1)
+			s.pending(unanswered)
+
+			s.reclaim(2, 3)
+			s.advance(AccessSlackMax + time.Second)
+			if got := s.load(&Load{Key: key("s")}).Status; got != StatusExpired {
+				t.Fatalf("at the next primary, the session is %v", got)
+			}
+			s.healAndMerge()
+			s.wantStatus(unanswered, StatusUnavailable)
+			s.wantStatus(s.read(&Load{Key: key("s"), Peek: true}), StatusExpired)
+		})
+	}
+}
+
 func TestMemberWithLessSlackExpiresNothingEarly(t *testing.T) {
 	forTimeouts(t, func(t *testing.T, k timeout) {
 		r := newRig(t, 1, nil)
