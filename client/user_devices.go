@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/session/sessions"
+	"github.com/sessnode/sessnode/replica"
 )
 
 // Device describes one session of a user. It holds no secret, so a page may show all of it.
@@ -44,9 +45,10 @@ func (m *Manager) Devices(ctx context.Context, user string, current *Session) ([
 }
 
 // EndDevice ends the session of a user that has a handle, and reports whether there was one. A handle of another user ends nothing, so it
-// can be taken straight from a form. Errors are as for [Manager.LogOut] and [Manager.Devices].
+// can be taken straight from a form. If that is the request's own session, the request continues as after [Manager.LogOut]. Errors are as
+// for [Manager.LogOut] and [Manager.Devices].
 func (m *Manager) EndDevice(ctx context.Context, user, handle string) (bool, error) {
-	ended, err := outcomeOf(m.user(user).EndDevice(ctx, handle))
+	ended, err := outcomeOf(m.userToLogOut(user).EndDevice(ctx, handle))
 	return ended > 0, err
 }
 
@@ -63,11 +65,39 @@ type Logout struct {
 // LogOut ends the sessions of a user, and returns their number. After a success none of them lives, and no request in flight can bring one
 // back, not even under a new id. A new login is possible at once, so change the credentials first.
 //
+// In a handler, pass the request's context. If the logout ends the request's own session, the request then continues as after
+// [Session.Destroy], so it can leave a flash message or log the user in again.
+//
 // After an error some sessions may remain, and the call can be repeated. The error is [ErrPartial] if this side of the cluster has no
 // majority or has lost all copies of a slot, and [ErrChanged] if programs of an earlier release kept logging the user in. A majority does
 // not see the logins that a cut-off minority has accepted since the cut.
 func (m *Manager) LogOut(ctx context.Context, l Logout) (int, error) {
-	return outcomeOf(m.user(l.User).LogOut(ctx, sessions.LogoutOptions{Keep: l.Keep.exemptFromLogout, Block: l.Block}))
+	return outcomeOf(m.userToLogOut(l.User).LogOut(ctx, sessions.LogoutOptions{Keep: l.Keep.exemptFromLogout, Block: l.Block}))
+}
+
+func (m *Manager) userToLogOut(name string) sessions.User {
+	user := m.user(name)
+	user.End = m.endListed
+	return user
+}
+
+// endListed ends one session of a logout, and tells the request in ctx if it is that request's own.
+func (m *Manager) endListed(ctx context.Context, key replica.Key, reason replica.Reason) (wasLive bool, err error) {
+	wasLive, err = sessions.End(ctx, m.store, key, reason)
+	if own := FromContext(ctx); err == nil && own.hasKey(key) {
+		_ = own.Destroy() // It fails only if the request is over, and then there is nothing left to commit.
+	}
+	return wasLive, err
+}
+
+// hasKey reports whether s, which may be nil, is stored under a key.
+func (s *Session) hasKey(key replica.Key) bool {
+	if s == nil {
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return key == replica.Key{App: s.manager.app, ID: s.state.id}
 }
 
 func outcomeOf(done sessions.Outcome, err error) (ended int, _ error) {
