@@ -4,11 +4,20 @@
 //	sessions := client.NewManager(c, client.Cookie{Name: "sid"}) // secure defaults
 //	http.ListenAndServe(addr, sessions.Wrap(mux))
 //
-//	func addToCart(w http.ResponseWriter, r *http.Request) {
-//		s := client.FromContext(r.Context())
-//		n, err := client.Get[int](s, "items")
-//		err = client.Set(s, "items", n+1)
-//	}
+// In a handler, [Session.LogIn] names the session's user. [Manager.Devices] lists where that user is logged in, and [Manager.LogOut]
+// ends those sessions on all servers, so that no request in flight can bring one back:
+//
+//	s := client.FromContext(r.Context())
+//	err = s.LogIn(client.Login{User: "ann", Label: r.UserAgent()})
+//
+//	// In later requests:
+//	devices, err := sessions.Devices(r.Context(), "ann", s)
+//	ended, err := sessions.LogOut(r.Context(), client.Logout{User: "ann", Keep: s})
+//
+// A session also holds your own attributes:
+//
+//	n, err := client.Get[int](s, "items")
+//	err = client.Set(s, "items", n+1)
 //
 // A [Manager] is the HTTP middleware. It reads the cookie, loads the [Session] on first use, buffers the handler's changes, and
 // commits them before the first byte of the response is sent. It works with any [Store].
@@ -21,8 +30,10 @@
 //
 // # Common tasks
 //
+//   - Log a user in: [Session.LogIn], with [Session.Keep] for "remember me". [Principal] returns the user.
+//   - Log out: [Manager.LogOut] for all devices of a user, [Session.Destroy] for this one.
+//   - List a user's devices, end one, or limit their number: [Manager.Devices], [Manager.EndDevice], [UserLimit].
 //   - Read and write attributes: [Get], [Set], [Delete], [Flash].
-//   - Log in and out: [Session.RenewID], [SetPrincipal], [Session.Keep], [Session.Destroy], [Manager.DestroyByPrincipal].
 //   - Coordinate parallel requests: [Session.Update], [Session.Lock].
 //   - Poll without extending a session, or extend it from a WebSocket: Route.Passive, [Session.Touch].
 //   - Learn when sessions begin and end: [Subscribe].
@@ -46,6 +57,7 @@
 //	client.go, conn_*.go  Client: dialing, cluster layout, routing, retries, flow control, statistics
 //	http_*.go             Manager: cookies, token headers, response buffering, per-route settings
 //	session*.go           Session: attributes, commits, id renewal, flash messages, locks, principals
+//	user_*.go             logins, limits, devices and the logout of a user
 //	store*.go             the Store interfaces, and listing and locking on top of any Store
 //	events*.go            consumer groups: registration, polling, handlers, acknowledgements
 //	codec.go              JSON and gob attribute codecs; internal/lossless checks their round trips
