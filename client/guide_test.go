@@ -18,7 +18,10 @@ import (
 // The guide's code must be part of a compiled example.
 func TestGuideQuotesExamples(t *testing.T) {
 	var compiled string
-	for _, name := range []string{"example_start_test.go", "example_test.go", "example_events_test.go", "clienttest/example_test.go", "../examples/embedded/main.go"} {
+	for _, name := range []string{
+		"example_start_test.go", "example_test.go", "example_events_test.go", "clienttest/example_test.go", "clienttest/serve_test.go",
+		"../examples/embedded/main.go",
+	} {
 		compiled += lines(read(t, name))
 	}
 	var guide string

@@ -3,6 +3,8 @@
 //	sessions := client.NewManager(clienttest.NewStore(), client.Cookie{Name: "sid"})
 //	server := httptest.NewServer(sessions.Wrap(mux))
 //
+// [ServeLoggedIn] runs one handler for a user who is logged in.
+//
 // [Store] runs a node's code with a single slot, so it behaves like a cluster: attributes merge, conditions and limits apply, sessions
 // expire, a destroyed session stays destroyed, and a retried commit takes effect once. It has events too: see [client.Subscribe].
 //

@@ -1,0 +1,51 @@
+package clienttest_test
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+
+	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/client/clienttest"
+)
+
+func TestServeLoggedIn(t *testing.T) {
+	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		s := client.FromContext(r.Context())
+		user, err := client.Principal(s)
+		fmt.Fprint(w, user, " ", err, " ", client.Set(s, "items", 1))
+	})
+	sessions := client.NewManager(clienttest.NewStore(), client.Cookie{Name: "sid"})
+	response, s := clienttest.ServeLoggedIn(t, sessions, "ann", handler, httptest.NewRequest("POST", "/cart", nil))
+	items, err := client.Get[int](s, "items")
+	if items != 1 || err != nil {
+		t.Errorf("items = %d, %v; want 1", items, err)
+	}
+	if got, want := response.Body.String(), "ann <nil> <nil>"; got != want {
+		t.Errorf("the body is %q, want %q", got, want)
+	}
+
+	next := httptest.NewRequest("GET", "/", nil)
+	next.AddCookie(response.Result().Cookies()[0])
+	later := httptest.NewRecorder()
+	sessions.Wrap(handler).ServeHTTP(later, next)
+	if got, want := later.Body.String(), response.Body.String(); got != want {
+		t.Errorf("with the response's cookie the body is %q, want %q", got, want)
+	}
+}
+
+func TestServeLoggedInStoresTheLoginBeforeTheHandler(t *testing.T) {
+	sessions := client.NewManager(clienttest.NewStore(), client.Cookie{Name: "sid"})
+	logOut := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		ended, err := sessions.LogOut(r.Context(), client.Logout{User: "ann"})
+		fmt.Fprint(w, ended, " ", err)
+	})
+	response, s := clienttest.ServeLoggedIn(t, sessions, "ann", logOut, httptest.NewRequest("POST", "/", nil))
+	if got, want := response.Body.String(), "1 <nil>"; got != want {
+		t.Errorf("the body is %q, want %q", got, want)
+	}
+	if exists, err := s.Exists(); exists || err != nil {
+		t.Errorf("Exists = %t, %v after the logout", exists, err)
+	}
+}
