@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
@@ -26,6 +27,10 @@ type command struct {
 	data datatype.Command
 	// run implements a command that is more than one step on one key. It writes the reply to r, or returns an error to reply with.
 	run func(ctx context.Context, r *request) error
+
+	// sharedNames lets a command without access overlap with others of its scope; see request.knownNames.
+	sharedNames func(r *request) (names []keyspace.Name, ok bool)
+	scope       scope
 
 	// atomic makes run all-or-nothing across its keys. It must reach them only through request.do, and may be called again.
 	atomic   bool

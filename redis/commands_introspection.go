@@ -210,7 +210,14 @@ func commandKeys(_ *conn, r *request) {
 	case !hasArity(words, arityOf(name)):
 		r.Reply.Fail("ERR Invalid number of arguments specified for command")
 	default:
-		keys := d.keysOf(words)
+		var keys []string
+		if d.group == "stream" && d.has("movablekeys") {
+			keys = stream.KeysOf(words)
+		} else {
+			for _, key := range d.keysOf(words[1:]) {
+				keys = append(keys, string(key))
+			}
+		}
 		if len(keys) == 0 && !d.has("no_mandatory_keys") {
 			r.Reply.Fail("ERR Invalid arguments specified for command")
 			return
@@ -219,31 +226,25 @@ func commandKeys(_ *conn, r *request) {
 	}
 }
 
-// keysOf returns the keys among the words of a command, whose number fits its arity.
-func (d description) keysOf(words [][]byte) (keys []string) {
+// keysOf returns the keys among the arguments of a command, whose number fits its arity. It does not know XREADGROUP.
+func (d description) keysOf(args [][]byte) (keys [][]byte) {
 	at := d.keys
 	if at.last < 0 {
-		at.last += len(words)
+		at.last += 1 + len(args)
 	}
 	for i := at.first; at.first > 0 && i <= at.last; i += at.step {
-		keys = append(keys, string(words[i]))
+		keys = append(keys, args[i-1])
 	}
 	if !d.has("movablekeys") {
 		return keys
 	}
-	if d.group == "stream" {
-		return stream.KeysOf(words)
-	}
-	countAt := at.first + 1 // the number of keys comes first, or after a destination or a script
+	countAt := at.first // the number of keys comes first, or after a destination or a script
 	if d.group == "scripting" {
-		countAt = 2
+		countAt = 1
 	}
-	count, ok := protocol.ParseInt(words[countAt])
-	if !ok || count < 1 || count >= int64(len(words)-countAt) {
+	count, ok := protocol.ParseInt(args[countAt])
+	if !ok || count < 1 || count >= int64(len(args)-countAt) {
 		return nil
 	}
-	for _, key := range words[countAt+1:][:count] {
-		keys = append(keys, string(key))
-	}
-	return keys
+	return append(keys, args[countAt+1:][:count]...)
 }

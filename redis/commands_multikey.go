@@ -3,13 +3,11 @@ package redis
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"sync/atomic"
 
 	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/keyspace"
-	"github.com/sessnode/sessnode/redis/internal/parallel"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 )
 
@@ -69,29 +67,19 @@ func countingKeys(name string, counts func(v *datatype.Value) bool) command {
 // getSeveral is MGET. It streams its reply between keys.
 func getSeveral(ctx context.Context, r *request) error {
 	r.Reply.Array(len(r.Args))
-	for rest, count := r.Args, 1; len(rest) > 0; {
-		keys := rest[:min(count, len(rest))]
-		rest, count = rest[len(keys):], min(8*count, parallel.Max)
-		texts, isString := make([][]byte, len(keys)), make([]bool, len(keys))
-		err := r.eachKey(len(keys), func(i int) error {
-			err := r.do(ctx, keys[i], &keyspace.Step{By: &r.Caller, Access: datatype.Reads, Apply: func(v *datatype.Value) { texts[i], isString[i] = v.Text, v.Kind == datatype.String }})
-			r.keep(len(texts[i]))
-			return err
-		})
-		for i := 0; i < len(keys) && err == nil; i++ {
-			r.Reply.ValueOrNull(texts[i], isString[i])
-			if err = r.stream(); len(texts[i]) > batchBytes { // Large values are loaded only as fast as the client reads them.
-				count = 1
-			}
-		}
-		for _, text := range texts {
-			r.keep(-len(text))
-		}
-		if err != nil {
-			return err
-		}
+	type text struct {
+		bytes    []byte
+		isString bool
 	}
-	return nil
+	reader := keyReader[text]{
+		by: r, access: datatype.Reads,
+		extract: func(v *datatype.Value) (text, int) { return text{v.Text, v.Kind == datatype.String}, len(v.Text) },
+		use: func(t text) error {
+			r.Reply.ValueOrNull(t.bytes, t.isString)
+			return r.stream()
+		},
+	}
+	return reader.readAll(ctx, r.Args)
 }
 
 // setSeveral is MSET.
@@ -119,7 +107,8 @@ func setSeveralNew(ctx context.Context, r *request) error {
 	return r.setPairs(ctx)
 }
 
-// setPairs sets the keys, the largest first: if one is over the size limit, none changes.
+// setPairs sets the keys. The largest goes first and alone, unless one of its size has been stored before: if it is over the size limit,
+// none changes.
 func (r *request) setPairs(ctx context.Context) error {
 	var pairs [][][]byte
 	seen := map[string]bool{}
@@ -131,47 +120,28 @@ func (r *request) setPairs(ctx context.Context) error {
 	sizeOf := func(pair [][]byte) int { return r.name(pair[0]).AttrKeyBytes() + len(pair[1]) }
 	slices.SortStableFunc(pairs, func(a, b [][]byte) int { return cmp.Compare(sizeOf(b), sizeOf(a)) })
 	var done atomic.Int64
-	err := r.eachKey(len(pairs), func(i int) error {
-		err := r.do(ctx, pairs[i][0], &keyspace.Step{By: &r.Caller, Access: datatype.Writes, Partial: true, Apply: func(v *datatype.Value) {
-			v.SetString(pairs[i][1])
+	set := func(pair [][]byte) error {
+		err := r.do(ctx, pair[0], &keyspace.Step{By: &r.Caller, Access: datatype.Writes, Partial: true, Apply: func(v *datatype.Value) {
+			v.SetString(pair[1])
 			v.Persist()
 		}})
 		if err == nil {
 			done.Add(1)
 		}
 		return err
-	})
-	if err != nil {
+	}
+	rest, stored := pairs, &r.conn.server.storedPairBytes
+	if largestBytes := int64(sizeOf(pairs[0])); r.space == nil && largestBytes > stored.Load() {
+		if err := set(pairs[0]); err != nil {
+			return err
+		}
+		rest = pairs[1:]
+		if !r.conn.server.conf.Rules.set.Of(string(pairs[0][0])).Protects() { // A stale write succeeds with any size.
+			stored.Store(largestBytes)
+		}
+	}
+	if err := r.eachKey(len(rest), func(i int) error { return set(rest[i]) }); err != nil {
 		return protocol.Partly(err, int(done.Load()), len(pairs))
 	}
 	return nil
-}
-
-// eachKey calls visit for the index of each of a command's keys, until one fails. The first call ends before any other begins. If the
-// outcome of any call is unknown, so is that of the command.
-func (r *request) eachKey(count int, visit func(i int) error) error {
-	inOrder := count
-	if r.space == nil && count > parallel.Few {
-		inOrder = 1
-	}
-	for i := range inOrder {
-		if err := visit(i); err != nil {
-			return err
-		}
-	}
-	if inOrder == count {
-		return nil
-	}
-	var isUnknown atomic.Bool
-	err := parallel.Do(count-inOrder, func(i int) error {
-		err := visit(inOrder + i)
-		if _, ok := errors.AsType[protocol.UnknownOutcome](err); ok {
-			isUnknown.Store(true)
-		}
-		return err
-	})
-	if isUnknown.Load() {
-		return protocol.UnknownOutcome{Cause: err}
-	}
-	return err
 }

@@ -73,33 +73,45 @@ func subtraction(c *combination, members []string) {
 // setReplyBytesMax bounds the replies about sets that cannot be streamed. It holds the largest set, as a command holds the largest session.
 func (s *Server) setReplyBytesMax() int { return model.SetSizeFactor * s.conf.CommandBytesMax }
 
-// combine reads the sets one after another, and returns the sorted result of the operation.
+// setMembers has the members of a key, or the error if it is no set.
+type setMembers struct {
+	list      []string
+	wrongType error
+}
+
+func membersOf(v *datatype.Value) (members setMembers, sizeBytes int) {
+	if members.wrongType = v.Must(datatype.Set); members.wrongType != nil {
+		return members, 0
+	}
+	for m := range v.Fields() {
+		members.list = append(members.list, m)
+		sizeBytes += len(m) + keyspace.ItemBytes
+	}
+	return members, sizeBytes
+}
+
+// combine reads the sets, and returns the sorted result of the operation.
 func (r *request) combine(ctx context.Context, keys [][]byte, how datatype.Access, operation setOperation) ([]string, error) {
 	c, next := combination{members: map[string]bool{}}, union
 	keptBytes := 0
 	defer func() { r.keep(-keptBytes) }()
-	for _, key := range keys {
-		var members []string
-		var wrongType error
-		err := r.do(ctx, key, &keyspace.Step{By: &r.Caller, Access: how, Apply: func(v *datatype.Value) {
-			members, wrongType = nil, v.Must(datatype.Set)
-			if wrongType == nil {
-				for m := range v.Fields() {
-					members = append(members, m)
-				}
-				next(&c, members)
-			}
-		}})
-		if err := cmp.Or(err, wrongType); err != nil {
-			return nil, err
+	reader := keyReader[setMembers]{by: r, access: how, extract: membersOf}
+	reader.use = func(members setMembers) error {
+		if members.wrongType != nil {
+			return members.wrongType
 		}
+		next(&c, members.list)
+		next = operation
 		sizeBytes := c.sizeBytes + len(c.members)*keyspace.ItemBytes
 		r.keep(sizeBytes - keptBytes)
 		keptBytes = sizeBytes
 		if most := r.conn.server.setReplyBytesMax(); c.sizeBytes > most {
-			return nil, protocol.Error(fmt.Sprintf("ERR the union is too large: the limit is %d bytes; ask for less at a time", most))
+			return protocol.Error(fmt.Sprintf("ERR the union is too large: the limit is %d bytes; ask for less at a time", most))
 		}
-		next = operation
+		return nil
+	}
+	if err := reader.readAll(ctx, keys); err != nil {
+		return nil, err
 	}
 	return slices.Sorted(maps.Keys(c.members)), nil
 }

@@ -104,6 +104,7 @@ func (r *request) askNumber(ctx context.Context, q pubsub.Request) (uint32, erro
 func (c *conn) confirmOnceCounted() {
 	if wait := c.server.hub.Counted(c.client.app); wait != nil {
 		release := c.out.hold()
+		c.client.scope = onSubscriptions
 		c.runs.Go(func() {
 			wait()
 			release()

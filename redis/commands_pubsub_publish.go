@@ -93,24 +93,35 @@ func (o *outbox) countReceivers(ctx context.Context, r *request, name string) (c
 	return o.topics.Receivers(name), err
 }
 
-// publish publishes the messages of an attempt that has committed, in order. It stops at the first error.
-func (o *outbox) publish(ctx context.Context, by *request, hasChanged bool) error {
-	sent := 0
-	for batch := range feed.Batches(o.list) {
-		counts, err := by.send(ctx, batch)
-		if err != nil && (hasChanged || len(o.list) > 1) {
-			return protocol.UnknownOutcome{Cause: fmt.Errorf("all writes took effect, but publishing failed after %d of %d messages: %w", sent, len(o.list), err)}
-		} else if err != nil {
-			return err
+// publish publishes the messages of an attempt that has committed. send works like request.sendAll.
+func (o *outbox) publish(hasChanged bool, send func([]pubsub.Message) ([]pubsub.Count, error)) error {
+	if len(o.list) == 0 {
+		return nil
+	}
+	counts, err := send(o.list)
+	if err != nil && (hasChanged || len(o.list) > 1) {
+		return protocol.UnknownOutcome{Cause: fmt.Errorf("all writes took effect, but publishing failed after %d of %d messages: %w", len(counts), len(o.list), err)}
+	} else if err != nil {
+		return err
+	}
+	for i, q := range o.commands {
+		if q != nil {
+			q.Reply.Int(int64(counts[i].Subscribers))
 		}
-		for i, q := range o.commands[sent : sent+len(batch)] {
-			if q != nil {
-				q.Reply.Int(int64(counts[i].Subscribers))
-			}
-		}
-		sent += len(batch)
 	}
 	return nil
+}
+
+// sendAll publishes messages in order, until an error occurs. It returns the receivers of those that it has published.
+func (r *request) sendAll(ctx context.Context, messages []pubsub.Message) (counts []pubsub.Count, err error) {
+	for batch := range feed.Batches(messages) {
+		more, err := r.send(ctx, batch)
+		if err != nil {
+			return counts, err
+		}
+		counts = append(counts, more...)
+	}
+	return counts, nil
 }
 
 // send hands messages to the broker, from which every server with subscribers gets them, also this one. It returns their receivers.

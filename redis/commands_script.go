@@ -6,6 +6,7 @@ import (
 	"crypto/sha1"
 	"errors"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/sessnode/sessnode/internal/text/redact"
@@ -68,13 +69,14 @@ func eval(ctx context.Context, r *request) error {
 		}
 		r.space.Err = err // A limit has stopped the script, and the transaction has only some of its writes.
 		return err
-	case len(keys) == 1 && !r.script.usesOtherKeys.Load() && !r.conn.server.keys.IsLarge(r.name(keys[0])):
+	case len(keys) == 1 && !r.script.needsWorkspace.Load() && !r.conn.server.keys.IsLarge(r.name(keys[0])):
 		if err := r.do(ctx, keys[0], stepOf(r)); err != nil || !r.needsOtherKeys {
 			return err
 		}
-		r.script.usesOtherKeys.Store(true)
+		r.script.needsWorkspace.Store(true)
 	}
-	return r.atomically(ctx, r.names(keys), func(w *workspace) error { return r.runScript(ctx, w) })
+	t := keyspace.Transaction{Known: r.names(keys), AsScript: r.whileScriptWaits}
+	return r.atomically(ctx, t, func(w *workspace) error { return r.runScript(ctx, w) })
 }
 
 // evalOnKey runs a script on its only key. v changes only if the script uses no other key and stays within the limits. A writer
@@ -108,7 +110,7 @@ func (r *request) runScript(ctx context.Context, w *workspace) error {
 		ctx, run.cancel = context.WithCancel(ctx)
 		defer run.cancel()
 	}
-	calls := scriptCalls{ctx: ctx, by: r, space: w, database: r.database}
+	calls := scriptCalls{ctx: ctx, by: r, space: w, database: r.database, declared: keys}
 	w.Clock = &run.clock
 	s.scriptRuns.add(run)
 	reply, err := r.script.Run(r.Reply.Buf[:0], lua.Call{
@@ -125,6 +127,9 @@ func (r *request) runScript(ctx context.Context, w *workspace) error {
 	}
 	if err == nil {
 		r.Reply.Buf = reply
+		if !r.Reply.IsError() {
+			r.script.hasRun.Store(true)
+		}
 	}
 	return err
 }
@@ -137,6 +142,9 @@ type scriptCalls struct {
 	database int    // database is the selected database. A SELECT lasts until the script ends.
 	room     []byte // room is reused for replies.
 
+	declared   [][]byte        // declared is KEYS.
+	isDeclared map[string]bool // isDeclared has the same keys, once a command has needed them.
+
 	listings int    // listings counts the passes over the keys that the script has begun.
 	cursor   string // cursor continues the latest pass, or is "".
 }
@@ -145,8 +153,13 @@ type scriptCalls struct {
 func (s *scriptCalls) command(args [][]byte, resp int) ([]byte, error) {
 	q := s.by.conn.newRequest(s.by.App, s.database, commandOf(args[0]), args)
 	q.Reply = protocol.Reply{Buf: s.room[:0], RESP: resp}
+	refusal := s.refusal(q.command, args)
+	usesOtherKeys := refusal == "" && !s.space.Closed && s.usesOtherKeys(q)
+	if usesOtherKeys {
+		s.by.script.usesOtherKeys.Store(true)
+	}
 	var err error
-	switch refusal := s.refusal(q.command, args); {
+	switch {
 	case refusal != "":
 		q.Reply.Fail(refusal)
 	case q.command.atOnce != nil: // other commands of the connection may be running, so it gets a private conn
@@ -154,6 +167,8 @@ func (s *scriptCalls) command(args [][]byte, resp int) ([]byte, error) {
 		q.command.atOnce(own, q)
 		s.database = own.client.database
 	case s.space.Closed && q.command.access == 0: // it does I/O
+		err = keyspace.ErrOtherKey
+	case s.space.isAhead && usesOtherKeys:
 		err = keyspace.ErrOtherKey
 	case listsKeys[q.command.name]:
 		err = s.list(q)
@@ -165,6 +180,20 @@ func (s *scriptCalls) command(args [][]byte, resp int) ([]byte, error) {
 	}
 	s.room = q.Reply.Buf
 	return q.Reply.Buf, err
+}
+
+// usesOtherKeys reports whether a command reaches a key that the script has not declared.
+func (s *scriptCalls) usesOtherKeys(q *request) bool {
+	if q.command.access == 0 {
+		return listsKeys[q.command.name]
+	}
+	if s.isDeclared == nil {
+		s.isDeclared = make(map[string]bool, len(s.declared))
+		for _, key := range s.declared {
+			s.isDeclared[string(key)] = true
+		}
+	}
+	return q.database != s.by.database || slices.ContainsFunc(q.keys(), func(key []byte) bool { return !s.isDeclared[string(key)] })
 }
 
 // freeListings is the number of passes over the keys that do not count as a script's time. A pass takes many round trips, but it also makes

@@ -14,16 +14,15 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// sessionCommands are sessnode's own. They reach keys that they do not name, so each runs alone on its connection, and none can be part of
-// a script or transaction.
+// sessionCommands are sessnode's own. They reach keys that they do not name, so none can be part of a script or transaction.
 var sessionCommands = []command{
-	{name: "session.login", arity: -3, notInMulti: true, run: forUser(1, logIn),
+	{name: "session.login", arity: -3, notInMulti: true, run: forUser(1, logIn), sharedNames: namesOfLogin,
 		summary: "key user [LABEL text] [LIMIT n [REFUSE]] [FROM oldkey [DELETED]]: names the user of a session, and returns its handle"},
-	{name: "session.devices", arity: -2, notInMulti: true, run: forUser(0, listDevices),
+	{name: "session.devices", arity: -2, notInMulti: true, run: forUser(0, listDevices), sharedNames: namesOfUser, scope: onUsers,
 		summary: "user [CURRENT key]: lists the sessions of a user"},
-	{name: "session.end", arity: 3, notInMulti: true, run: forUser(0, endDevice),
+	{name: "session.end", arity: 3, notInMulti: true, run: forUser(0, endDevice), sharedNames: namesOfUser, scope: onUsers,
 		summary: "user handle: ends one session of a user"},
-	{name: "session.logout", arity: -2, notInMulti: true, run: forUser(0, logOut),
+	{name: "session.logout", arity: -2, notInMulti: true, run: forUser(0, logOut), sharedNames: namesOfUser, scope: onUsers,
 		summary: "user [KEEP key] [BLOCK seconds]: ends all sessions of a user"},
 }
 
@@ -44,6 +43,16 @@ func forUser(position int, run func(ctx context.Context, r *request, u sessions.
 		defer cancel()
 		return keyspace.UserError(run(ctx, r, u))
 	}
+}
+
+// namesOfUser is command.sharedNames for a command whose first argument is a user.
+func namesOfUser(r *request) ([]keyspace.Name, bool) {
+	return []keyspace.Name{r.userName(r.Args[0])}, true
+}
+
+// userName returns what stands for a user among the keys of a command.
+func (r *request) userName(user []byte) keyspace.Name {
+	return keyspace.Name{App: r.App, Database: userDatabase, Key: string(user)}
 }
 
 // sessionOptions maps the names of options, in lower case, to their arguments.

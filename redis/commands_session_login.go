@@ -34,6 +34,16 @@ func logIn(ctx context.Context, r *request, u sessions.User) error {
 	return err
 }
 
+// namesOfLogin is command.sharedNames for SESSION.LOGIN. With a limit, it counts and ends keys that it does not name.
+func namesOfLogin(r *request) ([]keyspace.Name, bool) {
+	o, limit, err := parseLogin(r)
+	names := []keyspace.Name{r.name(r.Args[0]), r.userName(r.Args[1])}
+	if o.has("from") {
+		names = append(names, r.name(o["from"]))
+	}
+	return names, err == nil && limit.Sessions == 0
+}
+
 // parseLogin checks the arguments of SESSION.LOGIN, and returns its options and the limit that applies.
 func parseLogin(r *request) (sessionOptions, sessions.Limit, error) {
 	set, key := &r.conn.server.conf.Rules.set, string(r.Args[0])

@@ -80,9 +80,24 @@ func (c *client) endTransaction() {
 	c.unwatch()
 }
 
+// detachTransaction moves the queued commands to a copy of the connection's state, so that their EXEC can overlap with later commands.
+func (c *client) detachTransaction() *client {
+	detached := &client{app: c.app, database: c.database, resp: c.resp, batch: c.batch}
+	c.batch = nil
+	return detached
+}
+
+// state returns the state of the connection for an EXEC.
+func (r *request) state() *client {
+	if r.overlaps {
+		return r.client
+	}
+	return &r.conn.client // No other command is running, because the reading goroutine waits for this one.
+}
+
 // runTransaction is EXEC. Each run of repeatable commands is atomic. The reply is streamed.
 func runTransaction(ctx context.Context, r *request) error {
-	c := &r.conn.client // no other command is running: the reading goroutine waits for this one
+	c := r.state()
 	t, watched, watchFailed := c.batch, c.watches.keys, c.watches.failed
 	if t == nil {
 		return protocol.Error("ERR EXEC without MULTI")
@@ -149,6 +164,7 @@ func (r *request) runPart(ctx context.Context, part []*request) error {
 		if unknown || !big && !errors.Is(err, replica.ErrTooLarge) && !errors.Is(err, replica.ErrOverCapacity) {
 			return err
 		}
+		r.awaitEarlier() // Its messages now leave one by one.
 	}
 	for len(part) > 0 {
 		group := part[:onSameKey(part)]
@@ -164,22 +180,23 @@ func (r *request) runPart(ctx context.Context, part []*request) error {
 
 // adopt prepares a command of the transaction. An earlier one may have changed the connection.
 func (r *request) adopt(q *request) {
-	c := &r.conn.client
+	c := r.state()
 	q.inside, q.App, q.database, q.Reply = r, c.app, c.database, protocol.Reply{RESP: c.resp}
 }
 
 // runAtomically runs repeatable commands so that all or none take effect.
 func (r *request) runAtomically(ctx context.Context, part []*request, watched []keyspace.WatchedKey) error {
-	c := &r.conn.client
+	c := r.state()
 	database := c.database
 	r.App = c.app
-	var known []keyspace.Name
+	t := keyspace.Transaction{IsPredictable: true}
 	for _, q := range part {
+		t.IsPredictable = t.IsPredictable && !q.command.isScript
 		if key, ok := q.onlyKey(); ok {
-			known = append(known, keyspace.Name{App: c.app, Database: database, Key: string(key)})
+			t.Known = append(t.Known, keyspace.Name{App: c.app, Database: database, Key: string(key)})
 		}
 	}
-	err := r.atomically(ctx, known, func(w *workspace) error {
+	err := r.atomically(ctx, t, func(w *workspace) error {
 		c.database = database
 		for i := range watched {
 			if err := watched[i].Check(ctx, w.Workspace); err != nil {

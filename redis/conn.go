@@ -1,7 +1,6 @@
 package redis
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"net"
@@ -30,7 +29,7 @@ type conn struct {
 	inbox  *subscriber      // inbox is nil until the first subscription.
 	keys   *keyspace.Client // keys is the connection as the key space knows it.
 	ctx    context.Context  // ctx outlives the server's stop, so that commands in flight can finish.
-	runs   sync.WaitGroup   // runs counts the goroutines of run and sendMessages.
+	runs   sync.WaitGroup   // runs counts the goroutines of the connection, except the one that reads.
 
 	// publisher is nil before the first message and while a command uses it, so that commands which overlap never share one.
 	publisher atomic.Pointer[feed.Publisher]
@@ -47,17 +46,17 @@ type conn struct {
 
 // client is the state of a connection. It belongs to the goroutine that reads commands, which lends it to that of the inbox.
 type client struct {
-	app          string // app is the application whose sessions the client sees.
-	authorized   bool
-	database     int
-	resp         int // resp is the RESP version.
-	name         string
-	library      string                        // library is the name that CLIENT SETINFO has given.
-	batch        *transaction                  // batch has the commands since MULTI, and is nil outside a transaction.
-	channels     map[subscription.Channel]bool // channels has the client's subscriptions, which the hub limits.
-	sharedFor    int                           // sharedFor is the number of commands for which conn.isShared stays true.
-	isPublishing bool                          // isPublishing means that the last command was a PUBLISH, which may still be in flight.
-	quit         bool                          // quit means that no further command is read.
+	app        string // app is the application whose sessions the client sees.
+	authorized bool
+	database   int
+	resp       int // resp is the RESP version.
+	name       string
+	library    string                        // library is the name that CLIENT SETINFO has given.
+	batch      *transaction                  // batch has the commands since MULTI, and is nil outside a transaction.
+	channels   map[subscription.Channel]bool // channels has the client's subscriptions, which the hub limits.
+	sharedFor  int                           // sharedFor is the number of commands for which conn.isShared stays true.
+	scope      scope                         // scope is that of the commands in flight.
+	quit       bool                          // quit means that no further command is read.
 
 	watches watches
 }
@@ -131,61 +130,30 @@ func (c *conn) take(args [][]byte) {
 		c.queueMessage(r)
 		return
 	}
-	c.awaitMessages()
 	if c.inbox != nil && cmd.whileSubscribed && cmd.atOnce != nil {
+		if c.out.isRunning() { // An earlier command may publish to this connection.
+			c.out.wait()
+		}
 		c.queueWaitingMessages()
 	}
-	key, onOneKey := r.onlyKey()
 	switch {
 	case c.client.batch != nil && !cmd.notQueued:
 		c.client.batch.queue(c, r)
 	case cmd.atOnce != nil:
 		r.run(c.ctx)
 		c.out.answer(r)
-	case onOneKey && (c.isShared(key) || r.waitsForLock()) && (!cmd.isScript || r.isScriptOnOneKey()):
-		if c.out.add(r, string(rune(r.database))+string(key)) {
-			c.runs.Go(func() { c.run(r) })
-		}
-	default: // This command must not overlap with any other.
-		if isBrief := cmd.isBrief || onOneKey && !cmd.isScript; !isBrief || c.out.isRunning() {
-			c.out.wait()
-		}
-		r.run(c.ctx)
-		c.out.answer(r)
+	case !c.tryOverlap(r):
+		c.runAlone(r)
 	}
 }
 
-// sharedCommands is for how many commands a connection counts as shared after the last sign of it. A pooled one may pipeline only once.
-const sharedCommands = 16
-
-// isShared reports whether the client has lately sent commands that can run concurrently, as libraries do that multiplex all requests over
-// one connection. Other clients' commands run in the reading goroutine, which is cheaper. key is that of the command just read.
-func (c *conn) isShared(key []byte) bool {
-	if c.client.sharedFor > 0 && c.out.isRunning() || c.nextCanOverlap(key) {
-		c.client.sharedFor = sharedCommands
-	} else if c.client.sharedFor > 0 {
-		c.client.sharedFor--
+// runAlone runs a command in the reading goroutine, after all earlier ones.
+func (c *conn) runAlone(r *request) {
+	if isBrief := r.command.isBrief || r.isOneStep(); !isBrief || c.out.isRunning() {
+		c.out.wait()
 	}
-	return c.client.sharedFor > 0
-}
-
-// nextCanOverlap reports whether another command has arrived that need not wait for one on the given key.
-func (c *conn) nextCanOverlap(key []byte) bool {
-	if !c.in.HasInput() {
-		return false
-	}
-	name, first := c.in.Peek()
-	next := commandOf(name)
-	return next == nil || !next.isBrief && !bytes.Equal(first, key)
-}
-
-// run runs a command, and then those that queued behind it on the same key.
-func (c *conn) run(r *request) {
-	growStack()
-	for r != nil {
-		r.run(c.ctx)
-		r = c.out.finish(r)
-	}
+	r.run(c.ctx)
+	c.out.answer(r)
 }
 
 // growStack gives a new goroutine the stack that a command needs. Growing it later, step by step, adjusts every frame each time, which can
@@ -198,7 +166,8 @@ func growStack() {
 }
 
 // Later implements keyspace.Pacer. A connection has one such goroutine at a time.
-func (c *conn) Later(ctx context.Context, work func(context.Context)) {
+func (r *request) Later(ctx context.Context, work func(context.Context)) {
+	c := r.conn
 	if !c.isWorkingLater.CompareAndSwap(false, true) {
 		work(ctx)
 		return

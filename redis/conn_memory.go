@@ -13,7 +13,7 @@ import (
 // replies of all connections are bounded in three steps, none of which affects small replies that their client reads:
 //
 //  1. Commands that need much memory to build a reply take turns. No turn is held while waiting for a client.
-//  2. When memory gets scarce, a connection starts no further reply until it has sent those that it has.
+//  2. When memory gets scarce, or a connection has many unsent replies, it starts no further one until it has sent those that it has.
 //  3. At the limit, the clients that have kept a reply waiting for longest are disconnected.
 
 const (
@@ -76,19 +76,21 @@ func (t turns) do(ctx context.Context, work func() error) error {
 }
 
 // TryTurn implements keyspace.Pacer.
-func (c *conn) TryTurn() bool { return !c.out.isBehind() && c.server.replies.reads.tryTake() }
+func (r *request) TryTurn() bool {
+	return !r.conn.out.isBehind(r.queued()) && r.conn.server.replies.reads.tryTake()
+}
 
 // AwaitTurn implements keyspace.Pacer. No turn is held while the client is behind with reading.
-func (c *conn) AwaitTurn(ctx context.Context) error {
-	reads := c.server.replies.reads
+func (r *request) AwaitTurn(ctx context.Context) error {
+	out, reads := r.conn.out, r.conn.server.replies.reads
 	for {
-		if err := c.out.catchUp(); err != nil {
+		if err := out.catchUp(r.queued()); err != nil {
 			return err
 		}
 		if err := reads.take(ctx); err != nil {
 			return err
 		}
-		if !c.out.isBehind() {
+		if !out.isBehind(r.queued()) {
 			return nil
 		}
 		reads.release()
@@ -96,7 +98,7 @@ func (c *conn) AwaitTurn(ctx context.Context) error {
 }
 
 // EndTurn implements keyspace.Pacer.
-func (c *conn) EndTurn() { c.server.replies.reads.release() }
+func (r *request) EndTurn() { r.conn.server.replies.reads.release() }
 
 // keep counts the data from which a command is building its reply. The command takes it back with a negative size. A workspace has its
 // own limit.

@@ -7,60 +7,75 @@ import (
 	"sync"
 	"sync/atomic"
 	"unsafe"
-)
 
-// Some libraries send the commands of all their requests over one connection. A command may wait for another node, so running them one at a
-// time would limit the whole application to one command per round trip.
+	"github.com/sessnode/sessnode/redis/internal/keyspace"
+	"github.com/sessnode/sessnode/redis/internal/parallel"
+)
 
 // Limits on what one connection has in flight. At a limit, no further command is read until replies have been sent.
 const (
-	inFlightMax      = 256
-	unfinishedMax    = 32       // unfinishedMax bounds the running commands, whose replies have an unknown size.
+	inFlightMax      = 4096
 	inFlightBytesMax = 16 << 20 // inFlightBytesMax bounds the commands, and the replies that wait for earlier ones.
 	batchBytes       = 64 << 10 // batchBytes is the size up to which replies share one write.
 )
 
-// queue holds one connection's commands in flight. Commands on different keys run concurrently, those on the same key run in order, and
-// replies are sent in the order of the commands.
+// Limits on the unfinished commands, whose replies have an unknown size. A command counts once for each key that it visits at a time.
+const (
+	// unfinishedMax is what every connection may have.
+	unfinishedMax = 32
+	// smallUnfinishedMax is what a connection may have whose latest replies were small, while its server has less than serverUnfinishedMax.
+	smallUnfinishedMax  = 256
+	serverUnfinishedMax = 1024
+)
+
+// queue holds one connection's commands in flight. A command waits for the earlier ones that share a key with it, and replies are sent in
+// the order of the commands.
 type queue struct {
 	to           io.Writer
 	server       *Server
 	countedBytes atomic.Int64 // countedBytes is the connection's part of the server's replyMemory. It changes under mu.
 
-	mu      sync.Mutex // mu guards the fields below.
-	changed sync.Cond  // changed is signalled when a command leaves the queue. Only the goroutine that has conn.client waits for it.
-	list    []*request // list has the commands in order of arrival. The first has not been answered.
-	last    map[string]*request
-	bytes   int // bytes is the memory that the commands in list keep.
-	running int // running counts the commands in list that are not done.
+	mu      sync.Mutex                 // mu guards the fields below.
+	changed sync.Cond                  // changed is signalled when a command leaves the queue. Only the goroutine that has conn.client waits for it.
+	list    []*request                 // list has the commands in order of arrival. The first has not been answered.
+	last    map[keyspace.Name]*request // last has the latest unfinished command on each key.
+	bytes   int                        // bytes is the memory that the commands in list keep.
+	parcels int                        // parcels counts the commands in list that have a parcel.
 	sending bool
 	err     error // err is the first write error. Nothing is written after it.
+
+	unfinished   int // unfinished adds up the weights of the commands in list that are not done.
+	smallReplies int // smallReplies adds up the weights of those that have finished since the last reply of more than batchBytes.
 
 	replyBytes int       // replyBytes is the memory of the unsent replies, and what commands keep to build theirs.
 	sent       sync.Cond // sent is broadcast when sending ends.
 }
 
 func newQueue(to io.Writer, s *Server) *queue {
-	q := &queue{to: to, server: s, last: map[string]*request{}}
+	q := &queue{to: to, server: s, last: map[keyspace.Name]*request{}}
 	q.changed.L, q.sent.L = &q.mu, &q.mu
 	return q
 }
 
-// add queues a command, once there is room. If run is true, no command on the same key is in flight and the caller must run it. Otherwise
-// finish returns it later.
-func (q *queue) add(r *request, key string) (run bool) {
+// add queues a command, once there is room, and reports whether it waits for no other. Otherwise finish returns it later.
+func (q *queue) add(r *request) (isReady bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	r.busyKey = key
 	q.push(r)
-	q.running++
-	before := q.last[key]
-	q.last[key] = r
-	if before != nil {
-		before.next = r
+	q.unfinished += r.weight()
+	q.server.unfinished.Add(int64(r.weight()))
+	for _, n := range r.busy {
+		if before := q.last[n]; before != nil && before != r {
+			before.followers = append(before.followers, r)
+			r.waitsFor++
+		}
+		q.last[n] = r
 	}
-	return before == nil
+	return r.waitsFor == 0
 }
+
+// weight returns what a command counts towards the limits on unfinished commands.
+func (r *request) weight() int { return min(max(len(r.busy), 1), parallel.Max) }
 
 // answer queues the reply to a finished command. send sends it once all earlier commands have finished.
 func (q *queue) answer(r *request) {
@@ -100,21 +115,27 @@ func (q *queue) keep(sizeBytes int) {
 	q.server.shedReplies()
 }
 
-// isBehind reports whether the connection must call catchUp before it builds a large reply.
-func (q *queue) isBehind() bool {
+// isBehind reports whether a command must call catchUp before it builds a large reply.
+func (q *queue) isBehind(r *request) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.err != nil || q.sending && q.server.replies.isScarce()
+	return q.err != nil || q.mustDelay(r)
 }
 
-// catchUp waits for the client to read its replies, if memory is scarce. It returns an error if the connection has failed.
-func (q *queue) catchUp() error {
+// catchUp waits until a command may build a large reply. It returns an error if the connection has failed.
+func (q *queue) catchUp(r *request) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for q.sending && q.server.replies.isScarce() {
+	for q.mustDelay(r) {
 		q.sent.Wait()
 	}
 	return q.err
+}
+
+// mustDelay reports whether a large reply would only add to those that wait, for the client or for an earlier command. Called with mu held.
+func (q *queue) mustDelay(r *request) bool {
+	isAhead := r.overlaps && q.list[0] != r
+	return q.sending && q.server.replies.isScarce() || isAhead && q.replyBytes > inFlightBytesMax
 }
 
 // push appends a command to the list, once there is room. Called with mu held.
@@ -133,7 +154,10 @@ func (q *queue) push(r *request) {
 
 // commandBytes returns the memory that a command keeps from when it is queued. The cache may drop its script meanwhile.
 func (r *request) commandBytes() int {
-	size := int(unsafe.Sizeof(*r)) + r.size + len(r.busyKey)
+	size := int(unsafe.Sizeof(*r)) + r.size
+	for _, n := range r.busy {
+		size += int(unsafe.Sizeof(n)) + len(n.Key)
+	}
 	if r.script != nil {
 		size += r.script.sizeBytes
 	}
@@ -168,44 +192,72 @@ func (q *queue) isLast(r *request) bool {
 func (q *queue) isRunning() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.running > 0
+	return q.unfinished > 0
 }
 
+// isFull reports whether the next command must wait. Called with mu held.
 func (q *queue) isFull() bool {
-	return len(q.list) >= inFlightMax || q.running >= unfinishedMax || q.bytes > inFlightBytesMax ||
-		len(q.list) > 0 && q.replyBytes > uncountedReplyBytes && q.server.replies.isScarce()
+	mayRunMore := q.unfinished < unfinishedMax || q.unfinished < q.smallReplies && q.server.unfinished.Load() < serverUnfinishedMax
+	lacksMemory := q.bytes > inFlightBytesMax || len(q.list) > 0 && q.replyBytes > uncountedReplyBytes && q.server.replies.isScarce()
+	return len(q.list) >= inFlightMax || !mayRunMore || lacksMemory
 }
 
-// withFollowers returns a command, and those that are queued behind it on the same key.
-func (q *queue) withFollowers(r *request) (all []*request) {
+// finish notes that commands have their replies, and sends what can be sent. It returns the commands that have waited only for these, which
+// the caller must run.
+func (q *queue) finish(commands ...*request) (ready []*request) {
 	q.mu.Lock()
-	defer q.mu.Unlock()
-	for ; r != nil; r = r.next {
-		all = append(all, r)
-	}
-	return all
-}
-
-// finish notes that consecutive commands on a key have their replies, and sends what can be sent. It returns the next command on that key,
-// which the caller must run.
-func (q *queue) finish(commands ...*request) (next *request) {
-	q.mu.Lock()
-	if q.running >= unfinishedMax {
+	if q.unfinished >= unfinishedMax {
 		q.changed.Signal()
 	}
 	for _, r := range commands {
 		r.done = true
+		q.unfinished -= r.weight()
+		q.server.unfinished.Add(-int64(r.weight()))
+		q.smallReplies = min(q.smallReplies+r.weight(), smallUnfinishedMax)
+		if r.streamed || len(r.Reply.Buf) > batchBytes {
+			q.smallReplies = 0
+		}
 		q.countReply(r)
 		q.bytes += r.resultBytes()
-		q.running--
-		next = r.next
-		if next == nil && q.last[r.busyKey] == r {
-			delete(q.last, r.busyKey)
-		}
+		ready = q.freeKeys(r, ready)
 	}
 	q.mu.Unlock()
 	q.send()
-	return next
+	return ready
+}
+
+// freeKeys appends the commands that have waited only for r to ready. Called with mu held.
+func (q *queue) freeKeys(r *request, ready []*request) []*request {
+	for _, n := range r.busy {
+		if q.last[n] == r {
+			delete(q.last, n)
+		}
+	}
+	for _, follower := range r.followers {
+		follower.waitsFor--
+		if follower.waitsFor == 0 {
+			ready = append(ready, follower)
+		}
+	}
+	r.followers = nil
+	return ready
+}
+
+// isFirst reports whether the replies before that of an unfinished command have been sent.
+func (q *queue) isFirst(r *request) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.list[0] == r
+}
+
+// awaitFirst returns when isFirst is true for r.
+func (q *queue) awaitFirst(r *request) {
+	q.send()
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for q.list[0] != r {
+		q.sent.Wait()
+	}
 }
 
 // wait returns when no command is in flight.
@@ -251,7 +303,7 @@ func (q *queue) send() {
 	q.sent.Broadcast()
 }
 
-// stream writes a part of a reply at once. The queue must be empty.
+// stream writes a part of a reply at once. All earlier replies must have been sent.
 func (q *queue) stream(part []byte) error {
 	q.keep(cap(part))
 	defer q.keep(-cap(part))

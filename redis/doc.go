@@ -9,8 +9,8 @@
 // keys. The names of its files say where each is:
 //
 //	server*.go               the listener, the store, readiness, and logouts by operators
-//	conn*.go                 a connection: its pipeline, its memory and its subscriptions
-//	request*.go              running one command
+//	conn*.go                 a connection: the order of its commands, its memory and its subscriptions
+//	request*.go              running one command, and visiting its keys
 //	commands*.go             the table of commands, and one file for each group of them
 //	commands_session*.go     users and devices: SESSION.LOGIN and its relatives
 //	commands_events.go       the commands on the stream of session events

@@ -12,6 +12,7 @@ import (
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/internal/text/wildcard"
+	"github.com/sessnode/sessnode/redis/internal/parallel"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -45,7 +46,7 @@ func TestLargeRepliesAreStreamed(t *testing.T) {
 					c.receive()
 				}
 				synctest.Wait()
-				if loaded := store.loads.Load() - before; loaded > 4 { // EXEC first tries to be atomic
+				if loaded := store.loads.Load() - before; loaded > parallel.Max+4 { // EXEC first tries to be atomic
 					t.Errorf("%d values were loaded before the client read one", loaded)
 				}
 				if got := strings.Count(c.receive(), text); got != count {

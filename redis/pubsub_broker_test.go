@@ -45,7 +45,7 @@ func TestMessagesKeepTheirOrderAcrossChannels(t *testing.T) {
 	})
 }
 
-// A round trip to the broker takes 1 ms. The messages stay between the writes around them, and one that is refused fails alone.
+// A round trip to the broker takes 1 ms. The messages stay behind the write before them, and one that is refused fails alone.
 func TestPipelinedMessagesShareRoundTrips(t *testing.T) {
 	const count = 3000
 	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
@@ -70,7 +70,7 @@ func TestPipelinedMessagesShareRoundTrips(t *testing.T) {
 		}
 		tooLong := "PUBLISH " + strings.Repeat("c", replica.ChannelLenMax+1) + " x\r\n"
 		started := time.Now()
-		publisher.writeAside("SET k v\r\n" + pipeline.String() + tooLong + "PUBLISH c last\r\nDEL k\r\n")
+		publisher.writeAside("SET k v\r\n" + pipeline.String() + tooLong + "PUBLISH c last\r\nEXISTS k\r\n")
 		publisher.receives(slices.Concat([]string{"OK"}, slices.Repeat([]string{"1"}, count)))
 		if took, limit := time.Since(started), count*time.Millisecond/10; took > limit {
 			t.Errorf("%d messages took %v, want at most %v", count, took, limit)
@@ -81,7 +81,7 @@ func TestPipelinedMessagesShareRoundTrips(t *testing.T) {
 		publisher.receives([]string{"1", "1"})
 		subscriber.receives(append(want, "[message c last]"))
 		if got := early.Load(); got > 0 {
-			t.Errorf("%d requests to the broker overlapped with the writes around them", got)
+			t.Errorf("%d requests to the broker overtook the write before them", got)
 		}
 	})
 }

@@ -23,6 +23,11 @@ type request struct {
 	streamed bool            // streamed means that a part of the reply has been sent.
 	scratch  *requestScratch // scratch holds the reply of a command that ran directly.
 
+	overlaps bool             // overlaps means that the command runs from the connection's queue, beside others.
+	busy     []keyspace.Name  // busy has the keys or users for which such a command waits, and makes later ones wait.
+	busyRoom [1]keyspace.Name // busyRoom backs busy for most commands.
+	client   *client          // client replaces the connection's state for an EXEC that overlaps.
+
 	space          *workspace // space has the command's keys while it runs in a script or transaction.
 	script         *script    // script is the script that the command runs.
 	needsOtherKeys bool       // needsOtherKeys means that the script used a key other than its only declared one.
@@ -30,15 +35,17 @@ type request struct {
 	scriptErr      error      // scriptErr says why the script on its only key was stopped.
 
 	// The connection's queue owns and guards the fields below.
-	busyKey string
-	next    *request // next is the following command on the same key.
-	done    bool
+	followers []*request // followers has, for each key, the next command on it.
+	waitsFor  int        // waitsFor counts the entries for this command among the followers of others.
+	parcel    *parcel    // parcel has the messages that the command is waiting to publish.
+	done      bool
 }
 
 // newRequest returns the request for the words of a command. cmd is nil if that is unknown. It does not read c.client, which belongs to
 // another goroutine while a script runs.
 func (c *conn) newRequest(app string, database int, cmd *command, words [][]byte) *request {
 	r := &request{conn: c, Caller: keyspace.Caller{App: app, Client: c.keys}, command: cmd, database: database, size: sizeOf(words)}
+	r.Pacer = r
 	r.Args, r.BytesMax = words[1:], c.server.conf.CommandBytesMax
 	if cmd != nil {
 		r.Call.Name, r.Caller.Command = cmd.name, cmd.name
@@ -67,7 +74,7 @@ func (r *request) execute(ctx context.Context) error {
 		c.atOnce(r.conn, r)
 		return nil
 	case c.atomic && r.space == nil:
-		return r.atomically(ctx, nil, func(w *workspace) error { return w.run(ctx, r) })
+		return r.atomically(ctx, keyspace.Transaction{IsPredictable: true}, func(w *workspace) error { return w.run(ctx, r) })
 	case c.run != nil:
 		return c.run(ctx, r)
 	case r.space == nil:
@@ -166,7 +173,7 @@ func stepOf(group ...*request) *keyspace.Step {
 	return st
 }
 
-// stream sends the reply so far if it is large, so that memory does not grow with it. It is for commands that run alone on their connection.
+// stream sends the reply so far if it is large, so that memory does not grow with it.
 func (r *request) stream() error {
 	if w := r.space; w != nil { // the reply waits for the commit
 		w.Err = cmp.Or(w.Err, w.CheckRoom(len(r.Reply.Buf)))
@@ -175,6 +182,7 @@ func (r *request) stream() error {
 	if len(r.Reply.Buf) < batchBytes {
 		return nil
 	}
+	r.awaitEarlier()
 	var err error
 	for _, part := range []*request{r.inside, r} {
 		if part != nil {
@@ -196,6 +204,14 @@ func (r *request) names(keys [][]byte) []keyspace.Name {
 		names[i] = r.name(key)
 	}
 	return names
+}
+
+// keys returns all keys of a command that is no script.
+func (r *request) keys() [][]byte {
+	if key, ok := r.onlyKey(); ok {
+		return [][]byte{key}
+	}
+	return descriptions[r.command.name].keysOf(r.Args)
 }
 
 // onlyKey returns the key of a command that is one step on one key.

@@ -23,8 +23,11 @@ import (
 type script struct {
 	*lua.Script
 	sizeBytes int
-	// usesOtherKeys means that it has declared one key and used another.
-	usesOtherKeys atomic.Bool
+
+	// These remember what earlier runs have done.
+	hasRun         atomic.Bool // hasRun means that a run has ended without an error.
+	usesOtherKeys  atomic.Bool // usesOtherKeys means that a run has listed keys, or used one that was not declared.
+	needsWorkspace atomic.Bool // needsWorkspace means that a run with one declared key has needed more than that key.
 }
 
 type scriptName struct{ app, hash string }
@@ -94,15 +97,15 @@ func (c *scriptCache) flush(app string) {
 	}
 }
 
-// isScriptOnOneKey reports whether the script of r is cached and has used only its declared key so far. It does no I/O. It compiles the
-// script of an EVAL, so that a later EVALSHA in the same pipeline finds it.
-func (r *request) isScriptOnOneKey() bool {
+// findCachedScript sets r.script and returns true, if that needs no I/O. It compiles the script of an EVAL, so that a later EVALSHA in the
+// same pipeline finds it.
+func (r *request) findCachedScript() bool {
 	if cache := &r.conn.server.scripts; r.namesScriptByHash() {
 		r.script = cache.find(scriptName{r.App, protocol.Lower(r.Args[0])})
 	} else {
 		r.script, _ = cache.compile(r.App, r.Args[0]) // findScript reports the error
 	}
-	return r.script != nil && !r.script.usesOtherKeys.Load()
+	return r.script != nil
 }
 
 // findScript sets r.script.

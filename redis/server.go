@@ -74,6 +74,9 @@ type Server struct {
 
 	scriptRuns *scriptRuns
 	replies    *replyMemory
+	unfinished atomic.Int64 // unfinished adds up queue.unfinished of all connections.
+	// storedPairBytes is the largest size of a key with its value that MSET has stored. Only the nodes know the limit.
+	storedPairBytes atomic.Int64
 
 	advisor *rules.Advisor
 
@@ -191,7 +194,7 @@ func (s *Server) serve(ctx, working context.Context, socket net.Conn) {
 		return
 	}
 	defer s.remove(c)
-	c.keys = s.keys.NewClient(c.host, c)
+	c.keys = s.keys.NewClient(c.host)
 	defer c.keys.Close()
 	c.serve()
 }

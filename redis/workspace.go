@@ -2,7 +2,9 @@ package redis
 
 import (
 	"context"
+	"errors"
 
+	"github.com/sessnode/sessnode/internal/events/pubsub"
 	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
@@ -12,23 +14,56 @@ import (
 type workspace struct {
 	*keyspace.Workspace
 	messages outbox
+	// isAhead means that earlier commands of the connection may be unfinished, so that a script must keep to its declared keys.
+	isAhead bool
 }
 
-// atomically runs body, as often as necessary, stores what its last run has changed, and then publishes its messages. known has the keys that
-// body is expected to use. An error of body is returned, and nothing is changed.
-func (r *request) atomically(ctx context.Context, known []keyspace.Name, body func(w *workspace) error) error {
+// atomically runs body, as often as necessary, stores what its last run has changed, and then publishes its messages. t says what is known
+// of body in advance. An error of body is returned, and nothing is changed.
+//
+// Ahead of earlier commands it may use only its declared keys, and little memory. If it needs more, it waits for them and starts over.
+func (r *request) atomically(ctx context.Context, t keyspace.Transaction, body func(w *workspace) error) error {
+	if r.isAhead() {
+		err := r.attempt(ctx, t, body, true)
+		_, isUnknown := errors.AsType[protocol.UnknownOutcome](err)
+		_, isTooBig := errors.AsType[keyspace.TooBig](err)
+		if needsMore := isTooBig && !isUnknown || err == keyspace.ErrOtherKey; !needsMore {
+			return err
+		}
+		r.awaitEarlier()
+	}
+	return r.attempt(ctx, t, body, false)
+}
+
+// attempt is one try of atomically.
+func (r *request) attempt(ctx context.Context, t keyspace.Transaction, body func(w *workspace) error, isAhead bool) error {
+	s := r.conn.server
 	var last *workspace
-	t := keyspace.Transaction{By: &r.Caller, Known: known}
+	t.By = &r.Caller
 	t.Body = func(w *keyspace.Workspace) error {
-		last = &workspace{Workspace: w}
+		last = &workspace{Workspace: w, isAhead: isAhead}
 		return body(last)
 	}
-	t.Committed = func(hasChanged bool) error { return last.messages.publish(ctx, r, hasChanged) }
-	if r.command.isScript {
-		t.AsScript = r.whileScriptWaits
+	if !isAhead {
+		sendNow := func(messages []pubsub.Message) ([]pubsub.Count, error) { return r.sendAll(ctx, messages) }
+		t.Committed = func(hasChanged bool) error { return last.messages.publish(hasChanged, sendNow) }
+		return s.keys.Atomically(ctx, &t)
 	}
-	return r.conn.server.keys.Atomically(ctx, &t)
+	// The messages wait for earlier commands, and must not hold the keys meanwhile: another connection could be waiting the other way round.
+	var hasChanged bool
+	t.BytesMax = s.aheadBytesMax()
+	t.Committed = func(changed bool) error {
+		hasChanged = changed
+		return nil
+	}
+	if err := s.keys.Atomically(ctx, &t); err != nil {
+		return err
+	}
+	return last.messages.publish(hasChanged, r.queued().sendInOrder)
 }
+
+// aheadBytesMax bounds the data of a script or transaction that runs ahead of earlier commands. By default it is the size of one string.
+func (s *Server) aheadBytesMax() int { return s.conf.CommandBytesMax / 4 }
 
 // run runs a command on the working copies, and leaves its reply in q. An error ends the attempt.
 func (w *workspace) run(ctx context.Context, q *request) error {

@@ -35,6 +35,10 @@ type Transaction struct {
 	By *Caller
 	// Known has the keys that body is expected to use.
 	Known []Name
+	// IsPredictable means that body runs no script, so that a run without any values shows cheaply which keys it needs.
+	IsPredictable bool
+	// BytesMax replaces Config.BytesMax, unless it is zero.
+	BytesMax int
 	// Body runs the commands on working copies. It runs again after a conflict. If it returns an error, nothing is changed.
 	Body func(w *Workspace) error
 	// Committed is called once the last run of body has taken effect, and before other transactions of this server go on with its keys.
@@ -251,7 +255,7 @@ func (a *attempt) applyIntents(ctx context.Context, changed []*workingKey, token
 	s, record := a.space, recordOf(a.work.By.App, token)
 	apply := func(k *workingKey) error { return s.applyIntent(ctx, k.Name, token, k.loaded.written) }
 	if parallel.TryAll(changed, time.Now().Add(a.timeMax()), apply) {
-		a.work.By.Client.Pacer.Later(ctx, func(ctx context.Context) { s.deleteRecord(ctx, record) })
+		a.work.By.Pacer.Later(ctx, func(ctx context.Context) { s.deleteRecord(ctx, record) })
 	}
 }
 

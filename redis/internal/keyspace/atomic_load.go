@@ -15,6 +15,7 @@ import (
 // A script names its keys one by one, and loading each in turn would take a round trip per key. So after a few loads a run becomes a dry
 // run: it takes further keys for missing, and only notes their names. The attempt discards its result, loads those keys in parallel, and
 // runs the commands again. Each run may load more keys in turn than the one before, so there are few runs even if each key names the next.
+// Without a script, the first run is a dry run from its start.
 
 // loadedKey is a key that an attempt has loaded. All runs of the attempt share it.
 type loadedKey struct {
@@ -45,12 +46,13 @@ var ErrKilled = protocol.Error(lua.ErrKilled.Error())
 
 // evaluate runs the body until a run has had all its keys. That run's workspace is then the attempt's.
 func (a *attempt) evaluate(ctx context.Context, known []Name) error {
-	a.now = time.Now()
+	a.now, a.bytesMax = time.Now(), cmp.Or(a.work.BytesMax, a.space.bytesMax)
 	if a.work.AsScript != nil && !a.pins && len(known) > 1 && len(known) <= parallel.Few {
 		a.loadDeclared(ctx, known)
 	}
 	for loads := parallel.Few; ; loads *= 4 {
-		a.Workspace = Workspace{now: a.now, bytesMax: a.space.bytesMax, attempt: a, byName: map[Name]*workingKey{}, loadsLeft: loads}
+		a.Workspace = Workspace{now: a.now, bytesMax: a.bytesMax, attempt: a, byName: map[Name]*workingKey{}, loadsLeft: loads}
+		a.isSurvey = a.work.IsPredictable && loads == parallel.Few
 		err := cmp.Or(a.work.Body(&a.Workspace), a.Err)
 		if len(a.wanted) == 0 || err == ErrKilled || err == ErrSharedMemory {
 			return err

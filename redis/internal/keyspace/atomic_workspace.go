@@ -34,6 +34,7 @@ type Workspace struct {
 	Err       error // Err says why the attempt cannot go on.
 
 	loadsLeft  int           // loadsLeft is how many more loads the run may wait for before it becomes a dry run; see atomic_load.go.
+	isSurvey   bool          // isSurvey means that the run is a dry run from its start, and loads only the keys that it can load in parts.
 	wanted     []*workingKey // wanted has the keys that a dry run has lacked, wholly or in part.
 	loadedLast *workingKey   // loadedLast is the key that was loaded after all others, or nil.
 }
@@ -56,7 +57,7 @@ type workingKey struct {
 // AtomicKeysMax bounds the keys of one script, and those that a transaction changes atomically.
 const AtomicKeysMax = 250_000
 
-// ErrOtherKey ends an attempt in a closed workspace.
+// ErrOtherKey ends the run of a script that needs a key which it may not use, such as a second one in a closed workspace.
 var ErrOtherKey = errors.New("redis: the script needs a second key")
 
 // TooBig is the error of an attempt that has exceeded a workspace limit.
@@ -175,7 +176,7 @@ func (w *Workspace) refresh(k *workingKey) {
 
 // load sets or completes k.loaded, and reports whether it has. A dry run only notes the key.
 func (w *Workspace) load(ctx context.Context, k *workingKey, st *Step) bool {
-	if w.loadsLeft == 0 {
+	if w.loadsLeft == 0 || w.isSurvey && !w.attempt.space.large.has(k.Name) {
 		w.wanted = append(w.wanted, k)
 		return false
 	}

@@ -7,12 +7,12 @@ type Caller struct {
 	App     string
 	Command string // Command is the command's name in lower case.
 	Client  *Client
+	Pacer   Pacer
 }
 
 // Client is what the key space knows of one client. The rules on stale writes judge a write by what its client has read before.
 type Client struct {
 	Host  string // Host is the client's address, for the log.
-	Pacer Pacer
 	reads connReads
 }
 
@@ -27,8 +27,8 @@ type Pacer interface {
 }
 
 // NewClient returns a client, which its owner must close.
-func (s *Space) NewClient(host string, pacer Pacer) *Client {
-	return &Client{Host: host, Pacer: pacer, reads: connReads{total: &s.reads}}
+func (s *Space) NewClient(host string) *Client {
+	return &Client{Host: host, reads: connReads{total: &s.reads}}
 }
 
 // Close forgets what the client has read. None of its commands may be in flight.
@@ -59,7 +59,7 @@ func (f *Found) isLarge() bool {
 // takeReadTurn takes a turn to build a reply from a large key, which the caller must end unless there is an error. If it has to wait, it
 // frees the key meanwhile and loads it again.
 func (s *Space) takeReadTurn(ctx context.Context, st *Step, f *Found) (err error) {
-	pacer := st.By.Client.Pacer
+	pacer := st.By.Pacer
 	if pacer.TryTurn() {
 		return nil
 	}

@@ -78,7 +78,7 @@ func (s *Space) DoDirectly(ctx context.Context, n Name, st *Step, slideMillis ui
 			if err := s.takeReadTurn(ctx, st, &f); err != nil {
 				return err
 			}
-			defer st.By.Client.Pacer.EndTurn()
+			defer st.By.Pacer.EndTurn()
 		}
 	}
 	s.remember(f)

@@ -63,7 +63,7 @@ func (s *Space) Do(ctx context.Context, n Name, st *Step) error {
 		if err := s.takeReadTurn(ctx, st, &f); err != nil {
 			return err
 		}
-		defer st.By.Client.Pacer.EndTurn()
+		defer st.By.Pacer.EndTurn()
 	}
 	s.remember(f)
 	v := s.ValueOf(&f, time.Now())

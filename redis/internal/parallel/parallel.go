@@ -12,7 +12,7 @@ import (
 const (
 	// Max is how many keys one command has in flight.
 	Max = 64
-	// Few is the number of keys up to which a command visits them in order.
+	// Few is the number of keys that a script loads one by one before it looks ahead.
 	Few = 32
 )
 
