@@ -277,7 +277,7 @@ func (p *shopper) hasRecord(key replica.Key) bool {
 // partition must have divided its slot. Otherwise a crash must have taken one of its commits, or what followed a delivery.
 func (p *shopper) mayHaveForked(got []*receipt) bool {
 	w := p.w
-	if p.mayBeLost() {
+	if p.mayBeLost() || p.mayBeRevivedFromDisk(got) {
 		return true
 	}
 	if !p.shop.hasSides {
@@ -290,6 +290,17 @@ func (p *shopper) mayHaveForked(got []*receipt) bool {
 		}
 	}
 	return w.wasDividedSince(p.slot, p.beganAt)
+}
+
+// mayBeRevivedFromDisk reports whether the session has expired without a commit that was never acknowledged, and the disks of its slot were
+// merged because all replicas had failed. A disk does not record which of its commits were acknowledged (G9).
+func (p *shopper) mayBeRevivedFromDisk(got []*receipt) bool {
+	lacksCommit := func(r *receipt) bool { return r.Kind == sessionevent.Expired && r.n < p.tried }
+	isSinceBegin := func(r reopening) bool { return r.at >= p.beganAt }
+	return p.w.cfg.stores &&
+		p.tried > len(p.ackedAt) &&
+		slices.ContainsFunc(got, lacksCommit) &&
+		slices.ContainsFunc(p.w.check.crashes.reopenings[p.slot], isSinceBegin)
 }
 
 // intactOf returns the deliveries that came before any fault touched the session.

@@ -116,6 +116,23 @@ func (w *world) noteUnconfirmed(n *simNode) {
 	}
 }
 
+// noteLeftover records the events that a deposed primary has saved and no other node has ever received, when it reads its copy of a slot
+// again because all replicas have failed (E1, E2).
+func (w *world) noteLeftover(n *simNode, slot uint32, leftover *simCopy) {
+	if leftover.Claim.Primary != n.self.Boot {
+		return
+	}
+	for key := range leftover.sessions {
+		wasReceived := false
+		for _, other := range w.boots {
+			wasReceived = wasReceived || other != n && other.core.Newest(slot, key) != nil
+		}
+		if key.InQueue() && !wasReceived {
+			w.check.crashes.unconfirmed[key] = true
+		}
+	}
+}
+
 // noteReopening records a node's report that a slot continues empty or from an old copy. The checks do not take the node's word for the
 // loss: under guard, the report counts only if the replicas of the slot's last claim have really ended.
 func (w *world) noteReopening(n *simNode, e replica.Event) {

@@ -201,6 +201,7 @@ func (w *world) readStore(n *simNode, slots []uint32) {
 				return
 			}
 			c := cmp.Or(d.copies[slot], newSimCopy())
+			w.noteLeftover(n, slot, c)
 			w.step(n, func(now replica.Instant, _ *replica.Effects) {
 				var sessions []*replica.Session
 				for _, s := range c.sessions {
