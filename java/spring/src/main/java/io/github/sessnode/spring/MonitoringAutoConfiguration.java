@@ -2,6 +2,7 @@ package io.github.sessnode.spring;
 
 import io.github.sessnode.RequestStatistics;
 import io.github.sessnode.SessnodeClient;
+import io.github.sessnode.internal.attributes.Updater;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.FunctionTimer;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -55,10 +56,12 @@ final class MonitoringAutoConfiguration {
     @ConditionalOnBean(SessnodeSessionRepository.class)
     static final class Metrics {
         @Bean
-        MeterBinder sessnodeClientMeterBinder(SessnodeClient client) {
+        MeterBinder sessnodeClientMeterBinder(SessnodeClient client, SessnodeSessionRepository repository) {
             return registry -> {
                 register(registry, "load", client.loadStatistics());
                 register(registry, "commit", client.commitStatistics());
+                FunctionCounter.builder("sessnode.client.outdated.changes", repository.updater, Updater::outdatedCount)
+                        .description("Changes in place that were not stored, because the attribute had a newer value").register(registry);
             };
         }
 

@@ -28,6 +28,7 @@ class MonitoringTest {
             assertMetric(server, "requests?tag=operation:commit", "\"value\":1.0");
             assertMetric(server, "failures?tag=operation:commit", "\"value\":1.0");
             assertMetric(server, "slowest?tag=operation:load", "\"value\":0.0");
+            assertMetric(server, "outdated.changes", "\"value\":0.0");
             cluster.restart(0);
             Await.until("the health is UP again",
                     () -> status(server, "/add?item=tea") == 200 && status(server, "/actuator/health") == 200);
