@@ -15,6 +15,6 @@ public final class BusyException extends IOException {
     }
 
     static BusyException locked() {
-        return new BusyException("another thread waits for a lock in a value of this session; do not flush while you hold such a lock");
+        return new BusyException("a lock in the value is not released; do not flush or store the session while you hold a lock");
     }
 }

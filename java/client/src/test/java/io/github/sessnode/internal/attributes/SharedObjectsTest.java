@@ -2,6 +2,8 @@ package io.github.sessnode.internal.attributes;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.sessnode.Stamp;
 import java.io.IOException;
@@ -53,13 +55,53 @@ class SharedObjectsTest {
     }
 
     @Test
-    void valueThatIsSetUnderItsOwnInnerLockIsStored() {
+    void onlyRequestStoresAValueUnderItsInnerLock() {
         List<String> items = new Vector<>();
         attributes.set(first, "value", List.of(items));
-        attributes.get(second, "value");
         synchronized (items) {
             assertEquals(Set.of("value"), commit(attributes, first));
         }
+    }
+
+    @Test
+    void jobStoresASharedCollectionUnderItsMonitor() throws IOException {
+        List<String> progress = share(new Vector<>());
+        synchronized (progress) {
+            progress.add("half");
+            attributes.set(null, "value", progress);
+            assertEquals(Set.of("value"), commit(attributes, null));
+        }
+    }
+
+    @Test
+    void valueThatIsSetWaitsForALockThatIsReleased() throws Exception {
+        List<String> cart = share(new Vector<>());
+        CompletableFuture<Set<String>> commit;
+        synchronized (cart) {
+            cart.add("tea");
+            attributes.set(first, "value", cart);
+            commit = commitInThread(attributes, first);
+            assertThrows(TimeoutException.class, () -> commit.get(300, TimeUnit.MILLISECONDS));
+        }
+        assertEquals(Set.of("value"), commit.join());
+    }
+
+    @Test
+    void secondRequestGetsAnObjectOnlyAfterTheFirstHasSerializedIt() throws InterruptedException {
+        Slow value = new Slow();
+        attributes.set(first, "value", value);
+        CompletableFuture<Set<String>> commit = commitInThread(attributes, first);
+        value.begun.join();
+        Thread reader = new Thread(() -> attributes.get(second, "value"));
+        reader.start();
+        while (reader.isAlive() && reader.getState() != Thread.State.TIMED_WAITING) {
+            reader.join(1);
+        }
+        boolean hasWaited = reader.isAlive();
+        value.mayEnd.complete(null);
+        reader.join();
+        assertTrue(hasWaited, "the second request could have locked the object");
+        assertEquals(Set.of("value"), commit.join());
     }
 
     @Test
@@ -109,6 +151,19 @@ class SharedObjectsTest {
             return changes.values().keySet();
         } catch (TimeoutException e) {
             throw new AssertionError(e);
+        }
+    }
+
+    /** Its serialization ends when the test says so. */
+    private static final class Slow implements Serializable {
+        private static final long serialVersionUID = 1;
+        private final transient CompletableFuture<Void> begun = new CompletableFuture<>();
+        private final transient CompletableFuture<Void> mayEnd = new CompletableFuture<>();
+
+        private void writeObject(ObjectOutputStream out) throws IOException {
+            begun.complete(null);
+            mayEnd.join();
+            out.defaultWriteObject();
         }
     }
 
