@@ -255,6 +255,19 @@ final class AttributesTest {
         assertEquals("3", visitor.read(A, session -> Collections.list(session.getAttributeNames()).size()));
     }
 
+    @Test
+    void eachCauseUnderOneNameIsReportedOnce() {
+        try (Warnings warnings = new Warnings("causes"); Site site = Site.of("causes")) {
+            for (Object bean : List.of(new Object(), Runtime.getRuntime(), new Object())) {
+                site.visitor().set(A, "beans", new ArrayList<>(List.of(bean))).set(A, "bean", bean);
+            }
+            for (String type : List.of("java.lang.Object", "java.lang.Runtime")) {
+                assertEquals(1, warnings.count("NotSerializableException: " + type), warnings::toString);
+                assertEquals(1, warnings.count("stays on this server: " + type), warnings::toString);
+            }
+        }
+    }
+
     @ParameterizedTest(autoCloseArguments = false)
     @MethodSource("both")
     void unserializableValueIsRefusedIfDistributable(Site site) {
