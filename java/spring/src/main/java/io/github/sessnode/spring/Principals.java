@@ -12,13 +12,19 @@ import org.springframework.session.FindByIndexNameSessionRepository;
 import org.springframework.session.MapSession;
 import org.springframework.session.PrincipalNameIndexResolver;
 import org.springframework.session.Session;
+import org.springframework.util.ClassUtils;
 
-/** Derives the attribute by which nodes list a user's sessions from the attributes in which Spring keeps the user. */
+/**
+ * Derives the attribute by which nodes list a user's sessions from the attributes in which Spring keeps the user. A session belongs to the
+ * person who has logged in, also while that person acts as somebody else.
+ */
 final class Principals {
     static final List<String> SOURCES =
             List.of("SPRING_SECURITY_CONTEXT", FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME);
     private static final int BYTES_MAX = 256; // of a principal that nodes can look for
     private static final PrincipalNameIndexResolver<Session> RESOLVER = new PrincipalNameIndexResolver<>();
+    private static final boolean CAN_SWITCH_USERS = ClassUtils.isPresent(
+            "org.springframework.security.web.authentication.switchuser.SwitchUserGrantedAuthority", Principals.class.getClassLoader());
 
     private Principals() {
     }
@@ -33,7 +39,10 @@ final class Principals {
             return null;
         }
         Session session = new MapSession("");
-        SOURCES.forEach(source -> session.setAttribute(source, attributes.inspect(source)));
+        for (String source : SOURCES) {
+            Object value = attributes.inspect(source);
+            session.setAttribute(source, CAN_SWITCH_USERS ? Impersonations.original(value) : value);
+        }
         String name = RESOLVER.resolveIndexValueFor(session);
         return name == null || name.isEmpty() ? null : indexed(name).getBytes(StandardCharsets.UTF_8);
     }

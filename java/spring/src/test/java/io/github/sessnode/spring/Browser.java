@@ -52,8 +52,12 @@ final class Browser {
     }
 
     CompletableFuture<HttpResponse<String>> logIn(Server server, String user, String password) {
-        return send(HttpRequest.newBuilder(server.uri("/login")).header("Content-Type", "application/x-www-form-urlencoded")
-                .POST(HttpRequest.BodyPublishers.ofString("username=" + user + "&password=" + password)));
+        return post(server, "/login", "username=" + user + "&password=" + password);
+    }
+
+    CompletableFuture<HttpResponse<String>> post(Server server, String path, String form) {
+        return send(HttpRequest.newBuilder(server.uri(path)).header("Content-Type", "application/x-www-form-urlencoded")
+                .POST(HttpRequest.BodyPublishers.ofString(form)));
     }
 
     CompletableFuture<HttpResponse<String>> get(Server server, String path) {

@@ -34,6 +34,22 @@ class UsersTest {
     }
 
     @Test
+    void sessionOfAnAgentWhoSwitchesUsersStaysTheAgents() {
+        String agentName = "agent-" + name;
+        Browser customer = new Browser().logIn(server, name);
+        Browser agent = new Browser().logIn(server, agentName);
+        String handle = repository.user(agentName).devices().get(0).handle();
+        for (String target : List.of("other-" + name, name)) {
+            assertEquals(302, agent.post(server, "/login/impersonate", "username=" + target).join().statusCode());
+            assertEquals(target, agent.page(Server.shared(1), "/me"));
+        }
+        assertEquals(List.of(customer.id()), server.client().sessionsOf(name));
+        assertTrue(repository.user(agentName).endDevice(handle));
+        assertEquals(302, agent.status(server, "/me"));
+        assertEquals(name, customer.page(server, "/me"));
+    }
+
+    @Test
     void deviceKeepsItsHandleWhenTheSecurityContextChanges() {
         SessnodeSession session = logIn("Firefox", null);
         String handle = repository.user(name).devices().get(0).handle();
