@@ -1,5 +1,6 @@
 package io.github.sessnode.spring;
 
+import io.github.sessnode.SessionEndedException;
 import io.github.sessnode.SessionVersion;
 import io.github.sessnode.SessnodeClient;
 import io.github.sessnode.UserLimit;
@@ -44,6 +45,10 @@ public final class SessnodeSession implements Session {
     /** Whether a commit went unanswered, so that the session may be stored under {@link #id} already. */
     private boolean unsure;
     private boolean ended;
+    /** Whether this copy's request has ended the session itself, by a logout of its user or device. */
+    private boolean loggedOutByRequest;
+    /** Why a save could not store its changes, if the reason is that the session had ended; otherwise null. */
+    private SessionEndedException lost;
     /** The limit for the login that is not saved yet; null means that of the application. */
     private UserLimit limit;
     private Renewals renewals; // null in an event's session
@@ -261,6 +266,27 @@ public final class SessnodeSession implements Session {
         if (stored != null) {
             id = stored.id();
         }
+    }
+
+    synchronized void loggedOutByRequest() {
+        loggedOutByRequest = true;
+    }
+
+    /**
+     * Ends this copy, because the session has ended before its changes were stored. After the request's own logout they just end with the
+     * session, unless they include a new id, which means a login.
+     */
+    synchronized void endedBeforeSave(SessionEndedException cause) {
+        boolean isIntended = loggedOutByRequest && id.equals(stored.id());
+        if (!isIntended) {
+            lost = cause;
+        }
+        end();
+    }
+
+    /** Returns why changes were lost to the end of the session, or null if none were. */
+    synchronized SessionEndedException lost() {
+        return lost;
     }
 
     private static Duration timeoutOf(SessionVersion version) {
