@@ -42,9 +42,14 @@ type application struct {
 	prefixed func(prefix string) string
 	// isCache means that the application restores a missing key from its database, so that only its own logout ends a session.
 	isCache bool
+	// breaksOnRedis means that the slow request of a race leaves half a session on Redis, with which every page fails.
+	breaksOnRedis bool
+	// testDevices is nil, or tests the application's own way to name its users.
+	testDevices func(*testing.T, *application)
 }
 
-var applications = slices.Concat(nodeApplications, phpApplications, pythonApplications, rubyApplications, javaApplications, goApplications)
+var applications = slices.Concat(nodeApplications, phpApplications, pythonApplications, rubyApplications, javaApplications,
+	webFluxApplications, goApplications)
 
 func (a *application) row() *libraries.Library { return libraries.Named(a.library) }
 
@@ -86,7 +91,7 @@ func (a *application) test(t *testing.T) {
 	t.Run("Redis", func(t *testing.T) {
 		redis := servers.StartRedis(t).Addr
 		s := startSite(t, a, redis, "")
-		r.onRedis = s.playRaces(t)
+		r.onRedis = s.playRacesOnRedis(t)
 		s.checkProposal(t, redis, a.library)
 	})
 	t.Run("sessnode", func(t *testing.T) {
@@ -109,6 +114,9 @@ func (a *application) test(t *testing.T) {
 			t.Errorf("with -redis-sessions %s, a slow request undid a logout", setting)
 		}
 	})
+	if a.testDevices != nil {
+		t.Run("devices", func(t *testing.T) { a.testDevices(t, a) })
+	}
 	if !t.Failed() && r.onRedis != nil && r.onSessnode != nil {
 		checkManual(t, a, r)
 	}

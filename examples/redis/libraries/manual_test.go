@@ -38,7 +38,11 @@ func checkManual(t *testing.T, a *application, r results) {
 	if gap := a.row().Gap; gap != "" {
 		advice = "Nothing helps: " + gap + "."
 	}
-	row := tableRow(a.title, code(a.library), verdict(r.onRedis), verdict(r.onSessnode), advice)
+	onRedis := verdict(r.onRedis)
+	if a.breaksOnRedis {
+		onRedis = "status 500 with the old cookie"
+	}
+	row := tableRow(a.title, code(a.library), onRedis, verdict(r.onSessnode), advice)
 	checkTable(t, resultsHeader, func(rows []string) []string { return withResult(t, rows, a, row) })
 }
 

@@ -21,11 +21,12 @@ type cluster struct {
 }
 
 // startCluster starts nodes with a value for -redis-sessions. The default rules are off, so that only the library's row protects it.
-func startCluster(t *testing.T, sessions string) *cluster {
+// Further flags override these settings.
+func startCluster(t *testing.T, sessions string, flags ...string) *cluster {
 	t.Helper()
 	nodes := testcluster.NewProcesses(t, localcluster.Config{
 		Binary: *sessnode,
-		Flags:  []string{"-lease", "5s", "-slots", "16", "-redis-sessions", sessions, "-redis-rules", "none"},
+		Flags:  append([]string{"-lease", "5s", "-slots", "16", "-redis-sessions", sessions, "-redis-rules", "none"}, flags...),
 	})
 	c := &cluster{nodes, freeAddr(t)}
 	c.Nodes[0].Args = append(c.Nodes[0].Args, "-redis", c.redis)
