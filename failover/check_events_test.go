@@ -292,6 +292,13 @@ func (p *shopper) mayHaveForked(got []*receipt) bool {
 	return w.wasDividedSince(p.slot, p.beganAt)
 }
 
+// isMergedAttempt reports whether a delivery comes from the first attempt of a commit that ran again on the next primary, and that a stale
+// replica has brought back since (E1). It has the id of an earlier delivery, but a record of its own.
+func (p *shopper) isMergedAttempt(r *receipt, before []*receipt) bool {
+	isOtherAttempt := func(earlier *receipt) bool { return earlier.ID == r.ID && earlier.record != r.record }
+	return !p.w.cfg.guard && p.w.check.crashes.mergedAt[p.slot] >= p.beganAt && slices.ContainsFunc(before, isOtherAttempt)
+}
+
 // mayBeRevivedFromDisk reports whether the session has expired without a commit that was never acknowledged, and the disks of its slot were
 // merged because all replicas had failed. A disk does not record which of its commits were acknowledged (G9).
 func (p *shopper) mayBeRevivedFromDisk(got []*receipt) bool {

@@ -20,7 +20,7 @@ func (c *Core) takesOverOutdated(q *slotElection) bool {
 	s := &c.slots[q.slot]
 	switch q.purpose {
 	case revive:
-		return !s.isOfClaim(q.known) || c.lacksMostOfLastRun(q)
+		return !q.isLogOfClaim(s, s.data.RestoredCopy()) || c.lacksMostOfLastRun(q)
 	case promote:
 		return s.differs()
 	}

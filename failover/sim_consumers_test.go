@@ -22,6 +22,7 @@ type simGroup struct {
 // receipt is one delivery of an event.
 type receipt struct {
 	sessionevent.Event
+	record  replica.Key
 	n       int // the session's attribute; zero without contents
 	askedAt time.Duration
 	at      time.Duration
@@ -116,7 +117,7 @@ func (g *simGroup) receive(record *replica.Session, askedAt time.Duration) *rece
 	if err != nil || record.IsCold() || p == nil && e.Kind != sessionevent.Dropped {
 		w.fail("%s gets %+v, which is cold or of no session: %v", g.consume.Group, e, err)
 	}
-	r := &receipt{Event: e, askedAt: askedAt, at: w.now}
+	r := &receipt{Event: e, record: record.Key, askedAt: askedAt, at: w.now}
 	n, _ := record.Get("n")
 	fmt.Sscan(string(n), &r.n)
 	if e.Kind == sessionevent.Dropped {
@@ -125,7 +126,7 @@ func (g *simGroup) receive(record *replica.Session, askedAt time.Duration) *rece
 		before := g.received[p]
 		r.promise = w.promised(p.slot, false)
 		wasForked := len(before) > 0 && before[len(before)-1].mayBeForked
-		r.mayBeForked = wasForked || w.check.crashes.unconfirmed[record.Key] || p.mayHaveForked(before)
+		r.mayBeForked = wasForked || w.check.crashes.unconfirmed[record.Key] || p.mayHaveForked(before) || p.isMergedAttempt(r, before)
 		g.received[p] = append(g.received[p], r)
 	}
 	return r
