@@ -26,8 +26,8 @@ type Result struct {
 	RetryAfter time.Duration
 	Stamp      Stamp // Stamp is the session's timestamp after the request, or the fencing token of a granted lock.
 	Copies     int   // Copies counts the nodes known to hold the commit, including the primary. It is zero for a load.
-	// Session answers a Load whose Known is not the newest, or comes with a lock; otherwise it is nil. It has no
-	// deleted attributes, and must not be modified.
+	// Session answers a Load whose Known is not the newest, or comes with a lock; otherwise it is nil. See also
+	// Load.IfSmall. It has no deleted attributes, and must not be modified.
 	Session *Session
 	// Whole, when not zero, means that Session holds only what was written after the load's Since, deletions included. Merged
 	// into the requester's version, without deleted attributes, it must have this Digest. After a partition it may not; then the

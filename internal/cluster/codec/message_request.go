@@ -90,6 +90,7 @@ const (
 	loadUse       = 1 << 2
 	loadSlideOnly = 1 << 3
 	loadQuery     = 1 << 4
+	loadIfSmall   = 1 << 5
 
 	// The flags of a query.
 	queryEnds = 1 << 0
@@ -119,7 +120,7 @@ func appendLoad(b []byte, l *replica.Load) []byte {
 		b = appendTexts(b, l.Only.Names)
 	}
 	more := bitIf(l.SlideMillis != 0, loadSlide) | bitIf(l.NamesOnly, loadNamesOnly) | bitIf(l.Use, loadUse) |
-		bitIf(l.SlideOnly, loadSlideOnly) | bitIf(l.Query != nil, loadQuery)
+		bitIf(l.SlideOnly, loadSlideOnly) | bitIf(l.Query != nil, loadQuery) | bitIf(l.IfSmall, loadIfSmall)
 	if more != 0 {
 		b = append(b, more)
 	}
@@ -161,6 +162,7 @@ func readLoad(r *reader, l *replica.Load) {
 		l.Use = more&loadUse != 0
 		l.SlideOnly = more&loadSlideOnly != 0
 		l.NamesOnly = more&loadNamesOnly != 0
+		l.IfSmall = more&loadIfSmall != 0
 		if more&loadSlide != 0 {
 			l.SlideMillis = r.uint32("slide")
 		}

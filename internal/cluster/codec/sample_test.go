@@ -253,6 +253,7 @@ func clientSamples() []sample {
 		{"Request-slide-only", &replica.Request{Token: 4712, Load: &replica.Load{
 			Key: sampleKey, Peek: true, Only: &replica.Selection{Names: []string{"cart"}}, SlideMillis: 60_000, SlideOnly: true,
 		}}},
+		{"Request-if-small", &replica.Request{Token: 4712, Load: &replica.Load{Key: sampleKey, Peek: true, IfSmall: true}}},
 		{"Request-query", &replica.Request{Token: 4712, Load: &replica.Load{
 			Key: sampleKey, Peek: true, Only: &replica.Selection{Names: []string{"cart"}},
 			Query: &collection.Query{Ends: true, Page: collection.Page{Start: 200, FieldsMax: 1000}},

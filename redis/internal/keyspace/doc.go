@@ -8,7 +8,7 @@
 //
 // The names of the files say where a rule is:
 //
-//	key*.go          from a key to its session: ids, generations, partial loads, the cache of recent keys
+//	key*.go          from a key to its session: ids, generations, partial and large loads, the cache of recent keys
 //	step.go          a step, and the batches in which steps on one key share a commit
 //	write*.go        load or guess, apply, commit and retry; holds, locks and RENAME
 //	atomic*.go       scripts and transactions on several keys

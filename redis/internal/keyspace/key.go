@@ -93,13 +93,7 @@ func (s *Space) load(ctx context.Context, f *Found, q Query) (err error) {
 		l.Only, l.Query = &q.only.Selection, q.only.query
 	}
 	var res replica.Result
-	if store, ok := s.store.(directStore); ok && q.scratch != nil {
-		q.scratch.load = l
-		res, f.borrowed, err = store.LoadInto(ctx, &q.scratch.load, &q.scratch.buffer)
-	} else {
-		res, err = s.store.Load(ctx, new(l))
-		f.borrowed = false
-	}
+	res, f.borrowed, err = s.loadPaced(ctx, l, q)
 	f.Survey = nil
 	if l.Query != nil && res.Omitted > 0 {
 		f.Survey = res.Survey

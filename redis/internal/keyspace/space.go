@@ -54,6 +54,8 @@ type Space struct {
 	locks    keyqueue.Queues[Name] // locks queues the requests that wait for a lock.
 	logins   sessions.Queue
 
+	loads loadPacer
+
 	// These remember what saves a later command time.
 	recent    recent
 	large     largeKeys
@@ -73,5 +75,6 @@ func New(c Config) *Space {
 	return &Space{
 		store: c.Store, rules: c.Rules, advisor: c.Advisor, lifetimeMax: c.LifetimeMax, bytesMax: c.BytesMax, log: c.Log,
 		started: time.Now(), client: rand.Uint64(), droppedLogs: map[*rules.Rule]droppedLog{},
+		loads: loadPacer{turns: make(chan struct{}, largeLoadsMax)},
 	}
 }
