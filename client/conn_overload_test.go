@@ -101,6 +101,20 @@ func TestWindowRecoversBetweenStalls(t *testing.T) {
 	}
 }
 
+func TestShrunkWindowQueuesMoreForCallersThatLimitThemselves(t *testing.T) {
+	const limit = 1000
+	for isQueueing, want := range map[bool]int{false: 2 * windowMin, true: windowMin + limit} {
+		w, got := newWindow(limit), 0
+		w.size = windowMin
+		for w.enter(&call{isQueueing: isQueueing}) != nil {
+			got++
+		}
+		if got != want {
+			t.Errorf("with queueing %v the window took %d requests, want %d", isQueueing, got, want)
+		}
+	}
+}
+
 func TestWindowQueuesAndThenRefuses(t *testing.T) {
 	w := newWindow(2)
 	calls := [5]*call{}

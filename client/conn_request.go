@@ -9,6 +9,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/background"
 	"github.com/sessnode/sessnode/internal/cluster/guard"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -73,6 +74,7 @@ type request struct {
 // do sends the request of a call until there is a final reply or the deadline has passed.
 func (c *Client) do(ctx context.Context, call *call, s span) (a peerReply, t attemptLog, err error) {
 	r := &request{client: c, call: call, span: s, noWait: !replica.Waits(ctx), attemptTimeout: attemptTimeoutMin, backoff: backoffMin}
+	call.isQueueing = sessions.IsQueueing(ctx)
 	if call.request.List.Waits() {
 		r.attemptTimeout += replica.ListenWaitMax
 	}

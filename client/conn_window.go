@@ -24,14 +24,14 @@ var errWindow = fmt.Errorf("%w: the node is slow, and this client's queue for it
 // window limits a client's in-flight requests to one node, like a TCP congestion window. It grows up to the client's own limit. It
 // shrinks when most replies are slow or the node reports overload, since more requests would only lengthen the node's queue. A few
 // slow replies, as when some slots fail over, change nothing. Requests beyond the window wait here; they fail if as many are already
-// waiting, or after windowWait.
+// waiting, or after windowWait. For callers with [sessions.WithQueueing], the queue is as long as the largest window.
 type window struct {
 	max int
 
 	mu      sync.Mutex // mu guards the fields below.
 	size    float64    // size is at least windowMin, unless it equals max.
 	used    int
-	waiting []*ticket // waiting is in order of arrival. At most size of its tickets have not given up.
+	waiting []*ticket // waiting is in order of arrival. It has at most max tickets.
 
 	// These fields cover the time since the last adjustment.
 	most    int           // most is the highest value of used.
@@ -75,7 +75,7 @@ func (w *window) enter(c *call) *ticket {
 		return t
 	}
 	w.admit() // removes tickets that have given up
-	if float64(len(w.waiting)) >= w.size {
+	if isFull := float64(len(w.waiting)) >= w.size; isFull && (!c.isQueueing || len(w.waiting) >= w.max) {
 		return nil
 	}
 	w.waiting = append(w.waiting, t)

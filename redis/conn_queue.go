@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 	"unsafe"
 
 	"github.com/sessnode/sessnode/redis/internal/keyspace"
@@ -23,9 +24,12 @@ const (
 const (
 	// unfinishedMax is what every connection may have.
 	unfinishedMax = 32
-	// smallUnfinishedMax is what a connection may have whose latest replies were small, while its server has less than serverUnfinishedMax.
+	// smallUnfinishedMax is what a connection may have whose latest replies were small and timely, while its server has less than
+	// serverUnfinishedMax.
 	smallUnfinishedMax  = 256
 	serverUnfinishedMax = 1024
+	// slowCommandTime is the time from which a reply is not timely. More commands would then only wait, and a proxy gives up after a second.
+	slowCommandTime = 500 * time.Millisecond
 )
 
 // queue holds one connection's commands in flight. A command waits for the earlier ones that share a key with it, and replies are sent in
@@ -45,7 +49,7 @@ type queue struct {
 	err     error // err is the first write error. Nothing is written after it.
 
 	unfinished   int // unfinished adds up the weights of the commands in list that are not done.
-	smallReplies int // smallReplies adds up the weights of those that have finished since the last reply of more than batchBytes.
+	smallReplies int // smallReplies adds up the weights of those that have finished since the last that was large or slow.
 
 	replyBytes int       // replyBytes is the memory of the unsent replies, and what commands keep to build theirs.
 	sent       sync.Cond // sent is broadcast when sending ends.
@@ -214,7 +218,7 @@ func (q *queue) finish(commands ...*request) (ready []*request) {
 		q.unfinished -= r.weight()
 		q.server.unfinished.Add(-int64(r.weight()))
 		q.smallReplies = min(q.smallReplies+r.weight(), smallUnfinishedMax)
-		if r.streamed || len(r.Reply.Buf) > batchBytes {
+		if r.wasSlow || r.streamed || len(r.Reply.Buf) > batchBytes {
 			q.smallReplies = 0
 		}
 		q.countReply(r)

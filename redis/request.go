@@ -21,6 +21,7 @@ type request struct {
 	size     int             // size is the number of bytes that the arguments take.
 	inside   *request        // inside is the EXEC that runs the command, or nil.
 	streamed bool            // streamed means that a part of the reply has been sent.
+	wasSlow  bool            // wasSlow means that the command has run for slowCommandTime or longer.
 	scratch  *requestScratch // scratch holds the reply of a command that ran directly.
 
 	overlaps bool             // overlaps means that the command runs from the connection's queue, beside others.
@@ -103,6 +104,7 @@ func (r *request) finish(err error, took time.Duration) {
 	if cap(r.Reply.Buf) > batchBytes { // The scratch will not be reused, and has a second copy of the value.
 		r.scratch = nil
 	}
+	r.wasSlow = took >= slowCommandTime
 	failed := err != nil || !r.streamed && r.Reply.IsError()
 	r.conn.server.tallies[r.command.index].add(failed, took)
 	if failed {

@@ -14,6 +14,7 @@ import (
 	"github.com/sessnode/sessnode/internal/host/logqueue"
 	"github.com/sessnode/sessnode/internal/host/openfiles"
 	"github.com/sessnode/sessnode/internal/host/quicktcp"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/redis/internal/keyspace"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
@@ -125,6 +126,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	defer logqueue.Flush(s.conf.Log)
 	working, abandon := context.WithCancel(context.WithoutCancel(ctx)) // Commands in flight may finish after ctx is done.
 	defer abandon()
+	working = sessions.WithQueueing(working) // A connection reads no further command while too many are in flight.
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	defer running.Wait()
