@@ -16,8 +16,8 @@ const (
 	blindLoadsMax = 16
 	// largeLoadsMax is the number of turns to load a key that is known to be large.
 	largeLoadsMax = 8
-	// largeLoadWaitMax bounds the wait for a turn. The load then fails as if its node were overloaded.
-	largeLoadWaitMax = 30 * time.Second
+	// largeLoadWaitMax bounds the wait for a turn, behind a gigabyte on a slow network. The load then fails as if its node were overloaded.
+	largeLoadWaitMax = 2 * time.Minute
 )
 
 // loadPacer limits the bytes that the loads of a server have in flight.
