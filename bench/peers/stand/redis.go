@@ -39,6 +39,7 @@ func newPair(opt Options, kind string) (Stand, error) {
 			return nil, err
 		}
 	}
+	s.setup.Addrs = []string{opt.Network.Far(s.setup.Addrs[0])}
 	primaryHost, primaryPort, _ := strings.Cut(s.setup.Addrs[0], ":")
 	for i, addr := range addrs[:2] {
 		name := fmt.Sprintf("%s-%d", kind, i+1)
@@ -51,6 +52,9 @@ func newPair(opt Options, kind string) (Stand, error) {
 			return nil, err
 		}
 		args := []string{"--bind", host, "--port", port, "--dir", dir}
+		if opt.Network != nil { // Redis takes only 127.0.0.1 for a local client.
+			args = append(args, "--protected-mode", "no")
+		}
 		if opt.Storage != 0 {
 			args = append(args, "--save", "", "--repl-diskless-sync-delay", "0")
 		}

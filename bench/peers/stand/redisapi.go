@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -41,7 +42,15 @@ func newRedisAPI(opt Options) (Stand, error) {
 		return nil, err
 	}
 	for i, p := range listeners {
-		p.Args = append(p.Args, "-redis", f.addrs[i])
+		listen := f.addrs[i]
+		switch {
+		case !opt.Proxy:
+			f.addrs[i] = opt.Network.Far(listen)
+		case opt.Socket:
+			f.addrs[i] = filepath.Join(opt.Dir, p.Name+".sock")
+			listen = "unix:" + f.addrs[i]
+		}
+		p.Args = append(p.Args, "-redis", listen)
 		if opt.Libraries != "" {
 			p.Args = append(p.Args, "-redis-sessions", opt.Libraries)
 		}

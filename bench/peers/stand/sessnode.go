@@ -35,6 +35,14 @@ func newSessnode(opt Options, embedded bool) (*sessnode, error) {
 	}
 	c, err := localcluster.New(localcluster.Config{
 		Names: localcluster.Names(cmp.Or(opt.Nodes, 3)), Dir: opt.Dir, Binary: opt.Sessnode, Flags: flags, Discs: opt.Storage == OnDisk,
+		Place: func(p *child.Process) (listen string, err error) {
+			addrs, err := child.FreeAddrs(1)
+			if err != nil {
+				return "", err
+			}
+			p.Addr = opt.Network.Far(addrs[0])
+			return addrs[0], nil
+		},
 	})
 	s := &sessnode{Cluster: c, opt: opt, embedded: embedded}
 	if err == nil && opt.Profiles {

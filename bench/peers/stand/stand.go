@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"time"
 
+	"github.com/sessnode/sessnode/bench/peers/internal/distance"
 	"github.com/sessnode/sessnode/bench/peers/load"
 	"github.com/sessnode/sessnode/child"
 )
@@ -23,6 +24,10 @@ type Options struct {
 	Java     string        // absolute path of what `make bench-java` gathers: tomcat, and the directories sessnode and redisson with jars
 	Tomcats  int           // number of servers, for Managers
 	Servlet  Servlet       // what the application in Tomcat does differently
+	// Network lies between sessnode's nodes, between Redis and its replica, and before both. Only a proxy stays beside its clients.
+	Network *distance.Network
+	// Socket makes the proxies listen on Unix sockets.
+	Socket bool
 	Variant
 }
 
