@@ -20,7 +20,9 @@ bench-java-if-possible: # installs nothing from Debian, and goes on after a fail
 bin/bench-java/tomcat: bin/tomcat/$(TOMCAT_10)
 	mkdir -p $(@D) && ln -sfn ../tomcat/$(TOMCAT_10) $@
 
-bin/bench-java/redisson: bench/peers/stand/tomcat/pom.xml | java-tools
+bin/bench-java/redisson: bench/peers/stand/tomcat/pom.xml
+bin/bench-java/spring: bench/peers/pages/clients/pom.xml
+bin/bench-java/redisson bin/bench-java/spring: | java-tools
 	rm -rf $@ $@.part
 	$(MAVEN) --quiet --file $< org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies -DoutputDirectory=$(CURDIR)/$@.part
 	mv $@.part $@
@@ -52,18 +54,19 @@ bench-network: build ## a table of commit latency at 0 to 80 ms round trip and 0
 bench-release: bin/peers ## compare with the last release or FROM=REV, ten minutes a round; for example ARGS='-rounds 1 -only remote -workloads cart-64'
 	$(call peers_beside_release,-parts release $(ARGS))
 
-figures: PARTS = pages failover site requests memory disks blackout limit scripts tomcat
+figures: PARTS = page-times pages shared failover site requests memory disks blackout limit scripts tomcat
 figures: PGO = auto
-figures: bin/peers ## measure and generate the performance page, 25 minutes on an idle machine; PARTS=site repeats one part
-	-$(if $(filter pages,$(PARTS)),$(MAKE) pages-packages)
+figures: bin/peers ## measure and generate the performance page, 35 minutes on an idle machine; PARTS=site replaces only that section
+	-$(if $(filter page-times pages shared,$(PARTS)),$(MAKE) pages-packages)
+	-$(if $(filter shared,$(PARTS)),$(MAKE) bin/bench-java/spring)
 	-$(if $(filter tomcat,$(PARTS)),$(MAKE) bin/bench-java/tomcat bin/bench-java/sessnode)
 	@failed=; for part in $(PARTS); do bin/peers -figure $$part -out bin/figures $(ARGS) || failed="$$failed $$part"; done; \
-	bin/peers page . bin/figures; code=$$?; \
+	bin/peers page . bin/figures $(PARTS); code=$$?; \
 	if [ -n "$$failed" ]; then echo "To repeat what failed, run: make figures PARTS='$${failed# }'" >&2; code=1; fi; exit $$code
 
 pages-packages: # what the applications in bench/peers/pages need from Debian and npm
 	.ci/debian-packages $(DEBIAN_NODE) php-cli php-fpm php-redis nginx-light:nginx gunicorn python3-django-redis redis-server:redis-server
 	$(MAKE) examples/redis/express-ioredis/node_modules
 
-page: ## generate the tables and the chart of the performance page from the results in bin/figures
+page: ## generate the sections of the performance page that have results in bin/figures
 	$(GO) -C bench/peers run . page $(CURDIR) $(CURDIR)/bin/figures

@@ -60,7 +60,7 @@ redis-packages: # what the sites in examples/redis need from Debian, npm and Go 
 redis-test: build redis-packages redis-applications ## redis-applications, and sites with session libraries for Redis, in four languages, while nodes are killed; installs them (apt-get, root; npm)
 	bin/examples/flask/bin/pyflakes examples/redis/django examples/redis/flask redis/internal/userpath/testdata bench/peers/pages/sites
 	for file in examples/redis/laravel/*.php bench/peers/pages/sites/*.php; do php -l $$file || exit 1; done
-	node --check bench/peers/pages/sites/express.cjs
+	for file in bench/peers/pages/*/*.cjs; do node --check $$file || exit 1; done
 	$(GO) test ./examples/redis -count 1 -timeout 10m -v -sessnode $(CURDIR)/bin/sessnode $(ARGS)
 
 proxy-test: build redis-packages ## those sites through sessnode proxy while a machine goes silent: no request may take over 1 s; and runaway scripts cause no failover; needs root and an idle machine

@@ -16,6 +16,7 @@ import (
 	"github.com/sessnode/sessnode/bench"
 	"github.com/sessnode/sessnode/bench/peers/internal/page"
 	"github.com/sessnode/sessnode/bench/peers/pages"
+	"github.com/sessnode/sessnode/bench/peers/report"
 )
 
 // recipe says how a part of the performance page is measured: by a comparison with flags, by a scenario with options, or by applications.
@@ -24,12 +25,28 @@ type recipe struct {
 	scenario string
 	options  bench.Options
 	pages    pages.Plan
+	// measure is the method of pages that measures the part, and versions the one that names the programs which it uses.
+	measure  func(pages.Plan, context.Context, *report.Results) error
+	versions func(pages.Plan, context.Context) []string
+	// distant is set if the part changes the routes of its network namespace.
+	distant bool
 	// timeout is at least one and a half times what the part takes on two cores. It keeps a stuck part from holding up the others.
 	timeout time.Duration
 }
 
 var recipes = map[string]recipe{
-	page.Pages:    {pages: pages.Plan{Sessions: 2000, Warm: 3 * time.Second, Turns: 5, Span: time.Second}, timeout: 5 * time.Minute},
+	page.PageTimes: {
+		pages:   pages.Plan{Sessions: 2000, Warm: 3 * time.Second, Turns: 9, Span: time.Second},
+		measure: pages.Plan.PageTimes, versions: pages.Plan.AppVersions, distant: true, timeout: 6 * time.Minute,
+	},
+	page.Pages: {
+		pages:   pages.Plan{Sessions: 2000, Warm: 3 * time.Second, Turns: 5, Span: time.Second},
+		measure: pages.Plan.PageRates, versions: pages.Plan.AppVersions, timeout: 5 * time.Minute,
+	},
+	page.Shared: {
+		pages:   pages.Plan{Sessions: 2048, Warm: 500 * time.Millisecond, Turns: 5, Span: time.Second},
+		measure: pages.Plan.SharedConnection, versions: pages.Plan.ClientVersions, distant: true, timeout: 8 * time.Minute,
+	},
 	page.Failover: {scenario: "death", options: bench.Options{Quick: true}, timeout: 3 * time.Minute},
 	page.Site: {
 		flags:   "-only redis,remote,front -workloads site -modes redis,redis-getex,remote,front,proxy -rounds 1 -span 5s",
@@ -51,9 +68,7 @@ var recipes = map[string]recipe{
 func (r recipe) trial() recipe {
 	r.flags += " -rounds 1 -span 500ms -warm 1s -sessions 500 -site-sessions 2000 -memory-sessions 2000"
 	r.options = bench.Options{Quick: true, Sessions: 2000, Cell: 300 * time.Millisecond}
-	if r.pages.Turns > 0 {
-		r.pages = pages.Plan{Sessions: 100, Warm: time.Second, Turns: 1, Span: time.Second}
-	}
+	r.pages = pages.Plan{Sessions: 100, Warm: 100 * time.Millisecond, Turns: 1, Span: 500 * time.Millisecond}
 	return r
 }
 
@@ -63,6 +78,9 @@ func measureFigure(ctx context.Context, o options, note string) (err error) {
 	r, ok := recipes[o.figure]
 	if !ok || o.out == "" {
 		return fmt.Errorf("-figure needs -out DIR and one of %s", strings.Join(slices.Sorted(maps.Keys(recipes)), ", "))
+	}
+	if r.distant && note != "" {
+		return fmt.Errorf("this part needs a network namespace, so run it as root: %s", note)
 	}
 	part := page.Part{Machine: machine()}
 	if o.quick {
@@ -76,7 +94,7 @@ func measureFigure(ctx context.Context, o options, note string) (err error) {
 	switch {
 	case r.scenario != "":
 		err = r.runScenario(ctx, o, &part)
-	case r.pages.Turns > 0:
+	case r.measure != nil:
 		err = r.runPages(ctx, o, &part)
 	default:
 		err = r.runComparison(ctx, o, note, &part)
@@ -116,6 +134,9 @@ func (r recipe) runPages(ctx context.Context, o options, part *page.Part) (err e
 	if r.pages.Sessnode, err = filepath.Abs(o.binary); err != nil {
 		return err
 	}
+	if r.pages.Java, err = filepath.Abs(o.java); err != nil {
+		return err
+	}
 	if r.pages.Dir, err = os.MkdirTemp(o.dir, "sessnode-bench-"); err != nil {
 		return err
 	}
@@ -128,8 +149,9 @@ func (r recipe) runPages(ctx context.Context, o options, part *page.Part) (err e
 		}
 	}
 	r.pages.Profiles, r.pages.Say = o.profiles, say
-	part.Comparison.Versions = append(pages.Versions(ctx), runtime.Version(), firstLine(ctx, "redis-server", "--version"))
-	return r.pages.Run(ctx, &part.Comparison)
+	part.Comparison.Versions = append(r.versions(r.pages, ctx), runtime.Version(), firstLine(ctx, "redis-server", "--version"))
+	part.Method = r.pages.Method()
+	return r.measure(r.pages, ctx, &part.Comparison)
 }
 
 func (r recipe) runComparison(ctx context.Context, o options, note string, part *page.Part) error {
@@ -145,8 +167,8 @@ func (r recipe) runComparison(ctx context.Context, o options, note string, part 
 }
 
 func writePage(args []string) error {
-	if len(args) != 2 {
-		return errors.New("usage: peers page REPOSITORY RESULTS_DIR")
+	if len(args) < 2 {
+		return errors.New("usage: peers page REPOSITORY RESULTS_DIR [PART...]")
 	}
-	return page.Write(args[0], args[1])
+	return page.Write(args[0], args[1], args[2:]...)
 }

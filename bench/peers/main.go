@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/sessnode/sessnode/bench/peers/internal/distance"
 	"github.com/sessnode/sessnode/bench/peers/load"
 	"github.com/sessnode/sessnode/bench/peers/product"
 	"github.com/sessnode/sessnode/bench/peers/rounds"
@@ -19,6 +20,7 @@ var roles = map[string]func(args []string) error{
 	rounds.Generate: generate,
 	stand.Shop:      shop,
 	stand.OlricNode: olric,
+	distance.Role:   distance.Relay,
 	"page":          writePage,
 }
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"time"
@@ -14,9 +13,6 @@ import (
 	"github.com/sessnode/sessnode/bench/peers/report"
 	"github.com/sessnode/sessnode/child"
 )
-
-// libraries is the value of -redis-sessions for all applications.
-const libraries = "express,phpredis,django"
 
 // nodeModules is where `make figures` installs Express, relative to the repository's root.
 const nodeModules = "examples/redis/express-ioredis/node_modules"
@@ -27,19 +23,21 @@ var sites embed.FS
 // app is an application that can keep its sessions in either store.
 type app struct {
 	report.Label
-	// commands returns the commands that serve the application from a directory. It is nil for a client without a web server.
+	// commands returns the commands that serve the application from a directory.
 	commands func(dir, listen string) ([][]string, error)
+	// persistent makes PHP keep its connections, and reach the proxy through a Unix socket.
+	persistent bool
 }
 
 var apps = []app{
-	{report.Label{Name: "express", Text: "Express with ioredis"}, express("GETEX=0")},
-	{report.Label{Name: "express-getex", Text: "Express with ioredis and `GETEX`"}, express("GETEX=1")},
-	{report.Label{Name: "php", Text: "PHP-FPM without a framework"}, php},
-	{report.Label{Name: "django", Text: "Django"}, django},
-	{report.Label{Name: "multiplexed", Text: "No page, one multiplexed connection"}, nil},
+	{Label: report.Label{Name: "express", Text: "Express with ioredis"}, commands: express("GETEX=0")},
+	{Label: report.Label{Name: "express-getex", Text: "Express with ioredis and `GETEX`"}, commands: express("GETEX=1")},
+	{Label: report.Label{Name: "php", Text: "PHP with a new connection for each page"}, commands: php},
+	{Label: report.Label{Name: "php-persistent", Text: "PHP with persistent connections"}, commands: php, persistent: true},
+	{Label: report.Label{Name: "django", Text: "Django"}, commands: django},
 }
 
-// Apps returns the applications. Each is a workload of the results, and so is its [HalfLoad].
+// Apps returns the applications. Each is a workload of the results.
 func Apps() (labels []report.Label) {
 	for _, a := range apps {
 		labels = append(labels, a.Label)
@@ -49,9 +47,15 @@ func Apps() (labels []report.Label) {
 
 func express(setting string) func(dir, listen string) ([][]string, error) {
 	return func(dir, _ string) ([][]string, error) {
-		modules, err := filepath.Abs(nodeModules)
-		return [][]string{{setting, "NODE_ENV=production", "NODE_PATH=" + modules, "node", filepath.Join(dir, "express.cjs")}}, err
+		command, err := node(filepath.Join(dir, "express.cjs"))
+		return [][]string{append([]string{setting}, command...)}, err
 	}
+}
+
+// node returns the arguments with which env runs a script in Node.js.
+func node(script string) ([]string, error) {
+	modules, err := filepath.Abs(nodeModules)
+	return []string{"NODE_ENV=production", "NODE_PATH=" + modules, "node", script}, err
 }
 
 func php(dir, _ string) ([][]string, error) {
@@ -71,27 +75,27 @@ func phpFPM() (string, error) {
 	return found[len(found)-1], nil
 }
 
-func django(dir, listen string) ([][]string, error) {
-	return [][]string{{"/usr/bin/gunicorn", "--chdir", dir, "--workers", "2", "--threads", "4", "--keep-alive", "600", "--bind", listen, "shop"}}, nil
+// savePath returns PHP's session.save_path for a Redis address.
+func (a app) savePath(store string) string {
+	path := "tcp://" + store
+	if filepath.IsAbs(store) {
+		path = "unix://" + store
+	}
+	if a.persistent {
+		path += "?persistent=1"
+	}
+	return path
 }
 
-// Versions returns the versions of the applications' platforms, as the performance page names them.
-func Versions(ctx context.Context) (list []string) {
-	for _, command := range [][]string{
-		{"node", "--print", "'Node.js ' + process.versions.node"},
-		{"php", "-r", "echo 'PHP ', PHP_VERSION;"},
-		{"/usr/bin/python3", "-c", "import django; print('Django', django.__version__)"},
-	} {
-		if text, err := exec.CommandContext(ctx, command[0], command[1:]...).Output(); err == nil { // A missing one fails the run anyway.
-			list = append(list, strings.TrimSpace(string(text)))
-		}
-	}
-	return list
+// django closes each HTTP connection after its request, as behind nginx. A connection that stays open also stays with the worker that
+// accepted it, and one worker often accepts them all.
+func django(dir, listen string) ([][]string, error) {
+	return [][]string{{"/usr/bin/gunicorn", "--chdir", dir, "--workers", "2", "--threads", "4", "--keep-alive", "0", "--bind", listen, "shop"}}, nil
 }
 
 // start starts the servers of an application whose sessions are at a Redis address. The caller must stop them, also after an error.
 func (a app) start(dir, store, listen string) (child.Group, error) {
-	if err := writeSites(dir, strings.NewReplacer("${DIR}", dir, "${REDIS}", store, "${LISTEN}", listen)); err != nil {
+	if err := writeSites(dir, strings.NewReplacer("${DIR}", dir, "${SAVE_PATH}", a.savePath(store), "${LISTEN}", listen)); err != nil {
 		return nil, err
 	}
 	commands, err := a.commands(dir, listen)

@@ -10,9 +10,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/bench/internal/loadgen"
-	"github.com/sessnode/sessnode/bench/internal/meter"
 	"github.com/sessnode/sessnode/bench/peers/report"
-	"github.com/sessnode/sessnode/bench/peers/stand"
 	"github.com/sessnode/sessnode/child"
 )
 
@@ -25,15 +23,24 @@ const (
 
 // site is one application on one store, with its visitors.
 type site struct {
-	store    stand.Stand
 	servers  child.Group
-	shop     shop
+	shop     *shop
 	visitors []visitor
 }
 
-// open starts an application, and logs its visitors in. The caller must close the site, also after an error.
-func (s *site) open(ctx context.Context, p Plan, a app) (err error) {
-	if s.shop, err = s.startShop(p, a); err != nil {
+// open starts an application whose sessions are at a Redis address, and logs its visitors in. The caller must close the site, also after
+// an error.
+func (s *site) open(ctx context.Context, p Plan, a app, store string) error {
+	dir, err := os.MkdirTemp(p.Dir, a.Name)
+	if err != nil {
+		return err
+	}
+	listen, err := child.FreeAddrs(1)
+	if err != nil {
+		return err
+	}
+	s.shop = newShop(listen[0])
+	if s.servers, err = a.start(dir, store, listen[0]); err != nil {
 		return err
 	}
 	if err := s.servers.Await(ctx, startTimeout, func() error { return s.shop.login(ctx, &visitor{user: "first"}) }); err != nil {
@@ -46,23 +53,6 @@ func (s *site) open(ctx context.Context, p Plan, a app) (err error) {
 	})
 }
 
-func (s *site) startShop(p Plan, a app) (shop, error) {
-	store := s.store.Generator(0).Addrs[0]
-	if a.commands == nil {
-		return newMultiplexed(store)
-	}
-	dir, err := os.MkdirTemp(p.Dir, a.Name)
-	if err != nil {
-		return nil, err
-	}
-	listen, err := child.FreeAddrs(1)
-	if err != nil {
-		return nil, err
-	}
-	s.servers, err = a.start(dir, store, listen[0])
-	return newWebShop(listen[0]), err
-}
-
 func (s *site) close(ctx context.Context) {
 	if s.shop != nil {
 		s.shop.close()
@@ -70,13 +60,13 @@ func (s *site) close(ctx context.Context) {
 	stop(ctx, s.servers)
 }
 
-// turn sends requests for a while. With a rate, they follow a schedule, and their time counts from when they were due. With 0, each caller
-// sends its next request as soon as it has an answer.
+// turn sends requests for a while. With a rate, they follow a schedule, and their time counts from when they were due. The rate may
+// also be highestRate.
 func (s *site) turn(ctx context.Context, span time.Duration, rate float64) (report.Figures, error) {
 	running, cancel := context.WithTimeout(ctx, span)
 	defer cancel()
 	next := func() (due time.Time, ok bool) { return time.Now(), true }
-	if rate > 0 {
+	if rate != highestRate {
 		pace, err := loadgen.NewPace(rate)
 		if err != nil {
 			return nil, err
@@ -87,7 +77,7 @@ func (s *site) turn(ctx context.Context, span time.Duration, rate float64) (repo
 
 	var errs loadgen.Errors
 	times := make([][]time.Duration, callers)
-	began, cpuBefore := time.Now(), meter.CPUSeconds(s.store.Processes()...)
+	began := time.Now()
 	loadgen.Closed(running, callers, func(caller int) func(int) {
 		return func(int) {
 			due, ok := next()
@@ -101,7 +91,7 @@ func (s *site) turn(ctx context.Context, span time.Duration, rate float64) (repo
 			times[caller] = append(times[caller], time.Since(due))
 		}
 	})
-	seconds, cpuSeconds := time.Since(began).Seconds(), meter.CPUSeconds(s.store.Processes()...)-cpuBefore
+	seconds := time.Since(began).Seconds()
 
 	all, counts := slices.Sorted(slices.Values(slices.Concat(times...))), errs.Counts()
 	if counts.Failed+counts.Wrong > 0 {
@@ -111,9 +101,8 @@ func (s *site) turn(ctx context.Context, span time.Duration, rate float64) (repo
 		return nil, errors.New("no request was answered")
 	}
 	return report.Figures{
-		report.Rate:      float64(len(all)) / seconds,
-		report.P50:       float64(all[len(all)/2].Microseconds()),
-		report.P99:       float64(all[len(all)*99/100].Microseconds()),
-		report.ServerCPU: cpuSeconds * 1e6 / float64(len(all)),
-	}, s.store.Processes().Died()
+		report.Rate: float64(len(all)) / seconds,
+		report.P50:  float64(all[len(all)/2].Microseconds()),
+		report.P99:  float64(all[len(all)*99/100].Microseconds()),
+	}, nil
 }

@@ -11,14 +11,7 @@ import (
 
 	"github.com/sessnode/sessnode/bench/internal/loadgen"
 	"github.com/sessnode/sessnode/bench/peers/report"
-	"github.com/sessnode/sessnode/bench/peers/stand"
-	"github.com/sessnode/sessnode/child"
 )
-
-// noStore is the store of an application that keeps its sessions itself.
-type noStore struct{ stand.Stand }
-
-func (noStore) Processes() child.Group { return nil }
 
 // newSite returns a site whose application adds step items for each one that a visitor adds.
 func newSite(t *testing.T, step int) *site {
@@ -38,7 +31,7 @@ func newSite(t *testing.T, step int) *site {
 		fmt.Fprintf(w, "<p>%s has %d items.</p>", user, items[user])
 	}))
 	t.Cleanup(server.Close)
-	s := &site{store: noStore{}, shop: newWebShop(server.Listener.Addr().String()), visitors: make([]visitor, 3)}
+	s := &site{shop: newShop(server.Listener.Addr().String()), visitors: make([]visitor, 3)}
 	for i := range s.visitors {
 		s.visitors[i].user = fmt.Sprint("user-", i)
 		if err := s.shop.login(t.Context(), &s.visitors[i]); err != nil {
@@ -57,7 +50,7 @@ func TestTurnKeepsToItsRate(t *testing.T) {
 }
 
 func TestTurnFailsIfAChangeIsLost(t *testing.T) {
-	_, err := newSite(t, 0).turn(t.Context(), 500*time.Millisecond, 0)
+	_, err := newSite(t, 0).turn(t.Context(), 500*time.Millisecond, highestRate)
 	if err == nil || !strings.Contains(err.Error(), loadgen.ErrWrong.Error()+": the page lacks") {
 		t.Errorf("got %v, want a wrong answer", err)
 	}

@@ -21,24 +21,15 @@ var profile = strings.Repeat("p", 1<<10)
 type visitor struct {
 	mu      sync.Mutex // mu is held during a request, and guards the fields below.
 	user    string
-	session string // session is the visitor's cookie, or the key of its session.
+	session string // session is the visitor's cookie.
 	items   int
 }
 
 // greeting returns what a page must say to the visitor.
 func (v *visitor) greeting() string { return fmt.Sprintf("<p>%s has %d items.</p>", v.user, v.items) }
 
-// shop is what visitors use.
-type shop interface {
-	// login gives the visitor a session.
-	login(ctx context.Context, v *visitor) error
-	// show reads the session. If adds is set, it also adds an item, which the visitor has already counted.
-	show(ctx context.Context, v *visitor, adds bool) error
-	close()
-}
-
 // visit sends a visitor's next request.
-func (v *visitor) visit(ctx context.Context, s shop, adds bool) error {
+func (v *visitor) visit(ctx context.Context, s *shop, adds bool) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if adds {
@@ -50,31 +41,33 @@ func (v *visitor) visit(ctx context.Context, s shop, adds bool) error {
 // requestTimeout ends the request to a server that hangs.
 const requestTimeout = 10 * time.Second
 
-// webShop is an application behind HTTP.
-type webShop struct {
+// shop is an application behind HTTP.
+type shop struct {
 	addr   string
 	client *http.Client
 }
 
-func newWebShop(addr string) webShop {
-	return webShop{addr, &http.Client{Timeout: requestTimeout, Transport: &http.Transport{MaxIdleConnsPerHost: callers, DisableCompression: true}}}
+func newShop(addr string) *shop {
+	return &shop{addr, &http.Client{Timeout: requestTimeout, Transport: &http.Transport{MaxIdleConnsPerHost: callers, DisableCompression: true}}}
 }
 
-func (s webShop) login(ctx context.Context, v *visitor) error {
+// login gives the visitor a session.
+func (s *shop) login(ctx context.Context, v *visitor) error {
 	return s.request(ctx, v, http.MethodPost, "/login", url.Values{"user": {v.user}, "profile": {profile}})
 }
 
-func (s webShop) show(ctx context.Context, v *visitor, adds bool) error {
+// show reads the session. If adds is set, it also adds an item, which the visitor has already counted.
+func (s *shop) show(ctx context.Context, v *visitor, adds bool) error {
 	if adds {
 		return s.request(ctx, v, http.MethodPost, "/add", nil)
 	}
 	return s.request(ctx, v, http.MethodGet, "/", nil)
 }
 
-func (s webShop) close() { s.client.CloseIdleConnections() }
+func (s *shop) close() { s.client.CloseIdleConnections() }
 
 // request fetches a page with the visitor's cookie, and verifies it.
-func (s webShop) request(ctx context.Context, v *visitor, method, path string, form url.Values) error {
+func (s *shop) request(ctx context.Context, v *visitor, method, path string, form url.Values) error {
 	req, err := http.NewRequestWithContext(ctx, method, "http://"+s.addr+path, strings.NewReader(form.Encode()))
 	if err != nil {
 		return err

@@ -23,6 +23,8 @@ const (
 	Others   = "cores_used_by_others"
 	Left     = "share_of_processors_left" // by the other, idle build in a comparison
 
+	RoundTrip = "network_round_trip_us" // as measured during the load; zero on loopback
+
 	ServersCPU = "servers_cpu_ms_per_second"
 	ClientsCPU = "clients_cpu_ms_per_second"
 

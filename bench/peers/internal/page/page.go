@@ -1,56 +1,76 @@
 package page
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/sessnode/sessnode/bench/peers/report"
 )
 
 // The generated files, relative to the repository's root.
 const (
 	pageFile  = "docs/reference/performance.md"
-	chartFile = "docs/images/" + report.SiteChart
+	chartsDir = "docs/images"
 )
 
-const notMeasured = "This part has not been measured.\n"
+// Write replaces sections of the page in the repository at root with the results in dir: those of the named parts, or else of all parts
+// that have results. Every other section stays as it is. So does one whose results are unusable, which Write reports after it has
+// written the others.
+func Write(root, dir string, parts ...string) error {
+	if len(parts) == 0 {
+		parts = measuredParts(dir)
+	}
+	if len(parts) == 0 {
+		return fmt.Errorf("%s has no results: run make figures", dir)
+	}
+	var errs []error
+	for _, part := range parts {
+		i := slices.IndexFunc(tables, func(t table) bool { return t.part == part })
+		if i < 0 {
+			errs = append(errs, fmt.Errorf("the page has no part %q", part))
+		} else if err := tables[i].publish(root, dir); err != nil {
+			errs = append(errs, fmt.Errorf("%w: run make figures PARTS=%s", err, part))
+		}
+	}
+	return errors.Join(errs...)
+}
 
-// Write generates the page in the repository at root from the results in dir. If a part is missing or incomplete, the page says so in
-// place of its table, and Write returns an error after it has written the others.
-func Write(root, dir string) error {
-	parts, err := readParts(dir)
+func measuredParts(dir string) (parts []string) {
+	for _, t := range tables {
+		if _, err := readPart(dir, t.part); !errors.Is(err, os.ErrNotExist) {
+			parts = append(parts, t.part)
+		}
+	}
+	return parts
+}
+
+// publish replaces the table's section and its chart.
+func (t table) publish(root, dir string) error {
+	part, err := readPart(dir, t.part)
 	if err != nil {
 		return err
+	}
+	s := sheet{Part: part}
+	t.write(&s)
+	if len(s.missing) > 0 {
+		return fmt.Errorf("the results lack %q", s.missing[0])
 	}
 	old, err := os.ReadFile(filepath.Join(root, pageFile))
 	if err != nil {
 		return err
 	}
-	text, err := replace(string(old), "run", describeRun(parts))
+	text, err := replace(string(old), t.part, s.text.String()+"\n"+part.origin())
 	if err != nil {
 		return err
 	}
-	var errs []error
-	for _, t := range tables {
-		s := sheet{Part: parts[t.part]}
-		t.write(&s)
-		block := s.text.String()
-		if len(s.missing) > 0 {
-			block = notMeasured
-			errs = append(errs, fmt.Errorf("the results lack %q: run make figures PARTS=%s", s.missing[0], t.part))
-		}
-		if text, err = replace(text, t.part, block); err != nil {
+	if s.chartFile != "" {
+		if err := os.WriteFile(filepath.Join(root, chartsDir, s.chartFile), s.chart.Bytes(), 0o666); err != nil {
 			return err
 		}
 	}
-	errs = append(errs, os.WriteFile(filepath.Join(root, pageFile), []byte(text), 0o666), drawChart(root, parts[Site].Comparison))
-	return errors.Join(errs...)
+	return os.WriteFile(filepath.Join(root, pageFile), []byte(text), 0o666)
 }
 
 // replace puts a block between the markers of that name.
@@ -62,38 +82,4 @@ func replace(text, name, block string) (string, error) {
 		return "", fmt.Errorf("%s needs the lines %s and %s", pageFile, begin, end)
 	}
 	return before + begin + "\n\n" + block + "\n" + end + after, nil
-}
-
-// shownVersion matches the versions that the page names, without the details of their builds.
-var shownVersion = regexp.MustCompile(`^(go|Redis server v=|Apache Tomcat/|openjdk |Node\.js |PHP |Django )\d[\d.]*`)
-
-func describeRun(parts map[string]Part) string {
-	names := strings.NewReplacer("go1", "Go 1", "server v=", "", "Apache Tomcat/", "Tomcat ", "openjdk", "OpenJDK")
-	var text string
-	var versions []string
-	for _, p := range parts {
-		text = fmt.Sprintf("All figures were measured on commit %s, on one machine (%s).\n", p.Commit, p.Machine)
-		for _, line := range p.Comparison.Versions {
-			if version := shownVersion.FindString(line); version != "" {
-				versions = append(versions, names.Replace(version))
-			}
-		}
-	}
-	slices.Sort(versions)
-	if len(versions) > 0 {
-		text += "The run used " + strings.Join(slices.Compact(versions), ", ") + ".\n"
-	}
-	return text
-}
-
-func drawChart(root string, site report.Results) error {
-	bars, ok := site.SiteBars()
-	if !ok {
-		return nil
-	}
-	var chart bytes.Buffer
-	if err := site.Draw(&chart, bars, siteSetups); err != nil {
-		return err
-	}
-	return os.WriteFile(filepath.Join(root, chartFile), chart.Bytes(), 0o666)
 }

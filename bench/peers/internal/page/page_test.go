@@ -6,48 +6,92 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sessnode/sessnode/bench/peers/pages"
 	"github.com/sessnode/sessnode/bench/peers/report"
 )
 
-func TestWriteKeepsTheProseAndReplacesTheFigures(t *testing.T) {
+func TestWriteReplacesOnlyWhatWasMeasured(t *testing.T) {
 	root, dir := copyPage(t), t.TempDir()
+	before := read(t, root, pageFile)
 	for _, rate := range []float64{1111, 2222} {
 		must(t, sitePart(rate).Save(dir, Site))
-		if err := Write(root, dir); err == nil || !strings.Contains(err.Error(), "PARTS=tomcat") || strings.Contains(err.Error(), "PARTS=site") {
-			t.Fatalf("got %v, want an error that names only the missing parts", err)
-		}
+		must(t, Write(root, dir))
 	}
 	got := read(t, root, pageFile)
-	for _, want := range []string{"commit abc", "2 cores", "Go client | 2,222 | 2.22 × |", "Go client, 3 of the requests failed", "### Many cores"} {
-		if !strings.Contains(got, want) {
-			t.Errorf("the page lacks %q", want)
+	site, rest := section(t, got, Site)
+	for _, want := range []string{"commit abc (2 cores)", "Go client | 2,222 | 2.22 × |", "Go client, 3 of the requests failed"} {
+		if !strings.Contains(site, want) {
+			t.Errorf("the section lacks %q:\n%s", want, site)
 		}
 	}
-	if strings.Contains(got, "1,111") || strings.Count(got, notMeasured) != len(tables)-1 {
-		t.Errorf("the page keeps figures of another run:\n%s", got)
+	if _, want := section(t, before, Site); rest != want || strings.Contains(site, "1,111") {
+		t.Errorf("the page has changed elsewhere, or keeps figures of the earlier run:\n%s", got)
 	}
-	if chart := read(t, root, chartFile); !strings.Contains(chart, "2,222") {
+	if chart := read(t, root, filepath.Join(chartsDir, report.SiteChart)); !strings.Contains(chart, "2,222") {
 		t.Errorf("the chart lacks the rate:\n%s", chart)
 	}
 }
 
-func TestWriteRefusesResultsOfOtherRuns(t *testing.T) {
-	for want, other := range map[string]Part{
-		"commit def": {Commit: "def", Machine: "2 cores"},
-		"8 cores":    {Commit: "abc", Machine: "8 cores"},
-		"a trial":    {Machine: "2 cores"},
+func TestEachSectionNamesItsOwnRun(t *testing.T) {
+	root, dir := copyPage(t), t.TempDir()
+	must(t, sitePart(1111).Save(dir, Site))
+	must(t, pageTimesPart().Save(dir, PageTimes))
+	must(t, Write(root, dir))
+	for part, wants := range map[string][]string{
+		Site:      {"commit abc (2 cores)"},
+		PageTimes: {"commit def (8 cores)", "It was quick.", "| Django | 2.00 ms | 2.50 ms | 1.25 × |", "540 µs to Redis and 560 µs to"},
+	} {
+		got, _ := section(t, read(t, root, pageFile), part)
+		for _, want := range wants {
+			if !strings.Contains(got, want) {
+				t.Errorf("the section %s lacks %q:\n%s", part, want, got)
+			}
+		}
+	}
+}
+
+func TestWriteKeepsASectionWithoutUsableResults(t *testing.T) {
+	trial := sitePart(1111)
+	trial.Commit = ""
+	for _, c := range []struct {
+		saved       Part
+		named, want string
+	}{
+		{trial, Site, "a trial"},
+		{Part{Commit: "abc"}, Site, "the results lack"},
+		{sitePart(1111), Memory, "PARTS=memory"},
+		{sitePart(1111), "sight", `no part "sight"`},
 	} {
 		root, dir := copyPage(t), t.TempDir()
 		before := read(t, root, pageFile)
-		must(t, sitePart(1111).Save(dir, Site))
-		must(t, other.Save(dir, Memory))
-		if err := Write(root, dir); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v, want an error that names %s", err, want)
+		must(t, c.saved.Save(dir, Site))
+		if err := Write(root, dir, c.named); err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("got %v, want an error that says %q", err, c.want)
 		}
 		if read(t, root, pageFile) != before {
-			t.Errorf("results of %s changed the page", want)
+			t.Errorf("the page has changed, although the error says %q", c.want)
 		}
 	}
+}
+
+// section returns the generated text of a part, and the page without it.
+func section(t *testing.T, page, part string) (text, rest string) {
+	t.Helper()
+	before, text, _ := strings.Cut(page, "<!-- begin generated: "+part+" -->")
+	text, after, ok := strings.Cut(text, "<!-- end generated: "+part+" -->")
+	if !ok {
+		t.Fatalf("the page has no markers for %s", part)
+	}
+	return text, before + after
+}
+
+func pageTimesPart() Part {
+	p := Part{Commit: "def", Machine: "8 cores", Method: "It was quick."}
+	for _, app := range pages.Apps() {
+		p.Comparison.Add(pages.Redis, app.Name, report.Figures{report.P50: 2000, report.P99: 3000, report.RoundTrip: 540})
+		p.Comparison.Add(pages.Sessnode, app.Name, report.Figures{report.P50: 2500, report.P99: 4000, report.RoundTrip: 560})
+	}
+	return p
 }
 
 // sitePart returns results in which the Go client has the given rate and three failures, and the other setups have a rate of 1,000.
@@ -67,8 +111,8 @@ func sitePart(rate float64) Part {
 func copyPage(t *testing.T) (root string) {
 	t.Helper()
 	root = t.TempDir()
-	for _, file := range []string{pageFile, chartFile} {
-		must(t, os.MkdirAll(filepath.Dir(filepath.Join(root, file)), 0o700))
+	for _, dir := range []string{filepath.Dir(pageFile), chartsDir} {
+		must(t, os.MkdirAll(filepath.Join(root, dir), 0o700))
 	}
 	must(t, os.WriteFile(filepath.Join(root, pageFile), []byte(read(t, "../../../..", pageFile)), 0o600))
 	return root

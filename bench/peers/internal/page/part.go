@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
 
 	"github.com/sessnode/sessnode/bench"
 	"github.com/sessnode/sessnode/bench/peers/report"
@@ -13,22 +16,25 @@ import (
 
 // The names of the parts. Each has a results file and a table on the page.
 const (
-	Pages    = "pages"
-	Failover = "failover"
-	Site     = "site"
-	Requests = "requests"
-	Memory   = "memory"
-	Disks    = "disks"
-	Blackout = "blackout"
-	Limit    = "limit"
-	Scripts  = "scripts"
-	Tomcat   = "tomcat"
+	PageTimes = "page-times"
+	Pages     = "pages"
+	Shared    = "shared"
+	Failover  = "failover"
+	Site      = "site"
+	Requests  = "requests"
+	Memory    = "memory"
+	Disks     = "disks"
+	Blackout  = "blackout"
+	Limit     = "limit"
+	Scripts   = "scripts"
+	Tomcat    = "tomcat"
 )
 
 // Part holds the results of either a comparison or a scenario.
 type Part struct {
 	Commit     string         `json:"commit"` // Commit is empty after a trial, whose results are never published.
 	Machine    string         `json:"machine"`
+	Method     string         `json:"method,omitempty"` // Method is a sentence for the page, where its prose does not say enough.
 	Comparison report.Results `json:"comparison,omitzero"`
 	Scenario   bench.Result   `json:"scenario,omitzero"`
 }
@@ -42,35 +48,42 @@ func (p Part) Save(dir, name string) error {
 	return os.WriteFile(filepath.Join(dir, name+".json"), document, 0o666)
 }
 
-// readParts returns the parts that were measured, by name. There is at least one, and all have the same commit and machine.
-func readParts(dir string) (map[string]Part, error) {
-	parts := map[string]Part{}
-	for _, t := range tables {
-		file := filepath.Join(dir, t.part+".json")
-		document, err := os.ReadFile(file)
-		if errors.Is(err, os.ErrNotExist) {
-			continue
-		}
-		var p Part
-		if err == nil {
-			err = json.Unmarshal(document, &p)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("read %s: %w", file, err)
-		}
-		if p.Commit == "" {
-			return nil, fmt.Errorf("%s is from a trial: measure again without -quick", file)
-		}
-		for name, other := range parts {
-			if p.Commit != other.Commit || p.Machine != other.Machine {
-				return nil, fmt.Errorf("%s is from commit %s (%s), but %s.json is from commit %s (%s): measure the older parts again",
-					file, p.Commit, p.Machine, name, other.Commit, other.Machine)
-			}
-		}
-		parts[t.part] = p
+// readPart returns the results of a part. The error wraps os.ErrNotExist if it was not measured.
+func readPart(dir, name string) (p Part, err error) {
+	file := filepath.Join(dir, name+".json")
+	document, err := os.ReadFile(file)
+	if err == nil {
+		err = json.Unmarshal(document, &p)
 	}
-	if len(parts) == 0 {
-		return nil, fmt.Errorf("%s has no results: run make figures", dir)
+	switch {
+	case err != nil:
+		return p, fmt.Errorf("read %s: %w", file, err)
+	case p.Commit == "":
+		return p, fmt.Errorf("%s is from a trial with -quick", file)
 	}
-	return parts, nil
+	return p, nil
+}
+
+// shownVersion matches the versions that the page names, without the details of their builds.
+var shownVersion = regexp.MustCompile(
+	`^(go|Redis server v=|Apache Tomcat/|(openjdk|Node\.js|PHP|phpredis|Django|ioredis|Lettuce|Spring Session) )\d[\d.]*`)
+
+// origin returns the paragraph that says where the part's figures come from.
+func (p Part) origin() string {
+	names := strings.NewReplacer("go1", "Go 1", "server v=", "", "Apache Tomcat/", "Tomcat ", "openjdk", "OpenJDK")
+	var versions []string
+	for _, line := range p.Comparison.Versions {
+		if version := shownVersion.FindString(line); version != "" {
+			versions = append(versions, names.Replace(version))
+		}
+	}
+	slices.Sort(versions)
+	lines := []string{fmt.Sprintf("These figures are from commit %s (%s).", p.Commit, p.Machine)}
+	if len(versions) > 0 {
+		lines = append(lines, "The run used "+strings.Join(slices.Compact(versions), ", ")+".")
+	}
+	if p.Method != "" {
+		lines = append(lines, p.Method)
+	}
+	return "<sub>" + strings.Join(lines, "\n") + "</sub>\n"
 }

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"bytes"
 	"fmt"
 	"strings"
 
@@ -8,11 +9,20 @@ import (
 	"github.com/sessnode/sessnode/bench/peers/report"
 )
 
-// sheet collects the Markdown of one part, and the names of the figures that its results lack.
+// sheet collects the Markdown and the chart of one part, and the names of the figures that its results lack.
 type sheet struct {
 	Part
-	text    strings.Builder
-	missing []string
+	text      strings.Builder
+	chart     bytes.Buffer
+	chartFile string // chartFile is empty if the part has no chart.
+	missing   []string
+}
+
+// draw shows a chart with a bar for each mode.
+func (s *sheet) draw(file, description string, results report.Results, bars report.Bars, modes []report.Label) {
+	s.chartFile = file
+	_ = results.Draw(&s.chart, bars, modes) // Writing to a buffer cannot fail.
+	fmt.Fprintf(&s.text, "![%s](../images/%s)\n\n", description, file)
 }
 
 func (s *sheet) head(cells ...string) {

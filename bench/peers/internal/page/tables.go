@@ -2,16 +2,18 @@ package page
 
 import (
 	"github.com/sessnode/sessnode/bench/peers/internal/format"
-	"github.com/sessnode/sessnode/bench/peers/pages"
 	"github.com/sessnode/sessnode/bench/peers/report"
 )
 
-// tables has the table of each part.
-var tables = []struct {
+// table generates the section of one part.
+type table struct {
 	part  string
 	write func(*sheet)
-}{
-	{Pages, applications}, {Failover, failover}, {Site, site}, {Requests, requests}, {Memory, memory}, {Disks, disks}, {Blackout, blackout},
+}
+
+var tables = []table{
+	{PageTimes, pageTimes}, {Pages, pageRates}, {Shared, sharedConnection},
+	{Failover, failover}, {Site, site}, {Requests, requests}, {Memory, memory}, {Disks, disks}, {Blackout, blackout},
 	{Limit, limit}, {Scripts, scripts}, {Tomcat, tomcat},
 }
 
@@ -24,23 +26,6 @@ var (
 		goClient, redisAPI, {Name: "proxy", Text: "sessnode, Redis API through the proxy"}, redis, {Name: "redis-getex", Text: "Redis with GETEX"},
 	}
 )
-
-func applications(s *sheet) {
-	s.head("Application", "Pages/s on Redis", "Pages/s on sessnode", "Relative to Redis",
-		"Median on Redis", "Median on sessnode", "p99 on Redis", "p99 on sessnode")
-	for _, app := range pages.Apps() {
-		row := []string{
-			app.Text, format.Whole(s.compared(pages.Redis, app.Name, report.Rate)), format.Whole(s.compared(pages.Sessnode, app.Name, report.Rate)),
-			s.overRedis(pages.Sessnode, app.Name, report.Rate),
-		}
-		for _, figure := range []string{report.P50, report.P99} {
-			for _, store := range []string{pages.Redis, pages.Sessnode} {
-				row = append(row, format.Duration(s.compared(store, pages.HalfLoad(app.Name), figure)))
-			}
-		}
-		s.row(row...)
-	}
-}
 
 func failover(s *sheet) {
 	s.head("", "A process is killed", "A host goes silent")
@@ -57,7 +42,9 @@ func failover(s *sheet) {
 }
 
 func site(s *sheet) {
-	s.text.WriteString("![Requests per second of each setup in the table below](../images/" + report.SiteChart + ")\n\n")
+	if bars, ok := s.Comparison.SiteBars(); ok {
+		s.draw(report.SiteChart, "Requests per second of each setup in the table below", s.Comparison, bars, siteSetups)
+	}
 	s.head(format.Whole(s.compared(redis.Name, report.Site, report.Sessions))+" sessions",
 		"Requests/s", "Relative to Redis", "p99 latency", "Servers' CPU time per request", "Network bytes per request", "Resident bytes per copy")
 	for _, m := range siteSetups {

@@ -1,0 +1,63 @@
+package pages
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/sessnode/sessnode/bench/peers/report"
+)
+
+// An ordinary site has its store on other machines of the same data center, and its cores are mostly idle.
+const (
+	ordinaryRoundTrip = 500 * time.Microsecond
+	ordinaryRate      = 200 // pages a second
+)
+
+// highestRate makes each caller send its next request as soon as it has an answer.
+const highestRate = 0
+
+// PageTimes measures how long the pages of each application take on an ordinary site.
+func (p Plan) PageTimes(ctx context.Context, results *report.Results) error {
+	return p.compareAll(ctx, ordinaryRoundTrip, ordinaryRate, results)
+}
+
+// PageRates measures how many pages each application can serve when its store is on loopback.
+func (p Plan) PageRates(ctx context.Context, results *report.Results) error {
+	return p.compareAll(ctx, 0, highestRate, results)
+}
+
+func (p Plan) compareAll(ctx context.Context, roundTrip time.Duration, rate float64, results *report.Results) error {
+	for i, a := range apps {
+		p.Say("%s, %d of %d", a.Text, i+1, len(apps))
+		if err := p.compare(ctx, a, roundTrip, rate, results); err != nil {
+			return fmt.Errorf("%s: %w", a.Name, err)
+		}
+	}
+	return nil
+}
+
+// compare runs an application on each store at the same time.
+func (p Plan) compare(ctx context.Context, a app, roundTrip time.Duration, rate float64, results *report.Results) error {
+	var b backends
+	defer b.end()
+	if err := b.begin(ctx, p, roundTrip, a.persistent); err != nil {
+		return err
+	}
+	sites := make([]site, len(stores))
+	for i := range sites {
+		defer sites[i].close(ctx)
+		if err := sites[i].open(ctx, p, a, b.addr(i)); err != nil {
+			return fmt.Errorf("on %s: %w", stores[i].name, err)
+		}
+	}
+	visits := func(rate float64) load {
+		return func(ctx context.Context, store int, span time.Duration) (report.Figures, error) {
+			return sites[store].turn(ctx, span, rate)
+		}
+	}
+	if err := warmUp(ctx, visits(highestRate), p.Warm); err != nil {
+		return err
+	}
+	return p.alternate(ctx, &b, a.Name, visits(rate), results)
+}

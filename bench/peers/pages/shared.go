@@ -1,0 +1,90 @@
+package pages
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/sessnode/sessnode/bench/peers/report"
+)
+
+// RoundTrips are the distances at which a shared connection is measured. Zero is loopback.
+var RoundTrips = []time.Duration{0, ordinaryRoundTrip, 2 * time.Millisecond}
+
+// Traffic is what the callers of one connection send.
+type Traffic struct {
+	report.Label
+	client  *client
+	extra   string // extra names what each request sends besides the commands for its session. The client's program defines it.
+	callers int
+}
+
+// Traffics returns what a shared connection is measured with.
+func Traffics() []Traffic {
+	return []Traffic{
+		{report.Label{Name: "sessions", Text: "ioredis, only sessions"}, ioredis, "nothing", 64},
+		{report.Label{Name: "crowd", Text: "ioredis, only sessions, 512 callers"}, ioredis, "nothing", 512},
+		{report.Label{Name: "multi", Text: "ioredis, also a `MULTI`, as a rate limiter sends"}, ioredis, "multi", 64},
+		{report.Label{Name: "script", Text: "ioredis, also a script on two keys"}, ioredis, "script", 64},
+		{report.Label{Name: "mget", Text: "ioredis, also an `MGET` of ten keys"}, ioredis, "mget", 64},
+		{report.Label{Name: "spring", Text: "Spring Session with Lettuce"}, spring, "nothing", 64},
+	}
+}
+
+// At returns the name of the workload that has this traffic at a distance.
+func (t Traffic) At(roundTrip time.Duration) string {
+	return fmt.Sprintf("%s-%dus", t.Name, roundTrip.Microseconds())
+}
+
+// SharedConnection measures how many requests a second one connection carries, with each traffic at each distance.
+func (p Plan) SharedConnection(ctx context.Context, results *report.Results) error {
+	// A client's process serves all stores and distances, so that its code is compiled only once.
+	drivers := map[*client]*driver{}
+	for _, c := range []*client{ioredis, spring} {
+		drivers[c] = &driver{client: c}
+		defer drivers[c].stop(ctx)
+		if err := drivers[c].start(ctx, p); err != nil {
+			return fmt.Errorf("start %s: %w", c.name, err)
+		}
+	}
+	for _, roundTrip := range RoundTrips {
+		p.Say("One connection with a round trip of %v", roundTrip)
+		if err := p.shareAt(ctx, roundTrip, drivers, results); err != nil {
+			return fmt.Errorf("at %v: %w", roundTrip, err)
+		}
+	}
+	return nil
+}
+
+func (p Plan) shareAt(ctx context.Context, roundTrip time.Duration, drivers map[*client]*driver, results *report.Results) error {
+	var b backends
+	defer b.end()
+	if err := b.begin(ctx, p, roundTrip, false); err != nil {
+		return err
+	}
+	for _, t := range Traffics() {
+		if err := p.share(ctx, &b, drivers[t.client], t, t.At(roundTrip), results); err != nil {
+			return fmt.Errorf("%s: %w", t.Name, err)
+		}
+	}
+	return nil
+}
+
+// share measures one traffic, on a new connection to each store.
+func (p Plan) share(ctx context.Context, b *backends, d *driver, t Traffic, workload string, results *report.Results) error {
+	for i, store := range stores {
+		if err := d.open(ctx, b.addr(i), t.callers, max(p.Sessions/t.callers, 1)); err != nil {
+			return fmt.Errorf("on %s: %w", store.name, err)
+		}
+	}
+	requests := func(ctx context.Context, store int, span time.Duration) (report.Figures, error) {
+		return d.turn(ctx, b.addr(store), t.extra, span)
+	}
+	if err := warmUp(ctx, requests, d.warmUpSpan(p.Warm)); err != nil {
+		return err
+	}
+	if err := p.alternate(ctx, b, workload, requests, results); err != nil {
+		return err
+	}
+	return d.closeAll(ctx)
+}
