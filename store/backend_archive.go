@@ -11,7 +11,7 @@ type Archived interface {
 // ArchiveHealth says how far the archive lags behind a store.
 type ArchiveHealth struct {
 	Behind    time.Duration // age of the oldest change that is not archived; 0: none
-	BytesLeft uint64        // still to be sent
+	BytesLeft uint64        // still to be sent or, when the node stops, to be read back
 	Problem   error         // error of the last upload; nil if it succeeded
 
 	// These fields describe the archived logs that no member writes.

@@ -100,6 +100,8 @@ type Log struct {
 	dueSince time.Time        // the first change that the current round sends
 	problem  error            // problem is the error of the last round.
 	others   othersHealth
+	// unconfirmedBytes is what the last round has uploaded and not read back yet.
+	unconfirmedBytes uint64
 }
 
 // Open returns the log on a disk. An empty disk is first restored from the archive, and a disk that is older than the archive catches up.
@@ -185,6 +187,7 @@ func (l *Log) newCatalog() *catalog {
 func (l *Log) Archive() (h store.ArchiveHealth) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	h.BytesLeft = l.unconfirmedBytes
 	for _, f := range l.files {
 		h.BytesLeft += uint64(max(f.Size-l.archived[f.Name], 0))
 	}
@@ -217,7 +220,7 @@ func (l *Log) isBehind() bool {
 func (l *Log) Close() error { return nil }
 
 // Finish uploads the remaining changes until ctx is done, and closes the archive backend and the disk. Call it after the node has
-// stopped. It returns an error if some changes are not archived.
+// stopped. It returns an error unless all changes are archived and have been read back.
 func (l *Log) Finish(ctx context.Context) error {
 	defer logqueue.Flush(l.log)
 	err := l.end(ctx)

@@ -64,15 +64,21 @@ func (s *sender) keepSending(ctx context.Context) {
 	}
 }
 
-// sendFinal uploads the remaining data and records that the node has stopped. It retries until ctx is done.
+// sendFinal uploads the remaining data, reads it back, and records that the node has stopped. It retries until ctx is done.
 func (s *sender) sendFinal(ctx context.Context) {
 	defer s.withdraw(ctx)
+	if !slices.Equal(s.own.readBack.confirmed, s.own.files) {
+		s.markBehind()
+	}
 	for {
 		m, cluster := s.manifest(true)
 		if m.Phase != stopped {
 			return
 		}
-		if err := s.report(ctx, s.round(ctx, m, cluster)); err == nil || isUnusable(err) || !s.isBehind() || !sleep.For(ctx, s.times.poll) {
+		wasReplacement := s.isReplacement
+		err := s.report(ctx, s.round(ctx, m, cluster))
+		isHopeless := isUnusable(err) || wasReplacement && errors.Is(err, errReadsWrong)
+		if err == nil || isHopeless || !s.isBehind() || !sleep.For(ctx, s.times.poll) {
 			return
 		}
 	}
@@ -165,7 +171,7 @@ func (s *sender) round(ctx context.Context, m manifest, cluster string) error {
 	if err := s.commit(ctx, m, sent); err != nil {
 		return err
 	}
-	isReadable, err := s.confirm(ctx)
+	isReadable, err := s.confirm(ctx, m.Phase == stopped)
 	if isReadable {
 		s.removeTaken(ctx)
 	}

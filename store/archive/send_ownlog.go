@@ -67,6 +67,9 @@ func (s *sender) chooseOwn(ctx context.Context, cluster string) error {
 		case isSame && abandoned == "" && s.own.files == nil:
 			s.own.name, s.own.files, s.apart = e.Name, e.about.Files, e.about.Apart
 			s.own.isVerified = slices.Equal(storeFiles(e.Files), s.found) // only new bytes follow
+			if e.about.Phase == stopped { // The last run has read them back.
+				s.own.readBack.confirmed = e.about.Files
+			}
 		case !isSame:
 			s.took[e.Name] = e
 		}
@@ -100,11 +103,7 @@ func (s *sender) use(ctx context.Context) error {
 	if slices.ContainsFunc(s.own.files, func(f summedFile) bool { return s.sizeOf(f.Name) < f.Size }) {
 		s.own.files, s.own.phase, s.own.isVerified = nil, "", false // it was removed, or the archive was rolled back: all is sent again
 		s.own.readBack = readBack{}
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		if s.dueSince.IsZero() {
-			s.dueSince = time.Now()
-		}
+		s.markBehind()
 	}
 	return nil
 }

@@ -30,6 +30,25 @@ type readBack struct {
 	beganAt time.Time
 	// isComplete means that the pass has once reached the end of the log.
 	isComplete bool
+	// confirmed has the files as they were when a pass last reached their end. It is nil after damage was found.
+	confirmed []summedFile
+}
+
+// skipConfirmed moves the pass beyond the bytes that an earlier one has found right.
+func (r *readBack) skipConfirmed() {
+	for _, f := range r.confirmed {
+		if r.files[f.Name].Size < f.Size {
+			r.files[f.Name] = f
+		}
+	}
+}
+
+// bytesLeft returns how much of some files the pass has not read.
+func (r *readBack) bytesLeft(files []summedFile) (sum uint64) {
+	for _, f := range files {
+		sum += uint64(max(f.Size-r.files[f.Name].Size, 0))
+	}
+	return sum
 }
 
 // readBackManifest returns an error unless the archive returns a manifest that was just committed.
@@ -48,12 +67,15 @@ func (s *sender) readBackManifest(ctx context.Context, about File, text []byte) 
 	return nil
 }
 
-// readBackFiles continues to compare the committed files with their checksums, for a quarter of the upload interval at most. It reports
-// whether it has reached the end.
-func (s *sender) readBackFiles(ctx context.Context) (done bool, err error) {
+// readBackFiles continues to compare the committed files with their checksums, and reports whether it has reached the end. While the node
+// runs, it reads for a quarter of the upload interval at most. In the last round it reads all that was never confirmed, and nothing else.
+func (s *sender) readBackFiles(ctx context.Context, isLast bool) (done bool, err error) {
 	pass, stopAt := &s.own.readBack, time.Now().Add(s.cfg.Every/4)
 	if pass.files == nil || pass.isComplete && time.Since(pass.beganAt) > s.rereadPause() {
-		*pass = readBack{files: map[string]summedFile{}, beganAt: time.Now()}
+		*pass = readBack{files: map[string]summedFile{}, beganAt: time.Now(), confirmed: pass.confirmed}
+	}
+	if isLast {
+		pass.skipConfirmed()
 	}
 	maps.DeleteFunc(pass.files, func(name string, _ summedFile) bool {
 		return !slices.ContainsFunc(s.own.files, func(f summedFile) bool { return f.Name == name })
@@ -61,7 +83,9 @@ func (s *sender) readBackFiles(ctx context.Context) (done bool, err error) {
 	for _, f := range s.own.files {
 		read := pass.files[f.Name]
 		for read.Size < f.Size {
-			if time.Now().After(stopAt) {
+			if isLast {
+				s.showUnconfirmed(pass.bytesLeft(s.own.files))
+			} else if time.Now().After(stopAt) {
 				return false, nil
 			}
 			data, err := s.calls.read(ctx, s.own.name, f.File, read.Size)
@@ -78,8 +102,15 @@ func (s *sender) readBackFiles(ctx context.Context) (done bool, err error) {
 			return false, fmt.Errorf("%w: file %s of log %s does not match its checksum", errReadsWrong, f.Name, s.own.name)
 		}
 	}
-	pass.isComplete = true
+	pass.isComplete, pass.confirmed = true, s.own.files
+	s.showUnconfirmed(0)
 	return true, nil
+}
+
+func (s *sender) showUnconfirmed(sizeBytes uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.unconfirmedBytes = sizeBytes
 }
 
 func (s *sender) rereadPause() time.Duration {
@@ -91,22 +122,32 @@ func (s *sender) rereadPause() time.Duration {
 }
 
 // confirm reads back what a round has committed. Until a log that was read wrongly is right again, the archive counts as lagging.
-func (s *sender) confirm(ctx context.Context) (done bool, err error) {
-	done, err = s.readBackFiles(ctx)
+func (s *sender) confirm(ctx context.Context, isLast bool) (done bool, err error) {
+	done, err = s.readBackFiles(ctx, isLast)
 	switch {
 	case done:
 		s.own.damage, s.isReplacement = nil, false
 	case errors.Is(err, errReadsWrong):
-		s.own.damage = err
+		s.own.damage, s.own.readBack.confirmed = err, nil
 	case err == nil:
 		err = s.own.damage
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if err == nil {
+	switch {
+	case err == nil:
+		s.mu.Lock()
+		defer s.mu.Unlock()
 		s.dueSince = time.Time{}
-	} else if s.dueSince.IsZero() && ctx.Err() == nil {
-		s.dueSince = time.Now()
+	case ctx.Err() == nil:
+		s.markBehind()
 	}
 	return done, err
+}
+
+// markBehind makes the archive count as lagging until a round succeeds.
+func (s *sender) markBehind() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.dueSince.IsZero() {
+		s.dueSince = time.Now()
+	}
 }

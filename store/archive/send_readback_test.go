@@ -151,3 +151,31 @@ func TestRestoreDoesNotWaitForTheArchivesClock(t *testing.T) {
 		}
 	})
 }
+
+// slowToRead is an archive that takes longer for one read of a store's file than a round spends on reading back.
+type slowToRead struct{ archive.Place }
+
+func (s slowToRead) Read(ctx context.Context, log, file string, offset int64) ([]byte, error) {
+	if file[0] == '0' {
+		time.Sleep(3 * time.Second)
+	}
+	return s.Place.Read(ctx, log, file, offset)
+}
+
+func TestStopReadsTheLastUploadBack(t *testing.T) {
+	for _, isDamaged := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			backend := garbling{archivetest.NewMemory(), func(_, file string) bool { return isDamaged && file > "0000000003" && file[0] == '0' }}
+			m := newMachine(t, "n1", newKey(t))
+			m.start(slowToRead{backend})
+			m.write(0, 0, true)
+			time.Sleep(time.Minute)
+			for value := range 100 {
+				m.write(0, value, false)
+			}
+			if err := m.end(t.Context()); (err != nil) != isDamaged {
+				t.Errorf("with damage %v, the stop ends with %v", isDamaged, err)
+			}
+		})
+	}
+}

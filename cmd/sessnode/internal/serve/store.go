@@ -87,7 +87,7 @@ func namesIn(dir string) []fs.DirEntry {
 	return entries
 }
 
-// lastSendStall is how long a stopping node waits for an archive that accepts no data.
+// lastSendStall is how long a stopping node waits for an archive that neither accepts nor returns data.
 const lastSendStall = 10 * time.Second
 
 // finishLog sends the remaining data to the archive, and gives up when that stalls.
@@ -97,7 +97,7 @@ func finishLog(l *archive.Log, log *slog.Logger) error {
 	defer background.Go(context.Background(), func(finished context.Context) {
 		for before := l.Archive().BytesLeft; sleep.For(finished, lastSendStall); {
 			left := l.Archive().BytesLeft
-			if left >= before {
+			if left == before { // It rises when the read-back begins.
 				giveUp()
 				return
 			}
