@@ -27,9 +27,9 @@ during the export. A session that changes meanwhile is saved as it was either be
 are not in the file. With - as FILE, the export goes to standard output. Flags may also be given as SESSNODE_NODE and so
 on.
 
-The export replaces FILE only after it has been read back. If it lacks a quarter or more of the unexpired sessions in the
-earlier FILE, or that file cannot be read with this key, the command keeps that file as FILE.kept-N, and warns. For a
-backup, name the file: with '- > FILE', the shell empties the earlier one first.
+The export replaces FILE only after it has been read back. The command keeps the earlier FILE as FILE.kept-N, and warns,
+if the export has fewer than half as many sessions, if it lacks a quarter or more of that file's unexpired sessions, or
+if that file cannot be read with this key. For a backup, name the file: with '- > FILE', the shell empties it first.
 
 If a member is unreachable and may hold other sessions, the command writes FILE.partial instead, and exits with 4. If
 -app names an application without sessions, it writes no file, and exits with 6.

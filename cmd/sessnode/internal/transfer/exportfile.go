@@ -19,6 +19,10 @@ import (
 // zero, because a deleted Redis key that is no session soon leaves no trace.
 const lackingShare = 0.25
 
+// smallerShare is the share of an earlier export's size, in sessions, below which that file is kept whatever has ended them. A script that
+// logs everybody out, or a wrong clock, is also a reason to restore a backup.
+const smallerShare = 0.5
+
 // exportFile is an export to a file. It gets its name only when it has been read back, so that a failed export replaces no earlier one.
 type exportFile struct {
 	*wholefile.File
@@ -76,7 +80,7 @@ func (f *exportFile) protectEarlier(ctx context.Context, keys keySet) error {
 		return nil
 	}
 	done := f.std.Waiting("comparing with the earlier file")
-	lacking, live, err := keys.countLacking(ctx, f.name, f.key, f.begun)
+	earlier, err := keys.compare(ctx, f.name, f.key, f.begun)
 	done()
 	var reason string
 	switch {
@@ -84,14 +88,17 @@ func (f *exportFile) protectEarlier(ctx context.Context, keys keySet) error {
 		return ctx.Err()
 	case err != nil:
 		reason = "the earlier file cannot be compared with the new export: " + display.ErrorLine(err)
-	case lacking == 0:
-		return nil
-	case float64(lacking) < lackingShare*float64(live):
-		fmt.Fprintf(f.std.Out, "unexpired sessions that only the replaced file had: %d of %d\n", lacking, live)
+	case earlier.lacking > 0 && float64(earlier.lacking) >= lackingShare*float64(earlier.live):
+		reason = fmt.Sprintf("the new export lacks %d of the %s in the earlier file, as after a loss of sessions, or with another -node or -app",
+			earlier.lacking, display.Count(earlier.live, "unexpired session"))
+	case float64(keys.sessions) < smallerShare*float64(earlier.sessions):
+		reason = fmt.Sprintf("the new export has %s, and the earlier file has %d, as after many logouts or expiries",
+			display.Count(keys.sessions, "session"), earlier.sessions)
+	case earlier.lacking > 0:
+		fmt.Fprintf(f.std.Out, "unexpired sessions that only the replaced file had: %d of %d\n", earlier.lacking, earlier.live)
 		return nil
 	default:
-		reason = fmt.Sprintf("the new export lacks %d of the %s in the earlier file, as after a loss of sessions, or with another -node or -app",
-			lacking, display.Count(live, "unexpired session"))
+		return nil
 	}
 	kept, err := linkAsKept(f.name)
 	if err != nil {

@@ -84,9 +84,10 @@ func TestBetterEarlierExportIsKept(t *testing.T) {
 		wantOut, wantErr string
 	}{
 		{name: "more sessions", earlier: good, ids: "abcdefghi"},
-		{name: "all logged out", earlier: good, ids: "abcdefgh", change: func(s *replica.Session) { s.Ending = replica.LoggedOut }},
-		{name: "all idle", earlier: exportOf(t, key, "abc", func(s *replica.Session) { s.Accessed = 0 }), ids: "x"},
-		{name: "all past their deadline", earlier: exportOf(t, key, "abc", func(s *replica.Session) { s.Settings.Deadline = 1 }), ids: "x"},
+		{name: "all logged out", earlier: good, ids: "abcdefgh", change: func(s *replica.Session) { s.Ending = replica.LoggedOut }, wantErr: "has 0 sessions"},
+		{name: "half expired", earlier: exportOf(t, key, "ab", func(s *replica.Session) { s.Accessed = 0 }), ids: "x"},
+		{name: "all idle", earlier: exportOf(t, key, "abc", func(s *replica.Session) { s.Accessed = 0 }), ids: "x", wantErr: "has 1 session,"},
+		{name: "replaced after their deadline", earlier: exportOf(t, key, "abc", func(s *replica.Session) { s.Settings.Deadline = 1 }), ids: "xyz"},
 		{name: "an empty file", ids: "x"},
 		{name: "one deleted", earlier: good, ids: "abcdefg", wantOut: "1 of 8"},
 		{name: "a quarter lost", earlier: good, ids: "abcdef", wantErr: "lacks 2 of the 8"},

@@ -14,47 +14,62 @@ import (
 	"github.com/sessnode/sessnode/wire"
 )
 
-// keySet has the keys of the sessions and logouts in an export. They are sorted hashes, so that each takes only eight bytes.
-type keySet []uint64
+// keySet has the keys of the sessions and logouts in an export.
+type keySet struct {
+	hashes   []uint64 // hashes is sorted. A hash takes less memory than its key.
+	sessions int      // sessions counts the keys that are no logouts.
+}
+
+// comparison describes an earlier export.
+type comparison struct {
+	sessions int // sessions counts those that it had when it was written.
+	live     int // live counts those that an import would still restore.
+	lacking  int // lacking counts the live ones of which the new export has neither the session nor its logout.
+}
 
 var keySeed = maphash.MakeSeed()
 
 // readKeys reads a whole export as an import would.
 func readKeys(ctx context.Context, from io.Reader, key wire.Key) (keys keySet, err error) {
 	err = readExport(ctx, from, key, replica.Instant{Wall: time.Now().UnixMilli()}, func(s *replica.Session) {
-		keys = append(keys, maphash.Comparable(keySeed, s.Key))
+		keys.hashes = append(keys.hashes, maphash.Comparable(keySeed, s.Key))
+		if s.Ending == replica.Alive {
+			keys.sessions++
+		}
 	})
-	slices.Sort(keys)
+	slices.Sort(keys.hashes)
 	return keys, err
 }
 
 // checkCount returns an error unless the export has as many sessions and logouts as were written.
 func (keys keySet) checkCount(written int) error {
-	if len(keys) != written {
-		return fmt.Errorf("the export has %d sessions and logouts, but %d were written", len(keys), written)
+	if len(keys.hashes) != written {
+		return fmt.Errorf("the export has %d sessions and logouts, but %d were written", len(keys.hashes), written)
 	}
 	return nil
 }
 
-// countLacking counts the sessions that an import of another file would still restore, and those of them that are not in the set. A
-// session that has been logged out since is in the set.
-func (keys keySet) countLacking(ctx context.Context, name string, key wire.Key, at time.Time) (lacking, live int, err error) {
+// compare reads an earlier export, and compares it with the set at the given time.
+func (keys keySet) compare(ctx context.Context, name string, key wire.Key, at time.Time) (earlier comparison, err error) {
 	file, err := os.Open(name)
 	if err != nil {
-		return 0, 0, err
+		return earlier, err
 	}
 	defer file.Close() // It was only read.
 	now := replica.Instant{Wall: at.UnixMilli()}
 	err = readExport(ctx, file, key, now, func(s *replica.Session) {
+		if s.Ending == replica.Alive {
+			earlier.sessions++
+		}
 		if !isLive(s, now) {
 			return
 		}
-		live++
-		if _, found := slices.BinarySearch(keys, maphash.Comparable(keySeed, s.Key)); !found {
-			lacking++
+		earlier.live++
+		if _, found := slices.BinarySearch(keys.hashes, maphash.Comparable(keySeed, s.Key)); !found {
+			earlier.lacking++
 		}
 	})
-	return lacking, live, err
+	return earlier, err
 }
 
 func isLive(s *replica.Session, now replica.Instant) bool {
