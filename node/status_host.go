@@ -16,7 +16,7 @@ import (
 //
 //	File     string
 //	NotAfter time.Time // when the first certificate that is needed from the file expires
-//	Warning  string    // empty unless that is soon, or has happened
+//	Warning  string    // empty unless that is soon or has happened, or the file cannot be used
 type CertificateStatus = pki.Expiry
 
 // WatchCertificate makes the node warn before a certificate expires, as it does for those of Config.PKI. Call it before Run.

@@ -59,6 +59,9 @@ func (f *CertificateFiles) GetCertificate(*tls.ClientHelloInfo) (*tls.Certificat
 	current, modTime := f.certificate, f.modTime
 	f.mu.Unlock()
 	if err != nil || info.ModTime().Equal(modTime) {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		f.unusable = err
 		return current, nil
 	}
 	next, err := f.read()

@@ -27,7 +27,7 @@ const (
 type Expiry struct {
 	File     string    `json:"file"`
 	NotAfter time.Time `json:"not_after"`
-	// Warning is empty unless the certificate expires soon, or has expired.
+	// Warning is empty unless the certificate expires soon or has expired, or its file has changed and cannot be used.
 	Warning string `json:"warning,omitempty"`
 }
 
@@ -90,22 +90,24 @@ func (w *Watch) Warnings() (all []string) {
 func (w *Watch) check(now time.Time) {
 	var all []Expiry
 	for _, f := range w.files {
-		chain, remedy := f.reload()
+		chain, unusable := f.reload()
 		if p := w.pki; p != nil && p.files == f { // The file may have certificates that peers do not need.
 			chain = *p.chain.Load()
 			all = append(all, expiryOf(chain[len(chain)-1], p.caFile, "add a new CA certificate to that file, and restart the processes one at a time", now))
 			chain = chain[:max(len(chain)-1, 1)]
 		}
-		all = append(all, expiryOf(firstToExpire(chain), f.certFile, remedy, now))
+		all = append(all, ownExpiry(firstToExpire(chain), f.certFile, unusable, now))
 	}
-	slices.SortFunc(all, func(a, b Expiry) int { return cmp.Or(cmp.Compare(a.File, b.File), a.NotAfter.Compare(b.NotAfter)) })
+	slices.SortFunc(all, func(a, b Expiry) int { // Of two entries for one file, the first stays.
+		return cmp.Or(cmp.Compare(a.File, b.File), a.NotAfter.Compare(b.NotAfter), cmp.Compare(b.Warning, a.Warning))
+	})
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.last = slices.CompactFunc(all, func(a, b Expiry) bool { return a.File == b.File })
 }
 
-// reload reads the file again if it has changed. It returns the certificates in use, and how to renew them.
-func (f *CertificateFiles) reload() (chain []*x509.Certificate, remedy string) {
+// reload reads the file again if it has changed. It returns the certificates in use, and why the file's content is not used.
+func (f *CertificateFiles) reload() (chain []*x509.Certificate, unusable error) {
 	pair, _ := f.GetCertificate(nil) // It never fails.
 	for _, der := range pair.Certificate {
 		if c, err := x509.ParseCertificate(der); err == nil {
@@ -114,10 +116,21 @@ func (f *CertificateFiles) reload() (chain []*x509.Certificate, remedy string) {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.unusable != nil {
-		return chain, "correct the new file, which is not used: " + f.unusable.Error()
+	return chain, f.unusable
+}
+
+// ownExpiry is expiryOf for a certificate that is reloaded. A file that cannot be used causes a warning at once, because the next start would
+// fail.
+func ownExpiry(c *x509.Certificate, file string, unusable error, now time.Time) Expiry {
+	if unusable == nil {
+		return expiryOf(c, file, "replace the file and its key, which needs no restart", now)
 	}
-	return chain, "replace the file and its key, which needs no restart"
+	e := expiryOf(c, file, "correct the new file, which is not used: "+unusable.Error(), now)
+	if e.Warning == "" {
+		e.Warning = fmt.Sprintf("the renewed certificate cannot be used, so the earlier one stays in use: correct %s and its key before the next "+
+			"restart: %v", file, unusable)
+	}
+	return e
 }
 
 func firstToExpire(chain []*x509.Certificate) *x509.Certificate {

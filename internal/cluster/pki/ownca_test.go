@@ -142,3 +142,36 @@ func TestRefusedRenewalKeepsTheWarning(t *testing.T) {
 		t.Errorf("the warnings are %q, want one that says why the new file is not used", got)
 	}
 }
+
+func TestUnusableRenewalWarnsAtOnce(t *testing.T) {
+	own := pkitest.NewCA(t)
+	p := issue(t, own, "sessnode:node")
+	var w Watch
+	w.AddPKI(p)
+	renewAs := func(uri string) func() error {
+		return func() error {
+			issue(t, own, uri)
+			return nil
+		}
+	}
+	modTime := time.Now()
+	for _, step := range []struct {
+		change func() error
+		want   string
+	}{
+		{func() error { return os.WriteFile(p.files.certFile, []byte("half written"), 0o600) }, "cannot be used"},
+		{renewAs("sessnode:admin"), "another role"},
+		{func() error { return os.Remove(p.files.certFile) }, "cannot be used"},
+		{renewAs("sessnode:node"), ""},
+	} {
+		if err := step.change(); err != nil {
+			t.Fatal(err)
+		}
+		modTime = modTime.Add(time.Second)
+		_ = os.Chtimes(p.files.certFile, modTime, modTime) // One step removes the file.
+		w.check(time.Now())
+		if got := strings.Join(w.Warnings(), ";"); !strings.Contains(got, step.want) || step.want == "" && got != "" {
+			t.Errorf("the warnings are %q, want %q", got, step.want)
+		}
+	}
+}
