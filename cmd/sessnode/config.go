@@ -46,7 +46,9 @@ func configCheckCommand(std *display.Streams) *ffcli.Command {
 		ShortHelp:  "list every error in a settings file, with its line and how to fix it",
 		LongHelp: `The command reads only FILE. It does not check that addresses are free, or that keys and directories exist. It exits
 with 0 if the file is valid, otherwise with 3.
-The environment is ignored, except that a key in ` + secret.KeyVariable + ` counts as given.
+
+FILE need not name a key if there is one in ` + secret.KeyVariable + ` or in systemd's credentials, or if the file cluster.key is
+beside it, which the packaged service passes to the node. Otherwise the environment is ignored.
 
 EXAMPLE
   sessnode config check sessnode.toml`,
@@ -67,7 +69,7 @@ type configReport struct {
 }
 
 func configCheck(std *display.Streams, file string, asJSON bool) error {
-	found, err := settings.Check(file)
+	found, err := settings.Check(file, secret.HasKeyInEnvironment() || settings.KeyBeside(file) != "")
 	if err != nil {
 		return err
 	}

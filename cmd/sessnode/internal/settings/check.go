@@ -3,20 +3,19 @@ package settings
 import (
 	"cmp"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/cli"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/display"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/flagvalue"
-	"github.com/sessnode/sessnode/cmd/sessnode/internal/secret"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/serve"
 	"github.com/sessnode/sessnode/node"
 )
 
-// Check lists every mistake in a file: syntax errors, invalid values, and settings that contradict each other.
-func Check(file string) ([]Mistake, error) {
+// Check lists every mistake in a file: syntax errors, invalid values, and settings that contradict each other. hasKey says that the node
+// gets a key although the file may name none.
+func Check(file string, hasKey bool) ([]Mistake, error) {
 	flags := cli.NewFlags("serve")
 	new(serve.Options).Define(flags)
 	entries, mistakes, err := readSettings(file, flags)
@@ -31,7 +30,7 @@ func Check(file string) ([]Mistake, error) {
 		}
 		usable = append(usable, replacement(e)...)
 	}
-	mistakes = append(mistakes, contradictions(usable)...)
+	mistakes = append(mistakes, contradictions(usable, hasKey)...)
 	slices.SortStableFunc(mistakes, func(a, b Mistake) int { return cmp.Compare(a.Line, b.Line) })
 	return mistakes, nil
 }
@@ -52,13 +51,13 @@ func replacement(e Entry) []Entry {
 
 // contradictions lists the settings that serve would reject although each is valid by itself. Validation reports one error
 // at a time, so the settings that cause it are found and removed until no error is left.
-func contradictions(entries []Entry) (found []Mistake) {
+func contradictions(entries []Entry, hasKey bool) (found []Mistake) {
 	for {
-		refused := startError(entries)
+		refused := startError(entries, hasKey)
 		if refused == nil {
 			return found
 		}
-		at := causesOf(entries, refused)
+		at := causesOf(entries, hasKey, refused)
 		if len(at) == 0 {
 			return append(found, Mistake{0, "together", remedyOf(refused)}) // unreachable: serve starts without any setting
 		}
@@ -75,10 +74,10 @@ func contradictions(entries []Entry) (found []Mistake) {
 }
 
 // causesOf returns a minimal set of settings that together cause the given error.
-func causesOf(entries []Entry, refused error) []Entry {
+func causesOf(entries []Entry, hasKey bool, refused error) []Entry {
 	for i := 0; i < len(entries); {
 		rest := slices.Delete(slices.Clone(entries), i, i+1)
-		if err := startError(rest); err != nil && err.Error() == refused.Error() {
+		if err := startError(rest, hasKey); err != nil && err.Error() == refused.Error() {
 			entries, i = rest, 0 // without it, another one may be unnecessary too
 		} else {
 			i++
@@ -89,7 +88,7 @@ func causesOf(entries []Entry, refused error) []Entry {
 
 // startError returns the error with which serve would fail to start, as far as it can be found without opening files or
 // sockets.
-func startError(entries []Entry) error {
+func startError(entries []Entry, hasKey bool) error {
 	flags := cli.NewFlags("serve")
 	var s serve.Options
 	s.Define(flags)
@@ -102,7 +101,7 @@ func startError(entries []Entry) error {
 	if err != nil {
 		return err
 	}
-	return serve.CheckKey(conf, s.KeyFile != "" || os.Getenv(secret.KeyVariable) != "")
+	return serve.CheckKey(conf, s.KeyFile != "" || hasKey)
 }
 
 // remedyOf returns the text of an error without the prefix that all configuration errors share.

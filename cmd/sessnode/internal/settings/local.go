@@ -117,7 +117,12 @@ func (l Local) KeyFile() string {
 	if l.from["key-file"] != "" || l.file == "" {
 		return l.File("key-file")
 	}
-	file := filepath.Join(filepath.Dir(l.file), installedKey)
+	return KeyBeside(l.file)
+}
+
+// KeyBeside returns the key that the packaged service passes to a node with this settings file, or "" if there is none.
+func KeyBeside(settingsFile string) string {
+	file := filepath.Join(filepath.Dir(settingsFile), installedKey)
 	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
 		return ""
 	}
