@@ -78,6 +78,8 @@ func warnings(s *Status) []string {
 		"lower -min-members", len(s.Members), s.MinMembers, isAre(len(s.Members)))
 	warn(len(stopped) > 0, "%s %s missing: start again, or run 'sessnode forget %s' for one that will never return",
 		strings.Join(missingNames(stopped), ", "), isAre(len(stopped)), forgetArgument(stopped))
+	warn(s.Guard == nil && s.Cluster != "" && len(s.Missing) >= len(s.Members), "half of the members or more are missing: unless their machines "+
+		"answer, logouts of users and exports fail until they are back, or you run 'sessnode forget' for each")
 	warn(len(versionsOf(s)) > 1, "members run different versions: finish the upgrade: %s", strings.Join(versionsOf(s), ", "))
 	for _, m := range s.Members {
 		warn(m.Differs != "", "%s and this node differ in %s: restart the members one at a time with the same values", m.Name, m.Differs)

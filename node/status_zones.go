@@ -8,13 +8,16 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
-// ZoneStatus says what would happen if all members of a zone failed now.
+// ZoneStatus says what would happen if all members of a zone failed now. A member without a zone counts as one of each zone, because it
+// may be in any.
 type ZoneStatus struct {
 	Zone    string `json:"zone"`
 	Members int    `json:"members"` // Members counts the zone's live members.
 	// Survivable means that the other members would keep every session and go on serving. Otherwise Problems says why not.
 	Survivable bool     `json:"survivable"`
 	Problems   []string `json:"problems,omitempty"`
+	// Suspended names what would fail although the cluster survives, until the zone is back or its members are forgotten.
+	Suspended []string `json:"suspended,omitempty"`
 
 	LostSlots int `json:"lost_slots"` // LostSlots counts the slots that have a live copy in this zone, and none elsewhere.
 	// NeededBytes estimates the memory that each remaining node would need once the copies are restored, from this node's use per slot.
@@ -35,43 +38,58 @@ func (n *Node) zoneStatuses(s *Status, members []replica.Member, use memoryuse.U
 	if len(zones) < 2 {
 		return nil
 	}
-	lost := n.slotsWithinZones(members)
 	for _, zone := range slices.DeleteFunc(zones, func(zone string) bool { return zone == "" }) {
-		others := slices.DeleteFunc(slices.Clone(members), func(m replica.Member) bool { return m.Zone == zone })
-		z := ZoneStatus{Zone: zone, Members: len(members) - len(others), LostSlots: lost[zone], NeededBytes: neededBytes(s, use, len(others))}
+		others := slices.DeleteFunc(slices.Clone(members), func(m replica.Member) bool { return m.Zone == zone || m.Zone == "" })
+		z := ZoneStatus{
+			Zone: zone, Members: len(members) - len(others), LostSlots: n.slotsOnlyOutside(members, others), NeededBytes: neededBytes(s, use, len(others)),
+		}
 		if s.Guard != nil {
 			z.Votes, z.VotesLeft = len(s.Guard.Voters), votesOf(s.Guard.Voters, others)
 		}
 		z.Problems = n.zoneProblems(z, len(others), use.LimitBytes)
 		z.Survivable = len(z.Problems) == 0
+		if z.Survivable && s.Guard == nil {
+			z.Suspended = suspendedWithout(z.Members+len(s.Missing), len(others))
+		}
 		all = append(all, z)
 	}
 	return all
 }
 
-// slotsWithinZones counts for each zone the slots whose live copies are all there.
-func (n *Node) slotsWithinZones(members []replica.Member) map[string]int {
-	zoneOf, counts := map[replica.Boot]string{}, map[string]int{}
+// slotsOnlyOutside counts the slots that have a copy on a live member, but none on the remaining ones.
+func (n *Node) slotsOnlyOutside(members, remaining []replica.Member) (count int) {
+	remains := map[replica.Boot]bool{}
 	for _, m := range members {
-		zoneOf[m.Boot] = m.Zone
+		remains[m.Boot] = false
 	}
-	var zones []string
+	for _, m := range remaining {
+		remains[m.Boot] = true
+	}
 	for slot := range uint32(n.cfg.Slots) {
-		zones = zones[:0]
+		hasCopy, keepsCopy := false, false
 		for _, b := range n.core.Claim(slot).Replicas() {
-			if zone, isAlive := zoneOf[b]; isAlive && !slices.Contains(zones, zone) {
-				zones = append(zones, zone)
-			}
+			stays, isAlive := remains[b]
+			hasCopy, keepsCopy = hasCopy || isAlive, keepsCopy || stays
 		}
-		if len(zones) == 1 {
-			counts[zones[0]]++
-		}
+		count += oneIf(hasCopy && !keepsCopy)
 	}
-	return counts
+	return count
+}
+
+// suspendedWithout names what fails under SplitAvailable while some members are silent, and so may be serving elsewhere. An export needs all
+// members, and the logout of a user needs a majority.
+func suspendedWithout(silent, remaining int) []string {
+	if silent >= remaining {
+		return []string{"logouts of users", "exports"}
+	}
+	return []string{"exports"}
 }
 
 // neededBytes estimates the memory of each node if so many remained. What a node can leave to its disk does not count.
 func neededBytes(s *Status, use memoryuse.Use, remaining int) int {
+	if remaining == 0 {
+		return 0
+	}
 	held := max(s.Held.Primary+s.Held.Backup+s.Held.Learner+s.Held.Holder, 1)
 	slotBytes := float64(use.UsedBytes()-use.EvictableBytes) / float64(held)
 	copies := s.Slots.Total * min(1+s.Backups, remaining)

@@ -9,9 +9,10 @@ import (
 	"github.com/sessnode/sessnode/replica"
 )
 
+// inZones gives each node the zone of one letter, or none for a hyphen.
 func inZones(zones string, more func(*node.Config)) func(*node.Config) {
 	return func(cfg *node.Config) {
-		cfg.Zone, cfg.Moves.Settle = string(zones[cfg.Name[1]-'1']), time.Second
+		cfg.Zone, cfg.Moves.Settle = strings.Trim(string(zones[cfg.Name[1]-'1']), "-"), time.Second
 		more(cfg)
 	}
 }
@@ -23,11 +24,13 @@ func TestStatusSaysWhetherEachZoneMayBeLost(t *testing.T) {
 		change func(*node.Config)
 		want   []string // want has a part of each zone's problems.
 	}{
-		"one zone":           {"aa", func(*node.Config) {}, nil},
-		"no backups":         {"ab", func(cfg *node.Config) { cfg.Backups = node.NoBackups }, []string{"no copy elsewhere", "no copy elsewhere"}},
-		"two copies needed":  {"abb", func(cfg *node.Config) { cfg.MinCopies = 2 }, []string{"", "fewer than"}},
-		"guard in two zones": {"abb", guard, []string{"", "no majority"}},
-		"guard in three":     {"abc", guard, []string{"", "", ""}},
+		"one zone":            {"aa", func(*node.Config) {}, nil},
+		"one without a zone":  {"a-", func(*node.Config) {}, []string{"no copy elsewhere"}},
+		"two and one without": {"ab-", func(*node.Config) {}, []string{"no copy elsewhere", "no copy elsewhere"}},
+		"no backups":          {"ab", func(cfg *node.Config) { cfg.Backups = node.NoBackups }, []string{"no copy elsewhere", "no copy elsewhere"}},
+		"two copies needed":   {"abb", func(cfg *node.Config) { cfg.MinCopies = 2 }, []string{"", "fewer than"}},
+		"guard in two zones":  {"abb", guard, []string{"", "no majority"}},
+		"guard in three":      {"abc", guard, []string{"", "", ""}},
 	} {
 		runCluster(t, len(tt.zones), inZones(tt.zones, tt.change), func(c *cluster) {
 			time.Sleep(20 * time.Second)
@@ -42,6 +45,24 @@ func TestStatusSaysWhetherEachZoneMayBeLost(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestStatusSaysWhatALostZoneSuspends(t *testing.T) {
+	runCluster(t, 3, inZones("abb", func(*node.Config) {}), func(c *cluster) {
+		time.Sleep(20 * time.Second)
+		n := c.nodes[0].node
+		for i, want := range []string{"exports", "logouts of users,exports"} {
+			if z := n.Status().Zones[i]; !z.Survivable || strings.Join(z.Suspended, ",") != want {
+				t.Errorf("got %+v, want it to suspend %s", z, want)
+			}
+		}
+		c.kill(1)
+		c.kill(2)
+		time.Sleep(20 * time.Second)
+		if got := strings.Join(n.Status().Warnings, ";"); !strings.Contains(got, "logouts of users and exports fail") {
+			t.Errorf("without two of three members, the warnings are %q", got)
+		}
+	})
 }
 
 // The memory that the status predicts for the loss of a zone is what the other nodes then use.

@@ -41,6 +41,15 @@ groups:
           summary: "{{ $value }} slots are under-replicated: another node failure may lose sessions"
           remedy: start the missing members or add one; if none is missing, sessnode status shows what re-replication waits for
           runbook: docs/operations/runbooks.md#copies-are-missing
+      - alert: SessnodeZoneNotSurvivable
+        # The delay lets the copies spread out after a zone has joined or returned.
+        expr: min by (cluster, namespace, job, lost_zone) (sessnode_zone_survivable) == 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "the cluster would not survive the loss of the zone {{ $labels.lost_zone }}"
+          remedy: sessnode status says whether copies, memory or votes would be lacking
+          runbook: docs/operations/runbooks.md#a-zone-must-not-be-lost
       - alert: SessnodeNodeNotReady
         # A target that is down exports nothing, so the four lines in parentheses decide whether it is a node: it was one within a day;
         # this alert has fired for it, which keeps the alert firing beyond that day; its job has the name that the Helm chart gives it;

@@ -67,7 +67,7 @@ func (s *sender) chooseOwn(ctx context.Context, cluster string) error {
 		case isSame && abandoned == "" && s.own.files == nil:
 			s.own.name, s.own.files, s.apart = e.Name, e.about.Files, e.about.Apart
 			s.own.isVerified = slices.Equal(storeFiles(e.Files), s.found) // only new bytes follow
-			if e.about.Phase == stopped { // The last run has read them back.
+			if e.about.Phase == stopped {                                 // The last run has read them back.
 				s.own.readBack.confirmed = e.about.Files
 			}
 		case !isSame:

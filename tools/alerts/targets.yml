@@ -127,3 +127,15 @@ tests:
         expr: group without (alertstate, severity) (ALERTS{alertstate="firing"})
         exp_samples:
           - {labels: '{alertname="SessnodeNodeNotReady",job="sessnode-prod",instance="n0"}', value: 1}
+
+  - name: one node finds that a zone must not be lost, and copies spread out of another
+    interval: 5m
+    input_series:
+      - {series: 'sessnode_zone_survivable{job="web",instance="n0",lost_zone="east"}', values: 0x12}
+      - {series: 'sessnode_zone_survivable{job="web",instance="n1",lost_zone="east"}', values: 1x12}
+      - {series: 'sessnode_zone_survivable{job="web",instance="n0",lost_zone="west"}', values: 1x8 0x3}
+    promql_expr_test:
+      - eval_time: 1h
+        expr: group without (alertstate, severity) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="SessnodeZoneNotSurvivable",job="web",lost_zone="east"}', value: 1}

@@ -25,6 +25,9 @@ func printZones(w io.Writer, s node.Status) error {
 		if z.Votes > 0 {
 			votes = fmt.Sprintf("%d of %d", z.VotesLeft, z.Votes)
 		}
+		if len(z.Suspended) > 0 {
+			verdict += ", but " + strings.Join(z.Suspended, " and ") + " fail until 'sessnode forget'"
+		}
 		if !z.Survivable {
 			verdict = "does not survive: " + strings.Join(z.Problems, "; ")
 		}
