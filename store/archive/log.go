@@ -102,6 +102,7 @@ type Log struct {
 	others   othersHealth
 	// unconfirmedBytes is what the last round has uploaded and not read back yet.
 	unconfirmedBytes uint64
+	lastDamage       error // lastDamage is set if the last round has read the log wrongly.
 }
 
 // Open returns the log on a disk. An empty disk is first restored from the archive, and a disk that is older than the archive catches up.
@@ -228,7 +229,9 @@ func (l *Log) Finish(ctx context.Context) error {
 		lacks := fmt.Errorf("the archive lacks what changed in the last %v, %d bytes", h.Behind.Round(time.Second), h.BytesLeft)
 		return errors.Join(lacks, h.Problem, err)
 	}
-	return err
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return errors.Join(l.lastDamage, err)
 }
 
 // end gives the last round until ctx is done, and releases everything.

@@ -77,6 +77,9 @@ func (s *sender) sendFinal(ctx context.Context) {
 		}
 		wasReplacement := s.isReplacement
 		err := s.report(ctx, s.round(ctx, m, cluster))
+		if errors.Is(err, errReadsWrong) {
+			s.noteLastDamage(err)
+		}
 		isHopeless := isUnusable(err) || wasReplacement && errors.Is(err, errReadsWrong)
 		if err == nil || isHopeless || !s.isBehind() || !sleep.For(ctx, s.times.poll) {
 			return

@@ -9,6 +9,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/sessnode/sessnode/store"
 )
 
 // An archive counts only if a restore can read it. So a node reads back each manifest at once, every byte of its files soon after the
@@ -141,6 +143,13 @@ func (s *sender) confirm(ctx context.Context, isLast bool) (done bool, err error
 		s.markBehind()
 	}
 	return done, err
+}
+
+// noteLastDamage makes Finish fail even if a second upload succeeds, because no running node may be left to report the damaged log.
+func (s *sender) noteLastDamage(err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.lastDamage = fmt.Errorf("%w: %v; a second copy is complete: remove the damaged log with 'sessnode archive remove'", store.ErrDamaged, err)
 }
 
 // markBehind makes the archive count as lagging until a round succeeds.
