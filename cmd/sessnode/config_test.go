@@ -18,7 +18,7 @@ import (
 // shows is accepted.
 func TestExampleSettings(t *testing.T) {
 	const file = "../../examples/sessnode.toml"
-	found, err := settings.Check(file)
+	found, err := settings.Check(file, false)
 	if err != nil || len(found) > 0 {
 		t.Errorf("%v, %v", found, err)
 	}
