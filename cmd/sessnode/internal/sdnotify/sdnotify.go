@@ -61,14 +61,14 @@ func Start(ctx context.Context, n State, stoppingText string, log *slog.Logger) 
 }
 
 // ExtendStart asks the service manager, if there is one, for more time to start, and reports the reason. It is for use while no node is
-// running.
+// running. It also notifies the watchdog, which is on if an earlier node of the process was ready.
 func ExtendStart(reason string) {
 	conn, err := net.Dial("unixgram", os.Getenv("NOTIFY_SOCKET"))
 	if err != nil {
 		return // no service manager; Start logs other errors
 	}
 	defer conn.Close()
-	_ = sender(conn)(fmt.Sprintf("STATUS=%s\nEXTEND_TIMEOUT_USEC=%d", notReadyText(reason), Extension.Microseconds()))
+	_ = sender(conn)(fmt.Sprintf("STATUS=%s\nEXTEND_TIMEOUT_USEC=%d\nWATCHDOG=1", notReadyText(reason), Extension.Microseconds()))
 }
 
 // sender returns a function that sends a message, which is lines of NAME=VALUE.
@@ -107,11 +107,22 @@ func (m *serviceManager) follow(asked, end <-chan struct{}, n State) {
 		case <-draining:
 			draining, stopping = nil, true
 		case <-end:
-			if !stopping { // the node has left before asked or draining was received
+			// The node may have left before asked or draining was received. If neither is closed, the process may start another node, and the
+			// service manager would kill it after STOPPING=1.
+			if isClosed(asked) || isClosed(draining) {
 				m.notify(false, true, "")
 			}
 			return
 		}
+	}
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
 	}
 }
 

@@ -193,3 +193,14 @@ func TestNotifyStoppingWhenNodeEndsAtOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestNodeThatIsReplacedDoesNotStopTheService(t *testing.T) {
+	over := make(chan struct{})
+	close(over)
+	var told []string
+	m := &serviceManager{send: func(text string) error { told = append(told, text); return nil }, log: slog.New(slog.DiscardHandler)}
+	m.follow(make(chan struct{}), over, newFakeNode(false))
+	if all := strings.Join(told, "\n"); strings.Contains(all, "STOPPING=1") {
+		t.Errorf("the service manager was told %q", all)
+	}
+}
