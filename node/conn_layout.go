@@ -2,6 +2,7 @@ package node
 
 import (
 	"cmp"
+	"math"
 	"time"
 
 	"github.com/sessnode/sessnode/replica"
@@ -10,6 +11,10 @@ import (
 
 // watchersMax limits the clients that subscribe to the layout.
 const watchersMax = 4096
+
+// unknownCluster stands for the cluster id in the layout of a node that waits for an order and has never had one. Commands need a layout
+// with an id. Applications get none, because they derive places from it.
+const unknownCluster = math.MaxUint64
 
 // layoutWatchers holds the clients that subscribe to the layout, and what they have not been sent yet. Node.mu guards it.
 type layoutWatchers struct {
@@ -47,6 +52,10 @@ func (n *Node) publishLayout() {
 	anyChange := len(changed) > 0 || n.watchers.membersChanged
 	n.watchers.membersChanged = false
 	cluster := cmp.Or(n.core.Cluster(), n.members.lastCluster) // commands work on a node that waits for its cluster, too
+	isForOperators := cluster == 0 && n.awaitsOrder()
+	if isForOperators {
+		cluster = unknownCluster
+	}
 	if !anyChange && !n.watchers.anyNew || len(n.watchers.clients) == 0 || cluster == 0 {
 		return
 	}
@@ -62,6 +71,9 @@ func (n *Node) publishLayout() {
 	for s, fresh := range n.watchers.clients {
 		m := some
 		switch {
+		case isForOperators && !s.conn.Peer().Administers():
+			n.watchers.anyNew = true
+			continue
 		case fresh:
 			if all == nil {
 				all = encode(n.core.Claims())

@@ -47,7 +47,8 @@ func (n *Node) requireJoin(ctx context.Context) {
 	if mustJoin == nil || !sleep.For(ctx, wait) || n.Cluster() != 0 {
 		return
 	}
-	if hasSeeds && len(n.gossip.alive()) == 1 {
+	isSucceeded := n.cfg.Store.(archivelink.Archive).IsSucceeded() // Only an archive makes a node join.
+	if hasSeeds && len(n.gossip.alive()) == 1 && !isSucceeded {
 		cause = ErrNoSeed // the network may recover
 	}
 	n.fail(&joinError{errors.Join(cause, mustJoin), mustJoin.Error()})

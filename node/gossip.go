@@ -103,7 +103,7 @@ func (g *gossip) NodeMeta(limit int) []byte {
 	m := n.meta()
 	b := m.encode()
 	if len(b) > limit { // a long host name as address: drop what is optional
-		m.version, m.settings.join, m.settings.lastCluster, m.settings.rules = "", 0, 0, 0
+		m.version, m.settings.join, m.settings.lastCluster, m.settings.rules, m.settings.kernel = "", 0, 0, 0, 0
 		b = m.encode()
 	}
 	if len(b) > limit {
@@ -210,7 +210,10 @@ func (g *gossip) check(p *memberlist.Node) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", p.Name, err)
 	}
-	n := g.node
+	n, met := g.node, []meta(nil)
+	if n.standby.link != nil {
+		met = g.alive()
+	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if err := cmp.Or(n.checkCluster(m), n.meta().checkNewMember(m)); err != nil {
@@ -218,6 +221,9 @@ func (g *gossip) check(p *memberlist.Node) error {
 	}
 	if err := n.checkName(m); err != nil {
 		return err
+	}
+	if err := n.checkOpening(m, met); err != nil {
+		return fmt.Errorf("%s: %w", p.Name, err)
 	}
 	n.admitCluster(m.cluster)
 	return nil

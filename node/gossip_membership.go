@@ -107,10 +107,11 @@ type gossipState struct {
 	cluster  uint64
 	draining bool
 	rules    uint32
+	opening  int64
 }
 
 func (n *Node) gossipState() gossipState {
-	return gossipState{n.core.Cluster(), n.draining, n.members.rulesDigest}
+	return gossipState{n.core.Cluster(), n.draining, n.members.rulesDigest, n.opening()}
 }
 
 // takeGossipChange reports, once for each change, that gossip has outdated metadata of this node.

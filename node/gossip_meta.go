@@ -42,6 +42,9 @@ const metaVotes = 1 << 3
 // metaRecords is the flag of a member that implements SplitGuard, and passes on what it knew as a voter; see replica.RosterRecord.
 const metaRecords = 1 << 4
 
+// metaOrdered is the flag of a member that has started with an order to open its site.
+const metaOrdered = 1 << 5
+
 var errMeta = errors.New("gossip: member speaks another version; upgrade the older of the two")
 
 func (m meta) encode() []byte {
@@ -118,6 +121,9 @@ func (n *Node) meta() meta {
 	}
 	if n.members.lastCluster != 0 {
 		m.flags |= metaReturning
+	}
+	if n.standby.order() != nil {
+		m.flags |= metaOrdered
 	}
 	return m
 }

@@ -76,7 +76,7 @@ func (n *Node) joinFirst(ctx context.Context) error {
 		if !met {
 			n.members.joining = 0
 		}
-		newcomer := n.members.lastCluster == 0 && n.members.listed > 0
+		newcomer := n.members.lastCluster == 0 && n.members.listed > 0 && n.standby.link == nil
 		n.mu.Unlock()
 		n.gossip.wake()
 		now := n.cfg.Clock().Mono

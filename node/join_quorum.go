@@ -22,7 +22,7 @@ func (n *Node) updateQuorums() error {
 func (n *Node) allowBootstrap() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.core.HoldFounding(n.members.mustJoin != nil)
+	n.core.HoldFounding(n.members.mustJoin != nil || n.awaitsOrder())
 }
 
 // rediscoveryTimeout is how long a node with a damaged state file waits for its former members to find it.
@@ -32,7 +32,9 @@ const rediscoveryTimeout = 5 * rejoinInterval
 func (n *Node) bootstrapQuorum(listed int) int {
 	others := n.knownOthers()
 	expect := n.cfg.bootstrapQuorum(max(listed, others))
-	switch {
+	switch order := n.standby.order(); {
+	case order != nil:
+		return len(order.Nodes)
 	case n.members.lastCluster != 0 && others == 0 && (len(n.members.forgotten) > 0 || n.members.searched && n.cfg.Expect == 0):
 		return 1 // every other member left gracefully or was forgotten: the cluster cannot exist elsewhere
 	case n.members.stateDamaged && n.cfg.Clock().Mono-n.bootedAt < rediscoveryTimeout:

@@ -42,6 +42,10 @@ type settings struct {
 
 	features uint64 // features says what the release can do. Members of 063ccd0 send 0.
 	kernel   uint64 // kernel is the result of kernel.ID. Releases up to cdee3f02 send 0.
+
+	// These are sent only by a member whose cluster has a standby.
+	hasStandby bool
+	opening    int64 // opening is the result of Node.opening.
 }
 
 // These are the bits of settings.features.
@@ -70,6 +74,7 @@ func (n *Node) settings() settings {
 		join:   n.members.joinDigest, lastCluster: n.members.lastCluster,
 		features:     featureEvents | featureSlack | featureUsers | featureLargeSets | featureHorizons | featureEpochGaps,
 		isMinDerived: n.cfg.MinMembers == 0, rules: n.members.rulesDigest, kernel: kernel.ID(),
+		hasStandby: n.standby.link != nil, opening: n.opening(),
 	}
 }
 
@@ -95,13 +100,16 @@ func (s settings) append(b []byte) []byte {
 	} {
 		b = binary.AppendUvarint(b, v)
 	}
+	if s.hasStandby {
+		b = binary.AppendUvarint(b, uint64(s.opening)+1)
+	}
 	return b
 }
 
 // decodeSettings returns the zero value, known false, if a required setting is missing.
 func decodeSettings(b []byte) settings {
 	const required = 14
-	var v [21]uint64
+	var v [22]uint64
 	for i := range v {
 		n, size := binary.Uvarint(b)
 		if size <= 0 && i >= required {
@@ -118,6 +126,7 @@ func decodeSettings(b []byte) settings {
 		backups: int(v[5]), lease: time.Duration(v[6]), skew: time.Duration(v[7]),
 		limits: sessionLimits{int(v[8]), int(v[9]), int(v[10]), time.Duration(v[11]), time.Duration(v[12]), time.Duration(v[13]), slack},
 		join:   v[14], lastCluster: v[15], features: v[16], isMinDerived: v[18] == 1, rules: uint32(v[19]), kernel: v[20],
+		hasStandby: v[21] != 0, opening: int64(max(v[21], 1) - 1),
 	}
 }
 
@@ -164,6 +173,7 @@ func (s settings) differing(other settings) []string {
 		comparison{"-limits session", a.sessionBytes != b.sessionBytes}, comparison{"-limits attributes", a.attrs != b.attrs},
 		comparison{"-limits name", a.nameBytes != b.nameBytes}, comparison{"-limits touch", a.touch != b.touch},
 		comparison{"-limits lifetime", a.lifetime != b.lifetime || a.lifetimeDefault != b.lifetimeDefault},
+		comparison{"-has-standby", s.hasStandby != other.hasStandby},
 		comparison{"-redis-rules or -redis-sessions", s.rules != other.rules && s.rules != 0 && other.rules != 0},
 		comparison{"-limits slack", a.slack != b.slack && s.features&other.features&featureSlack != 0},
 	)...)

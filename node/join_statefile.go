@@ -165,8 +165,7 @@ func (n *Node) saveState() error {
 	return writeAtomically(path, r)
 }
 
-// writeAtomically replaces a file so that a crash leaves the old or the new content: the new file is synced before it is
-// renamed.
+// writeAtomically replaces a file with the JSON of v, and creates its directory if needed.
 func writeAtomically(path string, v any) error {
 	b, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
@@ -175,25 +174,5 @@ func writeAtomically(path string, v any) error {
 	if err := durable.MakeDir(filepath.Dir(path)); err != nil {
 		return err
 	}
-	tmp := path + ".new"
-	if err := writeSynced(tmp, append(b, '\n')); err != nil {
-		_ = os.Remove(tmp) // it may be what fills the disk
-		return err
-	}
-	if err := os.Rename(tmp, path); err != nil {
-		return err
-	}
-	return durable.SyncDir(filepath.Dir(path))
-}
-
-func writeSynced(path string, b []byte) error {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(b)
-	if err == nil {
-		err = f.Sync()
-	}
-	return errors.Join(err, f.Close())
+	return durable.ReplaceFile(path, append(b, '\n'))
 }

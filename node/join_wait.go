@@ -16,7 +16,13 @@ func (n *Node) logWaiting(ctx context.Context) {
 	for pause := joinPause; sleep.For(ctx, pause) && n.Cluster() == 0; pause = min(max(2*pause, 5*time.Second), 10*time.Minute) {
 		n.mu.Lock()
 		w, err, mustJoin := n.waiting(), n.members.searchErr, n.members.mustJoin
+		awaitsOrder := n.awaitsOrder()
+		_, reason := n.ready()
 		n.mu.Unlock()
+		if awaitsOrder {
+			n.log.Warn("the cluster has a standby, so this site does not open by itself", "reason", reason, "error", errorLine(err, nil))
+			continue
+		}
 		if mustJoin != nil {
 			n.log.Warn("looking for the running cluster, and exiting if none of its members answers", "reason", mustJoin)
 			continue

@@ -63,6 +63,7 @@ type Node struct {
 	local     localRequests
 	console   console
 	diskState diskState
+	standby   standby
 
 	externalWarnings externalWarnings
 	certificates     pki.Watch
@@ -156,6 +157,7 @@ func assemble(cfg Config, boot replica.Boot, endpoint *wire.Endpoint) (*Node, er
 		probeDue:     make(chan struct{}, 1),
 
 		diskState: newDiskState(),
+		standby:   standby{link: siteOf(cfg)},
 		local:     localRequests{cache: cache.New(cfg.CacheBytes)},
 		ticker:    coreTicker{timer: time.NewTimer(0)},
 		members:   newMembership(),
@@ -197,6 +199,9 @@ func (n *Node) makeCore() error {
 		return err
 	}
 	r, damaged := n.cfg.loadState()
+	if n.standby.order() != nil { // The order says who the members are, and the disk which cluster they have.
+		r, damaged = savedState{}, nil
+	}
 	if damaged != nil {
 		n.log.Warn("cannot read the state file: searching for members through -join, and waiting to be contacted", "error", damaged)
 	}
@@ -299,10 +304,15 @@ func (n *Node) startTasks() bool {
 // fail stops the node with an error that makes membership impossible. The first error wins.
 func (n *Node) fail(err error) {
 	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.failLocked(err)
+}
+
+// failLocked is fail with Node.mu held.
+func (n *Node) failLocked(err error) {
 	if n.problem == nil && n.ctx.Err() == nil { // whatever fails after Close fails because of it
 		n.problem = err
 	}
-	n.mu.Unlock()
 	n.stop()
 }
 

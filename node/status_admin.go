@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/cluster/site"
 	"github.com/sessnode/sessnode/internal/session/directory"
 	"github.com/sessnode/sessnode/internal/text/exactjson"
 	"github.com/sessnode/sessnode/node/internal/usercmd"
@@ -19,6 +20,10 @@ const answerMax = wire.FrameSizeMax - 1024
 func (n *Node) administer(c *wire.Conn, lane int, m *replica.AdminRequest) {
 	if m.Command == usercmd.Name {
 		n.startUserCommand(c, lane, m)
+		return
+	}
+	if m.Command == site.InspectCommand && c.Peer().Administers() {
+		n.startInspection(c, lane, m)
 		return
 	}
 	reply := &replica.AdminReply{Token: m.Token, Status: replica.StatusForbidden}
@@ -76,6 +81,10 @@ func (n *Node) command(name, argument string) (doc any, refused replica.Result) 
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		return n.forget(argument)
+	case site.StateCommand:
+		return n.siteState(), refused
+	case site.OrderCommand:
+		return n.takeOrder(argument)
 	case "conflicts":
 		return n.Conflicts(), refused
 	case "slots":

@@ -57,6 +57,8 @@ func (n *Node) ready() (bool, string) {
 		return false, deaf.Error()
 	case n.isCutOffByCertificate():
 		return false, "its certificate has expired, so it cannot connect to the other members"
+	case n.awaitsOrder():
+		return false, n.orderReason()
 	case n.core.Cluster() == 0:
 		return false, "belongs to no cluster yet" + n.waiting().reason()
 	case n.draining:

@@ -10,8 +10,19 @@ import (
 	"github.com/sessnode/sessnode/internal/host/durable"
 )
 
+// These begin the names of the subdirectories for files that are set aside.
+const (
+	damagedPrefix  = "damaged-"
+	outdatedPrefix = "outdated-"
+)
+
 // SetAside moves all files to a new subdirectory, and returns its path; "" if there were none. The backend is empty afterwards.
-func (d *dir) SetAside() (where string, err error) {
+func (d *dir) SetAside() (where string, err error) { return d.setAside(damagedPrefix) }
+
+// SetAsideOutdated is SetAside for files that are intact, but must not be used.
+func (d *dir) SetAsideOutdated() (where string, err error) { return d.setAside(outdatedPrefix) }
+
+func (d *dir) setAside(prefix string) (where string, err error) {
 	numbers, err := d.Files()
 	if err != nil {
 		return "", err
@@ -27,7 +38,7 @@ func (d *dir) SetAside() (where string, err error) {
 	}
 	d.aside = ""
 	for _, number := range numbers {
-		if _, err := d.moveAside(number); err != nil {
+		if _, err := d.moveUnder(prefix, number); err != nil {
 			return d.aside, err
 		}
 	}
@@ -37,6 +48,10 @@ func (d *dir) SetAside() (where string, err error) {
 
 // moveAside moves a file to the subdirectory for damaged files, and returns its path; "" if there is no such file.
 func (d *dir) moveAside(number uint32) (where string, err error) {
+	return d.moveUnder(damagedPrefix, number)
+}
+
+func (d *dir) moveUnder(prefix string, number uint32) (where string, err error) {
 	if err := d.ensureLocked(); err != nil {
 		return "", err
 	}
@@ -45,7 +60,7 @@ func (d *dir) moveAside(number uint32) (where string, err error) {
 		return "", nil
 	}
 	if d.aside == "" || !exists(d.aside) || exists(filepath.Join(d.aside, filepath.Base(name))) {
-		if d.aside, err = os.MkdirTemp(d.path, time.Now().UTC().Format("damaged-20060102T150405Z-")); err != nil {
+		if d.aside, err = os.MkdirTemp(d.path, prefix+time.Now().UTC().Format("20060102T150405Z-")); err != nil {
 			return "", err
 		}
 	}

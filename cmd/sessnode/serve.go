@@ -37,6 +37,9 @@ seconds. Requests do not wait for that. Nodes that start with empty disks restor
 their number and names. A node that stops before the archive is up to date exits with an error. 'sessnode archive list'
 shows the contents. See docs/operations/archive.md.
 
+Standby: with -has-standby, the nodes never start their cluster by themselves. They join the site that serves, or wait
+for 'sessnode open'. See docs/operations/sites.md.
+
 Redis protocol: with -redis, the session libraries of any language can use the node in place of Redis.
 docs/guide/redis.md describes the commands, and how applications are kept apart.
 

@@ -10,5 +10,6 @@
 // [OpenDir] returns the backend for a shared directory, and package postgres the one for a database.
 //
 // Files are named by job: send* upload the node's log, restore* fill a disk at startup, merge* import abandoned logs into a running
-// cluster, catalog.go tracks the logs and their writers, and operator.go serves the command "sessnode archive".
+// cluster, takeover* and site* keep two sites from serving at once, catalog.go tracks the logs and their writers, and operator.go serves
+// the command "sessnode archive".
 package archive

@@ -33,6 +33,8 @@ type manifest struct {
 	Taking string   `json:"taking,omitempty"` // the log that the writer is fetching
 	Took   []string `json:"took,omitempty"`   // versions of logs that its disk has, see version
 	Apart  []string `json:"apart,omitempty"`  // logs that another cluster with the same id has written
+	// Inherited has the versions of the logs from which the writer's site was opened; see isSuperseded.
+	Inherited []string `json:"inherited,omitempty"`
 
 	Files []summedFile `json:"files"` // Files lists the files of the store.
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sessnode/sessnode/internal/cluster/archivelink"
+	"github.com/sessnode/sessnode/internal/cluster/site"
 	"github.com/sessnode/sessnode/internal/host/logqueue"
 	"github.com/sessnode/sessnode/store"
 )
@@ -36,6 +37,9 @@ type Config struct {
 	Expect int
 	// TempDir has room for a copy of another node's log while it is merged; default os.TempDir.
 	TempDir string
+
+	// Site is for "sessnode serve -has-standby". Other programs leave it nil.
+	Site *site.Gate
 }
 
 const (
@@ -74,13 +78,15 @@ type Log struct {
 	// Open sets these fields.
 	mustJoin    error
 	isSucceeded bool
+	keepsFiles  bool        // keepsFiles means that the disk has files of an earlier run, and no mark of an incomplete copy.
+	order       *site.Order // order is the one that Open has carried out, or nil.
 
 	mu       sync.Mutex       // guards the fields below
 	node     archivelink.Node // nil before Attach, and for a store without a node
 	start    archivelink.View // what Open has found; it counts until there is a node
 	isOpened bool             // the store has opened the files, so they are not damaged
 	// isProvisional means that the files count only if the node joins the running cluster. They are a copy, with the mark of an incomplete
-	// one, or from before a takeover.
+	// one, or may be from before a takeover.
 	isProvisional bool
 	isRestoring   bool
 	taking        string            // see manifest
@@ -88,6 +94,10 @@ type Log struct {
 	took          map[string]*entry // by name: logs that the disk has; removed when the node's own log has them
 	apart         []string          // see manifest
 	takenOverMS   int64             // see manifest
+	inherited     []string          // see manifest
+	note          note              // note is the one on the disk.
+	hasOpening    bool              // hasOpening means that the node belongs to an opening even if takenOverMS is zero.
+	hasYielded    bool              // hasYielded means that the node has missed an opening, and uploads nothing more.
 	unusable      map[string]error  // by version: what reading a log has shown
 	logName       string            // logName names the node's own log. It is empty until there is one.
 
@@ -203,7 +213,7 @@ func (l *Log) Archive() (h store.ArchiveHealth) {
 // behindSince returns the time of the oldest change that is not archived; zero: none. l.mu is held.
 func (l *Log) behindSince() time.Time {
 	switch {
-	case l.isProvisional || !l.isOpened:
+	case l.isProvisional || l.hasYielded || !l.isOpened:
 		return time.Time{}
 	case l.dueSince.IsZero():
 		return l.newSince

@@ -67,7 +67,7 @@ func (m *merger) keepMerging(ctx context.Context) {
 		m.report(s)
 		switch {
 		case len(s.successors) > 0:
-			m.node.Stop(errTakenOver(s.successors)) // Attach has set the node before this goroutine began to merge.
+			m.node.Stop(m.stopFor(s.successors)) // Attach has set the node before this goroutine began to merge.
 			return
 		case !s.leads():
 			pause *= time.Duration(1 + len(s.view.Members)/8)
@@ -105,7 +105,7 @@ func (m *merger) survey(all []*entry, v archivelink.View) survey {
 	if m.cfg.Cluster == "" {
 		earlier = predecessors(all, cluster, max(v.FoundedMS, foundedMS(members)))
 	}
-	others := map[string][]*entry{}
+	others, inherited := map[string][]*entry{}, slices.Concat(m.inheritedLogs(), inheritedBy(all))
 	for _, e := range all {
 		switch isOwn := e.isOf(cluster); {
 		case slices.Contains(members, e) || m.isBeingTaken(e, all) || isNamed(e.cluster) && !isOwn:
@@ -117,6 +117,9 @@ func (m *merger) survey(all []*entry, v archivelink.View) survey {
 			s.unusable = append(s.unusable, fmt.Sprintf("the archived log %s belongs to a separate cluster with the same id: start that cluster with "+
 				"-archive-cluster NAME, or remove the log with 'sessnode archive remove'", e.Name))
 		case e.writer != gone || isOwn && s.mayBeOfMember(e):
+		case m.cfg.Site != nil && e.hasSessions() && isSuperseded(e, m.takenOver(), inherited):
+			s.unusable = append(s.unusable, fmt.Sprintf("the archived log %s has missed the last opening of the cluster, and could undo logouts: "+
+				"remove it with 'sessnode archive remove'", e.Name))
 		case e.Problem != nil:
 			s.unusable = append(s.unusable, fmt.Sprintf("the archived log %s cannot be used: %v; %s", e.Name, e.Problem, remedyFor(e)))
 		case e.failure != nil:
@@ -203,6 +206,12 @@ func (l *Log) separateLogs() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.apart
+}
+
+func (l *Log) inheritedLogs() []string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.inherited
 }
 
 func (l *Log) ownLogName() string {

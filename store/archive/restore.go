@@ -25,6 +25,7 @@ type restore struct {
 	catalog *catalog
 	began   time.Time
 
+	expect   int            // expect is how many nodes share the work.
 	cluster  string         // that the disk has logs of
 	logs     []*entry       // logs holds the cluster's logs as of the last listing, without the node's own.
 	wanted   string         // the log that the node has announced to take
@@ -40,7 +41,11 @@ type refusal struct{ error }
 func (e refusal) Unwrap() error { return e.error }
 
 func newRestore(l *Log) *restore {
-	return &restore{Log: l, catalog: l.newCatalog(), began: time.Now(), tries: map[string]int{}}
+	r := &restore{Log: l, catalog: l.newCatalog(), began: time.Now(), expect: l.cfg.Expect, tries: map[string]int{}}
+	if l.order != nil {
+		r.expect = len(l.order.Nodes)
+	}
+	return r
 }
 
 func (r *restore) run(ctx context.Context) error {
@@ -58,6 +63,8 @@ func (r *restore) run(ctx context.Context) error {
 		case err == nil && r.wanted == "":
 			workedAt = time.Now()
 		case err == nil:
+		case time.Since(workedAt) > r.cfg.Wait && r.order != nil:
+			return errUnreachable(err)
 		case time.Since(workedAt) > r.cfg.Wait:
 			r.log.Error("the archive cannot be read: this node starts without its sessions, which are merged when it works again", "error", err)
 			if len(r.taken()) > 0 {
@@ -89,17 +96,23 @@ func (r *restore) step(ctx context.Context) (done bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	cluster, logs, err := chooseCluster(all, r.cfg)
+	cluster, logs, err := r.choose(all)
 	if err != nil {
 		return false, r.refuseIfDecided(all, err)
 	}
 	if err := r.follow(cluster, logs); err != nil {
 		return false, err
 	}
-	if running := where(logs, isServing); len(running) > 0 {
+	running := where(logs, isServing)
+	hasNothing := !slices.ContainsFunc(logs, func(e *entry) bool { return e.hasSessions() || e.writer == undecided })
+	switch {
+	case len(running) > 0 && r.order != nil:
+		return true, r.followOpened(ctx, running)
+	case len(running) > 0:
 		return r.joinRunning(ctx, running)
-	}
-	if !slices.ContainsFunc(logs, func(e *entry) bool { return e.hasSessions() || e.writer == undecided }) {
+	case hasNothing && r.order != nil:
+		return false, refusal{errors.New(explainAbsence(all, r.catalog.otherKeys))}
+	case hasNothing:
 		r.explainEmptyStart(all)
 		return true, r.finish(ctx, nil)
 	}
@@ -123,11 +136,46 @@ func (r *restore) step(ctx context.Context) (done bool, err error) {
 		r.cfg.Report(reason)
 		return false, nil
 	}
-	if err := checkNewestIsUsable(logs, r.cfg.Every); err != nil {
+	if err := r.succeed(logs); err != nil {
 		return false, refusal{err}
 	}
-	r.takeOver(logs)
 	return true, r.finish(ctx, r.peers())
+}
+
+// choose returns the cluster to restore, and its logs.
+func (r *restore) choose(all []*entry) (cluster string, logs []*entry, err error) {
+	if r.order == nil {
+		return chooseCluster(all, r.cfg)
+	}
+	cfg := r.cfg
+	cfg.Remembered = idOf(r.order.Cluster)
+	cluster, logs, err = chooseCluster(all, cfg)
+	return cluster, withoutSuperseded(logs), err
+}
+
+// succeed makes the node the successor of the writers of some logs, unless too much of them is unusable. An order allows no loss.
+func (r *restore) succeed(logs []*entry) error {
+	if r.order != nil {
+		err := checkAllUsable(logs)
+		if err == nil {
+			r.beginOpening(logs)
+		}
+		return err
+	}
+	err := checkNewestIsUsable(logs, r.cfg.Every)
+	if err == nil {
+		r.takeOver(logs)
+	}
+	return err
+}
+
+// followOpened ends an ordered restore that finds the cluster running. That is right only if nodes with the same order were faster.
+func (r *restore) followOpened(ctx context.Context, running []*entry) error {
+	if others := where(running, func(e *entry) bool { return e.about.TakenOverMS != r.order.Opening }); len(others) > 0 {
+		return refusal{errStillRunning(others)}
+	}
+	r.beginOpening(nil)
+	return r.finish(ctx, r.peers())
 }
 
 // refuseIfDecided returns a refusal once it is known of all logs whether their writers are running.
@@ -220,7 +268,7 @@ func (r *restore) claimOrTake(ctx context.Context, e *entry) error {
 		r.wanted, r.wantedAt = e.Name, time.Now()
 		r.announce(func() { r.isRestoring, r.taking = true, e.Name })
 	}
-	isShared := e.node != r.cfg.Store.Node && r.cfg.Expect > 1 && r.Archive().Problem == nil
+	isShared := e.node != r.cfg.Store.Node && r.expect > 1 && r.Archive().Problem == nil
 	if isShared && r.claimed != e.Name && time.Since(r.wantedAt) < r.times.heartbeat {
 		return nil
 	}
@@ -245,7 +293,7 @@ func (r *restore) peers() []*entry {
 // lacksPeers reports whether more nodes are expected. The wait is short, because some of them may have no archive. It is skipped if the
 // archive is not writable, because they could not announce themselves.
 func (r *restore) lacksPeers() bool {
-	return r.Archive().Problem == nil && len(r.peers())+1 < r.cfg.Expect && time.Since(r.began) < min(r.cfg.Wait, r.times.reconnect)
+	return r.Archive().Problem == nil && len(r.peers())+1 < r.expect && time.Since(r.began) < min(r.cfg.Wait, r.times.reconnect)
 }
 
 // awaited says what the node is waiting for; "" if nothing.
@@ -254,7 +302,7 @@ func (r *restore) awaited() string {
 		return fmt.Sprintf("waiting for %s, which is restoring sessions from the archive", r.peers()[i].node)
 	}
 	if r.lacksPeers() {
-		return fmt.Sprintf("waiting for %d more of the nodes that restore the cluster from the archive", r.cfg.Expect-1-len(r.peers()))
+		return fmt.Sprintf("waiting for %d more of the nodes that restore the cluster from the archive", r.expect-1-len(r.peers()))
 	}
 	return undecidedWriter(r.logs)
 }
@@ -294,7 +342,7 @@ func (r *restore) finish(ctx context.Context, peers []*entry) error {
 		return nil
 	}
 	members := store.Members{Cluster: r.start.Cluster, FoundedMS: r.start.FoundedMS}
-	if r.mustJoin == nil && len(peers)+1 >= r.cfg.Expect {
+	if r.mustJoin == nil && len(peers)+1 >= r.expect {
 		members.Alive = nodesOf(append(peers, &entry{logName: logName{node: r.cfg.Store.Node}}))
 	}
 	if err := r.onDisk(ctx, func(s opened) error { return s.WriteMembers(members) }); err != nil {

@@ -1,9 +1,7 @@
 package archive
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"io"
 	"slices"
 	"time"
@@ -20,8 +18,16 @@ const (
 )
 
 // catchUp merges newer archived logs into the disk if their cluster has stopped; otherwise the node would bootstrap the cluster again
-// with stale sessions. Logs that cannot be read now are left to the merger. If successors are running, the node must join them.
+// with stale sessions. Logs that cannot be read now are left to the merger. If successors may be running, the node must join them.
 func (l *Log) catchUp(ctx context.Context) error {
+	if err := l.findFiles(); err != nil {
+		return err
+	}
+	l.keepsFiles = true
+	if successors := l.currentNote().Successors; len(successors) > 0 {
+		l.giveWay(successors)
+		return nil
+	}
 	l.mu.Lock()
 	disk, isWhole := l.snapshot(), len(l.unread) == 0
 	l.mu.Unlock()
@@ -33,7 +39,6 @@ func (l *Log) catchUp(ctx context.Context) error {
 	l.start.Cluster = members.Cluster
 	cluster := l.clusterOf(l.start)
 	l.mu.Unlock()
-	began, knowsStrangers := time.Now(), false
 	for c := l.newCatalog(); ; {
 		limited, cancel := context.WithTimeout(ctx, catchUpWait)
 		all, err := l.lookAtOthers(limited, c)
@@ -41,18 +46,16 @@ func (l *Log) catchUp(ctx context.Context) error {
 		l.shareTakeover(latestTakeover(where(all, disk.continues)))
 		logs := logsOf(all, cluster)
 		successors := where(logs, l.isSuccessor)
-		strangers := where(successors, func(e *entry) bool { return !slices.Contains(members.Alive, e.node) })
-		knowsStrangers = knowsStrangers || len(strangers) > 0
-		running := where(successors, func(e *entry) bool { return isServing(e) || e.writer == alive && slices.Contains(strangers, e) })
+		running := where(successors, func(e *entry) bool {
+			isStranger := !slices.Contains(members.Alive, e.node)
+			return isServing(e) || isStranger && e.about.Phase != stopped // A silent one may only be cut off from the archive.
+		})
 		newer := l.newerLogs(logs, disk, members.Alive)
-		reason := cmp.Or(undecidedWriter(slices.DeleteFunc(slices.Clone(logs), disk.continues)), l.awaitedSuccessor(strangers, began))
+		reason := undecidedWriter(slices.DeleteFunc(slices.Clone(logs), disk.continues))
 		switch {
 		case len(running) > 0:
-			l.mustJoin, l.isSucceeded = errTakenOver(running), true
-			l.announce(func() { l.isProvisional = true })
+			l.giveWay(nodesOf(running))
 			return nil
-		case err != nil && knowsStrangers:
-			reason = fmt.Sprintf("waiting for the archive, because other nodes have taken the cluster over: %v", err)
 		case err != nil || len(newer) == 0 || slices.ContainsFunc(logs, isServing) && len(successors) == 0:
 			return ctx.Err()
 		case reason == "":

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/cluster/site"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/store"
 )
@@ -23,9 +24,16 @@ func (l *Log) prepareDisk(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if len(numbers) == 0 || slices.Contains(numbers, unfinished) {
+	isEmpty := len(numbers) == 0 || slices.Contains(numbers, unfinished)
+	if err := l.loadNote(isEmpty); err != nil {
+		return err
+	}
+	switch {
+	case l.cfg.Site != nil:
+		err = l.prepareSite(ctx, isEmpty)
+	case isEmpty:
 		err = newRestore(l).run(ctx)
-	} else if err = l.findFiles(); err == nil {
+	default:
 		err = l.catchUp(ctx)
 	}
 	if err != nil {
@@ -99,15 +107,23 @@ func (l *Log) onDisk(ctx context.Context, f func(opened) error) error {
 	return errors.Join(f(opened{s, contents}), s.Close())
 }
 
-// confirmCopy makes provisional files count once the node has joined. It runs before the first write is acknowledged.
+// confirmCopy makes provisional files count once the node has joined, and notes its opening. It runs before the first write is acknowledged.
 func (l *Log) confirmCopy() error {
 	l.mu.Lock()
-	isProvisional, node := l.isProvisional, l.node
+	isProvisional, node, joined := l.isProvisional, l.node, note{}
+	if l.cfg.Site != nil {
+		joined.Opening = max(l.takenOverMS, site.FirstOpening)
+	}
+	isNoted := joined.Opening == l.note.Opening
 	l.mu.Unlock()
-	if !isProvisional || node != nil && !node.View().Joined {
+	if !isProvisional && isNoted {
 		return nil
 	}
-	if !l.isSucceeded {
+	if node == nil && l.cfg.Site != nil || node != nil && !node.View().Joined {
+		return nil
+	}
+	l.saveNote(joined)
+	if isProvisional && !l.keepsFiles {
 		if err := l.Backend.Remove(unfinished); err != nil {
 			return err
 		}

@@ -94,13 +94,14 @@ func (s *sender) manifest(stopping bool) (m manifest, cluster string) {
 	defer s.mu.Unlock()
 	m = manifest{
 		Slots: s.cfg.Store.Slots, Cluster: v.Cluster, FoundedMS: v.FoundedMS, Boot: v.Boot, Alone: len(v.Members) == 1,
-		Taking: s.taking, Apart: s.apart,
+		Taking: s.taking, Apart: s.apart, Inherited: s.inherited,
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.took)) {
 		m.Took = append(m.Took, version(s.took[name].Stored))
 	}
 	hasOwnFiles := s.isOpened && !s.isProvisional && len(s.files) > 0
 	switch {
+	case s.hasYielded:
 	case hasOwnFiles && stopping:
 		m.Phase = stopped
 	case s.isOpened && !s.isProvisional && v.Joined:

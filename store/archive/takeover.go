@@ -11,7 +11,8 @@ import (
 //
 // So each manifest has the time of the last takeover that its writer has taken part in, and members copy the latest from each other. A node
 // that finds a later one in the log of a running node must be in one cluster with that node: it founds none of its own, and stops if it
-// serves in another. If that node has stopped, a starting node merges its log and takes over in turn.
+// serves in another. Its disk remembers that. Only if it has never given way, and its successors have stopped gracefully, does a starting node
+// merge their logs and take over in turn.
 
 // latestTakeover returns the latest manifest.TakenOverMS of some logs.
 func latestTakeover(logs []*entry) (ms int64) {
@@ -42,19 +43,24 @@ func (l *Log) takenOver() (ms int64) {
 // isSuccessor reports whether the writer of a log has taken part in a takeover that this node has not.
 func (l *Log) isSuccessor(e *entry) bool { return e.about.TakenOverMS > l.takenOver() }
 
-// awaitedSuccessor says why a node that began to look at some time must not yet take over from successors that it has never met, or returns
-// "". Unless they have stopped gracefully, they may only be cut off from the archive, and would have to stop when they reach it again.
-func (l *Log) awaitedSuccessor(strangers []*entry, began time.Time) string {
-	for _, e := range strangers {
-		if until := began.Add(l.cfg.Wait); e.about.Phase != stopped && time.Now().Before(until) {
-			return fmt.Sprintf("waiting until %s for %s, which took the cluster over and has not stopped gracefully", until.Format(time.TimeOnly), e.node)
-		}
-	}
-	return ""
+// giveWay keeps a starting node from bootstrapping, also after later starts, until it has joined its successors.
+func (l *Log) giveWay(successors []string) {
+	l.saveNote(note{Successors: successors})
+	l.mustJoin, l.isSucceeded = errTakenOver(successors), true
+	l.announce(func() { l.isProvisional = true })
 }
 
-// errTakenOver tells the operator why a node must not serve beside the writers of some logs.
-func errTakenOver(successors []*entry) error {
+// stopFor returns the error with which a serving node stops for the writers of some logs.
+func (l *Log) stopFor(successors []*entry) error {
+	if l.cfg.Site != nil {
+		return l.yield(latestTakeover(successors), successors[0].node)
+	}
+	l.saveNote(note{Successors: nodesOf(successors)})
+	return errTakenOver(nodesOf(successors))
+}
+
+// errTakenOver tells the operator why a node must not serve beside its successors.
+func errTakenOver(successors []string) error {
 	return fmt.Errorf("%w: %s took the cluster over from the archive, and this node is no member there, so it would undo logouts: name one of "+
-		"them with -join, or stop them and start this node again", ErrRunning, strings.Join(nodesOf(successors), ", "))
+		"them with -join, or stop them and start this node with an empty disk", ErrRunning, strings.Join(successors, ", "))
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/harness/archivemodel"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
+	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/store/archive"
 )
 
@@ -31,6 +32,8 @@ func (s *site) awaitRefusals(w *archivemodel.World, mayServe bool) {
 		return !slices.ContainsFunc(w.Running, func(m *archivemodel.Machine) bool {
 			n, err := m.Node()
 			switch {
+			case errors.Is(err, node.ErrNoSeed):
+				s.t.Fatalf("%s has ended as if it could be restarted: %v", m.Name, err)
 			case err != nil && (!errors.Is(err, archive.ErrRunning) || !strings.Contains(err.Error(), "took the cluster over")):
 				s.t.Fatalf("%s has ended with %v", m.Name, err)
 			case err == nil && n != nil && n.Status().Ready && !mayServe:
@@ -42,7 +45,7 @@ func (s *site) awaitRefusals(w *archivemodel.World, mayServe bool) {
 	w.Kill(w.Running...)
 }
 
-// A site loses power, and a standby takes over. Whichever site has the older disks does not serve until the other has stopped.
+// A site loses power, and a standby takes over. A site that has given way never serves from its old disks, even when the other has stopped.
 func TestSitesTakeOverInTurn(t *testing.T) {
 	for _, names := range [][]string{{"x", "y"}, {"a", "b"}} {
 		runSite(t, []string{"a", "b"}, func(s *site) {
@@ -54,10 +57,11 @@ func TestSitesTakeOverInTurn(t *testing.T) {
 			s.Start(0, first...)
 			s.awaitRefusals(s.World, false)
 
-			standby.Archived()
-			standby.Kill(second...)
-			s.Inherit(standby)
+			s.ok(standby.Stop(second...))
 			s.Start(0, first...)
+			s.awaitRefusals(s.World, false)
+			s.Inherit(standby)
+			s.Start(0, machines("a", "b")...)
 			s.Verify()
 			s.Settle()
 			s.Visit()
@@ -72,10 +76,34 @@ func TestSitesTakeOverInTurn(t *testing.T) {
 	}
 }
 
+// Nodes that have never given way fail back with their disks, if the standby has stopped gracefully. Otherwise it may only be cut off.
+func TestFailbackWithOldDisks(t *testing.T) {
+	testenv.Slow(t)
+	for _, isGraceful := range []bool{true, false} {
+		runSite(t, []string{"a"}, func(s *site) {
+			first := s.Running[0]
+			s.Archived()
+			s.Kill(first)
+			standby := s.standby("x")
+			s.Inherit(standby)
+			if !isGraceful {
+				standby.CutOff(true)
+				s.Start(0, first)
+				s.awaitRefusals(s.World, false)
+				return
+			}
+			s.ok(standby.Stop(standby.Running...))
+			s.Start(0, first)
+			s.Verify()
+		})
+	}
+}
+
 // A site is only cut off, and goes on serving. It stops when it reaches the archive again, and the standby gets its logins and logouts.
 func TestCutOffSiteYieldsToTheStandby(t *testing.T) {
 	testenv.Slow(t)
 	runSite(t, []string{"a", "b"}, func(s *site) {
+		first := slices.Clone(s.Running)
 		s.Archived()
 		s.CutOff(true)
 		standby := s.standby("x", "y")
@@ -89,6 +117,10 @@ func TestCutOffSiteYieldsToTheStandby(t *testing.T) {
 		standby.Verify()
 		standby.Inherit(s.World)
 		standby.Verify()
+
+		s.archive.SetAway(true) // Now only the disks know of the takeover.
+		s.Start(0, first...)
+		s.awaitRefusals(s.World, false)
 	})
 }
 

@@ -43,6 +43,7 @@ func (d *storedData) openTakeover() (err error) {
 		task{"upgrading the standby", func() error { return d.startNode(standby, d.current, flags) }},
 		task{"starting the first site beside the standby", func() error { return d.expectToGiveWay(first, standby, flags(first)) }},
 		task{"stopping today's standby", standby.stopGracefully},
+		task{"emptying the first site's disk", func() error { return os.RemoveAll(filepath.Join(d.old.dir, first.name+".disk")) }},
 		task{"failing back", func() error { return d.startNode(first, d.current, flags) }},
 		task{"reading at the first site", func() error {
 			return errors.Join(first.expect("$first", "GET", kept), first.expect("nil$", "GET", ended), first.expect("$standby", "GET", added))

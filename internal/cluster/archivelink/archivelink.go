@@ -3,6 +3,7 @@ package archivelink
 import (
 	"context"
 
+	"github.com/sessnode/sessnode/internal/cluster/site"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -15,6 +16,24 @@ type Archive interface {
 	IsSucceeded() bool
 	// Attach is called when the node has opened its store. The archive uses the node until the backend is closed.
 	Attach(Node)
+	// Site returns nil unless the cluster has a standby.
+	Site() Site
+}
+
+// Site is the archive's part in deciding which site serves; see package site. Only Inspect blocks.
+type Site interface {
+	// Gate returns that of the node's process.
+	Gate() *site.Gate
+	// Order returns the order that was carried out before the node started. It is nil if the node may only join others.
+	Order() *site.Order
+	// Opening returns the number of the node's opening, or zero if it fits any.
+	Opening() int64
+	// Adopt records the opening of members that the node has admitted, unless its own is later.
+	Adopt(opening int64)
+	// Yield records that the node has missed the opening of another node. It returns the error with which the node must stop.
+	Yield(opening int64, to string) error
+	// Inspect finds what an opening would restore.
+	Inspect(ctx context.Context) site.Finding
 }
 
 // Node is what an archive needs of a node. Its methods may be called from any goroutine.

@@ -1,15 +1,18 @@
 package archivemodel
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/cluster/site"
 	"github.com/sessnode/sessnode/internal/harness/testcluster"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/store"
@@ -26,6 +29,9 @@ type World struct {
 	Cluster string // archive.Config.Cluster
 	Slots   int
 	Backups int
+	// These are for the worlds of NewSites.
+	HasStandby, IsGuarded bool
+	StateDir              string
 
 	Running []*Machine
 
@@ -33,6 +39,7 @@ type World struct {
 	archive  *Shared
 	net      *testcluster.Network
 	hosts    int
+	site     int // site is zero unless NewSites has made the world.
 	sessions []*session
 }
 
@@ -41,14 +48,16 @@ type Machine struct {
 	Name string
 	Disk *storetest.Memory
 
+	takeovers  takeovers
 	addr       string
 	stop, kill context.CancelFunc
 	ended      chan struct{}
 	isCutOff   atomic.Bool // isCutOff means that the machine cannot reach the archive.
 
-	mu   sync.Mutex // guards the fields below
-	node *node.Node // nil while it restores
-	err  error      // why it has ended
+	mu     sync.Mutex // guards the fields below
+	node   *node.Node // nil while it restores
+	err    error      // why it has ended
+	socket net.PacketConn
 }
 
 // NewMachine returns a machine with an empty disk.
@@ -63,22 +72,39 @@ func NewWorld(t *testing.T, a *Shared, key wire.Key) *World {
 
 // Start starts machines, one after each pause. They join the running ones, or found a cluster together.
 func (w *World) Start(pause time.Duration, machines ...*Machine) {
+	join, expect := w.place(machines)
+	for _, m := range machines {
+		archived := archive.Config{Cluster: w.Cluster, Expect: cmp.Or(expect, len(join)/2+1), Wait: aloneAfter}
+		if w.HasStandby {
+			archived.Site = new(site.Gate)
+		}
+		cfg := node.Config{
+			Name: m.Name, Key: w.Key, Accept: w.Accept, Slots: w.Slots, Backups: w.Backups, Join: join, AloneAfter: aloneAfter, Lease: lease,
+			Expect: expect, Resolve: testcluster.Resolve, Clock: node.SteadyClock(), Log: testcluster.Logger(w.t).With("machine", m.Name),
+			StateDir: w.StateDir,
+		}
+		if w.IsGuarded {
+			cfg.Split, cfg.MinMembers = node.SplitGuard, siteSize
+		}
+		m.start(w.archive, w.net, archived, cfg)
+		w.Running = append(w.Running, m)
+		time.Sleep(pause)
+	}
+}
+
+// place gives machines their addresses. It returns the node's settings Join and Expect.
+func (w *World) place(machines []*Machine) (join []string, expect int) {
+	if w.site != 0 {
+		return w.placeAtSite(machines), siteSize
+	}
 	for _, m := range machines {
 		w.hosts++
 		m.addr = fmt.Sprintf("10.0.%d.%d:7946", w.hosts/250, 1+w.hosts%250)
 	}
-	var join []string
 	for _, m := range slices.Concat(w.Running, machines) {
 		join = append(join, m.addr)
 	}
-	for _, m := range machines {
-		m.start(w.archive, archive.Config{Cluster: w.Cluster, Expect: len(join)/2 + 1, Wait: aloneAfter}, node.Config{
-			Name: m.Name, Key: w.Key, Accept: w.Accept, Slots: w.Slots, Backups: w.Backups, Join: join, AloneAfter: aloneAfter, Lease: lease,
-			PacketConn: w.net.Socket(m.addr), Resolve: testcluster.Resolve, Clock: node.SteadyClock(), Log: testcluster.Logger(w.t).With("machine", m.Name),
-		})
-		w.Running = append(w.Running, m)
-		time.Sleep(pause)
-	}
+	return join, 0
 }
 
 // Virtual time costs real time too, most of it for heartbeats. So waits are shorter than by default, and heartbeats rarer.
@@ -87,27 +113,41 @@ const (
 	lease      = time.Second
 )
 
-func (m *Machine) start(a *Shared, archived archive.Config, cfg node.Config) {
+func (m *Machine) start(a *Shared, network *testcluster.Network, archived archive.Config, cfg node.Config) {
 	process, kill := context.WithCancel(context.Background())
 	running, stop := context.WithCancel(context.Background())
 	m.stop, m.ended, m.node, m.err = stop, make(chan struct{}), nil, nil
+	m.socket = network.Socket(m.addr)
 	m.kill = func() {
-		_ = cfg.PacketConn.Close() // first, so that no last word gets out
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		_ = m.socket.Close() // first, so that no last word gets out
 		kill()
 	}
 	archived.Store = store.Config{Key: cfg.Key, Accept: cfg.Accept, Node: cfg.Name, Slots: cfg.Slots, Log: cfg.Log}
-	disk := m.Disk
+	disk := notingDisk{m.Disk, &m.takeovers}
+	runOnce := func() error {
+		log, err := archive.Open(process, disk, a.connect(func() error { return m.reach(process) }), archived)
+		if err != nil {
+			return err
+		}
+		cfg.Store, cfg.PacketConn = log, m.socket
+		err = m.run(process, running, cfg)
+		last, cancel := context.WithTimeout(process, 10*time.Second)
+		defer cancel()
+		return errors.Join(err, log.Finish(last))
+	}
 	go func() { // Kill and Stop join it
 		defer close(m.ended)
 		defer m.kill()
 		defer stop()
-		log, err := archive.Open(process, disk, a.connect(func() error { return m.reach(process) }), archived)
-		if err == nil {
-			cfg.Store = log
-			err = m.run(process, running, cfg)
-			last, cancel := context.WithTimeout(process, 10*time.Second)
-			defer cancel()
-			err = errors.Join(err, log.Finish(last))
+		err := runOnce()
+		for errors.Is(err, site.ErrRestart) && process.Err() == nil {
+			m.mu.Lock()
+			_ = m.socket.Close() // The node may have done that.
+			m.node, m.socket = nil, network.Socket(m.addr)
+			m.mu.Unlock()
+			err = runOnce()
 		}
 		m.mu.Lock()
 		defer m.mu.Unlock()

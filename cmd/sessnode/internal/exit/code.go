@@ -9,6 +9,7 @@ import (
 	"github.com/sessnode/sessnode/admin"
 	"github.com/sessnode/sessnode/chaos"
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/cluster/site"
 	"github.com/sessnode/sessnode/internal/host/unixsock"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/replica"
@@ -44,7 +45,8 @@ const Help = `EXIT CODES
        'events -delete': a member is unreachable, and may hold sessions
     5  refused: wrong key, wrong cluster, name in use, not allowed with a client key, incompatible protocol version;
        for 'forget': the member is alive; for 'import': some sessions exceed a limit or have an unsupported type, and
-       the others were imported; for 'check': not everything can move
+       the others were imported; for 'check': not everything can move; for 'open': the site is not opened;
+       for serve: other nodes have taken the cluster over
     6  not found: no such session, or it has ended; for 'logout': the user has none;
        for 'forget': no such missing member; for 'archive': no such log; for 'events -delete': no such group;
        for 'export': the application of -app has no sessions; for 'import': no key matches -match
@@ -66,7 +68,8 @@ var codes = []struct {
 	{Usage, []error{ring.ErrInvalidConfig, ring.ErrUnknownMember, ring.ErrNoChange, ring.ErrNoMembers,
 		ring.ErrTooManyMembers, ring.ErrInvalidMember, ring.ErrDuplicateMember, replica.ErrBadRequest, replica.ErrTooLarge}},
 	{Refused, []error{wire.ErrKeyMismatch, wire.ErrKeyRefused, wire.ErrVersion, wire.ErrClock, wire.ErrRole,
-		replica.ErrForbidden, node.ErrNameTaken, node.ErrOtherCluster, ErrAliveMember, archive.ErrInUse, ErrNotAllImported, ErrCannotMove}},
+		replica.ErrForbidden, node.ErrNameTaken, node.ErrOtherCluster, ErrAliveMember, archive.ErrInUse, ErrNotAllImported, ErrCannotMove,
+		site.ErrRefused}},
 	{Network, []error{wire.ErrAddressTaken, admin.ErrTaken, unixsock.ErrTaken, ErrNotInTime, node.ErrNoSeed, wire.ErrPeerSilent, wire.ErrBusy, replica.ErrUnavailable,
 		client.ErrOutcomeUnknown, client.ErrPartial, context.DeadlineExceeded}},
 	{Interrupted, []error{context.Canceled}},

@@ -18,6 +18,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/sdnotify"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/service"
 	"github.com/sessnode/sessnode/internal/background"
+	"github.com/sessnode/sessnode/internal/cluster/site"
 	"github.com/sessnode/sessnode/internal/host/logqueue"
 	"github.com/sessnode/sessnode/metrics"
 	"github.com/sessnode/sessnode/node"
@@ -26,7 +27,7 @@ import (
 // drainingText is the status of a node that stops.
 const drainingText = "draining: handing over what this node holds"
 
-// Run runs a node until ctx is done. When the machine's address changes, it replaces the node by a new one.
+// Run runs a node until ctx is done. It replaces the node by a new one when the machine's address changes, and when a site is opened.
 func Run(ctx context.Context, std *display.Streams, s Options) error {
 	conf, err := s.config(std)
 	defer logqueue.Flush(conf.Log)
@@ -39,7 +40,10 @@ func Run(ctx context.Context, std *display.Streams, s Options) error {
 		defer stop()
 		conf.Clock = now
 	}
-	for moved := true; moved; {
+	if s.hasStandby {
+		s.gate = new(site.Gate)
+	}
+	for again := true; again; {
 		here := conf
 		if !conf.Key.IsZero() || conf.Advertise != "" { // without a key the node is on loopback only
 			here.Advertise, err = awaitAddress(ctx, conf)
@@ -51,7 +55,11 @@ func Run(ctx context.Context, std *display.Streams, s Options) error {
 			}
 		}
 		follow := conf.Advertise == "" && here.Advertise != ""
-		if moved, err = serveAt(ctx, std, s, here, follow); err != nil {
+		again, err = serveAt(ctx, std, s, here, follow)
+		if errors.Is(err, site.ErrRestart) {
+			conf.Log.Warn("starting the node again", "reason", err)
+			again = ctx.Err() == nil
+		} else if err != nil {
 			return err
 		}
 	}

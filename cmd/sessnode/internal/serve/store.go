@@ -17,6 +17,7 @@ import (
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/sdnotify"
 	"github.com/sessnode/sessnode/cmd/sessnode/internal/storage"
 	"github.com/sessnode/sessnode/internal/background"
+	"github.com/sessnode/sessnode/internal/cluster/site"
 	"github.com/sessnode/sessnode/internal/sleep"
 	"github.com/sessnode/sessnode/node"
 	"github.com/sessnode/sessnode/store"
@@ -32,8 +33,12 @@ func (s *Options) checkArchive(conf node.Config) error {
 	switch {
 	case s.archive == "" && s.archiveCluster != "":
 		return exit.Configf("-archive-cluster requires -archive: set both")
+	case s.archive == "" && s.hasStandby:
+		return exit.Configf("-has-standby requires -archive, from which the standby gets the sessions: set both")
 	case s.archive == "":
 		return nil
+	case s.hasStandby && hostport.Port(conf.Listen) == "0":
+		return exit.Configf("-has-standby needs a fixed port, because a node restarts when its site is opened: choose one with -bind")
 	case conf.Name == "" && hostport.Port(conf.Listen) == "0":
 		return cmp.Or(storage.CheckArchive(s.archive), exit.Configf("-archive needs a stable node name: set -name, or a fixed port with -bind"))
 	}
@@ -123,8 +128,11 @@ func (s *Options) openLog(ctx context.Context, dir string, conf node.Config) (*a
 	log, err := archive.Open(ctx, disk, place, archive.Config{
 		Store:   store.Config{Key: cmp.Or(conf.Key, wire.DevelopmentKey()), Accept: conf.Accept, Node: conf.Name, Slots: conf.Slots, Log: conf.Log},
 		Cluster: s.archiveCluster, Remembered: conf.Remembered(), Expect: cmp.Or(conf.Expect, len(conf.Join)/2+1),
-		TempDir: dir, Wait: conf.AloneAfter, Report: progress.report,
+		TempDir: dir, Wait: conf.AloneAfter, Report: progress.report, Site: s.gate,
 	})
+	if errors.Is(err, site.ErrRestart) {
+		return nil, err
+	}
 	for _, permanent := range []error{store.ErrOtherNode, store.ErrDamaged, store.ErrLaterFormat, archive.ErrAmbiguous} {
 		if errors.Is(err, permanent) {
 			return nil, exit.Configf("-archive: %w", err)
