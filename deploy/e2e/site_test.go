@@ -73,3 +73,19 @@ func TestWrongSitesAreRefusedOrNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestSiteWithAStandbyOpensWithItsOwnPods(t *testing.T) {
+	t.Parallel()
+	const values = imageValues + ",hasStandby=true,site.zone=east,site.join={west.example.org}"
+	if _, err := template(t, "a", chart, values); err == nil || !strings.Contains(err.Error(), "hasStandby needs an archive") {
+		t.Errorf("without an archive, got %v", err)
+	}
+	all := render(t, "a", chart, values, "archive.postgres.url=postgres://sessnode@db/sessions")
+	want := map[string]string{"join": "a-sessnode:7946,west.example.org", "expect": "3"}
+	if diff := cmp.Diff(want, one[core.ConfigMap](t, all).Data); diff != "" {
+		t.Errorf("-want +got:\n%s", diff)
+	}
+	if args := one[apps.StatefulSet](t, all).Spec.Template.Spec.Containers[0].Args; !slices.Contains(args, "-has-standby") {
+		t.Errorf("%q lacks -has-standby", args)
+	}
+}

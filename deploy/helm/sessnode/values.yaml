@@ -66,6 +66,10 @@ redis:
 tls:
   secret: "" # tls.crt, tls.key and ca.crt, see docs/operations/security.md
 
+# The cluster has a standby site, so its pods never start it by themselves. They join the site that serves, or wait for 'sessnode open'.
+# Set it at both sites, with an archive; see docs/operations/sites.md. site.join then needs no site.expect.
+hasStandby: false
+
 # At most one of these.
 archive:
   directory:

@@ -114,10 +114,10 @@ has configured, and because global values may be meant for other charts.
 - Prometheus scrapes with the token of metrics.tokenSecret, which can log users out. Set metrics.readTokenSecret.
 {{- end }}
 {{- if ($v.site).join }}
-{{- if ne (int $v.expect) 3 }}
+{{- if and (ne (int $v.expect) 3) $v.site.expect }}
 - expect has no effect beside site.expect.
 {{- end }}
-{{- if and (eq (toString ($v.settings).split) "guard") (ge (mul $v.replicas 2) (int $v.site.expect)) }}
+{{- if and (eq (toString ($v.settings).split) "guard") $v.site.expect (ge (mul $v.replicas 2) (int $v.site.expect)) }}
 - This site has at least half of the nodes, so under guard the others stop serving without it. Add a third site.
 {{- end }}
 {{- if $v.archive.directory.claim }}

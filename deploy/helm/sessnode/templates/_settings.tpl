@@ -38,6 +38,9 @@
 {{- else if $postgres.url }}
 - {{ print "-archive=" $postgres.url | quote }}
 {{- end }}
+{{- if .Values.hasStandby }}
+- -has-standby
+{{- end }}
 {{- range $setting, $value := .Values.settings }}
 - {{ printf "-%s=%v" $setting $value | quote }}
 {{- end }}

@@ -14,11 +14,14 @@
 {{- if and (include "sessnode.namesHaveZone" .) (gt (len $longest) 64) -}}
 {{- fail (printf "a node's name, such as %s, may have 64 characters: shorten site.zone or fullnameOverride" $longest) -}}
 {{- end -}}
+{{- if and .Values.hasStandby (not (or .Values.archive.directory.claim .Values.archive.postgres.url)) -}}
+{{- fail "hasStandby needs an archive, from which the standby gets the sessions: set archive.postgres.url or archive.directory.claim" -}}
+{{- end -}}
 {{- if $site.join -}}
   {{- if not $site.zone -}}
   {{- fail "site.join needs site.zone, which keeps the copies and the nodes' names of the sites apart: give each site its own" -}}
   {{- end -}}
-  {{- if le (int $site.expect) (int .Values.replicas) -}}
+  {{- if and (le (int $site.expect) (int .Values.replicas)) (not .Values.hasStandby) -}}
   {{- fail (printf "site.expect is %d, so the %d pods of this release could start a cluster of their own: %s" (int $site.expect)
     (int .Values.replicas) "set site.expect to the number of nodes in all sites") -}}
   {{- end -}}

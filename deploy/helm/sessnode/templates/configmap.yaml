@@ -2,7 +2,7 @@
 {{- $expect := min .Values.expect (.Values.replicas | default .Values.expect) }}
 {{- $join := list (print $name ":7946") }}
 {{- if (.Values.site).join }}
-{{- $expect = int .Values.site.expect }}
+{{- $expect = int (.Values.site.expect | default $expect) }}
 {{- $join = concat $join .Values.site.join }}
 {{- else if lt $expect (int .Values.expect) }}
 {{- /* Members accept a new node with another -expect only if its -join has another length, so a smaller cluster also lists its pods. */}}
