@@ -70,8 +70,8 @@ direct-test: build redis-packages ## the settings for direct connections in docs
 	.ci/debian-packages haproxy:haproxy openssl:openssl
 	$(GO) test ./examples/redis -count 1 -timeout 10m -v -run '^TestDirectConnections$$' -sessnode $(CURDIR)/bin/sessnode -direct
 
-sites-test: build ## Express at two sites, with a stretched cluster, a standby and a move, while a site is cut off and killed; four minutes; ARGS='-visitors 200'
-	.ci/debian-packages $(DEBIAN_NODE)
+sites-test: build ## Express at two sites, with a stretched cluster, a standby on two PostgreSQL servers and a move, while a site is cut off and killed; six minutes; ARGS='-visitors 200'
+	.ci/debian-packages $(DEBIAN_NODE) postgresql:initdb
 	$(MAKE) examples/redis/express/node_modules
 	$(GO) test ./examples/redis/sites -count 1 -timeout 20m -parallel 4 -v -sessnode $(CURDIR)/bin/sessnode $(ARGS)
 

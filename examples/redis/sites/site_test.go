@@ -2,6 +2,7 @@
 package sites_test
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"net"
@@ -98,6 +99,14 @@ func (s *site) kill() {
 	s.express.Kill()
 }
 
+func (s *site) emptyDisks() {
+	for _, n := range s.nodes {
+		for _, suffix := range []string{".disc", ".members"} {
+			must(s.t, os.RemoveAll(filepath.Join(n.Dir, n.Name+suffix)))
+		}
+	}
+}
+
 func (s *site) await(what string, check func() error) {
 	s.t.Helper()
 	var err error
@@ -126,12 +135,31 @@ func (s *site) awaitExit(words string, meanwhile func()) {
 // run runs a command of sessnode on the site's first node, and returns its output.
 func (s *site) run(command string, args ...string) string {
 	s.t.Helper()
-	cmd := exec.CommandContext(s.t.Context(), *sessnode, append([]string{command, "-node", s.nodes[0].Addr}, args...)...)
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		s.t.Fatalf("%v: %v\n%s", cmd.Args, err, out)
+	out, code := s.try(command, args...)
+	if code != 0 {
+		s.t.Fatalf("%s: %s %q exits with %d:\n%s\n%s", s.name, command, args, code, out, s.nodes.LogTails())
 	}
-	return string(out)
+	return out
+}
+
+// try is run for a command that may fail.
+func (s *site) try(command string, args ...string) (output string, code int) {
+	ctx, cancel := context.WithTimeout(s.t.Context(), waitLimit)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, *sessnode, append([]string{command, "-node", s.nodes[0].Addr}, args...)...)
+	out, _ := cmd.CombinedOutput() // The exit code is -1 if the command did not run.
+	return string(out), cmd.ProcessState.ExitCode()
+}
+
+// awaitCode repeats a command until it exits with a code.
+func (s *site) awaitCode(want int, command string, args ...string) {
+	s.t.Helper()
+	s.await(fmt.Sprintf("%s exits with %d", command, want), func() error {
+		if out, code := s.try(command, args...); code != want {
+			return fmt.Errorf("it exits with %d: %s", code, out)
+		}
+		return nil
+	})
 }
 
 // mount is the way from one site to the archive's directory.

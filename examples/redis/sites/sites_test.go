@@ -60,13 +60,27 @@ func TestStretchedCluster(t *testing.T) {
 		lost.kill()
 		other.verify(before, inEast, inWest, last)
 		other.logOut(inEast, quarter)
+		other.forget(lost)
 		lost.open()
 		lost.verify(before, inEast, inWest, last)
 		awaitSafety()
 	}
 }
 
-// newSitesWithArchive prepares two clusters with one archive. eastMount is the first site's way to it.
+// forget checks that exports and logouts of users fail without a lost site, and work once its nodes are forgotten.
+func (s *site) forget(lost *site) {
+	const exitUnreachable, exitNotFound = 4, 6
+	backup := filepath.Join(s.t.TempDir(), "backup")
+	s.awaitCode(exitUnreachable, "export", backup)
+	s.awaitCode(exitUnreachable, "logout", "nobody")
+	for _, n := range lost.nodes {
+		s.awaitCode(0, "forget", n.Name)
+	}
+	s.awaitCode(0, "export", backup)
+	s.awaitCode(exitNotFound, "logout", "nobody")
+}
+
+// newSitesWithArchive prepares two clusters with one archive, and without -has-standby. eastMount is the first site's way to it.
 func newSitesWithArchive(t *testing.T) (east, west *site, eastMount mount) {
 	archive := testenv.LogDir(t)
 	eastMount = newMount(t, archive)
@@ -78,15 +92,13 @@ func newSitesWithArchive(t *testing.T) (east, west *site, eastMount mount) {
 
 const takenOver = "took the cluster over from the archive"
 
-// The first site loses power, returns by itself while the standby serves, and takes over again as the manual says.
-func TestStandbyAfterAPowerCut(t *testing.T) {
+// The first site loses power, returns by itself while the standby serves, and is refused until its disks are empty.
+func TestRestoreAfterAPowerCut(t *testing.T) {
 	t.Parallel()
 	east, west, _ := newSitesWithArchive(t)
 	before := east.logIn("before")
 	east.logOut(before, 0)
 	time.Sleep(archiveLoss)
-	last := east.logIn("last")
-	east.logOut(last, 0)
 	east.kill()
 
 	west.open()
@@ -106,12 +118,13 @@ func TestStandbyAfterAPowerCut(t *testing.T) {
 	for _, n := range west.nodes {
 		must(t, n.Terminate(t.Context()))
 	}
+	east.emptyDisks()
 	east.open()
-	east.verify(before, inWest, last[:len(last)/4])
+	east.verify(before, inWest)
 }
 
 // The first site is cut off and goes on serving. When it reaches the archive again it stops, and the standby gets its logins and logouts.
-func TestStandbyDuringACut(t *testing.T) {
+func TestRestoreDuringACut(t *testing.T) {
 	t.Parallel()
 	east, west, eastMount := newSitesWithArchive(t)
 	before := east.logIn("before")

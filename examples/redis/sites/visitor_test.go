@@ -86,6 +86,13 @@ func (s *site) logOut(all []*visitor, quarter int) {
 	}
 }
 
+func (s *site) logOutAll(all []*visitor) {
+	s.t.Helper()
+	for quarter := range 4 {
+		s.logOut(all, quarter)
+	}
+}
+
 // verify fails the test at the first wrong answer. It repeats a request that gets an error, as during a failover.
 func (s *site) verify(groups ...[]*visitor) {
 	s.t.Helper()
