@@ -43,7 +43,7 @@ type settings struct {
 	features uint64 // features says what the release can do. Members of 063ccd0 send 0.
 	kernel   uint64 // kernel is the result of kernel.ID. Releases up to cdee3f02 send 0.
 
-	// These are sent only by a member whose cluster has a standby.
+	// Releases up to f94b82a2 send neither of these.
 	hasStandby bool
 	opening    int64 // opening is the result of Node.opening.
 }
@@ -97,11 +97,9 @@ func (s settings) append(b []byte) []byte {
 		number[s.guard], uint64(s.seeds), uint64(s.expect), uint64(s.minMembers), s.quotas, uint64(s.backups), uint64(s.lease), uint64(s.skew),
 		uint64(l.sessionBytes), uint64(l.attrs), uint64(l.nameBytes), uint64(l.lifetime), uint64(l.lifetimeDefault), uint64(l.touch),
 		s.join, s.lastCluster, s.features, uint64(l.slack), number[s.isMinDerived], uint64(s.rules), s.kernel,
+		number[s.hasStandby], uint64(s.opening),
 	} {
 		b = binary.AppendUvarint(b, v)
-	}
-	if s.hasStandby {
-		b = binary.AppendUvarint(b, uint64(s.opening)+1)
 	}
 	return b
 }
@@ -109,7 +107,7 @@ func (s settings) append(b []byte) []byte {
 // decodeSettings returns the zero value, known false, if a required setting is missing.
 func decodeSettings(b []byte) settings {
 	const required = 14
-	var v [22]uint64
+	var v [23]uint64
 	for i := range v {
 		n, size := binary.Uvarint(b)
 		if size <= 0 && i >= required {
@@ -126,7 +124,7 @@ func decodeSettings(b []byte) settings {
 		backups: int(v[5]), lease: time.Duration(v[6]), skew: time.Duration(v[7]),
 		limits: sessionLimits{int(v[8]), int(v[9]), int(v[10]), time.Duration(v[11]), time.Duration(v[12]), time.Duration(v[13]), slack},
 		join:   v[14], lastCluster: v[15], features: v[16], isMinDerived: v[18] == 1, rules: uint32(v[19]), kernel: v[20],
-		hasStandby: v[21] != 0, opening: int64(max(v[21], 1) - 1),
+		hasStandby: v[21] == 1, opening: int64(v[22]),
 	}
 }
 

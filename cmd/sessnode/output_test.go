@@ -309,7 +309,7 @@ func (s *outputSite) runCommands(keys []string, goID string) {
 	for _, line := range [][]string{
 		{"status"}, {"members"}, {"slots"}, {"conflicts"}, {"sessions", "-n", "0"}, {"sessions", "-by", "user"}, {"probe", "ready"},
 		{"get", directory.Name(goID, nil)}, {"get", directory.Name(s.secrets["the id of a Go session"], nil)}, {"get", "sid=" + s.secret("an unknown cookie")},
-		{"export", "export"}, {"import", "export"}, {"forget", "nobody"}, {"ring", "-join", "new"}, {"version"}, {"help"}, {"completion", "bash"},
+		{"export", "export"}, {"import", "export"}, {"forget", "nobody"}, {"open"}, {"ring", "-join", "new"}, {"version"}, {"help"}, {"completion", "bash"},
 		{"import", "-from", "redis://:" + s.secret("a Redis password") + "@" + s.redis},
 		{"check", "redis://" + s.redis}, {"check", "redis://:" + s.secret("a Redis password") + "@" + s.redis},
 		{"keygen", "-client", "-from", "key", "-o", "client.key"}, {"config show"}, {"config example"}, {"archive list", "-archive", s.archive()},
