@@ -15,12 +15,19 @@ func (s *slot) isOfClaim(claim replica.Claim) bool {
 	return held != nil && claim.Holds(held.Boot)
 }
 
+// coversClaim reports whether the copy that has won an election has everything that a replica of the last claim has recovered.
+func (s *slot) coversClaim(q *slotElection) bool {
+	mine := s.data.RestoredCopy()
+	isCovered := func(h reportedCopy) bool { return h.isOfClaim && h.copy != nil && h.copy.Precedes(mine) }
+	return s.isOfClaim(q.known) || mine != nil && slices.ContainsFunc(q.copies, isCovered)
+}
+
 // takesOverOutdated reports whether an election makes this node the primary with a copy that may lack acknowledged commits.
 func (c *Core) takesOverOutdated(q *slotElection) bool {
 	s := &c.slots[q.slot]
 	switch q.purpose {
 	case revive:
-		return !q.isLogOfClaim(s, s.data.RestoredCopy()) || c.lacksMostOfLastRun(q)
+		return !s.coversClaim(q) || c.lacksMostOfLastRun(q)
 	case promote:
 		return s.differs()
 	}

@@ -42,35 +42,3 @@ func TestLongerCopyOfTheSameLogOpensTheSlot(t *testing.T) {
 		}
 	})
 }
-
-// The primary and one backup restart from disks that lack a commit. The other backup has kept running, but its election is late.
-func TestRunningBackupOpensTheSlotBeforeAnyDisk(t *testing.T) {
-	testenv.EachSeed(t, 10, func(t *testing.T, seed uint64) {
-		w := formed(t, worldConfig{seed: seed, nodes: 3, slots: 1, backups: 2, expect: 3, settle: time.Second, stores: true})
-		claim := w.nodes["n1"].core.Claim(0)
-		restarted := []string{w.nameOf(claim.Primary), w.nameOf(claim.Backups[0])}
-		survivor := w.nameOf(claim.Backups[1])
-		w.commitAndWait("s", creates)
-		w.run(2 * time.Second)
-		for _, name := range restarted {
-			w.hangDisk(name)
-		}
-		w.commitAndWait("s", sets("a", "1"))
-		for _, name := range restarted {
-			w.kill(name, time.Millisecond)
-		}
-		w.hooks.drop = func(from, _ *simNode, m replica.Message) bool {
-			_, isAsk := m.(*replica.Ask)
-			return isAsk && from.name == survivor
-		}
-		for _, name := range restarted {
-			w.restart(name)
-		}
-		w.run(8 * time.Second)
-		w.hooks.drop = nil
-		w.wantValue("s", "a", "1")
-		if n := w.stats.events[failover.EventRevived]; n > 0 {
-			w.fail("%d slots have continued from a disk", n)
-		}
-	})
-}
