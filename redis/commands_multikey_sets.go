@@ -80,8 +80,8 @@ type setMembers struct {
 }
 
 func membersOf(v *datatype.Value) (members setMembers, sizeBytes int) {
-	if members.wrongType = v.Must(datatype.Set); members.wrongType != nil {
-		return members, 0
+	if err := v.Must(datatype.Set); err != nil {
+		return setMembers{wrongType: err}, 0
 	}
 	for m := range v.Fields() {
 		members.list = append(members.list, m)
