@@ -69,7 +69,8 @@ func messageOf(r *request) (pubsub.Message, error) {
 	return pubsub.Message{Channel: string(r.Args[0]), Payload: bytes.Clone(r.Args[1])}, nil
 }
 
-// countReceivers returns the number of subscriptions that a script's message would reach.
+// countReceivers returns the number of subscriptions that a script's message would reach. Its questions are few and may wait for a failover,
+// so they do not count as the script's time.
 func (o *outbox) countReceivers(ctx context.Context, r *request, name string) (count uint32, err error) {
 	if count, isKnown := o.receivers[name]; isKnown {
 		return count, nil
@@ -78,10 +79,14 @@ func (o *outbox) countReceivers(ctx context.Context, r *request, name string) (c
 		o.receivers = map[string]uint32{}
 	}
 	if len(o.receivers) < questionsMax {
+		r.space.Clock.Pause()
+		defer r.space.Clock.Resume()
 		o.receivers[name], err = r.askNumber(ctx, pubsub.Request{Kind: pubsub.KindReceivers, Messages: []pubsub.Message{{Channel: name}}})
 		return o.receivers[name], err
 	}
 	if o.topics == nil {
+		r.space.Clock.Pause()
+		defer r.space.Clock.Resume()
 		o.topics = &pubsub.Table{}
 		err = r.eachTopic(ctx, func(c pubsub.Count) error {
 			before := o.topics.SizeBytes()

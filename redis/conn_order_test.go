@@ -218,6 +218,15 @@ func TestMessagesWaitForEarlierCommands(t *testing.T) {
 	})
 }
 
+func TestScriptOutlastsASlowBroker(t *testing.T) {
+	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+		store := unevenStore{clienttest.NewStore(), func(string) time.Duration { return 1500 * time.Millisecond }}
+		if got := serve(Config{Store: store}).dial(t).do("EVAL", "return redis.call('publish', 'c', 'm')", "0"); got != "0" {
+			t.Errorf("got %q, want 0", got)
+		}
+	})
+}
+
 // Two connections use two keys in opposite orders. Neither may hold a key while its message waits for its other transaction.
 func TestWaitingMessagesHoldNoKey(t *testing.T) {
 	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
