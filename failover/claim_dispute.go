@@ -16,6 +16,7 @@ func (c *Core) defersClaim(now replica.Instant, s *slot, from replica.Boot, clai
 	known, emptied := s.claim, len(claim.Emptied) > len(s.claim.Emptied)
 	switch role := s.data.Role(); {
 	case known.IsZero() || from == known.Primary || claim.Primary == known.Primary || s.agreement.promise.candidate == claim.Primary,
+		from == c.Self(), // The node recalls a claim from its disk, and knows of no live replica.
 		handedOver(known, claim),
 		role == replica.Primary || role == replica.Learner || role == replica.Backup && !emptied:
 		return false

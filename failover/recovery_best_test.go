@@ -1,6 +1,7 @@
 package failover_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -40,5 +41,40 @@ func TestLongerCopyOfTheSameLogOpensTheSlot(t *testing.T) {
 		if n := w.stats.events[failover.EventOutdated]; n > 0 {
 			w.fail("%d slots were reported as outdated", n)
 		}
+	})
+}
+
+// A former primary returns with its old disk, and one other member whose disk knows the later claim. They have joined through gossip, so
+// only the election makes that member recall the claim. The slot waits for the disks that the claim names.
+func TestWitnessRecallsTheClaimThatOutranksAnOldDisk(t *testing.T) {
+	testenv.EachSeed(t, 10, func(t *testing.T, seed uint64) {
+		w := formed(t, worldConfig{seed: seed, nodes: 4, slots: 1, backups: 1, expect: 4, settle: time.Second, stores: true})
+		former := w.nameOf(w.nodes["n1"].core.Claim(0).Primary)
+		w.commitAndWait("early", creates)
+		w.run(2 * time.Second)
+		w.kill(former, time.Millisecond)
+		w.run(4 * time.Second)
+		w.commitAndWait("late", creates)
+		w.run(2 * time.Second)
+		claim := w.nodes[w.up()[0]].core.Claim(0)
+		witness := w.up()[slices.IndexFunc(w.up(), func(name string) bool { return !claim.Holds(w.nodes[name].self.Boot) })]
+		for _, name := range w.up() {
+			w.kill(name, 2*time.Second)
+		}
+		w.hooks.drop = func(_, _ *simNode, m replica.Message) bool {
+			_, isClaims := m.(*replica.Claims)
+			return isClaims
+		}
+		w.restart(witness)
+		w.restart(former)
+		w.run(8 * time.Second)
+		if n := w.stats.events[failover.EventRevived]; n > 0 {
+			w.fail("the slot has continued from the old disk")
+		}
+		w.hooks.drop = nil
+		for _, b := range claim.Replicas() {
+			w.restart(w.boots[b].name)
+		}
+		w.wantStatus("late", replica.StatusOK)
 	})
 }
