@@ -151,7 +151,8 @@ func (w *world) checkCopies(n *simNode, p *pending, r *replica.Result) {
 		lately += 15 * time.Second // a partition may hold its acknowledgement back
 	}
 	for _, m := range w.boots {
-		if !m.up && w.now-m.diedAt < lately && holds(m.core.Newest(p.slot, c.Key), c, r.Stamp) {
+		diedMeanwhile := m.diedAt >= p.arrived || w.now-m.diedAt < lately
+		if !m.up && diedMeanwhile && holds(m.core.Newest(p.slot, c.Key), c, r.Stamp) {
 			holders++
 		}
 	}
