@@ -74,6 +74,15 @@ func TestWriteKeepsASectionWithoutUsableResults(t *testing.T) {
 	}
 }
 
+func TestThePublishedPageHasEveryPart(t *testing.T) {
+	published := read(t, copyPage(t), pageFile)
+	for _, table := range tables {
+		if got, _ := section(t, published, table.part); !strings.Contains(got, "These figures are from") {
+			t.Errorf("the section %s does not name its run:\n%s", table.part, got)
+		}
+	}
+}
+
 // section returns the generated text of a part, and the page without it.
 func section(t *testing.T, page, part string) (text, rest string) {
 	t.Helper()
