@@ -32,7 +32,7 @@ type app struct {
 var apps = []app{
 	{Label: report.Label{Name: "express", Text: "Express with ioredis"}, commands: express("GETEX=0")},
 	{Label: report.Label{Name: "express-getex", Text: "Express with ioredis and `GETEX`"}, commands: express("GETEX=1")},
-	{Label: report.Label{Name: "php", Text: "PHP with a new connection for each page"}, commands: php},
+	{Label: report.Label{Name: "php", Text: "PHP without persistent connections"}, commands: php},
 	{Label: report.Label{Name: "php-persistent", Text: "PHP with persistent connections"}, commands: php, persistent: true},
 	{Label: report.Label{Name: "django", Text: "Django"}, commands: django},
 }
