@@ -150,8 +150,10 @@ func (w *world) checkCopies(n *simNode, p *pending, r *replica.Result) {
 	if w.cfg.guard {
 		lately += 15 * time.Second // a partition may hold its acknowledgement back
 	}
+	first, wasAnswered := w.check.effects[c.Request]
+	hasWaitedHere := r.Stamp.Boot == n.self.Boot && (!wasAnswered || first.at == w.now) // Its holders were running when it arrived.
 	for _, m := range w.boots {
-		diedMeanwhile := m.diedAt >= p.arrived || w.now-m.diedAt < lately
+		diedMeanwhile := hasWaitedHere || w.now-m.diedAt < lately
 		if !m.up && diedMeanwhile && holds(m.core.Newest(p.slot, c.Key), c, r.Stamp) {
 			holders++
 		}
