@@ -5,8 +5,6 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/session/sessions"
-	"github.com/sessnode/sessnode/redis/internal/datatype"
-	"github.com/sessnode/sessnode/redis/internal/rules"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -31,36 +29,7 @@ func (s *Space) loadReason(ctx context.Context, f *Found) error {
 
 func (f *Found) isRevoked() bool { return model.IsImposed(f.reason) }
 
-// noteRevokedRead records that a client has found a revoked key missing, if that allows a new login under it.
-func (s *Space) noteRevokedRead(ctx context.Context, rule *rules.Rule, by *Caller, f *Found) error {
-	switch {
-	case rule.Is(rules.NewIDs) && f.reason != replica.ReasonOperator:
-		return nil // An operator may end the key of any application, also of one that reuses ids under a default rule.
-	case rule.Is(rules.NewIDs), rule.Is(rules.Pooled):
-		if blocked, err := sessions.IsBlockedID(ctx, s.store, f.Name.Session(f.ended)); blocked || err != nil {
-			return err
-		}
-	}
-	if !rule.TracksConnections() {
-		return s.allowReuse(ctx, f)
-	}
-	by.Client.reads.update(f.Name, func(r *lastRead) {
-		if rule.Is(rules.SameID) || !r.mayWrite() { // Under rules.NewIDs, the request that has read the session may share this connection.
-			*r = lastRead{generation: f.Generation, current: true}
-		}
-	})
-	return nil
-}
-
-// undoesRevocation reports whether creating a revoked key with the value v is a stale write.
-func (s *Space) undoesRevocation(by *Caller, rule *rules.Rule, f *Found, v *datatype.Value) (stale bool) {
-	switch {
-	case rule.TracksConnections():
-		by.Client.reads.update(f.Name, func(last *lastRead) { stale = last.generation != f.Generation })
-		return stale
-	case rule.Protects():
-		return true
-	}
-	o, _ := s.rules.OwnerAfter(f.Name.Key, v)
-	return o.User != ""
+// isBlocked reports whether the user of a revoked key may not log in.
+func (k *keyUse) isBlocked(ctx context.Context) (bool, error) {
+	return sessions.IsBlockedID(ctx, k.space.store, k.Name.Session(k.ended))
 }

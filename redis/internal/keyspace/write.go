@@ -235,7 +235,7 @@ func (w *writer) finish(ctx context.Context, f *Found, v *datatype.Value) error 
 	}
 	st := w.steps[0] // Under a rule that protects logouts, a batch has only one step.
 	err := w.space.noteRead(ctx, w.rule, st, f, v)
-	st.By.noteWrite(w.rule, f, v)
+	w.space.noteWrite(st.By, w.rule, f, v)
 	return err
 }
 

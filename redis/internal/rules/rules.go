@@ -227,6 +227,3 @@ func (r Set) GuardOf(key string) *Rule {
 	}
 	return nil
 }
-
-// TracksConnections reports whether a write is judged by what its connection has read.
-func (r *Rule) TracksConnections() bool { return r.Is(NewIDs) || r.Is(SameID) }

@@ -1,0 +1,45 @@
+package keyspace
+
+import (
+	"time"
+
+	"github.com/sessnode/sessnode/redis/internal/rules"
+)
+
+// droppedLogPeriod is the minimum interval between log lines about one rule.
+const droppedLogPeriod = 10 * time.Second
+
+// droppedLog counts the stale writes under one rule that have not been logged yet.
+type droppedLog struct {
+	count    uint64
+	loggedAt time.Time
+}
+
+// dropped counts a stale write, and logs it at a limited rate. The key is a credential, and is not logged.
+func (s *Space) dropped(f *Found, by *Caller) {
+	rule := s.rules.GuardOf(f.Name.Key)
+	if rule.Is(rules.NewIDs) {
+		s.adviseOnDroppedReuse(rule, f, by)
+	}
+	s.staleWrites.Add(1)
+	s.mu.Lock()
+	l := s.droppedLogs[rule]
+	l.count++
+	count, due := l.count, time.Since(l.loggedAt) >= droppedLogPeriod
+	if due {
+		l = droppedLog{loggedAt: time.Now()}
+	}
+	s.droppedLogs[rule] = l
+	s.mu.Unlock()
+	if due {
+		remedy := "none if these keys are sessions; otherwise -redis-rules 'off=" + rule.Pattern + "'"
+		if !rule.Protects() {
+			remedy = "none if these keys are sessions; otherwise remove the rule"
+		}
+		if rule.Is(rules.NewIDs) {
+			remedy += "; if your code reuses session ids, -redis-rules '" + rules.Pooled + "=" + rule.Pattern + "'"
+		}
+		s.log.Warn("redis: dropped a write to a logged-out session", "rule", rule.String(), "command", by.Command,
+			"client", by.Client.Host, "writes", count, "remedy", remedy)
+	}
+}
