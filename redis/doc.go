@@ -26,7 +26,8 @@
 //	datatype      the commands on one key, and the working copy that they change
 //	keyspace      loading and committing keys, transactions, logins, logouts and stale writes
 //	rules         which keys are sessions and locks, and where they have their user
-//	userpath      finding the user in a library's format
+//	userpath      finding the user in a library's format, and splitting that into entries
+//	merge         merging the parallel writes to a library's session
 //	subscription  pub/sub and keyspace notifications
 //	stream        the stream of session events
 //	importer      importing from a running Redis, and checking it first

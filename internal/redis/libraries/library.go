@@ -33,6 +33,9 @@ type Library struct {
 	DeletingLogout string
 	// Gap says when a slow request still undoes a logout, if that is so for a reason which no line in the application removes.
 	Gap string
+
+	// Merging says how parallel writes to a session are merged, or why they cannot be.
+	Merging Merging
 }
 
 // IDs says whether a library writes under the id of a deleted session again.

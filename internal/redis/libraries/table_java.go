@@ -8,4 +8,5 @@ var javaLibraries = []Library{{
 	Prefix: "spring:session:sessions:", PrefixSetting: "the Redis namespace, followed by `:sessions:`",
 	Sessions: []string{uuid},
 	IDs:      NeverReused, Cookie: Base64Cookie,
+	Merging: Merging{Obstacle: "it already writes only the attributes that a request has changed"},
 }}

@@ -22,6 +22,7 @@ var nodeLibraries = []Library{{
 	PrefixSetting: "the option `prefix`",
 	Sessions:      []string{uuid},
 	IDs:           NeverReused, Cookie: PlainCookie,
+	Merging: Merging{NeedsPrefix: true},
 }, {
 	// With the option defer, deferSession writes under the cookie's id if a request assigns ctx.session without reading it. That cannot
 	// serve as a login, because a visitor without a cookie then has no id. The next read of a deleted session gives the browser a new id.
@@ -36,4 +37,5 @@ var nodeLibraries = []Library{{
 	Prefix: "*!%40hapi%2Fyar:", PrefixSetting: "`cache.segment` of yar, which makes the prefix `hapi-cache:SEGMENT:`",
 	Sessions: []string{uuid},
 	IDs:      ReusedOverPool, Cookie: UnreadableCookie,
+	Merging: Merging{Holder: "item"},
 }}

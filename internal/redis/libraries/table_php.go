@@ -18,7 +18,8 @@ var phpLibraries = []Library{{
 	Locks: []string{phpID + "_LOCK"},
 	// session_start keeps the id in the cookie unless session.use_strict_mode is on.
 	IDs: ReusedPerConnection, Cookie: PlainCookie,
-	GetEx: "`redis.session.early_refresh = 1`, with phpredis 6.1 or later",
+	GetEx:   "`redis.session.early_refresh = 1`, with phpredis 6.1 or later",
+	Merging: Merging{StoresEmptyText: true},
 }, {
 	Name: "laravel", Title: "Laravel",
 	Prefix: "*[-_]database[-_]", PrefixSetting: "`REDIS_PREFIX`, then your own `CACHE_PREFIX` if any, which a colon follows before Laravel 11",
@@ -29,6 +30,7 @@ var phpLibraries = []Library{{
 	Others: []string{"[0-9a-f]{40}", laravelCachePrefix + "[0-9a-f]{40}"},
 	// Store::setId keeps every id of the right form.
 	IDs: ReusedPerConnection, Cookie: LaravelCookie, User: "login_web_59ba36addc2b2f9401580f014c7f58ea4e30989d",
+	Merging: Merging{Index: "_flash"},
 }, {
 	Name: "symfony", Title: "Symfony",
 	Prefix: "sf_s", PrefixSetting: "`prefix` of `RedisSessionHandler`",
@@ -36,12 +38,14 @@ var phpLibraries = []Library{{
 	// NativeSessionStorage turns session.use_strict_mode on, but an option turns it off. AbstractSessionHandler::write also deletes a
 	// session that has only become empty.
 	IDs: ReusedPerConnection, Cookie: PlainCookie,
+	Merging: Merging{Holder: "_sf2_attributes", DeletesEmpty: true, Uncounted: []string{"_sf2_meta"}},
 }, {
 	Name: "mediawiki", Title: "MediaWiki",
 	Prefix: "*:MWSession:", PrefixSetting: "`$wgCachePrefix`, followed by `:MWSession:`",
 	Sessions: []string{"[0-9a-v]{32}"},
 	// SessionBackend::unpersist deletes the key but keeps the id, under which SessionBackend::persist saves the session again.
 	IDs: ReusedPerConnection, Cookie: PlainCookie, User: "metadata.userName",
+	Merging: Merging{Obstacle: "it keeps the user apart from the entries that belong to that user"},
 }, {
 	// The logout saves the login form's token under the id that it has just deleted. After half a second, rcube_session::get_cache reads
 	// the key again before it saves, and merges its stale variables into that. So the late save looks like a request of the new session.
@@ -49,5 +53,6 @@ var phpLibraries = []Library{{
 	PrefixSetting: "nowhere",
 	Sessions:      []string{"[0-9a-v]{26}"}, // This is the form under Debian's php.ini.
 	IDs:           ReusedPerConnection, Cookie: PlainCookie,
-	Gap: "a request that takes over half a second reads the session again, and can undo the logout",
+	Gap:     "a request that takes over half a second reads the session again, and can undo the logout",
+	Merging: Merging{Obstacle: "it encodes all entries as one text, and merges them itself"},
 }}

@@ -12,6 +12,10 @@ var pythonLibraries = []Library{{
 	Prefix: "*:django.contrib.sessions.cache", PrefixSetting: "`KEY_PREFIX` of the cache, which the star already covers",
 	Sessions: []string{djangoID, "d_db" + djangoID},
 	IDs:      NeverReused, Cookie: PlainCookie, User: "_auth_user_id",
+	Merging: Merging{
+		Excluded:       "d_db" + djangoID,
+		ExcludedReason: "the engine cached_db also keeps sessions in the database, from where an old stamp would return",
+	},
 }, {
 	// SessionStore.load means to forget the id after a miss, but waits for an exception that Django's decode does not raise.
 	// Without a prefix, any MD5 hash would look like an id. Fewer than one id in 10^11 has only hexadecimal digits.
@@ -20,6 +24,7 @@ var pythonLibraries = []Library{{
 	Sessions:      []string{djangoID},
 	Others:        []string{"[0-9a-f]{32}"},
 	IDs:           ReusedOverPool, Cookie: PlainCookie,
+	Merging: Merging{Obstacle: "it signs its sessions"},
 }, {
 	// Flask-Login's logout_user leaves the rest of the session, which is then saved. Unlike session.clear, regenerate also deletes the key
 	// if a flashed message follows, and keeps the entry that makes Flask-Login remove its remember-me cookie.
@@ -28,6 +33,7 @@ var pythonLibraries = []Library{{
 	Prefix: "session:", PrefixSetting: "`SESSION_KEY_PREFIX`",
 	Sessions: []string{flaskSessionID},
 	IDs:      NeverReused, Cookie: PlainCookie, User: "_user_id", DeletingLogout: "app.session_interface.regenerate(session); logout_user()",
+	Merging: Merging{DeletesEmpty: true, Uncounted: []string{"_permanent"}},
 }, {
 	// These releases keep the id of the cookie, in open_session or fetch_session. The ids of 0.6 look like those of later releases, and
 	// earlier ones are UUIDs.
@@ -35,18 +41,21 @@ var pythonLibraries = []Library{{
 	Prefix: "session:", PrefixSetting: "`SESSION_KEY_PREFIX`",
 	Sessions: []string{flaskSessionID, uuid},
 	IDs:      ReusedOverPool, Cookie: PlainCookie, User: "_user_id", DeletingLogout: "session.clear(); logout_user()",
+	Merging: Merging{DeletesEmpty: true, Uncounted: []string{"_permanent"}},
 }, {
 	// open_session puts _permanent and _addr into a new session, so removing the user does not empty it.
 	Name: "quart-session", Title: "Quart-Session",
 	Prefix: "session:", PrefixSetting: "`SESSION_KEY_PREFIX`",
 	Sessions: []string{uuid},
 	IDs:      NeverReused, Cookie: PlainCookie, DeletingLogout: "session.clear()",
+	Merging: Merging{DeletesEmpty: true},
 }, {
 	// SessionHandler.load keeps the id of the cookie after a miss.
 	Name: "starsessions", Title: "starsessions",
 	Prefix: "starsessions.", PrefixSetting: "`prefix` of `RedisStore`",
 	Sessions: []string{"[0-9a-f]{32}"},
 	IDs:      ReusedOverPool, Cookie: PlainCookie,
+	Merging: Merging{DeletesEmpty: true, Uncounted: []string{"__metadata__"}},
 }, {
 	// RedisStorage never deletes a key. Its save_session writes {} for an emptied session, which load_session treats like a missing one, so
 	// that write may be dropped. The user is where aiohttp-security puts it.
@@ -55,4 +64,5 @@ var pythonLibraries = []Library{{
 	Sessions: []string{"[0-9a-f]{32}"},
 	IDs:      NeverReused, Cookie: PlainCookie, User: "session.AIOHTTP_SECURITY",
 	DeletingLogout: `await redis.delete(f"{storage.cookie_name}_{session.identity}")`,
+	Merging:        Merging{Holder: "session"},
 }}

@@ -3,7 +3,16 @@ package userpath
 import (
 	"bytes"
 	"encoding/json"
+	"unicode/utf8"
 )
+
+var jsonSyntax = syntax{
+	split: splitJSON, scalar: jsonScalar,
+	appendOpening: func(dst []byte, _ int) []byte { return append(dst, '{') },
+	separator:     ",", closing: "}",
+	appendHead: func(dst, name []byte) []byte { return append(appendJSONText(dst, name), ':') },
+	appendText: appendJSONText,
+}
 
 // findInJSON returns the string or number at a path in the value with which b begins. An empty path is that value.
 func findInJSON(b []byte, path string) []byte {
@@ -11,19 +20,60 @@ func findInJSON(b []byte, path string) []byte {
 		return jsonScalar(b[:jsonLen(b)])
 	}
 	for before := byte('{'); len(b) > 0 && b[0] == before; before = ',' {
-		var name, value []byte
-		name, b = cutJSON(b[1:])
-		if len(b) == 0 || b[0] != ':' {
+		var e Entry
+		e, b = cutJSONMember(b[1:])
+		if len(e.Value) == 0 {
 			return nil
 		}
-		value, b = cutJSON(b[1:])
-		if rest, ok := below(path, jsonScalar(name)); ok {
-			if user := findInJSON(value, rest); user != nil {
+		if rest, ok := below(path, e.Name); ok {
+			if user := findInJSON(e.Value, rest); user != nil {
 				return user
 			}
 		}
 	}
 	return nil
+}
+
+func splitJSON(s *Session, b []byte, place Place) bool {
+	b = trimSpace(b)
+	if !bytes.HasPrefix(b, []byte("{")) {
+		return false
+	}
+	if rest := trimSpace(b[1:]); bytes.HasPrefix(rest, []byte("}")) {
+		return len(trimSpace(rest[1:])) == 0
+	}
+	for before := byte('{'); len(b) > 0 && b[0] == before; before = ',' {
+		var e Entry
+		e, b = cutJSONMember(b[1:])
+		e.Place = place
+		if len(e.Value) == 0 || !s.found(e) {
+			return false
+		}
+	}
+	return bytes.HasPrefix(b, []byte("}")) && len(trimSpace(b[1:])) == 0
+}
+
+// cutJSONMember splits b after the member of an object with which it begins. If there is none, the entry has no value.
+func cutJSONMember(b []byte) (e Entry, rest []byte) {
+	key, rest := cutJSON(b)
+	if !bytes.HasPrefix(key, []byte(`"`)) || !bytes.HasPrefix(rest, []byte(":")) {
+		return Entry{}, nil
+	}
+	rest = trimSpace(rest[1:])
+	e.head = b[:len(b)-len(rest)]
+	e.Value, rest = cutJSON(rest)
+	e.Name = jsonScalar(key)
+	// Go decodes every lone surrogate as U+FFFD, so different keys would get one name.
+	if e.Name == nil || bytes.Contains(key, []byte(`\u`)) && bytes.ContainsRune(e.Name, utf8.RuneError) {
+		e.Name, e.HasEncodedName = key, true
+	}
+	return e, rest
+}
+
+func appendJSONText(dst, text []byte) []byte {
+	dst = append(dst, '"')
+	dst = append(dst, text...)
+	return append(dst, '"')
 }
 
 // cutJSON splits b after its first value, and drops the white space around that.

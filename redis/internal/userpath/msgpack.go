@@ -9,6 +9,13 @@ import (
 // msgpackDepthMax bounds the recursion, which only a path with that many names can reach.
 const msgpackDepthMax = 128
 
+var msgpackSyntax = syntax{
+	split: splitMsgpack, scalar: msgpackScalar,
+	appendOpening: func(dst []byte, count int) []byte { return msgp.AppendMapHeader(dst, uint32(count)) },
+	appendHead:    msgp.AppendStringFromBytes,
+	appendText:    msgp.AppendStringFromBytes,
+}
+
 // findInMsgpack returns the string or integer at a path in the value with which b begins. An empty path is that value.
 func findInMsgpack(b []byte, path string, depth int) []byte {
 	if path == "" {
@@ -29,6 +36,29 @@ func findInMsgpack(b []byte, path string, depth int) []byte {
 		b = skipMsgpack(b)
 	}
 	return nil
+}
+
+func splitMsgpack(s *Session, b []byte, place Place) bool {
+	count, b, err := msgp.ReadMapHeaderBytes(b)
+	if err != nil {
+		return false
+	}
+	for range count {
+		value := skipMsgpack(b)
+		rest := skipMsgpack(value)
+		if rest == nil {
+			return false
+		}
+		e := Entry{Place: place, head: b[:len(b)-len(value)], Value: value[:len(value)-len(rest)]}
+		if e.Name, _, err = msgp.ReadStringZC(e.head); err != nil {
+			e.Name, e.HasEncodedName = e.head, true
+		}
+		if !s.found(e) {
+			return false
+		}
+		b = rest
+	}
+	return len(b) == 0
 }
 
 // msgpackScalar returns the content of a string, or an integer in decimal. Other values give nil.

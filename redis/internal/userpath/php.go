@@ -1,6 +1,10 @@
 package userpath
 
-import "bytes"
+import (
+	"bytes"
+	"slices"
+	"strconv"
+)
 
 // PHP's serialize() writes
 //
@@ -14,14 +18,25 @@ import "bytes"
 // phpDepthMax bounds the recursion. A session that is nested deeper before its user has none.
 const phpDepthMax = 128
 
+var phpArraySyntax = syntax{
+	split: splitPHPArray, scalar: phpScalar,
+	appendOpening: func(dst []byte, count int) []byte { return append(appendPHPCount(dst, 'a', count), '{') },
+	closing:       "}",
+	appendHead:    appendPHPText,
+	appendText:    appendPHPText,
+}
+
+var phpVariablesSyntax = syntax{
+	split: splitPHPVariables, scalar: phpScalar,
+	appendOpening: func(dst []byte, _ int) []byte { return dst },
+	appendHead:    func(dst, name []byte) []byte { return append(append(dst, name...), '|') },
+	appendText:    appendPHPText,
+}
+
 // findInPHP returns the string or integer at a path in a session or a serialized value.
 func findInPHP(b []byte, path string) []byte {
-	if text, ok := bytes.CutPrefix(b, []byte("s:")); ok { // Laravel serializes its encoded session once more
-		r := phpReader{rest: text}
-		text = r.quoted(';')
-		if !r.failed {
-			b = text
-		}
+	if wrapped, ok := unwrapPHP(b); ok {
+		b = wrapped
 		if bytes.HasPrefix(b, []byte("{")) {
 			return findInJSON(b, path)
 		}
@@ -42,10 +57,88 @@ func findInPHP(b []byte, path string) []byte {
 	return nil
 }
 
+// unwrapPHP returns the content of a value that is one serialized string. Laravel serializes its encoded session once more in this way.
+func unwrapPHP(b []byte) (wrapped []byte, ok bool) {
+	if !bytes.HasPrefix(b, []byte("s:")) {
+		return nil, false
+	}
+	r := phpReader{rest: b[2:]}
+	wrapped = r.quoted(';')
+	return wrapped, !r.failed && len(r.rest) == 0
+}
+
+// wrapInPHP is the inverse of unwrapPHP. It reuses the memory of text.
+func wrapInPHP(text []byte) []byte {
+	opening := append(appendPHPCount(make([]byte, 0, punctuationBytesMax), 's', len(text)), '"')
+	return append(slices.Insert(text, 0, opening...), `";`...)
+}
+
+func splitPHPArray(s *Session, b []byte, place Place) bool {
+	r := phpReader{rest: b}
+	r.expect('a')
+	r.expect(':')
+	count := r.number()
+	r.expect('{')
+	for range count {
+		start := r.rest
+		name := r.value("", true, 0)
+		// PHP turns a key such as "1" into an integer, so no string has the name of one.
+		if name == nil || !r.splitValue(s, Entry{Name: name, Place: place}, start) {
+			return false
+		}
+	}
+	r.expect('}')
+	return !r.failed && len(r.rest) == 0
+}
+
+func splitPHPVariables(s *Session, b []byte, place Place) bool {
+	r := phpReader{rest: b}
+	for len(r.rest) > 0 {
+		start := r.rest
+		if !r.splitValue(s, Entry{Name: r.upTo('|'), Place: place}, start) {
+			return false
+		}
+	}
+	return true
+}
+
+func phpScalar(value []byte) []byte {
+	r := phpReader{rest: value}
+	return r.value("", true, 0)
+}
+
+func appendPHPText(dst, text []byte) []byte {
+	dst = append(appendPHPCount(dst, 's', len(text)), '"')
+	dst = append(dst, text...)
+	return append(dst, `";`...)
+}
+
+// appendPHPCount appends the beginning of a string or array, such as a:2:.
+func appendPHPCount(dst []byte, kind byte, count int) []byte {
+	dst = append(dst, kind, ':')
+	dst = strconv.AppendInt(dst, int64(count), 10)
+	return append(dst, ':')
+}
+
 // phpReader reads serialized values. After a failure nothing is left to read.
 type phpReader struct {
 	rest   []byte
 	failed bool
+	// hasReferences means that a value may refer to another by its number, which counts all values from the beginning of the session.
+	hasReferences bool
+}
+
+// splitValue reads the value of an entry whose key was read from start, and adds the entry to a session.
+func (r *phpReader) splitValue(s *Session, e Entry, start []byte) bool {
+	value := r.rest
+	r.value("", false, 0)
+	if r.failed {
+		return false
+	}
+	e.head = start[:len(start)-len(value)]
+	e.Value = value[:len(value)-len(r.rest)]
+	s.IsEntangled = s.IsEntangled || r.hasReferences
+	return s.found(e)
 }
 
 // value reads a value. If it is wanted, it stops at the string or integer at the path in it, and returns that.
@@ -57,8 +150,11 @@ func (r *phpReader) value(path string, wanted bool, depth int) []byte {
 	var scalar []byte
 	switch string(head) {
 	case "N;":
-	case "b:", "d:", "r:", "R:":
+	case "b:", "d:":
 		r.upTo(';')
+	case "r:", "R:":
+		r.upTo(';')
+		r.hasReferences = true
 	case "i:":
 		scalar = r.upTo(';')
 	case "s:":
@@ -68,6 +164,7 @@ func (r *phpReader) value(path string, wanted bool, depth int) []byte {
 	case "C:":
 		r.quoted(':')
 		r.enclosed('{', '}')
+		r.hasReferences = true // Only the class can read its format.
 	case "O:":
 		r.quoted(':')
 		fallthrough

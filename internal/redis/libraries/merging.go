@@ -1,0 +1,36 @@
+package libraries
+
+import "slices"
+
+// Merging is what a library needs so that the parallel writes to one session can be merged. The zero value suits a library that stores
+// the application's entries as one map, and writes back those that it does not know.
+type Merging struct {
+	// Obstacle says why the library's sessions cannot be merged, as a clause about the library. It is empty if they can.
+	Obstacle string
+	// NeedsPrefix means that without a prefix the library's keys look like other keys, whose values must not get a stamp.
+	NeedsPrefix bool
+	// Excluded is the pattern in Library.Sessions whose keys are not merged, if there is one. ExcludedReason says why, as a clause.
+	Excluded, ExcludedReason string
+
+	// Holder names the entry in which the library keeps the application's entries. It is empty if they are on the top level.
+	Holder string
+	// StoresEmptyText means that the library stores a session without entries as an empty value, as PHP does.
+	StoresEmptyText bool
+	// DeletesEmpty means that the library deletes a session that has become empty. A stamp keeps it from doing so, and so the store does.
+	DeletesEmpty bool
+	// Uncounted names the entries on the top level that a session may have and still be empty.
+	Uncounted []string
+	// Index names an entry that lists other entries, which the library removes later. A merge must not part it from those.
+	Index string
+}
+
+// MergedSessions returns the patterns in Sessions whose keys can be merged. If there are none, obstacle says why, as a clause.
+func (u Use) MergedSessions() (patterns []string, obstacle string) {
+	switch {
+	case u.Merging.Obstacle != "":
+		return nil, u.Merging.Obstacle
+	case u.Merging.NeedsPrefix && u.Prefix == "":
+		return nil, "without a prefix its keys cannot be told from others, so give it one and write " + u.Name + "=PREFIX"
+	}
+	return slices.DeleteFunc(slices.Clone(u.Sessions), func(pattern string) bool { return pattern == u.Merging.Excluded }), ""
+}

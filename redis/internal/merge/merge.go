@@ -1,0 +1,153 @@
+package merge
+
+import (
+	"bytes"
+
+	"github.com/sessnode/sessnode/internal/redis/libraries"
+	"github.com/sessnode/sessnode/redis/internal/userpath"
+)
+
+// Key describes the key of a session.
+type Key struct {
+	// Name identifies the key in the whole cluster. Keys with one name in different databases need different texts here.
+	Name string
+	// Library is the library's row in the table. It must not be nil.
+	Library *libraries.Merging
+	// UserPath leads to the user in a value, as in a user: rule. It is empty if that is unknown.
+	UserPath string
+}
+
+// Stored is what a key holds.
+type Stored struct {
+	// Exists means that the key holds a string, which may be empty.
+	Exists bool
+	Text   []byte
+	// State is the last Result.State, or nil.
+	State []byte
+	// Generation must be higher after the key was deleted, also while the key is missing. An expiry must not raise it.
+	Generation uint64
+}
+
+// Result says what to do with a write.
+type Result struct {
+	Outcome Outcome
+	// Reason is set if the outcome is Dropped or Unmerged.
+	Reason Reason
+	// Text and State are what to store, unless the outcome is Dropped or Emptied. An empty state needs no attribute.
+	Text, State []byte
+}
+
+// Outcome says what becomes of a write. The client gets the usual reply in every case.
+type Outcome uint8
+
+// The values of Outcome.
+const (
+	// Replaced means that the result has just the written entries, because there is nothing to merge them with.
+	Replaced Outcome = iota + 1
+	// Merged means that the result also has changes of other requests.
+	Merged
+	// Unmerged means that the value cannot be merged safely, and is stored as it was written. Operators need a count of these.
+	Unmerged
+	// Dropped means that the write is stale, and must change nothing.
+	Dropped
+	// Emptied means that the library would have deleted the key if the session had no stamp. The caller must delete it as DEL does.
+	Emptied
+)
+
+// Reason says why a write is dropped or not merged, as a clause for logs and reports. It never has a part of the session.
+type Reason string
+
+// These are the reasons for Dropped.
+const (
+	KeyDeleted  Reason = "the session was deleted after the request had read it"
+	UserChanged Reason = "another request has removed or replaced the session's user"
+)
+
+// These are the reasons for Unmerged.
+const (
+	UnknownFormat Reason = "the value is no map in JSON, PHP's format, MessagePack or pickle, and may be signed, encrypted or compressed"
+	Entangled     Reason = "the value has references between its parts, or objects that may have some"
+	NoHolder      Reason = "the value lacks the entry in which the library keeps the application's entries"
+	NameTaken     Reason = `the application has an entry "` + stampName + `" of its own`
+	RepeatedName  Reason = "two entries have the same name"
+	MixedFormats  Reason = "parallel requests have written different formats"
+	IndexConflict Reason = "parallel requests have changed the same entry, and also the list of flashed entries"
+)
+
+// MayHaveStamp is a quick test that is true for every value with a stamp. If it is false, Key.Write does not look at what is stored.
+func MayHaveStamp(text []byte) bool { return bytes.Contains(text, []byte(stampName)) }
+
+// Read returns a stored value with a new stamp, or the value itself if it cannot take one. random must differ from read to read.
+func (k Key) Read(stored Stored, random uint64) []byte {
+	w := newWorkspace()
+	defer w.release()
+	s := &w.stored
+	obstacle := s.split(stored.Text, k.Library)
+	if !stored.Exists || obstacle != "" && s.stampAt < 0 {
+		return stored.Text
+	}
+	header := stampHeader{
+		key: hashOfString(k.Name), generation: stored.Generation, read: shorten(random),
+		text: hashOf(stored.Text), user: k.userOf(stored.Text), hasEntries: obstacle == "",
+	}
+	text := w.encodeStamp(header, s.Entries, s.stampAt)
+	if s.stampAt >= 0 {
+		return s.Replace(s.stampAt, text)
+	}
+	s.Add(placeOfStamp(k.Library), stampNameBytes, text)
+	return s.Join(s.Entries)
+}
+
+// Write decides what becomes of a value that a client writes.
+func (k Key) Write(stored Stored, written []byte) Result {
+	w := newWorkspace()
+	defer w.release()
+	return w.write(k, stored, written)
+}
+
+// Strip returns a value of any library without its stamp, or the value itself if it has none. If references between the entries forbid
+// removing one, the stamp becomes an empty string.
+func Strip(text []byte) []byte {
+	if !MayHaveStamp(text) {
+		return text
+	}
+	w := newWorkspace()
+	defer w.release()
+	s := &w.stored
+	for _, library := range placesOfStamps {
+		s.split(text, library)
+		switch {
+		case s.stampAt < 0:
+		case s.IsEntangled:
+			return s.Replace(s.stampAt, nil)
+		default:
+			return s.withoutStamp()
+		}
+	}
+	return text
+}
+
+// Check returns why a library's value cannot be merged, or "" if it can.
+func Check(library *libraries.Merging, text []byte) Reason {
+	w := newWorkspace()
+	defer w.release()
+	if obstacle := w.stored.split(text, library); obstacle != "" {
+		return obstacle
+	}
+	if !w.table.addStored(&w.stored) {
+		return RepeatedName
+	}
+	return ""
+}
+
+// userOf returns the hash of the user in a value, or none.
+func (k Key) userOf(text []byte) hash {
+	if k.UserPath == "" {
+		return none
+	}
+	user := userpath.Find(text, k.UserPath)
+	if len(user) == 0 {
+		return none
+	}
+	return hashOf(user)
+}

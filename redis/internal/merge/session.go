@@ -1,0 +1,94 @@
+package merge
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/sessnode/sessnode/internal/redis/libraries"
+	"github.com/sessnode/sessnode/redis/internal/userpath"
+)
+
+// session is a value that is split into its entries, of which one may be a stamp.
+type session struct {
+	userpath.Session
+	text    []byte
+	stampAt int    // stampAt is the index of the stamp in Entries, or -1.
+	stamp   []byte // stamp is the text of that entry.
+}
+
+// placesOfStamps has one row for each place in which some library has its stamp.
+var placesOfStamps = func() (rows []*libraries.Merging) {
+	for i := range libraries.All {
+		row := &libraries.All[i].Merging
+		if !slices.ContainsFunc(rows, func(earlier *libraries.Merging) bool { return earlier.Holder == row.Holder }) {
+			rows = append(rows, row)
+		}
+	}
+	return rows
+}()
+
+func placeOfStamp(library *libraries.Merging) userpath.Place {
+	if library.Holder != "" {
+		return userpath.InHolder
+	}
+	return userpath.Top
+}
+
+// split reads a value, and returns why it cannot be merged, or "". Of the values that cannot, only an entangled one may have a stamp.
+func (s *session) split(text []byte, library *libraries.Merging) Reason {
+	s.text, s.stampAt, s.stamp = text, -1, nil
+	if len(text) == 0 && !library.StoresEmptyText || !s.Split(text, library.Holder) {
+		return UnknownFormat
+	}
+	switch {
+	case !s.findStamp(placeOfStamp(library)):
+		return NameTaken
+	case s.IsEntangled:
+		return Entangled
+	case library.Holder != "" && !s.HasHolder():
+		return NoHolder
+	}
+	return ""
+}
+
+// findStamp sets stampAt and stamp. It returns false if the stamp's name is used for anything else.
+func (s *session) findStamp(place userpath.Place) bool {
+	for i := range s.Entries {
+		e := &s.Entries[i]
+		if e.Place != place || !e.Is(stampName) {
+			continue
+		}
+		text := s.Text(e)
+		isBlank := text != nil && len(text) == 0 // Strip leaves this.
+		isStamp := isBlank || bytes.HasPrefix(text, []byte(stampPrefix))
+		if !isStamp || s.stampAt >= 0 {
+			s.stampAt, s.stamp = -1, nil
+			return false
+		}
+		s.stampAt, s.stamp = i, text
+	}
+	return true
+}
+
+// withoutStamp returns the value without its stamp, unless that would break its references. Afterwards the entries are no longer valid.
+func (s *session) withoutStamp() []byte {
+	if s.stampAt < 0 || s.IsEntangled {
+		return s.text
+	}
+	return s.Join(slices.Delete(s.Entries, s.stampAt, s.stampAt+1))
+}
+
+// isEmptied reports whether the library has written the session only because of its stamp, and would otherwise have deleted it.
+func (s *session) isEmptied(library *libraries.Merging) bool {
+	if !library.DeletesEmpty || s.stampAt < 0 {
+		return false
+	}
+	for i := range s.Entries {
+		e := &s.Entries[i]
+		isUncounted := e.Place == userpath.Top && slices.ContainsFunc(library.Uncounted, e.Is)
+		if i != s.stampAt && e.Place != userpath.Holder && !isUncounted {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,132 @@
+package merge
+
+import (
+	"bytes"
+
+	"github.com/sessnode/sessnode/internal/redis/libraries"
+)
+
+// write is Key.Write.
+func (w *workspace) write(k Key, stored Stored, written []byte) Result {
+	obstacle := w.written.split(written, k.Library)
+	if obstacle == NoHolder { // A library leaves out its holder if the application has no entries.
+		obstacle = ""
+	}
+	st, ok := w.decodeStamp(w.written.stamp)
+	if !ok || st.key != hashOfString(k.Name) {
+		return w.replace(k.Library, obstacle)
+	}
+	if !stored.Exists {
+		if stored.Generation > st.generation {
+			return Result{Outcome: Dropped, Reason: KeyDeleted}
+		}
+		return w.replace(k.Library, obstacle)
+	}
+
+	storedHash := hashOf(stored.Text)
+	before := decodeState(stored.State, storedHash)
+	isOwn := before.author == st.read || w.isStampStored(k.Library, stored.Text)
+	switch {
+	case isOwn:
+	case stored.Generation > st.generation:
+		return Result{Outcome: Dropped, Reason: KeyDeleted}
+	case hasLostUser(&st, before, k, stored.Text, storedHash):
+		return Result{Outcome: Dropped, Reason: UserChanged}
+	}
+
+	if obstacle == "" {
+		obstacle = w.findChanges(&st, before)
+	}
+	var result Result
+	if isOwn || storedHash == st.text || obstacle != "" || w.written.isEmptied(k.Library) {
+		result = w.replace(k.Library, obstacle)
+	} else {
+		result = w.merge(k.Library, &st, stored.Text)
+	}
+	switch {
+	case result.Outcome == Emptied:
+	case w.table.changed == 0 && bytes.Equal(result.Text, stored.Text):
+		result.State = stored.State
+	default:
+		result.State = before.after(write{
+			stamp: &st, user: k.userOf(written), table: &w.table, text: hashOf(result.Text), isAuthor: result.Outcome != Merged,
+		})
+	}
+	return result
+}
+
+// isStampStored reports whether the stored value has the written stamp. A node of an earlier release stores a stamp and serves it again,
+// and then the stamp does not say what the request has read.
+func (w *workspace) isStampStored(library *libraries.Merging, stored []byte) bool {
+	if !MayHaveStamp(stored) {
+		return false
+	}
+	if w.stored.split(stored, library) == UnknownFormat {
+		return bytes.Contains(stored, w.written.stamp)
+	}
+	return bytes.Equal(w.stored.stamp, w.written.stamp)
+}
+
+// hasLostUser reports whether another request has removed or replaced the user that a request has read or saved. A request that has known
+// no user may write after a login, so that a visitor keeps a cart.
+func hasLostUser(st *stamp, before state, k Key, stored []byte, storedHash hash) bool {
+	known := before.userKnownTo(st)
+	switch {
+	case known == none && st.user == none:
+		return false
+	case storedHash == st.text:
+		return known != st.user
+	}
+	return known != k.userOf(stored)
+}
+
+// findChanges fills the table with what the request has changed. It returns why that is impossible, or "".
+func (w *workspace) findChanges(st *stamp, before state) Reason {
+	if !w.table.addWritten(&w.written) || !w.table.addRead(st) {
+		return RepeatedName
+	}
+	w.table.markChanges(st.read, before.changes)
+	return ""
+}
+
+// replace returns the result of a write that keeps nothing of the stored value. obstacle says why it is not merged, if it should be.
+func (w *workspace) replace(library *libraries.Merging, obstacle Reason) Result {
+	switch {
+	case w.written.isEmptied(library):
+		return Result{Outcome: Emptied}
+	case obstacle != "":
+		return Result{Outcome: Unmerged, Reason: obstacle, Text: w.written.withoutStamp()}
+	}
+	return Result{Outcome: Replaced, Text: w.written.withoutStamp()}
+}
+
+// merge applies the request's changes to a value that others have changed since its read.
+func (w *workspace) merge(library *libraries.Merging, st *stamp, stored []byte) Result {
+	if obstacle := w.compareStored(library, st, stored); obstacle != "" {
+		return w.replace(library, obstacle)
+	}
+	var differs bool
+	w.merged, differs = w.table.appendMerged(w.merged[:0], &w.written, &w.stored)
+	if !differs {
+		return w.replace(library, "")
+	}
+	return Result{Outcome: Merged, Text: w.written.Join(w.merged)}
+}
+
+// compareStored adds the stored value to the table. It returns why the write cannot be merged with that value, or "".
+func (w *workspace) compareStored(library *libraries.Merging, st *stamp, stored []byte) Reason {
+	obstacle := w.stored.split(stored, library)
+	switch {
+	case obstacle != "" && obstacle != NoHolder:
+		return obstacle
+	case !st.hasEntries:
+		return Entangled
+	case !w.written.HasFormatOf(&w.stored.Session):
+		return MixedFormats
+	case !w.table.addStored(&w.stored):
+		return RepeatedName
+	case library.Index != "" && w.table.hasConflictWith(hashOfString(library.Index)):
+		return IndexConflict
+	}
+	return ""
+}
