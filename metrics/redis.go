@@ -17,6 +17,7 @@ var (
 	redisCommandsDesc = describe("redis_commands_total", "Redis commands, by name and result.", "command", "result")
 	redisTookDesc     = describe("redis_command_seconds_total", "Total duration of Redis commands.", "command")
 	redisStaleDesc    = describe("redis_late_writes_total", "Stale writes dropped because their session had been logged out.")
+	redisUnmergedDesc = describe("redis_unmerged_writes_total", "Writes under a merge rule that replaced a session, because it could not be merged.")
 	redisUnknownDesc  = describe("redis_unknown_commands_total", "Unknown Redis commands, including harmless client probes.")
 
 	redisSubscriptionsDesc = describe("redis_subscriptions", "Subscriptions of Redis clients to channels and patterns.")
@@ -38,7 +39,7 @@ var usualErrorCodes = []string{"CLUSTERDOWN", "LOADING", "NOAUTH", "NOPERM", "OO
 func (c redisCollector) Describe(to chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		redisClientsDesc, redisCommandsDesc, redisTookDesc, redisStaleDesc, redisUnknownDesc, redisRefusedDesc, redisRefusedAtDesc,
-		redisSubscriptionsDesc, redisGapsDesc, redisSlowDesc, redisLimitDesc, redisErrorsDesc, redisRejectedDesc,
+		redisSubscriptionsDesc, redisGapsDesc, redisSlowDesc, redisLimitDesc, redisErrorsDesc, redisRejectedDesc, redisUnmergedDesc,
 	} {
 		to <- d
 	}
@@ -50,6 +51,7 @@ func (c redisCollector) Collect(to chan<- prometheus.Metric) {
 	to <- prometheus.MustNewConstMetric(redisClientsDesc, prometheus.GaugeValue, float64(s.Connections))
 	to <- prometheus.MustNewConstMetric(redisLimitDesc, prometheus.GaugeValue, float64(s.ConnectionsMax))
 	to <- prometheus.MustNewConstMetric(redisStaleDesc, prometheus.CounterValue, float64(s.LateWrites))
+	to <- prometheus.MustNewConstMetric(redisUnmergedDesc, prometheus.CounterValue, float64(s.UnmergedWrites))
 	to <- prometheus.MustNewConstMetric(redisUnknownDesc, prometheus.CounterValue, float64(s.Unknown))
 	to <- prometheus.MustNewConstMetric(redisSubscriptionsDesc, prometheus.GaugeValue, float64(s.Subscriptions))
 	to <- prometheus.MustNewConstMetric(redisGapsDesc, prometheus.CounterValue, float64(s.MessageGaps))

@@ -14,6 +14,8 @@ import (
 type RedisStatus struct {
 	Clients      int `json:"clients"` // Clients counts the open connections.
 	ClientsLimit int `json:"clients_limit"`
+	// UnmergedWrites counts the writes under a merge rule that replaced a session, because it could not be merged.
+	UnmergedWrites uint64 `json:"unmerged_writes,omitempty"`
 }
 
 // ShowRedis sets the source of Status.Redis. Call it before Run. status must be fast and safe for concurrent use.

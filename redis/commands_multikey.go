@@ -121,8 +121,9 @@ func (r *request) setPairs(ctx context.Context) error {
 	slices.SortStableFunc(pairs, func(a, b [][]byte) int { return cmp.Compare(sizeOf(b), sizeOf(a)) })
 	var done atomic.Int64
 	set := func(pair [][]byte) error {
-		err := r.do(ctx, pair[0], &keyspace.Step{By: &r.Caller, Access: datatype.Writes, Partial: true, Apply: func(v *datatype.Value) {
-			v.SetString(pair[1])
+		fields := datatype.TextIfStamped(pair[1])
+		err := r.do(ctx, pair[0], &keyspace.Step{By: &r.Caller, Access: datatype.Writes, Partial: true, Fields: fields, Apply: func(v *datatype.Value) {
+			v.Save(pair[1])
 			v.Persist()
 		}})
 		if err == nil {

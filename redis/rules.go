@@ -32,6 +32,10 @@ type Rules struct{ set rules.Set }
 //
 // A rule of the form limit:N=PATTERN also applies in addition. When a matching key gets a user who has N other sessions, the least recently
 // used one ends. With limit:N:refuse=PATTERN the login fails instead.
+//
+// A rule of the form merge=PATTERN also applies in addition, but only to the sessions of [Rules.WithLibraries]. GET and GETEX add the entry
+// "sessnode" to such a session, and a write that has it changes only the entries that its request has changed. Values that belong together
+// must therefore be in one entry.
 func ParseRules(text string) (Rules, error) {
 	set, err := rules.Parse(text)
 	return Rules{set}, err

@@ -27,6 +27,7 @@ func TestRulesAsPeopleTypeThem(t *testing.T) {
 		defaults:                           defaults,
 		"none, USER: a.B_c = sess:*":       "user:a.B_c=sess:*,off=*",
 		"none,Limit:2=a,limit:1:REFUSE=b":  "limit:2=a,limit:1:refuse=b,off=*",
+		"none, Merge = sess:*":             "merge=sess:*,off=*",
 		"off=*,user:attr:id=a=b*":          "user:attr:id=a=b*,off=*",
 	} {
 		if rules, err := ParseRules(text); err != nil || rules.String() != want {
@@ -37,6 +38,8 @@ func TestRulesAsPeopleTypeThem(t *testing.T) {
 		"sess:*":                "write KIND=PATTERN",
 		"sameid=a":              "the kinds are final, new-ids, same-id, pooled, lock, off",
 		"off=*,lock=a":          "put that last",
+		"merge":                 "write merge=PATTERN",
+		"merge:deep=*":          "write merge=PATTERN",
 		"user=sess:*":           "write user:PATH=PATTERN",
 		"limit=a":               "write limit:N=PATTERN",
 		"limit:0=a":             "from 1 to 100000",

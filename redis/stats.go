@@ -13,9 +13,11 @@ type Stats struct {
 	// ConnectionsMax is the limit of Connections; see Config.
 	ConnectionsMax int
 	Commands       []CommandStats // Commands lists those that were sent at least once, sorted by name.
-	// LateWrites counts the stale writes that were dropped because their session had been deleted.
+	// LateWrites counts the stale writes that were dropped because their session had been deleted, or had lost its user.
 	LateWrites uint64
-	Unknown    uint64 // Unknown counts the calls of unsupported commands.
+	// UnmergedWrites counts the writes under a merge rule that replaced a session, because it could not be merged.
+	UnmergedWrites uint64
+	Unknown        uint64 // Unknown counts the calls of unsupported commands.
 	// Refused lists the commands that were refused as unknown or at a limit, sorted by name. It excludes the harmless feature probes of
 	// clients.
 	Refused []Refusal
@@ -56,6 +58,7 @@ func (t *tally) add(failed bool, took time.Duration) {
 func (s *Server) Stats() Stats {
 	all := Stats{Connections: s.connections(), LateWrites: s.keys.Counts().StaleWrites, Unknown: s.unknownCommands.Load(), Refused: s.refusals.list()}
 	all.ConnectionsMax = s.connectionsMax()
+	all.UnmergedWrites = s.keys.Counts().UnmergedWrites
 	all.ErrorReplies, all.RejectedConnections = s.errorReplies.byPrefix(), s.traffic.rejectedConns.Load()
 	all.Subscriptions, all.MessageGaps, all.SlowSubscribers = s.hub.Subscriptions(), s.hub.Gaps(), s.traffic.slowSubscribers.Load()
 	for _, c := range commands {

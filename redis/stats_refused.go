@@ -148,7 +148,9 @@ func (s *Server) showWarnings() (stop func()) {
 		ShowWarnings(func() []string) (stop func())
 	}); ok {
 		return n.ShowWarnings(func() []string {
-			return slices.Concat(s.advisor.Warnings(), s.warnings(), s.hub.Warnings())
+			advice := slices.Concat(s.advisor.Warnings(), s.conf.Rules.set.MergeWarnings())
+			slices.Sort(advice) // Both may name the same library.
+			return slices.Concat(slices.Compact(advice), s.warnings(), s.hub.Warnings())
 		})
 	}
 	return func() {}

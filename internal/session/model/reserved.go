@@ -31,6 +31,7 @@ const (
 	AttrRedisString    = AttrReserved + "string"    // AttrRedisString holds the value of a Redis string.
 	AttrRedisKey       = AttrReserved + "key"       // AttrRedisKey holds the Redis key of a session whose id has only its hash.
 	AttrRedisFieldless = AttrReserved + "fieldless" // AttrRedisFieldless keeps a session without fields in existence after a RENAME.
+	AttrRedisMerge     = AttrReserved + "merge"     // AttrRedisMerge says which reads were the last to change the entries in a string.
 	AttrRedisPrefix    = AttrReserved + "redis:"    // AttrRedisPrefix begins the buckets of a hash, and the names below.
 
 	AttrRedisSetPrefix       = AttrRedisPrefix + "set:"   // AttrRedisSetPrefix begins the members and buckets of a set.
@@ -98,6 +99,8 @@ func traitsOf(name string) Trait {
 		return 0
 	case AttrRedisKey, AttrLastPrincipal:
 		return Bookkeeping | Resident
+	case AttrRedisMerge:
+		return Bookkeeping
 	case AttrRedisIntent, AttrRedisRename, AttrRedisHold:
 		return Bookkeeping | Uncounted | Hold
 	}

@@ -15,16 +15,16 @@ import (
 
 var stringCommands = []Command{
 	{Name: "get", Arity: 2, Access: Reads, Run: get},
-	{Name: "set", Arity: -3, Access: Writes | Creates, Fields: textForGetOption, Run: set},
-	{Name: "setex", Arity: 4, Access: Writes | Creates, Fields: noFields, Run: setFor("ex")},
-	{Name: "psetex", Arity: 4, Access: Writes | Creates, Fields: noFields, Run: setFor("px")},
+	{Name: "set", Arity: -3, Access: Writes | Creates, Fields: textForSet, Run: set},
+	{Name: "setex", Arity: 4, Access: Writes | Creates, Fields: textIfStampedAt(2), Run: setFor("ex")},
+	{Name: "psetex", Arity: 4, Access: Writes | Creates, Fields: textIfStampedAt(2), Run: setFor("px")},
 	{Name: "setnx", Arity: 3, Access: Writes | Creates, Fields: noFields, Run: setNew},
 	{Name: "getset", Arity: 3, Access: Writes, Run: getSet},
 	{Name: "getex", Arity: -2, Access: Reads | Writes, Slides: slideTTLOfOption, Run: getAndExpire},
 	{Name: "getdel", Arity: 2, Access: Reads | Writes, Run: getAndDelete},
 	{Name: "strlen", Arity: 2, Access: Looks, NamesOnly: true, Run: stringLength},
 	{Name: "mget", Arity: -2, Access: Reads, Run: getOne},
-	{Name: "mset", Arity: -3, Access: Writes, Fields: noFields, Run: setOne},
+	{Name: "mset", Arity: -3, Access: Writes, Fields: textIfStampedAt(1), Run: setOne},
 	{Name: "msetnx", Arity: -3, Access: Writes, Fields: noFields, Run: setNew},
 	{Name: "append", Arity: 3, Access: Writes, Run: on(String, appendText)},
 	{Name: "getrange", Arity: 4, Access: Reads, Run: getRange},
@@ -36,7 +36,14 @@ var stringCommands = []Command{
 	{Name: "decrby", Arity: 3, Access: Writes, Run: count(-1)},
 }
 
+// get answers as GET does, with a stamp if the key has a merge rule.
 func get(c *Call, v *Value) error {
+	c.Reply.ValueOrNull(v.stampedText(), v.Exists())
+	return v.Must(String)
+}
+
+// getFormer answers with a value that the command replaces or deletes. It needs no stamp.
+func getFormer(c *Call, v *Value) error {
 	c.Reply.ValueOrNull(v.Text, v.Exists())
 	return v.Must(String)
 }
@@ -61,12 +68,17 @@ func set(c *Call, v *Value) error {
 	return c.set(v, c.Args[1], o)
 }
 
-// textForGetOption is dataCommand.fields for SET.
-func textForGetOption(args [][]byte) [][]byte {
+// textForSet is Command.Fields for SET.
+func textForSet(args [][]byte) [][]byte {
 	if slices.ContainsFunc(args[2:], func(option []byte) bool { return bytes.EqualFold(option, []byte("get")) }) {
 		return [][]byte{[]byte(model.AttrRedisString)}
 	}
-	return nil
+	return TextIfStamped(args[1])
+}
+
+// textIfStampedAt returns Command.Fields for a command whose text is the argument at a position.
+func textIfStampedAt(position int) func(args [][]byte) [][]byte {
+	return func(args [][]byte) [][]byte { return TextIfStamped(args[position]) }
 }
 
 // set changes a string as SET does, and answers as it does.
@@ -78,7 +90,7 @@ func (c *Call) set(v *Value, text []byte, o setOptions) error {
 	refused := o.condition == "nx" && v.Exists() || o.condition == "xx" && !v.Exists()
 	switch {
 	case o.get:
-		if err := get(c, v); err != nil {
+		if err := getFormer(c, v); err != nil {
 			return err
 		}
 		c.GotValue = v.Exists()
@@ -90,10 +102,12 @@ func (c *Call) set(v *Value, text []byte, o setOptions) error {
 	if refused {
 		return nil
 	}
-	v.SetString(text)
-	if how != ExpiryKept {
+	v.Save(text)
+	switch {
+	case !v.Exists():
+	case how != ExpiryKept:
 		v.expire(deadline, how)
-	} else if o.ttl != "keepttl" {
+	case o.ttl != "keepttl":
 		v.Persist()
 	}
 	return nil
@@ -110,7 +124,7 @@ func setFor(option string) Handler {
 func setNew(c *Call, v *Value) error {
 	c.Reply.Bool(!v.Exists())
 	if !v.Exists() {
-		v.SetString(c.Args[1])
+		v.Save(c.Args[1])
 	}
 	return nil
 }
@@ -118,7 +132,7 @@ func setNew(c *Call, v *Value) error {
 func getSet(c *Call, v *Value) error { return c.set(v, c.Args[1], setOptions{get: true}) }
 
 func getAndDelete(c *Call, v *Value) error {
-	if err := get(c, v); err != nil {
+	if err := getFormer(c, v); err != nil {
 		return err
 	}
 	v.Remove()

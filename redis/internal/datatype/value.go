@@ -7,6 +7,7 @@ import (
 
 	"github.com/sessnode/sessnode/internal/session/collection"
 	"github.com/sessnode/sessnode/internal/session/model"
+	"github.com/sessnode/sessnode/redis/internal/merge"
 	"github.com/sessnode/sessnode/redis/internal/protocol"
 	"github.com/sessnode/sessnode/replica"
 )
@@ -33,6 +34,7 @@ type Value struct {
 	survey       *collection.Survey // survey describes all fields if stored lacks some and the load has had a query.
 	omittedBytes int                // omittedBytes is the length of a text that was not loaded; see namesOnly.
 	Clock
+	Origin Origin
 
 	Kind     string
 	Text     []byte            // Text is the value of a string. APPEND may use its spare capacity.
@@ -50,6 +52,9 @@ type Value struct {
 	Extra   []replica.Change // Extra has the reserved attributes to set.
 	Lasting []replica.Change // Lasting becomes Extra when a later command replaces the value, or creates the key again.
 	Reason  replica.Reason   // Reason is set for a logout that is not an ordinary one.
+
+	Stale    merge.Reason // Stale says why the changes must be dropped, if the stamp of a write has shown that.
+	Unmerged merge.Reason // Unmerged says why the last write has replaced the value, if it should have been merged.
 }
 
 // expiry says how a command has set the deadline.
@@ -141,6 +146,7 @@ func (v *Value) Remove() (existed bool) {
 	existed = v.Exists()
 	v.Clear()
 	v.Kind, v.Deadline, v.Extra, v.Removed = None, 0, nil, true
+	v.Stale, v.Unmerged = "", ""
 	return existed
 }
 

@@ -167,7 +167,10 @@ func (a *attempt) run(ctx context.Context, known, contended []Name, giveUpAt tim
 		return err
 	}
 	for _, k := range stale {
-		a.space.dropped(&k.Found, a.work.By)
+		a.space.dropped(&k.Found, k.value, a.work.By)
+	}
+	for _, k := range changed {
+		a.space.noteStored(k.Name, k.value)
 	}
 	for _, k := range a.keys {
 		if err := a.writerOf(k).finish(ctx, &k.Found, k.value); err != nil && len(changed) == 0 {

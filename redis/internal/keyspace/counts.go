@@ -13,11 +13,21 @@ import (
 type Counts struct {
 	Hits, Misses uint64 // These count the commands that looked for a key.
 	StaleWrites  uint64 // StaleWrites counts the writes that were dropped.
+	// UnmergedWrites counts the writes that replaced a value, although they should have been merged.
+	UnmergedWrites uint64
 }
 
 // Counts returns the current counters.
 func (s *Space) Counts() Counts {
-	return Counts{s.hits.Load(), s.misses.Load(), s.staleWrites.Load()}
+	return Counts{s.hits.Load(), s.misses.Load(), s.staleWrites.Load(), s.unmergedWrites.Load()}
+}
+
+// noteStored counts a write that has taken effect, if it could not be merged.
+func (s *Space) noteStored(n Name, v *datatype.Value) {
+	if v.Unmerged != "" {
+		s.unmergedWrites.Add(1)
+		s.advisor.NoteUnmerged(n.Key, v.Unmerged)
+	}
 }
 
 // noteLookup counts a hit or a miss. As in Redis, a write counts only if it returns the former value.

@@ -182,7 +182,14 @@ func (f *Found) pointerCommit(life time.Duration) replica.Commit {
 
 // ValueOf returns a new working copy of a key.
 func (s *Space) ValueOf(f *Found, now time.Time) *datatype.Value {
-	return new(datatype.Value).Reset(f.Part, s.clockAt(now))
+	return s.reset(new(datatype.Value), f, now)
+}
+
+// reset makes v the working copy of a key, and returns it.
+func (s *Space) reset(v *datatype.Value, f *Found, now time.Time) *datatype.Value {
+	v.Reset(f.Part, s.clockAt(now))
+	v.Origin = datatype.Origin{App: f.Name.App, Database: f.Name.Database, Key: f.Name.Key, Generation: f.Generation, Rules: s.rules}
+	return v
 }
 
 // slidingDeadline returns the key's deadline if that can change without a commit, and otherwise 0.

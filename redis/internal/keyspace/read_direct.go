@@ -82,6 +82,6 @@ func (s *Space) DoDirectly(ctx context.Context, n Name, st *Step, slideMillis ui
 		}
 	}
 	s.remember(f)
-	c.RunOn(v.Reset(f.Part, s.clockAt(time.Now())))
+	c.RunOn(s.reset(v, &f, time.Now()))
 	return s.noteRead(ctx, rule, st, &f, v)
 }

@@ -11,6 +11,7 @@ import (
 
 // A request that was in flight during a logout saves the session that it has read. That write is stale, and must not restore the session.
 // The kind of the key's rule says how to tell it from a new login under the same key. Each kind has a policy, in stalewrite_kinds.go.
+// Under every kind, a write is also stale if its stamp says so; see [datatype.Value.Save].
 
 // policy answers three questions for one kind of rule. It has no state of its own.
 type policy interface {
@@ -71,7 +72,10 @@ func (s *Space) noteWrite(by *Caller, rule *rules.Rule, f *Found, v *datatype.Va
 
 // isStaleWrite reports whether changing f into v is a stale write. Deleting a key never is.
 func (s *Space) isStaleWrite(by *Caller, rule *rules.Rule, f *Found, v *datatype.Value) bool {
-	return v.Exists() && policyOf(rule).isStale(s.useOf(by, f, v))
+	if !v.Exists() {
+		return false
+	}
+	return v.Stale != "" || policyOf(rule).isStale(s.useOf(by, f, v))
 }
 
 // sawOnlyExistence reports whether the commands have found the key without reading its content, as EXISTS and TTL do.

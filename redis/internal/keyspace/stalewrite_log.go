@@ -1,8 +1,10 @@
 package keyspace
 
 import (
+	"log/slog"
 	"time"
 
+	"github.com/sessnode/sessnode/redis/internal/datatype"
 	"github.com/sessnode/sessnode/redis/internal/rules"
 )
 
@@ -16,9 +18,9 @@ type droppedLog struct {
 }
 
 // dropped counts a stale write, and logs it at a limited rate. The key is a credential, and is not logged.
-func (s *Space) dropped(f *Found, by *Caller) {
+func (s *Space) dropped(f *Found, v *datatype.Value, by *Caller) {
 	rule := s.rules.GuardOf(f.Name.Key)
-	if rule.Is(rules.NewIDs) {
+	if rule.Is(rules.NewIDs) && v.Stale == "" {
 		s.adviseOnDroppedReuse(rule, f, by)
 	}
 	s.staleWrites.Add(1)
@@ -31,15 +33,25 @@ func (s *Space) dropped(f *Found, by *Caller) {
 	}
 	s.droppedLogs[rule] = l
 	s.mu.Unlock()
-	if due {
-		remedy := "none if these keys are sessions; otherwise -redis-rules 'off=" + rule.Pattern + "'"
-		if !rule.Protects() {
-			remedy = "none if these keys are sessions; otherwise remove the rule"
-		}
-		if rule.Is(rules.NewIDs) {
-			remedy += "; if your code reuses session ids, -redis-rules '" + rules.Pooled + "=" + rule.Pattern + "'"
-		}
-		s.log.Warn("redis: dropped a write to a logged-out session", "rule", rule.String(), "command", by.Command,
-			"client", by.Client.Host, "writes", count, "remedy", remedy)
+	if !due {
+		return
 	}
+	detail := slog.String("remedy", remedyFor(rule))
+	if v.Stale != "" { // The write had the stamp of this key, so the rule has not mistaken it.
+		detail = slog.String("reason", string(v.Stale))
+	}
+	s.log.Warn("redis: dropped a write to a logged-out session", "rule", rule.String(), "command", by.Command,
+		"client", by.Client.Host, "writes", count, detail)
+}
+
+// remedyFor says what to do if a rule drops writes that are not stale.
+func remedyFor(rule *rules.Rule) string {
+	if !rule.Protects() {
+		return "none if these keys are sessions; otherwise remove the rule"
+	}
+	remedy := "none if these keys are sessions; otherwise -redis-rules 'off=" + rule.Pattern + "'"
+	if rule.Is(rules.NewIDs) {
+		remedy += "; if your code reuses session ids, -redis-rules '" + rules.Pooled + "=" + rule.Pattern + "'"
+	}
+	return remedy
 }

@@ -129,7 +129,7 @@ func (w *writer) try(ctx context.Context, f *Found, isCached bool) error {
 		w.space.remember(*f)
 		return w.finish(ctx, f, v)
 	case stale:
-		w.space.dropped(f, w.steps[0].By)
+		w.space.dropped(f, v, w.steps[0].By)
 		return w.finish(ctx, f, v)
 	case hold == model.AttrRedisRename && w.failIfHeld:
 		return errHeld
@@ -153,6 +153,7 @@ func (w *writer) try(ctx context.Context, f *Found, isCached bool) error {
 	if err != nil {
 		return err
 	}
+	w.space.noteStored(w.name, v)
 	return w.finish(ctx, f, v)
 }
 

@@ -29,6 +29,7 @@ func (r Set) WithLibraries(text string) (Set, error) {
 	}
 	var exceptions, sessions []*Rule // No library's sessions may hide the locks or other keys of a library with the same prefix.
 	var withoutUser, withUser pathRules
+	r.libraryKeys = nil
 	for _, use := range uses {
 		for _, group := range []struct {
 			into     *[]*Rule
@@ -41,6 +42,9 @@ func (r Set) WithLibraries(text string) (Set, error) {
 					return Set{}, fmt.Errorf("library %.80q: %w", use, err)
 				}
 				*group.into = append(*group.into, one)
+				if one.Protects() {
+					r.libraryKeys = append(r.libraryKeys, libraryKeysOf(use, pattern, one))
+				}
 				switch {
 				case use.User == "":
 				case one.Protects():

@@ -23,8 +23,10 @@ type Set struct {
 	users  pathRules
 	labels pathRules
 	limits []*limitRule
+	merges []*Rule
 
-	namedUsers pathRules // namedUsers has the user rules of WithLibraries, which come after those in users.
+	namedUsers  pathRules      // namedUsers has the user rules of WithLibraries, which come after those in users.
+	libraryKeys []*libraryKeys // libraryKeys has the sessions of WithLibraries.
 }
 
 // Rule gives the keys that match a pattern a kind.
@@ -93,7 +95,7 @@ func Parse(text string) (Set, error) {
 		if err := rules.add(one); err != nil {
 			return Set{}, fmt.Errorf("rule %.80q: %w", one, err)
 		}
-		if len(rules.own)+len(rules.rest)+len(rules.users)+len(rules.labels)+len(rules.limits) > RulesMax {
+		if len(rules.own)+len(rules.rest)+len(rules.users)+len(rules.labels)+len(rules.limits)+len(rules.merges) > RulesMax {
 			return Set{}, fmt.Errorf("more than %d rules: join some with * or [...]", RulesMax)
 		}
 	}
@@ -113,6 +115,8 @@ func (r *Set) add(text string) error {
 		return r.users.add(userRulePrefix, text)
 	case labelRulePrefix:
 		return r.labels.add(labelRulePrefix, text)
+	case mergeKind + ":":
+		return r.addMergeRule(text)
 	case limitRulePrefix:
 		l, err := parseLimitRule(text)
 		for i := 0; err == nil && i < len(r.limits); i++ {
@@ -148,7 +152,7 @@ func parseRule(text string) (*Rule, error) {
 	kind = strings.NewReplacer("_", "-", " ", "-").Replace(strings.ToLower(strings.TrimSpace(kind)))
 	r := &Rule{Kind: kind, Pattern: strings.TrimSpace(pattern)}
 	if !slices.Contains(ruleKinds, r.Kind) || r.Pattern == "" {
-		return nil, fmt.Errorf("write KIND=PATTERN, such as same-id=myapp:session:*; the kinds are %s, limit:N, label:PATH and user:PATH",
+		return nil, fmt.Errorf("write KIND=PATTERN, such as same-id=myapp:session:*; the kinds are %s, merge, limit:N, label:PATH and user:PATH",
 			strings.Join(ruleKinds, ", "))
 	}
 	var err error
@@ -179,6 +183,9 @@ func (r Set) String() string {
 	}
 	for _, l := range r.limits {
 		texts = append(texts, l.String())
+	}
+	for _, m := range r.merges {
+		texts = append(texts, m.String())
 	}
 	for _, one := range slices.Concat(r.own, r.named, r.rest, Defaults) {
 		if !slices.Contains(patterns, one.Pattern) && !slices.Contains(patterns, "*") {

@@ -88,7 +88,7 @@ func SessionOf(s *replica.Session, where replica.Location, now time.Time, mono t
 		v.Backups = append(v.Backups, viewOfMember(m))
 	}
 	for _, a := range s.Attrs {
-		if !a.Deleted {
+		if !a.Deleted && a.Name != model.AttrRedisMerge { // That one has only hashes.
 			v.Attributes = append(v.Attributes, viewOfAttribute(a, valueLen))
 		}
 	}

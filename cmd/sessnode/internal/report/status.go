@@ -70,6 +70,9 @@ func PrintStatusText(w io.Writer, document []byte, seen *ETA) error {
 	if s.Store != nil && s.Store.Archive != nil {
 		fmt.Fprintln(w, archived(*s.Store.Archive))
 	}
+	if s.Redis.UnmergedWrites > 0 {
+		fmt.Fprintf(w, "Redis writes that could not be merged: %d\n", s.Redis.UnmergedWrites)
+	}
 	printMoves(w, s, seen.Text(s.Progress, time.Now()))
 	if s.Admin != "" {
 		fmt.Fprintf(w, "admin listener at %s\n", s.Admin)

@@ -56,6 +56,7 @@ func (r *RedisFlags) Define(flags *flag.FlagSet, addr string) {
 	flags.Var(&r.rules, "redis-rules", "`RULES` that mark Redis keys as sessions or locks, applied before all others, the same on all nodes: "+
 		"KIND=PATTERN,... with the kinds final, new-ids, same-id, pooled, lock and off, or none; "+
 		"user:PATH=PATTERN says where a session has its user, and limit:N=PATTERN or limit:N:refuse=PATTERN limits a user's sessions; "+
+		"merge=PATTERN merges parallel writes to the sessions of -redis-sessions; "+
 		"'sessnode config show' lists those in effect")
 	flags.StringVar(&r.cert, "redis-tls-cert", "", "`FILE` with the PEM certificate for -redis, valid for the name that applications connect to (default that of -tls-cert)")
 	flags.StringVar(&r.key, "redis-tls-key", "", "`FILE` with the certificate's PEM private key; other users must not be able to read it")
@@ -149,7 +150,7 @@ func (r *RedisFlags) Open(n *node.Node, conf node.Config) (*RedisServer, error) 
 		n.WatchCertificate(opened.Certificate)
 		n.ShowRedis(func() node.RedisStatus {
 			s := opened.Server.Stats()
-			return node.RedisStatus{Clients: s.Connections, ClientsLimit: s.ConnectionsMax}
+			return node.RedisStatus{Clients: s.Connections, ClientsLimit: s.ConnectionsMax, UnmergedWrites: s.UnmergedWrites}
 		})
 	}
 	return opened, err

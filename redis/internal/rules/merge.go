@@ -1,0 +1,102 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/sessnode/sessnode/internal/redis/libraries"
+	"github.com/sessnode/sessnode/internal/text/wildcard"
+	"github.com/sessnode/sessnode/redis/internal/datatype"
+	"github.com/sessnode/sessnode/redis/internal/merge"
+)
+
+// mergeKind begins the rule merge=PATTERN, which is independent of a key's other rules. It applies only to the sessions of named libraries,
+// because only the table of libraries says where a value can take a stamp.
+const mergeKind = "merge"
+
+// libraryKeys are the sessions of a named library that match one of its patterns.
+type libraryKeys struct {
+	glob     *wildcard.Pattern
+	pattern  string
+	use      libraries.Use
+	obstacle merge.Reason // obstacle is empty if the keys can be merged.
+}
+
+func (r *Set) addMergeRule(text string) error {
+	kind, pattern, _ := strings.Cut(text, "=")
+	rule := &Rule{Kind: mergeKind, Pattern: strings.TrimSpace(pattern)}
+	if rule.Pattern == "" || !strings.EqualFold(strings.TrimSpace(kind), mergeKind) {
+		return fmt.Errorf("write %[1]s=PATTERN, such as %[1]s=*", mergeKind)
+	}
+	var err error
+	rule.glob, err = compilePattern(rule.Pattern)
+	r.merges = append(r.merges, rule)
+	return err
+}
+
+// libraryKeysOf describes the keys of a rule that was made of one of a library's patterns.
+func libraryKeysOf(use libraries.Use, pattern string, rule *Rule) *libraryKeys {
+	merged, obstacle := use.MergedSessions()
+	if obstacle == "" && !slices.Contains(merged, pattern) {
+		obstacle = use.Merging.ExcludedReason
+	}
+	return &libraryKeys{rule.glob, rule.Pattern, use, merge.Reason(obstacle)}
+}
+
+// Merges implements [datatype.MergeRules].
+func (r *Set) Merges(key string) bool { return firstMatch(r.merges, key) != nil }
+
+// MergingOf implements [datatype.MergeRules]. A key under an off or lock rule is no session.
+func (r *Set) MergingOf(key string) datatype.Merging {
+	keys := r.libraryKeysWith(key)
+	switch {
+	case keys == nil || !r.Of(key).Protects():
+		return datatype.Merging{}
+	case keys.obstacle != "":
+		return datatype.Merging{Obstacle: keys.obstacle}
+	}
+	m := datatype.Merging{Library: &keys.use.Merging}
+	if user := r.UserRuleOf(key); user != nil {
+		m.UserPath = user.Path
+	}
+	return m
+}
+
+// libraryKeysWith returns the first library's keys among which a key is, or nil.
+func (r *Set) libraryKeysWith(key string) *libraryKeys {
+	for _, keys := range r.libraryKeys {
+		if keys.glob.Matches(key) {
+			return keys
+		}
+	}
+	return nil
+}
+
+// MergeWarnings says which merge rules cannot work, as far as the settings show that. A rule concerns a library if it matches the text of
+// the library's pattern, as * and the prefix with a star do. [Advisor.NoteUnmerged] warns of the rest when it is written.
+func (r *Set) MergeWarnings() (all []string) {
+	if len(r.merges) > 0 && len(r.Uses) == 0 {
+		return []string{"the merge rule has no effect, because no session library is named: name yours with -redis-sessions"}
+	}
+	for _, keys := range r.libraryKeys {
+		if _, obstacle := keys.use.MergedSessions(); obstacle != "" && r.Merges(keys.pattern) {
+			all = append(all, unmergedWarning(keys.use, keys.obstacle))
+		}
+	}
+	return slices.Compact(all)
+}
+
+// NoteUnmerged warns that a write to a session of a named library has replaced the value, although it should have been merged.
+func (a *Advisor) NoteUnmerged(key string, why merge.Reason) {
+	if why == merge.IndexConflict { // That happens now and then while merging works, and has no remedy.
+		return
+	}
+	use := a.rules.libraryKeysWith(key).use
+	a.Advise(mergeKind+" "+use.String()+" "+string(why), func() string { return unmergedWarning(use, why) })
+}
+
+func unmergedWarning(use libraries.Use, why merge.Reason) string {
+	return fmt.Sprintf("parallel writes to sessions of %s are not merged, because %s: if you cannot change that, narrow the merge rule "+
+		"so that it does not match these keys", use.Name, why)
+}
