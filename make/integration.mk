@@ -58,7 +58,7 @@ redis-packages: # what the sites in examples/redis need from Debian, npm and Go 
 	cd examples/redis/go && $(GO) test $(GIN_TAGS) -c -o ../../../bin/examples/ ./...
 
 redis-test: build redis-packages redis-applications ## redis-applications, and sites with session libraries for Redis, in four languages, while nodes are killed; installs them (apt-get, root; npm)
-	bin/examples/flask/bin/pyflakes examples/redis/django examples/redis/flask redis/internal/userpath/testdata bench/peers/pages/sites
+	bin/examples/flask/bin/pyflakes examples/redis/django examples/redis/flask redis/internal/*/testdata/*.py bench/peers/pages/sites
 	for file in examples/redis/laravel/*.php bench/peers/pages/sites/*.php; do php -l $$file || exit 1; done
 	for file in bench/peers/pages/*/*.cjs; do node --check $$file || exit 1; done
 	$(GO) test ./examples/redis -count 1 -timeout 10m -v -sessnode $(CURDIR)/bin/sessnode $(ARGS)

@@ -19,7 +19,7 @@
 //   - Show or export a stored value through [Strip]. Few stored values have a stamp.
 //   - [Check] says whether a value can be merged.
 //
-// The state is a few hundred bytes at most, and belongs in a reserved attribute beside the value. It is valid only for the text that it was
+// The state has less than 1 KiB, and belongs in a reserved attribute beside the value. It is valid only for the text that it was
 // returned with, so other commands that change the value may leave it as it is.
 //
 // The package is pure: it does no I/O, has no clock and no randomness, and never changes its arguments. Results may share their memory.

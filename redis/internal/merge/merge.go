@@ -19,7 +19,7 @@ type Key struct {
 
 // Stored is what a key holds.
 type Stored struct {
-	// Exists means that the key holds a string, which may be empty.
+	// Exists means that the key holds a string, which may be empty. Otherwise Text and State must be empty.
 	Exists bool
 	Text   []byte
 	// State is the last Result.State, or nil.
@@ -66,7 +66,7 @@ const (
 // These are the reasons for Unmerged.
 const (
 	UnknownFormat Reason = "the value is no map in JSON, PHP's format, MessagePack or pickle, and may be signed, encrypted or compressed"
-	Entangled     Reason = "the value has references between its parts, or objects that may have some"
+	Entangled     Reason = "the value has one object in two places, or an object that serializes itself"
 	NoHolder      Reason = "the value lacks the entry in which the library keeps the application's entries"
 	NameTaken     Reason = `the application has an entry "` + stampName + `" of its own`
 	RepeatedName  Reason = "two entries have the same name"

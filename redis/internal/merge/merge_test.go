@@ -1,6 +1,7 @@
 package merge
 
 import (
+	"encoding/hex"
 	"strings"
 	"testing"
 
@@ -102,4 +103,158 @@ func TestStaleWritesAreDropped(t *testing.T) {
 	s.want(t, s.set(slow), Dropped, KeyDeleted, ``)
 	s.set(ann)
 	s.want(t, s.set(slow), Dropped, KeyDeleted, ann)
+}
+
+func TestWritesThatReplace(t *testing.T) {
+	s := newStore("express", `{"a":1}`)
+	other := newStore("express", `{"b":1}`)
+	other.Name = "sess:2"
+	s.want(t, s.set(other.get()), Replaced, "", `{"b":1}`)
+	s.want(t, s.set(`{"c":1}`), Replaced, "", `{"c":1}`)
+	s.want(t, s.set(`{"d":1,"sessnode":"v1.damaged"}`), Replaced, "", `{"d":1}`)
+	slow := s.get()
+	s.Stored = Stored{}
+	s.want(t, s.set(slow), Replaced, "", `{"d":1}`)
+}
+
+func TestSecondSaveUndoesTheFirst(t *testing.T) {
+	s := newStore("express", `{"a":1}`)
+	twice, other := s.get(), s.get()
+	s.set(edit(t, twice, `"a":1`, `"a":1,"busy":true`))
+	s.set(edit(t, other, `"a":1`, `"a":2`))
+	s.want(t, s.set(twice), Merged, "", `{"a":2}`)
+}
+
+func TestSecondSaveOfALoginDoesNotUndoALogout(t *testing.T) {
+	s := newStore("express", `{"passport":{}}`)
+	login := edit(t, s.get(), `{}`, `{"user":"ann"}`)
+	s.set(login)
+	s.set(edit(t, s.get(), `"user":"ann"`, ``))
+	s.want(t, s.set(login), Dropped, UserChanged, `{"passport":{}}`)
+}
+
+func TestValueWithReferencesKeepsItsStamp(t *testing.T) {
+	const object = `o|O:1:"C":0:{}p|r:3;`
+	s := newStore("phpredis", `user|i:1;`)
+	s.UserPath = "user"
+	written := s.get() + object
+	s.want(t, s.set(written), Unmerged, Entangled, written)
+	if got, want := string(Strip(s.Text)), `user|i:1;sessnode|s:0:"";`+object; got != want {
+		t.Errorf("stripped: got %q, want %q", got, want)
+	}
+
+	slow, logout := s.get(), s.get()
+	if slow == written || string(Strip([]byte(slow))) != string(Strip(s.Text)) {
+		t.Errorf("a read of %q gives %q, want only another stamp", written, slow)
+	}
+	logout = edit(t, logout, `user|i:1;`, `user|N;`)
+	s.set(logout)
+	s.want(t, s.set(slow), Dropped, UserChanged, logout)
+}
+
+func TestEmptiedSessionIsDeleted(t *testing.T) {
+	for _, c := range []struct {
+		library, stored string
+		logout          []string
+		want            Outcome
+	}{
+		{"flask-session", "\x82\xaa_permanent\xc3\xa1u\x01", []string{"\x83", "\x82", "\xa1u\x01", ""}, Emptied},
+		{"starsessions", `{"u":1,"__metadata__":{}}`, []string{`"u":1,`, ``}, Emptied},
+		{"starsessions", `{"u":1,"v":1}`, []string{`"u":1,`, ``}, Replaced},
+		{"express", `{"u":1}`, []string{`"u":1,`, ``}, Replaced},
+		{"symfony", `_sf2_attributes|a:1:{i:0;N;}_sf2_meta|N;`, []string{`2:{i:0;N;`, `1:{`}, Emptied},
+		{"symfony", `_sf2_attributes|a:1:{i:0;N;}_symfony_flashes|N;`, []string{`2:{i:0;N;`, `1:{`}, Replaced},
+	} {
+		for _, key := range []string{"the same", "another"} {
+			s := newStore(c.library, c.stored)
+			written := edit(t, s.get(), c.logout...)
+			if key == "another" {
+				s.Name = key
+			}
+			if got := s.set(written).Outcome; got != c.want {
+				t.Errorf("%s, %q under %s key: got outcome %d, want %d", c.library, written, key, got, c.want)
+			}
+		}
+	}
+}
+
+func TestOnlyAConflictBesideFlashedEntriesPreventsAMerge(t *testing.T) {
+	s := newStore("laravel", `{"_flash":["m"],"m":1,"url":1}`)
+	aged := []string{`["m"],"m":1`, `[]`}
+	first, second, third := edit(t, s.get(), aged...), edit(t, s.get(), aged...), edit(t, s.get(), aged...)
+	s.set(edit(t, first, `"url":1`, `"url":2`))
+	s.want(t, s.set(edit(t, second, `"url":1`, `"url":1,"a":1`)), Merged, "", `{"_flash":[],"url":2,"a":1}`)
+	s.want(t, s.set(edit(t, third, `"url":1`, `"url":3`)), Unmerged, IndexConflict, `{"_flash":[],"url":3}`)
+}
+
+// A node of an earlier release stores a stamp, and serves it with whatever was written later.
+func TestStampFromAnOldNodeReplaces(t *testing.T) {
+	s := newStore("express", `{"passport":{}}`)
+	s.Text = []byte(edit(t, s.get(), `{}`, `{"user":"ann"}`))
+	logout := edit(t, string(s.Text), `"user":"ann"`, ``)
+	s.want(t, s.set(logout), Replaced, "", `{"passport":{}}`)
+	s.want(t, s.set(edit(t, logout, `{}`, `{},"a":1`)), Replaced, "", `{"passport":{},"a":1}`)
+}
+
+// A value that cannot be split is stored with its stamp, and served with it.
+func TestStampInAnUnreadableValueReplaces(t *testing.T) {
+	deep := "deep|" + strings.Repeat("a:1:{i:0;", 200) + "N;" + strings.Repeat("}", 200)
+	s := newStore("phpredis", `a|i:1;`)
+	written := s.get() + "b|i:1;" + deep
+	s.want(t, s.set(written), Unmerged, UnknownFormat, written)
+	s.want(t, s.set(edit(t, s.get(), deep, "")), Replaced, "", `a|i:1;b|i:1;`)
+}
+
+func TestValuesThatCannotBeMerged(t *testing.T) {
+	for _, c := range []struct {
+		library, text string
+		want          Reason
+	}{
+		{"express", ``, UnknownFormat},
+		{"express", `[1]`, UnknownFormat},
+		{"express", `{"a":1} x`, UnknownFormat},
+		{"express", `{"a":1,}`, UnknownFormat},
+		{"express", `{"sessnode":"mine"}`, NameTaken},
+		{"laravel", `s:8:"eyJpdiI6";`, UnknownFormat},
+		{"phpredis", `a|C:1:"C":0:{}`, Entangled},
+		{"phpredis", `a|i:1;b|R:1;`, Entangled},
+		{"django", "x\x9c\x03\x00", UnknownFormat},
+		{"django", "\x80\x04]\x94.", UnknownFormat},
+		{"django", "\x80\x04}(\x8c\x01a]\x94\x8c\x01bh\x00u.", Entangled},
+		{"django", "\x80\x04}(\x8c\x01aX\x00\x00\x01\x00" + strings.Repeat("x", 1<<16) + "\x94\x8c\x01bh\x00\x8c\x01ch\x00u.", Entangled},
+	} {
+		s := newStore(c.library, c.text)
+		if got := Check(s.Library, s.Text); got != c.want {
+			t.Errorf("%.40q: got %q, want %q", c.text, got, c.want)
+		}
+		s.want(t, s.set(s.get()), Unmerged, c.want, c.text)
+	}
+
+	s := newStore("express", `{"a":1}`)
+	slow := s.get()
+	s.set(`a|i:1;`)
+	s.want(t, s.set(slow), Unmerged, MixedFormats, `{"a":1}`)
+	slow = s.get()
+	s.set(`{"b":1,"\u0062":2}`)
+	if got := Check(s.Library, s.Text); got != RepeatedName {
+		t.Errorf("got %q, want %q", got, RepeatedName)
+	}
+	s.want(t, s.set(slow), Unmerged, RepeatedName, `{"a":1}`)
+	if got := Check(&libraries.Named("hapi").Merging, s.Text); got != NoHolder {
+		t.Errorf("got %q, want %q", got, NoHolder)
+	}
+}
+
+// Stamps and states pass between nodes of different releases.
+func TestFormatsOfStampAndState(t *testing.T) {
+	s := newStore("express", `{"passport":{"user":"ann"}}`)
+	s.Generation = 300
+	read := s.get()
+	if want := `{"passport":{"user":"ann"},"sessnode":"v1.w5vAZ7BAAQAAAAAAJiTIgoJqvm40QLq-AawCOlCExa6heRIZP3Az"}`; read != want {
+		t.Errorf("got %s, want %s", read, want)
+	}
+	s.set(edit(t, read, "ann", "bob"))
+	if got, want := hex.EncodeToString(s.State), "01012ab8a2f51f080100000000000100000000003bd0ba423b8a0100000000003a5084c5aea1"; got != want {
+		t.Errorf("got the state %s, want %s", got, want)
+	}
 }

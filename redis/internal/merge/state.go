@@ -59,8 +59,8 @@ func (s state) userKnownTo(st *stamp) hash {
 	return st.user
 }
 
-// write is what a state needs to know of a write.
-type write struct {
+// save is what a state needs to know of a write.
+type save struct {
 	stamp    *stamp
 	user     hash   // user is the user that the request has written.
 	table    *table // table says which entries it has changed.
@@ -69,7 +69,7 @@ type write struct {
 }
 
 // after returns the encoded state that follows a write.
-func (s state) after(w write) []byte {
+func (s state) after(w save) []byte {
 	pairsMax := s.logins.len() + 1 + min(s.changes.len()+w.table.changed, changesMax)
 	b := append(make([]byte, 0, stateHeaderBytes+pairsMax*pairBytes), stateVersion, 0)
 	b = appendHash(b, w.text)
@@ -83,7 +83,7 @@ func (s state) after(w write) []byte {
 	return s.appendChanges(b, w)
 }
 
-func (s state) appendLogins(b []byte, w write) []byte {
+func (s state) appendLogins(b []byte, w save) []byte {
 	if w.user == s.userKnownTo(w.stamp) {
 		return append(b, s.logins...)
 	}
@@ -97,7 +97,7 @@ func (s state) appendLogins(b []byte, w write) []byte {
 	return b
 }
 
-func (s state) appendChanges(b []byte, w write) []byte {
+func (s state) appendChanges(b []byte, w save) []byte {
 	end := len(b) + changesMax*pairBytes
 	for i := 0; i < len(w.table.rows) && len(b) < end; i++ {
 		if r := &w.table.rows[i]; r.isChanged {

@@ -14,13 +14,10 @@ func (w *workspace) write(k Key, stored Stored, written []byte) Result {
 	}
 	st, ok := w.decodeStamp(w.written.stamp)
 	if !ok || st.key != hashOfString(k.Name) {
-		return w.replace(k.Library, obstacle)
-	}
-	if !stored.Exists {
-		if stored.Generation > st.generation {
-			return Result{Outcome: Dropped, Reason: KeyDeleted}
+		if w.written.isEmptied(k.Library) {
+			return Result{Outcome: Emptied}
 		}
-		return w.replace(k.Library, obstacle)
+		return w.replace(obstacle)
 	}
 
 	storedHash := hashOf(stored.Text)
@@ -30,25 +27,26 @@ func (w *workspace) write(k Key, stored Stored, written []byte) Result {
 	case isOwn:
 	case stored.Generation > st.generation:
 		return Result{Outcome: Dropped, Reason: KeyDeleted}
-	case hasLostUser(&st, before, k, stored.Text, storedHash):
+	case stored.Exists && hasLostUser(&st, before, k, stored.Text, storedHash):
 		return Result{Outcome: Dropped, Reason: UserChanged}
+	}
+	if w.written.isEmptied(k.Library) {
+		return Result{Outcome: Emptied}
 	}
 
 	if obstacle == "" {
 		obstacle = w.findChanges(&st, before)
 	}
+	hasChangesOfOthers := stored.Exists && !isOwn && storedHash != st.text
 	var result Result
-	if isOwn || storedHash == st.text || obstacle != "" || w.written.isEmptied(k.Library) {
-		result = w.replace(k.Library, obstacle)
-	} else {
+	if hasChangesOfOthers && obstacle == "" {
 		result = w.merge(k.Library, &st, stored.Text)
+	} else {
+		result = w.replace(obstacle)
 	}
-	switch {
-	case result.Outcome == Emptied:
-	case w.table.changed == 0 && bytes.Equal(result.Text, stored.Text):
-		result.State = stored.State
-	default:
-		result.State = before.after(write{
+	result.State = stored.State
+	if w.table.changed > 0 || !bytes.Equal(result.Text, stored.Text) {
+		result.State = before.after(save{
 			stamp: &st, user: k.userOf(written), table: &w.table, text: hashOf(result.Text), isAuthor: result.Outcome != Merged,
 		})
 	}
@@ -61,7 +59,7 @@ func (w *workspace) isStampStored(library *libraries.Merging, stored []byte) boo
 	if !MayHaveStamp(stored) {
 		return false
 	}
-	if w.stored.split(stored, library) == UnknownFormat {
+	if obstacle := w.stored.split(stored, library); obstacle != "" && w.stored.stampAt < 0 { // Read has not replaced this one.
 		return bytes.Contains(stored, w.written.stamp)
 	}
 	return bytes.Equal(w.stored.stamp, w.written.stamp)
@@ -90,11 +88,8 @@ func (w *workspace) findChanges(st *stamp, before state) Reason {
 }
 
 // replace returns the result of a write that keeps nothing of the stored value. obstacle says why it is not merged, if it should be.
-func (w *workspace) replace(library *libraries.Merging, obstacle Reason) Result {
-	switch {
-	case w.written.isEmptied(library):
-		return Result{Outcome: Emptied}
-	case obstacle != "":
+func (w *workspace) replace(obstacle Reason) Result {
+	if obstacle != "" {
 		return Result{Outcome: Unmerged, Reason: obstacle, Text: w.written.withoutStamp()}
 	}
 	return Result{Outcome: Replaced, Text: w.written.withoutStamp()}
@@ -103,12 +98,12 @@ func (w *workspace) replace(library *libraries.Merging, obstacle Reason) Result 
 // merge applies the request's changes to a value that others have changed since its read.
 func (w *workspace) merge(library *libraries.Merging, st *stamp, stored []byte) Result {
 	if obstacle := w.compareStored(library, st, stored); obstacle != "" {
-		return w.replace(library, obstacle)
+		return w.replace(obstacle)
 	}
 	var differs bool
 	w.merged, differs = w.table.appendMerged(w.merged[:0], &w.written, &w.stored)
 	if !differs {
-		return w.replace(library, "")
+		return w.replace("")
 	}
 	return Result{Outcome: Merged, Text: w.written.Join(w.merged)}
 }

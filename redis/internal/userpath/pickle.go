@@ -27,12 +27,18 @@ type pickled struct {
 	from, to uint32 // from and to delimit the instruction's argument in the pickle.
 }
 
+func (v pickled) isText() bool { return pickleInstructions[v.opcode].scalar == pickleText }
+
+// begin returns the offset of the instruction's opcode.
+func (v pickled) begin() uint32 { return v.from - 1 - uint32(pickleInstructions[v.opcode].lengthBytes) }
+
 // pickleEntry is an entry of a dictionary.
 type pickleEntry struct{ dictionary, key, value pickled }
 
 type pickleMachine struct {
 	pickle []byte
 	path   string
+	copy   *pickleCopy // copy may be nil.
 
 	stack   []pickled
 	marks   []int // marks has the height of the stack at each mark.
@@ -43,17 +49,26 @@ type pickleMachine struct {
 var pickleMachines = sync.Pool{New: func() any { return new(pickleMachine) }}
 
 // findInPickle returns the string or integer at a path in a pickle of protocol 2 to 5.
-func findInPickle(b []byte, path string) (user []byte) {
+func findInPickle(b []byte, path string) []byte {
+	m := newPickleMachine(b, path)
+	defer m.release()
+	if !m.run() {
+		return nil
+	}
+	return m.find(m.stack[0], path)
+}
+
+func newPickleMachine(b []byte, path string) *pickleMachine {
 	m := pickleMachines.Get().(*pickleMachine)
 	*m = pickleMachine{pickle: b, path: path, stack: m.stack[:0], marks: m.marks[:0], memo: m.memo[:0], entries: m.entries[:0]}
-	if m.run() {
-		user = m.find(m.stack[0], path)
-	}
+	return m
+}
+
+func (m *pickleMachine) release() {
 	if cap(m.stack)+cap(m.marks)+cap(m.memo)+cap(m.entries) <= pickleValuesPooledMax {
-		m.pickle = nil
+		m.pickle, m.copy = nil, nil
 		pickleMachines.Put(m)
 	}
-	return user
 }
 
 // run reports whether the pickle is well formed. If so, its value is alone on the stack.
@@ -62,11 +77,19 @@ func (m *pickleMachine) run() bool {
 		opcode := m.pickle[at]
 		in := &pickleInstructions[opcode]
 		if in.effect == pickleStop {
-			return len(m.stack) == 1
+			return len(m.stack) == 1 && len(m.marks) == 0
 		}
 		from, to, ok := in.locateArgument(m.pickle, at+1)
-		if !ok || !m.execute(in, pickled{opcode, uint32(from), uint32(to)}) {
+		if !ok {
 			return false
+		}
+		v := pickled{opcode, uint32(from), uint32(to)}
+		popped, ok := m.pop(in)
+		if !ok || !m.execute(in, v, popped) {
+			return false
+		}
+		if m.copy != nil {
+			m.copy.follow(m, v, popped)
 		}
 		if len(m.stack)+len(m.marks)+len(m.memo)+len(m.entries) > pickleValuesMax {
 			return false
@@ -76,32 +99,48 @@ func (m *pickleMachine) run() bool {
 	return false
 }
 
-// execute runs an instruction whose own value would be v, and reports whether that was possible.
-func (m *pickleMachine) execute(in *pickleInstruction, v pickled) bool {
+// pop takes an instruction's values from the stack. They are valid until the next push.
+func (m *pickleMachine) pop(in *pickleInstruction) (popped []pickled, ok bool) {
 	height := len(m.stack) - int(in.pops)
 	if in.pops == pickleToMark {
 		if len(m.marks) == 0 {
-			return false
+			return nil, false
 		}
 		height = m.marks[len(m.marks)-1]
 		m.marks = m.marks[:len(m.marks)-1]
 	}
-	if height < 0 || height > len(m.stack) {
-		return false
+	if height < m.floor() {
+		return nil, false
 	}
-	popped := m.stack[height:]
+	popped = m.stack[height:]
 	m.stack = m.stack[:height]
+	return popped, true
+}
+
+// floor returns the height of the stack at the last mark. As in Python, no instruction reaches the values below that.
+func (m *pickleMachine) floor() int {
+	if len(m.marks) == 0 {
+		return 0
+	}
+	return m.marks[len(m.marks)-1]
+}
+
+// execute runs an instruction whose own value would be v, and reports whether that was possible.
+func (m *pickleMachine) execute(in *pickleInstruction, v pickled, popped []pickled) bool {
+	hasTop := len(m.stack) > m.floor()
 	switch in.effect {
 	case picklePush:
 		m.stack = append(m.stack, v)
 	case pickleMark:
-		m.marks = append(m.marks, height)
+		m.marks = append(m.marks, len(m.stack))
+	case pickleAdd:
+		return hasTop
 	case pickleSetItems:
-		return m.setItems(popped)
+		return hasTop && m.setItems(popped)
 	case pickleMemoize:
-		return m.remember(uint64(len(m.memo)))
+		return hasTop && m.remember(uint64(len(m.memo)))
 	case picklePut:
-		return m.remember(littleEndian(m.argument(v)))
+		return hasTop && m.remember(littleEndian(m.argument(v)))
 	case pickleGet:
 		index := littleEndian(m.argument(v))
 		if index >= uint64(len(m.memo)) {
@@ -116,10 +155,10 @@ func (m *pickleMachine) execute(in *pickleInstruction, v pickled) bool {
 
 // setItems gives keys and values to the dictionary on top of the stack.
 func (m *pickleMachine) setItems(items []pickled) bool {
-	if len(m.stack) == 0 || len(items)%2 != 0 {
+	if len(items)%2 != 0 {
 		return false
 	}
-	for i := 0; i < len(items); i += 2 {
+	for i := 0; i < len(items) && m.path != ""; i += 2 {
 		if isInPath(m.path, m.scalar(items[i])) {
 			m.entries = append(m.entries, pickleEntry{m.stack[len(m.stack)-1], items[i], items[i+1]})
 		}
@@ -129,7 +168,7 @@ func (m *pickleMachine) setItems(items []pickled) bool {
 
 // remember puts the top of the stack into the memo. Python 3 numbers the memo from 0, and Python 2's cPickle from 1.
 func (m *pickleMachine) remember(index uint64) bool {
-	if len(m.stack) == 0 || index > uint64(len(m.memo))+1 {
+	if index > uint64(len(m.memo))+1 {
 		return false
 	}
 	for uint64(len(m.memo)) <= index {

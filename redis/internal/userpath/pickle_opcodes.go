@@ -7,6 +7,8 @@ type pickleInstruction struct {
 	effect pickleEffect
 	pops   int8 // pops is the number of values that it takes from the stack, or pickleToMark.
 	scalar pickleScalar
+	// isMutable means that the value that it pushes may change, so that it matters whether two places have the same one.
+	isMutable bool
 
 	// The argument has one of three forms.
 	fixedBytes  uint8
@@ -22,7 +24,9 @@ type pickleEffect uint8
 
 const (
 	pickleUnknown pickleEffect = iota
-	pickleNothing
+	pickleFraming
+	pickleAdd // pickleAdd changes the value on top of the stack.
+	picklePop
 	picklePush
 	pickleMark
 	pickleSetItems
@@ -41,13 +45,17 @@ const (
 	pickleSigned
 )
 
-// pickleProto is the opcode with which a pickle of protocol 2 or later begins.
-const pickleProto = 0x80
+const (
+	// pickleProto is the opcode with which a pickle of protocol 2 or later begins.
+	pickleProto = 0x80
+	// pickleFrame announces the length of the following instructions.
+	pickleFrame = 0x95
+)
 
 // pickleInstructions has the opcodes that Python writes with protocols 2 to 5, apart from those for persistent ids and external buffers.
 var pickleInstructions = [256]pickleInstruction{
-	pickleProto: {effect: pickleNothing, fixedBytes: 1},
-	0x95:        {effect: pickleNothing, fixedBytes: 8}, // FRAME
+	pickleProto: {effect: pickleFraming, fixedBytes: 1},
+	pickleFrame: {effect: pickleFraming, fixedBytes: 8},
 	'.':         {effect: pickleStop},
 	'(':         {effect: pickleMark},
 
@@ -62,41 +70,41 @@ var pickleInstructions = [256]pickleInstruction{
 	0x8a: {effect: picklePush, scalar: pickleSigned, lengthBytes: 1},  // LONG1
 	0x8b: {effect: picklePush, scalar: pickleSigned, lengthBytes: 4},  // LONG4
 
-	'C':  {effect: picklePush, lengthBytes: 1}, // SHORT_BINBYTES
-	'B':  {effect: picklePush, lengthBytes: 4}, // BINBYTES
-	0x8e: {effect: picklePush, lengthBytes: 8}, // BINBYTES8
-	0x96: {effect: picklePush, lengthBytes: 8}, // BYTEARRAY8
-	'G':  {effect: picklePush, fixedBytes: 8},  // BINFLOAT
-	0x82: {effect: picklePush, fixedBytes: 1},  // EXT1
-	0x83: {effect: picklePush, fixedBytes: 2},  // EXT2
-	0x84: {effect: picklePush, fixedBytes: 4},  // EXT4
-	'c':  {effect: picklePush, lines: 2},       // GLOBAL
-	'N':  {effect: picklePush},                 // NONE
-	0x88: {effect: picklePush},                 // NEWTRUE
-	0x89: {effect: picklePush},                 // NEWFALSE
-	'}':  {effect: picklePush},                 // EMPTY_DICT
-	']':  {effect: picklePush},                 // EMPTY_LIST
-	')':  {effect: picklePush},                 // EMPTY_TUPLE
-	0x8f: {effect: picklePush},                 // EMPTY_SET
+	'C':  {effect: picklePush, lengthBytes: 1},                  // SHORT_BINBYTES
+	'B':  {effect: picklePush, lengthBytes: 4},                  // BINBYTES
+	0x8e: {effect: picklePush, lengthBytes: 8},                  // BINBYTES8
+	0x96: {effect: picklePush, lengthBytes: 8, isMutable: true}, // BYTEARRAY8
+	'G':  {effect: picklePush, fixedBytes: 8},                   // BINFLOAT
+	0x82: {effect: picklePush, fixedBytes: 1},                   // EXT1
+	0x83: {effect: picklePush, fixedBytes: 2},                   // EXT2
+	0x84: {effect: picklePush, fixedBytes: 4},                   // EXT4
+	'c':  {effect: picklePush, lines: 2},                        // GLOBAL
+	'N':  {effect: picklePush},                                  // NONE
+	0x88: {effect: picklePush},                                  // NEWTRUE
+	0x89: {effect: picklePush},                                  // NEWFALSE
+	'}':  {effect: picklePush, isMutable: true},                 // EMPTY_DICT
+	']':  {effect: picklePush, isMutable: true},                 // EMPTY_LIST
+	')':  {effect: picklePush},                                  // EMPTY_TUPLE
+	0x8f: {effect: picklePush, isMutable: true},                 // EMPTY_SET
 
-	0x85: {effect: picklePush, pops: 1},            // TUPLE1
-	0x86: {effect: picklePush, pops: 2},            // TUPLE2
-	0x87: {effect: picklePush, pops: 3},            // TUPLE3
-	't':  {effect: picklePush, pops: pickleToMark}, // TUPLE
-	0x91: {effect: picklePush, pops: pickleToMark}, // FROZENSET
-	0x93: {effect: picklePush, pops: 2},            // STACK_GLOBAL
-	'R':  {effect: picklePush, pops: 2},            // REDUCE
-	0x81: {effect: picklePush, pops: 2},            // NEWOBJ
-	0x92: {effect: picklePush, pops: 3},            // NEWOBJ_EX
+	0x85: {effect: picklePush, pops: 1},                  // TUPLE1
+	0x86: {effect: picklePush, pops: 2},                  // TUPLE2
+	0x87: {effect: picklePush, pops: 3},                  // TUPLE3
+	't':  {effect: picklePush, pops: pickleToMark},       // TUPLE
+	0x91: {effect: picklePush, pops: pickleToMark},       // FROZENSET
+	0x93: {effect: picklePush, pops: 2},                  // STACK_GLOBAL
+	'R':  {effect: picklePush, pops: 2, isMutable: true}, // REDUCE
+	0x81: {effect: picklePush, pops: 2, isMutable: true}, // NEWOBJ
+	0x92: {effect: picklePush, pops: 3, isMutable: true}, // NEWOBJ_EX
 
 	's':  {effect: pickleSetItems, pops: 2},            // SETITEM
 	'u':  {effect: pickleSetItems, pops: pickleToMark}, // SETITEMS
-	'a':  {effect: pickleNothing, pops: 1},             // APPEND
-	'e':  {effect: pickleNothing, pops: pickleToMark},  // APPENDS
-	0x90: {effect: pickleNothing, pops: pickleToMark},  // ADDITEMS
-	'b':  {effect: pickleNothing, pops: 1},             // BUILD
-	'0':  {effect: pickleNothing, pops: 1},             // POP
-	'1':  {effect: pickleNothing, pops: pickleToMark},  // POP_MARK
+	'a':  {effect: pickleAdd, pops: 1},                 // APPEND
+	'e':  {effect: pickleAdd, pops: pickleToMark},      // APPENDS
+	0x90: {effect: pickleAdd, pops: pickleToMark},      // ADDITEMS
+	'b':  {effect: pickleAdd, pops: 1},                 // BUILD
+	'0':  {effect: picklePop, pops: 1},                 // POP
+	'1':  {effect: picklePop, pops: pickleToMark},      // POP_MARK
 
 	0x94: {effect: pickleMemoize},
 	'q':  {effect: picklePut, fixedBytes: 1}, // BINPUT

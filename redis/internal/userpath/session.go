@@ -20,6 +20,9 @@ type Session struct {
 	inner     *syntax // inner is the syntax of the holder's value.
 	isWrapped bool    // isWrapped means that a string in PHP's format encloses the session.
 	hasHolder bool
+
+	pickle     []byte // pickle is the value, if that is its format.
+	pickleCopy pickleCopy
 }
 
 // Entry is a member of a session.
@@ -60,7 +63,7 @@ type syntax struct {
 // Split reads a value, and reports whether it is a map in a known format. If holder is not empty, the entry with that name is split too.
 // An empty value is a session of PHP without variables.
 func (s *Session) Split(text []byte, holder string) bool {
-	*s = Session{Entries: s.Entries[:0]}
+	*s = Session{Entries: s.Entries[:0], pickleCopy: s.pickleCopy}
 	if !s.splitTop(text) {
 		return false
 	}
@@ -80,7 +83,7 @@ func (s *Session) HasHolder() bool { return s.hasHolder }
 
 // HasFormatOf reports whether the entries of another session can be joined with those of s.
 func (s *Session) HasFormatOf(other *Session) bool {
-	return s.outer == other.outer && s.isWrapped == other.isWrapped
+	return s.outer == other.outer && s.isWrapped == other.isWrapped && bytes.Equal(pickleProtocol(s.pickle), pickleProtocol(other.pickle))
 }
 
 // Text returns the string or number that an entry holds, or nil.
@@ -99,6 +102,9 @@ func (s *Session) Add(place Place, name, text []byte) {
 
 // Replace returns the value with another string in one entry, which must hold a string. The text must need no escaping in any format.
 func (s *Session) Replace(at int, text []byte) []byte {
+	if s.pickle != nil && s.IsEntangled {
+		return replaceInPickle(s.pickle, s.Entries[at].Value, text)
+	}
 	s.Entries[at].Value = s.outer.appendText(nil, text)
 	return s.Join(s.Entries)
 }
@@ -109,7 +115,8 @@ func (s *Session) Join(entries []Entry) []byte {
 	for i := range entries {
 		sizeBytes += len(entries[i].head) + len(entries[i].Value) + len(s.outer.separator)
 	}
-	text := s.appendMap(make([]byte, 0, sizeBytes), entries, false)
+	text := append(make([]byte, 0, sizeBytes), pickleProtocol(s.pickle)...)
+	text = s.appendMap(text, entries, false)
 	if s.isWrapped {
 		return wrapInPHP(text)
 	}
@@ -130,8 +137,8 @@ func (s *Session) splitTop(text []byte) bool {
 	switch {
 	case bytes.HasPrefix(trimSpace(text), []byte("{")):
 		return s.splitAs(&jsonSyntax, &jsonSyntax, text)
-	case len(text) > 1 && text[0] == pickleProto: // Alone, this byte is an empty map in MessagePack.
-		return false
+	case pickleProtocol(text) != nil:
+		return s.splitAs(&pickleSyntax, &pickleSyntax, text)
 	case msgp.NextType(text) == msgp.MapType:
 		return s.splitAs(&msgpackSyntax, &msgpackSyntax, text)
 	}

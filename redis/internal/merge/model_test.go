@@ -1,0 +1,228 @@
+package merge
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/sessnode/sessnode/internal/harness/testenv"
+)
+
+// entries is a session. No value is empty.
+type entries = map[string]string
+
+// model is the rule on a map. It sees what each request does, and so needs no stamps, hashes or limits.
+type model struct {
+	entries   entries // entries is nil while the key is missing.
+	deletions int
+	changedBy map[string]*request
+}
+
+// request is an application's copy of a session.
+type request struct {
+	entries entries
+	stamp   string // stamp is empty if the key was missing, or the application has cleared the session.
+
+	read      entries
+	deletions int    // deletions is that of the model at the read.
+	user      string // user is the one that the request has read, or saved last.
+}
+
+// save applies a write, and returns why it is dropped, or "".
+func (m *model) save(r *request) Reason {
+	hasKnownUser := r.user != "" || r.read["user"] != ""
+	switch {
+	case r.stamp == "":
+		m.entries, m.changedBy = maps.Clone(r.entries), map[string]*request{}
+		return ""
+	case r.deletions != m.deletions:
+		return KeyDeleted
+	case m.entries == nil:
+		m.entries, m.changedBy = maps.Clone(r.entries), map[string]*request{}
+	case hasKnownUser && r.user != m.entries["user"]:
+		return UserChanged
+	}
+	r.user = r.entries["user"]
+	for _, name := range modelNames {
+		if r.entries[name] == r.read[name] && m.changedBy[name] != r {
+			continue
+		}
+		m.changedBy[name] = r
+		m.entries[name] = r.entries[name]
+		if r.entries[name] == "" {
+			delete(m.entries, name)
+		}
+	}
+	return ""
+}
+
+var modelNames = []string{"user", "a", "b", "c", "d"}
+
+func (s *store) begin(t *testing.T) *request {
+	t.Helper()
+	r := &request{entries: entries{}}
+	if s.Exists {
+		r.entries = decode(t, s.get())
+	}
+	r.stamp = r.entries[stampName]
+	delete(r.entries, stampName)
+	r.read, r.user = maps.Clone(r.entries), r.entries["user"]
+	return r
+}
+
+func (r *request) encode() string {
+	all := maps.Clone(r.entries)
+	if r.stamp != "" {
+		all[stampName] = r.stamp
+	}
+	text, _ := json.Marshal(all) // Strings can be encoded.
+	return string(text)
+}
+
+func (r *request) change(random *rand.Rand, name string) {
+	if value := random.IntN(3); value == 0 {
+		delete(r.entries, name)
+	} else {
+		r.entries[name] = strconv.Itoa(value)
+	}
+}
+
+func decode(t *testing.T, text string) (e entries) {
+	t.Helper()
+	if text == "" {
+		return nil
+	}
+	if err := json.Unmarshal([]byte(text), &e); err != nil {
+		t.Fatalf("%q: %v", text, err)
+	}
+	return e
+}
+
+// Up to four requests read, change, log in, log out and save any number of times, while the key is also deleted and expires.
+func TestInterleavingsFollowTheModel(t *testing.T) {
+	outcomes := map[verdict]int{}
+	for seed := range testenv.Seeds(t, 2000) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		s := newStore("express", `{}`)
+		s.UserPath = "user"
+		m := model{entries: entries{}, changedBy: map[string]*request{}}
+		var requests [4]*request
+		var history []string
+		for range 60 {
+			i := random.IntN(len(requests))
+			r := requests[i]
+			switch step := random.IntN(100); {
+			case r == nil || step < 15:
+				requests[i] = s.begin(t)
+				requests[i].deletions = m.deletions
+				history = append(history, fmt.Sprintln(i, "reads"))
+			case step < 50:
+				r.change(random, modelNames[random.IntN(len(modelNames))])
+			case step < 52:
+				r.entries, r.stamp = entries{}, ""
+			case step < 54:
+				s.delete()
+				m = model{deletions: m.deletions + 1}
+				history = append(history, "the key is deleted\n")
+			case step < 55:
+				s.Stored = Stored{Generation: s.Generation}
+				m.entries = nil
+				history = append(history, "the key expires\n")
+			default:
+				history = append(history, fmt.Sprintln(i, "saves", r.entries, r.stamp != ""))
+				isForgotten := r.stamp == "" || m.entries == nil
+				got, wantReason := s.set(r.encode()), m.save(r)
+				if diff := cmp.Diff(m.entries, decode(t, string(s.Text))); diff != "" || got.Reason != wantReason {
+					t.Fatalf("got reason %q, want %q; entries (-want +got):\n%s\n%s", got.Reason, wantReason, diff, history)
+				}
+				if isForgotten && got.Outcome != Dropped { // The state ends with the value.
+					forgetSaves(requests[:], r)
+				}
+				outcomes[verdict{got.Outcome, got.Reason}]++
+			}
+		}
+	}
+	if testenv.UsualSeeds() && len(outcomes) != 4 {
+		t.Errorf("got the outcomes %v, want Replaced, Merged and both kinds of Dropped", outcomes)
+	}
+}
+
+type verdict struct {
+	Outcome
+	Reason
+}
+
+func forgetSaves(requests []*request, writer *request) {
+	for _, r := range requests {
+		if r != nil && r != writer {
+			r.user = r.read["user"]
+		}
+	}
+}
+
+// Without parallel requests the store holds the bytes that Redis would, even if a request changes more than the state can remember.
+func TestSequentialRequestsBehaveAsOnRedis(t *testing.T) {
+	for seed := range testenv.Seeds(t, 20) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		s := newStore("express", `{}`)
+		s.UserPath = "user"
+		for range 5 {
+			r := s.begin(t)
+			for range 1 + random.IntN(3) {
+				r.change(random, "user")
+				for i := range 3 * changesMax {
+					r.change(random, strconv.Itoa(i))
+				}
+				want := (&request{entries: r.entries}).encode()
+				s.want(t, s.set(r.encode()), Replaced, "", want)
+				if limit := stateHeaderBytes + (loginsMax+changesMax)*pairBytes; len(s.State) > limit {
+					t.Fatalf("the state has %d bytes, want at most %d", len(s.State), limit)
+				}
+			}
+		}
+	}
+}
+
+// Laravel removes a flashed entry when it ages the list in _flash. An entry that a merge parts from that list would stay for good.
+func TestFlashedEntriesDoNotStay(t *testing.T) {
+	age := func(r *request, flashed string) {
+		if old := r.entries["_flash"]; old != "none" && old != flashed {
+			delete(r.entries, old)
+		}
+		r.entries["_flash"] = flashed
+	}
+	for seed := range testenv.Seeds(t, 500) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		s := newStore("laravel", `{"_flash":"none"}`)
+		var running []*request
+		for step := range 12 {
+			if len(running) == 0 || random.IntN(2) == 0 {
+				running = append(running, s.begin(t))
+				continue
+			}
+			i := random.IntN(len(running))
+			r := running[i]
+			running = slices.Delete(running, i, i+1)
+			flashed := []string{"none", "status", "error"}[random.IntN(3)]
+			if flashed != "none" {
+				r.entries[flashed] = strconv.Itoa(random.IntN(2))
+			}
+			r.entries["entry"+strconv.Itoa(step)] = "1"
+			age(r, flashed)
+			s.set(r.encode())
+
+			stored := decode(t, string(s.Text))
+			for _, name := range []string{"status", "error"} {
+				if stored[name] != "" && stored["_flash"] != name {
+					t.Fatalf("%s is not listed in %v", name, stored)
+				}
+			}
+		}
+	}
+}
