@@ -17,7 +17,7 @@ import (
 func (s *Source) Check(ctx context.Context, with Rules, options redischeck.Options) (*redischeck.Report, error) {
 	return s.source.Check(ctx, redischeck.Target{
 		Command: supportOf, Databases: databases, KeyEvents: keyEventsFlags + vacuousFlags, KeyBytesMax: event.KeyLenMax,
-		Rule: with.set.Describe, Named: with.set.Uses, KindFor: rules.KindFor,
+		Rule: with.set.Describe, MergeCheck: with.set.MergeCheck, Named: with.set.Uses, KindFor: rules.KindFor,
 	}, options)
 }
 

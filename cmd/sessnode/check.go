@@ -35,7 +35,8 @@ func checkCommand(std *display.Streams) *ffcli.Command {
 		ShortHelp:  "examine a running Redis, and report what can move to sessnode",
 		LongHelp: `The command reads the command statistics of a Redis server and samples the keys of all its databases. It writes nothing,
 and needs no sessnode cluster. It reports the commands, types, sizes and settings that will not work on sessnode, what
-probably uses them, which keys look like sessions, and the value of -redis-sessions that protects their logouts.
+probably uses them, which keys look like sessions, and the value of -redis-sessions that protects their logouts. With
+-redis-sessions and a merge rule, it also reads up to 100 sessions of each form, and says whether they can be merged.
 
 The exit code is 0 if everything can move, 5 if something cannot, and 1 if the command cannot tell, as with a key that is
 near the size limit. See docs/operations/migrating-from-redis.md.

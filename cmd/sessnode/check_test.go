@@ -24,6 +24,7 @@ func fillRedis(count int, call string) string {
 
 func TestCheckJudgesRealRedis(t *testing.T) {
 	const deny, long = "ACL SETUSER default ", "string.rep('x', 90) .. i"
+	session := "sess:" + checkedID[:32]
 	for i, c := range []struct {
 		commands, flags string
 		code            int
@@ -69,6 +70,11 @@ func TestCheckJudgesRealRedis(t *testing.T) {
 		{deny + "resetkeys ~other:*", "", exit.Failed, `refuses TYPE`},
 		{deny + "-memory -client", "", exit.Failed, `-read-keys`},
 		{deny + "-memory -client", "-read-keys", exit.OK, `their size: 1`},
+		{"SET " + session + " {} EX 600", "-redis-sessions express", exit.OK, `check again with -redis-rules 'merge=\*'`},
+		{"SET " + session + " {} EX 600", "-redis-sessions express -redis-rules merge=*", exit.OK, `can merge 1 of 1`},
+		{"SET " + session + " sealed EX 600", "-redis-sessions express -redis-rules merge=*", exit.OK, `not be merged, because .*encrypted(?s:.*)merge 0 of 1`},
+		{"SET " + session + " {} EX 600;" + deny + "-get", "-redis-sessions express -redis-rules merge=*", exit.OK, `refuses GET`},
+		{"SET scs:session:" + checkedID + "abc v EX 600", "-redis-sessions scs", exit.OK, `cannot be merged, because it stores gob`},
 		{fillRedis(499, "'SETEX', i, 600, i"), "-keys 200", exit.Failed, `200 of 500 keys(?s:.*)raise -keys`},
 		{fillRedis(499, "'SETEX', i, 600, i"), "-keys 600", exit.OK, `can move`},
 	} {

@@ -43,6 +43,8 @@ type Target struct {
 	StoredBytes func(database int, key, kind string, items []string) (int, error)
 	// Rule returns the rule that applies to a key, or the zero value.
 	Rule func(key string) Rule
+	// MergeCheck returns nil unless a merge rule applies to a key. The result says why a value of that key cannot be merged, or returns "".
+	MergeCheck func(key string) func(value []byte) string
 	// Named has the libraries of -redis-sessions, and KindFor the kind of rule that a library gets.
 	Named   []libraries.Use
 	KindFor map[libraries.IDs]string

@@ -137,7 +137,9 @@ func (c *checker) checkBatch(ctx context.Context, database int, names []Reply) e
 			c.checkName(k)
 			c.checkCost(k, usage)
 			c.countSession(k)
-			err = c.checkSize(ctx, k, usage)
+			if err = c.checkSize(ctx, k, usage); err == nil {
+				err = c.checkMerge(ctx, k)
+			}
 		}
 	}
 	c.report.KeysExamined += len(names)

@@ -39,7 +39,7 @@ const TopicLimit = "limit"
 // Finding is one difference between the server and sessnode, or one gap in the check.
 type Finding struct {
 	Level Level `json:"level"`
-	// Topic is command, type, size, limit, cost, ttl, queue, database, eviction, setting or sample.
+	// Topic is command, type, size, limit, cost, ttl, queue, database, eviction, setting, merge or sample.
 	Topic string `json:"topic"`
 	// Subject is a command, a setting or a pattern of keys.
 	Subject string `json:"subject"`
@@ -70,6 +70,9 @@ type Sessions struct {
 	NamedLibrary string `json:"named_library,omitempty"`
 	// Unlisted is for a library that is none of the candidates. It is nil if Rule is in effect.
 	Unlisted *Proposal `json:"for_unlisted_library,omitempty"`
+	// MergeSampled counts the values that were read because a merge rule applies, and Mergeable those of them that can be merged.
+	MergeSampled int `json:"merge_sampled,omitempty"`
+	Mergeable    int `json:"mergeable,omitempty"`
 }
 
 // Proposal is a rule, and what it does.
@@ -98,6 +101,8 @@ type Candidate struct {
 	DeletingLogout string `json:"deleting_logout,omitempty"`
 	// Gap says when a slow request undoes a logout in spite of Protection.
 	Gap string `json:"gap,omitempty"`
+	// MergeObstacle says why the library's parallel writes cannot be merged. It is empty if they can.
+	MergeObstacle string `json:"merge_obstacle,omitempty"`
 }
 
 // Count returns the number of findings of a level.

@@ -28,15 +28,16 @@ var protectionOfKind = map[string]string{
 	safeKind:  "A logout that deletes the session holds only until somebody asks for the old key, as a second browser tab does.",
 }
 
-// sessions collects the keys that may be sessions. Only names, types and TTLs are judged, because reading a value would reset its idle time.
+// sessions collects the keys that may be sessions. Only names, types and TTLs say which they are, because reading a value would reset its idle time.
 type sessions struct {
-	unprotected *libraries.Survey
-	protected   map[Rule]*libraries.Group
-	databases   map[*libraries.Group][]int
+	unprotected  *libraries.Survey
+	protected    map[Rule]*libraries.Group
+	databases    map[*libraries.Group][]int
+	mergeSamples map[Rule]mergeSample
 }
 
 func newSessions(named []libraries.Use) sessions {
-	return sessions{libraries.NewSurvey(named, shapesMax), map[Rule]*libraries.Group{}, map[*libraries.Group][]int{}}
+	return sessions{libraries.NewSurvey(named, shapesMax), map[Rule]*libraries.Group{}, map[*libraries.Group][]int{}, map[Rule]mergeSample{}}
 }
 
 // countSession counts a key if it may be a session.
@@ -85,6 +86,7 @@ func (c *checker) describeProtected(rule Rule, g *libraries.Group) Sessions {
 	}
 	s.Pattern, s.Rule, s.InEffect = rule.Pattern, rule.Kind+"="+rule.Pattern, true
 	s.RuleSource, s.Protection = rule.Source, protectionOfKind[rule.Kind]
+	s.MergeSampled, s.Mergeable = c.sessions.mergeSamples[rule].read, c.sessions.mergeSamples[rule].mergeable
 	return s
 }
 
@@ -119,7 +121,7 @@ func (c *checker) describe(g *libraries.Group, candidates []libraries.Use) Sessi
 		titles = append(titles, use.Title)
 		s.Candidates = append(s.Candidates, Candidate{
 			Library: use.Title, Setting: use.String(), Protection: protectionOfKind[c.target.KindFor[use.IDs]],
-			DeletingLogout: use.DeletingLogout, Gap: use.Gap,
+			DeletingLogout: use.DeletingLogout, Gap: use.Gap, MergeObstacle: mergeObstacle(use),
 		})
 	}
 	s.Library = strings.Join(titles, " or ")

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/sessnode/sessnode/internal/redis/redischeck"
+	"github.com/sessnode/sessnode/redis/internal/merge"
 )
 
 // Describe is [redischeck.Target.Rule].
@@ -26,4 +27,17 @@ func (r Set) Describe(key string) redischeck.Rule {
 		}
 	}
 	return described
+}
+
+// MergeCheck is [redischeck.Target.MergeCheck].
+func (r *Set) MergeCheck(key string) func(value []byte) string {
+	m := r.MergingOf(key)
+	switch {
+	case !r.Merges(key):
+	case m.Library != nil:
+		return func(value []byte) string { return string(merge.Check(m.Library, value)) }
+	case m.Obstacle != "":
+		return func([]byte) string { return string(m.Obstacle) }
+	}
+	return nil
 }

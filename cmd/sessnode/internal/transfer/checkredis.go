@@ -57,7 +57,7 @@ func printCheck(w io.Writer, r *redischeck.Report) error {
 		fmt.Fprintf(w, "Its command statistics cover at most the last %v.\n", time.Duration(r.UptimeSeconds)*time.Second)
 	}
 	if r.KeysTouched > 0 {
-		fmt.Fprintf(w, "Keys whose idle time was reset, because they had to be read to learn their size: %d\n", r.KeysTouched)
+		fmt.Fprintf(w, "Keys whose idle time was reset, because they had to be read to learn their format or their size: %d\n", r.KeysTouched)
 	}
 	for i, f := range r.Findings {
 		if i == 0 || r.Findings[i-1].Level != f.Level {

@@ -46,6 +46,7 @@ func printGroup(w io.Writer, s redischeck.Sessions, unprotected string) {
 	case redischeck.FromLibrary:
 		say("You have named their library:")
 		printCandidates(w, s.Candidates)
+		printMerging(say, s)
 		return
 	case redischeck.FromDefaults:
 		say("Only a default rule of the kind %s covers these keys.", strings.Split(s.Rule, "=")[0])
@@ -53,6 +54,7 @@ func printGroup(w io.Writer, s redischeck.Sessions, unprotected string) {
 	case redischeck.FromRules:
 		say("Your rule %s covers these keys. It takes precedence over -redis-sessions.", display.Escape(s.Rule))
 		say("%s", s.Protection)
+		printMerging(say, s)
 	default:
 		say("%s", unprotected)
 	}
@@ -71,6 +73,19 @@ func printGroup(w io.Writer, s redischeck.Sessions, unprotected string) {
 		say("For a library that is not listed, add a rule:")
 		say("  -redis-rules '%s'", s.Unlisted.Rule) // A pattern has no quote.
 		say("      %s", s.Unlisted.Protection)
+	}
+}
+
+// printMerging says whether parallel writes to some sessions would be merged, if their library is named.
+func printMerging(say func(format string, args ...any), s redischeck.Sessions) {
+	switch {
+	case s.MergeSampled > 0:
+		say("Of the sessions that were read, your merge rule can merge %d of %d.", s.Mergeable, s.MergeSampled)
+	case s.RuleSource != redischeck.FromLibrary:
+	case s.Candidates[0].MergeObstacle != "":
+		say("Its parallel writes cannot be merged, because %s.", s.Candidates[0].MergeObstacle)
+	default:
+		say("To learn whether its parallel writes can be merged, check again with -redis-rules 'merge=*', which reads some sessions.")
 	}
 }
 
