@@ -44,6 +44,7 @@ type cluster struct {
 	hasDisks bool                  // the initial nodes save their sessions
 	archive  string                // directory shared by all nodes; empty without an archive
 	redis    []*redisListener      // one per initial node; empty without the Redis API
+	merges   bool                  // the Redis API has mergeFlags
 	endDisks sync.Once
 }
 
@@ -59,7 +60,7 @@ func startCluster(ctx context.Context, p *progressMonitor, l *lab.Lab, dir, bina
 		err = c.addArchive()
 	}
 	if err == nil && redis {
-		err = c.addRedis()
+		err = c.addRedis(ctx, binary)
 	}
 	if err == nil {
 		err = c.startInitialNodes(ctx)

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"time"
@@ -54,13 +55,17 @@ func drawForRedis(seed uint64, nodes, clients int, length time.Duration) Schedul
 }
 
 // addRedis gives each initial node a Redis listener on loopback.
-func (c *cluster) addRedis() error {
+func (c *cluster) addRedis(ctx context.Context, binary string) error {
 	addrs, err := child.FreeAddrs(len(c.Founders))
 	if err != nil {
 		return err
 	}
+	c.merges = acceptsMergeFlags(ctx, binary)
 	for i, m := range c.Founders {
 		m.Args = append(m.Args, "-redis", addrs[i])
+		if c.merges {
+			m.Args = append(m.Args, mergeFlags...)
+		}
 		c.redis = append(c.redis, &redisListener{node: m.Name, addr: addrs[i], idle: make(chan *redisConn, redisIdleMax)})
 	}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -37,7 +38,13 @@ func (rl *redisLoad) run(ctx context.Context, l *load, rate float64) {
 // workloads returns the Redis workloads. One action is one round.
 func (rl *redisLoad) workloads() []workload {
 	var all []workload
-	for _, w := range redisWorkloads {
+	chosen := slices.Clip(redisWorkloads)
+	if rl.merges {
+		chosen = append(chosen, mergeWorkload)
+	} else {
+		rl.say("the binary refuses a merge rule, so the workload %s is left out", mergeWorkload.name)
+	}
+	for _, w := range chosen {
 		all = append(all, workload{w.name, 1, func(ctx context.Context, _ *load, r *rand.Rand) { rl.round(ctx, w, r) }})
 	}
 	return all

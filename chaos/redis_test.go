@@ -12,7 +12,7 @@ import (
 // TestRedisRun runs every Redis workload on real nodes. The pause is longer than the lease, so that the node is deposed.
 func TestRedisRun(t *testing.T) {
 	r, dir := run(t, 9*time.Second, "1s kill primary 1s\n5s pause primary 3s", Options{Redis: true, Rate: 100})
-	if want := len(redisWorkloads) + 1; len(r.Verdicts) != want { // The last is that of pub/sub.
+	if want := len(redisWorkloads) + 2; len(r.Verdicts) != want { // The last are those of merging and pub/sub.
 		t.Errorf("got %d verdicts, want one for each of %d workloads", len(r.Verdicts), want)
 	}
 	for _, v := range r.Verdicts {

@@ -55,6 +55,7 @@ type redisTurn struct {
 	keys         []string
 	client, wave int
 	lastReply    string
+	entries      map[string]string // entries is the session that the client has read, in mergeWorkload.
 }
 
 var redisWorkloads = []redisWorkload{

@@ -31,6 +31,7 @@ var redisChecks = []redisCheck{
 	{"redis-set", G4, []string{"SADD", "SREM", "SISMEMBER", "APPEND"}},
 	{"redis-list", G4, []string{"RPUSH", "LPOP", "RPOPLPUSH"}},
 	{"redis-transfer", G4, []string{"EVAL", "MULTI", "GET"}},
+	{mergeWorkload, G4, []string{"SET", "GET"}},
 }
 
 // redisFaults are the kinds of faults under which the Redis API is linearizable.
@@ -43,6 +44,10 @@ var networkFaults = []string{history.Cut, "one-way", "ring", "bridge", "flap", "
 func (j *Judge) redis() []Verdict {
 	var all []Verdict
 	for _, c := range redisChecks {
+		isOfCheck := func(o history.Operation) bool { return o.Workload == c.name }
+		if c.name == mergeWorkload && !slices.ContainsFunc(j.h.Operations, isOfCheck) { // Earlier releases cannot run it.
+			continue
+		}
 		v := &Verdict{Guarantee: c.guarantee, Check: c.name}
 		if why := j.redisExcluded(); why != "" {
 			v.open("%s", why)
@@ -130,7 +135,8 @@ const hardMax = 5
 func (s *session) redisOperations() []*history.Operation {
 	ops := slices.DeleteFunc(slices.Clone(s.ops), func(o *history.Operation) bool {
 		// A GET that finds a session logged out opens the key for the next login. That commit may take effect although the GET fails.
-		return o.Outcome == history.Failed && !strings.HasPrefix(o.Input, "GET "+newIDsPrefix)
+		mayOpen := strings.HasPrefix(o.Input, "GET "+newIDsPrefix) || strings.HasPrefix(o.Input, "GET "+mergePrefix)
+		return o.Outcome == history.Failed && !mayOpen
 	})
 	for _, f := range s.finals {
 		for _, key := range sortedKeys(f.Attrs) {

@@ -54,9 +54,16 @@ func TestRedisModel(t *testing.T) {
 		inUse  = "a SET K v EX 9 > +OK; a GET K > $v; "
 		ended  = inUse + "b DEL K > :1; "
 
+		// Both have read the session, and the first has added x.
+		parallel = `a SET K {"s":"0"} EX 9 > +OK; a GET K > ${"s":"0","sessnode":"A"}; b GET K > ${"s":"0","sessnode":"B"}; ` +
+			`a SET K {"s":"0","x":"1","sessnode":"A"} EX 9 > +OK; `
+		removal  = parallel + `b SET K {"sessnode":"B"} EX 9 > +OK; `
+		undone   = removal + `a SET K {"s":"0","sessnode":"A"} EX 9 > +OK; `
+		reopened = parallel + `a DEL K > :1; a GET K > nil; `
+
 		overlapped = inUse + "a GET K > $v; a SET K w EX 9 > +OK; a SET K x EX 9 > +OK; b DEL K > :1; a GET K > nil; a SET K y EX 9 > +OK; "
 	)
-	keys := map[string]string{"new-ids": "sess:1", "same-id": "PHPREDIS_SESSION:1"}
+	keys := map[string]string{"new-ids": "sess:1", "same-id": "PHPREDIS_SESSION:1", "merge": "koa:sess:1"}
 	tests := []struct {
 		workload, name, text string
 		blamed               string // the command that no order allows; empty: the history is valid
@@ -121,6 +128,16 @@ func TestRedisModel(t *testing.T) {
 		{"new-ids", "dropped after overlapping requests", overlapped + "final K > nil", ""},
 		{"new-ids", "written after overlapping requests", overlapped + "final K > $y", "GET"},
 		{"new-ids", "dropped after a miss", ended + "c GET K > nil; c SET K w EX 9 > +OK; final K > nil", "GET"},
+
+		{"merge", "both changes are kept", removal + `final K > ${"x":"1","sessnode":"C"}`, ""},
+		{"merge", "the last write wins", removal + `final K > ${"sessnode":"C"}`, "GET"},
+		{"merge", "a second save undoes the first", undone + `final K > ${"sessnode":"C"}`, ""},
+		{"merge", "a second save is lost", undone + `final K > ${"x":"1","sessnode":"C"}`, "GET"},
+		{"merge", "a removed entry returns", undone + `final K > ${"s":"0","sessnode":"C"}`, "GET"},
+		{"merge", "a read has no stamp", parallel + `final K > ${"s":"0","x":"1"}`, "GET"},
+		{"merge", "a stamp is served again", parallel + `final K > ${"s":"0","x":"1","sessnode":"A"}`, "GET"},
+		{"merge", "a new login", reopened + `a SET K {} EX 9 > +OK; b SET K {"y":"1","sessnode":"B"} EX 9 > +OK; final K > ${"sessnode":"C"}`, ""},
+		{"merge", "a logout is undone", reopened + `b SET K {"s":"0","sessnode":"B"} EX 9 > +OK; final K > ${"s":"0","sessnode":"C"}`, "GET"},
 
 		{"same-id", "only the late write is dropped", ended + "c SET K w EX 9 > +OK; a SET K x EX 9 > +OK; final K > $w", ""},
 		{"same-id", "kept after reading again", ended + "a GET K > nil; a SET K w EX 9 > +OK; final K > $w", ""},

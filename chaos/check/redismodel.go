@@ -31,7 +31,7 @@ const (
 // redisFact names one part of the model's state.
 type redisFact struct {
 	kind    factKind
-	key, by string // by is a connection, or the id of a RENAME
+	key, by string // by is a connection, the id of a RENAME, a stamp, or the name of an entry
 }
 
 type factKind int
@@ -45,6 +45,9 @@ const (
 	hasRead                   // the connection has read the session, and has neither found it missing nor deleted it since
 	carried                   // the value that a RENAME has read
 	nextStage                 // nextStage records how far a RENAME has got.
+	deletions                 // a mark for each time that the key was deleted, or had been at the read with a stamp
+	readValue                 // the value that the read with a stamp has seen
+	changedBy                 // the stamp of the read that was the last to change an entry
 )
 
 // redisState is the state of a group of keys. A fact that does not hold is absent.
@@ -60,17 +63,25 @@ var redisModel = (&porcupine.NondeterministicModel{
 	Step: func(before, input, _ any) (after []any) {
 		step := input.(redisStep)
 		for _, s := range before.(redisState).choices(step) {
-			if step.words[0] == "RENAME" {
-				if s.rename(step) {
-					after = append(after, s)
-				}
-			} else if reply := s.apply(step); step.reply == "" || step.reply == reply {
+			if s.take(step) {
 				after = append(after, s)
 			}
 		}
 		return after
 	},
 }).ToModel()
+
+// take runs a step, and reports whether it is possible now with its reply.
+func (s redisState) take(step redisStep) bool {
+	switch {
+	case step.words[0] == "RENAME":
+		return s.rename(step)
+	case strings.HasPrefix(step.words[1], mergePrefix):
+		return s.applyToSession(step)
+	}
+	reply := s.apply(step)
+	return step.reply == "" || step.reply == reply
+}
 
 // redisForms are the commands of the model. "_" stands for any word.
 var redisForms = [][]string{

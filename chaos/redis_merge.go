@@ -1,0 +1,46 @@
+package chaos
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os/exec"
+	"strings"
+)
+
+// mergeWorkload uses sessions in JSON as a library does, under a merge rule.
+var mergeWorkload = redisWorkload{"redis-merge", []string{"koa:sess:%s"}, nextForMerge}
+
+// mergeFlags concern only the keys of mergeWorkload. Under pooled, a read reopens a deleted key, and then only its stamp stops a stale write.
+var mergeFlags = []string{"-redis-sessions", "koa-generic-session", "-redis-rules", "pooled=koa:sess:*,merge=*"}
+
+// acceptsMergeFlags reports whether a binary knows the merge rule. Those of v0.5 and earlier do not. An empty name stands for this one.
+func acceptsMergeFlags(ctx context.Context, binary string) bool {
+	return binary == "" || exec.CommandContext(ctx, binary, append([]string{"config", "show"}, mergeFlags...)...).Run() == nil
+}
+
+// nextForMerge reads a session, and saves it any number of times with one entry set or removed. Each client has an entry of its own, and
+// all share another. In some rounds, one client deletes the session once.
+func nextForMerge(t *redisTurn) string {
+	const shared = "shared"
+	key, own := t.keys[0], fmt.Sprint("c", t.client)
+	if text, isValue := strings.CutPrefix(t.lastReply, "$"); isValue || t.lastReply == "nil" {
+		t.entries = map[string]string{}
+		_ = json.Unmarshal([]byte(text), &t.entries) // The check reports a value that is no such map.
+	}
+	mayDelete := t.client == 0 && t.wave == 2 && strings.HasPrefix(t.lastReply, "$")
+	switch name := t.oneOf(own, own, shared); {
+	case t.wave == 0 && t.client == 0:
+		t.entries = map[string]string{shared: t.value()}
+	case mayDelete && t.IntN(3) == 0:
+		return "DEL " + key
+	case t.wave <= 1 || t.entries == nil || t.IntN(4) == 0:
+		return "GET " + key
+	case t.entries[name] != "" && t.IntN(3) > 0:
+		delete(t.entries, name)
+	default:
+		t.entries[name] = t.value()
+	}
+	text, _ := json.Marshal(t.entries) // A map of strings can always be encoded.
+	return fmt.Sprintf("SET %s %s EX %s", key, text, redisTTL)
+}
