@@ -270,7 +270,7 @@ func TestStoredSessionHasNoStamp(t *testing.T) {
 		return res.Session
 	}
 	c.do("SET", key, `a|i:1;`)
-	for _, added := range []string{`b|i:2;`, `e|i:3;`} {
+	for _, added := range []string{`b|i:2;`, `c|O:1:"C":0:{}d|r:4;`, `e|i:3;`} {
 		c.do("SET", key, c.do("GET", key)+added)
 		if text, _ := stored(key).Get(model.AttrRedisString); bytes.Contains(text, []byte("v1.")) || !bytes.HasSuffix(text, []byte(added)) {
 			t.Errorf("got %s after adding %s", text, added)

@@ -12,7 +12,7 @@
 //	step.go          a step, and the batches in which steps on one key share a commit
 //	write*.go        load or guess, apply, commit and retry; holds, locks and RENAME
 //	atomic*.go       scripts and transactions on several keys
-//	stalewrite*.go   which writes after a logout are dropped
+//	stalewrite*.go   which writes after a logout are dropped, with one policy for each kind of rule
 //	login*.go        giving a key a user, under the user's limit and block
 //	logout*.go       logouts by operators, and during a network partition
 package keyspace

@@ -15,8 +15,7 @@
 //   - For GET and GETEX, reply with [Key.Read] if merging is turned on. A read stores nothing.
 //   - For SET, call [Key.Write] if merging is turned on, or if [MayHaveStamp] is true: a node must understand the stamps of other nodes.
 //     Act on the [Outcome]. Commit the text and the state together, and only if the key has not changed since it was loaded. After a
-//     conflict, load it again and call Write with the same written text.
-//   - Show or export a stored value through [Strip]. Few stored values have a stamp.
+//     conflict, load it again and call Write with the same written text. The result has no stamp, unless its format is unknown.
 //   - [Check] says whether a value can be merged.
 //
 // The state has less than 1 KiB, and belongs in a reserved attribute beside the value. It is valid only for the text that it was

@@ -46,7 +46,7 @@ const (
 	Replaced Outcome = iota + 1
 	// Merged means that the result also has changes of other requests.
 	Merged
-	// Unmerged means that the value cannot be merged safely, and is stored as it was written. Operators need a count of these.
+	// Unmerged means that the value cannot be merged safely, and is stored as it was written, apart from its stamp. Operators need a count of these.
 	Unmerged
 	// Dropped means that the write is stale, and must change nothing.
 	Dropped
@@ -103,28 +103,6 @@ func (k Key) Write(stored Stored, written []byte) Result {
 	w := newWorkspace()
 	defer w.release()
 	return w.write(k, stored, written)
-}
-
-// Strip returns a value of any library without its stamp, or the value itself if it has none. If references between the entries forbid
-// removing one, the stamp becomes an empty string.
-func Strip(text []byte) []byte {
-	if !MayHaveStamp(text) {
-		return text
-	}
-	w := newWorkspace()
-	defer w.release()
-	s := &w.stored
-	for _, library := range placesOfStamps {
-		s.split(text, library)
-		switch {
-		case s.stampAt < 0:
-		case s.IsEntangled:
-			return s.Replace(s.stampAt, nil)
-		default:
-			return s.withoutStamp()
-		}
-	}
-	return text
 }
 
 // Check returns why a library's value cannot be merged, or "" if it can.

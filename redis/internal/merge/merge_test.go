@@ -37,6 +37,13 @@ func (s *store) set(text string) Result {
 	return result
 }
 
+// strip returns a value without its stamp.
+func (s *store) strip(text string) string {
+	var parts session
+	parts.split([]byte(text), s.Library)
+	return string(parts.withoutStamp())
+}
+
 func (s *store) delete() { s.Stored = Stored{Generation: s.Generation + 1} }
 
 // edit replaces the first occurrence of each old text, as an application would change the session.
@@ -82,7 +89,7 @@ func TestParallelChangesAreKept(t *testing.T) {
 		t.Run(c.library, func(t *testing.T) {
 			s := newStore(c.library, c.stored)
 			first, second := s.get(), s.get()
-			if got := string(Strip([]byte(first))); got != c.stored {
+			if got := s.strip(first); got != c.stored {
 				t.Errorf("without its stamp, the value is %q", got)
 			}
 			if got := s.set(edit(t, first, c.first...)); got.Outcome != Replaced {
@@ -133,23 +140,20 @@ func TestSecondSaveOfALoginDoesNotUndoALogout(t *testing.T) {
 	s.want(t, s.set(login), Dropped, UserChanged, `{"passport":{}}`)
 }
 
-func TestValueWithReferencesKeepsItsStamp(t *testing.T) {
+func TestValueWithReferencesKeepsTheEntryOfItsStamp(t *testing.T) {
 	const object = `o|O:1:"C":0:{}p|r:3;`
 	s := newStore("phpredis", `user|i:1;`)
 	s.UserPath = "user"
 	written := s.get() + object
-	s.want(t, s.set(written), Unmerged, Entangled, written)
-	if got, want := string(Strip(s.Text)), `user|i:1;sessnode|s:0:"";`+object; got != want {
-		t.Errorf("stripped: got %q, want %q", got, want)
-	}
+	s.want(t, s.set(written), Unmerged, Entangled, `user|i:1;sessnode|s:0:"";`+object)
 
 	slow, logout := s.get(), s.get()
-	if slow == written || string(Strip([]byte(slow))) != string(Strip(s.Text)) {
+	if slow == written || s.strip(slow) != string(s.Text) {
 		t.Errorf("a read of %q gives %q, want only another stamp", written, slow)
 	}
 	logout = edit(t, logout, `user|i:1;`, `user|N;`)
 	s.set(logout)
-	s.want(t, s.set(slow), Dropped, UserChanged, logout)
+	s.want(t, s.set(slow), Dropped, UserChanged, `user|N;sessnode|s:0:"";`+object)
 }
 
 func TestEmptiedSessionIsDeleted(t *testing.T) {

@@ -96,7 +96,7 @@ func (r *oracleRace) play() {
 	read := r.show(string(r.store.Text))
 	first, second := r.store.get(), r.store.get()
 	r.compare("the stamped session", r.show(first), read)
-	r.compare("the stripped session", r.show(string(Strip([]byte(first)))), read)
+	r.compare("the stripped session", r.show(r.store.strip(first)), read)
 	wasMergeable := Check(r.store.Library, r.store.Text) == ""
 
 	first, second = r.ask("edit", first), r.ask("edit", second)

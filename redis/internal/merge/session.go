@@ -16,17 +16,6 @@ type session struct {
 	stamp   []byte // stamp is the text of that entry.
 }
 
-// placesOfStamps has one row for each place in which some library has its stamp.
-var placesOfStamps = func() (rows []*libraries.Merging) {
-	for i := range libraries.All {
-		row := &libraries.All[i].Merging
-		if !slices.ContainsFunc(rows, func(earlier *libraries.Merging) bool { return earlier.Holder == row.Holder }) {
-			rows = append(rows, row)
-		}
-	}
-	return rows
-}()
-
 func placeOfStamp(library *libraries.Merging) userpath.Place {
 	if library.Holder != "" {
 		return userpath.InHolder
@@ -59,7 +48,7 @@ func (s *session) findStamp(place userpath.Place) bool {
 			continue
 		}
 		text := s.Text(e)
-		isBlank := text != nil && len(text) == 0 // Strip leaves this.
+		isBlank := text != nil && len(text) == 0 // withoutStamp leaves this.
 		isStamp := isBlank || bytes.HasPrefix(text, []byte(stampPrefix))
 		if !isStamp || s.stampAt >= 0 {
 			s.stampAt, s.stamp = -1, nil
@@ -70,10 +59,14 @@ func (s *session) findStamp(place userpath.Place) bool {
 	return true
 }
 
-// withoutStamp returns the value without its stamp, unless that would break its references. Afterwards the entries are no longer valid.
+// withoutStamp returns the value without its stamp. If removing an entry would break its references, the stamp becomes an empty string.
+// Afterwards the entries are no longer valid.
 func (s *session) withoutStamp() []byte {
-	if s.stampAt < 0 || s.IsEntangled {
+	switch {
+	case s.stampAt < 0:
 		return s.text
+	case s.IsEntangled:
+		return s.Replace(s.stampAt, nil)
 	}
 	return s.Join(slices.Delete(s.Entries, s.stampAt, s.stampAt+1))
 }

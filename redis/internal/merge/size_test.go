@@ -99,7 +99,6 @@ func FuzzAnyBytes(f *testing.F) {
 		original := bytes.Clone(text)
 		stored := Stored{Exists: true, Text: text, State: state}
 		stamped := k.Read(stored, 1)
-		Strip(stamped)
 		k.Write(stored, other)
 
 		if Check(k.Library, text) == "" {

@@ -35,7 +35,7 @@ func printSessions(w io.Writer, r *redischeck.Report) {
 		return
 	}
 	fmt.Fprintln(w, "\nGive the settings to all nodes and proxies, and to 'sessnode import'. Name only a library that you use, because a wrong one can")
-	fmt.Fprintln(w, "block logins. A logout that rewrites the session instead of deleting it is never protected.")
+	fmt.Fprintln(w, "block logins. A logout that rewrites the session instead of deleting it is protected only by a merge rule.")
 }
 
 // printGroup prints what protects some keys, and what would. It says unprotected if no rule is in effect.
