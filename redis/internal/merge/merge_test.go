@@ -182,6 +182,13 @@ func TestEmptiedSessionIsDeleted(t *testing.T) {
 	}
 }
 
+// Flask-Session 0.5 stores such a session for every visitor. Deleting it would drop the write of a parallel request.
+func TestSessionThatWasReadEmptyIsKept(t *testing.T) {
+	const empty = "\x81\xaa_permanent\xc3"
+	s := newStore("flask-session-0.6", empty)
+	s.want(t, s.set(s.get()), Replaced, "", empty)
+}
+
 func TestOnlyAConflictBesideFlashedEntriesPreventsAMerge(t *testing.T) {
 	s := newStore("laravel", `{"_flash":["m"],"m":1,"url":1}`)
 	aged := []string{`["m"],"m":1`, `[]`}

@@ -30,12 +30,13 @@ func (w *workspace) write(k Key, stored Stored, written []byte) Result {
 	case stored.Exists && hasLostUser(&st, before, k, stored.Text, storedHash):
 		return Result{Outcome: Dropped, Reason: UserChanged}
 	}
-	if w.written.isEmptied(k.Library) {
-		return Result{Outcome: Emptied}
-	}
 
 	if obstacle == "" {
 		obstacle = w.findChanges(&st, before)
+	}
+	isUntouched := st.hasEntries && w.table.changed == 0 // No library deletes a session that was already empty when it was read.
+	if !isUntouched && w.written.isEmptied(k.Library) {
+		return Result{Outcome: Emptied}
 	}
 	hasChangesOfOthers := stored.Exists && !isOwn && storedHash != st.text
 	var result Result
