@@ -48,7 +48,7 @@ LIBRARIES := examples/redis/libraries
 include $(wildcard $(LIBRARIES)/*.mk)
 
 .PHONY: libraries-test $(LIBRARY_SETS:%=libraries-%)
-libraries-test: build $(addprefix libraries-,$(or $(SETS),$(LIBRARY_SETS))) ## race the logouts of every session library on Redis and on sessnode; installs them (root); SETS=node ONLY=express runs one, ARGS=-update writes the manual's table
+libraries-test: build $(addprefix libraries-,$(or $(SETS),$(LIBRARY_SETS))) ## race the logouts and parallel changes of every session library on Redis and on sessnode; installs them (root); SETS=node ONLY=express runs one, ARGS=-update writes the manual's tables
 	.ci/debian-packages redis-server:redis-server
 	$(GO) test ./$(LIBRARIES) -count 1 -timeout 30m -v -sessnode $(CURDIR)/bin/sessnode -only '$(ONLY)' $(ARGS)
 

@@ -14,7 +14,7 @@ var phpApplications = []*application{{
 }, {
 	// The logout waits for the lock of the slow request. When its retries are used up, it goes on without the lock.
 	name: "phpredis-locking", title: "PHP 8.2 with phpredis 5.3, after the logout has given up waiting for the lock", library: "phpredis",
-	dir: "php/phpredis", command: "../serve.sh -d redis.session.locking_enabled=1 index.php",
+	dir: "php/phpredis", command: "../serve.sh -d redis.session.locking_enabled=1 index.php", locks: true,
 }, {
 	name: "laravel", title: "Laravel 8", library: "laravel",
 	dir: "php/laravel", command: "../serve.sh index.php",

@@ -8,7 +8,7 @@ const (
 
 	python      = pythonPackages + "others/bin/python -B "
 	flaskPython = pythonPackages + "flask/bin/python -B "
-	djangoSite  = python + "-m gunicorn --bind 127.0.0.1:$PORT --threads 16 --graceful-timeout 1 --no-control-socket django_site:application"
+	djangoSite  = python + "-m gunicorn --bind 127.0.0.1:$PORT --threads 32 --graceful-timeout 1 --no-control-socket django_site:application"
 )
 
 var pythonApplications = []*application{{
@@ -39,6 +39,7 @@ var pythonApplications = []*application{{
 }, {
 	name: "flask-session-0.5", title: "Flask-Session 0.5 with Flask-Login", library: "flask-session-0.6",
 	dir: "python", command: "PYTHONPATH=" + pythonPackages + "flask-session-0.5.0 " + flaskPython + "flask_site.py",
+	emptyBytes: 30,
 }, {
 	name: "quart-session", title: "Quart-Session 3.0", library: "quart-session",
 	dir: "python", command: python + "-m uvicorn --port $PORT --no-access-log quart_site:app",
@@ -47,7 +48,7 @@ var pythonApplications = []*application{{
 	dir: "python", command: python + "-m uvicorn --port $PORT --no-access-log starlette_site:app",
 }, {
 	name: "aiohttp-session", title: "aiohttp-session 2.12 with aiohttp-security", library: "aiohttp-session",
-	dir: "python", command: python + "aiohttp_site.py",
+	dir: "python", command: python + "aiohttp_site.py", emptyBytes: len("{}"),
 	prefixed: func(prefix string) string { return "aiohttp-session=" + strings.TrimSuffix(prefix, ":") + "_" },
 }}
 

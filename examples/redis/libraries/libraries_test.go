@@ -7,6 +7,7 @@ import (
 	"flag"
 	"regexp"
 	"slices"
+	"sync"
 	"testing"
 
 	"github.com/sessnode/sessnode/internal/harness/testcluster/servers"
@@ -27,7 +28,12 @@ var (
 //	POST /slow    reads the session, calls $BACKEND_URL/work?job=JOB with the field "job", and then changes the session.
 //	POST /logout  logs out in a way that deletes the session. That is the framework's usual way, or else the row's DeletingLogout.
 //
-// If the row has a DeletingLogout, then POST /usual-logout logs out without it.
+// If the row has a DeletingLogout, then POST /usual-logout logs out without it. If the library can merge, there are two more pages:
+//
+//	POST /change  reads the session, calls the backend, removes the entry named by the field "remove", and sets the one named by "set".
+//	              It answers with the names of all entries. With the field "busy", it first sets and saves the entry "busy" if the library
+//	              can save during a request, and removes that after the call. Each field may be empty.
+//	POST /forget  removes the user and leaves the rest of the session. /usual-logout takes its place if there is one.
 //
 // The server listens on 127.0.0.1:$PORT and answers several requests at once. It finds Redis at $REDIS_URL, or at $REDIS_HOST and
 // $REDIS_PORT. If $PREFIX is not empty, it is the prefix of the keys. The server may write files into $DATA.
@@ -42,6 +48,10 @@ type application struct {
 	prefixed func(prefix string) string
 	// isCache means that the application restores a missing key from its database, so that only its own logout ends a session.
 	isCache bool
+	// locks means that the library lets one request at a time use a session, so that there is nothing to merge.
+	locks bool
+	// emptyBytes is the size of the value that the library stores for a session without entries, if a merge rule deletes such a key instead.
+	emptyBytes int
 	// breaksOnRedis means that the slow request of a race leaves half a session on Redis, with which every page fails.
 	breaksOnRedis bool
 	// testDevices is nil, or tests the application's own way to name its users.
@@ -88,12 +98,21 @@ func TestLibraries(t *testing.T) {
 
 func (a *application) test(t *testing.T) {
 	var r results
+	var mergingOnRedis, merging *mergeResults
+	canMerge := a.row().Merging.Obstacle == ""
 	t.Run("Redis", func(t *testing.T) {
 		redis := servers.StartRedis(t).Addr
 		s := startSite(t, a, redis, "")
+		if canMerge {
+			mergingOnRedis = s.playWithoutMerging(t, redis)
+		}
 		r.onRedis = s.playRacesOnRedis(t)
 		s.checkProposal(t, redis, a.library)
 	})
+	var waiting sync.WaitGroup
+	if mergingOnRedis != nil { // This part waits for a failover, so it runs beside the others.
+		waiting.Go(func() { t.Run("merging", func(t *testing.T) { merging = a.playWithMerging(t, mergingOnRedis) }) })
+	}
 	t.Run("sessnode", func(t *testing.T) {
 		c := startCluster(t, a.library)
 		s := startSite(t, a, c.redis, "")
@@ -102,22 +121,33 @@ func (a *application) test(t *testing.T) {
 		r.checkPromises(t, a.row())
 	})
 	t.Run("prefix", func(t *testing.T) {
-		const prefix = "myapp:"
-		setting := a.library + "=" + prefix
-		if a.prefixed != nil {
-			setting = a.prefixed(prefix)
-		}
+		setting := a.settingWithPrefix()
 		c := startCluster(t, setting)
-		s := startSite(t, a, c.redis, prefix)
+		s := startSite(t, a, c.redis, ownPrefix)
 		s.checkOrdinaryUse(t, c)
 		if a.row().Gap == "" && s.undoesLogouts(t, alone) {
 			t.Errorf("with -redis-sessions %s, a slow request undid a logout", setting)
 		}
 	})
+	waiting.Wait()
 	if a.testDevices != nil {
 		t.Run("devices", func(t *testing.T) { a.testDevices(t, a) })
 	}
 	if !t.Failed() && r.onRedis != nil && r.onSessnode != nil {
 		checkManual(t, a, r)
 	}
+	if !t.Failed() && merging != nil && a.hasMergeRaces() {
+		checkManualOfMerging(t, a, mergingOnRedis, merging)
+	}
+}
+
+// ownPrefix is a prefix that an application gives its keys.
+const ownPrefix = "myapp:"
+
+// settingWithPrefix returns the value for -redis-sessions if the application has ownPrefix.
+func (a *application) settingWithPrefix() string {
+	if a.prefixed != nil {
+		return a.prefixed(ownPrefix)
+	}
+	return a.library + "=" + ownPrefix
 }

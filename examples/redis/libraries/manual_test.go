@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -17,6 +18,9 @@ const manualPage = "../../../docs/reference/libraries.md"
 const (
 	resultsHeader = "| Setup | Name | On Redis | On sessnode | What the application must add |\n|---|---|---|---|---|\n"
 	rowsHeader    = "| Name | Default prefix | Where the application changes it | Path of the user | How to use `GETEX` |\n|---|---|---|---|---|\n"
+	mergingHeader = "| Setup | Name | Changes kept on Redis | Changes kept with merging | Races lost on Redis | Races lost with merging |\n" +
+		"|---|---|---|---|---|---|\n"
+	obstaclesHeader = "| Name | Why its sessions are not merged |\n|---|---|\n"
 )
 
 // TestManualListsTheLibraries needs no library. Only TestLibraries can check the results in the manual.
@@ -26,7 +30,31 @@ func TestManualListsTheLibraries(t *testing.T) {
 		want = append(want, tableRow(code(l.Name), cmp.Or(code(l.Prefix), "none"), l.PrefixSetting, code(l.User), l.GetEx))
 	}
 	checkTable(t, rowsHeader, func([]string) []string { return want })
-	checkTable(t, resultsHeader, func(rows []string) []string { return withResult(t, rows, nil, "") })
+	checkTable(t, obstaclesHeader, func([]string) []string { return obstacleRows() })
+	checkTable(t, resultsHeader, func(rows []string) []string { return withResult(t, applications, rows, nil, "") })
+	checkTable(t, mergingHeader, func(rows []string) []string { return withResult(t, mergingApplications(), rows, nil, "") })
+}
+
+func obstacleRows() (rows []string) {
+	for i := range libraries.All {
+		l := &libraries.All[i]
+		_, obstacle := libraries.Use{Library: l, Prefix: l.Prefix}.MergedSessions()
+		if reason := cmp.Or(obstacle, l.Merging.ExcludedReason); reason != "" {
+			rows = append(rows, tableRow(code(l.Name), strings.ToUpper(reason[:1])+reason[1:]+"."))
+		}
+	}
+	return rows
+}
+
+func mergingApplications() []*application {
+	return slices.DeleteFunc(slices.Clone(applications), func(a *application) bool { return !a.hasMergeRaces() })
+}
+
+func checkManualOfMerging(t *testing.T, a *application, onRedis, merging *mergeResults) {
+	t.Helper()
+	lost := func(r *mergeResults) string { return cmp.Or(strings.Join(r.lost, ", "), "none") }
+	row := tableRow(a.title, code(a.library), strconv.Itoa(onRedis.kept), strconv.Itoa(merging.kept), lost(onRedis), lost(merging))
+	checkTable(t, mergingHeader, func(rows []string) []string { return withResult(t, mergingApplications(), rows, a, row) })
 }
 
 func checkManual(t *testing.T, a *application, r results) {
@@ -43,7 +71,7 @@ func checkManual(t *testing.T, a *application, r results) {
 		onRedis = "status 500 with the old cookie"
 	}
 	row := tableRow(a.title, code(a.library), onRedis, verdict(r.onSessnode), advice)
-	checkTable(t, resultsHeader, func(rows []string) []string { return withResult(t, rows, a, row) })
+	checkTable(t, resultsHeader, func(rows []string) []string { return withResult(t, applications, rows, a, row) })
 }
 
 // verdict describes the races with a logout that deletes the session.
@@ -58,8 +86,8 @@ func verdict(undone map[race]bool) string {
 }
 
 // withResult returns the rows of results in the order of the applications, with a new row for one of them. changed may be nil.
-func withResult(t *testing.T, rows []string, changed *application, row string) (all []string) {
-	for _, a := range applications {
+func withResult(t *testing.T, listed []*application, rows []string, changed *application, row string) (all []string) {
+	for _, a := range listed {
 		i := slices.IndexFunc(rows, func(r string) bool { return strings.HasPrefix(r, "| "+a.title+" | "+code(a.library)+" |") })
 		switch {
 		case a == changed:

@@ -24,9 +24,14 @@ type cluster struct {
 // Further flags override these settings.
 func startCluster(t *testing.T, sessions string, flags ...string) *cluster {
 	t.Helper()
+	return startClusterWith(t, append([]string{"-lease", "5s", "-redis-sessions", sessions, "-redis-rules", "none"}, flags...)...)
+}
+
+func startClusterWith(t *testing.T, flags ...string) *cluster {
+	t.Helper()
 	nodes := testcluster.NewProcesses(t, localcluster.Config{
 		Binary: *sessnode,
-		Flags:  append([]string{"-lease", "5s", "-slots", "16", "-redis-sessions", sessions, "-redis-rules", "none"}, flags...),
+		Flags:  append([]string{"-slots", "16"}, flags...),
 	})
 	c := &cluster{nodes, freeAddr(t)}
 	c.Nodes[0].Args = append(c.Nodes[0].Args, "-redis", c.redis)
@@ -55,9 +60,15 @@ func (s *site) checkOrdinaryUse(t *testing.T, c *cluster) {
 		s.checkDestroy(t, c, v)
 		v.logIn()
 	}
-	if warning := regexp.MustCompile(`WARNING.*(Redis|rule|redis-sessions).*`).FindString(c.run(t, "status")); warning != "" {
+	if warning := c.warning(t); warning != "" {
 		t.Errorf("the status says: %s", warning)
 	}
+}
+
+// warning returns the first warning in the status that concerns Redis libraries, or "".
+func (c *cluster) warning(t *testing.T) string {
+	t.Helper()
+	return regexp.MustCompile(`WARNING.*(Redis|rule|redis-sessions).*`).FindString(c.run(t, "status"))
 }
 
 // checkUser checks that the row's path finds a new visitor's user, whose id may not be the name, and that its logout ends the session.

@@ -55,23 +55,32 @@ func (v *visitor) logIn() {
 }
 
 // beginSlowRequest returns when the request has read the session. finish lets it go on, and returns when it has answered.
+// Some libraries fail a request whose session has ended, so any answer will do.
 func (v *visitor) beginSlowRequest() (finish func()) {
+	finishWithError := v.begin("/slow", url.Values{})
+	return func() { _ = finishWithError() }
+}
+
+// begin is beginSlowRequest for any page that calls the backend. finish returns the request's error.
+func (v *visitor) begin(path string, form url.Values) (finish func() error) {
 	name, j := rand.Text(), &job{make(chan struct{}), make(chan struct{})}
 	v.site.jobs.Store(name, j)
+	form.Set("job", name)
 	answered := make(chan struct{})
+	var err error
 	go func() {
 		defer close(answered)
-		// Some libraries fail a request whose session has ended, so any answer will do.
-		_, _ = v.try("POST", "/slow", url.Values{"job": {name}})
+		_, err = v.try("POST", path, form)
 	}()
 	select {
 	case <-j.begun:
 	case <-answered:
-		v.t.Error("the slow request did not call the backend")
+		v.t.Errorf("the slow request did not call the backend: %v", err)
 	}
-	return func() {
+	return func() error {
 		close(j.mayEnd)
 		<-answered
+		return err
 	}
 }
 

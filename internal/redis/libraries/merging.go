@@ -16,7 +16,7 @@ type Merging struct {
 	Holder string
 	// StoresEmptyText means that the library stores a session without entries as an empty value, as PHP does.
 	StoresEmptyText bool
-	// DeletesEmpty means that the library deletes a session that has become empty. A stamp keeps it from doing so, and so the store does.
+	// DeletesEmpty means that the library ends a session that has become empty. A stamp keeps it from doing so, and so the store deletes it.
 	DeletesEmpty bool
 	// Uncounted names the entries on the top level that a session may have and still be empty.
 	Uncounted []string

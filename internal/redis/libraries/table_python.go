@@ -64,5 +64,6 @@ var pythonLibraries = []Library{{
 	Sessions: []string{"[0-9a-f]{32}"},
 	IDs:      NeverReused, Cookie: PlainCookie, User: "session.AIOHTTP_SECURITY",
 	DeletingLogout: `await redis.delete(f"{storage.cookie_name}_{session.identity}")`,
-	Merging:        Merging{Holder: "session"},
+	// For an emptied session it removes the cookie, so that the next login gets a new id. Deleting the key has that effect too.
+	Merging: Merging{Holder: "session", DeletesEmpty: true, Uncounted: []string{"created"}},
 }}

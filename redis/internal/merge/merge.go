@@ -46,7 +46,8 @@ const (
 	Replaced Outcome = iota + 1
 	// Merged means that the result also has changes of other requests.
 	Merged
-	// Unmerged means that the value cannot be merged safely, and is stored as it was written, apart from its stamp. Operators need a count of these.
+	// Unmerged means that the value cannot be merged safely, and is stored as it was written, apart from its stamp. Operators need a count
+	// of these.
 	Unmerged
 	// Dropped means that the write is stale, and must change nothing.
 	Dropped

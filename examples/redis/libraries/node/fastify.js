@@ -4,7 +4,7 @@ import formbody from '@fastify/formbody';
 import { RedisStore } from 'connect-redis';
 import fastify from 'fastify';
 import { createClient } from 'redis';
-import { address, prefix, secret, work } from './site.js';
+import { address, change, prefix, secret, work } from './site.js';
 
 const { default: session } = await import(process.argv[2]);
 
@@ -39,6 +39,11 @@ app.post('/login', async (request) => {
 app.post('/slow', async (request) => {
   await work(request.body?.job);
   request.session.count = (request.session.count ?? 0) + 1;
+  return page(request);
+});
+app.post('/change', (request) => change(request.session, request.body, () => request.session.save()));
+app.post('/forget', async (request) => {
+  delete request.session.user;
   return page(request);
 });
 app.post('/logout', async (request) => {

@@ -2,7 +2,7 @@
 import { Engine } from '@hapi/catbox-redis';
 import hapi from '@hapi/hapi';
 import yar from '@hapi/yar';
-import { address, prefix, secret, work } from './site.js';
+import { address, prefix, secret, value, work } from './site.js';
 
 const server = hapi.server({ ...address, cache: { provider: { constructor: Engine, options: { url: process.env.REDIS_URL } } } });
 await server.register({
@@ -24,6 +24,16 @@ post('/login', (request) => {
 post('/slow', async (request) => {
   await work(request.payload?.job);
   request.yar.set('count', (request.yar.get('count') ?? 0) + 1);
+  return page(request);
+});
+post('/change', async ({ payload, yar }) => {
+  await work(payload.job);
+  if (payload.remove) yar.clear(payload.remove);
+  if (payload.set) yar.set(payload.set, value);
+  return Object.keys(yar._store).join(' ') + '\n'; // yar has no public list of entries, and hapi answers an empty text with 204.
+});
+post('/forget', (request) => {
+  request.yar.clear('user');
   return page(request);
 });
 post('/logout', (request) => {

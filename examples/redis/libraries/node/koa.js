@@ -2,7 +2,7 @@
 import { text } from 'node:stream/consumers';
 import Koa from 'koa';
 import redisStore from 'koa-redis';
-import { address, prefix, secret, work } from './site.js';
+import { address, change, prefix, secret, work } from './site.js';
 
 const { default: session } = await import(process.argv[2]);
 
@@ -17,6 +17,12 @@ app.use(async (ctx) => {
     case '/slow':
       await work(form.get('job'));
       ctx.session.count = (ctx.session.count ?? 0) + 1;
+      break;
+    case '/change':
+      ctx.body = await change(ctx.session, Object.fromEntries(form));
+      return;
+    case '/forget':
+      delete ctx.session.user;
       break;
     case '/logout':
       ctx.session = null;

@@ -44,6 +44,14 @@ async def slow(request: web.Request) -> web.Response:
     return await page(request)
 
 
+@routes.post("/change")
+async def change(request: web.Request) -> web.Response:
+    session = await aiohttp_session.get_session(request)
+    form = {name: str(value) for name, value in (await request.post()).items()}
+    await backend.work_async(form["job"])
+    return web.Response(text=backend.change(session, form))
+
+
 @routes.post("/usual-logout")
 async def usual_logout(request: web.Request) -> web.Response:
     await aiohttp_security.forget(request, web.Response())

@@ -51,9 +51,24 @@ def slow(request: HttpRequest) -> HttpResponse:
     return page(request)
 
 
+def change(request: HttpRequest) -> HttpResponse:
+    request.session.keys()  # Django reads the session at its first use.
+    if request.POST["busy"]:
+        request.session["busy"] = True
+        request.session.save()
+    backend.work(request.POST["job"])
+    request.session.pop("busy", None)
+    return HttpResponse(backend.change(request.session, request.POST), content_type="text/plain")
+
+
+def forget(request: HttpRequest) -> HttpResponse:
+    del request.session[auth.SESSION_KEY]
+    return page(request)
+
+
 def logout(request: HttpRequest) -> HttpResponse:
     auth.logout(request)
     return page(request)
 
 
-urlpatterns = [path("", page), path("login", login), path("slow", slow), path("logout", logout)]
+urlpatterns = [path("", page), *(path(view.__name__, view) for view in (login, slow, change, forget, logout))]

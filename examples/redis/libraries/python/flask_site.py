@@ -43,6 +43,12 @@ def slow() -> str:
     return page()
 
 
+@app.post("/change")
+def change() -> str:
+    backend.work(request.form["job"])
+    return escape(backend.change(session, request.form))
+
+
 @app.post("/usual-logout")
 def usual_logout() -> str:
     logout_user()

@@ -32,6 +32,13 @@ async def slow() -> str:
     return await page()
 
 
+@app.post("/change")
+async def change() -> str:
+    form = await request.form
+    await backend.work_async(form.get("job", ""))
+    return escape(backend.change(session, form))
+
+
 @app.post("/usual-logout")
 async def usual_logout() -> str:
     session.pop("user", None)

@@ -34,6 +34,16 @@ async def slow(request: Request) -> Response:
     return await page(request)
 
 
+async def change(request: Request) -> Response:
+    await backend.work_async(await field(request, "job"))
+    return PlainTextResponse(backend.change(request.session, {name: await field(request, name) for name in ("set", "remove")}))
+
+
+async def forget(request: Request) -> Response:
+    request.session.pop("user", None)
+    return await page(request)
+
+
 async def logout(request: Request) -> Response:
     request.session.clear()
     return await page(request)
@@ -46,6 +56,8 @@ app = Starlette(
         Route("/", page),
         Route("/login", login, methods=["POST"]),
         Route("/slow", slow, methods=["POST"]),
+        Route("/change", change, methods=["POST"]),
+        Route("/forget", forget, methods=["POST"]),
         Route("/logout", logout, methods=["POST"]),
     ],
     middleware=[Middleware(SessionMiddleware, store=store, cookie_https_only=False), Middleware(SessionAutoloadMiddleware)],

@@ -72,6 +72,23 @@ Route::post('/slow', function (Request $request): string {
     $request->session()->increment('count');
     return page();
 });
+Route::post('/change', function (Request $request): string {
+    $session = $request->session();
+    if ($request->input('busy')) {
+        $session->put('busy', true);
+        $session->save();
+    }
+    callBackend();
+    $session->forget(['busy', $request->input('remove')]);
+    if ($request->input('set')) {
+        $session->put($request->input('set'), VALUE);
+    }
+    return e(implode(' ', array_keys($session->all())));
+});
+Route::post('/forget', function (): string {
+    Auth::logout();
+    return page();
+});
 Route::post('/logout', function (Request $request): string {
     Auth::logout();
     $request->session()->invalidate();

@@ -18,6 +18,16 @@ case '/slow':
     callBackend();
     $_SESSION['count'] = ($_SESSION['count'] ?? 0) + 1;
     break;
+case '/change':
+    callBackend();
+    unset($_SESSION[$_POST['remove']]);
+    if ($_POST['set']) {
+        $_SESSION[$_POST['set']] = VALUE;
+    }
+    exit(htmlspecialchars(implode(' ', array_keys($_SESSION))));
+case '/forget':
+    unset($_SESSION['user']);
+    break;
 case '/logout':
     $_SESSION = [];
     session_destroy();

@@ -9,6 +9,7 @@ use Symfony\Component\DependencyInjection\Loader\Configurator\ContainerConfigura
 use Symfony\Component\HttpFoundation\{Request, Response};
 use Symfony\Component\HttpFoundation\Session\Storage\Handler\RedisSessionHandler;
 use Symfony\Component\Routing\Loader\Configurator\RoutingConfigurator;
+use Symfony\Component\Security\Core\Authentication\Token\Storage\TokenStorageInterface;
 use Symfony\Component\Security\Core\Security;
 use Symfony\Component\Security\Core\User\{InMemoryUser, UserInterface, UserProviderInterface};
 
@@ -69,6 +70,26 @@ final class Kernel extends Symfony\Component\HttpKernel\Kernel
         return $this->page($security);
     }
 
+    public function change(Request $request): Response
+    {
+        $session = $request->getSession();
+        $session->start();
+        callBackend();
+        $session->remove($request->get('remove'));
+        if ($request->get('set')) {
+            $session->set($request->get('set'), VALUE);
+        }
+        return new Response(htmlspecialchars(implode(' ', array_keys($session->all()))));
+    }
+
+    // This is what a logout does with invalidate_session: false.
+    public function forget(TokenStorageInterface $tokens, Security $security): Response
+    {
+        $security->getUser();
+        $tokens->setToken(null);
+        return $this->page($security);
+    }
+
     private function configureContainer(ContainerConfigurator $container): void
     {
         $services = $container->services();
@@ -96,6 +117,8 @@ final class Kernel extends Symfony\Component\HttpKernel\Kernel
     {
         $routes->add('page', '/')->controller([$this, 'page']);
         $routes->add('slow', '/slow')->controller([$this, 'slow']);
+        $routes->add('change', '/change')->controller([$this, 'change']);
+        $routes->add('forget', '/forget')->controller([$this, 'forget']);
         $routes->add('login', '/login');
         $routes->add('logout', '/logout');
     }
