@@ -29,7 +29,7 @@ type Library struct {
 	// GetEx says how to make the library read a session and restart its TTL with one GETEX, in Markdown. It is empty if it cannot.
 	GetEx string
 	// DeletingLogout is the code that an application must add to its logout, if the framework's usual logout rewrites the session
-	// instead of deleting it. No store can protect such a logout.
+	// instead of deleting it. Only a merge rule protects such a logout.
 	DeletingLogout string
 	// Gap says when a slow request still undoes a logout, if that is so for a reason which no line in the application removes.
 	Gap string
