@@ -301,6 +301,17 @@ func TestWritesThatCannotBeMergedAreCountedAndExplained(t *testing.T) {
 	}
 }
 
+func TestOwnEntryWithTheNameOfTheStampIsLeftAloneWithoutTheRule(t *testing.T) {
+	const text = `{"sessnode":"ours"}`
+	server := New(Config{Store: clienttest.NewStore(), Rules: rulesFor(t, "", "express")})
+	t.Run("serve", func(t *testing.T) {
+		connectTo(t, server).transcript(fmt.Sprintf("SET %s %s → OK\nGET %[1]s → %[2]s", mergedKey, text))
+	})
+	if got, advice := server.Stats().UnmergedWrites, server.Advice(); got != 0 || len(advice) != 0 {
+		t.Errorf("got %d writes that were not merged, and the advice %q", got, advice)
+	}
+}
+
 func TestMergeWarningsEndWithTheirRemedy(t *testing.T) {
 	for _, test := range []struct {
 		rules, libraries string
@@ -308,6 +319,7 @@ func TestMergeWarningsEndWithTheirRemedy(t *testing.T) {
 	}{
 		{"merge=*", "", 1}, {"merge=*", "express,django", 0}, {"", "express,rails", 0}, {"merge=*", "express,rails,scs", 2},
 		{"merge=sess:*", "express,rails", 0}, {"merge=*", "koa-session", 1}, {"merge=*", "koa-session=koa:", 0},
+		{"merge=express", "express", 1}, {"merge=true", "express", 1}, {"merge=shop:*", "express", 1}, {"merge=sess:a*", "express", 0},
 	} {
 		rules := rulesFor(t, test.rules, test.libraries)
 		if got := rules.set.MergeWarnings(); len(got) != test.want {

@@ -50,10 +50,18 @@ func TextIfStamped(text []byte) [][]byte {
 // Save sets the string that a client has written, or merges it with the key's value. It keeps the TTL. If the client has emptied a session
 // that its library would have deleted, the key no longer exists afterwards.
 func (v *Value) Save(text []byte) {
-	var m Merging
-	if merge.MayHaveStamp(text) || v.Origin.Rules.Merges(v.Origin.Key) {
-		m = v.Origin.Rules.MergingOf(v.Origin.Key)
+	hasRule := v.Origin.Rules.Merges(v.Origin.Key)
+	if !hasRule && !merge.MayHaveStamp(text) {
+		v.SetString(text)
+		return
 	}
+	v.saveMerged(text, v.Origin.Rules.MergingOf(v.Origin.Key))
+	if !hasRule { // The text may only look like a stamp, and nobody has asked this node to merge.
+		v.Unmerged = ""
+	}
+}
+
+func (v *Value) saveMerged(text []byte, m Merging) {
 	if m.Library == nil {
 		v.SetString(text)
 		v.Unmerged = m.Obstacle

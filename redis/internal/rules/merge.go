@@ -79,12 +79,34 @@ func (r *Set) MergeWarnings() (all []string) {
 	if len(r.merges) > 0 && len(r.Uses) == 0 {
 		return []string{"the merge rule has no effect, because no session library is named: name yours with -redis-sessions"}
 	}
+	for _, rule := range r.merges {
+		if !slices.ContainsFunc(r.libraryKeys, func(keys *libraryKeys) bool { return keys.mayMatch(rule.Pattern) }) {
+			all = append(all, fmt.Sprintf("the merge rule has no effect, because %q matches no key of a named library: write a pattern of "+
+				"keys, such as merge=*", rule.Pattern))
+		}
+	}
 	for _, keys := range r.libraryKeys {
 		if _, obstacle := keys.use.MergedSessions(); obstacle != "" && r.Merges(keys.pattern) {
 			all = append(all, unmergedWarning(keys.use, keys.obstacle))
 		}
 	}
 	return slices.Compact(all)
+}
+
+// mayMatch is false only if a pattern matches none of the keys. It compares what comes before the first wildcard.
+func (k *libraryKeys) mayMatch(pattern string) bool {
+	start, own := literalStart(pattern), literalStart(k.pattern)
+	if start == pattern {
+		return k.glob.Matches(pattern)
+	}
+	return strings.HasPrefix(start, own) || strings.HasPrefix(own, start)
+}
+
+func literalStart(pattern string) string {
+	if i := strings.IndexAny(pattern, `*?[\`); i >= 0 {
+		return pattern[:i]
+	}
+	return pattern
 }
 
 // NoteUnmerged warns that a write to a session of a named library has replaced the value, although it should have been merged.
