@@ -64,7 +64,7 @@ func TestOverviewListsFewProblems(t *testing.T) {
 }
 
 func TestRedisClientsWarning(t *testing.T) {
-	for r, want := range map[RedisStatus]int{{}: 0, {8999, 10_000}: 0, {9000, 10_000}: 1} {
+	for r, want := range map[RedisStatus]int{{}: 0, {Clients: 8999, ClientsLimit: 10_000}: 0, {Clients: 9000, ClientsLimit: 10_000}: 1} {
 		if got := warnings(&Status{Redis: r}); len(got) != want {
 			t.Errorf("%+v: got %q, want %d warnings", r, got, want)
 		}
