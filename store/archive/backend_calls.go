@@ -15,9 +15,10 @@ const callTimeout = 20 * time.Second
 type calls struct {
 	backend Place
 	turn    chan struct{} // capacity 1; full during a call
+	guard   *guard
 }
 
-func newCalls(p Place) calls { return calls{p, make(chan struct{}, 1)} }
+func newCalls(p Place) calls { return calls{p, make(chan struct{}, 1), new(guard)} }
 
 // do runs f when it is the caller's turn.
 func (c calls) do(ctx context.Context, f func(ctx context.Context) error) error {
@@ -29,7 +30,7 @@ func (c calls) do(ctx context.Context, f func(ctx context.Context) error) error 
 	}
 	limited, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	err := f(limited)
+	err := c.guard.run(limited, c.backend, f)
 	if err != nil && ctx.Err() == nil && limited.Err() != nil {
 		return fmt.Errorf("no answer within %v", callTimeout)
 	}

@@ -31,6 +31,10 @@ type sender struct {
 	// isReplacement means that the log replaces one that was read wrongly, and has not been read back itself. It is not replaced in turn, so
 	// that an archive which damages everything does not fill up.
 	isReplacement bool
+
+	// committedLog and committedOpening are the name and the manifest.TakenOverMS of this run's last commit.
+	committedLog     string
+	committedOpening int64
 }
 
 func newSender(l *Log) *sender {
@@ -123,10 +127,11 @@ func (s *sender) report(ctx context.Context, err error) error {
 	before := s.problem
 	s.problem = err
 	s.mu.Unlock()
+	isNewRefusal := errors.Is(err, errUnknownOpening) && !errors.Is(before, errUnknownOpening)
 	switch {
 	case err == nil && before != nil:
 		s.log.Info("archive uploads have recovered")
-	case err != nil && before == nil:
+	case err != nil && before == nil, isNewRefusal:
 		s.log.Warn("archive uploads are failing; changes stay on disk until they succeed", "error", err)
 	}
 	s.noteOutcome(ctx, err)
@@ -139,6 +144,7 @@ func (s *sender) round(ctx context.Context, m manifest, cluster string) error {
 	if err := s.findUnread(); err != nil {
 		return fmt.Errorf("read the disk: %w", err)
 	}
+	s.requireOpening(cluster, m.Cluster)
 	if err := s.openOwn(ctx, cluster); err != nil {
 		return err
 	}
@@ -284,6 +290,8 @@ func (s *sender) commit(ctx context.Context, m manifest, files []summedFile) err
 		return err
 	}
 	s.own.files, s.own.manifest, s.own.phase = files, about, m.Phase
+	s.committedLog, s.committedOpening = s.own.name, m.TakenOverMS
+	s.requireOpening(s.own.cluster, m.Cluster)
 	s.setArchived(all)
 	return s.readBackManifest(ctx, about, text)
 }

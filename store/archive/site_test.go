@@ -123,8 +123,17 @@ func (s *twoSites) wantSetAside(machines []*archivemodel.Machine, want int) {
 	}
 }
 
+func cannotUpload(cause string) func(node.Status) bool {
+	return func(s node.Status) bool { return strings.Contains(s.Store.Archive.Problem, cause) }
+}
+
 // copyArchive returns another archive with the present logs, as a database is after its replication has ended.
 func (s *twoSites) copyArchive() *archivemodel.Shared {
+	to := s.copyLogs()
+	return archivemodel.NewShared(func() archive.Place { return to })
+}
+
+func (s *twoSites) copyLogs() *archivetest.Memory {
 	ctx, to := s.t.Context(), archivetest.NewMemory()
 	logs, all := s.backend.Logs(ctx)
 	for _, l := range logs {
@@ -142,7 +151,7 @@ func (s *twoSites) copyArchive() *archivemodel.Shared {
 	if all != nil {
 		s.t.Fatal(all)
 	}
-	return archivemodel.NewShared(func() archive.Place { return to })
+	return to
 }
 
 // The east loses power, and boots by itself with its old disks and its old database. It waits, and joins without what only they have.
@@ -162,12 +171,44 @@ func TestReturningSiteWaitsAndJoinsWithoutItsDisks(t *testing.T) {
 		s.startWaiting(s.east)
 		s.east.RepairLink()
 		s.awaitOneCluster()
-		s.east.AwaitStatus("the old logs are reported", warns("has missed the last opening"))
+		s.east.AwaitStatus("the old database is refused", cannotUpload("does not know the last opening"))
 		s.wantSetAside(s.eastMachines, 1)
 		s.west.Verify()
 		if got := s.west.Has(s.east); got != 0 {
 			t.Errorf("%d sessions that the serving site never had are back", got)
 		}
+	})
+}
+
+// The name of the archive leads to an outdated or empty database for a while. The nodes leave that alone, and catch up afterwards.
+func TestNodesRefuseAnArchiveWithoutTheirOpening(t *testing.T) {
+	runSites(t, func(s *twoSites) {
+		s.east.Kill(s.eastMachines...)
+		current, outdated := s.backend.Memory, s.copyLogs()
+		s.west.Inherit(s.east)
+		s.takeOver()
+		s.west.Archived()
+		switchTo := func(database *archivetest.Memory) {
+			s.archive.SetAway(true)
+			time.Sleep(3 * time.Second)
+			synctest.Wait()
+			s.backend.Memory = database
+			s.archive.SetAway(false)
+		}
+		for cause, wrong := range map[string]*archivetest.Memory{"it is outdated": outdated, "none of its logs": archivetest.NewMemory()} {
+			before, _ := wrong.Logs(t.Context())
+			switchTo(wrong)
+			s.west.Visit()
+			s.west.AwaitStatus("the database is refused", cannotUpload(cause))
+			if after, _ := wrong.Logs(t.Context()); len(after) != len(before) {
+				t.Errorf("the refused database has %d logs, want %d", len(after), len(before))
+			}
+		}
+		switchTo(current)
+		s.west.Archived()
+		s.west.Kill(s.westMachines...)
+		s.startWaiting(s.west, machines("west-1", "west-2")...)
+		s.open(s.west, false, opening.FromArchive)
 	})
 }
 

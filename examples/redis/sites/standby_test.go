@@ -170,7 +170,9 @@ func TestPowerCutFailbackAndSecondTakeover(t *testing.T) {
 	east.startWaiting()
 	between.repair()
 	east.awaitJoined()
-	east.awaitStatus("the old database is noticed", func(status string) bool { return strings.Contains(status, "has missed the last opening") })
+	east.awaitStatus("the nodes pass over the old database", func(status string) bool {
+		return strings.Contains(status, "the archive has all that is on the disk\n") && !strings.Contains(status, "has missed the last opening")
+	})
 	east.verify(before, last, inWest)
 
 	east.db.rebuildFrom(west.db)

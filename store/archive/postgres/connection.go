@@ -95,18 +95,19 @@ func (d *database) begin(ctx context.Context) (tx pgx.Tx, err error) {
 		}
 		_ = d.Close() // It is broken already.
 	}
-	if d.conn, err = connect(ctx, d.url); err != nil {
-		return nil, inOneLine(err)
+	if d.conn, err = d.chooseServer(ctx); err != nil {
+		return nil, err
 	}
 	return d.conn.BeginTx(ctx, options)
 }
 
-// connect parses the URL each time, because the password in a file may have changed.
-func connect(ctx context.Context, url string) (*pgx.Conn, error) {
+// connect parses the URL each time, because the password in a file may have changed. It leaves out the addresses in skipped.
+func connect(ctx context.Context, url string, skipped []string) (*pgx.Conn, error) {
 	config, err := parse(url)
 	if err != nil {
 		return nil, err
 	}
+	skipServers(config, skipped)
 	configs, failures := withPasswords(config, url)
 	for _, config := range configs {
 		conn, err := pgx.ConnectConfig(ctx, config)

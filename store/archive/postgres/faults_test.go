@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -89,6 +90,34 @@ func testSwitchover(t *testing.T, s *server) {
 	}
 	s.run(t.Context(), "other", "BEGIN READ WRITE; ALTER DATABASE postgres SET default_transaction_read_only = off; COMMIT")
 	mustSend(t, p, "a")
+}
+
+// Of two primaries, the place uses only the one that its check accepts, also while that one is down.
+func testRefusedServer(t *testing.T, former *server) {
+	current := startServer(t)
+	mustSend(t, openClosed(t, current.URL("postgres")), "opened")
+	p := openClosed(t, strings.Replace(current.URL("postgres"), current.Addr, former.Addr+","+current.Addr, 1))
+	mustSend(t, p, "a") // This connects to the first server.
+	errOutdated := errors.New("outdated")
+	p.(interface {
+		RequireServer(func(context.Context, archive.Place) error)
+	}).RequireServer(func(ctx context.Context, one archive.Place) error {
+		logs, err := one.Logs(ctx)
+		if err == nil && !slices.ContainsFunc(logs, func(l archive.Stored) bool { return l.Name == "opened" }) {
+			return errOutdated
+		}
+		return err
+	})
+	mustSend(t, p, "later")
+	current.stop()
+	if err := send(t.Context(), p, "later"); !errors.Is(err, errOutdated) || !strings.Contains(err.Error(), former.Addr) {
+		t.Errorf("got %v, want the refusal of %s", err, former.Addr)
+	}
+	current.start()
+	mustSend(t, p, "later")
+	if got := former.run(t.Context(), "postgres", "SELECT count(*) FROM sessnode.log WHERE name = 'later'"); got != "0" {
+		t.Errorf("the refused server has %s new logs, want 0", got)
+	}
 }
 
 func testDropped(t *testing.T, s *server) {

@@ -76,7 +76,7 @@ func check(url string) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 	defer cancel()
-	conn, err := connect(ctx, url)
+	conn, err := connect(ctx, url, nil)
 	switch sqlState(err) {
 	case "42704", "42601", "22023", "55P02": // A setting is unknown, malformed, invalid or fixed.
 	case "08P01": // PgBouncer gives all its errors this code.

@@ -20,6 +20,9 @@ type database struct {
 	url  string
 	conn *pgx.Conn // nil: none is open
 	has  tableSet  // as last seen on conn
+
+	check    func(context.Context, archive.Place) error // check is that of RequireServer, or nil.
+	isPinned bool                                       // isPinned means that no other connection may replace conn.
 }
 
 // Open returns the archive in the database that a URL names, as in postgres://user@host/database?sslmode=verify-full. What the URL leaves

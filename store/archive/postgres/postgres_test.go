@@ -53,6 +53,7 @@ func TestPlace(t *testing.T) {
 	t.Run("a read-only server", func(t *testing.T) { testReadOnly(t, s) })
 	t.Run("options", func(t *testing.T) { testOptions(t, s) })
 	t.Run("a switchover", func(t *testing.T) { testSwitchover(t, s) })
+	t.Run("a refused server", func(t *testing.T) { testRefusedServer(t, s) })
 	t.Run("dropped tables", func(t *testing.T) { testDropped(t, s) })
 	t.Run("a missing chunk", func(t *testing.T) { testMissingChunk(t, s) })
 	t.Run("tables of a later release", func(t *testing.T) {
