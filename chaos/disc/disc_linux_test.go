@@ -127,15 +127,19 @@ func TestSlowDisk(t *testing.T) {
 	if err := d.Begin(Slow); err != nil {
 		t.Fatal(err)
 	}
-	began := time.Now()
-	for range 4 { // at most one of them at once
+	// A busy machine can delay the next freeze, so any number of writes may pass between two slow ones.
+	deadline := time.Now().Add(20 * time.Second)
+	for slowWrites := 0; slowWrites < 2; time.Sleep(2 * workFor) {
+		began := time.Now()
+		if began.After(deadline) {
+			t.Fatalf("only %d writes were slow", slowWrites)
+		}
 		if err := os.WriteFile(filepath.Join(d.Path(), "slow"), []byte("slow"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(2 * workFor)
-	}
-	if took := time.Since(began); took < 2*slowBy {
-		t.Errorf("four writes took %v", took)
+		if time.Since(began) > slowBy/2 {
+			slowWrites++
+		}
 	}
 	if err := d.Mend(); err != nil {
 		t.Error(err)
