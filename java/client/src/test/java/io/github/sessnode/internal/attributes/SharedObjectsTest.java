@@ -74,6 +74,16 @@ class SharedObjectsTest {
     }
 
     @Test
+    void requestStoresASharedCollectionUnderItsMonitor() throws IOException {
+        List<String> cart = share(new Vector<>());
+        cart.add("tea");
+        attributes.set(first, "value", cart);
+        synchronized (cart) {
+            assertEquals(Set.of("value"), commit(attributes, first));
+        }
+    }
+
+    @Test
     void valueThatIsSetWaitsForALockThatIsReleased() throws Exception {
         List<String> cart = share(new Vector<>());
         CompletableFuture<Set<String>> commit;
