@@ -275,13 +275,16 @@ public final class SessnodeSession implements Session {
     /**
      * Ends this copy, because the session has ended before its changes were stored. After the request's own logout they just end with the
      * session, unless they include a new id, which means a login.
+     *
+     * @return whether the changes have ended with the request's own logout
      */
-    synchronized void endedBeforeSave(SessionEndedException cause) {
+    synchronized boolean endedBeforeSave(SessionEndedException cause) {
         boolean isIntended = loggedOutByRequest && id.equals(stored.id());
         if (!isIntended) {
             lost = cause;
         }
         end();
+        return isIntended;
     }
 
     /** Returns why changes were lost to the end of the session, or null if none were. */
