@@ -13,6 +13,9 @@ import (
 //
 // It returns the response, and the session as the handler has left it, which can be read but no longer changed. The response has the
 // cookie or token of the login, unless the handler has replaced or ended it.
+//
+// Taking flash messages is a change, so [client.TakeFlashes] fails on that session with [client.ErrRequestOver]. To check a message,
+// take it in a second request that has the response's cookie or token.
 func ServeLoggedIn(t testing.TB, sessions *client.Manager, user string, handler http.Handler, r *http.Request) (*httptest.ResponseRecorder, *client.Session) {
 	t.Helper()
 	var s *client.Session

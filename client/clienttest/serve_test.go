@@ -1,6 +1,7 @@
 package clienttest_test
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -32,6 +33,30 @@ func TestServeLoggedIn(t *testing.T) {
 	sessions.Wrap(handler).ServeHTTP(later, next)
 	if got, want := later.Body.String(), response.Body.String(); got != want {
 		t.Errorf("with the response's cookie the body is %q, want %q", got, want)
+	}
+}
+
+func TestServeLoggedInLeavesFlashesToTheNextRequest(t *testing.T) {
+	sessions := client.NewManager(clienttest.NewStore(), client.Cookie{Name: "sid"})
+	flash := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if err := client.Flash(client.FromContext(r.Context()), "saved"); err != nil {
+			t.Error(err)
+		}
+	})
+	response, s := clienttest.ServeLoggedIn(t, sessions, "ann", flash, httptest.NewRequest("POST", "/", nil))
+	if _, err := client.TakeFlashes[string](s); !errors.Is(err, client.ErrRequestOver) {
+		t.Errorf("TakeFlashes after the request: %v, want ErrRequestOver", err)
+	}
+
+	next := httptest.NewRequest("GET", "/", nil)
+	next.AddCookie(response.Result().Cookies()[0])
+	later := httptest.NewRecorder()
+	sessions.Wrap(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		messages, err := client.TakeFlashes[string](client.FromContext(r.Context()))
+		fmt.Fprint(w, messages, " ", err)
+	})).ServeHTTP(later, next)
+	if got, want := later.Body.String(), "[saved] <nil>"; got != want {
+		t.Errorf("the next request's body is %q, want %q", got, want)
 	}
 }
 
