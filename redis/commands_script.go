@@ -26,6 +26,9 @@ var scriptCommands = []command{
 
 const errNoScript protocol.Error = "NOSCRIPT No matching script. Please use EVAL."
 
+// errCostly ends a trial run that has reached a limit. The script runs again, with its full limits, when it is no longer ahead.
+var errCostly = errors.New("redis: the script is too costly to run ahead of earlier commands")
+
 // scriptKey returns the key of a script that declares one.
 func scriptKey(args [][]byte) (key []byte, isOnly bool) {
 	if string(args[1]) != "1" || len(args) < 3 {
@@ -70,13 +73,25 @@ func eval(ctx context.Context, r *request) error {
 		r.space.Err = err // A limit has stopped the script, and the transaction has only some of its writes.
 		return err
 	case len(keys) == 1 && !r.script.needsWorkspace.Load() && !r.conn.server.keys.IsLarge(r.name(keys[0])):
-		if err := r.do(ctx, keys[0], stepOf(r)); err != nil || !r.needsOtherKeys {
+		if err := r.evalAsStep(ctx, keys[0]); err != nil || !r.needsOtherKeys {
 			return err
 		}
 		r.script.needsWorkspace.Store(true)
 	}
 	t := keyspace.Transaction{Known: r.names(keys), AsScript: r.whileScriptWaits}
 	return r.atomically(ctx, t, func(w *workspace) error { return r.runScript(ctx, w) })
+}
+
+// evalAsStep runs a script on its only key. A costly one runs only among the first commands of its connection.
+func (r *request) evalAsStep(ctx context.Context, key []byte) error {
+	r.isTrial = !r.isAmongFirst(unfinishedMax)
+	err := r.do(ctx, key, stepOf(r))
+	if err != nil || r.scriptErr != errCostly {
+		return err
+	}
+	r.awaitAmongFirst(unfinishedMax)
+	r.isTrial, r.scriptErr = false, nil
+	return r.do(ctx, key, stepOf(r))
 }
 
 // evalOnKey runs a script on its only key. v changes only if the script uses no other key and stays within the limits. A writer
@@ -86,7 +101,7 @@ func evalOnKey(r *request, v *datatype.Value) error {
 		return r.scriptErr
 	}
 	access, err := r.conn.server.keys.OnCopy(r.name(r.Args[2]), v, func(w *keyspace.Workspace) error {
-		return r.runScript(r.conn.ctx, &workspace{Workspace: w})
+		return r.runScript(r.conn.ctx, &workspace{Workspace: w, isAhead: r.isTrial && !r.scriptWrote}) // A commit in doubt must not be repeated.
 	})
 	r.needsOtherKeys = err == keyspace.ErrOtherKey
 	if r.needsOtherKeys {
@@ -111,6 +126,7 @@ func (r *request) runScript(ctx context.Context, w *workspace) error {
 		defer run.cancel()
 	}
 	calls := scriptCalls{ctx: ctx, by: r, space: w, database: r.database, declared: keys}
+	run.clock.IsTrial = w.isAhead
 	w.Clock = &run.clock
 	s.scriptRuns.add(run)
 	reply, err := r.script.Run(r.Reply.Buf[:0], lua.Call{
@@ -123,6 +139,9 @@ func (r *request) runScript(ctx context.Context, w *workspace) error {
 	}
 	if limit, ok := errors.AsType[*lua.LimitError](err); ok {
 		w.Err = protocol.Error(limit.Error())
+		if w.isAhead && limit != lua.ErrKilled {
+			w.Err = errCostly
+		}
 		return w.Err
 	}
 	if err == nil {

@@ -152,11 +152,19 @@ func (r *request) queued() *request {
 }
 
 // isAhead reports whether the command is running although the reply to an earlier one has not been sent.
-func (r *request) isAhead() bool { return r.queued().overlaps && !r.conn.out.isFirst(r.queued()) }
+func (r *request) isAhead() bool { return !r.isAmongFirst(1) }
 
 // awaitEarlier returns when the replies to all earlier commands have been sent. The caller must hold no turn and no key.
-func (r *request) awaitEarlier() {
+func (r *request) awaitEarlier() { r.awaitAmongFirst(1) }
+
+// isAmongFirst reports whether fewer than count earlier commands have unsent replies.
+func (r *request) isAmongFirst(count int) bool {
+	return !r.queued().overlaps || r.conn.out.isAmongFirst(r.queued(), count)
+}
+
+// awaitAmongFirst returns when isAmongFirst is true. The caller must hold no turn and no key.
+func (r *request) awaitAmongFirst(count int) {
 	if r.queued().overlaps {
-		r.conn.out.awaitFirst(r.queued())
+		r.conn.out.awaitAmongFirst(r.queued(), count)
 	}
 }

@@ -247,22 +247,25 @@ func (q *queue) freeKeys(r *request, ready []*request) []*request {
 	return ready
 }
 
-// isFirst reports whether the replies before that of an unfinished command have been sent.
-func (q *queue) isFirst(r *request) bool {
+// isAmongFirst reports whether fewer than count unsent replies come before that of an unfinished command.
+func (q *queue) isAmongFirst(r *request, count int) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.list[0] == r
+	return slices.Contains(q.first(count), r)
 }
 
-// awaitFirst returns when isFirst is true for r.
-func (q *queue) awaitFirst(r *request) {
+// awaitAmongFirst returns when isAmongFirst is true.
+func (q *queue) awaitAmongFirst(r *request, count int) {
 	q.send()
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for q.list[0] != r {
+	for !slices.Contains(q.first(count), r) {
 		q.sent.Wait()
 	}
 }
+
+// first returns up to count commands from the start of the list. Called with mu held.
+func (q *queue) first(count int) []*request { return q.list[:min(count, len(q.list))] }
 
 // wait returns when no command is in flight.
 func (q *queue) wait() {

@@ -33,6 +33,7 @@ type request struct {
 	script         *script    // script is the script that the command runs.
 	needsOtherKeys bool       // needsOtherKeys means that the script used a key other than its only declared one.
 	scriptWrote    bool       // scriptWrote means that a run of the script on its only key has changed that.
+	isTrial        bool       // isTrial means that the script on its only key is too far ahead to get its full limits.
 	scriptErr      error      // scriptErr says why the script on its only key was stopped.
 
 	// The connection's queue owns and guards the fields below.

@@ -14,20 +14,20 @@ import (
 type workspace struct {
 	*keyspace.Workspace
 	messages outbox
-	// isAhead means that earlier commands of the connection may be unfinished, so that a script must keep to its declared keys.
+	// isAhead means that earlier commands of the connection may be unfinished, so that a script must keep to its declared keys, and is a trial run.
 	isAhead bool
 }
 
 // atomically runs body, as often as necessary, stores what its last run has changed, and then publishes its messages. t says what is known
 // of body in advance. An error of body is returned, and nothing is changed.
 //
-// Ahead of earlier commands it may use only its declared keys, and little memory. If it needs more, it waits for them and starts over.
+// Ahead of earlier commands it may use only its declared keys, little memory and little time. If it needs more, it waits for them and starts over.
 func (r *request) atomically(ctx context.Context, t keyspace.Transaction, body func(w *workspace) error) error {
 	if r.isAhead() {
 		err := r.attempt(ctx, t, body, true)
 		_, isUnknown := errors.AsType[protocol.UnknownOutcome](err)
 		_, isTooBig := errors.AsType[keyspace.TooBig](err)
-		if needsMore := isTooBig && !isUnknown || err == keyspace.ErrOtherKey; !needsMore {
+		if needsMore := isTooBig && !isUnknown || err == keyspace.ErrOtherKey || err == errCostly; !needsMore {
 			return err
 		}
 		r.awaitEarlier()

@@ -19,6 +19,10 @@ var ErrKilled = &LimitError{"ERR Script killed by user with SCRIPT KILL..."}
 // Clock measures the time of one run, including that of its commands, and shares the CPUs among long runs. Only Kill and IsKilled may be
 // called from another goroutine than that of the run.
 type Clock struct {
+	// IsTrial limits the run to trialSteps and trialTime, so that hundreds of such runs together cannot make another exceed a limit.
+	IsTrial bool
+
+	steps   int           // steps is roughly the work that the interpreter has done.
 	started time.Time     // started is moved forward by the length of each pause.
 	words   int           // words counts the words of the script's own command and of those that it has called. Each raises the limits.
 	turnEnd time.Duration // turnEnd counts from started, and is zero without a turn.
@@ -80,12 +84,15 @@ func (c *Clock) Check() error {
 func (c *Clock) check(free time.Duration) error {
 	used := time.Since(c.started)
 	left := timeMax + min(time.Duration(c.words)*wordTime, wordsTimeMax) - used
+	if c.IsTrial {
+		left = trialTime - used
+	}
 	switch {
 	case c.IsKilled():
 		return ErrKilled
 	case c.pauses > 0:
 		return nil
-	case left < 0:
+	case left < 0 || c.steps > trialSteps && c.IsTrial:
 		return errTime
 	case used < max(free, c.turnEnd):
 		return nil

@@ -33,6 +33,12 @@ const (
 	keyBytesPerWord = 64
 )
 
+// Limits of a trial run; see Clock.IsTrial. Allocations count as steps, so trialSteps also bounds the memory, to 640 KB.
+const (
+	trialSteps = 10_000
+	trialTime  = 250 * time.Millisecond
+)
+
 // Other limits of a run.
 const (
 	sharedMax      = 512 << 20 // sharedMax bounds all runs of the process together.
@@ -118,6 +124,7 @@ func (m *meter) work(steps int) {
 }
 
 func (m *meter) checkTime() {
+	m.clock.steps += checkSteps - m.steps
 	m.steps = checkSteps
 	if err := m.clock.check(shortTime); err != nil {
 		m.abort(err)
