@@ -2,10 +2,12 @@ package redis
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
+	"time"
 
 	"github.com/sessnode/sessnode/client/clienttest"
 	"github.com/sessnode/sessnode/replica"
@@ -34,7 +36,7 @@ func burstBehindHeldKey(t *testing.T, serve func(Config) *pipes, store Store, be
 	c.pipeline(numbered("GET small#", ";", 0, smallUnfinishedMax))
 	counting.commits.Store(0)
 	go func() {
-		synctest.Wait()
+		time.Sleep(100 * roundTrip)
 		commits = int(counting.commits.Load())
 		close(held.released)
 	}()
@@ -71,4 +73,64 @@ func TestCostlyScriptsOfAPipelineDoNotRunTogether(t *testing.T) {
 			})
 		})
 	}
+}
+
+// slowCommitStore delays each commit, and records the most large ones that were in flight at once.
+type slowCommitStore struct {
+	Store
+	large narrowStore
+}
+
+func (s *slowCommitStore) Commit(ctx context.Context, c *replica.Commit) (replica.Result, error) {
+	if slices.ContainsFunc(c.Changes, func(c replica.Change) bool { return len(c.Value) >= largeValueBytes }) {
+		s.large.add(1, 0)
+		defer s.large.add(-1, 0)
+	}
+	time.Sleep(roundTrip)
+	return s.Store.Commit(ctx, c)
+}
+
+const largeValueBytes = 300_000
+
+func fillLarge(prefix string, keys int) string {
+	return numbered(fmt.Sprintf("SETRANGE %s# %d x", prefix, largeValueBytes-1), ";", 0, keys)
+}
+
+func TestLargeWritesTakeTurns(t *testing.T) {
+	const keys = 24
+	for request, want := range map[string]string{"RENAME k# new#": "OK", "RENAMENX k# new#": "1", "APPEND k# y": fmt.Sprint(largeValueBytes + 1)} {
+		t.Run(request, func(t *testing.T) {
+			inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+				store := &slowCommitStore{Store: clienttest.NewStore()}
+				c := serve(Config{Store: store}).dial(t)
+				c.pipeline(fillLarge("k", keys))
+				c.pipeline(numbered("GET small#", ";", 0, smallUnfinishedMax))
+				store.large.restart(0)
+				for _, got := range c.pipeline(numbered(request, ";", 0, keys)) {
+					if got != want {
+						t.Fatalf("got %q, want %q", got, want)
+					}
+				}
+				if got, _ := store.large.restart(0); got < 2 || got > turnsMax {
+					t.Errorf("%d large commits were in flight, want 2 to %d", got, turnsMax)
+				}
+			})
+		})
+	}
+}
+
+func TestWritesWithLargeRepliesWaitForEarlierReplies(t *testing.T) {
+	const keys = 100
+	inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+		store := unevenStore{clienttest.NewStore(), func(string) time.Duration { return roundTrip }}
+		ahead, replies := burstBehindHeldKey(t, serve, store, fillLarge("burst", keys), numbered("GETEX burst# EX 900", ";", 0, keys))
+		if most := inFlightBytesMax/largeValueBytes + 2*turnsMax; ahead == 0 || ahead > most {
+			t.Errorf("%d large replies waited for an earlier one, want 1 to %d", ahead, most)
+		}
+		for _, got := range replies {
+			if len(got) != largeValueBytes {
+				t.Fatalf("got %.50q", got)
+			}
+		}
+	})
 }

@@ -12,7 +12,7 @@ import (
 // The size of a reply is unknown until its command has run, and a command that has taken effect must not be answered with an error. So the
 // replies of all connections are bounded in three steps, none of which affects small replies that their client reads:
 //
-//  1. Commands that need much memory to build a reply take turns. No turn is held while waiting for a client.
+//  1. Commands that need much memory to build a reply or change a key take turns. No turn is held while waiting for a client.
 //  2. When memory gets scarce, or a connection has many unsent replies, it starts no further one until it has sent those that it has.
 //  3. At the limit, the clients that have kept a reply waiting for longest are disconnected.
 

@@ -143,6 +143,7 @@ func addNeeds(st *keyspace.Step, r *request) (isPart bool) {
 // stepOf returns the step that runs some commands on their common key.
 func stepOf(group ...*request) *keyspace.Step {
 	st := new(needsOf(group...))
+	st.IsPaced = true
 	access, s := st.Access, group[0].conn.server
 	st.Apply = func(v *datatype.Value) {
 		st.Access, st.ReplyBytes = access, 0

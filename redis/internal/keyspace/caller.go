@@ -18,7 +18,7 @@ type Client struct {
 
 // Pacer lets the owner of a client limit the memory and the goroutines that its commands take.
 type Pacer interface {
-	// TryTurn takes a turn to build a reply from a large key, if one is free. AwaitTurn waits for one, and EndTurn gives it back.
+	// TryTurn takes a turn to read or write a large key, if one is free. AwaitTurn waits for one, and EndTurn gives it back.
 	TryTurn() bool
 	AwaitTurn(ctx context.Context) error
 	EndTurn()
@@ -35,7 +35,7 @@ func (s *Space) NewClient(host string) *Client {
 func (c *Client) Close() { c.reads.close() }
 
 const (
-	// largeReadBytes is the memory of a loaded key above which its reader needs a turn.
+	// largeReadBytes is the memory of a loaded key above which a command needs a turn.
 	largeReadBytes = 256 << 10
 	// batchReplyBytes is the memory of replies at which no further command shares a commit.
 	batchReplyBytes = 1 << 20

@@ -10,14 +10,17 @@ import (
 
 // A server may have a thousand loads in flight, and knows the size of none. If all were large, they would fill its memory and time out
 // behind each other on the network. So all but a few loads ask only for a small answer, and those that get none take turns to ask again.
+// Large commits take turns too.
 
 const (
 	// blindLoadsMax is how many loads may be in flight before further ones ask only for a small answer.
 	blindLoadsMax = 16
 	// largeLoadsMax is the number of turns to load a key that is known to be large.
 	largeLoadsMax = 8
-	// largeLoadWaitMax bounds the wait for a turn, behind a gigabyte on a slow network. The load then fails as if its node were overloaded.
-	largeLoadWaitMax = 2 * time.Minute
+	// largeCommitsMax is the number of turns to send a commit of more than largeReadBytes.
+	largeCommitsMax = 8
+	// turnWaitMax bounds the wait for a turn, behind a gigabyte on a slow network. The request then fails as if its node were overloaded.
+	turnWaitMax = 2 * time.Minute
 )
 
 // loadPacer limits the bytes that the loads of a server have in flight.
@@ -37,14 +40,10 @@ func (s *Space) loadPaced(ctx context.Context, l replica.Load, q Query) (res rep
 	if isLarge := l.IfSmall && err == nil && res.Session == nil; !isLarge {
 		return res, borrowed, err
 	}
-	select {
-	case s.loads.turns <- struct{}{}:
-		defer func() { <-s.loads.turns }()
-	case <-time.After(largeLoadWaitMax):
-		return replica.Result{}, false, replica.StatusOverloaded
-	case <-ctx.Done():
-		return replica.Result{}, false, ctx.Err()
+	if err := takeTurn(ctx, s.loads.turns); err != nil {
+		return replica.Result{}, false, err
 	}
+	defer func() { <-s.loads.turns }()
 	l.IfSmall = false
 	return s.sendLoad(ctx, l, q.scratch)
 }
@@ -57,4 +56,31 @@ func (s *Space) sendLoad(ctx context.Context, l replica.Load, scratch *Scratch) 
 	}
 	res, err = s.store.Load(ctx, new(l))
 	return res, false, err
+}
+
+// commitPaced sends a commit to the store, during a turn if it is large.
+func (s *Space) commitPaced(ctx context.Context, c *replica.Commit) (replica.Result, error) {
+	sizeBytes := 0
+	for _, change := range c.Changes {
+		sizeBytes += len(change.Name) + len(change.Value)
+	}
+	if sizeBytes > largeReadBytes {
+		if takeTurn(ctx, s.commitTurns) != nil {
+			return replica.Result{}, replica.StatusOverloaded // Only a refusal tells the caller that nothing was stored.
+		}
+		defer func() { <-s.commitTurns }()
+	}
+	return s.store.Commit(ctx, c)
+}
+
+// takeTurn adds an element to turns, once there is room.
+func takeTurn(ctx context.Context, turns chan struct{}) error {
+	select {
+	case turns <- struct{}{}:
+		return nil
+	case <-time.After(turnWaitMax):
+		return replica.StatusOverloaded
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }

@@ -78,8 +78,10 @@ func (s *Space) DoDirectly(ctx context.Context, n Name, st *Step, slideMillis ui
 			if err := s.takeReadTurn(ctx, st, &f); err != nil {
 				return err
 			}
-			defer st.By.Pacer.EndTurn()
+		} else if !st.By.Pacer.TryTurn() { // After the wait, the TTL must restart together with the read.
+			return s.write(ctx, n, rule, c.Step())
 		}
+		defer st.By.Pacer.EndTurn()
 	}
 	s.remember(f)
 	c.RunOn(s.reset(v, &f, time.Now()))

@@ -54,7 +54,8 @@ type Space struct {
 	locks    keyqueue.Queues[Name] // locks queues the requests that wait for a lock.
 	logins   sessions.Queue
 
-	loads loadPacer
+	loads       loadPacer
+	commitTurns chan struct{} // commitTurns has an element for each large commit in flight.
 
 	// These remember what saves a later command time.
 	recent    recent
@@ -76,6 +77,6 @@ func New(c Config) *Space {
 	return &Space{
 		store: c.Store, rules: c.Rules, advisor: c.Advisor, lifetimeMax: c.LifetimeMax, bytesMax: c.BytesMax, log: c.Log,
 		started: time.Now(), client: rand.Uint64(), droppedLogs: map[*rules.Rule]droppedLog{},
-		loads: loadPacer{turns: make(chan struct{}, largeLoadsMax)},
+		loads: loadPacer{turns: make(chan struct{}, largeLoadsMax)}, commitTurns: make(chan struct{}, largeCommitsMax),
 	}
 }

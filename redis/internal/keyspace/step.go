@@ -27,6 +27,9 @@ type Step struct {
 	Query   *collection.Query // Query may be nil.
 	// NamesOnly means that the commands need the names of fields, but no value.
 	NamesOnly bool
+	// IsPaced means that the step needs a turn for a large key, whatever its access. Its caller must hold no turn.
+	IsPaced bool
+	turn    writeTurn
 	// loaded is the key as a failed attempt to slide has just found it, or nil.
 	loaded *Found
 
@@ -59,7 +62,7 @@ func (s *Space) Do(ctx context.Context, n Name, st *Step) error {
 	if err != nil {
 		return err
 	}
-	if st.Access&datatype.ReadsContent != 0 && f.isLarge() {
+	if isPaced := st.IsPaced || st.Access&datatype.ReadsContent != 0; isPaced && f.isLarge() {
 		if err := s.takeReadTurn(ctx, st, &f); err != nil {
 			return err
 		}
@@ -83,10 +86,18 @@ func (s *Space) remember(f Found) {
 // batchMax bounds the steps that share one commit.
 const batchMax = 64
 
-// write runs a step that may change its key. A node has one commit in flight for each key. The steps that arrive meanwhile share the next
-// one, so that a busy key costs few conflicts.
+// write runs a step that may change its key.
 func (s *Space) write(ctx context.Context, n Name, rule *rules.Rule, st *Step) error {
-	st.giveUpAt = time.Now().Add(writeTimeout)
+	if st.IsPaced {
+		st.turn.pacer = st.By.Pacer
+	}
+	return st.turn.run(ctx, func() error { return s.writeInBatch(ctx, n, rule, st) })
+}
+
+// writeInBatch is one try of write. A node has one commit in flight for each key. The steps that arrive meanwhile share the next one, so
+// that a busy key costs few conflicts.
+func (s *Space) writeInBatch(ctx context.Context, n Name, rule *rules.Rule, st *Step) error {
+	st.giveUpAt, st.done = time.Now().Add(writeTimeout), false
 	if !s.writers.enter(n, st) {
 		<-st.woken
 		if st.done { // This wait is bounded, because each earlier batch has a time limit.

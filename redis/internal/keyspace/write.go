@@ -111,6 +111,10 @@ func (w *writer) apply(f *Found, now time.Time) *datatype.Value {
 
 // try makes one attempt. If f is cached or guessed it may be wrong, and only a successful commit proves otherwise.
 func (w *writer) try(ctx context.Context, f *Found, isCached bool) error {
+	if !w.tryTurn(f) {
+		w.steps, w.steps[0].loaded = w.steps[:1], nil
+		return errNeedsTurn
+	}
 	now := time.Now()
 	v := w.apply(f, now)
 	changed := v.IsChanged() || f.deletesUnseen(v) || f.hasHold(model.AttrRedisRename, w.token) || f.hasHold(model.AttrRedisHold, w.token)
@@ -214,7 +218,7 @@ func (w *writer) commit(ctx context.Context, f *Found, v *datatype.Value, now ti
 
 // commit sends a commit to the store. Every commit of a command passes here.
 func (s *Space) commit(ctx context.Context, c *replica.Commit) (replica.Result, error) {
-	res, err := s.store.Commit(ctx, c)
+	res, err := s.commitPaced(ctx, c)
 	if err == nil || mayHaveTakenEffect(&res, err) {
 		s.noteCopies(&res)
 	}

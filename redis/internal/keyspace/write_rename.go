@@ -25,37 +25,46 @@ func (s *Space) Rename(ctx context.Context, by *Caller, from, to Name) error {
 		}
 		return err
 	}
-	giveUpAt := time.Now().Add(writeTimeout)
-	err := s.move(ctx, by, from, to)
-	for err == errHeld && time.Now().Before(giveUpAt) {
-		sleep.For(ctx, rand.N(10*time.Millisecond)) // jitter, so that two RENAMEs that swap their keys do not collide again
-		err = s.move(ctx, by, from, to)
-	}
-	return err
+	hold := &Step{By: by, Access: datatype.Writes, turn: writeTurn{pacer: by.Pacer}}
+	return hold.turn.run(ctx, func() error { // The turn for a large source lasts until it has moved.
+		giveUpAt := time.Now().Add(writeTimeout)
+		err := s.move(ctx, hold, from, to)
+		for err == errHeld && time.Now().Before(giveUpAt) {
+			sleep.For(ctx, rand.N(10*time.Millisecond)) // jitter, so that two RENAMEs that swap their keys do not collide again
+			err = s.move(ctx, hold, from, to)
+		}
+		return err
+	})
 }
 
 // errHoldLapsed is the cause of an unknown outcome of RENAME.
 const errHoldLapsed protocol.Error = "the target has the value, but RENAME took more than 3 s and another command changed the source meanwhile"
 
-// move is one attempt of RENAME. It does not wait for a target that another RENAME holds, which could be waiting for this one.
-func (s *Space) move(ctx context.Context, by *Caller, from, to Name) error {
+// move is one attempt of RENAME. It does not wait for a target that another RENAME holds, which could be waiting for this one. first is
+// the step with which it holds the source.
+func (s *Space) move(ctx context.Context, first *Step, from, to Name) error {
 	token := NewToken()
 	var source *datatype.Value
 	// These writers do not queue: the first in a queue may be waiting for this hold.
-	write := func(n Name, apply func(v *datatype.Value)) error {
-		st := &Step{By: by, Access: datatype.Writes, Partial: n == to, Apply: apply, giveUpAt: time.Now().Add(writeTimeout)}
-		if n == to {
-			st.Access |= datatype.Creates
-		}
+	run := func(n Name, st *Step) error {
+		st.giveUpAt = time.Now().Add(writeTimeout)
 		w := &writer{space: s, name: n, rule: s.rules.Of(n.Key), steps: []*Step{st}, token: token, failIfHeld: n == to, source: source}
 		return w.run(ctx)
 	}
-	err := write(from, func(v *datatype.Value) {
+	write := func(n Name, apply func(v *datatype.Value)) error {
+		st := &Step{By: first.By, Access: datatype.Writes, Partial: n == to, Apply: apply}
+		if n == to {
+			st.Access |= datatype.Creates
+		}
+		return run(n, st)
+	}
+	first.Apply = func(v *datatype.Value) {
 		source = v
 		if v.Exists() {
 			v.Extra = []replica.Change{{Name: model.AttrRedisRename, Value: token}}
 		}
-	})
+	}
+	err := run(from, first)
 	if unknown, ok := errors.AsType[protocol.UnknownOutcome](err); ok {
 		return unknown.Cause // a hold changes nothing that clients see
 	}
