@@ -18,7 +18,10 @@ func (s *slot) isOfClaim(claim replica.Claim) bool {
 // coversClaim reports whether the copy that has won an election has everything that a replica of the last claim has recovered.
 func (s *slot) coversClaim(q *slotElection) bool {
 	mine := s.data.RestoredCopy()
-	isCovered := func(h reportedCopy) bool { return h.isOfClaim && h.copy != nil && h.copy.Precedes(mine) }
+	isCovered := func(h reportedCopy) bool {
+		isEmpty := h.copy == nil // A member describes its disk's copy only if that was ever written to.
+		return h.isOfClaim && (isEmpty || h.copy.Precedes(mine))
+	}
 	return s.isOfClaim(q.known) || mine != nil && slices.ContainsFunc(q.copies, isCovered)
 }
 
