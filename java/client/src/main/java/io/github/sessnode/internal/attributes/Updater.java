@@ -21,9 +21,10 @@ import java.util.function.Function;
  * with a detected change has that condition, and is built again after any parallel commit. It is safe for concurrent use.
  */
 public final class Updater {
-    private static final int ATTEMPTS_MAX = 100;
-    /** The longest pause between two attempts grows by this much with each. */
-    private static final long PAUSE_STEP_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
+    private static final int ATTEMPTS_MAX = 50;
+    /** The pause between two attempts is random. Its bound doubles each time, so that many parallel requests soon spread out. */
+    private static final long PAUSE_FIRST_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+    private static final long PAUSE_MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final SessnodeClient client;
     private final Consumer<String> warn;
@@ -59,6 +60,7 @@ public final class Updater {
         if (changes.needsComparison()) {
             changes.compare(known, client.peek(known));
         }
+        long pauseBoundNanos = PAUSE_FIRST_NANOS;
         for (int attempts = 1; attempts <= ATTEMPTS_MAX; attempts++) {
             try {
                 return attempt.run(commit -> client.commit(changes.addConditionTo(commit)));
@@ -66,7 +68,8 @@ public final class Updater {
                 if (!changes.hasDetected() || !mayBeDueToParallelCommit(e)) {
                     throw e;
                 }
-                LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(attempts * PAUSE_STEP_NANOS));
+                LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(pauseBoundNanos));
+                pauseBoundNanos = Math.min(2 * pauseBoundNanos, PAUSE_MAX_NANOS);
                 boolean hasLeftOut = changes.compare(known, client.peek(known));
                 if (e instanceof SessionEndedException && !hasLeftOut) {
                     throw e;
