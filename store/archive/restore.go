@@ -111,7 +111,7 @@ func (r *restore) step(ctx context.Context) (done bool, err error) {
 	case len(running) > 0:
 		return r.joinRunning(ctx, running)
 	case hasNothing && r.order != nil:
-		return false, refusal{errors.New(explainAbsence(all, r.catalog.otherKeys))}
+		return false, refusal{errors.New(explainAbsence(all))}
 	case hasNothing:
 		r.explainEmptyStart(all)
 		return true, r.finish(ctx, nil)

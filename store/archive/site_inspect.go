@@ -43,7 +43,7 @@ func (l *Log) inspect(ctx context.Context) (site.Finding, error) {
 	opening := latestTakeover(logs)
 	logs = where(withoutSuperseded(logs), (*entry).hasSessions)
 	if len(logs) == 0 {
-		return site.Finding{Absence: explainAbsence(all, c.otherKeys)}, nil
+		return site.Finding{Absence: explainAbsence(all)}, l.checkNoOtherKey(ctx)
 	}
 	if err := cmp.Or(checkAllUsable(logs), checkOneHistory(logs), l.checkKeys(ctx, logs)); err != nil {
 		return site.Finding{}, err
@@ -97,13 +97,29 @@ func (l *Log) checkKeys(ctx context.Context, logs []*entry) error {
 	return nil
 }
 
+// checkNoOtherKey returns an error if a node that finds no logs of its cluster may only have the wrong key. A cluster with a name of its own
+// cannot be mistaken for another.
+func (l *Log) checkNoOtherKey(ctx context.Context) error {
+	all, err := (&catalog{calls: l.calls, times: l.times}).look(ctx)
+	if err != nil {
+		return errUnreachable(err)
+	}
+	keys := keyNames(l.cfg.Store)
+	unread := where(all, func(e *entry) bool {
+		mayBeOwn := l.cfg.Cluster == "" || e.cluster == l.cfg.Cluster
+		return mayBeOwn && e.hasSessions() && !slices.Contains(keys, e.key)
+	})
+	if len(unread) > 0 {
+		return fmt.Errorf("the nodes probably have the wrong key, because the archive has sessions under another key, such as %s: start them "+
+			"with the cluster's current -key-file or, for a separate cluster, with its own -archive-cluster NAME", unread[0].Name)
+	}
+	return nil
+}
+
 // explainAbsence says why an archive has no sessions for a node. all has the logs with the node's keys.
-func explainAbsence(all []*entry, otherKeys int) string {
-	switch {
-	case slices.ContainsFunc(all, (*entry).hasSessions):
+func explainAbsence(all []*entry) string {
+	if slices.ContainsFunc(all, (*entry).hasSessions) {
 		return "the archive has no logs of this cluster, but of others with this key: compare -archive-cluster with 'sessnode archive list'"
-	case otherKeys > 0:
-		return "the logs in the archive are under another key: name the cluster's current key with -key-file"
 	}
 	return "the archive has no logs of this cluster: check -archive"
 }

@@ -32,7 +32,8 @@ func checkNodes(nodes []waiter) error {
 		case s.Rival != "":
 			return refuse("%s reaches %s, which still serves: stop the nodes of that site", n.Name, s.Rival)
 		case len(nodes) < s.Expect:
-			return refuse("only %d of %d nodes have met (%s): start the others or, if they are gone, run 'sessnode forget' or lower -expect",
+			return refuse("only %d of %d nodes have met (%s): if the others have just started, run the command again in a few seconds; "+
+				"otherwise start them or, if they are gone for good, run 'sessnode forget' or lower -expect",
 				len(nodes), s.Expect, strings.Join(namesOf(nodes), ", "))
 		}
 	}
@@ -52,8 +53,9 @@ func plan(nodes []waiter, isEmpty bool, now time.Time) (Order, error) {
 	keepers := slices.DeleteFunc(slices.Clone(nodes), func(n waiter) bool { return !n.finding.HasCurrentDisk })
 	for _, n := range keepers {
 		if missing := n.state.Missing; len(missing) > 0 {
-			return Order{}, refuse("%s misses %s, whose disks may have later logouts than the archive: start them, or run 'sessnode forget NAME' "+
-				"for each", n.Name, strings.Join(missing, ", "))
+			return Order{}, refuse("%s misses %s, whose disks may have later logouts than the archive: if they have just started, run the "+
+				"command again in a few seconds; otherwise start them or, if they are gone for good, run 'sessnode forget NAME' for each",
+				n.Name, strings.Join(missing, ", "))
 		}
 	}
 	switch {
