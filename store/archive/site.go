@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/sessnode/sessnode/internal/cluster/archivelink"
 	"github.com/sessnode/sessnode/internal/cluster/site"
@@ -125,10 +126,23 @@ func (l *Log) judgeDisk(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("the disk has missed an opening of the cluster, and cannot be set aside: %w", err)
 	}
-	l.log.Warn("moved the disk's files aside, because they would undo logouts of the site that serves", "in", where,
-		"remedy", "remove that directory when you do not need it")
+	l.warnSetAside(where, opening)
 	l.saveNote(note{})
 	return l.findFiles()
+}
+
+// warnSetAside reports files of an earlier opening. The node cannot tell whether the later one has restored their logouts, so it gives the
+// operator a time to compare.
+func (l *Log) warnSetAside(where string, opening int64) {
+	const message = "moved the disk's files aside, because they have missed an opening: they may lack logouts of the site that serves, " +
+		"and may have others that it lacks"
+	if opening <= site.FirstOpening {
+		l.log.Warn(message, "in", where, "remedy", "remove that directory when you do not need it")
+		return
+	}
+	l.log.Warn(message, "in", where, "disk_opened", time.UnixMilli(opening),
+		"remedy", "if 'sessnode open' has printed an 'archived' time before disk_opened, it used an outdated database, and undid all logouts "+
+			"since that time: log those users out again; otherwise remove that directory when you do not need it")
 }
 
 // archivedOpening returns the opening of a disk that was last used without Config.Site, as far as the archive tells it.

@@ -3,6 +3,10 @@ package archive_test
 import (
 	"context"
 	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -16,6 +20,7 @@ import (
 	"github.com/sessnode/sessnode/internal/harness/archivemodel"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/node"
+	"github.com/sessnode/sessnode/store"
 	"github.com/sessnode/sessnode/store/archive"
 	"github.com/sessnode/sessnode/store/archive/archivetest"
 	"github.com/sessnode/sessnode/wire"
@@ -251,6 +256,34 @@ func TestOpeningRefusesAndNamesTheCause(t *testing.T) {
 		s.open(s.west, false, opening.FromArchive)
 		s.open(s.west, false, "")
 	})
+}
+
+// Only the operator can tell whether the later opening had the logouts of this disk, and needs the time of the disk's opening for that.
+func TestDiskThatIsSetAsideNamesItsOpening(t *testing.T) {
+	path, openedAt := t.TempDir(), time.Date(2026, 5, 4, 12, 0, 0, 0, time.Local)
+	for name, text := range map[string]string{"sessions.00000001": "{}\n", "sessnode.site": fmt.Sprintf(`{"opening":%d}`, openedAt.UnixMilli())} {
+		if err := os.WriteFile(filepath.Join(path, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	disk, err := store.OpenDir(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var logged strings.Builder
+	c := archive.Config{Site: new(opening.Gate)}
+	c.Store = store.Config{Key: archivemodel.NewKey(t), Node: "west-1", Slots: 16, Log: slog.New(slog.NewTextHandler(&logged, nil))}
+	c.Site.Miss(openedAt.Add(time.Hour).UnixMilli())
+	l, err := archive.Open(t.Context(), disk, archivetest.NewMemory(), c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := l.Finish(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if got, want := logged.String(), "disk_opened=2026-05-04T12:00:00"; !strings.Contains(got, want) {
+		t.Errorf("got %q, want %q in it", got, want)
+	}
 }
 
 // A rolling restart needs no command. After a power cut, the command keeps the disks, which have more than the archive.
