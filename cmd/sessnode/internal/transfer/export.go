@@ -81,7 +81,7 @@ func encryptionKey(ctx context.Context, std *display.Streams, conn remote.Flags)
 	case err != nil:
 		return key, err
 	case key.IsZero():
-		fmt.Fprintln(std.Err, "no key was given: anyone can read the export")
+		fmt.Fprintln(std.Err, "no key was given: anyone can read the export; to encrypt it, name the cluster's key with -key-file")
 		return wire.DevelopmentKey(), nil
 	case key.IsClient():
 		return key, fmt.Errorf("%w: name it with -key-file", wire.ErrClientKey)
