@@ -142,7 +142,7 @@ func (l *Log) warnSetAside(where string, opening int64) {
 	}
 	l.log.Warn(message, "in", where, "disk_opened", time.UnixMilli(opening),
 		"remedy", "if 'sessnode open' has printed an 'archived' time before disk_opened, it used an outdated database, and undid all logouts "+
-			"since that time: log those users out again; otherwise remove that directory when you do not need it")
+			"after 'archived': log those users out again; otherwise remove that directory when you do not need it")
 }
 
 // archivedOpening returns the opening of a disk that was last used without Config.Site, as far as the archive tells it.
