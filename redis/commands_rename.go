@@ -14,7 +14,18 @@ func rename(ctx context.Context, r *request) error {
 		return renameInWorkspace(ctx, r)
 	}
 	r.Reply.OK()
+	r.Pacer = renamePacer{r}
 	return r.conn.server.keys.Rename(ctx, &r.Caller, r.name(r.Args[0]), r.name(r.Args[1]))
+}
+
+// renamePacer lets a connection move one large key at a time, because the hold on the source expires if the move is slow.
+type renamePacer struct{ *request }
+
+func (p renamePacer) TryTurn() bool { return !p.isAhead() && p.request.TryTurn() }
+
+func (p renamePacer) AwaitTurn(ctx context.Context) error {
+	p.awaitEarlier()
+	return p.request.AwaitTurn(ctx)
 }
 
 // renameInWorkspace is RENAMENX, and RENAME in a script or transaction.

@@ -98,7 +98,14 @@ func fillLarge(prefix string, keys int) string {
 
 func TestLargeWritesTakeTurns(t *testing.T) {
 	const keys = 24
-	for request, want := range map[string]string{"RENAME k# new#": "OK", "RENAMENX k# new#": "1", "APPEND k# y": fmt.Sprint(largeValueBytes + 1)} {
+	for request, want := range map[string]struct {
+		reply   string
+		commits int
+	}{
+		"RENAME k# new#":   {"OK", 1},
+		"RENAMENX k# new#": {"1", 4},
+		"APPEND k# y":      {fmt.Sprint(largeValueBytes + 1), 4},
+	} {
 		t.Run(request, func(t *testing.T) {
 			inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
 				store := &slowCommitStore{Store: clienttest.NewStore()}
@@ -107,12 +114,12 @@ func TestLargeWritesTakeTurns(t *testing.T) {
 				c.pipeline(numbered("GET small#", ";", 0, smallUnfinishedMax))
 				store.large.restart(0)
 				for _, got := range c.pipeline(numbered(request, ";", 0, keys)) {
-					if got != want {
-						t.Fatalf("got %q, want %q", got, want)
+					if got != want.reply {
+						t.Fatalf("got %q, want %q", got, want.reply)
 					}
 				}
-				if got, _ := store.large.restart(0); got < 2 || got > turnsMax {
-					t.Errorf("%d large commits were in flight, want 2 to %d", got, turnsMax)
+				if got, _ := store.large.restart(0); got != want.commits {
+					t.Errorf("%d large commits were in flight, want %d", got, want.commits)
 				}
 			})
 		})

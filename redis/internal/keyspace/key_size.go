@@ -18,7 +18,7 @@ const (
 	// largeLoadsMax is the number of turns to load a key that is known to be large.
 	largeLoadsMax = 8
 	// largeCommitsMax is the number of turns to send a commit of more than largeReadBytes.
-	largeCommitsMax = 8
+	largeCommitsMax = 4
 	// turnWaitMax bounds the wait for a turn, behind a gigabyte on a slow network. The request then fails as if its node were overloaded.
 	turnWaitMax = 2 * time.Minute
 )
