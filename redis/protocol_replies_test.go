@@ -19,7 +19,9 @@ import (
 // A client that does not read holds a bounded part of its replies in the server's memory, and gets all of them when it does.
 func TestLargeRepliesAreStreamed(t *testing.T) {
 	testenv.Slow(t)
-	const count = 100
+	const count = 200
+	// A group of keys is loaded together, and each once more if it had to wait for a turn. EXEC first tries to be atomic.
+	const loadedMax = 2*parallel.Max + 4
 	text := strings.Repeat("x", 512<<10)
 	var keys, gets []string
 	for i := range count {
@@ -46,7 +48,7 @@ func TestLargeRepliesAreStreamed(t *testing.T) {
 					c.receive()
 				}
 				synctest.Wait()
-				if loaded := store.loads.Load() - before; loaded > parallel.Max+4 { // EXEC first tries to be atomic
+				if loaded := store.loads.Load() - before; loaded > loadedMax {
 					t.Errorf("%d values were loaded before the client read one", loaded)
 				}
 				if got := strings.Count(c.receive(), text); got != count {
