@@ -22,7 +22,7 @@ func TestLargeRepliesAreStreamed(t *testing.T) {
 	const count = 200
 	// A group of keys is loaded together, and each once more if it had to wait for a turn. EXEC first tries to be atomic.
 	const loadedMax = 2*parallel.Max + 4
-	text := strings.Repeat("x", 512<<10)
+	text := strings.Repeat("x", 300<<10)
 	var keys, gets []string
 	for i := range count {
 		keys, gets = append(keys, fmt.Sprint("k", i%2)), append(gets, fmt.Sprintf("GET k%d\r\n", i%2))
@@ -38,8 +38,8 @@ func TestLargeRepliesAreStreamed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
-				store := &countingStore{Store: clienttest.NewStore()}
-				c := serve(Config{Store: store, CommandBytesMax: 600 << 10}).dial(t)
+				store := &valueCountingStore{Store: clienttest.NewStore()}
+				c := serve(Config{Store: store, CommandBytesMax: 350 << 10}).dial(t)
 				c.do("SET", "k0", text)
 				c.do("SET", "k1", text)
 				before := store.loads.Load()
@@ -120,4 +120,18 @@ func TestLimitsNameThemselves(t *testing.T) {
 	}
 	want(c.receive(), "64000 bytes")
 	c.transcript("DISCARD → OK\nPING → PONG")
+}
+
+// valueCountingStore counts the loads that have brought a value, and not those that only found it too large.
+type valueCountingStore struct {
+	*clienttest.Store
+	loads atomic.Int64
+}
+
+func (s *valueCountingStore) Load(ctx context.Context, l *replica.Load) (replica.Result, error) {
+	res, err := s.Store.Load(ctx, l)
+	if res.Session != nil {
+		s.loads.Add(1)
+	}
+	return res, err
 }
