@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/sessnode/sessnode/internal/events/consumer"
 	"github.com/sessnode/sessnode/internal/events/event"
+	"github.com/sessnode/sessnode/internal/text/usertext"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -46,11 +46,11 @@ func (g *streamGroup) setOption(option string) (err error) {
 			return errors.New("use a whole number")
 		}
 	case name == "retention":
-		if g.Options.Retention, err = time.ParseDuration(value); err != nil {
+		if g.Options.Retention, err = usertext.ParseDuration(value); err != nil {
 			return errors.New("use a duration such as 90m or 48h")
 		}
 	case name == "timeout":
-		if g.timeout, err = time.ParseDuration(value); err != nil || g.timeout < consumer.TimeoutMin || g.timeout > replica.ConsumeLeaseMax {
+		if g.timeout, err = usertext.ParseDuration(value); err != nil || g.timeout < consumer.TimeoutMin || g.timeout > replica.ConsumeLeaseMax {
 			return fmt.Errorf("use a duration from %v to %v", consumer.TimeoutMin, replica.ConsumeLeaseMax)
 		}
 	default:
