@@ -14,6 +14,12 @@ compat-api: # the part of compat about the Go API, commands, settings and metric
 compat-build: java-tools # the part of the checks against releases that has no deadlines: build each release's programs and jars
 	$(call compat,build)
 
+# A suite that needs the sessnode of a release depends on $(call released_node,COMMIT), where COMMIT begins a line of released.txt.
+released_node = bin/released/$(filter $(1)%,$(RELEASES))/sessnode
+
+bin/released/%/sessnode:
+	$(call compat,build-node) -from $*
+
 compat-jars: build bin/java/built bin/japicmp # the part of compat about the jars' API, <Manager> attributes and Spring properties
 	$(call compat,jars)
 

@@ -22,6 +22,9 @@ func buildReleases(v *versions) error {
 	return err
 }
 
+// buildNodes builds only the sessnode of each release, for other suites.
+func buildNodes(v *versions) error { return each(v.releases, (*version).build) }
+
 // executable returns the path of a program that was built from the version.
 func (v *version) executable(name string) string { return filepath.Join(v.bin, name) }
 

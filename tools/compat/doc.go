@@ -3,7 +3,7 @@
 //	go run . api       # make compat
 //	go run . upgrade   # make upgrade-test
 //	go run . data      # make stored-data-test
-//	go run . build     # build the releases into bin/released, which the checks otherwise do themselves
+//	go run . build     # build the releases into bin/released, which the checks otherwise do themselves; build-node builds only sessnode
 //
 // With -from REV it checks against that revision alone, and with -from newest against the last release, as make upgrade-test does.
 //

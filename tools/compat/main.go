@@ -8,7 +8,7 @@ import (
 
 // checks are the subcommands.
 var checks = map[string]func(*versions) error{"api": checkAPI, "upgrade": checkUpgrade, "data": checkData,
-	"jars": checkJars, "charts": checkCharts, "java-sessions": checkJavaSessions, "build": buildReleases}
+	"jars": checkJars, "charts": checkCharts, "java-sessions": checkJavaSessions, "build": buildReleases, "build-node": buildNodes}
 
 func main() {
 	flags := flag.NewFlagSet("compat", flag.ExitOnError)
@@ -17,7 +17,7 @@ func main() {
 	flags.StringVar(&upgradePolicies, "split", upgradePolicies, "`POLICIES` to upgrade under, with commas")
 	flags.BoolVar(&upgradeEvents, "events", false, "also upgrade and roll back with consumer groups")
 	flags.Usage = func() {
-		fmt.Fprintln(os.Stderr, "usage: go run . api|jars|charts|upgrade|data|java-sessions|build [-from REV] [-slots N] [-split POLICIES] [-events]")
+		fmt.Fprintln(os.Stderr, "usage: go run . api|jars|charts|upgrade|data|java-sessions|build|build-node [-from REV] [-slots N] [-split POLICIES] [-events]")
 		flags.PrintDefaults()
 		os.Exit(2)
 	}
