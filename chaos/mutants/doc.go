@@ -18,11 +18,16 @@
 // "---" names a file and begins an edit. The lines that stay or are removed must be in the file exactly once. Each line "Lab" is a fault
 // of a schedule, see docs/reference/chaos-faults.md; a mutant with such lines can also run in the lab. A line "Trial" names a test that
 // uses the replay's simulation, for a rule whose absence a thousand seeds may not show. With a line "Package", the test is in that
-// package, and the replay does not run.
+// package, and the replay does not run. A line "Seed" names the seed that the replay tries first, which only saves time: copy it from the
+// table of results.
 //
 // With a line "Redis: redis-lock" the mutant runs only in the lab, under the Redis workloads, and the check of that name must catch it.
 // With a line "Split: guard" it runs only in the lab too, on five nodes under guard, and some check must catch it. With a line "Check:
 // unnoticed" it runs only in the lab, and the check of that name must catch it.
 //
-// It changes no file.
+// Compiling a mutant takes much longer than catching it, so the mutants that change only the bodies of functions share one build. It has a
+// copy of each changed function, and the original calls that copy if an environment variable names the mutant. Every test must first pass
+// in that build without a mutant, because a test that fails anyway catches nothing.
+//
+// The command changes no file.
 package main

@@ -9,13 +9,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 )
 
 // The lab's load: small enough that a mutant takes less than a minute, large enough that every rule is exercised often.
 const (
-	labNodes = "3"
+	labNodes = 3
 	labLoad  = "30s"
 	labRate  = "300"
 
@@ -23,14 +24,25 @@ const (
 
 	labCheckLoad = "10s"
 
-	labGuardNodes = "5" // so that a minority can hold all replicas of a slot
+	labGuardNodes = 5 // so that a minority can hold all replicas of a slot
 	labGuardLoad  = "10s"
 )
 
-// lab builds sessnode with an overlay, which is empty for the unmodified code, and runs a cluster under a fault schedule.
-func (r *runner) lab(ctx context.Context, overlay, dir string, m mutant) (finding, error) {
-	binary := filepath.Join(dir, "sessnode")
-	if err := r.goTool(ctx, "build", "-overlay", overlay, "-o", binary, "./cmd/sessnode"); err != nil {
+// labCapacity is the number of nodes that run at once. Two clusters of three leave two cores some idle time, and a larger one runs alone.
+const labCapacity = 6
+
+// labNodesOf returns the size of the cluster in which a mutant runs.
+func labNodesOf(m mutant) int {
+	if m.guard {
+		return labGuardNodes
+	}
+	return labNodes
+}
+
+// lab runs a cluster of a build's nodes under the mutant's faults, with its files in dir.
+func (r *runner) lab(ctx context.Context, b *build, dir string, m mutant) (finding, error) {
+	binary, err := b.program(ctx)
+	if err != nil {
 		return finding{}, err
 	}
 	faults := filepath.Join(dir, "schedule.txt")
@@ -38,18 +50,19 @@ func (r *runner) lab(ctx context.Context, overlay, dir string, m mutant) (findin
 		return finding{}, err
 	}
 	began := time.Now()
-	load := []string{"-nodes", labNodes, "-duration", labLoad}
+	load := []string{"-duration", labLoad}
 	switch {
 	case m.redis != "":
-		load = []string{"-nodes", labNodes, "-duration", labRedisLoad, "-redis"}
+		load = []string{"-duration", labRedisLoad, "-redis"}
 	case m.check != "":
-		load = []string{"-nodes", labNodes, "-duration", labCheckLoad}
+		load = []string{"-duration", labCheckLoad}
 	case m.guard:
-		load = []string{"-nodes", labGuardNodes, "-duration", labGuardLoad, "-split", "guard"}
+		load = []string{"-duration", labGuardLoad, "-split", "guard"}
 	}
-	cmd := exec.CommandContext(ctx, r.sessnode, append([]string{"chaos", "run", "-binary", binary,
+	cmd := exec.CommandContext(ctx, r.sessnode, append([]string{"chaos", "run", "-binary", binary, "-nodes", strconv.Itoa(labNodesOf(m)),
 		"-rate", labRate, "-seed", "1", "-schedule", faults, "-out", filepath.Join(dir, "lab"), "-json"}, load...)...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // an interrupted run removes its network and processes
+	cmd.Env = append(cmd.Environ(), switchVariable+"="+m.name)
 	cmd.WaitDelay = time.Minute
 	var trouble strings.Builder
 	cmd.Stderr = &trouble

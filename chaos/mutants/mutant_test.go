@@ -43,7 +43,7 @@ func TestParseMutant(t *testing.T) {
 	}
 	for _, text := range []string{
 		"", "Rule: r\nGuarantee: G1\n", "Rule: r\n\n--- a.go\n-x\n", "Guarantee: G1\n\n--- a.go\n-x\n",
-		"Rule: r\nGuarantee: G1\nSeed: 1\n\n--- a.go\n-x\n", "Rule: r\nGuarantee: G1\n\n-x\n", "Rule: r\nGuarantee: G1\n\n--- a.go\nx\n",
+		"Rule: r\nGuarantee: G1\nSeed: x\n\n--- a.go\n-x\n", "Rule: r\nGuarantee: G1\n\n-x\n", "Rule: r\nGuarantee: G1\n\n--- a.go\nx\n",
 		"Rule: r\nGuarantee: G1\n\n--- a.go\n-x\n\n",
 	} {
 		if _, err := parseMutant("m", text); !errors.Is(err, errMutant) {
