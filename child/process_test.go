@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 // TestMain is also the child process of the tests: one that exits at SIGTERM, one that writes without a break, or one that tries to reserve a
@@ -100,7 +102,7 @@ func TestPausedProcessCanBeKilled(t *testing.T) {
 	c := startProcess(t)
 	awaitStarted(t, c)
 	if err := c.Pause(); errors.Is(err, errors.ErrUnsupported) {
-		t.Skip(err)
+		testenv.Missing(t, "%v", err)
 	} else if err != nil {
 		t.Fatal(err)
 	}

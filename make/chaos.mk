@@ -2,20 +2,24 @@
 
 .PHONY: chaos-ci chaos-network chaos-host chaos-zones chaos-guard chaos-restarts blackouts chaos-mutants
 
+# $(call scheduled,NAME,DIRECTORY,FLAGS) runs the schedule chaos/NAME.txt, and fails also if this machine could not inject one of its faults.
+define scheduled
+bin/sessnode chaos run -schedule chaos/$(1).txt -seed $(SEED) -out $(2) $(3) $(ARGS)
+@if grep -q '"skipped"' $(2)/verdicts.json; then echo 'a fault was left out, so the run proves too little'; exit 1; fi
+endef
+
 chaos-ci: build chaos-network chaos-host ## a short chaos run (40 s on 3 nodes, results in bin/chaos), chaos-network and chaos-host
 	bin/sessnode chaos run -nodes 3 -duration 40s -seed $(SEED) -out bin/chaos $(ARGS)
 
 chaos-network: build ## 12 s of egress drops, missing routes, a smaller MTU, reordering and NAT rebinding: no request may fail; needs Linux and root
-	@if [ "$$(uname) $$(id -u)" != 'Linux 0' ]; then echo 'chaos-network is skipped: it needs Linux and root'; else set -x; \
-		bin/sessnode chaos run -nodes 3 -duration 12s -seed $(SEED) -schedule chaos/ordinary.txt -out bin/chaos-network $(ARGS); fi
+	$(call scheduled,ordinary,bin/chaos-network,-nodes 3 -duration 12s -network namespaces)
 
 chaos-host: build ## 20 s of clock jumps, blocked and closed logs, few descriptors and overlapping pauses; needs Linux
-	@if [ "$$(uname)" != Linux ]; then echo 'chaos-host is skipped: it needs Linux'; else set -x; \
-		bin/sessnode chaos run -nodes 3 -duration 20s -seed $(SEED) -schedule chaos/host.txt -out bin/chaos-host $(ARGS); fi
+	$(call scheduled,host,bin/chaos-host,-nodes 3 -duration 20s)
 
 chaos-zones: build ## lose whole zones and cut one off, with a delay between them: two zones under available, three under guard; two minutes
-	bin/sessnode chaos run -nodes 4 -zones 2 -duration 35s -seed $(SEED) -schedule chaos/zones.txt -out bin/chaos-zones/available $(ARGS)
-	bin/sessnode chaos run -nodes 6 -zones 3 -split guard -duration 35s -seed $(SEED) -schedule chaos/zones.txt -out bin/chaos-zones/guard $(ARGS)
+	$(call scheduled,zones,bin/chaos-zones/available,-nodes 4 -zones 2 -duration 35s)
+	$(call scheduled,zones,bin/chaos-zones/guard,-nodes 6 -zones 3 -split guard -duration 35s)
 
 # NODES-STORAGE-CLIENTS. Each has a seed of its own, so that the runs differ in their faults.
 GUARD_RUNS := $(foreach nodes,3 4 5,$(foreach storage,memory disks,$(nodes)-$(storage)-go $(nodes)-$(storage)-redis))
@@ -32,12 +36,11 @@ RESTART_RUNS := $(foreach policy,available guard,staggered-$(policy)-disks major
 chaos-restarts: $(RESTART_RUNS:%=chaos-restarts-%) ## full restarts with disks of different ages, and a majority that restarts without the rest; six runs, about five minutes
 
 chaos-restarts-%: build
-	bin/sessnode chaos run -schedule chaos/$(word 1,$(subst -, ,$*)).txt -split $(word 2,$(subst -, ,$*)) $(if $(findstring disks,$*),-disks) \
-		$(if $(findstring staggered,$*),-nodes 2 -duration 40s,-nodes 3 -duration 24s) -slots 128 -rate 100 -seed $(SEED) -out bin/chaos-restarts/$* $(ARGS)
-	@if grep -q '"skipped"' bin/chaos-restarts/$*/verdicts.json; then echo 'a fault was left out, so the run proves too little'; exit 1; fi
+	$(call scheduled,$(word 1,$(subst -, ,$*)),bin/chaos-restarts/$*,-split $(word 2,$(subst -, ,$*)) $(if $(findstring disks,$*),-disks) \
+		$(if $(findstring staggered,$*),-nodes 2 -duration 40s,-nodes 3 -duration 24s) -slots 128 -rate 100)
 
 blackouts: build ## under load, kill all nodes 20 times and cut the power of their disks 20 times; six minutes; needs Linux and root
-	bin/sessnode chaos run -nodes 3 -duration 370s -schedule chaos/blackouts.txt $(ARGS)
+	$(call scheduled,blackouts,bin/blackouts,-nodes 3 -duration 370s)
 
 chaos-mutants: ## remove one protocol rule at a time, and check that a test fails; LAB=1 uses real processes
 	$(GO) run ./chaos/mutants $(if $(LAB),-lab) $(ARGS)

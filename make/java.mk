@@ -17,14 +17,18 @@ java-run: java-unit-run java-sites-run # the tests, after java-build; with ALL=1
 java-unit-run: build # the part of java-run that is written in Java
 	$(MAVEN_JAVA) $(if $(ALL),-Pall) test
 ifneq ($(ALL),)
-	$(if $(JAVA_VIRTUAL),$(MAKE) java-virtual-run,@echo 'Virtual threads are not tested: set JAVA_VIRTUAL to bin/java of JDK 21 or later.')
+	$(MAKE) java-virtual-run
 endif
 
 java-sites-run: build # the part of java-run that runs real Tomcats and Spring Boot
 	$(GO) test ./integration/java -count 1 -timeout 20m -v -bin $(CURDIR)/bin -tomcats '$(notdir $(TOMCATS))' $(if $(ALL),-all) $(ARGS)
 
-java-virtual-run: build # the tests of shared objects, with requests and jobs on virtual threads
+java-virtual-run: build $(JAVA_VIRTUAL) # the tests of shared objects, with requests and jobs on virtual threads
 	$(MAVEN_VIRTUAL) -Dtest=LiveObjectsTest test
+
+bin/jdk-%/bin/java:
+	micromamba create --quiet --yes --prefix $(abspath bin/jdk-$*) --override-channels --channel conda-forge openjdk=$* || \
+		{ rm -rf bin/jdk-$*; echo 'Install micromamba, or set JAVA_VIRTUAL to bin/java of JDK 21 or later.'; exit 1; }
 
 java-tools: # a JDK and Maven, from Debian
 	.ci/debian-packages $(DEBIAN_JAVA)

@@ -7,7 +7,7 @@ bin/helm-%:
 
 bin/kubernetes-%/bin:
 	micromamba create --quiet --yes --prefix $(abspath $(@D)) --override-channels --channel conda-forge \
-		kubernetes-server=$* kubernetes-client=$* etcd || { rm -rf $(@D); exit 1; }
+		kubernetes-server=$* kubernetes-client=$* etcd || { rm -rf $(@D); echo 'Install micromamba, or set KUBERNETES.'; exit 1; }
 
 install-test: ## install the last commit as users do: go get each adapter, go install the command, store sessions
 	.ci/install-test
@@ -34,13 +34,10 @@ deploy-test: build archive-packages $(HELM) ## lint and render the Helm charts, 
 	.ci/debian-packages iproute2
 	$(GO) -C deploy/e2e test -count 1 -parallel 4 -timeout 10m -v -sessnode $(CURDIR)/bin/sessnode -helm $(abspath $(HELM)) $(ARGS)
 
-kubernetes-test: build $(HELM) ## install, upgrade and scale the charts on a real Kubernetes control plane with mock machines (root); installs it (micromamba)
+kubernetes-test: build $(HELM) $(KUBERNETES) ## install, upgrade and scale the charts on a real Kubernetes control plane with mock machines (root); installs it (micromamba)
 	.ci/debian-packages iproute2
-	-$(MAKE) $(KUBERNETES)
-	$(call released,if [ -d $(KUBERNETES) ]; then \
-		$(GO) -C deploy/e2e test -count 1 -parallel 2 -timeout 30m -v -run '^TestKubernetes' -sessnode $(CURDIR)/bin/sessnode \
-			-helm $(abspath $(HELM)) -kubernetes $(abspath $(KUBERNETES)) -released-chart "$$dir/tree/deploy/helm/sessnode" $(ARGS); \
-		else echo "SKIPPED: Kubernetes could not be installed from conda-forge. Install micromamba or set KUBERNETES."; fi)
+	$(call released,$(GO) -C deploy/e2e test -count 1 -parallel 2 -timeout 30m -v -run '^TestKubernetes' -sessnode $(CURDIR)/bin/sessnode \
+		-helm $(abspath $(HELM)) -kubernetes $(abspath $(KUBERNETES)) -released-chart "$$dir/tree/deploy/helm/sessnode" $(ARGS))
 
 deploy-build: # the part of deploy-test that has no deadlines: download and compile
 	$(GO) -C deploy/e2e test -c -o /dev/null

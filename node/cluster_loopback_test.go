@@ -49,7 +49,7 @@ func loopbackNodes(t testing.TB, host string, n int) (nodes []*node.Node, seeds 
 	for range n {
 		conn, err := net.ListenPacket("udp", net.JoinHostPort(host, "0"))
 		if err != nil {
-			t.Skipf("no %s on this machine: %v", host, err)
+			testenv.Missing(t, "no %s on this machine: %v", host, err)
 		}
 		conns = append(conns, conn)
 		seeds = append(seeds, conn.LocalAddr().String())

@@ -3,6 +3,8 @@ package store_test
 import (
 	"syscall"
 	"testing"
+
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 // remount makes a file system that mountSmall mounted read-only, or ends that.
@@ -20,7 +22,7 @@ func remount(t *testing.T, path string, readOnly bool) {
 // mountSmall mounts a file system of 4 MiB, until the returned function is called.
 func mountSmall(t *testing.T, path string) (unmount func()) {
 	if err := syscall.Mount("tmpfs", path, "tmpfs", 0, "size=4m"); err != nil {
-		t.Skipf("this user may not mount: %v", err)
+		testenv.Missing(t, "this user may not mount: %v", err)
 	}
 	return func() {
 		if err := syscall.Unmount(path, 0); err != nil {

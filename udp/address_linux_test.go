@@ -5,12 +5,14 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 func TestZones(t *testing.T) {
 	loopback, err := net.InterfaceByName("lo")
 	if err != nil {
-		t.Skip("no interface lo: ", err)
+		testenv.Missing(t, "no interface lo: %v", err)
 	}
 	for zone, want := range map[string]uint32{"": 0, "lo": uint32(loopback.Index), "17": 17, "none such": 0} {
 		if got := scopeOf(zone); got != want {

@@ -22,7 +22,7 @@ func isolate(t *testing.T) func(commands ...string) {
 	program := testenv.Program(t, "ip", "iproute2")
 	runtime.LockOSThread() // for good: the thread ends with the test
 	if err := syscall.Unshare(syscall.CLONE_NEWNET); err != nil {
-		t.Skip("no network namespace can be made: ", err)
+		testenv.Missing(t, "no network namespace can be made: %v", err)
 	}
 	ip := func(commands ...string) {
 		t.Helper()
@@ -130,7 +130,7 @@ func TestRepliesFollowTheRoutingTable(t *testing.T) {
 		"echo 1 >/proc/sys/net/ipv4/conf/all/arp_ignore; echo 2 >/proc/sys/net/ipv4/conf/all/arp_announce"
 	configure := func() {
 		if out, err := exec.Command("sh", "-ec", likeARouter).CombinedOutput(); err != nil {
-			t.Skipf("no sysctl can be set: %v: %s", err, out)
+			testenv.Missing(t, "no sysctl can be set: %v: %s", err, out)
 		}
 	}
 	configure()

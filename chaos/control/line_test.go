@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 // TestMain acts as a lab, to be killed, if a test has started this binary as one.
@@ -52,7 +54,7 @@ func open(t *testing.T, dir, name string) *Line {
 	t.Helper()
 	l, err := Listen(dir, name)
 	if errors.Is(err, ErrUnsupported) {
-		t.Skip(err)
+		testenv.Missing(t, "%v", err)
 	}
 	must(t, err)
 	l.Serve(func(_ context.Context, request []byte) []byte {
@@ -153,7 +155,7 @@ func TestNobodyWaitsForALabThatSaysNothing(t *testing.T) {
 	dir := tempDir(t)
 	l, err := Listen(dir, "one")
 	if errors.Is(err, ErrUnsupported) {
-		t.Skip(err)
+		testenv.Missing(t, "%v", err)
 	}
 	must(t, err)
 	defer l.Close()
@@ -181,7 +183,7 @@ func killed(t *testing.T, dir string) (left string) {
 	n, err := out.Read(said)
 	must(t, err)
 	if !bytes.Contains(said[:n], []byte("<nil>")) {
-		t.Skipf("%s", said[:n])
+		testenv.Missing(t, "%s", said[:n])
 	}
 	if removed, err := Clean(dir); err != nil || len(removed) > 0 {
 		t.Errorf("a lab that runs: removed %v, %v", removed, err)
@@ -232,7 +234,7 @@ func TestCleanRemovesNothingElse(t *testing.T) {
 	must(t, os.Mkdir(precious, 0o700))
 	must(t, os.WriteFile(filepath.Join(dir, "lab.lock"), []byte(`{"dir":"`+precious+`"}`), 0o600))
 	if _, err := Clean(dir); errors.Is(err, ErrUnsupported) {
-		t.Skip(err)
+		testenv.Missing(t, "%v", err)
 	} else if err != nil {
 		t.Fatal(err)
 	}

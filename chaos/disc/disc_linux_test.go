@@ -16,7 +16,7 @@ func newDisk(t *testing.T) *Disc {
 	testenv.Program(t, "mkfs.ext4", "e2fsprogs")
 	d, err := New(t.TempDir())
 	if errors.Is(err, ErrUnsupported) {
-		t.Skip(err)
+		testenv.Missing(t, "%v", err)
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -22,6 +22,7 @@ import (
 	"github.com/vishvananda/netns"
 
 	"github.com/sessnode/sessnode/child"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 // roles are the functions of processes that tests start.
@@ -76,7 +77,7 @@ func namespaced(t *testing.T) *Lab {
 	t.Helper()
 	l, err := NewNamespaced()
 	if errors.Is(err, ErrUnsupported) {
-		t.Skip(err)
+		testenv.Missing(t, "%v", err)
 	}
 	must(t, err)
 	t.Cleanup(func() { must(t, l.Close()) })
@@ -164,7 +165,7 @@ func wantGone(t *testing.T, h *holder) {
 
 func TestHostIsUnchanged(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("looking at packet filters needs root")
+		testenv.Missing(t, "looking at packet filters needs root")
 	}
 	before := onHost(t)
 	l := namespaced(t)

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -21,7 +22,7 @@ func onEach(t *testing.T, test func(t *testing.T, l *Lab)) {
 		t.Run(network.name, func(t *testing.T) {
 			l, err := network.open()
 			if errors.Is(err, ErrUnsupported) {
-				t.Skip(err)
+				testenv.Missing(t, "%v", err)
 			}
 			if err != nil {
 				t.Fatal(err)
@@ -154,7 +155,10 @@ func begin(t *testing.T, l *Lab, d Damage) *Fault {
 	t.Helper()
 	f, err := l.Begin(d)
 	if errors.Is(err, ErrUnsupported) {
-		t.Skip(err)
+		if strings.Contains(err.Error(), "the switch") {
+			t.Skip(err) // The same test runs with namespaces too.
+		}
+		testenv.Missing(t, "%v", err)
 	}
 	must(t, err)
 	return f

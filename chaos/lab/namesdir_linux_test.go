@@ -13,7 +13,7 @@ import (
 func TestLabClosesAfterTheFirstIPNetnsAdd(t *testing.T) {
 	const inside = "LAB_TEST_EMPTY_RUN"
 	if os.Geteuid() != 0 {
-		t.Skip("network namespaces need root")
+		testenv.Missing(t, "network namespaces need root")
 	}
 	testenv.Program(t, "ip", "iproute2")
 	if os.Getenv(inside) == "" {
@@ -21,7 +21,7 @@ func TestLabClosesAfterTheFirstIPNetnsAdd(t *testing.T) {
 		cmd.Env = append(os.Environ(), inside+"=1")
 		cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWNET}
 		if out, err := cmd.CombinedOutput(); os.IsPermission(err) {
-			t.Skip("this container allows no namespaces")
+			testenv.Missing(t, "this container allows no namespaces")
 		} else if err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}

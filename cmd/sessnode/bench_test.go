@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/sessnode/sessnode/bench"
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 func TestBenchWritesThroughASymbolicLink(t *testing.T) {
@@ -15,7 +16,7 @@ func TestBenchWritesThroughASymbolicLink(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := os.Symlink(target, link); err != nil {
-		t.Skip(err)
+		testenv.Missing(t, "%v", err)
 	}
 	if err := (&benchOptions{out: link}).save(bench.Result{Scenario: "network"}); err != nil {
 		t.Fatal(err)
@@ -29,7 +30,7 @@ func TestBenchCreatesTheTargetOfASymbolicLink(t *testing.T) {
 	dir := t.TempDir()
 	link := filepath.Join(dir, "latest.json")
 	if err := os.Symlink("figures.json", link); err != nil {
-		t.Skip(err)
+		testenv.Missing(t, "%v", err)
 	}
 	if err := (&benchOptions{out: link}).save(bench.Result{Scenario: "death"}); err != nil {
 		t.Fatal(err)

@@ -72,7 +72,7 @@ func TestDrainOfASilentNode(t *testing.T) {
 
 	d := begin(c.Nodes[0])
 	if err := c.Nodes[0].Pause(); err != nil {
-		t.Skip(err)
+		testenv.Missing(t, "%v", err)
 	}
 	if err := c.Nodes.Await(t.Context(), 20*time.Second, replaced); err != nil {
 		t.Fatal(err)

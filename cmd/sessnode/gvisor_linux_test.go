@@ -48,7 +48,7 @@ func TestClusterRunsInGVisor(t *testing.T) {
 		return string(text), err
 	}
 	if out, err := sandboxed("true"); err != nil {
-		t.Skipf("gVisor cannot run on this machine: %v: %s", err, out)
+		testenv.Missing(t, "gVisor cannot run on this machine: %v: %s", err, out)
 	}
 	if out, err := sandboxed("sh", "-c", inGVisor, testenv.Lease.String()); err != nil || !strings.Contains(out, "the client works") {
 		t.Errorf("%v:\n%s", err, out)

@@ -87,7 +87,7 @@ func newPods(t *testing.T) *pods {
 func needNamespaces(t *testing.T) {
 	t.Helper()
 	if os.Geteuid() != 0 {
-		t.Skip("network namespaces need root")
+		testenv.Missing(t, "network namespaces need root")
 	}
 	testenv.Program(t, "ip", "iproute2")
 	testenv.Program(t, "unshare", "util-linux")
@@ -114,7 +114,7 @@ func (p *pods) space(name string) string {
 	p.t.Helper()
 	name = p.prefix + name
 	if err := p.ip("netns", "add", name); err != nil {
-		p.t.Skip("no network namespaces can be made: ", err)
+		testenv.Missing(p.t, "no network namespaces can be made: %v", err)
 	}
 	p.t.Cleanup(func() { p.must(p.ip("netns", "del", name)) })
 	p.must(p.ip("-n", name, "link", "set", "lo", "up"))

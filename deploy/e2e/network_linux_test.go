@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 // waitMax is how long a test waits for anything.
@@ -41,7 +43,7 @@ func newNetwork(t *testing.T) *network {
 	t.Helper()
 	need(t, sessnode)
 	if os.Geteuid() != 0 {
-		t.Skip("namespaces need root")
+		testenv.Missing(t, "namespaces need root")
 	}
 	n := &network{t: t, hosts: filepath.Join(t.TempDir(), "hosts")}
 	n.hub = host{n.isolated().space, "10.77.0.254"}
@@ -65,7 +67,7 @@ func (n *network) isolated() host {
 	n.t.Helper()
 	h := host{space: fmt.Sprintf("deploy%d-%d", os.Getpid(), spaces.Add(1))}
 	if out, err := exec.Command("ip", "netns", "add", h.space).CombinedOutput(); err != nil {
-		n.t.Skipf("no network namespaces can be made: %v: %s", err, out)
+		testenv.Missing(n.t, "no network namespaces can be made: %v: %s", err, out)
 	}
 	n.t.Cleanup(func() { must(n.t, exec.Command("ip", "netns", "del", h.space).Run()) })
 	n.ip(h, "link set lo up")

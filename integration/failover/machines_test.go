@@ -30,7 +30,7 @@ func newMachines(t *testing.T, flags ...string) *machines {
 	t.Helper()
 	l, err := lab.NewNamespaced()
 	if errors.Is(err, lab.ErrUnsupported) {
-		t.Skip(err)
+		testenv.Missing(t, "%v", err)
 	}
 	must(t, err)
 	t.Cleanup(func() { must(t, l.Close()) })

@@ -9,6 +9,8 @@ import (
 	"testing/fstest"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 func TestReadReleased(t *testing.T) {
@@ -30,7 +32,7 @@ func TestMissingReleaseIsNamed(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := output(clone, "git", "init", "-q"); err != nil {
-		t.Skip(err)
+		testenv.Missing(t, "%v", err)
 	}
 	for from, rev := range map[string]string{fromAll: "v0.0.1", fromNewest: "v0.0.2", "v9.9.9": "v9.9.9"} {
 		want := rev + " is not in this clone: get it with git fetch --unshallow --tags"

@@ -22,7 +22,7 @@ func Program(t testing.TB, name, debianPackage string) string {
 	return ""
 }
 
-// Missing ends a test that lacks something CI can install: it fails the test with CI=true and skips it otherwise.
+// Missing ends a test that lacks a program, a privilege or a feature of the kernel. It fails the test with CI=true and skips it otherwise.
 func Missing(t testing.TB, format string, args ...any) {
 	t.Helper()
 	reason := fmt.Sprintf(format, args...)

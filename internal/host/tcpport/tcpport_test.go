@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -81,7 +83,7 @@ func ask(t *testing.T, addr string, opening []byte) (name string) {
 
 func TestEachServiceGetsOnlyItsProtocolAndAddress(t *testing.T) {
 	if l, err := net.Listen("tcp", "[::1]:0"); err != nil {
-		t.Skipf("no second address: %v", err)
+		testenv.Missing(t, "no second address: %v", err)
 	} else {
 		_ = l.Close()
 	}

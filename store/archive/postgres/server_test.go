@@ -87,7 +87,7 @@ func (s *server) fill() {
 	s.t.Helper()
 	var free syscall.Statfs_t
 	if err := syscall.Statfs(s.Dir, &free); err != nil || free.Blocks*uint64(free.Bsize) > diskBytes {
-		s.t.Skipf("the server has no file system of its own, which takes root: %v", err)
+		testenv.Missing(s.t, "the server has no file system of its own, which takes root: %v", err)
 	}
 	f, err := os.Create(s.filler())
 	if err != nil {

@@ -43,7 +43,7 @@ func isolate(t *testing.T) func(commands ...string) {
 	t.Helper()
 	runtime.LockOSThread() // for good: the thread ends with the test
 	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
-		t.Skip("no network namespace can be made: ", err)
+		testenv.Missing(t, "no network namespace can be made: %v", err)
 	}
 	return func(commands ...string) {
 		t.Helper()

@@ -10,6 +10,8 @@ import (
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 const roundTrip = 100 * time.Millisecond
@@ -65,7 +67,7 @@ func TestDatagramsArriveLateAndInOrderFromTheFarAddress(t *testing.T) {
 func start(t *testing.T) *Network {
 	runtime.LockOSThread() // The thread ends with the test, and takes the namespace along.
 	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
-		t.Skipf("a network namespace needs root: %v", err)
+		testenv.Missing(t, "a network namespace needs root: %v", err)
 	}
 	loopback, err := netlink.LinkByName("lo")
 	must(t, err)

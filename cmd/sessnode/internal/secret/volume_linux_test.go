@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 // The test runs itself again in a mount namespace, where it mounts a tmpfs as container runtimes do.
@@ -22,7 +24,7 @@ func TestReadOnlyVolume(t *testing.T) {
 		}
 		out, err := inner.CombinedOutput()
 		if inner.Process == nil {
-			t.Skipf("no user namespaces: %v", err)
+			testenv.Missing(t, "no user namespaces: %v", err)
 		}
 		t.Logf("%s", out)
 		if err != nil {
@@ -31,14 +33,14 @@ func TestReadOnlyVolume(t *testing.T) {
 		return
 	}
 	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, ""); err != nil {
-		t.Skipf("cannot mount: %v", err)
+		testenv.Missing(t, "cannot mount: %v", err)
 	}
 	name := write(t, filepath.Join(dir, "token"), 0o444)
 	if CheckFile("token file", name) == nil {
 		t.Error("accepted where chmod works")
 	}
 	if err := syscall.Mount("", dir, "", syscall.MS_REMOUNT|syscall.MS_BIND|syscall.MS_RDONLY, ""); err != nil {
-		t.Skipf("cannot remount: %v", err)
+		testenv.Missing(t, "cannot remount: %v", err)
 	}
 	if err := CheckFile("token file", name); err != nil {
 		t.Error(err)

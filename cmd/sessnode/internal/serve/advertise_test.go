@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/node"
 )
 
@@ -16,7 +17,7 @@ import (
 func TestAdvertiseAddress(t *testing.T) {
 	beyond, err := defaultAddress(t.Context())
 	if err != nil {
-		t.Skipf("this machine has no address beyond loopback: %v", err)
+		testenv.Missing(t, "this machine has no address beyond loopback: %v", err)
 	}
 	own := net.JoinHostPort(beyond.String(), "7946")
 	for _, tt := range []struct {
