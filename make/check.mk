@@ -88,8 +88,8 @@ slow-test: bin/nested.work ## the other tests that `make test` skips, and those 
 		$(GO) test -vet=off -timeout 30m -run "$$tests" $$packages
 	$(IN_NESTED) $(GO) test -vet=off -timeout 15m $(call packages,$(OTHER_MODULES))
 
-test-all: ## the long suites that .ci/run leaves out, such as all of race, fuzz, vuln, mutants, upgrades and packages; needs Debian, root and an idle machine
-	.ci/debian-packages $(DEBIAN_TEST) $(DEBIAN_ARCHIVE) $(DEBIAN_ALERTS) $(DEBIAN_IMAGE)
+test-all: ## the long suites that .ci/run leaves out, except those that have passed on their present inputs; FRESH=1, SUITES=REGEXP; needs Debian, root and an idle machine
+	.ci/debian-packages $(DEBIAN_TEST) $(DEBIAN_ARCHIVE) $(DEBIAN_ALERTS) $(DEBIAN_IMAGE) php-redis php-symfony-cache python3-django-redis
 	.ci/test-all
 
 test-packages: # the programs without which some Go tests are skipped

@@ -1,7 +1,7 @@
 # The tests with real applications, PostgreSQL, Prometheus and a browser.
 
 .PHONY: integration-packages console-packages console-test applications-packages redis-applications redis-websockets redis-packages
-.PHONY: redis-test proxy-test direct-test sites-test start-pages-test archive-packages archive-test alerts-test dashboard-test alerts-record
+.PHONY: redis-test redis-sites proxy-test direct-test sites-test start-pages-test archive-packages archive-test alerts-test dashboard-test alerts-record
 
 integration-packages: # all that the integration tests of .ci/run need from Debian, npm and PyPI, and Helm
 	.ci/debian-packages $(sort $(DEBIAN_REDIS) $(DEBIAN_APPS) $(DEBIAN_ARCHIVE) $(DEBIAN_ALERTS))
@@ -58,10 +58,12 @@ redis-packages: # what the sites in examples/redis need from Debian, npm and Go 
 	cd examples/redis/go && $(GO) test $(GIN_TAGS) -c -o ../../../bin/examples/ ./...
 	cd integration/go && $(GO) test -c -o ../../bin/examples/ ./hashes
 
-redis-test: build redis-packages redis-applications ## redis-applications, and sites with session libraries for Redis, in four languages, while nodes are killed; installs them (apt-get, root; npm)
+redis-test: redis-applications redis-sites ## redis-applications, and sites with session libraries for Redis, in four languages, while nodes are killed; installs them (apt-get, root; npm)
 	bin/examples/flask/bin/pyflakes examples/redis/django examples/redis/flask redis/internal/*/testdata/*.py bench/peers/pages/sites
 	for file in examples/redis/laravel/*.php bench/peers/pages/sites/*.php; do php -l $$file || exit 1; done
 	for file in bench/peers/pages/*/*.cjs; do node --check $$file || exit 1; done
+
+redis-sites: build redis-packages # the part of redis-test that runs the sites
 	$(GO) test ./integration/failover -count 1 -timeout 10m -v -sessnode $(CURDIR)/bin/sessnode $(ARGS)
 
 proxy-test: build redis-packages ## those sites through sessnode proxy while a machine goes silent: no request may take over 1 s; and runaway scripts cause no failover; needs root and an idle machine

@@ -14,6 +14,8 @@ import (
 	"testing/fstest"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/sessnode/sessnode/internal/harness/testenv"
 )
 
 // trackedBytesMax limits a file in the repository: every clone and every go get downloads it.
@@ -22,7 +24,7 @@ const trackedBytesMax = 1 << 20
 func TestNoExecutableOrLargeFileIsTracked(t *testing.T) {
 	t.Chdir(root)
 	if _, err := os.Stat(".git"); errors.Is(err, fs.ErrNotExist) {
-		t.Skip("not a git checkout: tracked files cannot be told from build output")
+		testenv.Missing(t, "not a git checkout: tracked files cannot be told from build output")
 	}
 	list := exec.Command("git", "ls-files", "-z")
 	var stderr strings.Builder
