@@ -20,6 +20,9 @@ var (
 	redisUnmergedDesc = describe("redis_unmerged_writes_total", "Writes under a merge rule that replaced a session, because it could not be merged.")
 	redisUnknownDesc  = describe("redis_unknown_commands_total", "Unknown Redis commands, including harmless client probes.")
 
+	redisOverwritingDesc = describe("redis_overwriting_writes_total",
+		"Writes that replaced a parallel request's changes of entries which no merge rule names.")
+
 	redisSubscriptionsDesc = describe("redis_subscriptions", "Subscriptions of Redis clients to channels and patterns.")
 	redisGapsDesc          = describe("redis_message_gaps_total", "Times that Redis subscribers may have missed messages or keyspace notifications.")
 	redisSlowDesc          = describe("redis_slow_subscribers_total", "Redis subscribers disconnected because too many messages waited for them.")
@@ -40,6 +43,7 @@ func (c redisCollector) Describe(to chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		redisClientsDesc, redisCommandsDesc, redisTookDesc, redisStaleDesc, redisUnknownDesc, redisRefusedDesc, redisRefusedAtDesc,
 		redisSubscriptionsDesc, redisGapsDesc, redisSlowDesc, redisLimitDesc, redisErrorsDesc, redisRejectedDesc, redisUnmergedDesc,
+		redisOverwritingDesc,
 	} {
 		to <- d
 	}
@@ -52,6 +56,7 @@ func (c redisCollector) Collect(to chan<- prometheus.Metric) {
 	to <- prometheus.MustNewConstMetric(redisLimitDesc, prometheus.GaugeValue, float64(s.ConnectionsMax))
 	to <- prometheus.MustNewConstMetric(redisStaleDesc, prometheus.CounterValue, float64(s.LateWrites))
 	to <- prometheus.MustNewConstMetric(redisUnmergedDesc, prometheus.CounterValue, float64(s.UnmergedWrites))
+	to <- prometheus.MustNewConstMetric(redisOverwritingDesc, prometheus.CounterValue, float64(s.OverwritingWrites))
 	to <- prometheus.MustNewConstMetric(redisUnknownDesc, prometheus.CounterValue, float64(s.Unknown))
 	to <- prometheus.MustNewConstMetric(redisSubscriptionsDesc, prometheus.GaugeValue, float64(s.Subscriptions))
 	to <- prometheus.MustNewConstMetric(redisGapsDesc, prometheus.CounterValue, float64(s.MessageGaps))

@@ -25,6 +25,7 @@ func TestRedisCounts(t *testing.T) {
 		"sessnode_redis_unknown_commands_total 1",
 		"sessnode_redis_late_writes_total 0",
 		"sessnode_redis_unmerged_writes_total 0",
+		"sessnode_redis_overwriting_writes_total 0",
 		"sessnode_redis_clients 0",
 		"sessnode_redis_clients_limit 10000",
 		"sessnode_redis_subscriptions 0", // they ended with the connection

@@ -330,3 +330,61 @@ func TestMergeWarningsEndWithTheirRemedy(t *testing.T) {
 		}
 	}
 }
+
+func TestRisksOfMergingEndWithTheirRemedy(t *testing.T) {
+	const mixes, lacksUser = "merges every entry", "where the user is"
+	for _, test := range []struct{ rules, libraries, want string }{
+		{"merge=*", "express,django", mixes},
+		{"merge=*,merge:cart=sess:*", "express,django", mixes},
+		{"merge=*,merge:cart=sess:a*", "express", mixes},
+		{"merge=*,merge:cart=sess:*", "express", ""},
+		{"merge=*,stamps", "express,django", ""},
+		{"merge:*=*", "express", ""},
+		{"merge=*", "rails", ""},
+		{"stamps", "fastify", lacksUser},
+		{"merge:cart,merge:theme", "express,phpredis", lacksUser},
+		{"merge:cart=sess:*", "express,phpredis", ""},
+		{"stamps,user:id", "fastify,hapi", ""},
+		{"stamps,user:id=sess:*", "fastify,hapi", lacksUser},
+		{"stamps", "fastify=shop[12]:", "user:PATH=shop[12]:*"},
+		{"stamps,user:id=shop[12]:*", "fastify=shop[12]:", ""},
+	} {
+		var log bytes.Buffer
+		conf := Config{Store: clienttest.NewStore(), Rules: rulesFor(t, test.rules, test.libraries), Log: slog.New(slog.NewTextHandler(&log, nil))}
+		t.Run("serve", func(t *testing.T) { connectTo(t, New(conf)).do("PING") })
+		wantCount := min(len(test.want), 1)
+		if got := log.String(); strings.Count(got, "at risk") != wantCount || !strings.Contains(got, test.want) {
+			t.Errorf("%v: the log has %q", test, got)
+		}
+	}
+}
+
+// Bob asks for a second reset code, while another request of the same browser asks for one for Ann.
+func TestRulesSayWhichEntriesAreMerged(t *testing.T) {
+	for _, test := range []struct {
+		rules, want    string
+		wantOverwrites uint64
+	}{
+		{"merge:cart", `{"cart":1,"code":3,"for":"bob"}`, 1},
+		{"merge=*,stamps,merge:ca*", `{"cart":1,"code":3,"for":"bob"}`, 1},
+		{"stamps,merge:cart=shop:*", `{"code":3,"for":"bob"}`, 1},
+		{"merge:*,stamps", `{"code":3,"for":"bob"}`, 1},
+		{"merge:*", `{"cart":1,"code":3,"for":"ann"}`, 0},
+		{"merge=*,stamps=shop:*", `{"cart":1,"code":3,"for":"ann"}`, 0},
+	} {
+		t.Run(test.rules, func(t *testing.T) {
+			server := New(Config{Store: clienttest.NewStore(), Rules: rulesFor(t, test.rules, "express")})
+			c := connectTo(t, server)
+			c.do("SET", mergedKey, `{"code":1,"for":"bob"}`)
+			forAnn, forBob := c.readSession("GET", mergedKey), c.readSession("GET", mergedKey)
+			forAnn["for"] = "ann"
+			forAnn["cart"] = 1
+			c.do("SET", mergedKey, forAnn.with("code", 2))
+			c.do("SET", mergedKey, forBob.with("code", 3))
+			c.wantStored(mergedKey, test.want)
+			if got := server.Stats().OverwritingWrites; got != test.wantOverwrites {
+				t.Errorf("got %d overwriting writes, want %d", got, test.wantOverwrites)
+			}
+		})
+	}
+}

@@ -17,7 +17,9 @@ type Stats struct {
 	LateWrites uint64
 	// UnmergedWrites counts the writes under a merge rule that replaced a session, because it could not be merged.
 	UnmergedWrites uint64
-	Unknown        uint64 // Unknown counts the calls of unsupported commands.
+	// OverwritingWrites counts the writes that replaced a parallel request's changes of entries which no merge rule names.
+	OverwritingWrites uint64
+	Unknown           uint64 // Unknown counts the calls of unsupported commands.
 	// Refused lists the commands that were refused as unknown or at a limit, sorted by name. It excludes the harmless feature probes of
 	// clients.
 	Refused []Refusal
@@ -59,6 +61,7 @@ func (s *Server) Stats() Stats {
 	all := Stats{Connections: s.connections(), LateWrites: s.keys.Counts().StaleWrites, Unknown: s.unknownCommands.Load(), Refused: s.refusals.list()}
 	all.ConnectionsMax = s.connectionsMax()
 	all.UnmergedWrites = s.keys.Counts().UnmergedWrites
+	all.OverwritingWrites = s.keys.Counts().OverwritingWrites
 	all.ErrorReplies, all.RejectedConnections = s.errorReplies.byPrefix(), s.traffic.rejectedConns.Load()
 	all.Subscriptions, all.MessageGaps, all.SlowSubscribers = s.hub.Subscriptions(), s.hub.Gaps(), s.traffic.slowSubscribers.Load()
 	for _, c := range commands {

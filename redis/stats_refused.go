@@ -148,7 +148,8 @@ func (s *Server) showWarnings() (stop func()) {
 		ShowWarnings(func() []string) (stop func())
 	}); ok {
 		return n.ShowWarnings(func() []string {
-			advice := slices.Concat(s.advisor.Warnings(), s.conf.Rules.set.MergeWarnings(), s.conf.Rules.set.LifetimeWarnings())
+			set := &s.conf.Rules.set
+			advice := slices.Concat(s.advisor.Warnings(), set.MergeWarnings(), set.MergeRisks(), set.LifetimeWarnings())
 			slices.SortFunc(advice, warning.Compare) // Both may name the same library.
 			return warning.Texts(slices.Concat(slices.Compact(advice), s.warnings(), s.hub.Warnings()))
 		})

@@ -66,6 +66,7 @@ type Space struct {
 	reads                     atomic.Int64 // reads counts the entries in the connReads of all clients.
 	hits, misses, staleWrites atomic.Uint64
 	unmergedWrites            atomic.Uint64
+	overwritingWrites         atomic.Uint64
 	copies                    copies
 
 	mu          sync.Mutex // mu guards droppedLogs.

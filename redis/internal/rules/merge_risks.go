@@ -1,0 +1,40 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/sessnode/sessnode/internal/warning"
+)
+
+// MergeRisks says which merge rules put logins or logouts at risk. If the patterns leave that in doubt, it warns.
+func (r *Set) MergeRisks() (all []warning.Warning) {
+	for _, keys := range r.libraryKeys {
+		for _, rule := range r.merges {
+			switch {
+			case keys.obstacle != "" || !mayOverlap(keys.pattern, keys.glob, rule.Pattern):
+			case rule.Kind == mergeKind && !r.isSuperseded(rule, keys):
+				all = append(all, warning.MergeMixesEntries.With(rule.String(), mergeAllKind+"="+rule.Pattern))
+			case rule.hasRest() && !r.knowsUser(rule, keys):
+				all = append(all, warning.MergeLacksUser.With(keys.use.Name, userRulePrefix+"PATH="+keys.use.Prefix+"*"))
+			}
+		}
+	}
+	slices.SortFunc(all, warning.Compare)
+	return slices.Compact(all)
+}
+
+// isSuperseded reports whether another rule says which entries to merge in a library's keys under merge=PATTERN.
+func (r *Set) isSuperseded(rule *mergeRule, keys *libraryKeys) bool {
+	return slices.ContainsFunc(r.merges, func(other *mergeRule) bool { return other.Kind != mergeKind && other.covers(rule, keys) })
+}
+
+// knowsUser reports whether a library's keys under a merge rule have a path for their user.
+func (r *Set) knowsUser(rule *mergeRule, keys *libraryKeys) bool {
+	return keys.use.User != "" || slices.ContainsFunc(r.users, func(user *PathRule) bool { return user.covers(rule, keys) })
+}
+
+// covers reports whether r matches all of a library's keys under a merge rule, as far as the texts of the patterns show that.
+func (r *Rule) covers(rule *mergeRule, keys *libraryKeys) bool {
+	patterns := []string{rule.Pattern, keys.pattern, keys.use.Prefix + "*"}
+	return slices.Contains(patterns, r.Pattern) || slices.ContainsFunc(patterns, r.glob.Matches)
+}
