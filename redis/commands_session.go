@@ -96,11 +96,11 @@ func listDevices(ctx context.Context, r *request) error {
 	if err != nil {
 		return err
 	}
-	if err := unownedError(current, "the list would be incomplete"); err != nil {
-		return err
-	}
 	devices, _, err := u.Devices(ctx) // Like every read in a partition, it shows what this side has.
 	if err != nil {
+		return err
+	}
+	if err := unseenUserError(current, len(devices), "the list would be incomplete"); err != nil {
 		return err
 	}
 	r.Reply.Array(len(devices))
@@ -133,7 +133,14 @@ func endDevice(ctx context.Context, r *request) error {
 	}
 	done, err := u.EndDevice(ctx, string(r.Args[1]))
 	r.Reply.Bool(done.Ended > 0)
-	return logoutError(done, current, err)
+	if err := logoutError(done, err); err != nil {
+		return err
+	}
+	if done.Ended > 0 || current.Doubt == "" {
+		return nil
+	}
+	others, _, err := u.Devices(ctx) // If the user has any, the handle is merely out of date.
+	return cmp.Or(err, unseenUserError(current, len(others), noneHasEnded))
 }
 
 // logOut is SESSION.LOGOUT.
@@ -152,24 +159,27 @@ func logOut(ctx context.Context, r *request) error {
 	}
 	done, err := u.LogOut(ctx, sessions.LogoutOptions{Keep: func() string { return kept.ID }, Block: time.Duration(seconds) * time.Second})
 	r.Reply.Int(int64(done.Ended))
-	return logoutError(done, kept, err)
+	return cmp.Or(logoutError(done, err), unseenUserError(kept, done.Ended, noneHasEnded))
 }
 
 // logoutError returns nil only if a logout is known to be complete.
-func logoutError(done sessions.Outcome, current keyspace.Current, err error) error {
+func logoutError(done sessions.Outcome, err error) error {
 	if err == nil && done.Minority {
 		return errLogoutPartial
 	}
 	if err != nil && (done.Ended > 0 || errors.Is(err, replica.ErrOutcomeUnknown)) {
 		return protocol.UnknownOutcome{Cause: fmt.Errorf("%d sessions have ended and others may be left: %w", done.Ended, err)}
 	}
-	return cmp.Or(err, unownedError(current, fmt.Sprintf("%d sessions have ended and others may be left", done.Ended)))
+	return err
 }
 
-// unownedError returns an error if the caller's own session has no user, because the user's other sessions then probably have none either.
-func unownedError(current keyspace.Current, consequence string) error {
-	if current.Unowned == "" {
+const noneHasEnded = "0 sessions have ended and others may be left"
+
+// unseenUserError returns an error if a command has found no session of its user, and sessnode cannot tell whose the caller's session is
+// either. It then probably sees none of this site's users.
+func unseenUserError(current keyspace.Current, found int, consequence string) error {
+	if found > 0 || current.Doubt == "" {
 		return nil
 	}
-	return protocol.Error("ERR sessnode knows no user of the given key, so " + consequence + ": " + current.Unowned)
+	return protocol.Error("ERR sessnode knows no user of the given key, so " + consequence + ": " + current.Doubt)
 }

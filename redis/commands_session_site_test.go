@@ -178,16 +178,38 @@ func TestListingRevealsTheLoginsOfOtherServers(t *testing.T) {
 	}
 }
 
-func TestCommandsOnUsersFailIfTheCallerHasNoUser(t *testing.T) {
+func TestCommandsOnUsersFailOnlyIfNoUserIsSeen(t *testing.T) {
 	const unknown = "ERR sessnode knows no user of the given key, so "
 	playUserCases(t, map[string]string{
-		"the value shows none": `
-			MSET sess:u1 {"u":{"id":"ann"}} sess:u2 ANN
+		"the user is an object": `
+			SET sess:u1 {"u":{"id":"ann"}}
 			SESSION.DEVICES ann CURRENT sess:u1 → ` + unknown + `the list would be incomplete: no string or number was found at u in…
 			SESSION.END ann x CURRENT sess:u1 → ` + unknown + `0 sessions have ended…
-			SESSION.LOGOUT ann KEEP sess:u1 BLOCK 60 → ` + unknown + `1 sessions have ended and others may be left…
-			EXISTS sess:u1 sess:u2 → 1
+			SESSION.LOGOUT ann KEEP sess:u1 BLOCK 60 → ` + unknown + `0 sessions have ended and others may be left…
 			SET sess:u3 ANN → BLOCKED…`,
+		"the value is unreadable, or the name too long": `
+			MSET sess:u1 encrypted sess:u2 {"u":"LONG"}
+			HSET sess:u3 u LONG
+			SESSION.LOGOUT ann KEEP sess:u1 → ` + unknown + `…
+			SESSION.LOGOUT ann KEEP sess:u2 → ` + unknown + `…
+			SESSION.LOGOUT ann KEEP sess:u3 → ` + unknown + `…`,
+		"the caller is anonymous": `
+			MSET sess:u1 {"resetting":"ann"} sess:u2 ANN
+			HSET sess:u3 resetting ann
+			SESSION.DEVICES ann CURRENT sess:u1 → [[…
+			SESSION.LOGOUT ann KEEP sess:u1 → 1
+			SESSION.LOGOUT ann KEEP sess:u1 → 0
+			SESSION.LOGOUT ann KEEP sess:u3 → 0
+			SESSION.END ann x CURRENT sess:u1 → 0
+			SESSION.DEVICES ann CURRENT sess:u1 → []`,
+		"sessions of the user are found": `
+			MSET sess:1 encrypted sess:2 encrypted sess:3 encrypted
+			SESSION.LOGIN sess:2 ann LABEL phone → $H
+			SESSION.DEVICES ann CURRENT sess:1 → [[$H phone 0]]
+			SESSION.END ann x CURRENT sess:1 → 0
+			SESSION.END ann $H CURRENT sess:1 → 1
+			SESSION.LOGIN sess:3 ann
+			SESSION.LOGOUT ann KEEP sess:1 → 1`,
 		"no rule matches": `
 			SET sess:1 ANN
 			SESSION.LOGOUT ann KEEP sess:1 → ` + unknown + `0 sessions have ended and others may be left: no rule says where…

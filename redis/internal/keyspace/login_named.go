@@ -39,7 +39,7 @@ func (s *Space) LogIn(ctx context.Context, by *Caller, l *NamedLogin) (handle st
 			return "", err
 		}
 	}
-	f, err := s.findLive(ctx, l.Key)
+	f, err := s.findLive(ctx, l.Key, holdsOnly)
 	if err != nil {
 		return "", err
 	}
@@ -141,8 +141,8 @@ func (n *naming) store(ctx context.Context) error {
 
 // findLive finds a key that must exist. Clients do not add their key prefix to commands that they do not know, and a logout that ignored
 // such a mistake would end the session that it was asked to keep.
-func (s *Space) findLive(ctx context.Context, n Name) (Found, error) {
-	f, err := s.findSettled(ctx, n, holdsOnly)
+func (s *Space) findLive(ctx context.Context, n Name, only *selection) (Found, error) {
+	f, err := s.findSettled(ctx, n, only)
 	switch {
 	case err != nil || s.ValueOf(&f, time.Now()).Exists():
 		return f, err

@@ -3,6 +3,7 @@ package keyspace
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/internal/session/sessions"
@@ -38,24 +39,28 @@ func (s *Space) isOnSite(ctx context.Context, session replica.Key, site rules.Si
 // Current is the session from which a command on a user was sent, as KEEP and CURRENT name it.
 type Current struct {
 	ID string
-	// Unowned says why the session has no user, and what to do. It is empty if the session has one.
-	Unowned string
+	// Doubt says why sessnode cannot tell whose the session is, and what to do. It is empty if the session has a user, or is anonymous.
+	Doubt string
 }
 
 // FindCurrent finds a key that must exist.
 func (s *Space) FindCurrent(ctx context.Context, n Name) (Current, error) {
-	f, err := s.findLive(ctx, n)
+	rule := s.rules.UserRuleOf(n.Key)
+	f, err := s.findLive(ctx, n, holdsOnly)
+	if err == nil && rule != nil && f.Owner().User == "" { // Only the value shows whether the session is anonymous.
+		f, err = s.findLive(ctx, n, nil)
+	}
 	if err != nil {
 		return Current{}, err
 	}
 	current := Current{ID: f.Name.Session(f.Generation).ID}
-	switch rule := s.rules.UserRuleOf(n.Key); {
+	switch {
 	case f.Owner().User != "":
 	case rule == nil:
-		current.Unowned = "no rule says where this key has its user: add -redis-rules 'user:PATH=PATTERN' with a pattern that matches your " +
+		current.Doubt = "no rule says where this key has its user: add -redis-rules 'user:PATH=PATTERN' with a pattern that matches your " +
 			"session ids, or send SESSION.LOGIN at each login"
-	default:
-		current.Unowned = fmt.Sprintf("no string or number was found at %[1]s in its value: save the session first; if the user is elsewhere or "+
+	case !rule.IsAnonymous(s.ValueOf(&f, time.Now())):
+		current.Doubt = fmt.Sprintf("no string or number was found at %[1]s in its value: save the session first; if the user is elsewhere or "+
 			"is an object, add a rule such as -redis-rules 'user:%[1]s.id=PATTERN'; if the value is compressed or encrypted, send SESSION.LOGIN "+
 			"at each login", rule.Path)
 	}

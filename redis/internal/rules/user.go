@@ -97,6 +97,18 @@ func (p *PathRule) LoadedUser(v *datatype.Value) []byte {
 	return user
 }
 
+// IsAnonymous reports whether a value, which must be loaded whole, can be read and shows that nobody is logged in.
+func (p *PathRule) IsAnonymous(v *datatype.Value) bool {
+	switch v.Kind {
+	case datatype.String:
+		return userpath.IsBlank(v.Text, p.Path)
+	case datatype.Hash:
+		field, _ := v.Field(p.Path)
+		return len(field) == 0
+	}
+	return false
+}
+
 // loadedText returns the text at the path, in what has been loaded or set of a value. It returns nil if p is nil.
 func (p *PathRule) loadedText(v *datatype.Value) []byte {
 	switch {

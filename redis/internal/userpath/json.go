@@ -15,9 +15,10 @@ var jsonSyntax = syntax{
 }
 
 // findInJSON returns the string or number at a path in the value with which b begins. An empty path is that value.
-func findInJSON(b []byte, path string) []byte {
+func (s *search) findInJSON(b []byte, path string) []byte {
 	if path == "" {
-		return jsonScalar(b[:jsonLen(b)])
+		value := b[:jsonLen(b)]
+		return s.meet(jsonScalar(value), string(value) == "null" || string(value) == "false")
 	}
 	for before := byte('{'); len(b) > 0 && b[0] == before; before = ',' {
 		var e Entry
@@ -26,7 +27,7 @@ func findInJSON(b []byte, path string) []byte {
 			return nil
 		}
 		if rest, ok := below(path, e.Name); ok {
-			if user := findInJSON(e.Value, rest); user != nil {
+			if user := s.findInJSON(e.Value, rest); user != nil {
 				return user
 			}
 		}

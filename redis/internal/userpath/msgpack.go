@@ -1,6 +1,7 @@
 package userpath
 
 import (
+	"bytes"
 	"strconv"
 
 	"github.com/tinylib/msgp/msgp"
@@ -8,6 +9,8 @@ import (
 
 // msgpackDepthMax bounds the recursion, which only a path with that many names can reach.
 const msgpackDepthMax = 128
+
+const msgpackFalse = 0xc2
 
 var msgpackSyntax = syntax{
 	split: splitMsgpack, scalar: msgpackScalar,
@@ -17,9 +20,9 @@ var msgpackSyntax = syntax{
 }
 
 // findInMsgpack returns the string or integer at a path in the value with which b begins. An empty path is that value.
-func findInMsgpack(b []byte, path string, depth int) []byte {
+func (s *search) findInMsgpack(b []byte, path string, depth int) []byte {
 	if path == "" {
-		return msgpackScalar(b)
+		return s.meet(msgpackScalar(b), msgp.IsNil(b) || bytes.HasPrefix(b, []byte{msgpackFalse}))
 	}
 	count, b, err := msgp.ReadMapHeaderBytes(b)
 	if err != nil || depth > msgpackDepthMax {
@@ -29,7 +32,7 @@ func findInMsgpack(b []byte, path string, depth int) []byte {
 		name := msgpackScalar(b)
 		b = skipMsgpack(b)
 		if rest, ok := below(path, name); ok {
-			if user := findInMsgpack(b, rest, depth+1); user != nil {
+			if user := s.findInMsgpack(b, rest, depth+1); user != nil {
 				return user
 			}
 		}

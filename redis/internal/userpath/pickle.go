@@ -29,6 +29,8 @@ type pickled struct {
 
 func (v pickled) isText() bool { return pickleInstructions[v.opcode].scalar == pickleText }
 
+func (v pickled) isNoneOrFalse() bool { return v.opcode == 'N' || v.opcode == 0x89 } // NONE, NEWFALSE
+
 // begin returns the offset of the instruction's opcode.
 func (v pickled) begin() uint32 { return v.from - 1 - uint32(pickleInstructions[v.opcode].lengthBytes) }
 
@@ -49,13 +51,17 @@ type pickleMachine struct {
 var pickleMachines = sync.Pool{New: func() any { return new(pickleMachine) }}
 
 // findInPickle returns the string or integer at a path in a pickle of protocol 2 to 5.
-func findInPickle(b []byte, path string) []byte {
+func (s *search) findInPickle(b []byte, path string) []byte {
 	m := newPickleMachine(b, path)
 	defer m.release()
 	if !m.run() {
 		return nil
 	}
-	return m.find(m.stack[0], path)
+	v, ok := m.find(m.stack[0], path)
+	if !ok {
+		return nil
+	}
+	return s.meet(m.scalar(v), v.isNoneOrFalse())
 }
 
 func newPickleMachine(b []byte, path string) *pickleMachine {
@@ -190,8 +196,8 @@ func (m *pickleMachine) remember(index uint64) bool {
 	return true
 }
 
-// find returns the scalar at a path below a value. It follows only one entry on each level, because dictionaries may contain each other.
-func (m *pickleMachine) find(v pickled, path string) []byte {
+// find returns the value at a path below another. It follows only one entry on each level, because dictionaries may contain each other.
+func (m *pickleMachine) find(v pickled, path string) (_ pickled, ok bool) {
 	for path != "" {
 		isFound := false
 		for _, e := range slices.Backward(m.entries) { // A later entry replaces an earlier one with the same key.
@@ -204,10 +210,10 @@ func (m *pickleMachine) find(v pickled, path string) []byte {
 			}
 		}
 		if !isFound {
-			return nil
+			return pickled{}, false
 		}
 	}
-	return m.scalar(v)
+	return v, true
 }
 
 // scalar returns the content of a string, or an integer in decimal. Other values give nil.

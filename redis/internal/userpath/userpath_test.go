@@ -86,6 +86,33 @@ func TestFind(t *testing.T) {
 	}
 }
 
+func TestIsBlank(t *testing.T) {
+	pickle := func(user string) string { return "\x80\x04}\x8c\x01a}\x8c\x01u" + user + "ss." }
+	msgpack := func(user string) string { return "\x81\xa1a\x81\xa1u" + user }
+	php := func(user string) string { return `a|O:1:"A":1:{s:1:"u";` + user + "}" }
+	for want, sessions := range map[bool][]string{
+		true: {
+			"", `{}`, `{"a":{}}`, `{"a":null}`, `{"a":{"u":null}}`, `{"a":{"u":false}}`, `{"a":{"u":""}}`, `s:7:"{"u":3}";`,
+			phpSession, phpSerialized, phpTwice, php("N;"), php("b:0;"), php(`s:0:"";`),
+			flaskSession, msgpack("\xc0"), msgpack("\xc2"), msgpack("\xa0"),
+			djangoSession, pickle("N"), pickle("\x89"), pickle("\x8c\x00"),
+		},
+		false: {
+			`{"a":{"u":0}}`, `{"a":{"u":true}}`, `{"a":{"u":{"id":1}}}`, `{"a":{"u":[1]}}`, `{"a":`, `s:14:"{"a":{"u":{}}}";`,
+			php("i:1;"), php("b:1;"), php("a:1:{i:0;i:1;}"), php(`O:1:"U":0:{}`), php("r:1;"), `s:9:"encrypted";`,
+			msgpack("\x01"), msgpack("\x91\x01"), flaskSession[:20],
+			pickle("K\x01"), pickle("}"), djangoSession[:20],
+			"\x78\x9c compressed", "\x04\x08{\x00",
+		},
+	} {
+		for _, session := range sessions {
+			if got := IsBlank([]byte(session), "a.u"); got != want {
+				t.Errorf("%.80q: got %t, want %t", session, got, want)
+			}
+		}
+	}
+}
+
 func TestField(t *testing.T) {
 	for field, want := range map[string]string{
 		"ann": "ann", "42": "42", "\xac\xed\x00\x05t\x00\x03ann": "ann", "\xac\xed\x00\x05t\x00\x04ann": "", "\xac\xed\x00\x05t": "",
@@ -104,6 +131,7 @@ func FuzzFind(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, session []byte, path string) {
 		Find(session, path)
+		IsBlank(session, path)
 		Field(session)
 		var object map[string]any
 		d := json.NewDecoder(bytes.NewReader(session))
