@@ -28,7 +28,7 @@ are not in the file. With - as FILE, the export goes to standard output. Flags m
 on.
 
 The export replaces FILE only after it has been read back. The command keeps the earlier FILE as FILE.kept-N, and warns,
-if the export has fewer than half as many sessions, if it lacks a quarter or more of that file's unexpired sessions, or
+if the export lacks a quarter or more of that file's unexpired sessions, if it has fewer than half their number, or
 if that file cannot be read with this key. For a backup, name the file: with '- > FILE', the shell empties it first.
 
 If a member is unreachable and may hold other sessions, the command writes FILE.partial instead, and exits with 4. If

@@ -19,8 +19,8 @@ import (
 // zero, because a deleted Redis key that is no session soon leaves no trace.
 const lackingShare = 0.25
 
-// smallerShare is the share of an earlier export's size, in sessions, below which that file is kept whatever has ended them. A script that
-// logs everybody out, or a wrong clock, is also a reason to restore a backup.
+// smallerShare is the share of an earlier export's live sessions that a new one must have in number for the earlier file to go. Unlike
+// lackingShare it counts logouts as losses, because a script that logs everybody out is also a reason to restore a backup.
 const smallerShare = 0.5
 
 // exportFile is an export to a file. It gets its name only when it has been read back, so that a failed export replaces no earlier one.
@@ -91,9 +91,9 @@ func (f *exportFile) protectEarlier(ctx context.Context, keys keySet) error {
 	case earlier.lacking > 0 && float64(earlier.lacking) >= lackingShare*float64(earlier.live):
 		reason = fmt.Sprintf("the new export lacks %d of the %s in the earlier file, as after a loss of sessions, or with another -node or -app",
 			earlier.lacking, display.Count(earlier.live, "unexpired session"))
-	case float64(keys.sessions) < smallerShare*float64(earlier.sessions):
-		reason = fmt.Sprintf("the new export has %s, and the earlier file has %d, as after many logouts or expiries",
-			display.Count(keys.sessions, "session"), earlier.sessions)
+	case float64(keys.sessions) < smallerShare*float64(earlier.live):
+		reason = fmt.Sprintf("the new export has %s, and the earlier file has %d that have not expired, as after many logouts",
+			display.Count(keys.sessions, "session"), earlier.live)
 	case earlier.lacking > 0:
 		fmt.Fprintf(f.std.Out, "unexpired sessions that only the replaced file had: %d of %d\n", earlier.lacking, earlier.live)
 		return nil

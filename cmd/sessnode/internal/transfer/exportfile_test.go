@@ -76,6 +76,13 @@ func TestBetterEarlierExportIsKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	good := exportOf(t, key, "abcdefgh", nil)
+	logOut := func(ids string) func(*replica.Session) {
+		return func(s *replica.Session) {
+			if strings.Contains(ids, s.Key.ID) {
+				s.Ending = replica.LoggedOut
+			}
+		}
+	}
 	for _, test := range []struct {
 		name             string
 		earlier          []byte
@@ -84,10 +91,11 @@ func TestBetterEarlierExportIsKept(t *testing.T) {
 		wantOut, wantErr string
 	}{
 		{name: "more sessions", earlier: good, ids: "abcdefghi"},
-		{name: "all logged out", earlier: good, ids: "abcdefgh", change: func(s *replica.Session) { s.Ending = replica.LoggedOut }, wantErr: "has 0 sessions"},
-		{name: "half expired", earlier: exportOf(t, key, "ab", func(s *replica.Session) { s.Accessed = 0 }), ids: "x"},
-		{name: "all idle", earlier: exportOf(t, key, "abc", func(s *replica.Session) { s.Accessed = 0 }), ids: "x", wantErr: "has 1 session,"},
-		{name: "replaced after their deadline", earlier: exportOf(t, key, "abc", func(s *replica.Session) { s.Settings.Deadline = 1 }), ids: "xyz"},
+		{name: "all logged out", earlier: good, ids: "abcdefgh", change: logOut("abcdefgh"), wantErr: "has 0 sessions"},
+		{name: "half logged out", earlier: good, ids: "abcdefgh", change: logOut("abcd")},
+		{name: "most logged out", earlier: good, ids: "abcdefgh", change: logOut("abcde"), wantErr: "has 3 sessions, and the earlier file has 8"},
+		{name: "all idle", earlier: exportOf(t, key, "abc", func(s *replica.Session) { s.Accessed = 0 }), ids: "x"},
+		{name: "all past their deadline", earlier: exportOf(t, key, "abc", func(s *replica.Session) { s.Settings.Deadline = 1 })},
 		{name: "an empty file", ids: "x"},
 		{name: "one deleted", earlier: good, ids: "abcdefg", wantOut: "1 of 8"},
 		{name: "a quarter lost", earlier: good, ids: "abcdef", wantErr: "lacks 2 of the 8"},

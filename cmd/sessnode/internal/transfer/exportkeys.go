@@ -22,9 +22,8 @@ type keySet struct {
 
 // comparison describes an earlier export.
 type comparison struct {
-	sessions int // sessions counts those that it had when it was written.
-	live     int // live counts those that an import would still restore.
-	lacking  int // lacking counts the live ones of which the new export has neither the session nor its logout.
+	live    int // live counts the sessions that an import would still restore.
+	lacking int // lacking counts the live ones of which the new export has neither the session nor its logout.
 }
 
 var keySeed = maphash.MakeSeed()
@@ -58,9 +57,6 @@ func (keys keySet) compare(ctx context.Context, name string, key wire.Key, at ti
 	defer file.Close() // It was only read.
 	now := replica.Instant{Wall: at.UnixMilli()}
 	err = readExport(ctx, file, key, now, func(s *replica.Session) {
-		if s.Ending == replica.Alive {
-			earlier.sessions++
-		}
 		if !isLive(s, now) {
 			return
 		}
