@@ -40,6 +40,10 @@ func (v *version) modules() ([]string, error) {
 	return append([]string{v.tree}, adapters...), err
 }
 
+// bareModule replaces program/go.mod in a workspace. A workspace takes the newest version that any of its modules requires, so today's
+// requirements would give a release other dependencies than its users have, and would compile it a second time.
+const bareModule = "module program\n\ngo 1.26.0\n"
+
 // workspace returns the path of a go.work file that joins the version's modules with a copy of the module program/.
 //
 // Go's build cache tells packages apart by the version of their module. In a workspace no module has a version, so the adapters and the
@@ -56,11 +60,7 @@ func (v *version) workspace() (string, error) {
 	if err := os.CopyFS(programs, os.DirFS("program")); err != nil {
 		return "", err
 	}
-	edit := []string{"mod", "edit"}
-	for _, module := range []string{"", "/client/scsstore", "/client/gorillastore", "/client/fiberstore"} {
-		edit = append(edit, "-replace=github.com/sessnode/sessnode"+module+"="+filepath.Join(v.tree, module))
-	}
-	if _, err := output(programs, "go", edit...); err != nil {
+	if err := createFiles(programs, map[string]string{"go.mod": bareModule}); err != nil {
 		return "", err
 	}
 	_, err = output(v.work, "env", slices.Concat([]string{"GOWORK=" + file, "go", "work", "init", programs}, modules)...)

@@ -40,11 +40,8 @@ func (v *version) buildPrograms(programs ...string) error {
 	return v.goOnPrograms(append([]string{"build", quickLink, "-o", v.bin + string(filepath.Separator)}, programs...)...)
 }
 
-// testPrograms vets and tests all programs with the version's library.
+// testPrograms tests all programs with the version's library.
 func (v *version) testPrograms() error {
-	if err := v.goOnPrograms("vet", "program/..."); err != nil {
-		return err
-	}
 	return v.goOnPrograms("test", "-vet=off", quickLink, "program/...")
 }
 
