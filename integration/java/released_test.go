@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -17,11 +18,20 @@ import (
 	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"github.com/sessnode/sessnode/internal/harness/testsite"
+	"github.com/sessnode/sessnode/internal/session/sessions"
+	"github.com/sessnode/sessnode/replica"
 )
 
 var (
-	releasedJars = flag.String("released-jars", "", "the `DIR` with the jars of an earlier release")
-	releasedNode = flag.String("released-node", "", "the sessnode `BINARY` of that release")
+	releasedJars     = flag.String("released-jars", "", "the `DIR` with the jars of an earlier release")
+	releasedNode     = flag.String("released-node", "", "the sessnode `BINARY` of that release")
+	releasedLifetime = flag.Bool("released-lifetime", false, "whether the jars of that release have the setting lifetime")
+)
+
+// Today's jars get a longer maximum age than the release's, so that they must compute a new deadline from the stored time of the login.
+const (
+	lifetimeInRelease = 12 * time.Hour
+	lifetimeToday     = 13 * time.Hour
 )
 
 // keepsakes are the lines that the shop must show of a session that keeper.fill has made, apart from those about time and login.
@@ -32,7 +42,7 @@ var keepsakes = []string{
 }
 
 // TestSessionsOfARelease lets the jars of a release store sessions on the disks of its nodes. Then it replaces the nodes and the jars
-// by today's, and requires that each session is whole, can be changed, and is found by its user's name.
+// by today's, and requires that each session is whole, can be changed, is found by its user's name, and keeps the time of its login.
 func TestSessionsOfARelease(t *testing.T) {
 	needBuild(t)
 	if *releasedJars == "" {
@@ -42,6 +52,12 @@ func TestSessionsOfARelease(t *testing.T) {
 		Binary: *releasedNode, Discs: true, Flags: []string{"-lease", testenv.FailoverLease.String(), "-slots", "64", "-drain-deadline", "0"},
 	})
 	keepers := []*keeper{newTomcatKeeper(t, "9", "sessnode-tomcat9", n), newTomcatKeeper(t, "11", "sessnode-tomcat", n), newBootKeeper(t, n)}
+	aging := map[*keeper]func(){} // It has the function that removes the setting. Tomcat 9 stays without one.
+	if *releasedLifetime {
+		for _, k := range keepers[1:] {
+			aging[k] = setLifetime(t, k, lifetimeInRelease)
+		}
+	}
 	startWithJars(t, *releasedJars, keepers)
 	for _, k := range keepers {
 		k.fill(t)
@@ -63,9 +79,16 @@ func TestSessionsOfARelease(t *testing.T) {
 	must(t, n.Nodes.Start())
 	must(t, n.AwaitCopies(t.Context(), testsite.WaitLimit))
 
+	for k, unset := range aging {
+		unset()
+		setLifetime(t, k, lifetimeToday)
+	}
 	startWithJars(t, filepath.Join(*bin, "java"), keepers)
 	for _, k := range keepers {
 		t.Run(k.Name, func(t *testing.T) { k.verify(t, n) })
+	}
+	for k := range aging {
+		t.Run("age on "+k.Name, func(t *testing.T) { k.verifyAge(t, n) })
 	}
 }
 
@@ -79,6 +102,8 @@ type keeper struct {
 
 	cookie string
 	shown  string // what the release showed of the session
+	// The login has happened between these times.
+	loginSent, loginAnswered time.Time
 }
 
 // newTomcatKeeper prepares a Tomcat whose user logs in through the default realm.
@@ -123,11 +148,14 @@ func startWithJars(t *testing.T, dir string, keepers []*keeper) {
 // fill makes the visitor's session, and remembers what it holds.
 func (k *keeper) fill(t *testing.T) {
 	t.Helper()
-	for _, action := range []string{
-		"shop/open?visit=kept&idle=3600", "shop/add?cart=1&item=apple", "keepsakes/store", k.login, "shop/add?cart=1&item=pear",
-	} {
+	for _, action := range []string{"shop/open?visit=kept&idle=3600", "shop/add?cart=1&item=apple", "keepsakes/store"} {
 		k.post(t, action)
 	}
+	time.Sleep(2 * roundingError) // This tells the time of the login from that of the creation.
+	k.loginSent = time.Now()
+	k.post(t, k.login)
+	k.loginAnswered = time.Now()
+	k.post(t, "shop/add?cart=1&item=pear")
 	k.shown = k.post(t, "keepsakes/show")
 	for _, want := range append(slices.Clone(keepsakes), k.loginLine) {
 		if !strings.Contains(k.shown, want) {
@@ -146,6 +174,23 @@ func (k *keeper) verify(t *testing.T, n *nodes) {
 	}
 	if ids, err := client.Sessions(t.Context(), n.Control, k.app, k.user); err != nil || len(ids) != 1 {
 		t.Errorf("got %d sessions of %s, %v, want one", len(ids), k.user, err)
+	}
+}
+
+// verifyAge requires that today's maximum age counts from the login that the release has stored.
+func (k *keeper) verifyAge(t *testing.T, n *nodes) {
+	k.post(t, "shop/open?visit=kept&idle=3601") // A new idle timeout rewrites the deadline.
+	ids, err := client.Sessions(t.Context(), n.Control, k.app, k.user)
+	if err != nil || len(ids) != 1 {
+		t.Fatalf("got %d sessions of %s, %v, want one", len(ids), k.user, err)
+	}
+	stored, err := sessions.Peek(t.Context(), n.Control, replica.Key{App: k.app, ID: ids[0]})
+	if err != nil || stored == nil {
+		t.Fatalf("the session of %s cannot be read: %v", k.user, err)
+	}
+	start := time.UnixMilli(stored.Settings.Deadline).Add(-lifetimeToday)
+	if start.Before(k.loginSent.Add(-roundingError)) || start.After(k.loginAnswered.Add(roundingError)) {
+		t.Errorf("the age counts from %v, want a time from %v to %v", start, k.loginSent, k.loginAnswered)
 	}
 }
 

@@ -123,6 +123,9 @@ func (v *version) facts(scripts map[string]string) (facts, error) {
 	if v.hasSites {
 		questions = append(questions, b.librariesFacts)
 	}
+	if v.hasRules {
+		questions = append(questions, b.rulesFacts, v.warningFacts)
+	}
 	answers := make([]facts, len(questions))
 	var tasks []task
 	for i, ask := range questions {

@@ -33,7 +33,7 @@ var installations = []values{
 
 // checkCharts prints the breaks in the values of the Helm charts, and the changes that `helm upgrade` could not apply.
 func checkCharts(v *versions) error {
-	return each(v.releasesWith("deploy/helm"), func(release *version) error {
+	return each(v.withJarsAndCharts(), func(release *version) error {
 		var breaks []string
 		count := 0
 		for _, name := range []string{nodesChart, proxyChart} {

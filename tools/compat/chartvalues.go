@@ -34,6 +34,7 @@ var valueSamples = map[string][]any{
 // companions has the values that others need to be accepted or to matter. Each key is a pattern for CHART/PATH.
 var companions = map[string]values{
 	"sessnode/archive.postgres.*":         {"archive.postgres.url": "postgres://db/sessions", "archive.postgres.passwordSecret": "password"},
+	"sessnode/hasStandby":                 {"archive.directory.claim": "archive"},
 	"sessnode/metrics.serviceMonitor.*":   {"metrics.tokenSecret": "token", "metrics.serviceMonitor.enabled": true},
 	"sessnode/networkPolicy.*":            {"networkPolicy.enabled": true, "metrics.tokenSecret": "token"},
 	"sessnode/redis.service.*":            {"redis.enabled": true, "redis.plaintext": true},

@@ -19,6 +19,8 @@ var (
 	eventsConversation string
 	//go:embed conversation-users.txt
 	usersConversation string
+	//go:embed conversation-sites.txt
+	sitesConversation string
 )
 
 // converse sends a conversation over one connection in a version of the protocol, 2 or 3, and records the replies. Each version

@@ -62,6 +62,12 @@ func checkData(v *versions) error {
 			add("exports with deletions", 1, (*storedData).openMove)
 			add("compact logouts", 1, (*storedData).openLogouts)
 		}
+		if release.hasRules {
+			add("openings of a standby", 1, (*storedData).openStandby)
+			add("rules' state on the disk of a killed node", 1, underRules((*storedData).openKilledDisk))
+			add("rules' state in an archive", 1, underRules((*storedData).openDirectoryArchive))
+			add("rules' state in an export", 1, underRules((*storedData).openExport))
+		}
 		add("disks", 2, (*storedData).openDisks)
 		add("directory archive", 1, (*storedData).openDirectoryArchive)
 		add("PostgreSQL archive", 1, (*storedData).openPostgresArchive)
@@ -78,11 +84,18 @@ type storedData struct {
 	hasEvents    bool    // The release has events. If it has none, interrupted is nil.
 	hasUsers     bool    // The release is usersRelease or later.
 	isExport     bool
+	contents     contents
 	nodes        []*node
 	entries      []*entry
 	ballast      []*entry          // see makeCold
 	unfinished   []*entry          // the keys of unfinished transactions, as they must be afterwards
 	devices      map[string]device // These are the devices of a user, by label, as the release has listed them.
+}
+
+// contents is what a release stores, in whichever form.
+type contents struct {
+	flags         []string // flags are further flags of every node.
+	write, verify func() error
 }
 
 func newStoredData(release, today *version, name string, nodes int) (*storedData, error) {
@@ -102,6 +115,7 @@ func newStoredData(release, today *version, name string, nodes int) (*storedData
 	if release.hasUsers {
 		d.entries = append(d.entries, newUsersEntries()...)
 	}
+	d.contents = contents{write: d.writeSessions, verify: d.verifySessions}
 	d.nodes, err = newNodes(nodes)
 	return d, err
 }
@@ -221,17 +235,22 @@ func (d *storedData) openExport() error {
 	if err := d.current.ask(d.nodes[0], "import", "sessions.export"); err != nil {
 		return err
 	}
-	return d.verify()
+	return d.contents.verify()
 }
 
 // inMemory returns the flags of a node that stores nothing.
 func inMemory(*node) []string { return []string{"-state-dir", "none"} }
 
-// write starts the release's nodes, and stores sessions of the Go client, the entries, and what else the release can store.
+// write starts the release's nodes, and stores the contents.
 func (d *storedData) write(flags func(*node) []string) error {
 	if err := d.start(d.old, flags); err != nil {
 		return fmt.Errorf("starting the release: %w", err)
 	}
+	return d.contents.write()
+}
+
+// writeSessions stores sessions of the Go client, the entries, and what else the release can store under its default rules.
+func (d *storedData) writeSessions() error {
 	if _, err := d.goClient.must("write", d.nodes[0].addr, "client.key", "sessions.json"); err != nil {
 		return err
 	}
@@ -263,7 +282,7 @@ func (d *storedData) open(flags func(*node) []string) error {
 	if err := d.start(d.current, flags); err != nil {
 		return fmt.Errorf("starting today's build: %w", err)
 	}
-	return d.verify()
+	return d.contents.verify()
 }
 
 func (d *storedData) start(b *binary, flags func(*node) []string) error {
@@ -271,7 +290,7 @@ func (d *storedData) start(b *binary, flags func(*node) []string) error {
 }
 
 func (d *storedData) startNode(n *node, b *binary, flags func(*node) []string) error {
-	if err := n.serve(b, slices.Concat(dataFlags(n), flags(n))...); err != nil {
+	if err := n.serve(b, slices.Concat(dataFlags(n), d.contents.flags, flags(n))...); err != nil {
 		return err
 	}
 	return n.awaitCopies(b, len(d.nodes))
@@ -280,8 +299,8 @@ func (d *storedData) startNode(n *node, b *binary, flags func(*node) []string) e
 // dataFlags returns the flags that each node has, unless later ones override them.
 func dataFlags(n *node) []string { return []string{"-slots", "64", "-redis", n.redisAddr} }
 
-// verify checks everything once, without retries: a node that is ready must not answer "not found" for what it has yet to read.
-func (d *storedData) verify() error {
+// verifySessions checks everything once, without retries: a node that is ready must not answer "not found" for what it has yet to read.
+func (d *storedData) verifySessions() error {
 	n := d.nodes[len(d.nodes)-1]
 	if d.hasEvents {
 		if err := d.verifySinceEvents(n); err != nil {

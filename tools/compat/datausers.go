@@ -108,13 +108,13 @@ func (d *storedData) verifyUsers(n *node) error {
 }
 
 // devices returns the devices of a user by label.
-func (n *node) devices(user string) (map[string]device, error) {
+func (n *node) devices(user string, options ...string) (map[string]device, error) {
 	c, err := dialRedis(n.redisAddr)
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
-	r, err := c.Do("SESSION.DEVICES", user)
+	r, err := c.Do(append([]string{"SESSION.DEVICES", user}, options...)...)
 	if err != nil {
 		return nil, err
 	}

@@ -7,8 +7,8 @@
 //
 // With -from REV it checks against that revision alone, and with -from newest against the last release, as make upgrade-test does.
 //
-// api compares the Go API, the commands with their flags, settings, exit codes and JSON, the metrics, and the replies to Redis
-// commands. Anything removed, renamed or changed is a break, unless exceptions.txt gives the reason. Additions are allowed. There
+// api compares the Go API, the commands with their flags, settings, exit codes and JSON, the metrics, the warnings, and the replies to
+// Redis commands. Anything removed, renamed or changed is a break, unless exceptions.txt gives the reason. Additions are allowed. There
 // is no list of expected results: both versions are built from source and asked the same questions. It needs redis-py (Debian's
 // python3-redis) for the text of its lock scripts.
 //
@@ -22,5 +22,6 @@
 //
 // data lets a release write a disk, a directory archive, a PostgreSQL archive, an export and members' files, and requires today's
 // build to open each with everything in it, and with its effect: a block still blocks, and nothing expires early.
-// One disk comes from a node that was killed, and one archive from a standby that has taken over. It needs PostgreSQL.
+// One disk comes from a node that was killed, and one archive from a standby that has taken over. Requests that a release has begun to
+// merge end with today's build, and a site that has missed an opening sets its disk aside. It needs PostgreSQL.
 package main

@@ -56,28 +56,41 @@ func checkJavaSessions(v *versions) error {
 	if err != nil {
 		return err
 	}
+	tests := []string{"TestSessionsOfARelease"}
+	runsAll := os.Getenv("ALL") != ""
+	if runsAll {
+		tests = append(tests, "TestLifetimeWithARelease")
+	}
 	var tasks []task
 	for _, release := range releases {
 		tasks = append(tasks, task{"Tomcat and Spring sessions of " + release.name, func() error {
 			if err := release.build(); err != nil {
 				return err
 			}
-			said, err := output(v.today.tree, "go", "test", "./integration/java", "-count=1", "-vet=off", "-v", "-run=^("+javaSessionsTest+"|"+javaLifetimeTest+")$",
-				"-bin", filepath.Join(v.today.tree, "bin"), "-tomcats", os.Getenv("TOMCATS"),
-				"-released-jars", release.jars, "-released-node", release.executable("sessnode"), fmt.Sprint("-all=", os.Getenv("ALL") != ""))
-			if err == nil && !strings.Contains(said, "--- PASS: "+javaSessionsTest+" ") {
-				return fmt.Errorf("%s did not run:\n%s", javaSessionsTest, said)
+			said, err := output(v.today.tree, "go", "test", "./integration/java", "-count=1", "-vet=off", "-v", "-run=^("+strings.Join(tests, "|")+")$",
+				"-bin", filepath.Join(v.today.tree, "bin"), "-tomcats", os.Getenv("TOMCATS"), fmt.Sprint("-all=", runsAll),
+				"-released-jars", release.jars, "-released-node", release.executable("sessnode"), fmt.Sprint("-released-lifetime=", release.hasRules))
+			if err != nil {
+				return err
 			}
-			return err
+			return checkPassed(said, tests)
 		}})
 	}
 	return runTasks(tasks)
 }
 
-const (
-	javaSessionsTest = "TestSessionsOfARelease"
-	javaLifetimeTest = "TestLifetimeWithARelease" // It runs only with ALL=1.
-)
+// checkPassed requires that the output of go test -v shows each test as passed, and nothing as skipped.
+func checkPassed(said string, tests []string) error {
+	if strings.Contains(said, "--- SKIP: ") {
+		return fmt.Errorf("a test was skipped:\n%s", said)
+	}
+	for _, test := range tests {
+		if !strings.Contains(said, "--- PASS: "+test+" ") {
+			return fmt.Errorf("%s did not run:\n%s", test, said)
+		}
+	}
+	return nil
+}
 
 // jarRelease is a release and the directory of its jars.
 type jarRelease struct {
@@ -89,7 +102,7 @@ type jarRelease struct {
 // bin/released/COMMIT/java, because Maven takes longer than the checks.
 func releasesWithJars(v *versions) ([]jarRelease, error) {
 	var all []jarRelease
-	for _, release := range v.releasesWith("tools/jars") {
+	for _, release := range v.withJarsAndCharts() {
 		jars := filepath.Join(release.bin, "java")
 		if _, err := os.Stat(jars); err != nil {
 			if err := release.buildJars(jars); err != nil {
@@ -101,15 +114,13 @@ func releasesWithJars(v *versions) ([]jarRelease, error) {
 	return all, nil
 }
 
-// releasesWith returns the releases whose source has a file, and names the others.
-func (v *versions) releasesWith(file string) []*version {
+// withJarsAndCharts returns the releases that have jars and Helm charts, and names the earlier ones.
+func (v *versions) withJarsAndCharts() []*version {
 	return slices.DeleteFunc(slices.Clone(v.releases), func(release *version) bool {
-		_, err := os.Stat(filepath.Join(release.tree, file))
-		if errors.Is(err, os.ErrNotExist) {
-			fmt.Printf("%s: nothing to compare, because it has no %s\n", release, file)
-			return true
+		if !release.hasEvents {
+			fmt.Printf("%s: nothing to compare, because jars and charts came with v0.3\n", release)
 		}
-		return false
+		return !release.hasEvents
 	})
 }
 

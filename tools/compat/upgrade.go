@@ -41,13 +41,16 @@ func checkUpgrade(v *versions) error {
 			if release.hasStorage {
 				tasks = append(tasks, task{name + " with disks and Redis clients", func() error { return upgradeWithRedis(release, v.today, policy) }})
 			}
+			if release.hasRules && isRepeated {
+				tasks = append(tasks, task{name + " with merging, a maximum age and sites", func() error { return upgradeWithRules(release, v.today, policy) }})
+			}
 		}
 		if upgradeEvents && isRepeated {
 			tasks = append(tasks, task{"upgrade from " + release.name + " with consumer groups", func() error { return upgradeWithGroups(release, v.today) }})
 		}
 	}
 	if len(withGo)+len(tasks) == 0 {
-		fmt.Println("nothing to upgrade under -split", upgradePolicies)
+		return fmt.Errorf("there is no upgrade from %v under -split %q: choose another release or policy", v.releases, upgradePolicies)
 	}
 	if upgradeSlots >= upgradeRateMax { // One upgrade with Go clients leaves no room for anything else.
 		return errors.Join(runTasks(tasks), runTasks(withGo))

@@ -14,12 +14,14 @@ import (
 const (
 	// storageRelease is v0.2, the first with disks, archives, exports and the Redis protocol.
 	storageRelease = "063ccd0cd3ae80c5067343e69fa931127ff20b15"
-	// eventsRelease is v0.3, the first with session events, a linearizable guard, the proxy, and Redis sets and atomic transactions.
+	// eventsRelease is v0.3, the first with session events, a linearizable guard, the proxy, jars, charts, and Redis sets and transactions.
 	eventsRelease = "c7ba9cacdfab69efc4f22fb0b6f95a87f40d9a89"
 	// usersRelease is v0.4, the first with devices, limits and blocks, Redis lists, sets over 1 MiB, and deadlines with slack.
 	usersRelease = "cdee3f02e141b2a51236b08bded77ed1ec86f6d5"
 	// sitesRelease is v0.5, the first with marks of takeovers, exports with deletions, compact logouts of long keys, and named libraries.
 	sitesRelease = "f94b82a2ea1d83b6b19f9cf7f9808cd4f929b52e"
+	// rulesRelease is v0.6, the first with the rules merge, lifetime: and site, a maximum age in the jars, and the openings of a standby.
+	rulesRelease = "4929fd32be6fe3c670a37046a8c983daf70c371c"
 )
 
 // The values of -from that choose from released.txt. Any other value is a revision.
@@ -45,6 +47,7 @@ type version struct {
 	hasEvents  bool   // it is eventsRelease or later
 	hasUsers   bool   // it is usersRelease or later
 	hasSites   bool   // it is sitesRelease or later
+	hasRules   bool   // it is rulesRelease or later
 }
 
 // checkOut extracts into dir the releases of a repository that from, the value of -from, chooses.
@@ -57,7 +60,7 @@ func checkOut(repository, from, dir string) (*versions, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, rev := range append(slices.Clone(revs), storageRelease, eventsRelease, usersRelease, sitesRelease) {
+	for _, rev := range append(slices.Clone(revs), storageRelease, eventsRelease, usersRelease, sitesRelease, rulesRelease) {
 		if _, err := output(repository, "git", "cat-file", "-e", "--end-of-options", rev+"^{commit}"); err != nil {
 			if _, exited := errors.AsType[*exec.ExitError](err); !exited {
 				return nil, err
@@ -67,7 +70,7 @@ func checkOut(repository, from, dir string) (*versions, error) {
 	}
 	today := &version{
 		name: "today", tree: repository, work: filepath.Join(dir, "today"), bin: filepath.Join(repository, "bin", "compat"),
-		hasStorage: true, hasEvents: true, hasUsers: true, hasSites: true,
+		hasStorage: true, hasEvents: true, hasUsers: true, hasSites: true, hasRules: true,
 	}
 	v := &versions{today: today, complete: from == fromAll}
 	for i, rev := range revs {
@@ -132,7 +135,10 @@ func extract(repository, rev, work string) (*version, error) {
 	if _, err := output(v.tree, "tar", "-xf", archive); err != nil {
 		return nil, err
 	}
-	features := map[string]*bool{storageRelease: &v.hasStorage, eventsRelease: &v.hasEvents, usersRelease: &v.hasUsers, sitesRelease: &v.hasSites}
+	features := map[string]*bool{
+		storageRelease: &v.hasStorage, eventsRelease: &v.hasEvents, usersRelease: &v.hasUsers, sitesRelease: &v.hasSites,
+		rulesRelease: &v.hasRules,
+	}
 	for release, has := range features {
 		lacking, err := output(repository, "git", "rev-list", "-1", release, "^"+rev)
 		if err != nil {

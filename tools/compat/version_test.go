@@ -42,6 +42,18 @@ func TestMissingReleaseIsNamed(t *testing.T) {
 	}
 }
 
+func TestSkippedTestHasNotPassed(t *testing.T) {
+	for said, want := range map[string]bool{
+		"--- PASS: TestA (1s)\n--- PASS: TestB (1s)\n":                                true,
+		"--- PASS: TestA (1s)\n--- PASS: TestBC (1s)\n":                               false,
+		"--- PASS: TestA (1s)\n    --- SKIP: TestA/part (0s)\n--- PASS: TestB (1s)\n": false,
+	} {
+		if err := checkPassed(said, []string{"TestA", "TestB"}); (err == nil) != want {
+			t.Errorf("%q: got %v, want a pass: %t", said, err, want)
+		}
+	}
+}
+
 func TestUpgradesAreRepeatedFromTheOldestAndTheNewest(t *testing.T) {
 	releases := []*version{{name: "a"}, {name: "b", hasStorage: true}, {name: "c", hasStorage: true}, {name: "d", hasStorage: true}}
 	for count, want := range []string{"[]", "[]", "[b]", "[b c]", "[b d]"} {
