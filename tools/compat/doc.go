@@ -6,6 +6,7 @@
 //	go run . build     # build the releases into bin/released, which the checks otherwise do themselves; build-node builds only sessnode
 //
 // With -from REV it checks against that revision alone, and with -from newest against the last release, as make upgrade-test does.
+// -from older chooses all releases but the last.
 //
 // api compares the Go API, the commands with their flags, settings, exit codes and JSON, the metrics, the warnings, and the replies to
 // Redis commands. Anything removed, renamed or changed is a break, unless exceptions.txt gives the reason. Additions are allowed. There

@@ -28,6 +28,7 @@ const (
 const (
 	fromAll    = "all"
 	fromNewest = "newest"
+	fromOlder  = "older" // all but the newest
 )
 
 // versions are the source trees that a check works on.
@@ -85,14 +86,19 @@ func checkOut(repository, from, dir string) (*versions, error) {
 
 // chooseReleases returns the revisions that a value of -from stands for. file is released.txt.
 func chooseReleases(file, from string) ([]string, error) {
-	if from != fromAll && from != fromNewest {
+	if from != fromAll && from != fromNewest && from != fromOlder {
 		return []string{from}, nil
 	}
 	revs, err := readReleased(file)
-	if err == nil && from == fromNewest {
-		revs = revs[len(revs)-1:]
+	switch newest := len(revs) - 1; {
+	case err != nil:
+		return nil, err
+	case from == fromNewest:
+		return revs[newest:], nil
+	case from == fromOlder:
+		return revs[:newest], nil
 	}
-	return revs, err
+	return revs, nil
 }
 
 // readReleased returns the revisions in released.txt.

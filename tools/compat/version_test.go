@@ -26,6 +26,19 @@ func TestReadReleased(t *testing.T) {
 	}
 }
 
+func TestOlderAndNewestAreAllReleases(t *testing.T) {
+	choose := func(from string) []string {
+		revs, err := chooseReleases("released.txt", from)
+		if err != nil || len(revs) == 0 {
+			t.Fatalf("-from %s: got %q, %v", from, revs, err)
+		}
+		return revs
+	}
+	if got, want := append(choose(fromOlder), choose(fromNewest)...), choose(fromAll); !cmp.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestMissingReleaseIsNamed(t *testing.T) {
 	clone := t.TempDir() // has no commits
 	if err := os.CopyFS(clone, fstest.MapFS{"tools/compat/released.txt": {Data: []byte("v0.0.1\nv0.0.2\n")}}); err != nil {
