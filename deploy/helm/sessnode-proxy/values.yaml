@@ -17,7 +17,7 @@ key:
 tls:
   secret: "" # in place of the key, if the nodes have your own certificates: tls.crt, tls.key and ca.crt
 
-# Further settings of 'sessnode proxy', such as {redis-sessions: "express=myapp:", redis-rules: "merge=*", timeout: 3s}.
+# Further settings of 'sessnode proxy', such as {redis-sessions: "express=myapp:", redis-rules: "merge:cart", timeout: 3s}.
 settings: {}
 
 metrics:
