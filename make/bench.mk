@@ -45,7 +45,7 @@ pgo: bin/peers ## profile the nodes under the site workload, and write cmd/sessn
 bench-tomcat: bin/peers bench-java-if-possible ## the part of bench that compares session managers in Tomcat, twenty minutes; for example ARGS='-only tomcat-backup -workloads tomcats-2-sticky'
 	$(call peers_beside_release,-parts managers -out bin/bench-tomcat.json $(ARGS),$(release_manager))
 
-bench: bin/peers bench-java-if-possible ## measure beside Redis, Valkey, Olric and Tomcat, several hours; for example ARGS='-quick -only redis', ARGS=-h for help
+bench: bin/peers bench-java-if-possible ## measure beside Redis, Valkey and Tomcat's session managers, several hours; for example ARGS='-quick -only redis', ARGS=-h for help
 	bin/peers -out bin/bench.json $(ARGS)
 
 bench-network: build ## a table of commit latency at 0 to 80 ms round trip and 0 to 5 % loss, two minutes; for example ARGS='-cell 60s -rate 50'; TCP needs root

@@ -21,7 +21,6 @@ type Setup struct {
 	Addrs   []string      // its servers' addresses
 	Listen  string        // address of the node embedded in the generator
 	Name    string        // that node's name
-	Backups int           // that node's backups; zero means the default, negative none
 	Lease   time.Duration // that node's lease; zero means the default
 	Index   int           // this generator's index
 	Count   int           // number of generators
@@ -203,32 +202,17 @@ func (g *Generator) Verify(span Span, wrong *[]string) error {
 	})
 }
 
-// Reading says how a pool is read.
-type Reading struct {
-	Pool string
-	Way  Way
-}
+// Reading names the pool that Warm reads.
+type Reading struct{ Pool string }
 
-// Warm reads all sessions of a pool once, and leaves checking to Verify. It retries a session that cannot be read: Tomcat answers
-// some requests with 500 while all sessions move at once.
+// Warm reads all sessions of a pool once, and leaves checking to Verify.
 func (g *Generator) Warm(r Reading, _ *Nothing) error {
 	pool := g.pools[r.Pool]
 	return loadgen.Each(context.Background(), len(pool.IDs), createCallers, func(ctx context.Context, i int) error {
-		caller := g.product.Caller(pool, r.Way)
-		_, err := caller.Browse(ctx, i)
-		for n := 1; err != nil && n < warmTries; n++ {
-			time.Sleep(warmPause)
-			_, err = caller.Browse(ctx, i)
-		}
+		_, err := g.product.Caller(pool, Way{}).Browse(ctx, i)
 		return err
 	})
 }
-
-// The retries of Warm, and the time between them.
-const (
-	warmTries = 10
-	warmPause = 100 * time.Millisecond
-)
 
 // Memory is the memory use of a Go process.
 type Memory struct {

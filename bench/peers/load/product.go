@@ -36,8 +36,6 @@ type Way struct {
 	ToHome bool
 	// AtRandom replaces round robin by a random choice, which is how a load balancer treats one visitor among many.
 	AtRandom bool
-	// Durability applies to sessnode's commits. Zero is the default, and the only value for other products.
-	Durability uint8
 }
 
 // Pool is a set of sessions with one shape, identified by their index on the board.
@@ -55,12 +53,6 @@ type Caller interface {
 	Browse(ctx context.Context, session int) (read uint64, err error)
 	// Login creates a session, renews its id, and destroys it.
 	Login(ctx context.Context) error
-}
-
-// Writer is a Caller that can change a session without reading it.
-type Writer interface {
-	// Write sets a session's version to next.
-	Write(ctx context.Context, session int, next uint64) error
 }
 
 // Toucher is a Caller whose reads do not extend a session's idle timeout.

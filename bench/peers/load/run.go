@@ -22,7 +22,6 @@ const (
 	KindSite   Kind = "site"   // reads; one request in five is a cart, and the others extend the idle timeout
 	KindVisit  Kind = "visit"  // five requests in a row for one session: a cart, then four reads
 	KindLogin  Kind = "login"  // creates, renews, destroys
-	KindWrite  Kind = "write"  // changes an attribute without reading; only for a Writer
 	KindIncr   Kind = "incr"   // increments a counter by INCR; only for a Counter
 	KindScript Kind = "script" // the same by a script
 	KindPair   Kind = "pair"   // KindPair increments two counters in one script, and needs a PairCounter.
@@ -70,9 +69,6 @@ type mark struct {
 func start(job Job, rotation *rotation, pool *Pool, product Product) (*run, error) {
 	if len(rotation.sessions) == 0 && job.Kind != KindLogin {
 		return nil, fmt.Errorf("a generator has no session of its own (%s)", job.Turn)
-	}
-	if _, ok := product.Caller(pool, job.Way).(Writer); job.Kind == KindWrite && !ok {
-		return nil, errors.New("this product cannot change a session without reading it")
 	}
 	if _, ok := product.Caller(pool, job.Way).(Counter); job.Kind.Counts() && !ok {
 		return nil, errors.New("this product has no counters")
@@ -197,13 +193,7 @@ func (r *run) change(ctx context.Context, c Caller) error {
 	if !ok {
 		return errNoSession
 	}
-	read := version
-	var err error
-	if r.job.Kind == KindWrite {
-		err = c.(Writer).Write(ctx, session, version+1)
-	} else {
-		read, err = c.Cart(ctx, session, version+1)
-	}
+	read, err := c.Cart(ctx, session, version+1)
 	if errors.Is(err, ErrShort) {
 		r.board.raised(session, version)
 		return fmt.Errorf("session %d: %w", session, err)

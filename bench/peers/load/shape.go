@@ -21,7 +21,6 @@ type Shape struct {
 var (
 	Cart   = Shape{Attributes: 10, Bytes: 4096, Changed: 64}
 	Chatty = Shape{Attributes: 10, Bytes: 1024, Changed: 8}
-	Small  = Shape{Attributes: 4, Bytes: 256, Changed: 8}
 	Visit  = Shape{Attributes: 8, Bytes: 2048, Changed: 256, AlsoRead: 2}
 )
 

@@ -18,7 +18,7 @@ const answerLimit = 10 * time.Second
 // idleLimit is how long a connection may be idle: Tomcat closes it after 20 seconds.
 const idleLimit = 10 * time.Second
 
-// line is a keep-alive connection to an HTTP/1.1 server. It supports only what the two servers that are compared need, and takes much less
+// line is a keep-alive connection to an HTTP/1.1 server. It supports only what Tomcat needs, and takes much less
 // CPU time than net/http's client: client and servers share the CPUs.
 type line struct {
 	conn net.Conn
@@ -48,16 +48,12 @@ func (l *line) drop() {
 	l.conn = nil
 }
 
-func (l *line) send(s Site, op, value, id, route string) error {
-	b := append(l.out[:0], "GET "...)
-	b = append(append(b, s.Path...), "?op="...)
+func (l *line) send(op, value, id string) error {
+	b := append(l.out[:0], "GET /session?op="...)
 	b = append(append(append(b, op...), "&v="...), value...)
 	b = append(append(b, " HTTP/1.1\r\nHost: "...), l.conn.RemoteAddr().String()...)
 	if id != "" {
-		b = append(append(append(append(b, "\r\nCookie: "...), s.Cookie...), '='), id...)
-		if route != "" {
-			b = append(append(append(append(b, "; "...), s.RouteCookie...), "=node-"...), route...)
-		}
+		b = append(append(b, "\r\nCookie: "+sessionCookie+"="...), id...)
 	}
 	l.out = append(b, "\r\n\r\n"...)
 	if err := l.conn.SetDeadline(l.used.Add(answerLimit)); err != nil {

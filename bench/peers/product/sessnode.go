@@ -34,7 +34,6 @@ type locatingStore interface {
 type sessnode struct {
 	store   locatingStore
 	members []string // names of the generators' nodes, by index
-	copies  int
 	close   func() error
 }
 
@@ -43,35 +42,27 @@ func openRemote(s load.Setup) (load.Product, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &sessnode{store: c, copies: copies(s), close: c.Close}, nil
+	return &sessnode{store: c, close: c.Close}, nil
 }
 
 // openEmbedded runs a node in this process; each generator has one.
 func openEmbedded(s load.Setup) (load.Product, error) {
-	n, stop, err := RunNode(node.Config{
-		Name: s.Name, Listen: s.Listen, Join: s.Addrs, Expect: len(s.Addrs), Backups: s.Backups, Lease: s.Lease,
+	n, stop, err := runNode(node.Config{
+		Name: s.Name, Listen: s.Listen, Join: s.Addrs, Expect: len(s.Addrs), Lease: s.Lease,
 		Log: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
 		return nil, err
 	}
-	return &sessnode{store: n, members: localcluster.Names(s.Count), copies: copies(s), close: stop}, nil
+	return &sessnode{store: n, members: localcluster.Names(s.Count), close: stop}, nil
 }
 
 // copies is how many nodes must hold a commit.
-func copies(s load.Setup) int {
-	switch s.Backups {
-	case node.NoBackups:
-		return 1
-	case 0:
-		return 2
-	}
-	return 1 + s.Backups
-}
+const copies = 2
 
-// RunNode starts a node in this process and waits until it is ready and sees as many members as it expects; stop ends it
+// runNode starts a node in this process and waits until it is ready and sees as many members as it expects; stop ends it
 // at once.
-func RunNode(conf node.Config) (n *node.Node, stop func() error, err error) {
+func runNode(conf node.Config) (n *node.Node, stop func() error, err error) {
 	if n, err = node.New(conf); err != nil {
 		return nil, nil, err
 	}
@@ -115,11 +106,11 @@ func (p *sessnode) Create(ctx context.Context, shape load.Shape, version uint64)
 		}
 		c.Changes = append(c.Changes, replica.Change{Name: name, Value: value})
 	}
-	return id, commit(ctx, p.store, &c, p.copies)
+	return id, commit(ctx, p.store, &c)
 }
 
 // commit makes a commit, and returns load.ErrShort if fewer than copies nodes hold it.
-func commit(ctx context.Context, store client.Store, c *replica.Commit, copies int) error {
+func commit(ctx context.Context, store client.Store, c *replica.Commit) error {
 	res, err := store.Commit(ctx, c)
 	if err == nil {
 		err = res.Err()
@@ -134,15 +125,8 @@ func commit(ctx context.Context, store client.Store, c *replica.Commit, copies i
 }
 
 // Caller implements load.Product.
-func (p *sessnode) Caller(pool *load.Pool, way load.Way) load.Caller {
-	d, copies := replica.Durability(way.Durability), p.copies
-	switch d {
-	case replica.DurableOne:
-		copies = min(copies, 2)
-	case replica.DurableNone:
-		copies = 1
-	}
-	return &sessnodeCaller{store: p.store, product: p, pool: pool, durability: d, copies: copies}
+func (p *sessnode) Caller(pool *load.Pool, _ load.Way) load.Caller {
+	return &sessnodeCaller{store: p.store, product: p, pool: pool}
 }
 
 // Close ends the connections.
@@ -150,14 +134,12 @@ func (p *sessnode) Close() error { return p.close() }
 
 // sessnodeCaller reuses its requests, which is allowed: a store does not keep them.
 type sessnodeCaller struct {
-	store      locatingStore
-	product    *sessnode
-	pool       *load.Pool
-	durability replica.Durability
-	copies     int // how many a commit waits for
-	load       replica.Load
-	commit     replica.Commit
-	change     [1]replica.Change
+	store   locatingStore
+	product *sessnode
+	pool    *load.Pool
+	load    replica.Load
+	commit  replica.Commit
+	change  [1]replica.Change
 }
 
 // Browse implements load.Caller.
@@ -183,15 +165,9 @@ func (c *sessnodeCaller) Cart(ctx context.Context, session int, next uint64) (ui
 	if err != nil {
 		return 0, err
 	}
-	return read, c.Write(ctx, session, next)
-}
-
-// Write implements load.Writer.
-func (c *sessnodeCaller) Write(ctx context.Context, session int, next uint64) error {
 	c.change[0] = replica.Change{Name: load.ChangedName, Value: c.pool.Shape.Value(next)}
 	c.commit = replica.Commit{Key: replica.Key{App: app, ID: c.pool.IDs[session]}, Changes: c.change[:]}
-	c.commit.Durability = c.durability
-	return commit(ctx, c.store, &c.commit, c.copies)
+	return read, commit(ctx, c.store, &c.commit)
 }
 
 // Login implements load.Caller.
@@ -204,8 +180,8 @@ func (c *sessnodeCaller) Login(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := commit(ctx, c.store, &replica.Commit{Key: replica.Key{App: app, ID: id}, Renew: renewed}, c.product.copies); err != nil {
+	if err := commit(ctx, c.store, &replica.Commit{Key: replica.Key{App: app, ID: id}, Renew: renewed}); err != nil {
 		return err
 	}
-	return commit(ctx, c.store, &replica.Commit{Key: replica.Key{App: app, ID: renewed}, Destroy: true}, c.product.copies)
+	return commit(ctx, c.store, &replica.Commit{Key: replica.Key{App: app, ID: renewed}, Destroy: true})
 }

@@ -36,11 +36,6 @@ func (c valueCaller) Browse(ctx context.Context, session int) (uint64, error) {
 	return decode(value)
 }
 
-// Write implements load.Writer. It encodes the whole session again, because it is a single value.
-func (c valueCaller) Write(ctx context.Context, session int, next uint64) error {
-	return c.store.put(ctx, c.pool.IDs[session], encode(c.pool.Shape, next))
-}
-
 // Cart implements load.Caller.
 func (c valueCaller) Cart(ctx context.Context, session int, next uint64) (uint64, error) {
 	id := c.pool.IDs[session]

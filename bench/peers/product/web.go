@@ -11,31 +11,19 @@ import (
 	"github.com/sessnode/sessnode/bench/peers/load"
 )
 
-// Site is the HTTP interface of an application server. The query says what to do with the visitor's session.
-type Site struct {
-	Path        string // Path is the URL path of every request.
-	Cookie      string // name of the session cookie
-	RouteCookie string // cookie with the number of the session's server; if empty, the number ends the session cookie
-}
-
-// The sites that are compared. Servers are numbered from 1, and their names end with the number.
-var sites = map[string]Site{
-	"http":   {Path: "/session", Cookie: "sid", RouteCookie: "route"},
-	"tomcat": {Path: "/session", Cookie: "JSESSIONID"},
-}
+// sessionCookie carries the session id, which ends with the number of its server. Servers are numbered from 1.
+const sessionCookie = "JSESSIONID"
 
 // web is a set of application servers without a proxy. A caller chooses among them as a load balancer would.
 type web struct {
 	nowhere
-	site  Site
 	addrs []string
 	mu    sync.Mutex // guards idle
 	idle  []*webCaller
-	homes sync.Map // session id to server index, as the servers reported it
 }
 
 func openWeb(s load.Setup) (load.Product, error) {
-	return &web{site: sites[s.Product], addrs: s.Addrs}, nil
+	return &web{addrs: s.Addrs}, nil
 }
 
 // Close ends the connections.
@@ -80,7 +68,6 @@ type webCaller struct {
 	lines  []line
 	next   int
 	given  string // the session cookie in the last response
-	route  string // the route cookie in the last response
 }
 
 // turn returns the next server, round robin or at random.
@@ -100,13 +87,7 @@ func (c *webCaller) home(id string) int {
 	if !c.toHome {
 		return c.turn()
 	}
-	if c.web.site.RouteCookie == "" {
-		return c.server(id)
-	}
-	if i, known := c.web.homes.Load(id); known {
-		return i.(int)
-	}
-	return c.turn()
+	return c.server(id)
 }
 
 // server returns the index of a server whose name ends with its number.
@@ -122,30 +103,20 @@ func (c *webCaller) server(name string) int {
 // ask sends an operation to a server and returns the version in the reply.
 func (c *webCaller) ask(_ context.Context, server int, op, value, id string) (uint64, error) {
 	l := &c.lines[server]
-	c.given, c.route = "", ""
+	c.given = ""
 	if err := l.connect(c.web.addrs[server]); err != nil {
 		return 0, err
 	}
-	route := ""
-	if c.web.site.RouteCookie != "" {
-		route = fmt.Sprintf("%02d", server+1)
-	}
-	if err := l.send(c.web.site, op, value, id, route); err != nil {
+	if err := l.send(op, value, id); err != nil {
 		return 0, err
 	}
 	body, err := l.receive(func(name, value string) {
-		switch name {
-		case c.web.site.Cookie:
+		if name == sessionCookie {
 			c.given = value
-		case c.web.site.RouteCookie:
-			c.route = value
 		}
 	})
 	if err != nil {
 		return 0, fmt.Errorf("%s: %w", op, err)
-	}
-	if c.route != "" && id != "" {
-		c.web.homes.Store(id, c.server(c.route))
 	}
 	version, err := strconv.ParseUint(string(body), 10, 64)
 	if err != nil {
@@ -180,9 +151,6 @@ func (c *webCaller) Login(ctx context.Context) error {
 	_, err := c.ask(ctx, server, "create", fmt.Sprintf("1&attributes=%d&bytes=%d&changed=%d", s.Attributes, s.Bytes, s.Changed), "")
 	if err != nil {
 		return err
-	}
-	if c.toHome && c.route != "" {
-		server = c.server(c.route)
 	}
 	if _, err = c.ask(ctx, server, "renew", "0", c.given); err != nil {
 		return err

@@ -141,11 +141,10 @@ func (c *generators) extend(span load.Span) error {
 	return nil
 }
 
-// warm has every generator read every session once, as the mode does. It fills the products' client-side caches, and lets sessions
-// move to the server that is asked for them.
-func (c *generators) warm(m Mode) error {
+// warm has every generator read every session once, which fills the products' client-side caches.
+func (c *generators) warm() error {
 	for name := range c.pools {
-		if err := c.each("Warm", same(load.Reading{Pool: name, Way: load.Way{ToHome: m.ToHome}})); err != nil {
+		if err := c.each("Warm", same(load.Reading{Pool: name})); err != nil {
 			return err
 		}
 	}

@@ -90,7 +90,7 @@ func (m manager) product(name, title string, settings ...string) Product {
 	return Product{
 		Name: name, Title: "Tomcat with " + title, Generators: 1, Settings: settings, Lacks: m.lacks,
 		Unreliable: m.class != sessnodeManager.class,
-		Stand:      func(opt Options) (Stand, error) { return newTomcats(opt, m, "::1", true, false) },
+		Stand:      func(opt Options) (Stand, error) { return newTomcats(opt, m) },
 	}
 }
 

@@ -38,3 +38,14 @@ func profile(ctx context.Context, servers child.Group, admins []string, prefix s
 		return os.WriteFile(prefix+"-"+servers[i].Name+".pprof", profile, 0o666)
 	})
 }
+
+// serveProfiles gives every node an admin listener with Go's profiles.
+func (s *sessnode) serveProfiles() (err error) {
+	if s.admins, err = child.FreeAddrs(len(s.Nodes)); err != nil {
+		return err
+	}
+	for i, m := range s.Nodes {
+		m.Args = append(m.Args, "-admin", s.admins[i], "-admin-pprof")
+	}
+	return nil
+}

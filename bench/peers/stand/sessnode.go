@@ -24,12 +24,6 @@ func newEmbedded(opt Options) (Stand, error) { return newSessnode(opt, true) }
 
 func newSessnode(opt Options, embedded bool) (*sessnode, error) {
 	var flags []string
-	if opt.Backups != 0 {
-		flags = append(flags, "-backups", fmt.Sprint(max(opt.Backups, 0)))
-	}
-	if opt.Slots != 0 {
-		flags = append(flags, "-slots", fmt.Sprint(opt.Slots))
-	}
 	if opt.Lease != 0 {
 		flags = append(flags, "-lease", opt.Lease.String())
 	}
@@ -72,7 +66,7 @@ func (s *sessnode) Processes() child.Group {
 
 // Generator implements Stand.
 func (s *sessnode) Generator(i int) load.Setup {
-	setup := load.Setup{Product: "remote", Addrs: s.Nodes.Addrs(), Backups: s.opt.Backups, Lease: s.opt.Lease}
+	setup := load.Setup{Product: "remote", Addrs: s.Nodes.Addrs(), Lease: s.opt.Lease}
 	if s.embedded {
 		setup.Product, setup.Name, setup.Listen = "embedded", s.Nodes[i].Name, s.Nodes[i].Addr
 	}
@@ -91,12 +85,10 @@ func (s *sessnode) Copies(ctx context.Context, _ []string, _ *load.Board, all in
 	if err != nil {
 		return err
 	}
-	held, copies := 0, 2
+	const copies = 2
+	held := 0
 	for _, status := range statuses {
 		held += status.Held.Sessions
-	}
-	if s.opt.Backups != 0 {
-		copies = 1 + max(s.opt.Backups, 0)
 	}
 	if held < copies*all {
 		return fmt.Errorf("%w: nodes hold %d copies of %d sessions", load.ErrWrong, held, all)

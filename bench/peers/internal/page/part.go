@@ -21,6 +21,7 @@ const (
 	Shared    = "shared"
 	Failover  = "failover"
 	Site      = "site"
+	Nodes     = "nodes"
 	Requests  = "requests"
 	Memory    = "memory"
 	Disks     = "disks"
