@@ -118,6 +118,31 @@ func TestCostOfCommands(t *testing.T) {
 	}
 }
 
+// A SET starts from what GET has read, unless the session is very large, or too many sizable ones were read in between.
+func TestCostOfSavingALargeSession(t *testing.T) {
+	for _, c := range []struct {
+		sizeBytes, readsBetween int
+		wantLoads               int64
+	}{{20 << 10, 0, 0}, {250 << 10, 0, 0}, {260 << 10, 0, 1}, {20 << 10, 64, 1}} {
+		inBubble(t, func(t *testing.T, serve func(Config) *pipes) {
+			store := &costStore{Store: clienttest.NewStore()}
+			conn := serve(Config{Store: store}).dial(t)
+			other := serve(Config{Store: store.Store}).dial(t)
+			value := strings.Repeat("v", c.sizeBytes)
+			for i := range 1 + c.readsBetween {
+				other.transcript(fmt.Sprintf("SET sess:%d %s EX 100 → OK", i, value))
+				conn.transcript(fmt.Sprintf("GET sess:%d → %s", i, value))
+			}
+			store.reset()
+			conn.transcript("SET sess:0 changed EX 100 → OK")
+			if got := store.reset(); got.Loads != c.wantLoads || got.Commits != 1 {
+				t.Errorf("%+v: the SET cost %+v", c, got)
+			}
+			conn.transcript("GET sess:0 → changed")
+		})
+	}
+}
+
 // Once the tombstone of a key's first generation has gone, only the pointer keeps a write from starting that generation again.
 func TestGuessedCreationFindsALaterGeneration(t *testing.T) {
 	testenv.Slow(t)
