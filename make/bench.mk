@@ -57,7 +57,7 @@ bench-release: bin/peers ## compare with the last release or FROM=REV, ten minut
 figures: PARTS = page-times pages shared failover site requests memory disks blackout limit scripts tomcat
 figures: PGO = auto
 figures: bin/peers ## measure and generate the performance page, 35 minutes on an idle machine; PARTS=site replaces only that section
-	-$(if $(filter page-times pages shared,$(PARTS)),$(MAKE) pages-packages)
+	-$(if $(filter page-times parallel pages shared,$(PARTS)),$(MAKE) pages-packages)
 	-$(if $(filter shared,$(PARTS)),$(MAKE) bin/bench-java/spring)
 	-$(if $(filter tomcat,$(PARTS)),$(MAKE) bin/bench-java/tomcat bin/bench-java/sessnode)
 	@failed=; for part in $(PARTS); do bin/peers -figure $$part -out bin/figures $(ARGS) || failed="$$failed $$part"; done; \

@@ -55,3 +55,9 @@ func TestTurnFailsIfAChangeIsLost(t *testing.T) {
 		t.Errorf("got %v, want a wrong answer", err)
 	}
 }
+
+func TestBurstFailsIfEntriesAreLost(t *testing.T) {
+	if _, err := burst(t.Context(), newSite(t, 1), 0); err == nil || !strings.Contains(err.Error(), "has 20 items") {
+		t.Errorf("got %v from a site that keeps no tabs, want a wrong answer", err)
+	}
+}

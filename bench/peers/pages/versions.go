@@ -10,11 +10,16 @@ import (
 )
 
 // AppVersions returns the versions of the applications' platforms, as the performance page names them.
-func (Plan) AppVersions(ctx context.Context) []string {
-	return firstLines(ctx, nodeVersion,
+func (p Plan) AppVersions(ctx context.Context) []string {
+	django := []string{"/usr/bin/python3", "-c", "import django; print('Django', django.__version__)"}
+	return append(p.PHPVersions(ctx), firstLines(ctx, nodeVersion, django)...)
+}
+
+// PHPVersions returns the versions of PHP and phpredis.
+func (Plan) PHPVersions(ctx context.Context) []string {
+	return firstLines(ctx,
 		[]string{"php", "-r", "echo 'PHP ', PHP_VERSION;"},
-		[]string{"php", "-r", "echo 'phpredis ', phpversion('redis');"},
-		[]string{"/usr/bin/python3", "-c", "import django; print('Django', django.__version__)"})
+		[]string{"php", "-r", "echo 'phpredis ', phpversion('redis');"})
 }
 
 // ClientVersions returns the versions of the clients that share a connection, and of their platforms.

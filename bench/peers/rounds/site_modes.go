@@ -30,8 +30,8 @@ func siteModes() []siteMode {
 	}
 	for _, m := range []siteMode{
 		mode("remote", "remote", "sessnode, Go client", stand.Variant{}),
-		mode("front", "front", "sessnode, Redis API", stand.Variant{SessionRule: true}),
-		mode("proxy", "front", "sessnode, Redis API through the proxy", stand.Variant{SessionRule: true, Proxy: true}),
+		mode("front", "front", "sessnode, Redis API", stand.Variant{Rules: sessionRule}),
+		mode("proxy", "front", "sessnode, Redis API through the proxy", stand.Variant{Rules: sessionRule, Proxy: true}),
 	} {
 		before := m
 		before.Label, before.released = m.OfRelease(), true
@@ -84,3 +84,6 @@ func (p Plan) siteWarm(m siteMode) time.Duration {
 	}
 	return p.SiteWarm
 }
+
+// sessionRule protects the generators' keys like those of a session library. They come from crypto/rand.Text.
+const sessionRule = "new-ids=[A-Z2-7]{26}"

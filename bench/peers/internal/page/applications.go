@@ -23,7 +23,19 @@ func pageTimes(s *sheet) {
 		s.row(slices.Concat([]string{app.Text}, s.relative(app.Name, report.P50, format.Duration), s.onBoth(app.Name, report.P99, format.Duration))...)
 		workloads = append(workloads, app.Name)
 	}
+	s.text.WriteString("\nThe next table has the medians of only the pages that write. With `WAIT 1`, Redis also waits for its second copy.\n\n")
+	s.besideWaiting("A page that writes", report.WriteP50, format.Duration)
 	s.roundTrips(workloads)
+}
+
+// besideWaiting writes a table that compares each application with itself on a Redis that waits for its replica.
+func (s *sheet) besideWaiting(title, figure string, show func(float64) string) {
+	s.head(title, "Redis", "Redis with `WAIT 1`", "sessnode", "Relative to Redis with `WAIT 1`")
+	for _, app := range pages.Apps() {
+		waiting := s.compared(pages.WaitingRedis, app.Name, figure)
+		ours := s.compared(pages.Sessnode, app.Name, figure)
+		s.row(app.Text, show(s.compared(pages.Redis, app.Name, figure)), show(waiting), show(ours), times(ours/waiting))
+	}
 }
 
 func drawPageTimes(s *sheet) {
@@ -45,6 +57,8 @@ func pageRates(s *sheet) {
 	for _, app := range pages.Apps() {
 		s.row(slices.Concat([]string{app.Text}, s.relative(app.Name, report.Rate, format.Whole), s.onBoth(app.Name, report.ServerCPU, format.Duration))...)
 	}
+	s.text.WriteString("\n")
+	s.besideWaiting("Pages/s", report.Rate, format.Whole)
 }
 
 func sharedConnection(s *sheet) {

@@ -38,8 +38,11 @@ func TestEachSectionNamesItsOwnRun(t *testing.T) {
 	must(t, pageTimesPart().Save(dir, PageTimes))
 	must(t, Write(root, dir))
 	for part, wants := range map[string][]string{
-		Site:      {"commit abc (2 cores)"},
-		PageTimes: {"commit def (8 cores)", "It was quick.", "| Django | 2.00 ms | 2.50 ms | 1.25 × |", "540 µs to Redis and 560 µs to"},
+		Site: {"commit abc (2 cores)"},
+		PageTimes: {
+			"commit def (8 cores)", "It was quick.", "| Django | 2.00 ms | 2.50 ms | 1.25 × |", "540 µs to Redis and 560 µs to",
+			"| Django | 2.10 ms | 3.00 ms | 3.30 ms | 1.10 × |",
+		},
 	} {
 		got, _ := section(t, read(t, root, pageFile), part)
 		for _, want := range wants {
@@ -97,8 +100,9 @@ func section(t *testing.T, page, part string) (text, rest string) {
 func pageTimesPart() Part {
 	p := Part{Commit: "def", Machine: "8 cores", Method: "It was quick."}
 	for _, app := range pages.Apps() {
-		p.Comparison.Add(pages.Redis, app.Name, report.Figures{report.P50: 2000, report.P99: 3000, report.RoundTrip: 540})
-		p.Comparison.Add(pages.Sessnode, app.Name, report.Figures{report.P50: 2500, report.P99: 4000, report.RoundTrip: 560})
+		p.Comparison.Add(pages.Redis, app.Name, report.Figures{report.P50: 2000, report.WriteP50: 2100, report.P99: 3000, report.RoundTrip: 540})
+		p.Comparison.Add(pages.WaitingRedis, app.Name, report.Figures{report.WriteP50: 3000})
+		p.Comparison.Add(pages.Sessnode, app.Name, report.Figures{report.P50: 2500, report.WriteP50: 3300, report.P99: 4000, report.RoundTrip: 560})
 	}
 	return p
 }

@@ -17,6 +17,7 @@ import (
 // The names of the parts. Each has a results file and a table on the page.
 const (
 	PageTimes = "page-times"
+	Parallel  = "parallel"
 	Pages     = "pages"
 	Shared    = "shared"
 	Failover  = "failover"
