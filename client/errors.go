@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/sessnode/sessnode/internal/session/model"
 	"github.com/sessnode/sessnode/replica"
 	"github.com/sessnode/sessnode/wire"
 )
@@ -53,7 +54,7 @@ var ErrRequestOver error = &plainError{
 var transient = []error{
 	replica.ErrUnavailable, replica.ErrNotPrimary, replica.ErrOverloaded, replica.ErrOverCapacity,
 	replica.ErrNotEnoughCopies, replica.ErrTooLate,
-	ErrOutcomeUnknown, ErrPartial, ErrClosed, context.DeadlineExceeded, context.Canceled,
+	ErrOutcomeUnknown, ErrPartial, ErrClosed, model.ErrNodeClosed, context.DeadlineExceeded, context.Canceled,
 }
 
 // Unreachable reports whether err is a temporary failure of the store, as opposed to a rejection of the request itself. The default

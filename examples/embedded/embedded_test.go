@@ -2,17 +2,23 @@ package main
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"net"
 	"net/http"
 	"net/http/cookiejar"
+	"net/http/httptest"
+	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/sessnode/sessnode/internal/harness/testenv"
 	"go.uber.org/goleak"
 
+	"github.com/sessnode/sessnode/client"
 	"github.com/sessnode/sessnode/node"
 )
 
@@ -20,33 +26,150 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction(
 
 // A single process serves sessions at once, and exits when ctx is done.
 func TestServe(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	listener := listen(t)
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() {
-		done <- serve(ctx, listener, node.Config{Listen: "127.0.0.1:0", Slots: 16, Log: slog.New(slog.DiscardHandler)})
+		done <- serve(ctx, listener, config(), http.HandlerFunc(visit))
 	}()
-	jar, err := cookiejar.New(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	browser := &http.Client{Jar: jar, Timeout: 10 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
-	for _, want := range []string{"visit 1\n", "visit 2\n"} {
-		resp, err := browser.Get("http://" + listener.Addr().String())
-		if err != nil {
-			t.Fatal(err)
-		}
-		body, err := io.ReadAll(resp.Body)
-		_ = resp.Body.Close()
-		if string(body) != want || err != nil {
-			t.Errorf("page = %d %q, %v, want %q", resp.StatusCode, body, err, want)
+	browser := newBrowser()
+	for visits := 1; visits <= 2; visits++ {
+		if err := get(browser, "http://"+listener.Addr().String(), visits); err != nil {
+			t.Error(err)
 		}
 	}
 	stop()
 	if err := <-done; err != nil {
 		t.Errorf("serve = %v", err)
 	}
+}
+
+// Visitors keep a server busy while it hands its sessions over. Half of them have a slow request in flight when it stops listening.
+// All then continue on another server.
+func TestStopUnderLoadFailsNoRequest(t *testing.T) {
+	const visitors = 16
+	other, otherURL := startOther(t)
+	conf := config()
+	conf.Name = "leaving"
+	conf.Join = []string{other.Addr().String()}
+	listener := listen(t)
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	done := make(chan error, 1)
+	var begun, ended sync.WaitGroup
+	begun.Add(visitors)
+	go func() {
+		done <- serve(ctx, listener, conf, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/slow" {
+				begun.Done()
+				<-listener.closed
+			}
+			visit(w, r)
+		}))
+	}()
+	url := "http://" + listener.Addr().String()
+	for range visitors {
+		ended.Go(func() {
+			browser := newBrowser()
+			for i, page := range []string{url, otherURL, url, url + "/slow", otherURL} {
+				if err := get(browser, page, i+1); err != nil {
+					t.Error(err)
+				}
+			}
+		})
+		ended.Go(func() {
+			browser := newBrowser()
+			for visits := 1; ; visits++ {
+				err := get(browser, url, visits)
+				if err == nil {
+					continue
+				}
+				// A load balancer sends a request elsewhere if it gets no answer. The count shows that the first server did not run it.
+				if _, isUnanswered := errors.AsType[net.Error](err); isUnanswered {
+					err = get(browser, otherURL, visits)
+				}
+				if err != nil {
+					t.Error(err)
+				}
+				return
+			}
+		})
+	}
+	begun.Wait()
+	stop()
+	if err := <-done; err != nil {
+		t.Errorf("serve = %v", err)
+	}
+	ended.Wait()
+}
+
+func TestClosedNodeAnswers503(t *testing.T) {
+	n, url := startOther(t)
+	known := newBrowser()
+	if err := errors.Join(get(known, url, 1), n.Close()); err != nil {
+		t.Fatal(err)
+	}
+	for _, browser := range []*http.Client{known, newBrowser()} {
+		if err := get(browser, url, 2); err == nil || !strings.Contains(err.Error(), "status 503") {
+			t.Errorf("got %v, want status 503", err)
+		}
+	}
+}
+
+func config() node.Config {
+	return node.Config{Listen: "127.0.0.1:0", Slots: 16, Lease: testenv.Lease, Log: slog.New(slog.DiscardHandler)}
+}
+
+// startOther starts a node with a web server, which both run until the test ends.
+func startOther(t *testing.T) (n *node.Node, url string) {
+	t.Helper()
+	n, err := node.New(config())
+	if err != nil {
+		t.Fatal(err)
+	}
+	var running sync.WaitGroup
+	running.Go(func() { _ = n.Run(t.Context()) }) // A node that fails also fails the requests.
+	t.Cleanup(running.Wait)
+	server := httptest.NewServer(client.NewManager(n, client.Cookie{Name: "sid"}).Wrap(http.HandlerFunc(visit)))
+	t.Cleanup(server.Close)
+	return n, server.URL
+}
+
+// watchedListener tells when its server has begun to shut down.
+type watchedListener struct {
+	net.Listener
+	closed chan struct{}
+}
+
+func listen(t *testing.T) watchedListener {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return watchedListener{listener, make(chan struct{})}
+}
+
+func (l watchedListener) Close() error {
+	close(l.closed)
+	return l.Listener.Close()
+}
+
+func newBrowser() *http.Client {
+	jar, _ := cookiejar.New(nil) // It cannot fail.
+	return &http.Client{Jar: jar, Timeout: time.Minute, Transport: &http.Transport{DisableKeepAlives: true}}
+}
+
+// get fetches a page, which must count so many visits.
+func get(browser *http.Client, url string, visits int) error {
+	resp, err := browser.Get(url)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
+	if want := fmt.Sprintf("visit %d\n", visits); err == nil && string(body) != want {
+		return fmt.Errorf("%s answered with status %d and %q, want %q", url, resp.StatusCode, body, want)
+	}
+	return err
 }
