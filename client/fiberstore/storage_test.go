@@ -1,6 +1,7 @@
 package fiberstore_test
 
 import (
+	"context"
 	"errors"
 	"io"
 	"net/http"
@@ -221,5 +222,32 @@ func TestLogoutBeatsRequestInFlight(t *testing.T) {
 	}
 	if user, _ := visit(t, app, "/", ann); user != "" {
 		t.Errorf("user %q after the logout", user)
+	}
+}
+
+// unreadable is a store whose loads fail.
+type unreadable struct{ *clienttest.Store }
+
+func (unreadable) Load(context.Context, *replica.Load) (replica.Result, error) {
+	return replica.Result{}, replica.ErrUnavailable
+}
+
+// A handler with an empty session would report a logout that has ended nothing.
+func TestNoHandlerRunsAfterAFailedLoad(t *testing.T) {
+	app := fiber.New()
+	app.Use(session.New(session.Config{Storage: fiberstore.New(unreadable{clienttest.NewStore()})}))
+	app.Get("/", func(fiber.Ctx) error {
+		t.Error("the handler ran")
+		return nil
+	})
+	r := httptest.NewRequest(http.MethodGet, "/", nil)
+	r.AddCookie(&http.Cookie{Name: "session_id", Value: "key"})
+	resp, err := app.Test(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	if got, want := resp.StatusCode, http.StatusInternalServerError; got != want {
+		t.Errorf("got status %d, want %d", got, want)
 	}
 }

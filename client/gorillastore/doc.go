@@ -21,6 +21,9 @@
 // after the last Save. If it is zero, the cookie lasts until the browser closes and the session lasts 24 hours. A MaxAge beyond the
 // cluster's limit (90 days by default) fails with replica.ErrTooLarge.
 //
+// To show a flash message after a logout, restore MaxAge, add the message and save again. That begins a new session, which has only the
+// values that differ from those at the logout.
+//
 // To change the session id, for example at login, clear Session.ID before Save. The old id stops working at the same moment.
 //
 // The caller closes the client. The store does not encrypt values, and cannot read sessions written by other gorilla stores.

@@ -418,24 +418,59 @@ func TestClearedIDIsRenewed(t *testing.T) {
 	}
 }
 
-// A handler that ignores the error of Get does not lose the session.
-func TestStoreOutOfReach(t *testing.T) {
+// A handler may ignore the error of Get, as gin-contrib/sessions does. Its logout must then take effect or fail.
+func TestSaveAfterAFailedLoad(t *testing.T) {
+	for name, test := range map[string]struct {
+		handle   func(*sessions.Session)
+		wantErr  error
+		wantLeft []any
+	}{
+		"clear":   {func(s *sessions.Session) { clear(s.Values) }, replica.ErrUnavailable, []any{"user", "ann"}},
+		"flash":   {func(s *sessions.Session) { s.AddFlash("Goodbye") }, replica.ErrUnavailable, []any{"user", "ann"}},
+		"renew":   {func(s *sessions.Session) { s.ID = "" }, replica.ErrUnavailable, []any{"user", "ann"}},
+		"destroy": {func(s *sessions.Session) { s.Options.MaxAge = -1 }, nil, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := newRig(t)
+			g.put("user", "ann")
+			cookie := g.cookie
+			g.under.broken = replica.ErrUnavailable
+			q := g.raw()
+			s, err := g.store.Get(q.r, sessionName)
+			if !errors.Is(err, replica.ErrUnavailable) || s == nil {
+				t.Fatalf("get = %+v, %v", s, err)
+			}
+			g.under.broken = nil
+			q.s = s
+			test.handle(s)
+			if err := q.save(); !errors.Is(err, test.wantErr) {
+				t.Errorf("save = %v, want %v", err, test.wantErr)
+			}
+			g.cookie = cookie
+			g.holds(test.wantLeft...)
+		})
+	}
+}
+
+func TestFlashAfterOwnLogoutBeginsASession(t *testing.T) {
 	g := newRig(t)
-	g.put("user", "ann", "items", 1)
-	id := g.cookie.Value
-	g.under.broken = replica.ErrUnavailable
-	q := g.raw()
-	s, err := g.store.Get(q.r, sessionName)
-	if !errors.Is(err, replica.ErrUnavailable) || s == nil {
-		t.Fatalf("get = %+v, %v", s, err)
+	g.put("user", "ann")
+	old := g.cookie
+	q := g.begin()
+	q.s.Options.MaxAge = -1
+	if err := q.save(); err != nil {
+		t.Fatal(err)
 	}
-	g.under.broken = nil
-	q.s = s
-	s.Values["items"] = 2
-	if err := q.save(); err != nil || g.cookie.Value != id {
-		t.Errorf("save = %v, id %q, want %q", err, g.cookie.Value, id)
+	q.s.Options.MaxAge = 60
+	q.s.AddFlash(fmt.Sprint("Goodbye, ", q.s.Values["user"]))
+	for range 2 {
+		if err := q.save(); err != nil {
+			t.Fatal(err)
+		}
+		g.holds("_flash", []any{"Goodbye, ann"})
 	}
-	g.holds("user", "ann", "items", 2)
+	g.cookie = old
+	g.holds()
 }
 
 func TestDisconnectDoesNotStopSave(t *testing.T) {

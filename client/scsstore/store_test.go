@@ -281,3 +281,19 @@ func TestConfig(t *testing.T) {
 		t.Errorf("%d sessions in two applications, want one each", got)
 	}
 }
+
+// unreadable is a store whose loads fail.
+type unreadable struct{ *clienttest.Store }
+
+func (unreadable) Load(context.Context, *replica.Load) (replica.Result, error) {
+	return replica.Result{}, replica.ErrUnavailable
+}
+
+// A handler with an empty session would report a logout that has ended nothing.
+func TestNoHandlerRunsAfterAFailedLoad(t *testing.T) {
+	b := newBrowser(t, scsstore.New(unreadable{clienttest.NewStore()}))
+	b.cookie = &http.Cookie{Name: "session", Value: "token"}
+	if err := b.do(func(context.Context) { t.Error("the handler ran") }); !errors.Is(err, replica.ErrUnavailable) {
+		t.Errorf("got %v, want the error of the load", err)
+	}
+}
