@@ -38,7 +38,7 @@ func (a *actor) logOutOwner(ctx context.Context, workload, owner string) error {
 	if err != nil {
 		return err
 	}
-	_, err = m.DestroyByPrincipal(ctx, principalOf(owner), nil)
+	_, err = m.LogOut(ctx, client.Logout{User: principalOf(owner)})
 	return err
 }
 

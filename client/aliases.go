@@ -16,7 +16,11 @@ const (
 	DurableOne  = replica.DurableOne  // DurableOne waits for one backup.
 	DurableNone = replica.DurableNone // DurableNone does not wait for backups.
 	DurableDisk = replica.DurableDisk // DurableDisk waits for all backups and for the disk of every replica; see sessnode serve -disk.
-	DurableDisc = replica.DurableDisc // DurableDisc is another spelling of DurableDisk.
+
+	// DurableDisc is another spelling of DurableDisk.
+	//
+	// Deprecated: use [DurableDisk].
+	DurableDisc = replica.DurableDisc //lint:ignore SA1019 Both names are deprecated.
 )
 
 // Limits bounds the size and lifetime of sessions. Limits are configured on the nodes.
@@ -26,6 +30,8 @@ type Limits = replica.Limits
 type SessionKey = replica.Key
 
 // Key is another name for [SessionKey]. It is not the type of Config.Key, which is an [AuthKey].
+//
+// Deprecated: use [SessionKey].
 type Key = replica.Key
 
 // AuthKey is the secret with which a client authenticates to the cluster. It is the type of Config.Key; [ParseKey] reads one.

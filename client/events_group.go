@@ -132,7 +132,8 @@ func newGroup(store Store, conf GroupConfig) (*group, error) {
 	if !ok {
 		return nil, fmt.Errorf("%w: a %T is no Lister, and has no events", errors.ErrUnsupported, store)
 	}
-	conf.App = cmp.Or(conf.App, appOf(store))
+	sessions.WarnIfAppIsHidden(store, conf.App, conf.Log)
+	conf.App = cmp.Or(conf.App, sessions.AppOf(store), AppDefault)
 	if err := conf.Validate(); err != nil {
 		return nil, err
 	}

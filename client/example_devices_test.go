@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log"
 	"net/http"
+	"time"
 
 	"github.com/sessnode/sessnode/client"
 )
@@ -17,7 +18,15 @@ func Example_devices() {
 		log.Fatal(err)
 	}
 	defer c.Close()
-	sessions := client.NewManager(c, client.Cookie{Name: "sid"}) // secure defaults
+	sessions, err := client.ManagerConfig{
+		Store:             c,
+		Cookie:            client.Cookie{Name: "sid"}, // The cookie has secure defaults.
+		Lifetime:          8 * time.Hour,              // Even a busy session ends at this age.
+		LifetimeFromLogin: true,
+	}.Build()
+	if err != nil {
+		log.Fatal(err)
+	}
 
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /login", logIn)

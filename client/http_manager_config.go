@@ -31,6 +31,9 @@ type ManagerConfig struct {
 	Lifetime   time.Duration // Lifetime is the absolute timeout. The default is 24 h, and the maximum is the cluster's limit (90 days by default).
 	Durability replica.Durability
 	Timeout    time.Duration // Timeout limits each load or commit; see Route. The default is 5 s and the maximum 30 s.
+	// LifetimeFromLogin makes each [Session.LogIn] restart the Lifetime, which otherwise counts from the session's creation. A lifetime that
+	// [Session.Keep] has set stays as it is.
+	LifetimeFromLogin bool
 	// RenewGrace is how long the old id still opens the session as it was before [Session.RenewID]. The period ends early when a
 	// request arrives with the new id. Default 1 min; a negative value disables it.
 	RenewGrace time.Duration
@@ -76,7 +79,7 @@ const (
 func (c ManagerConfig) withDefaults() ManagerConfig {
 	c.Cookie = c.Cookie.withDefaults()
 	if c.App == "" && c.Store != nil {
-		c.App = appOf(c.Store)
+		c.App = cmp.Or(sessions.AppOf(c.Store), AppDefault)
 	}
 	if c.Codec == nil {
 		c.Codec = JSON{}
@@ -153,10 +156,11 @@ func (c ManagerConfig) Build() (*Manager, error) {
 }
 
 func (c ManagerConfig) build() *Manager {
+	sessions.WarnIfAppIsHidden(c.Store, c.App, c.Log)
 	c = c.withDefaults()
 	m := &Manager{
 		store: c.Store, cookie: c.Cookie, token: newToken(c.Header), app: c.App, codec: c.Codec,
-		tracking: c.Tracking, undecodable: c.Undecodable,
+		tracking: c.Tracking, undecodable: c.Undecodable, lifetimeFromLogin: c.LifetimeFromLogin,
 		idle: c.Idle, lifetime: c.Lifetime, durability: c.Durability, timeout: c.Timeout, renewGrace: c.RenewGrace,
 		onError: c.OnError, skip: c.Skip, log: c.Log, bufferBytesMax: c.BufferBytesMax,
 		routeCookie: c.RouteCookie, placeBy: c.PlaceBy, placeSlots: c.PlaceSlots, userLimit: c.UserLimit,

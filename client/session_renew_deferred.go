@@ -43,7 +43,7 @@ func (m *Manager) findsByTag() bool {
 }
 
 // defersFormer reports whether a renewal with these changes can defer the copy. The commit must then be conditional, so that base is
-// what it replaces. A session with a principal needs a real copy, so that [Manager.DestroyByPrincipal] can destroy it.
+// what it replaces. A session with a principal needs a real copy, so that [Manager.LogOut] can destroy it.
 func (st *sessionState) defersFormer(m *Manager, changes []replica.Change) bool {
 	if st.base == nil || st.former != "" || !m.findsByTag() {
 		return false

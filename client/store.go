@@ -13,8 +13,9 @@ import (
 // When a store rejects a request, the error matches a [replica.Status] and the Result carries the same status. Any other error means
 // that no answer came: the context was done, or the store was closed.
 //
-// A Store that wraps another should also pass on the method [Client.Time]. Without it, a [Manager] computes the ages of cookies and the
-// grace period of a former id by this machine's clock.
+// To wrap a store, for example for tracing, embed the *[Client] or the node, and not this interface. Otherwise the wrapper hides the
+// store's application, its locks and lists, and the cluster's time. If a store has no method App and no application is configured, its
+// sessions belong to [AppDefault], and a warning says so.
 type Store interface {
 	// Load reads a session as of its last durable commit. The session in the result must not be modified.
 	Load(ctx context.Context, l *replica.Load) (replica.Result, error)
@@ -39,17 +40,6 @@ type Lister interface {
 
 // AppDefault is the application name that is used when none is configured.
 const AppDefault = "default"
-
-// appNamer is implemented by stores that were opened for one application.
-type appNamer interface{ App() string }
-
-// appOf returns the default application of a manager over store.
-func appOf(store Store) string {
-	if n, ok := store.(appNamer); ok && n.App() != "" {
-		return n.App()
-	}
-	return AppDefault
-}
 
 // timeKeeper is implemented by stores that know the cluster's time.
 type timeKeeper interface {

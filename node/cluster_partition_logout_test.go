@@ -49,7 +49,7 @@ func TestHandlersEndSessionsThatTheirSideLacks(t *testing.T) {
 		for i, cookies := range visitors {
 			visit(cookies, []func(*client.Session) error{login, (*client.Session).Destroy}[i%2])
 		}
-		if _, err := m.DestroyByPrincipal(t.Context(), "ann", nil); !errors.Is(err, client.ErrPartial) {
+		if _, err := m.LogOut(t.Context(), client.Logout{User: "ann"}); !errors.Is(err, client.ErrPartial) {
 			t.Errorf("logout everywhere in the partition: %v, want ErrPartial", err)
 		}
 		if err := client.DeleteGroup(t.Context(), c.nodes[0].node, "", "audit"); !errors.Is(err, client.ErrPartial) {
@@ -63,7 +63,7 @@ func TestHandlersEndSessionsThatTheirSideLacks(t *testing.T) {
 				t.Errorf("an old id after the heal: %v, want ErrDestroyed", err)
 			}
 		}
-		if _, err := m.DestroyByPrincipal(t.Context(), "ann", nil); err != nil {
+		if _, err := m.LogOut(t.Context(), client.Logout{User: "ann"}); err != nil {
 			t.Errorf("logout everywhere after the heal: %v", err)
 		}
 	})

@@ -32,7 +32,7 @@ func BenchmarkLogoutEverywhere(b *testing.B) {
 					logIn(b, n, "zoe")
 				}
 				b.StartTimer()
-				if ended, err := m.DestroyByPrincipal(b.Context(), "zoe", nil); ended != 3 || err != nil {
+				if ended, err := m.LogOut(b.Context(), client.Logout{User: "zoe"}); ended != 3 || err != nil {
 					b.Fatalf("%d sessions ended, %v", ended, err)
 				}
 			}

@@ -72,7 +72,7 @@ func Example_events() {
 		client.Set(s, "seat", "14C")
 	}))
 	reserve.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("POST", "/", nil))
-	sessions.DestroyByPrincipal(ctx, "ann", nil)
+	sessions.LogOut(ctx, client.Logout{User: "ann"})
 	fmt.Println(<-released)
 	// Output: destroyed: seat 14C of ann
 }

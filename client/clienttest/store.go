@@ -81,6 +81,9 @@ func (s *Store) Lock(ctx context.Context, l *replica.Lock) (replica.Result, erro
 	return s.do(ctx, &replica.Request{Lock: &own})
 }
 
+// App returns "", because the store serves all applications.
+func (s *Store) App() string { return "" }
+
 // Slots returns 1.
 func (s *Store) Slots(context.Context) (int, error) { return 1, nil }
 

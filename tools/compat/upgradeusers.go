@@ -64,7 +64,7 @@ func (c *userCheck) checkOrdinary(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("log in without a limit: %w", err)
 	}
-	if ended, err := c.site.DestroyByPrincipal(ctx, "visitor", nil); ended != 1 || err != nil {
+	if ended, err := c.site.LogOut(ctx, client.Logout{User: "visitor"}); ended != 1 || err != nil {
 		return errors.Join(fmt.Errorf("the logout of a user has ended %d of 1 sessions", ended), err)
 	}
 	return c.expectSessions(ctx, false, id)

@@ -8,6 +8,7 @@ import (
 	"fmt"
 
 	"github.com/sessnode/sessnode/client"
+	"github.com/sessnode/sessnode/internal/session/sessions"
 	"github.com/sessnode/sessnode/replica"
 )
 
@@ -23,10 +24,8 @@ func (t Target) Checked() (Target, error) {
 	if t.Store == nil {
 		return t, errors.New("no store")
 	}
-	if n, ok := t.Store.(interface{ App() string }); ok {
-		t.App = cmp.Or(t.App, n.App())
-	}
-	t.App = cmp.Or(t.App, client.AppDefault)
+	sessions.WarnIfAppIsHidden(t.Store, t.App, nil)
+	t.App = cmp.Or(t.App, sessions.AppOf(t.Store), client.AppDefault)
 	switch {
 	case len(t.App) > replica.AppLenMax:
 		return t, fmt.Errorf("application name of %d bytes, limit %d", len(t.App), replica.AppLenMax)

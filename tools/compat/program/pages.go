@@ -95,6 +95,7 @@ func site(sessions *client.Manager) http.Handler {
 	mux.HandleFunc("POST /password", func(w http.ResponseWriter, r *http.Request) {
 		s := client.FromContext(r.Context())
 		user, err := client.Principal(s)
+		//lint:ignore SA1019 Released programs call it.
 		others, endErr := sessions.DestroyByPrincipal(r.Context(), user, s)
 		fmt.Fprint(w, user, err, others, endErr)
 	})
@@ -220,6 +221,7 @@ func showSessions(ctx context.Context, c *client.Client) {
 	show("sessions of bob", "%t %v", len(ids) == 1 && ids[0] == id, err)
 	at, err := c.Locate(ctx, id)
 	show("primary of a session", "%s %v %s", at.Primary.Name, err, client.RouteHint(at.Primary.Name))
+	//lint:ignore SA1019 Released programs call it.
 	ended, err := api.DestroyByPrincipal(ctx, "bob", nil)
 	show("sessions of bob ended", "%d %v", ended, err)
 }
