@@ -71,7 +71,7 @@ func PrintStatusText(w io.Writer, document []byte, seen *ETA) error {
 		fmt.Fprintf(w, "guard is linearizable; a majority is counted over %s\n", display.Escape(strings.Join(g.Voters, ", ")))
 	}
 	if s.Store != nil && s.Store.Archive != nil {
-		fmt.Fprintln(w, archived(*s.Store.Archive))
+		fmt.Fprintln(w, archived(*s.Store.Archive, s.Cluster != ""))
 	}
 	if s.Redis.Libraries != "" {
 		fmt.Fprintf(w, "protected session libraries: %s\n", display.Escape(s.Redis.Libraries))
@@ -101,9 +101,12 @@ func PrintStatusText(w io.Writer, document []byte, seen *ETA) error {
 	return nil
 }
 
-// archived describes the archive's lag.
-func archived(a node.ArchiveStatus) string {
+// archived describes the archive's lag. A node that has not joined reports none, whatever the archive lacks.
+func archived(a node.ArchiveStatus, hasJoined bool) string {
 	text := "the archive has all that is on the disk"
+	if !hasJoined {
+		text = "the archive may lack what is on the disk, until this node is in a cluster"
+	}
 	if a.LagSeconds > 0 {
 		text = fmt.Sprintf("the archive lacks the changes of the last %.0f s, %s", math.Ceil(a.LagSeconds), display.Size(int(a.LeftBytes)))
 	}

@@ -21,6 +21,8 @@ func TestPrintStatus(t *testing.T) {
 		{`{"node":"n1","progress":{"pauses":7,"pause_p50_ms":2.25,"pause_p99_ms":30}}`,
 			"the last 7 hand-offs: pause of 2.2 ms at the median, 30.0 ms at the 99th percentile\n"},
 		{`{"node":"n1","store":{"used_bytes":5000,"free_bytes":6000,"archive":{"lag_seconds":0}}}`,
+			"on its disk they take 5000 bytes; 6000 bytes are free\nthe archive may lack what is on the disk, until this node is in a cluster\n"},
+		{`{"node":"n1","cluster":"c1","store":{"used_bytes":5000,"free_bytes":6000,"archive":{"lag_seconds":0}}}`,
 			"on its disk they take 5000 bytes; 6000 bytes are free\nthe archive has all that is on the disk\n"},
 		{`{"node":"n1","store":{"used_bytes":5000,"free_bytes":6000,"archive":{"lag_seconds":11.2,"left_bytes":4567,"problem":"refused"}}}`,
 			"on its disk they take 5000 bytes; 6000 bytes are free\nthe archive lacks the changes of the last 12 s, 4567 bytes; it takes nothing: refused\n"},
