@@ -43,7 +43,7 @@ func (l *Log) inspect(ctx context.Context) (site.Finding, error) {
 	opening := latestTakeover(logs)
 	logs = where(withoutSuperseded(logs), (*entry).hasSessions)
 	if len(logs) == 0 {
-		return site.Finding{Absence: explainAbsence(all)}, l.checkNoOtherKey(ctx)
+		return site.Finding{Absence: explainAbsence(all), HasDisk: l.keepsFiles}, l.checkNoOtherKey(ctx)
 	}
 	if err := cmp.Or(checkAllUsable(logs), checkOneHistory(logs), l.checkKeys(ctx, logs)); err != nil {
 		return site.Finding{}, err

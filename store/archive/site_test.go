@@ -119,6 +119,17 @@ func (s *twoSites) awaitOneCluster() {
 	}
 }
 
+func (s *twoSites) restartInTurn(w *archivemodel.World, machines ...*archivemodel.Machine) {
+	s.t.Helper()
+	for _, m := range machines {
+		if err := w.Stop(m); err != nil {
+			s.t.Fatal(err)
+		}
+		w.Start(0, m)
+		w.Settle()
+	}
+}
+
 func (s *twoSites) wantSetAside(machines []*archivemodel.Machine, want int) {
 	s.t.Helper()
 	for _, m := range machines {
@@ -289,13 +300,7 @@ func TestDiskThatIsSetAsideNamesItsOpening(t *testing.T) {
 // A rolling restart needs no command. After a power cut, the command keeps the disks, which have more than the archive.
 func TestSiteRestartsWithItsDisks(t *testing.T) {
 	runSites(t, func(s *twoSites) {
-		for _, m := range s.eastMachines {
-			if err := s.east.Stop(m); err != nil {
-				t.Fatal(err)
-			}
-			s.east.Start(0, m)
-			s.east.Settle()
-		}
+		s.restartInTurn(s.east, s.eastMachines...)
 		s.east.CutOff(true)
 		s.east.Visit()
 		time.Sleep(2 * time.Second)
@@ -304,6 +309,88 @@ func TestSiteRestartsWithItsDisks(t *testing.T) {
 		s.startWaiting(s.east, s.eastMachines...)
 		s.open(s.east, false, opening.FromDisks)
 		s.wantSetAside(s.eastMachines, 0)
+	})
+}
+
+// After a power cut, the database is a new one. The refusal names the disks that have the sessions, and its remedy keeps them.
+func TestDisksOutliveALostArchive(t *testing.T) {
+	for keepers, replaced := range map[string][]string{"east-1, east-2": nil, "east-2": {"east-1"}} {
+		runSites(t, func(s *twoSites) {
+			s.east.Kill(s.eastMachines...)
+			copy(s.eastMachines, machines(replaced...))
+			s.loseArchive()
+			s.startWaiting(s.east, s.eastMachines...)
+			s.refuses(s.east, false, "the disks of "+keepers+" have sessions")
+			s.startOnceWithoutStandby()
+			s.wantSetAside(s.eastMachines, 0)
+
+			s.east.Visit()
+			s.east.Archived()
+			s.east.Kill(s.eastMachines...)
+			s.west.Inherit(s.east)
+			s.takeOver()
+		})
+	}
+}
+
+// A node without has-standby would use a disk that has missed an opening, so the remedy for a lost archive begins by emptying that disk.
+func TestLostArchiveRevivesNoOutdatedDisk(t *testing.T) {
+	testenv.Slow(t)
+	runSites(t, func(s *twoSites) {
+		s.east.Kill(s.eastMachines...)
+		s.startWaiting(s.east, s.eastMachines[0], archivemodel.NewMachine("east-2"))
+		s.open(s.east, false, opening.FromDisks)
+		s.east.Visit()
+		s.east.Archived()
+		s.east.Kill(s.east.Running...)
+		s.loseArchive()
+		s.startWaiting(s.east, s.eastMachines...)
+		s.refuses(s.east, false, "the disks of east-1 have sessions")
+		s.refuses(s.east, false, "empty the outdated disks of east-2")
+		s.eastMachines[1] = archivemodel.NewMachine("east-2")
+		s.startOnceWithoutStandby()
+	})
+}
+
+// loseArchive gives the nodes that start next an empty archive.
+func (s *twoSites) loseArchive() {
+	empty := archivetest.NewMemory()
+	shared := archivemodel.NewShared(func() archive.Place { return empty })
+	s.east.UseArchive(shared)
+	s.west.UseArchive(shared)
+}
+
+// startOnceWithoutStandby does in the east what the refusal advises for a lost archive.
+func (s *twoSites) startOnceWithoutStandby() {
+	s.t.Helper()
+	s.east.Kill(s.east.Running...)
+	s.east.HasStandby = false
+	s.east.Start(0, s.eastMachines...)
+	s.east.Settle()
+	s.east.HasStandby = true
+	s.restartInTurn(s.east, s.eastMachines...)
+	s.east.Verify()
+}
+
+// One machine of the standby is broken at the takeover. After its repair, it starts with the settings that it always had.
+func TestSiteOpenedWithLowerExpectAcceptsRepairedNodes(t *testing.T) {
+	runSites(t, func(s *twoSites) {
+		s.east.Kill(s.eastMachines...)
+		s.west.Inherit(s.east)
+		s.west.Expect = 1
+		s.startWaiting(s.west, s.westMachines[0])
+		s.open(s.west, false, opening.FromArchive)
+		s.west.Visit()
+
+		s.west.Expect = 2
+		s.west.Start(0, s.westMachines[1])
+		s.west.Settle()
+		s.east.Start(0, s.eastMachines...)
+		s.awaitOneCluster()
+		s.west.AwaitStatus("the lower setting is reported", func(status node.Status) bool {
+			return strings.Contains(strings.Join(status.Warnings, "\n"), "-expect")
+		})
+		s.west.Verify()
 	})
 }
 
@@ -486,13 +573,7 @@ func TestRunningClusterGetsAStandby(t *testing.T) {
 			s.east.Archived()
 		}
 		s.east.HasStandby = true
-		for _, m := range s.eastMachines {
-			if err := s.east.Stop(m); err != nil {
-				t.Fatal(err)
-			}
-			s.east.Start(0, m)
-			s.east.Settle()
-		}
+		s.restartInTurn(s.east, s.eastMachines...)
 		s.east.Archived()
 		s.east.Kill(s.eastMachines...)
 		s.startWaiting(s.east, s.eastMachines...)

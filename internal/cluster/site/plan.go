@@ -42,10 +42,9 @@ func checkNodes(nodes []waiter) error {
 
 // plan returns the order that the findings of all nodes allow.
 func plan(nodes []waiter, isEmpty bool, now time.Time) (Order, error) {
-	first := nodes[0].finding
-	order := Order{Opening: now.UnixMilli(), Source: FromArchive, Cluster: first.Cluster, Nodes: namesOf(nodes)}
+	order := Order{Opening: now.UnixMilli(), Source: FromArchive, Cluster: nodes[0].finding.Cluster, Nodes: namesOf(nodes)}
 	for _, n := range nodes {
-		if err := checkFinding(n, first, isEmpty); err != nil {
+		if err := checkFinding(n, nodes, isEmpty); err != nil {
 			return Order{}, err
 		}
 		order.Opening = max(order.Opening, n.finding.Opening+1, n.state.Opening+1)
@@ -67,7 +66,8 @@ func plan(nodes []waiter, isEmpty bool, now time.Time) (Order, error) {
 	return order, nil
 }
 
-func checkFinding(n waiter, first Finding, isEmpty bool) error {
+func checkFinding(n waiter, nodes []waiter, isEmpty bool) error {
+	first := nodes[0].finding
 	switch f := n.finding; {
 	case f.Refusal != "":
 		return refuse("%s: %s", n.Name, f.Refusal)
@@ -77,13 +77,41 @@ func checkFinding(n waiter, first Finding, isEmpty bool) error {
 	case isEmpty:
 		return nil
 	case f.Absence != "":
-		return refuse("%s: %s; to start without any sessions, add -empty", n.Name, f.Absence)
+		return refuse("%s: %s; %s", n.Name, f.Absence, remedyForAbsence(nodes))
 	case f.Cluster != first.Cluster || f.Opening != first.Opening:
 		return refuse("%s finds other logs than the first node: give all nodes the same -archive and -archive-cluster", n.Name)
 	case n.state.Opening > cmp.Or(f.Opening, FirstOpening):
 		return refuse("%s knows of a later opening than the archive, which is therefore outdated: use the database of the site that served last", n.Name)
 	}
 	return nil
+}
+
+// remedyForAbsence says how to start although the archive has no sessions. The nodes do not open from their disks unasked, because only the
+// archive could show that no other site has served since.
+func remedyForAbsence(nodes []waiter) string {
+	var latest int64
+	for _, n := range nodes {
+		latest = max(latest, n.state.Opening)
+	}
+	var current, outdated []string
+	for _, n := range nodes {
+		switch {
+		case !n.finding.HasDisk:
+		case n.state.Opening == latest:
+			current = append(current, n.Name)
+		default:
+			outdated = append(outdated, n.Name)
+		}
+	}
+	if len(current) == 0 {
+		return "to start without any sessions, add -empty"
+	}
+	preparation := "stop the nodes"
+	if len(outdated) > 0 {
+		preparation += ", empty the outdated disks of " + strings.Join(outdated, ", ")
+	}
+	return fmt.Sprintf("the disks of %s have sessions, which -empty would give up: to keep them if the archive is lost and no other site has "+
+		"served since, %s, start all without -has-standby, and set it again in a rolling restart", strings.Join(current, ", "), preparation)
 }
 
 func namesOf(nodes []waiter) (names []string) {

@@ -32,6 +32,7 @@ type World struct {
 	// These are for the worlds of NewSites.
 	HasStandby, IsGuarded bool
 	StateDir              string
+	Expect                int // Expect is the size of a site if it is zero.
 
 	Running []*Machine
 
@@ -95,7 +96,7 @@ func (w *World) Start(pause time.Duration, machines ...*Machine) {
 // place gives machines their addresses. It returns the node's settings Join and Expect.
 func (w *World) place(machines []*Machine) (join []string, expect int) {
 	if w.site != 0 {
-		return w.placeAtSite(machines), siteSize
+		return w.placeAtSite(machines), cmp.Or(w.Expect, siteSize)
 	}
 	for _, m := range machines {
 		w.hosts++
