@@ -1,7 +1,7 @@
 # The tests with real applications, PostgreSQL, Prometheus and a browser.
 
 .PHONY: integration-packages console-packages console-test applications-packages redis-applications redis-websockets redis-packages
-.PHONY: redis-test redis-sites proxy-test direct-test sites-test start-pages-test archive-packages archive-test alerts-test dashboard-test alerts-record
+.PHONY: redis-test redis-sites proxy-test direct-test sites-test standby-service-test start-pages-test archive-packages archive-test alerts-test dashboard-test alerts-record
 
 integration-packages: # all that the integration tests of .ci/run need from Debian, npm and PyPI, and Helm
 	.ci/debian-packages $(sort $(DEBIAN_REDIS) $(DEBIAN_APPS) $(DEBIAN_ARCHIVE) $(DEBIAN_ALERTS))
@@ -72,6 +72,10 @@ proxy-test: build redis-packages ## those sites through sessnode proxy while a m
 direct-test: build redis-packages ## the settings for direct connections in docs/guide/redis-direct.md while a machine goes silent; needs root
 	.ci/debian-packages haproxy:haproxy openssl:openssl
 	$(GO) test ./integration/failover -count 1 -timeout 10m -v -run '^TestDirectConnections$$' -sessnode $(CURDIR)/bin/sessnode -direct
+
+standby-service-test: build ## the commands of docs/operations/sites.md for a standby, under systemd in four containers; needs root and Debian 12; three minutes
+	.ci/debian-packages postgresql systemd runc iproute2 redis-tools:redis-cli
+	$(SUDO) .ci/standby-service-test bin/sessnode
 
 sites-test: build ## Express at two sites, with a stretched cluster, a standby on two PostgreSQL servers and a move, while a site is cut off and killed; six minutes; ARGS='-visitors 200'
 	.ci/debian-packages $(DEBIAN_NODE) postgresql:initdb

@@ -5,6 +5,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 
@@ -41,14 +42,40 @@ func (d *database) archiveURL(other *database) string {
 	return "postgres://sessnode@" + d.Addr + "," + other.fromAfar.addr() + "/postgres?sslmode=disable&target_session_attrs=read-write"
 }
 
-func (d *database) run(program string, args ...string) {
+func (d *database) run(program string, args ...string) string {
 	d.t.Helper()
-	if out, err := d.Command(program, args...).CombinedOutput(); err != nil {
+	out, err := d.Command(program, args...).CombinedOutput()
+	if err != nil {
 		d.t.Fatalf("%s: %v\n%s", program, err, out)
 	}
+	return strings.TrimSpace(string(out))
 }
 
-func (d *database) promote() { d.run("pg_ctl", "promote", "-D", "data") }
+// sql runs each statement in a transaction of its own, and returns the output.
+func (d *database) sql(statements ...string) string {
+	d.t.Helper()
+	args := []string{"-XAt", "-v", "ON_ERROR_STOP=1", "-d", d.URL("postgres")}
+	for _, s := range statements {
+		args = append(args, "-c", s)
+	}
+	return d.run("psql", args...)
+}
+
+func (d *database) set(name, value string) {
+	d.sql("ALTER SYSTEM SET "+name+" = '"+value+"'", "SELECT pg_reload_conf()")
+}
+
+func (d *database) promote() {
+	d.set("synchronous_standby_names", "")
+	d.sql("SELECT pg_promote()")
+}
+
+// recycleWAL does what a busy server does in a few minutes: it begins new WAL files, and removes those that no slot holds.
+func (d *database) recycleWAL() {
+	for range 4 {
+		d.sql("SELECT pg_switch_wal()", "CHECKPOINT")
+	}
+}
 
 // shutDown stops the server once its replica has everything.
 func (d *database) shutDown() {
@@ -59,10 +86,12 @@ func (d *database) shutDown() {
 // rebuildFrom makes the server a replica of another.
 func (d *database) rebuildFrom(primary *database) {
 	d.Stop()
+	primary.set("max_slot_wal_keep_size", "20GB")
+	primary.sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = 'standby'")
 	must(d.t, os.RemoveAll(filepath.Join(d.Dir, "data")))
 	host, port, err := net.SplitHostPort(primary.fromAfar.addr())
 	must(d.t, err)
-	d.run("pg_basebackup", "-h", host, "-p", port, "-U", "sessnode", "-D", "data", "-R", "--checkpoint=fast", "--no-sync")
+	d.run("pg_basebackup", "-h", host, "-p", port, "-U", "sessnode", "-D", "data", "-R", "-C", "-S", "standby", "--checkpoint=fast", "--no-sync")
 	must(d.t, d.Start())
 }
 

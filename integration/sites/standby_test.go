@@ -1,16 +1,20 @@
 package sites_test
 
 import (
+	"encoding/json"
 	"errors"
+	"fmt"
+	"os/exec"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/sessnode/sessnode/chaos/lab"
 	"github.com/sessnode/sessnode/child/localcluster"
+	"github.com/sessnode/sessnode/store/archive"
 )
 
-// These tests follow "A standby site" in docs/operations/sites.md, with a PostgreSQL server at each site.
+// These tests follow "A standby" in docs/operations/sites.md, with a PostgreSQL server at each site.
 
 const (
 	// aloneAfter is shortened, so that a test can wait longer.
@@ -140,6 +144,66 @@ func (s standbySite) drain() {
 		must(s.t, s.nodes[i].Terminate(s.t.Context()))
 	}
 	s.emptyDisks()
+}
+
+// archiveAge returns the lowest age that "sessnode archive list" shows for the site's own server, which may be a replica.
+func (s standbySite) archiveAge() time.Duration {
+	s.t.Helper()
+	out, err := exec.CommandContext(s.t.Context(), *sessnode, "archive", "list", "-json", "-archive", s.db.URL("postgres")).Output()
+	must(s.t, err)
+	var logs []archive.Summary
+	must(s.t, json.Unmarshal(out, &logs))
+	if len(logs) == 0 {
+		s.t.Fatalf("the archive at %s has no logs", s.name)
+	}
+	return time.Duration(logs[0].AgeSeconds) * time.Second
+}
+
+func (s standbySite) awaitReplica() {
+	s.t.Helper()
+	s.await("the replica has caught up", func() error {
+		if age := s.archiveAge(); age > archiveLoss/3 {
+			return fmt.Errorf("its archive is %v old\n%s", age, s.db.Process.LogTail())
+		}
+		return nil
+	})
+}
+
+// The link fails twice while the primary recycles its WAL. The first outage exceeds the slot's limit, so the operator rebuilds the replica.
+// After the second, the replica catches up by itself. It has the setting for synchronous replication when it takes over.
+func TestTakeoverAfterOutagesOfTheLink(t *testing.T) {
+	t.Parallel()
+	east, west, between := newStandbySites(t)
+	before := east.logIn("before")
+	time.Sleep(archiveLoss)
+	outage := func(quarter int) {
+		between.cut()
+		east.logOut(before, quarter)
+		east.db.recycleWAL()
+		time.Sleep(archiveLoss)
+		if age := west.archiveAge(); age < archiveLoss {
+			t.Errorf("the replica shows an age of %v after an outage of %v", age, archiveLoss)
+		}
+		between.repair()
+	}
+
+	east.db.set("max_slot_wal_keep_size", "16MB")
+	outage(0)
+	if got := east.db.sql("SELECT wal_status FROM pg_replication_slots"); got != "lost" {
+		t.Errorf("beyond its limit, the slot is %q, want lost", got)
+	}
+	west.db.rebuildFrom(east.db)
+	west.awaitReplica()
+
+	outage(1)
+	west.awaitReplica()
+	east.db.set("synchronous_standby_names", "*")
+	west.db.set("synchronous_standby_names", "*")
+	east.logOut(before, 2)
+	time.Sleep(archiveLoss)
+	east.losePower()
+	west.takeOver()
+	west.verify(before)
 }
 
 // The first site loses power, and boots by itself with its old disks and its old primary, before its link is back. The operator fails back
