@@ -54,3 +54,21 @@ func TestRestoreKeepsNothingOfItsInput(t *testing.T) {
 		t.Errorf("quotas count %#v, want the application %q", s.usage.byApp, testApp)
 	}
 }
+
+// The dropped copy had a longer log than the new one, so its save would seem to cover the logout.
+func TestSaveOfDroppedCopyConfirmsNoLogout(t *testing.T) {
+	r := newRig(t, 0, func(c *Config) { c.Store = &Store{} })
+	s := r.primary()
+	for _, id := range []string{"a", "b", "c"} {
+		r.must(create(id))
+	}
+	late := s.Save(r.now.Mono)
+	s.Drop()
+	r.reclaim(1)
+	r.must(create("s"))
+	logout := r.send(destroy("s"))
+	r.step(1, func(s *Slot, fx *Effects) { s.Saved(r.now, late, fx) })
+	r.pending(logout)
+	r.step(1, func(s *Slot, fx *Effects) { s.Saved(r.now, s.Save(r.now.Mono), fx) })
+	r.wantStatus(logout, StatusOK)
+}
