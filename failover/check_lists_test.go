@@ -14,11 +14,12 @@ func (w *world) checkListed(n *simNode, slot uint32) {
 		return // the list shows durable versions, the search the newest ones
 	}
 	want := map[string][]string{"": nil, "nobody": nil}
-	versions := n.core.Versions(slot)
-	for key, s := range versions {
+	versions := map[replica.Key]*replica.Session{}
+	for key, s := range n.core.EachVersion(slot) {
 		if s.Ending != replica.Alive || key.App != "a" {
 			continue
 		}
+		versions[key] = s
 		want[""] = append(want[""], key.ID)
 		if principal, _ := s.Get(replica.AttrPrincipal); len(principal) > 0 {
 			want[string(principal)] = append(want[string(principal)], key.ID)
