@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// Tests with random choices get their seeds here. The script .ci/simulations finds them by their calls of Seed, Seeds and EachSeed, so
+// Tests with random choices get their seeds here. The script .ci/seeds finds them by their calls of Seed, Seeds and EachSeed, so
 // these calls belong into the Test function itself.
 
 const (

@@ -1,0 +1,6 @@
+# The simulations with new seeds.
+
+.PHONY: seeds
+
+seeds: ## all simulations with new seeds, EACH=4000 for each of the five replays; continues an interrupted run; needs only Go
+	GO='$(GO)' EACH='$(EACH)' .ci/seeds
