@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// Tests with random choices get their seeds here. The script .ci/seeds finds them by their calls of Seed, Seeds and EachSeed, so
-// these calls belong into the Test function itself.
+// Tests with random choices get their seeds here. The script .ci/seeds finds them by their calls of Seed, Seeds and EachSeed. If such
+// a call is not in the Test function itself, the script runs all tests of the package.
 
 const (
 	firstVariable = "SIM_FIRST" // firstVariable sets the first seed, which is otherwise 0.
