@@ -18,13 +18,28 @@ const (
 	ReasonLifetime Reason = 5 // ReasonLifetime means that the deadline or the TTL (expired), or a Redis key's maximum age (destroyed), passed.
 	ReasonRevoked  Reason = 6 // ReasonRevoked (destroyed) means that the application logged the user or the device out from elsewhere.
 	ReasonLimit    Reason = 7 // ReasonLimit (destroyed) means that the user had reached the limit of sessions.
+
+	// ReasonWithdrawn means that a write had given a Redis key a user, and that this login could not be confirmed. Only the tombstone has this
+	// value. Users see ReasonRevoked; see [ShownReason].
+	ReasonWithdrawn Reason = 8
 )
 
+// ShownReason returns the reason that events and commands report for a stored one.
+func ShownReason(r Reason) Reason {
+	if r == ReasonWithdrawn {
+		return ReasonRevoked
+	}
+	return r
+}
+
 // IsImposed reports whether a reason says that somebody other than the session's own requests has ended it.
-func IsImposed(r Reason) bool { return r == ReasonOperator || r == ReasonRevoked || r == ReasonLimit }
+func IsImposed(r Reason) bool {
+	return r == ReasonOperator || r == ReasonRevoked || r == ReasonLimit || r == ReasonWithdrawn
+}
 
 // String returns the reason in lower case, as in "idle timeout".
 func (r Reason) String() string {
+	r = ShownReason(r)
 	if r <= ReasonLimit {
 		return [...]string{"unknown", "logout", "operator", "new id", "idle timeout", "lifetime", "revoked", "session limit"}[r]
 	}
